@@ -290,7 +290,8 @@ absl::StatusOr<bool> FaultInjectingFileSystem::Exists(const std::string& path) {
   MutexLock lock(mutex_);
   if (changing_operations_ >= power_off_at_) return FileError("stat", path, EIO);
   int error = 0;
-  return Find(path, &error) != nullptr;
+  const NodePtr node = Find(path, &error);
+  return node != nullptr && (node->is_directory || !absl::EndsWith(path, "/"));
 }
 
 int FaultInjectingFileSystem::RenameNode(const std::string& from, const std::string& to) {

@@ -55,12 +55,13 @@ absl::Status RemoveLeftSocket(const std::string& path, const sockaddr_un& addres
   return absl::OkStatus();
 }
 
-// Where a file is, somebody listens: one that is refused takes the socket for one that was
-// left. So the socket gets its name when it listens.
+// The socket gets its name only once it listens: a successor whose connect is refused takes the
+// file for the leftover of a dead process.
 absl::StatusOr<UniqueFd> ListenAt(const std::string& path) {
   GYRE_ASSIGN_OR_RETURN(const UnixName name, UnixNameOf(path));
   GYRE_RETURN_IF_ERROR(RemoveLeftSocket(path, name.address));
-  const std::string unready = absl::StrCat(DirectoryOf(path), "/.takeover-", getpid());
+  // A kill may leave this name in a data directory, where "<word>-<number>" means a partition.
+  const std::string unready = absl::StrCat(DirectoryOf(path), "/.takeover.", getpid());
   GYRE_ASSIGN_OR_RETURN(const UnixName unready_name, UnixNameOf(unready));
   UniqueFd fd(socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!fd.valid()) return Failed(path, "socket");

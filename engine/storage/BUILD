@@ -126,6 +126,7 @@ gyre_cc_library(
     deps = [
         ":data_directory",
         ":flusher",
+        ":foreign_entry",
         ":log_config",
         ":partition_log",
         ":retired_name",
@@ -313,5 +314,15 @@ gyre_cc_library(
         "//engine/fs:file_system",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "foreign_entry",
+    srcs = ["foreign_entry.cc"],
+    hdrs = ["foreign_entry.h"],
+    deps = [
+        "//engine/fs:file_system",
+        "//tools/third_party:absl",
     ],
 )

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/storage/foreign_entry.h"
 #include "engine/storage/retired_name.h"
 #include "glog/logging.h"
 
@@ -78,9 +79,16 @@ absl::Status LogManager::OpenAll() {
   std::set<TopicPartition> found;
   std::vector<std::string> deleted;
   for (const std::string& name : names) {
-    if (absl::EndsWith(name, kDeletedSuffix) && name.find('.') != std::string::npos) {
+    const bool is_deleted =
+        absl::EndsWith(name, kDeletedSuffix) && name.find('.') != std::string::npos;
+    std::optional<TopicPartition> partition = TopicPartition::Parse(name);
+    if (!is_deleted && !partition.has_value()) continue;
+    const std::string path = absl::StrCat(directory_.path(), "/", name);
+    if (IsForeignEntry(file_system, path)) {
+      LOG(WARNING) << path << " is named like a partition but holds no log; it is left alone";
+    } else if (is_deleted) {
       deleted.push_back(name);
-    } else if (std::optional<TopicPartition> partition = TopicPartition::Parse(name)) {
+    } else if (partition.has_value()) {
       found.insert(*std::move(partition));
     }
   }

@@ -2,6 +2,7 @@
 import os
 import re
 import shutil
+import stat
 
 import kafka_wire as wire
 from admin_pages import AdminGyred, ask
@@ -73,7 +74,17 @@ def a_data_directory_that_is_moved_away_is_named(binary, scratch):
     return line
 
 
+def a_socket_that_a_killed_process_left_is_no_partition(binary, scratch):
+    with start(binary, scratch, "left-socket") as server:
+        server.kill()
+    os.mknod(os.path.join(server.directory, ".takeover-4711"), stat.S_IFSOCK | 0o600)
+    with start(binary, scratch, "left-socket") as server:
+        check_equal(ask(server, "GET", "/health"), (200, "well\n"), "/health")
+        check_equal(server.stop(), 0, "exit code")
+
+
 ALL = [
+    a_socket_that_a_killed_process_left_is_no_partition,
     a_topic_beyond_the_descriptors_is_an_error_and_named,
     a_partition_whose_directory_is_gone_is_not_empty,
     a_data_directory_that_is_moved_away_is_named,

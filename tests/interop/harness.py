@@ -84,11 +84,14 @@ class Gyred:
         """SIGTERM; returns the exit code."""
         self.process.send_signal(signal.SIGTERM)
         try:
-            return self.process.wait(timeout)
+            code = self.process.wait(timeout)
         except subprocess.TimeoutExpired:
             self.process.kill()
             self.process.wait()
             raise AssertionError("gyred did not end within %d s of SIGTERM" % timeout)
+        if code != 0:  # The directory, and the log in it, is gone when somebody reads of the failure.
+            print("gyred ended with %d: %s" % (code, " | ".join(self.stderr().splitlines()[-3:])), flush=True)
+        return code
 
     def kill(self):
         self.process.send_signal(signal.SIGKILL)

@@ -152,6 +152,8 @@ TYPED_TEST(FileSystemTest, ExistsTellsFilesAndDirectoriesFromNothing) {
   ASSERT_TRUE(this->fs().CreateDirectory(this->Path("dir")).ok());
   EXPECT_TRUE(*this->fs().Exists(this->Path("file")));
   EXPECT_TRUE(*this->fs().Exists(this->Path("dir")));
+  EXPECT_TRUE(*this->fs().Exists(this->Path("dir/")));
+  EXPECT_FALSE(*this->fs().Exists(this->Path("file/")));
   EXPECT_FALSE(*this->fs().Exists(this->Path("none")));
   EXPECT_FALSE(*this->fs().Exists(this->Path("file/below")));
 }

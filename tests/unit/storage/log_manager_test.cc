@@ -350,6 +350,33 @@ TEST_F(LogManagerTest, ADirectoryLeftHalfMadeIsNoPartition) {
   EXPECT_FALSE(Exists("/data/half-0"));
 }
 
+TEST_F(LogManagerTest, EntriesThatAreOnlyNamedLikePartitionsAreLeftAlone) {
+  Start();
+  Add(Create(kFirst));
+  Drop();
+  ASSERT_TRUE(disk_.CreateDirectory("/data/backup-2024").ok());
+  ASSERT_TRUE(disk_.CreateDirectory("/data/v1.do-not-delete").ok());
+  const std::string files[] = {"/data/.takeover-4711", "/data/list.to-delete",
+                               "/data/backup-2024/notes", "/data/v1.do-not-delete/notes"};
+  for (const std::string& file : files) ASSERT_TRUE(disk_.WriteFileAtomically(file, "mine").ok());
+  Start();
+  EXPECT_EQ(manager_->All().size(), 1u);
+  Stop();
+  for (const std::string& file : files)
+    EXPECT_EQ(disk_.ReadFile(file).value_or(""), "mine") << file;
+}
+
+TEST_F(LogManagerTest, AFileInThePlaceOfAPartitionWithRecordsMakesThePartitionOffline) {
+  Start();
+  Add(Create(kFirst));
+  Stop();
+  ASSERT_TRUE(disk_.RemoveRecursively("/data/topic-0").ok());
+  ASSERT_TRUE(disk_.WriteFileAtomically("/data/topic-0", "").ok());
+  Start();
+  ASSERT_NE(manager_->Find(kFirst), nullptr);
+  EXPECT_TRUE(manager_->Find(kFirst)->is_offline());
+}
+
 TEST_F(LogManagerTest, OneDamagedLogIsOfflineAndTheRestServes) {
   Start();
   Add(Create(kFirst), 3);
