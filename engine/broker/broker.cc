@@ -5,10 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
-#include "engine/broker/log_settings.h"
-#include "engine/broker/storage_health.h"
-#include "engine/broker/topic_name.h"
-#include "engine/broker/topic_planner.h"
+#include "engine/broker/config/log_settings.h"
+#include "engine/broker/controller/topic_planner.h"
+#include "engine/broker/metadata/topic_name.h"
+#include "engine/broker/partitions/storage_health.h"
 #include "engine/metrics/metric_registry.h"
 #include "glog/logging.h"
 

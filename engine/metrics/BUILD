@@ -4,7 +4,6 @@ package(default_visibility = [
     "//benchmarks:__subpackages__",
     "//engine/admin:__subpackages__",
     "//engine/broker:__subpackages__",
-    "//engine/coordinator:__subpackages__",
     "//engine/network:__subpackages__",
     "//engine/purgatory:__subpackages__",
     "//engine/record:__subpackages__",

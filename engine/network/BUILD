@@ -1,4 +1,4 @@
-load("//engine/network:visibility.bzl", "USERS")
+load(":visibility.bzl", "USERS")
 load("//tools/bazel:defs.bzl", "gyre_cc_library")
 
 package(default_visibility = [
@@ -196,6 +196,7 @@ gyre_cc_library(
     srcs = ["listener_runtime.cc"],
     hdrs = ["listener_runtime.h"],
     deps = [
+        ":listener",
         ":network_metrics",
         ":network_plane",
         ":server_options",
@@ -210,7 +211,6 @@ gyre_cc_library(
         "//engine/network/accept:listen_socket",
         "//engine/network/accept:listen_socket_handover",
         "//engine/network/connection:connection_quotas",
-        ":listener",
         "//engine/network/processor:processor_pool",
         "//engine/network/request:request_handler",
         "//engine/network/request:request_metrics",

@@ -6,6 +6,7 @@ USERS = [
     "//benchmarks:__subpackages__",
     "//engine/admin:__subpackages__",
     "//engine/broker:__subpackages__",
+    "//engine/client:__pkg__",
     "//engine/network:__subpackages__",
     "//engine/process:__pkg__",
     "//tests:__subpackages__",

@@ -10,8 +10,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
-#include "engine/storage/foreign_entry.h"
-#include "engine/storage/retired_name.h"
+#include "engine/storage/directory/foreign_entry.h"
+#include "engine/storage/directory/retired_name.h"
 #include "glog/logging.h"
 
 namespace gyre {

@@ -23,11 +23,11 @@
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file_io.h"
-#include "engine/storage/data_directory.h"
-#include "engine/storage/flusher.h"
-#include "engine/storage/log_config.h"
-#include "engine/storage/partition_log.h"
-#include "engine/storage/topic_partition.h"
+#include "engine/storage/directory/data_directory.h"
+#include "engine/storage/directory/topic_partition.h"
+#include "engine/storage/log/flusher.h"
+#include "engine/storage/log/log_config.h"
+#include "engine/storage/log/partition_log.h"
 
 namespace gyre {
 

@@ -3,7 +3,6 @@ load("//tools/bazel:defs.bzl", "gyre_cc_library")
 package(default_visibility = [
     "//benchmarks:__subpackages__",
     "//engine/broker:__subpackages__",
-    "//engine/coordinator:__subpackages__",
     "//engine/network:__subpackages__",
     "//engine/purgatory:__subpackages__",
     "//engine/storage:__subpackages__",

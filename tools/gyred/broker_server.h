@@ -18,13 +18,13 @@
 #include "absl/status/statusor.h"
 #include "engine/admin/admin_handler.h"
 #include "engine/base/uuid.h"
-#include "engine/broker/broker_config.h"
+#include "engine/broker/config/broker_config.h"
 #include "engine/fs/file_system.h"
 #include "engine/metrics/metric_registry.h"
 #include "engine/network/accept/listen_socket.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/server_options.h"
-#include "engine/storage/flusher.h"
+#include "engine/storage/log/flusher.h"
 #include "engine/uring/features.h"
 
 namespace gyre {

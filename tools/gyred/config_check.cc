@@ -17,7 +17,7 @@
 #include "engine/network/memory_plan.h"
 #include "engine/network/server_options.h"
 #include "engine/process/takeover.h"
-#include "engine/storage/data_directory.h"
+#include "engine/storage/directory/data_directory.h"
 
 namespace gyre {
 namespace {

@@ -14,7 +14,7 @@
 #include "engine/base/unique_fd.h"
 #include "engine/network/socket_server.h"
 #include "engine/process/reexecution.h"
-#include "engine/storage/data_directory.h"
+#include "engine/storage/directory/data_directory.h"
 #include "glog/logging.h"
 
 namespace gyre {

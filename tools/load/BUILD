@@ -25,12 +25,6 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "lost_connections",
-    hdrs = ["lost_connections.h"],
-    deps = ["//tools/third_party:absl"],
-)
-
-gyre_cc_library(
     name = "payload",
     srcs = ["payload.cc"],
     hdrs = ["payload.h"],
@@ -83,8 +77,8 @@ gyre_cc_library(
     hdrs = ["result.h"],
     deps = [
         ":checks",
-        ":lost_connections",
         ":stats",
+        "//engine/client:lost_connections",
         "//tools/third_party:absl",
     ],
 )
@@ -95,18 +89,6 @@ gyre_cc_library(
     hdrs = ["environment.h"],
     deps = [
         ":result",
-        "//tools/third_party:absl",
-    ],
-)
-
-gyre_cc_library(
-    name = "host_names",
-    srcs = ["host_names.cc"],
-    hdrs = ["host_names.h"],
-    deps = [
-        "//engine/base:clock",
-        "//engine/concurrent:mutex",
-        "//engine/network:endpoint",
         "//tools/third_party:absl",
     ],
 )
@@ -129,12 +111,12 @@ gyre_cc_library(
     name = "workload",
     hdrs = ["workload.h"],
     deps = [
-        ":host_names",
         ":options",
         ":result",
         ":schedule",
         ":stats",
         "//engine/base:clock",
+        "//engine/client:host_names",
         "//engine/network:connector",
         "//tools/third_party:absl",
     ],
@@ -196,7 +178,6 @@ gyre_cc_library(
     hdrs = ["run.h"],
     deps = [
         ":environment",
-        ":host_names",
         ":load_ring",
         ":options",
         ":progress",
@@ -206,6 +187,7 @@ gyre_cc_library(
         "//engine/base:clock",
         "//engine/base:random",
         "//engine/base:status_macros",
+        "//engine/client:host_names",
         "//tools/gyred/flags:saved_text",
         "//tools/load/kafka:kafka_part",
         "//tools/load/report:metrics_page",

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "engine/client/lost_connections.h"
 #include "tools/load/checks.h"
-#include "tools/load/lost_connections.h"
 #include "tools/load/stats.h"
 
 namespace gyre::load {

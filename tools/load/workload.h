@@ -11,8 +11,8 @@
 
 #include "absl/status/status.h"
 #include "engine/base/clock.h"
+#include "engine/client/host_names.h"
 #include "engine/network/connector.h"
-#include "tools/load/host_names.h"
 #include "tools/load/options.h"
 #include "tools/load/result.h"
 #include "tools/load/stats.h"

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
-#include "engine/broker/features.h"
-#include "engine/broker/metadata_cache.h"
-#include "engine/broker/served_apis.h"
+#include "engine/broker/api/served_apis.h"
+#include "engine/broker/metadata/features.h"
+#include "engine/broker/metadata/metadata_cache.h"
 #include "proto/api_versions.h"
 
 namespace gyre {

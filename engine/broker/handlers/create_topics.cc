@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/broker/metadata_controller.h"
-#include "engine/broker/topic_name.h"
+#include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/metadata/topic_name.h"
 #include "proto/create_topics.h"
 
 namespace gyre {

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/broker/metadata_controller.h"
+#include "engine/broker/controller/metadata_controller.h"
 #include "proto/delete_topics.h"
 
 namespace gyre {

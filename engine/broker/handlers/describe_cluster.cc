@@ -1,7 +1,7 @@
 #include "engine/broker/handlers/describe_cluster.h"
 
-#include "engine/broker/authorized_operations.h"
-#include "engine/broker/broker_config.h"
+#include "engine/broker/api/authorized_operations.h"
+#include "engine/broker/config/broker_config.h"
 #include "proto/describe_cluster.h"
 
 namespace gyre {

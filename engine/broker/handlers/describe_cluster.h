@@ -2,8 +2,8 @@
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_DESCRIBE_CLUSTER_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_DESCRIBE_CLUSTER_H_
 
-#include "engine/broker/broker_services.h"
-#include "engine/broker/request_context.h"
+#include "engine/broker/api/broker_services.h"
+#include "engine/broker/api/request_context.h"
 
 namespace gyre {
 

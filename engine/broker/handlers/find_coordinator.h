@@ -4,8 +4,8 @@
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_FIND_COORDINATOR_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_FIND_COORDINATOR_H_
 
-#include "engine/broker/broker_services.h"
-#include "engine/broker/request_context.h"
+#include "engine/broker/api/broker_services.h"
+#include "engine/broker/api/request_context.h"
 
 namespace gyre {
 

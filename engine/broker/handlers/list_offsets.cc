@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "engine/broker/replica_manager.h"
+#include "engine/broker/partitions/replica_manager.h"
 #include "engine/record/record_batch.h"
 #include "proto/list_offsets.h"
 

@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "engine/broker/authorized_operations.h"
-#include "engine/broker/broker_config.h"
-#include "engine/broker/internal_topics.h"
-#include "engine/broker/metadata_cache.h"
-#include "engine/broker/metadata_controller.h"
-#include "engine/broker/replica_manager.h"
-#include "engine/broker/topic_name.h"
+#include "engine/broker/api/authorized_operations.h"
+#include "engine/broker/config/broker_config.h"
+#include "engine/broker/controller/internal_topics.h"
+#include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/metadata/metadata_cache.h"
+#include "engine/broker/metadata/topic_name.h"
+#include "engine/broker/partitions/replica_manager.h"
 #include "proto/metadata.h"
 
 namespace gyre {

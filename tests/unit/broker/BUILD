@@ -24,13 +24,13 @@ gyre_cc_library(
 
 gyre_cc_test(
     name = "topic_name_test",
-    deps = ["//engine/broker:topic_name"],
+    deps = ["//engine/broker/metadata:topic_name"],
 )
 
 gyre_cc_test(
     name = "topic_config_test",
     deps = [
-        "//engine/broker:topic_config",
+        "//engine/broker/config:topic_config",
         "//tools/third_party:absl",
     ],
 )
@@ -38,9 +38,9 @@ gyre_cc_test(
 gyre_cc_test(
     name = "metadata_image_test",
     deps = [
-        "//engine/broker:metadata_image",
-        "//engine/broker:metadata_record",
-        "//engine/broker:metadata_replayer",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:metadata_record",
+        "//engine/broker/metadata:metadata_replayer",
         "//engine/record:batch_builder",
         "//proto:metadata_records",
         "//tools/third_party:absl",
@@ -49,15 +49,15 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "topic_planner_test",
-    deps = ["//engine/broker:topic_planner"],
+    deps = ["//engine/broker/controller:topic_planner"],
 )
 
 gyre_cc_test(
     name = "apis_test",
     deps = [
         ":broker_test_util",
-        "//engine/broker:broker_lanes",
-        "//engine/broker:served_apis",
+        "//engine/broker/api:broker_lanes",
+        "//engine/broker/api:served_apis",
         "//engine/broker/handlers:api_versions",
         "//proto:api_versions",
         "//proto:describe_cluster",
@@ -71,8 +71,8 @@ gyre_cc_test(
     name = "topics_test",
     deps = [
         ":broker_test_util",
-        "//engine/broker:metadata_record",
-        "//engine/broker:topic_name",
+        "//engine/broker/metadata:metadata_record",
+        "//engine/broker/metadata:topic_name",
         "//engine/record:batch_builder",
         "//proto:create_topics",
         "//proto:delete_topics",
@@ -102,7 +102,7 @@ gyre_cc_test(
     name = "broker_collector_test",
     deps = [
         ":broker_test_util",
-        "//engine/broker:broker_collector",
+        "//engine/broker/metrics:broker_collector",
         "//engine/metrics:metric_registry",
         "//proto:delete_topics",
         "//proto:fetch",
@@ -114,7 +114,7 @@ gyre_cc_test(
     name = "broker_metrics_test",
     deps = [
         ":broker_test_util",
-        "//engine/broker:broker_metrics",
+        "//engine/broker/metrics:broker_metrics",
         "//engine/metrics:metric_registry",
         "//proto:fetch",
         "//proto:metadata",

@@ -5,9 +5,9 @@
 #include <tuple>
 
 #include "absl/strings/escaping.h"
-#include "engine/broker/broker_lanes.h"
+#include "engine/broker/api/broker_lanes.h"
+#include "engine/broker/api/served_apis.h"
 #include "engine/broker/handlers/api_versions.h"
-#include "engine/broker/served_apis.h"
 #include "gtest/gtest.h"
 #include "proto/api_versions.h"
 #include "proto/describe_cluster.h"

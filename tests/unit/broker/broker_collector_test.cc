@@ -1,5 +1,5 @@
 // What a scrape tells of the cluster, its partitions and each topic, as the broker's state changes.
-#include "engine/broker/broker_collector.h"
+#include "engine/broker/metrics/broker_collector.h"
 
 #include <string>
 

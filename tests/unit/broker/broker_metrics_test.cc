@@ -1,5 +1,5 @@
 // What a broker counts of its answers.
-#include "engine/broker/broker_metrics.h"
+#include "engine/broker/metrics/broker_metrics.h"
 
 #include <string>
 #include <vector>

@@ -1,12 +1,12 @@
-#include "engine/broker/metadata_image.h"
+#include "engine/broker/metadata/metadata_image.h"
 
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "engine/broker/metadata_record.h"
-#include "engine/broker/metadata_replayer.h"
+#include "engine/broker/metadata/metadata_record.h"
+#include "engine/broker/metadata/metadata_replayer.h"
 #include "engine/record/batch_builder.h"
 #include "gtest/gtest.h"
 #include "proto/abort_transaction_record.h"

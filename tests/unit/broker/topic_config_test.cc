@@ -1,4 +1,4 @@
-#include "engine/broker/topic_config.h"
+#include "engine/broker/config/topic_config.h"
 
 #include <algorithm>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "engine/broker/topic_name.h"
+#include "engine/broker/metadata/topic_name.h"
 
 #include <string>
 

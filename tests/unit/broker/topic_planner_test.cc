@@ -1,4 +1,4 @@
-#include "engine/broker/topic_planner.h"
+#include "engine/broker/controller/topic_planner.h"
 
 #include <memory>
 #include <string>

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "engine/broker/metadata_record.h"
-#include "engine/broker/topic_name.h"
+#include "engine/broker/metadata/metadata_record.h"
+#include "engine/broker/metadata/topic_name.h"
 #include "engine/record/batch_builder.h"
 #include "gtest/gtest.h"
 #include "proto/config_record.h"

@@ -14,17 +14,6 @@ load("//tools/bazel:defs.bzl", "gyre_cc_test")
 ]]
 
 gyre_cc_test(
-    name = "host_names_test",
-    deps = [
-        "//engine/concurrent:mutex",
-        "//proto:metadata",
-        "//tools/load:host_names",
-        "//tools/load/kafka:cluster",
-        "//tools/third_party:absl",
-    ],
-)
-
-gyre_cc_test(
     name = "options_test",
     deps = [
         "//tools/load:help",

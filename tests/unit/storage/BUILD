@@ -12,8 +12,8 @@ gyre_cc_library(
         "//engine/fs:file_io",
         "//engine/record:batch_builder",
         "//engine/record:record",
-        "//engine/storage:aborted_transactions",
-        "//engine/storage:partition_log",
+        "//engine/storage/index:aborted_transactions",
+        "//engine/storage/log:partition_log",
         "//tools/third_party:gtest",
     ],
 )
@@ -25,8 +25,8 @@ gyre_cc_test(
         "//engine/base:endian",
         "//engine/base:random",
         "//engine/record:compression",
-        "//engine/storage:batch_cursor",
-        "//engine/storage:partition_log",
+        "//engine/storage/log:partition_log",
+        "//engine/storage/segment:batch_cursor",
         "//tools/third_party:absl",
     ],
 )
@@ -39,7 +39,7 @@ gyre_cc_test(
         "//engine/record:compression",
         "//engine/record:record",
         "//engine/record:record_batch",
-        "//engine/storage:partition_log",
+        "//engine/storage/log:partition_log",
         "//tools/third_party:absl",
     ],
 )
@@ -50,22 +50,22 @@ gyre_cc_test(
         ":storage_test_util",
         "//engine/base:endian",
         "//engine/fs:fault_injecting_file_system",
-        "//engine/storage:aborted_transactions",
+        "//engine/storage/index:aborted_transactions",
         "//tools/third_party:absl",
     ],
 )
 
 gyre_cc_test(
     name = "append_queue_test",
-    deps = ["//engine/storage:append_queue"],
+    deps = ["//engine/storage/log:append_queue"],
 )
 
 gyre_cc_test(
     name = "data_directory_test",
     deps = [
         "//engine/fs:fault_injecting_file_system",
-        "//engine/storage:data_directory",
-        "//engine/storage:topic_partition",
+        "//engine/storage/directory:data_directory",
+        "//engine/storage/directory:topic_partition",
         "//tools/third_party:absl",
     ],
 )
@@ -75,8 +75,8 @@ gyre_cc_test(
     deps = [
         "//engine/base:random",
         "//engine/fs:fault_injecting_file_system",
-        "//engine/storage:offset_index",
-        "//engine/storage:time_index",
+        "//engine/storage/index:offset_index",
+        "//engine/storage/index:time_index",
     ],
 )
 
@@ -84,7 +84,7 @@ gyre_cc_test(
     name = "leader_epoch_cache_test",
     deps = [
         "//engine/fs:fault_injecting_file_system",
-        "//engine/storage:leader_epoch_cache",
+        "//engine/storage/index:leader_epoch_cache",
     ],
 )
 
@@ -104,7 +104,7 @@ gyre_cc_test(
         "//engine/base:endian",
         "//engine/record:compression",
         "//engine/record:legacy_message",
-        "//engine/storage:partition_log",
+        "//engine/storage/log:partition_log",
         "//tools/third_party:absl",
     ],
 )

@@ -1,5 +1,5 @@
 // The list of aborted transactions, read from the index files that Kafka wrote.
-#include "engine/storage/aborted_transactions.h"
+#include "engine/storage/index/aborted_transactions.h"
 
 #include <string>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "engine/storage/append_queue.h"
+#include "engine/storage/log/append_queue.h"
 
 #include <atomic>
 #include <thread>

@@ -1,4 +1,4 @@
-#include "engine/storage/data_directory.h"
+#include "engine/storage/directory/data_directory.h"
 
 #include <memory>
 #include <string>

@@ -2,8 +2,8 @@
 
 #include "engine/base/random.h"
 #include "engine/fs/fault_injecting_file_system.h"
-#include "engine/storage/offset_index.h"
-#include "engine/storage/time_index.h"
+#include "engine/storage/index/offset_index.h"
+#include "engine/storage/index/time_index.h"
 #include "gtest/gtest.h"
 
 namespace gyre {

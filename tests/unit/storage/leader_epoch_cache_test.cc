@@ -1,4 +1,4 @@
-#include "engine/storage/leader_epoch_cache.h"
+#include "engine/storage/index/leader_epoch_cache.h"
 
 #include "engine/fs/fault_injecting_file_system.h"
 #include "gtest/gtest.h"

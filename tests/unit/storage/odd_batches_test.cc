@@ -6,7 +6,7 @@
 #include "engine/record/compression.h"
 #include "engine/record/record.h"
 #include "engine/record/record_batch.h"
-#include "engine/storage/partition_log.h"
+#include "engine/storage/log/partition_log.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/storage_test_util.h"
 

@@ -1,4 +1,4 @@
-#include "engine/storage/partition_log.h"
+#include "engine/storage/log/partition_log.h"
 
 #include <algorithm>
 #include <atomic>
@@ -13,7 +13,7 @@
 #include "engine/base/endian.h"
 #include "engine/base/random.h"
 #include "engine/record/compression.h"
-#include "engine/storage/batch_cursor.h"
+#include "engine/storage/segment/batch_cursor.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/storage_test_util.h"
 

@@ -17,8 +17,8 @@
 #include "engine/fs/file_io.h"
 #include "engine/record/batch_builder.h"
 #include "engine/record/record.h"
-#include "engine/storage/aborted_transactions.h"
-#include "engine/storage/partition_log.h"
+#include "engine/storage/index/aborted_transactions.h"
+#include "engine/storage/log/partition_log.h"
 #include "gtest/gtest.h"
 
 namespace gyre {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
-#include "engine/broker/broker_lanes.h"
+#include "engine/broker/api/broker_lanes.h"
 #include "engine/network/socket_server.h"
 #include "gflags/gflags.h"
 #include "glog/logging.h"

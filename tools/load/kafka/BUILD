@@ -6,59 +6,12 @@ package(default_visibility = [
 ])
 
 gyre_cc_library(
-    name = "cluster",
-    srcs = ["cluster.cc"],
-    hdrs = ["cluster.h"],
-    deps = [
-        "//engine/base:status_macros",
-        "//engine/network:endpoint",
-        "//proto/wire:api_key",
-        "//proto/wire:error_code",
-        "//proto:api_versions",
-        "//proto:metadata",
-        "//tools/load:host_names",
-        "//tools/third_party:absl",
-    ],
-)
-
-gyre_cc_library(
-    name = "sync_client",
-    srcs = ["sync_client.cc"],
-    hdrs = ["sync_client.h"],
-    deps = [
-        ":cluster",
-        "//engine/base:clock",
-        "//engine/base:status_macros",
-        "//engine/network:connector",
-        "//engine/network:frame_decoder",
-        "//proto:frame",
-        "//tools/load:load_ring",
-        "//tools/load:options",
-        "//tools/third_party:absl",
-    ],
-)
-
-gyre_cc_library(
-    name = "channel",
-    srcs = ["channel.cc"],
-    hdrs = ["channel.h"],
-    deps = [
-        ":cluster",
-        "//engine/base:clock",
-        "//engine/network:connector",
-        "//proto:frame",
-        "//tools/load:lost_connections",
-        "//tools/third_party:absl",
-    ],
-)
-
-gyre_cc_library(
     name = "client",
     srcs = ["client.cc"],
     hdrs = ["client.h"],
     deps = [
-        ":channel",
-        ":cluster",
+        "//engine/client:channel",
+        "//engine/client:cluster",
         "//engine/record:record_batch",
         "//proto:metadata",
         "//tools/load:workload",
@@ -74,8 +27,8 @@ gyre_cc_library(
         ":client",
         "//engine/base:random",
         "//engine/record:batch_builder",
-        "//proto/wire:error_code",
         "//proto:produce",
+        "//proto/wire:error_code",
         "//tools/load:checks",
         "//tools/load:payload",
         "//tools/third_party:absl",
@@ -103,8 +56,8 @@ gyre_cc_library(
     deps = [
         ":client",
         ":partition_reader",
-        "//proto/wire:error_code",
         "//proto:fetch",
+        "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],
 )
@@ -128,12 +81,13 @@ gyre_cc_library(
     hdrs = ["setup.h"],
     deps = [
         ":client",
-        ":sync_client",
         "//engine/base:status_macros",
-        "//proto/wire:error_code",
+        "//engine/client:sync_client",
         "//proto:create_topics",
         "//proto:init_producer_id",
         "//proto:list_offsets",
+        "//proto/wire:error_code",
+        "//tools/load:load_ring",
         "//tools/load:workload",
         "//tools/third_party:absl",
     ],

@@ -22,7 +22,7 @@ void KafkaClient::Turn(int64_t now_ns) {
   move_on_ = false;
   if (control_ == nullptr) {
     control_ =
-        std::make_unique<Channel>(connector_, router_, *part_.clock, part_.options.timeout_ns,
+        std::make_unique<Channel>(connector_, router_, *part_.clock, ClientOptionsOf(part_.options),
                                   part_.addresses[next_address_], *this);
   }
   control_->Turn(now_ns);
@@ -60,7 +60,7 @@ Channel* ChannelSet::ToLeader(int32_t partition) {
   if (channel == nullptr) {
     channel =
         std::make_unique<Channel>(client_.connector(), client_.router(), *client_.part().clock,
-                                  client_.options().timeout_ns, *address, events_);
+                                  ClientOptionsOf(client_.options()), *address, events_);
   }
   return channel.get();
 }

@@ -12,12 +12,16 @@
 #include <string>
 #include <vector>
 
+#include "engine/client/channel.h"
+#include "engine/client/cluster.h"
 #include "engine/record/record_batch.h"
-#include "tools/load/kafka/channel.h"
-#include "tools/load/kafka/cluster.h"
 #include "tools/load/workload.h"
 
 namespace gyre::load {
+
+inline ClientOptions ClientOptionsOf(const Options& options) {
+  return {.client_id = "gyre_load", .timeout_ns = options.timeout_ns};
+}
 
 // A producer's identity, where the broker gave one.
 struct ProducerIdentity {

@@ -7,11 +7,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/client/sync_client.h"
 #include "proto/create_topics.h"
 #include "proto/init_producer_id.h"
 #include "proto/list_offsets.h"
 #include "proto/wire/error_code.h"
-#include "tools/load/kafka/sync_client.h"
+#include "tools/load/load_ring.h"
 
 namespace gyre::load {
 namespace {
@@ -19,6 +20,14 @@ namespace {
 constexpr int64_t kEarliest = -2;
 constexpr int64_t kLatest = -1;
 constexpr int64_t kPauseNs = 50'000'000;
+
+// Produce 13 and Fetch 13 go by topic ids, Produce 12 means transactions of the second
+// kind: nothing that a generator needs.
+constexpr SpokenApi kSpoken[] = {
+    {ApiKey::kProduce, 3, 9, true},       {ApiKey::kFetch, 4, 12, true},
+    {ApiKey::kListOffsets, 1, 6, true},   {ApiKey::kMetadata, 4, 12, true},
+    {ApiKey::kCreateTopics, 2, 7, false}, {ApiKey::kInitProducerId, 0, 4, false},
+};
 
 void Pause() {
   const timespec pause = {0, kPauseNs};
@@ -63,7 +72,7 @@ absl::Status Setup::Bootstrap() {
       return absl::FailedPreconditionError(
           absl::StrCat(address.ToString(), ": ApiVersions: ", ErrorCodeName(response->error_code)));
     }
-    return Annotate(ChooseVersions(*response, &shared_.cluster), address.ToString());
+    return Annotate(ChooseVersions(*response, kSpoken, &shared_.cluster), address.ToString());
   }
   return status;
 }
@@ -203,7 +212,9 @@ absl::Status Setup::ListOffsetsOf(int32_t node, int64_t timestamp, std::vector<i
 }
 
 absl::Status Setup::Run() {
-  GYRE_ASSIGN_OR_RETURN(client_, SyncClient::Make(options_, *part_.clock, interrupted_));
+  GYRE_ASSIGN_OR_RETURN(std::unique_ptr<uring::Ring> ring, MakeLoadRing(options_));
+  GYRE_ASSIGN_OR_RETURN(client_, SyncClient::Make(std::move(ring), ClientOptionsOf(options_),
+                                                  *part_.clock, interrupted_));
   GYRE_RETURN_IF_ERROR(Bootstrap());
   GYRE_RETURN_IF_ERROR(FindTopic());
   const size_t partition_count = shared_.cluster.leaders.size();

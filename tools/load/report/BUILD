@@ -21,7 +21,7 @@ gyre_cc_library(
     deps = [
         "//engine/base:status_macros",
         "//engine/base:unique_fd",
-        "//tools/load:host_names",
+        "//engine/client:host_names",
         "//tools/load:result",
         "//tools/third_party:absl",
     ],

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "tools/load/host_names.h"
+#include "engine/client/host_names.h"
 #include "tools/load/result.h"
 
 namespace gyre::load {

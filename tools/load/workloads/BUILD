@@ -12,9 +12,9 @@ gyre_cc_library(
     deps = [
         "//engine/base:crc32c",
         "//engine/base:endian",
+        "//engine/client:lost_connections",
         "//engine/network:connector",
         "//tools/load:checks",
-        "//tools/load:lost_connections",
         "//tools/load:payload",
         "//tools/load:workload",
         "//tools/third_party:absl",
@@ -40,8 +40,8 @@ gyre_cc_library(
     srcs = ["idle.cc"],
     hdrs = ["idle.h"],
     deps = [
+        "//engine/client:lost_connections",
         "//engine/network:connector",
-        "//tools/load:lost_connections",
         "//tools/load:workload",
         "//tools/third_party:absl",
     ],

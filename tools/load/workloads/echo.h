@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/load/lost_connections.h"
+#include "engine/client/lost_connections.h"
 #include "tools/load/payload.h"
 #include "tools/load/workload.h"
 

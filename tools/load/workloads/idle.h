@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "tools/load/lost_connections.h"
+#include "engine/client/lost_connections.h"
 #include "tools/load/workload.h"
 
 namespace gyre::load {

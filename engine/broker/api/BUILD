@@ -1,0 +1,51 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "request_context",
+    srcs = ["request_context.cc"],
+    hdrs = ["request_context.h"],
+    deps = [
+        "//engine/broker/metrics:broker_metrics",
+        "//engine/fs:file_slice",
+        "//engine/memory:buffer",
+        "//engine/memory:buffer_allocator",
+        "//engine/network/request:request",
+        "//proto:frame",
+        "//proto/wire:api_key",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "served_apis",
+    hdrs = ["served_apis.h"],
+    deps = [
+        ":broker_lanes",
+        "//proto/wire:api_key",
+    ],
+)
+
+gyre_cc_library(
+    name = "broker_lanes",
+    hdrs = ["broker_lanes.h"],
+    deps = ["//engine/network:request_lane"],
+)
+
+gyre_cc_library(
+    name = "broker_services",
+    hdrs = ["broker_services.h"],
+)
+
+gyre_cc_library(
+    name = "authorized_operations",
+    hdrs = ["authorized_operations.h"],
+)

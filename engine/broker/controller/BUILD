@@ -1,0 +1,86 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "metadata_controller",
+    hdrs = ["metadata_controller.h"],
+    deps = [
+        "//engine/base:uuid",
+        "//engine/broker/config:topic_config",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "metadata_store",
+    srcs = [
+        "metadata_store.cc",
+        "metadata_store_open.cc",
+    ],
+    hdrs = ["metadata_store.h"],
+    deps = [
+        ":metadata_controller",
+        ":topic_planner",
+        "//engine/base:clock",
+        "//engine/base:random",
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/config:topic_config",
+        "//engine/broker/metadata:features",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:metadata_record",
+        "//engine/broker/metadata:metadata_replayer",
+        "//engine/broker/metadata:topic_defaults",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/concurrent:continuation",
+        "//engine/concurrent:mutex",
+        "//engine/fs:file_system",
+        "//engine/record:batch_builder",
+        "//engine/storage:log_manager",
+        "//engine/storage/log:append_request",
+        "//engine/storage/log:partition_log",
+        "//proto:data_messages",
+        "//proto:metadata_records",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "topic_planner",
+    srcs = ["topic_planner.cc"],
+    hdrs = ["topic_planner.h"],
+    deps = [
+        ":metadata_controller",
+        "//engine/base:random",
+        "//engine/base:uuid",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:metadata_record",
+        "//engine/broker/metadata:topic_defaults",
+        "//engine/broker/metadata:topic_name",
+        "//proto:metadata_records",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "internal_topics",
+    srcs = ["internal_topics.cc"],
+    hdrs = ["internal_topics.h"],
+    deps = [
+        ":metadata_controller",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/metadata:topic_name",
+        "//tools/third_party:absl",
+    ],
+)

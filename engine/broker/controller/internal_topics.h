@@ -1,0 +1,24 @@
+// The topics that hold the broker's own state (offsets of groups, transactions, share
+// groups): how they are made when a client's question is the first to name one, with
+// the settings that Kafka gives them, and who may write to them.
+//
+// Threads: any.
+#ifndef GYRE_ENGINE_BROKER_CONTROLLER_INTERNAL_TOPICS_H_
+#define GYRE_ENGINE_BROKER_CONTROLLER_INTERNAL_TOPICS_H_
+
+#include "absl/strings/string_view.h"
+#include "engine/broker/config/broker_config.h"
+#include "engine/broker/controller/metadata_controller.h"
+
+namespace gyre {
+
+// A topic that nobody described: the broker's defaults for an ordinary one, an
+// internal one's own settings.
+NewTopic AutoCreatedTopic(absl::string_view name, const BrokerConfig& config);
+
+// Whether a Produce request of `client_id` may write to the topic.
+bool MayProduceTo(absl::string_view topic, absl::string_view client_id);
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_CONTROLLER_INTERNAL_TOPICS_H_

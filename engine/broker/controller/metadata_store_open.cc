@@ -1,0 +1,326 @@
+// The blocking part of the store: what a start replays and writes, and a clean stop.
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/status_macros.h"
+#include "engine/broker/controller/metadata_store.h"
+#include "engine/broker/controller/topic_planner.h"
+#include "engine/broker/metadata/features.h"
+#include "engine/broker/metadata/metadata_record.h"
+#include "engine/broker/metadata/metadata_replayer.h"
+#include "engine/broker/metadata/topic_defaults.h"
+#include "proto/begin_transaction_record.h"
+#include "proto/broker_registration_change_record.h"
+#include "proto/config_record.h"
+#include "proto/end_transaction_record.h"
+#include "proto/feature_level_record.h"
+#include "proto/leader_change_message.h"
+#include "proto/partition_change_record.h"
+#include "proto/register_broker_record.h"
+#include "proto/register_controller_record.h"
+
+namespace gyre {
+
+namespace {
+
+constexpr int8_t kTopicResource = 2;
+constexpr int16_t kLeaderChangeVersion = 0;
+constexpr int16_t kRegisterBrokerVersion = 3;  // log directories, of 3.7-IV2
+constexpr int16_t kPartitionChangeVersion = 0;
+constexpr int16_t kPartitionChangeWithElrVersion = 2;
+constexpr int16_t kPlaintext = 0;
+constexpr size_t kOffsetDigits = 20;
+constexpr int64_t kReplayChunkBytes = int64_t{4} << 20;
+
+template <typename Record>
+std::string EncodeControlValue(const Record& record, int16_t version) {
+  std::string value(record.EncodedSize(version), '\0');
+  wire::Writer writer(value.data(), value.size());
+  record.Encode(writer, version);
+  return value;
+}
+
+absl::Status Refused() {
+  return absl::UnavailableError("the metadata log is not writable; see earlier errors");
+}
+
+}  // namespace
+
+absl::Status MetadataStore::Write(const std::vector<std::string>& records, bool is_control) {
+  enum class Outcome { kPending, kDurable, kFailed };
+  const auto outcome = std::make_shared<std::atomic<Outcome>>(Outcome::kPending);
+  {
+    MutexLock lock(mutex_);
+    if (failed_ || closed_) return Refused();
+    Enqueue(records, is_control, [this, outcome](bool failed) {
+      outcome->store(failed ? Outcome::kFailed : Outcome::kDurable, std::memory_order_release);
+      // A handler may be the one who applies: our own look then finds nothing to do.
+      WakeWriters();
+    });
+  }
+  AppendQueued();
+  for (;;) {
+    uint64_t seen = 0;
+    {
+      MutexLock lock(wakeup_mutex_);
+      seen = wakeup_count_;
+    }
+    // Before the handlers run nobody takes the continuation: apply it here.
+    ApplySettled();
+    switch (outcome->load(std::memory_order_acquire)) {
+      case Outcome::kDurable:
+        return absl::OkStatus();
+      case Outcome::kFailed:
+        return Refused();
+      case Outcome::kPending:
+        break;
+    }
+    MutexLock lock(wakeup_mutex_);
+    if (wakeup_count_ == seen) wakeup_.Wait(wakeup_mutex_);
+  }
+}
+
+absl::StatusOr<int64_t> MetadataStore::ReplaySnapshot(MetadataReplayer& replayer) {
+  // The log's beginning may be gone; then a snapshot stands for it.
+  const int64_t log_start = log_->log_start_offset();
+  if (log_start == 0) return 0;
+  FileSystem& file_system = *options_.file_system;
+  GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system.List(log_->path()));
+  // "<end offset, 20 digits>-<epoch, 10 digits>.checkpoint": the last is the newest.
+  for (auto name = names.rbegin(); name != names.rend(); ++name) {
+    const absl::string_view digits = absl::string_view(*name).substr(0, kOffsetDigits);
+    int64_t end_offset = -1;
+    if (!absl::EndsWith(*name, ".checkpoint") || !absl::SimpleAtoi(digits, &end_offset)) continue;
+    if (end_offset < log_start || end_offset > log_->log_end_offset()) continue;
+    GYRE_ASSIGN_OR_RETURN(const std::string bytes,
+                          file_system.ReadFile(absl::StrCat(log_->path(), "/", *name)));
+    GYRE_RETURN_IF_ERROR(replayer.Apply(bytes), *name);
+    return end_offset;
+  }
+  return absl::DataLossError(
+      absl::StrCat("starts at offset ", log_start, ", and no snapshot holds what was before"));
+}
+
+absl::Status MetadataStore::Replay() {
+  MetadataReplayer replayer;
+  const int64_t end = log_->log_end_offset();
+  GYRE_ASSIGN_OR_RETURN(const int64_t start, ReplaySnapshot(replayer));
+  std::string bytes;
+  for (int64_t offset = start; offset < end;) {
+    const ReadResult read = log_->Read(offset, kReplayChunkBytes, end, true);
+    if (read.error != ErrorCode::kNone || read.slice.size_bytes == 0) {
+      return absl::DataLossError(absl::StrCat("cannot be read at offset ", offset));
+    }
+    bytes.resize(static_cast<size_t>(read.slice.size_bytes));
+    GYRE_RETURN_IF_ERROR(
+        read.slice.file->ReadExactly(read.slice.position, bytes.data(), bytes.size()));
+    GYRE_RETURN_IF_ERROR(replayer.Apply(bytes));
+    offset = read.next_offset;
+  }
+  std::shared_ptr<const MetadataImage> image = replayer.Finish();
+  removed_topic_ids_ = replayer.removed_topic_ids();
+  epoch_ = std::max(replayer.last_epoch(), log_->latest_leader_epoch());
+  MutexLock lock(mutex_);
+  applied_ = image;
+  tentative_ = std::move(image);
+  next_offset_ = end;
+  return absl::OkStatus();
+}
+
+absl::Status MetadataStore::WriteLeaderChange() {
+  proto::LeaderChangeMessage message;
+  message.leader_id = options_.config->node_id;
+  message.voters.push_back({.voter_id = options_.config->node_id});
+  message.granting_voters.push_back({.voter_id = options_.config->node_id});
+  return Write({EncodeControlValue(message, kLeaderChangeVersion)}, true);
+}
+
+absl::Status MetadataStore::WriteBootstrapRecords() {
+  std::vector<std::string> records;
+  proto::BeginTransactionRecord begin;
+  begin.name = "Bootstrap records";
+  records.push_back(EncodeMetadataRecord(begin, 0));
+  for (const SupportedFeature& feature : kSupportedFeatures) {
+    if (feature.initial_level == 0) continue;
+    proto::FeatureLevelRecord record;
+    record.name = feature.name;
+    record.feature_level = feature.initial_level;
+    records.push_back(EncodeMetadataRecord(record, 0));
+  }
+  records.push_back(EncodeMetadataRecord(proto::EndTransactionRecord(), 0));
+  return Write(records, false);
+}
+
+// Kafka stops with its partitions led by nobody; who opens the directory leads
+// those of which no other replica may know more. After an unclean stop each of
+// them gets a new leader epoch.
+bool MetadataStore::MustLeadAnew(const PartitionImage& partition) const {
+  const int32_t node_id = options_.config->node_id;
+  const bool is_only_replica =
+      partition.replicas.size() == 1 && partition.replicas.front() == node_id;
+  if (!is_only_replica && !absl::c_linear_search(partition.isr, node_id)) return false;
+  return options_.unclean_start || partition.leader == kNoLeader;
+}
+
+absl::Status MetadataStore::TakeLeadership() {
+  std::shared_ptr<const MetadataImage> image;
+  {
+    MutexLock lock(mutex_);
+    image = tentative_;
+  }
+  std::vector<std::string> records;
+  for (const MetadataImage::TopicPtr& topic : image->Topics()) {
+    for (size_t i = 0; i < topic->partitions.size(); ++i) {
+      const PartitionImage& partition = topic->partitions[i];
+      if (!MustLeadAnew(partition)) continue;
+      proto::PartitionChangeRecord change;
+      change.partition_id = static_cast<int32_t>(i);
+      change.topic_id = topic->id;
+      change.leader = options_.config->node_id;
+      if (!absl::c_linear_search(partition.isr, change.leader)) {
+        change.isr = {change.leader};
+        ++leadership_changes_.isr_expands;
+        if (!partition.isr.empty()) ++leadership_changes_.isr_shrinks;
+        if (!absl::c_linear_search(partition.eligible_leader_replicas, change.leader)) {
+          ++leadership_changes_.unclean_elections;
+        }
+      }
+      // A replica that is in sync is not "eligible" beside it.
+      const bool has_elr =
+          !partition.eligible_leader_replicas.empty() || !partition.last_known_elr.empty();
+      if (has_elr) {
+        change.eligible_leader_replicas.emplace();
+        change.last_known_elr.emplace();
+      }
+      records.push_back(EncodeMetadataRecord(
+          change, has_elr ? kPartitionChangeWithElrVersion : kPartitionChangeVersion));
+      if (records.size() < TopicPlanner::kMaxRecords) continue;
+      GYRE_RETURN_IF_ERROR(Write(std::exchange(records, {}), false));
+    }
+  }
+  return records.empty() ? absl::OkStatus() : Write(records, false);
+}
+
+absl::Status MetadataStore::MendConfigs() {
+  std::shared_ptr<const MetadataImage> image;
+  {
+    MutexLock lock(mutex_);
+    image = tentative_;
+  }
+  std::vector<std::string> records;
+  for (const MetadataImage::TopicPtr& topic : image->Topics()) {
+    for (const auto& [name, value] : topic->configs) {
+      if (ValidateTopicConfig(name, value).ok()) continue;
+      if (!ValidateStoredTopicConfig(name, value).ok()) continue;
+      const std::string mended = absl::StrJoin(SplitConfigList(value), ",");
+      proto::ConfigRecord config;
+      config.resource_type = kTopicResource;
+      config.resource_name = topic->name;
+      config.name = name;
+      config.value = absl::string_view(mended);
+      records.push_back(EncodeMetadataRecord(config, 0));
+      if (records.size() < TopicPlanner::kMaxRecords) continue;
+      GYRE_RETURN_IF_ERROR(Write(std::exchange(records, {}), false));
+    }
+  }
+  return records.empty() ? absl::OkStatus() : Write(records, false);
+}
+
+absl::Status MetadataStore::Open(LogRef log) {
+  log_ = std::move(log);
+  if (log_->is_offline()) return Annotate(log_->offline_reason(), "metadata log");
+  GYRE_RETURN_IF_ERROR(Replay(), "metadata log");
+  std::shared_ptr<const MetadataImage> image;
+  {
+    MutexLock lock(mutex_);
+    image = tentative_;
+  }
+  options_.replicas->SetTopicDefaults(TopicDefaults(*options_.config, *image));
+  options_.replicas->RemoveStrayLogs(*image, removed_topic_ids_);
+  ++epoch_;
+  GYRE_RETURN_IF_ERROR(log_->StartLeaderEpoch(epoch_), "metadata log");
+  GYRE_RETURN_IF_ERROR(WriteLeaderChange());
+  if (image->features().empty()) GYRE_RETURN_IF_ERROR(WriteBootstrapRecords());
+  GYRE_RETURN_IF_ERROR(TakeLeadership());
+  GYRE_RETURN_IF_ERROR(MendConfigs());
+  // Everything that replay found; what was written since was applied already.
+  {
+    MutexLock lock(mutex_);
+    image = tentative_;
+  }
+  options_.replicas->Apply({}, image->Topics());
+  options_.cache->Publish(std::move(image));
+  return absl::OkStatus();
+}
+
+absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints) {
+  const int32_t node_id = options_.config->node_id;
+  proto::RegisterControllerRecord controller;
+  proto::RegisterBrokerRecord broker;
+  {
+    MutexLock lock(mutex_);
+    controller.incarnation_id = RandomUuid(*options_.random);
+    broker.incarnation_id = RandomUuid(*options_.random);
+  }
+  controller.controller_id = node_id;
+  broker.broker_id = node_id;
+  broker.rack.reset();
+  broker.log_dirs.push_back(options_.directory_id);
+  // The controller is reached through the broker, so its listener is the first.
+  if (!endpoints.empty()) {
+    controller.end_points.push_back({.name = "CONTROLLER",
+                                     .host = endpoints.front().host,
+                                     .port = endpoints.front().port,
+                                     .security_protocol = kPlaintext});
+  }
+  for (const BrokerEndpointImage& endpoint : endpoints) {
+    broker.end_points.push_back({.name = endpoint.name,
+                                 .host = endpoint.host,
+                                 .port = endpoint.port,
+                                 .security_protocol = endpoint.security_protocol});
+  }
+  for (const SupportedFeature& feature : kSupportedFeatures) {
+    controller.features.push_back({.name = feature.name,
+                                   .min_supported_version = feature.min_level,
+                                   .max_supported_version = feature.max_level});
+    broker.features.push_back({.name = feature.name,
+                               .min_supported_version = feature.min_level,
+                               .max_supported_version = feature.max_level});
+  }
+  GYRE_RETURN_IF_ERROR(Write({EncodeMetadataRecord(controller, 0)}, false));
+  {
+    MutexLock lock(mutex_);
+    if (failed_ || closed_) return Refused();
+    // The broker's epoch is the offset of the record that registers it.
+    broker_epoch_ = next_offset_;
+    broker.broker_epoch = broker_epoch_;
+    Enqueue({EncodeMetadataRecord(broker, kRegisterBrokerVersion)}, false, nullptr);
+  }
+  proto::BrokerRegistrationChangeRecord unfence;
+  unfence.broker_id = node_id;
+  unfence.broker_epoch = broker_epoch_;
+  unfence.fenced = -1;
+  return Write({EncodeMetadataRecord(unfence, 0)}, false);
+}
+
+absl::Status MetadataStore::Close() {
+  absl::Status written;
+  if (broker_epoch_ >= 0) {
+    proto::BrokerRegistrationChangeRecord fence;
+    fence.broker_id = options_.config->node_id;
+    fence.broker_epoch = broker_epoch_;
+    fence.fenced = 1;
+    written = Write({EncodeMetadataRecord(fence, 0)}, false);
+  }
+  MutexLock lock(mutex_);
+  closed_ = true;
+  return written;
+}
+
+}  // namespace gyre

@@ -1,0 +1,85 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "metadata_image",
+    srcs = ["metadata_image.cc"],
+    hdrs = ["metadata_image.h"],
+    deps = [
+        ":metadata_record",
+        ":topic_name",
+        "//engine/base:uuid",
+        "//engine/broker/config:topic_config",
+        "//proto:metadata_records",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "metadata_record",
+    srcs = ["metadata_record.cc"],
+    hdrs = ["metadata_record.h"],
+    deps = [
+        "//proto/wire:codec",
+        "//proto/wire:varint",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "metadata_cache",
+    hdrs = ["metadata_cache.h"],
+    deps = [
+        ":metadata_image",
+        "//engine/concurrent:mutex",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "metadata_replayer",
+    srcs = ["metadata_replayer.cc"],
+    hdrs = ["metadata_replayer.h"],
+    deps = [
+        ":metadata_image",
+        ":metadata_record",
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//engine/record",
+        "//engine/record:record_batch",
+        "//proto:metadata_records",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "features",
+    hdrs = ["features.h"],
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "topic_name",
+    srcs = ["topic_name.cc"],
+    hdrs = ["topic_name.h"],
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "topic_defaults",
+    srcs = ["topic_defaults.cc"],
+    hdrs = ["topic_defaults.h"],
+    deps = [
+        ":metadata_image",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/config:topic_config",
+        "//tools/third_party:absl",
+    ],
+)

@@ -1,0 +1,81 @@
+// Tells, at each scrape, how the cluster, its partitions and the data directory are, and what
+// each topic's requests came to: from the broker's state at that moment, under the names that
+// jmx_exporter's usual rules give Kafka's metrics.
+//
+// Topics have series of their own as long as their partitions are not too many
+// (BrokerConfig::metrics_max_partitions); beyond that the topics that were never used have none,
+// then the last ones by name. A topic that had requests and series keeps the series until it is
+// deleted.
+//
+// Threads: the scraping thread, one at a time; it takes the locks of what it reads for a look-up
+// or a few loads each.
+// Borrows: all of it.
+#ifndef GYRE_ENGINE_BROKER_METRICS_BROKER_COLLECTOR_H_
+#define GYRE_ENGINE_BROKER_METRICS_BROKER_COLLECTOR_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "engine/base/uuid.h"
+#include "engine/broker/config/broker_config.h"
+#include "engine/broker/controller/metadata_store.h"
+#include "engine/broker/metadata/metadata_cache.h"
+#include "engine/broker/partitions/partition.h"
+#include "engine/broker/partitions/replica_manager.h"
+#include "engine/metrics/exposition.h"
+#include "engine/storage/directory/data_directory.h"
+
+namespace gyre {
+
+class BrokerCollector final : public MetricCollector {
+ public:
+  BrokerCollector(const BrokerConfig& config, const DataDirectory& directory,
+                  const MetadataCache& metadata, const MetadataStore& store,
+                  const ReplicaManager& replicas)
+      : config_(config),
+        directory_(directory),
+        metadata_(metadata),
+        store_(store),
+        replicas_(replicas) {}
+
+  void Collect(MetricSink& sink) override;
+
+ private:
+  struct PartitionView {
+    int32_t index = 0;
+    const PartitionImage* image = nullptr;
+    PartitionRef partition;  // null: not here
+    bool is_led_here = false;
+    // Replicas that acks=all needs in sync; never more than there are.
+    size_t min_isr = 1;
+  };
+  struct TopicView {
+    MetadataImage::TopicPtr topic;
+    std::vector<PartitionView> partitions;
+    bool was_used = false;
+  };
+
+  std::vector<TopicView> Look(const MetadataImage& image) const;
+  void CollectCluster(const MetadataImage& image, const std::vector<TopicView>& topics,
+                      MetricSink& sink) const;
+  void CollectReplicas(const std::vector<TopicView>& topics, MetricSink& sink) const;
+  void CollectDirectory(MetricSink& sink) const;
+  // Removes the topics that get no series of their own; returns how many.
+  size_t LeaveOut(std::vector<TopicView>* topics);
+  static void CollectTopic(const TopicView& topic, MetricSink& sink);
+  static void CollectPartition(const std::string& labels, const PartitionView& view,
+                               MetricSink& sink);
+
+  const BrokerConfig& config_;
+  const DataDirectory& directory_;
+  const MetadataCache& metadata_;
+  const MetadataStore& store_;
+  const ReplicaManager& replicas_;
+  absl::flat_hash_set<Uuid> told_;  // topics that have series
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_METRICS_BROKER_COLLECTOR_H_

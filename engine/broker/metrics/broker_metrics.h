@@ -1,0 +1,120 @@
+// What a broker counts of the requests it answers: records and bytes in and out, and
+// errors by api and code, under the names that Kafka's have in Prometheus' form. Counters
+// here are sums over all topics; each partition has counts of its own beside them
+// (partition_counts.h), which the broker's collector tells by topic.
+//
+// Threads: any, on the thread's own cells; Register one thread, before the first request.
+#ifndef GYRE_ENGINE_BROKER_METRICS_BROKER_METRICS_H_
+#define GYRE_ENGINE_BROKER_METRICS_BROKER_METRICS_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "engine/broker/partitions/partition_counts.h"
+#include "engine/concurrent/mutex.h"
+#include "engine/metrics/counter.h"
+#include "engine/metrics/metric_registry.h"
+#include "proto/wire/api_key.h"
+#include "proto/wire/error_code.h"
+
+namespace gyre {
+
+struct TopicMetrics {
+  // One partition's part of a Produce or Fetch request, which Kafka counts as a request. `own`: the
+  // partition's counts; null when it is not here.
+  void CountProduce(PartitionCounts* own, ErrorCode error, int64_t records, int64_t bytes);
+  void CountFetch(PartitionCounts* own, ErrorCode error, int64_t bytes);
+
+  Counter messages_in;
+  Counter bytes_in;
+  Counter bytes_out;
+  Counter bytes_rejected;
+  Counter produce_requests;
+  Counter failed_produce_requests;
+  Counter fetch_requests;
+  Counter failed_fetch_requests;
+};
+
+// The names of those counters, for all topics and for one.
+struct TopicCounter {
+  absl::string_view name;  // without what all have in common
+  absl::string_view help;
+  Counter TopicMetrics::* of_all;
+  std::atomic<int64_t> PartitionCounts::* of_partition;
+
+  std::string MetricName() const;
+};
+inline constexpr TopicCounter kTopicCounters[] = {
+    {"messagesin", "Records that were appended; without a label, of all topics.",
+     &TopicMetrics::messages_in, &PartitionCounts::messages_in},
+    {"bytesin", "Bytes of batches that were appended; without a label, of all topics.",
+     &TopicMetrics::bytes_in, &PartitionCounts::bytes_in},
+    {"bytesout", "Bytes of records in answers to Fetch; without a label, of all topics.",
+     &TopicMetrics::bytes_out, &PartitionCounts::bytes_out},
+    {"bytesrejected", "Bytes of batches that were larger than max.message.bytes.",
+     &TopicMetrics::bytes_rejected, &PartitionCounts::bytes_rejected},
+    {"totalproducerequests", "Partitions of Produce requests, each as one request.",
+     &TopicMetrics::produce_requests, &PartitionCounts::produce_requests},
+    {"failedproducerequests", "Of these, those that were not appended, whatever the error.",
+     &TopicMetrics::failed_produce_requests, &PartitionCounts::failed_produce_requests},
+    {"totalfetchrequests", "Partitions of Fetch requests, each as one request.",
+     &TopicMetrics::fetch_requests, &PartitionCounts::fetch_requests},
+    {"failedfetchrequests", "Of these, those that were answered with an error.",
+     &TopicMetrics::failed_fetch_requests, &PartitionCounts::failed_fetch_requests},
+};
+
+// Errors by api and code. A series is there from its first error on, so there are no more
+// than there were kinds of errors.
+class ErrorMetrics {
+ public:
+  // Until it is registered nothing is counted.
+  void Register(MetricRegistry& registry);
+  void Count(ApiKey api, ErrorCode code);
+
+ private:
+  static constexpr int kFirstCode = static_cast<int>(ErrorCode::kUnknownServerError);
+  static constexpr int kLastCode = static_cast<int>(ErrorCode::kControllerIdNotRegistered);
+  // The listed ones have no gaps; one more for what is not listed.
+  static constexpr size_t kCodes = kLastCode - kFirstCode + 2;
+
+  struct Series {
+    std::atomic<bool> made{false};  // released after `counter` is set
+    Counter counter;
+  };
+  void Make(ApiKey api, ErrorCode code, Series& series);
+
+  MetricRegistry* registry_ = nullptr;
+  std::unique_ptr<Series[]> series_;  // [api * kCodes + code]
+  Mutex mutex_;                       // over the first errors of a kind
+};
+
+struct BrokerMetrics {
+  void Register(MetricRegistry& registry);
+
+  TopicMetrics topics;
+  ErrorMetrics errors;
+};
+
+// Calls `visit` for each error code of a response, by the names that its fields have in
+// Kafka's schemas.
+template <typename Message, typename Visitor>
+void ForEachErrorCode(const Message& message, const Visitor& visit) {
+  if constexpr (requires { ErrorCode(message.error_code); }) visit(message.error_code);
+  const auto each = [&visit](const auto& items) {
+    for (const auto& item : items) ForEachErrorCode(item, visit);
+  };
+  if constexpr (requires { message.topics.begin(); }) each(message.topics);
+  if constexpr (requires { message.responses.begin(); }) each(message.responses);
+  if constexpr (requires { message.partitions.begin(); }) each(message.partitions);
+  if constexpr (requires { message.partition_responses.begin(); })
+    each(message.partition_responses);
+  if constexpr (requires { message.coordinators.begin(); }) each(message.coordinators);
+}
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_METRICS_BROKER_METRICS_H_

@@ -1,0 +1,61 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "partition",
+    srcs = ["partition.cc"],
+    hdrs = ["partition.h"],
+    deps = [
+        ":partition_counts",
+        "//engine/base:ref_ptr",
+        "//engine/base:uuid",
+        "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/storage:log_manager",
+        "//engine/storage/directory:topic_partition",
+        "//engine/storage/log:partition_log",
+        "//proto/wire:error_code",
+    ],
+)
+
+gyre_cc_library(
+    name = "partition_counts",
+    hdrs = ["partition_counts.h"],
+)
+
+gyre_cc_library(
+    name = "replica_manager",
+    srcs = ["replica_manager.cc"],
+    hdrs = ["replica_manager.h"],
+    deps = [
+        ":partition",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/config:log_settings",
+        "//engine/broker/config:topic_config",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:topic_name",
+        "//engine/concurrent:mutex",
+        "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/storage:log_manager",
+        "//engine/storage/log:partition_log",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "storage_health",
+    srcs = ["storage_health.cc"],
+    hdrs = ["storage_health.h"],
+    deps = [
+        ":replica_manager",
+        "//engine/storage:log_manager",
+        "//engine/storage/directory:data_directory",
+        "//tools/third_party:absl",
+    ],
+)

@@ -1,0 +1,76 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "host_names",
+    srcs = ["host_names.cc"],
+    hdrs = ["host_names.h"],
+    deps = [
+        "//engine/base:clock",
+        "//engine/concurrent:mutex",
+        "//engine/network:endpoint",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "lost_connections",
+    hdrs = ["lost_connections.h"],
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "channel",
+    srcs = ["channel.cc"],
+    hdrs = ["channel.h"],
+    deps = [
+        ":client_options",
+        ":lost_connections",
+        "//engine/base:clock",
+        "//engine/network:connector",
+        "//proto:frame",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "cluster",
+    srcs = ["cluster.cc"],
+    hdrs = ["cluster.h"],
+    deps = [
+        ":host_names",
+        "//engine/base:status_macros",
+        "//engine/network:endpoint",
+        "//proto:api_versions",
+        "//proto:metadata",
+        "//proto/wire:api_key",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "sync_client",
+    srcs = ["sync_client.cc"],
+    hdrs = ["sync_client.h"],
+    deps = [
+        ":client_options",
+        "//engine/base:clock",
+        "//engine/base:status_macros",
+        "//engine/network:connector",
+        "//engine/network:frame_decoder",
+        "//proto:frame",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "client_options",
+    hdrs = ["client_options.h"],
+)

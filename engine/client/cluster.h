@@ -1,0 +1,58 @@
+// What a client knows of a Kafka cluster: the versions to speak, the brokers, and who
+// leads the partitions of its topic.
+//
+// Threads: a value; each thread keeps its own.
+#ifndef GYRE_ENGINE_CLIENT_CLUSTER_H_
+#define GYRE_ENGINE_CLIENT_CLUSTER_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "engine/client/host_names.h"
+#include "engine/network/endpoint.h"
+#include "proto/api_versions.h"
+#include "proto/metadata.h"
+#include "proto/wire/api_key.h"
+
+namespace gyre {
+
+// The versions of one API that a client can speak.
+struct SpokenApi {
+  ApiKey key;
+  int16_t min_version;
+  int16_t max_version;
+  bool required;  // the client cannot work without this API
+};
+
+struct Cluster {
+  std::map<ApiKey, int16_t> versions;  // of the APIs that client and broker share
+  std::map<int32_t, SocketAddress> nodes;
+  std::vector<int32_t> leaders;  // by partition; -1: nobody
+
+  int16_t VersionOf(ApiKey key) const { return versions.at(key); }
+  bool Offers(ApiKey key) const { return versions.contains(key); }
+  // nullptr: no leader, or one that Metadata did not list.
+  const SocketAddress* LeaderOf(int32_t partition) const;
+};
+
+// Picks the highest version that both know. UNIMPLEMENTED names an api that is missing
+// and that a client cannot do without.
+absl::Status ChooseVersions(const proto::ApiVersionsResponse& response,
+                            absl::Span<const SpokenApi> apis, Cluster* cluster);
+
+// Takes over the brokers, by addresses that `hosts` knows or finds meanwhile, and the
+// leaders of `topic`. Never waits. UNAVAILABLE: ask again; NOT_FOUND: the topic is not there;
+// else the broker's refusal.
+absl::Status ApplyMetadata(const proto::MetadataResponse& response, absl::string_view topic,
+                           HostNames& hosts, Cluster* cluster);
+
+proto::MetadataRequest MakeMetadataRequest(absl::string_view topic);
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_CLIENT_CLUSTER_H_

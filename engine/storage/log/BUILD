@@ -1,0 +1,83 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//engine/storage:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "partition_log",
+    srcs = [
+        "partition_log.cc",
+        "partition_log_open.cc",
+        "partition_log_read.cc",
+    ],
+    hdrs = ["partition_log.h"],
+    deps = [
+        ":append_queue",
+        ":append_request",
+        ":flusher",
+        ":log_config",
+        "//engine/base:clock",
+        "//engine/base:endian",
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//engine/concurrent:continuation",
+        "//engine/concurrent:mutex",
+        "//engine/fs:file_error",
+        "//engine/fs:file_slice",
+        "//engine/fs:file_system",
+        "//engine/record:compression",
+        "//engine/record:legacy_message",
+        "//engine/record:record_scanner",
+        "//engine/storage/directory:topic_partition",
+        "//engine/storage/index:aborted_transactions",
+        "//engine/storage/index:leader_epoch_cache",
+        "//engine/storage/recovery:interrupted_compaction",
+        "//engine/storage/recovery:log_recovery",
+        "//engine/storage/recovery:segment_tail",
+        "//engine/storage/recovery:set_aside",
+        "//engine/storage/recovery:unsynced_tail",
+        "//engine/storage/segment:batch_cursor",
+        "//engine/storage/segment:log_segment",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "append_queue",
+    hdrs = ["append_queue.h"],
+    deps = [":append_request"],
+)
+
+gyre_cc_library(
+    name = "append_request",
+    hdrs = ["append_request.h"],
+    deps = [
+        "//engine/record:record_batch",
+        "//engine/record:validator",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "flusher",
+    srcs = ["flusher.cc"],
+    hdrs = ["flusher.h"],
+    deps = [
+        "//engine/fs:file",
+        "//engine/fs:file_io",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "log_config",
+    hdrs = ["log_config.h"],
+)

@@ -1,0 +1,80 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//engine/storage:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "log_recovery",
+    srcs = ["log_recovery.cc"],
+    hdrs = ["log_recovery.h"],
+    deps = [
+        "//engine/base:crc32c",
+        "//engine/base:status_macros",
+        "//engine/fs:file",
+        "//engine/record:legacy_message",
+        "//engine/record:record_batch",
+        "//engine/storage/index:leader_epoch_cache",
+        "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "segment_tail",
+    srcs = ["segment_tail.cc"],
+    hdrs = ["segment_tail.h"],
+    deps = [
+        "//engine/storage/index:time_index",
+        "//engine/storage/segment:batch_cursor",
+        "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "set_aside",
+    srcs = ["set_aside.cc"],
+    hdrs = ["set_aside.h"],
+    deps = [
+        "//engine/base:status_macros",
+        "//engine/fs:file",
+        "//engine/fs:file_system",
+        "//engine/record:legacy_message",
+        "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "unsynced_tail",
+    srcs = ["unsynced_tail.cc"],
+    hdrs = ["unsynced_tail.h"],
+    deps = [
+        "//engine/base:status_macros",
+        "//engine/fs:file",
+        "//engine/fs:file_system",
+        "//engine/storage/segment:batch_cursor",
+        "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "interrupted_compaction",
+    srcs = ["interrupted_compaction.cc"],
+    hdrs = ["interrupted_compaction.h"],
+    deps = [
+        ":log_recovery",
+        "//engine/base:status_macros",
+        "//engine/fs:file_system",
+        "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)

@@ -1,0 +1,124 @@
+#include "engine/storage/recovery/log_recovery.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/crc32c.h"
+#include "engine/base/status_macros.h"
+#include "engine/record/legacy_message.h"
+
+namespace gyre {
+namespace {
+
+constexpr int64_t kWindowBytes = 1 << 20;
+
+// A window that moves forward over the file.
+class Window {
+ public:
+  Window(const File& file, int64_t file_bytes)
+      : file_(file), file_bytes_(file_bytes), bytes_(new char[kWindowBytes]) {}
+
+  // At least `size_bytes` (at most kWindowBytes) at `position`; they exist.
+  absl::StatusOr<const char*> At(int64_t position, int64_t size_bytes) {
+    if (position < start_ || position + size_bytes > start_ + held_bytes_) {
+      const int64_t wanted = std::min(kWindowBytes, file_bytes_ - position);
+      held_bytes_ = 0;
+      GYRE_RETURN_IF_ERROR(file_.ReadExactly(position, bytes_.get(), static_cast<size_t>(wanted)));
+      start_ = position;
+      held_bytes_ = wanted;
+    }
+    return bytes_.get() + (position - start_);
+  }
+
+ private:
+  const File& file_;
+  const int64_t file_bytes_;
+  const std::unique_ptr<char[]> bytes_;
+  int64_t start_ = 0;
+  int64_t held_bytes_ = 0;
+};
+
+// CRC of [position, end), window by window, as `extend` computes it.
+absl::StatusOr<uint32_t> CrcOf(Window& window, int64_t position, int64_t end,
+                               uint32_t (*extend)(uint32_t crc, absl::string_view bytes)) {
+  uint32_t crc = 0;
+  while (position < end) {
+    const int64_t step = std::min(kWindowBytes, end - position);
+    GYRE_ASSIGN_OR_RETURN(const char* bytes, window.At(position, step));
+    crc = extend(crc, absl::string_view(bytes, static_cast<size_t>(step)));
+    position += step;
+  }
+  return crc;
+}
+
+uint32_t ExtendBatchCrc(uint32_t crc, absl::string_view bytes) {
+  return ExtendCrc32c(crc, bytes.data(), bytes.size());
+}
+
+// Copies the header of the batch (or makes that of the older message) that begins at `bytes`.
+// Judges the header alone: the size may lie beyond the file. Returns what is wrong, or "".
+absl::string_view ReadHeader(absl::string_view bytes, char (&header)[batch::kHeaderBytes]) {
+  if (bytes.size() < legacy::kMinBytes) return BatchShapeName(BatchShape::kTooShort);
+  if (IsLegacyMagic(RecordBatchView(bytes).magic())) {
+    return MakeHeaderOfLegacyMessage(bytes, header) ? "" : "neither a batch nor an older message";
+  }
+  const BatchShape shape = CheckBatchShape(bytes);
+  if (shape != BatchShape::kOk && shape != BatchShape::kIncomplete) return BatchShapeName(shape);
+  std::copy_n(bytes.data(), sizeof header, header);
+  return "";
+}
+
+}  // namespace
+
+absl::StatusOr<SegmentScan> ScanSegment(
+    const File& file, int64_t base_offset,
+    absl::FunctionRef<void(int64_t position, const RecordBatchView& header)> on_batch) {
+  SegmentScan scan;
+  GYRE_ASSIGN_OR_RETURN(scan.file_bytes, file.SizeBytes());
+  scan.end_offset = base_offset;
+  Window window(file, scan.file_bytes);
+  const auto damaged = [&](absl::string_view why) {
+    scan.damage = absl::StrCat(file.path(), " at position ", scan.valid_bytes, ": ", why);
+    return scan;
+  };
+  while (scan.valid_bytes < scan.file_bytes) {
+    const int64_t position = scan.valid_bytes;
+    const int64_t left_bytes = scan.file_bytes - position;
+    const int64_t in_hand = std::min<int64_t>(batch::kHeaderBytes, left_bytes);
+    GYRE_ASSIGN_OR_RETURN(const char* bytes, window.At(position, in_hand));
+    char header[batch::kHeaderBytes];
+    const absl::string_view fault =
+        ReadHeader(absl::string_view(bytes, static_cast<size_t>(in_hand)), header);
+    if (!fault.empty()) return damaged(fault);
+    const RecordBatchView view(header);
+    if (view.base_offset() < scan.end_offset) return damaged("its offset does not rise");
+    if (view.base_offset() - base_offset > INT32_MAX ||
+        view.last_offset() - base_offset > INT32_MAX) {
+      return damaged("its offset is out of the segment's range");
+    }
+    if (view.size_bytes() > left_bytes) return damaged("cut short");
+    const bool is_legacy = IsLegacyMagic(view.magic());
+    GYRE_ASSIGN_OR_RETURN(
+        const uint32_t crc,
+        CrcOf(window,
+              position + static_cast<int64_t>(is_legacy ? batch::kMagicAt : batch::kAttributesAt),
+              position + view.size_bytes(), is_legacy ? &ExtendLegacyCrc : &ExtendBatchCrc));
+    if (crc != view.crc()) return damaged("CRC does not match");
+    on_batch(position, view);
+    scan.valid_bytes += view.size_bytes();
+    scan.end_offset = view.next_offset();
+  }
+  return scan;
+}
+
+absl::StatusOr<SegmentScan> ScanAndIndexSegment(LogSegment& segment, int32_t index_interval_bytes,
+                                                LeaderEpochCache& epochs) {
+  return ScanSegment(*segment.file(), segment.base_offset(),
+                     [&](int64_t position, const RecordBatchView& header) {
+                       segment.IndexBatch(position, header, index_interval_bytes);
+                       epochs.Assign(header.leader_epoch(), header.base_offset());
+                     });
+}
+
+}  // namespace gyre

@@ -1,0 +1,44 @@
+// What a log file really holds: reads it from the start, checks every batch's
+// structure and CRC, and finds the last whole one. For logs that were not closed.
+//
+// Threads: one at a time; no state.
+#ifndef GYRE_ENGINE_STORAGE_RECOVERY_LOG_RECOVERY_H_
+#define GYRE_ENGINE_STORAGE_RECOVERY_LOG_RECOVERY_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/fs/file.h"
+#include "engine/record/record_batch.h"
+#include "engine/storage/index/leader_epoch_cache.h"
+#include "engine/storage/segment/log_segment.h"
+
+namespace gyre {
+
+struct SegmentScan {
+  int64_t valid_bytes = 0;
+  int64_t end_offset = 0;  // after the last whole batch; the base when empty
+  int64_t file_bytes = 0;
+  // What follows valid_bytes, with its position; empty when nothing does.
+  std::string damage;
+};
+
+// Checks the batches of `file` from its start on and hands each, with its position, to `on_batch`.
+// Offsets may leave gaps, as compaction does; they may not fall, nor be below `base_offset`.
+// Messages of magic 0 and 1 are taken as batches (legacy_message.h). Errors are the disk's; damage
+// is a result.
+absl::StatusOr<SegmentScan> ScanSegment(
+    const File& file, int64_t base_offset,
+    absl::FunctionRef<void(int64_t position, const RecordBatchView& header)> on_batch);
+
+// Scans `segment`, whose indexes must be reset, fills them, and adds to `epochs`
+// the epochs it meets.
+absl::StatusOr<SegmentScan> ScanAndIndexSegment(LogSegment& segment, int32_t index_interval_bytes,
+                                                LeaderEpochCache& epochs);
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_RECOVERY_LOG_RECOVERY_H_

@@ -1,0 +1,88 @@
+#include "engine/storage/recovery/set_aside.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+#include "engine/record/legacy_message.h"
+#include "engine/storage/segment/log_segment.h"
+
+namespace gyre {
+namespace {
+
+constexpr int64_t kStepBytes = 1 << 20;
+
+// Whether [from, to) of `file` has room for a record and anything but zeros.
+absl::StatusOr<bool> MightHoldRecords(const File& file, int64_t from, int64_t to) {
+  if (to - from < static_cast<int64_t>(legacy::kMinBytes)) return false;
+  const std::unique_ptr<char[]> step(new char[kStepBytes]);
+  for (int64_t at = from; at < to; at += kStepBytes) {
+    const size_t size_bytes = static_cast<size_t>(std::min(kStepBytes, to - at));
+    GYRE_RETURN_IF_ERROR(file.ReadExactly(at, step.get(), size_bytes));
+    const absl::string_view bytes(step.get(), size_bytes);
+    if (bytes.find_first_not_of('\0') != absl::string_view::npos) return true;
+  }
+  return false;
+}
+
+// A name that is not taken: the same position may have been cut before.
+absl::StatusOr<std::string> FreePath(FileSystem& file_system, const std::string& log_path,
+                                     int64_t position) {
+  const std::string stem = absl::StrCat(log_path, ".", position);
+  std::string path = absl::StrCat(stem, ".aside");
+  for (int number = 2;; ++number) {
+    GYRE_ASSIGN_OR_RETURN(const bool is_taken, file_system.Exists(path));
+    if (!is_taken) return path;
+    path = absl::StrCat(stem, "-", number, ".aside");
+  }
+}
+
+absl::Status Copy(const File& from, int64_t position, int64_t end, File& to) {
+  const std::unique_ptr<char[]> step(new char[kStepBytes]);
+  for (int64_t at = position; at < end; at += kStepBytes) {
+    const size_t size_bytes = static_cast<size_t>(std::min(kStepBytes, end - at));
+    GYRE_RETURN_IF_ERROR(from.ReadExactly(at, step.get(), size_bytes));
+    GYRE_RETURN_IF_ERROR(to.WriteAll(at - position, step.get(), size_bytes));
+  }
+  return to.Sync();
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> SetAsideTail(FileSystem& file_system, File& file, int64_t size_bytes) {
+  GYRE_ASSIGN_OR_RETURN(const int64_t file_bytes, file.SizeBytes());
+  GYRE_ASSIGN_OR_RETURN(const bool is_kept, MightHoldRecords(file, size_bytes, file_bytes));
+  std::string path;
+  if (is_kept) {
+    GYRE_ASSIGN_OR_RETURN(path, FreePath(file_system, file.path(), size_bytes));
+    // Under its name only when it is whole; the next start sweeps up the other.
+    const std::string unfinished = absl::StrCat(path, ".tmp");
+    GYRE_ASSIGN_OR_RETURN(const FileRef copy, file_system.Open(unfinished, OpenMode::kCreate));
+    GYRE_RETURN_IF_ERROR(copy->Truncate(0));
+    GYRE_RETURN_IF_ERROR(Copy(file, size_bytes, file_bytes, *copy), "keeping what is cut off");
+    GYRE_RETURN_IF_ERROR(file_system.Rename(unfinished, path));
+    GYRE_RETURN_IF_ERROR(file_system.SyncDirectory(path.substr(0, path.rfind('/'))));
+  }
+  GYRE_RETURN_IF_ERROR(file.Truncate(size_bytes));
+  GYRE_RETURN_IF_ERROR(file.Sync());
+  return path;
+}
+
+absl::StatusOr<std::string> SetAsideSegment(FileSystem& file_system, const std::string& directory,
+                                            int64_t base_offset) {
+  const std::string log_path =
+      absl::StrCat(directory, "/", LogSegment::FileName(base_offset, ".log"));
+  GYRE_ASSIGN_OR_RETURN(const FileRef file, file_system.Open(log_path, OpenMode::kRead));
+  GYRE_ASSIGN_OR_RETURN(const int64_t file_bytes, file->SizeBytes());
+  GYRE_ASSIGN_OR_RETURN(const bool is_kept, MightHoldRecords(*file, 0, file_bytes));
+  std::string path;
+  if (is_kept) {
+    GYRE_ASSIGN_OR_RETURN(path, FreePath(file_system, log_path, 0));
+    GYRE_RETURN_IF_ERROR(file_system.Rename(log_path, path));
+  }
+  GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system, directory, base_offset));
+  return path;
+}
+
+}  // namespace gyre

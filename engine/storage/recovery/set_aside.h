@@ -1,0 +1,33 @@
+// Where the bytes go that a start cuts off a log: into files beside it whose names end in
+// ".aside". No start looks into those, neither Gyre's nor Kafka's; a person may.
+//
+//   <segment file>.<position>.aside      what the segment held from that position on
+//
+// Bytes that cannot hold a record (zeros, less than one) are dropped.
+//
+// Threads: any; no state.
+#ifndef GYRE_ENGINE_STORAGE_RECOVERY_SET_ASIDE_H_
+#define GYRE_ENGINE_STORAGE_RECOVERY_SET_ASIDE_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/fs/file.h"
+#include "engine/fs/file_system.h"
+
+namespace gyre {
+
+// Cuts `file` to `size_bytes`, durably, and keeps what was behind. The path of what is kept; ""
+// when nothing is.
+absl::StatusOr<std::string> SetAsideTail(FileSystem& file_system, File& file, int64_t size_bytes);
+
+// The same for the whole segment with `base_offset` in `directory`, whose indexes are removed. The
+// caller syncs the directory.
+absl::StatusOr<std::string> SetAsideSegment(FileSystem& file_system, const std::string& directory,
+                                            int64_t base_offset);
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_RECOVERY_SET_ASIDE_H_

@@ -1,0 +1,41 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//engine/storage:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "log_segment",
+    srcs = ["log_segment.cc"],
+    hdrs = ["log_segment.h"],
+    deps = [
+        ":batch_cursor",
+        "//engine/base:ref_ptr",
+        "//engine/base:status_macros",
+        "//engine/concurrent:mutex",
+        "//engine/fs:file",
+        "//engine/fs:file_error",
+        "//engine/fs:file_system",
+        "//engine/record:record_batch",
+        "//engine/storage/index:offset_index",
+        "//engine/storage/index:time_index",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "batch_cursor",
+    srcs = ["batch_cursor.cc"],
+    hdrs = ["batch_cursor.h"],
+    deps = [
+        "//engine/fs:file",
+        "//engine/record:legacy_message",
+        "//engine/record:record_batch",
+        "//tools/third_party:absl",
+    ],
+)

@@ -1,0 +1,12 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_test")
+
+gyre_cc_test(
+    name = "host_names_test",
+    deps = [
+        "//engine/client:cluster",
+        "//engine/client:host_names",
+        "//engine/concurrent:mutex",
+        "//proto:metadata",
+        "//tools/third_party:absl",
+    ],
+)
