@@ -28,3 +28,10 @@ new_local_repository(
     build_file = "//tools/third_party:system.BUILD",
     path = "/usr/share/bazel",
 )
+
+# The list of installed packages, for //tools/bazel:header_versions.
+new_local_repository(
+    name = "dpkg",
+    build_file_content = 'exports_files(["status"])',
+    path = "/var/lib/dpkg",
+)

@@ -33,23 +33,34 @@ COPTS = [
     ],
 })
 
-def gyre_cc_library(name, copts = [], **kwargs):
+# These tests run little and compile long, so they are not optimised.
+_UNOPTIMISED = ("tests/unit", "tests/integration", "tests/stress", "tests/crash", "tests/compat")
+
+def _compile(rule, copts, deps, **kwargs):
+    is_unoptimised = native.package_name().startswith(_UNOPTIMISED)
+    all_copts = COPTS + (["-O0"] if is_unoptimised else []) + copts
+
+    # A precompiled header fits only sources that have no options of their own.
+    if not copts:
+        headers = "//tools/bazel:test_headers" if is_unoptimised else "//tools/bazel:headers"
+        all_copts += _if_precompiled(["-include-pch", "$(location %s)" % headers])
+        deps = deps + _if_precompiled([headers])
+    rule(copts = all_copts, deps = deps, **kwargs)
+
+def _if_precompiled(items):
+    return select({"//tools/bazel:precompile": items, "//conditions:default": []})
+
+def gyre_cc_library(name, copts = [], deps = [], **kwargs):
     # Programs and tests are linked statically, so nobody needs a shared library. One for each
     # unit would also lose what --as-needed finds unneeded in a test itself.
-    native.cc_library(name = name, copts = COPTS + copts, linkstatic = True, **kwargs)
+    _compile(native.cc_library, copts, deps, name = name, linkstatic = True, **kwargs)
 
-def gyre_cc_binary(name, copts = [], **kwargs):
-    native.cc_binary(name = name, copts = COPTS + copts, **kwargs)
+def gyre_cc_binary(name, copts = [], deps = [], **kwargs):
+    _compile(native.cc_binary, copts, deps, name = name, **kwargs)
 
 def gyre_cc_test(name, srcs = None, deps = [], copts = [], size = "small", **kwargs):
-    native.cc_test(
-        name = name,
-        srcs = srcs or [name + ".cc"],
-        copts = COPTS + copts,
-        size = size,
-        deps = deps + ["//tools/third_party:gtest_main"],
-        **kwargs
-    )
+    deps = deps + ["//tools/third_party:gtest_main"]
+    _compile(native.cc_test, copts, deps, name = name, srcs = srcs or [name + ".cc"], size = size, **kwargs)
 
 def gyre_cc_fuzz(name, srcs, deps = [], **kwargs):
     native.cc_binary(
