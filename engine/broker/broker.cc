@@ -29,22 +29,6 @@ LogConfig MetadataLogConfig() {
 
 }  // namespace
 
-void Broker::LogEvents::OnSettled(PartitionLog& log) {
-  if (log.topic_partition().topic == kMetadataTopicName) {
-    if (broker_.metadata_store_ != nullptr) broker_.metadata_store_->OnSettled();
-    return;
-  }
-  broker_.replicas_.OnSettled(log);
-}
-
-void Broker::LogEvents::OnOffline(PartitionLog& log) {
-  if (log.topic_partition().topic == kMetadataTopicName) {
-    if (broker_.metadata_store_ != nullptr) broker_.metadata_store_->OnOffline();
-    return;
-  }
-  broker_.replicas_.OnOffline(log);
-}
-
 Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> directory)
     : options_(options),
       config_(options.config),
@@ -120,10 +104,8 @@ absl::Status Broker::OpenLogs() {
   LogManagerOptions options;
   options.default_config = ToLogConfig(EffectiveTopicConfig({}, config_.topic_defaults));
   options.flush_mode = options_.flush_mode;
-  options.always_durable_topic = std::string(kMetadataTopicName);
   options.file_io = options_.file_io;
   options.clock = options_.clock;
-  options.listener = &log_events_;
   options.lane = options_.lane;
   options.recovery_thread_count = options_.recovery_thread_count;
   GYRE_ASSIGN_OR_RETURN(logs_, LogManager::Open(*directory_, options));
@@ -133,6 +115,8 @@ absl::Status Broker::OpenLogs() {
   replicas_.SetLogManager(logs_.get());
   GYRE_RETURN_IF_ERROR(CheckMetadataLogIsThere());
   GYRE_ASSIGN_OR_RETURN(LogRef metadata_log, OpenMetadataLog());
+  // Nobody may hear of a topic that a power cut can take back.
+  metadata_log->SetFlusher(logs_->always_durable_flusher());
   return metadata_store_->Open(std::move(metadata_log));
 }
 

@@ -108,17 +108,6 @@ class Broker {
   const DataDirectory& directory() const { return *directory_; }
 
  private:
-  // Tells the metadata log's events from the partitions'.
-  class LogEvents : public LogListener {
-   public:
-    explicit LogEvents(Broker& broker) : broker_(broker) {}
-    void OnSettled(PartitionLog& log) override;
-    void OnOffline(PartitionLog& log) override;
-
-   private:
-    Broker& broker_;
-  };
-
   Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> directory);
 
   absl::Status OpenLogs();
@@ -130,7 +119,6 @@ class Broker {
   BrokerConfig config_;
   Random random_;
   std::unique_ptr<DataDirectory> directory_;
-  LogEvents log_events_{*this};
   DelayedOperationPurgatory produce_purgatory_;
   DelayedOperationPurgatory fetch_purgatory_;
   MetadataCache metadata_;

@@ -53,14 +53,11 @@ std::string LogManager::DirectoryOf(const TopicPartition& topic_partition) const
   return absl::StrCat(directory_.path(), "/", topic_partition.ToString());
 }
 
-PartitionLogOptions LogManager::MakeLogOptions(const TopicPartition& topic_partition,
-                                               const LogConfig& config) {
+PartitionLogOptions LogManager::MakeLogOptions(const LogConfig& config) {
   PartitionLogOptions options;
   options.file_system = &directory_.file_system();
   options.clock = options_.clock;
-  options.flusher =
-      topic_partition.topic == options_.always_durable_topic ? &always_durable_flusher_ : &flusher_;
-  options.listener = options_.listener;
+  options.flusher = &flusher_;
   options.lane = options_.lane;
   options.config = config;
   return options;
@@ -112,7 +109,7 @@ absl::Status LogManager::OpenAll() {
       opened[i] = PartitionLog::Open(DirectoryOf(partitions[i]), partitions[i], clean,
                                      Lookup(recovery_points, partitions[i], -1),
                                      Lookup(log_starts, partitions[i], 0),
-                                     MakeLogOptions(partitions[i], options_.default_config));
+                                     MakeLogOptions(options_.default_config));
     }
   };
   // Where no thread is to be had, the others have more to do.
@@ -213,8 +210,8 @@ absl::StatusOr<LogRef> LogManager::Create(const TopicPartition& topic_partition,
   // What stands in the way is not ours to remove.
   GYRE_RETURN_IF_ERROR(file_system.CreateDirectory(path),
                        absl::StrCat("partition ", topic_partition.ToString()));
-  absl::StatusOr<LogRef> log = PartitionLog::Create(path, topic_partition, topic_id,
-                                                    MakeLogOptions(topic_partition, config));
+  absl::StatusOr<LogRef> log =
+      PartitionLog::Create(path, topic_partition, topic_id, MakeLogOptions(config));
   absl::Status status = log.status();
   if (status.ok()) status = file_system.SyncDirectory(directory_.path());
   if (!status.ok()) {

@@ -38,12 +38,8 @@ using LogRef = std::shared_ptr<PartitionLog>;
 struct LogManagerOptions {
   LogConfig default_config;
   FlushMode flush_mode = FlushMode::kGroup;
-  // Logs of this topic are flushed as in kGroup, whatever flush_mode says: the
-  // metadata log, whose records are durable before anybody hears of them.
-  std::string always_durable_topic;
   FileIo* file_io = nullptr;         // required: carries out the syncs
   const Clock* clock = nullptr;      // required
-  LogListener* listener = nullptr;   // may be null
   ContinuationLane* lane = nullptr;  // may be null; see PartitionLogOptions
   int recovery_thread_count = 2;     // 0: on the calling thread
 };
@@ -93,6 +89,8 @@ class LogManager {
   absl::Status Close(int64_t broker_epoch);
 
   Flusher& flusher() { return flusher_; }
+  // For a log that needs FlushMode::kGroup whatever flush_mode says (PartitionLog::SetFlusher).
+  Flusher& always_durable_flusher() { return always_durable_flusher_; }
   FlushMode flush_mode() const { return flusher_.mode(); }
   // Logs whose tail was truncated, or whose index was rebuilt, by Open.
   int recovered_log_count() const { return recovered_log_count_; }
@@ -105,8 +103,7 @@ class LogManager {
   // recovery points of those whose name is not among `found`.
   absl::Status FinishDeletions(const std::vector<std::string>& names,
                                const std::set<TopicPartition>& found, OffsetMap* recovery_points);
-  PartitionLogOptions MakeLogOptions(const TopicPartition& topic_partition,
-                                     const LogConfig& config);
+  PartitionLogOptions MakeLogOptions(const LogConfig& config);
   // The log, out of the way under its new name.
   absl::StatusOr<LogRef> Retire(const TopicPartition& topic_partition, absl::string_view suffix);
   absl::Status RemoveFromCheckpoints(const TopicPartition& topic_partition);

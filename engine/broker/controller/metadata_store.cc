@@ -32,7 +32,7 @@ void FailAll(std::vector<Result>& results) {
   }
 }
 
-// The topic is there, but who made it wants to use it.
+// A topic whose partitions could not be made exists, but its creator cannot use it yet.
 void TellUnmade(const ReplicaManager& replicas, std::vector<NewTopicResult>& results) {
   for (NewTopicResult& result : results) {
     if (result.error != ErrorCode::kNone) continue;
@@ -47,16 +47,17 @@ void TellUnmade(const ReplicaManager& replicas, std::vector<NewTopicResult>& res
 }  // namespace
 
 MetadataStore::MetadataStore(const MetadataStoreOptions& options)
-    : options_(options), tentative_(std::make_shared<const MetadataImage>()), applied_(tentative_) {
-  apply_.run = &RunApply;
-  apply_.store = this;
-}
+    : options_(options), tentative_(std::make_shared<const MetadataImage>()) {}
 
 MetadataStore::~MetadataStore() = default;
 
+std::shared_ptr<const MetadataImage> MetadataStore::TentativeImage() const {
+  MutexLock lock(mutex_);
+  return tentative_;
+}
+
 void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_control,
-                            absl::AnyInvocable<void(bool failed)> done) {
-  auto batch = std::make_unique<Batch>();
+                            Journal::Done done) {
   BatchOptions batch_options;
   batch_options.base_offset = 0;
   batch_options.leader_epoch = epoch_;
@@ -74,229 +75,76 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
     const absl::Status applied = delta.Apply(record);
     CHECK(applied.ok()) << "a metadata record of our own does not apply: " << applied;
   }
-  next_offset_ += builder.record_count();
-  batch->bytes = builder.Build();
-  batch->store = this;
-  batch->removed = delta.removed_topics();
-  batch->changed = delta.ChangedTopics();
-  batch->image = delta.Finish(next_offset_ - 1, epoch_);
-  batch->done = std::move(done);
-  batch->append.origin = AppendOrigin::kCoordinator;
-  batch->append.records = batch->bytes;
-  batch->append.leader_epoch = epoch_;
-  batch->append.on_done = &OnAppended;
-  batch->append.context = batch.get();
-  tentative_ = batch->image;
-  batches_.push_back(std::move(batch));
-}
-
-void MetadataStore::AppendQueued() {
-  {
-    MutexLock lock(mutex_);
-    if (appending_) return;
-    appending_ = true;
-  }
-  for (;;) {
-    Batch* batch = nullptr;
-    {
-      MutexLock lock(mutex_);
-      if (failed_ || appended_count_ == batches_.size()) {
-        appending_ = false;
-        return;
-      }
-      batch = batches_[appended_count_++].get();
+  std::vector<MetadataImage::TopicPtr> removed = delta.removed_topics();
+  std::vector<MetadataImage::TopicPtr> changed = delta.ChangedTopics();
+  tentative_ = delta.Finish(journal_->next_offset() + builder.record_count() - 1, epoch_);
+  auto apply = [this, removed = std::move(removed), changed = std::move(changed),
+                image = tentative_, done = std::move(done)](bool settled) mutable {
+    if (settled) {
+      options_.replicas->Apply(removed, changed);
+      options_.cache->Publish(image);
     }
-    log_->Append(&batch->append);
-  }
+    done(settled);
+  };
+  journal_->Add(builder.Build(), std::move(apply));
 }
 
-void MetadataStore::OnAppended(AppendRequest* append) {
-  Batch* batch = static_cast<Batch*>(append->context);
-  MetadataStore* store = batch->store;
-  const bool ok = append->error == ErrorCode::kNone;
-  if (!ok && !store->log_->is_offline()) {
-    // Nothing of it is in the log: a full disk, which may have room again.
-    LOG_EVERY_N(ERROR, 100) << "the metadata log refuses a change: " << append->message;
-    MutexLock lock(store->mutex_);
-    store->failed_ = true;
-  } else if (!ok) {
-    store->Fail(absl::StrCat("appending to the metadata log: ", ErrorCodeName(append->error), " ",
-                             append->message));
-  }
-  {
-    MutexLock lock(store->mutex_);
-    if (ok) batch->end_offset = append->last_offset + 1;
-    batch->append_done = true;
-  }
-  store->RequestApply();
+bool MetadataStore::PrepareForChange() {
+  if (closed_) return false;
+  if (journal_->TryResume()) tentative_ = options_.cache->Current();
+  return !journal_->failed();
 }
 
-void MetadataStore::OnSettled() { RequestApply(); }
-
-void MetadataStore::OnOffline() {
-  Fail("the metadata log went offline");
-  RequestApply();
-}
-
-void MetadataStore::Fail(absl::string_view why) {
-  MutexLock lock(mutex_);
-  if (!failed_) LOG(ERROR) << why << "; topics can no longer be created or deleted";
-  failed_ = true;
-}
-
-void MetadataStore::RequestApply() {
-  if (!apply_posted_.exchange(true, std::memory_order_acq_rel)) options_.lane->Post(&apply_);
-  WakeWriters();
-}
-
-void MetadataStore::WakeWriters() {
-  MutexLock lock(wakeup_mutex_);
-  ++wakeup_count_;
-  wakeup_.NotifyAll();
-}
-
-void MetadataStore::RunApply(Continuation* continuation) {
-  MetadataStore* store = static_cast<ApplyContinuation*>(continuation)->store;
-  // Before looking: what comes after the look posts again.
-  store->apply_posted_.store(false, std::memory_order_release);
-  store->ApplySettled();
-}
-
-std::unique_ptr<MetadataStore::Batch> MetadataStore::TakeFinished(bool* failed) {
-  if (batches_.empty()) return nullptr;
-  Batch& first = *batches_.front();
-  const bool durable = first.end_offset >= 0 && log_->durable_offset() >= first.end_offset;
-  const bool in_the_log = appended_count_ > 0 && !first.append_done;
-  if (!durable && (!failed_ || in_the_log)) return nullptr;
-  // Written before the one that was refused: its sync decides.
-  if (!durable && first.end_offset >= 0 && !log_->is_offline()) return nullptr;
-  *failed = !durable;
-  std::unique_ptr<Batch> batch = std::move(batches_.front());
-  batches_.pop_front();
-  if (appended_count_ > 0) --appended_count_;
-  return batch;
-}
-
-void MetadataStore::ApplySettled() {
+template <typename Plan, typename Done>
+void MetadataStore::Change(Plan plan, bool validate_only, Done done) {
+  Journal::Done refusal;
   {
     MutexLock lock(mutex_);
-    // Whoever is applying looks again before it stops, and will see what made
-    // us come.
-    if (applying_) return;
-    applying_ = true;
-  }
-  for (;;) {
-    bool failed = false;
-    std::unique_ptr<Batch> batch;
-    {
-      MutexLock lock(mutex_);
-      batch = TakeFinished(&failed);
-      if (batch == nullptr) {
-        MaybeRecover();
-        applying_ = false;
-        return;
-      }
+    const bool is_possible = PrepareForChange();
+    TopicPlanner planner(*options_.config, options_.directory_id, *tentative_, *options_.random);
+    auto answer = [results = plan(planner), done = std::move(done)](bool settled) mutable {
+      if (!settled) FailAll(results);
+      done(std::move(results));
+    };
+    if (!is_possible) {
+      refusal = std::move(answer);
+    } else if (validate_only || planner.records().empty()) {
+      // A topic that "exists already" must not be gone after a crash.
+      journal_->AddWaiter(std::move(answer));
+    } else {
+      Enqueue(planner.records(), false, std::move(answer));
     }
-    if (!failed) {
-      options_.replicas->Apply(batch->removed, batch->changed);
-      options_.cache->Publish(batch->image);
-      MutexLock lock(mutex_);
-      applied_ = batch->image;
-    }
-    if (batch->done) batch->done(failed);
   }
-}
-
-void MetadataStore::MaybeRecover() {
-  if (!failed_ || closed_ || !batches_.empty() || log_->is_offline()) return;
-  // All that was built on the refused batch is answered, too.
-  tentative_ = applied_;
-  next_offset_ = log_->log_end_offset();
-  failed_ = false;
-}
-
-bool MetadataStore::AcceptsChanges() const {
-  constexpr int64_t kRecentMs = 60'000;
-  if (log_->is_offline() || !log_->RecentRefusal(kRecentMs).ok()) return false;
-  MutexLock lock(mutex_);
-  return !failed_ && !closed_;
-}
-
-void MetadataStore::RetryUnmadePartitions() {
-  {
-    MutexLock lock(mutex_);
-    if (applying_ || closed_) return;
-    applying_ = true;
-  }
-  options_.replicas->RetryUnmade();
-  {
-    MutexLock lock(mutex_);
-    applying_ = false;
-  }
-  // What came meanwhile left it to us.
-  ApplySettled();
+  if (refusal) return refusal(false);
+  journal_->AppendQueued();
 }
 
 void MetadataStore::CreateTopics(std::vector<NewTopic> topics, bool validate_only,
                                  CreateTopicsDone done) {
-  std::vector<NewTopicResult> results;
-  bool refused = false;
-  {
-    MutexLock lock(mutex_);
-    TopicPlanner planner(*options_.config, options_.directory_id, *tentative_, *options_.random);
-    results = planner.Create(topics);
-    refused = failed_ || closed_;
-    if (!refused && !validate_only && !planner.records().empty()) {
-      Enqueue(planner.records(), false,
-              [this, done = std::move(done), results = std::move(results)](bool failed) mutable {
-                if (failed) FailAll(results);
-                TellUnmade(*options_.replicas, results);
-                done(std::move(results));
-              });
-      done = nullptr;
-    } else if (!refused && !batches_.empty()) {
-      return AnswerAfterQueued(std::move(results), std::move(done));
-    }
-  }
-  if (!done) return AppendQueued();
-  if (refused) FailAll(results);
-  done(std::move(results));
-}
-
-template <typename Result>
-void MetadataStore::AnswerAfterQueued(std::vector<Result> results,
-                                      absl::AnyInvocable<void(std::vector<Result>)> done) {
-  auto& last = batches_.back()->done;
-  last = [before = std::move(last), done = std::move(done),
-          results = std::move(results)](bool failed) mutable {
-    if (before) before(failed);
-    if (failed) FailAll(results);
-    done(std::move(results));
-  };
+  Change([&](TopicPlanner& planner) { return planner.Create(topics); }, validate_only,
+         [this, done = std::move(done)](std::vector<NewTopicResult> results) mutable {
+           TellUnmade(*options_.replicas, results);
+           done(std::move(results));
+         });
 }
 
 void MetadataStore::DeleteTopics(std::vector<TopicSelector> topics, DeleteTopicsDone done) {
-  std::vector<DeleteTopicResult> results;
-  bool refused = false;
-  {
-    MutexLock lock(mutex_);
-    TopicPlanner planner(*options_.config, options_.directory_id, *tentative_, *options_.random);
-    results = planner.Delete(topics);
-    refused = failed_ || closed_;
-    if (!refused && !planner.records().empty()) {
-      Enqueue(planner.records(), false,
-              [done = std::move(done), results = std::move(results)](bool failed) mutable {
-                if (failed) FailAll(results);
-                done(std::move(results));
-              });
-      done = nullptr;
-    } else if (!refused && !batches_.empty()) {
-      return AnswerAfterQueued(std::move(results), std::move(done));
-    }
-  }
-  if (!done) return AppendQueued();
-  if (refused) FailAll(results);
-  done(std::move(results));
+  Change([&](TopicPlanner& planner) { return planner.Delete(topics); }, false, std::move(done));
+}
+
+bool MetadataStore::AcceptsChanges() const {
+  constexpr int64_t kRecentMs = 60'000;
+  if (log_is_offline() || !journal_->log().RecentRefusal(kRecentMs).ok()) return false;
+  MutexLock lock(mutex_);
+  return !closed_;
+}
+
+void MetadataStore::RetryUnmadePartitions() {
+  if (options_.replicas->unmade_count() == 0 || !journal_->idle()) return;
+  // As a callback of the journal, the retry never runs beside the application of a batch.
+  journal_->AddWaiter([this](bool) { options_.replicas->RetryUnmade(); });
+  journal_->AppendQueued();
+  journal_->RunDue();
 }
 
 }  // namespace gyre

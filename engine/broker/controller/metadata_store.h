@@ -1,30 +1,17 @@
-// The controller of a broker that has no other: it validates changes of the
-// cluster, appends Kafka's own KRaft records for each as one batch to the
-// `__cluster_metadata-0` log, and when the batch is durable applies it, in log
-// order, to the partitions of this broker and to the metadata image; only then
-// is the caller told.
+// The controller of a single node. The store plans each change of the cluster as one batch of
+// Kafka's KRaft records for the journal of `__cluster_metadata-0`. Once the batch is durable, the
+// store applies it to this broker's partitions and to the metadata image, and then tells the
+// caller.
 //
-//   validate against the tentative image (every batch appended so far)
-//     -> append -> durable -> apply: partitions, image, `done`
+// A plan is made against the tentative image, which includes the batches that are not durable yet.
 //
-// Nothing waits: the thread that finds nobody appending appends what is queued,
-// log-io says when it is durable, a handler thread applies.
-//
-// Start-up is the exception: Open, Register and Close block, and run on one
-// thread.
-//
-// Threads: CreateTopics and DeleteTopics any; OnSettled and OnOffline log-io or
-// the appending thread.
-// Owns: the operations in progress.
-// Borrows: log, cache, replica manager, lane, clock; they outlive it.
-// Invariant: images are published in log order; after an append or a sync failed
-// nothing more is accepted, since what is on the disk is no longer known.
+// Threads: any, without waiting; but Open, Register and Close block, and run on one thread.
+// Owns: the journal.  Borrows: cache, replica manager, lane, clock; they outlive the store.
+// Invariant: images are published in log order.
 #ifndef GYRE_ENGINE_BROKER_CONTROLLER_METADATA_STORE_H_
 #define GYRE_ENGINE_BROKER_CONTROLLER_METADATA_STORE_H_
 
-#include <atomic>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -39,6 +26,7 @@
 #include "engine/base/uuid.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/journal/journal.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/metadata/metadata_replayer.h"
@@ -46,7 +34,6 @@
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file_system.h"
-#include "engine/storage/log/append_request.h"
 #include "engine/storage/log/partition_log.h"
 
 namespace gyre {
@@ -93,7 +80,7 @@ class MetadataStore : public MetadataController {
   // Whether topics can be created and deleted: nothing failed, was refused for want of space
   // within a minute, or was closed. Any thread.
   bool AcceptsChanges() const ABSL_LOCKS_EXCLUDED(mutex_);
-  bool log_is_offline() const { return log_->is_offline(); }
+  bool log_is_offline() const { return journal_->log().is_offline(); }
 
   // Changes that a start made when it took partitions over.
   struct LeadershipChanges {
@@ -112,53 +99,18 @@ class MetadataStore : public MetadataController {
                     CreateTopicsDone done) override;
   void DeleteTopics(std::vector<TopicSelector> topics, DeleteTopicsDone done) override;
 
-  // From the log's listener.
-  void OnSettled();
-  void OnOffline();
-
  private:
-  // A batch on its way: appended, then durable, then applied.
-  struct Batch {
-    AppendRequest append;
-    std::string bytes;
-    MetadataStore* store = nullptr;
-    std::shared_ptr<const MetadataImage> image;  // with the batch applied
-    std::vector<MetadataImage::TopicPtr> removed;
-    std::vector<MetadataImage::TopicPtr> changed;
-    // `failed`: the batch may or may not be on the disk.
-    absl::AnyInvocable<void(bool failed)> done;
-    // Under mutex_. Until append_done the batch is the log's.
-    bool append_done = false;
-    int64_t end_offset = -1;  // once it was written
-  };
-  struct ApplyContinuation : Continuation {
-    MetadataStore* store = nullptr;
-  };
-
-  // Adds a batch of records (frames) after all others. Precondition: they are
-  // valid against tentative_. `done` may be null.
-  void Enqueue(const std::vector<std::string>& records, bool is_control,
-               absl::AnyInvocable<void(bool failed)> done) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Answers when the batches there are now are durable: what was found may rest
-  // on one of them, and a topic that "exists already" must not be gone after a
-  // crash. Precondition: there is one.
-  template <typename Result>
-  void AnswerAfterQueued(std::vector<Result> results,
-                         absl::AnyInvocable<void(std::vector<Result>)> done)
+  // Adds one batch of records (frames) to the journal. Precondition: the records are valid against
+  // tentative_.
+  void Enqueue(const std::vector<std::string>& records, bool is_control, Journal::Done done)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Appends what is queued unless another thread is doing it.
-  void AppendQueued() ABSL_LOCKS_EXCLUDED(mutex_);
-  static void OnAppended(AppendRequest* append);
-  void RequestApply() ABSL_LOCKS_EXCLUDED(wakeup_mutex_);
-  void WakeWriters() ABSL_LOCKS_EXCLUDED(wakeup_mutex_);
-  static void RunApply(Continuation* continuation);
-  void ApplySettled() ABSL_LOCKS_EXCLUDED(mutex_);
-  // The oldest batch if it is durable or has failed; else null.
-  std::unique_ptr<Batch> TakeFinished(bool* failed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Fail(absl::string_view why) ABSL_LOCKS_EXCLUDED(mutex_);
-  // Once everything that a refused batch took with it is answered, goes on from
-  // what the log holds.
-  void MaybeRecover() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Runs `plan` on a TopicPlanner, writes the planner's records unless `validate_only`, and gives
+  // the plan's results to `done`.
+  template <typename Plan, typename Done>
+  void Change(Plan plan, bool validate_only, Done done) ABSL_LOCKS_EXCLUDED(mutex_);
+  // False when no change is possible now. Forgets the batches that a full disk refused.
+  bool PrepareForChange() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  std::shared_ptr<const MetadataImage> TentativeImage() const ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Enqueues, appends and waits; start-up and shutdown only.
   absl::Status Write(const std::vector<std::string>& records, bool is_control);
@@ -174,31 +126,14 @@ class MetadataStore : public MetadataController {
   absl::Status MendConfigs();
 
   const MetadataStoreOptions options_;
-  LogRef log_;
+  std::shared_ptr<Journal> journal_;
   int32_t epoch_ = 0;
   int64_t broker_epoch_ = -1;
   LeadershipChanges leadership_changes_;
   std::vector<Uuid> removed_topic_ids_;
-  ApplyContinuation apply_;
-  std::atomic<bool> apply_posted_{false};
-
-  // For the thread that starts or stops the store. A lock of its own: whoever
-  // wakes may be log-io, which does not wait for a planner.
-  Mutex wakeup_mutex_;
-  CondVar wakeup_;
-  uint64_t wakeup_count_ ABSL_GUARDED_BY(wakeup_mutex_) = 0;
 
   mutable Mutex mutex_;
   std::shared_ptr<const MetadataImage> tentative_ ABSL_GUARDED_BY(mutex_);
-  // With the last batch that was applied.
-  std::shared_ptr<const MetadataImage> applied_ ABSL_GUARDED_BY(mutex_);
-  int64_t next_offset_ ABSL_GUARDED_BY(mutex_) = 0;
-  // In log order. The first appended_count_ were handed to the log.
-  std::deque<std::unique_ptr<Batch>> batches_ ABSL_GUARDED_BY(mutex_);
-  size_t appended_count_ ABSL_GUARDED_BY(mutex_) = 0;
-  bool appending_ ABSL_GUARDED_BY(mutex_) = false;
-  bool applying_ ABSL_GUARDED_BY(mutex_) = false;
-  bool failed_ ABSL_GUARDED_BY(mutex_) = false;
   bool closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

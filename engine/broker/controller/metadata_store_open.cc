@@ -11,6 +11,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/broker/controller/metadata_store.h"
 #include "engine/broker/controller/topic_planner.h"
+#include "engine/broker/journal/journal_reader.h"
 #include "engine/broker/metadata/features.h"
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/broker/metadata/metadata_replayer.h"
@@ -36,7 +37,6 @@ constexpr int16_t kPartitionChangeVersion = 0;
 constexpr int16_t kPartitionChangeWithElrVersion = 2;
 constexpr int16_t kPlaintext = 0;
 constexpr size_t kOffsetDigits = 20;
-constexpr int64_t kReplayChunkBytes = int64_t{4} << 20;
 
 template <typename Record>
 std::string EncodeControlValue(const Record& record, int16_t version) {
@@ -53,53 +53,31 @@ absl::Status Refused() {
 }  // namespace
 
 absl::Status MetadataStore::Write(const std::vector<std::string>& records, bool is_control) {
-  enum class Outcome { kPending, kDurable, kFailed };
-  const auto outcome = std::make_shared<std::atomic<Outcome>>(Outcome::kPending);
+  bool is_settled = false;
   {
     MutexLock lock(mutex_);
-    if (failed_ || closed_) return Refused();
-    Enqueue(records, is_control, [this, outcome](bool failed) {
-      outcome->store(failed ? Outcome::kFailed : Outcome::kDurable, std::memory_order_release);
-      // A handler may be the one who applies: our own look then finds nothing to do.
-      WakeWriters();
-    });
+    if (!PrepareForChange()) return Refused();
+    Enqueue(records, is_control, [&is_settled](bool settled) { is_settled = settled; });
   }
-  AppendQueued();
-  for (;;) {
-    uint64_t seen = 0;
-    {
-      MutexLock lock(wakeup_mutex_);
-      seen = wakeup_count_;
-    }
-    // Before the handlers run nobody takes the continuation: apply it here.
-    ApplySettled();
-    switch (outcome->load(std::memory_order_acquire)) {
-      case Outcome::kDurable:
-        return absl::OkStatus();
-      case Outcome::kFailed:
-        return Refused();
-      case Outcome::kPending:
-        break;
-    }
-    MutexLock lock(wakeup_mutex_);
-    if (wakeup_count_ == seen) wakeup_.Wait(wakeup_mutex_);
-  }
+  journal_->AwaitAll();
+  return is_settled ? absl::OkStatus() : Refused();
 }
 
 absl::StatusOr<int64_t> MetadataStore::ReplaySnapshot(MetadataReplayer& replayer) {
   // The log's beginning may be gone; then a snapshot stands for it.
-  const int64_t log_start = log_->log_start_offset();
+  const int64_t log_start = journal_->log().log_start_offset();
   if (log_start == 0) return 0;
   FileSystem& file_system = *options_.file_system;
-  GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system.List(log_->path()));
+  GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                        file_system.List(journal_->log().path()));
   // "<end offset, 20 digits>-<epoch, 10 digits>.checkpoint": the last is the newest.
   for (auto name = names.rbegin(); name != names.rend(); ++name) {
     const absl::string_view digits = absl::string_view(*name).substr(0, kOffsetDigits);
     int64_t end_offset = -1;
     if (!absl::EndsWith(*name, ".checkpoint") || !absl::SimpleAtoi(digits, &end_offset)) continue;
-    if (end_offset < log_start || end_offset > log_->log_end_offset()) continue;
+    if (end_offset < log_start || end_offset > journal_->log().log_end_offset()) continue;
     GYRE_ASSIGN_OR_RETURN(const std::string bytes,
-                          file_system.ReadFile(absl::StrCat(log_->path(), "/", *name)));
+                          file_system.ReadFile(absl::StrCat(journal_->log().path(), "/", *name)));
     GYRE_RETURN_IF_ERROR(replayer.Apply(bytes), *name);
     return end_offset;
   }
@@ -109,27 +87,18 @@ absl::StatusOr<int64_t> MetadataStore::ReplaySnapshot(MetadataReplayer& replayer
 
 absl::Status MetadataStore::Replay() {
   MetadataReplayer replayer;
-  const int64_t end = log_->log_end_offset();
   GYRE_ASSIGN_OR_RETURN(const int64_t start, ReplaySnapshot(replayer));
-  std::string bytes;
-  for (int64_t offset = start; offset < end;) {
-    const ReadResult read = log_->Read(offset, kReplayChunkBytes, end, true);
-    if (read.error != ErrorCode::kNone || read.slice.size_bytes == 0) {
-      return absl::DataLossError(absl::StrCat("cannot be read at offset ", offset));
-    }
-    bytes.resize(static_cast<size_t>(read.slice.size_bytes));
-    GYRE_RETURN_IF_ERROR(
-        read.slice.file->ReadExactly(read.slice.position, bytes.data(), bytes.size()));
-    GYRE_RETURN_IF_ERROR(replayer.Apply(bytes));
-    offset = read.next_offset;
+  for (JournalReader reader(journal_->log(), start); !reader.done();) {
+    GYRE_ASSIGN_OR_RETURN(const absl::string_view batches, reader.NextSlice());
+    // Nothing compacts the metadata log, so a gap at its end is a loss.
+    if (batches.empty()) return absl::DataLossError("its last records are missing");
+    GYRE_RETURN_IF_ERROR(replayer.Apply(batches));
   }
   std::shared_ptr<const MetadataImage> image = replayer.Finish();
   removed_topic_ids_ = replayer.removed_topic_ids();
-  epoch_ = std::max(replayer.last_epoch(), log_->latest_leader_epoch());
+  epoch_ = std::max(replayer.last_epoch(), journal_->log().latest_leader_epoch());
   MutexLock lock(mutex_);
-  applied_ = image;
   tentative_ = std::move(image);
-  next_offset_ = end;
   return absl::OkStatus();
 }
 
@@ -169,11 +138,7 @@ bool MetadataStore::MustLeadAnew(const PartitionImage& partition) const {
 }
 
 absl::Status MetadataStore::TakeLeadership() {
-  std::shared_ptr<const MetadataImage> image;
-  {
-    MutexLock lock(mutex_);
-    image = tentative_;
-  }
+  std::shared_ptr<const MetadataImage> image = TentativeImage();
   std::vector<std::string> records;
   for (const MetadataImage::TopicPtr& topic : image->Topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
@@ -208,11 +173,7 @@ absl::Status MetadataStore::TakeLeadership() {
 }
 
 absl::Status MetadataStore::MendConfigs() {
-  std::shared_ptr<const MetadataImage> image;
-  {
-    MutexLock lock(mutex_);
-    image = tentative_;
-  }
+  std::shared_ptr<const MetadataImage> image = TentativeImage();
   std::vector<std::string> records;
   for (const MetadataImage::TopicPtr& topic : image->Topics()) {
     for (const auto& [name, value] : topic->configs) {
@@ -233,27 +194,21 @@ absl::Status MetadataStore::MendConfigs() {
 }
 
 absl::Status MetadataStore::Open(LogRef log) {
-  log_ = std::move(log);
-  if (log_->is_offline()) return Annotate(log_->offline_reason(), "metadata log");
+  journal_ = std::make_shared<Journal>(std::move(log), *options_.lane);
+  if (journal_->log().is_offline())
+    return Annotate(journal_->log().offline_reason(), "metadata log");
   GYRE_RETURN_IF_ERROR(Replay(), "metadata log");
-  std::shared_ptr<const MetadataImage> image;
-  {
-    MutexLock lock(mutex_);
-    image = tentative_;
-  }
+  std::shared_ptr<const MetadataImage> image = TentativeImage();
   options_.replicas->SetTopicDefaults(TopicDefaults(*options_.config, *image));
   options_.replicas->RemoveStrayLogs(*image, removed_topic_ids_);
   ++epoch_;
-  GYRE_RETURN_IF_ERROR(log_->StartLeaderEpoch(epoch_), "metadata log");
+  GYRE_RETURN_IF_ERROR(journal_->log().StartLeaderEpoch(epoch_), "metadata log");
   GYRE_RETURN_IF_ERROR(WriteLeaderChange());
   if (image->features().empty()) GYRE_RETURN_IF_ERROR(WriteBootstrapRecords());
   GYRE_RETURN_IF_ERROR(TakeLeadership());
   GYRE_RETURN_IF_ERROR(MendConfigs());
   // Everything that replay found; what was written since was applied already.
-  {
-    MutexLock lock(mutex_);
-    image = tentative_;
-  }
+  image = TentativeImage();
   options_.replicas->Apply({}, image->Topics());
   options_.cache->Publish(std::move(image));
   return absl::OkStatus();
@@ -296,11 +251,11 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
   GYRE_RETURN_IF_ERROR(Write({EncodeMetadataRecord(controller, 0)}, false));
   {
     MutexLock lock(mutex_);
-    if (failed_ || closed_) return Refused();
+    if (!PrepareForChange()) return Refused();
     // The broker's epoch is the offset of the record that registers it.
-    broker_epoch_ = next_offset_;
+    broker_epoch_ = journal_->next_offset();
     broker.broker_epoch = broker_epoch_;
-    Enqueue({EncodeMetadataRecord(broker, kRegisterBrokerVersion)}, false, nullptr);
+    Enqueue({EncodeMetadataRecord(broker, kRegisterBrokerVersion)}, false, [](bool) {});
   }
   proto::BrokerRegistrationChangeRecord unfence;
   unfence.broker_id = node_id;

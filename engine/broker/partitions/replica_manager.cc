@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/broker/config/log_settings.h"
-#include "engine/broker/metadata/topic_name.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -185,6 +184,7 @@ absl::Status ReplicaManager::ChangePartition(const TopicImage& topic, int32_t in
   if (!partition) {
     absl::StatusOr<LogRef> log = OpenLog({topic.name, index}, topic.id, config);
     if (!log.ok()) return log.status();
+    (*log)->AddListener(this);
     partition = MakeRef<Partition>(config_.node_id, topic.id, *std::move(log), leader_epoch);
   }
   PartitionLog& log = partition->log();
@@ -213,7 +213,7 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
   const absl::flat_hash_set<Uuid> removed(removed_topic_ids.begin(), removed_topic_ids.end());
   for (const LogRef& log : logs_->All()) {
     const TopicPartition& topic_partition = log->topic_partition();
-    if (topic_partition.topic == kMetadataTopicName) continue;
+    if (log->has_listener()) continue;  // A journal has claimed the log.
     if (log->is_missing()) {
       // Of a topic that was removed, or moved away, there is nothing to miss.
       if (HasReplica(image, topic_partition, config_.node_id)) continue;

@@ -42,7 +42,7 @@ class ReplicaManager : public LogListener {
                  DelayedOperationPurgatory& fetch_purgatory);
   ~ReplicaManager() override;
 
-  // Before anything else; the manager opens with this object as its listener.
+  // Must be the first call.
   void SetLogManager(LogManager* logs) { logs_ = logs; }
 
   // Values for topics that have none of their own. Before the first Apply.

@@ -21,6 +21,7 @@ gyre_cc_library(
         ":append_request",
         ":flusher",
         ":log_config",
+        ":log_listener",
         "//engine/base:clock",
         "//engine/base:endian",
         "//engine/base:status_macros",
@@ -80,4 +81,13 @@ gyre_cc_library(
 gyre_cc_library(
     name = "log_config",
     hdrs = ["log_config.h"],
+)
+
+gyre_cc_library(
+    name = "log_listener",
+    hdrs = ["log_listener.h"],
+    deps = [
+        "//engine/concurrent:mutex",
+        "//tools/third_party:absl",
+    ],
 )

@@ -37,8 +37,7 @@ PartitionLog::PartitionLog(std::string path, const TopicPartition& topic_partiti
       topic_id_(topic_id),
       file_system_(*options.file_system),
       clock_(*options.clock),
-      flusher_(*options.flusher),
-      listener_(options.listener),
+      flusher_(options.flusher),
       lane_(options.lane),
       config_(options.config),
       path_(std::move(path)) {
@@ -64,7 +63,7 @@ std::string PartitionLog::EpochPath() const {
 absl::Status PartitionLog::SyncDirectory() { return file_system_.SyncDirectory(path()); }
 
 int64_t PartitionLog::settled_offset() const {
-  return flusher_.mode() == FlushMode::kGroup ? durable_offset() : log_end_offset();
+  return flusher_->mode() == FlushMode::kGroup ? durable_offset() : log_end_offset();
 }
 
 int64_t PartitionLog::size_bytes() const {
@@ -133,8 +132,7 @@ void PartitionLog::GoOffline(const absl::Status& reason) {
   }
   offline_.store(true, std::memory_order_release);
   LOG(ERROR) << "partition " << topic_partition_.ToString() << " is offline: " << reason;
-  // Whoever opens a log looks for himself.
-  if (is_open_ && listener_ != nullptr) listener_->OnOffline(*this);
+  listeners_.Tell(&LogListener::OnOffline, *this);
 }
 
 // --- Appending.
@@ -230,13 +228,13 @@ void PartitionLog::RunWriter() {
 }
 
 void PartitionLog::AfterWrite(int64_t end_offset, bool has_rolled) {
-  if (flusher_.mode() == FlushMode::kGroup) {
-    flusher_.RequestFlush(*this, end_offset);
+  if (flusher_->mode() == FlushMode::kGroup) {
+    flusher_->RequestFlush(*this, end_offset);
     return;
   }
   // What will not be written again may as well be synced, as Kafka does.
-  if (has_rolled) flusher_.RequestFlush(*this, ActiveSegment()->base_offset());
-  if (listener_ != nullptr) listener_->OnSettled(*this);
+  if (has_rolled) flusher_->RequestFlush(*this, ActiveSegment()->base_offset());
+  listeners_.Tell(&LogListener::OnSettled, *this);
 }
 
 bool PartitionLog::Place(AppendRequest* request, int64_t next_offset) {
@@ -383,7 +381,7 @@ absl::Status PartitionLog::SyncBeforeNext(const LogSegment& segment) {
 
 absl::Status PartitionLog::Roll(int64_t base_offset) {
   const LogSegmentRef active = ActiveSegment();
-  if (flusher_.mode() == FlushMode::kGroup) GYRE_RETURN_IF_ERROR(SyncBeforeNext(*active));
+  if (flusher_->mode() == FlushMode::kGroup) GYRE_RETURN_IF_ERROR(SyncBeforeNext(*active));
   const absl::Status sealed = active->Seal();
   // An index that cannot be written is rebuilt at the next open.
   if (!sealed.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << sealed;
@@ -440,7 +438,7 @@ void PartitionLog::OnSynced(int64_t end_offset, uint64_t generation) {
     }
     durable_offset_.store(end_offset, std::memory_order_release);
   }
-  if (flusher_.mode() == FlushMode::kGroup && listener_ != nullptr) listener_->OnSettled(*this);
+  if (flusher_->mode() == FlushMode::kGroup) listeners_.Tell(&LogListener::OnSettled, *this);
 }
 
 void PartitionLog::OnSyncFailed(int error) { GoOffline(FileError("fdatasync", path(), error)); }
@@ -585,7 +583,7 @@ absl::Status PartitionLog::Close() {
     if (!offline_reason_.ok()) return offline_reason_;
     durable_offset_.store(log_end_offset(), std::memory_order_release);
   }
-  if (flusher_.mode() == FlushMode::kGroup && listener_ != nullptr) listener_->OnSettled(*this);
+  if (flusher_->mode() == FlushMode::kGroup) listeners_.Tell(&LogListener::OnSettled, *this);
   return absl::OkStatus();
 }
 

@@ -36,6 +36,7 @@
 #include "engine/storage/log/append_request.h"
 #include "engine/storage/log/flusher.h"
 #include "engine/storage/log/log_config.h"
+#include "engine/storage/log/log_listener.h"
 #include "engine/storage/recovery/log_recovery.h"
 #include "engine/storage/recovery/segment_tail.h"
 #include "engine/storage/segment/log_segment.h"
@@ -43,26 +44,10 @@
 
 namespace gyre {
 
-class PartitionLog;
-
-// Told when a log's promises move. Must not block: in kGroup mode it runs on
-// the log-io thread (mark delayed operations complete, post them elsewhere); in
-// the other modes on the thread that wrote, which may hold the log's writer lock:
-// the log's atomic offsets may be read, its other calls not made.
-class LogListener {
- public:
-  virtual ~LogListener() = default;
-  // settled_offset() has moved.
-  virtual void OnSettled(PartitionLog& log) = 0;
-  // The log went offline: nothing it was asked to make durable ever will be.
-  virtual void OnOffline(PartitionLog& log) = 0;
-};
-
 struct PartitionLogOptions {
   FileSystem* file_system = nullptr;
   const Clock* clock = nullptr;
   Flusher* flusher = nullptr;
-  LogListener* listener = nullptr;  // may be null
   // Where a writer that has written for others long enough leaves the rest of
   // the queue; null: it goes on until the queue is empty.
   ContinuationLane* lane = nullptr;
@@ -114,6 +99,13 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // zero, the log is online and nobody else uses it yet.
   absl::Status AdoptTopicId(const Uuid& topic_id);
   std::string path() const ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // A listener lives until it is removed, or until the log's last append and sync have ended.
+  void AddListener(LogListener* listener) { listeners_.Add(listener); }
+  void RemoveListener(LogListener* listener) { listeners_.Remove(listener); }
+  bool has_listener() const { return !listeners_.empty(); }
+  // Gives this log the flush mode of `flusher`. Precondition: no other thread uses the log yet.
+  void SetFlusher(Flusher& flusher) { flusher_ = &flusher; }
 
   // Validates on this thread (config(), Kafka's rules), then queues. on_done
   // runs exactly once, before or after this returns; see AppendRequest.
@@ -279,13 +271,12 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   Uuid topic_id_;
   FileSystem& file_system_;
   const Clock& clock_;
-  Flusher& flusher_;
-  LogListener* const listener_;
+  Flusher* flusher_;
+  LogListeners listeners_;
   ContinuationLane* const lane_;
   bool was_recovered_ = false;
   bool has_set_aside_ = false;
   bool is_missing_ = false;
-  bool is_open_ = false;  // set once, before the log is handed out
 
   mutable Mutex config_mutex_;
   LogConfig config_ ABSL_GUARDED_BY(config_mutex_);

@@ -46,7 +46,6 @@ absl::StatusOr<std::shared_ptr<PartitionLog>> PartitionLog::Create(
   std::shared_ptr<PartitionLog> log(new PartitionLog(path, topic_partition, topic_id, options));
   GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Create(file_system, path, 0));
   GYRE_RETURN_IF_ERROR(log->SyncDirectory());
-  log->is_open_ = true;
   MutexLock lock(log->mutex_);
   log->segments_.push_back(std::move(segment));
   return log;
@@ -60,7 +59,6 @@ std::shared_ptr<PartitionLog> PartitionLog::Open(const std::string& path,
   absl::Status status = log->LoadTopicId();
   if (status.ok()) status = log->Load(clean, recovery_point, log_start_offset);
   if (!status.ok()) log->GoOffline(status);
-  log->is_open_ = true;
   return log;
 }
 

@@ -10,7 +10,7 @@ gyre_cc_library(
         "//engine/broker",
         "//engine/fs:fault_injecting_file_system",
         "//engine/memory:memory_pool",
-        "//engine/network/request:request",
+        "//engine/network/request",
         "//engine/network/request:request_handler_pool",
         "//engine/timer",
         "//proto:create_topics",
@@ -78,6 +78,7 @@ gyre_cc_test(
         "//proto:delete_topics",
         "//proto:metadata",
         "//proto:metadata_records",
+        "//tools/third_party:absl",
     ],
 )
 
@@ -119,6 +120,16 @@ gyre_cc_test(
         "//proto:fetch",
         "//proto:metadata",
         "//proto:produce",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
+    name = "journal_test",
+    deps = [
+        "//engine/broker/journal",
+        "//engine/broker/journal:journal_reader",
+        "//tests/unit/storage:storage_test_util",
         "//tools/third_party:absl",
     ],
 )

@@ -121,7 +121,6 @@ class LogFixture {
     options.file_system = &disk;
     options.clock = &clock;
     options.flusher = &flusher;
-    options.listener = &listener;
     EXPECT_TRUE(disk.CreateDirectory("/data").ok());
     EXPECT_TRUE(disk.SyncDirectory("/").ok());
   }
@@ -134,9 +133,11 @@ class LogFixture {
     ASSERT_TRUE(created.ok()) << created.status();
     ASSERT_TRUE(disk.SyncDirectory("/data").ok());
     log = *created;
+    log->AddListener(&listener);
   }
   void Open(bool clean, int64_t recovery_point = -1, int64_t log_start_offset = 0) {
     log = PartitionLog::Open(kPath, kPartition, clean, recovery_point, log_start_offset, options);
+    log->AddListener(&listener);
   }
   // Appends and returns the base offset; fails the test on an error.
   int64_t Add(std::string bytes, int32_t leader_epoch = 0) {

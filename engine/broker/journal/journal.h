@@ -1,0 +1,111 @@
+// The way in which the broker's own state changes: an owner adds batches of records to a log, and
+// hears in log order when each batch is settled. Only then may the owner show the change.
+//
+//   Add (under the owner's lock) -> AppendQueued -> settled in the log -> `done` on a handler
+//
+// A batch may rest on the batches before it. So when the log refuses a batch, every later entry
+// fails too, until the owner has gone back to its settled state and calls TryResume.
+//
+// Threads: any. Only AwaitAll waits. Callbacks run one at a time, with no lock held.
+// Owns: the entries on their way, and a reference to the log.  Borrows: the lane.
+// Invariant: the log holds the batches in the order of Add, and none behind a refused batch.
+#ifndef GYRE_ENGINE_BROKER_JOURNAL_JOURNAL_H_
+#define GYRE_ENGINE_BROKER_JOURNAL_JOURNAL_H_
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/any_invocable.h"
+#include "engine/concurrent/continuation.h"
+#include "engine/concurrent/mutex.h"
+#include "engine/storage/log/append_request.h"
+#include "engine/storage/log/partition_log.h"
+
+namespace gyre {
+
+// Made by std::make_shared: work in the lane or in the log keeps the journal alive.
+class Journal final : public std::enable_shared_from_this<Journal>, private LogListener {
+ public:
+  // Not `settled`: the entry failed, and its records may or may not be on the disk.
+  using Done = absl::AnyInvocable<void(bool settled)>;
+
+  // The log's flush mode decides what "settled" means (PartitionLog::settled_offset).
+  Journal(std::shared_ptr<PartitionLog> log, ContinuationLane& lane);
+  ~Journal() override;
+
+  PartitionLog& log() const { return *log_; }
+  // The offset that the first record of the next batch will get. If another writer takes that
+  // offset, the batch fails.
+  int64_t next_offset() const;
+  // True when every callback has returned.
+  bool idle() const;
+  bool failed() const;
+
+  // Queues one whole batch, which names its leader epoch. Touches no file and runs no callback, so
+  // the owner may hold the lock that orders its changes. AppendQueued or AwaitAll must follow.
+  void Add(std::string batch, Done done);
+  // As Add, without records: for an answer that only read what earlier batches changed.
+  void AddWaiter(Done done) { Add({}, std::move(done)); }
+
+  // Writes the queued batches, unless another thread is doing so. The caller holds no lock.
+  void AppendQueued();
+  // Runs the callbacks that are due on this thread instead of leaving them to a handler.
+  void RunDue();
+  // Appends, and runs callbacks on this thread until the journal is idle: for a start or a stop,
+  // when no handler runs.
+  void AwaitAll();
+
+  // Ends a failure, if every entry was answered and the log is online (a full disk may have room
+  // again). True: the owner must now forget the changes of the entries that failed.
+  bool TryResume();
+
+ private:
+  struct Entry {
+    enum class State : uint8_t { kQueued, kAppending, kWritten, kFailed };
+    std::string batch;
+    Done done;
+    int64_t end_offset = 0;
+    State state = State::kQueued;
+  };
+  struct Turn : Continuation {
+    std::shared_ptr<Journal> journal;  // set while the turn is in the lane
+  };
+
+  void OnSettled(PartitionLog& log) override { MaybePostTurn(); }
+  void OnOffline(PartitionLog& log) override { MaybePostTurn(); }
+  static void OnAppended(AppendRequest* append);
+  static std::shared_ptr<Journal> TakeTurn(Continuation* turn);
+
+  // Fills append_ from the next queued batch; false when there is none to write now.
+  bool TryBeginAppend();
+  void MaybePostTurn();
+  bool IsSettled(const Entry& entry) const;
+  bool CanAppend() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool CanRunFirst() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  const std::shared_ptr<PartitionLog> log_;
+  ContinuationLane& lane_;
+  // The log gets one batch at a time: of two, it could refuse the first and write the second.
+  AppendRequest append_;
+  Turn turn_;
+
+  // Never held over I/O or a callback, since log-io takes this lock.
+  mutable Mutex mutex_;
+  CondVar progress_;
+  // In log order. An entry stays until its callback has returned.
+  std::deque<Entry> entries_ ABSL_GUARDED_BY(mutex_);
+  size_t begun_count_ ABSL_GUARDED_BY(mutex_) = 0;  // the first entries, no longer kQueued
+  int64_t next_offset_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<Journal> held_by_log_ ABSL_GUARDED_BY(mutex_);  // set while the log has append_
+  int awaiting_count_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool runs_callback_ ABSL_GUARDED_BY(mutex_) = false;
+  bool refused_ ABSL_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_JOURNAL_JOURNAL_H_

@@ -1,0 +1,55 @@
+// The observers of one log: its partition, a journal, or both.
+#ifndef GYRE_ENGINE_STORAGE_LOG_LOG_LISTENER_H_
+#define GYRE_ENGINE_STORAGE_LOG_LOG_LISTENER_H_
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "engine/concurrent/mutex.h"
+
+namespace gyre {
+
+class PartitionLog;
+
+// A listener must not block, and must not append to the log: the call comes from log-io, or from
+// a writer that may hold the log's writer lock.
+class LogListener {
+ public:
+  virtual ~LogListener() = default;
+  // settled_offset() has moved.
+  virtual void OnSettled(PartitionLog& log) = 0;
+  // The log went offline: its unsettled records will never be settled.
+  virtual void OnOffline(PartitionLog& log) = 0;
+};
+
+// Threads: any. The lock is held over the calls, so no call reaches a listener after Remove.
+// Borrows: the listeners.
+class LogListeners {
+ public:
+  // Adding a listener again changes nothing.
+  void Add(LogListener* listener) {
+    MutexLock lock(mutex_);
+    if (std::ranges::count(listeners_, listener) == 0) listeners_.push_back(listener);
+  }
+  void Remove(LogListener* listener) {
+    MutexLock lock(mutex_);
+    std::erase(listeners_, listener);
+  }
+  bool empty() const {
+    MutexLock lock(mutex_);
+    return listeners_.empty();
+  }
+  void Tell(void (LogListener::*event)(PartitionLog&), PartitionLog& log) {
+    MutexLock lock(mutex_);
+    for (LogListener* listener : listeners_) (listener->*event)(log);
+  }
+
+ private:
+  mutable Mutex mutex_;
+  std::vector<LogListener*> listeners_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_LOG_LOG_LISTENER_H_
