@@ -23,6 +23,7 @@ gyre_cc_library(
         "//engine/broker/controller:metadata_store",
         "//engine/broker/controller:topic_planner",
         "//engine/broker/handlers:apis",
+        "//engine/broker/handlers:served_apis",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:metadata_image",
         "//engine/broker/metadata:topic_name",

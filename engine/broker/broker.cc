@@ -7,6 +7,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/log_settings.h"
 #include "engine/broker/controller/topic_planner.h"
+#include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/partitions/storage_health.h"
 #include "engine/metrics/metric_registry.h"
@@ -37,7 +38,7 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
       produce_purgatory_(*options.clock, *options.timer, *options.lane),
       fetch_purgatory_(*options.clock, *options.timer, *options.lane),
       replicas_(config_, produce_purgatory_, fetch_purgatory_),
-      services_{config_, *options.clock, metadata_, replicas_, counts_, nullptr},
+      services_{ServedApis(), config_, *options.clock, metadata_, replicas_, counts_, nullptr},
       request_handler_(services_, *options.response_allocator) {
   config_.cluster_id = directory_->cluster_id();
   MetadataStoreOptions store;

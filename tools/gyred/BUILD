@@ -17,7 +17,7 @@ gyre_cc_library(
         "//engine/base:uuid",
         "//engine/broker",
         "//engine/broker/api:broker_lanes",
-        "//engine/broker/api:served_apis",
+        "//engine/broker/handlers:served_apis",
         "//engine/broker/config:broker_config",
         "//engine/concurrent:continuation",
         "//engine/concurrent:poll_until",

@@ -8,8 +8,8 @@
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/api/broker_lanes.h"
-#include "engine/broker/api/served_apis.h"
 #include "engine/broker/broker.h"
+#include "engine/broker/handlers/served_apis.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/poll_until.h"
 #include "engine/concurrent/thread_runner.h"
@@ -94,7 +94,7 @@ void StartPeriodicWork(PeriodicWork* work) {
 void NameApis(SocketServerOptions& options) {
   options.api_names.resize(kApiKeyCount);
   options.api_max_versions.resize(kApiKeyCount, -1);
-  for (const ServedApi& api : kServedApis) {
+  for (const ServedApi& api : ServedApis()) {
     options.api_names[static_cast<size_t>(api.key)] = std::string(ApiKeyName(api.key));
     options.api_max_versions[static_cast<size_t>(api.key)] = api.max_version;
   }

@@ -16,21 +16,12 @@ gyre_cc_library(
         "//engine/fs:file_slice",
         "//engine/memory:buffer",
         "//engine/memory:buffer_allocator",
-        "//engine/network/request:request",
+        "//engine/network/request",
         "//proto:frame",
         "//proto/wire:api_key",
         "//proto/wire:codec",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
-    ],
-)
-
-gyre_cc_library(
-    name = "served_apis",
-    hdrs = ["served_apis.h"],
-    deps = [
-        ":broker_lanes",
-        "//proto/wire:api_key",
     ],
 )
 
@@ -43,9 +34,22 @@ gyre_cc_library(
 gyre_cc_library(
     name = "broker_services",
     hdrs = ["broker_services.h"],
+    deps = [
+        ":served_api",
+        "//tools/third_party:absl",
+    ],
 )
 
 gyre_cc_library(
     name = "authorized_operations",
     hdrs = ["authorized_operations.h"],
+)
+
+gyre_cc_library(
+    name = "served_api",
+    hdrs = ["served_api.h"],
+    deps = [
+        ":broker_lanes",
+        "//proto/wire:api_key",
+    ],
 )

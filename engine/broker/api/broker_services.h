@@ -4,6 +4,9 @@
 #ifndef GYRE_ENGINE_BROKER_API_BROKER_SERVICES_H_
 #define GYRE_ENGINE_BROKER_API_BROKER_SERVICES_H_
 
+#include "absl/types/span.h"
+#include "engine/broker/api/served_api.h"
+
 namespace gyre {
 
 class Clock;
@@ -14,6 +17,7 @@ struct BrokerConfig;
 struct BrokerMetrics;
 
 struct BrokerServices {
+  absl::Span<const ServedApi> apis;
   const BrokerConfig& config;
   const Clock& clock;
   MetadataCache& metadata;

@@ -4,18 +4,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/broker/api/served_apis.h"
-#include "engine/broker/handlers/api_versions.h"
-#include "engine/broker/handlers/create_topics.h"
-#include "engine/broker/handlers/delete_topics.h"
-#include "engine/broker/handlers/describe_cluster.h"
-#include "engine/broker/handlers/fetch.h"
-#include "engine/broker/handlers/find_coordinator.h"
-#include "engine/broker/handlers/list_offsets.h"
-#include "engine/broker/handlers/metadata.h"
-#include "engine/broker/handlers/produce.h"
+#include "engine/broker/handlers/cluster/api_versions.h"
+#include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metrics/broker_metrics.h"
-#include "glog/logging.h"
 
 namespace gyre {
 
@@ -23,35 +14,6 @@ namespace {
 
 // An api key, a version and a correlation id: what even an unknown version has.
 constexpr size_t kFixedHeaderBytes = 8;
-
-// Leads to exactly one answer, now or later.
-using ApiHandler = void (*)(const BrokerServices& services, RequestContext context);
-
-// Precondition: the api is served.
-ApiHandler HandlerOf(ApiKey key) {
-  switch (key) {
-    case ApiKey::kProduce:
-      return HandleProduce;
-    case ApiKey::kFetch:
-      return HandleFetch;
-    case ApiKey::kListOffsets:
-      return HandleListOffsets;
-    case ApiKey::kMetadata:
-      return HandleMetadata;
-    case ApiKey::kFindCoordinator:
-      return HandleFindCoordinator;
-    case ApiKey::kApiVersions:
-      return HandleApiVersions;
-    case ApiKey::kCreateTopics:
-      return HandleCreateTopics;
-    case ApiKey::kDeleteTopics:
-      return HandleDeleteTopics;
-    case ApiKey::kDescribeCluster:
-      return HandleDescribeCluster;
-    default:
-      LOG(FATAL) << "an api is served that has no handler: " << key;
-  }
-}
 
 // Why requests are refused, for each of Kafka's APIs. The texts outlive every request.
 const char* ReasonToRefuse(int16_t key) {
@@ -121,14 +83,14 @@ void ApiRequestHandler::Start(RequestPtr request) {
       api != nullptr && version >= api->min_version && version <= api->max_version;
   request->api_version = version;
   if (api != nullptr) request->api = key;
-  if (!is_served && key != static_cast<int16_t>(ApiKey::kApiVersions)) {
+  if (api == nullptr || (!is_served && api->key != ApiKey::kApiVersions)) {
     request->client_id.Set(ClientIdOf(frame));
     return request.CloseConnection(ReasonToRefuse(key));
   }
   if (!is_served) {
-    return ReplyUnsupportedApiVersions(RequestContext(std::move(request), &allocator_,
-                                                      &services_.metrics.errors, api->key, version,
-                                                      correlation_id, "", ""));
+    return ReplyUnsupportedApiVersions(
+        *api, RequestContext(std::move(request), &allocator_, &services_.metrics.errors, api->key,
+                             version, correlation_id, "", ""));
   }
   wire::Reader reader(frame);
   proto::RequestHeader header;
@@ -136,10 +98,10 @@ void ApiRequestHandler::Start(RequestPtr request) {
     return request.CloseConnection("malformed request header");
   }
   request->client_id.Set(header.client_id.value_or(""));
-  HandlerOf(api->key)(
-      services_, RequestContext(std::move(request), &allocator_, &services_.metrics.errors,
-                                api->key, version, correlation_id, header.client_id.value_or(""),
-                                reader.ReadRaw(reader.remaining())));
+  api->handle(services_,
+              RequestContext(std::move(request), &allocator_, &services_.metrics.errors, api->key,
+                             version, correlation_id, header.client_id.value_or(""),
+                             reader.ReadRaw(reader.remaining())));
 }
 
 }  // namespace gyre

@@ -57,8 +57,8 @@ gyre_cc_test(
     deps = [
         ":broker_test_util",
         "//engine/broker/api:broker_lanes",
-        "//engine/broker/api:served_apis",
-        "//engine/broker/handlers:api_versions",
+        "//engine/broker/handlers:served_apis",
+        "//engine/broker/handlers/cluster:api_versions",
         "//proto:api_versions",
         "//proto:describe_cluster",
         "//proto:find_coordinator",

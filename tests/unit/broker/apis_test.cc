@@ -6,8 +6,8 @@
 
 #include "absl/strings/escaping.h"
 #include "engine/broker/api/broker_lanes.h"
-#include "engine/broker/api/served_apis.h"
-#include "engine/broker/handlers/api_versions.h"
+#include "engine/broker/handlers/cluster/api_versions.h"
+#include "engine/broker/handlers/served_apis.h"
 #include "gtest/gtest.h"
 #include "proto/api_versions.h"
 #include "proto/describe_cluster.h"
@@ -73,7 +73,7 @@ TEST_F(ApisTest, TheTableSaysLaneDispatchPipeliningAndKey) {
 }
 
 TEST_F(ApisTest, ABodyThatEndsEarlyCloses) {
-  for (const ServedApi& api : kServedApis) {
+  for (const ServedApi& api : ServedApis()) {
     if (api.key == ApiKey::kApiVersions) continue;
     const auto exchange = SendFrame(Header(static_cast<int16_t>(api.key), api.max_version));
     ASSERT_TRUE(exchange->answered());
@@ -97,7 +97,7 @@ TEST_F(ApisTest, ApiVersionsListsWhatIsServed) {
     request.client_software_version = "2.0.2";
     const auto response = Call(request, version);
     EXPECT_EQ(response.error_code, ErrorCode::kNone);
-    ASSERT_EQ(response.api_keys.size(), std::size(kServedApis));
+    ASSERT_EQ(response.api_keys.size(), std::size(ServedApis()));
     EXPECT_EQ(response.api_keys[0].api_key, 0);
     EXPECT_EQ(response.api_keys[0].min_version, 0) << "librdkafka looks for Produce 0";
     EXPECT_EQ(response.api_keys[0].max_version, 11);

@@ -1,4 +1,4 @@
-#include "engine/broker/handlers/list_offsets.h"
+#include "engine/broker/handlers/logs/list_offsets.h"
 
 #include <map>
 #include <utility>

@@ -1,7 +1,7 @@
-#include "engine/broker/handlers/produce.h"
+#include "engine/broker/handlers/records/produce.h"
 
 #include "engine/base/ref_ptr.h"
-#include "engine/broker/handlers/produce_operation.h"
+#include "engine/broker/handlers/records/produce_operation.h"
 #include "engine/record/record_batch.h"
 #include "proto/produce.h"
 

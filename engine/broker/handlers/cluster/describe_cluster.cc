@@ -1,4 +1,4 @@
-#include "engine/broker/handlers/describe_cluster.h"
+#include "engine/broker/handlers/cluster/describe_cluster.h"
 
 #include "engine/broker/api/authorized_operations.h"
 #include "engine/broker/config/broker_config.h"

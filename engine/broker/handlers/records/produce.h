@@ -1,6 +1,6 @@
 // Produce (0): one batch per partition into the log; answered when acks says so.
-#ifndef GYRE_ENGINE_BROKER_HANDLERS_PRODUCE_H_
-#define GYRE_ENGINE_BROKER_HANDLERS_PRODUCE_H_
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_H_
 
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
@@ -11,4 +11,4 @@ void HandleProduce(const BrokerServices& services, RequestContext context);
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_BROKER_HANDLERS_PRODUCE_H_
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_H_

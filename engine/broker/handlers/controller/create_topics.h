@@ -1,6 +1,6 @@
 // CreateTopics (19): new topics, each with its own outcome.
-#ifndef GYRE_ENGINE_BROKER_HANDLERS_CREATE_TOPICS_H_
-#define GYRE_ENGINE_BROKER_HANDLERS_CREATE_TOPICS_H_
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_CONTROLLER_CREATE_TOPICS_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_CONTROLLER_CREATE_TOPICS_H_
 
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
@@ -11,4 +11,4 @@ void HandleCreateTopics(const BrokerServices& services, RequestContext context);
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_BROKER_HANDLERS_CREATE_TOPICS_H_
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_CONTROLLER_CREATE_TOPICS_H_

@@ -10,8 +10,8 @@
 // Threads: handoff between handlers: the starter, then the writer of the last
 // batch, then whoever runs the purgatory's turn.
 // Owns: decoded values; the request's bytes only until the last append is done.
-#ifndef GYRE_ENGINE_BROKER_HANDLERS_PRODUCE_OPERATION_H_
-#define GYRE_ENGINE_BROKER_HANDLERS_PRODUCE_OPERATION_H_
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_OPERATION_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_OPERATION_H_
 
 #include <atomic>
 #include <cstdint>
@@ -80,4 +80,4 @@ class ProduceOperation final : public DelayedOperation {
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_BROKER_HANDLERS_PRODUCE_OPERATION_H_
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_OPERATION_H_

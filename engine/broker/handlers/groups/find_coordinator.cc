@@ -1,4 +1,4 @@
-#include "engine/broker/handlers/find_coordinator.h"
+#include "engine/broker/handlers/groups/find_coordinator.h"
 
 #include "proto/find_coordinator.h"
 

@@ -1,4 +1,4 @@
-#include "engine/broker/handlers/create_topics.h"
+#include "engine/broker/handlers/controller/create_topics.h"
 
 #include <map>
 #include <string>

@@ -1,4 +1,4 @@
-#include "engine/broker/handlers/produce_operation.h"
+#include "engine/broker/handlers/records/produce_operation.h"
 
 #include <algorithm>
 #include <utility>

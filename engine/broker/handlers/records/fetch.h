@@ -1,7 +1,7 @@
 // Fetch (1): records as ranges of segment files, waiting for min_bytes up to
 // max_wait_ms. No sessions: the id is always 0, which every client copes with.
-#ifndef GYRE_ENGINE_BROKER_HANDLERS_FETCH_H_
-#define GYRE_ENGINE_BROKER_HANDLERS_FETCH_H_
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_H_
 
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
@@ -12,4 +12,4 @@ void HandleFetch(const BrokerServices& services, RequestContext context);
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_BROKER_HANDLERS_FETCH_H_
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_H_

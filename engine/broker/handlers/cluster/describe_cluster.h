@@ -1,6 +1,6 @@
 // DescribeCluster (60): the brokers and who takes admin requests.
-#ifndef GYRE_ENGINE_BROKER_HANDLERS_DESCRIBE_CLUSTER_H_
-#define GYRE_ENGINE_BROKER_HANDLERS_DESCRIBE_CLUSTER_H_
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_DESCRIBE_CLUSTER_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_DESCRIBE_CLUSTER_H_
 
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
@@ -11,4 +11,4 @@ void HandleDescribeCluster(const BrokerServices& services, RequestContext contex
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_BROKER_HANDLERS_DESCRIBE_CLUSTER_H_
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_DESCRIBE_CLUSTER_H_

@@ -1,4 +1,4 @@
-#include "engine/broker/handlers/delete_topics.h"
+#include "engine/broker/handlers/controller/delete_topics.h"
 
 #include <string>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "engine/broker/handlers/metadata.h"
+#include "engine/broker/handlers/cluster/metadata.h"
 
 #include <memory>
 #include <set>

@@ -1,4 +1,4 @@
-#include "engine/broker/handlers/fetch_operation.h"
+#include "engine/broker/handlers/records/fetch_operation.h"
 
 #include <algorithm>
 #include <utility>

@@ -7,8 +7,8 @@
 //
 // Threads: handoff between handlers.
 // Owns: decoded values; the request's bytes are released at once.
-#ifndef GYRE_ENGINE_BROKER_HANDLERS_FETCH_OPERATION_H_
-#define GYRE_ENGINE_BROKER_HANDLERS_FETCH_OPERATION_H_
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_OPERATION_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_OPERATION_H_
 
 #include <cstdint>
 #include <string>
@@ -98,4 +98,4 @@ class FetchOperation final : public DelayedOperation {
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_BROKER_HANDLERS_FETCH_OPERATION_H_
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_OPERATION_H_

@@ -1,7 +1,7 @@
-#include "engine/broker/handlers/fetch.h"
+#include "engine/broker/handlers/records/fetch.h"
 
 #include "engine/base/ref_ptr.h"
-#include "engine/broker/handlers/fetch_operation.h"
+#include "engine/broker/handlers/records/fetch_operation.h"
 #include "proto/fetch.h"
 
 namespace gyre {

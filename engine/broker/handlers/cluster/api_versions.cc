@@ -1,10 +1,10 @@
-#include "engine/broker/handlers/api_versions.h"
+#include "engine/broker/handlers/cluster/api_versions.h"
 
 #include <algorithm>
 #include <string>
 
 #include "absl/strings/ascii.h"
-#include "engine/broker/api/served_apis.h"
+#include "engine/broker/api/served_api.h"
 #include "engine/broker/metadata/features.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "proto/api_versions.h"
@@ -32,10 +32,10 @@ bool IsValidClientSoftware(absl::string_view text) {
                      [](char c) { return IsWordCharacter(c) || c == '.' || c == '-'; });
 }
 
-void ReplyUnsupportedApiVersions(RequestContext context) {
+void ReplyUnsupportedApiVersions(const ServedApi& api_versions, RequestContext context) {
   proto::ApiVersionsResponse response;
   response.error_code = ErrorCode::kUnsupportedVersion;
-  AddApi(*FindServedApi(ApiKey::kApiVersions), response);
+  AddApi(api_versions, response);
   context.ReplyAs(response, 0);
 }
 
@@ -53,7 +53,7 @@ void HandleApiVersions(const BrokerServices& services, RequestContext context) {
         {std::string(request.client_software_name.substr(0, kKeptSoftwareBytes)),
          std::string(request.client_software_version.substr(0, kKeptSoftwareBytes))});
   }
-  for (const ServedApi& api : kServedApis) AddApi(api, response);
+  for (const ServedApi& api : services.apis) AddApi(api, response);
   for (const SupportedFeature& feature : kSupportedFeatures) {
     response.supported_features.push_back(
         {.name = feature.name, .min_version = feature.min_level, .max_version = feature.max_level});

@@ -1,0 +1,66 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "api_versions",
+    srcs = ["api_versions.cc"],
+    hdrs = ["api_versions.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/api:served_api",
+        "//engine/broker/metadata:features",
+        "//engine/broker/metadata:metadata_cache",
+        "//proto:api_versions",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "cluster_apis",
+    hdrs = ["cluster_apis.h"],
+    deps = [
+        ":api_versions",
+        ":describe_cluster",
+        ":metadata",
+        "//engine/broker/api:served_api",
+    ],
+)
+
+gyre_cc_library(
+    name = "describe_cluster",
+    srcs = ["describe_cluster.cc"],
+    hdrs = ["describe_cluster.h"],
+    deps = [
+        "//engine/broker/api:authorized_operations",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/config:broker_config",
+        "//proto:describe_cluster",
+    ],
+)
+
+gyre_cc_library(
+    name = "metadata",
+    srcs = ["metadata.cc"],
+    hdrs = ["metadata.h"],
+    deps = [
+        "//engine/broker/api:authorized_operations",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/controller:internal_topics",
+        "//engine/broker/controller:metadata_controller",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:topic_name",
+        "//engine/broker/partitions:replica_manager",
+        "//proto:metadata",
+        "//tools/third_party:absl",
+    ],
+)

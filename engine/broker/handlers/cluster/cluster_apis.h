@@ -1,0 +1,22 @@
+// The served APIs that describe the cluster.
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_CLUSTER_APIS_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_CLUSTER_APIS_H_
+
+#include "engine/broker/api/served_api.h"
+#include "engine/broker/handlers/cluster/api_versions.h"
+#include "engine/broker/handlers/cluster/describe_cluster.h"
+#include "engine/broker/handlers/cluster/metadata.h"
+
+namespace gyre {
+
+inline constexpr ServedApi kClusterApis[] = {
+    {ApiKey::kApiVersions, HandleApiVersions, 0, 0, 4, BrokerLane::kControl, Pipelining::kAlone,
+     true},
+    {ApiKey::kMetadata, HandleMetadata, 0, 0, 12, BrokerLane::kControl},
+    {ApiKey::kDescribeCluster, HandleDescribeCluster, 0, 0, 1, BrokerLane::kControl,
+     Pipelining::kAlone, true},
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_CLUSTER_APIS_H_

@@ -1,0 +1,81 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "fetch",
+    srcs = ["fetch.cc"],
+    hdrs = ["fetch.h"],
+    deps = [
+        ":fetch_operation",
+        "//engine/base:ref_ptr",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//proto:fetch",
+    ],
+)
+
+gyre_cc_library(
+    name = "fetch_operation",
+    srcs = ["fetch_operation.cc"],
+    hdrs = ["fetch_operation.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/metrics:broker_metrics",
+        "//engine/broker/partitions:partition",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/fs:file_slice",
+        "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/storage/index:aborted_transactions",
+        "//engine/storage/log:partition_log",
+        "//proto:fetch",
+    ],
+)
+
+gyre_cc_library(
+    name = "produce",
+    srcs = ["produce.cc"],
+    hdrs = ["produce.h"],
+    deps = [
+        ":produce_operation",
+        "//engine/base:ref_ptr",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/record:record_batch",
+        "//proto:produce",
+    ],
+)
+
+gyre_cc_library(
+    name = "produce_operation",
+    srcs = ["produce_operation.cc"],
+    hdrs = ["produce_operation.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/controller:internal_topics",
+        "//engine/broker/metrics:broker_metrics",
+        "//engine/broker/partitions:partition",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/storage/log:append_request",
+        "//proto:produce",
+    ],
+)
+
+gyre_cc_library(
+    name = "record_apis",
+    hdrs = ["record_apis.h"],
+    deps = [
+        ":fetch",
+        ":produce",
+        "//engine/broker/api:served_api",
+    ],
+)

@@ -1,0 +1,18 @@
+// The served APIs that carry records.
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_RECORD_APIS_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_RECORD_APIS_H_
+
+#include "engine/broker/api/served_api.h"
+#include "engine/broker/handlers/records/fetch.h"
+#include "engine/broker/handlers/records/produce.h"
+
+namespace gyre {
+
+inline constexpr ServedApi kRecordApis[] = {
+    {ApiKey::kProduce, HandleProduce, 0, 3, 11, BrokerLane::kProduce, Pipelining::kBesideOthers},
+    {ApiKey::kFetch, HandleFetch, 4, 4, 12, BrokerLane::kFetch},
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_RECORDS_RECORD_APIS_H_
