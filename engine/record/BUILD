@@ -117,6 +117,7 @@ gyre_cc_library(
     deps = [
         ":batch_rewriter",
         ":compression",
+        ":default_limits",
         ":record_batch",
         ":record_scanner",
         "//engine/base:crc32c",
@@ -124,4 +125,9 @@ gyre_cc_library(
         "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],
+)
+
+gyre_cc_library(
+    name = "default_limits",
+    hdrs = ["default_limits.h"],
 )
