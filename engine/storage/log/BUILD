@@ -81,6 +81,7 @@ gyre_cc_library(
 gyre_cc_library(
     name = "log_config",
     hdrs = ["log_config.h"],
+    deps = ["//engine/record:default_limits"],
 )
 
 gyre_cc_library(
