@@ -14,6 +14,7 @@
 
 #include "absl/strings/string_view.h"
 #include "engine/record/compression.h"
+#include "engine/record/default_limits.h"
 #include "engine/record/record_batch.h"
 #include "proto/wire/error_code.h"
 
@@ -28,16 +29,16 @@ enum class AppendOrigin : uint8_t {
 struct ValidationRules {
   AppendOrigin origin = AppendOrigin::kClient;
   int16_t produce_version = std::numeric_limits<int16_t>::max();
-  int32_t max_message_bytes = 1048588;
-  int64_t segment_bytes = int64_t{1} << 30;
-  // max.decompressed.message.bytes: of one record in a compressed batch.
+  int32_t max_message_bytes = kDefaultMaxMessageBytes;
+  int64_t segment_bytes = kDefaultSegmentBytes;
+  // max.decompressed.message.bytes: the limit for one record in a compressed batch.
   int32_t max_decompressed_record_bytes = std::numeric_limits<int32_t>::max();
   bool is_compacted = false;     // cleanup.policy has compact: keys are required
   bool log_append_time = false;  // message.timestamp.type=LogAppendTime
   int64_t now_ms = 0;
   // message.timestamp.{before,after}.max.ms: how far from now_ms a create time may be.
   int64_t timestamp_before_max_ms = std::numeric_limits<int64_t>::max();
-  int64_t timestamp_after_max_ms = 3'600'000;
+  int64_t timestamp_after_max_ms = kDefaultTimestampAfterMaxMs;
 };
 
 struct RecordError {
@@ -53,17 +54,17 @@ struct ValidationResult {
   // The records at fault, at most kMaxRecordErrors of them; empty when the batch
   // as a whole is.
   std::vector<RecordError> record_errors;
-  // The largest timestamp of the records, when ok: what the header should say.
+  // The largest timestamp of the records, when ok. The header should carry this value.
   int64_t max_timestamp = kNoTimestamp;
-  // Not empty: the batch to store in place of the one that was sent, which not
-  // every consumer would read whole.
+  // If some consumers would misread the batch as it was sent, this is the batch to
+  // store instead. Empty otherwise.
   std::string rewritten;
 
   bool ok() const { return error == ErrorCode::kNone; }
 };
 
 // `records` is what a client sent for one partition: it must begin with a batch
-// of magic 2, and hold no other whole one. What follows the batch is not to be
+// of magic 2, and hold no other whole one. Bytes after the batch are not to be
 // stored. Nothing is changed. Never allocates when the result is ok, except a
 // codec's own fixed-size state, and when the batch is rewritten.
 ValidationResult ValidateBatch(absl::string_view records, const ValidationRules& rules);
@@ -76,7 +77,7 @@ ValidationResult ValidateReplicated(absl::string_view records);
 // rest: turns it into a LogAppendTime batch of `append_time_ms`, CRC included.
 void StampLogAppendTime(char* header, absl::string_view payload, int64_t append_time_ms);
 // The same for a CreateTime batch whose largest timestamp is `max_timestamp`: corrects
-// what a producer set wrong, and touches nothing else.
+// header fields that a producer set wrong, and touches nothing else.
 void StampCreateTime(char* header, absl::string_view payload, int64_t max_timestamp);
 
 }  // namespace gyre

@@ -19,6 +19,7 @@ gyre_cc_library(
         "//engine/broker/api:broker_lanes",
         "//engine/broker/handlers:served_apis",
         "//engine/broker/config:broker_config",
+        "//engine/broker/config:server_defaults",
         "//engine/concurrent:continuation",
         "//engine/concurrent:poll_until",
         "//engine/concurrent:thread_runner",
@@ -151,5 +152,17 @@ gyre_cc_binary(
         "//tools/gyred/flags:flag_registry",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_binary(
+    name = "flags_page",
+    srcs = ["flags_page.cc"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//engine/broker/config:flag_settings",
+        "//engine/broker/config:setting",
+        "//engine/broker/config:topic_settings",
+        "//tools/third_party:absl",
     ],
 )

@@ -1,5 +1,5 @@
-// A broker with its sockets and threads, from one options struct: what gyred's
-// main runs, and what tests run in their own process.
+// A broker with its sockets and threads, from one options struct. gyred's main runs
+// this class, and tests run it in their own process.
 //
 //   threads: acceptor-*, processor-*, handler-* (network), timer, log-io
 //
@@ -19,6 +19,7 @@
 #include "engine/admin/admin_handler.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/config/broker_config.h"
+#include "engine/broker/config/server_defaults.h"
 #include "engine/fs/file_system.h"
 #include "engine/metrics/metric_registry.h"
 #include "engine/network/accept/listen_socket.h"
@@ -32,13 +33,13 @@ namespace gyre {
 class Broker;
 class SocketServer;
 
-// What main opens beside the broker server (gyred_admin.h).
+// The HTTP listener that main opens beside the broker server (gyred_admin.h).
 struct AdminListenerOptions {
   bool enabled = false;
   Endpoint endpoint;
   AdminWrites writes = AdminWrites::kLoopback;
-  int32_t max_connections = 64;
-  int64_t connections_max_idle_ms = 60'000;
+  int32_t max_connections = kDefaultAdminMaxConnections;
+  int64_t connections_max_idle_ms = kDefaultAdminMaxIdleMs;
 };
 
 // Whether main asks a running process for its sockets, and where it offers its own
@@ -46,7 +47,7 @@ struct AdminListenerOptions {
 struct TakeoverOptions {
   bool wanted = false;
   std::string socket;  // "": in the data directory
-  int64_t timeout_ms = 60'000;
+  int64_t timeout_ms = kDefaultTakeoverTimeoutMs;
 };
 
 struct BrokerServerOptions {
@@ -56,26 +57,26 @@ struct BrokerServerOptions {
   std::string log_dir;
   std::optional<Uuid> cluster_id;
   FlushMode flush_mode = FlushMode::kGroup;
-  int64_t flush_interval_ms = 1000;  // FlushMode::kInterval
+  int64_t flush_interval_ms = kDefaultLogFlushIntervalMs;  // FlushMode::kInterval
   // How often partitions that could not be made are tried again, and fetches of
   // clients that are gone are looked for.
   int64_t upkeep_interval_ms = 5000;
-  int64_t checkpoint_interval_ms = 60'000;  // what bounds the scan after a crash
-  int64_t drain_timeout_ms = 30'000;
+  int64_t checkpoint_interval_ms = 60'000;  // bounds the scan after a crash
+  int64_t drain_timeout_ms = kDefaultDrainTimeoutMs;
   uint64_t seed = 0;
 
   AdminListenerOptions admin;
   TakeoverOptions takeover;
-  // Where memory is short, socket_request_max_bytes stays what it is all the same.
+  // If true, socket_request_max_bytes is not lowered when memory is short.
   bool keeps_largest_request = false;
   uring::FeatureSet uring_hidden;
   bool require_registered_buffers = false;
 
   FileSystem* file_system = nullptr;  // null: the kernel's
-  MetricRegistry* metrics = nullptr;  // null: one of its own
+  MetricRegistry* metrics = nullptr;  // null: the server makes its own
 };
 
-// Where `network` has no memory limit: gives it one, and where memory is short a lower
+// Sets a memory limit if `network` has none. If memory is short, also lowers
 // socket_request_max_bytes (memory_fit.h).
 absl::Status SetDefaultMemoryLimit(const BrokerServerOptions& options,
                                    SocketServerOptions* network);
@@ -90,22 +91,22 @@ class BrokerServer {
 
   // See SocketServer. Before Prepare.
   void AdoptListenSockets(std::vector<ListenSocket> sockets);
-  // All of a start that does not need the data directory: threads, io_uring, memory,
-  // addresses. Start does it when nobody did. Errors as Start's.
+  // Runs the steps of a start that do not need the data directory: threads, io_uring, memory,
+  // addresses. Start calls this if the caller has not. Errors are as for Start.
   absl::Status Prepare();
 
-  // All the rest of it that serves nobody: takes the data directory and recovers it, which
-  // may take minutes. Start does it when nobody did. Errors as Start's.
+  // Locks and recovers the data directory without serving clients yet. Recovery
+  // may take minutes. Start calls this if the caller has not. Errors are as for Start.
   absl::Status Recover();
 
   // Serves. An error is one line for the person who started it, and leaves nothing
   // running.
   absl::Status Start();
 
-  // As clients reach them, in the order of the options. After Start.
+  // The addresses that clients reach, in the order of the options. After Start.
   const std::vector<Endpoint>& bound_endpoints() const;
 
-  // Answers what is under way and closes the connections, for up to drain_timeout_ms. Once.
+  // Answers pending requests and closes the connections, for up to drain_timeout_ms. Once.
   void Drain();
   // Drains if that was not done, syncs everything, leaves the clean-stop marker. Not OK when
   // the marker could not be left.
@@ -117,12 +118,12 @@ class BrokerServer {
   MetricRegistry& metrics();
   Broker& broker();
 
-  // --- while it serves: from one thread at a time --------------------------------
+  // --- while serving: from one thread at a time --------------------------------
   SocketServer& network();
-  // For the next drain.
+  // Applies to the next drain.
   void SetDrainTimeout(int64_t drain_timeout_ms);
   int64_t drain_timeout_ms() const;
-  // What is broken, in one line: a network thread that is stuck, a partition whose log is
+  // Names a fault in one line: a network thread that is stuck, a partition whose log is
   // offline or that could not be made, a disk that is full, a data directory that is gone.
   absl::Status Health();
 

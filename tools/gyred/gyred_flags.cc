@@ -3,7 +3,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "gflags/gflags.h"
-#include "tools/gyred/flags/flag_groups.h"
 
 namespace gyre {
 
@@ -15,7 +14,7 @@ bool IsSet(const char* flag) {
 
 constexpr char kLargestRequest[] = "socket_request_max_bytes";
 
-// Where memory is short and the flag was not given, its default is what fits.
+// If memory is short and the flag was not given, lowers its default to a size that fits.
 absl::Status FitLargestRequest(BrokerServerOptions& options) {
   options.keeps_largest_request = !gflags::GetCommandLineFlagInfoOrDie(kLargestRequest).is_default;
   SocketServerOptions network = options.network;
@@ -29,7 +28,8 @@ absl::Status FitLargestRequest(BrokerServerOptions& options) {
   return absl::OkStatus();
 }
 
-// Whoever asks for ::1 by name has it, and the other's localhost is 127.0.0.1 alone.
+// A listener that names ::1 gets that address. Another listener on localhost with the same port
+// then binds only 127.0.0.1.
 void ShareLocalhost(BrokerServerOptions& options) {
   if (!options.admin.enabled) return;
   Endpoint& admin = options.admin.endpoint;
@@ -41,13 +41,6 @@ void ShareLocalhost(BrokerServerOptions& options) {
 }
 
 }  // namespace
-
-std::vector<FlagGroup> AllFlagGroups() {
-  return {
-      ListenerFlags(), StorageFlags(), TopicFlags(),    ThreadFlags(), ConnectionFlags(),
-      QuotaFlags(),    MemoryFlags(),  TransferFlags(), AdminFlags(),  ProgramFlags(),
-  };
-}
 
 absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags) {
   BrokerServerOptions options;

@@ -1,6 +1,7 @@
 // gyred's command line: Kafka's config names with underscores where Kafka has
 // one. Values are checked together, after parsing, so that each bad one is one
-// line that says what would be good. The flags themselves are in flags/, by subject.
+// line that says what would be good. The flags are rows of the table in
+// engine/broker/config/flag_settings.cc.
 #ifndef GYRE_TOOLS_GYRED_GYRED_FLAGS_H_
 #define GYRE_TOOLS_GYRED_GYRED_FLAGS_H_
 
@@ -9,14 +10,12 @@
 
 #include "absl/status/statusor.h"
 #include "tools/gyred/broker_server.h"
+#include "tools/gyred/flags/flag_groups.h"
 #include "tools/gyred/flags/flag_registry.h"
 
 namespace gyre {
 
-// Every subject, in the order in which --help prints them.
-std::vector<FlagGroup> AllFlagGroups();
-
-// What the flags ask for. INVALID_ARGUMENT names the first bad flag.
+// Builds the options from the flags. INVALID_ARGUMENT names the first bad flag.
 absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags);
 
 // --help: the flags by subject, with defaults. --helpfull: the libraries' as well.

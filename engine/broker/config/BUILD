@@ -14,12 +14,50 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "setting",
+    srcs = ["setting.cc"],
+    hdrs = ["setting.h"],
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "flag_settings",
+    srcs = ["flag_settings.cc"],
+    hdrs = ["flag_settings.h"],
+    deps = [
+        ":broker_config",
+        ":server_defaults",
+        ":setting",
+        ":topic_settings",
+        "//engine/network:server_options",
+        "//engine/record:default_limits",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "topic_settings",
+    srcs = ["topic_settings.cc"],
+    hdrs = ["topic_settings.h"],
+    deps = [
+        ":setting",
+        "//engine/record:default_limits",
+        "//engine/storage/log:log_config",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "topic_config",
     srcs = ["topic_config.cc"],
     hdrs = ["topic_config.h"],
     deps = [
+        ":setting",
         ":topic_config_keys",
+        ":topic_settings",
+        "//engine/record:default_limits",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -27,7 +65,11 @@ gyre_cc_library(
     name = "topic_config_keys",
     srcs = ["topic_config_keys.cc"],
     hdrs = ["topic_config_keys.h"],
-    deps = ["//tools/third_party:absl"],
+    deps = [
+        ":setting",
+        ":topic_settings",
+        "//tools/third_party:absl",
+    ],
 )
 
 gyre_cc_library(
@@ -37,4 +79,9 @@ gyre_cc_library(
         ":topic_config",
         "//engine/storage/log:log_config",
     ],
+)
+
+gyre_cc_library(
+    name = "server_defaults",
+    hdrs = ["server_defaults.h"],
 )

@@ -1,4 +1,5 @@
-// The broker's own settings, as its flags gave them.
+// The broker's own settings, as its flags gave them. The rows in flag_settings.cc take
+// their defaults from the initial values here.
 //
 // Threads: immutable value.
 #ifndef GYRE_ENGINE_BROKER_CONFIG_BROKER_CONFIG_H_
@@ -11,7 +12,7 @@
 
 namespace gyre {
 
-// Of a topic that holds the broker's own state.
+// The settings for creating a topic that holds the broker's own state.
 struct InternalTopicConfig {
   int32_t num_partitions = 50;
   int32_t segment_bytes = 104857600;
@@ -23,14 +24,14 @@ struct BrokerConfig {
   int32_t num_partitions = 1;
   int16_t default_replication_factor = 1;
   bool auto_create_topics_enable = true;
-  // The most bytes of records in one Fetch response (Kafka's fetch.max.bytes),
-  // the first batch excepted.
+  // The most bytes of records in one Fetch response (Kafka's fetch.max.bytes).
+  // The first batch may exceed the limit.
   int32_t fetch_max_bytes = 57671680;
   TopicConfigDefaults topic_defaults;
   InternalTopicConfig offsets_topic;
   InternalTopicConfig transactions_topic;
   InternalTopicConfig share_groups_topic;
-  // Partitions whose topics have metrics of their own.
+  // Every topic has metrics of its own while the broker has at most this many partitions.
   int32_t metrics_max_partitions = 5000;
 };
 

@@ -1,4 +1,4 @@
-// From a topic's configs to the settings its logs obey.
+// Converts a topic's configs to the settings that its logs obey.
 #ifndef GYRE_ENGINE_BROKER_CONFIG_LOG_SETTINGS_H_
 #define GYRE_ENGINE_BROKER_CONFIG_LOG_SETTINGS_H_
 

@@ -1,24 +1,22 @@
-// The configs of a topic in the typed form in which the rest of the broker reads
-// them, and where each value comes from. Their names and legal values are in
-// topic_config_keys.h.
+// The configs of a topic as typed values, and the source of each value. Names, defaults and
+// valid values are in topic_settings.cc.
 //
-// A topic stores only what was set on it. Everything else follows what was set for
-// this broker, then what was set for all, then the broker's flags
-// (`TopicConfigDefaults`), and after that the built-in default.
+// A topic stores only the configs that were set on it. Any other config takes the first value
+// found among: this broker's configs, the cluster's configs, the flags, the table's default.
 //
 // Threads: any; immutable tables and values.
 #ifndef GYRE_ENGINE_BROKER_CONFIG_TOPIC_CONFIG_H_
 #define GYRE_ENGINE_BROKER_CONFIG_TOPIC_CONFIG_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/string_view.h"
 #include "engine/broker/config/topic_config_keys.h"
+#include "engine/record/default_limits.h"
 
 namespace gyre {
 
@@ -28,52 +26,35 @@ using TopicConfigOverrides = std::map<std::string, std::string, std::less<>>;
 // Values for topics that have none of their own.
 struct TopicConfigDefaults {
   // The broker's flags.
-  int32_t max_message_bytes = 1048588;
-  int64_t segment_bytes = 1073741824;
-  // Set at run time for this broker and for all of the cluster, under the names of
-  // topic configs (see ToTopicConfigs).
+  int32_t max_message_bytes = kDefaultMaxMessageBytes;
+  int64_t segment_bytes = kDefaultSegmentBytes;
+  // The configs that were set at run time for this broker and for the whole cluster, under
+  // the names of topic configs (see ToTopicConfigs).
   TopicConfigOverrides of_broker;
   TopicConfigOverrides of_cluster;
 };
 
-// Configs of a broker under the names of the topic configs that they stand behind
-// (log.cleanup.policy for cleanup.policy). Others, and illegal values, are left out.
+// Renames broker configs to the topic configs whose defaults they are: log.cleanup.policy
+// becomes cleanup.policy. Other broker configs and invalid values are left out.
 TopicConfigOverrides ToTopicConfigs(const TopicConfigOverrides& broker_configs);
 
 // INVALID_ARGUMENT where one config contradicts another, though each is legal by itself.
 absl::Status ValidateTogether(const TopicConfigOverrides& configs,
                               const TopicConfigDefaults& defaults = {});
 
-enum class CompressionTypeConfig : uint8_t {
-  kProducer,
-  kUncompressed,
-  kGzip,
-  kSnappy,
-  kLz4,
-  kZstd
-};
-
-// The effective values of one topic.
+// The effective values of the configs that the broker acts on. EffectiveTopicConfig fills
+// every field.
 struct TopicConfig {
-  int32_t max_message_bytes = 1048588;
-  int32_t max_decompressed_message_bytes = 2147483639;
-  int64_t segment_bytes = 1073741824;
-  int32_t segment_index_bytes = 10485760;
-  int32_t index_interval_bytes = 4096;
-  int64_t segment_ms = 604800000;
-  int64_t retention_bytes = -1;
-  int64_t retention_ms = 604800000;
-  int64_t delete_retention_ms = 86400000;
-  int64_t file_delete_delay_ms = 60000;
-  int64_t flush_messages = INT64_MAX;
-  int64_t flush_ms = INT64_MAX;
-  int64_t timestamp_before_max_ms = INT64_MAX;
-  int64_t timestamp_after_max_ms = 3600000;
-  int32_t min_insync_replicas = 1;
+  int32_t max_message_bytes = 0;
+  int32_t max_decompressed_message_bytes = 0;
+  int64_t segment_bytes = 0;
+  int32_t segment_index_bytes = 0;
+  int32_t index_interval_bytes = 0;
+  int64_t timestamp_before_max_ms = 0;
+  int64_t timestamp_after_max_ms = 0;
+  int32_t min_insync_replicas = 0;
   bool cleanup_compact = false;
-  bool cleanup_delete = true;
   bool log_append_time = false;
-  CompressionTypeConfig compression = CompressionTypeConfig::kProducer;
 };
 
 // Values that ValidateStoredTopicConfig refuses are skipped (a metadata log that a

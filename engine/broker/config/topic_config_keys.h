@@ -1,51 +1,26 @@
-// The configs a topic may carry: Kafka's names, types, defaults and legal
-// values, and the broker config that stands behind each.
+// Checks the key and the value of a topic config against the table (topic_settings.cc), by
+// Kafka's rules for values as text.
 //
-// Threads: any; immutable tables.
+// Threads: any; no state.
 #ifndef GYRE_ENGINE_BROKER_CONFIG_TOPIC_CONFIG_KEYS_H_
 #define GYRE_ENGINE_BROKER_CONFIG_TOPIC_CONFIG_KEYS_H_
 
-#include <cstdint>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "absl/types/span.h"
 
 namespace gyre {
 
-enum class ConfigType : uint8_t { kBool, kInt, kLong, kDouble, kString, kList };
-
-struct TopicConfigKey {
-  const char* name;
-  ConfigType type;
-  const char* default_value;
-  // Inclusive; for kInt, kLong and kDouble.
-  double min;
-  double max;
-  // The only legal values, comma-separated; for kString and kList. Null = any.
-  const char* choices;
-  // Known and honoured, but not listed to clients.
-  bool hidden;
-  // The broker config that topics follow which say nothing, of those that may be
-  // changed at run time. Null = none.
-  const char* broker_name = nullptr;
-};
-
-// Sorted by name.
-absl::Span<const TopicConfigKey> TopicConfigKeys();
-// Null when there is no such config.
-const TopicConfigKey* FindTopicConfigKey(absl::string_view name);
-
-// INVALID_ARGUMENT with a message that names the config and its legal values.
+// INVALID_ARGUMENT with a message that names the config and its valid values.
 absl::Status ValidateTopicConfig(absl::string_view name, absl::string_view value);
-// The same for a value that is stored already: an earlier release took lists with
-// empty items, which mean nothing.
+// The same check for a value from the metadata log. A stored list may have empty items,
+// because release ee612f0 accepts them.
 absl::Status ValidateStoredTopicConfig(absl::string_view name, absl::string_view value);
 
-// Without what Kafka ignores around a value: every character up to the space.
+// Strips the characters that Kafka ignores around a value: all up to and including 0x20.
 absl::string_view TrimConfigValue(absl::string_view value);
-// The items of a list, without empty ones.
+// Splits a list at its commas and drops empty items.
 std::vector<absl::string_view> SplitConfigList(absl::string_view value);
 
 }  // namespace gyre

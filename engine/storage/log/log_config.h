@@ -8,19 +8,21 @@
 #include <cstdint>
 #include <limits>
 
+#include "engine/record/default_limits.h"
+
 namespace gyre {
 
 struct LogConfig {
-  int64_t segment_bytes = int64_t{1} << 30;  // segment.bytes; at most 2^31 - 1
-  int32_t max_message_bytes = 1048588;       // max.message.bytes
-  // max.decompressed.message.bytes: what one record of a compressed batch may take.
+  int64_t segment_bytes = kDefaultSegmentBytes;         // segment.bytes; at most 2^31 - 1
+  int32_t max_message_bytes = kDefaultMaxMessageBytes;  // max.message.bytes
+  // max.decompressed.message.bytes: the limit for one record in a compressed batch.
   int32_t max_decompressed_message_bytes = std::numeric_limits<int32_t>::max();
   int32_t index_interval_bytes = 4096;     // index.interval.bytes
   int32_t segment_index_bytes = 10485760;  // segment.index.bytes
   bool log_append_time = false;            // message.timestamp.type=LogAppendTime
   bool is_compacted = false;               // cleanup.policy contains compact
   int64_t timestamp_before_max_ms = std::numeric_limits<int64_t>::max();
-  int64_t timestamp_after_max_ms = 3'600'000;  // message.timestamp.after.max.ms
+  int64_t timestamp_after_max_ms = kDefaultTimestampAfterMaxMs;  // message.timestamp.after.max.ms
 
   bool operator==(const LogConfig&) const = default;
 };

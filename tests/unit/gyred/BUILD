@@ -48,3 +48,34 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "settings_test",
+    deps = [
+        "//engine/broker/config:flag_settings",
+        "//engine/broker/config:log_settings",
+        "//engine/broker/config:setting",
+        "//engine/broker/config:topic_config",
+        "//engine/broker/config:topic_settings",
+        "//tools/gyred:broker_server",
+        "//tools/gyred/flags:flag_bindings",
+        "//tools/gyred/flags:flag_groups",
+        "//tools/gyred/flags:flag_registry",
+        "//tools/third_party:absl",
+        "//tools/third_party:gflags",
+    ],
+)
+
+sh_test(
+    name = "flags_page_test",
+    size = "small",
+    srcs = ["flags_page_test.sh"],
+    args = [
+        "$(location //tools/gyred:flags_page)",
+        "$(location //engine/docs:flags.md)",
+    ],
+    data = [
+        "//engine/docs:flags.md",
+        "//tools/gyred:flags_page",
+    ],
+)

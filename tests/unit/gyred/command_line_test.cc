@@ -25,8 +25,8 @@ namespace {
 FlagGroup TestGroup() {
   return {"Tests",
           {
-              FlagSpec("test_limit_bytes").AtLeast(-1),
-              FlagSpec("test_thread_count").Between(1, 256),
+              FlagSpec("test_limit_bytes", {.min = -1}),
+              FlagSpec("test_thread_count", {.min = 1, .max = 256}),
               FlagSpec("test_places"),
               FlagSpec("test_enabled"),
           },
@@ -97,7 +97,8 @@ TEST_F(CommandLineTest, AWrongArgumentIsOneLineThatSaysWhatIsRight) {
        "there is no flag --test.thread.count; did you mean --test_thread_count?"},
       {{"--nosuchthing"}, "there is no flag --nosuchthing"},
       {{"--test.limit.byte=5"},
-       "there is no flag --test.limit.byte; gyred --help lists those of Kafka's settings that there "
+       "there is no flag --test.limit.byte; gyred --help lists those of Kafka's settings that "
+       "there "
        "are, with underscores"},
       {{"--=5"}, "there is no flag --"},
       {{"--test_limit_bytes=10G"},
@@ -163,7 +164,7 @@ TEST_F(CommandLineTest, AValueIsOneValueWhereverItStands) {
   EXPECT_EQ(FLAGS_test_thread_count, 12);
 }
 
-// Whatever a line is refused with is read when the advice is followed.
+// The line that a refusal suggests is accepted.
 TEST_F(CommandLineTest, TheAdviceForALineWorks) {
   for (const char* line : {"test_thread_count=21", "test.thread.count=21", "--test_thread_count 21",
                            "--test.thread.count = 21", "test_thread_count: 21",

@@ -33,7 +33,7 @@ absl::Status ApplyWindow(BrokerServer&) {
   return absl::OkStatus();
 }
 
-// Looks at all flags from another thread while this one is set.
+// Lists all flags from another thread while test_slow is being set.
 FlagRegistry* registry_to_list = nullptr;
 std::thread listing;
 bool listed_meanwhile = false;
@@ -52,8 +52,8 @@ absl::Status ListMeanwhile(BrokerServer&) {
 FlagGroup TestGroup() {
   return {"Tests",
           {
-              FlagSpec("test_window_ms").Between(1, 50).Live(&ApplyWindow),
-              FlagSpec("test_mode").OneOf({"slow", "fast"}),
+              FlagSpec("test_window_ms", {.min = 1, .max = 50}).Live(&ApplyWindow),
+              FlagSpec("test_mode", {.choices = {"slow", "fast"}}),
               FlagSpec("test_switch").Live([](BrokerServer&) { return absl::OkStatus(); }),
               FlagSpec("test_text").Live([](BrokerServer&) { return absl::OkStatus(); }),
               FlagSpec("test_slow").Live(&ListMeanwhile),
@@ -175,7 +175,7 @@ TEST(GyredFlagGroups, TheDefaultsAreGoodButForTheDataDirectory) {
   EXPECT_TRUE(absl::StrContains(OptionsFromFlags(registry).status().message(), "--log_dirs"));
 }
 
-// What the flags of listeners make of a command line.
+// Returns the options for a command line that sets `flags`.
 absl::StatusOr<BrokerServerOptions> WithFlags(
     std::initializer_list<std::pair<const char*, const char*>> flags) {
   gflags::FlagSaver saver;
@@ -284,7 +284,7 @@ TEST(GyredFlagGroups, KafkasNamesLeadToTheirFlags) {
   EXPECT_EQ(flags.MeantBy("log.retention.hours"), "");
 }
 
-// --log_dir is a flag of glog, so it is no unknown one.
+// --log_dir is a flag of glog, so gyred cannot refuse it as unknown.
 TEST(GyredFlagGroups, LogDirIsToldFromLogDirs) {
   gflags::FlagSaver saver;
   const FlagRegistry flags(AllFlagGroups());

@@ -69,6 +69,7 @@ gyre_cc_library(
     deps = [
         ":nearest_name",
         "//engine/base:status_macros",
+        "//engine/broker/config:setting",
         "//engine/concurrent:mutex",
         "//tools/gyred:broker_server",
         "//tools/third_party:absl",
@@ -77,40 +78,64 @@ gyre_cc_library(
     ],
 )
 
-# One source per subject: what a flag is called, what it may be, where it goes.
 gyre_cc_library(
-    name = "flag_groups",
-    srcs = [
-        "admin_flags.cc",
-        "connection_flags.cc",
-        "listener_flags.cc",
-        "memory_flags.cc",
-        "program_flags.cc",
-        "quota_flags.cc",
-        "storage_flags.cc",
-        "thread_flags.cc",
-        "topic_flags.cc",
-        "transfer_flags.cc",
+    name = "flag_rules",
+    srcs = ["flag_rules.cc"],
+    hdrs = ["flag_rules.h"],
+    deps = [
+        ":flag_registry",
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//engine/broker/api:broker_lanes",
+        "//engine/network:endpoint",
+        "//engine/network:listener_overrides",
+        "//engine/network:server_options",
+        "//engine/network:socket_server",
+        "//engine/network/connection:connection_quotas",
+        "//engine/network/connection:ip_limits",
+        "//engine/uring:features",
+        "//tools/gyred:broker_server",
+        "//tools/third_party:absl",
+        "//tools/third_party:gflags",
     ],
-    hdrs = [
-        "flag_groups.h",
-        "live_connection.h",
-    ],
+)
+
+gyre_cc_library(
+    name = "flag_bindings",
+    srcs = ["flag_bindings.cc"],
+    hdrs = ["flag_bindings.h"],
     visibility = [
         "//tests:__subpackages__",
         "//tools/gyred:__subpackages__",
     ],
     deps = [
-        ":flag_registry",
+        ":flag_rules",
         "//engine/admin:admin_handler",
         "//engine/base:status_macros",
-        "//engine/broker/api:broker_lanes",
-        "//engine/network:endpoint",
-        "//engine/network:listener_overrides",
+        "//engine/network:server_options",
         "//engine/network:socket_server",
         "//engine/network/connection:connection_quotas",
-        "//engine/network/connection:ip_limits",
+        "//engine/storage/log:flusher",
         "//tools/gyred:broker_server",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "flag_groups",
+    srcs = ["flag_groups.cc"],
+    hdrs = ["flag_groups.h"],
+    visibility = [
+        "//tests:__subpackages__",
+        "//tools/gyred:__subpackages__",
+    ],
+    deps = [
+        ":flag_bindings",
+        ":flag_registry",
+        ":flag_rules",
+        "//engine/base:status_macros",
+        "//engine/broker/config:flag_settings",
+        "//engine/broker/config:setting",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
         "//tools/third_party:glog",

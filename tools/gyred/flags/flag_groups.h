@@ -1,21 +1,18 @@
-// gyred's flags by subject, one source file each.
+// Makes gyred's flags from the table of settings (engine/broker/config/flag_settings.h).
+// Linking this unit defines every row as a flag of gflags before main runs.
+//
+// Threads: any.
 #ifndef GYRE_TOOLS_GYRED_FLAGS_FLAG_GROUPS_H_
 #define GYRE_TOOLS_GYRED_FLAGS_FLAG_GROUPS_H_
+
+#include <vector>
 
 #include "tools/gyred/flags/flag_registry.h"
 
 namespace gyre {
 
-FlagGroup ListenerFlags();    // listener_flags.cc
-FlagGroup StorageFlags();     // storage_flags.cc
-FlagGroup TopicFlags();       // topic_flags.cc
-FlagGroup ThreadFlags();      // thread_flags.cc
-FlagGroup ConnectionFlags();  // connection_flags.cc
-FlagGroup QuotaFlags();       // quota_flags.cc
-FlagGroup MemoryFlags();      // memory_flags.cc
-FlagGroup TransferFlags();    // transfer_flags.cc
-FlagGroup AdminFlags();       // admin_flags.cc
-FlagGroup ProgramFlags();     // program_flags.cc
+// Joins the rows with their bindings, in the order of --help. CHECKs that no binding is missing.
+std::vector<FlagGroup> AllFlagGroups();
 
 }  // namespace gyre
 

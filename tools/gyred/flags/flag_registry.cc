@@ -1,13 +1,13 @@
 #include "tools/gyred/flags/flag_registry.h"
 
 #include <algorithm>
+#include <cstdint>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
@@ -20,7 +20,7 @@ namespace gyre {
 
 namespace {
 
-// Kafka's names, with underscores, of what has another name here and takes the same values.
+// Kafka's names, with underscores, for the flags that have another name here.
 struct KafkaName {
   absl::string_view name;
   const char* flag;
@@ -88,23 +88,13 @@ absl::Status BadFlagValue(absl::string_view flag, absl::string_view text,
       absl::StrCat("--", flag, "=", text, " is not valid; it must be ", choices));
 }
 
-std::string FlagSpec::GoodValues() const {
-  if (!choices_.empty()) {
-    const std::string all_but_last = absl::StrJoin(choices_.begin(), choices_.end() - 1, ", ");
-    return absl::StrCat(all_but_last, all_but_last.empty() ? "" : " or ", choices_.back());
-  }
-  if (!ranged_) return "";
-  if (max_ == kInt32Max || max_ == kInt64Max) return absl::StrCat("at least ", min_);
-  return absl::StrCat("from ", min_, " to ", max_);
-}
-
 absl::Status FlagSpec::Check(absl::string_view type, absl::string_view text) const {
   // gflags would take a text as far as its first NUL; a line break forges a line of the log.
   if (std::any_of(text.begin(), text.end(), absl::ascii_iscntrl)) {
     return BadFlagValue(name_, absl::Utf8SafeCHexEscape(text), "without control characters");
   }
-  if (!choices_.empty()) {
-    if (std::find(choices_.begin(), choices_.end(), text) != choices_.end()) {
+  if (!valid_.choices.empty()) {
+    if (std::find(valid_.choices.begin(), valid_.choices.end(), text) != valid_.choices.end()) {
       return absl::OkStatus();
     }
     return BadFlagValue(name_, text, GoodValues());
@@ -118,24 +108,18 @@ absl::Status FlagSpec::Check(absl::string_view type, absl::string_view text) con
   if (type == "double") {
     double value = 0;
     if (!absl::SimpleAtod(text, &value)) return BadFlagValue(name_, text, "a number");
-    if (!ranged_ || (value >= static_cast<double>(min_) && value <= static_cast<double>(max_))) {
+    if (!valid_.has_range() ||
+        (value >= static_cast<double>(valid_.min) && value <= static_cast<double>(valid_.max))) {
       return absl::OkStatus();
     }
     return BadFlagValue(name_, text, GoodValues());
   }
   int64_t value = 0;
-  int64_t min = std::numeric_limits<int64_t>::min();
-  int64_t max = kInt64Max;
-  if (type == "int32") {
-    min = std::numeric_limits<int32_t>::min();
-    max = kInt32Max;
-  }
-  if (ranged_) {
-    min = std::max(min, min_);
-    max = std::min(max, max_);
-  }
+  const int64_t min = std::max<int64_t>(valid_.min, type == "int32" ? INT32_MIN : INT64_MIN);
+  const int64_t max = std::min<int64_t>(valid_.max, type == "int32" ? INT32_MAX : INT64_MAX);
   if (absl::SimpleAtoi(text, &value) && value >= min && value <= max) return absl::OkStatus();
-  const std::string bounds = ranged_ ? GoodValues() : absl::StrCat("from ", min, " to ", max);
+  const std::string bounds =
+      valid_.has_range() ? GoodValues() : absl::StrCat("from ", min, " to ", max);
   return BadFlagValue(name_, text, absl::StrCat("a whole number, ", bounds));
 }
 
@@ -175,14 +159,14 @@ std::string FlagRegistry::Help(bool full) const {
   gflags::GetAllFlags(&all);
   for (const gflags::CommandLineFlagInfo& info : all) {
     if (Find(info.name) == nullptr) {
-      AppendFlag(FlagSpec(info.name.c_str()).Help(info.description.c_str()), &text);
+      AppendFlag(FlagSpec(info.name.c_str()), &text);
     }
   }
   return text;
 }
 
 std::vector<FlagRegistry::Entry> FlagRegistry::List() const {
-  // Not under the lock, which a change may hold for long; gflags has one of its own.
+  // A change may hold the registry's lock for long, so List relies on the lock of gflags.
   std::vector<Entry> entries;
   for (const FlagGroup& group : groups_) {
     for (const FlagSpec& flag : group.flags) {
@@ -216,7 +200,7 @@ absl::Status FlagRegistry::Set(absl::string_view name, absl::string_view value,
   if (gflags::SetCommandLineOption(flag->name(), std::string(value).c_str()).empty()) {
     return BadFlagValue(name, value, absl::StrCat("of type ", before.type));
   }
-  // What a start would refuse because of another flag.
+  // A value that contradicts another flag is refused, as at a start.
   BrokerServerOptions as_at_a_start;
   absl::Status status = ApplyGroup(*flag, as_at_a_start);
   if (status.ok()) status = flag->live()(server);
@@ -257,7 +241,7 @@ absl::Status FlagRegistry::NoSuchFlag(absl::string_view name) const {
   if (const std::string meant = MeantBy(name); !meant.empty()) {
     suggestion = absl::StrCat("; did you mean --", meant, "?");
   } else if (absl::StrContains(name, '.')) {
-    // One of Kafka's that is not here: a flag with a similar name would do something else.
+    // gyred lacks this Kafka config, and a flag with a similar name would do something else.
     suggestion = "; gyred --help lists those of Kafka's settings that there are, with underscores";
   } else {
     std::vector<std::string> names;

@@ -1,0 +1,190 @@
+#include "tools/gyred/flags/flag_bindings.h"
+
+#include <cstdint>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "engine/admin/admin_handler.h"
+#include "engine/base/status_macros.h"
+#include "engine/network/connection/connection_quotas.h"
+#include "engine/network/server_options.h"
+#include "engine/network/socket_server.h"
+#include "engine/storage/log/flusher.h"
+#include "tools/gyred/broker_server.h"
+#include "tools/gyred/flags/flag_rules.h"
+
+namespace gyre {
+
+namespace {
+
+bool Parse(const std::string& text, bool* to) { return absl::SimpleAtob(text, to); }
+bool Parse(const std::string& text, int32_t* to) { return absl::SimpleAtoi(text, to); }
+bool Parse(const std::string& text, int64_t* to) { return absl::SimpleAtoi(text, to); }
+bool Parse(const std::string& text, AcceptMode* to) { return ParseAcceptMode(text, to); }
+bool Parse(const std::string& text, AdminWrites* to) { return ParseAdminWrites(text, to); }
+bool Parse(const std::string& text, Dispatch* to) { return ParseDispatch(text, to); }
+bool Parse(const std::string& text, FileTransfer* to) { return ParseFileTransfer(text, to); }
+
+bool Parse(const std::string& text, std::string* to) {
+  *to = text;
+  return true;
+}
+
+bool Parse(const std::string& text, FlushMode* to) {
+  for (const FlushMode mode : {FlushMode::kGroup, FlushMode::kInterval, FlushMode::kNone}) {
+    if (text != FlushModeName(mode)) continue;
+    *to = mode;
+    return true;
+  }
+  return false;
+}
+
+template <typename T>
+absl::Status Store(const std::string& value, T& option) {
+  if (Parse(value, &option)) return absl::OkStatus();
+  return absl::InternalError(
+      absl::StrCat("a flag's row allows ", value, ", but its option cannot hold that value"));
+}
+
+// Makes a FlagBinding::apply for a field of BrokerServerOptions. A pointer to a member could
+// not reach into nested structs.
+#define INTO(field) \
+  [](const std::string& value, BrokerServerOptions& options) { return Store(value, options.field); }
+
+absl::Status Call(BrokerServer& server, void (BrokerServer::*setter)(int64_t), int64_t number) {
+  (server.*setter)(number);
+  return absl::OkStatus();
+}
+
+absl::Status Call(BrokerServer& server, absl::Status (SocketServer::*setter)(int32_t),
+                  int32_t number) {
+  return (server.network().*setter)(number);
+}
+
+absl::Status Call(BrokerServer& server, absl::Status (ConnectionQuotas::*setter)(int64_t),
+                  int64_t number) {
+  return (server.network().connection_quotas().*setter)(number);
+}
+
+// Makes a FlagBinding::change from a setter of the server or of one of its parts.
+template <typename Result, typename Part, typename Number>
+auto Calls(Result (Part::*setter)(Number)) {
+  return [setter](const std::string& value, BrokerServer& server) -> absl::Status {
+    Number number = 0;
+    GYRE_RETURN_IF_ERROR(Store(value, number));
+    return Call(server, setter, number);
+  };
+}
+
+// Binds an option of connections. A live change also reaches the open connections.
+template <typename T>
+FlagBinding BindConnection(const char* name, T ConnectionOptions::* field) {
+  const auto apply = [field](const std::string& value, BrokerServerOptions& options) {
+    return Store(value, options.network.processor.connection.*field);
+  };
+  const auto change = [field](const std::string& value, BrokerServer& server) -> absl::Status {
+    ConnectionOptions options = server.network().connection_options();
+    GYRE_RETURN_IF_ERROR(Store(value, options.*field));
+    return server.network().SetConnectionOptions(options);
+  };
+  return {name, apply, change};
+}
+
+// glog reads its flags for every line, so a change needs no further step.
+absl::Status ReadByGlog(const std::string&, BrokerServer&) { return absl::OkStatus(); }
+
+}  // namespace
+
+std::vector<FlagBinding> FlagBindings() {
+  return {
+      {"listeners", ApplyListeners},
+      {"advertised_listeners", ApplyAdvertisedListeners},
+      {"listener_overrides", ApplyListenerOptions, ChangeListenerOptions},
+      {"inter_broker_listener_name", ApplyInterBrokerListener},
+      {"control_plane_listener_name", ApplyControlPlaneListener},
+      {"accept_mode", INTO(network.accept_mode)},
+
+      {"log_dirs", ApplyLogDirs},
+      {"log_flush", INTO(flush_mode)},
+      {"log_flush_interval_ms", INTO(flush_interval_ms)},
+      {"log_segment_bytes", INTO(broker.topic_defaults.segment_bytes)},
+      {"message_max_bytes", INTO(broker.topic_defaults.max_message_bytes)},
+      {"fetch_max_bytes", INTO(broker.fetch_max_bytes)},
+
+      {"node_id", INTO(broker.node_id)},
+      {"cluster_id", ApplyClusterId},
+      {"num_partitions", INTO(broker.num_partitions)},
+      {"default_replication_factor", ApplyReplicationFactor},
+      {"auto_create_topics_enable", INTO(broker.auto_create_topics_enable)},
+      {"offsets_topic_num_partitions", INTO(broker.offsets_topic.num_partitions)},
+      {"offsets_topic_segment_bytes", INTO(broker.offsets_topic.segment_bytes)},
+      {"transaction_state_log_num_partitions", INTO(broker.transactions_topic.num_partitions)},
+      {"transaction_state_log_segment_bytes", INTO(broker.transactions_topic.segment_bytes)},
+      {"share_coordinator_state_topic_num_partitions",
+       INTO(broker.share_groups_topic.num_partitions)},
+      {"share_coordinator_state_topic_segment_bytes",
+       INTO(broker.share_groups_topic.segment_bytes)},
+
+      {"num_network_threads", INTO(network.num_network_threads),
+       Calls(&SocketServer::ResizeNetworkThreads)},
+      {"num_io_threads", INTO(network.num_io_threads), Calls(&SocketServer::ResizeHandlerThreads)},
+      BindConnection("dispatch", &ConnectionOptions::dispatch),
+      {"queued_max_requests", INTO(network.queued_max_requests)},
+      {"request_lane_weights", ApplyLaneWeights, ChangeLaneWeights},
+      BindConnection("max_in_flight_requests_per_connection",
+                     &ConnectionOptions::max_in_flight_requests_per_connection),
+      BindConnection("max_in_flight_bytes_per_connection",
+                     &ConnectionOptions::max_in_flight_bytes_per_connection),
+
+      BindConnection("connections_max_idle_ms", &ConnectionOptions::connections_max_idle_ms),
+      {"drain_timeout_ms", INTO(drain_timeout_ms), Calls(&BrokerServer::SetDrainTimeout)},
+      {"socket_listen_backlog_size", INTO(network.sockets.listen_backlog_size)},
+      {"socket_send_buffer_bytes", INTO(network.sockets.send_buffer_bytes)},
+      {"socket_receive_buffer_bytes", INTO(network.sockets.receive_buffer_bytes)},
+      {"socket_congestion_control", INTO(network.sockets.congestion_control)},
+
+      {"max_connections", INTO(network.max_connections),
+       Calls(&ConnectionQuotas::SetMaxConnections)},
+      {"max_connections_per_ip", INTO(network.max_connections_per_ip),
+       Calls(&ConnectionQuotas::SetMaxConnectionsPerIp)},
+      {"max_connections_per_ip_overrides", INTO(network.max_connections_per_ip_overrides),
+       ChangeIpCounts},
+      {"max_connection_creation_rate", INTO(network.max_connection_creation_rate),
+       Calls(&ConnectionQuotas::SetMaxConnectionCreationRate)},
+      {"max_connection_creation_rate_per_ip", INTO(network.max_connection_creation_rate_per_ip),
+       Calls(&ConnectionQuotas::SetMaxConnectionCreationRatePerIp)},
+      {"max_connection_creation_rate_per_ip_overrides",
+       INTO(network.max_connection_creation_rate_per_ip_overrides), ChangeIpRates},
+      {"quota_window_num", INTO(network.quota_window_num)},
+      {"quota_window_size_seconds", INTO(network.quota_window_size_seconds)},
+
+      {"memory_limit_bytes", INTO(network.memory_limit_bytes)},
+      {"queued_max_request_bytes", INTO(network.queued_max_request_bytes)},
+      BindConnection("socket_request_max_bytes", &ConnectionOptions::socket_request_max_bytes),
+      BindConnection("receive_ahead_bytes", &ConnectionOptions::receive_ahead_bytes),
+
+      {"uring_disable", ApplyUringDisable},
+      {"require_registered_buffers", INTO(require_registered_buffers)},
+      BindConnection("file_transfer", &ConnectionOptions::file_transfer),
+      BindConnection("file_copy_max_bytes", &ConnectionOptions::file_copy_max_bytes),
+      BindConnection("zero_copy_min_bytes", &ConnectionOptions::zero_copy_min_bytes),
+      BindConnection("zero_copy_max_pinned_bytes", &ConnectionOptions::zero_copy_max_pinned_bytes),
+
+      {"admin_listener", ApplyAdminListener},
+      {"admin_writes", INTO(admin.writes)},
+      {"admin_max_connections", INTO(admin.max_connections)},
+      {"admin_connections_max_idle_ms", INTO(admin.connections_max_idle_ms)},
+      {"metrics_max_partitions", INTO(broker.metrics_max_partitions)},
+      BindConnection("slow_request_log_ms", &ConnectionOptions::slow_request_log_ms),
+      {"minloglevel", nullptr, ReadByGlog},
+
+      {"takeover", INTO(takeover.wanted)},
+      {"takeover_socket", INTO(takeover.socket)},
+      {"takeover_timeout_ms", INTO(takeover.timeout_ms)},
+      {"check_config"},  // main reads this flag
+  };
+}
+
+#undef INTO
+
+}  // namespace gyre

@@ -1,0 +1,215 @@
+#include "tools/gyred/flags/flag_rules.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/uuid.h"
+#include "engine/broker/api/broker_lanes.h"
+#include "engine/network/connection/connection_quotas.h"
+#include "engine/network/connection/ip_limits.h"
+#include "engine/network/endpoint.h"
+#include "engine/network/listener_overrides.h"
+#include "engine/network/server_options.h"
+#include "engine/network/socket_server.h"
+#include "engine/uring/features.h"
+#include "gflags/gflags.h"
+#include "tools/gyred/broker_server.h"
+#include "tools/gyred/flags/flag_registry.h"
+
+namespace gyre {
+
+namespace {
+
+ListenerOptions* FindListener(BrokerServerOptions& options, absl::string_view name) {
+  for (ListenerOptions& listener : options.network.listeners) {
+    if (listener.endpoint.listener_name == absl::AsciiStrToUpper(name)) return &listener;
+  }
+  return nullptr;
+}
+
+absl::Status NoSuchListener(absl::string_view flag, absl::string_view name) {
+  return BadFlagValue(flag, name, "the name of one of --listeners");
+}
+
+absl::Status ParseLaneWeights(absl::string_view text, std::vector<RequestLaneOptions>& lanes) {
+  for (absl::string_view entry : absl::StrSplit(text, ',', absl::SkipEmpty())) {
+    const std::pair<absl::string_view, absl::string_view> parts = absl::StrSplit(entry, ':');
+    const auto lane = std::find_if(lanes.begin(), lanes.end(),
+                                   [&](const auto& l) { return l.name == parts.first; });
+    int32_t weight = 0;
+    if (lane == lanes.end() || !absl::SimpleAtoi(parts.second, &weight) || weight < 1 ||
+        weight > kMaxLaneWeight) {
+      return BadFlagValue("request_lane_weights", entry,
+                          absl::StrCat("control, produce, fetch or other, a colon, and a number "
+                                       "from 1 to ",
+                                       kMaxLaneWeight));
+    }
+    lane->weight = weight;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status ApplyListeners(const std::string& value, BrokerServerOptions& options) {
+  GYRE_ASSIGN_OR_RETURN(const std::vector<Endpoint> endpoints, ParseEndpoints(value),
+                        "--listeners");
+  for (const Endpoint& endpoint : endpoints) {
+    // Kafka's own names for protocols that are not plain text.
+    const std::string name = absl::AsciiStrToUpper(endpoint.listener_name);
+    if (name == "SSL" || name == "SASL_PLAINTEXT" || name == "SASL_SSL") {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "--listeners: ", endpoint.ToString(),
+          " would be served as PLAINTEXT, neither encrypted "
+          "nor authenticated; name it PLAINTEXT, or anything but a security protocol"));
+    }
+    options.network.listeners.emplace_back().endpoint = endpoint;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ApplyAdvertisedListeners(const std::string& value, BrokerServerOptions& options) {
+  if (value.empty()) return absl::OkStatus();
+  GYRE_ASSIGN_OR_RETURN(const std::vector<Endpoint> endpoints, ParseAdvertisedEndpoints(value),
+                        "--advertised_listeners");
+  for (const Endpoint& endpoint : endpoints) {
+    ListenerOptions* const listener = FindListener(options, endpoint.listener_name);
+    if (listener == nullptr) {
+      return BadFlagValue("advertised_listeners", endpoint.ToString(),
+                          "named like one of --listeners");
+    }
+    listener->advertised_host = endpoint.host;
+    listener->advertised_port = endpoint.port;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ApplyListenerOptions(const std::string& value, BrokerServerOptions& options) {
+  GYRE_ASSIGN_OR_RETURN(const std::vector<ListenerOverrides> overrides,
+                        ParseListenerOverrides(value), "--listener_overrides");
+  return Annotate(ApplyListenerOverrides(overrides, &options.network.listeners),
+                  "--listener_overrides");
+}
+
+absl::Status ChangeListenerOptions(const std::string& value, BrokerServer& server) {
+  return Annotate(server.network().SetListenerOverrides(value), "--listener_overrides");
+}
+
+absl::Status ApplyInterBrokerListener(const std::string& value, BrokerServerOptions& options) {
+  if (value.empty()) return absl::OkStatus();
+  ListenerOptions* const listener = FindListener(options, value);
+  if (listener == nullptr) return NoSuchListener("inter_broker_listener_name", value);
+  listener->inter_broker = true;
+  return absl::OkStatus();
+}
+
+absl::Status ApplyControlPlaneListener(const std::string& value, BrokerServerOptions& options) {
+  if (value.empty()) return absl::OkStatus();
+  ListenerOptions* const listener = FindListener(options, value);
+  if (listener == nullptr) return NoSuchListener("control_plane_listener_name", value);
+  if (listener->inter_broker || options.network.listeners.size() == 1) {
+    return BadFlagValue("control_plane_listener_name", value,
+                        "a listener beside that of clients and that of brokers");
+  }
+  listener->privileged = true;
+  return absl::OkStatus();
+}
+
+absl::Status ApplyLogDirs(const std::string& value, BrokerServerOptions& options) {
+  // Kafka also calls the data directory log.dir, but --log_dir is a flag of glog.
+  const gflags::CommandLineFlagInfo log_dir = gflags::GetCommandLineFlagInfoOrDie("log_dir");
+  if (value.empty() && !log_dir.is_default) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--log_dir=", log_dir.current_value, " is a place for files of log lines; ",
+                     "the directory for the data is --log_dirs=", log_dir.current_value));
+  }
+  if (value.empty()) {
+    return absl::InvalidArgumentError(
+        "--log_dirs is missing; name the directory that shall hold the data");
+  }
+  if (absl::StrContains(value, ',')) return BadFlagValue("log_dirs", value, "one directory");
+  options.log_dir = value;
+  return absl::OkStatus();
+}
+
+absl::Status ApplyClusterId(const std::string& value, BrokerServerOptions& options) {
+  if (value.empty()) return absl::OkStatus();
+  options.cluster_id = Uuid::Parse(value);
+  if (options.cluster_id.has_value()) return absl::OkStatus();
+  return BadFlagValue("cluster_id", value, "22 characters of URL-safe base64");
+}
+
+absl::Status ApplyReplicationFactor(const std::string& value, BrokerServerOptions& options) {
+  if (value != "1") {
+    return BadFlagValue("default_replication_factor", value,
+                        "1: this broker is alone, there is no other one for a second replica");
+  }
+  options.broker.default_replication_factor = 1;
+  return absl::OkStatus();
+}
+
+absl::Status ApplyLaneWeights(const std::string& value, BrokerServerOptions& options) {
+  options.network.lanes = DefaultLanes();
+  return ParseLaneWeights(value, options.network.lanes);
+}
+
+absl::Status ChangeLaneWeights(const std::string& value, BrokerServer& server) {
+  std::vector<RequestLaneOptions> lanes = DefaultLanes();
+  GYRE_RETURN_IF_ERROR(ParseLaneWeights(value, lanes));
+  return server.network().SetLaneWeights(lanes);
+}
+
+absl::Status ChangeIpCounts(const std::string& value, BrokerServer& server) {
+  GYRE_ASSIGN_OR_RETURN(IpLimits counts, ParseIpCounts(value),
+                        "--max_connections_per_ip_overrides");
+  return server.network().connection_quotas().SetMaxConnectionsPerIpOverrides(std::move(counts));
+}
+
+absl::Status ChangeIpRates(const std::string& value, BrokerServer& server) {
+  constexpr char kFlag[] = "--max_connection_creation_rate_per_ip_overrides";
+  GYRE_ASSIGN_OR_RETURN(IpLimits rates, ParseIpRates(value), kFlag);
+  ConnectionQuotas& quotas = server.network().connection_quotas();
+  return Annotate(quotas.SetMaxConnectionCreationRatePerIpOverrides(std::move(rates)), kFlag);
+}
+
+absl::Status ApplyUringDisable(const std::string& value, BrokerServerOptions& options) {
+  GYRE_ASSIGN_OR_RETURN(options.uring_hidden, uring::ParseDisabled(value),
+                        absl::StrCat("--uring_disable=", value));
+  return absl::OkStatus();
+}
+
+absl::Status ApplyAdminListener(const std::string& value, BrokerServerOptions& options) {
+  if (value.empty()) return absl::OkStatus();
+  GYRE_ASSIGN_OR_RETURN(options.admin.endpoint, ParseHostPort(value), "--admin_listener");
+  options.admin.endpoint.listener_name = "ADMIN";
+  options.admin.enabled = true;
+  return absl::OkStatus();
+}
+
+absl::Status CheckFlagsTogether(const BrokerServerOptions& options) {
+  const SocketServerOptions& network = options.network;
+  if (network.max_connections_per_ip == 0 && network.max_connections_per_ip_overrides.empty()) {
+    return absl::InvalidArgumentError(
+        "--max_connections_per_ip=0 refuses every address; it needs "
+        "--max_connections_per_ip_overrides");
+  }
+  // The budget must hold the largest request and its length.
+  const int64_t least_bytes = network.processor.connection.socket_request_max_bytes + kLengthBytes;
+  if (network.queued_max_request_bytes > 0 && network.queued_max_request_bytes < least_bytes) {
+    return BadFlagValue("queued_max_request_bytes", absl::StrCat(network.queued_max_request_bytes),
+                        absl::StrCat("-1, 0 or at least ", least_bytes,
+                                     " (socket_request_max_bytes and its length)"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace gyre
