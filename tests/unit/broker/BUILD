@@ -30,7 +30,9 @@ gyre_cc_test(
 gyre_cc_test(
     name = "topic_config_test",
     deps = [
+        "//engine/broker/config:setting",
         "//engine/broker/config:topic_config",
+        "//engine/broker/config:topic_settings",
         "//tools/third_party:absl",
     ],
 )
