@@ -79,7 +79,7 @@ void Channel::OnFrame(absl::string_view payload) {
   }
   in_flight_.pop_front();
   if (!events_.OnResponse(*this, sent.tag, reader)) {
-    // Its tag is no longer among those under way, but nothing came of it.
+    // The request got no usable answer, so OnBroken must report its tag.
     in_flight_.push_front(sent);
     Break(absl::DataLossError(
         absl::StrCat(peer_.ToString(), ": a malformed ", ApiKeyName(sent.api), " response")));

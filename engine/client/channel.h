@@ -1,9 +1,9 @@
-// A connection to one broker that survives it: requests in a pipeline, answers matched by
-// correlation id, connecting again with a growing pause. What was under way when it broke
-// is handed back.
+// A connection to one broker. The channel pipelines requests, matches answers by correlation id,
+// and reconnects with a growing pause. When the connection breaks, the owner gets back the tags of
+// the unanswered requests.
 //
 // Threads: its connector's owner.
-// Borrows: the client (its connector), the owner.
+// Borrows: the connector, the router, the clock and the receiver of events.
 #ifndef GYRE_ENGINE_CLIENT_CHANNEL_H_
 #define GYRE_ENGINE_CLIENT_CHANNEL_H_
 
@@ -27,10 +27,11 @@ class Channel;
 
 class ChannelEvents {
  public:
-  // `reader` is at the response's body. False: it is malformed; the channel breaks.
+  // `reader` is at the response's body. Returns false for a malformed body, which breaks the
+  // connection.
   virtual bool OnResponse(Channel& channel, uint64_t tag, wire::Reader& reader) = 0;
-  // It broke (and will connect again when asked to): the tags of what was under way, in
-  // the order of sending.
+  // The connection broke; a later Turn reconnects. `tags` belong to the unanswered requests, in the
+  // order of sending.
   virtual void OnBroken(Channel& channel, const absl::Status& why,
                         const std::vector<uint64_t>& tags) = 0;
 
@@ -38,7 +39,7 @@ class ChannelEvents {
   ~ChannelEvents() = default;
 };
 
-// Tells channels of their connections.
+// Passes each event of a connector to the channel that owns the connection.
 class ChannelRouter : public ConnectorEvents {
  public:
   void Bind(ConnectionHandle connection, Channel* channel);
@@ -67,7 +68,8 @@ class Channel {
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;
 
-  // Connects if it is down and its pause is over; breaks it if an answer is overdue.
+  // Connects if the channel is down and its pause is over. Breaks the connection if an answer is
+  // overdue.
   void Turn(int64_t now_ns);
   bool up() const { return state_ == State::kUp; }
   size_t in_flight_count() const { return in_flight_.size(); }
@@ -75,7 +77,7 @@ class Channel {
   const SocketAddress& peer() const { return peer_; }
   const LostConnections& lost_connections() const { return lost_connections_; }
 
-  // Only while up. Without `expects_answer` (Produce with acks=0) nothing comes back.
+  // Precondition: up(). `expects_answer` is false for Produce with acks=0.
   template <typename Request>
   void Send(const Request& request, int16_t version, uint64_t tag, bool expects_answer = true) {
     std::string bytes(proto::RequestSize(request, options_.client_id, version), '\0');
@@ -88,7 +90,7 @@ class Channel {
     connector_.Send(connection_, std::move(bytes));
   }
 
-  // --- for the router.
+  // For ChannelRouter.
   bool is(ConnectionHandle connection) const {
     return state_ != State::kDown && connection_ == connection;
   }

@@ -1,5 +1,5 @@
-// What a client knows of a Kafka cluster: the versions to speak, the brokers, and who
-// leads the partitions of its topic.
+// A client's knowledge of a Kafka cluster: the versions to speak, the brokers, and the leaders of
+// one topic's partitions.
 //
 // Threads: a value; each thread keeps its own.
 #ifndef GYRE_ENGINE_CLIENT_CLUSTER_H_
@@ -32,22 +32,22 @@ struct SpokenApi {
 struct Cluster {
   std::map<ApiKey, int16_t> versions;  // of the APIs that client and broker share
   std::map<int32_t, SocketAddress> nodes;
-  std::vector<int32_t> leaders;  // by partition; -1: nobody
+  std::vector<int32_t> leaders;  // by partition; -1: no leader
 
   int16_t VersionOf(ApiKey key) const { return versions.at(key); }
   bool Offers(ApiKey key) const { return versions.contains(key); }
-  // nullptr: no leader, or one that Metadata did not list.
+  // Null when the partition has no leader, or Metadata did not list the leader.
   const SocketAddress* LeaderOf(int32_t partition) const;
 };
 
-// Picks the highest version that both know. UNIMPLEMENTED names an api that is missing
-// and that a client cannot do without.
+// Picks the highest version of each API that client and broker share. UNIMPLEMENTED names a
+// required API that the broker lacks.
 absl::Status ChooseVersions(const proto::ApiVersionsResponse& response,
                             absl::Span<const SpokenApi> apis, Cluster* cluster);
 
-// Takes over the brokers, by addresses that `hosts` knows or finds meanwhile, and the
-// leaders of `topic`. Never waits. UNAVAILABLE: ask again; NOT_FOUND: the topic is not there;
-// else the broker's refusal.
+// Stores the brokers' addresses, resolved by `hosts`, and the leaders of `topic`. Never waits.
+// UNAVAILABLE means that the caller should ask again, NOT_FOUND that the topic does not exist; any
+// other error is final.
 absl::Status ApplyMetadata(const proto::MetadataResponse& response, absl::string_view topic,
                            HostNames& hosts, Cluster* cluster);
 

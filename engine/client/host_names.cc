@@ -17,9 +17,9 @@
 namespace gyre {
 namespace {
 
-// What was found longer ago is looked up again, beside its use.
+// An older address stays in use while it is looked up again.
 constexpr int64_t kFreshNs = 30'000'000'000;
-// How often a wait looks whether it was interrupted.
+// The interval at which Await checks for an interruption.
 constexpr int64_t kLookNs = 50'000'000;
 
 absl::StatusOr<SocketAddress> AddressInfo(const std::string& host, int flags) {
@@ -62,7 +62,7 @@ struct HostNames::Known {
 
   explicit Known(LookUp look_up_host) : look_up(std::move(look_up_host)) {}
 
-  // What is known of the host; a look-up begins where that is nothing, a failure or old.
+  // Returns the host's entry. Starts a look-up unless the entry has a fresh address.
   static Host Ask(const std::shared_ptr<Known>& known, const std::string& host);
 
   const LookUp look_up;

@@ -1,9 +1,9 @@
-// Addresses of hosts. The system's look-up of a name may take as long as its resolvers are
-// tried, and nothing ends it, so each has a thread of its own: who has a loop to keep going
-// asks with Find, which never waits; who has none waits no longer than it says.
+// Resolves host names and caches their addresses. The system's look-up can take long and cannot be
+// cancelled, so each look-up runs on its own thread. Event loops call Find, which never waits;
+// other callers use Await, which has a timeout.
 //
 // Threads: any.
-// Owns: what is known. A look-up that is under way at the end keeps what it needs itself.
+// Owns: the cache, together with running look-ups, which may outlive this object.
 #ifndef GYRE_ENGINE_CLIENT_HOST_NAMES_H_
 #define GYRE_ENGINE_CLIENT_HOST_NAMES_H_
 
@@ -26,9 +26,8 @@ class HostNames {
   HostNames();  // getaddrinfo(3)
   explicit HostNames(LookUp look_up);
 
-  // A literal, or what was found before (and is looked up again now and then), at once.
-  // Else UNAVAILABLE says what the last look-up said, or that there was none yet, and one is
-  // under way.
+  // Returns a literal or cached address at once. Otherwise starts a look-up and returns
+  // UNAVAILABLE, with the failure of the previous look-up if there was one.
   absl::StatusOr<SocketAddress> Find(const std::string& host, uint16_t port);
   // Waits for the first look-up: DEADLINE_EXCEEDED after `timeout_ns`, CANCELLED when
   // `interrupted`.

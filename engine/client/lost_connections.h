@@ -1,5 +1,5 @@
-// Established connections that were closed by the other side, or broken, and the reason
-// of the first: without it nobody can tell a server that restarts from one that resets.
+// Counts established connections that the peer closed or that broke. The reason of the first loss
+// is kept, because it tells a restart of the server from a reset.
 //
 // Threads: a value.
 #ifndef GYRE_ENGINE_CLIENT_LOST_CONNECTIONS_H_

@@ -1,7 +1,7 @@
-// One request at a time, waited for: what setting a run up needs. Never waits longer than
-// its timeout, whatever the other side does.
+// A blocking Kafka client with one request at a time, for set-up and administration. No call waits
+// longer than the timeout.
 //
-// Threads: the one that made it.
+// Threads: the thread that made the client.
 #ifndef GYRE_ENGINE_CLIENT_SYNC_CLIENT_H_
 #define GYRE_ENGINE_CLIENT_SYNC_CLIENT_H_
 
@@ -28,7 +28,7 @@ class SyncClient final : public ConnectorEvents {
                                                           const Clock& clock,
                                                           const std::atomic<bool>& interrupted);
 
-  // Drops the connection there was.
+  // Closes the previous connection, if any.
   absl::Status ConnectTo(const SocketAddress& peer);
 
   // Views in the response last until the next call.

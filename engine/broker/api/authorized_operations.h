@@ -1,6 +1,5 @@
-// The operations a client may do, as the bit field that Metadata and
-// DescribeCluster answer with. Without an authorizer everyone may do whatever
-// the resource knows.
+// The operations that a client may do, as the bit field in answers to Metadata and DescribeCluster.
+// Without an authorizer, every client may do every operation of a resource.
 //
 // Bit n = the protocol's operation code n: read 3, write 4, create 5, delete 6,
 // alter 7, describe 8, cluster action 9, describe configs 10, alter configs 11,

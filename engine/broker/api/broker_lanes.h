@@ -15,7 +15,7 @@ namespace gyre {
 // Indices of DefaultLanes().
 enum class BrokerLane : uint8_t {
   kOther = 0,  // administration, offset look-ups
-  kControl,    // what clients need to find their way: small, quick, and awaited
+  kControl,    // small, quick requests by which clients find brokers and topics
   kProduce,
   kFetch,
 };

@@ -1,5 +1,5 @@
-// One request as a handler sees it: what its header said, its body still to be
-// decoded, and the way to answer. Delayed operations keep it.
+// A handler's view of one request: the header's fields, the body that is still to be decoded, and
+// the means to answer. A delayed operation keeps the context until it answers.
 //
 // Threads: handoff, like the Request behind it. Views into the frame end with
 // ReleaseFrame().
@@ -28,7 +28,7 @@ namespace gyre {
 
 class RequestContext {
  public:
-  // What the arrays of one decoded request may take in memory.
+  // The most memory that the arrays of one decoded request may take.
   static constexpr size_t kMaxDecodedBytes = size_t{64} << 20;
 
   RequestContext(RequestPtr request, BufferAllocator* allocator, ErrorMetrics* errors, ApiKey api,
@@ -50,7 +50,7 @@ class RequestContext {
   absl::string_view client_id() const { return client_id_; }
   Session& session() const { return request_->session(); }
   Request* request() const { return &*request_; }
-  // Nobody is there any more to be answered. Precondition: not yet answered.
+  // True when the client has disconnected. Precondition: the request is not answered yet.
   bool abandoned() const { return session().gone.load(std::memory_order_relaxed); }
 
   // False when the body is malformed: the connection is then being closed and
@@ -69,7 +69,7 @@ class RequestContext {
   void Reply(const Response& response, absl::Span<FileSlice> slices = {}) {
     ReplyAs(response, version_, slices);
   }
-  // In another version than the request's (ApiVersions alone needs it).
+  // Answers in a version other than the request's. Only ApiVersions needs this.
   template <typename Response>
   void ReplyAs(const Response& response, int16_t version, absl::Span<FileSlice> slices = {}) {
     const size_t size_bytes = proto::ResponseSize(response, version);
@@ -80,7 +80,7 @@ class RequestContext {
     Send(std::move(buffer), writer, slices);
   }
   void ReplyNothing() { request_.ReplyNothing(); }
-  // For an error that no answer tells.
+  // Counts an error that appears in no response.
   void CountError(ErrorCode code) const { errors_->Count(api_, code); }
   // `reason` has static storage.
   void Close(const char* reason) { request_.CloseConnection(reason); }

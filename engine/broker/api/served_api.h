@@ -14,13 +14,13 @@ namespace gyre {
 class RequestContext;
 struct BrokerServices;
 
-// How a request meets others of its connection where several may be in flight.
+// Whether a request may be in flight beside other requests of its connection.
 enum class Pipelining : uint8_t {
-  // Before the next request is started those before it are answered, and it is
-  // answered itself: as Kafka does with every request.
+  // The request starts after all earlier ones are answered, and the next one starts after its
+  // answer. Kafka treats every request this way.
   kAlone,
-  // It may be in flight beside others of its kind: they start in order, and nothing
-  // that a client can see depends on more than that.
+  // The request may be in flight beside others of its kind. Such requests start in order, and their
+  // visible effects depend only on that order.
   kBesideOthers,
 };
 
@@ -28,15 +28,14 @@ struct ServedApi {
   ApiKey key;
   // Leads to exactly one answer, now or later.
   void (*handle)(const BrokerServices& services, RequestContext context);
-  // What ApiVersions says. Produce says 0 although 3 is the first one served:
+  // The lowest version that ApiVersions lists. Produce lists 0 although 3 is the first one served:
   // librdkafka before 2.11 looks for exactly Produce 0 before it compresses.
   int16_t advertised_min;
   int16_t min_version;
   int16_t max_version;
   BrokerLane lane = BrokerLane::kOther;
   Pipelining pipelining = Pipelining::kAlone;
-  // Its handler neither blocks nor touches a file: --dispatch=inline runs it on the
-  // processor.
+  // The handler neither blocks nor touches a file, so --dispatch=inline runs it on the processor.
   bool runs_inline = false;
 };
 

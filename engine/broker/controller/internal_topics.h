@@ -1,6 +1,5 @@
-// The topics that hold the broker's own state (offsets of groups, transactions, share
-// groups): how they are made when a client's question is the first to name one, with
-// the settings that Kafka gives them, and who may write to them.
+// Rules for the topics that hold the broker's own state (offsets of groups, transactions, share
+// groups): the settings with which they are created, and the clients that may write to them.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_BROKER_CONTROLLER_INTERNAL_TOPICS_H_
@@ -12,8 +11,8 @@
 
 namespace gyre {
 
-// A topic that nobody described: the broker's defaults for an ordinary one, an
-// internal one's own settings.
+// Describes a topic that is created automatically. An ordinary topic gets the broker's defaults; an
+// internal topic gets the settings that Kafka gives it.
 NewTopic AutoCreatedTopic(absl::string_view name, const BrokerConfig& config);
 
 // Whether a Produce request of `client_id` may write to the topic.

@@ -1,11 +1,9 @@
-// The operations that change the cluster, asynchronous and with Kafka's
-// meanings and errors. On one node they are carried out here (metadata_store.h);
-// in a cluster they are forwarded to the active controller. Handlers know only
-// this interface.
+// The operations that change the cluster, asynchronous and with Kafka's meanings and errors.
+// MetadataStore carries them out on a single node. Handlers know only this interface.
 //
-// Threads: any. `done` runs exactly once, possibly before the call returns, on
-// a handler thread (or the caller's); what it reports is durable, and the
-// metadata image and the partitions on this broker already show it.
+// Threads: any. `done` runs exactly once, possibly before the call returns, on a handler thread or
+// the caller's. By then the change is durable, and the metadata image and this broker's partitions
+// show it.
 #ifndef GYRE_ENGINE_BROKER_CONTROLLER_METADATA_CONTROLLER_H_
 #define GYRE_ENGINE_BROKER_CONTROLLER_METADATA_CONTROLLER_H_
 
@@ -31,7 +29,7 @@ struct NewTopic {
   int32_t num_partitions = -1;      // -1: the broker's default
   int16_t replication_factor = -1;  // -1: the broker's default
   std::vector<Assignment> assignments;
-  // A null value is refused; it is kept so that the refusal can name it.
+  // A null value is kept only so that the refusal can name its key.
   std::vector<std::pair<std::string, std::optional<std::string>>> configs;
 };
 
@@ -39,8 +37,8 @@ struct NewTopicResult {
   std::string name;
   ErrorCode error = ErrorCode::kNone;
   std::string message;  // empty when ok
-  // The rest means something when error is kNone. A request that only asks whether it
-  // would work gets an id, too, that no topic has.
+  // The remaining fields are valid when `error` is kNone. With `validate_only` the result has an id
+  // too, which no topic gets.
   Uuid id;
   int32_t num_partitions = -1;
   int16_t replication_factor = -1;
@@ -71,7 +69,7 @@ class MetadataController {
   // too large. Precondition: names differ. With `validate_only` nothing is changed.
   virtual void CreateTopics(std::vector<NewTopic> topics, bool validate_only,
                             CreateTopicsDone done) = 0;
-  // One result for each topic that is named, however often and in whichever way it is.
+  // One result per distinct topic, even if `topics` names the topic several times.
   virtual void DeleteTopics(std::vector<TopicSelector> topics, DeleteTopicsDone done) = 0;
 };
 

@@ -17,7 +17,7 @@ namespace {
 // Key of a LeaderChange control record: int16 version 0, int16 type 2.
 constexpr char kLeaderChangeKey[] = {0, 0, 0, 2};
 
-// Found by looking at topics that may not be durable yet.
+// True for outcomes that rest on the tentative image, which may never become durable.
 bool DependsOnTopics(ErrorCode error) {
   return error == ErrorCode::kNone || error == ErrorCode::kTopicAlreadyExists ||
          error == ErrorCode::kUnknownTopicOrPartition || error == ErrorCode::kUnknownTopicId;

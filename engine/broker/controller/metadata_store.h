@@ -60,25 +60,24 @@ class MetadataStore : public MetadataController {
   explicit MetadataStore(const MetadataStoreOptions& options);
   ~MetadataStore() override;
 
-  // Replays `log` (held until Close), writes what a start writes: LeaderChange
-  // under the next epoch, on the first start the feature levels, new leader epochs
-  // after an unclean stop and for partitions that nobody leads. Returns when that
-  // is durable and applied.
+  // Replays `log`, then writes the records of a start: LeaderChange under the next epoch, the
+  // feature levels on the first start, and new leader epochs after an unclean stop or for
+  // partitions without a leader. Returns when the records are durable and applied.
   absl::Status Open(LogRef log);
 
-  // Announces this broker life: RegisterController, RegisterBroker, unfenced.
-  // `endpoints` are where clients find it. Returns when durable.
+  // Registers this process as controller and broker, and unfences the broker. Clients reach the
+  // broker at `endpoints`. Returns when the records are durable.
   absl::Status Register(std::vector<BrokerEndpointImage> endpoints);
 
-  // The record of a clean stop (the broker is fenced); durable on return. No
-  // operation may be running. Every operation after it is refused.
+  // Fences the broker, which marks a clean stop, and returns when the record is durable. No
+  // operation may be running. Later operations are refused.
   absl::Status Close();
 
-  // Of this life's RegisterBroker record; -1 before Register.
+  // The offset of this process's RegisterBroker record; -1 before Register.
   int64_t broker_epoch() const { return broker_epoch_; }
 
-  // Whether topics can be created and deleted: nothing failed, was refused for want of space
-  // within a minute, or was closed. Any thread.
+  // Whether topics can be created and deleted: the store is open, the log is online, and the disk
+  // has refused no append in the last minute.
   bool AcceptsChanges() const ABSL_LOCKS_EXCLUDED(mutex_);
   bool log_is_offline() const { return journal_->log().is_offline(); }
 
@@ -88,7 +87,7 @@ class MetadataStore : public MetadataController {
     int64_t isr_expands = 0;
     int64_t isr_shrinks = 0;
   };
-  // After Open.
+  // Valid after Open.
   const LeadershipChanges& leadership_changes() const { return leadership_changes_; }
 
   // Gives partitions that could not be made another chance; blocks on the disk.
@@ -115,8 +114,8 @@ class MetadataStore : public MetadataController {
   // Enqueues, appends and waits; start-up and shutdown only.
   absl::Status Write(const std::vector<std::string>& records, bool is_control);
   absl::Status Replay();
-  // Applies the snapshot that the log starts behind, if it does; the offset to
-  // go on from.
+  // Applies a snapshot if the log's beginning is gone. Returns the offset at which the replay
+  // continues.
   absl::StatusOr<int64_t> ReplaySnapshot(MetadataReplayer& replayer);
   absl::Status WriteBootstrapRecords();
   absl::Status WriteLeaderChange();

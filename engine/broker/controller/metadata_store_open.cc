@@ -1,4 +1,4 @@
-// The blocking part of the store: what a start replays and writes, and a clean stop.
+// The blocking part of the store: replay, the records of a start, and a clean stop.
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -126,9 +126,9 @@ absl::Status MetadataStore::WriteBootstrapRecords() {
   return Write(records, false);
 }
 
-// Kafka stops with its partitions led by nobody; who opens the directory leads
-// those of which no other replica may know more. After an unclean stop each of
-// them gets a new leader epoch.
+// Kafka leaves its partitions without a leader when it stops. This broker takes over a partition
+// unless another replica may hold more records. After an unclean stop, every such partition gets a
+// new leader epoch.
 bool MetadataStore::MustLeadAnew(const PartitionImage& partition) const {
   const int32_t node_id = options_.config->node_id;
   const bool is_only_replica =
@@ -156,7 +156,7 @@ absl::Status MetadataStore::TakeLeadership() {
           ++leadership_changes_.unclean_elections;
         }
       }
-      // A replica that is in sync is not "eligible" beside it.
+      // The new leader is in sync, so it must leave the lists of eligible replicas.
       const bool has_elr =
           !partition.eligible_leader_replicas.empty() || !partition.last_known_elr.empty();
       if (has_elr) {
@@ -207,7 +207,7 @@ absl::Status MetadataStore::Open(LogRef log) {
   if (image->features().empty()) GYRE_RETURN_IF_ERROR(WriteBootstrapRecords());
   GYRE_RETURN_IF_ERROR(TakeLeadership());
   GYRE_RETURN_IF_ERROR(MendConfigs());
-  // Everything that replay found; what was written since was applied already.
+  // The writes above applied only their own changes; the replayed topics are applied here.
   image = TentativeImage();
   options_.replicas->Apply({}, image->Topics());
   options_.cache->Publish(std::move(image));

@@ -261,7 +261,7 @@ DeleteTopicResult TopicPlanner::Delete(const TopicImage& topic) {
 }
 
 std::vector<DeleteTopicResult> TopicPlanner::Delete(const std::vector<TopicSelector>& topics) {
-  // How often each is named.
+  // Counts how often the request has each name and each id.
   std::map<std::string, int, std::less<>> names;
   std::map<Uuid, int> ids;
   for (const TopicSelector& topic : topics) {
@@ -300,7 +300,7 @@ std::vector<DeleteTopicResult> TopicPlanner::Delete(const std::vector<TopicSelec
     } else if (const auto name = names.find(found->name);
                by_name || name == names.end() || name->second != 1) {
       results.push_back(Delete(*found));
-    }  // else its name is refused, which answers both
+    }  // Otherwise the refusal of the topic's name also answers for its id.
   }
   return results;
 }

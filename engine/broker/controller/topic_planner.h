@@ -1,8 +1,8 @@
-// Decides what a change of topics comes to: per topic an outcome with Kafka's
-// error, and for those that succeed the metadata records that carry it out. No
-// thread, no disk: an image in, records out.
+// Plans a change of topics against an image. Each topic gets an outcome with Kafka's error code,
+// and each success gets the metadata records that carry it out. The planner uses no thread and no
+// disk.
 //
-// Threads: owner any one.
+// Threads: one at a time.
 // Borrows: the image, the config and the random source.
 #ifndef GYRE_ENGINE_BROKER_CONTROLLER_TOPIC_PLANNER_H_
 #define GYRE_ENGINE_BROKER_CONTROLLER_TOPIC_PLANNER_H_
@@ -22,13 +22,13 @@
 
 namespace gyre {
 
-// A random (version 4) id that text forms can start a command-line argument
-// with: its first character is not '-'.
+// A random (version 4) id whose text does not begin with '-', so that command lines do not take the
+// id for an option.
 Uuid RandomUuid(Random& random);
 
 class TopicPlanner {
  public:
-  // One operation is one batch, which Kafka's readers accept up to these.
+  // An operation is written as one batch. Kafka's readers accept batches up to these limits.
   static constexpr size_t kMaxRecords = 10'000;
   static constexpr size_t kMaxRecordBytes = size_t{8} << 20;
 
@@ -43,7 +43,7 @@ class TopicPlanner {
   // One result per topic, in order. Topics fail one by one, except that a request for
   // more than fits into one batch is refused whole. Precondition: names differ.
   std::vector<NewTopicResult> Create(const std::vector<NewTopic>& topics);
-  // One result for each topic that is named, however often and in whichever way it is.
+  // One result per distinct topic, even if `topics` names the topic several times.
   std::vector<DeleteTopicResult> Delete(const std::vector<TopicSelector>& topics);
 
   // The frames of the records, for one batch.
@@ -76,7 +76,7 @@ class TopicPlanner {
   Random& random_;
   std::vector<std::string> records_;
   size_t record_bytes_ = 0;
-  // Of the topics planned so far.
+  // Maps the collision key of each topic planned so far to the topic's name.
   std::map<std::string, std::string> planned_collision_keys_;
 };
 

@@ -12,7 +12,7 @@ namespace gyre {
 
 namespace {
 
-// An api key, a version and a correlation id: what even an unknown version has.
+// Every version of the header begins with an API key, a version and a correlation id.
 constexpr size_t kFixedHeaderBytes = 8;
 
 // Why requests are refused, for each of Kafka's APIs. The texts outlive every request.
@@ -33,14 +33,14 @@ const char* ReasonToRefuse(int16_t key) {
   return reasons[static_cast<size_t>(key)].c_str();
 }
 
-// Every version of the request's header has it behind the fixed fields.
+// Reads the client id, which follows the fixed fields in every version of the header.
 absl::string_view ClientIdOf(absl::string_view frame) {
   wire::Reader reader(frame.substr(kFixedHeaderBytes));
   const absl::string_view client_id = reader.ReadNullableString(false).value_or("");
   return reader.ok() ? client_id : "";
 }
 
-// Null when nothing served begins like that.
+// Null when the frame does not begin with the key of a served API.
 const ServedApi* ServedApiOf(const Request& request) {
   const absl::string_view frame = request.frame();
   if (frame.size() < kFixedHeaderBytes) return nullptr;

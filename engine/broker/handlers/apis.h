@@ -21,7 +21,8 @@ class ApiRequestHandler : public RequestHandler {
       : services_(services), allocator_(allocator) {}
 
   void Start(RequestPtr request) override;
-  // By the api's row in served_apis.h; a frame that is none is closed on, at once.
+  // The next four answer from the API's row (served_apis.h). A frame of no served API runs inline,
+  // because Start only closes its connection.
   bool RunsInline(const Request& request) const override;
   int LaneOf(const Request& request) const override;
   int16_t ApiOf(const Request& request) const override;

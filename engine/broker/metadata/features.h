@@ -1,5 +1,5 @@
-// The feature levels this program understands: what ApiVersions offers, and
-// what a new metadata log starts with.
+// The feature levels that this program understands. ApiVersions offers them, and a new metadata log
+// starts with their initial levels.
 #ifndef GYRE_ENGINE_BROKER_METADATA_FEATURES_H_
 #define GYRE_ENGINE_BROKER_METADATA_FEATURES_H_
 

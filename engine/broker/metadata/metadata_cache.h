@@ -1,6 +1,6 @@
-// The image that requests read, swapped whole when the metadata log moves on.
-// For requests about the cluster; the produce and fetch paths find their
-// partition in ReplicaManager's table and never touch the image.
+// Holds the current metadata image, which is replaced whole when the metadata log advances.
+// Requests about the cluster read the image; Produce and Fetch find their partitions in
+// ReplicaManager's table.
 //
 // Threads: any.
 // Owns: a reference to the current image; readers keep theirs as long as they

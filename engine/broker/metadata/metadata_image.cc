@@ -42,11 +42,11 @@ namespace gyre {
 namespace {
 
 constexpr int8_t kTopicResource = 2;
-// Leader and ISR fields of a change record that mean "as before".
+// The values by which a change record leaves the leader or the recovery state as it is.
 constexpr int32_t kLeaderUnchanged = -2;
 constexpr int8_t kRecoveryStateUnchanged = -1;
-// A partition number that no controller gives out; bounds what a damaged record
-// can make us allocate.
+// No controller gives out a higher partition number. The limit bounds the allocation that a damaged
+// record can cause.
 constexpr int32_t kMaxPartitionNumber = 1'000'000;
 
 template <typename Record>
@@ -395,7 +395,7 @@ absl::Status MetadataDelta::Apply(absl::string_view value) {
         next_->next_producer_id_ = record.next_producer_id;
         return absl::OkStatus();
       });
-    // Known, and of no consequence to what a broker of this kind serves.
+    // These records are valid, but change nothing that this broker serves.
     case NoOpRecord::kRecordType:
     case RegisterControllerRecord::kRecordType:
     case UnregisterControllerRecord::kRecordType:
@@ -408,7 +408,7 @@ absl::Status MetadataDelta::Apply(absl::string_view value) {
     case RemoveUserScramCredentialRecord::kRecordType:
     case DelegationTokenRecord::kRecordType:
     case RemoveDelegationTokenRecord::kRecordType:
-    // Transactions are the replayer's: it decides what reaches a delta.
+    // MetadataReplayer handles transactions, and discards the delta of an aborted one.
     case BeginTransactionRecord::kRecordType:
     case EndTransactionRecord::kRecordType:
     case AbortTransactionRecord::kRecordType:

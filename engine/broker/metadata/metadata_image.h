@@ -1,11 +1,9 @@
-// What the cluster looks like at one point of the metadata log: topics with
-// their partitions and configs, brokers, feature levels. An image never
-// changes; MetadataDelta makes the next one from records, in log order, and
-// nothing else makes one.
+// The state of the cluster at one offset of the metadata log: topics with their partitions and
+// configs, brokers, feature levels. An image never changes; only MetadataDelta makes the next
+// image, from records in log order.
 //
-// Images share what did not change: a delta copies the shards of the topic
-// tables it touches and nothing more, so one topic among ten thousand costs
-// about a hundredth of a copy.
+// Successive images share their unchanged parts. A delta copies only the shards of the topic tables
+// that it touches, so a change of one topic costs a 64th of a full copy.
 //
 // Threads: immutable.
 #ifndef GYRE_ENGINE_BROKER_METADATA_METADATA_IMAGE_H_
@@ -47,7 +45,7 @@ struct PartitionImage {
   std::vector<int32_t> removing_replicas;
   std::vector<int32_t> adding_replicas;
   std::vector<Uuid> directories;
-  // Kafka's KIP-966: who may lead without being in sync. Only Kafka writes it.
+  // Replicas that may become leader without being in sync (KIP-966). Only Kafka adds any.
   std::vector<int32_t> eligible_leader_replicas;
   std::vector<int32_t> last_known_elr;
   int8_t leader_recovery_state = 0;
@@ -106,7 +104,7 @@ class MetadataImage {
   // One past the highest producer id that any block handed out; 0 = none yet.
   int64_t next_producer_id() const { return next_producer_id_; }
 
-  // Of the last record applied; -1 before the first.
+  // The offset and epoch of the last record applied. The offset is -1 before the first record.
   int64_t offset() const { return offset_; }
   int32_t epoch() const { return epoch_; }
 
@@ -135,7 +133,7 @@ class MetadataImage {
 // Records since an image, applied one by one; Finish() gives the image that
 // includes them.
 //
-// Threads: owner any one.
+// Threads: one at a time.
 // Owns: the base image and copies of the topics it changed.
 class MetadataDelta {
  public:
@@ -151,7 +149,7 @@ class MetadataDelta {
   std::vector<MetadataImage::TopicPtr> ChangedTopics() const;
   // Topics of the base image that the delta removed.
   const std::vector<MetadataImage::TopicPtr>& removed_topics() const { return removed_; }
-  // Ids of those, and of topics that the delta both created and removed.
+  // The ids of removed_topics(), and of topics that the delta both created and removed.
   const std::vector<Uuid>& removed_topic_ids() const { return removed_ids_; }
 
   // `offset` and `epoch` of the last record.
@@ -178,12 +176,12 @@ class MetadataDelta {
 
   std::shared_ptr<const MetadataImage> base_;
   std::map<Uuid, std::shared_ptr<TopicImage>> changed_;
-  // The same by name, which the topic holds.
+  // Indexes changed_ by name. Each key points into its topic.
   absl::flat_hash_map<absl::string_view, std::shared_ptr<TopicImage>> changed_by_name_;
   std::vector<MetadataImage::TopicPtr> removed_;
   std::vector<Uuid> removed_ids_;
   absl::flat_hash_set<Uuid> is_removed_;  // of the base's topics
-  // Everything that is not a topic; its topic tables stay those of the base.
+  // Takes all changes but those of topics; its topic tables equal the base's until Finish.
   std::shared_ptr<MetadataImage> next_;
 };
 

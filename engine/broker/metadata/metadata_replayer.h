@@ -2,7 +2,7 @@
 // batches are skipped; records of a metadata transaction are applied when its
 // end is met, all or none.
 //
-// Threads: owner any one.
+// Threads: one at a time.
 // Owns: the image so far.
 #ifndef GYRE_ENGINE_BROKER_METADATA_METADATA_REPLAYER_H_
 #define GYRE_ENGINE_BROKER_METADATA_METADATA_REPLAYER_H_

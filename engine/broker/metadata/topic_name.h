@@ -1,6 +1,5 @@
-// Which names a topic may have: 1 to 249 characters of [a-zA-Z0-9._-], neither
-// "." nor "..". A topic becomes a directory and a metric, which is where the
-// limits come from.
+// The rules for topic names: 1 to 249 characters of [a-zA-Z0-9._-], neither "." nor "..". The
+// limits exist because the name becomes part of directory and metric names.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_BROKER_METADATA_TOPIC_NAME_H_

@@ -88,7 +88,7 @@ void BrokerCollector::CollectCluster(const MetadataImage& image,
   add("offlinepartitionscount",
       "Partitions without a leader that serves them: nothing is read from them or written to them.",
       offline);
-  add("preferredreplicaimbalancecount", "Partitions that another than their first replica leads.",
+  add("preferredreplicaimbalancecount", "Partitions whose leader is not their first replica.",
       imbalanced);
   add("globaltopiccount", "Topics of the cluster.", static_cast<int64_t>(topics.size()));
   add("globalpartitioncount", "Partitions of the cluster.", partitions);
@@ -97,7 +97,7 @@ void BrokerCollector::CollectCluster(const MetadataImage& image,
       static_cast<int64_t>(image.brokers().size()) - active);
   add("lastappliedrecordoffset", "The last metadata record that took effect.", image.offset());
   sink.Counter("kafka_controller_controllerstats_uncleanleaderelections_total",
-               "Partitions that a replica came to lead that was not in sync.", "",
+               "Elections of a leader that was not in sync.", "",
                static_cast<double>(store_.leadership_changes().unclean_elections));
 }
 
@@ -128,19 +128,19 @@ void BrokerCollector::CollectReplicas(const std::vector<TopicView>& topics,
   add("partitioncount", "Partitions that this broker has a replica of, the offline ones included.",
       here);
   add("leadercount", "Partitions that this broker leads and serves.", led);
-  add("underreplicatedpartitions", "Of these, those with fewer replicas in sync than there are.",
+  add("underreplicatedpartitions", "Partitions led here that have a replica out of sync.",
       under_replicated);
   add("underminisrpartitioncount",
-      "Of these, those with fewer replicas in sync than min.insync.replicas.", under_min_isr);
-  add("atminisrpartitioncount", "Of these, those with exactly min.insync.replicas in sync.",
+      "Partitions led here with fewer replicas in sync than min.insync.replicas.", under_min_isr);
+  add("atminisrpartitioncount", "Partitions led here with exactly min.insync.replicas in sync.",
       at_min_isr);
-  add("reassigningpartitions", "Of these, those whose replicas are being moved.", reassigning);
+  add("reassigningpartitions", "Partitions led here whose replicas are being moved.", reassigning);
   const MetadataStore::LeadershipChanges changes = store_.leadership_changes();
   sink.Counter("kafka_server_replicamanager_isrexpands_total",
-               "Partitions whose replicas in sync became more.", "",
+               "Times that a set of in-sync replicas grew.", "",
                static_cast<double>(changes.isr_expands));
   sink.Counter("kafka_server_replicamanager_isrshrinks_total",
-               "Partitions whose replicas in sync became fewer.", "",
+               "Times that a set of in-sync replicas shrank.", "",
                static_cast<double>(changes.isr_shrinks));
 }
 
@@ -149,7 +149,7 @@ void BrokerCollector::CollectDirectory(MetricSink& sink) const {
   sink.Gauge("kafka_log_logmanager_offlinelogdirectorycount",
              "Data directories that were removed, or failed to keep the metadata log.", "",
              is_offline ? 1 : 0);
-  sink.Gauge("kafka_log_logmanager_logdirectoryoffline", "1 for a directory that is one of them.",
+  sink.Gauge("kafka_log_logmanager_logdirectoryoffline", "1 for an offline data directory.",
              MetricLabel("logdirectory", directory_.path()), is_offline ? 1 : 0);
 }
 
@@ -208,8 +208,9 @@ void BrokerCollector::CollectPartition(const std::string& labels, const Partitio
   const size_t in_sync = view.image->isr.size();
   const size_t replicas = view.image->replicas.size();
   add("kafka_cluster_partition_replicascount", "Replicas of a partition.", replicas);
-  add("kafka_cluster_partition_insyncreplicascount", "Of these, those in sync.", in_sync);
-  add("kafka_cluster_partition_underreplicated", "1 when fewer are in sync than there are.",
+  add("kafka_cluster_partition_insyncreplicascount", "Replicas of a partition that are in sync.",
+      in_sync);
+  add("kafka_cluster_partition_underreplicated", "1 when a replica is out of sync.",
       in_sync < replicas);
   add("kafka_cluster_partition_underminisr", "1 when fewer than min.insync.replicas are in sync.",
       in_sync < view.min_isr);

@@ -1,15 +1,13 @@
-// Tells, at each scrape, how the cluster, its partitions and the data directory are, and what
-// each topic's requests came to: from the broker's state at that moment, under the names that
-// jmx_exporter's usual rules give Kafka's metrics.
+// Reports, at each scrape, the state of the cluster, the partitions and the data directory, and
+// each topic's request counts. The metrics have the names that jmx_exporter's usual rules give
+// Kafka's.
 //
-// Topics have series of their own as long as their partitions are not too many
-// (BrokerConfig::metrics_max_partitions); beyond that the topics that were never used have none,
-// then the last ones by name. A topic that had requests and series keeps the series until it is
-// deleted.
+// Topics have their own series up to BrokerConfig::metrics_max_partitions partitions in all. Beyond
+// that limit, unused topics are left out first, then the last topics by name. A used topic that has
+// series keeps them until the topic is deleted.
 //
-// Threads: the scraping thread, one at a time; it takes the locks of what it reads for a look-up
-// or a few loads each.
-// Borrows: all of it.
+// Threads: one scraping thread at a time. Each lock is held for one look-up or a few loads.
+// Borrows: every argument of the constructor.
 #ifndef GYRE_ENGINE_BROKER_METRICS_BROKER_COLLECTOR_H_
 #define GYRE_ENGINE_BROKER_METRICS_BROKER_COLLECTOR_H_
 
@@ -48,7 +46,7 @@ class BrokerCollector final : public MetricCollector {
     const PartitionImage* image = nullptr;
     PartitionRef partition;  // null: not here
     bool is_led_here = false;
-    // Replicas that acks=all needs in sync; never more than there are.
+    // The number of replicas that acks=all needs in sync; at most the replica count.
     size_t min_isr = 1;
   };
   struct TopicView {

@@ -7,7 +7,7 @@ namespace gyre {
 
 namespace {
 
-// Adds to both what all topics and what one partition came to.
+// Adds `amount` to the sum over all topics and to the partition's own count.
 void Add(Counter all, PartitionCounts* own, std::atomic<int64_t> PartitionCounts::* count,
          int64_t amount) {
   if (amount == 0) return;
@@ -15,8 +15,8 @@ void Add(Counter all, PartitionCounts* own, std::atomic<int64_t> PartitionCounts
   if (own != nullptr) (own->*count).fetch_add(amount, std::memory_order_relaxed);
 }
 
-// Kafka tells apart who fetches, and rules ask for consumers. Followers are refused here, so a
-// consumer's are all.
+// Kafka times the fetches of consumers and followers separately, and alert rules ask for
+// FetchConsumer. This broker refuses followers, so FetchConsumer is a view of Fetch.
 void AddFetchConsumer(MetricRegistry& registry) {
   const std::string fetch = MetricLabel("request", ApiKeyName(ApiKey::kFetch));
   const std::string consumer = MetricLabel("request", "FetchConsumer");

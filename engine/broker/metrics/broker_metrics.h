@@ -1,7 +1,6 @@
-// What a broker counts of the requests it answers: records and bytes in and out, and
-// errors by api and code, under the names that Kafka's have in Prometheus' form. Counters
-// here are sums over all topics; each partition has counts of its own beside them
-// (partition_counts.h), which the broker's collector tells by topic.
+// The broker's counters of records and bytes in and out, and of errors by API and code, under the
+// Prometheus names of Kafka's metrics. These counters are sums over all topics. Each partition also
+// has its own counts (partition_counts.h), which BrokerCollector reports by topic.
 //
 // Threads: any, on the thread's own cells; Register one thread, before the first request.
 #ifndef GYRE_ENGINE_BROKER_METRICS_BROKER_METRICS_H_
@@ -24,8 +23,8 @@
 namespace gyre {
 
 struct TopicMetrics {
-  // One partition's part of a Produce or Fetch request, which Kafka counts as a request. `own`: the
-  // partition's counts; null when it is not here.
+  // Counts one partition's part of a Produce or Fetch request, which Kafka counts as a request.
+  // `own` is null when this broker does not have the partition.
   void CountProduce(PartitionCounts* own, ErrorCode error, int64_t records, int64_t bytes);
   void CountFetch(PartitionCounts* own, ErrorCode error, int64_t bytes);
 
@@ -39,9 +38,9 @@ struct TopicMetrics {
   Counter failed_fetch_requests;
 };
 
-// The names of those counters, for all topics and for one.
+// Names one counter of TopicMetrics and its counterpart in PartitionCounts.
 struct TopicCounter {
-  absl::string_view name;  // without what all have in common
+  absl::string_view name;  // without the common prefix and suffix
   absl::string_view help;
   Counter TopicMetrics::* of_all;
   std::atomic<int64_t> PartitionCounts::* of_partition;
@@ -59,26 +58,26 @@ inline constexpr TopicCounter kTopicCounters[] = {
      &TopicMetrics::bytes_rejected, &PartitionCounts::bytes_rejected},
     {"totalproducerequests", "Partitions of Produce requests, each as one request.",
      &TopicMetrics::produce_requests, &PartitionCounts::produce_requests},
-    {"failedproducerequests", "Of these, those that were not appended, whatever the error.",
+    {"failedproducerequests", "Partitions of Produce requests that were not appended.",
      &TopicMetrics::failed_produce_requests, &PartitionCounts::failed_produce_requests},
     {"totalfetchrequests", "Partitions of Fetch requests, each as one request.",
      &TopicMetrics::fetch_requests, &PartitionCounts::fetch_requests},
-    {"failedfetchrequests", "Of these, those that were answered with an error.",
+    {"failedfetchrequests", "Partitions of Fetch requests that were answered with an error.",
      &TopicMetrics::failed_fetch_requests, &PartitionCounts::failed_fetch_requests},
 };
 
-// Errors by api and code. A series is there from its first error on, so there are no more
-// than there were kinds of errors.
+// Counts errors by API and code. A series is created at its first error, which keeps the metrics
+// page short.
 class ErrorMetrics {
  public:
-  // Until it is registered nothing is counted.
+  // Nothing is counted before Register.
   void Register(MetricRegistry& registry);
   void Count(ApiKey api, ErrorCode code);
 
  private:
   static constexpr int kFirstCode = static_cast<int>(ErrorCode::kUnknownServerError);
   static constexpr int kLastCode = static_cast<int>(ErrorCode::kControllerIdNotRegistered);
-  // The listed ones have no gaps; one more for what is not listed.
+  // The known codes have no gaps. All unknown codes share one more series.
   static constexpr size_t kCodes = kLastCode - kFirstCode + 2;
 
   struct Series {
@@ -89,7 +88,7 @@ class ErrorMetrics {
 
   MetricRegistry* registry_ = nullptr;
   std::unique_ptr<Series[]> series_;  // [api * kCodes + code]
-  Mutex mutex_;                       // over the first errors of a kind
+  Mutex mutex_;                       // serialises Make
 };
 
 struct BrokerMetrics {

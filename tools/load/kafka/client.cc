@@ -3,7 +3,7 @@
 namespace gyre::load {
 namespace {
 
-// Not more often than this, however many producers ask.
+// The shortest interval between two Metadata requests of a thread.
 constexpr int64_t kMetadataPauseNs = 100'000'000;
 
 }  // namespace
@@ -37,7 +37,7 @@ bool KafkaClient::OnResponse(Channel&, uint64_t, wire::Reader& reader) {
   ask_at_ns_ = NowNs() + kMetadataPauseNs;
   proto::MetadataResponse response;
   if (!response.Decode(reader, cluster_.VersionOf(ApiKey::kMetadata))) return false;
-  // Anything but success is asked again: a broker that starts knows its topics late.
+  // Every failure is retried, because a starting broker learns of its topics late.
   if (ApplyMetadata(response, part_.options.topic, *part_.hosts, &cluster_).ok())
     metadata_wanted_ = false;
   return true;
@@ -47,7 +47,7 @@ void KafkaClient::OnBroken(Channel&, const absl::Status&, const std::vector<uint
   metadata_asked_ = false;
   ask_at_ns_ = NowNs() + kMetadataPauseNs;
   if (part_.addresses.size() < 2) return;
-  // The broken channel cannot go in its own event.
+  // A channel must not be destroyed inside its own event, so Turn replaces it.
   move_on_ = true;
   next_address_ = (next_address_ + 1) % part_.addresses.size();
 }

@@ -1,5 +1,5 @@
-// One thread's view of the cluster: the channels' router, who leads what, and asking
-// again when that changed.
+// One thread's view of the cluster: the router of its channels, and the partitions' leaders, which
+// the client refreshes on request.
 //
 // Threads: its connector's owner.
 #ifndef GYRE_TOOLS_LOAD_KAFKA_CLIENT_H_
@@ -29,15 +29,15 @@ struct ProducerIdentity {
   int16_t epoch = kNoProducerEpoch;
 };
 
-// What the threads of a part share about the cluster.
+// The state that all threads of a part share.
 struct KafkaShared {
   Cluster cluster;  // as it was before the run
   bool idempotent = false;
   std::vector<ProducerIdentity> identities;  // one for each producer, if idempotent
   std::vector<int64_t> start_offsets;        // by partition: where reading begins
   std::vector<int64_t> end_offsets;          // consume: where the log ended before the run
-  // By partition: one above the highest offset that was acknowledged. Relaxed: read for
-  // good only after `writing_threads` was seen at 0.
+  // By partition: the offset after the last acknowledged record. Relaxed: the values are final once
+  // `writing_threads` was seen at 0.
   std::unique_ptr<std::atomic<int64_t>[]> acknowledged_end;
   std::vector<std::string> notes;
   // Threads with producers that are not done. Release at the end pairs with the acquire
@@ -60,7 +60,7 @@ class KafkaClient final : public ChannelEvents {
   const Cluster& cluster() const { return cluster_; }
   int64_t NowNs() const { return part_.clock->NowNs(); }
 
-  // Leaders may have moved: asks a broker soon.
+  // Schedules a Metadata request, because leaders may have moved.
   void AskForMetadata() { metadata_wanted_ = true; }
   void Turn(int64_t now_ns);
   void LetGo() { control_ = nullptr; }
@@ -92,7 +92,7 @@ class ChannelSet {
   // The channel to the partition's leader; nullptr while there is none.
   Channel* ToLeader(int32_t partition);
   void Turn(int64_t now_ns);
-  // Closes and forgets all of them.
+  // Closes and forgets all channels.
   void LetGo();
   LostConnections lost_connections() const;
 
@@ -100,7 +100,7 @@ class ChannelSet {
   KafkaClient& client_;
   ChannelEvents& events_;
   std::map<int32_t, std::unique_ptr<Channel>> by_node_;
-  LostConnections lost_before_;  // of those that are forgotten
+  LostConnections lost_before_;  // of the channels that LetGo closed
 };
 
 }  // namespace gyre::load

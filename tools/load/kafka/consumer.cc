@@ -44,7 +44,7 @@ void Consumer::Turn(int64_t now_ns) {
   if (stopped_) return;
   std::map<Channel*, std::vector<size_t>> wanted;
   for (size_t i = 0; i < readers_.size(); ++i) {
-    // Another first every time: one partition's megabytes must not starve the rest.
+    // The order rotates, so that one partition's backlog cannot starve the others.
     const size_t at = (i + rotation_) % readers_.size();
     if (paused_until_ns_[at] > now_ns) continue;
     Channel* const channel = channels_.ToLeader(readers_[at].partition());
@@ -137,7 +137,7 @@ void Consumer::OnPartitionError(size_t reader, ErrorCode error, int64_t now_ns) 
     paused_until_ns_[reader] = now_ns + kRetryPauseNs;
     return;
   }
-  // OFFSET_OUT_OF_RANGE and worse: what was to be read is not there.
+  // After an error such as OFFSET_OUT_OF_RANGE, the wanted records cannot be read any more.
   paused_until_ns_[reader] = INT64_MAX;
   if (recorder_ != nullptr) {
     recorder_->Error(absl::StrCat("fetch: ", ErrorCodeName(error)), now_ns);

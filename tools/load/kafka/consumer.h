@@ -1,5 +1,5 @@
-// One consumer of some partitions: a Fetch under way to each of their leaders, always for
-// all of them that it leads.
+// A consumer of some partitions. The consumer keeps one Fetch in flight to each leader, for all of
+// its partitions on that broker.
 //
 // Threads: its client's.
 #ifndef GYRE_TOOLS_LOAD_KAFKA_CONSUMER_H_
@@ -32,10 +32,10 @@ class Consumer final : public ChannelEvents, private RecordSink {
   // No more Fetches.
   void Stop() { stopped_ = true; }
 
-  // All partitions were read up to `ends` (by partition), or cannot be.
+  // True when every partition was read up to its entry of `ends`, or has failed.
   bool AllReadTo(const std::vector<int64_t>& ends) const;
   int64_t unread_count(const std::vector<int64_t>& ends) const;
-  // Grows while something comes.
+  // The number of records read so far.
   int64_t progress() const { return progress_; }
 
   const std::vector<PartitionReader>& readers() const { return readers_; }
@@ -64,7 +64,7 @@ class Consumer final : public ChannelEvents, private RecordSink {
   ChannelSet channels_;
   Recorder* recorder_ = nullptr;
   std::vector<PartitionReader> readers_;
-  std::vector<int64_t> paused_until_ns_;  // by reader; INT64_MAX: it failed
+  std::vector<int64_t> paused_until_ns_;  // by reader; INT64_MAX after a final error
   std::map<Channel*, Under> under_way_;
   size_t rotation_ = 0;
   bool stopped_ = false;

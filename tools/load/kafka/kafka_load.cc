@@ -8,7 +8,7 @@
 namespace gyre::load {
 namespace {
 
-// While a broker is away, its return is looked for this often.
+// The longest time between two turns, and so between two chances to reconnect.
 constexpr int64_t kIdleTurnNs = 10'000'000;
 
 }  // namespace
@@ -83,7 +83,7 @@ void KafkaLoad::OnFrame(ConnectionHandle connection, absl::string_view payload) 
 }
 
 void KafkaLoad::OnClosed(ConnectionHandle connection, const absl::Status& why) {
-  // Before the start nothing is tried twice.
+  // A connection that fails before the run starts is not retried.
   if (recorder_ == nullptr && first_failure_.ok()) first_failure_ = why;
   client_->router().OnClosed(connection, why);
 }

@@ -78,7 +78,7 @@ void KafkaPart::Settle(const std::atomic<bool>& interrupted, PartResult* result)
       for (const auto& [key, stream] : reader.streams()) result->checks.Add(stream.SettleAlone());
     }
   }
-  // Interrupted, what is not there may simply not have been read.
+  // After an interruption, a missing record may just be unread.
   if (workload == Workload::kEndToEnd && !interrupted) SettleStreams(consumers, result);
 }
 
@@ -96,7 +96,7 @@ void KafkaPart::ReadBack(const std::atomic<bool>& interrupted, PartResult* resul
     partitions.push_back(static_cast<int32_t>(i));
   }
   const Int32LengthPrefixed decoder(128 << 20);
-  // The router is the client's, which needs the connector.
+  // The connector needs its events before the client, which owns the router, can be made.
   struct Events final : ConnectorEvents {
     void OnConnected(ConnectionHandle c) override { router->OnConnected(c); }
     void OnFrame(ConnectionHandle c, absl::string_view p) override { router->OnFrame(c, p); }
@@ -112,7 +112,7 @@ void KafkaPart::ReadBack(const std::atomic<bool>& interrupted, PartResult* resul
   Consumer consumer(client, partitions, ConsumerMode::kVerify);
   consumer.Open();
   consumer.Start(nullptr);
-  // With acks=0 nothing says where the end is: until nothing more comes.
+  // With acks=0 the end offsets are unknown, so reading stops when no more records arrive.
   const bool to_the_end = part_.options.acks != 0;
   const int64_t patience_ns = to_the_end ? part_.options.timeout_ns : 1'000'000'000;
   int64_t progress = -1;
@@ -129,7 +129,7 @@ void KafkaPart::ReadBack(const std::atomic<bool>& interrupted, PartResult* resul
     consumer.Turn(now_ns);
     connector.RunOnce(kMaxWaitNs);
   }
-  if (interrupted.load(std::memory_order_relaxed)) return;  // Half of it says nothing.
+  if (interrupted.load(std::memory_order_relaxed)) return;  // A partial read proves nothing.
   result->checked = true;
   result->unread_partitions = to_the_end ? consumer.unread_count(ends) : 0;
   for (const PartitionReader& reader : consumer.readers()) {

@@ -1,5 +1,5 @@
-// A part that talks to Kafka: setting it up, its threads' loads, and the sum of what they
-// know when all is over.
+// A part of a run that speaks Kafka's protocol: its set-up, its threads' loads, and the checks at
+// the end.
 //
 // Threads: the conductor's; MakeLoad's results belong to their workers.
 #ifndef GYRE_TOOLS_LOAD_KAFKA_KAFKA_PART_H_
@@ -20,15 +20,15 @@ class KafkaLoad;
 
 class KafkaPart {
  public:
-  // Finds the brokers, agrees on versions, finds or makes the topic, and asks for what
-  // the workload needs. One line says what is in the way.
+  // Finds the brokers, agrees on versions, finds or creates the topic, and gets the offsets and
+  // producer ids that the workload needs. An error's message is one line.
   static absl::StatusOr<std::unique_ptr<KafkaPart>> Prepare(Part& part,
                                                             const std::atomic<bool>& interrupted);
 
   std::unique_ptr<ThreadLoad> MakeLoad(int32_t thread);
 
-  // After every worker's end and Collect: reads back what was produced, unless the run
-  // was interrupted, and settles the checks.
+  // Reads the produced records back, unless the run was interrupted, and settles the checks.
+  // Precondition: every worker has ended and was collected.
   void Settle(const std::atomic<bool>& interrupted, PartResult* result);
 
  private:

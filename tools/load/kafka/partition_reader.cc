@@ -12,8 +12,8 @@ namespace {
 
 constexpr int64_t kMaxBatchBytes = 256 << 20;
 
-// The seal of a line of --payload_file is in a header of the record (in topics of older releases it
-// precedes the line), that of filler in the value.
+// A line of --payload_file has its seal in a record header. Generated values, and lines that older
+// releases wrote, have the seal inside the value.
 PayloadState Open(const Record& record, absl::string_view value, PayloadHeader* header) {
   for (const RecordHeader& beside : record.headers) {
     if (beside.key == kSealKey && beside.value.has_value()) {
@@ -82,7 +82,7 @@ void PartitionReader::ReadBatch(absl::string_view bytes, uint32_t wanted_run, Re
       } else if (state == PayloadState::kForeign || (wanted_run != 0 && header.run != wanted_run)) {
         ++foreign_count_;
       } else {
-        // A run that is read alone may begin where retention left it.
+        // Retention may have removed the first records of an earlier run.
         StreamCheck& stream = streams_
                                   .try_emplace({header.run, header.stream},
                                                StreamCheck(wanted_run != 0 ? 0 : header.number))
@@ -94,7 +94,7 @@ void PartitionReader::ReadBatch(absl::string_view bytes, uint32_t wanted_run, Re
     readable = records.ok();
   }
   if (crc_is_right && readable) return;
-  // The damage is in the batch and no record owns up to it: then none can be trusted.
+  // The batch is damaged although no record failed its checksum, so no record can be trusted.
   if (corrupted_count_ == corrupted_before) {
     corrupted_count_ += std::max<int64_t>(view.record_count() - (readable ? 0 : count), 1);
   }

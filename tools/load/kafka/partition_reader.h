@@ -1,5 +1,5 @@
-// What one partition's fetched bytes hold: batches checked by their CRC, records by their
-// payload's checksum, and each stream's numbers.
+// Checks the bytes fetched from one partition: batches by their CRC, records by their payload's
+// checksum, and streams by their records' numbers.
 //
 // Threads: its consumer's.
 #ifndef GYRE_TOOLS_LOAD_KAFKA_PARTITION_READER_H_
@@ -15,7 +15,7 @@
 
 namespace gyre::load {
 
-// Each record that is ours, whole and new.
+// Receives each intact record of this run once.
 class RecordSink {
  public:
   virtual void OnRecord(const PayloadHeader& header, int64_t bytes) = 0;
@@ -29,7 +29,7 @@ class PartitionReader {
   struct Read {
     int64_t records = 0;
     int64_t bytes = 0;       // of values
-    bool malformed = false;  // what followed could not be read
+    bool malformed = false;  // the remaining bytes are not a batch
   };
 
   PartitionReader(int32_t partition, int64_t first_offset)
@@ -37,12 +37,12 @@ class PartitionReader {
 
   int32_t partition() const { return partition_; }
   int64_t next_offset() const { return next_offset_; }
-  // Reads from `offset` again, forgetting what was seen.
+  // Continues at `offset`, and forgets the streams seen so far.
   void Rewind(int64_t offset);
 
-  // The records of a Fetch from next_offset(); moves it on. The last batch may be cut.
-  // `sink` may be null. `wanted_run` 0: every run's records are checked; else those of
-  // others count as foreign.
+  // Reads the records of a Fetch that began at next_offset(), and advances that offset. The last
+  // batch may be cut off. `sink` may be null. Records of runs other than `wanted_run` count as
+  // foreign, unless `wanted_run` is 0.
   Read OnFetched(absl::string_view records, uint32_t wanted_run, RecordSink* sink);
 
   // By run and stream.

@@ -11,7 +11,7 @@
 namespace gyre::load {
 namespace {
 
-// acks=0: how much may wait for the socket.
+// With acks=0, the most bytes that may wait for the socket.
 constexpr size_t kMaxUnsentBytes = 1 << 20;
 
 // MurmurHash2 with Kafka's seed.
@@ -170,7 +170,7 @@ int64_t Producer::SealLingering(int64_t now_ns) {
       Seal(partition);
       continue;
     }
-    // Without room, an answer brings us back.
+    // A batch that waits for room needs no deadline: the next answer causes a turn.
     if (open_loop_ && due_ns > now_ns) next_ns = std::min(next_ns, due_ns);
     ++i;
   }
@@ -187,7 +187,7 @@ int64_t Producer::Turn(int64_t now_ns) {
     sendable_.pop_front();
     Stream& stream = StreamOf(partition);
     stream.listed = false;
-    // One batch a partition and round: no partition waits for another's queue.
+    // Each partition sends one batch per round, so no partition waits for another's queue.
     if (SendOne(partition) && !stream.ready.empty()) ++left;
     List(partition);
   }
@@ -256,7 +256,7 @@ void Producer::Acknowledge(const Batch& batch, int64_t base_offset, int64_t now_
   if (base_offset >= 0) {
     stream.sent.acknowledged.Add(batch.first_number, batch.end_number());
     const int64_t end_offset = base_offset + static_cast<int64_t>(batch.records.size());
-    // A broker that knows the producer may name an older appearance's offset, rightly.
+    // A retried batch may rightly get the offset of its first append.
     if (base_offset <= stream.last_offset && batch.times_sent == 1) ++bad_offset_count_;
     stream.last_offset = std::max(stream.last_offset, end_offset - 1);
     client_.shared().NoteAcknowledged(batch.partition, end_offset);
@@ -292,7 +292,7 @@ bool Producer::OnResponse(Channel&, uint64_t tag, wire::Reader& reader) {
     return false;
   }
   const int64_t now_ns = client_.NowNs();
-  // A duplicate of a sequence is one that was appended before.
+  // DUPLICATE_SEQUENCE_NUMBER means that an earlier attempt was appended.
   if (answer.error_code == ErrorCode::kNone ||
       answer.error_code == ErrorCode::kDuplicateSequenceNumber) {
     Acknowledge(*batch, std::max<int64_t>(answer.base_offset, 0), now_ns);

@@ -1,6 +1,6 @@
-// One producer: records into batches by partition, batches into Produce requests, each
-// stream's batches in order. What fails is sent again, in order, once nothing of its
-// stream is under way; with an identity from the broker that can make no duplicates.
+// A producer, which collects records into batches by partition and sends each stream's batches in
+// order. Failed batches are sent again, in order, once their stream has no request in flight. With
+// a producer id, the retries make no duplicates.
 //
 // Threads: its client's.
 // Invariant: every record added is in exactly one of: the open batch, ready, under way,
@@ -24,11 +24,11 @@ namespace gyre::load {
 
 class Producer final : public ChannelEvents {
  public:
-  // `index` among all producers of the part. `counts_acknowledgements`: an acknowledged
-  // record is an operation done (else its consumption is).
+  // `index` numbers the producers of the part. With `counts_acknowledgements` an operation ends
+  // when its record is acknowledged; otherwise it ends when the record is consumed.
   Producer(KafkaClient& client, int32_t index, bool counts_acknowledgements);
 
-  // Connects to every leader. True once they are all up.
+  // Open connects to every leader; ready() is true once all connections are up.
   void Open();
   bool ready() const;
 
@@ -38,7 +38,7 @@ class Producer final : public ChannelEvents {
   void Add(int64_t intended_ns, int64_t now_ns);
   // Batches that are not full wait no longer.
   void Flush() { flushing_ = true; }
-  // Sends what may be sent; returns when a batch's linger is over.
+  // Sends the batches that have room. Returns the time at which the next linger ends.
   int64_t Turn(int64_t now_ns);
   bool drained() const { return buffered_count_ == 0; }
 
@@ -82,7 +82,7 @@ class Producer final : public ChannelEvents {
     std::unique_ptr<BatchBuilder> builder;
     std::deque<std::unique_ptr<Batch>> ready;  // by first_number
     int32_t under_way_count = 0;
-    bool recovering = false;  // nothing more before all that is under way came back
+    bool recovering = false;  // sending pauses until all batches in flight are answered
     bool listed = false;      // in sendable_
   };
 
@@ -92,7 +92,7 @@ class Producer final : public ChannelEvents {
   void Seal(int32_t partition);
   void List(int32_t partition);
   int64_t SealLingering(int64_t now_ns);
-  // True: a batch of the partition left.
+  // Returns whether a batch of the partition was sent.
   bool SendOne(int32_t partition);
   void TakeBack(std::unique_ptr<Batch> batch);
   void Acknowledge(const Batch& batch, int64_t base_offset, int64_t now_ns);

@@ -21,8 +21,7 @@ constexpr int64_t kEarliest = -2;
 constexpr int64_t kLatest = -1;
 constexpr int64_t kPauseNs = 50'000'000;
 
-// Produce 13 and Fetch 13 go by topic ids, Produce 12 means transactions of the second
-// kind: nothing that a generator needs.
+// The generator needs neither topic ids (Produce 13, Fetch 13) nor the transactions of Produce 12.
 constexpr SpokenApi kSpoken[] = {
     {ApiKey::kProduce, 3, 9, true},       {ApiKey::kFetch, 4, 12, true},
     {ApiKey::kListOffsets, 1, 6, true},   {ApiKey::kMetadata, 4, 12, true},
@@ -43,7 +42,7 @@ class Setup {
 
  private:
   bool Writes() const { return options_.workload != Workload::kConsume; }
-  // The first of --brokers that speaks Kafka.
+  // Connects to the first of --brokers that speaks Kafka's protocol.
   absl::Status Bootstrap();
   absl::Status FindTopic();
   absl::Status CreateTopic();
@@ -63,7 +62,7 @@ absl::Status Setup::Bootstrap() {
   for (const SocketAddress& address : part_.addresses) {
     status = client_->ConnectTo(address);
     if (!status.ok()) continue;
-    // Version 0 is what every broker answers.
+    // Every broker answers version 0.
     absl::StatusOr<proto::ApiVersionsResponse> response =
         client_->Call(proto::ApiVersionsRequest(), 0);
     status = response.status();

@@ -1,4 +1,4 @@
-// Everything between the flags and the first record.
+// The requests that precede a run: versions, the topic, producer ids and offsets.
 #ifndef GYRE_TOOLS_LOAD_KAFKA_SETUP_H_
 #define GYRE_TOOLS_LOAD_KAFKA_SETUP_H_
 

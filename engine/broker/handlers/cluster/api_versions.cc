@@ -61,8 +61,8 @@ void HandleApiVersions(const BrokerServices& services, RequestContext context) {
   const std::shared_ptr<const MetadataImage> image = services.metadata.Current();
   response.finalized_features_epoch = image->offset();
   for (const SupportedFeature& feature : kSupportedFeatures) {
-    // A log that Kafka wrote may have agreed on more than is served here; what is
-    // not supported must not be said, transaction.version above all.
+    // A log that Kafka wrote may have finalized features that this broker lacks. They are left out
+    // because clients would rely on them, above all on transaction.version.
     const auto it = image->features().find(feature.name);
     if (it == image->features().end()) continue;
     response.finalized_features.push_back(

@@ -1,5 +1,5 @@
-// ApiVersions (18): what is served, and which features the cluster has agreed
-// on. Normally a client's first request.
+// ApiVersions (18): the served APIs and the cluster's feature levels. Normally a client's first
+// request.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_API_VERSIONS_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_API_VERSIONS_H_
 

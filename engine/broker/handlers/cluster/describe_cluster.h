@@ -1,4 +1,4 @@
-// DescribeCluster (60): the brokers and who takes admin requests.
+// DescribeCluster (60): the brokers, and the node that takes admin requests.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_DESCRIBE_CLUSTER_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_DESCRIBE_CLUSTER_H_
 

@@ -144,7 +144,7 @@ void AddRequested(const BrokerServices& services, const RequestContext& context,
     }
     return;
   }
-  // One id makes it a question about ids: names beside it are not answered, as in Kafka.
+  // As in Kafka, a request with any topic id is answered for its ids only, not for its names.
   const bool by_id = absl::c_any_of(
       topics, [](const MetadataRequest::Topic& topic) { return !topic.topic_id.is_zero(); });
   const bool may_create = services.config.auto_create_topics_enable &&
@@ -176,7 +176,7 @@ void HandleMetadata(const BrokerServices& services, RequestContext context) {
     AddRequested(services, context, *request.topics, request.allow_auto_topic_creation, builder);
   }
   context.Reply(builder.response());
-  // Clients are told "unknown topic" and ask again; by then it is there.
+  // The client is told "unknown topic" and asks again; by then the topic exists.
   if (!builder.to_create().empty()) {
     services.controller->CreateTopics(std::move(builder.to_create()), false,
                                       [](const std::vector<NewTopicResult>&) {});

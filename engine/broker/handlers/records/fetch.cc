@@ -16,9 +16,8 @@ constexpr int32_t kNoSession = -1;
 void HandleFetch(const BrokerServices& services, RequestContext context) {
   proto::FetchRequest request;
   if (!context.Decode(request)) return;
-  // Epochs 0 and -1 ask for everything named, and the id 0 that comes back says
-  // that there is no session to go on with. Any other is an increment to a
-  // session, which cannot be understood.
+  // Epochs 0 and -1 mark a full fetch, whose answer declines a session with the id 0. Any other
+  // epoch continues a session, and this broker keeps none.
   if (request.session_epoch != kNewSession && request.session_epoch != kNoSession) {
     proto::FetchResponse response;
     response.error_code = ErrorCode::kFetchSessionIdNotFound;

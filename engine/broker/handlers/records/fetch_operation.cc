@@ -100,15 +100,16 @@ void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one
   if (state.error != ErrorCode::kNone) return;
   state.error = partition.CheckLeaderEpoch(state.current_leader_epoch);
   if (state.error != ErrorCode::kNone) return;
-  // A follower that is not among the replicas: when it knows the leader's epoch
-  // its metadata is ahead of ours.
+  // No follower is among the replicas. A follower that knows the leader's epoch has newer metadata
+  // than this broker.
   if (replica_id_ >= 0) {
     state.error = state.current_leader_epoch >= 0 ? ErrorCode::kUnknownLeaderEpoch
                                                   : ErrorCode::kNotLeaderOrFollower;
     return;
   }
   const PartitionLog& log = partition.log();
-  // Taken before the read: a batch settled in between is the next fetch's.
+  // The high watermark is loaded first; a batch that settles during the read goes to the next
+  // fetch.
   const int64_t high_watermark = partition.high_watermark();
   if (state.last_fetched_epoch >= 0) {
     const EpochEndOffset end = log.EndOffsetForEpoch(state.last_fetched_epoch);
@@ -133,9 +134,9 @@ void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one
   state.next_offset = result.next_offset;
   state.ready_bytes = state.slice.size_bytes;
   if (result.next_offset >= high_watermark) return;
-  // More is there than was taken. Only whole batches are taken, so a limit is
-  // rarely met exactly; a client whose limit is not above its min_bytes must not
-  // wait for the difference.
+  // The log holds more than the slice. A slice has only whole batches and rarely meets its limit
+  // exactly, so it counts as full: a client whose limit is not above its min_bytes must not wait
+  // for the difference.
   state.ready_bytes = std::max(state.ready_bytes, max_bytes);
   state.cannot_grow = result.reached_segment_end;
 }

@@ -1,6 +1,6 @@
-// One Fetch request: read now, and answer if that is enough or something is wrong
-// with a partition that is there; else wait in purgatory until the partitions
-// together hold min_bytes or max_wait_ms have passed, and read again.
+// One Fetch request. The operation reads at once, and answers if it has enough bytes or an urgent
+// error. Otherwise it waits in purgatory until the partitions together hold min_bytes or
+// max_wait_ms have passed, and reads again.
 //
 // Records are ranges of segment files and are never copied here. Readers see
 // whole batches below the high watermark only.
@@ -34,7 +34,7 @@ class FetchOperation final : public DelayedOperation {
 
  private:
   struct PartitionState {
-    // As asked.
+    // From the request.
     int32_t index = 0;
     int32_t current_leader_epoch = -1;
     int32_t last_fetched_epoch = -1;
@@ -42,7 +42,7 @@ class FetchOperation final : public DelayedOperation {
     int64_t max_bytes = 0;
     PartitionRef partition;                                       // null: not here
     ErrorCode why_missing = ErrorCode::kUnknownTopicOrPartition;  // without partition
-    // Of the latest read.
+    // Results of the latest read.
     ErrorCode error = ErrorCode::kNone;
     int64_t high_watermark = -1;
     int64_t log_start_offset = -1;
@@ -50,13 +50,13 @@ class FetchOperation final : public DelayedOperation {
     bool has_diverged = false;
     FileSlice slice;
     int64_t next_offset = -1;  // after the slice
-    // What the slice counts for against min_bytes.
+    // The bytes that the slice counts towards min_bytes.
     int64_t ready_bytes = 0;
     bool cannot_grow = false;
 
-    // An urgent error is answered at once. As in Kafka, a partition that no topic has when the
-    // request comes is not urgent: a consumer with a deleted topic among its own would else ask
-    // again thousands of times a second.
+    // An urgent error is answered at once. As in Kafka, a partition that is unknown when the
+    // request arrives is not urgent: a consumer of a deleted topic would otherwise ask again
+    // thousands of times a second.
     bool is_urgent_error() const {
       return error != ErrorCode::kNone &&
              (partition || why_missing != ErrorCode::kUnknownTopicOrPartition);
@@ -89,10 +89,10 @@ class FetchOperation final : public DelayedOperation {
   const int64_t min_bytes_;
   std::vector<TopicState> topics_;
   size_t partition_count_ = 0;
-  // Of the latest read.
+  // Sums of the latest read.
   int64_t read_bytes_ = 0;
   int64_t ready_bytes_ = 0;
-  // An error, a log that diverged, or a slice that waiting cannot lengthen.
+  // True after an urgent error, a diverged log, or a slice that waiting cannot lengthen.
   bool must_tell_ = false;
 };
 
