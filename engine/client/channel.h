@@ -74,7 +74,6 @@ class Channel {
   bool up() const { return state_ == State::kUp; }
   size_t in_flight_count() const { return in_flight_.size(); }
   size_t unsent_bytes() const { return connector_.unsent_bytes(connection_); }
-  const SocketAddress& peer() const { return peer_; }
   const LostConnections& lost_connections() const { return lost_connections_; }
 
   // Precondition: up(). `expects_answer` is false for Produce with acks=0.

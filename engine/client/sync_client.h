@@ -51,8 +51,6 @@ class SyncClient final : public ConnectorEvents {
     return response;
   }
 
-  const SocketAddress& peer() const { return peer_; }
-
   void OnConnected(ConnectionHandle connection) override;
   void OnFrame(ConnectionHandle connection, absl::string_view payload) override;
   void OnClosed(ConnectionHandle connection, const absl::Status& why) override;

@@ -118,11 +118,6 @@ int64_t SizeDistribution::Draw(Random& random) const {
   return min_;
 }
 
-double SizeDistribution::mean_bytes() const {
-  if (kind_ != Kind::kLognormal) return static_cast<double>(min_ + max_) / 2;
-  return std::min(median_ * std::exp(sigma_ * sigma_ / 2), static_cast<double>(max_));
-}
-
 PayloadSource::PayloadSource(const SizeDistribution& sizes, const std::vector<std::string>* lines,
                              uint64_t seed)
     : sizes_(sizes), lines_(lines), random_(seed), filler_(kFillerBytes, '\0') {

@@ -59,7 +59,6 @@ class SizeDistribution {
   int64_t Draw(Random& random) const;
   int64_t min_bytes() const { return min_; }
   int64_t max_bytes() const { return max_; }
-  double mean_bytes() const;
 
  private:
   enum class Kind : uint8_t { kFixed, kUniform, kLognormal };

@@ -5,7 +5,10 @@
 #include "glog/logging.h"
 
 namespace gyre {
+namespace {
 
+// Cuts `buffer` at the writer's holes and puts the slices there. Precondition: the sizes of the
+// slices add up, hole by hole.
 NetworkSend AssembleResponse(Buffer buffer, const wire::Writer& writer,
                              absl::Span<FileSlice> slices) {
   if (writer.holes().empty()) return NetworkSend(std::move(buffer));
@@ -28,6 +31,8 @@ NetworkSend AssembleResponse(Buffer buffer, const wire::Writer& writer,
   send.Append(std::move(buffer));
   return send;
 }
+
+}  // namespace
 
 void RequestContext::Send(Buffer buffer, const wire::Writer& writer, absl::Span<FileSlice> slices) {
   request_.Reply(AssembleResponse(std::move(buffer), writer, slices));

@@ -104,11 +104,6 @@ class RequestContext {
   absl::string_view body_;
 };
 
-// Cuts `buffer` at the writer's holes and puts the slices there. Precondition:
-// the sizes of the slices add up, hole by hole.
-NetworkSend AssembleResponse(Buffer buffer, const wire::Writer& writer,
-                             absl::Span<FileSlice> slices);
-
 }  // namespace gyre
 
 #endif  // GYRE_ENGINE_BROKER_API_REQUEST_CONTEXT_H_

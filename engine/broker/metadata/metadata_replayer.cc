@@ -20,7 +20,6 @@ void MetadataReplayer::NoteRemovedTopics() {
 
 absl::Status MetadataReplayer::ApplyRecord(absl::string_view value, int64_t offset) {
   GYRE_ASSIGN_OR_RETURN(const MetadataRecordFrame frame, ParseMetadataRecord(value));
-  has_records_ = true;
   switch (frame.type) {
     case proto::BeginTransactionRecord::kRecordType:
       if (before_transaction_ != nullptr) {

@@ -30,8 +30,6 @@ class MetadataReplayer {
   std::shared_ptr<const MetadataImage> Finish();
 
   int32_t last_epoch() const { return epoch_; }
-  // False for a log in which no data record was ever written.
-  bool has_records() const { return has_records_; }
   const std::vector<Uuid>& removed_topic_ids() const { return removed_topic_ids_; }
 
  private:
@@ -44,7 +42,6 @@ class MetadataReplayer {
   std::shared_ptr<const MetadataImage> before_transaction_;
   int64_t offset_ = -1;
   int32_t epoch_ = 0;
-  bool has_records_ = false;
   std::vector<Uuid> removed_topic_ids_;
 };
 

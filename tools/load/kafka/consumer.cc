@@ -41,7 +41,6 @@ void Consumer::Start(Recorder* recorder) { recorder_ = recorder; }
 
 void Consumer::Turn(int64_t now_ns) {
   channels_.Turn(now_ns);
-  if (stopped_) return;
   std::map<Channel*, std::vector<size_t>> wanted;
   for (size_t i = 0; i < readers_.size(); ++i) {
     // The order rotates, so that one partition's backlog cannot starve the others.

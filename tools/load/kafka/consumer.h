@@ -29,8 +29,6 @@ class Consumer final : public ChannelEvents, private RecordSink {
   // `recorder` may be null (kVerify).
   void Start(Recorder* recorder);
   void Turn(int64_t now_ns);
-  // No more Fetches.
-  void Stop() { stopped_ = true; }
 
   // True when every partition was read up to its entry of `ends`, or has failed.
   bool AllReadTo(const std::vector<int64_t>& ends) const;
@@ -67,7 +65,6 @@ class Consumer final : public ChannelEvents, private RecordSink {
   std::vector<int64_t> paused_until_ns_;  // by reader; INT64_MAX after a final error
   std::map<Channel*, Under> under_way_;
   size_t rotation_ = 0;
-  bool stopped_ = false;
   int64_t progress_ = 0;
   int64_t now_ns_ = 0;  // of the response that is read
 };

@@ -38,11 +38,12 @@ uint32_t Murmur2(absl::string_view bytes) {
   return hash ^ hash >> 15;
 }
 
-}  // namespace
-
+// The partition that Kafka's own clients choose for a key.
 int32_t PartitionForKey(absl::string_view key, int32_t partition_count) {
   return static_cast<int32_t>(Murmur2(key) & 0x7fffffff) % partition_count;
 }
+
+}  // namespace
 
 Producer::Producer(KafkaClient& client, int32_t index, bool counts_acknowledgements)
     : client_(client),

@@ -123,9 +123,6 @@ class Producer final : public ChannelEvents {
   std::string value_, key_;
 };
 
-// The partition that Kafka's own clients choose for a key.
-int32_t PartitionForKey(absl::string_view key, int32_t partition_count);
-
 }  // namespace gyre::load
 
 #endif  // GYRE_TOOLS_LOAD_KAFKA_PRODUCER_H_
