@@ -71,6 +71,12 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "topics_test",
+    srcs = [
+        "topics_disk_faults_test.cc",
+        "topics_restart_test.cc",
+        "topics_test.cc",
+        "topics_test_util.h",
+    ],
     deps = [
         ":broker_test_util",
         "//engine/broker/metadata:metadata_record",
