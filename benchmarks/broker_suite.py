@@ -1,5 +1,6 @@
 """The whole broker: produce, and fetch of pages in the cache. Informative beside the engine's own
 rows; with --kafka PORT:PID produce is compared with an Apache Kafka that runs already."""
+import functools
 import os
 import statistics
 import sys
@@ -69,7 +70,7 @@ def produce(suite):
             brokers.append(Other("kafka", *map(int, suite.options.kafka.split(":"))))
         for records in (16, 1000):
             for acks in (1, -1):
-                got = suite.rounds({b.name: lambda b=b: produce_once(suite, b, records, acks) for b in brokers},
+                got = suite.rounds({b.name: functools.partial(produce_once, suite, b, records, acks) for b in brokers},
                                    divide=2)
                 cost = {name: per_megabyte(results) for name, results in got.items()}
                 rate = statistics.median(r["bytes"] / r["seconds"] / 1e6 for r in got["ours"])

@@ -88,7 +88,10 @@ def syncs(suite):
     1 ms for each?"""
     if os.geteuid() != 0 or not os.path.exists("/dev/fuse"):
         return suite.skip("64 syncs at once", "needs root and FUSE, to mount a disk of known speed")
-    run = lambda workers: one(suite, "file_sync_benchmark", "BM_SyncPartitions/%d/manual_time" % workers)["real_ns"] / 1e6
+
+    def run(workers):
+        return one(suite, "file_sync_benchmark", "BM_SyncPartitions/%d/manual_time" % workers)["real_ns"] / 1e6
+
     got = suite.rounds({workers: lambda workers=workers: run(workers) for workers in (16, 4, 64)}, divide=2)
     for workers in (4, 64):
         suite.add("64 syncs at once, 16 workers vs %d" % workers, "ms", got[16], got[workers], None, True,
