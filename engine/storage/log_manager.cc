@@ -90,7 +90,7 @@ absl::Status LogManager::OpenAll() {
     }
   }
   GYRE_RETURN_IF_ERROR(FinishDeletions(deleted, found, &recovery_points));
-  // Those that ought to be there open too: offline.
+  // A partition with a recovery point but no directory is opened too, and is offline.
   for (const auto& [partition, offset] : recovery_points) {
     if (offset > 0) found.insert(partition);
   }
@@ -112,7 +112,7 @@ absl::Status LogManager::OpenAll() {
                                      MakeLogOptions(options_.default_config));
     }
   };
-  // Where no thread is to be had, the others have more to do.
+  // Unlike std::thread, pthread_create reports a failure; the other threads then open more logs.
   const auto run = [](void* some) -> void* {
     (*static_cast<decltype(open_some)*>(some))();
     return nullptr;
@@ -150,13 +150,13 @@ absl::Status LogManager::OpenAll() {
 absl::Status LogManager::FinishDeletions(const std::vector<std::string>& names,
                                          const std::set<TopicPartition>& found,
                                          OffsetMap* recovery_points) {
-  // A later life of the name keeps its own.
+  // A newer partition of the same name keeps its recovery point.
   const size_t erased_count = std::erase_if(*recovery_points, [&](const auto& point) {
     return !found.contains(point.first) &&
            std::any_of(names.begin(), names.end(),
                        [&](const std::string& name) { return IsRetiredNameOf(name, point.first); });
   });
-  // Before the files go, which are all that tells a deletion from a loss.
+  // The checkpoint is written first: only the "-delete" directory tells a deletion from a loss.
   if (erased_count > 0) {
     const absl::Status written = directory_.WriteRecoveryPoints(*recovery_points);
     if (!written.ok()) {
@@ -192,7 +192,7 @@ absl::StatusOr<LogRef> LogManager::Create(const TopicPartition& topic_partition,
   if (const LogRef existing = Find(topic_partition)) {
     if (existing->topic_id() == topic_id) return existing;
     if (existing->topic_id().is_zero()) {
-      // Its partition.metadata is gone or unreadable, its records need not be.
+      // partition.metadata is missing or unreadable, but the records may be intact.
       if (existing->is_offline()) return existing;
       LOG(WARNING) << topic_partition.ToString()
                    << ": partition.metadata was missing, written anew";
@@ -203,11 +203,11 @@ absl::StatusOr<LogRef> LogManager::Create(const TopicPartition& topic_partition,
         absl::StrCat("partition ", topic_partition.ToString(), " exists with topic id ",
                      existing->topic_id().ToString(), ", not ", topic_id.ToString()));
   }
-  // Of an earlier life of the name, whose deletion a crash cut short.
+  // An interrupted deletion of a partition with this name may have left checkpoint entries.
   GYRE_RETURN_IF_ERROR(RemoveFromCheckpoints(topic_partition));
   FileSystem& file_system = directory_.file_system();
   const std::string path = DirectoryOf(topic_partition);
-  // What stands in the way is not ours to remove.
+  // Failing here keeps the cleanup below from removing a foreign file of this name.
   GYRE_RETURN_IF_ERROR(file_system.CreateDirectory(path),
                        absl::StrCat("partition ", topic_partition.ToString()));
   absl::StatusOr<LogRef> log =
@@ -215,7 +215,7 @@ absl::StatusOr<LogRef> LogManager::Create(const TopicPartition& topic_partition,
   absl::Status status = log.status();
   if (status.ok()) status = file_system.SyncDirectory(directory_.path());
   if (!status.ok()) {
-    // What is half there must not be taken for a partition at the next start.
+    // The next start must not take the incomplete directory for a partition.
     const absl::Status removed = file_system.RemoveRecursively(path);
     if (!removed.ok()) LOG(ERROR) << removed;
     return Annotate(status, absl::StrCat("partition ", topic_partition.ToString()));
@@ -261,7 +261,7 @@ absl::StatusOr<LogRef> LogManager::Retire(const TopicPartition& topic_partition,
     MutexLock lock(mutex_);
     logs_.erase(topic_partition);
   }
-  // On a full disk a deletion is what makes room: it goes on, and Delete tries this again.
+  // A deletion must go on when the disk is full. Delete repeats this step once there is room.
   const absl::Status removed = RemoveFromCheckpoints(topic_partition);
   if (!removed.ok()) LOG(WARNING) << topic_partition.ToString() << ": " << removed;
   return log;
@@ -277,8 +277,8 @@ absl::Status LogManager::Delete(const TopicPartition& topic_partition) {
       GYRE_RETURN_IF_ERROR(file_system.RemoveRecursively(absl::StrCat(log->path(), "/", name)));
     }
   }
-  // Nothing to do, unless there was no room for it before. The directory goes last: to the
-  // next start its name tells a deletion from a loss.
+  // Repeats the step of Retire that a full disk may have prevented. The directory goes last,
+  // because its name tells the next start that the partition was deleted and not lost.
   GYRE_RETURN_IF_ERROR(RemoveFromCheckpoints(topic_partition));
   return log->RemoveFiles();
 }
@@ -301,7 +301,7 @@ absl::Status LogManager::WriteCheckpoints() {
   for (const LogRef& log : All()) {
     const TopicPartition& partition = log->topic_partition();
     if (log->is_offline()) {
-      // What was known before still holds, and nothing newer is.
+      // An offline log keeps its last checkpointed offsets.
       const auto point = recovery_points_.find(partition);
       if (point != recovery_points_.end()) recovery_points.insert(*point);
       const auto start = log_starts_.find(partition);

@@ -1,10 +1,10 @@
 // All partition logs of one data directory: opens (recovering where needed),
 // creates, deletes and closes them.
 //
-// Threads: any; mutex_ is never held over I/O. Create and Delete of one
-// partition must not run at the same time (the broker's metadata orders them).
-// Owns: the logs, together with whoever holds a LogRef.  Borrows: the directory
-// and what Options points to; they outlive it and every LogRef.
+// Threads: any; mutex_ is never held over I/O. Create and Delete of one partition must not run at
+// the same time (the broker's metadata orders them).
+// Owns: the logs, shared with the holders of a LogRef.
+// Borrows: the directory and the objects in the options, which outlive every LogRef.
 #ifndef GYRE_ENGINE_STORAGE_LOG_MANAGER_H_
 #define GYRE_ENGINE_STORAGE_LOG_MANAGER_H_
 
@@ -31,8 +31,7 @@
 
 namespace gyre {
 
-// One reference to a log, held by the broker's partition for its life. Taking
-// one is for cold paths.
+// The broker's partition holds a LogRef for its whole life, so hot paths need not copy one.
 using LogRef = std::shared_ptr<PartitionLog>;
 
 struct LogManagerOptions {
@@ -46,12 +45,10 @@ struct LogManagerOptions {
 
 class LogManager {
  public:
-  // Opens every partition directory with default_config (see UpdateConfig).
-  // After an unclean stop scans each from its recovery point and truncates at
-  // the last whole batch. A log that cannot be opened is there, offline, and so is
-  // one that has records by the checkpoint but no directory (PartitionLog::is_missing);
-  // only a directory that cannot be listed fails the call. Finishes interrupted
-  // deletions.
+  // Opens every partition directory with default_config and finishes interrupted deletions. After
+  // an unclean stop each log is scanned from its recovery point and cut at its last whole batch. A
+  // log that cannot be opened is kept offline, as is a log with a recovery point but no directory
+  // (PartitionLog::is_missing). The call fails only for errors of the data directory itself.
   static absl::StatusOr<std::unique_ptr<LogManager>> Open(DataDirectory& directory,
                                                           const LogManagerOptions& options);
   ~LogManager();
@@ -63,9 +60,9 @@ class LogManager {
   // Sorted by name.
   std::vector<LogRef> All() const;
 
-  // A new, empty, durable partition directory with partition.metadata. An
-  // existing log with the same topic id is returned as it is, one whose id is
-  // not known takes this one; with another id: ALREADY_EXISTS.
+  // Makes an empty, durable partition directory with partition.metadata. An existing log with the
+  // same topic id is returned, a log without an id adopts `topic_id`, and a log with another id
+  // gives ALREADY_EXISTS.
   absl::StatusOr<LogRef> Create(const TopicPartition& topic_partition, const Uuid& topic_id,
                                 const LogConfig& config);
   // Renames the directory out of the way (durably), answers queued and later
@@ -77,7 +74,7 @@ class LogManager {
   // no start looks into.
   absl::Status SetAside(const TopicPartition& topic_partition);
 
-  // kInterval: called by whoever keeps the time.
+  // The broker calls this periodically in FlushMode::kInterval.
   void RequestFlushAll();
   // Writes the recovery-point and log-start checkpoints: now and then, so that
   // less is scanned after a crash.
@@ -99,12 +96,12 @@ class LogManager {
   LogManager(DataDirectory& directory, const LogManagerOptions& options);
 
   absl::Status OpenAll();
-  // Removes the directories `names` of deletions that a crash cut short, and the
-  // recovery points of those whose name is not among `found`.
+  // Removes the directories `names` of interrupted deletions, and their recovery points unless a
+  // partition of the same name is among `found`.
   absl::Status FinishDeletions(const std::vector<std::string>& names,
                                const std::set<TopicPartition>& found, OffsetMap* recovery_points);
   PartitionLogOptions MakeLogOptions(const LogConfig& config);
-  // The log, out of the way under its new name.
+  // Renames the log's directory, forgets the log and returns it.
   absl::StatusOr<LogRef> Retire(const TopicPartition& topic_partition, absl::string_view suffix);
   absl::Status RemoveFromCheckpoints(const TopicPartition& topic_partition);
   std::string DirectoryOf(const TopicPartition& topic_partition) const;

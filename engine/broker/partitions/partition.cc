@@ -13,7 +13,7 @@ bool Partition::AdvanceHighWatermark() {
   const int64_t settled = log_->settled_offset();
   int64_t current = high_watermark_.load(std::memory_order_relaxed);
   while (settled > current) {
-    // release: whoever sees the new watermark sees the bytes below it.
+    // Release: a thread that sees the new watermark sees the bytes below it.
     if (high_watermark_.compare_exchange_weak(current, settled, std::memory_order_release,
                                               std::memory_order_relaxed)) {
       return true;

@@ -1,7 +1,6 @@
-// One partition that this broker leads: its log, the leader epoch under which it
-// writes, and how far readers may see. Replicas are kept by id with what each
-// has; today there is one, this broker, and the high watermark is what its disk
-// has settled (the durable offset in --log_flush=group, else the log end).
+// One partition that this broker leads: its log, its leader epoch, and how far readers may see.
+// This broker is the only replica, so the high watermark follows the log's settled offset (the
+// durable offset in --log_flush=group, else the log end).
 //
 // Threads: any.
 // Owns: a reference to the log.
@@ -32,7 +31,7 @@ class Partition final : public RefCounted {
   const Uuid& topic_id() const { return topic_id_; }
   PartitionLog& log() const { return *log_; }
   int32_t leader_id() const { return node_id_; }
-  // What requests wait on until something happens to this partition.
+  // The purgatory key of requests that wait for this partition.
   WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
 
   int32_t leader_epoch() const { return leader_epoch_.load(std::memory_order_acquire); }
@@ -42,7 +41,7 @@ class Partition final : public RefCounted {
   int64_t high_watermark() const { return high_watermark_.load(std::memory_order_acquire); }
   // Without transactions nothing keeps readers of committed records back.
   int64_t last_stable_offset() const { return high_watermark(); }
-  // Takes over what the log has settled. True when the high watermark rose.
+  // Raises the high watermark to the log's settled offset. True when the watermark rose.
   bool AdvanceHighWatermark();
 
   // kNone, kFencedLeaderEpoch when the client's epoch is older than ours,

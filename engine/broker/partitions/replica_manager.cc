@@ -156,7 +156,7 @@ void ReplicaManager::Change(const MetadataImage::TopicPtr& changed_topic) {
     return;
   }
   UnmadePartitions& known = unmade_[topic.name];
-  // It is tried again every few seconds: one line as long as nothing changes.
+  // RetryUnmade comes here every few seconds, so only a change is logged.
   if (known.partitions != unmade.partitions) {
     LOG(ERROR) << unmade.Describe().message() << "; tried again until it can";
   }
@@ -167,7 +167,7 @@ absl::StatusOr<LogRef> ReplicaManager::OpenLog(const TopicPartition& topic_parti
                                                const Uuid& topic_id, const LogConfig& config) {
   absl::StatusOr<LogRef> log = logs_->Create(topic_partition, topic_id, config);
   if (!absl::IsAlreadyExists(log.status())) return log;
-  // Only what is known to have been removed may go.
+  // The existing log is deleted only if its topic is known to be removed.
   const LogRef existing = logs_->Find(topic_partition);
   const bool is_removed =
       existing != nullptr && undeleted_topic_ids_.contains(existing->topic_id());
@@ -215,14 +215,14 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
     const TopicPartition& topic_partition = log->topic_partition();
     if (log->has_listener()) continue;  // A journal has claimed the log.
     if (log->is_missing()) {
-      // Of a topic that was removed, or moved away, there is nothing to miss.
+      // A missing log is no loss when its topic was removed or moved to another broker.
       if (HasReplica(image, topic_partition, config_.node_id)) continue;
       const absl::Status forgotten = logs_->Delete(topic_partition);
       if (!forgotten.ok()) LOG(WARNING) << forgotten.message();
       continue;
     }
     if (image.FindTopic(log->topic_id()) != nullptr) continue;
-    // Its id is lost, but not whose it is.
+    // The log has lost its topic id, but its name belongs to a topic.
     if (log->topic_id().is_zero() && image.FindTopic(topic_partition.topic) != nullptr) continue;
     if (!removed.contains(log->topic_id())) {
       LOG(WARNING) << topic_partition.ToString() << ": the metadata log knows no topic with id "

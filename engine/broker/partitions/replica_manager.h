@@ -2,11 +2,9 @@
 // and fetch paths, made and removed when the metadata image changes, and told by
 // their logs when the high watermark may move.
 //
-// Threads: any; Apply one at a time. A shard's lock covers a lookup and nothing
-// else.
-// Owns: the partitions, together with whoever holds a PartitionRef, and the
-// purgatories of their waiting requests.
-// Borrows: the LogManager, from SetLogManager on; it outlives every request.
+// Threads: any; Apply one at a time. A shard's lock covers a lookup and nothing else.
+// Owns: the partitions, shared with the holders of a PartitionRef.
+// Borrows: the purgatories and, from SetLogManager on, the LogManager; all outlive every request.
 #ifndef GYRE_ENGINE_BROKER_PARTITIONS_REPLICA_MANAGER_H_
 #define GYRE_ENGINE_BROKER_PARTITIONS_REPLICA_MANAGER_H_
 
@@ -52,38 +50,33 @@ class ReplicaManager : public LogListener {
   PartitionRef Find(absl::string_view topic, int32_t partition) const;
   // True when the partition is ours and its log is broken, or could not be made.
   bool IsOffline(absl::string_view topic, int32_t partition) const;
-  // What to tell about a partition that Find does not know.
+  // The error for a partition that Find does not know.
   ErrorCode WhyMissing(absl::string_view topic, int32_t partition) const;
 
-  // Makes what is on this broker match the image: creates the logs of new
-  // partitions, starts new leader epochs, applies configs, deletes what was
-  // removed. Blocks on the disk. A partition that cannot be made is logged (with its
-  // topic's others), told by the calls below, and answers KAFKA_STORAGE_ERROR until
-  // RetryUnmade makes it; the others are not affected.
+  // Makes this broker's partitions match the image: creates logs, starts leader epochs, applies
+  // configs and deletes removed topics. Blocks on the disk. A partition that cannot be made is
+  // logged and answers KAFKA_STORAGE_ERROR until RetryUnmade succeeds; the other partitions serve.
   void Apply(absl::Span<const MetadataImage::TopicPtr> removed,
              absl::Span<const MetadataImage::TopicPtr> changed);
 
-  // Tries again what could not be made for want of descriptors, of space, …
-  // Never at the same time as Apply.
+  // Tries again to make the partitions that failed, for example for lack of descriptors or space.
+  // Must not run at the same time as Apply.
   void RetryUnmade();
 
-  // Not OK: which partitions of this topic, or of any, could not be made, and why, in
-  // one line.
+  // An error names, in one line, the partitions that could not be made and the reason.
   absl::Status UnmadeOf(absl::string_view topic) const;
   absl::Status Unmade() const;
   int64_t unmade_count() const;
 
-  // Deletes logs of topics that are known to be removed, which a crash left
-  // behind, and reports (but keeps) those that no record explains. Forgets those
-  // that are missing, where no topic misses them.
+  // Deletes the logs of removed topics that a crash left behind. Reports but keeps logs that the
+  // metadata does not explain. Forgets missing logs that no topic needs.
   void RemoveStrayLogs(const MetadataImage& image, absl::Span<const Uuid> removed_topic_ids);
 
-  // Completes every waiting Fetch as if its time were up: before a drain, whose
-  // deadline is better spent on requests that do something.
+  // Completes every waiting Fetch as if its time were up, so that a drain need not wait for them.
   void CompleteDelayedFetches();
 
-  // Has every waiting Fetch look whether somebody still waits for it: its time may
-  // be weeks, and what it holds is bounded.
+  // Lets every waiting Fetch check that its client is still connected. An abandoned Fetch could
+  // otherwise hold memory for weeks.
   void CheckDelayedFetches();
 
   DelayedOperationPurgatory& produce_purgatory() { return produce_purgatory_; }
@@ -102,7 +95,7 @@ class ReplicaManager : public LogListener {
     absl::flat_hash_map<std::string, Partitions> topics ABSL_GUARDED_BY(mutex);
   };
 
-  // Those of one topic that could not be made.
+  // The partitions of one topic that could not be made.
   struct UnmadePartitions {
     MetadataImage::TopicPtr topic;
     std::vector<int32_t> partitions;  // ascending
@@ -125,8 +118,8 @@ class ReplicaManager : public LogListener {
   DelayedOperationPurgatory& fetch_purgatory_;
   LogManager* logs_ = nullptr;
   TopicConfigDefaults topic_defaults_;
-  // Topics that were removed, with files that could not be. Touched by Apply and
-  // RemoveStrayLogs only, which never run at the same time.
+  // Removed topics whose files could not be deleted. Only Apply and RemoveStrayLogs use this set,
+  // and they never run at the same time.
   absl::flat_hash_set<Uuid> undeleted_topic_ids_;
   // Topics with partitions that could not be made, by name.
   mutable Mutex unmade_mutex_;

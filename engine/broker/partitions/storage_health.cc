@@ -10,7 +10,7 @@ namespace gyre {
 
 namespace {
 
-// Whoever retries does so more often; where nobody does, nobody is refused.
+// Producers retry more often than this, so a lasting problem stays reported.
 constexpr int64_t kRefusalIsRecentMs = 60'000;
 
 absl::Status OfflineLogs(const std::vector<LogRef>& logs) {
@@ -25,7 +25,7 @@ absl::Status OfflineLogs(const std::vector<LogRef>& logs) {
       absl::StrCat("offline partitions: ", count, "; the first: ", first));
 }
 
-// A full disk: producers are refused, and nobody else would know.
+// A full disk refuses producers while the logs stay online.
 absl::Status RefusedAppends(const std::vector<LogRef>& logs) {
   int64_t count = 0;
   std::string first;

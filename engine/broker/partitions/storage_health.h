@@ -1,5 +1,5 @@
-// What is wrong with the data of a broker that runs, for /health: what nobody sees who
-// does not happen to use the partition.
+// Storage problems of a running broker, for /health. Otherwise only the clients of an affected
+// partition would notice them.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_BROKER_PARTITIONS_STORAGE_HEALTH_H_

@@ -47,8 +47,8 @@ std::string ParentOf(absl::string_view path) {
   return slash == 0 ? "/" : std::string(path.substr(0, slash));
 }
 
-// What may lie in a directory that shall become a data directory: what an Open that was
-// cut short has left, and what belongs to the file system or the take-over.
+// True for entries that a new data directory may hold: leftovers of an interrupted Open, and
+// entries of the file system or the take-over.
 bool MayPrecedeMeta(absl::string_view name) {
   for (const absl::string_view own :
        {kMetaName, kRecoveryPointName, kHighWatermarkName, kLogStartName}) {
@@ -58,7 +58,7 @@ bool MayPrecedeMeta(absl::string_view name) {
          name == "bootstrap.checkpoint";
 }
 
-// The names in a directory without meta.properties: nothing in it may be somebody's.
+// Refuses a directory without meta.properties whose `names` show data of any kind.
 absl::Status CheckNew(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     if (name == kPartitionMetadataName) {
@@ -195,7 +195,7 @@ absl::Status DataDirectory::LoadMeta(const DataDirectoryOptions& options) {
     return absl::FailedPreconditionError(
         "meta.properties has version 0, of a ZooKeeper-based cluster; migrate it to KRaft first");
   }
-  // Clusters of before Kafka 3.7 have none: Open adds it.
+  // Kafka before 3.7 wrote no directory.id; Open adds the id.
   const std::string directory_id = Get(properties, "directory.id");
   const std::optional<Uuid> parsed_id = directory_id.empty() ? Uuid() : Uuid::Parse(directory_id);
   cluster_id_ = Get(properties, "cluster.id");
@@ -235,7 +235,7 @@ absl::Status DataDirectory::TakeCleanStopMarker() {
     digits = absl::StripAsciiWhitespace(digits.substr(0, digits.find_first_of(",}")));
     if (!absl::SimpleAtoi(digits, &last_broker_epoch_)) last_broker_epoch_ = -1;
   }
-  // Gone, durably, before anything is written: the next stop must earn its own.
+  // The marker is removed durably before any write, or a crash would pass for a clean stop.
   GYRE_RETURN_IF_ERROR(file_system_.Remove(path));
   return file_system_.SyncDirectory(path_);
 }
@@ -267,7 +267,7 @@ absl::Status DataDirectory::WriteLogStartOffsets(const OffsetMap& offsets) {
 absl::Status DataDirectory::ForgetCompactionOf(const TopicPartition& topic_partition) {
   const std::string path = PathOf(kCleanerName);
   absl::StatusOr<OffsetMap> offsets = ReadOffsetCheckpoint(file_system_, path);
-  // Kafka begins a damaged one anew.
+  // Kafka replaces a damaged cleaner checkpoint by itself.
   if (!offsets.ok() || offsets->erase(topic_partition) == 0) return absl::OkStatus();
   return WriteOffsetCheckpoint(file_system_, path, *offsets);
 }

@@ -1,7 +1,6 @@
-// The directory that holds everything: who may use it (lock), whose it is
-// (meta.properties), how it was left (clean-stop marker), and the per-partition
-// offsets that outlive a process (checkpoints). File names and formats are
-// Kafka's, see FORMAT.md.
+// The directory that holds all data, with its lock, its identity (meta.properties), the clean-stop
+// marker, and the checkpoints of per-partition offsets. File names and formats are Kafka's, see
+// FORMAT.md.
 //
 // Threads: one at a time, except the const accessors.
 // Owns: the lock, until destroyed.  Borrows: the FileSystem.
@@ -24,8 +23,8 @@ namespace gyre {
 
 struct DataDirectoryOptions {
   int32_t node_id = 1;
-  // Refuses a directory of another cluster; none: takes the directory's, or, in
-  // a new directory, fresh_cluster_id.
+  // When set, a directory of another cluster is refused. Otherwise the directory's id is used, or
+  // fresh_cluster_id in a new directory.
   std::optional<Uuid> cluster_id;
   // Drawn by the caller (randomness is passed in); used when meta.properties is
   // missing and the directory holds no partitions.
@@ -35,21 +34,20 @@ struct DataDirectoryOptions {
 
 class DataDirectory {
  public:
-  // Creates the directory (one level) if it is missing, locks it, reads or
-  // writes meta.properties, reads and removes the clean-stop marker. Errors are
-  // one line that says what to do: locked by another process, not writable, a
-  // newer version, another node's or another cluster's, somebody's files.
+  // Creates the directory (one level) if missing, locks it, reads or writes meta.properties, and
+  // consumes the clean-stop marker. Fails with one line of advice when the directory is locked, not
+  // writable, of a newer version, of another node or cluster, or holds unrelated files.
   static absl::StatusOr<std::unique_ptr<DataDirectory>> Open(FileSystem& file_system,
                                                              const std::string& path,
                                                              const DataDirectoryOptions& options);
 
-  // Whether Open would take what is at `path` as far as can be told without the lock and
-  // without writing: another process may be using it. OK when there is nothing yet.
+  // The checks of Open that neither lock nor write, for a directory that another process may be
+  // using. A missing or empty directory is OK.
   static absl::Status Check(FileSystem& file_system, const std::string& path,
                             const DataDirectoryOptions& options);
 
-  // Not OK when the directory was removed or replaced under us: what is written goes to
-  // files that nobody will find. Any thread.
+  // Not OK when the directory was removed or replaced since Open: no later start would find the
+  // records written now. Any thread.
   absl::Status CheckStillThere() const;
 
   const std::string& path() const { return path_; }
@@ -62,7 +60,7 @@ class DataDirectory {
   static std::string LockPathOf(absl::string_view path);
   // True when meta.properties was made by this Open.
   bool is_new() const { return is_new_; }
-  // How the last process left it. A new directory counts as clean.
+  // True when the last process stopped cleanly, or the directory is new.
   bool was_clean_stop() const { return was_clean_stop_; }
   // From the marker; -1 when there was none.
   int64_t last_broker_epoch() const { return last_broker_epoch_; }
@@ -75,7 +73,8 @@ class DataDirectory {
   absl::Status WriteHighWatermarks(const OffsetMap& offsets);
   absl::StatusOr<OffsetMap> ReadLogStartOffsets() const;
   absl::Status WriteLogStartOffsets(const OffsetMap& offsets);
-  // Kafka's checkpoint of how far it has compacted: a later partition of this name begins anew.
+  // Removes the partition from Kafka's cleaner checkpoint, so that a later partition of the same
+  // name is compacted from its start.
   absl::Status ForgetCompactionOf(const TopicPartition& topic_partition);
 
   // The very last write of a clean stop, after everything else is synced.
@@ -86,10 +85,10 @@ class DataDirectory {
       : file_system_(file_system), path_(std::move(path)) {}
 
   absl::Status Lock();
-  // NOT_FOUND: there is none, and no partition that would belong to it.
+  // NOT_FOUND when the directory is new.
   absl::Status LoadMeta(const DataDirectoryOptions& options);
   absl::Status CreateMeta(const DataDirectoryOptions& options);
-  // To a meta.properties that has none.
+  // Completes a meta.properties that lacks directory.id.
   absl::Status AddDirectoryId(const Uuid& directory_id);
   absl::Status TakeCleanStopMarker();
   std::string PathOf(absl::string_view name) const;

@@ -18,8 +18,8 @@ namespace gyre {
 
 using OffsetMap = std::map<TopicPartition, int64_t>;
 
-// Empty when there is no file, or, as with Kafka, nothing in it; DATA_LOSS, with the line, when it
-// is damaged.
+// A missing or empty file has no entries, as in Kafka. A damaged file gives DATA_LOSS with the
+// line.
 absl::StatusOr<OffsetMap> ReadOffsetCheckpoint(FileSystem& file_system, const std::string& path);
 absl::Status WriteOffsetCheckpoint(FileSystem& file_system, const std::string& path,
                                    const OffsetMap& offsets);

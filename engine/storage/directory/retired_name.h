@@ -2,8 +2,8 @@
 //
 //   <topic>-<n>.<unique>-delete
 //
-// A file system takes 255 bytes. Where that is too few the topic loses its last letters, as
-// with Kafka, and <unique> has a checksum of the whole topic, by which the partition is known.
+// A file name has at most 255 bytes. A topic that is too long is shortened, as in Kafka, and
+// <unique> then holds a checksum of the whole topic, which identifies the partition.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_STORAGE_DIRECTORY_RETIRED_NAME_H_
@@ -18,8 +18,8 @@
 
 namespace gyre {
 
-// `number` keeps apart what several lives of one topic id leave behind. `suffix` is "-delete"
-// or "-stray".
+// `number` keeps several retired directories of one topic id apart. `suffix` is "-delete" or
+// "-stray".
 std::string RetiredName(const TopicPartition& topic_partition, const Uuid& topic_id,
                         uint64_t number, absl::string_view suffix);
 

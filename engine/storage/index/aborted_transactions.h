@@ -1,8 +1,8 @@
-// Which transactions were aborted in a partition that Kafka wrote: what the `<base>.txnindex` files
-// beside its segments say. Consumers that read committed records are told, and leave theirs out.
-// Gyre has no transactional producers, so nothing is added after a log was opened.
+// The aborted transactions of a partition that Kafka wrote, from its `<base>.txnindex` files.
+// Consumers of committed records get this list and skip the aborted records. Gyre has no
+// transactional producers, so nothing is added after a log was opened.
 //
-// Threads: Load by one; afterwards any, without a lock.
+// Threads: one thread loads; afterwards any, without a lock.
 // Owns: its entries.
 #ifndef GYRE_ENGINE_STORAGE_INDEX_ABORTED_TRANSACTIONS_H_
 #define GYRE_ENGINE_STORAGE_INDEX_ABORTED_TRANSACTIONS_H_
@@ -28,14 +28,14 @@ struct AbortedTransaction {
 
 class AbortedTransactions {
  public:
-  // Adds those of the file at `path`, whose segment has the offsets from `base_offset` up to below
-  // `end_offset`. Call it for one segment after the other. DATA_LOSS, with the place, when the file
-  // is damaged: what comes before the damage is added.
+  // Adds the entries of the file at `path`, whose segment covers [base_offset, end_offset).
+  // Segments must be loaded in order. A damaged file gives DATA_LOSS with the position; the entries
+  // before the damage are added.
   absl::Status Load(FileSystem& file_system, const std::string& path, int64_t base_offset,
                     int64_t end_offset);
 
   bool empty() const { return entries_.empty(); }
-  // Those that have an offset from `from_offset` up to below `end_offset`.
+  // The transactions that overlap [from_offset, end_offset).
   std::vector<AbortedTransaction> Overlapping(int64_t from_offset, int64_t end_offset) const;
 
  private:

@@ -1,11 +1,10 @@
-// An append-only file of fixed-size entries, sorted, searched by a predicate:
-// what the offset index and the time index have in common. The last, unfinished
-// block of entries lives in memory; a block is written when it is full, so that
-// appending costs a system call per 512 entries and memory stays at one block
-// per segment. A finished segment's index is synced before the recovery point
-// passes it; after a crash the others are rebuilt from the log.
+// An append-only file of sorted fixed-size entries, searched by a predicate: the common part of the
+// offset index and the time index. The last, unfinished block of entries lives in memory and is
+// written when full, so appending costs a system call per 512 entries. A finished segment's index
+// is synced before the recovery point passes the segment; after a crash the other indexes are
+// rebuilt from the log.
 //
-// Threads: Append, Truncate, Flush one at a time (the log's writer); lookups any.
+// Threads: Append, Reset, Flush one at a time (the log's writer); lookups any.
 // Owns: its file and one block.
 // Invariant: block i of the file is complete iff i < block_count.
 #ifndef GYRE_ENGINE_STORAGE_INDEX_INDEX_FILE_H_
@@ -37,11 +36,10 @@ class IndexFile {
   IndexFile(const IndexFile&) = delete;
   IndexFile& operator=(const IndexFile&) = delete;
 
-  // Takes over what `file` holds, checked by `in_order(previous, next)` over the
-  // last block. DATA_LOSS when its size or its order cannot be; then it is as
-  // after Reset.
+  // Takes over `file` and checks its last block with `in_order(previous, next)`. A wrong size or
+  // order gives DATA_LOSS and leaves the index empty.
   absl::Status Load(FileRef file, bool (*in_order)(const char* previous, const char* next));
-  // The same check over every entry: DATA_LOSS where one is out of order. Reads the whole file.
+  // Reads the whole file. DATA_LOSS when any entry is out of order.
   absl::Status CheckOrder(bool (*in_order)(const char* previous, const char* next)) const
       ABSL_LOCKS_EXCLUDED(mutex_);
   // Takes over `file` and empties it.
@@ -55,11 +53,11 @@ class IndexFile {
   absl::Status Sync();
 
   int64_t entry_count() const ABSL_LOCKS_EXCLUDED(mutex_);
-  // False when there is none.
+  // False when the index is empty or unreadable.
   bool Last(Entry* entry) const ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // The index of the last entry for which `holds` is true, given that it is true
-  // for a prefix of them; -1 when for none. The entry goes to `found`.
+  // Copies the last entry that satisfies `holds` to `found` and returns its index, or -1. The
+  // entries that satisfy `holds` must be a prefix of all entries.
   template <typename Predicate>
   int64_t FindLast(Predicate holds, Entry* found) const ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -84,7 +82,7 @@ class IndexFile {
 
   const size_t entry_bytes_;
   FileRef file_;
-  // A failed write ends the index; lookups go on with what it has.
+  // After a failed write no entries are added; lookups use the earlier entries.
   bool broken_ = false;
   mutable Mutex mutex_;
   int64_t block_count_ ABSL_GUARDED_BY(mutex_) = 0;
@@ -104,7 +102,7 @@ int64_t IndexFile::FindLast(Predicate holds, Entry* found) const {
       return block_count_ * static_cast<int64_t>(kBlockEntries) + index;
     }
   }
-  // By the first entry of each block, then inside one block.
+  // Searches the first entries of the blocks, then inside one block.
   int64_t low = -1;
   int64_t high = block_count;
   char first[kMaxEntryBytes];

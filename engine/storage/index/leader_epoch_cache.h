@@ -1,5 +1,5 @@
-// Which leadership wrote which offsets: (epoch, start offset) pairs, both
-// rising, kept in `leader-epoch-checkpoint` in Kafka's text form.
+// The offsets that each leadership wrote: (epoch, start offset) pairs, both rising, kept in
+// `leader-epoch-checkpoint` in Kafka's text form.
 //
 // Threads: any; one lock. Persist writes the file on the calling thread.
 // Owns: its entries.
@@ -48,14 +48,13 @@ class LeaderEpochCache {
   bool Assign(int32_t epoch, int64_t start_offset);
   // -1 when empty.
   int32_t latest_epoch() const;
-  // Of the record at `offset`; -1 when unknown.
+  // The epoch of the record at `offset`; -1 when unknown.
   int32_t EpochOf(int64_t offset) const;
-  // The latest epoch, or one still to come: (epoch, log end) only for the latest;
-  // (-1, -1) above it. Known or between two known: (largest known epoch <= asked,
-  // start of the next). Below all known: (asked, start of the first).
+  // For the latest epoch: (epoch, log end). Above the latest: (-1, -1). Below the first: (epoch,
+  // start of the first). Otherwise: (largest known epoch <= `epoch`, start of its successor).
   EpochEndOffset EndOffsetFor(int32_t epoch, int64_t log_end_offset) const;
 
-  // Drops what starts at or after `offset`.
+  // Drops the epochs that start at or after `offset`. True when any was dropped.
   bool TruncateFromEnd(int64_t offset);
   std::vector<Entry> entries() const;
 

@@ -1,7 +1,7 @@
-// `<base offset>.timeindex`: how young the records up to an offset are. Entries
-// are Kafka's: int64 largest timestamp so far, int32 last offset (relative to
-// the base) of the batch that has it, big-endian, both rising. The last entry of
-// a closed segment carries the segment's largest timestamp.
+// `<base offset>.timeindex`: the largest timestamp up to an offset. Entries are Kafka's: int64
+// largest timestamp so far, int32 last offset (relative to the base) of the batch with that
+// timestamp, big-endian, both rising. The last entry of a closed segment carries the segment's
+// largest timestamp.
 //
 // Threads: as IndexFile.
 #ifndef GYRE_ENGINE_STORAGE_INDEX_TIME_INDEX_H_
@@ -35,8 +35,8 @@ class TimeIndex {
   // Does nothing unless `timestamp` is above the last entry's.
   void MaybeAppend(int64_t timestamp, int64_t offset);
 
-  // The last entry whose timestamp is below `timestamp`: no record up to its
-  // offset is as young. {-1, base} when there is none.
+  // The last entry whose timestamp is below `timestamp`, or {-1, base}. All records up to the
+  // entry's offset have timestamps below `timestamp`.
   TimestampOffset LookupBelow(int64_t timestamp) const;
   TimestampOffset Last() const;
 

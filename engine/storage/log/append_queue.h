@@ -1,6 +1,6 @@
-// The queue in front of one partition's log. Whoever pushes into an idle queue
-// becomes the writer and owes the queue its work; everyone else leaves. Pushing
-// is one compare-and-swap; the writer takes everything with one exchange.
+// The queue in front of one partition's log. A thread that pushes into an idle queue becomes the
+// writer and must drain the queue; other threads leave after their push. Pushing is one
+// compare-and-swap; the writer takes everything with one exchange.
 //
 // Threads: Push any; TakeAll the writer.
 // Owns: nothing; the nodes are the requests.

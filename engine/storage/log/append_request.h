@@ -24,13 +24,12 @@ struct AppendRequest {
   AppendOrigin origin = AppendOrigin::kClient;
   // Of the Produce request; decides which codecs are allowed.
   int16_t produce_version = INT16_MAX;
-  // kClient, kCoordinator: exactly one batch, whose offsets and epoch the log
-  // overwrites (in a copy of its header; these bytes are never changed). From
-  // Append on this is what the log stores: without stray bytes behind the batch,
-  // or another form of it, which `rewritten` holds.
-  // kReplication: one or more whole batches that already carry them.
+  // kClient, kCoordinator: exactly one batch. The log sets offsets and epoch in a copy of the
+  // header and never changes these bytes. Append points this view at the bytes to be stored: the
+  // batch without trailing bytes, or `rewritten`.
+  // kReplication: one or more whole batches that already carry offsets and epochs.
   absl::string_view records;
-  // Written into the batch. Above the log's last epoch: starts a new one.
+  // Written into the batch. An epoch above the log's latest starts a new epoch.
   int32_t leader_epoch = 0;
   // Runs exactly once, on the thread that called Append or on the one that wrote
   // the batch, holding no lock. Must not block; may Append again (to any log).
@@ -46,7 +45,7 @@ struct AppendRequest {
   int64_t log_append_time_ms = -1;  // -1 unless the topic uses LogAppendTime
   int64_t log_start_offset = -1;
 
-  // --- The log's own, from Append to on_done.
+  // --- Used by the log, from Append to on_done.
   AppendRequest* next = nullptr;
   std::string rewritten;
   char header[batch::kHeaderBytes];

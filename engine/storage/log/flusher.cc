@@ -44,7 +44,7 @@ void Flusher::Continue(Flushable& log) {
       return;
     }
     log.in_flight_.store(false, std::memory_order_seq_cst);
-    // A request that came in between saw in_flight_ and left it to us.
+    // A request that arrived meanwhile saw in_flight_ and left its sync to this thread.
     if (log.wanted_offset_.load(std::memory_order_seq_cst) == wanted) return;
     if (log.in_flight_.exchange(true, std::memory_order_seq_cst)) return;
   }
@@ -53,7 +53,7 @@ void Flusher::Continue(Flushable& log) {
 void Flusher::OnDone(FileOperation* operation) {
   Flushable& log = *static_cast<Flushable*>(operation->context);
   Flusher& flusher = *log.flusher_;
-  // Until the end of this call; Continue may take a new one.
+  // Holds the log until this call ends; Continue may set keep_alive_ again.
   const std::shared_ptr<Flushable> keep_alive = std::move(log.keep_alive_);
   operation->file = FileRef();
   if (operation->result.ok()) {

@@ -1,6 +1,6 @@
-// Group commit. Every log has at most one sync outstanding; whatever is appended
-// while it runs is covered by the next one, so that under load one fdatasync
-// acknowledges many appends and nobody waits for a timer.
+// Group commit. Every log has at most one sync outstanding. Records that are appended during a sync
+// are covered by the next sync, so under load one fdatasync acknowledges many appends and no append
+// waits for a timer.
 //
 // A sync that fails is final for its log: the kernel has dropped the dirty pages
 // and a second fdatasync would succeed without them. The log goes offline.
@@ -25,7 +25,7 @@ namespace gyre {
 // --log_flush.
 enum class FlushMode : uint8_t {
   kGroup,     // acks=all means synced, and readers see synced records only
-  kInterval,  // synced now and then by whoever calls RequestFlushAll; Kafka's flush.ms
+  kInterval,  // synced at each LogManager::RequestFlushAll; Kafka's flush.ms
   kNone,      // left to the kernel, except at a roll and at a clean stop
 };
 
@@ -44,9 +44,8 @@ class Flushable {
 
   virtual ~Flushable() = default;
 
-  // The oldest file that holds unsynced records, if any below `wanted_offset`
-  // are. An older segment comes before the next one, so that the durable offset
-  // never jumps over a gap. None once the log is offline.
+  // The oldest file with unsynced records, so that the durable offset never jumps over a gap. No
+  // file when the log is durable up to `wanted_offset`, or offline.
   virtual Sync NextSync(int64_t wanted_offset) = 0;
   virtual void OnSynced(int64_t end_offset, uint64_t generation) = 0;
   virtual void OnSyncFailed(int error) = 0;
@@ -63,7 +62,7 @@ class Flushable {
   std::atomic<int64_t> wanted_offset_{0};
   std::atomic<bool> in_flight_{false};
 
-  // The holder of in_flight_'s.
+  // Only the thread that holds in_flight_ uses these.
   FileOperation operation_;
   int64_t end_offset_ = 0;
   uint64_t generation_ = 0;
@@ -79,7 +78,7 @@ class Flusher {
 
   FlushMode mode() const { return mode_; }
 
-  // Makes `log` durable up to `offset` soon; OnSynced tells. Does not wait.
+  // Starts making `log` durable up to `offset`, without waiting. OnSynced reports the progress.
   void RequestFlush(Flushable& log, int64_t offset);
 
   uint64_t sync_count() const { return sync_count_.load(std::memory_order_relaxed); }

@@ -42,7 +42,7 @@ PartitionLog::PartitionLog(std::string path, const TopicPartition& topic_partiti
       config_(options.config),
       path_(std::move(path)) {
   continuation_.run = &PartitionLog::ContinueWriting;
-  // Its queue must not stay behind: what is in it wants its answers.
+  // The queued requests need their answers even when the lane shuts down.
   continuation_.drop = &PartitionLog::ContinueWriting;
   continuation_.log = this;
 }
@@ -232,7 +232,7 @@ void PartitionLog::AfterWrite(int64_t end_offset, bool has_rolled) {
     flusher_->RequestFlush(*this, end_offset);
     return;
   }
-  // What will not be written again may as well be synced, as Kafka does.
+  // A finished segment is synced in every mode, as in Kafka.
   if (has_rolled) flusher_->RequestFlush(*this, ActiveSegment()->base_offset());
   listeners_.Tell(&LogListener::OnSettled, *this);
 }
@@ -457,7 +457,7 @@ int64_t PartitionLog::MakeRecoveryPoint() {
   for (const LogSegmentRef& segment : unsynced) {
     const absl::Status synced = segment->SyncIndexes();
     if (synced.ok()) continue;
-    // The next start reads the segment and rebuilds them.
+    // The next start reads the segment and rebuilds its indexes.
     LOG(WARNING) << topic_partition_.ToString() << ": " << synced;
     return segment->base_offset();
   }
@@ -533,7 +533,7 @@ absl::Status PartitionLog::TruncateTo(int64_t offset) {
                                               offset, ", below the log start"));
   }
   const absl::Status truncated = Truncate(offset);
-  // After a power loss the next start might find what was removed.
+  // After a power loss the next start might find the removed records again.
   if (!truncated.ok()) GoOffline(truncated);
   return truncated;
 }
@@ -579,7 +579,7 @@ absl::Status PartitionLog::Close() {
   if (!synced.ok()) GoOffline(synced);
   {
     MutexLock lock(mutex_);
-    // Also what a group commit found meanwhile.
+    // A group commit may have failed meanwhile, too.
     if (!offline_reason_.ok()) return offline_reason_;
     durable_offset_.store(log_end_offset(), std::memory_order_release);
   }
@@ -590,8 +590,8 @@ absl::Status PartitionLog::Close() {
 absl::Status PartitionLog::SyncEverything() {
   const LogSegmentRef active = ActiveSegment();
   GYRE_RETURN_IF_ERROR(active->Seal());
-  // Kafka does not start on a last segment whose indexes are larger than the topic allows: they are
-  // when that config was lowered, or when they were rebuilt before it was known.
+  // Kafka does not start on a last segment whose indexes are larger than the topic allows. That
+  // happens when the limit was lowered, or was not yet known while the indexes were rebuilt.
   if (active->AreIndexesTooLarge(config().segment_index_bytes)) {
     GYRE_RETURN_IF_ERROR(Roll(log_end_offset()));
   }

@@ -1,15 +1,13 @@
-// One partition's records: a directory of segments, of which the last is
-// written. Appends go through one queue (append_queue.h): the caller that finds
-// it idle writes everything queued with one pwritev, the others leave. Reads are
-// file slices of whole batches and never touch the payload.
+// One partition's records: a directory of segments, of which the last is written. Appends go
+// through one queue (append_queue.h): the caller that finds the queue idle writes everything queued
+// with one pwritev. Reads are file slices of whole batches and never touch the payload. Each
+// subject has a source file: partition_log_{open,append,read,sync,truncate}.cc.
 //
-//   log_start_offset <= durable_offset <= log_end_offset
-//
-// Threads: any. Appending, rolling and truncating are the queue's writer's
-// alone; readers take mutex_ for a few loads, never over I/O.
-// Owns: its segments.  Borrows: FileSystem, Flusher, listener, clock, lane.
-// Invariant: bytes below a published size never change while the log is open,
-// so a slice may be sent without a lock.
+// Threads: any. Appending, rolling and truncating hold write_mutex_; readers take mutex_ for a few
+// loads, never over I/O.
+// Owns: its segments.  Borrows: FileSystem, Flusher, listeners, clock, lane.
+// Invariant: log_start_offset <= durable_offset <= log_end_offset. Bytes below a published size
+// never change while the log is open, so a slice may be sent without a lock.
 #ifndef GYRE_ENGINE_STORAGE_LOG_PARTITION_LOG_H_
 #define GYRE_ENGINE_STORAGE_LOG_PARTITION_LOG_H_
 
@@ -48,20 +46,20 @@ struct PartitionLogOptions {
   FileSystem* file_system = nullptr;
   const Clock* clock = nullptr;
   Flusher* flusher = nullptr;
-  // Where a writer that has written for others long enough leaves the rest of
-  // the queue; null: it goes on until the queue is empty.
+  // A writer that has served other threads long enough leaves the rest of the queue on this lane.
+  // Without a lane the writer goes on until the queue is empty.
   ContinuationLane* lane = nullptr;
   LogConfig config;
 };
 
 struct ReadResult {
-  // kNone, kOffsetOutOfRange (then only the two offsets below mean something),
-  // kKafkaStorageError.
+  // kNone, kKafkaStorageError, kUnknownTopicOrPartition, or kOffsetOutOfRange, with which the log's
+  // start and end offsets are still filled in.
   ErrorCode error = ErrorCode::kNone;
   // Whole batches, the first of which holds the asked offset; size 0: none.
   FileSlice slice;
-  // The offset after the slice's last record. When it is empty the asked one; or, when no batch is
-  // left between that and the reader's bound, the bound.
+  // The offset after the slice's last record. With an empty slice: the requested offset, or the
+  // reader's bound when no batch is left below that bound.
   int64_t next_offset = -1;
   // The slice ends where its segment ends: no read can add to it.
   bool reached_segment_end = false;
@@ -71,7 +69,7 @@ struct ReadResult {
 
 struct TimestampResult {
   ErrorCode error = ErrorCode::kNone;
-  int64_t offset = -1;  // -1: no record is that young
+  int64_t offset = -1;  // -1: no record matches
   int64_t timestamp = -1;
   int32_t leader_epoch = -1;
 };
@@ -83,9 +81,8 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
                                                               const TopicPartition& topic_partition,
                                                               const Uuid& topic_id,
                                                               const PartitionLogOptions& options);
-  // What is on disk. `recovery_point`: everything below was synced (-1 when
-  // unknown); `clean`: the last stop was, so the tail is taken as it is. Damage
-  // that no crash explains gives a log that is offline, never an error.
+  // Opens the log at `path`. Every record below `recovery_point` was synced (-1: unknown). After a
+  // `clean` stop the tail is trusted. Damage that no crash explains yields an offline log.
   static std::shared_ptr<PartitionLog> Open(const std::string& path,
                                             const TopicPartition& topic_partition, bool clean,
                                             int64_t recovery_point, int64_t log_start_offset,
@@ -119,13 +116,13 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   ReadResult Read(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
                   bool min_one_batch) const;
 
-  // The first record, below `upper_bound_offset`, that is at least `timestamp`
-  // old; opens (decompresses) the one batch that holds it.
+  // The first record below `upper_bound_offset` whose timestamp is at least `timestamp`.
+  // Decompresses only the batch that holds the record.
   TimestampResult OffsetForTimestamp(int64_t timestamp, int64_t upper_bound_offset) const;
   // Where leadership `epoch` ended here: see LeaderEpochCache::EndOffsetFor.
   EpochEndOffset EndOffsetForEpoch(int32_t epoch) const;
   int32_t latest_leader_epoch() const;
-  // Of a log that Kafka wrote; the same as long as the log is open.
+  // Empty unless Kafka wrote the log. Constant while the log is open.
   const AbortedTransactions& aborted_transactions() const { return aborted_transactions_; }
 
   int64_t log_start_offset() const { return log_start_offset_.load(std::memory_order_acquire); }
@@ -144,7 +141,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   absl::Status RecentRefusal(int64_t within_ms) const ABSL_LOCKS_EXCLUDED(mutex_);
   // True when Open truncated the tail or rebuilt an index.
   bool was_recovered() const { return was_recovered_; }
-  // True when Open cut off what might be records; it lies beside the log.
+  // True when Open moved bytes that might be records to an ".aside" file.
   bool has_set_aside() const { return has_set_aside_; }
   // True when Open found no directory at all: the log is offline, and has no topic id.
   bool is_missing() const { return is_missing_; }
@@ -154,25 +151,25 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
 
   // --- The calls below block on the disk: cold paths only.
 
-  // Starts leadership `epoch` at the log end and makes that durable. Lower than
-  // the latest: FAILED_PRECONDITION; equal: nothing. Precondition: no append is
-  // running. Called before the first append of a leader.
+  // Starts leadership `epoch` at the log end, durably, before a leader's first append. Repeating
+  // the latest epoch does nothing; a lower epoch is FAILED_PRECONDITION. Precondition: no append is
+  // running.
   absl::Status StartLeaderEpoch(int32_t epoch);
-  // For an epoch checkpoint that claims an epoch nobody gave out: rebuilds it from
-  // the batches. DATA_LOSS when they have a higher one too.
+  // Rebuilds, from the batches, an epoch checkpoint that names an epoch which was never assigned.
+  // DATA_LOSS when the batches have an epoch above `epoch` too.
   absl::Status DropLeaderEpochsAbove(int32_t epoch);
 
-  // Drops every record from `offset` on, durably. Precondition: no append is
-  // running. A segment that a slice still points into is replaced by a copy,
-  // not cut. Where it fails half way the log goes offline.
+  // Drops every record from `offset` on, durably. Precondition: no append is running. The last
+  // segment is replaced by a shorter copy, because slices may still point into its file. A failure
+  // takes the log offline.
   absl::Status TruncateTo(int64_t offset);
 
   // Syncs everything on this thread, indexes included, and stops appends
   // (kKafkaStorageError afterwards). Where that fails the log goes offline.
   absl::Status Close();
 
-  // The offset below which everything is on the disk, indexes of finished segments included:
-  // syncs those that are not. Any time, beside appends.
+  // Syncs the indexes of finished segments and returns the offset below which a start needs no
+  // recovery. May run beside appends.
   int64_t MakeRecoveryPoint() ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Renames the directory, if it is still there, to `new_path`, and refuses appends and reads
@@ -200,13 +197,13 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   absl::Status LoadTopicId();
   absl::Status Load(bool clean, int64_t recovery_point, int64_t log_start_offset);
   absl::StatusOr<std::vector<int64_t>> ListSegments();
-  // Of the segments `bases`, from those files among `names` that are there.
+  // Loads the ".txnindex" files among `names` that belong to the segments `bases`.
   void LoadAbortedTransactions(const std::vector<std::string>& names,
                                const std::vector<int64_t>& bases);
-  // Cuts `segment` to `size_bytes` and keeps what was behind, if it might be records.
+  // Cuts `segment` to `size_bytes`, and sets the cut bytes aside if they might be records.
   absl::Status CutTail(const LogSegment& segment, int64_t size_bytes, absl::string_view why);
-  // Takes over a segment that was synced and is followed by one that begins at `next_base`;
-  // rebuilds indexes that are damaged or do not cover it.
+  // Loads a synced segment whose successor begins at `next_base`. Rebuilds indexes that are damaged
+  // or do not cover the segment.
   absl::Status LoadSealed(LogSegment& segment, int64_t next_base, IndexCheck check);
   // Finds the end of the last segment of a log that was closed; DATA_LOSS when
   // it does not end with a whole batch.
@@ -214,8 +211,8 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   absl::Status LoadClosed(const std::vector<int64_t>& bases);
   absl::Status Recover(const std::vector<int64_t>& bases, int64_t recovery_point);
   absl::StatusOr<SegmentScan> Rescan(LogSegment& segment);
-  // Kafka's snapshots of its producers: one of records that are gone would pass for one of those
-  // that get their offsets.
+  // A producer snapshot beyond the log end describes lost records. Later that snapshot would be
+  // mistaken for a snapshot of the new records at the same offsets.
   absl::Status RemoveSnapshotsAbove(int64_t end_offset);
   absl::Status RebuildEpochs();
   absl::Status SyncDirectory();
@@ -237,11 +234,11 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   void Account(const AppendRequest& request, LogSegment& segment, int64_t position,
                int32_t index_interval_bytes, LogSegment::Extent* extent)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  // A power loss may take the end of a log, never what lies before it: recovery takes a gap between
-  // two segments for what compaction left.
+  // Ensures that a power loss takes only the end of a log. Recovery would mistake a gap between two
+  // segments for the work of compaction.
   absl::Status SyncBeforeNext(const LogSegment& segment);
-  // Where it fails a file of the new segment may be on the disk: no record may be written
-  // before it succeeds (unfinished_roll_).
+  // A failed roll may leave files of the new segment, so no record is written until a roll has
+  // succeeded (unfinished_roll_).
   absl::Status Roll(int64_t base_offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   void OnWriteFailed(LogSegment& segment, const absl::Status& status, int64_t good_bytes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
@@ -253,13 +250,13 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // OUT_OF_RANGE when there is none up to the end of the log.
   absl::StatusOr<LogSegment::Batch> FindBatchFrom(int64_t offset, LogSegmentRef* segment,
                                                   LogSegment::Extent* extent) const;
-  // Looks inside a batch for the first record at or after `from_offset` that is
-  // old enough; leaves `result` alone when there is none.
+  // Looks inside a batch for the first record from `from_offset` on whose timestamp is at least
+  // `timestamp`. Leaves `result` alone when there is no such record.
   static absl::Status FindRecord(const LogSegment& segment, const LogSegment::Batch& found,
                                  int64_t timestamp, int64_t from_offset, TimestampResult* result);
   void RememberRefusal(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mutex_);
   void GoOffline(const absl::Status& reason) ABSL_LOCKS_EXCLUDED(mutex_);
-  // Tells whoever waits for the log end to have moved.
+  // Asks for a sync or tells the listeners, as the flush mode requires.
   void AfterWrite(int64_t end_offset, bool has_rolled);
 
   LogSegmentRef ActiveSegment() const ABSL_LOCKS_EXCLUDED(mutex_);
@@ -284,14 +281,13 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   LeaderEpochCache epochs_;
   AbortedTransactions aborted_transactions_;  // set once, before the log is handed out
 
-  // Pairs with themselves: stored with release after what they promise is in
-  // place, loaded with acquire.
+  // Stored with release once the state that they announce is in place; loaded with acquire.
   std::atomic<int64_t> log_start_offset_{0};
   std::atomic<int64_t> log_end_offset_{0};
   std::atomic<int64_t> durable_offset_{0};
   std::atomic<bool> offline_{false};
   std::atomic<bool> deleted_{false};
-  // When refusal_ was set; -1 when an append was accepted since. Relaxed: it promises nothing.
+  // When refusal_ was set; -1 when an append was accepted since. Relaxed: mutex_ guards refusal_.
   std::atomic<int64_t> refused_at_ns_{-1};
 
   AppendQueue queue_;
@@ -311,7 +307,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   std::vector<LogSegmentRef> segments_ ABSL_GUARDED_BY(mutex_);
   absl::Status offline_reason_ ABSL_GUARDED_BY(mutex_);
   absl::Status refusal_ ABSL_GUARDED_BY(mutex_);
-  // Counts truncations: a sync that began before one proves nothing after it.
+  // Changed by every truncation, so that OnSynced ignores a sync of records that are gone.
   uint64_t generation_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 

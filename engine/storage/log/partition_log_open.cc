@@ -1,5 +1,4 @@
-// What Create and Open do: making a log, loading one that was closed, recovering
-// one that was not.
+// Creating a log, loading a closed log, and recovering a log after a crash.
 #include "engine/storage/log/partition_log.h"
 
 #include <algorithm>
@@ -67,7 +66,7 @@ absl::Status PartitionLog::LoadTopicId() {
   const absl::StatusOr<std::string> text = file_system_.ReadFile(path);
   if (absl::IsNotFound(text.status())) return absl::OkStatus();
   GYRE_RETURN_IF_ERROR(text.status());
-  if (text->empty()) return absl::OkStatus();  // A power loss took its content: as missing.
+  if (text->empty()) return absl::OkStatus();  // A power loss emptied the file.
   for (const absl::string_view line : absl::StrSplit(*text, '\n')) {
     if (!absl::StartsWith(line, kTopicIdKey)) continue;
     const std::optional<Uuid> id = Uuid::Parse(line.substr(kTopicIdKey.size()));
@@ -115,8 +114,8 @@ void PartitionLog::LoadAbortedTransactions(const std::vector<std::string>& names
     if (!base.has_value()) continue;
     const auto next = std::upper_bound(bases.begin(), bases.end(), *base);
     if (next == bases.begin() || *std::prev(next) != *base) continue;
-    // The last segment may have lost its end, and with it the marker of an abort: that commits
-    // nothing.
+    // The last segment may have lost its end, and an abort marker with it. That transaction still
+    // counts as aborted.
     const absl::Status loaded =
         aborted_transactions_.Load(file_system_, absl::StrCat(path(), "/", name), *base,
                                    next == bases.end() ? INT64_MAX : *next);
@@ -151,7 +150,7 @@ absl::Status PartitionLog::Load(bool clean, int64_t recovery_point, int64_t log_
   }
   GYRE_RETURN_IF_ERROR(status);
   const LogSegment::Extent end = ActiveSegment()->extent();
-  // Going on would give the offsets of acknowledged records to others.
+  // Going on would give the offsets of acknowledged records to new records.
   if (end.end_offset < recovery_point) {
     return absl::FailedPreconditionError(absl::StrCat(
         path(), ": ends at offset ", end.end_offset, ", but was synced up to ", recovery_point,
@@ -203,7 +202,7 @@ absl::Status PartitionLog::LoadSealed(LogSegment& segment, int64_t next_base, In
     tail = ReadSegmentTail(segment, size_bytes, next_base, check);
     indexes = CheckIndexesCover(segment, tail, config().index_interval_bytes);
   }
-  // The index may be what is wrong, not the log.
+  // A walk that misses the end may have been misled by the index, so the index is rebuilt first.
   const auto has_end = [&] {
     return tail.end_position == size_bytes || tail.end_offset == next_base;
   };
@@ -284,8 +283,8 @@ absl::Status PartitionLog::Recover(const std::vector<int64_t>& bases, int64_t re
           absl::StrCat(segment->file()->path(), ": ends at offset ", scan.end_offset,
                        ", beyond the start of the next segment ", next_base));
     }
-    // What follows a torn segment was written after what is lost. A gap without damage is no loss:
-    // compaction leaves such gaps, and a segment is synced before the next one is begun.
+    // Segments behind a torn segment were written after the lost records. A gap without damage is
+    // no loss: compaction leaves such gaps, and a segment is synced before the next is begun.
     ends_here = !scan.damage.empty() && scan.end_offset < next_base;
   }
   for (size_t i = bases.size(); i > used; --i) {

@@ -1,4 +1,4 @@
-// What readers ask of a log: batches from an offset on, an offset by timestamp.
+// Reading a log: batches from an offset on, and offsets by timestamp or epoch.
 #include "engine/storage/log/partition_log.h"
 
 #include <algorithm>
@@ -21,7 +21,7 @@ absl::StatusOr<LogSegment::Batch> PartitionLog::FindBatchFrom(int64_t offset,
   while (true) {
     *extent = (*segment)->extent();
     absl::StatusOr<LogSegment::Batch> found = (*segment)->FindBatch(offset, extent->size_bytes);
-    // Compaction takes the end of a segment away, or all of it: one of the next goes on.
+    // Compaction may have removed the rest of this segment; then the search goes on in the next.
     if (!absl::IsOutOfRange(found.status()) || !next) return found;
     *segment = SegmentFor(next->base_offset(), &next);
   }
@@ -57,7 +57,7 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
   LogSegment::Extent extent;
   const absl::StatusOr<LogSegment::Batch> first = FindBatchFrom(offset, &segment, &extent);
   if (absl::IsOutOfRange(first.status()) || (first.ok() && first->last_offset >= bound_offset)) {
-    // Compaction took everything up to the bound: there is nothing to read until that moves.
+    // Compaction removed every batch below the bound.
     result.next_offset = bound_offset;
     return result;
   }
@@ -164,8 +164,8 @@ absl::Status PartitionLog::FindRecord(const LogSegment& segment, const LogSegmen
     return absl::OkStatus();
   }
   if (!scanner.status().ok()) {
-    // Its records can't be told apart, and the largest of their times fits: whoever
-    // asks is to begin here, not to be refused every time up to this one.
+    // The records are unreadable, but the batch's largest timestamp matches. The client begins at
+    // this batch, because an error would block every lookup that leads here.
     LOG_EVERY_N(WARNING, 100) << segment.file()->path() << ": offset " << view.base_offset() << ": "
                               << scanner.status();
     result->offset = std::max(view.base_offset(), from_offset);

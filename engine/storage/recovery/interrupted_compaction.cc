@@ -17,7 +17,7 @@ namespace {
 
 constexpr absl::string_view kCleaned = ".cleaned";
 constexpr absl::string_view kSwap = ".swap";
-// The files of one segment, as their names end. Kafka also has the last two.
+// The suffixes of a segment's files.
 constexpr absl::string_view kSegmentFiles[] = {".log", ".index", ".timeindex", ".txnindex",
                                                ".snapshot"};
 
@@ -48,8 +48,8 @@ absl::Status FinishInterruptedCompaction(FileSystem& file_system, const std::str
   std::vector<SegmentFile> swapped = FilesWith(names, kSwap);
   if (cleaned.empty() && swapped.empty()) return absl::OkStatus();
 
-  // A new segment that has not got its name yet: those above it are of the same round, and the old
-  // ones are all there.
+  // A ".cleaned" file marks an unfinished round. The ".swap" files above belong to the same round,
+  // whose old segments all still exist.
   int64_t lowest_cleaned = INT64_MAX;
   for (const SegmentFile& file : cleaned) {
     lowest_cleaned = std::min(lowest_cleaned, file.base_offset);

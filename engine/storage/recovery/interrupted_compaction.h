@@ -1,6 +1,6 @@
-// Finishes a compaction that a crash interrupted. Kafka's writes the new segments under ".cleaned"
-// names, renames those, the highest offset first, to ".swap", removes the old segments, and renames
-// the new ones to their plain names.
+// Finishes a compaction that a crash interrupted. Kafka's cleaner writes the new segments under
+// ".cleaned" names, renames them to ".swap" (highest offset first), removes the old segments, and
+// gives the new segments their plain names.
 //
 // Threads: one at a time, before the log is opened.
 #ifndef GYRE_ENGINE_STORAGE_RECOVERY_INTERRUPTED_COMPACTION_H_
@@ -13,9 +13,9 @@
 
 namespace gyre {
 
-// Leaves the old segments in `directory` when not every new one had its ".swap" name, else the new
-// ones; no file of the other kind stays. DATA_LOSS, with nothing removed, when a new segment is
-// damaged: it may be the only one that has its records.
+// Keeps the new segments if all had reached their ".swap" names, otherwise the old segments. A
+// damaged new segment may hold the only copy of its records: the result is DATA_LOSS, and no old
+// segment is removed.
 absl::Status FinishInterruptedCompaction(FileSystem& file_system, const std::string& directory);
 
 }  // namespace gyre

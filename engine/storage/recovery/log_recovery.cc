@@ -19,7 +19,7 @@ class Window {
   Window(const File& file, int64_t file_bytes)
       : file_(file), file_bytes_(file_bytes), bytes_(new char[kWindowBytes]) {}
 
-  // At least `size_bytes` (at most kWindowBytes) at `position`; they exist.
+  // Points at `size_bytes` (at most kWindowBytes) at `position`, which must lie inside the file.
   absl::StatusOr<const char*> At(int64_t position, int64_t size_bytes) {
     if (position < start_ || position + size_bytes > start_ + held_bytes_) {
       const int64_t wanted = std::min(kWindowBytes, file_bytes_ - position);

@@ -1,5 +1,5 @@
-// What a log file really holds: reads it from the start, checks every batch's
-// structure and CRC, and finds the last whole one. For logs that were not closed.
+// Finds the last whole batch of a log file that was not closed, by checking the structure and CRC
+// of every batch from the start.
 //
 // Threads: one at a time; no state.
 #ifndef GYRE_ENGINE_STORAGE_RECOVERY_LOG_RECOVERY_H_
@@ -22,14 +22,13 @@ struct SegmentScan {
   int64_t valid_bytes = 0;
   int64_t end_offset = 0;  // after the last whole batch; the base when empty
   int64_t file_bytes = 0;
-  // What follows valid_bytes, with its position; empty when nothing does.
+  // Describes the damage at valid_bytes; empty when the file ends there.
   std::string damage;
 };
 
-// Checks the batches of `file` from its start on and hands each, with its position, to `on_batch`.
-// Offsets may leave gaps, as compaction does; they may not fall, nor be below `base_offset`.
-// Messages of magic 0 and 1 are taken as batches (legacy_message.h). Errors are the disk's; damage
-// is a result.
+// Checks the batches of `file` and hands each, with its position, to `on_batch`. Offsets may leave
+// gaps, as after compaction, but must rise from `base_offset` on. Messages of magic 0 and 1 count
+// as batches (legacy_message.h). Only a failed read is an error; damage is reported in the result.
 absl::StatusOr<SegmentScan> ScanSegment(
     const File& file, int64_t base_offset,
     absl::FunctionRef<void(int64_t position, const RecordBatchView& header)> on_batch);

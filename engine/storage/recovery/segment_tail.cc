@@ -8,9 +8,9 @@
 namespace gyre {
 namespace {
 
-// How far behind the last entry of an offset index the last batch may begin, if
-// index.interval.bytes does not say more. A follower of Kafka before 4.0 made one entry for all
-// that one fetch brought; a page of entries that was lost stands for more than this.
+// The least distance that is tolerated between the last offset index entry and the last batch. A
+// Kafka follower before 4.0 made only one entry per fetch. A lost page of entries covers more bytes
+// than this.
 constexpr int64_t kMaxUnindexedBytes = 2 << 20;
 
 }  // namespace
@@ -20,7 +20,7 @@ SegmentTail ReadSegmentTail(const LogSegment& segment, int64_t size_bytes, int64
   const OffsetIndex& index = segment.offset_index();
   int64_t start = index.Last().position;
   if (check == IndexCheck::kThorough) {
-    // No batch before this one is younger than the last entry of the time index says.
+    // No earlier batch has a timestamp above the last entry of the time index.
     start = std::min(start, index.Lookup(segment.time_index().Last().offset).position);
   }
   SegmentTail tail;

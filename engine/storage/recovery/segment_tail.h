@@ -1,6 +1,6 @@
-// The end of a segment that was closed or synced: found by walking its last batches, from where its
-// indexes end, and whether those indexes cover it. A power loss may have taken them: an index is a
-// shortcut into a log, and a short one would have lookups by time skip records.
+// Finds the end of a closed or synced segment by walking from its last index entry, and checks that
+// the indexes cover the segment. A power loss may have shortened an index, and lookups by time
+// would then skip records.
 //
 // Threads: one at a time, before readers see the segment.
 #ifndef GYRE_ENGINE_STORAGE_RECOVERY_SEGMENT_TAIL_H_
@@ -15,17 +15,17 @@
 namespace gyre {
 
 enum class IndexCheck : uint8_t {
-  kQuick,     // after a clean stop: what the last offset index entry leads to
-  kThorough,  // after any other: also that all entries rise, and what the last timestamp leads to
+  kQuick,     // after a clean stop: walks from the last offset index entry
+  kThorough,  // after a crash: walks from the last time index entry, and checks all entries' order
 };
 
 struct SegmentTail {
   int64_t end_offset = 0;     // after the last batch; the segment's base when there is none
   int64_t end_position = 0;   // of the last whole batch
-  int64_t last_position = 0;  // where that begins
+  int64_t last_position = 0;  // the start of that batch
   // The largest timestamp that was met, and the last offset of the batch that has it.
   TimestampOffset largest;
-  // DATA_LOSS: what lies at end_position is no batch, or the indexes are out of order.
+  // Not OK when the bytes at end_position are unreadable or no batch.
   absl::Status status;
 };
 

@@ -56,7 +56,7 @@ absl::StatusOr<std::string> SetAsideTail(FileSystem& file_system, File& file, in
   std::string path;
   if (is_kept) {
     GYRE_ASSIGN_OR_RETURN(path, FreePath(file_system, file.path(), size_bytes));
-    // Under its name only when it is whole; the next start sweeps up the other.
+    // The copy gets its name only when complete; the next start removes a ".tmp" file.
     const std::string unfinished = absl::StrCat(path, ".tmp");
     GYRE_ASSIGN_OR_RETURN(const FileRef copy, file_system.Open(unfinished, OpenMode::kCreate));
     GYRE_RETURN_IF_ERROR(copy->Truncate(0));

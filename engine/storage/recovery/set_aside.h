@@ -1,9 +1,6 @@
-// Where the bytes go that a start cuts off a log: into files beside it whose names end in
-// ".aside". No start looks into those, neither Gyre's nor Kafka's; a person may.
-//
-//   <segment file>.<position>.aside      what the segment held from that position on
-//
-// Bytes that cannot hold a record (zeros, less than one) are dropped.
+// Keeps the bytes that a start cuts off a log in "<segment file>.<position>.aside", for an operator
+// to inspect. Neither Gyre nor Kafka reads such files. Bytes that cannot hold a record (zeros, or
+// too few) are dropped.
 //
 // Threads: any; no state.
 #ifndef GYRE_ENGINE_STORAGE_RECOVERY_SET_ASIDE_H_
@@ -19,8 +16,8 @@
 
 namespace gyre {
 
-// Cuts `file` to `size_bytes`, durably, and keeps what was behind. The path of what is kept; ""
-// when nothing is.
+// Cuts `file` to `size_bytes`, durably. Returns the path of the file that keeps the cut bytes, or
+// "" when they were dropped.
 absl::StatusOr<std::string> SetAsideTail(FileSystem& file_system, File& file, int64_t size_bytes);
 
 // The same for the whole segment with `base_offset` in `directory`, whose indexes are removed. The

@@ -12,8 +12,8 @@
 namespace gyre {
 namespace {
 
-// Where the bytes begin that may be unsynced, or a place before: a segment may be large, and
-// most of it needs no second look.
+// A position at or before the first byte that may be unsynced. Most of a large segment lies before
+// that byte and can stay cached.
 int64_t FindUnsynced(FileSystem& file_system, const std::string& directory, LogSegment& segment,
                      int64_t recovery_point, int64_t size_bytes) {
   if (recovery_point <= segment.base_offset() ||
@@ -21,7 +21,7 @@ int64_t FindUnsynced(FileSystem& file_system, const std::string& directory, LogS
     return 0;
   }
   const OffsetPosition entry = segment.offset_index().Lookup(recovery_point);
-  // The index need not have been synced either: the batch has to be there.
+  // The index may be unsynced too, so its entry is checked against the log.
   BatchCursor cursor(*segment.file(), entry.position, size_bytes);
   return cursor.Next() && cursor.header().last_offset() == entry.offset ? entry.position : 0;
 }
@@ -47,7 +47,7 @@ absl::Status MakeTailReadFromDisk(FileSystem& file_system, const std::string& di
   {
     GYRE_ASSIGN_OR_RETURN(const LogSegmentRef segment,
                           LogSegment::Open(file_system, directory, base_offset));
-    // Writes of a process that was killed are still to reach the disk: dirty pages stay cached.
+    // A killed process leaves dirty pages, which cannot be dropped before they are written.
     const absl::Status synced = segment->file()->Sync();
     if (!synced.ok()) {
       LOG(WARNING) << synced << ": a write before the last stop failed; what the disk has counts";
@@ -56,7 +56,7 @@ absl::Status MakeTailReadFromDisk(FileSystem& file_system, const std::string& di
     unsynced = FindUnsynced(file_system, directory, *segment, recovery_point, size_bytes);
     if (segment->file()->DropCached(unsynced)) return absl::OkStatus();
   }
-  // Opened anew: a file whose sync has failed once has no other answer.
+  // The file is opened again, because an open file remembers a failed sync.
   GYRE_ASSIGN_OR_RETURN(const LogSegmentRef segment,
                         LogSegment::Open(file_system, directory, base_offset));
   return Rewrite(*segment->file(), unsynced, size_bytes);

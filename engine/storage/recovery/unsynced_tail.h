@@ -1,7 +1,6 @@
-// Before the records of a segment are believed that nobody is known to have synced: after a
-// failed fdatasync the kernel marks the pages clean and keeps them. A process that is started
-// without a reboot would read them there, sync them successfully and answer for what the disk
-// does not have.
+// Keeps recovery from trusting the page cache. After a failed fdatasync the kernel marks the pages
+// clean and keeps them. A process that starts without a reboot would read those pages, sync them
+// successfully and serve records that are not on the disk.
 //
 // Threads: any; the segment is not in use yet.
 #ifndef GYRE_ENGINE_STORAGE_RECOVERY_UNSYNCED_TAIL_H_
@@ -15,8 +14,8 @@
 
 namespace gyre {
 
-// From now on reads of the segment's log file see what the disk has of the records at or after
-// `recovery_point`. Where the cache cannot be dropped, the disk gets what the cache has.
+// Drops the segment's cached pages from `recovery_point` on, so that reads go to the disk. Pages
+// that cannot be dropped are written to the disk again.
 absl::Status MakeTailReadFromDisk(FileSystem& file_system, const std::string& directory,
                                   int64_t base_offset, int64_t recovery_point);
 

@@ -18,18 +18,18 @@ namespace gyre {
 
 class BatchCursor {
  public:
-  // Batches in [position, end) of `file`; `position` is where one starts.
+  // Walks [position, end) of `file`. A batch must start at `position`.
   BatchCursor(const File& file, int64_t position, int64_t end)
       : file_(file), next_position_(position), end_(end) {}
   BatchCursor(const BatchCursor&) = delete;
   BatchCursor& operator=(const BatchCursor&) = delete;
 
-  // Steps to the next batch. False at the end, or when what is there is no whole
-  // batch or cannot be read (then !status().ok()).
+  // Steps to the next batch. False at the end, and also, with an error in status(), when the next
+  // bytes are unreadable or no whole batch.
   bool Next();
   const absl::Status& status() const { return status_; }
 
-  // Of the current batch; its 61 header bytes, valid until Next.
+  // The 61 header bytes of the current batch, valid until Next.
   RecordBatchView header() const { return RecordBatchView(header_); }
   int64_t position() const { return position_; }
   // Where the current batch ends: the start of the next.
@@ -37,7 +37,7 @@ class BatchCursor {
 
  private:
   bool Fill();
-  // The header of what begins at `at`; null when it is no batch and no message.
+  // The header of the batch or legacy message at `at`; null when the bytes are neither.
   const char* ReadHeader(const char* at, int64_t in_hand_bytes);
 
   const File& file_;

@@ -73,7 +73,7 @@ absl::StatusOr<LogSegmentRef> LogSegment::Open(FileSystem& file_system,
 
 absl::Status LogSegment::RemoveFiles(FileSystem& file_system, const std::string& directory,
                                      int64_t base_offset) {
-  // The log goes last: indexes without a log are swept up at the next open.
+  // After a crash in between, the next start rebuilds the missing indexes from the log file.
   for (const absl::string_view suffix :
        {kIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix, kLogSuffix}) {
     const absl::Status status = file_system.Remove(PathOf(directory, base_offset, suffix));
@@ -240,9 +240,7 @@ absl::StatusOr<int64_t> LogSegment::EndOfBatchesBefore(int64_t from, int64_t lim
 absl::StatusOr<int64_t> LogSegment::EndOfBatchesFrom(int64_t start, int64_t from, int64_t limit,
                                                      int64_t end_position,
                                                      int64_t* next_offset) const {
-  // The index entry's batch starts at its position, so one ends there as well;
-  // but its predecessor's last offset is only known by scanning up to it, so the
-  // scan starts one batch after `from` at the latest.
+  // A batch starts at `start`, so the batch before ends there and need not be read.
   int64_t end = from;
   BatchCursor cursor(*file_, start, end_position);
   bool has_stepped = false;
@@ -266,7 +264,7 @@ absl::StatusOr<int64_t> LogSegment::EndOfBatchesFrom(int64_t start, int64_t from
 absl::StatusOr<LogSegment::Batch> LogSegment::FindBatchByTimestamp(int64_t timestamp,
                                                                    int64_t from_offset,
                                                                    int64_t end_position) const {
-  // Nothing up to the time index entry's offset is young enough.
+  // All records up to the time index entry's offset have smaller timestamps.
   const int64_t start_offset = std::max(from_offset, time_index_.LookupBelow(timestamp).offset);
   int64_t start = offset_index_.Lookup(start_offset).position;
   while (true) {

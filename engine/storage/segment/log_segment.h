@@ -4,10 +4,9 @@
 //   <20 digits of the base offset>.index      offset_index.h
 //   <20 digits of the base offset>.timeindex  time_index.h
 //
-// Threads: the log's writer appends and seals; lookups any. What readers may see
-// is the published Extent.
-// Owns: its indexes, one reference to the file. Counted, because a read looks
-// things up in a segment that a truncation may be replacing.
+// Threads: the log's writer appends and seals; lookups any. Readers see the published Extent only.
+// Owns: its indexes, one reference to the file. Reference-counted, because a read may search a
+// segment that is being replaced or removed.
 // Invariant: below extent().size_bytes the file holds whole batches.
 #ifndef GYRE_ENGINE_STORAGE_SEGMENT_LOG_SEGMENT_H_
 #define GYRE_ENGINE_STORAGE_SEGMENT_LOG_SEGMENT_H_
@@ -38,14 +37,14 @@ using LogSegmentRef = RefPtr<LogSegment>;
 
 class LogSegment : public RefCounted {
  public:
-  // What a reader may rely on, all three of one moment.
+  // The readable part of the segment. The three values are published together.
   struct Extent {
     int64_t size_bytes = 0;
     int64_t end_offset = 0;  // of the next record
     int64_t max_timestamp = -1;
   };
 
-  // A batch of the segment: what reads need of its header.
+  // The place of a batch, and the header fields that reads need.
   struct Batch {
     int64_t position = 0;
     int64_t end_position = 0;
@@ -83,9 +82,9 @@ class LogSegment : public RefCounted {
   const OffsetIndex& offset_index() const { return offset_index_; }
   const TimeIndex& time_index() const { return time_index_; }
 
-  // --- The writer's.
+  // --- For the log's writer.
 
-  // All of `parts` (which it may change) at `position`, over short writes.
+  // Writes all of `parts` at `position`, continuing short writes. May change `parts`.
   absl::Status Write(int64_t position, iovec* parts, int part_count);
   // Accounts for a batch that was written: an index entry when
   // `index_interval_bytes` went by since the last.
@@ -93,17 +92,16 @@ class LogSegment : public RefCounted {
   // Largest timestamp that IndexBatch has seen, and the batch that has it.
   TimestampOffset largest_timestamp() const { return largest_; }
   void set_largest_timestamp(const TimestampOffset& largest) { largest_ = largest; }
-  // For how many more batches indexes of `segment_index_bytes` have room; the time index keeps some
-  // for its final entry.
+  // The number of further entries that fit into indexes of `segment_index_bytes`. The time index
+  // reserves room for its final entry.
   int64_t IndexRoom(int32_t segment_index_bytes) const;
   bool AreIndexesTooLarge(int32_t segment_index_bytes) const;
-  // No more appends: the final time index entry, index files complete.
+  // Adds the final time index entry and writes both indexes out.
   absl::Status Seal();
-  // Log file and indexes, if anything was written since they were opened or last
-  // synced.
+  // Syncs log file and indexes, if anything was written since they were opened or last synced.
   absl::Status SyncAll();
 
-  // --- Of a finished segment; any thread.
+  // --- For finished segments; any thread.
 
   bool has_unsynced_indexes() const {
     return has_unsynced_indexes_.load(std::memory_order_relaxed);
@@ -115,9 +113,9 @@ class LogSegment : public RefCounted {
   // The first batch whose last offset is at or after `offset`; OUT_OF_RANGE when
   // there is none.
   absl::StatusOr<Batch> FindBatch(int64_t offset, int64_t end_position) const;
-  // Where the last batch that ends at or before `limit` ends, given that one
-  // ends at `from`; `next_offset` becomes the offset after it. No batch between:
-  // `from`, `next_offset` untouched.
+  // The end position of the last batch that ends at or before `limit`. A batch must end at `from`.
+  // Sets `next_offset` to the offset after the found batch. When no further batch fits, returns
+  // `from` and leaves `next_offset` alone.
   absl::StatusOr<int64_t> EndOfBatchesBefore(int64_t from, int64_t limit, int64_t end_position,
                                              int64_t* next_offset) const;
   // The first batch with max timestamp >= `timestamp`, from `from_offset` on.
@@ -132,12 +130,12 @@ class LogSegment : public RefCounted {
         time_index_(base_offset),
         largest_{-1, base_offset} {}
 
-  // FindBatch from the batch at `start`; `misled`: the search cannot have begun
-  // at or before the offset's batch.
+  // FindBatch, beginning at position `start`. Sets `misled` when `start` holds no batch, or a batch
+  // beyond `offset`.
   absl::StatusOr<Batch> FindBatchFrom(int64_t start, int64_t offset, int64_t end_position,
                                       bool* misled) const;
 
-  // EndOfBatchesBefore, given a batch that starts at `start`, `from` or later.
+  // EndOfBatchesBefore, beginning with the batch at `start`, which is not below `from`.
   absl::StatusOr<int64_t> EndOfBatchesFrom(int64_t start, int64_t from, int64_t limit,
                                            int64_t end_position, int64_t* next_offset) const;
 
@@ -146,7 +144,7 @@ class LogSegment : public RefCounted {
   OffsetIndex offset_index_;
   TimeIndex time_index_;
 
-  // The writer's.
+  // Only the log's writer uses these.
   int64_t bytes_since_index_entry_ = 0;
   bool is_dirty_ = false;
   // Relaxed: the log's mutex orders it after what Seal wrote.

@@ -21,11 +21,11 @@ bool HasTransactionalBatch(const proto::ProduceRequest& request) {
   return false;
 }
 
-// What is wrong with the request as a whole; every partition is told.
+// An error of the request as a whole is reported for every partition.
 ErrorCode CheckRequest(const proto::ProduceRequest& request) {
   if (request.acks < kAcksAll || request.acks > 1) return ErrorCode::kInvalidRequiredAcks;
-  // Nobody coordinates transactions yet. Of the errors this one is fatal to
-  // clients, so that none waits for a coordinator that does not come.
+  // The broker has no transaction coordinator. This error is fatal to clients, so they do not wait
+  // for a coordinator.
   if (request.transactional_id.has_value() || HasTransactionalBatch(request)) {
     return ErrorCode::kTransactionalIdAuthorizationFailed;
   }

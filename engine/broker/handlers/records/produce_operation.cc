@@ -14,17 +14,15 @@ namespace {
 constexpr int64_t kNoOffset = -1;
 constexpr int64_t kLeastWaitMs = 1000;
 
-// The client's time is for replicas to catch up, and there are none: all that is waited for
-// is this broker's own sync. Kafka, which does not wait for that, answers an append that
-// succeeded without an error whatever little time it has. So no time at all means until the
-// sync is done, or has failed.
+// The client's timeout is meant for replicas, but here the request waits only for the local sync.
+// Kafka does not wait for a sync and never times out on a single replica. A very short timeout is
+// therefore lengthened, and without a positive timeout the request waits until the sync ends.
 int64_t TimeToSettle(int32_t timeout_ms) {
   if (timeout_ms <= 0) return DelayedOperation::kNoTimeout;
   return std::max<int64_t>(timeout_ms, kLeastWaitMs);
 }
 
-// Kafka tells where the log begins with a refusal that comes from the records themselves,
-// and with no other.
+// Kafka reports the log start offset only with refusals that the records themselves cause.
 bool TellsLogStart(ErrorCode error) {
   return error == ErrorCode::kInvalidRecord || error == ErrorCode::kInvalidTimestamp;
 }
@@ -66,7 +64,7 @@ void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode r
 }
 
 void ProduceOperation::Start(const proto::ProduceRequest& request, ErrorCode request_error) {
-  // Held until the last append is done, whoever's that is.
+  // FinishAppend releases this reference after the last append, on any thread.
   AddReference();
   Prepare(request, request_error);
   for (TopicState& topic : topics_) {
@@ -195,7 +193,7 @@ void ProduceOperation::Answer() {
       if (TellsLogStart(append.error)) {
         partition.log_start_offset = state.partition->log().log_start_offset();
       }
-      // A batch that was only too slow to settle is in the log, and says where.
+      // A batch that timed out is in the log all the same, so the answer has its offset.
       const bool appended =
           state.error == ErrorCode::kNone || state.error == ErrorCode::kRequestTimedOut;
       if (!appended) continue;

@@ -7,8 +7,8 @@
 // Batches of an idempotent producer are accepted as those of any other: as
 // Kafka does for a producer id that it holds no state for.
 //
-// Threads: handoff between handlers: the starter, then the writer of the last
-// batch, then whoever runs the purgatory's turn.
+// Threads: handoff between handlers: the starter, then the writer of the last batch, then the
+// handler that completes the operation.
 // Owns: decoded values; the request's bytes only until the last append is done.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_OPERATION_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_OPERATION_H_
@@ -35,8 +35,8 @@ class ProduceOperation final : public DelayedOperation {
   ProduceOperation(const BrokerServices& services, RequestContext context,
                    const proto::ProduceRequest& request);
 
-  // Appends every batch, or, with an error, tells it to every partition and
-  // appends none. Returns when all batches are in their queues. Call once.
+  // Queues every batch for its log. With a `request_error`, appends nothing and reports that error
+  // for every partition. Call once.
   void Start(const proto::ProduceRequest& request, ErrorCode request_error);
 
  private:
@@ -73,8 +73,8 @@ class ProduceOperation final : public DelayedOperation {
   RequestContext context_;
   const int16_t acks_;
   std::vector<TopicState> topics_;
-  // Appends that are not done, and one for the starter. Whoever takes it to
-  // zero goes on; acq_rel, so that it sees every append's outcome.
+  // Unfinished appends, plus one for the starter. The thread that reaches zero continues the
+  // request; acq_rel lets that thread see every append's outcome.
   std::atomic<int32_t> unfinished_appends_{1};
 };
 
