@@ -88,7 +88,6 @@ class LogManager {
   Flusher& flusher() { return flusher_; }
   // For a log that needs FlushMode::kGroup whatever flush_mode says (PartitionLog::SetFlusher).
   Flusher& always_durable_flusher() { return always_durable_flusher_; }
-  FlushMode flush_mode() const { return flusher_.mode(); }
   // Logs whose tail was truncated, or whose index was rebuilt, by Open.
   int recovered_log_count() const { return recovered_log_count_; }
 

@@ -2,9 +2,8 @@
 
 namespace gyre {
 
-Partition::Partition(int32_t node_id, const Uuid& topic_id, LogRef log, int32_t leader_epoch)
-    : node_id_(node_id),
-      topic_id_(topic_id),
+Partition::Partition(const Uuid& topic_id, LogRef log, int32_t leader_epoch)
+    : topic_id_(topic_id),
       log_(std::move(log)),
       leader_epoch_(leader_epoch),
       high_watermark_(log_->settled_offset()) {}

@@ -25,12 +25,11 @@ namespace gyre {
 
 class Partition final : public RefCounted {
  public:
-  Partition(int32_t node_id, const Uuid& topic_id, LogRef log, int32_t leader_epoch);
+  Partition(const Uuid& topic_id, LogRef log, int32_t leader_epoch);
 
   const TopicPartition& topic_partition() const { return log_->topic_partition(); }
   const Uuid& topic_id() const { return topic_id_; }
   PartitionLog& log() const { return *log_; }
-  int32_t leader_id() const { return node_id_; }
   // The purgatory key of requests that wait for this partition.
   WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
 
@@ -62,7 +61,6 @@ class Partition final : public RefCounted {
 
   ~Partition() override = default;
 
-  const int32_t node_id_;
   const Uuid topic_id_;
   const LogRef log_;
   std::atomic<int32_t> leader_epoch_;

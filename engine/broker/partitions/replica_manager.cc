@@ -185,7 +185,7 @@ absl::Status ReplicaManager::ChangePartition(const TopicImage& topic, int32_t in
     absl::StatusOr<LogRef> log = OpenLog({topic.name, index}, topic.id, config);
     if (!log.ok()) return log.status();
     (*log)->AddListener(this);
-    partition = MakeRef<Partition>(config_.node_id, topic.id, *std::move(log), leader_epoch);
+    partition = MakeRef<Partition>(topic.id, *std::move(log), leader_epoch);
   }
   PartitionLog& log = partition->log();
   log.UpdateConfig(config);

@@ -64,7 +64,9 @@ absl::Status IndexFile::CheckOrder(bool (*in_order)(const char* previous, const 
 absl::Status IndexFile::Reset(FileRef file) {
   file_ = std::move(file);
   broken_ = false;
-  return Truncate(0);
+  MutexLock lock(mutex_);
+  block_count_ = tail_count_ = 0;
+  return file_->Truncate(0);
 }
 
 void IndexFile::Append(const char* entry) {
@@ -82,19 +84,6 @@ void IndexFile::Append(const char* entry) {
   }
   ++block_count_;
   tail_count_ = 0;
-}
-
-absl::Status IndexFile::Truncate(int64_t entry_count) {
-  MutexLock lock(mutex_);
-  const int64_t block_count = entry_count / static_cast<int64_t>(kBlockEntries);
-  const int64_t tail_count = entry_count % static_cast<int64_t>(kBlockEntries);
-  if (block_count < block_count_ && tail_count > 0) {
-    GYRE_RETURN_IF_ERROR(file_->ReadExactly(BlockPosition(block_count), tail_,
-                                            static_cast<size_t>(tail_count) * entry_bytes_));
-  }
-  block_count_ = block_count;
-  tail_count_ = tail_count;
-  return file_->Truncate(BlockPosition(block_count));
 }
 
 absl::Status IndexFile::Flush() {

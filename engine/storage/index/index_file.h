@@ -46,8 +46,6 @@ class IndexFile {
   absl::Status Reset(FileRef file);
 
   void Append(const char* entry);
-  // Keeps the first `entry_count` entries.
-  absl::Status Truncate(int64_t entry_count);
   // Writes the unfinished block, so that the file holds every entry.
   absl::Status Flush();
   absl::Status Sync();

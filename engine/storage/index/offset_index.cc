@@ -65,12 +65,4 @@ OffsetPosition OffsetIndex::Last() const {
   return file_.Last(&entry) ? Decode(entry.bytes) : OffsetPosition{base_offset_, 0};
 }
 
-absl::Status OffsetIndex::TruncateTo(int64_t offset) {
-  IndexFile::Entry entry;
-  const int64_t relative = offset - base_offset_;
-  return file_.Truncate(
-      file_.FindLast([relative](const char* at) { return RelativeOffset(at) < relative; }, &entry) +
-      1);
-}
-
 }  // namespace gyre

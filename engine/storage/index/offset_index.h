@@ -42,8 +42,6 @@ class OffsetIndex {
   OffsetPosition LookupPosition(int64_t position) const;
   OffsetPosition Last() const;
 
-  // Drops the entries of batches that end at or after `offset`.
-  absl::Status TruncateTo(int64_t offset);
   absl::Status Flush() { return file_.Flush(); }
   absl::Status Sync() { return file_.Sync(); }
   int64_t entry_count() const { return file_.entry_count(); }

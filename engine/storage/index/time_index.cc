@@ -46,12 +46,4 @@ TimestampOffset TimeIndex::Last() const {
   return file_.Last(&entry) ? Decode(entry.bytes) : TimestampOffset{-1, base_offset_};
 }
 
-absl::Status TimeIndex::TruncateTo(int64_t offset) {
-  IndexFile::Entry entry;
-  const int64_t relative = offset - base_offset_;
-  return file_.Truncate(
-      file_.FindLast([relative](const char* at) { return RelativeOffset(at) < relative; }, &entry) +
-      1);
-}
-
 }  // namespace gyre

@@ -40,8 +40,6 @@ class TimeIndex {
   TimestampOffset LookupBelow(int64_t timestamp) const;
   TimestampOffset Last() const;
 
-  // Drops the entries for batches that end at or after `offset`.
-  absl::Status TruncateTo(int64_t offset);
   absl::Status Flush() { return file_.Flush(); }
   absl::Status Sync() { return file_.Sync(); }
   int64_t entry_count() const { return file_.entry_count(); }

@@ -52,8 +52,6 @@ class Flushable {
   // Keeps the log alive while an operation is outstanding.
   virtual std::shared_ptr<Flushable> KeepAlive() = 0;
 
-  bool sync_in_flight() const { return in_flight_.load(std::memory_order_acquire); }
-
  private:
   friend class Flusher;
 

@@ -91,7 +91,6 @@ class LogSegment : public RefCounted {
   void IndexBatch(int64_t position, const RecordBatchView& batch, int32_t index_interval_bytes);
   // Largest timestamp that IndexBatch has seen, and the batch that has it.
   TimestampOffset largest_timestamp() const { return largest_; }
-  void set_largest_timestamp(const TimestampOffset& largest) { largest_ = largest; }
   // The number of further entries that fit into indexes of `segment_index_bytes`. The time index
   // reserves room for its final entry.
   int64_t IndexRoom(int32_t segment_index_bytes) const;

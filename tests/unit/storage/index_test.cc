@@ -70,19 +70,6 @@ TEST_F(IndexTest, TheFileHoldsExactlyTheEntriesAfterAFlush) {
   for (int i = 1; i <= 1100; ++i) EXPECT_EQ(again.Lookup(i), (OffsetPosition{i, i}));
 }
 
-TEST_F(IndexTest, TruncationKeepsWhatLiesBelow) {
-  for (const int64_t offset : {1, 2, 300, 512, 513, 514, 1000, 1500}) {
-    OffsetIndex index(0);
-    ASSERT_TRUE(index.Reset(Open()).ok());
-    for (int i = 1; i <= 1400; ++i) index.Append(i, i);
-    ASSERT_TRUE(index.TruncateTo(offset).ok());
-    EXPECT_EQ(index.entry_count(), std::min<int64_t>(offset - 1, 1400));
-    index.Append(5000, 5000);
-    EXPECT_EQ(index.Lookup(4999).offset, std::min<int64_t>(offset - 1, 1400));
-    EXPECT_EQ(index.Lookup(5000).offset, 5000);
-  }
-}
-
 TEST_F(IndexTest, AnIndexThatCannotBeIsRefused) {
   const auto load = [&](const std::string& bytes, int64_t log_bytes) {
     FileRef file = Open();
