@@ -12,8 +12,11 @@ gyre_cc_library(
     name = "partition_log",
     srcs = [
         "partition_log.cc",
+        "partition_log_append.cc",
         "partition_log_open.cc",
         "partition_log_read.cc",
+        "partition_log_sync.cc",
+        "partition_log_truncate.cc",
     ],
     hdrs = ["partition_log.h"],
     deps = [

@@ -20,6 +20,13 @@ gyre_cc_library(
 
 gyre_cc_test(
     name = "partition_log_test",
+    srcs = [
+        "partition_log_append_test.cc",
+        "partition_log_read_test.cc",
+        "partition_log_recovery_test.cc",
+        "partition_log_replica_test.cc",
+        "partition_log_sync_test.cc",
+    ],
     deps = [
         ":storage_test_util",
         "//engine/base:endian",

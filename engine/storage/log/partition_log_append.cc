@@ -1,0 +1,312 @@
+// Appending to a log: validation, the writer's loop, and rolling to a new segment.
+#include <cstdint>
+#include <cstring>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/endian.h"
+#include "engine/base/status_macros.h"
+#include "engine/storage/log/partition_log.h"
+#include "glog/logging.h"
+
+namespace gyre {
+namespace {
+
+// Bounds of one pwritev: enough to amortise it, little enough that the first
+// request of a long queue does not wait for the last.
+constexpr int kMaxRunRequests = 128;
+constexpr int64_t kMaxRunBytes = 4 << 20;
+// How often a writer may find the queue filled again before it hands over.
+constexpr int kMaxWriterPasses = 8;
+
+void Refuse(AppendRequest* request, ErrorCode error, std::string message) {
+  request->error = error;
+  request->message = std::move(message);
+  request->base_offset = -1;
+  request->last_offset = -1;
+  request->log_append_time_ms = -1;
+  request->log_start_offset = -1;
+}
+
+}  // namespace
+
+bool PartitionLog::Prepare(AppendRequest* request) {
+  request->error = ErrorCode::kNone;
+  request->message.clear();
+  request->record_errors.clear();
+  request->log_append_time_ms = -1;
+  if (deleted_.load(std::memory_order_acquire)) {
+    Refuse(request, ErrorCode::kUnknownTopicOrPartition, "the partition was deleted");
+    return false;
+  }
+  if (is_offline()) {
+    Refuse(request, ErrorCode::kKafkaStorageError, "the partition is offline");
+    return false;
+  }
+  const LogConfig config = this->config();
+  ValidationRules rules;
+  rules.origin = request->origin;
+  rules.produce_version = request->produce_version;
+  rules.max_message_bytes = config.max_message_bytes;
+  rules.segment_bytes = config.segment_bytes;
+  rules.max_decompressed_record_bytes = config.max_decompressed_message_bytes;
+  rules.is_compacted = config.is_compacted;
+  rules.log_append_time = config.log_append_time;
+  rules.now_ms = clock_.WallTimeMs();
+  rules.timestamp_before_max_ms = config.timestamp_before_max_ms;
+  rules.timestamp_after_max_ms = config.timestamp_after_max_ms;
+  const bool is_replication = request->origin == AppendOrigin::kReplication;
+  ValidationResult result = is_replication ? ValidateReplicated(request->records)
+                                           : ValidateBatch(request->records, rules);
+  if (!result.ok()) {
+    Refuse(request, result.error, std::move(result.message));
+    request->record_errors = std::move(result.record_errors);
+    return false;
+  }
+  if (is_replication) return true;
+  request->rewritten = std::move(result.rewritten);
+  if (!request->rewritten.empty()) request->records = request->rewritten;
+  const RecordBatchView view(request->records);
+  request->records = request->records.substr(0, static_cast<size_t>(view.size_bytes()));
+  std::memcpy(request->header, request->records.data(), batch::kHeaderBytes);
+  if (config.log_append_time) {
+    StampLogAppendTime(request->header, view.payload(), rules.now_ms);
+    request->log_append_time_ms = rules.now_ms;
+  } else {
+    StampCreateTime(request->header, view.payload(), result.max_timestamp);
+  }
+  return true;
+}
+
+void PartitionLog::Append(AppendRequest* request) {
+  if (!Prepare(request)) {
+    request->on_done(request);
+    return;
+  }
+  if (queue_.Push(request)) RunWriter();
+}
+
+void PartitionLog::ContinueWriting(Continuation* continuation) {
+  auto* self = static_cast<WriterContinuation*>(continuation);
+  const std::shared_ptr<PartitionLog> keep_alive = std::move(self->keep_alive);
+  keep_alive->RunWriter();
+}
+
+void PartitionLog::RunWriter() {
+  // on_done may drop the caller's last reference to the log.
+  const std::shared_ptr<PartitionLog> keep_alive = shared_from_this();
+  for (int pass = 0;; ++pass) {
+    if (pass == kMaxWriterPasses && lane_ != nullptr) {
+      continuation_.keep_alive = keep_alive;
+      lane_->Post(&continuation_);
+      return;
+    }
+    AppendRequest* list = queue_.TakeAll();
+    if (list == nullptr) return;
+    const int64_t end_before = log_end_offset();
+    bool has_rolled = false;
+    {
+      MutexLock lock(write_mutex_);
+      WriteAll(list);
+      has_rolled = std::exchange(has_rolled_, false);
+    }
+    const int64_t end_offset = log_end_offset();
+    if (end_offset != end_before) AfterWrite(end_offset, has_rolled);
+    while (list != nullptr) {
+      AppendRequest* const request = list;
+      list = request->next;
+      request->on_done(request);
+    }
+  }
+}
+
+void PartitionLog::AfterWrite(int64_t end_offset, bool has_rolled) {
+  if (flusher_->mode() == FlushMode::kGroup) {
+    flusher_->RequestFlush(*this, end_offset);
+    return;
+  }
+  // A finished segment is synced in every mode, as in Kafka.
+  if (has_rolled) flusher_->RequestFlush(*this, ActiveSegment()->base_offset());
+  listeners_.Tell(&LogListener::OnSettled, *this);
+}
+
+bool PartitionLog::Place(AppendRequest* request, int64_t next_offset) {
+  if (request->origin == AppendOrigin::kReplication) {
+    absl::string_view records = request->records;
+    request->base_offset = RecordBatchView(records).base_offset();
+    if (request->base_offset < next_offset) {
+      Refuse(request, ErrorCode::kOffsetOutOfRange,
+             absl::StrCat("replicated offset is below the log end ", next_offset));
+      return false;
+    }
+    while (!records.empty()) {
+      const RecordBatchView view(records);
+      request->last_offset = view.last_offset();
+      records.remove_prefix(static_cast<size_t>(view.size_bytes()));
+    }
+  } else {
+    if (request->leader_epoch < epochs_.latest_epoch()) {
+      Refuse(request, ErrorCode::kNotLeaderOrFollower,
+             absl::StrCat("leader epoch ", request->leader_epoch, " is over"));
+      return false;
+    }
+    StoreBigEndian<int64_t>(request->header + batch::kBaseOffsetAt, next_offset);
+    StoreBigEndian<int32_t>(request->header + batch::kLeaderEpochAt, request->leader_epoch);
+    request->base_offset = next_offset;
+    request->last_offset = RecordBatchView(request->header).last_offset();
+  }
+  request->log_start_offset = log_start_offset();
+  return true;
+}
+
+void PartitionLog::Account(const AppendRequest& request, LogSegment& segment, int64_t position,
+                           int32_t index_interval_bytes, LogSegment::Extent* extent) {
+  if (request.origin != AppendOrigin::kReplication) {
+    const RecordBatchView view(request.header);
+    segment.IndexBatch(position, view, index_interval_bytes);
+    if (epochs_.Assign(view.leader_epoch(), view.base_offset())) epochs_changed_ = true;
+  } else {
+    int64_t at = position;
+    for (absl::string_view records = request.records; !records.empty();) {
+      const RecordBatchView view(records);
+      segment.IndexBatch(at, view, index_interval_bytes);
+      if (epochs_.Assign(view.leader_epoch(), view.base_offset())) epochs_changed_ = true;
+      at += view.size_bytes();
+      records.remove_prefix(static_cast<size_t>(view.size_bytes()));
+    }
+  }
+  extent->size_bytes = position + static_cast<int64_t>(request.records.size());
+  extent->end_offset = request.last_offset + 1;
+  extent->max_timestamp = segment.largest_timestamp().timestamp;
+}
+
+AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
+  const LogConfig config = this->config();
+  LogSegmentRef segment = ActiveSegment();
+  LogSegment::Extent extent = segment->extent();
+  int64_t index_room = segment->IndexRoom(config.segment_index_bytes);
+  iovec parts[2 * kMaxRunRequests];
+  AppendRequest* run[kMaxRunRequests];
+  int part_count = 0;
+  int run_count = 0;
+  int64_t run_bytes = 0;
+  int64_t next_offset = extent.end_offset;
+  AppendRequest* request = first;
+  for (; request != nullptr && run_count < kMaxRunRequests && run_bytes < kMaxRunBytes;
+       request = request->next) {
+    if (!Place(request, next_offset)) continue;
+    const int64_t size_bytes = static_cast<int64_t>(request->records.size());
+    const int64_t segment_bytes = extent.size_bytes + run_bytes;
+    const bool is_full = segment_bytes + size_bytes > config.segment_bytes ||
+                         run_count >= index_room ||
+                         request->last_offset - segment->base_offset() > INT32_MAX;
+    if (unfinished_roll_ >= 0 || (segment_bytes > 0 && is_full)) {
+      if (run_count > 0) break;
+      if (const absl::Status status = Roll(request->base_offset); !status.ok()) {
+        RememberRefusal(status);
+        Refuse(request, ErrorCode::kKafkaStorageError, std::string(status.message()));
+        continue;
+      }
+      segment = ActiveSegment();
+      extent = segment->extent();
+      index_room = segment->IndexRoom(config.segment_index_bytes);
+    }
+    if (request->origin == AppendOrigin::kReplication) {
+      parts[part_count++] = {const_cast<char*>(request->records.data()), request->records.size()};
+    } else {
+      parts[part_count++] = {request->header, batch::kHeaderBytes};
+      const absl::string_view payload = request->records.substr(batch::kHeaderBytes);
+      if (!payload.empty()) {
+        parts[part_count++] = {const_cast<char*>(payload.data()), payload.size()};
+      }
+    }
+    run[run_count++] = request;
+    run_bytes += size_bytes;
+    next_offset = request->last_offset + 1;
+  }
+  if (run_count == 0) return request;
+  const absl::Status status = segment->Write(extent.size_bytes, parts, part_count);
+  if (!status.ok()) {
+    for (int i = 0; i < run_count; ++i) {
+      Refuse(run[i], ErrorCode::kKafkaStorageError, std::string(status.message()));
+    }
+    OnWriteFailed(*segment, status, extent.size_bytes);
+    return request;
+  }
+  for (int i = 0; i < run_count; ++i) {
+    Account(*run[i], *segment, extent.size_bytes, config.index_interval_bytes, &extent);
+  }
+  segment->Publish(extent);
+  log_end_offset_.store(extent.end_offset, std::memory_order_release);
+  if (refused_at_ns_.load(std::memory_order_relaxed) >= 0) {
+    refused_at_ns_.store(-1, std::memory_order_relaxed);
+  }
+  return request;
+}
+
+void PartitionLog::WriteAll(AppendRequest* list) {
+  while (list != nullptr) {
+    const bool is_deleted = deleted_.load(std::memory_order_acquire);
+    if (is_deleted || closed_ || is_offline()) {
+      for (; list != nullptr; list = list->next) {
+        Refuse(list,
+               is_deleted ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kKafkaStorageError,
+               is_deleted ? "the partition was deleted"
+               : closed_  ? "the log is closed"
+                          : "the partition is offline");
+      }
+      return;
+    }
+    list = WriteRun(list);
+  }
+  if (std::exchange(epochs_changed_, false)) {
+    const absl::Status status = epochs_.Persist(file_system_, EpochPath());
+    // The epochs are in the batches too: recovery finds them there.
+    if (!status.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << status;
+  }
+}
+
+absl::Status PartitionLog::SyncBeforeNext(const LogSegment& segment) {
+  const absl::Status synced = segment.file()->Sync();
+  if (!synced.ok()) GoOffline(synced);
+  return synced;
+}
+
+absl::Status PartitionLog::Roll(int64_t base_offset) {
+  const LogSegmentRef active = ActiveSegment();
+  if (flusher_->mode() == FlushMode::kGroup) GYRE_RETURN_IF_ERROR(SyncBeforeNext(*active));
+  const absl::Status sealed = active->Seal();
+  // An index that cannot be written is rebuilt at the next open.
+  if (!sealed.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << sealed;
+  const std::string path = this->path();
+  if (unfinished_roll_ >= 0 && unfinished_roll_ != base_offset) {
+    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path, unfinished_roll_));
+  }
+  unfinished_roll_ = base_offset;
+  GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Create(file_system_, path, base_offset));
+  GYRE_RETURN_IF_ERROR(file_system_.SyncDirectory(path));
+  unfinished_roll_ = -1;
+  has_rolled_ = true;
+  MutexLock lock(mutex_);
+  segments_.push_back(std::move(segment));
+  return absl::OkStatus();
+}
+
+void PartitionLog::OnWriteFailed(LogSegment& segment, const absl::Status& status,
+                                 int64_t good_bytes) {
+  absl::Status cut = segment.file()->Truncate(good_bytes);
+  // Synced, because the segment may be rolled without another sync: a crash must
+  // not bring the cut bytes back below the next segment.
+  if (cut.ok()) cut = segment.file()->Sync();
+  // A full disk refuses appends and goes on serving reads.
+  if (cut.ok() && absl::IsResourceExhausted(status)) {
+    RememberRefusal(status);
+    LOG_EVERY_N(ERROR, 100) << topic_partition_.ToString() << ": append refused: " << status;
+    return;
+  }
+  GoOffline(status);
+}
+
+}  // namespace gyre

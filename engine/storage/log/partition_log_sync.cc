@@ -1,0 +1,95 @@
+// Making a log durable: group commit, the recovery point, and closing.
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "engine/base/status_macros.h"
+#include "engine/fs/file_error.h"
+#include "engine/storage/log/partition_log.h"
+#include "glog/logging.h"
+
+namespace gyre {
+
+Flushable::Sync PartitionLog::NextSync(int64_t wanted_offset) {
+  MutexLock lock(mutex_);
+  const int64_t durable = durable_offset();
+  if (durable >= wanted_offset || !offline_reason_.ok() || segments_.empty()) return {};
+  size_t i = segments_.size() - 1;
+  while (i > 0 && segments_[i]->base_offset() > durable) --i;
+  for (; i < segments_.size(); ++i) {
+    const LogSegment::Extent extent = segments_[i]->extent();
+    if (extent.end_offset > durable) return {segments_[i]->file(), extent.end_offset, generation_};
+  }
+  return {};
+}
+
+void PartitionLog::OnSynced(int64_t end_offset, uint64_t generation) {
+  {
+    MutexLock lock(mutex_);
+    // A log that went offline meanwhile may have lost records below the end of this sync.
+    if (!offline_reason_.ok() || generation != generation_ || end_offset <= durable_offset()) {
+      return;
+    }
+    durable_offset_.store(end_offset, std::memory_order_release);
+  }
+  if (flusher_->mode() == FlushMode::kGroup) listeners_.Tell(&LogListener::OnSettled, *this);
+}
+
+void PartitionLog::OnSyncFailed(int error) { GoOffline(FileError("fdatasync", path(), error)); }
+
+int64_t PartitionLog::MakeRecoveryPoint() {
+  std::vector<LogSegmentRef> unsynced;
+  int64_t durable = 0;
+  {
+    MutexLock lock(mutex_);
+    durable = durable_offset();
+    for (size_t i = 0; i + 1 < segments_.size(); ++i) {
+      if (segments_[i + 1]->base_offset() > durable) break;
+      if (segments_[i]->has_unsynced_indexes()) unsynced.push_back(segments_[i]);
+    }
+  }
+  for (const LogSegmentRef& segment : unsynced) {
+    const absl::Status synced = segment->SyncIndexes();
+    if (synced.ok()) continue;
+    // The next start reads the segment and rebuilds its indexes.
+    LOG(WARNING) << topic_partition_.ToString() << ": " << synced;
+    return segment->base_offset();
+  }
+  return durable;
+}
+
+absl::Status PartitionLog::Close() {
+  MutexLock write_lock(write_mutex_);
+  if (std::exchange(closed_, true) || is_offline()) return offline_reason();
+  const absl::Status synced = SyncEverything();
+  if (!synced.ok()) GoOffline(synced);
+  {
+    MutexLock lock(mutex_);
+    // A group commit may have failed meanwhile, too.
+    if (!offline_reason_.ok()) return offline_reason_;
+    durable_offset_.store(log_end_offset(), std::memory_order_release);
+  }
+  if (flusher_->mode() == FlushMode::kGroup) listeners_.Tell(&LogListener::OnSettled, *this);
+  return absl::OkStatus();
+}
+
+absl::Status PartitionLog::SyncEverything() {
+  const LogSegmentRef active = ActiveSegment();
+  GYRE_RETURN_IF_ERROR(active->Seal());
+  // Kafka does not start on a last segment whose indexes are larger than the topic allows. That
+  // happens when the limit was lowered, or was not yet known while the indexes were rebuilt.
+  if (active->AreIndexesTooLarge(config().segment_index_bytes)) {
+    GYRE_RETURN_IF_ERROR(Roll(log_end_offset()));
+  }
+  std::vector<LogSegmentRef> segments;
+  {
+    MutexLock lock(mutex_);
+    segments = segments_;
+  }
+  for (const LogSegmentRef& segment : segments) GYRE_RETURN_IF_ERROR(segment->SyncAll());
+  GYRE_RETURN_IF_ERROR(SyncDirectory());
+  if (epochs_.latest_epoch() < 0) return absl::OkStatus();
+  return epochs_.Persist(file_system_, EpochPath());
+}
+
+}  // namespace gyre

@@ -1,0 +1,95 @@
+// Removing records from a log.
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+#include "engine/storage/log/partition_log.h"
+
+namespace gyre {
+
+absl::Status PartitionLog::ReplaceByPrefix(const LogSegmentRef& segment,
+                                           const LogSegment::Batch& first_dropped) {
+  const std::string path = this->path();
+  const int64_t base_offset = segment->base_offset();
+  const std::string log_path = absl::StrCat(path, "/", LogSegment::FileName(base_offset, ".log"));
+  const std::string copy_path = absl::StrCat(log_path, ".tmp");
+  GYRE_ASSIGN_OR_RETURN(FileRef copy, file_system_.Open(copy_path, OpenMode::kCreate));
+  GYRE_RETURN_IF_ERROR(copy->Truncate(0));
+  constexpr int64_t kStepBytes = 1 << 20;
+  const std::unique_ptr<char[]> step(new char[kStepBytes]);
+  for (int64_t at = 0; at < first_dropped.position; at += kStepBytes) {
+    const size_t size_bytes =
+        static_cast<size_t>(std::min(kStepBytes, first_dropped.position - at));
+    GYRE_RETURN_IF_ERROR(segment->file()->ReadExactly(at, step.get(), size_bytes));
+    GYRE_RETURN_IF_ERROR(copy->WriteAll(at, step.get(), size_bytes));
+  }
+  GYRE_RETURN_IF_ERROR(copy->Sync());
+  GYRE_RETURN_IF_ERROR(file_system_.Rename(copy_path, log_path));
+  GYRE_RETURN_IF_ERROR(SyncDirectory());
+  GYRE_ASSIGN_OR_RETURN(LogSegmentRef replacement,
+                        LogSegment::Open(file_system_, path, base_offset));
+  GYRE_RETURN_IF_ERROR(replacement->ResetIndexes(file_system_, path));
+  GYRE_ASSIGN_OR_RETURN(const SegmentScan scan,
+                        ScanAndIndexSegment(*replacement, config().index_interval_bytes, epochs_));
+  if (!scan.damage.empty()) return absl::DataLossError(scan.damage);
+  replacement->Publish(
+      {scan.valid_bytes, first_dropped.base_offset, replacement->largest_timestamp().timestamp});
+  MutexLock lock(mutex_);
+  segments_.back() = std::move(replacement);
+  return absl::OkStatus();
+}
+
+absl::Status PartitionLog::TruncateTo(int64_t offset) {
+  MutexLock write_lock(write_mutex_);
+  if (is_offline()) return offline_reason();
+  if (offset >= log_end_offset()) return absl::OkStatus();
+  if (offset < log_start_offset()) {
+    return absl::OutOfRangeError(absl::StrCat(topic_partition_.ToString(), ": truncation to ",
+                                              offset, ", below the log start"));
+  }
+  const absl::Status truncated = Truncate(offset);
+  // After a power loss the next start might find the removed records again.
+  if (!truncated.ok()) GoOffline(truncated);
+  return truncated;
+}
+
+absl::Status PartitionLog::Truncate(int64_t offset) {
+  std::vector<int64_t> dropped;
+  if (unfinished_roll_ >= 0) dropped.push_back(std::exchange(unfinished_roll_, -1));
+  {
+    MutexLock lock(mutex_);
+    ++generation_;
+    durable_offset_.store(std::min(durable_offset(), offset), std::memory_order_release);
+    while (segments_.size() > 1 && segments_.back()->base_offset() >= offset) {
+      dropped.push_back(segments_.back()->base_offset());
+      segments_.pop_back();
+    }
+  }
+  for (const int64_t base_offset : dropped) {
+    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path(), base_offset));
+  }
+  GYRE_RETURN_IF_ERROR(SyncDirectory());
+  const LogSegmentRef active = ActiveSegment();
+  const absl::StatusOr<LogSegment::Batch> first_dropped =
+      active->FindBatch(offset, active->extent().size_bytes);
+  if (first_dropped.ok()) {
+    GYRE_RETURN_IF_ERROR(ReplaceByPrefix(active, *first_dropped));
+  } else if (!absl::IsOutOfRange(first_dropped.status())) {
+    return first_dropped.status();
+  }
+  const int64_t end_offset = ActiveSegment()->extent().end_offset;
+  log_end_offset_.store(end_offset, std::memory_order_release);
+  {
+    MutexLock lock(mutex_);
+    durable_offset_.store(std::min(durable_offset(), end_offset), std::memory_order_release);
+  }
+  epochs_.TruncateFromEnd(end_offset);
+  return epochs_.Persist(file_system_, EpochPath());
+}
+
+}  // namespace gyre
