@@ -20,6 +20,7 @@ gyre_cc_library(
         "//engine/storage/directory:topic_partition",
         "//engine/storage/log:partition_log",
         "//proto/wire:error_code",
+        "//tools/third_party:glog",
     ],
 )
 

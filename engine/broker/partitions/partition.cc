@@ -1,5 +1,9 @@
 #include "engine/broker/partitions/partition.h"
 
+#include <utility>
+
+#include "glog/logging.h"
+
 namespace gyre {
 
 Partition::Partition(const Uuid& topic_id, LogRef log, int32_t leader_epoch)
@@ -9,8 +13,10 @@ Partition::Partition(const Uuid& topic_id, LogRef log, int32_t leader_epoch)
       high_watermark_(log_->settled_offset()) {}
 
 bool Partition::AdvanceHighWatermark() {
+  // Read in this order, because other threads may raise both values meanwhile.
+  int64_t current = high_watermark();
   const int64_t settled = log_->settled_offset();
-  int64_t current = high_watermark_.load(std::memory_order_relaxed);
+  DCHECK_LE(current, settled);
   while (settled > current) {
     // Release: a thread that sees the new watermark sees the bytes below it.
     if (high_watermark_.compare_exchange_weak(current, settled, std::memory_order_release,

@@ -31,6 +31,7 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/fs:file",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

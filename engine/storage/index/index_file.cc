@@ -72,6 +72,7 @@ absl::Status IndexFile::Reset(FileRef file) {
 void IndexFile::Append(const char* entry) {
   if (broken_) return;
   MutexLock lock(mutex_);
+  DCHECK_LT(tail_count_, static_cast<int64_t>(kBlockEntries));
   std::memcpy(tail_ + tail_count_ * static_cast<int64_t>(entry_bytes_), entry, entry_bytes_);
   if (++tail_count_ < static_cast<int64_t>(kBlockEntries)) return;
   const absl::Status status =

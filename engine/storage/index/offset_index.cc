@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
 #include "engine/base/status_macros.h"
+#include "glog/logging.h"
 
 namespace gyre {
 namespace {
@@ -38,7 +39,15 @@ absl::Status OffsetIndex::Load(FileRef file, int64_t log_bytes) {
 
 absl::Status OffsetIndex::CheckOrder() const { return file_.CheckOrder(&InOrder); }
 
+absl::Status OffsetIndex::Reset(FileRef file) {
+  last_appended_ = {-1, -1};
+  return file_.Reset(std::move(file));
+}
+
 void OffsetIndex::Append(int64_t last_offset, int64_t position) {
+  DCHECK_GT(last_offset, last_appended_.offset);
+  DCHECK_GT(position, last_appended_.position);
+  last_appended_ = {last_offset, position};
   char entry[kEntryBytes];
   StoreBigEndian<int32_t>(entry, static_cast<int32_t>(last_offset - base_offset_));
   StoreBigEndian<int32_t>(entry + 4, static_cast<int32_t>(position));

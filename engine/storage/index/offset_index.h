@@ -30,7 +30,7 @@ class OffsetIndex {
   // See IndexFile. A last entry at or beyond `log_bytes` is DATA_LOSS too.
   absl::Status Load(FileRef file, int64_t log_bytes);
   absl::Status CheckOrder() const;
-  absl::Status Reset(FileRef file) { return file_.Reset(std::move(file)); }
+  absl::Status Reset(FileRef file);
 
   // Precondition: above the last entry; within 2^31 of the base.
   void Append(int64_t last_offset, int64_t position);
@@ -51,6 +51,8 @@ class OffsetIndex {
 
   const int64_t base_offset_;
   IndexFile file_;
+  // Append asserts against this entry and not against the file, which a disk may have damaged.
+  OffsetPosition last_appended_{-1, -1};
 };
 
 }  // namespace gyre

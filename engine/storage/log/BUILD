@@ -78,6 +78,7 @@ gyre_cc_library(
         "//engine/fs:file",
         "//engine/fs:file_io",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

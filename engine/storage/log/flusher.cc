@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "glog/logging.h"
+
 namespace gyre {
 
 absl::string_view FlushModeName(FlushMode mode) {
@@ -26,6 +28,8 @@ void Flusher::RequestFlush(Flushable& log, int64_t offset) {
 }
 
 void Flusher::Continue(Flushable& log) {
+  DCHECK(log.in_flight_.load(std::memory_order_relaxed));
+  DCHECK(log.keep_alive_ == nullptr) << "a log has at most one sync outstanding";
   while (true) {
     const int64_t wanted = log.wanted_offset_.load(std::memory_order_seq_cst);
     Flushable::Sync sync = log.NextSync(wanted);

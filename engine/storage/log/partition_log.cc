@@ -86,8 +86,18 @@ void PartitionLog::UpdateConfig(const LogConfig& config) {
   config_ = config;
 }
 
+void PartitionLog::CheckInvariants() const {
+  // Only the log end moves without mutex_, and then only upwards.
+  DCHECK_LE(log_start_offset(), durable_offset());
+  DCHECK_LE(durable_offset(), log_end_offset());
+  DCHECK(std::is_sorted(segments_.begin(), segments_.end(), [](const auto& a, const auto& b) {
+    return a->base_offset() < b->base_offset();
+  }));
+}
+
 LogSegmentRef PartitionLog::ActiveSegment() const {
   MutexLock lock(mutex_);
+  DCHECK(!segments_.empty());
   return segments_.back();
 }
 

@@ -259,6 +259,8 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // Asks for a sync or tells the listeners, as the flush mode requires.
   void AfterWrite(int64_t end_offset, bool has_rolled);
 
+  // Asserts the order of the offsets and of the segments. Does nothing under NDEBUG.
+  void CheckInvariants() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   LogSegmentRef ActiveSegment() const ABSL_LOCKS_EXCLUDED(mutex_);
   // The segment that would hold `offset`, and the one after it (null: none).
   LogSegmentRef SegmentFor(int64_t offset, LogSegmentRef* next) const ABSL_LOCKS_EXCLUDED(mutex_);

@@ -81,6 +81,7 @@ bool PartitionLog::Prepare(AppendRequest* request) {
 }
 
 void PartitionLog::Append(AppendRequest* request) {
+  DCHECK(request->on_done != nullptr);
   if (!Prepare(request)) {
     request->on_done(request);
     return;
@@ -238,6 +239,7 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
   for (int i = 0; i < run_count; ++i) {
     Account(*run[i], *segment, extent.size_bytes, config.index_interval_bytes, &extent);
   }
+  DCHECK_GT(extent.end_offset, log_end_offset());
   segment->Publish(extent);
   log_end_offset_.store(extent.end_offset, std::memory_order_release);
   if (refused_at_ns_.load(std::memory_order_relaxed) >= 0) {
@@ -291,6 +293,7 @@ absl::Status PartitionLog::Roll(int64_t base_offset) {
   has_rolled_ = true;
   MutexLock lock(mutex_);
   segments_.push_back(std::move(segment));
+  CheckInvariants();
   return absl::OkStatus();
 }
 

@@ -79,6 +79,7 @@ absl::Status PartitionLog::LoadTopicId() {
 }
 
 absl::Status PartitionLog::AdoptTopicId(const Uuid& topic_id) {
+  DCHECK(topic_id_.is_zero());
   GYRE_RETURN_IF_ERROR(WriteTopicId(file_system_, path(), topic_id));
   topic_id_ = topic_id;
   return absl::OkStatus();
@@ -231,6 +232,10 @@ absl::Status PartitionLog::LoadActive(LogSegment& segment) {
   GYRE_RETURN_IF_ERROR(segment.LoadIndexes(file_system_, path(), size_bytes));
   const SegmentTail tail = ReadSegmentTail(segment, size_bytes, INT64_MAX, IndexCheck::kQuick);
   GYRE_RETURN_IF_ERROR(tail.status);
+  if (tail.end_offset < segment.base_offset()) {
+    return absl::DataLossError(
+        absl::StrCat(segment.file()->path(), ": ends below its base offset"));
+  }
   GYRE_RETURN_IF_ERROR(CheckIndexesCover(segment, tail, config().index_interval_bytes));
   segment.Publish({size_bytes, tail.end_offset, segment.largest_timestamp().timestamp});
   return absl::OkStatus();

@@ -1,4 +1,5 @@
 // Making a log durable: group commit, the recovery point, and closing.
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -17,8 +18,9 @@ Flushable::Sync PartitionLog::NextSync(int64_t wanted_offset) {
   size_t i = segments_.size() - 1;
   while (i > 0 && segments_[i]->base_offset() > durable) --i;
   for (; i < segments_.size(); ++i) {
-    const LogSegment::Extent extent = segments_[i]->extent();
-    if (extent.end_offset > durable) return {segments_[i]->file(), extent.end_offset, generation_};
+    // The writer publishes a segment's extent a moment before the log end.
+    const int64_t end_offset = std::min(segments_[i]->extent().end_offset, log_end_offset());
+    if (end_offset > durable) return {segments_[i]->file(), end_offset, generation_};
   }
   return {};
 }
@@ -31,6 +33,7 @@ void PartitionLog::OnSynced(int64_t end_offset, uint64_t generation) {
       return;
     }
     durable_offset_.store(end_offset, std::memory_order_release);
+    CheckInvariants();
   }
   if (flusher_->mode() == FlushMode::kGroup) listeners_.Tell(&LogListener::OnSettled, *this);
 }
@@ -68,6 +71,7 @@ absl::Status PartitionLog::Close() {
     // A group commit may have failed meanwhile, too.
     if (!offline_reason_.ok()) return offline_reason_;
     durable_offset_.store(log_end_offset(), std::memory_order_release);
+    CheckInvariants();
   }
   if (flusher_->mode() == FlushMode::kGroup) listeners_.Tell(&LogListener::OnSettled, *this);
   return absl::OkStatus();

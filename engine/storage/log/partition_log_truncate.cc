@@ -83,10 +83,14 @@ absl::Status PartitionLog::Truncate(int64_t offset) {
     return first_dropped.status();
   }
   const int64_t end_offset = ActiveSegment()->extent().end_offset;
-  log_end_offset_.store(end_offset, std::memory_order_release);
   {
     MutexLock lock(mutex_);
+    ++generation_;
+    // A whole batch goes even when the log starts inside that batch.
+    log_start_offset_.store(std::min(log_start_offset(), end_offset), std::memory_order_release);
     durable_offset_.store(std::min(durable_offset(), end_offset), std::memory_order_release);
+    log_end_offset_.store(end_offset, std::memory_order_release);
+    CheckInvariants();
   }
   epochs_.TruncateFromEnd(end_offset);
   return epochs_.Persist(file_system_, EpochPath());

@@ -128,6 +128,7 @@ void LogSegment::Publish(const Extent& extent) {
 }
 
 absl::Status LogSegment::Write(int64_t position, iovec* parts, int part_count) {
+  DCHECK_GE(position, extent().size_bytes) << "published bytes never change";
   is_dirty_ = true;
   while (part_count > 0) {
     const IoResult result = file_->WriteVAt(position, parts, part_count);

@@ -10,8 +10,8 @@ gyre_cc_library(
         "//engine/base:manual_clock",
         "//engine/fs:fault_injecting_file_system",
         "//engine/fs:file_io",
+        "//engine/record",
         "//engine/record:batch_builder",
-        "//engine/record:record",
         "//engine/storage/index:aborted_transactions",
         "//engine/storage/log:partition_log",
         "//tools/third_party:gtest",
@@ -22,6 +22,7 @@ gyre_cc_test(
     name = "partition_log_test",
     srcs = [
         "partition_log_append_test.cc",
+        "partition_log_invariants_test.cc",
         "partition_log_read_test.cc",
         "partition_log_recovery_test.cc",
         "partition_log_replica_test.cc",
@@ -32,9 +33,10 @@ gyre_cc_test(
         "//engine/base:endian",
         "//engine/base:random",
         "//engine/record:compression",
+        "//engine/storage/index:offset_index",
         "//engine/storage/log:partition_log",
-        "//engine/storage/segment:batch_cursor",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -43,8 +45,8 @@ gyre_cc_test(
     deps = [
         ":storage_test_util",
         "//engine/base:endian",
+        "//engine/record",
         "//engine/record:compression",
-        "//engine/record:record",
         "//engine/record:record_batch",
         "//engine/storage/log:partition_log",
         "//tools/third_party:absl",
@@ -72,7 +74,6 @@ gyre_cc_test(
     deps = [
         "//engine/fs:fault_injecting_file_system",
         "//engine/storage/directory:data_directory",
-        "//engine/storage/directory:topic_partition",
         "//tools/third_party:absl",
     ],
 )
@@ -111,7 +112,6 @@ gyre_cc_test(
         "//engine/base:endian",
         "//engine/record:compression",
         "//engine/record:legacy_message",
-        "//engine/storage/log:partition_log",
         "//tools/third_party:absl",
     ],
 )

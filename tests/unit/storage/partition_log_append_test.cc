@@ -123,8 +123,8 @@ TEST(PartitionLogTest, AWriterThatIsKeptBusyHandsOverToTheLane) {
 TEST(PartitionLogTest, ConcurrentAppendersEachGetTheirOwnOffsetsAndAllIsThere) {
   LogFixture f(FlushMode::kNone);
   f.options.config.segment_bytes = 20000;
-  f.options.listener = nullptr;
   f.Create();
+  f.log->RemoveListener(&f.listener);
   constexpr int kThreads = 4;
   constexpr int kAppends = 500;
   std::vector<std::vector<int64_t>> offsets(kThreads);

@@ -67,6 +67,7 @@ gyre_cc_library(
         "//engine/purgatory:delayed_operation_purgatory",
         "//engine/storage/log:append_request",
         "//proto:produce",
+        "//tools/third_party:glog",
     ],
 )
 

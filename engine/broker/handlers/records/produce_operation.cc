@@ -6,6 +6,7 @@
 #include "engine/broker/controller/internal_topics.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "glog/logging.h"
 
 namespace gyre {
 
@@ -165,6 +166,7 @@ bool ProduceOperation::HasError() const {
 }
 
 void ProduceOperation::Answer() {
+  DCHECK_EQ(unfinished_appends_.load(std::memory_order_relaxed), 0);
   if (acks_ == kAcksNone) {
     // Closing is the only way to tell a client that expects no answer.
     if (!HasError()) return context_.ReplyNothing();
