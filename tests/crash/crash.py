@@ -180,7 +180,7 @@ class Load:
 def kill_under_load(runner, binary, directory, flags, rounds, seconds, seed):
     load = Load(seed)
     server = Gyred(binary, directory, flags)
-    with server:
+    with server, runner.dependent_cases():
         with wire.Connection(server.port) as connection:
             check_equal(connection.create_topic("load", PARTITIONS, 1, {"segment.bytes": "1048576"}), 0,
                         "CreateTopics")
@@ -357,7 +357,7 @@ def main():
             kill_under_load(runner, options.gyred, os.path.join(scratch, "load"), flags, options.rounds,
                             options.seconds, options.seed)
         except AssertionError as error:
-            runner.run("crash/kill_under_load", lambda: (_ for _ in ()).throw(error))
+            runner.broke(error)
         runner.run("crash/starts_again_after_every_kill", starts_again_after_every_kill, options.gyred,
                    os.path.join(scratch, "again"), flags)
         for name, damage, lost, clean in DAMAGES:

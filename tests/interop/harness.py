@@ -1,4 +1,5 @@
 """Starts and stops a gyred for a test, runs test functions, prints PASS or FAIL for each."""
+import contextlib
 import os
 import re
 import select
@@ -129,15 +130,40 @@ class Trickle:
     def __exit__(self, *_): self.close()
 
 
+def describe(error):
+    return "%s: %s" % (type(error).__name__, " ".join(str(error).split())[:800])
+
+
 class Runner:
-    """Runs named test functions one after another; a failure does not stop the next."""
+    """Runs named test functions one after another; a failure does not stop the next.
+
+    GYRE_CASE in the environment keeps only the case of exactly that name. `finish` names the failed
+    cases that can run so; after any other failure CI runs the whole script again.
+    """
 
     def __init__(self, label):
         self.label, self.passed, self.failed, self.skipped = label, 0, 0, 0
         self.only = None
+        self._case = os.environ.get("GYRE_CASE")
+        self._dependent = False
+        self._failed_independent = []
+
+    @contextlib.contextmanager
+    def dependent_cases(self):
+        """Marks cases that build on earlier ones or judge their effects: a pass alone would prove nothing."""
+        outer, self._dependent = self._dependent, True
+        try:
+            yield
+        finally:
+            self._dependent = outer
+
+    def broke(self, error):
+        """Counts a failure outside any case."""
+        self.failed += 1
+        print("FAIL (%s): broke outside a case: %s" % (self.label, describe(error)), flush=True)
 
     def run(self, name, function, *arguments):
-        if self.only and self.only not in name:
+        if (self.only and self.only not in name) or (self._case and self._case != name):
             return
         start = time.monotonic()
         try:
@@ -149,13 +175,17 @@ class Runner:
             line = "SKIP %s: %s" % (name, reason)
         except Exception as error:  # Whatever it is, it is this test's failure.
             self.failed += 1
-            line = "FAIL %s: %s: %s" % (name, type(error).__name__, " ".join(str(error).split())[:800])
+            line = "FAIL %s: %s" % (name, describe(error))
+            if not self._dependent:
+                self._failed_independent.append(name)
             if not isinstance(error, AssertionError):
                 traceback.print_exc(file=sys.stdout)
         print("%s (%.1f s)" % (line, time.monotonic() - start), flush=True)
 
     def finish(self):
         """Prints the summary; returns the exit code."""
+        for name in self._failed_independent:
+            print("to run alone: GYRE_CASE=" + name)
         print("%s: passed=%d failed=%d skipped=%d" %
               (self.label, self.passed, self.failed, self.skipped), flush=True)
         return 1 if self.failed or not self.passed else 0

@@ -83,21 +83,23 @@ def main():
         for test in standby.ALL:
             runner.run("standby/" + test.__name__, test, options.gyred, scratch)
         try:
-            admin_pages.run_all(runner, options.gyred, scratch, flags)
-            live_flags.run_all(runner, options.gyred, scratch, flags)
+            with runner.dependent_cases():
+                admin_pages.run_all(runner, options.gyred, scratch, flags)
+                live_flags.run_all(runner, options.gyred, scratch, flags)
             with Gyred(options.gyred, os.path.join(scratch, "data"), flags) as server:
                 run_clients(runner, server.port, scale, scratch)
-                run_restart(runner, server, scale, scratch)
-                bad_input.run_all(runner, server.port, server)
+                with runner.dependent_cases():
+                    run_restart(runner, server, scale, scratch)
+                    bad_input.run_all(runner, server.port, server)
 
-                def ends_well():
-                    check_equal(server.process.poll(), None, "exit code before it was asked to end")
-                    check_equal(server.stop(), 0, "exit code")
-                runner.run("clients/the_server_ends_with_zero_after_all_that", ends_well)
+                    def ends_well():
+                        check_equal(server.process.poll(), None, "exit code before it was asked to end")
+                        check_equal(server.stop(), 0, "exit code")
+                    runner.run("clients/the_server_ends_with_zero_after_all_that", ends_well)
                 if runner.failed:
                     print("---- end of gyred's stderr\n%s\n----" % server.stderr()[-4000:])
         except AssertionError as error:
-            runner.run("start", lambda: (_ for _ in ()).throw(error))
+            runner.broke(error)
         return runner.finish()
 
 

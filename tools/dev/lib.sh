@@ -6,6 +6,9 @@ GYRE_ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 cd "$GYRE_ROOT"
 export HOME=${HOME:-/root}
 PYTHON=/usr/bin/python3  # Debian's own: another python3 on PATH lacks Debian's modules.
+RUFF_VERSION=0.14.0
+export RUFF_HOME=$GYRE_ROOT/.tools/ruff-$RUFF_VERSION
+EXIT_BUILD_FAILED=70  # Tells CI that a script failed in its build, which gets no second run.
 
 say() { printf '\n==> %s\n' "$*"; }
 die() { printf '%s: %s\n' "$(basename "$0")" "$*" >&2; exit 1; }
@@ -35,6 +38,8 @@ bazel_run() {
 # bazel_test OPTIONS... PATTERNS...: keeps going after a failure and prints one line a target.
 bazel_test() { bazel_run test --keep_going --test_summary=short "$@" </dev/null; }
 
+bazel_query() { bazel query --noshow_progress "$1" </dev/null; }
+
 # existing_packages DIR...: those of the directories that hold a BUILD file, as bazel patterns.
 existing_packages() {
   local dir
@@ -47,5 +52,5 @@ existing_packages() {
 GYRE_CONFIG=${GYRE_CONFIG:-opt}
 
 # build TARGET...: a binary of it is then $(binary_of TARGET).
-build() { bazel_run build --config="$GYRE_CONFIG" "$@" </dev/null >&2; }
+build() { bazel_run build --config="$GYRE_CONFIG" "$@" </dev/null >&2 || exit $EXIT_BUILD_FAILED; }
 binary_of() { echo "$(bazel info --config="$GYRE_CONFIG" bazel-bin 2>/dev/null)/$(echo "${1#//}" | tr : /)"; }

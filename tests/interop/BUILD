@@ -1,0 +1,2 @@
+# The scripts here need real clients and run outside Bazel; see tools/dev/interop.
+exports_files(["harness.py"])
