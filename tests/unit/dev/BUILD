@@ -1,0 +1,19 @@
+# Tests of the scripts in tools/dev.
+
+[sh_test(
+    name = name,
+    size = "medium",
+    srcs = ["python.sh"],
+    args = ["$(location %s.py)" % name],
+    data = [name + ".py"] + data,
+) for name, data in {
+    "lint_test": [
+        "//:.clang-format",
+        "//:.clang-tidy",
+        "//tools/dev:linting",
+    ],
+    "stages_test": [
+        "//tests/interop:harness.py",
+        "//tools/dev:stages",
+    ],
+}.items()]

@@ -1,0 +1,15 @@
+# The scripts that tests/unit/dev runs.
+package(default_visibility = ["//tests/unit/dev:__pkg__"])
+
+filegroup(
+    name = "linting",
+    srcs = glob(["linting/*.py"]),
+)
+
+filegroup(
+    name = "stages",
+    srcs = [
+        "lib.sh",
+        "stages.sh",
+    ],
+)
