@@ -28,7 +28,11 @@ gyre_cc_library(
     deps = [
         ":api_versions",
         ":describe_cluster",
+        ":describe_quorum",
+        ":describe_topic_partitions",
+        ":elect_leaders",
         ":metadata",
+        ":reassignments",
         "//engine/broker/api:served_api",
     ],
 )
@@ -51,6 +55,7 @@ gyre_cc_library(
     srcs = ["metadata.cc"],
     hdrs = ["metadata.h"],
     deps = [
+        ":partition_answers",
         "//engine/broker/api:authorized_operations",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
@@ -59,8 +64,76 @@ gyre_cc_library(
         "//engine/broker/controller:metadata_controller",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:topic_name",
-        "//engine/broker/partitions:replica_manager",
         "//proto:metadata",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "describe_quorum",
+    srcs = ["describe_quorum.cc"],
+    hdrs = ["describe_quorum.h"],
+    deps = [
+        ":partition_answers",
+        "//engine/base:clock",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:topic_name",
+        "//proto:controller_api",
+    ],
+)
+
+gyre_cc_library(
+    name = "describe_topic_partitions",
+    srcs = ["describe_topic_partitions.cc"],
+    hdrs = ["describe_topic_partitions.h"],
+    deps = [
+        ":partition_answers",
+        "//engine/broker/api:authorized_operations",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:topic_name",
+        "//proto:admin_api",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "elect_leaders",
+    srcs = ["elect_leaders.cc"],
+    hdrs = ["elect_leaders.h"],
+    deps = [
+        ":partition_answers",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/metadata:metadata_cache",
+        "//proto:admin_api",
+    ],
+)
+
+gyre_cc_library(
+    name = "partition_answers",
+    hdrs = ["partition_answers.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/partitions:replica_manager",
+    ],
+)
+
+gyre_cc_library(
+    name = "reassignments",
+    srcs = ["reassignments.cc"],
+    hdrs = ["reassignments.h"],
+    deps = [
+        ":partition_answers",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/metadata:metadata_cache",
+        "//proto:admin_api",
     ],
 )

@@ -5,16 +5,25 @@
 #include "engine/broker/api/served_api.h"
 #include "engine/broker/handlers/cluster/api_versions.h"
 #include "engine/broker/handlers/cluster/describe_cluster.h"
+#include "engine/broker/handlers/cluster/describe_quorum.h"
+#include "engine/broker/handlers/cluster/describe_topic_partitions.h"
+#include "engine/broker/handlers/cluster/elect_leaders.h"
 #include "engine/broker/handlers/cluster/metadata.h"
+#include "engine/broker/handlers/cluster/reassignments.h"
 
 namespace gyre {
 
 inline constexpr ServedApi kClusterApis[] = {
     {ApiKey::kApiVersions, HandleApiVersions, 0, 0, 4, BrokerLane::kControl, Pipelining::kAlone,
      true},
-    {ApiKey::kMetadata, HandleMetadata, 0, 0, 12, BrokerLane::kControl},
-    {ApiKey::kDescribeCluster, HandleDescribeCluster, 0, 0, 1, BrokerLane::kControl,
+    {ApiKey::kMetadata, HandleMetadata, 0, 0, 13, BrokerLane::kControl},
+    {ApiKey::kDescribeCluster, HandleDescribeCluster, 0, 0, 2, BrokerLane::kControl,
      Pipelining::kAlone, true},
+    {ApiKey::kDescribeTopicPartitions, HandleDescribeTopicPartitions, 0, 0, 0},
+    {ApiKey::kDescribeQuorum, HandleDescribeQuorum, 0, 0, 2},
+    {ApiKey::kElectLeaders, HandleElectLeaders, 0, 0, 2},
+    {ApiKey::kAlterPartitionReassignments, HandleAlterPartitionReassignments, 0, 0, 1},
+    {ApiKey::kListPartitionReassignments, HandleListPartitionReassignments, 0, 0, 0},
 };
 
 }  // namespace gyre

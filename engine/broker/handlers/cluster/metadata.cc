@@ -11,9 +11,9 @@
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/internal_topics.h"
 #include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/handlers/cluster/partition_answers.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
-#include "engine/broker/partitions/replica_manager.h"
 #include "proto/metadata.h"
 
 namespace gyre {
@@ -96,18 +96,9 @@ class Builder {
   }
 
   void AddPartition(const TopicImage& topic, int32_t index, MetadataResponse::Topic& result) {
-    const PartitionImage& partition = topic.partitions[static_cast<size_t>(index)];
-    if (partition.replicas.empty()) return;  // a gap: no such partition
+    if (PartitionOf(&topic, index) == nullptr) return;
     auto& out = result.partitions.emplace_back();
-    out.partition_index = index;
-    out.leader_id = partition.leader;
-    out.leader_epoch = partition.leader_epoch;
-    out.replica_nodes = partition.replicas;
-    out.isr_nodes = partition.isr;
-    if (services_.replicas.IsOffline(topic.name, index)) {
-      out.leader_id = kNoLeader;
-      out.offline_replicas.push_back(services_.config.node_id);
-    }
+    DescribePartition(services_, topic, index, out);
     if (out.leader_id == kNoLeader) out.error_code = ErrorCode::kLeaderNotAvailable;
   }
 

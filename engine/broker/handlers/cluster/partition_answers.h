@@ -1,0 +1,58 @@
+// The parts that several answers about partitions have in common.
+//
+// Threads: any.
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_PARTITION_ANSWERS_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_PARTITION_ANSWERS_H_
+
+#include <cstddef>
+#include <cstdint>
+
+#include "engine/broker/api/broker_services.h"
+#include "engine/broker/config/broker_config.h"
+#include "engine/broker/metadata/metadata_image.h"
+#include "engine/broker/partitions/replica_manager.h"
+
+namespace gyre {
+
+inline constexpr char kUnknownPartitionMessage[] =
+    "This server does not host this topic-partition.";
+inline constexpr char kTooManyPartitionsMessage[] =
+    "The request names more than 100000 partitions; split it into smaller requests.";
+
+// A result with a message is many times larger than the partition's number in the request, so the
+// limit on a request's size does not bound the response well enough.
+template <typename Topics>
+bool NamesTooManyPartitions(const Topics& topics) {
+  constexpr size_t kMaxPartitions = 100'000;
+  size_t count = 0;
+  for (const auto& topic : topics) count += topic.partitions.size();
+  return count > kMaxPartitions;
+}
+
+// Null when `topic` is null or has no such partition.
+inline const PartitionImage* PartitionOf(const TopicImage* topic, int32_t index) {
+  if (topic == nullptr || static_cast<size_t>(index) >= topic->partitions.size()) return nullptr;
+  const PartitionImage& partition = topic->partitions[static_cast<size_t>(index)];
+  return partition.replicas.empty() ? nullptr : &partition;
+}
+
+// Fills a partition of a Metadata or DescribeTopicPartitions response. Precondition: the partition
+// exists.
+template <typename Answer>
+void DescribePartition(const BrokerServices& services, const TopicImage& topic, int32_t index,
+                       Answer& answer) {
+  const PartitionImage& partition = topic.partitions[static_cast<size_t>(index)];
+  answer.partition_index = index;
+  answer.leader_id = partition.leader;
+  answer.leader_epoch = partition.leader_epoch;
+  answer.replica_nodes = partition.replicas;
+  answer.isr_nodes = partition.isr;
+  if (services.replicas.IsOffline(topic.name, index)) {
+    answer.leader_id = kNoLeader;
+    answer.offline_replicas.push_back(services.config.node_id);
+  }
+}
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_PARTITION_ANSWERS_H_
