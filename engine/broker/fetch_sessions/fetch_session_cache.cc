@@ -1,0 +1,164 @@
+#include "engine/broker/fetch_sessions/fetch_session_cache.h"
+
+#include <iterator>
+
+#include "engine/broker/fetch_sessions/fetch_session.h"
+#include "proto/fetch.h"
+
+namespace gyre {
+namespace {
+
+// Both epochs mark a full fetch and close the session that the request names.
+constexpr int32_t kNewSessionEpoch = 0;
+constexpr int32_t kNoSessionEpoch = -1;
+
+constexpr int32_t NextEpoch(int32_t epoch) { return epoch == INT32_MAX ? 1 : epoch + 1; }
+static_assert(NextEpoch(1) == 2 && NextEpoch(INT32_MAX) == 1);
+
+}  // namespace
+
+FetchSessionCache::FetchSessionCache(int32_t max_sessions, int64_t max_bytes, const Clock& clock,
+                                     uint64_t seed)
+    : max_sessions_(max_sessions), max_bytes_(max_bytes), clock_(clock), random_(seed) {}
+
+FetchSessionCache::~FetchSessionCache() {
+  for (auto& [id, slot] : slots_) slot.Unlink();
+}
+
+ErrorCode FetchSessionCache::Begin(proto::FetchRequest& request, bool uses_topic_ids,
+                                   std::unique_ptr<FetchSession>& session) {
+  if (request.session_epoch == kNoSessionEpoch) {
+    Close(request.session_id);
+    return ErrorCode::kNone;
+  }
+  // A session copies the topic's name for each partition, which may far exceed the request.
+  const bool can_fit = max_sessions_ > 0 && FetchSession::BytesAddedBy(request) <= max_bytes_;
+  if (request.session_epoch == kNewSessionEpoch) {
+    Close(request.session_id);
+    if (!can_fit) return ErrorCode::kNone;
+    session = std::make_unique<FetchSession>(uses_topic_ids);
+  } else {
+    if (!can_fit) Close(request.session_id);
+    const ErrorCode error = Borrow(request, uses_topic_ids, session);
+    if (error != ErrorCode::kNone) return error;
+  }
+  session->Expand(request);
+  return ErrorCode::kNone;
+}
+
+void FetchSessionCache::Finish(std::unique_ptr<FetchSession> session,
+                               proto::FetchResponse& response) {
+  session->Trim(response);
+  const Size size = {session->partition_count(), session->size_bytes()};
+  MutexLock lock(mutex_);
+  const int64_t now_ms = clock_.NowMs();
+  Slot* const slot =
+      session->id() == kNoFetchSession ? Admit(size, now_ms) : Readmit(session->id(), size);
+  response.session_id = slot == nullptr ? kNoFetchSession : slot->id;
+  if (slot == nullptr) return;
+  session->set_id(slot->id);
+  slot->session = std::move(session);
+  Resize(*slot, size);
+  Touch(*slot, now_ms);
+}
+
+void FetchSessionCache::Close(int32_t id) {
+  if (id == kNoFetchSession) return;
+  MutexLock lock(mutex_);
+  if (Slot* const slot = Find(id)) Remove(*slot);
+}
+
+ErrorCode FetchSessionCache::Borrow(const proto::FetchRequest& request, bool uses_topic_ids,
+                                    std::unique_ptr<FetchSession>& session) {
+  MutexLock lock(mutex_);
+  Slot* const slot = Find(request.session_id);
+  if (slot == nullptr) return ErrorCode::kFetchSessionIdNotFound;
+  // A client moves to the next epoch when it has the answer, so no epoch is valid before that.
+  if (slot->session == nullptr || slot->next_epoch != request.session_epoch) {
+    return ErrorCode::kInvalidFetchSessionEpoch;
+  }
+  if (slot->session->uses_topic_ids() != uses_topic_ids)
+    return ErrorCode::kFetchSessionTopicIdError;
+  slot->next_epoch = NextEpoch(slot->next_epoch);
+  Touch(*slot, clock_.NowMs());
+  session = std::move(slot->session);
+  return ErrorCode::kNone;
+}
+
+FetchSessionCache::Slot* FetchSessionCache::Admit(Size size, int64_t now_ms) {
+  if (size.bytes > max_bytes_) return nullptr;
+  while (std::ssize(slots_) >= max_sessions_ || total_.bytes + size.bytes > max_bytes_) {
+    Slot* const victim = ChooseVictim(size, now_ms);
+    if (victim == nullptr) return nullptr;
+    Remove(*victim);
+    ++eviction_count_;
+  }
+  int32_t id = kNoFetchSession;
+  while (id == kNoFetchSession || slots_.contains(id))
+    id = static_cast<int32_t>(random_.Below(INT32_MAX));
+  Slot& slot = slots_[id];
+  slot.id = id;
+  slot.created_ms = now_ms;
+  return &slot;
+}
+
+FetchSessionCache::Slot* FetchSessionCache::Readmit(int32_t id, Size size) {
+  Slot* const slot = Find(id);
+  // The session may have been closed or evicted while it was borrowed.
+  if (slot == nullptr || slot->session != nullptr) return nullptr;
+  const bool fits = total_.bytes - slot->size.bytes + size.bytes <= max_bytes_;
+  if (fits && size.partitions > 0) return slot;
+  if (!fits) ++eviction_count_;
+  Remove(*slot);
+  return nullptr;
+}
+
+FetchSessionCache::Slot* FetchSessionCache::ChooseVictim(Size size, int64_t now_ms) {
+  Slot* const idlest = by_use_.front();
+  if (idlest != nullptr && now_ms - idlest->used_ms > kEvictionAgeMs) return idlest;
+  if (old_by_size_.empty()) return nullptr;
+  const auto [partitions, id] = *old_by_size_.begin();
+  return partitions < size.partitions ? Find(id) : nullptr;
+}
+
+FetchSessionCache::Slot* FetchSessionCache::Find(int32_t id) {
+  const auto found = slots_.find(id);
+  return found == slots_.end() ? nullptr : &found->second;
+}
+
+void FetchSessionCache::Touch(Slot& slot, int64_t now_ms) {
+  slot.used_ms = now_ms;
+  slot.Unlink();
+  by_use_.PushBack(&slot);
+  if (now_ms - slot.created_ms > kEvictionAgeMs)
+    old_by_size_.insert({slot.size.partitions, slot.id});
+}
+
+void FetchSessionCache::Resize(Slot& slot, Size size) {
+  if (size.partitions != slot.size.partitions) old_by_size_.erase({slot.size.partitions, slot.id});
+  total_.partitions += size.partitions - slot.size.partitions;
+  total_.bytes += size.bytes - slot.size.bytes;
+  slot.size = size;
+}
+
+void FetchSessionCache::Remove(Slot& slot) {
+  old_by_size_.erase({slot.size.partitions, slot.id});
+  Resize(slot, {});
+  slot.Unlink();
+  slots_.erase(slots_.find(slot.id));
+}
+
+void FetchSessionCache::Collect(MetricSink& sink) {
+  MutexLock lock(mutex_);
+  sink.Gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions",
+             "Fetch sessions in the cache.", "", static_cast<double>(slots_.size()));
+  sink.Gauge("kafka_server_fetchsessioncache_numincrementalfetchpartitionscached",
+             "Partitions of all fetch sessions.", "", static_cast<double>(total_.partitions));
+  sink.Counter("kafka_server_fetchsessioncache_incrementalfetchsessionevictions_total",
+               "Fetch sessions that were ended because the cache was full.", "",
+               static_cast<double>(eviction_count_));
+  sink.Gauge("gyre_fetch_session_cache_bytes", "Memory of the partitions of all fetch sessions.",
+             "", static_cast<double>(total_.bytes));
+}
+
+}  // namespace gyre

@@ -1,0 +1,99 @@
+// The broker's fetch sessions, bounded in number and in bytes (decision 0018). A request borrows
+// its session from Begin to Finish, so no work on partitions happens under the cache's lock.
+//
+// A full cache evicts by Kafka's rules for consumers: first a session that has been idle for over
+// two minutes, else the smallest session that is over two minutes old and has fewer partitions than
+// the newcomer. A client that gets no session continues with full fetches.
+//
+// Threads: any. A fetch without a session takes no lock.
+// Owns: the sessions that no request has borrowed.  Borrows: the clock.
+#ifndef GYRE_ENGINE_BROKER_FETCH_SESSIONS_FETCH_SESSION_CACHE_H_
+#define GYRE_ENGINE_BROKER_FETCH_SESSIONS_FETCH_SESSION_CACHE_H_
+
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/container/node_hash_map.h"
+#include "engine/base/clock.h"
+#include "engine/base/intrusive_list.h"
+#include "engine/base/random.h"
+#include "engine/concurrent/mutex.h"
+#include "engine/metrics/exposition.h"
+#include "proto/wire/error_code.h"
+
+namespace gyre {
+
+namespace proto {
+struct FetchRequest;
+struct FetchResponse;
+}  // namespace proto
+
+class FetchSession;
+
+class FetchSessionCache final : public MetricCollector {
+ public:
+  static constexpr int64_t kEvictionAgeMs = 120'000;
+
+  // `seed` makes the session ids.
+  FetchSessionCache(int32_t max_sessions, int64_t max_bytes, const Clock& clock, uint64_t seed);
+  ~FetchSessionCache();
+
+  // Acts on the session id and epoch of `request`, which afterwards names every partition to read.
+  // Sets `session` if the fetch has one. An error is the whole response's.
+  ErrorCode Begin(proto::FetchRequest& request, bool uses_topic_ids,
+                  std::unique_ptr<FetchSession>& session) ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // Takes the session of Begin back, trims `response` and sets its session id. The id is 0 if the
+  // session has ended or found no room. Precondition: `response` does not point into the session.
+  void Finish(std::unique_ptr<FetchSession> session, proto::FetchResponse& response)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+
+  void Collect(MetricSink& sink) override;
+
+ private:
+  struct Size {
+    int64_t partitions = 0;
+    int64_t bytes = 0;
+  };
+  struct Slot : IntrusiveListNode<> {
+    int32_t id = 0;
+    int32_t next_epoch = 1;
+    int64_t created_ms = 0;
+    int64_t used_ms = 0;
+    Size size;
+    std::unique_ptr<FetchSession> session;  // null while borrowed
+  };
+
+  void Close(int32_t id) ABSL_LOCKS_EXCLUDED(mutex_);
+  ErrorCode Borrow(const proto::FetchRequest& request, bool uses_topic_ids,
+                   std::unique_ptr<FetchSession>& session) ABSL_LOCKS_EXCLUDED(mutex_);
+  // These two return the slot for a session of `size`, or null if the session is not kept.
+  Slot* Admit(Size size, int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Slot* Readmit(int32_t id, Size size) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Null when no session has to give way to a newcomer of `size`.
+  Slot* ChooseVictim(Size size, int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Slot* Find(int32_t id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Touch(Slot& slot, int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Resize(Slot& slot, Size size) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Remove(Slot& slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  const int32_t max_sessions_;
+  const int64_t max_bytes_;
+  const Clock& clock_;
+
+  Mutex mutex_;
+  Random random_ ABSL_GUARDED_BY(mutex_);
+  absl::node_hash_map<int32_t, Slot> slots_ ABSL_GUARDED_BY(mutex_);
+  IntrusiveList<Slot> by_use_ ABSL_GUARDED_BY(mutex_);  // the longest idle first
+  // Partition count and id of each session that was older than kEvictionAgeMs at its last use.
+  std::set<std::pair<int64_t, int32_t>> old_by_size_ ABSL_GUARDED_BY(mutex_);
+  Size total_ ABSL_GUARDED_BY(mutex_);
+  int64_t eviction_count_ ABSL_GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_FETCH_SESSIONS_FETCH_SESSION_CACHE_H_
