@@ -22,6 +22,7 @@ gyre_cc_library(
         "//engine/broker/config:log_settings",
         "//engine/broker/controller:metadata_store",
         "//engine/broker/controller:topic_planner",
+        "//engine/broker/fetch_sessions:fetch_session_cache",
         "//engine/broker/handlers:apis",
         "//engine/broker/handlers:served_apis",
         "//engine/broker/metadata:metadata_cache",

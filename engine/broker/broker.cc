@@ -37,6 +37,8 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
       directory_(std::move(directory)),
       produce_purgatory_(*options.clock, *options.timer, *options.lane),
       fetch_purgatory_(*options.clock, *options.timer, *options.lane),
+      fetch_sessions_(config_.fetch_session_cache_slots, config_.fetch_session_cache_bytes,
+                      *options.clock, ~options.seed),
       replicas_(config_, produce_purgatory_, fetch_purgatory_),
       services_{ServedApis(), config_, *options.clock, metadata_, replicas_, counts_, nullptr},
       request_handler_(services_, *options.response_allocator) {
@@ -52,12 +54,14 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
   store.directory_id = directory_->directory_id();
   store.unclean_start = !directory_->was_clean_stop();
   metadata_store_ = std::make_unique<MetadataStore>(store);
+  services_.fetch_sessions = &fetch_sessions_;
   services_.controller = metadata_store_.get();
 }
 
 Broker::~Broker() {
   if (metrics_ == nullptr) return;
   metrics_->RemoveCallbackGauges(this);
+  metrics_->RemoveCollector(&fetch_sessions_);
   metrics_->RemoveCollector(collector_.get());
 }
 
@@ -151,6 +155,7 @@ void Broker::AddMetrics(MetricRegistry& metrics) {
   counts_.Register(metrics);
   collector_ = std::make_unique<BrokerCollector>(config_, *directory_, metadata_, *metadata_store_,
                                                  replicas_);
+  metrics.AddCollector(&fetch_sessions_);
   metrics.AddCollector(collector_.get());
   const auto add = [&](absl::string_view name, absl::string_view help,
                        MetricRegistry::ReadGauge read) {

@@ -24,6 +24,7 @@
 #include "engine/broker/api/request_context.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/metadata_store.h"
+#include "engine/broker/fetch_sessions/fetch_session_cache.h"
 #include "engine/broker/handlers/apis.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/metadata_image.h"
@@ -121,6 +122,7 @@ class Broker {
   std::unique_ptr<DataDirectory> directory_;
   DelayedOperationPurgatory produce_purgatory_;
   DelayedOperationPurgatory fetch_purgatory_;
+  FetchSessionCache fetch_sessions_;
   MetadataCache metadata_;
   ReplicaManager replicas_;
   std::unique_ptr<MetadataStore> metadata_store_;

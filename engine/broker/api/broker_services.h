@@ -10,6 +10,7 @@
 namespace gyre {
 
 class Clock;
+class FetchSessionCache;
 class MetadataCache;
 class MetadataController;
 class ReplicaManager;
@@ -23,7 +24,8 @@ struct BrokerServices {
   MetadataCache& metadata;
   ReplicaManager& replicas;
   BrokerMetrics& metrics;
-  MetadataController* controller;  // never null while requests are served
+  MetadataController* controller;               // never null while requests are served
+  FetchSessionCache* fetch_sessions = nullptr;  // never null while requests are served
 };
 
 }  // namespace gyre

@@ -27,6 +27,8 @@ struct BrokerConfig {
   // The most bytes of records in one Fetch response (Kafka's fetch.max.bytes).
   // The first batch may exceed the limit.
   int32_t fetch_max_bytes = 57671680;
+  int32_t fetch_session_cache_slots = 1000;
+  int32_t fetch_session_cache_bytes = 32 << 20;
   TopicConfigDefaults topic_defaults;
   InternalTopicConfig offsets_topic;
   InternalTopicConfig transactions_topic;

@@ -71,6 +71,13 @@ std::vector<Setting> StorageFlags() {
           .AtLeast(0)
           .Text("The default for a topic's max.message.bytes: the largest batch that a producer "
                 "may send."),
+      IntSetting("max_incremental_fetch_session_cache_slots", broker.fetch_session_cache_slots)
+          .Between(0, 1'000'000)
+          .Text("The most fetch sessions that the broker keeps; 0 turns sessions off. A consumer "
+                "without a session names all its partitions in every fetch."),
+      IntSetting("fetch_session_cache_bytes", broker.fetch_session_cache_bytes)
+          .Between(1024, kGiB)
+          .Text("The most memory for the partitions of all fetch sessions."),
       IntSetting("fetch_max_bytes", broker.fetch_max_bytes)
           .Between(1024, kGiB)
           .Text("The most bytes of records in one fetch response. The first batch may exceed the "
