@@ -66,11 +66,6 @@ bool IsRead(const HttpRequest& request) {
   return request.method == "GET" || request.method == "HEAD";
 }
 
-bool IsLoopback(absl::string_view peer) {
-  return absl::StartsWith(peer, "127.") || absl::StartsWith(peer, "[::1]:") ||
-         absl::StartsWith(peer, "[::ffff:127.");
-}
-
 int HttpStatusOf(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kInvalidArgument:
@@ -155,6 +150,11 @@ std::string ReadFlagWrite(const HttpRequest& request, std::string* name, std::st
 }
 
 }  // namespace
+
+bool IsLoopbackPeer(absl::string_view peer) {
+  return absl::StartsWith(peer, "127.") || absl::StartsWith(peer, "[::1]:") ||
+         absl::StartsWith(peer, "[::ffff:127.");
+}
 
 bool ParseAdminWrites(absl::string_view text, AdminWrites* out) {
   if (text == "loopback") {
@@ -248,7 +248,7 @@ HttpResponse AdminHandler::SetFlag(const HttpRequest& request, absl::string_view
   if (writes_ == AdminWrites::kNone) {
     return ErrorText(403, "flags cannot be set over HTTP (--admin_writes=none)");
   }
-  if (writes_ == AdminWrites::kLoopback && !IsLoopback(peer)) {
+  if (writes_ == AdminWrites::kLoopback && !IsLoopbackPeer(peer)) {
     return ErrorText(403, "flags are set from this host only (--admin_writes=any allows more)");
   }
   if (!request.Header("origin").empty()) {

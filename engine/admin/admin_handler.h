@@ -30,6 +30,8 @@ namespace gyre {
 enum class AdminWrites : uint8_t { kLoopback, kAny, kNone };
 // "loopback", "any" or "none"; false for anything else.
 bool ParseAdminWrites(absl::string_view text, AdminWrites* out);
+// Whether kLoopback admits `peer`, which is the text of a PeerAddress.
+bool IsLoopbackPeer(absl::string_view peer);
 
 class AdminHandler final : public RequestHandler {
  public:

@@ -151,10 +151,14 @@ const ConnectionOptions& SocketServer::connection_options() const {
   return state_->connection_options;
 }
 
+absl::Status SocketServer::CheckConnectionOptions(const ConnectionOptions& options) const {
+  GYRE_RETURN_IF_ERROR(CheckLiveOptions(state_->options, options));
+  return state_->CheckRequestFits(options.socket_request_max_bytes);
+}
+
 absl::Status SocketServer::SetConnectionOptions(const ConnectionOptions& options) {
   State& state = *state_;
-  GYRE_RETURN_IF_ERROR(CheckLiveOptions(state.options, options));
-  GYRE_RETURN_IF_ERROR(state.CheckRequestFits(options.socket_request_max_bytes));
+  GYRE_RETURN_IF_ERROR(CheckConnectionOptions(options));
   state.connection_options = state.WithinLimits(options);
   state.response_buffers.SetHeapLimit(state.connection_options.response_budget_bytes);
   state.frame_decoder.set_max_payload_bytes(options.socket_request_max_bytes);

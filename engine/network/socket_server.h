@@ -117,6 +117,8 @@ class SocketServer {
   int64_t connection_count() const;
   // Its setters change the limits of connections at run time.
   ConnectionQuotas& connection_quotas();
+  // The error that SetConnectionOptions would return for `options`. Any thread, after Open.
+  absl::Status CheckConnectionOptions(const ConnectionOptions& options) const;
 
   // --- while it serves: from any one thread at a time ------------------------------
   const ConnectionOptions& connection_options() const;

@@ -43,7 +43,8 @@ class ReplicaManager : public LogListener {
   // Must be the first call.
   void SetLogManager(LogManager* logs) { logs_ = logs; }
 
-  // Values for topics that have none of their own. Before the first Apply.
+  // Values for topics that have none of their own. A topic takes the values at its next Apply.
+  // Must not run at the same time as Apply.
   void SetTopicDefaults(TopicConfigDefaults defaults) { topic_defaults_ = std::move(defaults); }
 
   // Null when this broker has no such partition.

@@ -37,6 +37,11 @@ gyre_cc_library(
     name = "resize_rule",
     srcs = ["resize_rule.cc"],
     hdrs = ["resize_rule.h"],
+    visibility = [
+        "//engine/network:__subpackages__",
+        "//tests:__subpackages__",
+        "//tools/gyred:__subpackages__",
+    ],
     deps = ["//tools/third_party:absl"],
 )
 
