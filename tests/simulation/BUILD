@@ -113,6 +113,7 @@ gyre_cc_library(
     name = "sim_seeds",
     testonly = True,
     hdrs = ["sim_seeds.h"],
+    visibility = ["//tests:__subpackages__"],
     deps = [
         "//tools/third_party:absl",
         "//tools/third_party:glog",

@@ -19,6 +19,7 @@ constexpr int32_t OperationBits(std::initializer_list<int> operations) {
 }
 
 inline constexpr int32_t kAllTopicOperations = OperationBits({3, 4, 5, 6, 7, 8, 10, 11});
+inline constexpr int32_t kAllGroupOperations = OperationBits({3, 6, 8, 10, 11});
 inline constexpr int32_t kAllClusterOperations = OperationBits({5, 7, 8, 9, 10, 11, 12});
 
 }  // namespace gyre

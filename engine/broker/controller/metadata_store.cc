@@ -83,6 +83,7 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
     if (settled) {
       options_.replicas->Apply(removed, changed);
       options_.cache->Publish(image);
+      if (options_.on_published) options_.on_published(!removed.empty());
     }
     done(settled);
   };

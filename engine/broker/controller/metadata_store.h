@@ -12,6 +12,7 @@
 #define GYRE_ENGINE_BROKER_CONTROLLER_METADATA_STORE_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -50,6 +51,8 @@ struct MetadataStoreOptions {
   // Partitions get a new leader epoch: records that were acknowledged under the
   // old one may be gone.
   bool unclean_start = false;
+  // Runs after each new image is published, before the caller hears of its change. May be empty.
+  std::function<void(bool topics_were_removed)> on_published;
 };
 
 class MetadataStore : public MetadataController {

@@ -115,6 +115,9 @@ void ForEachErrorCode(const Message& message, const Visitor& visit) {
   if constexpr (requires { message.groups.begin(); }) each(message.groups);
   if constexpr (requires { message.members.begin(); }) each(message.members);
   if constexpr (requires { message.results.begin(); }) each(message.results);
+  if constexpr (requires { message.groups.begin(); }) each(message.groups);
+  if constexpr (requires { message.members.begin(); }) each(message.members);
+  if constexpr (requires { message.results.begin(); }) each(message.results);
   if constexpr (requires { message.replica_election_results.begin(); })
     each(message.replica_election_results);
   if constexpr (requires { message.partition_result.begin(); }) each(message.partition_result);

@@ -33,6 +33,8 @@ namespace gyre {
 class Exchange {
  public:
   bool answered() const { return request_.ready; }
+  // Precondition: not answered.
+  bool holds_frame() const { return !request_.frame().empty(); }
   ResponseKind kind() { return request_.response_kind(); }
   const char* close_reason() const { return request_.close_reason(); }
   // The response's bytes, files read in.
