@@ -38,7 +38,8 @@ LogManager::LogManager(DataDirectory& directory, const LogManagerOptions& option
     : directory_(directory),
       options_(options),
       flusher_(*options.file_io, options.flush_mode),
-      always_durable_flusher_(*options.file_io, FlushMode::kGroup) {}
+      always_durable_flusher_(*options.file_io, FlushMode::kGroup),
+      producer_budget_(std::make_shared<ProducerBudget>(options.producer_limits.max_states)) {}
 
 LogManager::~LogManager() = default;
 
@@ -60,6 +61,7 @@ PartitionLogOptions LogManager::MakeLogOptions(const LogConfig& config) {
   options.flusher = &flusher_;
   options.lane = options_.lane;
   options.config = config;
+  options.producer_budget = producer_budget_;
   return options;
 }
 
@@ -292,6 +294,10 @@ absl::Status LogManager::SetAside(const TopicPartition& topic_partition) {
 
 void LogManager::RequestFlushAll() {
   for (const LogRef& log : All()) flusher_.RequestFlush(*log, log->log_end_offset());
+}
+
+void LogManager::ExpireProducers() {
+  for (const LogRef& log : All()) log->ExpireProducers(options_.producer_limits.expiration_ms);
 }
 
 absl::Status LogManager::WriteCheckpoints() {

@@ -28,6 +28,7 @@
 #include "engine/storage/log/flusher.h"
 #include "engine/storage/log/log_config.h"
 #include "engine/storage/log/partition_log.h"
+#include "engine/storage/producers/producer_budget.h"
 
 namespace gyre {
 
@@ -36,6 +37,7 @@ using LogRef = std::shared_ptr<PartitionLog>;
 
 struct LogManagerOptions {
   LogConfig default_config;
+  ProducerLimits producer_limits;
   FlushMode flush_mode = FlushMode::kGroup;
   FileIo* file_io = nullptr;         // required: carries out the syncs
   const Clock* clock = nullptr;      // required
@@ -76,6 +78,8 @@ class LogManager {
 
   // The broker calls this periodically in FlushMode::kInterval.
   void RequestFlushAll();
+  // Forgets the idempotent producers that have expired. The broker calls this periodically.
+  void ExpireProducers();
   // Writes the recovery-point and log-start checkpoints: now and then, so that
   // less is scanned after a crash.
   absl::Status WriteCheckpoints();
@@ -109,6 +113,7 @@ class LogManager {
   const LogManagerOptions options_;
   Flusher flusher_;
   Flusher always_durable_flusher_;
+  const std::shared_ptr<ProducerBudget> producer_budget_;
   int recovered_log_count_ = 0;
   // Held over the checkpoint files' I/O; before mutex_.
   Mutex checkpoint_mutex_;

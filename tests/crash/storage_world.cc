@@ -95,6 +95,18 @@ void StorageWorld::StepAppend(const TopicPartition& partition) {
   append->value = absl::StrCat("value-", next_value_++, "-");
   BatchOptions batch_options;
   batch_options.codec = static_cast<Codec>(random_.Below(5));
+  // Partition 1 stays without idempotent producers, and so without snapshots.
+  std::vector<SentBatch>* sent = nullptr;
+  if (partition.partition == 0 && !random_.OneIn(3)) {
+    batch_options.producer_id = random_.Between(0, 1);
+    batch_options.producer_epoch = 0;
+    batch_options.base_sequence = 0;
+    sent = &promised_[partition].sent[batch_options.producer_id];
+    if (!sent->empty()) {
+      const RecordBatchView last(sent->back().records);
+      batch_options.base_sequence = last.base_sequence() + last.record_count();
+    }
+  }
   BatchBuilder builder(batch_options);
   const int64_t count = random_.Between(1, 4);
   for (int64_t i = 0; i < count; ++i) {
@@ -107,9 +119,17 @@ void StorageWorld::StepAppend(const TopicPartition& partition) {
   append->request.on_done = [](AppendRequest* request) {
     static_cast<PendingAppend*>(request->context)->done = true;
   };
+  const int64_t end_offset = log->log_end_offset();
   log->Append(&append->request);
   if (!append->done) Violate(partition, "an append to an idle queue was not answered");
-  if (append->request.error == ErrorCode::kNone) pending_[partition].push_back(std::move(append));
+  if (append->request.error == ErrorCode::kOutOfOrderSequenceNumber) {
+    Violate(partition, append->request.message);
+  }
+  if (append->request.error != ErrorCode::kNone) return;
+  if (append->request.base_offset != end_offset)
+    Violate(partition, "a new batch passed for a retry");
+  if (sent != nullptr) sent->push_back({append->records, end_offset});
+  pending_[partition].push_back(std::move(append));
 }
 
 void StorageWorld::StepCreateOrDelete() {
@@ -168,6 +188,7 @@ void StorageWorld::Check() {
     promised.is_gone = false;
     promised.topic_id = log->topic_id();
     CheckLog(*log, promised);
+    CheckRetries(*log, promised);
   }
 }
 
@@ -221,6 +242,23 @@ void StorageWorld::CheckLog(PartitionLog& log, Promised& promised) {
   promised.records.clear();
   for (const auto& [at, value] : found) {
     promised.records[at] = value.substr(0, value.find(':') + 1);
+  }
+}
+
+void StorageWorld::CheckRetries(PartitionLog& log, Promised& promised) {
+  for (auto& [id, sent] : promised.sent) {
+    while (!sent.empty() && sent.back().base_offset >= log.log_end_offset()) sent.pop_back();
+    for (size_t i = sent.size() > 5 ? sent.size() - 5 : 0; i < sent.size(); ++i) {
+      AppendRequest retry;
+      retry.records = sent[i].records;
+      retry.on_done = [](AppendRequest*) {};
+      log.Append(&retry);
+      ++retry_count_;
+      if (retry.base_offset == sent[i].base_offset) continue;
+      Violate(log.topic_partition(),
+              absl::StrCat("the retry of offset ", sent[i].base_offset, " got offset ",
+                           retry.base_offset, " ", retry.message));
+    }
   }
 }
 

@@ -56,6 +56,7 @@ class StorageWorld {
 
   const std::vector<std::string>& violations() const { return violations_; }
   int64_t acknowledged_count() const { return acknowledged_count_; }
+  int64_t retry_count() const { return retry_count_; }
 
  private:
   struct PendingAppend {
@@ -64,17 +65,25 @@ class StorageWorld {
     std::string value;
     bool done = false;
   };
+  // A batch that the log has accepted from an idempotent producer.
+  struct SentBatch {
+    std::string records;
+    int64_t base_offset = 0;
+  };
   struct Promised {
     bool exists = false;   // Create was answered
     bool is_gone = false;  // Delete was answered
     Uuid topic_id;
-    std::map<int64_t, std::string> records;  // offset -> value
+    std::map<int64_t, std::string> records;          // offset -> value
+    std::map<int64_t, std::vector<SentBatch>> sent;  // by producer id, oldest first
   };
 
   void StepAppend(const TopicPartition& partition);
   void StepCreateOrDelete();
   void CollectAcknowledgements();
   void CheckLog(PartitionLog& log, Promised& promised);
+  // Every producer retries its last five batches that the log has kept.
+  void CheckRetries(PartitionLog& log, Promised& promised);
   void Violate(const TopicPartition& partition, const std::string& what);
 
   FaultInjectingFileSystem disk_;
@@ -91,6 +100,7 @@ class StorageWorld {
   uint64_t next_value_ = 0;
   uint64_t next_topic_id_ = 1;
   int64_t acknowledged_count_ = 0;
+  int64_t retry_count_ = 0;
   std::vector<std::string> violations_;
 };
 

@@ -115,3 +115,31 @@ gyre_cc_test(
     srcs = ["record_replay_test.cc"],
     deps = [":record_check"],
 )
+
+gyre_cc_library(
+    name = "snapshot_check",
+    testonly = True,
+    srcs = ["snapshot_check.cc"],
+    hdrs = ["snapshot_check.h"],
+    deps = [
+        "//engine/base:crc32c",
+        "//engine/base:endian",
+        "//engine/storage/producers:snapshot_format",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_fuzz(
+    name = "snapshot_fuzz",
+    srcs = ["snapshot_fuzz.cc"],
+    deps = [":snapshot_check"],
+)
+
+gyre_cc_test(
+    name = "snapshot_replay_test",
+    deps = [
+        ":snapshot_check",
+        "//engine/base:random",
+    ],
+)

@@ -42,11 +42,13 @@ struct AppendRequest {
   std::vector<RecordError> record_errors;  // with kInvalidRecord
   int64_t base_offset = -1;
   int64_t last_offset = -1;
-  int64_t log_append_time_ms = -1;  // -1 unless the topic uses LogAppendTime
+  // -1 unless the topic uses LogAppendTime. A retry gets the original's timestamp, as in Kafka.
+  int64_t log_append_time_ms = -1;
   int64_t log_start_offset = -1;
 
   // --- Used by the log, from Append to on_done.
   AppendRequest* next = nullptr;
+  int64_t received_at_ms = 0;
   std::string rewritten;
   char header[batch::kHeaderBytes];
 };

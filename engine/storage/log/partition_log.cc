@@ -18,6 +18,8 @@ PartitionLog::PartitionLog(std::string path, const TopicPartition& topic_partiti
       flusher_(options.flusher),
       lane_(options.lane),
       config_(options.config),
+      producers_(options.producer_budget),
+      snapshots_(file_system_, path),
       path_(std::move(path)) {
   continuation_.run = &PartitionLog::ContinueWriting;
   // The queued requests need their answers even when the lane shuts down.
@@ -99,6 +101,11 @@ LogSegmentRef PartitionLog::ActiveSegment() const {
   MutexLock lock(mutex_);
   DCHECK(!segments_.empty());
   return segments_.back();
+}
+
+std::vector<LogSegmentRef> PartitionLog::Segments() const {
+  MutexLock lock(mutex_);
+  return segments_;
 }
 
 LogSegmentRef PartitionLog::SegmentFor(int64_t offset, LogSegmentRef* next) const {

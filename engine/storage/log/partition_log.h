@@ -1,7 +1,7 @@
 // One partition's records: a directory of segments, of which the last is written. Appends go
 // through one queue (append_queue.h): the caller that finds the queue idle writes everything queued
 // with one pwritev. Reads are file slices of whole batches and never touch the payload. Each
-// subject has a source file: partition_log_{open,append,read,sync,truncate}.cc.
+// subject has a source file: partition_log_{open,append,read,sync,truncate,producers}.cc.
 //
 // Threads: any. Appending, rolling and truncating hold write_mutex_; readers take mutex_ for a few
 // loads, never over I/O.
@@ -35,6 +35,9 @@
 #include "engine/storage/log/flusher.h"
 #include "engine/storage/log/log_config.h"
 #include "engine/storage/log/log_listener.h"
+#include "engine/storage/producers/producer_budget.h"
+#include "engine/storage/producers/producer_state.h"
+#include "engine/storage/producers/snapshot_files.h"
 #include "engine/storage/recovery/log_recovery.h"
 #include "engine/storage/recovery/segment_tail.h"
 #include "engine/storage/segment/log_segment.h"
@@ -50,6 +53,8 @@ struct PartitionLogOptions {
   // Without a lane the writer goes on until the queue is empty.
   ContinuationLane* lane = nullptr;
   LogConfig config;
+  // Shared by the logs of a broker. Null: the log remembers any number of producers.
+  std::shared_ptr<ProducerBudget> producer_budget;
 };
 
 struct ReadResult {
@@ -106,6 +111,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
 
   // Validates on this thread (config(), Kafka's rules), then queues. on_done
   // runs exactly once, before or after this returns; see AppendRequest.
+  // An idempotent producer's retry is not stored again and gets the offsets of the original.
   void Append(AppendRequest* request);
 
   // The batches from the one that holds `offset` on: at most `max_bytes` (one
@@ -164,6 +170,9 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // takes the log offline.
   absl::Status TruncateTo(int64_t offset);
 
+  // See ProducerState::Expire. May run beside appends.
+  void ExpireProducers(int64_t expiration_ms) ABSL_LOCKS_EXCLUDED(write_mutex_);
+
   // Syncs everything on this thread, indexes included, and stops appends
   // (kKafkaStorageError afterwards). Where that fails the log goes offline.
   absl::Status Close();
@@ -184,6 +193,9 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   std::shared_ptr<Flushable> KeepAlive() override { return shared_from_this(); }
 
  private:
+  // The requests of one pwritev.
+  struct Run;
+
   // The rest of the queue, left on the continuation lane.
   struct WriterContinuation : Continuation {
     PartitionLog* log = nullptr;
@@ -211,11 +223,19 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   absl::Status LoadClosed(const std::vector<int64_t>& bases);
   absl::Status Recover(const std::vector<int64_t>& bases, int64_t recovery_point);
   absl::StatusOr<SegmentScan> Rescan(LogSegment& segment);
-  // A producer snapshot beyond the log end describes lost records. Later that snapshot would be
-  // mistaken for a snapshot of the new records at the same offsets.
-  absl::Status RemoveSnapshotsAbove(int64_t end_offset);
   absl::Status RebuildEpochs();
   absl::Status SyncDirectory();
+
+  // Rebuilds producers_ from the newest snapshot and the batches behind it. When that snapshot is
+  // empty or absent, no batch below `first_unsaved_offset` is read.
+  absl::Status LoadProducers(int64_t first_unsaved_offset)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  absl::Status ReplayProducers(const LogSegment& segment, int64_t from_offset)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  absl::Status MaybeSnapshotProducers(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // A snapshot beyond the log end would later pass for a snapshot of the new records at the same
+  // offsets. A snapshot before the first segment cannot be brought up to date.
+  absl::Status RemoveSnapshotsOutsideLog() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
 
   // Validates and copies the header; false when `request` holds an error.
   bool Prepare(AppendRequest* request);
@@ -227,6 +247,9 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // Writes requests from `first` on to the active segment with one pwritev, up
   // to a bound or to where a roll is due; returns the first that is left.
   AppendRequest* WriteRun(AppendRequest* first) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // Writes and publishes `run`, or refuses all its requests.
+  void Store(Run& run, LogSegment& segment, LogSegment::Extent extent, int32_t index_interval_bytes)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Gives `request` its offsets from `next_offset` on; false when it is refused.
   bool Place(AppendRequest* request, int64_t next_offset)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
@@ -262,6 +285,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // Asserts the order of the offsets and of the segments. Does nothing under NDEBUG.
   void CheckInvariants() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   LogSegmentRef ActiveSegment() const ABSL_LOCKS_EXCLUDED(mutex_);
+  std::vector<LogSegmentRef> Segments() const ABSL_LOCKS_EXCLUDED(mutex_);
   // The segment that would hold `offset`, and the one after it (null: none).
   LogSegmentRef SegmentFor(int64_t offset, LogSegmentRef* next) const ABSL_LOCKS_EXCLUDED(mutex_);
   std::string EpochPath() const;
@@ -276,6 +300,8 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   bool was_recovered_ = false;
   bool has_set_aside_ = false;
   bool is_missing_ = false;
+  // The first batch with a producer id among the batches that Open had to recover.
+  int64_t first_recovered_producer_offset_ = INT64_MAX;
 
   mutable Mutex config_mutex_;
   LogConfig config_ ABSL_GUARDED_BY(config_mutex_);
@@ -303,6 +329,8 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   bool has_rolled_ ABSL_GUARDED_BY(write_mutex_) = false;
   // The base offset of a segment that a failed roll may have left; -1: none.
   int64_t unfinished_roll_ ABSL_GUARDED_BY(write_mutex_) = -1;
+  ProducerState producers_ ABSL_GUARDED_BY(write_mutex_);
+  SnapshotFiles snapshots_ ABSL_GUARDED_BY(write_mutex_);
 
   mutable Mutex mutex_;
   std::string path_ ABSL_GUARDED_BY(mutex_);

@@ -30,7 +30,60 @@ void Refuse(AppendRequest* request, ErrorCode error, std::string message) {
   request->log_start_offset = -1;
 }
 
+// Answers a batch that is not to be stored: a retry, or a batch that breaks its producer's order.
+void AnswerWith(ProducerVerdict verdict, AppendRequest* request) {
+  if (verdict.original == nullptr)
+    return Refuse(request, verdict.error, std::move(verdict.message));
+  request->base_offset = verdict.original->base_offset();
+  request->last_offset = verdict.original->last_offset;
+  request->log_append_time_ms = verdict.original->timestamp;
+}
+
+bool IsIdempotent(const AppendRequest& request) {
+  return request.origin == AppendOrigin::kClient && RecordBatchView(request.header).has_producer();
+}
+
+// Visits the headers of the request's batches, as they are stored.
+template <typename Visit>
+void ForEachHeader(const AppendRequest& request, Visit visit) {
+  if (request.origin != AppendOrigin::kReplication) return visit(RecordBatchView(request.header));
+  for (absl::string_view records = request.records; !records.empty();) {
+    const RecordBatchView header(records);
+    visit(header);
+    records.remove_prefix(static_cast<size_t>(header.size_bytes()));
+  }
+}
+
+void StageBatches(const AppendRequest& request, ProducerState& producers) {
+  ForEachHeader(request, [&](const RecordBatchView& header) {
+    producers.Stage(header, request.received_at_ms);
+  });
+}
+
 }  // namespace
+
+struct PartitionLog::Run {
+  bool has_room() const { return count < kMaxRunRequests && size_bytes < kMaxRunBytes; }
+
+  void Add(AppendRequest* request) {
+    absl::string_view unchanged = request->records;
+    if (request->origin != AppendOrigin::kReplication) {
+      parts[part_count++] = {request->header, batch::kHeaderBytes};
+      unchanged.remove_prefix(batch::kHeaderBytes);
+    }
+    if (!unchanged.empty()) {
+      parts[part_count++] = {const_cast<char*>(unchanged.data()), unchanged.size()};
+    }
+    requests[count++] = request;
+    size_bytes += static_cast<int64_t>(request->records.size());
+  }
+
+  int count = 0;
+  int part_count = 0;
+  int64_t size_bytes = 0;
+  AppendRequest* requests[kMaxRunRequests];
+  iovec parts[2 * kMaxRunRequests];
+};
 
 bool PartitionLog::Prepare(AppendRequest* request) {
   request->error = ErrorCode::kNone;
@@ -54,7 +107,7 @@ bool PartitionLog::Prepare(AppendRequest* request) {
   rules.max_decompressed_record_bytes = config.max_decompressed_message_bytes;
   rules.is_compacted = config.is_compacted;
   rules.log_append_time = config.log_append_time;
-  rules.now_ms = clock_.WallTimeMs();
+  rules.now_ms = request->received_at_ms = clock_.WallTimeMs();
   rules.timestamp_before_max_ms = config.timestamp_before_max_ms;
   rules.timestamp_after_max_ms = config.timestamp_after_max_ms;
   const bool is_replication = request->origin == AppendOrigin::kReplication;
@@ -135,18 +188,15 @@ void PartitionLog::AfterWrite(int64_t end_offset, bool has_rolled) {
 
 bool PartitionLog::Place(AppendRequest* request, int64_t next_offset) {
   if (request->origin == AppendOrigin::kReplication) {
-    absl::string_view records = request->records;
-    request->base_offset = RecordBatchView(records).base_offset();
+    request->base_offset = RecordBatchView(request->records).base_offset();
     if (request->base_offset < next_offset) {
       Refuse(request, ErrorCode::kOffsetOutOfRange,
              absl::StrCat("replicated offset is below the log end ", next_offset));
       return false;
     }
-    while (!records.empty()) {
-      const RecordBatchView view(records);
-      request->last_offset = view.last_offset();
-      records.remove_prefix(static_cast<size_t>(view.size_bytes()));
-    }
+    ForEachHeader(*request, [&](const RecordBatchView& header) {
+      request->last_offset = header.last_offset();
+    });
   } else {
     if (request->leader_epoch < epochs_.latest_epoch()) {
       Refuse(request, ErrorCode::kNotLeaderOrFollower,
@@ -164,21 +214,13 @@ bool PartitionLog::Place(AppendRequest* request, int64_t next_offset) {
 
 void PartitionLog::Account(const AppendRequest& request, LogSegment& segment, int64_t position,
                            int32_t index_interval_bytes, LogSegment::Extent* extent) {
-  if (request.origin != AppendOrigin::kReplication) {
-    const RecordBatchView view(request.header);
-    segment.IndexBatch(position, view, index_interval_bytes);
-    if (epochs_.Assign(view.leader_epoch(), view.base_offset())) epochs_changed_ = true;
-  } else {
-    int64_t at = position;
-    for (absl::string_view records = request.records; !records.empty();) {
-      const RecordBatchView view(records);
-      segment.IndexBatch(at, view, index_interval_bytes);
-      if (epochs_.Assign(view.leader_epoch(), view.base_offset())) epochs_changed_ = true;
-      at += view.size_bytes();
-      records.remove_prefix(static_cast<size_t>(view.size_bytes()));
-    }
-  }
-  extent->size_bytes = position + static_cast<int64_t>(request.records.size());
+  ForEachHeader(request, [&](const RecordBatchView& header) {
+    write_mutex_.AssertHeld();
+    segment.IndexBatch(position, header, index_interval_bytes);
+    if (epochs_.Assign(header.leader_epoch(), header.base_offset())) epochs_changed_ = true;
+    position += header.size_bytes();
+  });
+  extent->size_bytes = position;
   extent->end_offset = request.last_offset + 1;
   extent->max_timestamp = segment.largest_timestamp().timestamp;
 }
@@ -188,23 +230,27 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
   LogSegmentRef segment = ActiveSegment();
   LogSegment::Extent extent = segment->extent();
   int64_t index_room = segment->IndexRoom(config.segment_index_bytes);
-  iovec parts[2 * kMaxRunRequests];
-  AppendRequest* run[kMaxRunRequests];
-  int part_count = 0;
-  int run_count = 0;
-  int64_t run_bytes = 0;
+  Run run;
   int64_t next_offset = extent.end_offset;
   AppendRequest* request = first;
-  for (; request != nullptr && run_count < kMaxRunRequests && run_bytes < kMaxRunBytes;
-       request = request->next) {
+  for (; request != nullptr && run.has_room(); request = request->next) {
     if (!Place(request, next_offset)) continue;
+    if (IsIdempotent(*request)) {
+      ProducerVerdict verdict = producers_.Check(RecordBatchView(request->header));
+      if (!verdict.is_new_batch()) {
+        // The verdict may rest on a batch of this run, whose write can still fail.
+        if (run.count > 0) break;
+        AnswerWith(std::move(verdict), request);
+        continue;
+      }
+    }
     const int64_t size_bytes = static_cast<int64_t>(request->records.size());
-    const int64_t segment_bytes = extent.size_bytes + run_bytes;
+    const int64_t segment_bytes = extent.size_bytes + run.size_bytes;
     const bool is_full = segment_bytes + size_bytes > config.segment_bytes ||
-                         run_count >= index_room ||
+                         run.count >= index_room ||
                          request->last_offset - segment->base_offset() > INT32_MAX;
     if (unfinished_roll_ >= 0 || (segment_bytes > 0 && is_full)) {
-      if (run_count > 0) break;
+      if (run.count > 0) break;
       if (const absl::Status status = Roll(request->base_offset); !status.ok()) {
         RememberRefusal(status);
         Refuse(request, ErrorCode::kKafkaStorageError, std::string(status.message()));
@@ -214,38 +260,34 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
       extent = segment->extent();
       index_room = segment->IndexRoom(config.segment_index_bytes);
     }
-    if (request->origin == AppendOrigin::kReplication) {
-      parts[part_count++] = {const_cast<char*>(request->records.data()), request->records.size()};
-    } else {
-      parts[part_count++] = {request->header, batch::kHeaderBytes};
-      const absl::string_view payload = request->records.substr(batch::kHeaderBytes);
-      if (!payload.empty()) {
-        parts[part_count++] = {const_cast<char*>(payload.data()), payload.size()};
-      }
-    }
-    run[run_count++] = request;
-    run_bytes += size_bytes;
+    StageBatches(*request, producers_);
+    run.Add(request);
     next_offset = request->last_offset + 1;
   }
-  if (run_count == 0) return request;
-  const absl::Status status = segment->Write(extent.size_bytes, parts, part_count);
+  if (run.count > 0) Store(run, *segment, extent, config.index_interval_bytes);
+  return request;
+}
+
+void PartitionLog::Store(Run& run, LogSegment& segment, LogSegment::Extent extent,
+                         int32_t index_interval_bytes) {
+  const absl::Status status = segment.Write(extent.size_bytes, run.parts, run.part_count);
   if (!status.ok()) {
-    for (int i = 0; i < run_count; ++i) {
-      Refuse(run[i], ErrorCode::kKafkaStorageError, std::string(status.message()));
+    for (int i = 0; i < run.count; ++i) {
+      Refuse(run.requests[i], ErrorCode::kKafkaStorageError, std::string(status.message()));
     }
-    OnWriteFailed(*segment, status, extent.size_bytes);
-    return request;
+    producers_.RollBack();
+    return OnWriteFailed(segment, status, extent.size_bytes);
   }
-  for (int i = 0; i < run_count; ++i) {
-    Account(*run[i], *segment, extent.size_bytes, config.index_interval_bytes, &extent);
+  producers_.Commit();
+  for (int i = 0; i < run.count; ++i) {
+    Account(*run.requests[i], segment, extent.size_bytes, index_interval_bytes, &extent);
   }
   DCHECK_GT(extent.end_offset, log_end_offset());
-  segment->Publish(extent);
+  segment.Publish(extent);
   log_end_offset_.store(extent.end_offset, std::memory_order_release);
   if (refused_at_ns_.load(std::memory_order_relaxed) >= 0) {
     refused_at_ns_.store(-1, std::memory_order_relaxed);
   }
-  return request;
 }
 
 void PartitionLog::WriteAll(AppendRequest* list) {
@@ -285,8 +327,11 @@ absl::Status PartitionLog::Roll(int64_t base_offset) {
   const std::string path = this->path();
   if (unfinished_roll_ >= 0 && unfinished_roll_ != base_offset) {
     GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path, unfinished_roll_));
+    GYRE_RETURN_IF_ERROR(RemoveSnapshotsOutsideLog());
   }
   unfinished_roll_ = base_offset;
+  // The snapshot comes first: a start takes a segment without one to begin without producers.
+  GYRE_RETURN_IF_ERROR(MaybeSnapshotProducers(base_offset));
   GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Create(file_system_, path, base_offset));
   GYRE_RETURN_IF_ERROR(file_system_.SyncDirectory(path));
   unfinished_roll_ = -1;

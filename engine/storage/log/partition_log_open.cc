@@ -57,6 +57,10 @@ std::shared_ptr<PartitionLog> PartitionLog::Open(const std::string& path,
   std::shared_ptr<PartitionLog> log(new PartitionLog(path, topic_partition, Uuid(), options));
   absl::Status status = log->LoadTopicId();
   if (status.ok()) status = log->Load(clean, recovery_point, log_start_offset);
+  if (status.ok()) {
+    MutexLock lock(log->write_mutex_);
+    status = log->LoadProducers(log->first_recovered_producer_offset_);
+  }
   if (!status.ok()) log->GoOffline(status);
   return log;
 }
@@ -105,6 +109,8 @@ absl::StatusOr<std::vector<int64_t>> PartitionLog::ListSegments() {
     }
   }
   LoadAbortedTransactions(names, bases);
+  MutexLock lock(write_mutex_);
+  snapshots_.Discover(names);
   return bases;
 }
 
@@ -273,6 +279,8 @@ absl::Status PartitionLog::Recover(const std::vector<int64_t>& bases, int64_t re
       continue;
     }
     GYRE_ASSIGN_OR_RETURN(const SegmentScan scan, Rescan(*segment));
+    first_recovered_producer_offset_ =
+        std::min(first_recovered_producer_offset_, scan.first_producer_offset);
     if (!scan.damage.empty()) {
       if (scan.end_offset < recovery_point) {
         return absl::FailedPreconditionError(
@@ -300,31 +308,15 @@ absl::Status PartitionLog::Recover(const std::vector<int64_t>& bases, int64_t re
                  << (kept.empty() ? "removed, no record is in it" : "kept in " + kept);
     has_set_aside_ = has_set_aside_ || !kept.empty();
   }
-  GYRE_RETURN_IF_ERROR(RemoveSnapshotsAbove(segments.back()->extent().end_offset));
   GYRE_RETURN_IF_ERROR(SyncDirectory());
   MutexLock lock(mutex_);
   segments_ = std::move(segments);
   return absl::OkStatus();
 }
 
-absl::Status PartitionLog::RemoveSnapshotsAbove(int64_t end_offset) {
-  GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system_.List(path()));
-  for (const std::string& name : names) {
-    const std::optional<int64_t> offset = LogSegment::ParseFileName(name, ".snapshot");
-    if (!offset.has_value() || *offset <= end_offset) continue;
-    GYRE_RETURN_IF_ERROR(file_system_.Remove(absl::StrCat(path(), "/", name)));
-  }
-  return absl::OkStatus();
-}
-
 absl::Status PartitionLog::RebuildEpochs() {
   epochs_.TruncateFromEnd(0);
-  std::vector<LogSegmentRef> segments;
-  {
-    MutexLock lock(mutex_);
-    segments = segments_;
-  }
-  for (const LogSegmentRef& segment : segments) {
+  for (const LogSegmentRef& segment : Segments()) {
     BatchCursor cursor(*segment->file(), 0, segment->extent().size_bytes);
     while (cursor.Next()) {
       epochs_.Assign(cursor.header().leader_epoch(), cursor.header().base_offset());

@@ -103,13 +103,8 @@ TimestampResult PartitionLog::OffsetForTimestamp(int64_t timestamp,
         is_offline() ? ErrorCode::kKafkaStorageError : ErrorCode::kUnknownTopicOrPartition;
     return result;
   }
-  std::vector<LogSegmentRef> segments;
-  {
-    MutexLock lock(mutex_);
-    segments = segments_;
-  }
   const int64_t log_start = log_start_offset();
-  for (const LogSegmentRef& segment : segments) {
+  for (const LogSegmentRef& segment : Segments()) {
     const LogSegment::Extent extent = segment->extent();
     if (extent.max_timestamp < timestamp || extent.end_offset <= log_start) continue;
     if (segment->base_offset() >= upper_bound_offset) break;

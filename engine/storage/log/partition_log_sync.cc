@@ -85,12 +85,10 @@ absl::Status PartitionLog::SyncEverything() {
   if (active->AreIndexesTooLarge(config().segment_index_bytes)) {
     GYRE_RETURN_IF_ERROR(Roll(log_end_offset()));
   }
-  std::vector<LogSegmentRef> segments;
-  {
-    MutexLock lock(mutex_);
-    segments = segments_;
+  for (const LogSegmentRef& segment : Segments()) GYRE_RETURN_IF_ERROR(segment->SyncAll());
+  if (!deleted_.load(std::memory_order_acquire)) {
+    GYRE_RETURN_IF_ERROR(MaybeSnapshotProducers(log_end_offset()));
   }
-  for (const LogSegmentRef& segment : segments) GYRE_RETURN_IF_ERROR(segment->SyncAll());
   GYRE_RETURN_IF_ERROR(SyncDirectory());
   if (epochs_.latest_epoch() < 0) return absl::OkStatus();
   return epochs_.Persist(file_system_, EpochPath());

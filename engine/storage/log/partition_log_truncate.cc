@@ -92,6 +92,7 @@ absl::Status PartitionLog::Truncate(int64_t offset) {
     log_end_offset_.store(end_offset, std::memory_order_release);
     CheckInvariants();
   }
+  GYRE_RETURN_IF_ERROR(LoadProducers(active->base_offset()));
   epochs_.TruncateFromEnd(end_offset);
   return epochs_.Persist(file_system_, EpochPath());
 }

@@ -106,6 +106,9 @@ absl::StatusOr<SegmentScan> ScanSegment(
               position + view.size_bytes(), is_legacy ? &ExtendLegacyCrc : &ExtendBatchCrc));
     if (crc != view.crc()) return damaged("CRC does not match");
     on_batch(position, view);
+    if (view.has_producer()) {
+      scan.first_producer_offset = std::min(scan.first_producer_offset, view.base_offset());
+    }
     scan.valid_bytes += view.size_bytes();
     scan.end_offset = view.next_offset();
   }

@@ -22,6 +22,7 @@ struct SegmentScan {
   int64_t valid_bytes = 0;
   int64_t end_offset = 0;  // after the last whole batch; the base when empty
   int64_t file_bytes = 0;
+  int64_t first_producer_offset = INT64_MAX;  // of the first batch with a producer id
   // Describes the damage at valid_bytes; empty when the file ends there.
   std::string damage;
 };

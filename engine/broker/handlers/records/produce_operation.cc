@@ -25,7 +25,8 @@ int64_t TimeToSettle(int32_t timeout_ms) {
 
 // Kafka reports the log start offset only with refusals that the records themselves cause.
 bool TellsLogStart(ErrorCode error) {
-  return error == ErrorCode::kInvalidRecord || error == ErrorCode::kInvalidTimestamp;
+  return error == ErrorCode::kInvalidRecord || error == ErrorCode::kInvalidTimestamp ||
+         error == ErrorCode::kOutOfOrderSequenceNumber || error == ErrorCode::kInvalidProducerEpoch;
 }
 
 }  // namespace

@@ -4,8 +4,8 @@
 // at least a second, and without an end where it is not positive), after which the
 // unsettled ones say REQUEST_TIMED_OUT and keep their data.
 //
-// Batches of an idempotent producer are accepted as those of any other: as
-// Kafka does for a producer id that it holds no state for.
+// An idempotent producer's retry gets the offsets of the original batch from the log, and waits
+// like the original until those offsets are settled.
 //
 // Threads: handoff between handlers: the starter, then the writer of the last batch, then the
 // handler that completes the operation.

@@ -1,0 +1,83 @@
+#include "engine/storage/producers/snapshot_files.h"
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+#include "engine/storage/producers/snapshot_format.h"
+#include "engine/storage/segment/log_segment.h"
+#include "glog/logging.h"
+
+namespace gyre {
+namespace {
+
+constexpr absl::string_view kSuffix = ".snapshot";
+
+absl::StatusOr<ProducerMap> Read(FileSystem& file_system, const std::string& path, int64_t offset) {
+  GYRE_ASSIGN_OR_RETURN(const std::string bytes, file_system.ReadFile(path));
+  return DecodeProducerSnapshot(bytes, offset);
+}
+
+}  // namespace
+
+std::string SnapshotFiles::PathOf(int64_t offset) const {
+  return absl::StrCat(directory_, "/", LogSegment::FileName(offset, kSuffix));
+}
+
+void SnapshotFiles::Discover(const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    if (const auto offset = LogSegment::ParseFileName(name, kSuffix)) offsets_.insert(*offset);
+  }
+}
+
+SnapshotFiles::Loaded SnapshotFiles::LoadNewest() {
+  Loaded loaded;
+  for (auto above = offsets_.end(); above != offsets_.begin();) {
+    const int64_t offset = *--above;
+    absl::StatusOr<ProducerMap> producers = Read(file_system_, PathOf(offset), offset);
+    if (producers.ok()) {
+      loaded.offset = newest_intact_offset_ = offset;
+      loaded.producers = *std::move(producers);
+      break;
+    }
+    LOG(WARNING) << PathOf(offset) << ": " << producers.status().message()
+                 << "; the producers are read from the log instead";
+    loaded.has_skipped_damage = true;
+  }
+  may_hold_producers_ = loaded.has_skipped_damage || !loaded.producers.empty();
+  return loaded;
+}
+
+bool SnapshotFiles::IsDue(int64_t offset, const ProducerMap& producers) const {
+  return offset != newest_intact_offset_ && (may_hold_producers_ || !producers.empty());
+}
+
+absl::Status SnapshotFiles::Write(int64_t offset, const ProducerMap& producers) {
+  DCHECK(offsets_.upper_bound(offset) == offsets_.end());
+  // The file may exist even when the write fails.
+  offsets_.insert(offset);
+  may_hold_producers_ = true;
+  GYRE_RETURN_IF_ERROR(
+      file_system_.WriteFileAtomically(PathOf(offset), EncodeProducerSnapshot(producers)));
+  newest_intact_offset_ = offset;
+  may_hold_producers_ = !producers.empty();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> SnapshotFiles::RemoveIf(absl::FunctionRef<bool(int64_t offset)> is_obsolete) {
+  const size_t count_before = offsets_.size();
+  for (auto next = offsets_.begin(); next != offsets_.end();) {
+    const int64_t offset = *next++;
+    if (!is_obsolete(offset)) continue;
+    const absl::Status removed = file_system_.Remove(PathOf(offset));
+    if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
+    if (offset == newest_intact_offset_) newest_intact_offset_ = -1;
+    offsets_.erase(offset);
+  }
+  return offsets_.size() != count_before;
+}
+
+}  // namespace gyre

@@ -1,0 +1,33 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library", "gyre_cc_test")
+
+gyre_cc_library(
+    name = "producer_batches",
+    testonly = True,
+    hdrs = ["producer_batches.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//engine/base:endian",
+        "//tests/unit/storage:storage_test_util",
+    ],
+)
+
+gyre_cc_test(
+    name = "idempotent_log_test",
+    deps = [
+        ":producer_batches",
+        "//engine/base:random",
+        "//engine/storage/log:partition_log",
+        "//tests/unit/storage:storage_test_util",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
+    name = "producer_state_test",
+    deps = [
+        ":producer_batches",
+        "//engine/storage/producers:producer_state",
+        "//engine/storage/producers:snapshot_format",
+        "//tools/third_party:absl",
+    ],
+)

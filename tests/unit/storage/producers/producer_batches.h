@@ -1,0 +1,26 @@
+// Batches of idempotent producers, for tests.
+#ifndef GYRE_TESTS_UNIT_STORAGE_PRODUCERS_PRODUCER_BATCHES_H_
+#define GYRE_TESTS_UNIT_STORAGE_PRODUCERS_PRODUCER_BATCHES_H_
+
+#include <cstdint>
+#include <string>
+
+#include "engine/base/endian.h"
+#include "tests/unit/storage/storage_test_util.h"
+
+namespace gyre {
+
+inline std::string IdempotentBatch(int64_t id, int16_t epoch, int32_t sequence, int count = 1,
+                                   int64_t timestamp = kTestNow) {
+  return MakeBatch("v", count, 20, timestamp,
+                   {.producer_id = id, .producer_epoch = epoch, .base_sequence = sequence});
+}
+
+inline std::string AtOffset(int64_t base_offset, std::string bytes) {
+  StoreBigEndian(bytes.data() + batch::kBaseOffsetAt, base_offset);
+  return bytes;
+}
+
+}  // namespace gyre
+
+#endif  // GYRE_TESTS_UNIT_STORAGE_PRODUCERS_PRODUCER_BATCHES_H_
