@@ -63,8 +63,10 @@ class FetchTest : public BrokerTest {
 
 TEST_F(FetchTest, EveryServedVersionReads) {
   Fill(3);
-  for (int16_t version = 4; version <= 12; ++version) {
-    const auto partition = Fetch(Request(0), version);
+  proto::FetchRequest request = Request(0);
+  request.topics[0].topic_id = broker->metadata().Current()->FindTopic("t")->id;
+  for (int16_t version = 4; version <= 17; ++version) {
+    const auto partition = Fetch(request, version);
     EXPECT_EQ(partition.error_code, ErrorCode::kNone);
     EXPECT_EQ(partition.high_watermark, 3);
     EXPECT_EQ(partition.last_stable_offset, 3);
@@ -167,26 +169,6 @@ TEST_F(FetchTest, EveryAskedPartitionIsAnswered) {
   EXPECT_EQ(response.responses[0].partitions[2].error_code, ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(response.responses[0].partitions[3].error_code, ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(response.responses[1].partitions[0].error_code, ErrorCode::kUnknownTopicOrPartition);
-}
-
-TEST_F(FetchTest, ThereAreNoSessions) {
-  Fill(1);
-  proto::FetchRequest request = Request(0);
-  for (const auto& [id, epoch] : {std::pair{0, -1}, {0, 0}, {55, 0}, {55, -1}}) {
-    request.session_id = id;
-    request.session_epoch = epoch;
-    const auto response = Call(request, 11);
-    EXPECT_EQ(response.error_code, ErrorCode::kNone);
-    EXPECT_EQ(response.session_id, 0);
-    EXPECT_EQ(response.responses.size(), 1u);
-  }
-  for (const int32_t epoch : {1, INT32_MAX, -2}) {
-    request.session_epoch = epoch;
-    const auto response = Call(request, 11);
-    EXPECT_EQ(response.error_code, ErrorCode::kFetchSessionIdNotFound);
-    EXPECT_EQ(response.session_id, 0);
-    EXPECT_TRUE(response.responses.empty());
-  }
 }
 
 TEST_F(FetchTest, LeaderEpochsAreChecked) {

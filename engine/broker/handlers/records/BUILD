@@ -16,6 +16,9 @@ gyre_cc_library(
         "//engine/base:ref_ptr",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/fetch_sessions:fetch_session",
+        "//engine/broker/fetch_sessions:fetch_session_cache",
+        "//engine/broker/metadata:metadata_cache",
         "//proto:fetch",
     ],
 )
@@ -25,9 +28,12 @@ gyre_cc_library(
     srcs = ["fetch_operation.cc"],
     hdrs = ["fetch_operation.h"],
     deps = [
+        "//engine/base:uuid",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/config:broker_config",
+        "//engine/broker/fetch_sessions:fetch_session",
+        "//engine/broker/fetch_sessions:fetch_session_cache",
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/partitions:partition",
         "//engine/broker/partitions:replica_manager",

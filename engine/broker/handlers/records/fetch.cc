@@ -1,29 +1,43 @@
 #include "engine/broker/handlers/records/fetch.h"
 
+#include <memory>
+#include <utility>
+
 #include "engine/base/ref_ptr.h"
+#include "engine/broker/fetch_sessions/fetch_session.h"
+#include "engine/broker/fetch_sessions/fetch_session_cache.h"
 #include "engine/broker/handlers/records/fetch_operation.h"
+#include "engine/broker/metadata/metadata_cache.h"
 #include "proto/fetch.h"
 
 namespace gyre {
 
 namespace {
 
-constexpr int32_t kNewSession = 0;
-constexpr int32_t kNoSession = -1;
+// Fills in the missing names of known topic ids. The names point into the returned image.
+std::shared_ptr<const MetadataImage> ResolveTopicIds(const MetadataCache& metadata,
+                                                     proto::FetchRequest& request) {
+  std::shared_ptr<const MetadataImage> image;
+  for (proto::FetchRequest::Topic& topic : request.topics) {
+    if (!topic.topic.empty()) continue;
+    if (image == nullptr) image = metadata.Current();
+    if (const auto found = image->FindTopic(topic.topic_id)) topic.topic = found->name;
+  }
+  return image;
+}
 
 }  // namespace
 
 void HandleFetch(const BrokerServices& services, RequestContext context) {
   proto::FetchRequest request;
   if (!context.Decode(request)) return;
-  // Epochs 0 and -1 mark a full fetch, whose answer declines a session with the id 0. Any other
-  // epoch continues a session, and this broker keeps none.
-  if (request.session_epoch != kNewSession && request.session_epoch != kNoSession) {
-    proto::FetchResponse response;
-    response.error_code = ErrorCode::kFetchSessionIdNotFound;
-    return context.Reply(response);
-  }
-  MakeRef<FetchOperation>(services, std::move(context), request)->Start();
+  const bool uses_topic_ids = context.version() >= FetchOperation::kFirstVersionWithTopicIds;
+  std::unique_ptr<FetchSession> session;
+  const ErrorCode error = services.fetch_sessions->Begin(request, uses_topic_ids, session);
+  if (error != ErrorCode::kNone) return context.Reply(proto::FetchResponse{.error_code = error});
+  const auto owner_of_names =
+      uses_topic_ids ? ResolveTopicIds(services.metadata, request) : nullptr;
+  MakeRef<FetchOperation>(services, std::move(context), request, std::move(session))->Start();
 }
 
 }  // namespace gyre

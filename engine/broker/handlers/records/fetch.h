@@ -1,5 +1,5 @@
 // Fetch (1): records as ranges of segment files, waiting for min_bytes up to
-// max_wait_ms. No sessions: the id is always 0, which every client copes with.
+// max_wait_ms. A fetch may belong to a session, and names its topics by id from version 13 on.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_H_
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/broker/config/broker_config.h"
+#include "engine/broker/fetch_sessions/fetch_session_cache.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/storage/index/aborted_transactions.h"
@@ -14,16 +15,22 @@ namespace {
 
 constexpr int8_t kReadCommitted = 1;
 constexpr int16_t kFirstVersionWithStorageError = 6;
+constexpr int16_t kFirstVersionWithReplicaState = 15;
+constexpr int16_t kFirstVersionWithLeaderHints = 16;
 constexpr int32_t kNoReplica = -1;
 
 }  // namespace
 
 FetchOperation::FetchOperation(const BrokerServices& services, RequestContext context,
-                               const proto::FetchRequest& request)
+                               const proto::FetchRequest& request,
+                               std::unique_ptr<FetchSession> session)
     : DelayedOperation(std::max<int32_t>(request.max_wait_ms, 0)),
       services_(services),
       context_(std::move(context)),
-      replica_id_(request.replica_id),
+      session_(std::move(session)),
+      replica_id_(context_.version() < kFirstVersionWithReplicaState
+                      ? request.replica_id
+                      : request.replica_state.replica_id),
       read_committed_(request.isolation_level == kReadCommitted),
       max_wait_ms_(request.max_wait_ms),
       max_bytes_(std::clamp(request.max_bytes, 0, services.config.fetch_max_bytes)),
@@ -33,6 +40,7 @@ FetchOperation::FetchOperation(const BrokerServices& services, RequestContext co
     const auto& from = request.topics[t];
     TopicState& topic = topics_[t];
     topic.name = std::string(from.topic);
+    topic.id = from.topic_id;
     topic.partitions.resize(from.partitions.size());
     partition_count_ += topic.partitions.size();
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
@@ -42,11 +50,24 @@ FetchOperation::FetchOperation(const BrokerServices& services, RequestContext co
       state.last_fetched_epoch = from.partitions[p].last_fetched_epoch;
       state.fetch_offset = from.partitions[p].fetch_offset;
       state.max_bytes = std::max(from.partitions[p].partition_max_bytes, 0);
-      state.partition = services.replicas.Find(topic.name, state.index);
-      if (!state.partition) {
-        state.why_missing = services.replicas.WhyMissing(topic.name, state.index);
-      }
+      FindPartition(topic, state);
     }
+  }
+}
+
+void FetchOperation::FindPartition(const TopicState& topic, PartitionState& state) const {
+  const bool by_id = context_.version() >= kFirstVersionWithTopicIds;
+  if (by_id && topic.name.empty()) {
+    state.why_missing = ErrorCode::kUnknownTopicId;
+    return;
+  }
+  state.partition = services_.replicas.Find(topic.name, state.index);
+  if (!state.partition) {
+    state.why_missing = services_.replicas.WhyMissing(topic.name, state.index);
+  } else if (by_id && state.partition->topic_id() != topic.id) {
+    // The topic was deleted and created again after its id was resolved.
+    state.partition = nullptr;
+    state.why_missing = ErrorCode::kInconsistentTopicId;
   }
 }
 
@@ -177,6 +198,47 @@ void FetchOperation::TellAborted(const PartitionState& state,
   }
 }
 
+void FetchOperation::Describe(const PartitionState& state,
+                              proto::FetchResponse::Partition& partition) const {
+  partition.partition_index = state.index;
+  partition.error_code = state.error;
+  if (state.error == ErrorCode::kKafkaStorageError &&
+      context_.version() < kFirstVersionWithStorageError) {
+    partition.error_code = ErrorCode::kNotLeaderOrFollower;
+  }
+  partition.high_watermark = state.high_watermark;
+  partition.last_stable_offset = state.high_watermark;
+  partition.log_start_offset = state.log_start_offset;
+  partition.preferred_read_replica = kNoReplica;
+  if (!read_committed_) partition.aborted_transactions.reset();
+  if (state.has_diverged) {
+    partition.diverging_epoch.epoch = state.diverging.leader_epoch;
+    partition.diverging_epoch.end_offset = state.diverging.end_offset;
+  }
+  if (state.slice.size_bytes == 0) return;
+  if (read_committed_ && !state.partition->log().aborted_transactions().empty()) {
+    TellAborted(state, partition);
+  }
+  partition.records = wire::RecordsView::External(static_cast<size_t>(state.slice.size_bytes));
+}
+
+void FetchOperation::MaybeTellLeader(const PartitionState& state,
+                                     proto::FetchResponse::Partition& partition,
+                                     proto::FetchResponse& response) const {
+  if (state.error != ErrorCode::kFencedLeaderEpoch &&
+      state.error != ErrorCode::kNotLeaderOrFollower) {
+    return;
+  }
+  if (context_.version() < kFirstVersionWithLeaderHints || !state.partition) return;
+  partition.current_leader.leader_id = services_.config.node_id;
+  partition.current_leader.leader_epoch = state.partition->leader_epoch();
+  if (replica_id_ >= 0) return;  // Followers know the brokers' addresses.
+  const Listener& listener = *context_.session().listener;
+  response.node_endpoints = {{.node_id = services_.config.node_id,
+                              .host = listener.advertised_host,
+                              .port = listener.advertised_port}};
+}
+
 void FetchOperation::Answer() {
   TopicMetrics& metrics = services_.metrics.topics;
   proto::FetchResponse response;
@@ -186,35 +248,20 @@ void FetchOperation::Answer() {
   for (size_t t = 0; t < topics_.size(); ++t) {
     auto& topic = response.responses[t];
     topic.topic = topics_[t].name;
+    topic.topic_id = topics_[t].id;
     topic.partitions.resize(topics_[t].partitions.size());
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
       PartitionState& state = topics_[t].partitions[p];
       auto& partition = topic.partitions[p];
-      partition.partition_index = state.index;
-      partition.error_code = state.error;
-      if (state.error == ErrorCode::kKafkaStorageError &&
-          context_.version() < kFirstVersionWithStorageError) {
-        partition.error_code = ErrorCode::kNotLeaderOrFollower;
-      }
-      partition.high_watermark = state.high_watermark;
-      partition.last_stable_offset = state.high_watermark;
-      partition.log_start_offset = state.log_start_offset;
-      partition.preferred_read_replica = kNoReplica;
-      if (!read_committed_) partition.aborted_transactions.reset();
-      if (state.has_diverged) {
-        partition.diverging_epoch.epoch = state.diverging.leader_epoch;
-        partition.diverging_epoch.end_offset = state.diverging.end_offset;
-      }
+      Describe(state, partition);
+      MaybeTellLeader(state, partition, response);
       metrics.CountFetch(state.partition ? &state.partition->counts() : nullptr, state.error,
                          state.slice.size_bytes);
-      if (state.slice.size_bytes == 0) continue;
-      if (read_committed_ && !state.partition->log().aborted_transactions().empty()) {
-        TellAborted(state, partition);
-      }
-      partition.records = wire::RecordsView::External(static_cast<size_t>(state.slice.size_bytes));
-      slices.push_back(std::move(state.slice));
+      if (state.slice.size_bytes > 0) slices.push_back(std::move(state.slice));
     }
   }
+  // The session must be back in the cache before the client can send its next request.
+  if (session_ != nullptr) services_.fetch_sessions->Finish(std::move(session_), response);
   context_.Reply(response, absl::MakeSpan(slices));
 }
 

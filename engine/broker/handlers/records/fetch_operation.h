@@ -6,16 +6,19 @@
 // whole batches below the high watermark only.
 //
 // Threads: handoff between handlers.
-// Owns: decoded values; the request's bytes are released at once.
+// Owns: decoded values and the session, until the answer; the request's bytes are released at once.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_OPERATION_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_OPERATION_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "engine/base/uuid.h"
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
+#include "engine/broker/fetch_sessions/fetch_session.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/fs/file_slice.h"
 #include "engine/purgatory/delayed_operation.h"
@@ -26,8 +29,12 @@ namespace gyre {
 
 class FetchOperation final : public DelayedOperation {
  public:
+  static constexpr int16_t kFirstVersionWithTopicIds = 13;
+
+  // `request` names every partition to read, and has a name for each known topic id. `session` is
+  // null, or borrowed from the broker's cache.
   FetchOperation(const BrokerServices& services, RequestContext context,
-                 const proto::FetchRequest& request);
+                 const proto::FetchRequest& request, std::unique_ptr<FetchSession> session);
 
   // Leads to the answer, now or later. Call once.
   void Start();
@@ -58,12 +65,13 @@ class FetchOperation final : public DelayedOperation {
     // request arrives is not urgent: a consumer of a deleted topic would otherwise ask again
     // thousands of times a second.
     bool is_urgent_error() const {
-      return error != ErrorCode::kNone &&
-             (partition || why_missing != ErrorCode::kUnknownTopicOrPartition);
+      if (partition) return error != ErrorCode::kNone;
+      return error != ErrorCode::kUnknownTopicOrPartition && error != ErrorCode::kUnknownTopicId;
     }
   };
   struct TopicState {
     std::string name;
+    Uuid id;
     std::vector<PartitionState> partitions;
   };
 
@@ -72,16 +80,24 @@ class FetchOperation final : public DelayedOperation {
   void OnComplete() override;
   void OnDrop() override { context_.Close("the broker stops"); }
 
+  // Sets `state.partition`, or else `state.why_missing`.
+  void FindPartition(const TopicState& topic, PartitionState& state) const;
   void ReadAll();
   void Read(PartitionState& state, int64_t max_bytes, bool min_one_batch);
   bool HasNewData() const;
   bool MustAnswer() const;
   void Answer();
+  void Describe(const PartitionState& state, proto::FetchResponse::Partition& partition) const;
+  // Adds the leader to an error about leadership, which saves the client a Metadata request
+  // (KIP-951).
+  void MaybeTellLeader(const PartitionState& state, proto::FetchResponse::Partition& partition,
+                       proto::FetchResponse& response) const;
   // Names in `partition` the aborted transactions that reach into the slice.
   static void TellAborted(const PartitionState& state, proto::FetchResponse::Partition& partition);
 
   const BrokerServices& services_;
   RequestContext context_;
+  std::unique_ptr<FetchSession> session_;
   const int32_t replica_id_;
   const bool read_committed_;
   const int64_t max_wait_ms_;

@@ -1,0 +1,22 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_test")
+
+gyre_cc_test(
+    name = "fetch_session_cache_test",
+    deps = [
+        "//engine/base:manual_clock",
+        "//engine/base:random",
+        "//engine/broker/fetch_sessions:fetch_session",
+        "//engine/broker/fetch_sessions:fetch_session_cache",
+        "//proto:fetch",
+    ],
+)
+
+gyre_cc_test(
+    name = "incremental_fetch_test",
+    deps = [
+        "//proto:delete_topics",
+        "//proto:fetch",
+        "//tests/unit/broker:broker_test_util",
+        "//tools/third_party:absl",
+    ],
+)

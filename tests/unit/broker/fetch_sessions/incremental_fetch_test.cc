@@ -1,0 +1,148 @@
+// Fetch sessions and topic ids, as a client of the whole broker sees them.
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "gtest/gtest.h"
+#include "proto/delete_topics.h"
+#include "proto/fetch.h"
+#include "tests/unit/broker/broker_test_util.h"
+
+namespace gyre {
+namespace {
+
+constexpr int16_t kByName = 12;
+constexpr int16_t kById = 17;
+
+class IncrementalFetchTest : public BrokerTest {
+ protected:
+  void SetUp() override {
+    BrokerTest::SetUp();
+    ASSERT_EQ(CreateTopic("t", 3), ErrorCode::kNone);
+    topic_id_ = broker->metadata().Current()->FindTopic("t")->id;
+  }
+  void Append(int32_t partition) { Call(MakeProduce("t", MakeBatch("x"), -1, partition), 9); }
+  // The session's next request, which sets `partitions` to `offset`.
+  proto::FetchRequest Next(const std::vector<int32_t>& partitions = {}, int64_t offset = 0) {
+    proto::FetchRequest request{
+        .min_bytes = 1, .session_id = session_id_, .session_epoch = epoch_++};
+    for (const int32_t partition : partitions) {
+      request.topics.push_back({.topic = "t", .topic_id = topic_id_});
+      request.topics.back().partitions.push_back(
+          {.partition = partition, .fetch_offset = offset, .partition_max_bytes = 1 << 20});
+    }
+    return request;
+  }
+  // The partitions of the answer, each with "+" for records, or with its error.
+  static std::string Text(const proto::FetchResponse& response) {
+    EXPECT_EQ(response.error_code, ErrorCode::kNone);
+    std::vector<std::string> words;
+    for (const auto& topic : response.responses) {
+      for (const auto& each : topic.partitions) {
+        words.push_back(absl::StrCat(each.partition_index, each.records.size() > 0 ? "+" : ""));
+        if (each.error_code != ErrorCode::kNone) words.emplace_back(ErrorCodeName(each.error_code));
+      }
+    }
+    return absl::StrJoin(words, " ");
+  }
+  std::string Fetch(const proto::FetchRequest& request, int16_t version = kById) {
+    const auto response = Call(request, version);
+    session_id_ = response.session_id;
+    return Text(response);
+  }
+
+  Uuid topic_id_;
+  int32_t session_id_ = 0;
+  int32_t epoch_ = 0;
+};
+
+TEST_F(IncrementalFetchTest, EveryVersionWithSessionsAnswersOnlyTheNews) {
+  Append(1);
+  for (int16_t version = 7; version <= kById; ++version) {
+    epoch_ = 0;
+    EXPECT_EQ(Fetch(Next({0, 1, 2}), version), "0 1+ 2");
+    EXPECT_EQ(Fetch(Next(), version), "1+") << "only the client advances an offset";
+    EXPECT_EQ(Fetch(Next({1}, 1), version), "");
+  }
+}
+
+TEST_F(IncrementalFetchTest, ASmallLimitServesThePartitionsInTurn) {
+  for (const int32_t partition : {0, 1, 2}) Append(partition);
+  Fetch(Next({0, 1, 2}));
+  for (const char* expected : {"0+", "1+", "2+", "0+"}) {
+    proto::FetchRequest request = Next();
+    request.max_bytes = 1;
+    EXPECT_EQ(Fetch(request), expected);
+  }
+}
+
+TEST_F(IncrementalFetchTest, ARequestWithoutChangesWaitsForRecords) {
+  Fetch(Next({0, 1}));
+  proto::FetchRequest request = Next();
+  request.max_wait_ms = 500;
+  const auto waiting = Send(request, kById);
+  EXPECT_FALSE(waiting->answered());
+  Append(1);
+  EXPECT_EQ(Text(waiting->As<proto::FetchResponse>(kById)), "1+");
+}
+
+TEST_F(IncrementalFetchTest, ADivergedLogIsNews) {
+  Append(0);
+  Fetch(Next({0}));
+  proto::FetchRequest request = Next({0}, 5);
+  request.topics[0].partitions[0].last_fetched_epoch = 0;
+  EXPECT_EQ(Call(request, kById).responses.at(0).partitions.at(0).diverging_epoch.end_offset, 1);
+}
+
+TEST_F(IncrementalFetchTest, ARefusedRequestLeavesTheSessionUsable) {
+  Fetch(Next({0}));
+  const proto::FetchRequest right = Next();
+  EXPECT_EQ(Call(right, kByName).error_code, ErrorCode::kFetchSessionTopicIdError);
+  EXPECT_EQ(Call(Next(), kById).error_code, ErrorCode::kInvalidFetchSessionEpoch);
+  session_id_ = -5;
+  EXPECT_EQ(Call(Next(), kById).error_code, ErrorCode::kFetchSessionIdNotFound);
+  EXPECT_EQ(Call(right, kById).session_id, right.session_id);
+}
+
+TEST_F(IncrementalFetchTest, AnUnknownTopicIdDoesNotEndTheWaitForOtherTopics) {
+  proto::FetchRequest request = Next({0, 1});
+  request.topics[1].topic_id = Uuid{7, 7};
+  request.max_wait_ms = 500;
+  const auto waiting = Send(request, kById);
+  EXPECT_FALSE(waiting->answered());
+  AdvanceMs(600);
+  const auto response = waiting->As<proto::FetchResponse>(kById);
+  EXPECT_EQ(Text(response), "0 1 UNKNOWN_TOPIC_ID");
+  EXPECT_EQ(response.responses.at(1).topic_id, (Uuid{7, 7}));
+}
+
+TEST_F(IncrementalFetchTest, ASessionNeverReadsANewTopicOfTheSameName) {
+  Fetch(Next({0}));
+  Call(proto::DeleteTopicsRequest{.topic_names = {"t"}}, 5);
+  EXPECT_EQ(Fetch(Next()), "0 UNKNOWN_TOPIC_OR_PARTITION");
+  ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
+  Append(0);
+  EXPECT_EQ(Fetch(Next()), "0 INCONSISTENT_TOPIC_ID");
+}
+
+TEST_F(IncrementalFetchTest, AFollowerIsRecognisedByItsReplicaState) {
+  proto::FetchRequest request = Next({0});
+  request.replica_state.replica_id = 2;
+  EXPECT_EQ(Fetch(request), "0 NOT_LEADER_OR_FOLLOWER");
+}
+
+TEST_F(IncrementalFetchTest, AFencedClientIsToldTheLeader) {
+  Crash();
+  ASSERT_TRUE(Open().ok());
+  proto::FetchRequest request = Next({0});
+  request.topics[0].partitions[0].current_leader_epoch = 0;
+  const auto response = Call(request, 16);
+  EXPECT_EQ(Text(response), "0 FENCED_LEADER_EPOCH");
+  EXPECT_EQ(response.responses.at(0).partitions.at(0).current_leader.leader_epoch, 1);
+  EXPECT_EQ(response.node_endpoints.at(0).port, 9092);
+}
+
+}  // namespace
+}  // namespace gyre
