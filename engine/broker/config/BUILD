@@ -10,7 +10,10 @@ package(default_visibility = [
 gyre_cc_library(
     name = "broker_config",
     hdrs = ["broker_config.h"],
-    deps = [":topic_config"],
+    deps = [
+        ":group_config",
+        ":topic_config",
+    ],
 )
 
 gyre_cc_library(
@@ -26,6 +29,7 @@ gyre_cc_library(
     hdrs = ["flag_settings.h"],
     deps = [
         ":broker_config",
+        ":group_config",
         ":server_defaults",
         ":setting",
         ":topic_settings",
@@ -84,4 +88,9 @@ gyre_cc_library(
 gyre_cc_library(
     name = "server_defaults",
     hdrs = ["server_defaults.h"],
+)
+
+gyre_cc_library(
+    name = "group_config",
+    hdrs = ["group_config.h"],
 )

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 
+#include "engine/broker/config/group_config.h"
 #include "engine/broker/config/topic_config.h"
 
 namespace gyre {
@@ -30,6 +31,7 @@ struct BrokerConfig {
   int32_t fetch_session_cache_slots = 1000;
   int32_t fetch_session_cache_bytes = 32 << 20;
   TopicConfigDefaults topic_defaults;
+  GroupConfig groups;
   InternalTopicConfig offsets_topic;
   InternalTopicConfig transactions_topic;
   InternalTopicConfig share_groups_topic;

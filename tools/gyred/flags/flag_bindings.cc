@@ -127,6 +127,16 @@ std::vector<FlagBinding> FlagBindings() {
       {"share_coordinator_state_topic_segment_bytes",
        INTO(broker.share_groups_topic.segment_bytes)},
 
+      {"group_initial_rebalance_delay_ms", INTO(broker.groups.initial_rebalance_delay_ms)},
+      {"group_min_session_timeout_ms", INTO(broker.groups.min_session_timeout_ms)},
+      {"group_max_session_timeout_ms", INTO(broker.groups.max_session_timeout_ms)},
+      {"group_max_size", INTO(broker.groups.max_size)},
+      {"offset_metadata_max_bytes", INTO(broker.groups.offset_metadata_max_bytes)},
+      {"offsets_commit_timeout_ms", INTO(broker.groups.offsets_commit_timeout_ms)},
+      {"offsets_retention_minutes", INTO(broker.groups.offsets_retention_minutes)},
+      {"offsets_retention_check_interval_ms",
+       INTO(broker.groups.offsets_retention_check_interval_ms)},
+
       {"num_network_threads", INTO(network.num_network_threads),
        Calls(&SocketServer::ResizeNetworkThreads)},
       {"num_io_threads", INTO(network.num_io_threads), Calls(&SocketServer::ResizeHandlerThreads)},

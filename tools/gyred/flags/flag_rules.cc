@@ -202,6 +202,12 @@ absl::Status CheckFlagsTogether(const BrokerServerOptions& options) {
         "--max_connections_per_ip=0 refuses every address; it needs "
         "--max_connections_per_ip_overrides");
   }
+  const auto& groups = options.broker.groups;
+  if (groups.max_session_timeout_ms < groups.min_session_timeout_ms) {
+    return BadFlagValue("group_max_session_timeout_ms", absl::StrCat(groups.max_session_timeout_ms),
+                        absl::StrCat("at least ", groups.min_session_timeout_ms,
+                                     " (group_min_session_timeout_ms)"));
+  }
   // The budget must hold the largest request and its length.
   const int64_t least_bytes = network.processor.connection.socket_request_max_bytes + kLengthBytes;
   if (network.queued_max_request_bytes > 0 && network.queued_max_request_bytes < least_bytes) {
