@@ -64,7 +64,6 @@ gyre_cc_library(
         "//engine/base:clock",
         "//engine/base:status_macros",
         "//engine/network:connector",
-        "//engine/network:frame_decoder",
         "//proto:frame",
         "//tools/third_party:absl",
     ],
@@ -73,4 +72,44 @@ gyre_cc_library(
 gyre_cc_library(
     name = "client_options",
     hdrs = ["client_options.h"],
+)
+
+gyre_cc_library(
+    name = "consumer_protocol",
+    srcs = ["consumer_protocol.cc"],
+    hdrs = ["consumer_protocol.h"],
+    deps = [
+        "//proto:data_messages",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_channel",
+    srcs = ["group_channel.cc"],
+    hdrs = ["group_channel.h"],
+    deps = [
+        ":channel",
+        ":cluster",
+        ":group_member",
+        ":host_names",
+        ":lost_connections",
+        "//proto:find_coordinator",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_member",
+    srcs = ["group_member.cc"],
+    hdrs = ["group_member.h"],
+    deps = [
+        ":consumer_protocol",
+        "//engine/base:status_macros",
+        "//proto:group_api",
+        "//proto/wire:api_key",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
 )

@@ -10,3 +10,13 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "group_member_test",
+    deps = [
+        "//engine/base:random",
+        "//engine/client:consumer_protocol",
+        "//engine/client:group_member",
+        "//tools/third_party:absl",
+    ],
+)
