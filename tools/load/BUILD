@@ -77,6 +77,7 @@ gyre_cc_library(
     hdrs = ["result.h"],
     deps = [
         ":checks",
+        ":group_check",
         ":stats",
         "//engine/client:lost_connections",
         "//tools/third_party:absl",
@@ -215,4 +216,10 @@ gyre_cc_binary(
         "//tools/load/report:table",
         "//tools/third_party:absl",
     ],
+)
+
+gyre_cc_library(
+    name = "group_check",
+    srcs = ["group_check.cc"],
+    hdrs = ["group_check.h"],
 )

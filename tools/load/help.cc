@@ -28,6 +28,10 @@ Examples
   gyre_load --workload=produce --brokers=127.0.0.1:9092 --rate=2000 --acks=all \
             --duration=1m --allow_reconnects
 
+  # Does a group of four keep its offsets while members leave and return?
+  gyre_load --workload=end-to-end --brokers=127.0.0.1:9092 --rate=5000 --connections=4 \
+            --group=load --rebalance_every=2s
+
   # Read what is there, round and round
   gyre_load --workload=consume --brokers=127.0.0.1:9092 --at_end=rewind
 
@@ -86,6 +90,16 @@ Consuming
   --at_end              stop, wait or rewind (stop)
   --fetch_max_bytes, --fetch_partition_bytes, --fetch_min_bytes, --fetch_max_wait_ms
                         as a consumer sends them (8 MiB, 1 MiB, 1, 500)
+
+Consuming in a group (consume, end-to-end)
+  --group               the --connections consumers form this group before the clock starts,
+                        and resume at its committed offsets, if any. No other consumer may
+                        use the group meanwhile. The run is invalid if an offset goes back
+                        behind a commit (rewound) or ahead of all commits (skipped), if a
+                        partition has two owners, or if consumed records stay uncommitted
+  --commit_every        each member commits this often, and before it gives partitions up (1s)
+  --rebalance_every     at this interval one member after another leaves, or returns, until
+                        one interval before the end; 0: never (0)
 
 Connecting
   --round_trip          connect: also send one request and wait for its answer (true)

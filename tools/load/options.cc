@@ -219,6 +219,9 @@ constexpr Entry kEntries[] = {
     {"fetch_partition_bytes", Int<&Options::fetch_partition_bytes, 1, 100 << 20>},
     {"fetch_min_bytes", Int<&Options::fetch_min_bytes, 0, 100 << 20>},
     {"fetch_max_wait_ms", Int<&Options::fetch_max_wait_ms, 0, 60'000>},
+    {"group", Text<&Options::group>},
+    {"commit_every", Duration<&Options::commit_every_ns>},
+    {"rebalance_every", Duration<&Options::rebalance_every_ns>},
     {"verify", Bool<&Options::verify>, true},
     {"allow_reconnects", Bool<&Options::allow_reconnects>, true},
     {"min_rate_percent", Double<&Options::min_rate_percent>},
@@ -241,6 +244,28 @@ const Entry* FindEntry(absl::string_view name) {
     if (entry.name == name) return &entry;
   }
   return nullptr;
+}
+
+absl::Status CheckGroupOptions(const Options& options) {
+  if (options.group.empty()) {
+    if (options.rebalance_every_ns == 0) return absl::OkStatus();
+    return absl::InvalidArgumentError("--rebalance_every needs --group=NAME");
+  }
+  if (options.group.size() > INT16_MAX) {
+    return absl::InvalidArgumentError("--group: a name has at most 32767 bytes");
+  }
+  if (options.workload != Workload::kConsume && options.workload != Workload::kEndToEnd) {
+    return absl::InvalidArgumentError("--group needs --workload=consume or end-to-end");
+  }
+  if (3 * options.rebalance_every_ns > options.warmup_ns + options.duration_ns) {
+    return absl::InvalidArgumentError(
+        "--rebalance_every: no member could leave and return; use at most a third of --duration");
+  }
+  if (options.at_end == AtEnd::kRewind) {
+    return absl::InvalidArgumentError(
+        "--at_end=rewind would move the offsets of --group back; use stop or wait");
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -393,7 +418,7 @@ absl::Status CheckOptions(const Options& options) {
   if (options.find_max && (workload == Workload::kConsume || workload == Workload::kIdle)) {
     return refuse("--find_max: needs a workload with a rate");
   }
-  return absl::OkStatus();
+  return CheckGroupOptions(options);
 }
 
 }  // namespace gyre::load

@@ -78,6 +78,10 @@ struct Options {
   int32_t fetch_min_bytes = 1;
   int32_t fetch_max_wait_ms = 500;
 
+  std::string group;  // empty: consumers take fixed partitions
+  int64_t commit_every_ns = 1'000'000'000;
+  int64_t rebalance_every_ns = 0;  // 0: never
+
   bool verify = true;
   bool allow_reconnects = false;
   double min_rate_percent = 99;

@@ -12,6 +12,7 @@
 
 #include "engine/client/lost_connections.h"
 #include "tools/load/checks.h"
+#include "tools/load/group_check.h"
 #include "tools/load/stats.h"
 
 namespace gyre::load {
@@ -39,6 +40,8 @@ struct PartResult {
 
   bool checked = false;  // records were read back, or echoes compared
   CheckCounts checks;
+  std::string group;  // empty without --group
+  GroupCounts group_counts;
   bool idempotent = false;
   int64_t unanswered = 0;   // operations without an answer at the end
   int64_t not_started = 0;  // threads whose schedule held more when the run ended

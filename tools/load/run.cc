@@ -214,7 +214,9 @@ absl::StatusOr<RunResult> Conductor::Run() {
     } else if (!status.ok()) {
       return status;
     }
-    connections += 2 * int64_t{running->part.options.connections} + running->part.options.threads;
+    // A producer, a consumer and a group member have a connection each.
+    const Options& options = running->part.options;
+    connections += (options.group.empty() ? 2 : 3) * int64_t{options.connections} + options.threads;
   }
   GYRE_RETURN_IF_ERROR(RaiseDescriptorLimit(connections));
   const std::string& metrics_url = parts_.front()->part.options.metrics_url;

@@ -15,6 +15,12 @@ void JudgeChecks(const PartResult& part, std::vector<std::string>* reasons) {
   count(part.checks.reordered, "reordered");
   count(part.checks.corrupted, "corrupted");
   count(part.unread_partitions, "partitions could not be read back to their end");
+  const GroupCounts& group = part.group_counts;
+  count(group.rewound, "records were committed, but the group's offsets went back before them");
+  count(group.skipped, "records were never committed, but the group's offsets passed them");
+  count(group.owned_twice, "times a partition had two owners in one generation");
+  // A member that loses its coordinator may rightly lose its last commit.
+  if (!part.allow_reconnects) count(group.uncommitted, "consumed records were never committed");
 }
 
 void JudgeRate(const PartResult& part, std::vector<std::string>* reasons) {

@@ -76,6 +76,7 @@ absl::Status Worker::OpenAll(Connector& connector) {
   while (!load_->ready()) {
     GYRE_RETURN_IF_ERROR(load_->failure());
     if (interrupted_.load(std::memory_order_relaxed)) return absl::CancelledError("interrupted");
+    load_->TurnWhileOpening(part_.clock->NowNs());
     connector.RunOnce(kMaxWaitNs);
   }
   return load_->failure();

@@ -49,6 +49,8 @@ class ThreadLoad : public ConnectorEvents {
 
   // Opens what has to be open before the clock starts; goes on by events.
   virtual absl::Status Open(Connector& connector) = 0;
+  // Called until ready(), for opening steps that depend on time.
+  virtual void TurnWhileOpening(int64_t now_ns) {}
   virtual bool ready() const = 0;
   // Why it will never be ready.
   virtual absl::Status failure() const { return absl::OkStatus(); }

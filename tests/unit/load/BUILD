@@ -55,3 +55,8 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "group_check_test",
+    deps = ["//tools/load:group_check"],
+)

@@ -60,6 +60,10 @@ TEST(OptionsTest, WhatIsWrongIsNamed) {
       {{"--workload=idle", "--brokers=a:1", "--rate=5"}, "--rate: does not apply"},
       {{"--workload=echo", "--brokers=a:1", "--find_max"}, "--find_max needs --p99_ms"},
       {{"--workload=produce", "--brokers=a:1", "--idempotence=on", "--acks=1"}, "--acks=all"},
+      {{"--workload=produce", "--brokers=a:1", "--group=g"}, "--group needs --workload"},
+      {{"--workload=consume", "--brokers=a:1", "--rebalance_every=1s"}, "needs --group"},
+      {{"--workload=consume", "--brokers=a:1", "--group=g", "--rebalance_every=5s"}, "a third"},
+      {{"--workload=consume", "--brokers=a:1", "--group=g", "--at_end=rewind"}, "use stop or wait"},
   };
   for (const auto& [flags, words] : cases) {
     EXPECT_TRUE(absl::StrContains(message(flags), words)) << message(flags) << " / " << words;
@@ -71,6 +75,9 @@ TEST(OptionsTest, EveryFlagIsInTheHelp) {
   for (const char* flag : {"workload",
                            "brokers",
                            "scenario",
+                           "group",
+                           "commit_every",
+                           "rebalance_every",
                            "rate",
                            "arrivals",
                            "duration",

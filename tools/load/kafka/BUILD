@@ -10,10 +10,12 @@ gyre_cc_library(
     srcs = ["client.cc"],
     hdrs = ["client.h"],
     deps = [
+        ":partition_reader",
         "//engine/client:channel",
         "//engine/client:cluster",
+        "//engine/concurrent:mutex",
         "//engine/record:record_batch",
-        "//proto:metadata",
+        "//tools/load:group_check",
         "//tools/load:workload",
         "//tools/third_party:absl",
     ],
@@ -40,8 +42,8 @@ gyre_cc_library(
     srcs = ["partition_reader.cc"],
     hdrs = ["partition_reader.h"],
     deps = [
+        "//engine/record",
         "//engine/record:compression",
-        "//engine/record:record",
         "//engine/record:record_batch",
         "//tools/load:checks",
         "//tools/load:payload",
@@ -69,6 +71,7 @@ gyre_cc_library(
     deps = [
         ":client",
         ":consumer",
+        ":membership",
         ":producer",
         "//tools/load:workload",
         "//tools/third_party:absl",
@@ -82,8 +85,12 @@ gyre_cc_library(
     deps = [
         ":client",
         "//engine/base:status_macros",
+        "//engine/client:group_channel",
+        "//engine/client:group_member",
         "//engine/client:sync_client",
         "//proto:create_topics",
+        "//proto:find_coordinator",
+        "//proto:group_api",
         "//proto:init_producer_id",
         "//proto:list_offsets",
         "//proto/wire:error_code",
@@ -99,14 +106,27 @@ gyre_cc_library(
     hdrs = ["kafka_part.h"],
     deps = [
         ":client",
-        ":consumer",
         ":kafka_load",
         ":setup",
         "//engine/base:status_macros",
-        "//engine/network:connector",
-        "//engine/network:frame_decoder",
         "//tools/load:load_ring",
         "//tools/load:workload",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "membership",
+    srcs = ["membership.cc"],
+    hdrs = ["membership.h"],
+    deps = [
+        ":client",
+        ":consumer",
+        "//engine/client:group_channel",
+        "//engine/client:group_member",
+        "//engine/concurrent:mutex",
+        "//tools/load:options",
+        "//tools/load:result",
+        "//tools/load:schedule",
     ],
 )

@@ -16,6 +16,24 @@ void KafkaShared::NoteAcknowledged(int32_t partition, int64_t end_offset) {
   }
 }
 
+bool KafkaShared::AllReadTo(const std::vector<int64_t>& ends) {
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    CheckedPartition& checked = partitions[i];
+    MutexLock lock(checked.mutex);
+    if (checked.reader.next_offset() < ends[i] && !checked.is_unreadable) return false;
+  }
+  return true;
+}
+
+bool KafkaShared::GroupIsFormed() const {
+  for (const std::atomic<int32_t>& each : generations) {
+    const int32_t generation = each.load(std::memory_order_relaxed);
+    if (generation == 0 || generation != generations[0].load(std::memory_order_relaxed))
+      return false;
+  }
+  return true;
+}
+
 void KafkaClient::Turn(int64_t now_ns) {
   if (!metadata_wanted_ || now_ns < ask_at_ns_) return;
   if (control_ != nullptr && move_on_) control_ = nullptr;

@@ -7,14 +7,19 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/base/thread_annotations.h"
 #include "engine/client/channel.h"
 #include "engine/client/cluster.h"
+#include "engine/concurrent/mutex.h"
 #include "engine/record/record_batch.h"
+#include "tools/load/group_check.h"
+#include "tools/load/kafka/partition_reader.h"
 #include "tools/load/workload.h"
 
 namespace gyre::load {
@@ -27,6 +32,16 @@ inline ClientOptions ClientOptionsOf(const Options& options) {
 struct ProducerIdentity {
   int64_t id = kNoProducerId;
   int16_t epoch = kNoProducerEpoch;
+};
+
+// The checks of one partition. They are shared because a group moves partitions between threads.
+struct CheckedPartition {
+  CheckedPartition(int32_t partition, int64_t first_offset) : reader(partition, first_offset) {}
+
+  Mutex mutex;
+  PartitionReader reader ABSL_GUARDED_BY(mutex);
+  GroupCheck group ABSL_GUARDED_BY(mutex);
+  bool is_unreadable ABSL_GUARDED_BY(mutex) = false;  // a Fetch met a final error
 };
 
 // The state that all threads of a part share.
@@ -43,8 +58,20 @@ struct KafkaShared {
   // Threads with producers that are not done. Release at the end pairs with the acquire
   // of consumers.
   std::atomic<int32_t> writing_threads{0};
+  std::deque<CheckedPartition> partitions;
+  // By member of --group: the generation of its latest assignment, or 0. Relaxed: no other data
+  // depends on the values.
+  std::deque<std::atomic<int32_t>> generations;
 
   void NoteAcknowledged(int32_t partition, int64_t end_offset);
+  // The offset at which a group reads on, given its committed offset, which is negative if absent.
+  int64_t ResumeOffset(int32_t partition, int64_t committed) const {
+    return committed < 0 ? start_offsets[static_cast<size_t>(partition)] : committed;
+  }
+  // True when every partition was read up to its entry of `ends`, or is unreadable.
+  bool AllReadTo(const std::vector<int64_t>& ends);
+  // True when all members have their assignment of the same generation.
+  bool GroupIsFormed() const;
 };
 
 class KafkaClient final : public ChannelEvents {

@@ -15,24 +15,27 @@ constexpr int64_t kRetryPauseNs = 50'000'000;
 }  // namespace
 
 Consumer::Consumer(KafkaClient& client, const std::vector<int32_t>& partitions, ConsumerMode mode)
-    : client_(client),
-      options_(client.options()),
-      mode_(mode),
-      channels_(client, *this),
-      paused_until_ns_(partitions.size(), 0) {
+    : client_(client), options_(client.options()), mode_(mode), channels_(client, *this) {
   for (const int32_t partition : partitions) {
-    readers_.emplace_back(partition, client.shared().start_offsets[static_cast<size_t>(partition)]);
+    positions_.push_back(
+        {partition, client.shared().start_offsets[static_cast<size_t>(partition)]});
   }
 }
 
+void Consumer::Assign(const std::map<int32_t, int64_t>& offsets) {
+  ++assignment_count_;
+  positions_.clear();
+  for (const auto& [partition, offset] : offsets) positions_.push_back({partition, offset});
+}
+
 void Consumer::Open() {
-  for (const PartitionReader& reader : readers_) channels_.ToLeader(reader.partition());
+  for (const Position& position : positions_) channels_.ToLeader(position.partition);
   channels_.Turn(client_.NowNs());
 }
 
 bool Consumer::ready() const {
-  return std::all_of(readers_.begin(), readers_.end(), [this](const PartitionReader& reader) {
-    const Channel* const channel = const_cast<ChannelSet&>(channels_).ToLeader(reader.partition());
+  return std::all_of(positions_.begin(), positions_.end(), [this](const Position& position) {
+    const Channel* const channel = const_cast<ChannelSet&>(channels_).ToLeader(position.partition);
     return channel != nullptr && channel->up();
   });
 }
@@ -42,18 +45,18 @@ void Consumer::Start(Recorder* recorder) { recorder_ = recorder; }
 void Consumer::Turn(int64_t now_ns) {
   channels_.Turn(now_ns);
   std::map<Channel*, std::vector<size_t>> wanted;
-  for (size_t i = 0; i < readers_.size(); ++i) {
+  for (size_t i = 0; i < positions_.size(); ++i) {
     // The order rotates, so that one partition's backlog cannot starve the others.
-    const size_t at = (i + rotation_) % readers_.size();
-    if (paused_until_ns_[at] > now_ns) continue;
-    Channel* const channel = channels_.ToLeader(readers_[at].partition());
+    const size_t at = (i + rotation_) % positions_.size();
+    if (positions_[at].paused_until_ns > now_ns) continue;
+    Channel* const channel = channels_.ToLeader(positions_[at].partition);
     if (channel == nullptr || !channel->up() || under_way_[channel].is) continue;
     wanted[channel].push_back(at);
   }
-  for (const auto& [channel, readers] : wanted) SendFetch(*channel, readers);
+  for (const auto& [channel, indices] : wanted) SendFetch(*channel, indices);
 }
 
-void Consumer::SendFetch(Channel& channel, const std::vector<size_t>& readers) {
+void Consumer::SendFetch(Channel& channel, const std::vector<size_t>& indices) {
   ++rotation_;
   proto::FetchRequest request;
   request.max_wait_ms = options_.fetch_max_wait_ms;
@@ -61,19 +64,19 @@ void Consumer::SendFetch(Channel& channel, const std::vector<size_t>& readers) {
   request.max_bytes = options_.fetch_max_bytes;
   auto& topic = request.topics.emplace_back();
   topic.topic = options_.topic;
-  for (const size_t at : readers) {
+  for (const size_t at : indices) {
     auto& partition = topic.partitions.emplace_back();
-    partition.partition = readers_[at].partition();
-    partition.fetch_offset = readers_[at].next_offset();
+    partition.partition = positions_[at].partition;
+    partition.fetch_offset = positions_[at].offset;
     partition.partition_max_bytes = options_.fetch_partition_bytes;
   }
-  channel.Send(request, client_.cluster().VersionOf(ApiKey::kFetch), 0);
+  channel.Send(request, client_.cluster().VersionOf(ApiKey::kFetch), assignment_count_);
   under_way_[&channel] = {client_.NowNs(), true};
 }
 
-PartitionReader* Consumer::ReaderOf(int32_t partition) {
-  for (PartitionReader& reader : readers_) {
-    if (reader.partition() == partition) return &reader;
+Consumer::Position* Consumer::PositionOf(int32_t partition) {
+  for (Position& position : positions_) {
+    if (position.partition == partition) return &position;
   }
   return nullptr;
 }
@@ -84,8 +87,9 @@ void Consumer::OnRecord(const PayloadHeader& header, int64_t bytes) {
   }
 }
 
-bool Consumer::OnResponse(Channel& channel, uint64_t, wire::Reader& reader) {
+bool Consumer::OnResponse(Channel& channel, uint64_t tag, wire::Reader& reader) {
   const Under under = std::exchange(under_way_[&channel], Under());
+  if (tag != assignment_count_) return true;
   proto::FetchResponse response;
   if (!response.Decode(reader, client_.cluster().VersionOf(ApiKey::kFetch))) return false;
   now_ns_ = client_.NowNs();
@@ -93,26 +97,24 @@ bool Consumer::OnResponse(Channel& channel, uint64_t, wire::Reader& reader) {
     if (recorder_ != nullptr) {
       recorder_->Error(absl::StrCat("fetch: ", ErrorCodeName(response.error_code)), now_ns_);
     }
-    std::fill(paused_until_ns_.begin(), paused_until_ns_.end(), now_ns_ + kRetryPauseNs);
+    for (Position& position : positions_) position.paused_until_ns = now_ns_ + kRetryPauseNs;
     return true;
   }
   PartitionReader::Read sum;
   for (const auto& topic : response.responses) {
     if (topic.topic != options_.topic) return false;
     for (const auto& answer : topic.partitions) {
-      PartitionReader* const found = ReaderOf(answer.partition_index);
+      Position* const found = PositionOf(answer.partition_index);
       if (found == nullptr) return false;
       if (answer.error_code != ErrorCode::kNone) {
-        OnPartitionError(static_cast<size_t>(found - readers_.data()), answer.error_code, now_ns_);
+        OnPartitionError(*found, answer.error_code);
         continue;
       }
-      const bool any_run = mode_ == ConsumerMode::kMeasureFetches;
       const PartitionReader::Read read =
-          found->OnFetched(answer.records.bytes(), any_run ? 0 : client_.part().run, this);
+          Consume(*found, answer.records.bytes(), answer.high_watermark);
       if (read.malformed) return false;
       sum.records += read.records;
       sum.bytes += read.bytes;
-      if (read.records == 0) AtEnd(*found, answer.high_watermark);
     }
   }
   progress_ += sum.records;
@@ -122,25 +124,41 @@ bool Consumer::OnResponse(Channel& channel, uint64_t, wire::Reader& reader) {
   return true;
 }
 
-void Consumer::AtEnd(PartitionReader& reader, int64_t high_watermark) {
-  const int64_t start = client_.shared().start_offsets[static_cast<size_t>(reader.partition())];
-  if (mode_ == ConsumerMode::kMeasureFetches && options_.at_end == AtEnd::kRewind &&
-      reader.next_offset() >= high_watermark && high_watermark > start) {
-    reader.Rewind(start);
+PartitionReader::Read Consumer::Consume(Position& position, absl::string_view records,
+                                        int64_t high_watermark) {
+  const auto index = static_cast<size_t>(position.partition);
+  const bool reads_any_run = mode_ == ConsumerMode::kMeasureFetches;
+  CheckedPartition& checked = client_.shared().partitions[index];
+  MutexLock lock(checked.mutex);
+  const PartitionReader::Read read =
+      checked.reader.OnFetched(records, reads_any_run ? 0 : client_.part().run, this);
+  if (read.end_offset > position.offset) {
+    position.offset = read.end_offset;
+    if (on_advance_) on_advance_(position.partition, position.offset);
   }
+  const int64_t start = client_.shared().start_offsets[index];
+  const bool is_at_end = read.records == 0 && position.offset >= high_watermark;
+  if (reads_any_run && options_.at_end == AtEnd::kRewind && is_at_end && high_watermark > start) {
+    position.offset = start;
+    checked.reader.Rewind(start);
+  }
+  return read;
 }
 
-void Consumer::OnPartitionError(size_t reader, ErrorCode error, int64_t now_ns) {
+void Consumer::OnPartitionError(Position& position, ErrorCode error) {
   if (IsRetriable(error) && error != ErrorCode::kCorruptMessage) {
     client_.AskForMetadata();
-    paused_until_ns_[reader] = now_ns + kRetryPauseNs;
+    position.paused_until_ns = now_ns_ + kRetryPauseNs;
     return;
   }
   // After an error such as OFFSET_OUT_OF_RANGE, the wanted records cannot be read any more.
-  paused_until_ns_[reader] = INT64_MAX;
+  position.paused_until_ns = INT64_MAX;
   if (recorder_ != nullptr) {
-    recorder_->Error(absl::StrCat("fetch: ", ErrorCodeName(error)), now_ns);
+    recorder_->Error(absl::StrCat("fetch: ", ErrorCodeName(error)), now_ns_);
   }
+  CheckedPartition& checked = client_.shared().partitions[static_cast<size_t>(position.partition)];
+  MutexLock lock(checked.mutex);
+  checked.is_unreadable = true;
 }
 
 void Consumer::OnBroken(Channel& channel, const absl::Status&, const std::vector<uint64_t>&) {
@@ -149,18 +167,9 @@ void Consumer::OnBroken(Channel& channel, const absl::Status&, const std::vector
 }
 
 bool Consumer::AllReadTo(const std::vector<int64_t>& ends) const {
-  for (size_t i = 0; i < readers_.size(); ++i) {
-    const auto partition = static_cast<size_t>(readers_[i].partition());
-    if (readers_[i].next_offset() < ends[partition] && paused_until_ns_[i] != INT64_MAX) {
-      return false;
-    }
-  }
-  return true;
-}
-
-int64_t Consumer::unread_count(const std::vector<int64_t>& ends) const {
-  return std::count_if(readers_.begin(), readers_.end(), [&](const PartitionReader& reader) {
-    return reader.next_offset() < ends[static_cast<size_t>(reader.partition())];
+  return std::all_of(positions_.begin(), positions_.end(), [&](const Position& position) {
+    return position.offset >= ends[static_cast<size_t>(position.partition)] ||
+           position.paused_until_ns == INT64_MAX;
   });
 }
 

@@ -6,7 +6,9 @@
 #define GYRE_TOOLS_LOAD_KAFKA_CONSUMER_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "tools/load/kafka/client.h"
@@ -22,7 +24,15 @@ enum class ConsumerMode : uint8_t {
 
 class Consumer final : public ChannelEvents, private RecordSink {
  public:
+  using OnAdvance = std::function<void(int32_t partition, int64_t offset)>;
+
+  // Reads `partitions` from the part's start offsets.
   Consumer(KafkaClient& client, const std::vector<int32_t>& partitions, ConsumerMode mode);
+
+  // Replaces the partitions and their offsets. Answers to earlier Fetches are then ignored.
+  void Assign(const std::map<int32_t, int64_t>& offsets);
+  // `on_advance` gets a partition's next offset whenever records were consumed.
+  void set_on_advance(OnAdvance on_advance) { on_advance_ = std::move(on_advance); }
 
   void Open();
   bool ready() const;
@@ -32,11 +42,9 @@ class Consumer final : public ChannelEvents, private RecordSink {
 
   // True when every partition was read up to its entry of `ends`, or has failed.
   bool AllReadTo(const std::vector<int64_t>& ends) const;
-  int64_t unread_count(const std::vector<int64_t>& ends) const;
   // The number of records read so far.
   int64_t progress() const { return progress_; }
 
-  const std::vector<PartitionReader>& readers() const { return readers_; }
   void LetGo() { channels_.LetGo(); }
   LostConnections lost_connections() const { return channels_.lost_connections(); }
 
@@ -45,24 +53,31 @@ class Consumer final : public ChannelEvents, private RecordSink {
                 const std::vector<uint64_t>& tags) override;
 
  private:
+  struct Position {
+    int32_t partition = 0;
+    int64_t offset = 0;
+    int64_t paused_until_ns = 0;  // INT64_MAX after a final error
+  };
   struct Under {
     int64_t sent_ns = 0;
     bool is = false;
   };
 
   void OnRecord(const PayloadHeader& header, int64_t bytes) override;
-  void SendFetch(Channel& channel, const std::vector<size_t>& readers);
-  PartitionReader* ReaderOf(int32_t partition);
-  void OnPartitionError(size_t reader, ErrorCode error, int64_t now_ns);
-  void AtEnd(PartitionReader& reader, int64_t high_watermark);
+  void SendFetch(Channel& channel, const std::vector<size_t>& indices);
+  Position* PositionOf(int32_t partition);
+  PartitionReader::Read Consume(Position& position, absl::string_view records,
+                                int64_t high_watermark);
+  void OnPartitionError(Position& position, ErrorCode error);
 
   KafkaClient& client_;
   const Options& options_;
   const ConsumerMode mode_;
   ChannelSet channels_;
   Recorder* recorder_ = nullptr;
-  std::vector<PartitionReader> readers_;
-  std::vector<int64_t> paused_until_ns_;  // by reader; INT64_MAX after a final error
+  std::vector<Position> positions_;
+  uint64_t assignment_count_ = 0;  // the tag of Fetches for the present partitions
+  OnAdvance on_advance_;
   std::map<Channel*, Under> under_way_;
   size_t rotation_ = 0;
   int64_t progress_ = 0;

@@ -14,7 +14,7 @@ constexpr int64_t kIdleTurnNs = 10'000'000;
 }  // namespace
 
 absl::Status KafkaLoad::Open(Connector& connector) {
-  client_.emplace(part_, shared_, connector);
+  client_ = std::make_unique<KafkaClient>(part_, shared_, connector);
   opened_ns_ = part_.clock->NowNs();
   switch (part_.options.workload) {
     case Workload::kProduce:
@@ -49,7 +49,15 @@ void KafkaLoad::MakeProducers() {
   shared_.writing_threads.fetch_add(1, std::memory_order_relaxed);
 }
 
+void KafkaLoad::MakeGroupConsumers(ConsumerMode mode) {
+  for (int32_t i = thread_; i < part_.options.connections; i += part_.options.threads) {
+    consumers_.push_back(std::make_unique<Consumer>(*client_, std::vector<int32_t>(), mode));
+    memberships_.push_back(std::make_unique<Membership>(*client_, *consumers_.back(), i));
+  }
+}
+
 void KafkaLoad::MakeConsumers(ConsumerMode mode) {
+  if (!part_.options.group.empty()) return MakeGroupConsumers(mode);
   const auto partition_count = static_cast<int32_t>(shared_.cluster.leaders.size());
   const int32_t consumer_count = std::min(part_.options.connections, partition_count);
   for (int32_t i = thread_; i < consumer_count; i += part_.options.threads) {
@@ -59,7 +67,17 @@ void KafkaLoad::MakeConsumers(ConsumerMode mode) {
   }
 }
 
+void KafkaLoad::TurnWhileOpening(int64_t now_ns) {
+  for (size_t i = 0; i < memberships_.size(); ++i) {
+    memberships_[i]->Turn(now_ns);
+    first_failure_.Update(memberships_[i]->member().failure());
+    consumers_[i]->Open();
+  }
+}
+
 bool KafkaLoad::ready() const {
+  // A ready thread waits for the start without turning, so its members could not rebalance.
+  if (!shared_.GroupIsFormed()) return false;
   return std::all_of(producers_.begin(), producers_.end(),
                      [](const IndexedProducer& each) { return each.producer->ready(); }) &&
          std::all_of(consumers_.begin(), consumers_.end(),
@@ -68,7 +86,14 @@ bool KafkaLoad::ready() const {
 
 absl::Status KafkaLoad::failure() const {
   if (!first_failure_.ok()) return first_failure_;
-  if (part_.clock->NowNs() - opened_ns_ > part_.options.timeout_ns) {
+  const int64_t waited_ns = part_.clock->NowNs() - opened_ns_;
+  if (!memberships_.empty()) {
+    if (waited_ns <= RebalancePatienceNs(part_.options)) return absl::OkStatus();
+    return absl::DeadlineExceededError(
+        absl::StrCat("group ", part_.options.group,
+                     " did not form in time; check its coordinator, or raise --timeout"));
+  }
+  if (waited_ns > part_.options.timeout_ns) {
     return absl::DeadlineExceededError("the brokers could not all be connected within --timeout");
   }
   return absl::OkStatus();
@@ -142,7 +167,20 @@ int64_t KafkaLoad::Turn(int64_t now_ns) {
   if (!producers_.empty()) next_ns = std::min(next_ns, TurnProducers(now_ns));
   for (auto& consumer : consumers_) consumer->Turn(now_ns);
   UpdateDone(now_ns);
+  TurnMemberships(now_ns);
   return next_ns;
+}
+
+void KafkaLoad::TurnMemberships(int64_t now_ns) {
+  for (const auto& each : memberships_) {
+    each->member().set_wants_membership(!done_ && !each->IsOnLeave(recorder_->window(), now_ns));
+    each->Turn(now_ns);
+  }
+}
+
+bool KafkaLoad::Done(int64_t) const {
+  return done_ && std::all_of(memberships_.begin(), memberships_.end(),
+                              [](const auto& each) { return each->member().is_outside(); });
 }
 
 bool KafkaLoad::ConsumersDone(int64_t now_ns) const {
@@ -159,6 +197,8 @@ bool KafkaLoad::ConsumersDone(int64_t now_ns) const {
   } else if (part_.options.at_end != AtEnd::kStop) {
     return false;
   }
+  // A member stays until the whole group is done, because any partition may still come to it.
+  if (!memberships_.empty()) return shared_.AllReadTo(ends);
   return std::all_of(consumers_.begin(), consumers_.end(),
                      [&](const auto& consumer) { return consumer->AllReadTo(ends); });
 }
@@ -178,7 +218,8 @@ void KafkaLoad::UpdateDone(int64_t now_ns) {
 void KafkaLoad::LetGo() {
   for (const IndexedProducer& each : producers_) each.producer->LetGo();
   for (const auto& consumer : consumers_) consumer->LetGo();
-  if (client_.has_value()) client_->LetGo();
+  for (const auto& each : memberships_) each->LetGo();
+  if (client_ != nullptr) client_->LetGo();
 }
 
 void KafkaLoad::Collect(PartResult* result) {
@@ -191,6 +232,7 @@ void KafkaLoad::Collect(PartResult* result) {
   for (const auto& consumer : consumers_) {
     result->lost_connections.Add(consumer->lost_connections());
   }
+  for (const auto& each : memberships_) each->Collect(result);
   if (!producers_.empty() && recorder_ != nullptr &&
       !schedule_.Exhausted(recorder_->window().end_ns)) {
     ++result->not_started;

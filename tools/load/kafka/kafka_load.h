@@ -3,11 +3,11 @@
 #define GYRE_TOOLS_LOAD_KAFKA_KAFKA_LOAD_H_
 
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "tools/load/kafka/client.h"
 #include "tools/load/kafka/consumer.h"
+#include "tools/load/kafka/membership.h"
 #include "tools/load/kafka/producer.h"
 #include "tools/load/workload.h"
 
@@ -19,11 +19,12 @@ class KafkaLoad final : public ThreadLoad {
       : part_(part), shared_(shared), thread_(thread) {}
 
   absl::Status Open(Connector& connector) override;
+  void TurnWhileOpening(int64_t now_ns) override;
   bool ready() const override;
   absl::Status failure() const override;
   void Start(Recorder& recorder) override;
   int64_t Turn(int64_t now_ns) override;
-  bool Done(int64_t now_ns) const override { return done_; }
+  bool Done(int64_t now_ns) const override;
   void LetGo() override;
   void Collect(PartResult* result) override;
 
@@ -36,11 +37,12 @@ class KafkaLoad final : public ThreadLoad {
     std::unique_ptr<Producer> producer;
   };
   const std::vector<IndexedProducer>& producers() const { return producers_; }
-  const std::vector<std::unique_ptr<Consumer>>& consumers() const { return consumers_; }
 
  private:
   void MakeProducers();
   void MakeConsumers(ConsumerMode mode);
+  void MakeGroupConsumers(ConsumerMode mode);
+  void TurnMemberships(int64_t now_ns);
   int64_t TurnProducers(int64_t now_ns);
   // The producer that takes the next record; nullptr: none has room.
   Producer* NextWithRoom();
@@ -50,14 +52,15 @@ class KafkaLoad final : public ThreadLoad {
   Part& part_;
   KafkaShared& shared_;
   const int32_t thread_;
-  std::optional<KafkaClient> client_;
+  std::unique_ptr<KafkaClient> client_;
   Schedule schedule_;  // from Start on
   Recorder* recorder_ = nullptr;
   std::vector<IndexedProducer> producers_;
   std::vector<std::unique_ptr<Consumer>> consumers_;
+  std::vector<std::unique_ptr<Membership>> memberships_;  // with --group, one per consumer
   size_t next_producer_ = 0;
   bool writing_ = false;
-  bool done_ = false;
+  bool done_ = false;  // with producing and consuming; members may still have to leave
   int64_t opened_ns_ = 0;
   absl::Status first_failure_;
 };

@@ -29,24 +29,51 @@ std::unique_ptr<ThreadLoad> KafkaPart::MakeLoad(int32_t thread) {
   return load;
 }
 
-void KafkaPart::SettleStreams(const std::vector<const Consumer*>& consumers,
-                              PartResult* result) const {
-  const size_t partition_count = shared_.cluster.leaders.size();
+void KafkaPart::SettleReaders(PartResult* result) {
+  result->checked = true;
+  for (CheckedPartition& checked : shared_.partitions) {
+    MutexLock lock(checked.mutex);
+    result->checks.corrupted += checked.reader.corrupted_count();
+    result->checks.foreign += checked.reader.foreign_count();
+    if (part_.options.workload != Workload::kConsume) continue;
+    for (const auto& [key, stream] : checked.reader.streams())
+      result->checks.Add(stream.SettleAlone());
+  }
+}
+
+void KafkaPart::SettleStreams(PartResult* result) {
   const StreamCheck never_seen;
-  for (const KafkaLoad* load : loads_) {
-    for (const KafkaLoad::IndexedProducer& each : load->producers()) {
-      for (const Consumer* consumer : consumers) {
-        for (const PartitionReader& reader : consumer->readers()) {
-          const auto partition = static_cast<size_t>(reader.partition());
-          const auto stream =
-              static_cast<uint32_t>(static_cast<size_t>(each.index) * partition_count + partition);
-          const auto found = reader.streams().find({part_.run, stream});
-          const StreamCheck& seen = found == reader.streams().end() ? never_seen : found->second;
-          result->checks.Add(
-              seen.Settle(each.producer->sent(reader.partition()), shared_.idempotent));
-        }
+  for (CheckedPartition& checked : shared_.partitions) {
+    MutexLock lock(checked.mutex);
+    for (const KafkaLoad* load : loads_) {
+      for (const KafkaLoad::IndexedProducer& each : load->producers()) {
+        const auto stream = static_cast<uint32_t>(each.index * shared_.partitions.size() +
+                                                  checked.reader.partition());
+        const auto found = checked.reader.streams().find({part_.run, stream});
+        const StreamCheck& seen =
+            found == checked.reader.streams().end() ? never_seen : found->second;
+        result->checks.Add(
+            seen.Settle(each.producer->sent(checked.reader.partition()), shared_.idempotent));
       }
     }
+  }
+}
+
+void KafkaPart::SettleGroup(const std::atomic<bool>& interrupted, PartResult* result) {
+  result->group = part_.options.group;
+  const auto stored = FetchGroupOffsets(part_, interrupted, &shared_);
+  if (!stored.ok() && !interrupted) {
+    ++result->totals
+          .errors[absl::StrCat("reading the group's offsets: ", stored.status().message())];
+  }
+  for (CheckedPartition& checked : shared_.partitions) {
+    MutexLock lock(checked.mutex);
+    const int32_t partition = checked.reader.partition();
+    if (stored.ok()) {
+      checked.group.OnEnd(shared_.ResumeOffset(partition, stored->at(partition)),
+                          checked.reader.next_offset());
+    }
+    result->group_counts.Add(checked.group.counts());
   }
 }
 
@@ -65,21 +92,10 @@ void KafkaPart::Settle(const std::atomic<bool>& interrupted, PartResult* result)
     if (part_.options.verify && !interrupted) ReadBack(interrupted, result);
     return;
   }
-  std::vector<const Consumer*> consumers;
-  for (const KafkaLoad* load : loads_) {
-    for (const auto& consumer : load->consumers()) consumers.push_back(consumer.get());
-  }
-  result->checked = true;
-  for (const Consumer* consumer : consumers) {
-    for (const PartitionReader& reader : consumer->readers()) {
-      result->checks.corrupted += reader.corrupted_count();
-      result->checks.foreign += reader.foreign_count();
-      if (workload == Workload::kEndToEnd) continue;
-      for (const auto& [key, stream] : reader.streams()) result->checks.Add(stream.SettleAlone());
-    }
-  }
+  SettleReaders(result);
+  if (!part_.options.group.empty()) SettleGroup(interrupted, result);
   // After an interruption, a missing record may just be unread.
-  if (workload == Workload::kEndToEnd && !interrupted) SettleStreams(consumers, result);
+  if (workload == Workload::kEndToEnd && !interrupted) SettleStreams(result);
 }
 
 void KafkaPart::ReadBack(const std::atomic<bool>& interrupted, PartResult* result) {
@@ -130,13 +146,13 @@ void KafkaPart::ReadBack(const std::atomic<bool>& interrupted, PartResult* resul
     connector.RunOnce(kMaxWaitNs);
   }
   if (interrupted.load(std::memory_order_relaxed)) return;  // A partial read proves nothing.
-  result->checked = true;
-  result->unread_partitions = to_the_end ? consumer.unread_count(ends) : 0;
-  for (const PartitionReader& reader : consumer.readers()) {
-    result->checks.corrupted += reader.corrupted_count();
-    result->checks.foreign += reader.foreign_count();
+  for (size_t i = 0; i < ends.size(); ++i) {
+    CheckedPartition& checked = shared_.partitions[i];
+    MutexLock lock(checked.mutex);
+    if (checked.reader.next_offset() < ends[i]) ++result->unread_partitions;
   }
-  SettleStreams({&consumer}, result);
+  SettleReaders(result);
+  SettleStreams(result);
 }
 
 }  // namespace gyre::load

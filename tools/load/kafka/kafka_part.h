@@ -15,7 +15,6 @@
 
 namespace gyre::load {
 
-class Consumer;
 class KafkaLoad;
 
 class KafkaPart {
@@ -35,7 +34,11 @@ class KafkaPart {
   explicit KafkaPart(Part& part) : part_(part) {}
 
   void ReadBack(const std::atomic<bool>& interrupted, PartResult* result);
-  void SettleStreams(const std::vector<const Consumer*>& consumers, PartResult* result) const;
+  // Adds the counts that need no knowledge of the producers.
+  void SettleReaders(PartResult* result);
+  // Compares the records that were read with the records that were sent.
+  void SettleStreams(PartResult* result);
+  void SettleGroup(const std::atomic<bool>& interrupted, PartResult* result);
 
   Part& part_;
   KafkaShared shared_;

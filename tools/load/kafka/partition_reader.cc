@@ -46,6 +46,7 @@ PartitionReader::Read PartitionReader::OnFetched(absl::string_view records, uint
       ReadBatch(records.substr(0, size), wanted_run, sink, &read);
       next_offset_ = view.next_offset();
     }
+    read.end_offset = std::max(read.end_offset, view.next_offset());
     records.remove_prefix(size);
   }
   return read;

@@ -1,7 +1,7 @@
 // Checks the bytes fetched from one partition: batches by their CRC, records by their payload's
 // checksum, and streams by their records' numbers.
 //
-// Threads: its consumer's.
+// Threads: one at a time.
 #ifndef GYRE_TOOLS_LOAD_KAFKA_PARTITION_READER_H_
 #define GYRE_TOOLS_LOAD_KAFKA_PARTITION_READER_H_
 
@@ -29,6 +29,7 @@ class PartitionReader {
   struct Read {
     int64_t records = 0;
     int64_t bytes = 0;       // of values
+    int64_t end_offset = 0;  // after the last whole batch, even if that was read before
     bool malformed = false;  // the remaining bytes are not a batch
   };
 
@@ -40,7 +41,7 @@ class PartitionReader {
   // Continues at `offset`, and forgets the streams seen so far.
   void Rewind(int64_t offset);
 
-  // Reads the records of a Fetch that began at next_offset(), and advances that offset. The last
+  // Reads the records of a Fetch from next_offset() on, and advances that offset. The last
   // batch may be cut off. `sink` may be null. Records of runs other than `wanted_run` count as
   // foreign, unless `wanted_run` is 0.
   Read OnFetched(absl::string_view records, uint32_t wanted_run, RecordSink* sink);

@@ -13,6 +13,8 @@ namespace {
 
 // With acks=0, the most bytes that may wait for the socket.
 constexpr size_t kMaxUnsentBytes = 1 << 20;
+// A broker recognises a retry only among this many latest batches of a producer and partition.
+constexpr int32_t kRememberedBatches = 5;
 
 // MurmurHash2 with Kafka's seed.
 uint32_t Murmur2(absl::string_view bytes) {
@@ -200,6 +202,8 @@ bool Producer::SendOne(int32_t partition) {
   Channel* const channel = channels_.ToLeader(partition);
   if (channel == nullptr || !channel->up() || stream.ready.empty()) return false;
   if (stream.recovering && stream.under_way_count > 0) return false;
+  const bool relies_on_retries = identity_.id != kNoProducerId && options_.allow_reconnects;
+  if (relies_on_retries && stream.under_way_count >= kRememberedBatches) return false;
   if (channel->in_flight_count() >= static_cast<size_t>(options_.depth())) return false;
   if (options_.acks == 0 && channel->unsent_bytes() > kMaxUnsentBytes) return false;
   stream.recovering = false;

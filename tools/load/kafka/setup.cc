@@ -2,15 +2,22 @@
 
 #include <time.h>
 
+#include <iterator>
 #include <map>
+#include <numeric>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/client/group_channel.h"
 #include "engine/client/sync_client.h"
 #include "proto/create_topics.h"
+#include "proto/find_coordinator.h"
 #include "proto/init_producer_id.h"
 #include "proto/list_offsets.h"
+#include "proto/offset_fetch.h"
 #include "proto/wire/error_code.h"
 #include "tools/load/load_ring.h"
 
@@ -39,6 +46,7 @@ class Setup {
       : part_(part), options_(part.options), interrupted_(interrupted), shared_(*shared) {}
 
   absl::Status Run();
+  absl::StatusOr<PartitionOffsets> FetchGroupOffsets();
 
  private:
   bool Writes() const { return options_.workload != Workload::kConsume; }
@@ -58,6 +66,13 @@ class Setup {
 };
 
 absl::Status Setup::Bootstrap() {
+  GYRE_ASSIGN_OR_RETURN(std::unique_ptr<uring::Ring> ring, MakeLoadRing(options_));
+  GYRE_ASSIGN_OR_RETURN(client_, SyncClient::Make(std::move(ring), ClientOptionsOf(options_),
+                                                  *part_.clock, interrupted_));
+  std::vector<SpokenApi> spoken(std::begin(kSpoken), std::end(kSpoken));
+  if (!options_.group.empty()) {
+    spoken.insert(spoken.end(), std::begin(kGroupMemberApis), std::end(kGroupMemberApis));
+  }
   absl::Status status;
   for (const SocketAddress& address : part_.addresses) {
     status = client_->ConnectTo(address);
@@ -71,7 +86,7 @@ absl::Status Setup::Bootstrap() {
       return absl::FailedPreconditionError(
           absl::StrCat(address.ToString(), ": ApiVersions: ", ErrorCodeName(response->error_code)));
     }
-    return Annotate(ChooseVersions(*response, kSpoken, &shared_.cluster), address.ToString());
+    return Annotate(ChooseVersions(*response, spoken, &shared_.cluster), address.ToString());
   }
   return status;
 }
@@ -211,9 +226,6 @@ absl::Status Setup::ListOffsetsOf(int32_t node, int64_t timestamp, std::vector<i
 }
 
 absl::Status Setup::Run() {
-  GYRE_ASSIGN_OR_RETURN(std::unique_ptr<uring::Ring> ring, MakeLoadRing(options_));
-  GYRE_ASSIGN_OR_RETURN(client_, SyncClient::Make(std::move(ring), ClientOptionsOf(options_),
-                                                  *part_.clock, interrupted_));
   GYRE_RETURN_IF_ERROR(Bootstrap());
   GYRE_RETURN_IF_ERROR(FindTopic());
   const size_t partition_count = shared_.cluster.leaders.size();
@@ -224,13 +236,54 @@ absl::Status Setup::Run() {
   if (!Writes() && options_.from_earliest) {
     GYRE_RETURN_IF_ERROR(ListOffsets(kEarliest, &shared_.start_offsets));
   }
+  for (size_t i = 0; i < partition_count; ++i) {
+    shared_.partitions.emplace_back(static_cast<int32_t>(i), shared_.start_offsets[i]);
+  }
+  if (!options_.group.empty())
+    shared_.generations.resize(static_cast<size_t>(options_.connections));
   return absl::OkStatus();
+}
+
+absl::StatusOr<PartitionOffsets> Setup::FetchGroupOffsets() {
+  GYRE_RETURN_IF_ERROR(Bootstrap());
+  std::vector<int32_t> partitions(shared_.partitions.size());
+  std::iota(partitions.begin(), partitions.end(), 0);
+  const proto::FindCoordinatorRequest find{.key = options_.group};
+  proto::OffsetFetchRequest fetch{.group_id = options_.group};
+  fetch.topics.emplace().push_back({.name = options_.topic, .partition_indexes = partitions});
+  const int64_t deadline_ns = part_.clock->NowNs() + options_.timeout_ns;
+  for (;;) {
+    GYRE_ASSIGN_OR_RETURN(const auto found,
+                          client_->Call(find, shared_.cluster.VersionOf(ApiKey::kFindCoordinator)));
+    ErrorCode error = found.error_code;
+    if (error == ErrorCode::kNone) {
+      GYRE_ASSIGN_OR_RETURN(
+          const SocketAddress coordinator,
+          part_.hosts->Await(std::string(found.host), static_cast<uint16_t>(found.port),
+                             options_.timeout_ns, interrupted_));
+      GYRE_RETURN_IF_ERROR(client_->ConnectTo(coordinator));
+      GYRE_ASSIGN_OR_RETURN(const auto response,
+                            client_->Call(fetch, shared_.cluster.VersionOf(ApiKey::kOffsetFetch)));
+      PartitionOffsets offsets;
+      error = ReadCommittedOffsets(response, partitions, offsets);
+      if (error == ErrorCode::kNone) return offsets;
+    }
+    if (!IsRetriable(error) || part_.clock->NowNs() > deadline_ns) {
+      return absl::FailedPreconditionError(ErrorCodeName(error));
+    }
+    Pause();
+  }
 }
 
 }  // namespace
 
 absl::Status SetUpKafka(Part& part, const std::atomic<bool>& interrupted, KafkaShared* shared) {
   return Setup(part, interrupted, shared).Run();
+}
+
+absl::StatusOr<PartitionOffsets> FetchGroupOffsets(Part& part, const std::atomic<bool>& interrupted,
+                                                   KafkaShared* shared) {
+  return Setup(part, interrupted, shared).FetchGroupOffsets();
 }
 
 }  // namespace gyre::load

@@ -43,6 +43,18 @@ Json ChecksJson(const PartResult& part) {
           {"unread_partitions", part.unread_partitions}};
 }
 
+Json GroupJson(const PartResult& part) {
+  if (part.group.empty()) return nullptr;
+  const GroupCounts& group = part.group_counts;
+  return {{"name", part.group},
+          {"generations", group.generations},
+          {"commits", group.commits},
+          {"rewound", group.rewound},
+          {"skipped", group.skipped},
+          {"uncommitted", group.uncommitted},
+          {"owned_twice", group.owned_twice}};
+}
+
 Json MemoryJson(const Memory& memory) {
   return {{"client_bytes", memory.client_bytes},
           {"server_bytes", memory.server_bytes},
@@ -84,6 +96,7 @@ Json PartJson(const PartResult& part) {
       {"late_start_ns", HistogramJson(totals.delay)},
       {"own_late_start_ns", HistogramJson(totals.own_delay)},
       {"checks", ChecksJson(part)},
+      {"group", GroupJson(part)},
       {"unanswered", part.unanswered},
       {"connections_lost", part.lost_connections.count},
       {"open_connections", part.open_connections},

@@ -65,6 +65,14 @@ void AppendChecks(const PartResult& part, std::string* out) {
   absl::StrAppendFormat(
       out, "  checked      %d records: %d lost, %d duplicated, %d reordered, %d corrupted\n",
       checks.checked, checks.lost, checks.duplicated, checks.reordered, checks.corrupted);
+  if (!part.group.empty()) {
+    const GroupCounts& group = part.group_counts;
+    absl::StrAppendFormat(out,
+                          "  group        %d generations, %d commits: %d rewound, %d skipped, %d "
+                          "uncommitted, %d owned twice\n",
+                          group.generations, group.commits, group.rewound, group.skipped,
+                          group.uncommitted, group.owned_twice);
+  }
   if (part.sent_again > 0) {
     absl::StrAppendFormat(out, "  sent again   %d records after failures", part.sent_again);
     if (!part.idempotent) {
