@@ -353,7 +353,11 @@ gyre_cc_library(
     name = "load_harness",
     testonly = True,
     srcs = ["load_harness.cc"],
-    hdrs = ["load_harness.h"],
+    hdrs = [
+        "load_coordinator.h",
+        "load_harness.h",
+    ],
+    visibility = ["//tests/integration:__subpackages__"],
     deps = [
         ":network_harness",
         "//engine/base:endian",
@@ -364,7 +368,9 @@ gyre_cc_library(
         "//proto:api_versions",
         "//proto:create_topics",
         "//proto:fetch",
+        "//proto:find_coordinator",
         "//proto:frame",
+        "//proto:group_api",
         "//proto:init_producer_id",
         "//proto:list_offsets",
         "//proto:metadata",
