@@ -108,6 +108,7 @@ absl::StatusOr<LogRef> Broker::OpenMetadataLog() {
 absl::Status Broker::OpenLogs() {
   LogManagerOptions options;
   options.default_config = ToLogConfig(EffectiveTopicConfig({}, config_.topic_defaults));
+  options.producer_limits = config_.producers;
   options.flush_mode = options_.flush_mode;
   options.file_io = options_.file_io;
   options.clock = options_.clock;
@@ -130,6 +131,7 @@ absl::Status Broker::Register(std::vector<BrokerEndpointImage> endpoints) {
 }
 
 void Broker::WriteCheckpoints() {
+  logs_->ExpireProducers();
   const absl::Status written = logs_->WriteCheckpoints();
   if (!written.ok()) LOG(WARNING) << "checkpoints: " << written.message();
 }

@@ -81,7 +81,7 @@ class Broker {
   void CompleteDelayedFetches() { replicas_.CompleteDelayedFetches(); }
 
   // Now and then, on a thread that may block.
-  void WriteCheckpoints();
+  void WriteCheckpoints();  // also forgets expired producers
   void RetryUnmadePartitions() { metadata_store_->RetryUnmadePartitions(); }
   void CheckDelayedFetches() { replicas_.CheckDelayedFetches(); }
   // FlushMode::kInterval's; does not block.

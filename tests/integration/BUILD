@@ -194,6 +194,21 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "append_allocation_test",
+    srcs = [
+        "append_allocation_test.cc",
+        "counting_allocator.cc",
+        "counting_allocator.h",
+    ],
+    deps = [
+        "//engine/fs:file_system",
+        "//tests/unit/storage:storage_test_util",
+        "//tests/unit/storage/producers:producer_batches",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
     name = "broker_allocation_test",
     size = "medium",
     srcs = [

@@ -13,6 +13,7 @@ gyre_cc_library(
     deps = [
         ":group_config",
         ":topic_config",
+        "//engine/storage/producers:producer_budget",
     ],
 )
 

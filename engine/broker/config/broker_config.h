@@ -10,6 +10,7 @@
 
 #include "engine/broker/config/group_config.h"
 #include "engine/broker/config/topic_config.h"
+#include "engine/storage/producers/producer_budget.h"
 
 namespace gyre {
 
@@ -30,6 +31,7 @@ struct BrokerConfig {
   int32_t fetch_max_bytes = 57671680;
   int32_t fetch_session_cache_slots = 1000;
   int32_t fetch_session_cache_bytes = 32 << 20;
+  ProducerLimits producers;
   TopicConfigDefaults topic_defaults;
   GroupConfig groups;
   InternalTopicConfig offsets_topic;

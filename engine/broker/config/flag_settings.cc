@@ -72,6 +72,15 @@ std::vector<Setting> StorageFlags() {
           .AtLeast(0)
           .Text("The default for a topic's max.message.bytes: the largest batch that a producer "
                 "may send."),
+      LongSetting("producer_id_expiration_ms", broker.producers.expiration_ms)
+          .Between(1, INT32_MAX)
+          .Text("How long a partition remembers an idempotent producer after the timestamp of its "
+                "last batch. The broker checks once a minute."),
+      LongSetting("max_producer_states", broker.producers.max_states)
+          .Between(1, INT32_MAX)
+          .Text("The number of pairs of idempotent producer and partition to remember, at about "
+                "200 bytes each. Beyond that number, partitions with more than an equal share (at "
+                "least 64) forget their idlest producers, whose retries are then stored twice."),
       IntSetting("max_incremental_fetch_session_cache_slots", broker.fetch_session_cache_slots)
           .Between(0, 1'000'000)
           .Text("The most fetch sessions that the broker keeps; 0 turns sessions off. A consumer "

@@ -108,6 +108,7 @@ TopicConfig EffectiveTopicConfig(const TopicConfigOverrides& overrides,
   values.Read("min.insync.replicas", config.min_insync_replicas);
   const std::string policy = values.Text("cleanup.policy");
   config.cleanup_compact = absl::c_linear_search(SplitConfigList(policy), "compact");
+  config.cleanup_delete = absl::c_linear_search(SplitConfigList(policy), "delete");
   config.log_append_time = values.Text("message.timestamp.type") == "LogAppendTime";
   return config;
 }

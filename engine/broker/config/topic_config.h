@@ -54,6 +54,7 @@ struct TopicConfig {
   int64_t timestamp_after_max_ms = 0;
   int32_t min_insync_replicas = 0;
   bool cleanup_compact = false;
+  bool cleanup_delete = false;
   bool log_append_time = false;
 };
 

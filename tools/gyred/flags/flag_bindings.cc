@@ -109,6 +109,8 @@ std::vector<FlagBinding> FlagBindings() {
       {"log_flush_interval_ms", INTO(flush_interval_ms)},
       {"log_segment_bytes", INTO(broker.topic_defaults.segment_bytes)},
       {"message_max_bytes", INTO(broker.topic_defaults.max_message_bytes)},
+      {"producer_id_expiration_ms", INTO(broker.producers.expiration_ms)},
+      {"max_producer_states", INTO(broker.producers.max_states)},
       {"max_incremental_fetch_session_cache_slots", INTO(broker.fetch_session_cache_slots)},
       {"fetch_session_cache_bytes", INTO(broker.fetch_session_cache_bytes)},
       {"fetch_max_bytes", INTO(broker.fetch_max_bytes)},

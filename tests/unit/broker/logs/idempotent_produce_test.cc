@@ -46,5 +46,18 @@ TEST_F(IdempotentProduceTest, RefusalsNameTheNumbers) {
             "Producer 7 sent sequence 3 in epoch 1, but epoch 2 has replaced that epoch");
 }
 
+TEST_F(IdempotentProduceTest, TheBrokersLimitsEvictAndExpireProducers) {
+  ASSERT_TRUE(Close().ok());
+  options.config.producers = {.expiration_ms = 1000, .max_states = 100};
+  ASSERT_TRUE(Open().ok());
+  for (int64_t id = 0; id <= 100; ++id) Produce("t", IdempotentBatch(id, 0, 0));
+  EXPECT_EQ(Produce("t", IdempotentBatch(0, 0, 9)).error_code, ErrorCode::kNone);
+  const std::string gap = IdempotentBatch(100, 0, 9);
+  EXPECT_EQ(Produce("t", gap).error_code, ErrorCode::kOutOfOrderSequenceNumber);
+  AdvanceMs(1000);
+  broker->WriteCheckpoints();
+  EXPECT_EQ(Produce("t", gap).error_code, ErrorCode::kNone);
+}
+
 }  // namespace
 }  // namespace gyre
