@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -145,6 +146,13 @@ class PosixFileSystem final : public FileSystem {
         absl::StrCat("lock ", path, ": held by another process that uses this directory"));
   }
 
+  absl::StatusOr<DiskSpace> Space(const std::string& path) override {
+    struct statvfs info;
+    if (statvfs(path.c_str(), &info) != 0) return FileError("statvfs", path, errno);
+    return DiskSpace{static_cast<int64_t>(info.f_blocks * info.f_frsize),
+                     static_cast<int64_t>(info.f_bavail * info.f_frsize)};
+  }
+
  private:
   ResidencyProbe probe_;
 };
@@ -157,6 +165,10 @@ std::string ParentOf(absl::string_view path) {
 }
 
 }  // namespace
+
+absl::StatusOr<DiskSpace> FileSystem::Space(const std::string& path) {
+  return absl::UnimplementedError(absl::StrCat(path, ": the file system has no known size"));
+}
 
 absl::StatusOr<std::string> FileSystem::ReadFile(const std::string& path) {
   absl::StatusOr<FileRef> file = Open(path, OpenMode::kRead);

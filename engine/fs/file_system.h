@@ -8,6 +8,7 @@
 #ifndef GYRE_ENGINE_FS_FILE_SYSTEM_H_
 #define GYRE_ENGINE_FS_FILE_SYSTEM_H_
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -35,6 +36,11 @@ class FileLock {
   virtual absl::Status CheckStillThere() const = 0;
 };
 
+struct DiskSpace {
+  int64_t total_bytes = 0;
+  int64_t usable_bytes = 0;  // free for an unprivileged process
+};
+
 struct RealFileSystemOptions {
   bool use_cachestat = true;  // false: residency is asked of mincore alone
 };
@@ -59,6 +65,8 @@ class FileSystem {
   // An exclusive lock on `path` (created if missing); FAILED_PRECONDITION when
   // another process holds it.
   virtual absl::StatusOr<std::unique_ptr<FileLock>> Lock(const std::string& path) = 0;
+  // The size of the file system that holds `path`; UNIMPLEMENTED where there is no such size.
+  virtual absl::StatusOr<DiskSpace> Space(const std::string& path);
 
   // The whole file; for small text files.
   absl::StatusOr<std::string> ReadFile(const std::string& path);

@@ -47,6 +47,9 @@ absl::StatusOr<std::unique_ptr<LogManager>> LogManager::Open(DataDirectory& dire
                                                              const LogManagerOptions& options) {
   std::unique_ptr<LogManager> manager(new LogManager(directory, options));
   GYRE_RETURN_IF_ERROR(manager->OpenAll(), absl::StrCat("data directory ", directory.path()));
+  // A checkpointed start beyond a log's end would hide new records after the next crash.
+  if (const absl::Status written = manager->WriteLogStarts(); !written.ok())
+    LOG(WARNING) << written;
   return manager;
 }
 
@@ -234,10 +237,9 @@ absl::Status LogManager::RemoveFromCheckpoints(const TopicPartition& topic_parti
     GYRE_RETURN_IF_ERROR(directory_.WriteRecoveryPoints(left));
     recovery_points_ = std::move(left);
   }
-  if (OffsetMap left = log_starts_; left.erase(topic_partition) > 0) {
-    GYRE_RETURN_IF_ERROR(directory_.WriteLogStartOffsets(left));
-    log_starts_ = std::move(left);
-  }
+  OffsetMap log_starts = log_starts_;
+  log_starts.erase(topic_partition);
+  GYRE_RETURN_IF_ERROR(ReplaceLogStarts(std::move(log_starts)));
   return directory_.ForgetCompactionOf(topic_partition);
 }
 
@@ -300,30 +302,44 @@ void LogManager::ExpireProducers() {
   for (const LogRef& log : All()) log->ExpireProducers(options_.producer_limits.expiration_ms);
 }
 
+absl::Status LogManager::ReplaceLogStarts(OffsetMap log_starts) {
+  if (log_starts == log_starts_ && !are_log_starts_uncertain_) return absl::OkStatus();
+  are_log_starts_uncertain_ = true;
+  GYRE_RETURN_IF_ERROR(directory_.WriteLogStartOffsets(log_starts));
+  are_log_starts_uncertain_ = false;
+  log_starts_ = std::move(log_starts);
+  return absl::OkStatus();
+}
+
+absl::Status LogManager::WriteLogStarts() {
+  MutexLock lock(checkpoint_mutex_);
+  OffsetMap log_starts;
+  for (const LogRef& log : All()) {
+    int64_t start = log->log_start_offset();
+    // A log that failed to open does not know its start.
+    if (log->is_offline()) start = std::max(start, Lookup(log_starts_, log->topic_partition(), 0));
+    if (start > 0) log_starts[log->topic_partition()] = start;
+  }
+  return ReplaceLogStarts(std::move(log_starts));
+}
+
 absl::Status LogManager::WriteCheckpoints() {
+  GYRE_RETURN_IF_ERROR(WriteLogStarts());
   MutexLock lock(checkpoint_mutex_);
   OffsetMap recovery_points;
-  OffsetMap log_starts;
   for (const LogRef& log : All()) {
     const TopicPartition& partition = log->topic_partition();
     if (log->is_offline()) {
-      // An offline log keeps its last checkpointed offsets.
+      // An offline log keeps its last recovery point.
       const auto point = recovery_points_.find(partition);
       if (point != recovery_points_.end()) recovery_points.insert(*point);
-      const auto start = log_starts_.find(partition);
-      if (start != log_starts_.end()) log_starts.insert(*start);
       continue;
     }
     recovery_points[partition] = log->MakeRecoveryPoint();
-    if (log->log_start_offset() > 0) log_starts[partition] = log->log_start_offset();
   }
   if (recovery_points != recovery_points_) {
     GYRE_RETURN_IF_ERROR(directory_.WriteRecoveryPoints(recovery_points));
     recovery_points_ = std::move(recovery_points);
-  }
-  if (log_starts != log_starts_) {
-    GYRE_RETURN_IF_ERROR(directory_.WriteLogStartOffsets(log_starts));
-    log_starts_ = std::move(log_starts);
   }
   return absl::OkStatus();
 }

@@ -83,12 +83,15 @@ class LogManager {
   // Writes the recovery-point and log-start checkpoints: now and then, so that
   // less is scanned after a crash.
   absl::Status WriteCheckpoints();
+  // Makes the start offsets of all logs durable. Writes nothing when they already are.
+  absl::Status WriteLogStarts();
 
   // Clean stop. Precondition: no append is running or will come. Syncs every
   // log and its indexes on this thread, writes checkpoints and, unless a log is
   // offline or failed to sync, the clean-stop marker. Later calls do nothing.
   absl::Status Close(int64_t broker_epoch);
 
+  const DataDirectory& directory() const { return directory_; }
   Flusher& flusher() { return flusher_; }
   // For a log that needs FlushMode::kGroup whatever flush_mode says (PartitionLog::SetFlusher).
   Flusher& always_durable_flusher() { return always_durable_flusher_; }
@@ -107,6 +110,8 @@ class LogManager {
   // Renames the log's directory, forgets the log and returns it.
   absl::StatusOr<LogRef> Retire(const TopicPartition& topic_partition, absl::string_view suffix);
   absl::Status RemoveFromCheckpoints(const TopicPartition& topic_partition);
+  absl::Status ReplaceLogStarts(OffsetMap log_starts)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   std::string DirectoryOf(const TopicPartition& topic_partition) const;
 
   DataDirectory& directory_;
@@ -119,6 +124,8 @@ class LogManager {
   Mutex checkpoint_mutex_;
   OffsetMap recovery_points_ ABSL_GUARDED_BY(checkpoint_mutex_);  // as last written
   OffsetMap log_starts_ ABSL_GUARDED_BY(checkpoint_mutex_);
+  // After a failed write the file may hold either the old or the new offsets.
+  bool are_log_starts_uncertain_ ABSL_GUARDED_BY(checkpoint_mutex_) = false;
 
   mutable Mutex mutex_;
   std::map<TopicPartition, LogRef> logs_ ABSL_GUARDED_BY(mutex_);

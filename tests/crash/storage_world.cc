@@ -77,8 +77,10 @@ void StorageWorld::Step() {
   const uint64_t dice = random_.Below(100);
   if (dice < 55) {
     StepAppend(partitions_[random_.Below(partitions_.size())]);
-  } else if (dice < 92) {
+  } else if (dice < 90) {
     file_io_.RunOne(random_);
+  } else if (dice < 92) {
+    StepDeleteRecords(partitions_[random_.Below(partitions_.size())]);
   } else if (dice < 95) {
     (void)manager_->WriteCheckpoints();
   } else {
@@ -130,6 +132,20 @@ void StorageWorld::StepAppend(const TopicPartition& partition) {
     Violate(partition, "a new batch passed for a retry");
   if (sent != nullptr) sent->push_back({append->records, end_offset});
   pending_[partition].push_back(std::move(append));
+}
+
+void StorageWorld::StepDeleteRecords(const TopicPartition& partition) {
+  const LogRef log = manager_->Find(partition);
+  if (log == nullptr) return;
+  const int64_t settled = log->settled_offset();
+  const int64_t offset =
+      random_.OneIn(4) ? settled : random_.Between(log->log_start_offset(), settled);
+  // Until the answer, the records may stay or go.
+  Promised& promised = promised_[partition];
+  promised.records.erase(promised.records.begin(), promised.records.lower_bound(offset));
+  if (log->DeleteRecordsBefore(offset).ok() && manager_->WriteLogStarts().ok()) {
+    promised.log_start_offset = offset;
+  }
 }
 
 void StorageWorld::StepCreateOrDelete() {
@@ -196,6 +212,7 @@ void StorageWorld::CheckLog(PartitionLog& log, Promised& promised) {
   const TopicPartition& partition = log.topic_partition();
   std::map<int64_t, std::string> found;
   int64_t offset = log.log_start_offset();
+  if (offset < promised.log_start_offset) Violate(partition, "deleted records are back");
   while (offset < log.log_end_offset()) {
     const ReadResult read = log.Read(offset, random_.Between(1, 2000), INT64_MAX, true);
     if (read.error != ErrorCode::kNone || read.slice.size_bytes == 0) {
@@ -214,7 +231,8 @@ void StorageWorld::CheckLog(PartitionLog& log, Promised& promised) {
         Violate(partition, absl::StrCat("damaged batch at ", offset));
         return;
       }
-      if (view.base_offset() != offset) {
+      // Only the first batch may begin below the offset: the log can start inside a batch.
+      if (found.empty() ? view.base_offset() > offset : view.base_offset() != offset) {
         Violate(partition, absl::StrCat("gap: ", view.base_offset(), " follows ", offset));
         return;
       }
@@ -230,6 +248,7 @@ void StorageWorld::CheckLog(PartitionLog& log, Promised& promised) {
       rest.remove_prefix(static_cast<size_t>(view.size_bytes()));
     }
   }
+  found.erase(found.begin(), found.lower_bound(log.log_start_offset()));
   for (const auto& [at, value] : promised.records) {
     const auto it = found.find(at);
     if (it == found.end()) {

@@ -44,8 +44,8 @@ class StorageWorld {
 
   // Opens the directory; false when the disk refuses (power is off).
   bool Start();
-  // One random thing: an append, a disk operation, a checkpoint, a partition
-  // created or deleted.
+  // One random thing: an append, a disk operation, a checkpoint, a deletion of records, a
+  // partition created or deleted.
   void Step();
   // The process is gone; what was asked of the disk is lost with it.
   void Kill();
@@ -74,11 +74,13 @@ class StorageWorld {
     bool exists = false;   // Create was answered
     bool is_gone = false;  // Delete was answered
     Uuid topic_id;
-    std::map<int64_t, std::string> records;          // offset -> value
+    int64_t log_start_offset = 0;            // of the last deletion of records that was answered
+    std::map<int64_t, std::string> records;  // offset -> value
     std::map<int64_t, std::vector<SentBatch>> sent;  // by producer id, oldest first
   };
 
   void StepAppend(const TopicPartition& partition);
+  void StepDeleteRecords(const TopicPartition& partition);
   void StepCreateOrDelete();
   void CollectAcknowledgements();
   void CheckLog(PartitionLog& log, Promised& promised);

@@ -40,4 +40,18 @@ ErrorCode Partition::CheckUsable() const {
   return ErrorCode::kNone;
 }
 
+ErrorCode Partition::CheckLeader(int32_t current_leader_epoch) const {
+  const ErrorCode error = CheckUsable();
+  return error != ErrorCode::kNone ? error : CheckLeaderEpoch(current_leader_epoch);
+}
+
+ErrorCode Partition::DeleteRecordsBefore(int64_t offset) {
+  if (const ErrorCode error = CheckUsable(); error != ErrorCode::kNone) return error;
+  if (is_only_compacted_.load(std::memory_order_relaxed)) return ErrorCode::kPolicyViolation;
+  if (offset < 0 || offset > high_watermark()) return ErrorCode::kOffsetOutOfRange;
+  if (log_->DeleteRecordsBefore(offset).ok()) return ErrorCode::kNone;
+  return deleted_.load(std::memory_order_acquire) ? ErrorCode::kUnknownTopicOrPartition
+                                                  : ErrorCode::kKafkaStorageError;
+}
+
 }  // namespace gyre

@@ -50,6 +50,14 @@ class Partition final : public RefCounted {
   // Whether requests may still use the partition: kNone, kKafkaStorageError when
   // its log is offline, kUnknownTopicOrPartition once it was deleted.
   ErrorCode CheckUsable() const;
+  // CheckUsable, then CheckLeaderEpoch.
+  ErrorCode CheckLeader(int32_t current_leader_epoch) const;
+
+  // PartitionLog::DeleteRecordsBefore for a client: kPolicyViolation when the topic is only
+  // compacted, kOffsetOutOfRange outside [0, high watermark]. Blocks on the disk.
+  ErrorCode DeleteRecordsBefore(int64_t offset);
+  void SetOnlyCompacted(bool value) { is_only_compacted_.store(value, std::memory_order_relaxed); }
+
   // Counts of this partition's requests, since it was made or the broker started.
   PartitionCounts& counts() { return counts_; }
   const PartitionCounts& counts() const { return counts_; }
@@ -66,6 +74,7 @@ class Partition final : public RefCounted {
   std::atomic<int32_t> leader_epoch_;
   std::atomic<int64_t> high_watermark_;
   std::atomic<bool> deleted_{false};
+  std::atomic<bool> is_only_compacted_{false};
   PartitionCounts counts_;
 };
 

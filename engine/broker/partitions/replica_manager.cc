@@ -142,7 +142,7 @@ void ReplicaManager::Remove(const TopicImage& topic) {
 void ReplicaManager::Change(const MetadataImage::TopicPtr& changed_topic) {
   const TopicImage& topic = *changed_topic;
   UnmadePartitions unmade{changed_topic, {}, ""};
-  const LogConfig config = ToLogConfig(EffectiveTopicConfig(topic.configs, topic_defaults_));
+  const TopicConfig config = EffectiveTopicConfig(topic.configs, topic_defaults_);
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     if (!absl::c_linear_search(topic.partitions[i].replicas, config_.node_id)) continue;
     const absl::Status changed = ChangePartition(topic, static_cast<int32_t>(i), config);
@@ -178,7 +178,8 @@ absl::StatusOr<LogRef> ReplicaManager::OpenLog(const TopicPartition& topic_parti
 }
 
 absl::Status ReplicaManager::ChangePartition(const TopicImage& topic, int32_t index,
-                                             const LogConfig& config) {
+                                             const TopicConfig& topic_config) {
+  const LogConfig config = ToLogConfig(topic_config);
   const int32_t leader_epoch = topic.partitions[static_cast<size_t>(index)].leader_epoch;
   PartitionRef partition = Find(topic.name, index);
   if (!partition) {
@@ -189,6 +190,7 @@ absl::Status ReplicaManager::ChangePartition(const TopicImage& topic, int32_t in
   }
   PartitionLog& log = partition->log();
   log.UpdateConfig(config);
+  partition->SetOnlyCompacted(topic_config.cleanup_compact && !topic_config.cleanup_delete);
   if (!log.is_offline() && log.latest_leader_epoch() > leader_epoch) {
     const absl::Status dropped = log.DropLeaderEpochsAbove(leader_epoch);
     if (!dropped.ok()) return dropped;

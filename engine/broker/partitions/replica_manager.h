@@ -42,6 +42,7 @@ class ReplicaManager : public LogListener {
 
   // Must be the first call.
   void SetLogManager(LogManager* logs) { logs_ = logs; }
+  LogManager& logs() const { return *logs_; }
 
   // Values for topics that have none of their own. A topic takes the values at its next Apply.
   // Must not run at the same time as Apply.
@@ -49,6 +50,8 @@ class ReplicaManager : public LogListener {
 
   // Null when this broker has no such partition.
   PartitionRef Find(absl::string_view topic, int32_t partition) const;
+  // In no particular order.
+  std::vector<PartitionRef> All() const;
   // True when the partition is ours and its log is broken, or could not be made.
   bool IsOffline(absl::string_view topic, int32_t partition) const;
   // The error for a partition that Find does not know.
@@ -108,11 +111,11 @@ class ReplicaManager : public LogListener {
   Shard& ShardOf(absl::string_view topic) const;
   void Remove(const TopicImage& topic);
   void Change(const MetadataImage::TopicPtr& topic);
-  absl::Status ChangePartition(const TopicImage& topic, int32_t index, const LogConfig& config);
+  absl::Status ChangePartition(const TopicImage& topic, int32_t index,
+                               const TopicConfig& topic_config);
   absl::StatusOr<LogRef> OpenLog(const TopicPartition& topic_partition, const Uuid& topic_id,
                                  const LogConfig& config);
   void WakeWaiters(const Partition& partition);
-  std::vector<PartitionRef> All() const;
 
   const BrokerConfig& config_;
   DelayedOperationPurgatory& produce_purgatory_;

@@ -97,6 +97,14 @@ bool LeaderEpochCache::TruncateFromEnd(int64_t offset) {
   return entries_.size() != before;
 }
 
+void LeaderEpochCache::TruncateFromStart(int64_t offset) {
+  MutexLock lock(mutex_);
+  const auto after = std::ranges::upper_bound(entries_, offset, {}, &Entry::start_offset);
+  if (after == entries_.begin()) return;
+  entries_.erase(entries_.begin(), std::prev(after));
+  entries_.front().start_offset = offset;
+}
+
 std::vector<LeaderEpochCache::Entry> LeaderEpochCache::entries() const {
   MutexLock lock(mutex_);
   return entries_;

@@ -56,6 +56,8 @@ class LeaderEpochCache {
 
   // Drops the epochs that start at or after `offset`. True when any was dropped.
   bool TruncateFromEnd(int64_t offset);
+  // Drops the epochs that end at or before `offset`; the epoch of `offset` then starts there.
+  void TruncateFromStart(int64_t offset);
   std::vector<Entry> entries() const;
 
  private:

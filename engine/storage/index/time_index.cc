@@ -41,6 +41,14 @@ TimestampOffset TimeIndex::LookupBelow(int64_t timestamp) const {
   return index < 0 ? TimestampOffset{-1, base_offset_} : Decode(entry.bytes);
 }
 
+TimestampOffset TimeIndex::LookupBeforeOffset(int64_t offset) const {
+  IndexFile::Entry entry;
+  const int64_t relative = offset - base_offset_;
+  const int64_t index =
+      file_.FindLast([relative](const char* at) { return RelativeOffset(at) < relative; }, &entry);
+  return index < 0 ? TimestampOffset{-1, base_offset_} : Decode(entry.bytes);
+}
+
 TimestampOffset TimeIndex::Last() const {
   IndexFile::Entry entry;
   return file_.Last(&entry) ? Decode(entry.bytes) : TimestampOffset{-1, base_offset_};

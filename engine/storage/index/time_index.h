@@ -38,6 +38,8 @@ class TimeIndex {
   // The last entry whose timestamp is below `timestamp`, or {-1, base}. All records up to the
   // entry's offset have timestamps below `timestamp`.
   TimestampOffset LookupBelow(int64_t timestamp) const;
+  // The last entry whose offset is below `offset`, or {-1, base}.
+  TimestampOffset LookupBeforeOffset(int64_t offset) const;
   TimestampOffset Last() const;
 
   absl::Status Flush() { return file_.Flush(); }

@@ -125,6 +125,10 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // The first record below `upper_bound_offset` whose timestamp is at least `timestamp`.
   // Decompresses only the batch that holds the record.
   TimestampResult OffsetForTimestamp(int64_t timestamp, int64_t upper_bound_offset) const;
+  // The first record with the largest timestamp between the log start and `upper_bound_offset`.
+  TimestampResult OffsetOfMaxTimestamp(int64_t upper_bound_offset) const;
+  // The leader epoch of the record at `offset`; -1 when unknown.
+  int32_t LeaderEpochAt(int64_t offset) const { return epochs_.EpochOf(offset); }
   // Where leadership `epoch` ended here: see LeaderEpochCache::EndOffsetFor.
   EpochEndOffset EndOffsetForEpoch(int32_t epoch) const;
   int32_t latest_leader_epoch() const;
@@ -169,6 +173,11 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // segment is replaced by a shorter copy, because slices may still point into its file. A failure
   // takes the log offline.
   absl::Status TruncateTo(int64_t offset);
+
+  // Raises the log start to `offset` and removes the segments that lie wholly below the start.
+  // May run beside appends and reads; slices stay readable. The new start is durable after
+  // LogManager::WriteLogStarts. OUT_OF_RANGE beyond the log end.
+  absl::Status DeleteRecordsBefore(int64_t offset) ABSL_LOCKS_EXCLUDED(write_mutex_);
 
   // See ProducerState::Expire. May run beside appends.
   void ExpireProducers(int64_t expiration_ms) ABSL_LOCKS_EXCLUDED(write_mutex_);
@@ -266,6 +275,10 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   void OnWriteFailed(LogSegment& segment, const absl::Status& status, int64_t good_bytes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status Truncate(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  absl::Status RemoveSegmentsBelowStart(std::vector<LogSegmentRef>* removed)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // Makes the log durable up to `offset` on this thread. A failure takes the log offline.
+  absl::Status SyncUpTo(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status SyncEverything() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status ReplaceByPrefix(const LogSegmentRef& segment, const LogSegment::Batch& first_dropped)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);

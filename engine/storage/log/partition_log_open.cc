@@ -58,6 +58,7 @@ std::shared_ptr<PartitionLog> PartitionLog::Open(const std::string& path,
   absl::Status status = log->LoadTopicId();
   if (status.ok()) status = log->Load(clean, recovery_point, log_start_offset);
   if (status.ok()) {
+    log->epochs_.TruncateFromStart(log->log_start_offset());
     MutexLock lock(log->write_mutex_);
     status = log->LoadProducers(log->first_recovered_producer_offset_);
   }
@@ -166,7 +167,7 @@ absl::Status PartitionLog::Load(bool clean, int64_t recovery_point, int64_t log_
   }
   if (bases.front() > std::max<int64_t>(log_start_offset, 0)) {
     LOG(WARNING) << path() << ": begins at offset " << bases.front()
-                 << ": what was before was deleted by retention, or is lost";
+                 << ": the records before were deleted, or are lost";
   }
   log_start_offset_.store(std::min(std::max(log_start_offset, bases.front()), end.end_offset),
                           std::memory_order_release);

@@ -1,30 +1,92 @@
 // Reading a log: batches from an offset on, and offsets by timestamp or epoch.
-#include "engine/storage/log/partition_log.h"
-
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include "engine/base/status_macros.h"
 #include "engine/record/compression.h"
 #include "engine/record/legacy_message.h"
 #include "engine/record/record_scanner.h"
+#include "engine/storage/log/partition_log.h"
+#include "engine/storage/segment/batch_cursor.h"
 #include "glog/logging.h"
 
 namespace gyre {
+namespace {
+
+// The largest timestamp among the records from `from_offset` on in the batch at `cursor`.
+absl::StatusOr<int64_t> MaxTimestampInBatch(const File& file, const BatchCursor& cursor,
+                                            int64_t from_offset) {
+  const RecordBatchView header = cursor.header();
+  // A batch that compaction has emptied keeps its timestamp.
+  if (!IsLegacyMagic(header.magic()) && header.record_count() == 0) return kNoTimestamp;
+  if (header.base_offset() >= from_offset || IsLegacyMagic(header.magic()) ||
+      header.codec_id() > static_cast<int>(Codec::kZstd)) {
+    return header.max_timestamp();
+  }
+  std::string bytes(static_cast<size_t>(header.size_bytes()), '\0');
+  GYRE_RETURN_IF_ERROR(file.ReadExactly(cursor.position(), bytes.data(), bytes.size()));
+  const RecordBatchView view(bytes);
+  Decompressor decompressor;
+  RecordScanner scanner(view, decompressor);
+  int64_t largest = kNoTimestamp;
+  for (ScannedRecord record; scanner.Next(&record);) {
+    if (view.base_offset() + record.offset_delta < from_offset) continue;
+    largest = std::max(largest, record.timestamp);
+  }
+  return scanner.status().ok() ? largest : header.max_timestamp();
+}
+
+// The largest timestamp among the segment's records in [from_offset, end_offset).
+absl::StatusOr<int64_t> ScanForMaxTimestamp(const LogSegment& segment, int64_t from_offset,
+                                            int64_t end_offset) {
+  const LogSegment::Extent extent = segment.extent();
+  const absl::StatusOr<LogSegment::Batch> first = segment.FindBatch(from_offset, extent.size_bytes);
+  if (absl::IsOutOfRange(first.status())) return kNoTimestamp;
+  GYRE_RETURN_IF_ERROR(first.status());
+  int64_t largest = kNoTimestamp;
+  BatchCursor cursor(*segment.file(), first->position, extent.size_bytes);
+  while (largest < extent.max_timestamp && cursor.Next() &&
+         cursor.header().last_offset() < end_offset) {
+    GYRE_ASSIGN_OR_RETURN(const int64_t timestamp,
+                          MaxTimestampInBatch(*segment.file(), cursor, from_offset));
+    largest = std::max(largest, timestamp);
+  }
+  GYRE_RETURN_IF_ERROR(cursor.status());
+  return largest;
+}
+
+// The same result, usually from the last few batches of the range.
+absl::StatusOr<int64_t> MaxTimestampInSegment(const LogSegment& segment, int64_t from_offset,
+                                              int64_t end_offset) {
+  // No batch before the batch of a time index entry has a larger timestamp.
+  const TimestampOffset entry = segment.time_index().LookupBeforeOffset(end_offset);
+  const absl::StatusOr<LogSegment::Batch> indexed =
+      segment.FindBatch(entry.offset, segment.extent().size_bytes);
+  if (indexed.ok() && indexed->base_offset > from_offset) {
+    GYRE_ASSIGN_OR_RETURN(const int64_t largest,
+                          ScanForMaxTimestamp(segment, indexed->base_offset, end_offset));
+    // Otherwise compaction has emptied the entry's batch.
+    if (largest >= entry.timestamp) return largest;
+  }
+  return ScanForMaxTimestamp(segment, from_offset, end_offset);
+}
+
+}  // namespace
 
 absl::StatusOr<LogSegment::Batch> PartitionLog::FindBatchFrom(int64_t offset,
                                                               LogSegmentRef* segment,
                                                               LogSegment::Extent* extent) const {
   LogSegmentRef next;
   *segment = SegmentFor(offset, &next);
-  if (!*segment) return absl::InternalError("no segment holds it");
-  while (true) {
+  while (*segment) {
     *extent = (*segment)->extent();
     absl::StatusOr<LogSegment::Batch> found = (*segment)->FindBatch(offset, extent->size_bytes);
     // Compaction may have removed the rest of this segment; then the search goes on in the next.
     if (!absl::IsOutOfRange(found.status()) || !next) return found;
     *segment = SegmentFor(next->base_offset(), &next);
   }
+  return absl::NotFoundError("the segment was removed");
 }
 
 ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
@@ -56,6 +118,12 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
   LogSegmentRef segment;
   LogSegment::Extent extent;
   const absl::StatusOr<LogSegment::Batch> first = FindBatchFrom(offset, &segment, &extent);
+  if (!segment) {
+    // The log start has passed `offset` since the check above.
+    result.log_start_offset = log_start_offset();
+    result.error = ErrorCode::kOffsetOutOfRange;
+    return result;
+  }
   if (absl::IsOutOfRange(first.status()) || (first.ok() && first->last_offset >= bound_offset)) {
     // Compaction removed every batch below the bound.
     result.next_offset = bound_offset;
@@ -127,6 +195,22 @@ TimestampResult PartitionLog::OffsetForTimestamp(int64_t timestamp,
     }
   }
   return result;
+}
+
+TimestampResult PartitionLog::OffsetOfMaxTimestamp(int64_t upper_bound_offset) const {
+  int64_t largest = kNoTimestamp;
+  // The newest segment comes first, because its timestamps usually rule out all other segments.
+  for (std::vector<LogSegmentRef> left = Segments(); !left.empty(); left.pop_back()) {
+    if (left.back()->extent().max_timestamp <= largest) continue;
+    const absl::StatusOr<int64_t> timestamp =
+        MaxTimestampInSegment(*left.back(), log_start_offset(), upper_bound_offset);
+    if (!timestamp.ok()) {
+      LOG(ERROR) << topic_partition_.ToString() << ": largest timestamp: " << timestamp.status();
+      return {.error = ErrorCode::kKafkaStorageError};
+    }
+    largest = std::max(largest, *timestamp);
+  }
+  return largest < 0 ? TimestampResult() : OffsetForTimestamp(largest, upper_bound_offset);
 }
 
 absl::Status PartitionLog::FindRecord(const LogSegment& segment, const LogSegment::Batch& found,

@@ -40,6 +40,17 @@ void PartitionLog::OnSynced(int64_t end_offset, uint64_t generation) {
 
 void PartitionLog::OnSyncFailed(int error) { GoOffline(FileError("fdatasync", path(), error)); }
 
+absl::Status PartitionLog::SyncUpTo(int64_t offset) {
+  for (Sync sync = NextSync(offset); sync.file; sync = NextSync(offset)) {
+    if (const absl::Status synced = sync.file->Sync(); synced.ok()) {
+      OnSynced(sync.end_offset, sync.generation);
+    } else {
+      GoOffline(synced);
+    }
+  }
+  return offline_reason();
+}
+
 int64_t PartitionLog::MakeRecoveryPoint() {
   std::vector<LogSegmentRef> unsynced;
   int64_t durable = 0;

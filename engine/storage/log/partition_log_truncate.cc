@@ -1,4 +1,4 @@
-// Removing records from a log.
+// Removing records from a log: from its end (truncation) and from its start.
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/log/partition_log.h"
+#include "glog/logging.h"
 
 namespace gyre {
 
@@ -95,6 +96,49 @@ absl::Status PartitionLog::Truncate(int64_t offset) {
   GYRE_RETURN_IF_ERROR(LoadProducers(active->base_offset()));
   epochs_.TruncateFromEnd(end_offset);
   return epochs_.Persist(file_system_, EpochPath());
+}
+
+absl::Status PartitionLog::DeleteRecordsBefore(int64_t offset) {
+  // Closing a removed file frees its blocks, which is slow. These references outlive the lock.
+  std::vector<LogSegmentRef> removed;
+  MutexLock write_lock(write_mutex_);
+  if (closed_ || deleted_.load(std::memory_order_acquire)) {
+    return absl::FailedPreconditionError(absl::StrCat(path(), ": the log is closed or deleted"));
+  }
+  if (offset > log_end_offset()) {
+    return absl::OutOfRangeError(
+        absl::StrCat(path(), ": offset ", offset, " is beyond the log end"));
+  }
+  // A power loss must not leave a log that ends below its start.
+  GYRE_RETURN_IF_ERROR(SyncUpTo(offset));
+  {
+    MutexLock lock(mutex_);
+    log_start_offset_.store(std::max(log_start_offset(), offset), std::memory_order_release);
+    CheckInvariants();
+  }
+  epochs_.TruncateFromStart(log_start_offset());
+  absl::Status freed;
+  if (offset == log_end_offset() && ActiveSegment()->base_offset() < offset) freed = Roll(offset);
+  freed.Update(RemoveSegmentsBelowStart(&removed));
+  if (!freed.ok()) {
+    LOG(WARNING) << freed << "; deleted records keep their disk space until the next deletion";
+  }
+  return offline_reason();
+}
+
+absl::Status PartitionLog::RemoveSegmentsBelowStart(std::vector<LogSegmentRef>* removed) {
+  const std::vector<LogSegmentRef> segments = Segments();
+  // The oldest segment goes first, so that a crash leaves no hole.
+  for (size_t i = 1; i < segments.size() && segments[i]->base_offset() <= log_start_offset(); ++i) {
+    const LogSegmentRef& oldest = segments[i - 1];
+    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path(), oldest->base_offset()));
+    removed->push_back(oldest);
+    MutexLock lock(mutex_);
+    segments_.erase(segments_.begin());
+  }
+  if (removed->empty()) return absl::OkStatus();
+  GYRE_RETURN_IF_ERROR(SyncDirectory());
+  return RemoveSnapshotsOutsideLog();
 }
 
 }  // namespace gyre

@@ -26,6 +26,7 @@ gyre_cc_test(
         "partition_log_read_test.cc",
         "partition_log_recovery_test.cc",
         "partition_log_replica_test.cc",
+        "partition_log_start_test.cc",
         "partition_log_sync_test.cc",
     ],
     deps = [

@@ -15,7 +15,6 @@ gyre_cc_library(
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/partitions:replica_manager",
-        "//engine/record:record_batch",
         "//proto:list_offsets",
     ],
 )
@@ -24,7 +23,50 @@ gyre_cc_library(
     name = "log_apis",
     hdrs = ["log_apis.h"],
     deps = [
+        ":delete_records",
+        ":describe_log_dirs",
         ":list_offsets",
+        ":offset_for_leader_epoch",
         "//engine/broker/api:served_api",
+    ],
+)
+
+gyre_cc_library(
+    name = "delete_records",
+    srcs = ["delete_records.cc"],
+    hdrs = ["delete_records.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/metadata:topic_name",
+        "//engine/broker/partitions:replica_manager",
+        "//proto:admin_api",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "describe_log_dirs",
+    srcs = ["describe_log_dirs.cc"],
+    hdrs = ["describe_log_dirs.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/fs:file_system",
+        "//proto:admin_api",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "offset_for_leader_epoch",
+    srcs = ["offset_for_leader_epoch.cc"],
+    hdrs = ["offset_for_leader_epoch.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/partitions:replica_manager",
+        "//proto:admin_api",
     ],
 )

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "engine/broker/partitions/replica_manager.h"
-#include "engine/record/record_batch.h"
 #include "proto/list_offsets.h"
 
 namespace gyre {
@@ -16,48 +15,46 @@ using ResponsePartition = proto::ListOffsetsResponse::Partition;
 
 constexpr int64_t kLatest = -1;
 constexpr int64_t kEarliest = -2;
+constexpr int64_t kMaxTimestamp = -3;
+constexpr int64_t kEarliestLocal = -4;
+constexpr int64_t kLatestTiered = -5;
 
-// The epoch under which the first record was written; the current one when
-// there is none.
-int32_t EarliestEpoch(const Partition& partition, int64_t log_start_offset) {
-  const ReadResult first =
-      partition.log().Read(log_start_offset, 1, partition.high_watermark(), true);
-  char header[batch::kHeaderBytes];
-  if (first.error != ErrorCode::kNone || first.slice.size_bytes == 0 ||
-      !first.slice.file->ReadExactly(first.slice.position, header, sizeof(header)).ok()) {
-    return partition.leader_epoch();
-  }
-  return RecordBatchView(header).leader_epoch();
+// Versions 7, 8 and 9 each added one special timestamp.
+int64_t LowestTimestamp(int16_t version) {
+  if (version >= 9) return kLatestTiered;
+  if (version == 8) return kEarliestLocal;
+  return version == 7 ? kMaxTimestamp : kEarliest;
 }
 
-void FindByTimestamp(const Partition& partition, int64_t timestamp, ResponsePartition& out) {
-  const TimestampResult found =
-      partition.log().OffsetForTimestamp(timestamp, partition.high_watermark());
+TimestampResult Resolve(const Partition& partition, int64_t timestamp) {
+  const PartitionLog& log = partition.log();
+  // Without transactions both isolation levels read up to the high watermark.
+  const int64_t end = partition.high_watermark();
+  switch (timestamp) {
+    case kLatest:
+      return {.offset = end, .leader_epoch = partition.leader_epoch()};
+    case kEarliest:
+    case kEarliestLocal: {
+      const int64_t start = log.log_start_offset();
+      return {.offset = start, .leader_epoch = log.LeaderEpochAt(start)};
+    }
+    case kMaxTimestamp:
+      return log.OffsetOfMaxTimestamp(end);
+    case kLatestTiered:  // Every record is local.
+      return {};
+    default:
+      return log.OffsetForTimestamp(timestamp, end);
+  }
+}
+
+void Find(const Partition& partition, const RequestPartition& asked, ResponsePartition& out) {
+  out.error_code = partition.CheckLeader(asked.current_leader_epoch);
+  if (out.error_code != ErrorCode::kNone) return;
+  const TimestampResult found = Resolve(partition, asked.timestamp);
   out.error_code = found.error;
-  if (found.error != ErrorCode::kNone) return;
   out.offset = found.offset;
   out.timestamp = found.timestamp;
   out.leader_epoch = found.leader_epoch;
-}
-
-// Special values of versions that are not served.
-bool IsUnknownTimestamp(int64_t timestamp) { return timestamp < kEarliest; }
-
-// Precondition: the timestamp is a known one.
-void Find(const Partition& partition, const RequestPartition& asked, ResponsePartition& out) {
-  out.error_code = partition.CheckUsable();
-  if (out.error_code != ErrorCode::kNone) return;
-  out.error_code = partition.CheckLeaderEpoch(asked.current_leader_epoch);
-  if (out.error_code != ErrorCode::kNone) return;
-  if (asked.timestamp >= 0) return FindByTimestamp(partition, asked.timestamp, out);
-  if (asked.timestamp == kLatest) {
-    // Without transactions the last stable offset is the high watermark.
-    out.offset = partition.high_watermark();
-    out.leader_epoch = partition.leader_epoch();
-    return;
-  }
-  out.offset = partition.log().log_start_offset();
-  out.leader_epoch = EarliestEpoch(partition, out.offset);
 }
 
 // How often each partition is named.
@@ -94,7 +91,7 @@ void HandleListOffsets(const BrokerServices& services, RequestContext context) {
         count = 0;  // one entry stands for all of them
         continue;
       }
-      if (IsUnknownTimestamp(asked.timestamp)) {
+      if (asked.timestamp < LowestTimestamp(context.version())) {
         out.error_code = ErrorCode::kUnsupportedVersion;
         continue;
       }

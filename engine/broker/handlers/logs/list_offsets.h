@@ -1,5 +1,4 @@
-// ListOffsets (2): the first and last offset of a partition, or the first one of a
-// time.
+// ListOffsets (2): the start or the end of a partition, or the offset of a timestamp.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_LOGS_LIST_OFFSETS_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_LOGS_LIST_OFFSETS_H_
 

@@ -1,14 +1,20 @@
-// The served APIs that ask about a partition's log.
+// The served APIs that describe or trim the logs of partitions.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_LOGS_LOG_APIS_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_LOGS_LOG_APIS_H_
 
 #include "engine/broker/api/served_api.h"
+#include "engine/broker/handlers/logs/delete_records.h"
+#include "engine/broker/handlers/logs/describe_log_dirs.h"
 #include "engine/broker/handlers/logs/list_offsets.h"
+#include "engine/broker/handlers/logs/offset_for_leader_epoch.h"
 
 namespace gyre {
 
 inline constexpr ServedApi kLogApis[] = {
-    {ApiKey::kListOffsets, HandleListOffsets, 1, 1, 6},
+    {ApiKey::kListOffsets, HandleListOffsets, 1, 1, 10},
+    {ApiKey::kDeleteRecords, HandleDeleteRecords, 0, 0, 2},
+    {ApiKey::kOffsetForLeaderEpoch, HandleOffsetForLeaderEpoch, 2, 2, 4},
+    {ApiKey::kDescribeLogDirs, HandleDescribeLogDirs, 1, 1, 5},
 };
 
 }  // namespace gyre

@@ -8,3 +8,13 @@ gyre_cc_test(
         "//tests/unit/storage/producers:producer_batches",
     ],
 )
+
+gyre_cc_test(
+    name = "log_apis_test",
+    deps = [
+        "//engine/fs:file_system",
+        "//proto:admin_api",
+        "//proto:list_offsets",
+        "//tests/unit/broker:broker_test_util",
+    ],
+)

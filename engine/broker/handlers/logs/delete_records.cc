@@ -1,0 +1,61 @@
+#include "engine/broker/handlers/logs/delete_records.h"
+
+#include <cstdint>
+
+#include "engine/broker/metadata/topic_name.h"
+#include "engine/broker/partitions/replica_manager.h"
+#include "glog/logging.h"
+#include "proto/delete_records.h"
+
+namespace gyre {
+namespace {
+
+constexpr int64_t kUpToHighWatermark = -1;
+constexpr int64_t kNoLowWatermark = -1;
+
+proto::DeleteRecordsResponse::Partition Delete(
+    const ReplicaManager& replicas, absl::string_view topic,
+    const proto::DeleteRecordsRequest::Partition& asked) {
+  const int32_t index = asked.partition_index;
+  const PartitionRef partition = replicas.Find(topic, index);
+  if (!partition) return {index, kNoLowWatermark, replicas.WhyMissing(topic, index)};
+  if (IsInternalTopic(topic)) return {index, kNoLowWatermark, ErrorCode::kInvalidTopic};
+  const ErrorCode error = partition->DeleteRecordsBefore(
+      asked.offset == kUpToHighWatermark ? partition->high_watermark() : asked.offset);
+  if (error != ErrorCode::kNone) return {index, kNoLowWatermark, error};
+  return {index, partition->log().log_start_offset(), ErrorCode::kNone};
+}
+
+void WithdrawSuccesses(proto::DeleteRecordsResponse& response) {
+  for (auto& topic : response.topics) {
+    for (auto& partition : topic.partitions) {
+      if (partition.error_code != ErrorCode::kNone) continue;
+      partition.error_code = ErrorCode::kKafkaStorageError;
+      partition.low_watermark = kNoLowWatermark;
+    }
+  }
+}
+
+}  // namespace
+
+void HandleDeleteRecords(const BrokerServices& services, RequestContext context) {
+  proto::DeleteRecordsRequest request;
+  if (!context.Decode(request)) return;
+  proto::DeleteRecordsResponse response;
+  for (const auto& topic : request.topics) {
+    auto& out = response.topics.emplace_back();
+    out.name = topic.name;
+    for (const auto& asked : topic.partitions) {
+      out.partitions.push_back(Delete(services.replicas, topic.name, asked));
+    }
+  }
+  // The checkpoint comes last, because on a full disk the removed segments make room for it.
+  if (const absl::Status written = services.replicas.logs().WriteLogStarts(); !written.ok()) {
+    LOG_EVERY_N(ERROR, 100)
+        << written << "; a crash may bring deleted records back until DeleteRecords is repeated";
+    WithdrawSuccesses(response);
+  }
+  context.Reply(response);
+}
+
+}  // namespace gyre

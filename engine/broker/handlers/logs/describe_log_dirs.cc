@@ -1,0 +1,80 @@
+#include "engine/broker/handlers/logs/describe_log_dirs.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "engine/broker/partitions/replica_manager.h"
+#include "engine/fs/file_system.h"
+#include "proto/describe_log_dirs.h"
+
+namespace gyre {
+namespace {
+
+// The requested partitions that this broker has, each once, sorted by name.
+std::vector<PartitionRef> Select(const ReplicaManager& replicas,
+                                 const proto::DescribeLogDirsRequest& request) {
+  std::vector<PartitionRef> selected;
+  if (request.topics.has_value()) {
+    absl::flat_hash_set<const Partition*> seen;
+    for (const auto& topic : *request.topics) {
+      for (const int32_t index : topic.partitions) {
+        PartitionRef found = replicas.Find(topic.topic, index);
+        if (found && seen.insert(found.get()).second) selected.push_back(std::move(found));
+      }
+    }
+  } else {
+    selected = replicas.All();
+  }
+  std::sort(selected.begin(), selected.end(), [](const PartitionRef& a, const PartitionRef& b) {
+    return a->topic_partition() < b->topic_partition();
+  });
+  return selected;
+}
+
+std::string AbsolutePath(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path absolute = std::filesystem::absolute(path, error);
+  return error ? path : absolute.string();
+}
+
+// The result points into `partitions`.
+proto::DescribeLogDirsResponse::Result Describe(const DataDirectory& directory,
+                                                const std::vector<PartitionRef>& partitions) {
+  if (!directory.CheckStillThere().ok()) return {.error_code = ErrorCode::kKafkaStorageError};
+  proto::DescribeLogDirsResponse::Result result;
+  if (const auto space = directory.file_system().Space(directory.path()); space.ok()) {
+    result.total_bytes = space->total_bytes;
+    result.usable_bytes = space->usable_bytes;
+  }
+  for (const PartitionRef& partition : partitions) {
+    const auto& [topic, index] = partition->topic_partition();
+    if (result.topics.empty() || result.topics.back().name != topic) {
+      result.topics.emplace_back().name = topic;
+    }
+    result.topics.back().partitions.push_back(
+        {.partition_index = index, .partition_size = partition->log().size_bytes()});
+  }
+  return result;
+}
+
+}  // namespace
+
+void HandleDescribeLogDirs(const BrokerServices& services, RequestContext context) {
+  proto::DescribeLogDirsRequest request;
+  if (!context.Decode(request)) return;
+  proto::DescribeLogDirsResponse response;
+  const DataDirectory& directory = services.replicas.logs().directory();
+  const std::string path = AbsolutePath(directory.path());
+  const std::vector<PartitionRef> partitions = Select(services.replicas, request);
+  response.results.push_back(Describe(directory, partitions));
+  response.results.back().log_dir = path;
+  context.Reply(response);
+}
+
+}  // namespace gyre
