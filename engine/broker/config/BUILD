@@ -95,3 +95,26 @@ gyre_cc_library(
     name = "group_config",
     hdrs = ["group_config.h"],
 )
+
+gyre_cc_library(
+    name = "broker_settings",
+    srcs = ["broker_settings.cc"],
+    hdrs = ["broker_settings.h"],
+    deps = [
+        ":flag_settings",
+        ":setting",
+        ":topic_settings",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "config_resource",
+    hdrs = ["config_resource.h"],
+)
+
+gyre_cc_library(
+    name = "server_flags",
+    hdrs = ["server_flags.h"],
+    deps = ["//tools/third_party:absl"],
+)

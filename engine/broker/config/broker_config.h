@@ -14,6 +14,8 @@
 
 namespace gyre {
 
+class ServerFlags;
+
 // The settings for creating a topic that holds the broker's own state.
 struct InternalTopicConfig {
   int32_t num_partitions = 50;
@@ -23,6 +25,8 @@ struct InternalTopicConfig {
 struct BrokerConfig {
   int32_t node_id = 1;
   std::string cluster_id;  // as in the data directory's meta.properties
+  // Borrowed. Null for a broker that no flags configure; its flags are then no broker configs.
+  ServerFlags* server_flags = nullptr;
   int32_t num_partitions = 1;
   int16_t default_replication_factor = 1;
   bool auto_create_topics_enable = true;

@@ -349,8 +349,9 @@ std::vector<Setting> AdminFlags() {
                 "is overloaded or drains. By default there is no admin listener."),
       StringSetting("admin_writes", "loopback")
           .OneOf({"loopback", "any", "none"})
-          .Text("The clients that may set live flags over HTTP. The value loopback admits only "
-                "clients on this host."),
+          .Text("The clients that may set live flags, over HTTP or as Kafka's broker configs. The "
+                "value loopback admits only clients on this host. With none, flags that Kafka "
+                "clients stored earlier are ignored too."),
       IntSetting("admin_max_connections", kDefaultAdminMaxConnections)
           .Between(1, 10'000)
           .Text("The most connections to the admin listener; max_connections does not count them. "
@@ -393,13 +394,16 @@ std::vector<Setting> ProgramFlags() {
                 "also stands by for this long, and serves again if its successor exits before "
                 "serving."),
       BoolSetting("check_config", false)
+          .Hidden()
           .Text("Check the flags and exit, without starting or changing anything."),
-      BoolSetting("version", false).FromLibrary().Text("Print the version."),
-      BoolSetting("help", false).FromLibrary().Text("Print the flags of gyred."),
+      BoolSetting("version", false).Hidden().FromLibrary().Text("Print the version."),
+      BoolSetting("help", false).Hidden().FromLibrary().Text("Print the flags of gyred."),
       BoolSetting("helpfull", false)
+          .Hidden()
           .FromLibrary()
           .Text("Print the flags of gyred and of its libraries."),
       StringSetting("flagfile")
+          .Hidden()
           .FromLibrary()
           .Text("Read flags from this file, one per line. A # at the start of a line or after a "
                 "space begins a comment."),

@@ -17,6 +17,11 @@ std::string ValidValues::ToString() const {
   return absl::StrCat("from ", min, " to ", max);
 }
 
+std::string Setting::Documentation() const {
+  if (!only_stored) return text;
+  return absl::StrCat("This broker stores the config but does not act on it. In Kafka: ", text);
+}
+
 Setting& Setting::Between(int64_t min, int64_t max) {
   valid.min = min;
   valid.max = max;
@@ -50,6 +55,11 @@ Setting& Setting::FromLibrary() {
 
 Setting& Setting::Follows(const char* broker_config) {
   broker_name = broker_config;
+  return *this;
+}
+
+Setting& Setting::OwnDefault() {
+  has_own_default = true;
   return *this;
 }
 

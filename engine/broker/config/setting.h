@@ -50,10 +50,15 @@ struct Setting {
 
   // The broker config that applies to topics without this config. Null if there is none.
   const char* broker_name = nullptr;
+  // Kafka has no default for that broker config, so the default is no synonym of the topic config.
+  bool has_own_default = false;
   // The topic config is checked, stored and listed, but the broker does not act on it.
   bool only_stored = false;
-  // The topic config is accepted but not listed to clients.
+  // The setting is accepted but not listed to clients.
   bool hidden = false;
+
+  // The text for Kafka clients, which says so if the config is only stored.
+  std::string Documentation() const;
 
   // A row is written as a chain: IntSetting("name", 3).Between(1, 256).Live().Text("…").
   Setting& Between(int64_t min, int64_t max);
@@ -63,6 +68,7 @@ struct Setting {
   Setting& Live();
   Setting& FromLibrary();
   Setting& Follows(const char* broker_config);
+  Setting& OwnDefault();
   Setting& OnlyStored();
   Setting& Hidden();
 };

@@ -1,6 +1,5 @@
 #include "engine/broker/config/topic_config.h"
 
-#include <iterator>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -16,14 +15,11 @@ namespace gyre {
 namespace {
 
 // Returns the value of a config that is set neither on the topic nor for brokers at run time.
-TopicConfigEntry StaticDefault(const Setting& key, const TopicConfigDefaults& defaults) {
+std::string StaticDefault(const Setting& key, const TopicConfigDefaults& defaults) {
   const absl::string_view name = key.name;
-  std::string value = key.default_value;
-  if (name == "max.message.bytes") value = absl::StrCat(defaults.max_message_bytes);
-  if (name == "segment.bytes") value = absl::StrCat(defaults.segment_bytes);
-  const bool is_built_in = value == key.default_value;
-  return {key.name, std::move(value),
-          is_built_in ? TopicConfigEntry::kDefault : TopicConfigEntry::kStaticBroker};
+  if (name == "max.message.bytes") return absl::StrCat(defaults.max_message_bytes);
+  if (name == "segment.bytes") return absl::StrCat(defaults.segment_bytes);
+  return key.default_value;
 }
 
 // Looks up the effective values of one topic. An invalid value counts as not set.
@@ -36,7 +32,7 @@ class EffectiveValues {
 
   std::string Text(absl::string_view name) const {
     if (const std::string* value = FindSet(name)) return std::string(TrimConfigValue(*value));
-    return StaticDefault(*CHECK_NOTNULL(FindTopicSetting(name)), defaults_).value;
+    return StaticDefault(*CHECK_NOTNULL(FindTopicSetting(name)), defaults_);
   }
 
   template <typename Integer>
@@ -113,23 +109,35 @@ TopicConfig EffectiveTopicConfig(const TopicConfigOverrides& overrides,
   return config;
 }
 
-std::vector<TopicConfigEntry> ListTopicConfig(const TopicConfigOverrides& overrides,
-                                              const TopicConfigDefaults& defaults) {
-  using Layer = std::pair<const TopicConfigOverrides*, TopicConfigEntry::Source>;
-  const Layer layers[] = {{&overrides, TopicConfigEntry::kTopic},
-                          {&defaults.of_broker, TopicConfigEntry::kThisBroker},
-                          {&defaults.of_cluster, TopicConfigEntry::kAllBrokers}};
-  std::vector<TopicConfigEntry> entries;
+std::vector<ConfigValue> TopicConfigValues(const Setting& key,
+                                           const TopicConfigOverrides& overrides,
+                                           const TopicConfigDefaults& defaults) {
+  std::vector<ConfigValue> values;
+  const auto add = [&](const char* name, const TopicConfigOverrides& layer,
+                       ConfigValue::Source source) {
+    const auto it = layer.find(absl::string_view(key.name));
+    if (it == layer.end()) return;
+    values.push_back({name, NormalizeConfigValue(key.type, it->second), source});
+  };
+  const char* broker_name = key.broker_name != nullptr ? key.broker_name : key.name;
+  add(key.name, overrides, ConfigValue::kTopic);
+  add(broker_name, defaults.of_broker, ConfigValue::kThisBroker);
+  add(broker_name, defaults.of_cluster, ConfigValue::kAllBrokers);
+  if (std::string of_flag = StaticDefault(key, defaults); of_flag != key.default_value) {
+    values.push_back({broker_name, std::move(of_flag), ConfigValue::kStaticBroker});
+  }
+  values.push_back({broker_name, key.default_value, ConfigValue::kDefault});
+  return values;
+}
+
+std::vector<ConfigValue> ListTopicConfig(const TopicConfigOverrides& overrides,
+                                         const TopicConfigDefaults& defaults) {
+  std::vector<ConfigValue> entries;
   entries.reserve(TopicSettings().size());
   for (const Setting& key : TopicSettings()) {
     if (key.hidden) continue;
-    const auto* layer = absl::c_find_if(
-        layers, [&](const Layer& set) { return set.first->contains(absl::string_view(key.name)); });
-    if (layer == std::end(layers)) {
-      entries.push_back(StaticDefault(key, defaults));
-    } else {
-      entries.push_back({key.name, layer->first->at(key.name), layer->second});
-    }
+    entries.push_back(std::move(TopicConfigValues(key, overrides, defaults).front()));
+    entries.back().name = key.name;
   }
   return entries;
 }

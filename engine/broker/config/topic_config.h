@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "engine/broker/config/setting.h"
 #include "engine/broker/config/topic_config_keys.h"
 #include "engine/record/default_limits.h"
 
@@ -32,6 +33,8 @@ struct TopicConfigDefaults {
   // the names of topic configs (see ToTopicConfigs).
   TopicConfigOverrides of_broker;
   TopicConfigOverrides of_cluster;
+
+  bool operator==(const TopicConfigDefaults&) const = default;
 };
 
 // Renames broker configs to the topic configs whose defaults they are: log.cleanup.policy
@@ -63,24 +66,32 @@ struct TopicConfig {
 TopicConfig EffectiveTopicConfig(const TopicConfigOverrides& overrides,
                                  const TopicConfigDefaults& defaults);
 
-// One line of a DescribeConfigs-like listing.
-struct TopicConfigEntry {
-  // The protocol's numbers for where a value comes from.
+// A value of a config, with its origin.
+struct ConfigValue {
+  // The protocol's numbers.
   enum Source : int8_t {
     kTopic = 1,
     kThisBroker = 2,
     kAllBrokers = 3,
     kStaticBroker = 4,
-    kDefault = 5
+    kDefault = 5,
+    kClientMetrics = 7,
+    kGroup = 8,
   };
   std::string name;
   std::string value;
   Source source;
 };
 
+// Every value that exists for the topic config `key`, normalized: the effective value first, the
+// default last. A value of the broker carries the name of the broker config.
+std::vector<ConfigValue> TopicConfigValues(const Setting& key,
+                                           const TopicConfigOverrides& overrides,
+                                           const TopicConfigDefaults& defaults);
+
 // Every listed config with its effective value, sorted by name.
-std::vector<TopicConfigEntry> ListTopicConfig(const TopicConfigOverrides& overrides,
-                                              const TopicConfigDefaults& defaults);
+std::vector<ConfigValue> ListTopicConfig(const TopicConfigOverrides& overrides,
+                                         const TopicConfigDefaults& defaults);
 
 }  // namespace gyre
 

@@ -1,7 +1,10 @@
 #include "engine/broker/config/topic_config_keys.h"
 
+#include <charconv>
 #include <cmath>
 #include <cstdint>
+#include <iterator>
+#include <set>
 #include <string>
 
 #include "absl/algorithm/container.h"
@@ -73,6 +76,9 @@ const char* WhyRefusedByName(absl::string_view name, absl::string_view value) {
   if (name == "compression.gzip.level" && absl::SimpleAtoi(value, &level) && level == 0) {
     return "between 1 and 9 or equal to -1";
   }
+  if (name == "log.retention.ms" && NormalizeConfigValue(SettingType::kLong, value) == "0") {
+    return "at least 1, or negative for no limit";
+  }
   if (name == "remote.storage.enable" && absl::EqualsIgnoreCase(value, "true")) {
     return "false: this broker has no tiered storage";
   }
@@ -119,6 +125,48 @@ absl::Status Validate(const Setting& key, absl::string_view value) {
   return absl::OkStatus();
 }
 
+absl::Status ValidateStored(const Setting& key, absl::string_view raw_value) {
+  const absl::string_view value = TrimConfigValue(raw_value);
+  if (const char* legal = WhyRefusedByName(key.name, value)) return Refuse(key, value, legal);
+  return Validate(key, value);
+}
+
+absl::Status ValidateNew(const Setting& key, absl::string_view value) {
+  absl::Status status = ValidateStored(key, value);
+  if (!status.ok()) return status;
+  if (key.type == SettingType::kList && !key.valid.choices.empty() && HasEmptyItem(value)) {
+    return Refuse(key, value,
+                  absl::StrCat("some of ", Choices(key), " with nothing empty among them"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status UnknownKey(absl::string_view name) {
+  return absl::InvalidArgumentError(absl::StrCat("Unknown topic config name: ", name));
+}
+
+// Follows Java's Double.toString: 0.25, 1.0, 1.0E-5.
+std::string AsJavaWrites(double number) {
+  const bool is_plain = number == 0 || (std::abs(number) >= 1e-3 && std::abs(number) < 1e7);
+  const auto format = is_plain ? std::chars_format::fixed : std::chars_format::scientific;
+  char buffer[32];
+  const std::string text(buffer, std::to_chars(buffer, std::end(buffer), number, format).ptr);
+  const size_t exponent_index = text.find('e');
+  std::string digits = text.substr(0, exponent_index);
+  if (!absl::StrContains(digits, '.')) digits += ".0";
+  if (is_plain) return digits;
+  return absl::StrCat(digits, "E", std::stoi(text.substr(exponent_index + 1)));
+}
+
+std::string WithoutRepeats(absl::string_view list) {
+  std::set<absl::string_view> seen;
+  std::string text;
+  for (const absl::string_view item : SplitConfigList(list)) {
+    if (seen.insert(item).second) absl::StrAppend(&text, text.empty() ? "" : ",", item);
+  }
+  return text;
+}
+
 }  // namespace
 
 absl::string_view TrimConfigValue(absl::string_view value) {
@@ -135,25 +183,44 @@ std::vector<absl::string_view> SplitConfigList(absl::string_view value) {
   return items;
 }
 
-absl::Status ValidateStoredTopicConfig(absl::string_view name, absl::string_view raw_value) {
+absl::Status ValidateStoredTopicConfig(absl::string_view name, absl::string_view value) {
   const Setting* key = FindTopicSetting(name);
-  if (key == nullptr) {
-    return absl::InvalidArgumentError(absl::StrCat("Unknown topic config name: ", name));
-  }
-  const absl::string_view value = TrimConfigValue(raw_value);
-  if (const char* legal = WhyRefusedByName(name, value)) return Refuse(*key, value, legal);
-  return Validate(*key, value);
+  return key == nullptr ? UnknownKey(name) : ValidateStored(*key, value);
 }
 
 absl::Status ValidateTopicConfig(absl::string_view name, absl::string_view value) {
-  absl::Status status = ValidateStoredTopicConfig(name, value);
-  if (!status.ok()) return status;
-  const Setting& key = *FindTopicSetting(name);
-  if (key.type == SettingType::kList && !key.valid.choices.empty() && HasEmptyItem(value)) {
-    return Refuse(key, value,
-                  absl::StrCat("some of ", Choices(key), " with nothing empty among them"));
+  const Setting* key = FindTopicSetting(name);
+  return key == nullptr ? UnknownKey(name) : ValidateNew(*key, value);
+}
+
+absl::Status ValidateTopicDefault(const Setting& row, absl::string_view value) {
+  Setting key = row;
+  key.name = row.broker_name;
+  // Unlike the topic config, the broker config takes every negative time.
+  if (absl::string_view(key.name) == "log.retention.ms") key.valid = {};
+  return ValidateNew(key, value);
+}
+
+std::string NormalizeConfigValue(SettingType type, absl::string_view value) {
+  value = TrimConfigValue(value);
+  switch (type) {
+    case SettingType::kBool:
+      return absl::AsciiStrToLower(value);
+    case SettingType::kInt:
+    case SettingType::kLong:
+      if (int64_t number = 0; absl::SimpleAtoi(value, &number)) return absl::StrCat(number);
+      break;
+    case SettingType::kDouble:
+      if (double number = 0; absl::SimpleAtod(value, &number) && std::isfinite(number)) {
+        return AsJavaWrites(number);
+      }
+      break;
+    case SettingType::kList:
+      return WithoutRepeats(value);
+    case SettingType::kString:
+      break;
   }
-  return absl::OkStatus();
+  return std::string(value);
 }
 
 }  // namespace gyre

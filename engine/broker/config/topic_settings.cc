@@ -88,11 +88,13 @@ std::vector<Setting> SegmentConfigs() {
       LongSetting("segment.ms", 7 * kDayMs)
           .AtLeast(1)
           .Follows("log.roll.ms")
+          .OwnDefault()
           .OnlyStored()
           .Text("The age of a segment at which its log starts a new segment."),
       LongSetting("segment.jitter.ms", 0)
           .AtLeast(0)
           .Follows("log.roll.jitter.ms")
+          .OwnDefault()
           .OnlyStored()
           .Text("The longest random time that is subtracted from segment.ms."),
       BoolSetting("preallocate", false)
@@ -107,6 +109,7 @@ std::vector<Setting> SegmentConfigs() {
       LongSetting("flush.ms", INT64_MAX)
           .AtLeast(0)
           .Follows("log.flush.interval.ms")
+          .OwnDefault()
           .OnlyStored()
           .Text("The time after which a log is synced."),
   };
@@ -127,6 +130,7 @@ std::vector<Setting> CleanupConfigs() {
       LongSetting("retention.ms", 7 * kDayMs)
           .AtLeast(-1)
           .Follows("log.retention.ms")
+          .OwnDefault()
           .OnlyStored()
           .Text("The age at which segments are deleted. -1 means no limit."),
       LongSetting("file.delete.delay.ms", 60'000)

@@ -12,6 +12,8 @@ gyre_cc_library(
     hdrs = ["metadata_controller.h"],
     deps = [
         "//engine/base:uuid",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/config:server_flags",
         "//engine/broker/config:topic_config",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
@@ -26,13 +28,16 @@ gyre_cc_library(
     ],
     hdrs = ["metadata_store.h"],
     deps = [
+        ":config_planner",
         ":metadata_controller",
+        ":planned_batch",
         ":topic_planner",
         "//engine/base:clock",
         "//engine/base:random",
         "//engine/base:status_macros",
         "//engine/base:uuid",
         "//engine/broker/config:broker_config",
+        "//engine/broker/config:config_resource",
         "//engine/broker/journal",
         "//engine/broker/journal:journal_reader",
         "//engine/broker/metadata:features",
@@ -60,15 +65,18 @@ gyre_cc_library(
     hdrs = ["topic_planner.h"],
     deps = [
         ":metadata_controller",
+        ":planned_batch",
         "//engine/base:random",
         "//engine/base:uuid",
         "//engine/broker/config:broker_config",
+        "//engine/broker/config:config_resource",
         "//engine/broker/metadata:metadata_image",
         "//engine/broker/metadata:metadata_record",
         "//engine/broker/metadata:topic_defaults",
         "//engine/broker/metadata:topic_name",
         "//proto:metadata_records",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -80,6 +88,42 @@ gyre_cc_library(
         ":metadata_controller",
         "//engine/broker/config:broker_config",
         "//engine/broker/metadata:topic_name",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "config_planner",
+    srcs = ["config_planner.cc"],
+    hdrs = ["config_planner.h"],
+    deps = [
+        ":metadata_controller",
+        ":planned_batch",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/config:broker_settings",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/config:server_flags",
+        "//engine/broker/config:setting",
+        "//engine/broker/config:topic_config",
+        "//engine/broker/config:topic_config_keys",
+        "//engine/broker/config:topic_settings",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:stored_configs",
+        "//engine/broker/metadata:topic_defaults",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "planned_batch",
+    srcs = ["planned_batch.cc"],
+    hdrs = ["planned_batch.h"],
+    deps = [
+        "//engine/broker/config:config_resource",
+        "//engine/broker/metadata:metadata_record",
+        "//proto:metadata_records",
         "//tools/third_party:absl",
     ],
 )

@@ -14,7 +14,10 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
 #include "engine/base/uuid.h"
+#include "engine/broker/config/config_resource.h"
+#include "engine/broker/config/server_flags.h"
 #include "engine/broker/config/topic_config.h"
 #include "proto/wire/error_code.h"
 
@@ -42,7 +45,7 @@ struct NewTopicResult {
   Uuid id;
   int32_t num_partitions = -1;
   int16_t replication_factor = -1;
-  std::vector<TopicConfigEntry> configs;
+  std::vector<ConfigValue> configs;
 };
 
 // A topic by name or by id (the other one is null or zero).
@@ -58,10 +61,51 @@ struct DeleteTopicResult {
   std::string message;
 };
 
+struct NewPartitions {
+  std::string topic;
+  int32_t total_count = 0;
+  // The replicas of each new partition. Null lets the controller choose.
+  std::optional<std::vector<std::vector<int32_t>>> assignments;
+};
+
+struct NewPartitionsResult {
+  std::string name;
+  ErrorCode error = ErrorCode::kNone;
+  std::string message;
+};
+
+struct ConfigEdit {
+  // The protocol's numbers. A request may carry any other number.
+  enum class Operation : int8_t { kSet = 0, kDelete = 1, kAppend = 2, kSubtract = 3 };
+  std::string key;
+  Operation operation = Operation::kSet;
+  std::optional<std::string> value;
+};
+
+struct ConfigChange {
+  ConfigResource resource;
+  std::vector<ConfigEdit> edits;
+  // Deletes the resource's configs that no edit names.
+  bool replaces_all = false;
+  // An error says why the client must not change live flags.
+  absl::Status flag_permission;
+};
+
+struct ConfigChangeResult {
+  ConfigResource resource;
+  ErrorCode error = ErrorCode::kNone;
+  std::string message;
+  // The live flags among the changed configs. Valid when `error` is kNone.
+  std::vector<FlagChange> flags;
+};
+
 class MetadataController {
  public:
   using CreateTopicsDone = absl::AnyInvocable<void(std::vector<NewTopicResult>)>;
   using DeleteTopicsDone = absl::AnyInvocable<void(std::vector<DeleteTopicResult>)>;
+  using CreatePartitionsDone = absl::AnyInvocable<void(std::vector<NewPartitionsResult>)>;
+  using AlterConfigsDone = absl::AnyInvocable<void(std::vector<ConfigChangeResult>)>;
+  using ProducerIdDone = absl::AnyInvocable<void(std::optional<int64_t>)>;
 
   virtual ~MetadataController() = default;
 
@@ -71,6 +115,15 @@ class MetadataController {
                             CreateTopicsDone done) = 0;
   // One result per distinct topic, even if `topics` names the topic several times.
   virtual void DeleteTopics(std::vector<TopicSelector> topics, DeleteTopicsDone done) = 0;
+  // One result per topic, in order. Precondition: names differ.
+  virtual void CreatePartitions(std::vector<NewPartitions> topics, bool validate_only,
+                                CreatePartitionsDone done) = 0;
+  // One result per change, in order; each change is made whole or not at all. Precondition:
+  // resources differ, and ServerFlags::Check has passed the values of live flags.
+  virtual void AlterConfigs(std::vector<ConfigChange> changes, bool validate_only,
+                            AlterConfigsDone done) = 0;
+  // Yields an id that the cluster has never given out, or null if no id can be reserved now.
+  virtual void AllocateProducerId(ProducerIdDone done) = 0;
 };
 
 }  // namespace gyre

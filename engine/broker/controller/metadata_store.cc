@@ -1,14 +1,22 @@
 #include "engine/broker/controller/metadata_store.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/broker/controller/config_planner.h"
 #include "engine/broker/controller/topic_planner.h"
+#include "engine/broker/metadata/metadata_record.h"
+#include "engine/broker/metadata/topic_defaults.h"
 #include "engine/record/batch_builder.h"
 #include "glog/logging.h"
+#include "proto/producer_ids_record.h"
 
 namespace gyre {
 
@@ -16,6 +24,10 @@ namespace {
 
 // Key of a LeaderChange control record: int16 version 0, int16 type 2.
 constexpr char kLeaderChangeKey[] = {0, 0, 0, 2};
+
+// Kafka's numbers: the next block is reserved while a tenth of the last block is left.
+constexpr int64_t kProducerIdBlockSize = 1000;
+constexpr int64_t kSpareProducerIds = kProducerIdBlockSize / 10;
 
 // True for outcomes that rest on the tentative image, which may never become durable.
 bool DependsOnTopics(ErrorCode error) {
@@ -33,14 +45,24 @@ void FailAll(std::vector<Result>& results) {
 }
 
 // A topic whose partitions could not be made exists, but its creator cannot use it yet.
-void TellUnmade(const ReplicaManager& replicas, std::vector<NewTopicResult>& results) {
-  for (NewTopicResult& result : results) {
+template <typename Result>
+void TellUnmade(const ReplicaManager& replicas, const char* verb, std::vector<Result>& results) {
+  for (Result& result : results) {
     if (result.error != ErrorCode::kNone) continue;
     const absl::Status unmade = replicas.UnmadeOf(result.name);
     if (unmade.ok()) continue;
     result.error = ErrorCode::kKafkaStorageError;
-    result.message = absl::StrCat("The topic was created, but ", unmade.message(),
+    result.message = absl::StrCat("The topic was ", verb, ", but ", unmade.message(),
                                   ". They are tried again until they can be.");
+  }
+}
+
+template <typename Planner>
+Planner MakePlanner(const MetadataStoreOptions& options, const MetadataImage& image) {
+  if constexpr (std::is_same_v<Planner, TopicPlanner>) {
+    return Planner(*options.config, options.directory_id, image, *options.random);
+  } else {
+    return Planner(*options.config, image);
   }
 }
 
@@ -77,10 +99,15 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
   }
   std::vector<MetadataImage::TopicPtr> removed = delta.removed_topics();
   std::vector<MetadataImage::TopicPtr> changed = delta.ChangedTopics();
+  const TopicConfigDefaults old_defaults = TopicDefaults(*options_.config, *tentative_);
   tentative_ = delta.Finish(journal_->next_offset() + builder.record_count() - 1, epoch_);
-  auto apply = [this, removed = std::move(removed), changed = std::move(changed),
-                image = tentative_, done = std::move(done)](bool settled) mutable {
+  TopicConfigDefaults defaults = TopicDefaults(*options_.config, *tentative_);
+  if (defaults != old_defaults) changed = tentative_->Topics();
+  auto apply = [this, defaults = std::move(defaults), removed = std::move(removed),
+                changed = std::move(changed), image = tentative_,
+                done = std::move(done)](bool settled) mutable {
     if (settled) {
+      options_.replicas->SetTopicDefaults(std::move(defaults));
       options_.replicas->Apply(removed, changed);
       options_.cache->Publish(image);
       if (options_.on_published) options_.on_published(!removed.empty());
@@ -96,13 +123,13 @@ bool MetadataStore::PrepareForChange() {
   return !journal_->failed();
 }
 
-template <typename Plan, typename Done>
+template <typename Planner, typename Plan, typename Done>
 void MetadataStore::Change(Plan plan, bool validate_only, Done done) {
   Journal::Done refusal;
   {
     MutexLock lock(mutex_);
     const bool is_possible = PrepareForChange();
-    TopicPlanner planner(*options_.config, options_.directory_id, *tentative_, *options_.random);
+    auto planner = MakePlanner<Planner>(options_, *tentative_);
     auto answer = [results = plan(planner), done = std::move(done)](bool settled) mutable {
       if (!settled) FailAll(results);
       done(std::move(results));
@@ -122,15 +149,65 @@ void MetadataStore::Change(Plan plan, bool validate_only, Done done) {
 
 void MetadataStore::CreateTopics(std::vector<NewTopic> topics, bool validate_only,
                                  CreateTopicsDone done) {
-  Change([&](TopicPlanner& planner) { return planner.Create(topics); }, validate_only,
-         [this, done = std::move(done)](std::vector<NewTopicResult> results) mutable {
-           TellUnmade(*options_.replicas, results);
-           done(std::move(results));
-         });
+  Change<TopicPlanner>([&](TopicPlanner& planner) { return planner.Create(topics); }, validate_only,
+                       [this, done = std::move(done)](std::vector<NewTopicResult> results) mutable {
+                         TellUnmade(*options_.replicas, "created", results);
+                         done(std::move(results));
+                       });
 }
 
 void MetadataStore::DeleteTopics(std::vector<TopicSelector> topics, DeleteTopicsDone done) {
-  Change([&](TopicPlanner& planner) { return planner.Delete(topics); }, false, std::move(done));
+  Change<TopicPlanner>([&](TopicPlanner& planner) { return planner.Delete(topics); }, false,
+                       std::move(done));
+}
+
+void MetadataStore::CreatePartitions(std::vector<NewPartitions> topics, bool validate_only,
+                                     CreatePartitionsDone done) {
+  Change<TopicPlanner>([&](TopicPlanner& planner) { return planner.Grow(topics); }, validate_only,
+                       [this, validate_only,
+                        done = std::move(done)](std::vector<NewPartitionsResult> results) mutable {
+                         if (!validate_only) TellUnmade(*options_.replicas, "enlarged", results);
+                         done(std::move(results));
+                       });
+}
+
+void MetadataStore::AlterConfigs(std::vector<ConfigChange> changes, bool validate_only,
+                                 AlterConfigsDone done) {
+  Change<ConfigPlanner>([&](ConfigPlanner& planner) { return planner.AlterAll(changes); },
+                        validate_only, std::move(done));
+}
+
+bool MetadataStore::MaybeReserveProducerIds() {
+  if (!PrepareForChange()) return false;
+  // Ids of a block that the disk refused are skipped, so the next id may lie behind the image's.
+  const int64_t end_id = std::max(next_producer_id_, tentative_->next_producer_id());
+  if (end_id - next_producer_id_ > kSpareProducerIds) return false;
+  if (end_id > INT64_MAX - kProducerIdBlockSize) return false;
+  proto::ProducerIdsRecord record;
+  record.broker_id = options_.config->node_id;
+  record.broker_epoch = broker_epoch_;
+  record.next_producer_id = end_id + kProducerIdBlockSize;
+  Enqueue({EncodeMetadataRecord(record, 0)}, false, [](bool) {});
+  return true;
+}
+
+void MetadataStore::AllocateProducerId(ProducerIdDone done) {
+  std::optional<int64_t> id;
+  bool has_queued = false;
+  {
+    MutexLock lock(mutex_);
+    has_queued = MaybeReserveProducerIds();
+    if (next_producer_id_ < tentative_->next_producer_id()) id = next_producer_id_++;
+    // An id leaves only when its block is durable; a crash would otherwise repeat the id.
+    if (id >= options_.cache->Current()->next_producer_id()) {
+      journal_->AddWaiter([id, later = std::exchange(done, nullptr)](bool settled) mutable {
+        later(settled ? id : std::nullopt);
+      });
+      has_queued = true;
+    }
+  }
+  if (done) done(id);
+  if (has_queued) journal_->AppendQueued();
 }
 
 bool MetadataStore::AcceptsChanges() const {

@@ -100,16 +100,23 @@ class MetadataStore : public MetadataController {
   void CreateTopics(std::vector<NewTopic> topics, bool validate_only,
                     CreateTopicsDone done) override;
   void DeleteTopics(std::vector<TopicSelector> topics, DeleteTopicsDone done) override;
+  void CreatePartitions(std::vector<NewPartitions> topics, bool validate_only,
+                        CreatePartitionsDone done) override;
+  void AlterConfigs(std::vector<ConfigChange> changes, bool validate_only,
+                    AlterConfigsDone done) override;
+  void AllocateProducerId(ProducerIdDone done) override;
 
  private:
   // Adds one batch of records (frames) to the journal. Precondition: the records are valid against
   // tentative_.
   void Enqueue(const std::vector<std::string>& records, bool is_control, Journal::Done done)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Runs `plan` on a TopicPlanner, writes the planner's records unless `validate_only`, and gives
+  // Runs `plan` on a Planner, writes the planner's records unless `validate_only`, and gives
   // the plan's results to `done`.
-  template <typename Plan, typename Done>
+  template <typename Planner, typename Plan, typename Done>
   void Change(Plan plan, bool validate_only, Done done) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Adds the next block of producer ids to the journal if few ids are left. True if it did so.
+  bool MaybeReserveProducerIds() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // False when no change is possible now. Forgets the batches that a full disk refused.
   bool PrepareForChange() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::shared_ptr<const MetadataImage> TentativeImage() const ABSL_LOCKS_EXCLUDED(mutex_);
@@ -136,6 +143,7 @@ class MetadataStore : public MetadataController {
 
   mutable Mutex mutex_;
   std::shared_ptr<const MetadataImage> tentative_ ABSL_GUARDED_BY(mutex_);
+  int64_t next_producer_id_ ABSL_GUARDED_BY(mutex_) = 0;
   bool closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

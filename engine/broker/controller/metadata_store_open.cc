@@ -9,16 +9,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/config/config_resource.h"
 #include "engine/broker/controller/metadata_store.h"
+#include "engine/broker/controller/planned_batch.h"
 #include "engine/broker/controller/topic_planner.h"
 #include "engine/broker/journal/journal_reader.h"
 #include "engine/broker/metadata/features.h"
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/broker/metadata/metadata_replayer.h"
-#include "engine/broker/metadata/topic_defaults.h"
 #include "proto/begin_transaction_record.h"
 #include "proto/broker_registration_change_record.h"
-#include "proto/config_record.h"
 #include "proto/end_transaction_record.h"
 #include "proto/feature_level_record.h"
 #include "proto/leader_change_message.h"
@@ -30,7 +30,6 @@ namespace gyre {
 
 namespace {
 
-constexpr int8_t kTopicResource = 2;
 constexpr int16_t kLeaderChangeVersion = 0;
 constexpr int16_t kRegisterBrokerVersion = 3;  // log directories, of 3.7-IV2
 constexpr int16_t kPartitionChangeVersion = 0;
@@ -98,6 +97,8 @@ absl::Status MetadataStore::Replay() {
   removed_topic_ids_ = replayer.removed_topic_ids();
   epoch_ = std::max(replayer.last_epoch(), journal_->log().latest_leader_epoch());
   MutexLock lock(mutex_);
+  // The process before may have given out any id of its last block.
+  next_producer_id_ = image->next_producer_id();
   tentative_ = std::move(image);
   return absl::OkStatus();
 }
@@ -165,7 +166,7 @@ absl::Status MetadataStore::TakeLeadership() {
       }
       records.push_back(EncodeMetadataRecord(
           change, has_elr ? kPartitionChangeWithElrVersion : kPartitionChangeVersion));
-      if (records.size() < TopicPlanner::kMaxRecords) continue;
+      if (records.size() < PlannedBatch::kMaxRecords) continue;
       GYRE_RETURN_IF_ERROR(Write(std::exchange(records, {}), false));
     }
   }
@@ -180,13 +181,9 @@ absl::Status MetadataStore::MendConfigs() {
       if (ValidateTopicConfig(name, value).ok()) continue;
       if (!ValidateStoredTopicConfig(name, value).ok()) continue;
       const std::string mended = absl::StrJoin(SplitConfigList(value), ",");
-      proto::ConfigRecord config;
-      config.resource_type = kTopicResource;
-      config.resource_name = topic->name;
-      config.name = name;
-      config.value = absl::string_view(mended);
-      records.push_back(EncodeMetadataRecord(config, 0));
-      if (records.size() < TopicPlanner::kMaxRecords) continue;
+      records.push_back(
+          EncodeConfigRecord({ConfigResourceType::kTopic, topic->name}, name, mended));
+      if (records.size() < PlannedBatch::kMaxRecords) continue;
       GYRE_RETURN_IF_ERROR(Write(std::exchange(records, {}), false));
     }
   }
@@ -199,7 +196,6 @@ absl::Status MetadataStore::Open(LogRef log) {
     return Annotate(journal_->log().offline_reason(), "metadata log");
   GYRE_RETURN_IF_ERROR(Replay(), "metadata log");
   std::shared_ptr<const MetadataImage> image = TentativeImage();
-  options_.replicas->SetTopicDefaults(TopicDefaults(*options_.config, *image));
   options_.replicas->RemoveStrayLogs(*image, removed_topic_ids_);
   ++epoch_;
   GYRE_RETURN_IF_ERROR(journal_->log().StartLeaderEpoch(epoch_), "metadata log");

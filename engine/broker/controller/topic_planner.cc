@@ -1,15 +1,15 @@
 #include "engine/broker/controller/topic_planner.h"
 
 #include <algorithm>
-#include <iterator>
 #include <optional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/broker/config/config_resource.h"
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/broker/metadata/topic_name.h"
-#include "proto/config_record.h"
+#include "glog/logging.h"
 #include "proto/partition_record.h"
 #include "proto/remove_topic_record.h"
 #include "proto/topic_record.h"
@@ -18,7 +18,6 @@ namespace gyre {
 
 namespace {
 
-constexpr int8_t kTopicResource = 2;
 constexpr int16_t kPartitionRecordVersion = 2;
 
 bool Refuse(NewTopicResult& result, ErrorCode error, std::string message) {
@@ -36,6 +35,18 @@ const char* WhyMalformed(const TopicSelector& topic) {
     return "Neither topic name nor id were specified.";
   }
   return nullptr;
+}
+
+// Why a partition cannot have these replicas, or "".
+std::string WhyMisplaced(const std::vector<int32_t>& replicas, int32_t node_id) {
+  constexpr char kStart[] = "The manual partition assignment includes ";
+  if (replicas.empty()) return absl::StrCat(kStart, "an empty replica list.");
+  for (const int32_t replica : replicas) {
+    if (replica == node_id) continue;
+    return absl::StrCat(kStart, "broker ", replica, ", but no such broker is registered.");
+  }
+  if (replicas.size() > 1) return absl::StrCat(kStart, "the broker ", node_id, " more than once.");
+  return "";
 }
 
 }  // namespace
@@ -114,20 +125,8 @@ bool TopicPlanner::PlaceManually(const NewTopic& topic, Placement& placement,
       return Refuse(result, ErrorCode::kInvalidReplicaAssignment,
                     "partitions should be a consecutive 0-based integer sequence");
     }
-    if (replicas.empty()) {
-      return Refuse(result, ErrorCode::kInvalidReplicaAssignment,
-                    "The manual partition assignment includes an empty replica list.");
-    }
-    for (const int32_t replica : replicas) {
-      if (replica == config_.node_id) continue;
-      return Refuse(result, ErrorCode::kInvalidReplicaAssignment,
-                    absl::StrCat("The manual partition assignment includes broker ", replica,
-                                 ", but no such broker is registered."));
-    }
-    if (replicas.size() > 1) {
-      return Refuse(result, ErrorCode::kInvalidReplicaAssignment,
-                    absl::StrCat("The manual partition assignment includes the broker ",
-                                 replicas.front(), " more than once."));
+    if (std::string why = WhyMisplaced(replicas, config_.node_id); !why.empty()) {
+      return Refuse(result, ErrorCode::kInvalidReplicaAssignment, std::move(why));
     }
     placement.push_back(replicas);
   }
@@ -168,16 +167,19 @@ std::vector<std::string> TopicPlanner::CreationRecords(absl::string_view name, c
   topic.topic_id = id;
   records.push_back(EncodeMetadataRecord(topic, 0));
   for (const auto& [key, value] : configs) {
-    proto::ConfigRecord config;
-    config.resource_type = kTopicResource;
-    config.resource_name = name;
-    config.name = key;
-    config.value = absl::string_view(value);
-    records.push_back(EncodeMetadataRecord(config, 0));
+    records.push_back(
+        EncodeConfigRecord({ConfigResourceType::kTopic, std::string(name)}, key, value));
   }
+  AddPartitionRecords(id, 0, placement, records);
+  return records;
+}
+
+void TopicPlanner::AddPartitionRecords(const Uuid& id, size_t first_index,
+                                       const Placement& placement,
+                                       std::vector<std::string>& records) const {
   for (size_t i = 0; i < placement.size(); ++i) {
     proto::PartitionRecord partition;
-    partition.partition_id = static_cast<int32_t>(i);
+    partition.partition_id = static_cast<int32_t>(first_index + i);
     partition.topic_id = id;
     partition.replicas = placement[i];
     partition.isr = placement[i];
@@ -187,16 +189,6 @@ std::vector<std::string> TopicPlanner::CreationRecords(absl::string_view name, c
     partition.directories.assign(placement[i].size(), directory_id_);
     records.push_back(EncodeMetadataRecord(partition, kPartitionRecordVersion));
   }
-  return records;
-}
-
-bool TopicPlanner::TryAddRecords(std::vector<std::string> records) {
-  size_t bytes = record_bytes_;
-  for (const std::string& record : records) bytes += record.size();
-  if (records_.size() + records.size() > kMaxRecords || bytes > kMaxRecordBytes) return false;
-  record_bytes_ = bytes;
-  std::move(records.begin(), records.end(), std::back_inserter(records_));
-  return true;
 }
 
 bool TopicPlanner::AsksForTooMuch(const std::vector<NewTopic>& topics) const {
@@ -210,7 +202,7 @@ bool TopicPlanner::AsksForTooMuch(const std::vector<NewTopic>& topics) const {
       partitions += std::max(topic.num_partitions, 0);
     }
   }
-  return partitions > static_cast<int64_t>(kMaxRecords);
+  return partitions > static_cast<int64_t>(PlannedBatch::kMaxRecords);
 }
 
 bool TopicPlanner::TryCreate(const NewTopic& topic, NewTopicResult& result) {
@@ -222,7 +214,7 @@ bool TopicPlanner::TryCreate(const NewTopic& topic, NewTopicResult& result) {
     return true;
   }
   const Uuid id = RandomUuid(random_);
-  if (!TryAddRecords(CreationRecords(topic.name, id, configs, placement))) return false;
+  if (!batch_.TryAdd(CreationRecords(topic.name, id, configs, placement))) return false;
   planned_collision_keys_[TopicCollisionKey(topic.name)] = topic.name;
   result.id = id;
   result.num_partitions = static_cast<int32_t>(placement.size());
@@ -241,7 +233,7 @@ std::vector<NewTopicResult> TopicPlanner::Create(const std::vector<NewTopic>& to
     }
   }
   if (refusal == nullptr) return results;
-  records_.clear();
+  batch_ = {};
   for (size_t i = 0; i < topics.size(); ++i) {
     results[i] = {};
     results[i].name = topics[i].name;
@@ -250,10 +242,56 @@ std::vector<NewTopicResult> TopicPlanner::Create(const std::vector<NewTopic>& to
   return results;
 }
 
+NewPartitionsResult TopicPlanner::Grow(const NewPartitions& wanted) {
+  const auto refuse = [&](ErrorCode error, const auto&... why) {
+    return NewPartitionsResult{wanted.topic, error,
+                               absl::StrCat("Topic '", wanted.topic, "' cannot grow to ",
+                                            wanted.total_count, " partition(s). ", why...)};
+  };
+  const MetadataImage::TopicPtr topic = image_.FindTopic(wanted.topic);
+  if (topic == nullptr) return refuse(ErrorCode::kUnknownTopicOrPartition, "No such topic exists.");
+  const size_t count = topic->partitions.size();
+  if (std::cmp_less_equal(wanted.total_count, count)) {
+    return refuse(ErrorCode::kInvalidPartitions, "The topic already has ", count, ".");
+  }
+  if (IsInternalTopic(topic->name)) {
+    return refuse(ErrorCode::kInvalidTopic,
+                  "The broker finds its own state in this topic by the number of partitions.");
+  }
+  const size_t added_count = static_cast<size_t>(wanted.total_count) - count;
+  if (batch_.records().size() + added_count > PlannedBatch::kMaxRecords ||
+      wanted.total_count > kMaxPartitionNumber) {
+    return refuse(ErrorCode::kPolicyViolation, "A request may add ", PlannedBatch::kMaxRecords,
+                  " partitions, and a topic may have ", kMaxPartitionNumber, ".");
+  }
+  const Placement placement = wanted.assignments.has_value()
+                                  ? *wanted.assignments
+                                  : Placement(added_count, {config_.node_id});
+  if (placement.size() != added_count) {
+    return refuse(ErrorCode::kInvalidReplicaAssignment, "The request needs ", added_count,
+                  " assignment(s) but has ", placement.size(), ".");
+  }
+  for (const std::vector<int32_t>& replicas : placement) {
+    const std::string why = WhyMisplaced(replicas, config_.node_id);
+    if (!why.empty()) return refuse(ErrorCode::kInvalidReplicaAssignment, why);
+  }
+  std::vector<std::string> records;
+  AddPartitionRecords(topic->id, count, placement, records);
+  CHECK(batch_.TryAdd(std::move(records))) << "the records were counted, and each is small";
+  return {wanted.topic};
+}
+
+std::vector<NewPartitionsResult> TopicPlanner::Grow(const std::vector<NewPartitions>& topics) {
+  std::vector<NewPartitionsResult> results;
+  results.reserve(topics.size());
+  for (const NewPartitions& topic : topics) results.push_back(Grow(topic));
+  return results;
+}
+
 DeleteTopicResult TopicPlanner::Delete(const TopicImage& topic) {
   proto::RemoveTopicRecord record;
   record.topic_id = topic.id;
-  if (!TryAddRecords({EncodeMetadataRecord(record, 0)})) {
+  if (!batch_.TryAdd({EncodeMetadataRecord(record, 0)})) {
     return {topic.name, topic.id, ErrorCode::kPolicyViolation,
             "Excessively large number of topics per request."};
   }

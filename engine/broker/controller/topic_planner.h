@@ -8,6 +8,7 @@
 #define GYRE_ENGINE_BROKER_CONTROLLER_TOPIC_PLANNER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "engine/base/uuid.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/controller/planned_batch.h"
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/metadata/topic_defaults.h"
 
@@ -28,10 +30,6 @@ Uuid RandomUuid(Random& random);
 
 class TopicPlanner {
  public:
-  // An operation is written as one batch. Kafka's readers accept batches up to these limits.
-  static constexpr size_t kMaxRecords = 10'000;
-  static constexpr size_t kMaxRecordBytes = size_t{8} << 20;
-
   TopicPlanner(const BrokerConfig& config, const Uuid& directory_id, const MetadataImage& image,
                Random& random)
       : config_(config),
@@ -45,9 +43,11 @@ class TopicPlanner {
   std::vector<NewTopicResult> Create(const std::vector<NewTopic>& topics);
   // One result per distinct topic, even if `topics` names the topic several times.
   std::vector<DeleteTopicResult> Delete(const std::vector<TopicSelector>& topics);
+  // One result per topic, in order. Precondition: names differ.
+  std::vector<NewPartitionsResult> Grow(const std::vector<NewPartitions>& topics);
 
   // The frames of the records, for one batch.
-  std::vector<std::string>& records() { return records_; }
+  const std::vector<std::string>& records() const { return batch_.records(); }
 
  private:
   // Replicas per partition.
@@ -57,6 +57,7 @@ class TopicPlanner {
   // False when the records do not fit; the result is then of no use.
   bool TryCreate(const NewTopic& topic, NewTopicResult& result);
   DeleteTopicResult Delete(const TopicImage& topic);
+  NewPartitionsResult Grow(const NewPartitions& wanted);
 
   bool CheckName(const NewTopic& topic, NewTopicResult& result) const;
   bool CheckConfigs(const NewTopic& topic, TopicConfigOverrides& configs,
@@ -66,16 +67,15 @@ class TopicPlanner {
   std::vector<std::string> CreationRecords(absl::string_view name, const Uuid& id,
                                            const TopicConfigOverrides& configs,
                                            const Placement& placement) const;
-  // False when the batch would grow beyond its limits.
-  bool TryAddRecords(std::vector<std::string> records);
+  void AddPartitionRecords(const Uuid& id, size_t first_index, const Placement& placement,
+                           std::vector<std::string>& records) const;
 
   const BrokerConfig& config_;
   const Uuid directory_id_;
   const MetadataImage& image_;
   const TopicConfigDefaults defaults_;
   Random& random_;
-  std::vector<std::string> records_;
-  size_t record_bytes_ = 0;
+  PlannedBatch batch_;
   // Maps the collision key of each topic planned so far to the topic's name.
   std::map<std::string, std::string> planned_collision_keys_;
 };

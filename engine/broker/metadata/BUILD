@@ -15,6 +15,7 @@ gyre_cc_library(
         ":metadata_record",
         ":topic_name",
         "//engine/base:uuid",
+        "//engine/broker/config:config_resource",
         "//engine/broker/config:topic_config",
         "//proto:metadata_records",
         "//proto/wire:codec",
@@ -78,8 +79,45 @@ gyre_cc_library(
     hdrs = ["topic_defaults.h"],
     deps = [
         ":metadata_image",
+        ":stored_configs",
         "//engine/broker/config:broker_config",
         "//engine/broker/config:topic_config",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "config_describer",
+    srcs = ["config_describer.cc"],
+    hdrs = ["config_describer.h"],
+    deps = [
+        ":metadata_image",
+        ":stored_configs",
+        ":topic_defaults",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/config:broker_settings",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/config:server_flags",
+        "//engine/broker/config:setting",
+        "//engine/broker/config:topic_config",
+        "//engine/broker/config:topic_config_keys",
+        "//engine/broker/config:topic_settings",
+    ],
+)
+
+gyre_cc_library(
+    name = "stored_configs",
+    srcs = ["stored_configs.cc"],
+    hdrs = ["stored_configs.h"],
+    deps = [
+        ":metadata_image",
+        ":topic_name",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/config:broker_settings",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/config:server_flags",
+        "//engine/broker/config:topic_config_keys",
+        "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],
 )

@@ -41,13 +41,9 @@ namespace gyre {
 
 namespace {
 
-constexpr int8_t kTopicResource = 2;
 // The values by which a change record leaves the leader or the recovery state as it is.
 constexpr int32_t kLeaderUnchanged = -2;
 constexpr int8_t kRecoveryStateUnchanged = -1;
-// No controller gives out a higher partition number. The limit bounds the allocation that a damaged
-// record can cause.
-constexpr int32_t kMaxPartitionNumber = 1'000'000;
 
 template <typename Record>
 absl::StatusOr<Record> Decode(const MetadataRecordFrame& frame) {
@@ -132,6 +128,16 @@ std::vector<MetadataImage::TopicPtr> MetadataImage::Topics() const {
   return topics;
 }
 
+const TopicConfigOverrides& MetadataImage::ConfigsOf(const ConfigResource& resource) const {
+  static const auto* const none = new TopicConfigOverrides();
+  if (resource.type == ConfigResourceType::kTopic) {
+    const TopicPtr topic = FindTopic(resource.name);
+    return topic == nullptr ? *none : topic->configs;
+  }
+  const auto it = other_configs_.find(resource);
+  return it == other_configs_.end() ? *none : it->second;
+}
+
 MetadataDelta::MetadataDelta(std::shared_ptr<const MetadataImage> base)
     : base_(std::move(base)), next_(std::make_shared<MetadataImage>(*base_)) {}
 
@@ -183,13 +189,14 @@ absl::Status MetadataDelta::RemoveTopic(const Uuid& id) {
 absl::Status MetadataDelta::SetConfig(int8_t resource_type, absl::string_view resource,
                                       absl::string_view name, const absl::string_view* value) {
   TopicConfigOverrides* configs = nullptr;
-  if (resource_type == kTopicResource) {
+  const auto type = static_cast<ConfigResourceType>(resource_type);
+  if (type == ConfigResourceType::kTopic) {
     const MetadataImage::TopicPtr topic = Find(resource);
     // Kafka's snapshots may hold configs of topics that are gone.
     if (topic == nullptr) return absl::OkStatus();
     configs = &Mutable(topic->id)->configs;
   } else {
-    configs = &next_->other_configs_[{resource_type, std::string(resource)}];
+    configs = &next_->other_configs_[{type, std::string(resource)}];
   }
   if (value == nullptr) {
     configs->erase(std::string(name));

@@ -21,6 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/uuid.h"
+#include "engine/broker/config/config_resource.h"
 #include "engine/broker/config/topic_config.h"
 
 namespace gyre {
@@ -35,6 +36,9 @@ struct RegisterBrokerRecord;
 struct MetadataRecordFrame;
 
 inline constexpr int32_t kNoLeader = -1;
+// No controller gives out a higher partition number. The limit bounds the allocation that a damaged
+// record can cause.
+inline constexpr int32_t kMaxPartitionNumber = 1'000'000;
 
 struct PartitionImage {
   int32_t leader = kNoLeader;
@@ -97,10 +101,12 @@ class MetadataImage {
 
   const std::map<int32_t, BrokerImage>& brokers() const { return brokers_; }
   const std::map<std::string, int16_t, std::less<>>& features() const { return features_; }
-  // Configs of everything but topics: (resource type, resource name).
-  const std::map<std::pair<int8_t, std::string>, TopicConfigOverrides>& other_configs() const {
+  // Configs of everything but topics.
+  const std::map<ConfigResource, TopicConfigOverrides>& other_configs() const {
     return other_configs_;
   }
+  // The configs that are set on any resource; empty for an unknown resource.
+  const TopicConfigOverrides& ConfigsOf(const ConfigResource& resource) const;
   // One past the highest producer id that any block handed out; 0 = none yet.
   int64_t next_producer_id() const { return next_producer_id_; }
 
@@ -124,7 +130,7 @@ class MetadataImage {
   size_t topic_count_ = 0;
   std::map<int32_t, BrokerImage> brokers_;
   std::map<std::string, int16_t, std::less<>> features_;
-  std::map<std::pair<int8_t, std::string>, TopicConfigOverrides> other_configs_;
+  std::map<ConfigResource, TopicConfigOverrides> other_configs_;
   int64_t next_producer_id_ = 0;
   int64_t offset_ = -1;
   int32_t epoch_ = 0;

@@ -69,16 +69,34 @@ gyre_cc_test(
     ],
 )
 
+gyre_cc_library(
+    name = "topics_test_util",
+    testonly = True,
+    hdrs = ["topics_test_util.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        ":broker_test_util",
+        "//engine/broker/metadata:metadata_record",
+        "//engine/record:batch_builder",
+        "//proto:create_topics",
+        "//proto:delete_topics",
+        "//proto:metadata",
+        "//proto:metadata_records",
+        "//tools/third_party:absl",
+        "//tools/third_party:gtest",
+    ],
+)
+
 gyre_cc_test(
     name = "topics_test",
     srcs = [
         "topics_disk_faults_test.cc",
         "topics_restart_test.cc",
         "topics_test.cc",
-        "topics_test_util.h",
     ],
     deps = [
         ":broker_test_util",
+        ":topics_test_util",
         "//engine/broker/metadata:metadata_record",
         "//engine/broker/metadata:topic_name",
         "//engine/record:batch_builder",

@@ -196,13 +196,13 @@ TEST(TopicConfigTest, TheListSaysWhereEachValueComesFrom) {
       ListTopicConfig({{"retention.ms", "1000"}, {"internal.segment.bytes", "100"}}, defaults);
   const auto find = [&](absl::string_view name) {
     return std::find_if(list.begin(), list.end(),
-                        [&](const TopicConfigEntry& entry) { return entry.name == name; });
+                        [&](const ConfigValue& entry) { return entry.name == name; });
   };
-  EXPECT_EQ(find("retention.ms")->source, TopicConfigEntry::kTopic);
+  EXPECT_EQ(find("retention.ms")->source, ConfigValue::kTopic);
   EXPECT_EQ(find("retention.ms")->value, "1000");
-  EXPECT_EQ(find("segment.bytes")->source, TopicConfigEntry::kStaticBroker);
+  EXPECT_EQ(find("segment.bytes")->source, ConfigValue::kStaticBroker);
   EXPECT_EQ(find("segment.bytes")->value, "2000000");
-  EXPECT_EQ(find("cleanup.policy")->source, TopicConfigEntry::kDefault);
+  EXPECT_EQ(find("cleanup.policy")->source, ConfigValue::kDefault);
   EXPECT_EQ(find("internal.segment.bytes"), list.end());
 }
 

@@ -11,8 +11,13 @@ gyre_cc_library(
     name = "controller_apis",
     hdrs = ["controller_apis.h"],
     deps = [
+        ":alter_configs",
+        ":create_partitions",
         ":create_topics",
         ":delete_topics",
+        ":describe_configs",
+        ":init_producer_id",
+        ":list_config_resources",
         "//engine/broker/api:served_api",
     ],
 )
@@ -39,5 +44,83 @@ gyre_cc_library(
         "//engine/broker/api:request_context",
         "//engine/broker/controller:metadata_controller",
         "//proto:delete_topics",
+    ],
+)
+
+gyre_cc_library(
+    name = "alter_configs",
+    srcs = ["alter_configs.cc"],
+    hdrs = ["alter_configs.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/config:broker_settings",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/config:server_flags",
+        "//engine/broker/controller:config_planner",
+        "//engine/broker/controller:metadata_controller",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:stored_configs",
+        "//proto:admin_api",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "create_partitions",
+    srcs = ["create_partitions.cc"],
+    hdrs = ["create_partitions.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/controller:metadata_controller",
+        "//proto:admin_api",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "describe_configs",
+    srcs = ["describe_configs.cc"],
+    hdrs = ["describe_configs.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/config:topic_config",
+        "//engine/broker/metadata:config_describer",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:stored_configs",
+        "//proto:admin_api",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "init_producer_id",
+    srcs = ["init_producer_id.cc"],
+    hdrs = ["init_producer_id.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/controller:metadata_controller",
+        "//proto:init_producer_id",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "list_config_resources",
+    srcs = ["list_config_resources.cc"],
+    hdrs = ["list_config_resources.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:stored_configs",
+        "//proto:admin_api",
+        "//tools/third_party:absl",
     ],
 )

@@ -1,16 +1,27 @@
-// The served APIs that change the cluster's metadata.
+// The served APIs that change the cluster's metadata or read its configs.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_CONTROLLER_CONTROLLER_APIS_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_CONTROLLER_CONTROLLER_APIS_H_
 
 #include "engine/broker/api/served_api.h"
+#include "engine/broker/handlers/controller/alter_configs.h"
+#include "engine/broker/handlers/controller/create_partitions.h"
 #include "engine/broker/handlers/controller/create_topics.h"
 #include "engine/broker/handlers/controller/delete_topics.h"
+#include "engine/broker/handlers/controller/describe_configs.h"
+#include "engine/broker/handlers/controller/init_producer_id.h"
+#include "engine/broker/handlers/controller/list_config_resources.h"
 
 namespace gyre {
 
 inline constexpr ServedApi kControllerApis[] = {
     {ApiKey::kCreateTopics, HandleCreateTopics, 2, 2, 7},
     {ApiKey::kDeleteTopics, HandleDeleteTopics, 1, 1, 6},
+    {ApiKey::kCreatePartitions, HandleCreatePartitions, 0, 0, 3},
+    {ApiKey::kDescribeConfigs, HandleDescribeConfigs, 1, 1, 4},
+    {ApiKey::kAlterConfigs, HandleAlterConfigs, 0, 0, 2},
+    {ApiKey::kIncrementalAlterConfigs, HandleIncrementalAlterConfigs, 0, 0, 1},
+    {ApiKey::kListConfigResources, HandleListConfigResources, 0, 0, 1},
+    {ApiKey::kInitProducerId, HandleInitProducerId, 0, 0, 4},
 };
 
 }  // namespace gyre

@@ -50,7 +50,7 @@ void AddTopic(const NewTopicResult& result, proto::CreateTopicsResponse& respons
   topic.num_partitions = result.num_partitions;
   topic.replication_factor = result.replication_factor;
   auto& configs = topic.configs.emplace();
-  for (const TopicConfigEntry& config : result.configs) {
+  for (const ConfigValue& config : result.configs) {
     configs.push_back({.name = config.name,
                        .value = absl::string_view(config.value),
                        .config_source = static_cast<int8_t>(config.source)});

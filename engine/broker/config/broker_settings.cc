@@ -1,0 +1,50 @@
+#include "engine/broker/config/broker_settings.h"
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_replace.h"
+#include "engine/broker/config/flag_settings.h"
+#include "engine/broker/config/topic_settings.h"
+
+namespace gyre {
+
+namespace {
+
+// Kafka ties these defaults to the retention by rules that a broker without tiered storage lacks.
+bool IsOfTieredStorage(const Setting& row) {
+  return absl::StartsWith(row.name, "local.") || absl::StartsWith(row.name, "remote.");
+}
+
+BrokerSettingsByName CollectSettings() {
+  BrokerSettingsByName settings;
+  for (const FlagSubject& subject : FlagSettings()) {
+    for (const Setting& row : subject.flags) {
+      if (row.hidden) continue;
+      settings[ConfigNameOfFlag(row.name)] = {.row = &row, .is_flag = true, .read_only = !row.live};
+    }
+  }
+  for (const Setting& row : TopicSettings()) {
+    if (row.broker_name == nullptr) continue;
+    // A default that is only stored must not look like a change of the flag with the same name.
+    if (row.only_stored && settings.contains(row.broker_name)) continue;
+    settings[row.broker_name] = {.row = &row, .read_only = IsOfTieredStorage(row)};
+  }
+  return settings;
+}
+
+}  // namespace
+
+const BrokerSettingsByName& BrokerSettings() {
+  static const auto* const settings = new BrokerSettingsByName(CollectSettings());
+  return *settings;
+}
+
+const BrokerSetting* FindBrokerSetting(absl::string_view name) {
+  const auto it = BrokerSettings().find(name);
+  return it == BrokerSettings().end() ? nullptr : &it->second;
+}
+
+std::string ConfigNameOfFlag(absl::string_view flag) {
+  return absl::StrReplaceAll(flag, {{"_", "."}});
+}
+
+}  // namespace gyre

@@ -1,0 +1,34 @@
+// The table of settings as Kafka clients see a broker: every flag under its name with dots, and
+// every broker config that a topic config follows. No row is written here.
+//
+// Threads: any; immutable.
+#ifndef GYRE_ENGINE_BROKER_CONFIG_BROKER_SETTINGS_H_
+#define GYRE_ENGINE_BROKER_CONFIG_BROKER_SETTINGS_H_
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "engine/broker/config/setting.h"
+
+namespace gyre {
+
+struct BrokerSetting {
+  const Setting* row = nullptr;
+  bool is_flag = false;  // otherwise `row` is a topic config
+  bool read_only = false;
+};
+
+using BrokerSettingsByName = std::map<std::string, BrokerSetting, std::less<>>;
+
+const BrokerSettingsByName& BrokerSettings();
+// Returns null if there is no such config.
+const BrokerSetting* FindBrokerSetting(absl::string_view name);
+
+// "num.io.threads" for "num_io_threads".
+std::string ConfigNameOfFlag(absl::string_view flag);
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_CONFIG_BROKER_SETTINGS_H_

@@ -1,0 +1,125 @@
+#include "engine/broker/metadata/config_describer.h"
+
+#include <set>
+#include <utility>
+
+#include "engine/broker/config/broker_settings.h"
+#include "engine/broker/config/server_flags.h"
+#include "engine/broker/config/topic_config_keys.h"
+#include "engine/broker/config/topic_settings.h"
+#include "engine/broker/metadata/stored_configs.h"
+#include "engine/broker/metadata/topic_defaults.h"
+
+namespace gyre {
+
+namespace {
+
+DescribedConfig DescribeBrokerConfig(const std::string& name, std::vector<ConfigValue> values) {
+  const BrokerSetting* setting = FindBrokerSetting(name);
+  if (setting != nullptr) return {name, setting->row, std::move(values), setting->read_only};
+  // An unknown config may be a password.
+  return {.name = name, .values = std::move(values), .read_only = true, .is_sensitive = true};
+}
+
+// Lists only the configs that are set on the resource.
+std::vector<DescribedConfig> DescribeOwn(const TopicConfigOverrides& own,
+                                         ConfigValue::Source source) {
+  std::vector<DescribedConfig> configs;
+  for (const auto& [name, value] : own) {
+    std::vector<ConfigValue> values = {{name, value, source}};
+    if (source == ConfigValue::kAllBrokers) {
+      configs.push_back(DescribeBrokerConfig(name, std::move(values)));
+    } else {
+      configs.push_back({.name = name, .values = std::move(values), .read_only = true});
+    }
+  }
+  return configs;
+}
+
+}  // namespace
+
+ConfigDescriber::ConfigDescriber(const BrokerConfig& config, const MetadataImage& image)
+    : config_(config),
+      image_(image),
+      of_broker_(image.ConfigsOf(ThisBrokerResource(config))),
+      of_cluster_(image.ConfigsOf(AllBrokersResource())),
+      defaults_(TopicDefaults(config, image)) {}
+
+std::vector<DescribedConfig> ConfigDescriber::Describe(const ConfigResource& resource) const {
+  const TopicConfigOverrides& own = image_.ConfigsOf(resource);
+  switch (resource.type) {
+    case ConfigResourceType::kTopic:
+      return DescribeTopic(own);
+    case ConfigResourceType::kBroker:
+      if (resource.name == kAllBrokersName) return DescribeOwn(own, ConfigValue::kAllBrokers);
+      return DescribeThisBroker();
+    case ConfigResourceType::kClientMetrics:
+      return DescribeOwn(own, ConfigValue::kClientMetrics);
+    case ConfigResourceType::kGroup:
+      return DescribeOwn(own, ConfigValue::kGroup);
+    case ConfigResourceType::kBrokerLogger:
+      break;
+  }
+  return {};
+}
+
+std::vector<DescribedConfig> ConfigDescriber::DescribeTopic(const TopicConfigOverrides& own) const {
+  std::vector<DescribedConfig> configs;
+  configs.reserve(TopicSettings().size());
+  for (const Setting& row : TopicSettings()) {
+    if (row.hidden && !own.contains(row.name)) continue;
+    configs.push_back({.name = row.name,
+                       .row = &row,
+                       .values = TopicConfigValues(row, own, defaults_),
+                       .default_is_synonym = row.broker_name != nullptr && !row.has_own_default});
+  }
+  return configs;
+}
+
+std::vector<DescribedConfig> ConfigDescriber::DescribeThisBroker() const {
+  std::vector<DescribedConfig> configs;
+  for (const auto& [name, setting] : BrokerSettings()) {
+    if (!setting.is_flag) {
+      configs.push_back(DescribeBrokerConfig(name, TopicConfigValues(*setting.row, {}, defaults_)));
+    } else if (config_.server_flags != nullptr) {
+      configs.push_back(DescribeBrokerConfig(name, FlagValues(name, *setting.row)));
+    }
+  }
+  std::set<std::string> unknown;
+  for (const TopicConfigOverrides* layer : {&of_broker_, &of_cluster_}) {
+    for (const auto& [name, value] : *layer) {
+      if (FindBrokerSetting(name) != nullptr || !unknown.insert(name).second) continue;
+      configs.push_back(DescribeBrokerConfig(name, StoredValues(name, SettingType::kString)));
+    }
+  }
+  return configs;
+}
+
+std::vector<ConfigValue> ConfigDescriber::StoredValues(const std::string& name,
+                                                       SettingType type) const {
+  std::vector<ConfigValue> values;
+  for (const auto& [layer, source] : {std::pair(&of_broker_, ConfigValue::kThisBroker),
+                                      std::pair(&of_cluster_, ConfigValue::kAllBrokers)}) {
+    const auto it = layer->find(name);
+    if (it == layer->end()) continue;
+    values.push_back({name, NormalizeConfigValue(type, it->second), source});
+  }
+  return values;
+}
+
+std::vector<ConfigValue> ConfigDescriber::FlagValues(const std::string& name,
+                                                     const Setting& row) const {
+  std::vector<ConfigValue> values = StoredValues(name, row.type);
+  if (std::string given = config_.server_flags->StartValue(row.name); given != row.default_value) {
+    values.push_back({name, std::move(given), ConfigValue::kStaticBroker});
+  }
+  values.push_back({name, row.default_value, ConfigValue::kDefault});
+  // The server runs with another value after a change over HTTP, or if the stored value is unfit.
+  std::string current = config_.server_flags->CurrentValue(row.name);
+  if (current != values.front().value) {
+    values.insert(values.begin(), {name, std::move(current), ConfigValue::kStaticBroker});
+  }
+  return values;
+}
+
+}  // namespace gyre
