@@ -27,10 +27,7 @@ absl::Status CheckNetwork(const BrokerServerOptions& options) {
   GYRE_RETURN_IF_ERROR(SetDefaultMemoryLimit(options, &network));
   GYRE_RETURN_IF_ERROR(CheckOptions(network));
   GYRE_RETURN_IF_ERROR(PlanMemory(network).status());
-  GYRE_RETURN_IF_ERROR(ParseIpCounts(network.max_connections_per_ip_overrides).status(),
-                       "--max_connections_per_ip_overrides");
-  GYRE_RETURN_IF_ERROR(ParseIpRates(network.max_connection_creation_rate_per_ip_overrides).status(),
-                       "--max_connection_creation_rate_per_ip_overrides");
+  GYRE_RETURN_IF_ERROR(CheckAddressLimits(network));
   return CheckSocketOptions(network.listeners[0].endpoint, network.sockets);
 }
 
@@ -89,6 +86,14 @@ absl::Status CheckData(const BrokerServerOptions& options) {
 }
 
 }  // namespace
+
+absl::Status CheckAddressLimits(const SocketServerOptions& network) {
+  GYRE_RETURN_IF_ERROR(ParseIpCounts(network.max_connections_per_ip_overrides).status(),
+                       "--max_connections_per_ip_overrides");
+  GYRE_RETURN_IF_ERROR(ParseIpRates(network.max_connection_creation_rate_per_ip_overrides).status(),
+                       "--max_connection_creation_rate_per_ip_overrides");
+  return absl::OkStatus();
+}
 
 absl::Status CheckConfig(const BrokerServerOptions& options) {
   GYRE_RETURN_IF_ERROR(CheckNetwork(options));

@@ -8,6 +8,7 @@
 #define GYRE_TOOLS_GYRED_CONFIG_CHECK_H_
 
 #include "absl/status/status.h"
+#include "engine/network/server_options.h"
 #include "tools/gyred/broker_server.h"
 
 namespace gyre {
@@ -15,6 +16,9 @@ namespace gyre {
 // The first thing that is wrong, in one line that says what would be right. Names in
 // max_connections_per_ip_overrides are looked up.
 absl::Status CheckConfig(const BrokerServerOptions& options);
+
+// The part of CheckConfig that resolves host names: the limits of single addresses.
+absl::Status CheckAddressLimits(const SocketServerOptions& network);
 
 }  // namespace gyre
 

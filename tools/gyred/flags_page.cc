@@ -22,14 +22,16 @@ This page is generated from the table of settings in `engine/broker/config`:
 
 Give a flag as `--NAME=VALUE`, on the command line or in a `--flagfile`. The last value wins.
 A flag that Kafka has as a broker config carries Kafka's name, with underscores for dots.
-A *live* flag can be changed through `/flags` on the admin listener while `gyred` runs.
+A *live* flag can be changed while `gyred` runs: through `/flags` on the admin listener, or as a
+[broker config](configs.md).
 The type `int` has 32 bits, and `long` has 64.
 )";
 
 constexpr char kTopicsIntroduction[] = R"(
 ## Topic configs
 
-A client sets these configs when it creates a topic. A topic without a value of its own follows
+A client sets these configs when it creates a topic, or [later](configs.md).
+A topic without a value of its own follows
 the *broker config*, if the metadata log holds that config for this broker or else for the cluster.
 Otherwise `--message_max_bytes`, `--log_segment_bytes` and the defaults below apply.
 

@@ -32,6 +32,7 @@
 #include "tools/gyred/gyred_admin.h"
 #include "tools/gyred/gyred_flags.h"
 #include "tools/gyred/gyred_takeover.h"
+#include "tools/gyred/live_flags.h"
 
 namespace {
 
@@ -162,7 +163,9 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
 
   gyre::MetricRegistry metrics;
   gyre::GyredAdmin admin(flags, metrics, kVersion);
+  gyre::LiveFlags live_flags(flags, options);
   gyre::BrokerServerOptions server_options = options;
+  server_options.broker.server_flags = &live_flags;
   server_options.seed = Entropy();
   server_options.metrics = &metrics;
   gyre::BrokerServer server(std::move(server_options));
@@ -185,10 +188,12 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
     status = server.Recover();
   }
   if (!status.ok()) return Refuse(status);
+  live_flags.OnRecovered(server);
   // Who is served from here on has a right to the drain.
   watch.Stop();
   status = server.Start();
   if (!status.ok()) return Refuse(status);
+  live_flags.OnServing();
   admin.OnServing(server);
   PrintEndpoints(server);
   // A successor's commit is as good as a signal.
@@ -209,6 +214,7 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   // It may yet serve again; and where both are of one unit, that does not stop.
   LogIfFailed(handed_over ? manager.Status("taken over: draining") : manager.Stopping());
   admin.OnDraining();
+  live_flags.Stop();
   server.Drain();
   // The next process that has the data directory has one there.
   if (point != nullptr) point->Close();
@@ -216,7 +222,7 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   admin.Stop();
   if (handed_over) {
     point->Done();
-    std::vector<std::string> arguments = gyre::FlagsAsArguments();
+    std::vector<std::string> arguments = gyre::FlagsAsArguments(live_flags.HiddenStartValues());
     arguments.insert(arguments.begin(), program);
     gyre::StandBy(options, *point, signals, arguments);
   }

@@ -59,11 +59,12 @@ std::string HelpText(const FlagRegistry& flags) {
       flags.Help(IsSet("helpfull")));
 }
 
-std::vector<std::string> FlagsAsArguments() {
+std::vector<std::string> FlagsAsArguments(const FlagValues& instead) {
   std::vector<std::string> arguments;
   std::vector<gflags::CommandLineFlagInfo> all;
   gflags::GetAllFlags(&all);
-  for (const gflags::CommandLineFlagInfo& flag : all) {
+  for (gflags::CommandLineFlagInfo& flag : all) {
+    if (instead.contains(flag.name)) flag.current_value = instead.at(flag.name);
     if (flag.current_value == flag.default_value) continue;
     if (flag.name == "flagfile" || flag.name == "takeover") continue;
     arguments.push_back(absl::StrCat("--", flag.name, "=", flag.current_value));

@@ -23,8 +23,8 @@ std::string HelpText(const FlagRegistry& flags);
 
 // Arguments that give another start every flag as it is now, live changes included, except
 // that it takes nothing over. A flag file is not read again: it may be meant for another
-// version.
-std::vector<std::string> FlagsAsArguments();
+// version. The values in `instead` replace those of their flags.
+std::vector<std::string> FlagsAsArguments(const FlagValues& instead);
 
 bool HelpWanted();
 bool VersionWanted();

@@ -55,10 +55,6 @@ void Define(const Setting& row) {
   return true;
 }();
 
-std::string CurrentValue(const char* name) {
-  return gflags::GetCommandLineFlagInfoOrDie(name).current_value;
-}
-
 FlagBinding BindingOf(const Setting& row, const std::vector<FlagBinding>& bindings) {
   const absl::string_view name = row.name;
   const auto found =
@@ -74,7 +70,7 @@ FlagSpec SpecOf(const Setting& row, const FlagBinding& binding) {
   CHECK(binding.change != nullptr)
       << "--" << row.name << " is live and needs a setter in flag_bindings.cc";
   spec.Live([binding](BrokerServer& server) {
-    return binding.change(CurrentValue(binding.name), server);
+    return binding.change(CurrentFlagValue(binding.name), server);
   });
   return spec;
 }
@@ -89,7 +85,7 @@ FlagGroup GroupOf(const FlagSubject& subject, const std::vector<FlagBinding>& al
   }
   group.apply = [bindings](BrokerServerOptions& options) -> absl::Status {
     for (const FlagBinding& binding : bindings) {
-      GYRE_RETURN_IF_ERROR(binding.apply(CurrentValue(binding.name), options));
+      GYRE_RETURN_IF_ERROR(binding.apply(CurrentFlagValue(binding.name), options));
     }
     return CheckFlagsTogether(options);
   };
@@ -104,6 +100,25 @@ std::vector<FlagGroup> AllFlagGroups() {
   groups.reserve(FlagSettings().size());
   for (const FlagSubject& subject : FlagSettings()) groups.push_back(GroupOf(subject, bindings));
   return groups;
+}
+
+std::string CurrentFlagValue(const char* name) {
+  return gflags::GetCommandLineFlagInfoOrDie(name).current_value;
+}
+
+absl::Status ApplyFlagsWith(const FlagValues& instead, BrokerServerOptions& options) {
+  const std::vector<FlagBinding> bindings = FlagBindings();
+  for (const FlagSubject& subject : FlagSettings()) {
+    for (const Setting& row : subject.flags) {
+      const gflags::CommandLineFlagInfo info = gflags::GetCommandLineFlagInfoOrDie(row.name);
+      const auto other = instead.find(row.name);
+      const std::string& value = other != instead.end() ? other->second : info.current_value;
+      GYRE_RETURN_IF_ERROR(FlagSpec(row.name, row.valid).Check(info.type, value));
+      const FlagBinding binding = BindingOf(row, bindings);
+      if (binding.apply != nullptr) GYRE_RETURN_IF_ERROR(binding.apply(value, options));
+    }
+  }
+  return CheckFlagsTogether(options);
 }
 
 }  // namespace gyre
