@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
@@ -218,6 +219,11 @@ ConfigPlanner::Refusal ConfigPlanner::CheckBrokerValue(const std::string& key,
                   setting->is_flag
                       ? absl::StrCat("start the broker with --", setting->row->name, ".")
                       : "this broker has no tiered storage.");
+  }
+  // Kafka would ignore all configs of the resource for this spelling, the retention among them.
+  if (key == "max.connections.per.ip.overrides" && absl::StrContains(value, '[')) {
+    return Refuse(kError, "Invalid value ", value, " for configuration ", key,
+                  ": write IPv6 addresses without brackets.");
   }
   if (setting->is_flag) return std::nullopt;
   return RefuseIfFailed(kError, ValidateTopicDefault(*setting->row, value));

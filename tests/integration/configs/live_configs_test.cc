@@ -161,6 +161,11 @@ TEST_F(LiveConfigsTest, ValuesThatNeedEachOtherAreSetRestoredAndDeletedTogether)
   EXPECT_EQ(Replace(kThisBroker, {}), kOk);
 }
 
+TEST_F(LiveConfigsTest, AnIpv6AddressIsStoredOnlyAsKafkaSpellsIt) {
+  ExpectRefused(kThisBroker, Set("max.connections.per.ip.overrides", "[::1]:5"), kRefused);
+  EXPECT_EQ(Alter(kThisBroker, {Set("max.connections.per.ip.overrides", "::1:5")}), kOk);
+}
+
 TEST_F(LiveConfigsTest, FlagsOfAStartAndOfTheAdminListenerAreReadOnly) {
   ExpectRefused(kThisBroker, Set("num.partitions", "3"), kRefused);
   ExpectRefused(kThisBroker, Set("log.flush.interval.ms", "5"), kRefused);
