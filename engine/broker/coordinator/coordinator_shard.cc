@@ -1,0 +1,262 @@
+#include "engine/broker/coordinator/coordinator_shard.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "engine/base/status_macros.h"
+#include "glog/logging.h"
+#include "proto/wire/error_code.h"
+
+namespace gyre {
+
+namespace {
+
+constexpr size_t kMaxOperationsPerTurn = 256;
+// A full disk fails every write, and every failed write costs a load.
+constexpr int64_t kPauseAfterFailedWriteMs = 1'000;
+constexpr int64_t kPauseAfterFailedLoadMs = 60'000;
+
+// Handlers take the lane before requests, so long loads could keep every client waiting. All shards
+// therefore rest in the same part of each period, which leaves the lane empty.
+int64_t NextSliceAtMs(int64_t now_ms) {
+  constexpr int64_t kPeriodMs = 100;
+  constexpr int64_t kLoadingPartMs = 60;
+  const int64_t into_period_ms = now_ms % kPeriodMs;
+  return into_period_ms < kLoadingPartMs ? now_ms : now_ms - into_period_ms + kPeriodMs;
+}
+
+}  // namespace
+
+CoordinatorShard::CoordinatorShard(ShardOptions options, PartitionRef partition,
+                                   int32_t partition_count)
+    : options_(std::move(options)),
+      partition_(std::move(partition)),
+      partition_count_(partition_count),
+      writer_(partition_, *options_.lane, options_.write_timeout_ms) {
+  run = [](Continuation* self) {
+    std::exchange(static_cast<CoordinatorShard*>(self)->held_by_lane_, nullptr)->TakeTurn();
+  };
+  drop = [](Continuation* self) {
+    std::exchange(static_cast<CoordinatorShard*>(self)->held_by_lane_, nullptr)->Stop();
+  };
+  on_expire = [](TimerEntry* self) { static_cast<CoordinatorShard*>(self)->OnTimer(); };
+}
+
+// --- The mailbox.
+
+bool CoordinatorShard::TryClaimTurn() { return !std::exchange(is_turn_claimed_, true); }
+
+void CoordinatorShard::Wake() {
+  news_.wants_turn = true;
+  if (TryClaimTurn()) PostTurn();
+}
+
+void CoordinatorShard::PostTurn() {
+  held_by_lane_ = shared_from_this();
+  options_.lane->Post(this);
+}
+
+void CoordinatorShard::Start() {
+  MutexLock lock(mutex_);
+  Wake();
+}
+
+void CoordinatorShard::Resign() {
+  MutexLock lock(mutex_);
+  news_.must_stop = true;
+  Wake();
+}
+
+void CoordinatorShard::Run(ShardOperation operation) {
+  {
+    MutexLock lock(mutex_);
+    operations_.push_back(std::move(operation));
+    if (!TryClaimTurn()) return;
+  }
+  TakeTurn();
+}
+
+void CoordinatorShard::Enqueue(ShardOperation operation) {
+  MutexLock lock(mutex_);
+  operations_.push_back(std::move(operation));
+  Wake();
+}
+
+void CoordinatorShard::OnBatchEnded(bool settled) {
+  MutexLock lock(mutex_);
+  ++(settled ? news_.settled_count : news_.failed_count);
+  Wake();
+}
+
+void CoordinatorShard::OnTimer() {
+  std::shared_ptr<CoordinatorShard> keep_alive;
+  MutexLock lock(mutex_);
+  keep_alive.swap(held_by_timer_);
+  timer_deadline_ms_ = kNoDeadline;
+  Wake();
+}
+
+CoordinatorShard::News CoordinatorShard::TakeMail(size_t max_count) {
+  MutexLock lock(mutex_);
+  while (!operations_.empty() && taken_.size() < max_count) {
+    taken_.push_back(std::move(operations_.front()));
+    operations_.pop_front();
+  }
+  return std::exchange(news_, {});
+}
+
+// --- A turn.
+
+void CoordinatorShard::TakeTurn() {
+  const News news = TakeMail(kMaxOperationsPerTurn);
+  writer_.BeginTurn(*options_.clock);
+  const int64_t now_ms = writer_.now_ms();
+  writer_.OnBatchesEnded(news.settled_count, news.failed_count);
+  if (news.must_stop) Stop();
+  if (news.failed_count > 0 && machine_ != nullptr) {
+    LOG(WARNING) << name() << ": a write failed; the coordinator goes back to the state in its log";
+    Unload(Phase::kWaiting, now_ms + kPauseAfterFailedWriteMs);
+  }
+  if (load_at_ms_ <= now_ms && !writer_.has_batches_in_flight()) {
+    BeginLoad();
+    ContinueLoad();
+  } else if (phase() == Phase::kLoading && NextSliceAtMs(now_ms) == now_ms) {
+    ContinueLoad();
+  }
+  // Operations go first, since one of them may be the heartbeat that puts a deadline off.
+  RunTaken();
+  if (phase() == Phase::kActive && machine_->next_deadline_ms() <= now_ms) machine_->OnDeadline();
+  writer_.EndTurn();
+  EndTurn();
+}
+
+void CoordinatorShard::RunTaken() {
+  for (ShardOperation& taken : taken_) {
+    ShardOperation operation = std::move(taken);
+    switch (phase()) {
+      case Phase::kActive:
+        operation.run(*machine_);
+        writer_.WhenSettled(std::move(operation.done));
+        break;
+      case Phase::kWaiting:
+      case Phase::kLoading:
+        operation.done(ErrorCode::kCoordinatorLoadInProgress);
+        break;
+      case Phase::kBroken:
+      case Phase::kStopped:
+        operation.done(ErrorCode::kNotCoordinator);
+        break;
+    }
+  }
+  taken_.clear();
+}
+
+void CoordinatorShard::EndTurn() {
+  const int64_t deadline_ms = NextDeadlineMs();
+  MutexLock lock(mutex_);
+  is_turn_claimed_ = news_.wants_turn || !operations_.empty() || deadline_ms <= writer_.now_ms();
+  if (is_turn_claimed_) return PostTurn();
+  SetTimer(deadline_ms);
+}
+
+int64_t CoordinatorShard::NextDeadlineMs() const {
+  if (phase() == Phase::kActive) {
+    return std::min(machine_->next_deadline_ms(), writer_.next_deadline_ms());
+  }
+  if (phase() == Phase::kLoading) return NextSliceAtMs(writer_.now_ms());
+  return writer_.has_batches_in_flight() ? kNoDeadline : load_at_ms_;
+}
+
+// The timer never moves to a later time: an early turn costs less than a move for each request.
+void CoordinatorShard::SetTimer(int64_t deadline_ms) {
+  if (deadline_ms >= timer_deadline_ms_) return;
+  // A timer that cannot be cancelled is about to cause a turn, which sets the timer again.
+  if (held_by_timer_ != nullptr && !options_.timer->Cancel(this)) return;
+  held_by_timer_ = shared_from_this();
+  timer_deadline_ms_ = deadline_ms;
+  options_.timer->Add(this, deadline_ms * 1'000'000);
+}
+
+// --- Loading and unloading.
+
+void CoordinatorShard::BeginLoad() {
+  writer_.Open([weak = weak_from_this()](bool settled) {
+    if (const auto shard = weak.lock()) shard->OnBatchEnded(settled);
+  });
+  const PartitionLog& log = partition_->log();
+  const int64_t start_offset = log.log_start_offset();
+  machine_ =
+      options_.make_state_machine(writer_, log.topic_partition().partition, partition_count_);
+  load_ = std::make_unique<Load>(Load{{log, start_offset}, {*machine_, start_offset}});
+  load_at_ms_ = kNoDeadline;
+  phase_.store(Phase::kLoading, std::memory_order_relaxed);
+}
+
+absl::Status CoordinatorShard::LoadSlice() {
+  if (partition_->log().is_offline()) return absl::UnavailableError("is offline");
+  if (load_->reader.done()) return absl::OkStatus();
+  GYRE_ASSIGN_OR_RETURN(const absl::string_view batches, load_->reader.NextSlice());
+  return load_->replayer.Replay(batches);
+}
+
+void CoordinatorShard::ContinueLoad() {
+  const absl::Status loaded = LoadSlice();
+  if (!loaded.ok()) {
+    SetHealth(absl::UnavailableError(absl::StrCat(name(), " has no coordinator, because its log ",
+                                                  loaded.message(),
+                                                  "; repair or restore the partition and restart, "
+                                                  "or delete the topic to give up its state")));
+    Unload(Phase::kBroken, writer_.now_ms() + kPauseAfterFailedLoadMs);
+  } else if (load_->reader.done()) {
+    FinishLoad();
+  }
+}
+
+void CoordinatorShard::FinishLoad() {
+  absl::Status health;
+  if (const int64_t count = load_->replayer.unreadable_count(); count > 0) {
+    health = absl::DataLossError(absl::StrCat(
+        name(), " holds ", count, " records that its coordinator cannot read and has skipped; ",
+        "if clients wrote them, save what you need and delete the topic, which the broker then ",
+        "makes anew and empty"));
+  }
+  SetHealth(std::move(health));
+  LOG_IF(WARNING, load_->replayer.has_open_transactions())
+      << name() << ": the records of transactions that never ended are ignored";
+  load_.reset();
+  phase_.store(Phase::kActive, std::memory_order_relaxed);
+  machine_->OnLoaded();
+}
+
+void CoordinatorShard::Unload(Phase next, int64_t reload_at_ms) {
+  writer_.Fail();
+  if (machine_ != nullptr) machine_->DismissWaiting();
+  load_.reset();
+  machine_.reset();
+  load_at_ms_ = reload_at_ms;
+  phase_.store(next, std::memory_order_relaxed);
+}
+
+void CoordinatorShard::Stop() {
+  Unload(Phase::kStopped, kNoDeadline);
+  writer_.Close();
+  TakeMail(SIZE_MAX);
+  RunTaken();
+  MutexLock lock(mutex_);
+  if (held_by_timer_ != nullptr && options_.timer->Cancel(this)) held_by_timer_.reset();
+}
+
+void CoordinatorShard::SetHealth(absl::Status health) {
+  LOG_IF(ERROR, !health.ok() && health != Health()) << health.message();
+  MutexLock lock(mutex_);
+  health_ = std::move(health);
+}
+
+absl::Status CoordinatorShard::Health() const {
+  MutexLock lock(mutex_);
+  return health_;
+}
+
+}  // namespace gyre

@@ -1,0 +1,143 @@
+// Runs the state machine of one partition of an internal topic. Operations, news from the journal
+// and the timer all arrive in a mailbox. One handler at a time takes a turn at the mailbox, and no
+// handler waits for another.
+//
+//   kWaiting -> kLoading -> kActive      a failed write leads back to kWaiting
+//                  \-> kBroken           the log is unreadable; the load is tried again later
+//
+// Threads: any, unless a method says otherwise.
+// Owns: the state machine.  Borrows: clock, timer and lane.
+// Invariant: the `done` of every operation runs exactly once.
+#ifndef GYRE_ENGINE_BROKER_COORDINATOR_COORDINATOR_SHARD_H_
+#define GYRE_ENGINE_BROKER_COORDINATOR_COORDINATOR_SHARD_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
+#include "engine/base/clock.h"
+#include "engine/broker/coordinator/replayer.h"
+#include "engine/broker/coordinator/shard_writer.h"
+#include "engine/broker/coordinator/state_machine.h"
+#include "engine/broker/journal/journal_reader.h"
+#include "engine/broker/partitions/partition.h"
+#include "engine/concurrent/continuation.h"
+#include "engine/concurrent/mutex.h"
+#include "engine/timer/timer.h"
+
+namespace gyre {
+
+struct ShardOptions {
+  const Clock* clock = nullptr;
+  Timer* timer = nullptr;
+  ContinuationLane* lane = nullptr;
+  // An answer that has waited this long for the disk becomes COORDINATOR_NOT_AVAILABLE.
+  int64_t write_timeout_ms = 0;
+  // Called for each load, by several shards at a time.
+  std::function<std::unique_ptr<StateMachine>(StateMachineHost& host, int32_t partition,
+                                              int32_t partition_count)>
+      make_state_machine;
+};
+
+struct ShardOperation {
+  // Skipped unless the shard is active.
+  absl::AnyInvocable<void(StateMachine& machine)> run;
+  // Gets kNone when all that `run` wrote or saw is settled. Else COORDINATOR_LOAD_IN_PROGRESS,
+  // COORDINATOR_NOT_AVAILABLE or NOT_COORDINATOR, after all of which clients try again.
+  StateMachineHost::Done done;
+};
+
+// Made by std::make_shared: the lane and the timer keep the shard alive until it has stopped.
+class CoordinatorShard final : public std::enable_shared_from_this<CoordinatorShard>,
+                               private Continuation,
+                               private TimerEntry {
+ public:
+  enum class Phase : uint8_t { kWaiting, kLoading, kActive, kBroken, kStopped };
+
+  CoordinatorShard(ShardOptions options, PartitionRef partition, int32_t partition_count);
+
+  // Has a handler begin the load.
+  void Start();
+  // Has a handler stop the shard.
+  void Resign();
+  // Answers all that waits and drops the state. Precondition: no other thread takes a turn.
+  void Stop();
+
+  // If the shard is idle, the caller takes the turn: a handler that holds no lock.
+  void Run(ShardOperation operation);
+  // As Run, but always leaves the turn to the lane.
+  void Enqueue(ShardOperation operation);
+
+  Phase phase() const { return phase_.load(std::memory_order_relaxed); }
+  // The trouble that the last load found, and the fix.
+  absl::Status Health() const;
+
+ private:
+  struct News {
+    int64_t settled_count = 0;
+    int64_t failed_count = 0;
+    bool must_stop = false;
+    bool wants_turn = false;
+  };
+  struct Load {
+    JournalReader reader;
+    Replayer replayer;
+  };
+
+  // True: the shard was idle, and the caller must take or post the turn.
+  bool TryClaimTurn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void PostTurn();
+  void OnBatchEnded(bool settled);
+  void OnTimer();
+
+  void TakeTurn();
+  // Moves at most `max_count` operations to taken_.
+  News TakeMail(size_t max_count);
+  void RunTaken();
+  void EndTurn();
+  int64_t NextDeadlineMs() const;
+  void SetTimer(int64_t deadline_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  void BeginLoad();
+  absl::Status LoadSlice();
+  void ContinueLoad();
+  void FinishLoad();
+  void Unload(Phase next, int64_t reload_at_ms);
+  void SetHealth(absl::Status health);
+  std::string name() const { return partition_->topic_partition().ToString(); }
+
+  const ShardOptions options_;
+  const PartitionRef partition_;
+  const int32_t partition_count_;
+
+  // Only the thread that has the turn changes these.
+  std::atomic<Phase> phase_{Phase::kWaiting};  // publishes nothing else
+  ShardWriter writer_;
+  std::unique_ptr<StateMachine> machine_;
+  std::unique_ptr<Load> load_;
+  int64_t load_at_ms_ = INT64_MIN;
+  std::vector<ShardOperation> taken_;
+  std::shared_ptr<CoordinatorShard> held_by_lane_;
+
+  // Never held over an operation or I/O. Taken before the timer's lock.
+  mutable Mutex mutex_;
+  std::deque<ShardOperation> operations_ ABSL_GUARDED_BY(mutex_);
+  News news_ ABSL_GUARDED_BY(mutex_);
+  bool is_turn_claimed_ ABSL_GUARDED_BY(mutex_) = false;
+  std::shared_ptr<CoordinatorShard> held_by_timer_ ABSL_GUARDED_BY(mutex_);
+  int64_t timer_deadline_ms_ ABSL_GUARDED_BY(mutex_) = kNoDeadline;
+  absl::Status health_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_COORDINATOR_COORDINATOR_SHARD_H_
