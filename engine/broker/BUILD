@@ -23,6 +23,7 @@ gyre_cc_library(
         "//engine/broker/controller:metadata_store",
         "//engine/broker/controller:topic_planner",
         "//engine/broker/fetch_sessions:fetch_session_cache",
+        "//engine/broker/groups:group_coordinator",
         "//engine/broker/handlers:apis",
         "//engine/broker/handlers:served_apis",
         "//engine/broker/metadata:metadata_cache",

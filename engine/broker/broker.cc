@@ -7,6 +7,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/log_settings.h"
 #include "engine/broker/controller/topic_planner.h"
+#include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/partitions/storage_health.h"
@@ -43,6 +44,10 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
       services_{ServedApis(), config_, *options.clock, metadata_, replicas_, counts_, nullptr},
       request_handler_(services_, *options.response_allocator) {
   config_.cluster_id = directory_->cluster_id();
+  groups_ = std::make_unique<GroupCoordinator>(
+      GroupCoordinatorOptions{config_.groups, metadata_, replicas_, *options.clock, *options.timer,
+                              *options.lane, options.seed});
+  services_.groups = groups_.get();
   MetadataStoreOptions store;
   store.config = &config_;
   store.clock = options.clock;
@@ -53,6 +58,9 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
   store.file_system = options.file_system;
   store.directory_id = directory_->directory_id();
   store.unclean_start = !directory_->was_clean_stop();
+  store.on_published = [this](bool topics_were_removed) {
+    groups_->OnMetadataPublished(topics_were_removed);
+  };
   metadata_store_ = std::make_unique<MetadataStore>(store);
   services_.fetch_sessions = &fetch_sessions_;
   services_.controller = metadata_store_.get();
@@ -63,6 +71,7 @@ Broker::~Broker() {
   metrics_->RemoveCallbackGauges(this);
   metrics_->RemoveCollector(&fetch_sessions_);
   metrics_->RemoveCollector(collector_.get());
+  metrics_->RemoveCollector(groups_.get());
 }
 
 absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& options) {
@@ -121,13 +130,22 @@ absl::Status Broker::OpenLogs() {
   replicas_.SetLogManager(logs_.get());
   GYRE_RETURN_IF_ERROR(CheckMetadataLogIsThere());
   GYRE_ASSIGN_OR_RETURN(LogRef metadata_log, OpenMetadataLog());
-  // Nobody may hear of a topic that a power cut can take back.
+  // No client may hear of a topic that a power cut can take back.
   metadata_log->SetFlusher(logs_->always_durable_flusher());
   return metadata_store_->Open(std::move(metadata_log));
 }
 
 absl::Status Broker::Register(std::vector<BrokerEndpointImage> endpoints) {
-  return metadata_store_->Register(std::move(endpoints));
+  GYRE_RETURN_IF_ERROR(metadata_store_->Register(std::move(endpoints)));
+  groups_->runtime().Start();
+  return absl::OkStatus();
+}
+
+void Broker::DismissWaitingMembers() { groups_->DismissWaiting(); }
+
+void Broker::RetryUnmadePartitions() {
+  metadata_store_->RetryUnmadePartitions();
+  groups_->runtime().Reconcile();
 }
 
 void Broker::WriteCheckpoints() {
@@ -139,7 +157,8 @@ void Broker::WriteCheckpoints() {
 void Broker::DropDelayed() {
   produce_purgatory_.Shutdown();
   fetch_purgatory_.Shutdown();
-  // Those whose turn had come are in the lane, which holds them.
+  groups_->runtime().Stop();
+  // The lane holds the operations that were ready to complete.
   options_.lane->DropAll();
 }
 
@@ -150,7 +169,10 @@ absl::Status Broker::Close() {
   return logs_->Close(metadata_store_->broker_epoch());
 }
 
-absl::Status Broker::Health() const { return StorageHealth(*directory_, *logs_, replicas_); }
+absl::Status Broker::Health() const {
+  GYRE_RETURN_IF_ERROR(StorageHealth(*directory_, *logs_, replicas_));
+  return groups_->runtime().Health();
+}
 
 void Broker::AddMetrics(MetricRegistry& metrics) {
   metrics_ = &metrics;
@@ -159,6 +181,7 @@ void Broker::AddMetrics(MetricRegistry& metrics) {
                                                  replicas_);
   metrics.AddCollector(&fetch_sessions_);
   metrics.AddCollector(collector_.get());
+  metrics.AddCollector(groups_.get());
   const auto add = [&](absl::string_view name, absl::string_view help,
                        MetricRegistry::ReadGauge read) {
     metrics.AddCallbackGauge(name, help, "", read, this);

@@ -1,11 +1,10 @@
-// Everything of a broker but threads and sockets: data directory, logs, metadata,
-// partitions, purgatories and the request handler over them, built in the order
-// in which they need each other. A server gives it threads; a test or a
-// simulation gives it a disk, a clock and a lane of its own.
+// A broker without threads and sockets: data directory, logs, metadata, partitions, groups,
+// purgatories and the request handler over them. A server supplies the threads. A test or a
+// simulation supplies its own disk, clock and lane.
 //
 // Threads: Open, Register and Close one controlling thread; the request handler
 // any. Before Close no handler runs any more; the log-io thread still does.
-// Owns: all of it.  Borrows: what Options points to; it outlives the broker.
+// Owns: all of these parts.  Borrows: the objects in BrokerOptions, which outlive the broker.
 #ifndef GYRE_ENGINE_BROKER_BROKER_H_
 #define GYRE_ENGINE_BROKER_BROKER_H_
 
@@ -43,16 +42,17 @@
 
 namespace gyre {
 
+class GroupCoordinator;
 class MetricRegistry;
 
 struct BrokerOptions {
   // cluster_id is filled in from the data directory.
   BrokerConfig config;
   std::string log_dir;
-  std::optional<Uuid> cluster_id;  // that the directory must have, or gets
+  std::optional<Uuid> cluster_id;  // An old directory must have this id; a new one gets it.
   FlushMode flush_mode = FlushMode::kGroup;
   int recovery_thread_count = 2;
-  uint64_t seed = 0;  // of topic ids, incarnations and a new directory's ids
+  uint64_t seed = 0;  // of topic ids, member ids, incarnations and a new directory's ids
 
   FileSystem* file_system = nullptr;
   FileIo* file_io = nullptr;
@@ -74,31 +74,34 @@ class Broker {
 
   RequestHandler& request_handler() { return request_handler_; }
 
-  // Announces where clients find this broker; blocks until that is durable.
+  // Announces where clients find this broker; blocks until that is durable. Then handlers begin
+  // to load the groups.
   absl::Status Register(std::vector<BrokerEndpointImage> endpoints);
 
   // See ReplicaManager::CompleteDelayedFetches.
   void CompleteDelayedFetches() { replicas_.CompleteDelayedFetches(); }
+  // For a drain: has handlers answer the waiting JoinGroups and SyncGroups with NOT_COORDINATOR.
+  void DismissWaitingMembers();
 
-  // Now and then, on a thread that may block.
+  // The server calls these periodically, on a thread that may block.
   void WriteCheckpoints();  // also forgets expired producers
-  void RetryUnmadePartitions() { metadata_store_->RetryUnmadePartitions(); }
+  void RetryUnmadePartitions();
   void CheckDelayedFetches() { replicas_.CheckDelayedFetches(); }
-  // FlushMode::kInterval's; does not block.
+  // Starts the periodic sync of FlushMode::kInterval; does not block.
   void RequestFlushAll() { logs_->RequestFlushAll(); }
 
-  // Lets go of every request that waits; its connection is closed. No handler runs any more.
+  // Refuses every waiting request or closes its connection. Precondition: no handler runs.
   void DropDelayed();
 
-  // A clean stop: drops what waits, records the stop in the metadata log, syncs
+  // A clean stop: drops waiting requests, records the stop in the metadata log, syncs
   // every log, leaves the clean-stop marker.
   absl::Status Close();
 
-  // What is broken in its data, in one line. Any thread, from Open to Close.
+  // Names the broken parts of the data in one line. Any thread, from Open to Close.
   absl::Status Health() const;
 
-  // What it counts, and gauges that read this broker and are gone with it. Before the
-  // first request.
+  // Registers the counters and gauges; the destructor removes those that read the broker.
+  // Precondition: no request has come yet.
   void AddMetrics(MetricRegistry& metrics);
 
   const BrokerConfig& config() const { return config_; }
@@ -112,7 +115,7 @@ class Broker {
   Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> directory);
 
   absl::Status OpenLogs();
-  // A directory with partitions whose metadata log was lost is not started on.
+  // Refuses a directory that has partitions but has lost its metadata log.
   absl::Status CheckMetadataLogIsThere() const;
   absl::StatusOr<LogRef> OpenMetadataLog();
 
@@ -130,6 +133,7 @@ class Broker {
   BrokerMetrics counts_;
   BrokerServices services_;
   ApiRequestHandler request_handler_;
+  std::unique_ptr<GroupCoordinator> groups_;
   std::unique_ptr<BrokerCollector> collector_;
   MetricRegistry* metrics_ = nullptr;
 };

@@ -33,7 +33,7 @@ constexpr size_t kLogIoMaxInFlight = 256;
 constexpr uint32_t kLogIoWorkers = 16;
 constexpr int64_t kDrainSliceMs = 100;
 constexpr int16_t kPlaintext = 0;
-// What a produce request may have beside the largest batch.
+// The room that a produce request needs beside the largest batch.
 constexpr int64_t kBesideRecordsBytes = 64 * 1024;
 
 // Stands in for the broker's handler while the server, whose lane the broker
@@ -90,7 +90,7 @@ void StartPeriodicWork(PeriodicWork* work) {
   work->Schedule();
 }
 
-// What requests are called in metrics and log lines, and their newest versions.
+// Tells the network the names of the APIs, for metrics and log lines, and their newest versions.
 void NameApis(SocketServerOptions& options) {
   options.api_names.resize(kApiKeyCount);
   options.api_max_versions.resize(kApiKeyCount, -1);
@@ -139,7 +139,7 @@ struct BrokerServer::State {
   std::unique_ptr<FileSystem> own_file_system;
   LateHandler handler;
 
-  // In the order in which they are made; taken down in the reverse.
+  // These parts are made in this order and taken down in the reverse.
   std::unique_ptr<Timer> timer;
   std::unique_ptr<uring::FileRing> file_ring;
   std::unique_ptr<LogIoCollector> log_io_collector;
@@ -313,7 +313,7 @@ absl::Status BrokerServer::Recover() {
   if (std::exchange(state_->recovered, true)) return absl::OkStatus();
   absl::Status status = Prepare();
   if (status.ok()) status = OpenBroker();
-  // Before anybody can ask which brokers there are.
+  // The broker registers before a client can ask which brokers there are.
   if (status.ok()) status = Register();
   if (!status.ok()) Abandon();
   return status;
@@ -339,9 +339,9 @@ void BrokerServer::Drain() {
   state.server->BeginDrain();
   const int64_t timeout_ms = drain_timeout_ms();
   const auto drained = [&state, slice_ms = std::min(timeout_ms, kDrainSliceMs)] {
-    // A fetch that waits for data is answered with what there is; one may still
-    // have come in since the last look.
+    // Each round ends the waits anew, since more requests may have come in since the last round.
     state.broker->CompleteDelayedFetches();
+    state.broker->DismissWaitingMembers();
     return state.server->Drain(slice_ms);
   };
   if (timeout_ms <= 0 || !PollUntil(drained, timeout_ms)) {
@@ -349,8 +349,7 @@ void BrokerServer::Drain() {
   }
 }
 
-// From the outside in. What still waits in purgatory was dropped, and the log-io
-// thread ends with its last sync, before the logs go.
+// Stops the network, the handlers and the timer. The log-io thread stays for the last syncs.
 void BrokerServer::StopThreads() {
   State& state = *state_;
   if (state.server != nullptr) state.server->Stop();
@@ -378,7 +377,7 @@ void BrokerServer::Abandon() {
   StopThreads();
   if (state.broker != nullptr) state.broker->DropDelayed();
   if (state.log_io_thread != nullptr) state.log_io_thread->Stop();
-  // What the log-io thread posted meanwhile.
+  // The log-io thread may have posted more work before it ended.
   if (state.broker != nullptr) state.broker->DropDelayed();
   if (state.log_io_collector != nullptr)
     state.metrics->RemoveCollector(state.log_io_collector.get());

@@ -1,4 +1,4 @@
-// What handlers work with; built once, passed to each.
+// The services that handlers work with. The broker builds them once and passes them to each.
 //
 // Threads: immutable; every service is safe from any thread.
 #ifndef GYRE_ENGINE_BROKER_API_BROKER_SERVICES_H_
@@ -11,6 +11,7 @@ namespace gyre {
 
 class Clock;
 class FetchSessionCache;
+class GroupCoordinator;
 class MetadataCache;
 class MetadataController;
 class ReplicaManager;
@@ -26,6 +27,7 @@ struct BrokerServices {
   BrokerMetrics& metrics;
   MetadataController* controller;               // never null while requests are served
   FetchSessionCache* fetch_sessions = nullptr;  // never null while requests are served
+  GroupCoordinator* groups = nullptr;           // never null while requests are served
 };
 
 }  // namespace gyre

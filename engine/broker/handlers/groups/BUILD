@@ -12,9 +12,19 @@ gyre_cc_library(
     srcs = ["find_coordinator.cc"],
     hdrs = ["find_coordinator.h"],
     deps = [
+        ":group_call",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/controller:internal_topics",
+        "//engine/broker/controller:metadata_controller",
+        "//engine/broker/groups:group_coordinator",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:topic_name",
         "//proto:find_coordinator",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -22,7 +32,69 @@ gyre_cc_library(
     name = "group_apis",
     hdrs = ["group_apis.h"],
     deps = [
+        ":administration",
         ":find_coordinator",
+        ":membership",
+        ":offsets",
         "//engine/broker/api:served_api",
+    ],
+)
+
+gyre_cc_library(
+    name = "administration",
+    srcs = ["administration.cc"],
+    hdrs = ["administration.h"],
+    deps = [
+        ":group_call",
+        "//engine/broker/api:authorized_operations",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/groups:group_coordinator",
+        "//engine/broker/groups:group_messages",
+        "//proto:group_api",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_call",
+    hdrs = ["group_call.h"],
+    deps = [
+        "//engine/broker/api:request_context",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "membership",
+    srcs = ["membership.cc"],
+    hdrs = ["membership.h"],
+    deps = [
+        ":group_call",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/groups:group_coordinator",
+        "//engine/broker/groups:group_messages",
+        "//proto:group_api",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "offsets",
+    srcs = ["offsets.cc"],
+    hdrs = ["offsets.h"],
+    deps = [
+        ":group_call",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/groups:group_coordinator",
+        "//engine/broker/groups:group_offsets",
+        "//proto:group_api",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
     ],
 )

@@ -1,51 +1,99 @@
 #include "engine/broker/handlers/groups/find_coordinator.h"
 
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "engine/broker/config/broker_config.h"
+#include "engine/broker/controller/internal_topics.h"
+#include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/groups/group_coordinator.h"
+#include "engine/broker/handlers/groups/group_call.h"
+#include "engine/broker/metadata/metadata_cache.h"
+#include "engine/broker/metadata/topic_name.h"
+#include "glog/logging.h"
 #include "proto/find_coordinator.h"
+#include "proto/wire/error_code.h"
 
 namespace gyre {
 
 namespace {
 
 constexpr int16_t kFirstVersionWithKeyList = 4;
-// Groups are 0, transactions 1; newer types come with newer versions.
-constexpr int8_t kMaxKeyType = 1;
-constexpr int32_t kNoNode = -1;
-constexpr int32_t kNoPort = -1;
+constexpr int16_t kFirstVersionWithShareGroups = 6;
+constexpr int8_t kGroupKey = 0;
+constexpr int8_t kTransactionKey = 1;
+constexpr int8_t kShareGroupKey = 2;
 
-struct Outcome {
-  ErrorCode error;
-  const char* message;
+struct Search {
+  const BrokerServices* services = nullptr;
+  std::string why_unavailable =
+      "The group's partition of __consumer_offsets is not available; see the broker's /health.";
 };
+using FindCall = GroupCall<proto::FindCoordinatorRequest, Search>;
+using Coordinator = proto::FindCoordinatorResponse::Coordinator;
 
-Outcome OutcomeFor(int8_t key_type) {
-  if (key_type < 0 || key_type > kMaxKeyType) {
-    return {ErrorCode::kInvalidRequest, "Unknown coordinator key type."};
+Coordinator Locate(const FindCall& call, absl::string_view key) {
+  const auto refuse = [&](ErrorCode error, absl::string_view message) {
+    return Coordinator{
+        .key = key, .node_id = -1, .port = -1, .error_code = error, .error_message = message};
+  };
+  const int8_t type = call.request.key_type;
+  if (type == kTransactionKey) {
+    return refuse(ErrorCode::kCoordinatorNotAvailable,
+                  "This broker has no transactions; leave transactional.id unset.");
   }
-  return {ErrorCode::kCoordinatorNotAvailable, "The coordinator is not available."};
+  if (type == kShareGroupKey && call.version() >= kFirstVersionWithShareGroups) {
+    return refuse(ErrorCode::kCoordinatorNotAvailable, "This broker has no share groups.");
+  }
+  if (type != kGroupKey) return refuse(ErrorCode::kInvalidRequest, "Unknown coordinator key type.");
+  const BrokerServices& services = *call.result.services;
+  if (!services.groups->Coordinates(key)) {
+    return refuse(ErrorCode::kCoordinatorNotAvailable, call.result.why_unavailable);
+  }
+  const Listener& listener = *call.context().session().listener;
+  return {.key = key,
+          .node_id = services.config.node_id,
+          .host = listener.advertised_host,
+          .port = listener.advertised_port};
+}
+
+proto::FindCoordinatorResponse MakeResponse(const FindCall& call) {
+  if (call.version() < kFirstVersionWithKeyList) {
+    const Coordinator found = Locate(call, call.request.key);
+    return {.error_code = found.error_code,
+            .error_message = found.error_code == ErrorCode::kNone ? "NONE" : found.error_message,
+            .node_id = found.node_id,
+            .host = found.host,
+            .port = found.port};
+  }
+  proto::FindCoordinatorResponse response;
+  for (absl::string_view key : call.request.coordinator_keys) {
+    response.coordinators.push_back(Locate(call, key));
+  }
+  return response;
 }
 
 }  // namespace
 
 void HandleFindCoordinator(const BrokerServices& services, RequestContext context) {
-  proto::FindCoordinatorRequest request;
-  if (!context.Decode(request)) return;
-  const Outcome outcome = OutcomeFor(request.key_type);
-  proto::FindCoordinatorResponse response;
-  if (context.version() < kFirstVersionWithKeyList) {
-    response.error_code = outcome.error;
-    response.error_message = outcome.message;
-    response.node_id = kNoNode;
-    response.port = kNoPort;
-  } else {
-    for (absl::string_view key : request.coordinator_keys) {
-      response.coordinators.push_back({.key = key,
-                                       .node_id = kNoNode,
-                                       .port = kNoPort,
-                                       .error_code = outcome.error,
-                                       .error_message = outcome.message});
-    }
-  }
-  context.Reply(response);
+  const auto call = FindCall::Decode(std::move(context), MakeResponse);
+  if (call == nullptr || !call->CheckItemCount(call->request.coordinator_keys.size())) return;
+  call->result.services = &services;
+  if (call->request.key_type != kGroupKey) return;
+  if (services.metadata.Current()->FindTopic(kOffsetsTopicName) != nullptr) return;
+
+  services.controller->CreateTopics(
+      {AutoCreatedTopic(kOffsetsTopicName, services.config)}, false,
+      [call](const std::vector<NewTopicResult>& results) {
+        const NewTopicResult& made = results.front();
+        if (made.error == ErrorCode::kNone || made.error == ErrorCode::kTopicAlreadyExists) return;
+        call->result.why_unavailable = absl::StrCat(made.name, " cannot be made: ", made.message);
+        LOG_EVERY_N(ERROR, 100) << call->result.why_unavailable;
+      });
 }
 
 }  // namespace gyre

@@ -1,6 +1,5 @@
-// FindCoordinator (10): there are no groups yet, so the answer is always
-// COORDINATOR_NOT_AVAILABLE, which clients take as "try later". It is served
-// because librdkafka does not compress with lz4 for a broker without it.
+// FindCoordinator (10). The first question about a group makes `__consumer_offsets` and waits for
+// the topic. Transactions and share groups have no coordinator: COORDINATOR_NOT_AVAILABLE.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_GROUPS_FIND_COORDINATOR_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_GROUPS_FIND_COORDINATOR_H_
 

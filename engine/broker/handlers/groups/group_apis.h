@@ -1,15 +1,30 @@
-// The served APIs that concern consumer groups.
+// The served APIs that concern consumer groups. None runs inline: each may write to a log.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_GROUPS_GROUP_APIS_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_GROUPS_GROUP_APIS_H_
 
 #include "engine/broker/api/served_api.h"
+#include "engine/broker/handlers/groups/administration.h"
 #include "engine/broker/handlers/groups/find_coordinator.h"
+#include "engine/broker/handlers/groups/membership.h"
+#include "engine/broker/handlers/groups/offsets.h"
 
 namespace gyre {
 
 inline constexpr ServedApi kGroupApis[] = {
-    {ApiKey::kFindCoordinator, HandleFindCoordinator, 0, 0, 4, BrokerLane::kControl,
-     Pipelining::kAlone, true},
+    {ApiKey::kFindCoordinator, HandleFindCoordinator, 0, 0, 6, BrokerLane::kControl},
+    {ApiKey::kJoinGroup, HandleJoinGroup, 0, 0, 9, BrokerLane::kControl},
+    {ApiKey::kSyncGroup, HandleSyncGroup, 0, 0, 5, BrokerLane::kControl},
+    {ApiKey::kHeartbeat, HandleHeartbeat, 0, 0, 4, BrokerLane::kControl},
+    {ApiKey::kLeaveGroup, HandleLeaveGroup, 0, 0, 5, BrokerLane::kControl},
+    // A consumer that commits without waiting would otherwise get one commit through for each sync,
+    // and its heartbeats would queue behind the rest. A shard keeps the order of the commits.
+    {ApiKey::kOffsetCommit, HandleOffsetCommit, 2, 2, 9, BrokerLane::kOther,
+     Pipelining::kBesideOthers},
+    {ApiKey::kOffsetFetch, HandleOffsetFetch, 1, 1, 9},
+    {ApiKey::kOffsetDelete, HandleOffsetDelete, 0, 0, 0},
+    {ApiKey::kListGroups, HandleListGroups, 0, 0, 5},
+    {ApiKey::kDescribeGroups, HandleDescribeGroups, 0, 0, 6},
+    {ApiKey::kDeleteGroups, HandleDeleteGroups, 0, 0, 2},
 };
 
 }  // namespace gyre

@@ -1,0 +1,156 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "classic_group",
+    srcs = [
+        "classic_group.cc",
+        "classic_group_join.cc",
+        "classic_group_rebalance.cc",
+        "classic_group_views.cc",
+    ],
+    hdrs = ["classic_group.h"],
+    deps = [
+        ":group_context",
+        ":group_members",
+        ":group_messages",
+        ":group_records",
+        ":log_words",
+        "//engine/broker/metadata:topic_name",
+        "//proto:coordinator_records",
+        "//proto/wire:codec",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_context",
+    hdrs = ["group_context.h"],
+    deps = [
+        ":group_counts",
+        "//engine/base:random",
+        "//engine/base:uuid",
+        "//engine/broker/config:group_config",
+        "//engine/broker/coordinator:state_machine",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_coordinator",
+    srcs = ["group_coordinator.cc"],
+    hdrs = ["group_coordinator.h"],
+    deps = [
+        ":group_counts",
+        ":group_table",
+        "//engine/base:clock",
+        "//engine/base:random",
+        "//engine/broker/config:group_config",
+        "//engine/broker/coordinator:coordinator_runtime",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:topic_name",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/concurrent:continuation",
+        "//engine/metrics:exposition",
+        "//engine/timer",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_counts",
+    srcs = ["group_counts.cc"],
+    hdrs = ["group_counts.h"],
+    deps = [
+        ":group_messages",
+        "//engine/metrics:exposition",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_members",
+    srcs = ["group_members.cc"],
+    hdrs = ["group_members.h"],
+    deps = [
+        ":group_messages",
+        "//engine/broker/coordinator:state_machine",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_messages",
+    hdrs = ["group_messages.h"],
+    deps = [
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_offsets",
+    srcs = ["group_offsets.cc"],
+    hdrs = ["group_offsets.h"],
+    deps = [
+        ":group_context",
+        ":group_records",
+        "//engine/base:uuid",
+        "//proto:coordinator_records",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_records",
+    srcs = ["group_records.cc"],
+    hdrs = ["group_records.h"],
+    deps = [
+        "//proto:coordinator_records",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_table",
+    srcs = [
+        "group_table.cc",
+        "group_table_offsets.cc",
+    ],
+    hdrs = ["group_table.h"],
+    deps = [
+        ":classic_group",
+        ":group_context",
+        ":group_messages",
+        ":group_offsets",
+        ":group_records",
+        ":log_words",
+        "//engine/base:uuid",
+        "//engine/broker/coordinator:java_string",
+        "//engine/broker/coordinator:state_machine",
+        "//engine/broker/metadata:topic_name",
+        "//proto:coordinator_records",
+        "//proto:group_api",
+        "//proto/wire:codec",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "log_words",
+    hdrs = ["log_words.h"],
+    deps = ["//tools/third_party:absl"],
+)

@@ -1,0 +1,147 @@
+// The sessions of members: heartbeats, leaving and timeouts.
+#include "engine/broker/groups/classic_group.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/broker/groups/log_words.h"
+
+namespace gyre {
+
+namespace {
+
+// A member cannot send heartbeats while its connection waits for the group.
+int64_t DeadlineOf(const GroupMember& member) {
+  const bool is_excused = !member.is_new && (member.waiting_join || member.waiting_sync);
+  return is_excused ? kNoDeadline : member.deadline_ms;
+}
+
+}  // namespace
+
+ClassicGroup::ClassicGroup(GroupContext& context, absl::string_view id)
+    : context_(context), id_(id) {
+  context_.counts.groups_in(state_).Add(1);
+}
+
+ClassicGroup::~ClassicGroup() { context_.counts.groups_in(state_).Add(-1); }
+
+void ClassicGroup::SetState(GroupState state) {
+  context_.counts.groups_in(state_).Add(-1);
+  context_.counts.groups_in(state).Add(1);
+  state_ = state;
+  state_time_ms_ = context_.host.wall_time_ms();
+}
+
+ClassicGroup::Identified ClassicGroup::Identify(const MemberClaim& claim) {
+  GroupMember* member = claim.instance_id.has_value() ? members_.FindInstance(claim.instance_id)
+                                                      : members_.Find(claim.member_id);
+  if (member == nullptr) return {nullptr, ErrorCode::kUnknownMemberId};
+  if (member->id != claim.member_id) return {nullptr, ErrorCode::kFencedInstanceId};
+  return {member, ErrorCode::kNone};
+}
+
+ClassicGroup::Identified ClassicGroup::IdentifyInGeneration(const MemberClaim& claim) {
+  const Identified identified = Identify(claim);
+  if (identified.member == nullptr || claim.generation == generation_) return identified;
+  return {nullptr, ErrorCode::kIllegalGeneration};
+}
+
+ErrorCode ClassicGroup::Heartbeat(const MemberClaim& claim) {
+  const auto [member, error] = IdentifyInGeneration(claim);
+  if (member == nullptr) return error;
+  RestartSession(*member);
+  return state_ == GroupState::kPreparingRebalance ? ErrorCode::kRebalanceInProgress
+                                                   : ErrorCode::kNone;
+}
+
+ErrorCode ClassicGroup::AdmitCommit(const MemberClaim& claim) {
+  if (claim.generation < 0 && state_ == GroupState::kEmpty) return ErrorCode::kNone;
+  const auto [member, error] = IdentifyInGeneration(claim);
+  if (member == nullptr) return error;
+  // PreparingRebalance admits commits, because consumers commit while they give up partitions.
+  if (state_ == GroupState::kCompletingRebalance) return ErrorCode::kRebalanceInProgress;
+  RestartSession(*member);
+  return ErrorCode::kNone;
+}
+
+ErrorCode ClassicGroup::Leave(const MemberClaim& claim, absl::string_view client_reason) {
+  if (promised_ids_.erase(std::string(claim.member_id)) > 0) {
+    MaybeEndJoinPhase();
+    return ErrorCode::kNone;
+  }
+  auto [member, error] = Identify(claim);
+  // An administrator removes a static member by its instance id alone.
+  if (claim.member_id.empty()) member = members_.FindInstance(claim.instance_id);
+  if (member == nullptr) return error;
+  const std::string reason = MemberEventForLog(member->id, "left", client_reason);
+  Remove(*member);
+  Rebalance(reason);
+  return ErrorCode::kNone;
+}
+
+void ClassicGroup::DismissWaiting() {
+  for (auto& [id, member] : members_) RefuseWaiting(member, ErrorCode::kNotCoordinator);
+}
+
+void ClassicGroup::RefuseWaiting(GroupMember& member, ErrorCode error) {
+  if (!member.waiting_join && !member.waiting_sync) return;
+  if (member.waiting_join) TakeJoin(member)({.error = error, .member_id = member.id});
+  if (member.waiting_sync) std::exchange(member.waiting_sync, nullptr)({.error = error});
+  RestartSession(member);
+}
+
+void ClassicGroup::Remove(GroupMember& member) {
+  RefuseWaiting(member, ErrorCode::kUnknownMemberId);
+  members_.Remove(member);
+}
+
+std::string ClassicGroup::RemoveIf(absl::FunctionRef<bool(const GroupMember&)> must_go) {
+  std::vector<GroupMember*> going;
+  for (auto& [id, member] : members_) {
+    if (must_go(member)) going.push_back(&member);
+  }
+  if (going.empty()) return "";
+  std::string words = absl::StrCat("member ", QuotedForLog(going.front()->id));
+  if (going.size() > 1) absl::StrAppend(&words, " and ", going.size() - 1, " more");
+  for (GroupMember* member : going) Remove(*member);
+  return words;
+}
+
+int64_t ClassicGroup::ScheduleIn(int64_t delay_ms) {
+  const int64_t deadline_ms = context_.host.now_ms() + delay_ms;
+  next_deadline_ms_ = std::min(next_deadline_ms_, deadline_ms);
+  return deadline_ms;
+}
+
+void ClassicGroup::RestartSession(GroupMember& member) {
+  if (!member.is_new) member.deadline_ms = ScheduleIn(member.profile.session_timeout_ms);
+}
+
+void ClassicGroup::OnDeadline() {
+  const int64_t now_ms = context_.host.now_ms();
+  std::erase_if(promised_ids_, [&](const auto& promise) { return promise.second <= now_ms; });
+  const std::string silent =
+      RemoveIf([&](const GroupMember& member) { return DeadlineOf(member) <= now_ms; });
+  if (!silent.empty()) Rebalance(absl::StrCat("the session of ", silent, " timed out"));
+  MaybeEndJoinPhase();
+
+  if (phase_deadline_ms_ <= now_ms && state_ == GroupState::kPreparingRebalance) {
+    OnJoinPhaseTimeout();
+  } else if (phase_deadline_ms_ <= now_ms) {
+    phase_deadline_ms_ = kNoDeadline;
+    const std::string late = RemoveIf([](const GroupMember& member) { return member.owes_sync; });
+    if (!late.empty()) Rebalance(late + " sent no SyncGroup within the rebalance timeout");
+  }
+
+  next_deadline_ms_ = phase_deadline_ms_;
+  for (const auto& [id, deadline_ms] : promised_ids_) {
+    next_deadline_ms_ = std::min(next_deadline_ms_, deadline_ms);
+  }
+  for (const auto& [id, member] : members_) {
+    next_deadline_ms_ = std::min(next_deadline_ms_, DeadlineOf(member));
+  }
+}
+
+}  // namespace gyre

@@ -1,0 +1,124 @@
+// The group in other forms: its record in the log, its description and its subscription.
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "engine/broker/groups/classic_group.h"
+#include "engine/broker/groups/group_records.h"
+#include "engine/broker/groups/log_words.h"
+#include "engine/broker/metadata/topic_name.h"
+#include "glog/logging.h"
+#include "proto/group_metadata_record.h"
+#include "proto/wire/array.h"
+#include "proto/wire/reader.h"
+
+namespace gyre {
+
+namespace {
+
+MemberProfile ProfileOf(const proto::GroupMetadataValue::MemberMetadata& stored,
+                        const std::string& protocol_name) {
+  const int32_t session_timeout_ms = std::max(stored.session_timeout, 0);
+  return {.instance_id = std::optional<std::string>(stored.group_instance_id),
+          .client_id = std::string(stored.client_id),
+          .client_host = std::string(stored.client_host),
+          .session_timeout_ms = session_timeout_ms,
+          .rebalance_timeout_ms =
+              stored.rebalance_timeout < 0 ? session_timeout_ms : stored.rebalance_timeout,
+          .protocols = {{protocol_name, std::string(stored.subscription)}}};
+}
+
+}  // namespace
+
+bool ClassicGroup::TryStore() {
+  proto::GroupMetadataValue stored{.protocol_type = protocol_type_,
+                                   .generation = generation_,
+                                   .protocol = std::nullopt,
+                                   .leader = std::nullopt,
+                                   .current_state_timestamp = context_.host.wall_time_ms()};
+  if (!members_.empty()) {
+    stored.protocol = protocol_name_;
+    stored.leader = members_.leader()->id;
+  }
+  for (const auto& [id, member] : members_) {
+    stored.members.push_back({.member_id = id,
+                              .group_instance_id = member.profile.instance_id,
+                              .client_id = member.profile.client_id,
+                              .client_host = member.profile.client_host,
+                              .rebalance_timeout = member.profile.rebalance_timeout_ms,
+                              .session_timeout = member.profile.session_timeout_ms,
+                              .subscription = member.MetadataFor(protocol_name_),
+                              .assignment = member.assignment});
+  }
+  const std::string key = EncodeGroupKey(id_);
+  const std::string value = EncodeGroupValue(stored);
+  if (key.size() + value.size() > context_.host.max_record_bytes()) {
+    LOG(ERROR) << "group " << QuotedForLog(id_) << " cannot be stored: its members take "
+               << key.size() + value.size() << " bytes, and a record holds "
+               << context_.host.max_record_bytes() << "; raise max.message.bytes of "
+               << kOffsetsTopicName;
+    return false;
+  }
+  context_.host.Write(key, value);
+  return true;
+}
+
+void ClassicGroup::Restore(const proto::GroupMetadataValue& value) {
+  generation_ = value.generation;
+  protocol_type_ = std::string(value.protocol_type);
+  protocol_name_ = std::string(value.protocol.value_or(""));
+  members_ = GroupMembers();
+  for (const auto& stored : value.members) {
+    const bool is_repeated = members_.Find(stored.member_id) != nullptr ||
+                             members_.FindInstance(stored.group_instance_id) != nullptr;
+    if (is_repeated || stored.member_id.empty()) continue;
+    GroupMember& member =
+        members_.Add(std::string(stored.member_id), ProfileOf(stored, protocol_name_));
+    member.assignment = std::string(stored.assignment);
+    if (value.leader == stored.member_id) members_.SetLeader(member);
+  }
+  SetState(members_.empty() ? GroupState::kEmpty : GroupState::kStable);
+  state_time_ms_ = value.current_state_timestamp;
+}
+
+void ClassicGroup::OnLoaded() {
+  for (auto& [id, member] : members_) RestartSession(member);
+  if (members_.size() > static_cast<size_t>(context_.config.max_size)) {
+    Rebalance(absl::StrCat("the group is larger than group_max_size=", context_.config.max_size));
+  }
+}
+
+ClassicGroup::Subscription ClassicGroup::ReadSubscription() const {
+  if (state_ == GroupState::kEmpty) return {};
+  if (!is_of_consumers()) return {.is_known = false};
+  Subscription subscription;
+  std::vector<absl::string_view> topics;
+  for (const auto& [id, member] : members_) {
+    // Every version of a consumer's metadata begins with the version and the topics.
+    wire::Reader reader(member.MetadataFor(protocol_name_));
+    reader.ReadInt16();
+    if (!wire::DecodeArray(reader, topics, /*flexible=*/false)) return {.is_known = false};
+    subscription.topics.insert(topics.begin(), topics.end());
+  }
+  return subscription;
+}
+
+GroupDescription ClassicGroup::Describe() const {
+  const bool is_stable = state_ == GroupState::kStable;
+  GroupDescription group{std::string(id_), state_, protocol_type_, is_stable ? protocol_name_ : ""};
+  for (const auto& [id, member] : members_) {
+    const MemberProfile& profile = member.profile;
+    group.members.push_back({id, profile.instance_id, profile.client_id, profile.client_host});
+    if (!is_stable) continue;
+    group.members.back().metadata = std::string(member.MetadataFor(protocol_name_));
+    group.members.back().assignment = member.assignment;
+  }
+  return group;
+}
+
+}  // namespace gyre

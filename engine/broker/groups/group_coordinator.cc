@@ -1,0 +1,82 @@
+#include "engine/broker/groups/group_coordinator.h"
+
+#include <map>
+#include <memory>
+
+#include "engine/base/random.h"
+#include "engine/broker/metadata/topic_name.h"
+
+namespace gyre {
+
+using Phase = CoordinatorShard::Phase;
+
+GroupCoordinator::GroupCoordinator(const GroupCoordinatorOptions& options)
+    : options_(options),
+      runtime_(kOffsetsTopicName, MakeShardOptions(), options.metadata, options.replicas) {}
+
+ShardOptions GroupCoordinator::MakeShardOptions() {
+  const auto make_table = [this](StateMachineHost& host, int32_t partition, int32_t count) {
+    return std::make_unique<GroupTable>(
+        GroupContext{.config = options_.config,
+                     .host = host,
+                     .counts = counts_,
+                     .find_topic = [this](absl::string_view name) { return FindTopic(name); },
+                     .random = Random(NextSeed()),
+                     .partition = partition,
+                     .partition_count = count});
+  };
+  return {.clock = &options_.clock,
+          .timer = &options_.timer,
+          .lane = &options_.lane,
+          .write_timeout_ms = options_.config.offsets_commit_timeout_ms,
+          .make_state_machine = make_table};
+}
+
+GroupContext::Topic GroupCoordinator::FindTopic(absl::string_view name) const {
+  const MetadataImage::TopicPtr topic = options_.metadata.Current()->FindTopic(name);
+  if (topic == nullptr) return {};
+  return {topic->id, static_cast<int32_t>(topic->partitions.size())};
+}
+
+// No two loads may give out the same member ids, even if the broker starts twice with one seed.
+// Every start has its own epoch of the metadata log.
+uint64_t GroupCoordinator::NextSeed() {
+  const auto epoch = static_cast<uint64_t>(options_.metadata.Current()->epoch());
+  return options_.seed + (epoch << 32) + load_count_.fetch_add(1, std::memory_order_relaxed);
+}
+
+bool GroupCoordinator::Coordinates(absl::string_view group_id) const {
+  const CoordinatorRuntime::ShardPtr shard = runtime_.Find(group_id);
+  return shard != nullptr && shard->phase() != Phase::kBroken;
+}
+
+void GroupCoordinator::OnMetadataPublished(bool topics_were_removed) {
+  runtime_.Reconcile();
+  // A shard that is not active skips this, and catches up at the end of its load.
+  if (topics_were_removed) EnqueueEverywhere(&GroupTable::DeleteOffsetsOfDeletedTopics);
+}
+
+void GroupCoordinator::EnqueueEverywhere(void (GroupTable::*method)()) {
+  const auto run = [method](StateMachine& machine) {
+    (static_cast<GroupTable&>(machine).*method)();
+  };
+  for (const CoordinatorRuntime::ShardPtr& shard : runtime_.All()) {
+    shard->Enqueue({run, [](ErrorCode) {}});
+  }
+}
+
+void GroupCoordinator::Collect(MetricSink& sink) {
+  counts_.Collect(sink);
+  std::map<Phase, double> shard_counts;
+  for (const CoordinatorRuntime::ShardPtr& shard : runtime_.All()) ++shard_counts[shard->phase()];
+  const auto tell = [&](absl::string_view state, double count) {
+    sink.Gauge("kafka_server_group_coordinator_metrics_num_partitions",
+               "Partitions of __consumer_offsets by the state of their coordinator.",
+               MetricLabel("state", state), count);
+  };
+  tell("loading", shard_counts[Phase::kWaiting] + shard_counts[Phase::kLoading]);
+  tell("active", shard_counts[Phase::kActive]);
+  tell("failed", shard_counts[Phase::kBroken]);
+}
+
+}  // namespace gyre

@@ -1,0 +1,84 @@
+// The coordinator of all groups on this broker: a coordinator runtime over `__consumer_offsets`
+// whose state machines are GroupTables.
+//
+// Threads: any; Run and RunOn a handler that holds no lock.
+// Owns: the runtime.  Borrows: all that the options refer to.
+#ifndef GYRE_ENGINE_BROKER_GROUPS_GROUP_COORDINATOR_H_
+#define GYRE_ENGINE_BROKER_GROUPS_GROUP_COORDINATOR_H_
+
+#include <atomic>
+#include <cstdint>
+#include <utility>
+
+#include "absl/strings/string_view.h"
+#include "engine/base/clock.h"
+#include "engine/broker/config/group_config.h"
+#include "engine/broker/coordinator/coordinator_runtime.h"
+#include "engine/broker/groups/group_counts.h"
+#include "engine/broker/groups/group_table.h"
+#include "engine/broker/metadata/metadata_cache.h"
+#include "engine/broker/partitions/replica_manager.h"
+#include "engine/concurrent/continuation.h"
+#include "engine/metrics/exposition.h"
+#include "engine/timer/timer.h"
+#include "proto/wire/error_code.h"
+
+namespace gyre {
+
+struct GroupCoordinatorOptions {
+  const GroupConfig& config;
+  const MetadataCache& metadata;
+  const ReplicaManager& replicas;
+  const Clock& clock;
+  Timer& timer;
+  ContinuationLane& lane;
+  uint64_t seed;  // of member ids
+};
+
+class GroupCoordinator final : public MetricCollector {
+ public:
+  explicit GroupCoordinator(const GroupCoordinatorOptions& options);
+
+  CoordinatorRuntime& runtime() { return runtime_; }
+
+  // Calls `operation(GroupTable&)` in the group's shard, and then `done` as ShardOperation says.
+  template <typename Operation>
+  void Run(absl::string_view group_id, Operation operation, StateMachineHost::Done done) {
+    const CoordinatorRuntime::ShardPtr shard = runtime_.Find(group_id);
+    if (shard == nullptr) return done(ErrorCode::kNotCoordinator);
+    RunOn(*shard, std::move(operation), std::move(done));
+  }
+  // Precondition: the shard belongs to runtime().
+  template <typename Operation>
+  static void RunOn(CoordinatorShard& shard, Operation operation, StateMachineHost::Done done) {
+    auto run = [operation = std::move(operation)](StateMachine& machine) mutable {
+      operation(static_cast<GroupTable&>(machine));
+    };
+    shard.Run({std::move(run), std::move(done)});
+  }
+
+  // True when the group's shard serves, or will serve after its load.
+  bool Coordinates(absl::string_view group_id) const;
+
+  void OnMetadataPublished(bool topics_were_removed);
+  // Has handlers answer the waiting Joins and Syncs with NOT_COORDINATOR.
+  void DismissWaiting() { EnqueueEverywhere(&GroupTable::DismissWaiting); }
+
+  // MetricCollector.
+  void Collect(MetricSink& sink) override;
+
+ private:
+  ShardOptions MakeShardOptions();
+  GroupContext::Topic FindTopic(absl::string_view name) const;
+  uint64_t NextSeed();
+  void EnqueueEverywhere(void (GroupTable::*method)());
+
+  const GroupCoordinatorOptions options_;
+  GroupCounts counts_;
+  std::atomic<uint64_t> load_count_{0};  // publishes nothing else
+  CoordinatorRuntime runtime_;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_GROUPS_GROUP_COORDINATOR_H_

@@ -1,0 +1,101 @@
+#include "engine/broker/groups/group_members.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/container/flat_hash_set.h"
+#include "glog/logging.h"
+
+namespace gyre {
+
+absl::string_view GroupMember::MetadataFor(absl::string_view protocol_name) const {
+  for (const GroupProtocol& protocol : profile.protocols) {
+    if (protocol.name == protocol_name) return protocol.metadata;
+  }
+  return "";
+}
+
+GroupMember* GroupMembers::Find(absl::string_view member_id) {
+  const auto found = by_id_.find(member_id);
+  return found == by_id_.end() ? nullptr : &found->second;
+}
+
+GroupMember* GroupMembers::FindInstance(std::optional<absl::string_view> instance_id) {
+  if (!instance_id.has_value()) return nullptr;
+  const auto found = by_instance_id_.find(*instance_id);
+  return found == by_instance_id_.end() ? nullptr : found->second;
+}
+
+GroupMember& GroupMembers::Add(const std::string& member_id, MemberProfile profile) {
+  DCHECK(Find(member_id) == nullptr && FindInstance(profile.instance_id) == nullptr);
+  GroupMember& member = by_id_[member_id];
+  if (profile.instance_id.has_value()) by_instance_id_[*profile.instance_id] = &member;
+  member.id = member_id;
+  member.profile = std::move(profile);
+  CountOffers(member, 1);
+  if (leader_ == nullptr) leader_ = &member;
+  return member;
+}
+
+void GroupMembers::Update(GroupMember& member, MemberProfile profile) {
+  CountOffers(member, -1);
+  profile.instance_id = member.profile.instance_id;
+  member.profile = std::move(profile);
+  CountOffers(member, 1);
+}
+
+void GroupMembers::Rename(GroupMember& member, const std::string& member_id) {
+  DCHECK(Find(member_id) == nullptr);
+  auto node = by_id_.extract(member.id);
+  node.key() = member_id;
+  by_id_.insert(std::move(node));
+  member.id = member_id;
+}
+
+void GroupMembers::Remove(GroupMember& member) {
+  CountOffers(member, -1);
+  const std::optional<std::string>& instance_id = member.profile.instance_id;
+  if (instance_id.has_value()) by_instance_id_.erase(*instance_id);
+  const bool was_leader = leader_ == &member;
+  by_id_.erase(by_id_.find(member.id));
+  if (was_leader) leader_ = empty() ? nullptr : &begin()->second;
+}
+
+void GroupMembers::CountOffers(const GroupMember& member, int64_t delta) {
+  absl::flat_hash_set<absl::string_view> counted;
+  for (const GroupProtocol& protocol : member.profile.protocols) {
+    if (!counted.insert(protocol.name).second) continue;
+    int64_t& count = offer_counts_[protocol.name];
+    count += delta;
+    if (count == 0) offer_counts_.erase(protocol.name);
+  }
+}
+
+const GroupProtocol* GroupMembers::FirstCommon(const std::vector<GroupProtocol>& protocols) const {
+  for (const GroupProtocol& protocol : protocols) {
+    const auto found = offer_counts_.find(protocol.name);
+    const int64_t count = found == offer_counts_.end() ? 0 : found->second;
+    if (count == static_cast<int64_t>(size())) return &protocol;
+  }
+  return nullptr;
+}
+
+std::string GroupMembers::ElectProtocol() const {
+  if (leader_ == nullptr) return "";
+  std::map<absl::string_view, int64_t> votes;
+  for (const auto& [id, member] : by_id_) {
+    if (const GroupProtocol* choice = FirstCommon(member.profile.protocols)) ++votes[choice->name];
+  }
+  const auto votes_for = [&](const GroupProtocol& protocol) { return votes[protocol.name]; };
+  return std::ranges::max_element(leader_->profile.protocols, {}, votes_for)->name;
+}
+
+int64_t GroupMembers::LongestRebalanceTimeoutMs() const {
+  int32_t longest_ms = 0;
+  for (const auto& [id, member] : by_id_) {
+    longest_ms = std::max(longest_ms, member.profile.rebalance_timeout_ms);
+  }
+  return longest_ms;
+}
+
+}  // namespace gyre

@@ -1,0 +1,86 @@
+#include "engine/broker/groups/group_offsets.h"
+
+#include <optional>
+
+namespace gyre {
+
+GroupOffsets::~GroupOffsets() {
+  for (const auto& [topic, offsets] : by_topic_) {
+    context_.counts.offsets.Add(-static_cast<int64_t>(offsets.size()));
+  }
+}
+
+const CommittedOffset* GroupOffsets::Find(absl::string_view topic, int32_t partition) const {
+  const auto offsets = by_topic_.find(topic);
+  if (offsets == by_topic_.end()) return nullptr;
+  const auto found = offsets->second.find(partition);
+  return found == offsets->second.end() ? nullptr : &found->second;
+}
+
+void GroupOffsets::Apply(absl::string_view topic, int32_t partition,
+                         const proto::OffsetCommitValue& value) {
+  auto offsets = by_topic_.find(topic);
+  if (offsets == by_topic_.end()) offsets = by_topic_.try_emplace(std::string(topic)).first;
+  CommittedOffset committed{.offset = value.offset,
+                            .leader_epoch = value.leader_epoch,
+                            .metadata = std::string(value.metadata),
+                            .commit_time_ms = value.commit_timestamp,
+                            .expire_time_ms = value.expire_timestamp,
+                            .topic_id = value.topic_id};
+  const bool is_new = offsets->second.insert_or_assign(partition, std::move(committed)).second;
+  if (is_new) context_.counts.offsets.Add(1);
+}
+
+void GroupOffsets::ApplyTombstone(absl::string_view topic, int32_t partition) {
+  const auto offsets = by_topic_.find(topic);
+  if (offsets == by_topic_.end() || offsets->second.erase(partition) == 0) return;
+  context_.counts.offsets.Add(-1);
+  if (offsets->second.empty()) by_topic_.erase(offsets);
+}
+
+void GroupOffsets::Commit(absl::string_view topic, int32_t partition,
+                          const proto::OffsetCommitValue& value) {
+  context_.host.Write(EncodeOffsetKey({group_id_, topic, partition}), EncodeOffsetValue(value));
+  Apply(topic, partition, value);
+}
+
+int64_t GroupOffsets::Delete(absl::string_view topic, int32_t partition) {
+  if (Find(topic, partition) == nullptr) return 0;
+  context_.host.Write(EncodeOffsetKey({group_id_, topic, partition}), std::nullopt);
+  ApplyTombstone(topic, partition);
+  return 1;
+}
+
+// The names may point into by_topic_, which keeps a name until the topic's last offset goes.
+int64_t GroupOffsets::DeleteAll(const Partitions& partitions) {
+  int64_t count = 0;
+  for (const auto& [topic, partition] : partitions) count += Delete(topic, partition);
+  return count;
+}
+
+int64_t GroupOffsets::DeleteIf(
+    absl::FunctionRef<bool(absl::string_view topic, const CommittedOffset&)> must_go) {
+  Partitions going;
+  for (const auto& [topic, offsets] : by_topic_) {
+    for (const auto& [partition, committed] : offsets) {
+      if (must_go(topic, committed)) going.emplace_back(topic, partition);
+    }
+  }
+  return DeleteAll(going);
+}
+
+int64_t GroupOffsets::DeleteThoseOfDeletedTopics() {
+  Partitions going;
+  for (auto& [topic, offsets] : by_topic_) {
+    const Uuid topic_id = context_.find_topic(topic).id;
+    for (auto& [partition, committed] : offsets) {
+      // Records before version 4 have no id, and belong to the topic that has the name at the load.
+      if (committed.topic_id.is_zero()) committed.topic_id = topic_id;
+      if (topic_id.is_zero() || committed.topic_id != topic_id)
+        going.emplace_back(topic, partition);
+    }
+  }
+  return DeleteAll(going);
+}
+
+}  // namespace gyre

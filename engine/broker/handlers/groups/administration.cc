@@ -1,0 +1,153 @@
+#include "engine/broker/handlers/groups/administration.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "engine/broker/api/authorized_operations.h"
+#include "engine/broker/groups/group_coordinator.h"
+#include "engine/broker/groups/group_messages.h"
+#include "engine/broker/handlers/groups/group_call.h"
+#include "proto/delete_groups.h"
+#include "proto/describe_groups.h"
+#include "proto/list_groups.h"
+#include "proto/wire/error_code.h"
+
+namespace gyre {
+
+namespace {
+
+constexpr int16_t kFirstDescribeWithGroupIdNotFound = 6;
+constexpr absl::string_view kClassicType = "classic";
+
+struct ListedShard {
+  ErrorCode error = ErrorCode::kNone;
+  std::vector<GroupDescription> groups;
+};
+struct DescribedGroup {
+  ErrorCode error = ErrorCode::kNone;
+  std::optional<std::string> message;
+  std::optional<GroupDescription> description;
+};
+using ListCall = GroupCall<proto::ListGroupsRequest, std::vector<ListedShard>>;
+using DescribeCall = GroupCall<proto::DescribeGroupsRequest, std::vector<DescribedGroup>>;
+using DeleteCall = GroupCall<proto::DeleteGroupsRequest, std::vector<ErrorCode>>;
+
+bool Passes(const std::vector<absl::string_view>& filter, absl::string_view word) {
+  return filter.empty() || std::ranges::any_of(filter, [&](absl::string_view wanted) {
+           return absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(wanted), word);
+         });
+}
+
+proto::ListGroupsResponse MakeListResponse(const ListCall& call) {
+  proto::ListGroupsResponse response;
+  if (!Passes(call.request.types_filter, kClassicType)) return response;
+  absl::flat_hash_set<absl::string_view> wanted_states;
+  for (absl::string_view state : kGroupStateNames) {
+    if (Passes(call.request.states_filter, state)) wanted_states.insert(state);
+  }
+  for (const ListedShard& shard : call.result) {
+    if (shard.error == ErrorCode::kNotCoordinator) continue;
+    if (shard.error != ErrorCode::kNone) return {.error_code = shard.error};
+    for (const GroupDescription& group : shard.groups) {
+      const absl::string_view state = GroupStateName(group.state);
+      if (!wanted_states.contains(state)) continue;
+      response.groups.push_back({group.group_id, group.protocol_type, state, kClassicType});
+    }
+  }
+  return response;
+}
+
+DescribedGroup Describe(const GroupTable& table, absl::string_view group_id, int16_t version) {
+  GroupDescription group = table.Describe(group_id);
+  if (group.state != GroupState::kDead || version < kFirstDescribeWithGroupIdNotFound) {
+    return {.description = std::move(group)};
+  }
+  return {ErrorCode::kGroupIdNotFound, absl::StrCat("Group ", group_id, " not found."),
+          std::move(group)};
+}
+
+void Tell(const GroupDescription& group, proto::DescribeGroupsResponse::Group& answer) {
+  answer.group_state = GroupStateName(group.state);
+  answer.protocol_type = group.protocol_type;
+  answer.protocol_data = group.protocol_name;
+  for (const MemberDescription& member : group.members) {
+    answer.members.push_back({member.member_id, member.instance_id, member.client_id,
+                              member.client_host, member.metadata, member.assignment});
+  }
+}
+
+proto::DescribeGroupsResponse MakeDescribeResponse(const DescribeCall& call) {
+  proto::DescribeGroupsResponse response;
+  for (size_t i = 0; i < call.result.size(); ++i) {
+    const DescribedGroup& group = call.result[i];
+    response.groups.push_back({group.error, group.message, call.request.groups[i]});
+    if (group.description.has_value()) Tell(*group.description, response.groups.back());
+    if (call.request.include_authorized_operations && group.error == ErrorCode::kNone) {
+      response.groups.back().authorized_operations = kAllGroupOperations;
+    }
+  }
+  return response;
+}
+
+proto::DeleteGroupsResponse MakeDeleteResponse(const DeleteCall& call) {
+  proto::DeleteGroupsResponse response;
+  for (size_t i = 0; i < call.result.size(); ++i) {
+    response.results.push_back({call.request.groups_names[i], call.result[i]});
+  }
+  return response;
+}
+
+}  // namespace
+
+void HandleListGroups(const BrokerServices& services, RequestContext context) {
+  const auto call = ListCall::Decode(std::move(context), MakeListResponse);
+  if (call == nullptr) return;
+  const std::vector<CoordinatorRuntime::ShardPtr> shards = services.groups->runtime().All();
+  call->result.resize(shards.size());
+  for (size_t i = 0; i < shards.size(); ++i) {
+    GroupCoordinator::RunOn(
+        *shards[i], [call, i](GroupTable& table) { call->result[i].groups = table.List(); },
+        ReplaceOnError(call, call->result[i]));
+  }
+}
+
+void HandleDescribeGroups(const BrokerServices& services, RequestContext context) {
+  const auto call = DescribeCall::Decode(std::move(context), MakeDescribeResponse);
+  if (call == nullptr || !call->CheckItemCount(call->request.groups.size())) return;
+  DropRepeated(call->request.groups);
+  call->result.resize(call->request.groups.size());
+  for (size_t i = 0; i < call->result.size(); ++i) {
+    const absl::string_view id = call->request.groups[i];
+    services.groups->Run(
+        id,
+        [call, i, id](GroupTable& table) {
+          call->result[i] = Describe(table, id, call->version());
+        },
+        ReplaceOnError(call, call->result[i]));
+  }
+}
+
+void HandleDeleteGroups(const BrokerServices& services, RequestContext context) {
+  const auto call = DeleteCall::Decode(std::move(context), MakeDeleteResponse);
+  if (call == nullptr || !call->CheckItemCount(call->request.groups_names.size())) return;
+  DropRepeated(call->request.groups_names);
+  call->result.resize(call->request.groups_names.size());
+  for (size_t i = 0; i < call->result.size(); ++i) {
+    const absl::string_view id = call->request.groups_names[i];
+    services.groups->Run(
+        id, [call, i, id](GroupTable& table) { call->result[i] = table.Delete(id); },
+        ReplaceOnError(call, call->result[i]));
+  }
+}
+
+}  // namespace gyre

@@ -1,0 +1,211 @@
+#include "engine/broker/handlers/groups/offsets.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "engine/broker/groups/group_coordinator.h"
+#include "engine/broker/groups/group_offsets.h"
+#include "engine/broker/handlers/groups/group_call.h"
+#include "proto/offset_commit.h"
+#include "proto/offset_delete.h"
+#include "proto/offset_fetch.h"
+#include "proto/wire/error_code.h"
+
+namespace gyre {
+
+namespace {
+
+constexpr int16_t kFirstCommitWithGroupIdNotFound = 9;
+constexpr int16_t kFirstFetchWithGroupError = 2;
+constexpr int16_t kFirstFetchWithGroupList = 8;
+
+// --- Committing and deleting.
+
+using CommitCall = GroupCall<proto::OffsetCommitRequest, GroupTable::PartitionErrors>;
+using DeleteCall = GroupCall<proto::OffsetDeleteRequest, GroupTable::PartitionErrors>;
+
+// A response that repeats the request's partitions; `error_of(n)` is the error of the nth.
+template <typename Request, typename ErrorOf>
+typename Request::Response AnswerEachPartition(const Request& request, ErrorOf error_of) {
+  typename Request::Response response;
+  size_t index = 0;
+  for (const auto& topic : request.topics) {
+    auto& answered = response.topics.emplace_back();
+    answered.name = topic.name;
+    answered.partitions.reserve(topic.partitions.size());
+    for (const auto& partition : topic.partitions) {
+      answered.partitions.push_back({partition.partition_index, error_of(index++)});
+    }
+  }
+  return response;
+}
+
+proto::OffsetCommitResponse MakeCommitResponse(const CommitCall& call) {
+  const GroupTable::PartitionErrors& errors = call.result;
+  const bool is_old = call.version() < kFirstCommitWithGroupIdNotFound;
+  return AnswerEachPartition(call.request, [&](size_t index) {
+    const ErrorCode error =
+        errors.of_partitions.empty() ? errors.of_group : errors.of_partitions[index];
+    return is_old && error == ErrorCode::kGroupIdNotFound ? ErrorCode::kIllegalGeneration : error;
+  });
+}
+
+proto::OffsetDeleteResponse MakeDeleteResponse(const DeleteCall& call) {
+  const GroupTable::PartitionErrors& errors = call.result;
+  if (errors.of_group != ErrorCode::kNone) return {.error_code = errors.of_group};
+  return AnswerEachPartition(call.request,
+                             [&](size_t index) { return errors.of_partitions[index]; });
+}
+
+// --- Fetching.
+
+struct FetchedTopic {
+  std::string name;
+  std::vector<std::pair<int32_t, CommittedOffset>> partitions;
+};
+struct FetchedGroup {
+  ErrorCode error = ErrorCode::kNone;
+  std::vector<FetchedTopic> topics;
+};
+using FetchCall = GroupCall<proto::OffsetFetchRequest, std::vector<FetchedGroup>>;
+using WantedGroup = proto::OffsetFetchRequest::Group;
+
+void MoveIntoGroupList(proto::OffsetFetchRequest& request) {
+  WantedGroup group{.group_id = request.group_id, .topics = std::nullopt};
+  if (request.topics.has_value()) {
+    auto& topics = group.topics.emplace();
+    for (auto& topic : *request.topics) {
+      topics.push_back(
+          {.name = topic.name, .partition_indexes = std::move(topic.partition_indexes)});
+    }
+  }
+  request.groups.push_back(std::move(group));
+}
+
+size_t ItemCount(const std::vector<WantedGroup>& groups) {
+  size_t count = groups.size();
+  for (const WantedGroup& group : groups) {
+    if (!group.topics.has_value()) continue;
+    for (const auto& topic : *group.topics) count += topic.partition_indexes.size();
+  }
+  return count;
+}
+
+std::vector<FetchedTopic> FetchAll(const GroupOffsets* offsets) {
+  std::vector<FetchedTopic> topics;
+  if (offsets == nullptr) return topics;
+  for (const auto& [name, partitions] : offsets->by_topic()) {
+    topics.push_back({name, {partitions.begin(), partitions.end()}});
+  }
+  return topics;
+}
+
+// `offsets` is null for an unknown group.
+std::vector<FetchedTopic> Fetch(const GroupOffsets* offsets, const WantedGroup& wanted) {
+  if (!wanted.topics.has_value()) return FetchAll(offsets);
+  std::vector<FetchedTopic> topics;
+  // Metadata is told once, however often the request repeats its partition.
+  absl::flat_hash_set<const CommittedOffset*> told;
+  for (const auto& topic : *wanted.topics) {
+    topics.push_back({std::string(topic.name)});
+    for (const int32_t index : topic.partition_indexes) {
+      const CommittedOffset* found =
+          offsets == nullptr ? nullptr : offsets->Find(topic.name, index);
+      if (found != nullptr && !found->metadata.empty() && !told.insert(found).second) continue;
+      topics.back().partitions.emplace_back(index, found == nullptr ? CommittedOffset() : *found);
+    }
+  }
+  return topics;
+}
+
+// `answer` is the whole response before version 8, and one of its groups from then on.
+template <typename Answer>
+void Tell(const FetchedGroup& group, Answer& answer) {
+  answer.error_code = group.error;
+  for (const FetchedTopic& topic : group.topics) {
+    auto& told = answer.topics.emplace_back();
+    told.name = topic.name;
+    for (const auto& [index, committed] : topic.partitions) {
+      told.partitions.push_back(
+          {index, committed.offset, committed.leader_epoch, committed.metadata});
+    }
+  }
+}
+
+proto::OffsetFetchResponse RefuseEachPartition(const WantedGroup& wanted, ErrorCode error) {
+  proto::OffsetFetchResponse response;
+  if (!wanted.topics.has_value()) return response;
+  for (const auto& topic : *wanted.topics) {
+    response.topics.push_back({.name = topic.name});
+    for (const int32_t index : topic.partition_indexes) {
+      response.topics.back().partitions.push_back(
+          {.partition_index = index, .committed_offset = -1, .error_code = error});
+    }
+  }
+  return response;
+}
+
+proto::OffsetFetchResponse MakeFetchResponse(const FetchCall& call) {
+  if (call.version() < kFirstFetchWithGroupError && call.result.front().error != ErrorCode::kNone) {
+    return RefuseEachPartition(call.request.groups.front(), call.result.front().error);
+  }
+  proto::OffsetFetchResponse response;
+  if (call.version() < kFirstFetchWithGroupList) {
+    Tell(call.result.front(), response);
+    return response;
+  }
+  for (size_t i = 0; i < call.result.size(); ++i) {
+    response.groups.push_back({.group_id = call.request.groups[i].group_id});
+    Tell(call.result[i], response.groups.back());
+  }
+  return response;
+}
+
+}  // namespace
+
+void HandleOffsetCommit(const BrokerServices& services, RequestContext context) {
+  const auto call = CommitCall::Decode(std::move(context), MakeCommitResponse);
+  if (call == nullptr) return;
+  services.groups->Run(
+      call->request.group_id,
+      [call](GroupTable& table) { call->result = table.CommitOffsets(call->request); },
+      ReplaceOnError(call, call->result));
+}
+
+void HandleOffsetDelete(const BrokerServices& services, RequestContext context) {
+  const auto call = DeleteCall::Decode(std::move(context), MakeDeleteResponse);
+  if (call == nullptr) return;
+  if (call->request.group_id.empty()) {
+    call->result.of_group = ErrorCode::kInvalidGroupId;
+    return;
+  }
+  services.groups->Run(
+      call->request.group_id,
+      [call](GroupTable& table) { call->result = table.DeleteOffsets(call->request); },
+      ReplaceOnError(call, call->result));
+}
+
+void HandleOffsetFetch(const BrokerServices& services, RequestContext context) {
+  const auto call = FetchCall::Decode(std::move(context), MakeFetchResponse);
+  if (call == nullptr) return;
+  if (call->version() < kFirstFetchWithGroupList) MoveIntoGroupList(call->request);
+  std::vector<WantedGroup>& groups = call->request.groups;
+  if (!call->CheckItemCount(ItemCount(groups))) return;
+  DropRepeated(groups, [](const WantedGroup& group) { return group.group_id; });
+  call->result.resize(groups.size());
+  for (size_t i = 0; i < groups.size(); ++i) {
+    auto fetch = [call, i](GroupTable& table) {
+      const WantedGroup& wanted = call->request.groups[i];
+      call->result[i].topics = Fetch(table.FindOffsets(wanted.group_id), wanted);
+    };
+    services.groups->Run(groups[i].group_id, std::move(fetch),
+                         ReplaceOnError(call, call->result[i]));
+  }
+}
+
+}  // namespace gyre

@@ -1,0 +1,96 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_fuzz", "gyre_cc_library", "gyre_cc_test")
+
+gyre_cc_test(
+    name = "groups_test",
+    srcs = [
+        "membership_test.cc",
+        "offsets_test.cc",
+        "offsets_topic_test.cc",
+    ],
+    deps = [
+        ":group_test_broker",
+        "//engine/broker/groups:group_records",
+        "//engine/broker/metadata:metadata_record",
+        "//engine/broker/metadata:topic_name",
+        "//engine/metrics:metric_registry",
+        "//engine/record:batch_builder",
+        "//proto:find_coordinator",
+        "//proto:group_api",
+        "//proto:metadata_records",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_fuzz(
+    name = "group_record_fuzz",
+    srcs = ["group_record_fuzz.cc"],
+    deps = [
+        ":record_check",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_test(
+    name = "group_model_test",
+    deps = [
+        ":record_check",
+        ":table_host",
+        "//engine/base:random",
+        "//proto:group_api",
+        "//proto/wire:error_code",
+        "//tests/simulation:sim_seeds",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
+    name = "group_simulation_test",
+    deps = [
+        ":group_test_broker",
+        "//engine/base:random",
+        "//proto:group_api",
+        "//proto/wire:error_code",
+        "//tests/simulation:sim_seeds",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_test_broker",
+    testonly = True,
+    hdrs = ["group_test_broker.h"],
+    deps = [
+        "//proto:delete_topics",
+        "//proto:find_coordinator",
+        "//proto:group_api",
+        "//proto/wire:error_code",
+        "//tests/unit/broker:broker_test_util",
+        "//tools/third_party:absl",
+        "//tools/third_party:gtest",
+    ],
+)
+
+gyre_cc_library(
+    name = "record_check",
+    testonly = True,
+    hdrs = ["record_check.h"],
+    deps = [
+        ":table_host",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "table_host",
+    testonly = True,
+    hdrs = ["table_host.h"],
+    deps = [
+        "//engine/base:random",
+        "//engine/broker/groups:group_table",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
