@@ -9,3 +9,13 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "coordinator_shard_test",
+    deps = [
+        "//engine/broker/coordinator:coordinator_shard",
+        "//proto/wire:error_code",
+        "//tests/unit/broker:broker_test_util",
+        "//tools/third_party:absl",
+    ],
+)

@@ -1,4 +1,4 @@
-// The parts of the runtime that need no log. groups/offsets_topic_test.cc runs the shards.
+// The parts of the runtime that need no log.
 #include <cstdint>
 #include <optional>
 #include <string>

@@ -94,6 +94,8 @@ class ModelRun {
     live_.table.Join("g", std::move(request), [this, &member](const JoinResult& result) {
       --unanswered_count_;
       const bool is_out = result.error == kUnknownMemberId || result.error == kFencedInstanceId;
+      // A generation from before the deletion of the group could be right by chance.
+      if (is_out || member.id != result.member_id) member.generation = -1;
       member.id = is_out ? "" : result.member_id;
       if (result.error == kNone) generation_ = member.generation = result.generation;
     });
