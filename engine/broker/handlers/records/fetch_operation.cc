@@ -210,7 +210,8 @@ void FetchOperation::Describe(const PartitionState& state,
   partition.last_stable_offset = state.high_watermark;
   partition.log_start_offset = state.log_start_offset;
   partition.preferred_read_replica = kNoReplica;
-  if (!read_committed_) partition.aborted_transactions.reset();
+  // Kafka gives an unknown partition an empty list at either isolation level.
+  if (!read_committed_ && !state.is_unknown()) partition.aborted_transactions.reset();
   if (state.has_diverged) {
     partition.diverging_epoch.epoch = state.diverging.leader_epoch;
     partition.diverging_epoch.end_offset = state.diverging.end_offset;

@@ -61,13 +61,14 @@ class FetchOperation final : public DelayedOperation {
     int64_t ready_bytes = 0;
     bool cannot_grow = false;
 
+    bool is_unknown() const {
+      return !partition && (why_missing == ErrorCode::kUnknownTopicOrPartition ||
+                            why_missing == ErrorCode::kUnknownTopicId);
+    }
     // An urgent error is answered at once. As in Kafka, a partition that is unknown when the
     // request arrives is not urgent: a consumer of a deleted topic would otherwise ask again
     // thousands of times a second.
-    bool is_urgent_error() const {
-      if (partition) return error != ErrorCode::kNone;
-      return error != ErrorCode::kUnknownTopicOrPartition && error != ErrorCode::kUnknownTopicId;
-    }
+    bool is_urgent_error() const { return error != ErrorCode::kNone && !is_unknown(); }
   };
   struct TopicState {
     std::string name;

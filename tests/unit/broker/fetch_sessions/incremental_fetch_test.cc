@@ -41,7 +41,7 @@ class IncrementalFetchTest : public BrokerTest {
     std::vector<std::string> words;
     for (const auto& topic : response.responses) {
       for (const auto& each : topic.partitions) {
-        words.push_back(absl::StrCat(each.partition_index, each.records.size() > 0 ? "+" : ""));
+        words.push_back(absl::StrCat(each.partition_index, each.records.empty() ? "" : "+"));
         if (each.error_code != ErrorCode::kNone) words.emplace_back(ErrorCodeName(each.error_code));
       }
     }
@@ -116,6 +116,7 @@ TEST_F(IncrementalFetchTest, AnUnknownTopicIdDoesNotEndTheWaitForOtherTopics) {
   const auto response = waiting->As<proto::FetchResponse>(kById);
   EXPECT_EQ(Text(response), "0 1 UNKNOWN_TOPIC_ID");
   EXPECT_EQ(response.responses.at(1).topic_id, (Uuid{7, 7}));
+  EXPECT_TRUE(response.responses.at(1).partitions.at(0).aborted_transactions.has_value());
 }
 
 TEST_F(IncrementalFetchTest, ASessionNeverReadsANewTopicOfTheSameName) {
