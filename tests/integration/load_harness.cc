@@ -17,6 +17,7 @@
 #include "proto/api_versions.h"
 #include "proto/create_topics.h"
 #include "proto/fetch.h"
+#include "proto/find_coordinator.h"
 #include "proto/frame.h"
 #include "proto/init_producer_id.h"
 #include "proto/list_offsets.h"
@@ -116,7 +117,8 @@ std::function<void(int fd)> EchoWith(
 
 // --- LyingBroker ----------------------------------------------------------------------
 
-LyingBroker::LyingBroker(std::function<Treatment(int64_t n)> treat) : treat_(std::move(treat)) {
+LyingBroker::LyingBroker(std::function<Treatment(int64_t n)> treat, LyingCoordinator::Lies lies)
+    : treat_(std::move(treat)), coordinator_(lies) {
   server_ =
       std::make_unique<testing::TestServer>("", [this](RequestPtr r) { Serve(std::move(r)); });
   server_->handler().runs_inline = false;  // It sleeps.
@@ -162,6 +164,9 @@ void LyingBroker::Serve(RequestPtr request) {
       for (const auto& [key, most] :
            std::map<int16_t, int16_t>{{0, 9}, {1, 12}, {2, 6}, {3, 12}, {19, 7}}) {
         response.api_keys.push_back({.api_key = key, .min_version = 0, .max_version = most});
+      }
+      for (int16_t key = 8; key <= 14; ++key) {  // OffsetCommit to SyncGroup
+        response.api_keys.push_back({.api_key = key, .min_version = 0, .max_version = 3});
       }
       if (offers_identities) {
         response.api_keys.push_back({.api_key = 22, .min_version = 0, .max_version = 4});
@@ -218,6 +223,37 @@ void LyingBroker::Serve(RequestPtr request) {
       return OnProduce(std::move(request), body, id);
     case ApiKey::kFetch:
       return OnFetch(std::move(request), body, id);
+    default:
+      return ServeGroup(std::move(request), header, reader);
+  }
+}
+
+void LyingBroker::ServeGroup(RequestPtr request, const proto::RequestHeader& header,
+                             wire::Reader& reader) {
+  const auto reply = [&](const auto& response) {
+    Reply(std::move(request), response, header.correlation_id, header.request_api_version);
+  };
+  const auto coordinate = [&](auto asked) {
+    CHECK(asked.Decode(reader, header.request_api_version));
+    MutexLock lock(mutex_);
+    reply(coordinator_.Answer(asked));
+  };
+  switch (static_cast<ApiKey>(header.request_api_key)) {
+    case ApiKey::kFindCoordinator:
+      return reply(
+          proto::FindCoordinatorResponse{.node_id = 7, .host = "127.0.0.1", .port = port()});
+    case ApiKey::kJoinGroup:
+      return coordinate(proto::JoinGroupRequest());
+    case ApiKey::kSyncGroup:
+      return coordinate(proto::SyncGroupRequest());
+    case ApiKey::kHeartbeat:
+      return coordinate(proto::HeartbeatRequest());
+    case ApiKey::kLeaveGroup:
+      return coordinate(proto::LeaveGroupRequest());
+    case ApiKey::kOffsetCommit:
+      return coordinate(proto::OffsetCommitRequest());
+    case ApiKey::kOffsetFetch:
+      return coordinate(proto::OffsetFetchRequest());
     default:
       return request.CloseConnection("an api that this broker does not have");
   }

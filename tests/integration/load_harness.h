@@ -15,7 +15,9 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/unique_fd.h"
 #include "engine/concurrent/mutex.h"
+#include "proto/frame.h"
 #include "proto/wire/error_code.h"
+#include "tests/integration/load_coordinator.h"
 #include "tests/integration/network_harness.h"
 #include "tools/load/result.h"
 
@@ -66,7 +68,7 @@ class LyingBroker {
     kCloseAfter,   // kept, and then the connection is closed without an answer
     kStall,        // a second passes first
   };
-  explicit LyingBroker(std::function<Treatment(int64_t n)> treat);
+  explicit LyingBroker(std::function<Treatment(int64_t n)> treat, LyingCoordinator::Lies lies = {});
 
   uint16_t port() const { return port_.load(); }
   int64_t kept_count();
@@ -84,6 +86,7 @@ class LyingBroker {
   };
 
   void Serve(RequestPtr request);
+  void ServeGroup(RequestPtr request, const proto::RequestHeader& header, wire::Reader& reader);
   template <typename Response>
   void Reply(RequestPtr request, const Response& response, int32_t correlation_id, int16_t version);
   void OnProduce(RequestPtr request, absl::string_view body, int32_t correlation_id);
@@ -94,6 +97,7 @@ class LyingBroker {
   const std::function<Treatment(int64_t)> treat_;
   Mutex mutex_;
   std::vector<Partition> partitions_ ABSL_GUARDED_BY(mutex_);
+  LyingCoordinator coordinator_ ABSL_GUARDED_BY(mutex_);
   int64_t batch_count_ ABSL_GUARDED_BY(mutex_) = 0;
   int64_t kept_count_ ABSL_GUARDED_BY(mutex_) = 0;
   Mutex garble_mutex_;

@@ -203,5 +203,50 @@ TEST(LoadKafkaConsumeTest, EveryReportTellsTheVerdict) {
               absl::StrContains(TableText(result), "297 records: 3 lost"));
 }
 
+RunResult RunGroup(LyingCoordinator::Lies lies, const std::string& flag = "--connections=1") {
+  LyingBroker broker([](int64_t) { return Treatment::kKeep; }, lies);
+  return RunAgainst(broker, "end-to-end", {"--group=g", "--min_rate_percent=0", flag});
+}
+
+TEST(LoadKafkaGroupTest, AnHonestCoordinatorMakesAValidRun) {
+  const RunResult result = RunGroup({}, "--rebalance_every=50ms");
+  EXPECT_TRUE(result.valid()) << VerdictText(result);
+  EXPECT_EQ(result.parts[0].checks.checked, 300);
+  EXPECT_GE(result.parts[0].group_counts.commits, 2);
+}
+
+TEST(LoadKafkaGroupTest, OffsetsBehindTheCommitsAreRewound) {
+  const RunResult result = RunGroup({.offset_shift = -3});
+  EXPECT_FALSE(result.valid());
+  EXPECT_TRUE(absl::StrContains(TableText(result), "6 rewound, 0 skipped")) << TableText(result);
+  EXPECT_TRUE(absl::StrContains(JsonText(result, nullptr), "\"rewound\": 6"));
+}
+
+TEST(LoadKafkaGroupTest, OffsetsAheadOfTheCommitsAreSkipped) {
+  const RunResult result = RunGroup({.offset_shift = 2});
+  EXPECT_FALSE(result.valid());
+  EXPECT_EQ(result.parts[0].group_counts.skipped, 4);
+}
+
+TEST(LoadKafkaGroupTest, RefusedCommitsLeaveRecordsUncommittedButNotDuplicated) {
+  const RunResult result = RunGroup({.commit_error = ErrorCode::kIllegalGeneration});
+  EXPECT_FALSE(result.valid());
+  EXPECT_EQ(result.parts[0].group_counts.uncommitted, 300);
+  EXPECT_EQ(Checks(result), "0 lost 0 duplicated 0 reordered 0 corrupted");
+}
+
+TEST(LoadKafkaGroupTest, TwoMembersWithTheSamePartitionsAreCaught) {
+  const RunResult result = RunGroup({}, "--connections=2");
+  EXPECT_TRUE(absl::StrContains(VerdictText(result), "2 times a partition had two owners"))
+      << VerdictText(result);
+}
+
+TEST(LoadKafkaGroupTest, LostRecordsAreFoundAcrossRebalances) {
+  LyingBroker broker(Every(40, Treatment::kDrop));
+  const RunResult result =
+      RunAgainst(broker, "end-to-end", {"--group=g", "--rebalance_every=50ms"});
+  EXPECT_EQ(Checks(result), "3 lost 0 duplicated 0 reordered 0 corrupted");
+}
+
 }  // namespace
 }  // namespace gyre::load
