@@ -92,7 +92,7 @@ gyre_cc_library(
     deps = [
         ":channel",
         ":cluster",
-        ":group_member",
+        ":group_client",
         ":host_names",
         ":lost_connections",
         "//proto:find_coordinator",
@@ -101,9 +101,9 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "group_member",
-    srcs = ["group_member.cc"],
-    hdrs = ["group_member.h"],
+    name = "group_client",
+    srcs = ["group_client.cc"],
+    hdrs = ["group_client.h"],
     deps = [
         ":consumer_protocol",
         "//engine/base:status_macros",

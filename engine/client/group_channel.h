@@ -1,4 +1,4 @@
-// Carries a GroupMember's requests to the group's coordinator. The channel finds the coordinator
+// Carries a GroupClient's requests to the group's coordinator. The channel finds the coordinator
 // by asking the cluster's brokers in turn, and does so again after a lost connection or a
 // retriable error.
 //
@@ -19,7 +19,7 @@
 #include "absl/status/status.h"
 #include "engine/client/channel.h"
 #include "engine/client/cluster.h"
-#include "engine/client/group_member.h"
+#include "engine/client/group_client.h"
 #include "engine/client/host_names.h"
 #include "engine/client/lost_connections.h"
 #include "proto/find_coordinator.h"
@@ -27,7 +27,7 @@
 namespace gyre {
 
 // The cluster of a GroupChannel must have versions of these.
-inline constexpr SpokenApi kGroupMemberApis[] = {
+inline constexpr SpokenApi kGroupClientApis[] = {
     {ApiKey::kFindCoordinator, 0, 3, true}, {ApiKey::kJoinGroup, 1, 9, true},
     {ApiKey::kSyncGroup, 0, 4, true},       {ApiKey::kHeartbeat, 0, 4, true},
     {ApiKey::kLeaveGroup, 0, 5, true},      {ApiKey::kOffsetCommit, 2, 8, true},
@@ -40,7 +40,7 @@ class GroupChannel final : private ChannelEvents {
   using MakeChannel = std::function<std::unique_ptr<Channel>(const SocketAddress&, ChannelEvents&)>;
 
   // Precondition: `cluster` has a broker.
-  GroupChannel(GroupMember& member, const Cluster& cluster, HostNames& hosts,
+  GroupChannel(GroupClient& member, const Cluster& cluster, HostNames& hosts,
                MakeChannel make_channel)
       : member_(member), cluster_(cluster), hosts_(hosts), make_channel_(std::move(make_channel)) {}
 
@@ -67,7 +67,7 @@ class GroupChannel final : private ChannelEvents {
   void ForgetCoordinator();
   const SocketAddress& NextBroker();
 
-  GroupMember& member_;
+  GroupClient& member_;
   const Cluster& cluster_;
   HostNames& hosts_;
   const MakeChannel make_channel_;

@@ -12,11 +12,11 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
-    name = "group_member_test",
+    name = "group_client_test",
     deps = [
         "//engine/base:random",
         "//engine/client:consumer_protocol",
-        "//engine/client:group_member",
+        "//engine/client:group_client",
         "//tools/third_party:absl",
     ],
 )

@@ -8,7 +8,7 @@
 #include <cstdint>
 
 #include "engine/client/group_channel.h"
-#include "engine/client/group_member.h"
+#include "engine/client/group_client.h"
 #include "tools/load/kafka/client.h"
 #include "tools/load/kafka/consumer.h"
 #include "tools/load/options.h"
@@ -28,7 +28,7 @@ class Membership final : private GroupEvents {
   void Turn(int64_t now_ns) { channel_.Turn(now_ns); }
   // True while --rebalance_every keeps this member out of the group.
   bool IsOnLeave(const Window& window, int64_t now_ns) const;
-  GroupMember& member() { return member_; }
+  GroupClient& member() { return member_; }
   void LetGo() { channel_.Disconnect(); }
   void Collect(PartResult* result) const;
 
@@ -46,7 +46,7 @@ class Membership final : private GroupEvents {
   KafkaClient& client_;
   Consumer& consumer_;
   const int32_t index_;
-  GroupMember member_;
+  GroupClient member_;
   GroupChannel channel_;
 };
 

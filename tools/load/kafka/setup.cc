@@ -71,7 +71,7 @@ absl::Status Setup::Bootstrap() {
                                                   *part_.clock, interrupted_));
   std::vector<SpokenApi> spoken(std::begin(kSpoken), std::end(kSpoken));
   if (!options_.group.empty()) {
-    spoken.insert(spoken.end(), std::begin(kGroupMemberApis), std::end(kGroupMemberApis));
+    spoken.insert(spoken.end(), std::begin(kGroupClientApis), std::end(kGroupClientApis));
   }
   absl::Status status;
   for (const SocketAddress& address : part_.addresses) {

@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/client/group_member.h"
+#include "engine/client/group_client.h"
 #include "tools/load/kafka/client.h"
 #include "tools/load/workload.h"
 

@@ -10,8 +10,8 @@
 // Threads: one at a time.  Borrows: the receiver of events.
 // Invariant: OnAssigned and OnRevoked alternate. After OnRevoked the member commits its positions
 // before it joins again, unless the group has moved on without the member.
-#ifndef GYRE_ENGINE_CLIENT_GROUP_MEMBER_H_
-#define GYRE_ENGINE_CLIENT_GROUP_MEMBER_H_
+#ifndef GYRE_ENGINE_CLIENT_GROUP_CLIENT_H_
+#define GYRE_ENGINE_CLIENT_GROUP_CLIENT_H_
 
 #include <cstdint>
 #include <map>
@@ -61,13 +61,13 @@ class GroupEvents {
 ErrorCode ReadCommittedOffsets(const proto::OffsetFetchResponse& response,
                                const std::vector<int32_t>& partitions, PartitionOffsets& offsets);
 
-class GroupMember {
+class GroupClient {
  public:
   using AnyRequest = std::variant<std::monostate, proto::JoinGroupRequest, proto::SyncGroupRequest,
                                   proto::OffsetFetchRequest, proto::HeartbeatRequest,
                                   proto::OffsetCommitRequest, proto::LeaveGroupRequest>;
 
-  GroupMember(GroupOptions options, GroupEvents& events);
+  GroupClient(GroupOptions options, GroupEvents& events);
 
   // Whether the member should be in the group; true at first.
   void set_wants_membership(bool wants) { wants_membership_ = wants; }
@@ -134,4 +134,4 @@ class GroupMember {
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_CLIENT_GROUP_MEMBER_H_
+#endif  // GYRE_ENGINE_CLIENT_GROUP_CLIENT_H_

@@ -1,4 +1,4 @@
-#include "engine/client/group_member.h"
+#include "engine/client/group_client.h"
 
 #include <cstdint>
 #include <iterator>
@@ -30,7 +30,7 @@ class Rig final : public GroupEvents {
     for (auto& [partition, offset] : owned) member.Advance(partition, ++offset);
   }
 
-  GroupMember member{{.group = "g", .topic = "t", .partition_count = 4}, *this};
+  GroupClient member{{.group = "g", .topic = "t", .partition_count = 4}, *this};
   PartitionOffsets owned;
   PartitionOffsets stored;
   bool is_in_group = false;
@@ -99,7 +99,7 @@ class Rig final : public GroupEvents {
   ErrorCode error_ = ErrorCode::kNone;
 };
 
-TEST(GroupMemberTest, AStableMemberCommitsAtItsInterval) {
+TEST(GroupClientTest, AStableMemberCommitsAtItsInterval) {
   Rig rig;
   rig.Settle();
   rig.Consume();
@@ -107,7 +107,7 @@ TEST(GroupMemberTest, AStableMemberCommitsAtItsInterval) {
   EXPECT_EQ(rig.stored[1], 2);
 }
 
-TEST(GroupMemberTest, ARebalanceCommitsFirstAndMovesThePartitions) {
+TEST(GroupClientTest, ARebalanceCommitsFirstAndMovesThePartitions) {
   Rig rig;
   rig.Settle();
   rig.Consume();
@@ -118,7 +118,7 @@ TEST(GroupMemberTest, ARebalanceCommitsFirstAndMovesThePartitions) {
   EXPECT_EQ(rig.owned, (PartitionOffsets{{0, 0}, {2, 0}}));
 }
 
-TEST(GroupMemberTest, AFinalErrorIsNamedAndEndsTheMembership) {
+TEST(GroupClientTest, AFinalErrorIsNamedAndEndsTheMembership) {
   Rig rig;
   rig.Step();
   rig.Step(ErrorCode::kInconsistentGroupProtocol);
@@ -128,7 +128,7 @@ TEST(GroupMemberTest, AFinalErrorIsNamedAndEndsTheMembership) {
                                "group g: JoinGroup: INCONSISTENT_GROUP_PROTOCOL; another"));
 }
 
-TEST(GroupMemberTest, AMemberRecoversFromRandomErrorsAndCommitsBeforeItLeaves) {
+TEST(GroupClientTest, AMemberRecoversFromRandomErrorsAndCommitsBeforeItLeaves) {
   constexpr ErrorCode kErrors[] = {ErrorCode::kRebalanceInProgress, ErrorCode::kIllegalGeneration,
                                    ErrorCode::kUnknownMemberId, ErrorCode::kNotCoordinator};
   for (uint64_t seed = 1; seed <= 100; ++seed) {

@@ -1,4 +1,4 @@
-#include "engine/client/group_member.h"
+#include "engine/client/group_client.h"
 
 #include <cstddef>
 #include <utility>
@@ -26,19 +26,19 @@ ErrorCode ReadCommittedOffsets(const proto::OffsetFetchResponse& response,
   return ErrorCode::kNone;
 }
 
-GroupMember::GroupMember(GroupOptions options, GroupEvents& events)
+GroupClient::GroupClient(GroupOptions options, GroupEvents& events)
     : options_(std::move(options)),
       subscription_(EncodeSubscription(options_.topic)),
       events_(events) {}
 
-void GroupMember::MoveTo(State state) {
+void GroupClient::MoveTo(State state) {
   if (state_ == State::kStable) events_.OnRevoked();
   // Positions are worthless in a later generation: another member may have read on.
   if (state != State::kRevoking) uncommitted_.clear();
   state_ = state;
 }
 
-void GroupMember::FollowWish() {
+void GroupClient::FollowWish() {
   if (state_ == State::kOutside && wants_membership_ && failure_.ok()) MoveTo(State::kJoining);
   if (state_ == State::kStable && !wants_membership_) MoveTo(State::kRevoking);
   if (state_ == State::kRevoking && uncommitted_.empty()) MoveTo(State::kJoining);
@@ -47,14 +47,14 @@ void GroupMember::FollowWish() {
   }
 }
 
-void GroupMember::Fail(const absl::Status& why) {
+void GroupClient::Fail(const absl::Status& why) {
   failure_ = Annotate(why, absl::StrCat("group ", options_.group));
   MoveTo(State::kOutside);
 }
 
 // --- requests --------------------------------------------------------------------------
 
-GroupMember::AnyRequest GroupMember::NextRequest(int64_t now_ns) {
+GroupClient::AnyRequest GroupClient::NextRequest(int64_t now_ns) {
   FollowWish();
   switch (state_) {
     case State::kOutside:
@@ -81,7 +81,7 @@ GroupMember::AnyRequest GroupMember::NextRequest(int64_t now_ns) {
   return {};
 }
 
-GroupMember::AnyRequest GroupMember::NextWhileStable(int64_t now_ns) {
+GroupClient::AnyRequest GroupClient::NextWhileStable(int64_t now_ns) {
   // The longer overdue goes first, so neither starves the other at a slow coordinator.
   if (!uncommitted_.empty() && now_ns >= commit_at_ns_ && commit_at_ns_ < heartbeat_at_ns_) {
     commit_at_ns_ = now_ns + options_.commit_interval_ns;
@@ -93,7 +93,7 @@ GroupMember::AnyRequest GroupMember::NextWhileStable(int64_t now_ns) {
       .group_id = options_.group, .generation_id = generation_, .member_id = member_id_};
 }
 
-proto::JoinGroupRequest GroupMember::MakeJoin() const {
+proto::JoinGroupRequest GroupClient::MakeJoin() const {
   return {.group_id = options_.group,
           .session_timeout_ms = options_.session_timeout_ms,
           .rebalance_timeout_ms = options_.session_timeout_ms,
@@ -102,7 +102,7 @@ proto::JoinGroupRequest GroupMember::MakeJoin() const {
           .protocols = {{.name = "gyre-rotating", .metadata = subscription_}}};
 }
 
-proto::SyncGroupRequest GroupMember::MakeSync() const {
+proto::SyncGroupRequest GroupClient::MakeSync() const {
   proto::SyncGroupRequest request{
       .group_id = options_.group, .generation_id = generation_, .member_id = member_id_};
   for (const auto& [member, bytes] : assignments_) {
@@ -111,7 +111,7 @@ proto::SyncGroupRequest GroupMember::MakeSync() const {
   return request;
 }
 
-proto::OffsetCommitRequest GroupMember::BeginCommit() {
+proto::OffsetCommitRequest GroupClient::BeginCommit() {
   committing_ = uncommitted_;
   events_.OnCommitSent(committing_);
   proto::OffsetCommitRequest request{.group_id = options_.group,
@@ -127,7 +127,7 @@ proto::OffsetCommitRequest GroupMember::BeginCommit() {
 
 // --- responses -------------------------------------------------------------------------
 
-void GroupMember::Assign(const proto::JoinGroupResponse& response) {
+void GroupClient::Assign(const proto::JoinGroupResponse& response) {
   assignments_.clear();
   for (const auto& member : response.members) assignments_.emplace(member.member_id, "");
   const size_t member_count = assignments_.size();
@@ -142,7 +142,7 @@ void GroupMember::Assign(const proto::JoinGroupResponse& response) {
   }
 }
 
-ErrorCode GroupMember::OnResponse(const proto::JoinGroupResponse& response) {
+ErrorCode GroupClient::OnResponse(const proto::JoinGroupResponse& response) {
   const ErrorCode error = response.error_code;
   if (error != ErrorCode::kNone && error != ErrorCode::kMemberIdRequired) {
     return OnError(ApiKey::kJoinGroup, error);
@@ -155,7 +155,7 @@ ErrorCode GroupMember::OnResponse(const proto::JoinGroupResponse& response) {
   return ErrorCode::kNone;
 }
 
-ErrorCode GroupMember::OnResponse(const proto::SyncGroupResponse& response) {
+ErrorCode GroupClient::OnResponse(const proto::SyncGroupResponse& response) {
   if (response.error_code != ErrorCode::kNone) {
     return OnError(ApiKey::kSyncGroup, response.error_code);
   }
@@ -169,7 +169,7 @@ ErrorCode GroupMember::OnResponse(const proto::SyncGroupResponse& response) {
   return ErrorCode::kNone;
 }
 
-ErrorCode GroupMember::OnResponse(const proto::OffsetFetchResponse& response) {
+ErrorCode GroupClient::OnResponse(const proto::OffsetFetchResponse& response) {
   PartitionOffsets committed;
   const ErrorCode error = ReadCommittedOffsets(response, partitions_, committed);
   if (error != ErrorCode::kNone) return OnError(ApiKey::kOffsetFetch, error);
@@ -178,12 +178,12 @@ ErrorCode GroupMember::OnResponse(const proto::OffsetFetchResponse& response) {
   return ErrorCode::kNone;
 }
 
-ErrorCode GroupMember::OnResponse(const proto::HeartbeatResponse& response) {
+ErrorCode GroupClient::OnResponse(const proto::HeartbeatResponse& response) {
   if (response.error_code == ErrorCode::kNone) return ErrorCode::kNone;
   return OnError(ApiKey::kHeartbeat, response.error_code);
 }
 
-ErrorCode GroupMember::OnResponse(const proto::OffsetCommitResponse& response) {
+ErrorCode GroupClient::OnResponse(const proto::OffsetCommitResponse& response) {
   PartitionOffsets committed;
   ErrorCode error = ErrorCode::kUnknownServerError;  // for a partition without an answer
   for (const auto& topic : response.topics) {
@@ -202,19 +202,19 @@ ErrorCode GroupMember::OnResponse(const proto::OffsetCommitResponse& response) {
   return committing_.empty() ? ErrorCode::kNone : OnError(ApiKey::kOffsetCommit, error);
 }
 
-ErrorCode GroupMember::OnResponse(const proto::LeaveGroupResponse& response) {
+ErrorCode GroupClient::OnResponse(const proto::LeaveGroupResponse& response) {
   if (IsRetriable(response.error_code)) return response.error_code;
   member_id_.clear();
   MoveTo(State::kOutside);
   return response.error_code;
 }
 
-void GroupMember::OnConnectionLost() {
+void GroupClient::OnConnectionLost() {
   // A restarted coordinator does not know a generation that was never synced.
   if (state_ == State::kSyncing) MoveTo(State::kJoining);
 }
 
-ErrorCode GroupMember::OnError(ApiKey api, ErrorCode error) {
+ErrorCode GroupClient::OnError(ApiKey api, ErrorCode error) {
   if (error == ErrorCode::kRebalanceInProgress) {
     MoveTo(state_ == State::kStable ? State::kRevoking : State::kJoining);
   } else if (error == ErrorCode::kIllegalGeneration || error == ErrorCode::kUnknownMemberId) {
