@@ -228,8 +228,8 @@ def a_refused_request_is_named_in_the_log(binary, scratch):
     with Gyred(binary, os.path.join(scratch, "refused")) as server:
         hello = kafka_wire.compact_string("curious-client") + kafka_wire.compact_string("3.1") + b"\0"
         for key, version, body, mention in (
-                (11, 5, b"", r"api that is not served: JoinGroup \(version 5, .*software curious-client 3\.1\)"),
-                (kafka_wire.FETCH, 16, b"", r"versions 4 to 12 are \(Fetch version 16, "),
+                (52, 0, b"", r"api that is not served: Vote \(version 0, .*software curious-client 3\.1\)"),
+                (kafka_wire.FETCH, 18, b"", r"versions 4 to 17 are \(Fetch version 18, "),
                 (999, 1, b"", r"an api that Kafka does not have \(version 1, "),
                 (kafka_wire.FETCH, 4, b"x", r"malformed request body \(Fetch version 4, ")):
             with kafka_wire.Connection(server.port) as connection:
