@@ -180,7 +180,8 @@ class Runner:
                 self._failed_independent.append(name)
             if not isinstance(error, AssertionError):
                 traceback.print_exc(file=sys.stdout)
-        print("%s (%.1f s)" % (line, time.monotonic() - start), flush=True)
+        # A single write keeps the line whole when cases run in several threads.
+        print("%s (%.1f s)\n" % (line, time.monotonic() - start), end="", flush=True)
 
     def finish(self):
         """Prints the summary; returns the exit code."""

@@ -1,0 +1,92 @@
+"""Apache Kafka's admin scripts list, describe and change what a broker holds. Run by applications.py."""
+import json
+import re
+
+import calls
+import kafka_wire as wire
+from harness import check, check_equal, run_command
+
+
+class Scripts:
+    def __init__(self, tools, broker):
+        self.tools, self.broker = tools, broker
+
+    def expect(self, command, *patterns, refused=False):
+        """Runs a script whose output must hold every pattern, where a space stands for any white space."""
+        script, *arguments = command.split()
+        bootstrap = ["--bootstrap-server", f"127.0.0.1:{self.broker.port}"]
+        _, out, err = run_command([self.tools / script, *bootstrap, *arguments], ok=not refused)
+        text = " ".join((err + out).split())
+        # Some scripts end with 0 after an error.
+        check(refused or not re.search("Exception|Error", text), f"{command} complains: {text[-600:]}")
+        for pattern in patterns:
+            check(re.search(pattern, text), f"{command} does not print '{pattern}': {text[-600:]}")
+        return out
+
+
+def fill(client):
+    """Makes the topic `orders` with ten records in the first of two partitions; returns their bytes."""
+    calls.create_topic(client, "orders", 2)
+    batch = wire.batch([(None, b"value")] * 10)
+    check_equal(client.produce("orders", 0, batch), (0, 0), "error and offset of Produce")
+    return len(batch)
+
+
+def topics_are_created_grown_described_and_deleted(scripts, client):
+    topic = "kafka-topics.sh --topic made"
+    scripts.expect(f"{topic} --create --partitions 2 --config retention.ms=86400000", "Created topic made")
+    scripts.expect(f"{topic} --alter --partitions 3")
+    scripts.expect(f"{topic} --describe", "PartitionCount: 3 ReplicationFactor: 1", "retention.ms=86400000",
+                   "Partition: 2 Leader: 1 Replicas: 1 Isr: 1")
+    calls.create_topic(client, "kept")
+    scripts.expect(f"{topic} --delete")
+    check_equal(scripts.expect("kafka-topics.sh --list").split(), ["kept"], "topics")
+
+
+def configs_of_a_topic_are_changed_and_act(scripts, client):
+    calls.create_topic(client, "orders", configs={"retention.ms": "86400000"})
+    topic = "kafka-configs.sh --entity-type topics --entity-name orders"
+    scripts.expect(f"{topic} --alter --add-config max.message.bytes=1000 --delete-config retention.ms", "Completed")
+    out = scripts.expect(f"{topic} --describe", "DYNAMIC_TOPIC_CONFIG:max.message.bytes=1000")
+    check("retention.ms" not in out, "the deleted config is still shown: " + out)
+    large = wire.batch([(None, bytes(2000))])
+    check_equal(client.produce("orders", 0, large)[0], wire.MESSAGE_TOO_LARGE, "error of a large batch")
+    scripts.expect(f"{topic} --alter --add-config retention.ms=soon", "InvalidConfigurationException", "soon",
+                   refused=True)
+
+
+def configs_of_the_broker_are_changed(scripts, _):
+    broker = "kafka-configs.sh --entity-type brokers --entity-name 1"
+    scripts.expect(f"{broker} --alter --add-config max.connections=500", "Completed")
+    scripts.expect(f"{broker} --describe --all", "DYNAMIC_BROKER_CONFIG:max.connections=500", " node.id=1 ")
+
+
+def groups_are_listed_described_reset_and_deleted(scripts, client):
+    fill(client)
+    calls.await_coordinator(client)
+    member = calls.join_alone(client, "billing", "orders")
+    calls.commit(client, "orders", {0: 4}, **member)
+    group = "kafka-consumer-groups.sh --group billing"
+    scripts.expect("kafka-consumer-groups.sh --list --state", "billing Stable")
+    scripts.expect(f"{group} --describe", f"billing orders 0 4 10 6 {member['member_id']} /127.0.0.1 gyre-test")
+    scripts.expect(f"{group} --delete", "GroupNotEmptyException", refused=True)
+    calls.succeeded(client.call("LeaveGroup", 1, group_id="billing", member_id=member["member_id"]))
+    scripts.expect(f"{group} --reset-offsets --topic orders --to-latest --execute", "billing orders 0 10")
+    check_equal(calls.committed(client, "billing"), {0: 10, 1: 0}, "offsets after the reset")
+    scripts.expect(f"{group} --delete", "was successful")
+    check_equal(client.call("ListGroups", 0)["groups"], [], "groups after the deletion")
+
+
+def offsets_and_log_dirs_are_shown(scripts, client):
+    size_bytes = fill(client)
+    scripts.expect("kafka-get-offsets.sh --topic orders", "orders:0:10 orders:1:0")
+    out = scripts.expect("kafka-log-dirs.sh --describe --topic-list orders")
+    [directory] = json.loads(out.splitlines()[-1])["brokers"][0]["logDirs"]
+    check_equal(directory["logDir"], scripts.broker.directory, "the log directory")
+    check_equal({each["partition"]: each["size"] for each in directory["partitions"]},
+                {"orders-0": size_bytes, "orders-1": 0}, "sizes of the partitions")
+
+
+ALL = [topics_are_created_grown_described_and_deleted, configs_of_a_topic_are_changed_and_act,
+       configs_of_the_broker_are_changed, groups_are_listed_described_reset_and_deleted,
+       offsets_and_log_dirs_are_shown]
