@@ -1,0 +1,90 @@
+#!/usr/bin/python3
+"""gyred beside an Apache Kafka that this script starts: equal answers, and files that both can read.
+
+  beside_kafka.py GYRED [--only TEXT]
+
+Both brokers get the conversations of answers/, good requests and bad ones. Their answers must be
+equal but for ids, times, wording and the list in answers/differences.py. Then data directories
+change hands (changing_hands.py). Skipped where Maven is not reached.
+"""
+import argparse
+import sys
+
+import calls
+import changing_hands
+from answers import configs, differences, groups, offsets, records, topics
+from answers.conversation import Conversation
+from brokers import ApacheKafka, as_flags
+from harness import Gyred, Runner, Skip, TemporaryDirectory, check, check_equal
+from installed import kafka_tools
+from messages import Client
+
+SETTINGS = changing_hands.SETTINGS | {"group.max.size": 3}
+CONVERSATIONS = groups.ALL + offsets.ALL + records.ALL + topics.ALL + configs.ALL
+
+
+def prepare(broker):
+    with Client(broker.port) as client:
+        calls.create_topic(client, "barrier")  # See Conversation.settle.
+        calls.await_coordinator(client)
+
+
+def answers_of(broker, conversation):
+    with Conversation(conversation.__name__, broker, isinstance(broker, ApacheKafka)) as talk:
+        conversation(talk)
+        return talk.answers
+
+
+def answers_are_equal(conversation, kafka, gyred, intentions_seen):
+    pairs = list(zip(answers_of(kafka, conversation), answers_of(gyred, conversation), strict=True))
+    unintended = []
+    for theirs, ours in pairs:
+        for difference in differences.between(theirs, ours):
+            if intention := differences.intention_of(difference, conversation.__name__):
+                intentions_seen.add(intention)
+            else:
+                unintended.append(f"{theirs.place}: {difference}")
+                print("  " + unintended[-1][:400])
+    check(not unintended, f"{len(unintended)} differences (Kafka's value, gyred's value): {unintended[:1]}")
+    return f"{len(pairs)} answers"
+
+
+def compare_answers(runner, binary, tools, scratch):
+    intentions_seen = set()
+    with (ApacheKafka(tools, f"{scratch}/kafka", SETTINGS) as kafka,
+          Gyred(binary, f"{scratch}/gyred", as_flags(SETTINGS)) as gyred):
+        prepare(kafka)
+        prepare(gyred)
+        for conversation in CONVERSATIONS:
+            runner.run("answers/" + conversation.__name__, answers_are_equal, conversation, kafka, gyred,
+                       intentions_seen)
+        check_equal(gyred.stop(), 0, "gyred's exit code")
+    if runner.passed == len(CONVERSATIONS):
+        stale = [each.pattern for each in differences.INTENDED if each not in intentions_seen]
+        check(not stale, f"these differences no longer occur; remove them from answers/differences.py: {stale}")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("gyred")
+    parser.add_argument("--only")
+    options = parser.parse_args()
+    runner = Runner("beside_kafka")
+    runner.only = options.only
+    try:
+        tools = kafka_tools()
+    except Skip as reason:
+        print(f"SKIP beside_kafka: {reason}")
+        return 0
+    with TemporaryDirectory() as scratch:
+        try:
+            compare_answers(runner, options.gyred, tools, scratch)
+        except AssertionError as error:
+            runner.broke(error)
+        for test in changing_hands.ALL:
+            runner.run("changing_hands/" + test.__name__, test, options.gyred, tools, f"{scratch}/{test.__name__}")
+    return runner.finish()
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,107 @@
+"""Apache Kafka and gyred read each other's groups, offsets and producer state. Run by beside_kafka.py."""
+import json
+import re
+from pathlib import Path
+
+import calls
+import kafka_wire as wire
+from brokers import ApacheKafka, as_flags
+from harness import Gyred, check, check_equal
+from log_dump import dump
+from messages import Client
+
+SETTINGS = {"offsets.topic.num.partitions": 3, "group.initial.rebalance.delay.ms": 0}
+OUT_OF_ORDER_SEQUENCE_NUMBER = 45
+
+
+class Tenant:
+    """An application's state in a broker: a topic, an idempotent producer, a group and its offsets."""
+
+    def __init__(self, client, name):
+        self.name, self.values = name, []
+        calls.create_topic(client, name, configs={"retention.ms": "86400000"})
+        self.producer_id = calls.new_producer_id(client)
+        self.member = calls.join_alone(client, name, name, group_instance_id="host-1")
+        self.group = calls.describe_group(client, name)
+        calls.commit(client, name, {0: 1}, group_id=name + "-deleted")
+        calls.succeeded(client.call("DeleteGroups", 2, groups_names=[name + "-deleted"])["results"][0])
+        self.work(client)
+        client.call("DeleteRecords", 2, timeout_ms=60000, topics=[dict(name=name, partitions=[dict(offset=1)])])
+
+    def send(self, client, sequence):
+        batch = wire.batch([(None, b"%d" % sequence)], producer_id=self.producer_id, producer_epoch=0,
+                           base_sequence=sequence)
+        return client.produce(self.name, 0, batch)
+
+    def work(self, client):
+        for sequence in range(len(self.values), len(self.values) + 3):
+            check_equal(self.send(client, sequence), (0, sequence), f"{self.name}: the answer to a new batch")
+            self.values.append(str(sequence))
+        calls.commit(client, self.name, {0: len(self.values)}, **self.member)
+
+    def check_kept(self, client, port):
+        name, last = self.name, len(self.values) - 1
+        calls.await_topic(client, name, 1)
+        check_equal(self.send(client, last), (0, last), f"{name}: the answer to a repeated batch")
+        check_equal(self.send(client, last + 2)[0], OUT_OF_ORDER_SEQUENCE_NUMBER, f"{name}: the answer to a gap")
+        check_equal(calls.stored_values(port, name)[0], self.values[1:], f"{name}: records")
+        check_equal(calls.committed(client, name), {0: last + 1}, f"{name}: committed offsets")
+        check_equal(calls.describe_group(client, name), self.group, f"{name}: the group")
+        check_equal(client.call("Heartbeat", 4, **self.member)["error_code"], 0, f"{name}: the member's heartbeat")
+        check_equal(calls.describe_group(client, name + "-deleted")["group_state"], "Dead", f"{name}: deleted group")
+        query = dict(resource_type=2, resource_name=name, configuration_keys=["retention.ms"])
+        [config] = client.call("DescribeConfigs", 4, resources=[query])["results"][0]["configs"]
+        check_equal(config["value"], "86400000", f"{name}: retention.ms")
+
+
+def take_turns(*brokers):
+    """Each broker continues the work of all earlier tenants, and adds a tenant."""
+    tenants = []
+    for turn, broker in enumerate(brokers):
+        try:
+            with broker, Client(broker.port) as client:
+                calls.await_coordinator(client)
+                for tenant in tenants:
+                    tenant.check_kept(client, broker.port)
+                    tenant.work(client)
+                tenants.append(Tenant(client, f"tenant{turn}"))
+                check_equal(broker.stop(), 0, "exit code")
+        except AssertionError as error:
+            raise AssertionError(f"{type(broker).__name__} in turn {turn}: {error}") from error
+    check_equal(len({tenant.producer_id for tenant in tenants}), len(tenants), "distinct producer ids")
+    return tenants
+
+
+def a_directory_of_gyred_goes_to_kafka_and_back(binary, tools, directory):
+    gyred = Gyred(binary, directory, as_flags(SETTINGS))
+    take_turns(gyred, ApacheKafka(tools, directory, SETTINGS), gyred)
+
+
+def a_directory_of_kafka_goes_to_gyred_and_back(binary, tools, directory):
+    kafka = ApacheKafka(tools, directory, SETTINGS)
+    take_turns(kafka, Gyred(binary, directory, as_flags(SETTINGS)), kafka)
+
+
+def kafka_dump_log_reads_offsets_and_groups(binary, tools, directory):
+    [tenant] = take_turns(Gyred(binary, directory, as_flags(SETTINGS)))
+    logs = ",".join(str(log) for log in Path(directory).glob("__consumer_offsets-*/*.log"))
+    out = dump(tools / "kafka-dump-log.sh", "--offsets-decoder", "--files", logs)
+    latest = {tuple(json.loads(key)["data"].values()): None if value == "<DELETE>" else json.loads(value)["data"]
+              for key, value in re.findall(r"(?m) key: (.*) payload: (.*)$", out)}
+    name = tenant.name
+    check_equal(latest[name, name, 0]["offset"], 3, "the committed offset")
+    check_equal(latest[name + "-deleted", name, 0], None, "the offset of the deleted group")
+    [member] = latest[name,]["members"]
+    check_equal((member["memberId"], member["groupInstanceId"], member["subscription"]["topics"]),
+                (tenant.member["member_id"], "host-1", [name]), "the member")
+
+
+def kafka_dump_log_reads_producer_snapshots(binary, tools, directory):
+    [tenant] = take_turns(Gyred(binary, directory, as_flags(SETTINGS)))
+    out = dump(tools / "kafka-dump-log.sh", "--files", f"{directory}/{tenant.name}-0/{3:020}.snapshot")
+    wanted = f"producerId: {tenant.producer_id} producerEpoch: 0 .* lastSequence: 2 lastOffset: 2 "
+    check(re.search(wanted, out), f"the snapshot does not hold '{wanted}': {out}")
+
+
+ALL = [a_directory_of_gyred_goes_to_kafka_and_back, a_directory_of_kafka_goes_to_gyred_and_back,
+       kafka_dump_log_reads_offsets_and_groups, kafka_dump_log_reads_producer_snapshots]
