@@ -32,14 +32,14 @@ def topic(port, name, partitions):
             time.sleep(0.05)
 
 
-def broker(suite, directory, gyred=None, name="ours"):
+def broker(suite, directory, gyred=None, name="ours", flags=()):
     """A started gyred: the tree's own unless another program is given."""
     gyred = gyred or suite.options.gyred
     if not gyred:
         raise Unavailable("no gyred was given")
     return Server(name, [gyred, "--listeners=PLAINTEXT://127.0.0.1:0",
                          "--log_dirs=" + os.path.join(directory, "data"), "--num_network_threads=1",
-                         "--num_io_threads=2", "--socket_congestion_control=reno"])
+                         "--num_io_threads=2", "--socket_congestion_control=reno", *flags])
 
 
 def megabytes(suite):
@@ -50,13 +50,13 @@ def per_megabyte(results):
     return [r["server_cpu_us"] / (r["bytes"] / 1e6) for r in results]
 
 
-def produce_once(suite, server, records, acks):
+def produce_once(suite, server, records, acks, **flags):
     """One run of the producing client, to a topic of its own."""
     name = "produce-%d-%d" % (os.getpid(), time.monotonic_ns())
     topic(server.port, name, 8)
     try:
         return suite.client("broker_client", server, mode="produce", topic=name, connections=8, acks=acks,
-                            records=records, megabytes=megabytes(suite))
+                            records=records, megabytes=megabytes(suite), **flags)
     finally:
         with wire.Connection(server.port) as connection:
             connection.delete_topic(name)

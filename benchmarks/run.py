@@ -11,13 +11,15 @@ import before_suite  # noqa: E402
 import broker_suite  # noqa: E402
 import debian_suite  # noqa: E402
 import file_suite  # noqa: E402
+import group_suite  # noqa: E402
 import micro_suite  # noqa: E402
 import network_suite  # noqa: E402
 from harness import PRIORITY, Suite, Unavailable, line, log, machine  # noqa: E402
 from report import page  # noqa: E402
 
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
-              **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **before_suite.BENCHMARKS}
+              **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,
+              **before_suite.BENCHMARKS}
 
 
 def question(function):

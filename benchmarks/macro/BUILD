@@ -16,12 +16,21 @@ gyre_cc_library(
         "//tools/third_party:gflags",
     ],
 ) for name in [
-    "broker_client",
     "connect_client",
     "echo_client",
     "latency_client",
     "range_client",
 ]]
+
+gyre_cc_binary(
+    name = "broker_client",
+    srcs = ["broker_client.cc"],
+    deps = [
+        "//benchmarks:sockets",
+        "//engine/base:crc32c",
+        "//tools/third_party:gflags",
+    ],
+)
 
 gyre_cc_binary(
     name = "engine_server",

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "benchmarks/sockets.h"
+#include "engine/base/crc32c.h"
 
 DEFINE_string(mode, "", "produce, fetch or ranges");
 DEFINE_int32(port, 0, "the server's port on 127.0.0.1");
@@ -22,6 +23,7 @@ DEFINE_string(topic, "bench", "topic");
 DEFINE_int32(acks, 1, "produce: 0 is not possible here, 1 or -1");
 DEFINE_int32(records, 16, "produce: records in a batch");
 DEFINE_int32(record_bytes, 1024, "produce: value bytes of a record");
+DEFINE_int64(producer_id, -1, "produce: an id from InitProducerId makes the batches idempotent");
 DEFINE_int32(fetch_bytes, 1 << 20, "fetch, ranges: bytes of one answer at most");
 DEFINE_int64(file_bytes, 0, "ranges: size of the file");
 DEFINE_int64(warmup_megabytes, 16, "payload before the figures start");
@@ -60,19 +62,6 @@ class Bytes {
   std::string data_;
 };
 
-uint32_t Crc32c(const std::string& data) {
-  uint32_t table[256];
-  for (uint32_t n = 0; n < 256; ++n) {
-    table[n] = n;
-    for (int bit = 0; bit < 8; ++bit) {
-      table[n] = table[n] >> 1 ^ (table[n] & 1 ? 0x82F63B78u : 0);
-    }
-  }
-  uint32_t crc = ~0u;
-  for (const char c : data) crc = table[(crc ^ static_cast<uint8_t>(c)) & 255] ^ crc >> 8;
-  return ~crc;
-}
-
 std::string Batch() {
   Bytes records;
   for (int i = 0; i < FLAGS_records; ++i) {
@@ -87,7 +76,8 @@ std::string Batch() {
   clock_gettime(CLOCK_REALTIME, &now);
   const int64_t now_ms = now.tv_sec * 1000LL;
   Bytes tail;
-  tail.Int16(0).Int32(FLAGS_records - 1).Int64(now_ms).Int64(now_ms).Int64(-1).Int16(-1).Int32(-1);
+  tail.Int16(0).Int32(FLAGS_records - 1).Int64(now_ms).Int64(now_ms);
+  tail.Int64(FLAGS_producer_id).Int16(FLAGS_producer_id < 0 ? -1 : 0).Int32(-1);
   tail.Int32(FLAGS_records).Raw(records.data());
   Bytes batch;
   batch.Int64(0).Int32(static_cast<int64_t>(tail.data().size()) + 9).Int32(-1).Int8(2);
@@ -111,7 +101,7 @@ struct Stream {
   int fd = -1;
   std::string request;
   std::vector<char> answer;
-  int64_t position = 0;  // fetch: the next offset; ranges: the next byte.
+  int64_t position = 0;  // produce: the next sequence; fetch: offset; ranges: byte.
 };
 
 class Load {
@@ -164,6 +154,16 @@ class Load {
     s.request = Frame(content);
   }
 
+  // Gives the batch at the end of the request its next sequence number.
+  void Renumber(Stream& s) const {
+    constexpr size_t kCrcAt = 17, kCheckedFrom = 21, kSequenceAt = 53;
+    const auto size = static_cast<size_t>(batch_bytes_);
+    char* batch = s.request.data() + s.request.size() - size;
+    PutInt32(batch + kSequenceAt, static_cast<uint32_t>(s.position));
+    PutInt32(batch + kCrcAt, Crc32c(batch + kCheckedFrom, size - kCheckedFrom));
+    s.position += FLAGS_records;
+  }
+
   void Send(Stream& s) {
     if (FLAGS_mode == "fetch") {
       Bytes content;
@@ -177,6 +177,8 @@ class Load {
       if (s.position + FLAGS_fetch_bytes > FLAGS_file_bytes) s.position = 0;
       s.request = Frame(Bytes().Int64(s.position).Int32(FLAGS_fetch_bytes));
       s.position += FLAGS_fetch_bytes;
+    } else if (FLAGS_producer_id >= 0) {
+      Renumber(s);
     }
     WriteAll(s.fd, s.request.data(), s.request.size());
   }

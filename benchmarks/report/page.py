@@ -54,7 +54,7 @@ def label(name, y):
 
 
 def ratio_rows(rows):
-    return [row for row in rows if row["ratio"] is not None]
+    return [row for row in rows if row["ratio"] is not None and row["target_of"] == "ratio"]
 
 
 def ratio_plot(rows):
