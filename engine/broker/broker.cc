@@ -67,6 +67,8 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
 }
 
 Broker::~Broker() {
+  // The last syncs of log-io, or a start that failed, may have left work in the lane.
+  DropDelayed();
   if (metrics_ == nullptr) return;
   metrics_->RemoveCallbackGauges(this);
   metrics_->RemoveCollector(&fetch_sessions_);

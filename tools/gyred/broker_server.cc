@@ -377,8 +377,6 @@ void BrokerServer::Abandon() {
   StopThreads();
   if (state.broker != nullptr) state.broker->DropDelayed();
   if (state.log_io_thread != nullptr) state.log_io_thread->Stop();
-  // The log-io thread may have posted more work before it ended.
-  if (state.broker != nullptr) state.broker->DropDelayed();
   if (state.log_io_collector != nullptr)
     state.metrics->RemoveCollector(state.log_io_collector.get());
   state.broker.reset();
