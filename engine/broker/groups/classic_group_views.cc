@@ -114,9 +114,8 @@ GroupDescription ClassicGroup::Describe() const {
   for (const auto& [id, member] : members_) {
     const MemberProfile& profile = member.profile;
     group.members.push_back({id, profile.instance_id, profile.client_id, profile.client_host});
-    if (!is_stable) continue;
-    group.members.back().metadata = std::string(member.MetadataFor(protocol_name_));
     group.members.back().assignment = member.assignment;
+    if (is_stable) group.members.back().metadata = std::string(member.MetadataFor(protocol_name_));
   }
   return group;
 }

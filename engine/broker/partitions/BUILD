@@ -16,6 +16,7 @@ gyre_cc_library(
         "//engine/base:ref_ptr",
         "//engine/base:uuid",
         "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/record:record_batch",
         "//engine/storage:log_manager",
         "//engine/storage/directory:topic_partition",
         "//engine/storage/log:partition_log",

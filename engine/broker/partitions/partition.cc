@@ -1,5 +1,7 @@
 #include "engine/broker/partitions/partition.h"
 
+#include "engine/record/record_batch.h"
+
 #include <utility>
 
 #include "glog/logging.h"
@@ -29,7 +31,8 @@ bool Partition::AdvanceHighWatermark() {
 
 ErrorCode Partition::CheckLeaderEpoch(int32_t current_leader_epoch) const {
   const int32_t ours = leader_epoch();
-  if (current_leader_epoch < 0 || current_leader_epoch == ours) return ErrorCode::kNone;
+  if (current_leader_epoch == kNoLeaderEpoch || current_leader_epoch == ours)
+    return ErrorCode::kNone;
   return current_leader_epoch < ours ? ErrorCode::kFencedLeaderEpoch
                                      : ErrorCode::kUnknownLeaderEpoch;
 }

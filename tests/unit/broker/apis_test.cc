@@ -32,8 +32,8 @@ std::string Header(int16_t key, int16_t version) {
 
 TEST_F(ApisTest, UnknownApisAndVersionsAndShortFramesClose) {
   for (const std::string& frame :
-       {Header(999, 0), Header(-1, 0), Header(11, 0), Header(0, 2), Header(0, 12), Header(1, 3),
-        Header(1, 13), Header(3, -1), Header(3, 13), Header(22, 0), std::string(),
+       {Header(999, 0), Header(-1, 0), Header(26, 0), Header(0, 2), Header(0, 12), Header(1, 3),
+        Header(1, 18), Header(3, -1), Header(3, 14), Header(22, 5), std::string(),
         Header(3, 1).substr(0, 7), Header(3, 9).substr(0, 8)}) {
     const auto exchange = SendFrame(frame);
     ASSERT_TRUE(exchange->answered()) << absl::BytesToHexString(frame);
@@ -43,8 +43,8 @@ TEST_F(ApisTest, UnknownApisAndVersionsAndShortFramesClose) {
 
 TEST_F(ApisTest, ARefusalNamesTheApiAndTheVersionsThatAreServed) {
   const std::pair<std::string, const char*> cases[] = {
-      {Header(11, 5), "a request of an api that is not served: JoinGroup"},
-      {Header(1, 13), "a version of Fetch that is not served; versions 4 to 12 are"},
+      {Header(26, 3), "a request of an api that is not served: EndTxn"},
+      {Header(1, 18), "a version of Fetch that is not served; versions 4 to 17 are"},
       {Header(999, 0), "a request of an api that Kafka does not have"},
       {Header(-1, 0), "a request of an api that Kafka does not have"},
   };
@@ -102,8 +102,8 @@ TEST_F(ApisTest, ApiVersionsListsWhatIsServed) {
     EXPECT_EQ(response.api_keys[0].min_version, 0) << "librdkafka looks for Produce 0";
     EXPECT_EQ(response.api_keys[0].max_version, 11);
     for (const auto& api : response.api_keys) {
-      EXPECT_NE(api.api_key, 11) << "groups are not served";
-      EXPECT_NE(api.api_key, 22) << "producer ids are not served";
+      EXPECT_NE(api.api_key, 68) << "the groups of KIP-848 are not served";
+      EXPECT_NE(api.api_key, 26) << "transactions are not served";
     }
   }
   EXPECT_EQ(session.software_name(), "librdkafka");
@@ -295,19 +295,9 @@ TEST_F(ApisTest, DescribeClusterTellsTheBrokers) {
   EXPECT_EQ(Call(controllers, 1).error_code, ErrorCode::kUnsupportedEndpointType);
 }
 
-TEST_F(ApisTest, NoCoordinatorIsAvailable) {
+TEST_F(ApisTest, AnUnknownKindOfCoordinatorIsRefused) {
   proto::FindCoordinatorRequest request;
-  request.key = "group";
-  for (int16_t version = 0; version <= 3; ++version) {
-    const auto response = Call(request, version);
-    EXPECT_EQ(response.error_code, ErrorCode::kCoordinatorNotAvailable);
-    EXPECT_EQ(response.node_id, -1);
-  }
-  request.coordinator_keys = {"a", "b"};
-  const auto response = Call(request, 4);
-  ASSERT_EQ(response.coordinators.size(), 2u);
-  EXPECT_EQ(response.coordinators[1].key, "b");
-  EXPECT_EQ(response.coordinators[1].error_code, ErrorCode::kCoordinatorNotAvailable);
+  request.coordinator_keys = {"a"};
   request.key_type = 9;
   EXPECT_EQ(Call(request, 4).coordinators[0].error_code, ErrorCode::kInvalidRequest);
 }

@@ -43,7 +43,10 @@ Coordinator Locate(const FindCall& call, absl::string_view key) {
   };
   const int8_t type = call.request.key_type;
   if (type == kTransactionKey) {
-    return refuse(ErrorCode::kCoordinatorNotAvailable,
+    // Clients give up on this code at once; on "not available" they retry until their timeout.
+    LOG_EVERY_N(WARNING, 100) << "a producer with a transactional.id is refused: this broker has "
+                                 "no transactions";
+    return refuse(ErrorCode::kTransactionalIdAuthorizationFailed,
                   "This broker has no transactions; leave transactional.id unset.");
   }
   if (type == kShareGroupKey && call.version() >= kFirstVersionWithShareGroups) {

@@ -35,6 +35,7 @@ typename Request::Response AnswerEachPartition(const Request& request, ErrorOf e
   typename Request::Response response;
   size_t index = 0;
   for (const auto& topic : request.topics) {
+    if (topic.partitions.empty()) continue;
     auto& answered = response.topics.emplace_back();
     answered.name = topic.name;
     answered.partitions.reserve(topic.partitions.size());

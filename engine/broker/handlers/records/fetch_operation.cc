@@ -119,7 +119,8 @@ void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one
   const Partition& partition = *state.partition;
   state.error = partition.CheckUsable();
   if (state.error != ErrorCode::kNone) return;
-  state.error = partition.CheckLeaderEpoch(state.current_leader_epoch);
+  // In Fetch alone, Kafka takes every negative epoch for none.
+  state.error = partition.CheckLeaderEpoch(std::max(state.current_leader_epoch, -1));
   if (state.error != ErrorCode::kNone) return;
   // No follower is among the replicas. A follower that knows the leader's epoch has newer metadata
   // than this broker.
@@ -189,10 +190,11 @@ void FetchOperation::OnComplete() {
 
 void FetchOperation::TellAborted(const PartitionState& state,
                                  proto::FetchResponse::Partition& partition) {
+  auto& all_told = partition.aborted_transactions.emplace();
   for (const AbortedTransaction& aborted :
        state.partition->log().aborted_transactions().Overlapping(state.fetch_offset,
                                                                  state.next_offset)) {
-    auto& told = partition.aborted_transactions->emplace_back();
+    auto& told = all_told.emplace_back();
     told.producer_id = aborted.producer_id;
     told.first_offset = aborted.first_offset;
   }

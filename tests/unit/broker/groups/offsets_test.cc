@@ -144,7 +144,7 @@ TEST_F(AdministrationTest, OnlyGroupsHaveACoordinator) {
   EXPECT_EQ(Call(request, 0).port, 9092);
   EXPECT_EQ(Call(request, 6).coordinators.at(1).host, "127.0.0.1");
   request.key_type = 1;
-  EXPECT_EQ(Call(request, 1).error_code, kCoordinatorNotAvailable);
+  EXPECT_EQ(Call(request, 1).error_code, kTransactionalIdAuthorizationFailed);
   request.key_type = 2;
   EXPECT_EQ(Call(request, 5).coordinators.at(0).error_code, kInvalidRequest);
   EXPECT_EQ(Call(request, 6).coordinators.at(0).error_code, kCoordinatorNotAvailable);
