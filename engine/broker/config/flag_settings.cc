@@ -199,9 +199,9 @@ std::vector<Setting> ThreadFlags() {
       IntSetting("max_in_flight_requests_per_connection", 5)
           .Between(1, 1024)
           .Live()
-          .Text("The most Produce requests of one connection that are in flight at once. The "
-                "requests start in order and are answered in order. Other requests run one at a "
-                "time, as all requests do in Kafka."),
+          .Text("The most Produce and OffsetCommit requests of one connection that are in flight "
+                "at once. The requests start in order and are answered in order. Other requests "
+                "run one at a time, as all requests do in Kafka."),
       LongSetting("max_in_flight_bytes_per_connection",
                   connection.max_in_flight_bytes_per_connection)
           .AtLeast(1)
