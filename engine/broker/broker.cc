@@ -126,8 +126,10 @@ absl::Status Broker::OpenLogs() {
   options.lane = options_.lane;
   options.recovery_thread_count = options_.recovery_thread_count;
   GYRE_ASSIGN_OR_RETURN(logs_, LogManager::Open(*directory_, options));
-  if (logs_->recovered_log_count() > 0) {
-    LOG(INFO) << "recovered " << logs_->recovered_log_count() << " logs after an unclean stop";
+  if (const int count = logs_->recovered_log_count(); count > 0 && directory_->was_clean_stop()) {
+    LOG(INFO) << "rebuilt indexes of " << count << " logs after a clean stop";
+  } else if (count > 0) {
+    LOG(INFO) << "recovered " << count << " logs after an unclean stop";
   }
   replicas_.SetLogManager(logs_.get());
   GYRE_RETURN_IF_ERROR(CheckMetadataLogIsThere());

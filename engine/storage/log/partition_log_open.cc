@@ -153,7 +153,9 @@ absl::Status PartitionLog::Load(bool clean, int64_t recovery_point, int64_t log_
   }
   absl::Status status = clean ? LoadClosed(bases) : absl::DataLossError("not closed");
   if (absl::IsDataLoss(status)) {
-    if (clean) LOG(WARNING) << topic_partition_.ToString() << ": " << status << "; recovering";
+    // Even a clean stop of Kafka leaves such indexes. Recover warns if records are damaged.
+    LOG_IF(INFO, clean) << topic_partition_.ToString() << ": " << status.message()
+                        << "; checking the newest records and rebuilding their indexes";
     status = Recover(bases, std::max<int64_t>(recovery_point, 0));
   }
   GYRE_RETURN_IF_ERROR(status);

@@ -18,3 +18,12 @@ gyre_cc_test(
         "//tests/unit/broker:broker_test_util",
     ],
 )
+
+gyre_cc_test(
+    name = "start_messages_test",
+    deps = [
+        "//tests/unit/broker:broker_test_util",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
