@@ -40,6 +40,7 @@ gyre_cc_library(
         "//engine/broker/config:log_settings",
         "//engine/broker/config:topic_config",
         "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:topic_name",
         "//engine/concurrent:mutex",
         "//engine/purgatory:delayed_operation_purgatory",
         "//engine/storage:log_manager",

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/broker/config/log_settings.h"
+#include "engine/broker/metadata/topic_name.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -50,7 +51,8 @@ ReplicaManager::Shard& ReplicaManager::ShardOf(absl::string_view topic) const {
 }
 
 PartitionRef ReplicaManager::Find(absl::string_view topic, int32_t partition) const {
-  if (partition < 0) return PartitionRef();
+  // A request may name millions of partitions under a name of 32 KB, which is slow to hash.
+  if (partition < 0 || topic.size() > kMaxTopicNameLength) return PartitionRef();
   const Shard& shard = ShardOf(topic);
   MutexLock lock(shard.mutex);
   const auto it = shard.topics.find(topic);

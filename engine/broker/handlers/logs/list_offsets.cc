@@ -1,7 +1,6 @@
 #include "engine/broker/handlers/logs/list_offsets.h"
 
 #include <map>
-#include <utility>
 
 #include "engine/broker/partitions/replica_manager.h"
 #include "proto/list_offsets.h"
@@ -57,14 +56,14 @@ void Find(const Partition& partition, const RequestPartition& asked, ResponsePar
   out.leader_epoch = found.leader_epoch;
 }
 
-// How often each partition is named.
-std::map<std::pair<absl::string_view, int32_t>, int> Occurrences(
+// How often each partition is named. The two levels spare each partition the comparison of its
+// topic's name, which may be long.
+std::map<absl::string_view, std::map<int32_t, int>> Occurrences(
     const proto::ListOffsetsRequest& request) {
-  std::map<std::pair<absl::string_view, int32_t>, int> occurrences;
+  std::map<absl::string_view, std::map<int32_t, int>> occurrences;
   for (const auto& topic : request.topics) {
-    for (const auto& partition : topic.partitions) {
-      ++occurrences[{topic.name, partition.partition_index}];
-    }
+    auto& counts = occurrences[topic.name];
+    for (const auto& partition : topic.partitions) ++counts[partition.partition_index];
   }
   return occurrences;
 }
@@ -81,8 +80,9 @@ void HandleListOffsets(const BrokerServices& services, RequestContext context) {
     auto& out_topic = response.topics.emplace_back();
     out_topic.name = topic.name;
     out_topic.partitions.reserve(topic.partitions.size());
+    auto& counts = occurrences[topic.name];
     for (const RequestPartition& asked : topic.partitions) {
-      int& count = occurrences[{topic.name, asked.partition_index}];
+      int& count = counts[asked.partition_index];
       if (count == 0) continue;  // refused already
       ResponsePartition& out = out_topic.partitions.emplace_back();
       out.partition_index = asked.partition_index;

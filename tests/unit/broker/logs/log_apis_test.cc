@@ -1,6 +1,7 @@
 // DeleteRecords, OffsetForLeaderEpoch, DescribeLogDirs, and the special timestamps of ListOffsets.
 #include <cerrno>
 #include <cstdint>
+#include <string>
 #include <utility>
 
 #include "engine/fs/file_system.h"
@@ -108,6 +109,12 @@ TEST_F(LogApisTest, EachSpecialTimestampIsServedFromItsVersionOn) {
   }
   Delete(-1);
   EXPECT_EQ(List(-3), At(-1));
+}
+
+TEST_F(LogApisTest, TheLongestLegalNameIsFoundAndLongerNamesAreUnknown) {
+  ASSERT_EQ(CreateTopic(std::string(249, 'x')), ErrorCode::kNone);
+  EXPECT_EQ(Delete(0, std::string(249, 'x')), At(0));
+  EXPECT_EQ(Delete(0, std::string(32767, 'x')), Refused(ErrorCode::kUnknownTopicOrPartition));
 }
 
 TEST_F(LogApisTest, AnEpochEndsWhereTheNextBegins) {
