@@ -44,8 +44,6 @@ Coordinator Locate(const FindCall& call, absl::string_view key) {
   const int8_t type = call.request.key_type;
   if (type == kTransactionKey) {
     // Clients give up on this code at once; on "not available" they retry until their timeout.
-    LOG_EVERY_N(WARNING, 100) << "a producer with a transactional.id is refused: this broker has "
-                                 "no transactions";
     return refuse(ErrorCode::kTransactionalIdAuthorizationFailed,
                   "This broker has no transactions; leave transactional.id unset.");
   }
@@ -86,6 +84,10 @@ void HandleFindCoordinator(const BrokerServices& services, RequestContext contex
   const auto call = FindCall::Decode(std::move(context), MakeResponse);
   if (call == nullptr || !call->CheckItemCount(call->request.coordinator_keys.size())) return;
   call->result.services = &services;
+  if (call->request.key_type == kTransactionKey) {
+    LOG_EVERY_N(WARNING, 100) << "a producer with a transactional.id is refused: this broker has "
+                                 "no transactions";
+  }
   if (call->request.key_type != kGroupKey) return;
   if (services.metadata.Current()->FindTopic(kOffsetsTopicName) != nullptr) return;
 
