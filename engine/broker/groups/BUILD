@@ -24,6 +24,7 @@ gyre_cc_library(
         ":log_words",
         "//engine/broker/metadata:topic_name",
         "//proto:coordinator_records",
+        "//proto:group_api",
         "//proto/wire:codec",
         "//proto/wire:error_code",
         "//tools/third_party:absl",

@@ -66,19 +66,24 @@ ErrorCode ClassicGroup::AdmitCommit(const MemberClaim& claim) {
   return ErrorCode::kNone;
 }
 
-ErrorCode ClassicGroup::Leave(const MemberClaim& claim, absl::string_view client_reason) {
-  if (promised_ids_.erase(std::string(claim.member_id)) > 0) {
-    MaybeEndJoinPhase();
-    return ErrorCode::kNone;
+std::vector<ErrorCode> ClassicGroup::Leave(const proto::LeaveGroupRequest& request) {
+  std::vector<ErrorCode> errors;
+  std::string reason;
+  for (const auto& leaver : request.members) {
+    auto [member, error] = Identify({leaver.member_id, leaver.group_instance_id});
+    // An administrator removes a static member by its instance id alone.
+    if (leaver.member_id.empty()) member = members_.FindInstance(leaver.group_instance_id);
+    const bool is_known =
+        member != nullptr || promised_ids_.erase(std::string(leaver.member_id)) > 0;
+    errors.push_back(is_known ? ErrorCode::kNone : error);
+    if (member == nullptr) continue;
+    if (reason.empty()) reason = MemberEventForLog(member->id, "left", leaver.reason.value_or(""));
+    Remove(*member);
   }
-  auto [member, error] = Identify(claim);
-  // An administrator removes a static member by its instance id alone.
-  if (claim.member_id.empty()) member = members_.FindInstance(claim.instance_id);
-  if (member == nullptr) return error;
-  const std::string reason = MemberEventForLog(member->id, "left", client_reason);
-  Remove(*member);
-  Rebalance(reason);
-  return ErrorCode::kNone;
+  // A join phase that ended inside the loop would take the later leavers into its generation.
+  if (!reason.empty()) Rebalance(reason);
+  MaybeEndJoinPhase();
+  return errors;
 }
 
 void ClassicGroup::DismissWaiting() {

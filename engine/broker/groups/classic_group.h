@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/functional/function_ref.h"
@@ -25,6 +26,7 @@
 #include "engine/broker/groups/group_members.h"
 #include "engine/broker/groups/group_messages.h"
 #include "proto/group_metadata_record.h"
+#include "proto/leave_group.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
@@ -52,7 +54,8 @@ class ClassicGroup {
   void Join(JoinRequest request, JoinAnswer answer);
   void Sync(SyncRequest request, SyncAnswer answer);
   ErrorCode Heartbeat(const MemberClaim& claim);
-  ErrorCode Leave(const MemberClaim& claim, absl::string_view client_reason);
+  // Returns an error code for each of `request.members`.
+  std::vector<ErrorCode> Leave(const proto::LeaveGroupRequest& request);
   // Decides whether the sender may commit offsets now. A member's commit counts as a heartbeat.
   ErrorCode AdmitCommit(const MemberClaim& claim);
   void DismissWaiting();

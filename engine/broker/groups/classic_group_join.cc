@@ -1,4 +1,5 @@
 // JoinGroup: how a client becomes a member, and which Joins cause a rebalance.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -20,6 +21,10 @@ namespace {
 // up and joined under another id.
 constexpr int64_t kNewMemberTimeoutMs = 300'000;
 constexpr size_t kMaxPromisedIds = 10'000;
+// Every election walks the protocols of every member.
+constexpr size_t kMaxProtocols = 32;
+// The most that the numbers and lengths of an empty group's record take.
+constexpr size_t kFixedRecordBytes = 32;
 // A client id may take all the 32,767 bytes of a string, and a member id must be a string too.
 constexpr size_t kMaxMemberIdPrefixBytes = 255;
 
@@ -49,10 +54,18 @@ ErrorCode ClassicGroup::CheckJoin(const GroupContext& context, absl::string_view
   if (request.protocol_type.empty() || profile.protocols.empty()) {
     return ErrorCode::kInconsistentGroupProtocol;
   }
-  size_t size_bytes = group_id.size() + request.protocol_type.size();
-  for (const GroupProtocol& protocol : profile.protocols) {
-    size_bytes += sizeof(protocol) + protocol.name.size() + protocol.metadata.size();
+  if (profile.protocols.size() > kMaxProtocols) {
+    LOG_EVERY_N(WARNING, 100) << "group " << QuotedForLog(group_id) << " refuses a member with "
+                              << profile.protocols.size() << " protocols; name at most "
+                              << kMaxProtocols << " in partition.assignment.strategy";
+    return ErrorCode::kMessageTooLarge;
   }
+  // The group's record holds only the elected protocol.
+  size_t size_bytes = 0;
+  for (const GroupProtocol& protocol : profile.protocols) {
+    size_bytes = std::max(size_bytes, protocol.name.size() + protocol.metadata.size());
+  }
+  size_bytes += kFixedRecordBytes + group_id.size() + request.protocol_type.size();
   if (size_bytes > context.host.max_record_bytes()) {
     LOG_EVERY_N(WARNING, 100) << "group " << QuotedForLog(group_id) << " refuses a subscription of "
                               << size_bytes << " bytes, since a record holds "

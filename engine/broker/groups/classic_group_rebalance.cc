@@ -25,6 +25,7 @@ void ClassicGroup::Rebalance(absl::string_view reason) {
   LOG(INFO) << "group " << QuotedForLog(id_) << " rebalances after generation " << generation_
             << ": " << reason;
   for (auto& [id, member] : members_) {
+    if (state_ == GroupState::kCompletingRebalance) std::string().swap(member.assignment);
     if (member.waiting_sync) RefuseWaiting(member, ErrorCode::kRebalanceInProgress);
   }
   int64_t wait_ms = members_.LongestRebalanceTimeoutMs();
@@ -111,7 +112,6 @@ void ClassicGroup::Assign(std::map<std::string, std::string> assignments) {
   for (auto& [id, member] : members_) member.assignment = std::move(assignments[id]);
   if (!TryStore()) {
     for (auto& [id, member] : members_) {
-      std::string().swap(member.assignment);
       RefuseWaiting(member, ErrorCode::kUnknownServerError);  // Kafka's code for this case
     }
     return Rebalance("the assignment was too large to store");

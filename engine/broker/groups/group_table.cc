@@ -63,13 +63,13 @@ ErrorCode GroupTable::Heartbeat(absl::string_view group_id, const MemberClaim& c
   return error;
 }
 
-ErrorCode GroupTable::Leave(absl::string_view group_id, const MemberClaim& claim,
-                            absl::string_view reason) {
-  Group* group = Find(group_id);
-  if (group == nullptr) return ErrorCode::kUnknownMemberId;
-  const ErrorCode error = group->membership.Leave(claim, reason);
+std::vector<ErrorCode> GroupTable::Leave(const proto::LeaveGroupRequest& request) {
+  Group* group = Find(request.group_id);
+  std::vector<ErrorCode> errors(request.members.size(), ErrorCode::kUnknownMemberId);
+  if (group == nullptr) return errors;
+  errors = group->membership.Leave(request);
   Reschedule(*group);
-  return error;
+  return errors;
 }
 
 void GroupTable::DismissWaiting() {

@@ -27,6 +27,7 @@
 #include "engine/broker/groups/group_context.h"
 #include "engine/broker/groups/group_messages.h"
 #include "engine/broker/groups/group_offsets.h"
+#include "proto/leave_group.h"
 #include "proto/offset_commit.h"
 #include "proto/offset_delete.h"
 #include "proto/wire/error_code.h"
@@ -48,7 +49,7 @@ class GroupTable final : public StateMachine {
   void Join(absl::string_view group_id, JoinRequest request, JoinAnswer answer);
   void Sync(absl::string_view group_id, SyncRequest request, SyncAnswer answer);
   ErrorCode Heartbeat(absl::string_view group_id, const MemberClaim& claim);
-  ErrorCode Leave(absl::string_view group_id, const MemberClaim& claim, absl::string_view reason);
+  std::vector<ErrorCode> Leave(const proto::LeaveGroupRequest& request);
 
   // --- Offsets.
   PartitionErrors CommitOffsets(const proto::OffsetCommitRequest& request);

@@ -48,12 +48,12 @@ class GroupCall {
     context_.ReleaseFrame();
   }
 
-  // An item takes far more memory in the answer than in the request. False: the request names too
-  // many, and its connection is being closed.
+  // An item takes far more memory in the answer than in the request, and time in a shard that other
+  // groups share. False: the request names too many, and its connection is being closed.
   bool CheckItemCount(size_t count) {
     if (count <= 500'000) return true;
     make_response_ = nullptr;
-    context_.Close("a request that names more than 500,000 groups or partitions; ask in parts");
+    context_.Close("a request with more than 500,000 groups, members or partitions; ask in parts");
     return false;
   }
 

@@ -1,5 +1,6 @@
 #include "engine/broker/handlers/groups/membership.h"
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -32,7 +33,7 @@ using SyncCall = GroupCall<proto::SyncGroupRequest, SyncResult>;
 using HeartbeatCall = GroupCall<proto::HeartbeatRequest, ErrorCode>;
 struct LeaveResult {
   ErrorCode error = ErrorCode::kNone;
-  std::vector<proto::LeaveGroupResponse::Member> members;
+  std::vector<ErrorCode> of_members;  // in the order of the request
 };
 using LeaveCall = GroupCall<proto::LeaveGroupRequest, LeaveResult>;
 
@@ -85,15 +86,16 @@ SyncRequest CopyRequest(const SyncCall& call) {
 }
 
 // A Join or a Sync may wait for minutes, so the group gets a copy and the frame goes back first.
+// The copy is made outside the shard's turn, for which other groups wait.
 template <typename Call, typename Method>
 void WaitInGroup(const BrokerServices& services, const std::shared_ptr<Call>& call, Method method) {
-  RunInGroup(services, call, call->request.group_id, [call, method](GroupTable& table) {
+  auto operation = [call, method, request = CopyRequest(*call)](GroupTable& table) mutable {
     const std::string group_id(call->request.group_id);
-    auto request = CopyRequest(*call);
     call->ReleaseRequest();
     (table.*method)(group_id, std::move(request),
                     [call](auto result) { call->result = std::move(result); });
-  });
+  };
+  RunInGroup(services, call, call->request.group_id, std::move(operation));
 }
 
 proto::JoinGroupResponse MakeJoinResponse(const JoinCall& call) {
@@ -127,21 +129,27 @@ proto::HeartbeatResponse MakeHeartbeatResponse(const HeartbeatCall& call) {
 proto::LeaveGroupResponse MakeLeaveResponse(const LeaveCall& call) {
   const LeaveResult& result = call.result;
   if (call.version() < kFirstLeaveWithMemberList && result.error == ErrorCode::kNone) {
-    return {.error_code = result.members.front().error_code};
+    return {.error_code = result.of_members.front()};
   }
-  return {.error_code = result.error, .members = result.members};
+  proto::LeaveGroupResponse response{.error_code = result.error};
+  for (size_t i = 0; i < result.of_members.size(); ++i) {
+    const auto& member = call.request.members[i];
+    response.members.push_back({member.member_id, member.group_instance_id, result.of_members[i]});
+  }
+  return response;
 }
 
 }  // namespace
 
 void HandleJoinGroup(const BrokerServices& services, RequestContext context) {
   const auto call = JoinCall::Decode(std::move(context), MakeJoinResponse);
-  if (call != nullptr) WaitInGroup(services, call, &GroupTable::Join);
+  if (call == nullptr || !call->CheckItemCount(call->request.protocols.size())) return;
+  WaitInGroup(services, call, &GroupTable::Join);
 }
 
 void HandleSyncGroup(const BrokerServices& services, RequestContext context) {
   const auto call = SyncCall::Decode(std::move(context), MakeSyncResponse);
-  if (call == nullptr) return;
+  if (call == nullptr || !call->CheckItemCount(call->request.assignments.size())) return;
   const bool names_protocol =
       call->request.protocol_type.has_value() && call->request.protocol_name.has_value();
   if (call->version() >= kFirstSyncWithProtocol && !names_protocol) {
@@ -163,18 +171,12 @@ void HandleHeartbeat(const BrokerServices& services, RequestContext context) {
 
 void HandleLeaveGroup(const BrokerServices& services, RequestContext context) {
   const auto call = LeaveCall::Decode(std::move(context), MakeLeaveResponse);
-  if (call == nullptr) return;
+  if (call == nullptr || !call->CheckItemCount(call->request.members.size())) return;
   if (call->version() < kFirstLeaveWithMemberList) {
     call->request.members.push_back({.member_id = call->request.member_id});
   }
-  RunInGroup(services, call, call->request.group_id, [call](GroupTable& table) {
-    for (const auto& member : call->request.members) {
-      const MemberClaim claim{member.member_id, member.group_instance_id};
-      const ErrorCode error =
-          table.Leave(call->request.group_id, claim, member.reason.value_or(""));
-      call->result.members.push_back({claim.member_id, claim.instance_id, error});
-    }
-  });
+  RunInGroup(services, call, call->request.group_id,
+             [call](GroupTable& table) { call->result.of_members = table.Leave(call->request); });
 }
 
 }  // namespace gyre

@@ -29,6 +29,13 @@ constexpr int16_t kFirstFetchWithGroupList = 8;
 using CommitCall = GroupCall<proto::OffsetCommitRequest, GroupTable::PartitionErrors>;
 using DeleteCall = GroupCall<proto::OffsetDeleteRequest, GroupTable::PartitionErrors>;
 
+template <typename Request>
+size_t TopicAndPartitionCount(const Request& request) {
+  size_t count = request.topics.size();
+  for (const auto& topic : request.topics) count += topic.partitions.size();
+  return count;
+}
+
 // A response that repeats the request's partitions; `error_of(n)` is the error of the nth.
 template <typename Request, typename ErrorOf>
 typename Request::Response AnswerEachPartition(const Request& request, ErrorOf error_of) {
@@ -92,7 +99,7 @@ size_t ItemCount(const std::vector<WantedGroup>& groups) {
   size_t count = groups.size();
   for (const WantedGroup& group : groups) {
     if (!group.topics.has_value()) continue;
-    for (const auto& topic : *group.topics) count += topic.partition_indexes.size();
+    for (const auto& topic : *group.topics) count += 1 + topic.partition_indexes.size();
   }
   return count;
 }
@@ -171,7 +178,7 @@ proto::OffsetFetchResponse MakeFetchResponse(const FetchCall& call) {
 
 void HandleOffsetCommit(const BrokerServices& services, RequestContext context) {
   const auto call = CommitCall::Decode(std::move(context), MakeCommitResponse);
-  if (call == nullptr) return;
+  if (call == nullptr || !call->CheckItemCount(TopicAndPartitionCount(call->request))) return;
   services.groups->Run(
       call->request.group_id,
       [call](GroupTable& table) { call->result = table.CommitOffsets(call->request); },
@@ -180,7 +187,7 @@ void HandleOffsetCommit(const BrokerServices& services, RequestContext context) 
 
 void HandleOffsetDelete(const BrokerServices& services, RequestContext context) {
   const auto call = DeleteCall::Decode(std::move(context), MakeDeleteResponse);
-  if (call == nullptr) return;
+  if (call == nullptr || !call->CheckItemCount(TopicAndPartitionCount(call->request))) return;
   if (call->request.group_id.empty()) {
     call->result.of_group = ErrorCode::kInvalidGroupId;
     return;

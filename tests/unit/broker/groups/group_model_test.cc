@@ -74,7 +74,7 @@ class ModelRun {
     if (choice < 15) return Commit(random_.OneIn(3) ? Member() : member);
     if (choice < 17) return live_.AdvanceMs(random_.Between(0, 5'000));
     if (choice == 17) {
-      live_.table.Leave("g", {member.id, member.instance}, "");
+      live_.table.Leave({.group_id = "g", .members = {{member.id, member.instance}}});
     } else if (choice == 18) {
       if (live_.table.Delete("g") == kNone) offsets_.clear();
     } else if (random_.OneIn(4)) {

@@ -166,6 +166,16 @@ TEST_F(MembershipTest, LeavingEndsAWaitingJoinAndAtLastEmptiesTheGroup) {
   EXPECT_EQ(Describe().group_state, "Empty");
 }
 
+TEST_F(MembershipTest, MembersThatLeaveTogetherAreAllOutOfTheNextGeneration) {
+  Form({&a_, &b_, &c_});
+  Join(a_);
+  Join(c_);
+  Call(proto::LeaveGroupRequest{"g", "", {{b_.id}, {c_.id}}}, 5);
+  EXPECT_EQ(c_.Joined().error_code, kUnknownMemberId);
+  EXPECT_EQ(a_.Joined().members.size(), 1u);
+  EXPECT_EQ(Heartbeat(a_), kNone);
+}
+
 TEST_F(MembershipTest, StaticMemberReturnsWithoutARebalanceAndFencesItsOldId) {
   a_.instance = c_.instance = "a";
   Form({&a_, &b_});
@@ -229,6 +239,21 @@ TEST_F(MembershipTest, LongestStringsSurviveARestart) {
   RestartAfter();
   EXPECT_EQ(Heartbeat(a_), kNone);
   EXPECT_EQ(Heartbeat(b_), kNone);
+}
+
+TEST_F(MembershipTest, OfferedProtocolsNeedNotFitInOneRecordTogether) {
+  a_.protocols = {"range", "roundrobin", "sticky"};
+  a_.metadata.assign(400'000, 'x');
+  ASSERT_NO_FATAL_FAILURE(Form({&a_}));
+  RestartAfter();
+  EXPECT_EQ(Heartbeat(a_), kNone);
+}
+
+TEST_F(MembershipTest, MemberOffersAtMost32Protocols) {
+  a_.protocols.assign(32, "range");
+  Form({&a_});
+  a_.protocols.emplace_back("range");
+  EXPECT_EQ(JoinError(a_), kMessageTooLarge);
 }
 
 TEST_F(MembershipTest, AssignmentIsRefusedOnlyBeyondTheSizeOfARecord) {

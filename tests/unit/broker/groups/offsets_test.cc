@@ -1,4 +1,5 @@
 // Committed offsets and the administration of groups, on the wire.
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,9 +10,12 @@
 #include "proto/delete_groups.h"
 #include "proto/describe_groups.h"
 #include "proto/find_coordinator.h"
+#include "proto/leave_group.h"
 #include "proto/list_groups.h"
+#include "proto/offset_commit.h"
 #include "proto/offset_delete.h"
 #include "proto/offset_fetch.h"
+#include "proto/sync_group.h"
 #include "proto/wire/error_code.h"
 #include "tests/unit/broker/groups/group_test_broker.h"
 
@@ -160,13 +164,15 @@ TEST_F(AdministrationTest, ListFiltersIgnoreCase) {
   EXPECT_TRUE(Call(proto::ListGroupsRequest{{}, {"share"}}, 5).groups.empty());
 }
 
-TEST_F(AdministrationTest, DescriptionHasAssignmentsOnlyWhileTheGroupIsStable) {
+TEST_F(AdministrationTest, DescriptionKeepsAssignmentsUntilAGenerationIsAbandoned) {
   EXPECT_EQ(Describe().error_code, kNone);
   EXPECT_EQ(Call(proto::DescribeGroupsRequest{{"g"}}, 6).groups.at(0).error_code, kGroupIdNotFound);
   Form({&a_});
   EXPECT_EQ(Describe().members.at(0).member_assignment, "0");
   Join(a_);
-  EXPECT_EQ(Describe().members.at(0).member_assignment, "");
+  EXPECT_EQ(Describe().members.at(0).member_assignment, "0");
+  Join(b_);
+  for (const auto& member : Describe().members) EXPECT_EQ(member.member_assignment, "");
   EXPECT_EQ(Describe().members.at(0).client_id, "test");
 }
 
@@ -176,6 +182,22 @@ TEST_F(AdministrationTest, RequestsCannotMultiplyTheirAnswers) {
   EXPECT_EQ(Call(request, 5).groups.size(), 1u);
   request.groups.assign(500'001, "g");
   EXPECT_EQ(Send(request, 5)->kind(), ResponseKind::kCloseConnection);
+}
+
+TEST_F(AdministrationTest, OverlongListsDoNotReachAShard) {
+  constexpr size_t kTooMany = 500'001;
+  proto::LeaveGroupRequest leave{"g"};
+  leave.members.resize(kTooMany);
+  EXPECT_EQ(Send(leave, 3)->kind(), ResponseKind::kCloseConnection);
+  proto::SyncGroupRequest sync{"g"};
+  sync.assignments.resize(kTooMany);
+  EXPECT_EQ(Send(sync, 3)->kind(), ResponseKind::kCloseConnection);
+  proto::OffsetCommitRequest commit{"g"};
+  commit.topics.resize(kTooMany);
+  EXPECT_EQ(Send(commit, 2)->kind(), ResponseKind::kCloseConnection);
+  proto::OffsetDeleteRequest deletion{"g"};
+  deletion.topics.emplace_back().partitions.resize(kTooMany);
+  EXPECT_EQ(Send(deletion, 0)->kind(), ResponseKind::kCloseConnection);
 }
 
 TEST_F(AdministrationTest, OnlyAnEmptyGroupIsDeletedAndStaysDeleted) {
