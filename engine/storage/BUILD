@@ -14,9 +14,11 @@ gyre_cc_library(
     deps = [
         "//engine/base:clock",
         "//engine/base:status_macros",
+        "//engine/base:unique_fd",
         "//engine/base:uuid",
         "//engine/concurrent:continuation",
         "//engine/concurrent:mutex",
+        "//engine/fs:file_error",
         "//engine/fs:file_io",
         "//engine/storage/directory:data_directory",
         "//engine/storage/directory:foreign_entry",

@@ -1,15 +1,20 @@
 #include "engine/storage/log_manager.h"
 
 #include <pthread.h>
+#include <sys/eventfd.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <atomic>
+#include <cerrno>
 #include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/unique_fd.h"
+#include "engine/fs/file_error.h"
 #include "engine/storage/directory/foreign_entry.h"
 #include "engine/storage/directory/retired_name.h"
 #include "glog/logging.h"
@@ -30,6 +35,18 @@ OffsetMap TakeOrWarn(absl::StatusOr<OffsetMap> offsets) {
   if (offsets.ok()) return *std::move(offsets);
   LOG(WARNING) << offsets.status() << "; doing without it";
   return {};
+}
+
+// New logs leave the last descriptors to checkpoints, rolls and connections. Otherwise a topic with
+// too many partitions would lock out the client that comes to delete that topic.
+bool AreOnlySpareDescriptorsLeft() {
+  constexpr rlim_t kMaxSpareCount = 128;
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return false;
+  const rlim_t first_spare = limit.rlim_cur - std::min(limit.rlim_cur / 16, kMaxSpareCount);
+  // The kernel gives out the lowest free number, so all numbers below the probe's are taken.
+  const UniqueFd probe(eventfd(0, EFD_CLOEXEC));
+  return probe.valid() ? std::cmp_greater_equal(probe.get(), first_spare) : errno == EMFILE;
 }
 
 }  // namespace
@@ -207,6 +224,9 @@ absl::StatusOr<LogRef> LogManager::Create(const TopicPartition& topic_partition,
     return absl::AlreadyExistsError(
         absl::StrCat("partition ", topic_partition.ToString(), " exists with topic id ",
                      existing->topic_id().ToString(), ", not ", topic_id.ToString()));
+  }
+  if (AreOnlySpareDescriptorsLeft()) {
+    return FileError("partition", topic_partition.ToString(), EMFILE);
   }
   // An interrupted deletion of a partition with this name may have left checkpoint entries.
   GYRE_RETURN_IF_ERROR(RemoveFromCheckpoints(topic_partition));

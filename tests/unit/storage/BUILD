@@ -101,6 +101,7 @@ gyre_cc_test(
     name = "log_manager_test",
     deps = [
         ":storage_test_util",
+        "//engine/base:unique_fd",
         "//engine/storage:log_manager",
         "//tools/third_party:absl",
     ],
