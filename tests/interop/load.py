@@ -227,8 +227,8 @@ def a_killed_broker_that_returns_loses_nothing(load, server):
     check_equal(part["unanswered"], 0, "unanswered")
     check(part["connections_lost"] >= 3, "only %d connections were lost" % part["connections_lost"])
     check("lost" in out, "the lost connections are not in the table")
-    return "%d records, %d sent again, %d of them twice there" % (
-        part["checks"]["checked"], part["checks"]["sent_again"], part["checks"]["duplicated_by_retry"])
+    check_equal(part["checks"]["duplicated_by_retry"], 0, "records that an idempotent retry stored twice")
+    return "%d records, %d sent again" % (part["checks"]["checked"], part["checks"]["sent_again"])
 
 
 def a_broker_that_stays_away_is_not_waited_for(load, server):
