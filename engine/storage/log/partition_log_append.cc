@@ -1,4 +1,5 @@
 // Appending to a log: validation, the writer's loop, and rolling to a new segment.
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <memory>
@@ -110,6 +111,12 @@ bool PartitionLog::Prepare(AppendRequest* request) {
   rules.now_ms = request->received_at_ms = clock_.WallTimeMs();
   rules.timestamp_before_max_ms = config.timestamp_before_max_ms;
   rules.timestamp_after_max_ms = config.timestamp_after_max_ms;
+  if (request->origin == AppendOrigin::kCoordinator) {
+    // Limits for producers must not stop a coordinator, whose records wait for the disk, and whose
+    // tombstones repeat keys that were stored under an earlier limit.
+    rules.timestamp_before_max_ms = rules.timestamp_after_max_ms = INT64_MAX;
+    rules.max_message_bytes = std::max(rules.max_message_bytes, kDefaultMaxMessageBytes);
+  }
   const bool is_replication = request->origin == AppendOrigin::kReplication;
   ValidationResult result = is_replication ? ValidateReplicated(request->records)
                                            : ValidateBatch(request->records, rules);

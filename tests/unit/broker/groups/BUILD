@@ -14,6 +14,7 @@ gyre_cc_test(
         "//engine/broker/metadata:topic_name",
         "//engine/metrics:metric_registry",
         "//engine/record:batch_builder",
+        "//proto:admin_api",
         "//proto:find_coordinator",
         "//proto:group_api",
         "//proto:metadata_records",

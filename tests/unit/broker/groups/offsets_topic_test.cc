@@ -1,4 +1,5 @@
 // The coordinator and its log: slow, full and broken disks, foreign records, a changed topic.
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/record/batch_builder.h"
 #include "gtest/gtest.h"
+#include "proto/incremental_alter_configs.h"
 #include "proto/list_groups.h"
 #include "proto/partition_record.h"
 #include "proto/wire/error_code.h"
@@ -29,6 +31,13 @@ class OffsetsTopicTest : public GroupTest {
     client_id = "__admin_client";
     const std::string batch = BatchBuilder().Add(clock.WallTimeMs(), key, value).Build();
     ASSERT_EQ(Produce(kOffsetsTopicName, batch).error_code, kNone);
+  }
+  void SetConfig(absl::string_view name, absl::string_view value) {
+    constexpr int8_t kTopicResource = 2;
+    proto::IncrementalAlterConfigsRequest request;
+    request.resources.push_back(
+        {kTopicResource, kOffsetsTopicName, {{.name = name, .value = value}}});
+    ASSERT_EQ(Call(request, 1).responses.at(0).error_code, kNone);
   }
   bool HealthSays(absl::string_view words) {
     return absl::StrContains(broker->Health().message(), words);
@@ -77,6 +86,26 @@ TEST_F(OffsetsTopicTest, GroupOutlivesAFullDisk) {
   disk.SetCapacityBytes(-1);
   EXPECT_EQ(Commit(a_, 7), kNone);
   EXPECT_TRUE(broker->Health().ok());
+}
+
+TEST_F(OffsetsTopicTest, TombstoneIsWrittenUnderALoweredMessageLimit) {
+  a_.group = std::string(2'000, 'g');
+  EXPECT_EQ(Commit(a_, 5), kNone);
+  SetConfig("max.message.bytes", "1000");
+  DeleteTopic("t");
+  EXPECT_EQ(Committed(a_.group), -1);
+}
+
+TEST_F(OffsetsTopicTest, CommitThatWaitedForTheDiskIsNotTooOld) {
+  SetConfig("message.timestamp.before.max.ms", "100");
+  file_io.set_immediate(false);
+  const auto first = Send(a_.CommitRequest(5), 9);
+  const auto second = Send(a_.CommitRequest(6), 9);
+  AdvanceMs(200);
+  FinishOneSync();
+  FinishOneSync();
+  EXPECT_EQ(CommitError(*first), kNone);
+  EXPECT_EQ(CommitError(*second), kNone);
 }
 
 TEST_F(OffsetsTopicTest, FailedSyncTakesTheCoordinatorAway) {
