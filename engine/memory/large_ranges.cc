@@ -92,7 +92,7 @@ void LargeRanges::Release(BufferBlock* block) {
 }
 
 bool LargeRanges::TryOpen(const Buffer& buffer, int64_t size_bytes) {
-  auto* const range = reinterpret_cast<Range*>(buffer.block()->cookie);
+  auto* const range = std::bit_cast<Range*>(buffer.block()->cookie);
   DCHECK_LE(size_bytes, range->block.capacity_bytes);
   if (size_bytes <= range->open_bytes) return true;
   const int64_t needed_bytes = RoundUpToPages(size_bytes);

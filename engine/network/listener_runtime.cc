@@ -106,7 +106,7 @@ absl::Status ListenerRuntime::Bind(Endpoint* endpoint) {
 
 absl::Status ListenerRuntime::BindIpv6Localhost(bool another_port_will_do) {
   Endpoint endpoint = Ipv6Localhost(listener_.bound);
-  const absl::Status status = Bind(&endpoint);
+  absl::Status status = Bind(&endpoint);
   if (status.ok()) {
     LOG(INFO) << "listener " << listener_.bound.ToString() << " is localhost: it listens on "
               << endpoint.ToString() << " too";
@@ -157,6 +157,7 @@ absl::Status ListenerRuntime::MakeAcceptor() {
       absl::StrCat(shared_.options.thread_name_prefix, "acceptor-", listener_.bound.listener_name);
   GYRE_ASSIGN_OR_RETURN(std::unique_ptr<uring::Ring> ring, shared_.make_ring(name), name);
   std::vector<UniqueFd> listen_fds;
+  listen_fds.reserve(sockets_.size());
   for (ListenSocket& socket : sockets_) listen_fds.push_back(std::move(socket.fd));
   acceptor_ = std::make_unique<Acceptor>(listener_, std::move(listen_fds), std::move(ring),
                                          shared_.quotas, processors_.set(), shared_.metrics);

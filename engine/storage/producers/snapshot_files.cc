@@ -72,7 +72,7 @@ absl::StatusOr<bool> SnapshotFiles::RemoveIf(absl::FunctionRef<bool(int64_t offs
   for (auto next = offsets_.begin(); next != offsets_.end();) {
     const int64_t offset = *next++;
     if (!is_obsolete(offset)) continue;
-    const absl::Status removed = file_system_.Remove(PathOf(offset));
+    absl::Status removed = file_system_.Remove(PathOf(offset));
     if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
     if (offset == newest_intact_offset_) newest_intact_offset_ = -1;
     offsets_.erase(offset);

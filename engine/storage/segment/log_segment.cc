@@ -228,8 +228,7 @@ absl::StatusOr<int64_t> LogSegment::EndOfBatchesBefore(int64_t from, int64_t lim
                                                        int64_t* next_offset) const {
   const int64_t start = std::max(from, offset_index_.LookupPosition(limit).position);
   int64_t found_next = *next_offset;
-  const absl::StatusOr<int64_t> end =
-      EndOfBatchesFrom(start, from, limit, end_position, &found_next);
+  absl::StatusOr<int64_t> end = EndOfBatchesFrom(start, from, limit, end_position, &found_next);
   if (!end.ok() && start > from) {
     // The index is damaged; the log need not be.
     return EndOfBatchesFrom(from, from, limit, end_position, next_offset);

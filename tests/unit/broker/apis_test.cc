@@ -208,9 +208,10 @@ TEST_F(ApisTest, WhereIdsAreAskedForNamesAreIgnored) {
   ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
   ASSERT_EQ(CreateTopic("u"), ErrorCode::kNone);
   proto::MetadataRequest request;
-  request.topics->emplace_back().name = "u";
-  request.topics->emplace_back().name = "new";
-  auto& by_id = request.topics->emplace_back();
+  auto& topics = request.topics.emplace();
+  topics.emplace_back().name = "u";
+  topics.emplace_back().name = "new";
+  auto& by_id = topics.emplace_back();
   by_id.name.reset();
   by_id.topic_id = broker->metadata().Current()->FindTopic("t")->id;
   const auto response = Call(request, 12);

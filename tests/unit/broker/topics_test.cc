@@ -166,7 +166,9 @@ TEST_F(TopicsTest, InternalTopicsAreMadeAsKafkaMakesThem) {
                                                    {"segment.bytes", "104857600"}}));
   proto::MetadataRequest all;
   all.topics.reset();
-  for (const auto& topic : Call(all, 12).topics) EXPECT_TRUE(topic.is_internal) << *topic.name;
+  for (const auto& topic : Call(all, 12).topics) {
+    EXPECT_TRUE(topic.is_internal) << topic.name.value_or("");
+  }
 }
 
 // Kafka 4.4 lets its own admin client alone write to them, which it knows by its client id.

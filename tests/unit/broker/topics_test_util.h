@@ -65,7 +65,7 @@ class TopicsTest : public BrokerTest {
   // Asks for a topic that is not there, and returns it as it was made.
   MetadataImage::TopicPtr AutoCreate(absl::string_view name) {
     proto::MetadataRequest request;
-    request.topics->emplace_back().name = name;
+    request.topics.emplace().emplace_back().name = name;
     EXPECT_EQ(Call(request, 12).topics.at(0).error_code, ErrorCode::kUnknownTopicOrPartition);
     return broker->metadata().Current()->FindTopic(name);
   }

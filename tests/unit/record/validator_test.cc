@@ -304,6 +304,7 @@ TEST(ValidatorTest, ATimestampOutOfTheWindowNamesTheErrorOfTheWholeBatch) {
 // of a record says, of each record for itself, and in compressed batches only.
 TEST(ValidatorTest, EachCompressedRecordIsBounded) {
   std::vector<Sent> records;
+  records.reserve(5);
   for (int32_t i = 0; i < 5; ++i) records.push_back({i, "0123456789"});
   ValidationRules rules = Rules();
   constexpr int32_t kRecordBytes = 5 + 10 + 1;

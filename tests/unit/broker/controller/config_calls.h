@@ -33,8 +33,6 @@ inline Edit DropItems(absl::string_view key, absl::string_view value) { return {
 template <typename Caller>
 class ConfigCalls {
  public:
-  explicit ConfigCalls(Caller* caller) : caller_(caller) {}
-
   ErrorCode Alter(Target target, const std::vector<Edit>& edits, bool validate_only = false) {
     proto::IncrementalAlterConfigsRequest request;
     request.resources.push_back({target.type, target.name, edits});
@@ -85,6 +83,9 @@ class ConfigCalls {
   }
 
  private:
+  friend Caller;
+  explicit ConfigCalls(Caller* caller) : caller_(caller) {}
+
   template <typename Message>
   ErrorCode Outcome(const Message& request, int16_t version) {
     const auto result = caller_->Call(request, version).responses.at(0);

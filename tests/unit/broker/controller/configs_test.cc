@@ -21,7 +21,7 @@ constexpr ErrorCode kOk = ErrorCode::kNone;
 constexpr ErrorCode kBadConfig = ErrorCode::kInvalidConfig;
 constexpr ErrorCode kBadRequest = ErrorCode::kInvalidRequest;
 
-class ConfigsTest : public TopicsTest, public ConfigCalls<TestBroker> {
+class ConfigsTest : public TopicsTest, public ConfigCalls<ConfigsTest> {
  protected:
   ConfigsTest() : ConfigCalls(this) {}
   void SetUp() override {
