@@ -21,15 +21,13 @@ void GroupCounts::Collect(MetricSink& sink) const {
   sink.Gauge(manager + "numoffsets", "Committed offsets that groups hold.", "", offsets.value());
 
   const std::string coordinator = "kafka_server_group_coordinator_metrics_";
-  sink.Gauge(coordinator + "group_count", "Groups by their protocol.",
-             MetricLabel("protocol", "classic"), group_count);
-  sink.Counter(coordinator + "group_completed_rebalance_count",
+  sink.Counter(coordinator + "group_completed_rebalance_total",
                "Rebalances that ended with an assignment.", "", completed_rebalances.value());
-  sink.Counter(coordinator + "offset_commit_count", "Offsets that were committed.", "",
+  sink.Counter(coordinator + "offset_commit_total", "Offsets that were committed.", "",
                offset_commits.value());
-  sink.Counter(coordinator + "offset_expiration_count", "Offsets that outlived their retention.",
+  sink.Counter(coordinator + "offset_expiration_total", "Offsets that outlived their retention.",
                "", offset_expirations.value());
-  sink.Counter(coordinator + "offset_deletion_count",
+  sink.Counter(coordinator + "offset_deletion_total",
                "Offsets that were deleted: alone, with their group or with their topic.", "",
                offset_deletions.value());
 }

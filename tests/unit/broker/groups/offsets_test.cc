@@ -224,8 +224,8 @@ TEST_F(AdministrationTest, MetricsFollowTheGroups) {
   Commit(a_, 6);
   EXPECT_EQ(metrics.Value(manager + "numgroupsstable"), 1);
   EXPECT_EQ(metrics.Value(manager + "numoffsets"), 1);
-  EXPECT_EQ(metrics.Value(coordinator + "offset_commit_count"), 2);
-  EXPECT_EQ(metrics.Value(coordinator + "group_completed_rebalance_count"), 1);
+  EXPECT_EQ(metrics.Value(coordinator + "offset_commit_total"), 2);
+  EXPECT_EQ(metrics.Value(coordinator + "group_completed_rebalance_total"), 1);
   DeleteTopic(kOffsetsTopicName);
   EXPECT_EQ(metrics.Value(manager + "numgroups"), 0);
   EXPECT_EQ(metrics.Value(manager + "numoffsets"), 0);
