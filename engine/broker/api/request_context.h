@@ -73,6 +73,7 @@ class RequestContext {
   template <typename Response>
   void ReplyAs(const Response& response, int16_t version, absl::Span<FileSlice> slices = {}) {
     const size_t size_bytes = proto::ResponseSize(response, version);
+    if (size_bytes > INT32_MAX) return Close("the answer is larger than a frame's 2 GiB");
     Buffer buffer = allocator_->Allocate(static_cast<uint32_t>(size_bytes));
     wire::Writer writer(buffer.data(), size_bytes);
     proto::EncodeResponse(writer, response, correlation_id_, version);
