@@ -46,6 +46,20 @@ stage() {
   fi
 }
 
+# start_beside COMMAND...: starts the command at the lowest priority, to use the cores while the next
+# stages wait for clients. `stage once NAME await_beside` ends that and counts the command's result.
+start_beside() {
+  { run_logged "beside the stages above" /dev/null nice -n 19 "$@"; echo $? >"$logs/beside.code"; } \
+    >"$logs/beside.output" 2>&1 &
+}
+
+# A stage runs in a subshell, which cannot `wait` for a child of this shell.
+await_beside() {
+  until [ -s "$logs/beside.code" ] || [ $SECONDS -gt $((last_second + 60)) ]; do sleep 0.2; done
+  cat "$logs/beside.output"
+  return "$(cat "$logs/beside.code" || echo 1)"
+}
+
 # leave_out NAME REASON: tells the summary of a stage that did not run.
 leave_out() { omissions+=("$(printf '%-14s left out: %s' "$1" "$2")"); }
 

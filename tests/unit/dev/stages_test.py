@@ -53,6 +53,12 @@ class StagesTest(unittest.TestCase):
     def run_cases(self, names, passed, failed):
         return self.run_ci("stage script s $PYTHON -B cases.py " + names, passed, failed)
 
+    def test_command_beside_other_stages_keeps_its_output_and_exit_code(self):
+        stages = "start_beside sh fake; stage once a touch go; stage once b await_beside"
+        waits = "until [ -e go ]; do sleep 0.1; done; echo finding; exit "
+        self.run_ci(stages, 2, 0, first=waits + "0")
+        self.assertIn("finding", self.run_ci(stages, 1, 1, first=waits + "1"))
+
     def test_stage_without_tests_counts_once_unless_skipped(self):
         output = self.run_ci("stage once a true; stage script b echo SKIP b; leave_out c late", 1, 0)
         self.assertIn("left out: late", output)

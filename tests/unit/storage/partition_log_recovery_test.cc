@@ -123,7 +123,7 @@ TEST(PartitionLogTest, ALogThatEndsBelowItsRecoveryPointIsOffline) {
     ASSERT_TRUE(f.disk.Remove("/data/t-0/" + last).ok());
     f.Open(clean, /*recovery_point=*/40);
     EXPECT_TRUE(f.log->is_offline()) << "clean " << clean;
-    // Whoever takes the loss gets what is left.
+    // Without the recovery point, the log serves the records that are left.
     f.Open(clean, /*recovery_point=*/-1);
     EXPECT_FALSE(f.log->is_offline());
     EXPECT_LT(f.log->log_end_offset(), 40);
