@@ -133,9 +133,10 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
 
   int64_t end_position = extent.size_bytes;
   int64_t end_offset = extent.end_offset;
-  if (upper_bound_offset < extent.end_offset) {
+  // The extent may be ahead of the log end, which the writer publishes later.
+  if (bound_offset < extent.end_offset) {
     const absl::StatusOr<LogSegment::Batch> bound =
-        segment->FindBatch(upper_bound_offset, extent.size_bytes);
+        segment->FindBatch(bound_offset, extent.size_bytes);
     if (bound.ok()) {
       end_position = bound->position;
       end_offset = bound->base_offset;

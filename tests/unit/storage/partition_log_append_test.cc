@@ -136,6 +136,7 @@ TEST(PartitionLogTest, ConcurrentAppendersEachGetTheirOwnOffsetsAndAllIsThere) {
       const ReadResult result = f.log->Read(offset, 4000, INT64_MAX, true);
       ASSERT_EQ(result.error, ErrorCode::kNone);
       ASSERT_GE(result.next_offset, offset);
+      ASSERT_LE(result.next_offset, result.log_end_offset);
       offset = result.next_offset;
     }
   });
