@@ -12,6 +12,10 @@ IoResult File::ReadResident(int64_t position, void* to, size_t size_bytes) const
   return ReadAt(position, to, size_bytes);
 }
 
+IoResult File::WriteDirect(int64_t position, const iovec* parts, int part_count) {
+  return IoResult::Error(EOPNOTSUPP);
+}
+
 absl::Status File::ReadExactly(int64_t position, void* to, size_t size_bytes) const {
   char* out = static_cast<char*>(to);
   size_t done = 0;

@@ -22,6 +22,9 @@ namespace gyre {
 
 class File {
  public:
+  // The alignment of the positions, addresses and lengths of direct writes.
+  static constexpr int64_t kPageBytes = 4096;
+
   File(const File&) = delete;
   File& operator=(const File&) = delete;
 
@@ -37,6 +40,12 @@ class File {
   virtual IoResult ReadResident(int64_t position, void* to, size_t size_bytes) const;
   // One pwritev; may be short.
   virtual IoResult WriteVAt(int64_t position, const iovec* parts, int part_count) = 0;
+  // One pwritev past the page cache (O_DIRECT), which waits for the device and may be short. The
+  // bytes are durable only after a Sync. One thread at a time. Two errors leave the file unchanged:
+  // EOPNOTSUPP where the file has no direct I/O, and EAGAIN while descriptors are short.
+  virtual IoResult WriteDirect(int64_t position, const iovec* parts, int part_count);
+  // Closes the second descriptor that WriteDirect may have kept. Not beside a WriteDirect.
+  virtual void EndDirectWrites() {}
   virtual absl::Status Truncate(int64_t size_bytes) = 0;
   // fdatasync, one at a time for an open file. After one that failed every later one fails, too:
   // the kernel has given up what was to be written, and would answer OK.
