@@ -45,6 +45,7 @@ gyre_cc_library(
     srcs = ["compression.cc"],
     hdrs = ["compression.h"],
     deps = [
+        ":compression_choice",
         ":lz4_frame",
         ":record_batch",
         "//engine/base:endian",
@@ -76,6 +77,7 @@ gyre_cc_library(
     hdrs = ["record_scanner.h"],
     deps = [
         ":compression",
+        ":ordinary_records",
         ":record_batch",
         "//proto/wire:varint",
         "//tools/third_party:absl",
@@ -102,6 +104,7 @@ gyre_cc_library(
     deps = [
         ":batch_builder",
         ":compression",
+        ":compression_choice",
         ":record",
         ":record_batch",
         "//engine/base:endian",
@@ -117,7 +120,9 @@ gyre_cc_library(
     deps = [
         ":batch_rewriter",
         ":compression",
+        ":compression_choice",
         ":default_limits",
+        ":ordinary_records",
         ":record_batch",
         ":record_scanner",
         "//engine/base:crc32c",
@@ -130,4 +135,21 @@ gyre_cc_library(
 gyre_cc_library(
     name = "default_limits",
     hdrs = ["default_limits.h"],
+)
+
+gyre_cc_library(
+    name = "compression_choice",
+    hdrs = ["compression_choice.h"],
+    deps = [":record_batch"],
+)
+
+gyre_cc_library(
+    name = "ordinary_records",
+    srcs = ["ordinary_records.cc"],
+    hdrs = ["ordinary_records.h"],
+    deps = [
+        ":record_batch",
+        "//proto/wire:varint",
+        "//tools/third_party:absl",
+    ],
 )

@@ -37,4 +37,22 @@ absl::StatusOr<std::string> RewriteBatch(const RecordBatchView& batch) {
   return builder.Build();
 }
 
+absl::StatusOr<std::string> RecompressBatch(const RecordBatchView& batch, Codec codec,
+                                            const CompressionLevels& levels) {
+  std::string expanded;
+  absl::string_view records = batch.payload();
+  if (batch.codec() != Codec::kNone) {
+    GYRE_ASSIGN_OR_RETURN(expanded, Decompress(batch.codec(), records, kMaxRewrittenBytes));
+    records = expanded;
+  }
+  std::string bytes(batch.data(), batch::kHeaderBytes);
+  bytes += Compress(codec, records, SnappyFraming::kXerial, levels);
+  const int attributes = (batch.attributes() & ~batch::kCodecMask) | static_cast<int>(codec);
+  StoreBigEndian(&bytes[batch::kAttributesAt], static_cast<int16_t>(attributes));
+  StoreBigEndian(&bytes[batch::kLengthAt],
+                 static_cast<int32_t>(bytes.size() - batch::kLengthOverhead));
+  StoreBigEndian(&bytes[batch::kCrcAt], ComputeBatchCrc(bytes));
+  return bytes;
+}
+
 }  // namespace gyre

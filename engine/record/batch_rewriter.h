@@ -12,6 +12,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "engine/record/compression_choice.h"
 #include "engine/record/record_batch.h"
 
 namespace gyre {
@@ -24,6 +25,10 @@ inline constexpr int64_t kMaxRewrittenBytes = 64 << 20;
 // has passed a RecordScanner. RESOURCE_EXHAUSTED: its records take more than
 // kMaxRewrittenBytes.
 absl::StatusOr<std::string> RewriteBatch(const RecordBatchView& batch);
+
+// The same batch with its records in another codec. The precondition and the limit are those above.
+absl::StatusOr<std::string> RecompressBatch(const RecordBatchView& batch, Codec codec,
+                                            const CompressionLevels& levels);
 
 }  // namespace gyre
 

@@ -1,6 +1,7 @@
 #include "engine/record/compression.h"
 
 #include <lz4frame.h>
+#include <lz4hc.h>
 #include <snappy.h>
 #include <zlib.h>
 #include <zstd.h>
@@ -304,9 +305,9 @@ absl::StatusOr<std::string> Decompress(Codec codec, absl::string_view payload,
 
 namespace {
 
-std::string CompressGzip(absl::string_view bytes) {
+std::string CompressGzip(absl::string_view bytes, int level) {
   z_stream stream{};
-  deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, kGzipWindowBits, 8, Z_DEFAULT_STRATEGY);
+  deflateInit2(&stream, level, Z_DEFLATED, kGzipWindowBits, 8, Z_DEFAULT_STRATEGY);
   std::string out(deflateBound(&stream, bytes.size()), '\0');
   stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
   stream.avail_in = static_cast<uInt>(bytes.size());
@@ -336,8 +337,11 @@ std::string CompressXerial(absl::string_view bytes) {
   return out;
 }
 
-std::string CompressLz4(absl::string_view bytes) {
+std::string CompressLz4(absl::string_view bytes, int level) {
   LZ4F_preferences_t preferences{};
+  if (level != CompressionLevels::kFastLz4) {
+    preferences.compressionLevel = std::max(level, LZ4HC_CLEVEL_MIN);
+  }
   preferences.frameInfo.blockSizeID = LZ4F_max64KB;
   preferences.frameInfo.blockMode = LZ4F_blockIndependent;
   std::string out(LZ4F_compressFrameBound(bytes.size(), &preferences), '\0');
@@ -345,20 +349,21 @@ std::string CompressLz4(absl::string_view bytes) {
   return out;
 }
 
-std::string CompressZstd(absl::string_view bytes) {
+std::string CompressZstd(absl::string_view bytes, int level) {
   std::string out(ZSTD_compressBound(bytes.size()), '\0');
-  out.resize(ZSTD_compress(out.data(), out.size(), bytes.data(), bytes.size(), 3));
+  out.resize(ZSTD_compress(out.data(), out.size(), bytes.data(), bytes.size(), level));
   return out;
 }
 
 }  // namespace
 
-std::string Compress(Codec codec, absl::string_view bytes, SnappyFraming framing) {
+std::string Compress(Codec codec, absl::string_view bytes, SnappyFraming framing,
+                     const CompressionLevels& levels) {
   switch (codec) {
     case Codec::kNone:
       return std::string(bytes);
     case Codec::kGzip:
-      return CompressGzip(bytes);
+      return CompressGzip(bytes, levels.gzip);
     case Codec::kSnappy: {
       if (framing == SnappyFraming::kXerial) return CompressXerial(bytes);
       std::string out;
@@ -366,9 +371,9 @@ std::string Compress(Codec codec, absl::string_view bytes, SnappyFraming framing
       return out;
     }
     case Codec::kLz4:
-      return CompressLz4(bytes);
+      return CompressLz4(bytes, levels.lz4);
     case Codec::kZstd:
-      return CompressZstd(bytes);
+      return CompressZstd(bytes, levels.zstd);
   }
   return std::string(bytes);
 }

@@ -19,6 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/record/compression_choice.h"
 #include "engine/record/record_batch.h"
 
 namespace gyre {
@@ -88,7 +89,8 @@ enum class SnappyFraming : uint8_t { kXerial, kRaw };
 // As Kafka's own clients write it (snappy: xerial unless asked otherwise; lz4:
 // independent 64 KiB blocks).
 std::string Compress(Codec codec, absl::string_view bytes,
-                     SnappyFraming framing = SnappyFraming::kXerial);
+                     SnappyFraming framing = SnappyFraming::kXerial,
+                     const CompressionLevels& levels = {});
 
 }  // namespace gyre
 

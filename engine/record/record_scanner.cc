@@ -135,4 +135,14 @@ bool RecordScanner::Next(ScannedRecord* record) {
   return true;
 }
 
+OrdinaryRun RecordScanner::PassOrdinary(OrdinaryLimits limits, size_t max_bytes) {
+  if (done_) return {};
+  limits.max_record_bytes = std::min(limits.max_record_bytes, max_record_bytes_);
+  const absl::string_view records(at_, std::min(static_cast<size_t>(end_ - at_), max_bytes));
+  const OrdinaryRun run = PassOrdinaryRecords(batch_, records, scanned_count_, limits);
+  at_ += run.size_bytes;
+  scanned_count_ += run.count;
+  return run;
+}
+
 }  // namespace gyre

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "engine/record/compression.h"
+#include "engine/record/ordinary_records.h"
 #include "engine/record/record_batch.h"
 
 namespace gyre {
@@ -32,6 +33,11 @@ class RecordScanner {
 
   // False after the last record, or at the first malformed one.
   bool Next(ScannedRecord* record);
+  // Passes over the ordinary records that come next and lie within `max_bytes`, much faster than
+  // calls of Next would. The run may be empty although an ordinary record is next.
+  OrdinaryRun PassOrdinary(OrdinaryLimits limits, size_t max_bytes);
+  // Bytes of the uncompressed payload consumed so far.
+  int64_t Position() const { return before_chunk_ + (at_ - begin_); }
   // What stopped the scan; OK after exactly record_count() well-formed records
   // that fill the payload.
   const absl::Status& status() const { return status_; }
@@ -49,8 +55,6 @@ class RecordScanner {
   bool SkipBytes(int32_t* size_bytes, bool nullable);
   bool ScanBody(ScannedRecord* record);
   bool Fail(absl::string_view why);
-  // Bytes of the payload consumed so far.
-  int64_t Position() const { return before_chunk_ + (at_ - begin_); }
 
   const RecordBatchView batch_;
   Decompressor& decompressor_;

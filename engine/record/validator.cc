@@ -9,6 +9,7 @@
 #include "engine/base/endian.h"
 #include "engine/record/batch_rewriter.h"
 #include "engine/record/compression.h"
+#include "engine/record/ordinary_records.h"
 #include "engine/record/record_scanner.h"
 
 namespace gyre {
@@ -132,11 +133,21 @@ class RecordErrors {
   std::vector<RecordError> errors_;
 };
 
-bool IsTimestampAllowed(int64_t timestamp, const ValidationRules& rules) {
-  if (rules.log_append_time || timestamp == kNoTimestamp) return true;
-  // Differences of int64 may overflow: compare in 128 bits.
-  const __int128 age = static_cast<__int128>(rules.now_ms) - timestamp;
-  return age <= rules.timestamp_before_max_ms && -age <= rules.timestamp_after_max_ms;
+OrdinaryLimits LimitsOf(const ValidationRules& rules) {
+  OrdinaryLimits limits = {.needs_key = rules.is_compacted};
+  if (rules.log_append_time) return limits;
+  // Sums of int64 may overflow: add in 128 bits.
+  const auto from_now = [&](__int128 ms) {
+    return static_cast<int64_t>(std::clamp<__int128>(rules.now_ms + ms, INT64_MIN, INT64_MAX));
+  };
+  limits.min_timestamp = from_now(-static_cast<__int128>(rules.timestamp_before_max_ms));
+  limits.max_timestamp = from_now(rules.timestamp_after_max_ms);
+  return limits;
+}
+
+bool IsTimestampAllowed(int64_t timestamp, const OrdinaryLimits& limits) {
+  return timestamp == kNoTimestamp ||
+         (timestamp >= limits.min_timestamp && timestamp <= limits.max_timestamp);
 }
 
 // A topic's timestamp type is the broker's to set: where it is CreateTime, the bit
@@ -146,16 +157,80 @@ bool ClaimsLogAppendTime(const RecordBatchView& view, int64_t timestamp,
   return view.is_log_append_time() && (rules.log_append_time || timestamp == kNoTimestamp);
 }
 
-ValidationResult CheckRecords(const RecordBatchView& view, const ValidationRules& rules) {
+void CheckRecord(const RecordBatchView& view, const ScannedRecord& record, int32_t index,
+                 const ValidationRules& rules, RecordErrors& errors) {
+  if (rules.is_compacted && record.key_bytes < 0) {
+    errors.Add(index, ErrorCode::kInvalidRecord,
+               absl::StrCat("Compacted topic cannot accept message without key: record ", index));
+  } else if (ClaimsLogAppendTime(view, record.timestamp, rules)) {
+    errors.Add(index, ErrorCode::kInvalidTimestamp,
+               "Producers must not set the timestamp type to LogAppendTime");
+  } else if (!IsTimestampAllowed(record.timestamp, LimitsOf(rules))) {
+    errors.Add(
+        index, ErrorCode::kInvalidTimestamp,
+        absl::StrCat("Timestamp ", record.timestamp, " of record ", index,
+                     " is out of range: it should be within [", -rules.timestamp_before_max_ms,
+                     ", ", rules.timestamp_after_max_ms, "] ms of ", rules.now_ms));
+  }
+}
+
+// The CRC of a batch, computed a stretch ahead of the check of records. The check then finds its
+// bytes in the first-level cache, and each byte comes from memory once.
+class RunningCrc {
+ public:
+  static constexpr size_t kStretchBytes = size_t{12} << 10;
+
+  explicit RunningCrc(const RecordBatchView& view)
+      : view_(view), at_(view.data() + batch::kAttributesAt) {}
+
+  // Covers the payload up to `position` and beyond; returns by how many bytes beyond.
+  size_t RunAheadOf(int64_t position) {
+    const char* const wanted = view_.payload().begin() + position;
+    while (at_ <= wanted && left_bytes() > 0) Cover(std::min(kStretchBytes, left_bytes()));
+    return static_cast<size_t>(at_ - wanted);
+  }
+
+  bool FinishAndMatch() {
+    Cover(left_bytes());
+    return crc_ == view_.crc();
+  }
+
+ private:
+  size_t left_bytes() const { return static_cast<size_t>(view_.payload().end() - at_); }
+  void Cover(size_t bytes) {
+    crc_ = ExtendCrc32c(crc_, at_, bytes);
+    at_ += bytes;
+  }
+
+  const RecordBatchView view_;
+  const char* at_;
+  uint32_t crc_ = 0;
+};
+
+ValidationResult Rewrite(const RecordBatchView& view) {
+  absl::StatusOr<std::string> rewritten = RewriteBatch(view);
+  if (!rewritten.ok()) {
+    return InvalidRecord(absl::StrCat("The record batch is not in the form that consumers read: ",
+                                      rewritten.status().message()));
+  }
+  ValidationResult result;
+  result.rewritten = *std::move(rewritten);
+  result.max_timestamp = RecordBatchView(result.rewritten).max_timestamp();
+  return result;
+}
+
+ValidationResult CheckRecords(const RecordBatchView& view, const ValidationRules& rules,
+                              RunningCrc& crc) {
   // A codec's context costs more to make than a small batch to check.
   thread_local Decompressor decompressor;
   const bool is_plain = view.codec() == Codec::kNone;
   RecordScanner scanner(
       view, decompressor,
       is_plain ? std::numeric_limits<int32_t>::max() : rules.max_decompressed_record_bytes);
+  const OrdinaryLimits limits = LimitsOf(rules);
+  ValidationResult result;
   RecordErrors errors;
   ScannedRecord record;
-  int64_t max_timestamp = kNoTimestamp;
   bool has_right_offsets = true;
   for (int32_t index = 0; scanner.Next(&record); ++index) {
     has_right_offsets = has_right_offsets && record.offset_delta == index;
@@ -163,38 +238,51 @@ ValidationResult CheckRecords(const RecordBatchView& view, const ValidationRules
       return InvalidRecord(absl::StrCat("Record ", index, " has offset delta ", record.offset_delta,
                                         ": in a compressed batch they must be 0, 1, 2, …"));
     }
-    max_timestamp = std::max(max_timestamp, record.timestamp);
-    if (rules.is_compacted && record.key_bytes < 0) {
-      errors.Add(index, ErrorCode::kInvalidRecord,
-                 absl::StrCat("Compacted topic cannot accept message without key: record ", index));
-    } else if (ClaimsLogAppendTime(view, record.timestamp, rules)) {
-      errors.Add(index, ErrorCode::kInvalidTimestamp,
-                 "Producers must not set the timestamp type to LogAppendTime");
-    } else if (!IsTimestampAllowed(record.timestamp, rules)) {
-      errors.Add(
-          index, ErrorCode::kInvalidTimestamp,
-          absl::StrCat("Timestamp ", record.timestamp, " of record ", index,
-                       " is out of range: it should be within [", -rules.timestamp_before_max_ms,
-                       ", ", rules.timestamp_after_max_ms, "] ms of ", rules.now_ms));
-    }
+    result.max_timestamp = std::max(result.max_timestamp, record.timestamp);
+    CheckRecord(view, record, index, rules, errors);
+    if (!rules.passes_ordinary_records) continue;
+    const OrdinaryRun run =
+        scanner.PassOrdinary(limits, is_plain ? crc.RunAheadOf(scanner.Position()) : SIZE_MAX);
+    result.max_timestamp = std::max(result.max_timestamp, run.max_timestamp);
+    index += run.count;
   }
   if (!scanner.status().ok()) {
     return InvalidRecord(
         absl::StrCat("The record batch is malformed: ", scanner.status().message()));
   }
   if (!errors.empty()) return errors.Take();
-  ValidationResult result;
-  result.max_timestamp = max_timestamp;
-  if (!has_right_offsets || !scanner.is_read_by_all()) {
-    absl::StatusOr<std::string> rewritten = RewriteBatch(view);
-    if (!rewritten.ok()) {
-      return InvalidRecord(absl::StrCat("The record batch is not in the form that consumers read: ",
-                                        rewritten.status().message()));
-    }
-    result.rewritten = *std::move(rewritten);
-    result.max_timestamp = RecordBatchView(result.rewritten).max_timestamp();
-  }
+  if (!has_right_offsets || !scanner.is_read_by_all()) return Rewrite(view);
   return result;
+}
+
+// A wrong CRC outranks every other finding.
+ValidationResult CheckContent(const RecordBatchView& view, const ValidationRules& rules) {
+  RunningCrc crc(view);
+  ValidationResult result = CheckHeader(view, rules);
+  // Damaged bytes are not worth decompressing.
+  if (result.ok() && (view.codec() == Codec::kNone || crc.FinishAndMatch())) {
+    result = CheckRecords(view, rules, crc);
+  }
+  if (crc.FinishAndMatch()) return result;
+  return Refuse(ErrorCode::kCorruptMessage, "The record batch's CRC does not match its bytes");
+}
+
+// Puts a valid batch into the topic's codec.
+void ApplyCompression(const RecordBatchView& sent, const CompressionChoice& choice,
+                      ValidationResult& result) {
+  const Codec codec = choice.codec.value_or(sent.codec());
+  if (codec == sent.codec()) return;
+  absl::StatusOr<std::string> bytes = RecompressBatch(
+      result.rewritten.empty() ? sent : RecordBatchView(result.rewritten), codec, choice.levels);
+  if (bytes.ok()) {
+    result.rewritten = *std::move(bytes);
+    return;
+  }
+  result =
+      Refuse(ErrorCode::kMessageTooLarge,
+             absl::StrCat("The record batch cannot be converted to the topic's compression.type: ",
+                          bytes.status().message(), ". Send smaller batches, or use the codec ",
+                          CodecName(codec)));
 }
 
 ValidationResult CheckSize(const RecordBatchView& view, const ValidationRules& rules) {
@@ -219,11 +307,10 @@ ValidationResult ValidateBatch(absl::string_view records, const ValidationRules&
   const RecordBatchView view(records);
   if (ValidationResult result = CheckCodec(view, rules); !result.ok()) return result;
   if (ValidationResult result = CheckSize(view, rules); !result.ok()) return result;
-  if (view.crc() != ComputeBatchCrc(records.substr(0, static_cast<size_t>(view.size_bytes())))) {
-    return Refuse(ErrorCode::kCorruptMessage, "The record batch's CRC does not match its bytes");
+  ValidationResult result = CheckContent(view, rules);
+  if (result.ok() && rules.origin == AppendOrigin::kClient) {
+    ApplyCompression(view, rules.compression, result);
   }
-  if (ValidationResult result = CheckHeader(view, rules); !result.ok()) return result;
-  ValidationResult result = CheckRecords(view, rules);
   if (!result.rewritten.empty()) {
     ValidationResult size = CheckSize(RecordBatchView(result.rewritten), rules);
     if (!size.ok()) return size;

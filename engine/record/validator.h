@@ -1,7 +1,6 @@
 // The leader's checks on the bytes of a Produce request, with Kafka's rules and
-// codes: one pass over the bytes for the CRC, one over the records (decompressed
-// through a bounded window) for their structure. Runs on the caller's thread,
-// before the append queue.
+// codes. One pass checks the CRC and the records of an uncompressed batch; a compressed batch is
+// decompressed through a bounded window. Runs on the caller's thread, before the append queue.
 //
 // Threads: any; no state.
 #ifndef GYRE_ENGINE_RECORD_VALIDATOR_H_
@@ -14,6 +13,7 @@
 
 #include "absl/strings/string_view.h"
 #include "engine/record/compression.h"
+#include "engine/record/compression_choice.h"
 #include "engine/record/default_limits.h"
 #include "engine/record/record_batch.h"
 #include "proto/wire/error_code.h"
@@ -39,6 +39,9 @@ struct ValidationRules {
   // message.timestamp.{before,after}.max.ms: how far from now_ms a create time may be.
   int64_t timestamp_before_max_ms = std::numeric_limits<int64_t>::max();
   int64_t timestamp_after_max_ms = kDefaultTimestampAfterMaxMs;
+  CompressionChoice compression;  // for the batches of clients
+  // False checks each record on its own. The results are the same; tests and benchmarks compare.
+  bool passes_ordinary_records = true;
 };
 
 struct RecordError {
@@ -56,8 +59,8 @@ struct ValidationResult {
   std::vector<RecordError> record_errors;
   // The largest timestamp of the records, when ok. The header should carry this value.
   int64_t max_timestamp = kNoTimestamp;
-  // If some consumers would misread the batch as it was sent, this is the batch to
-  // store instead. Empty otherwise.
+  // If some consumers would misread the batch as it was sent, or the topic wants another codec,
+  // this is the batch to store instead. Empty otherwise.
   std::string rewritten;
 
   bool ok() const { return error == ErrorCode::kNone; }
