@@ -33,6 +33,7 @@ gyre_cc_library(
         ":group_config",
         ":server_defaults",
         ":setting",
+        ":topic_default_flags",
         ":topic_settings",
         "//engine/network:server_options",
         "//engine/record:default_limits",
@@ -60,7 +61,9 @@ gyre_cc_library(
         ":setting",
         ":topic_config_keys",
         ":topic_settings",
+        "//engine/record:compression",
         "//engine/record:default_limits",
+        "//engine/storage/log:log_config",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
@@ -117,4 +120,15 @@ gyre_cc_library(
     name = "server_flags",
     hdrs = ["server_flags.h"],
     deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "topic_default_flags",
+    srcs = ["topic_default_flags.cc"],
+    hdrs = ["topic_default_flags.h"],
+    deps = [
+        ":setting",
+        ":topic_settings",
+        "//tools/third_party:absl",
+    ],
 )

@@ -5,6 +5,7 @@
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/config/group_config.h"
 #include "engine/broker/config/server_defaults.h"
+#include "engine/broker/config/topic_default_flags.h"
 #include "engine/broker/config/topic_settings.h"
 #include "engine/network/server_options.h"
 #include "engine/record/default_limits.h"
@@ -417,6 +418,7 @@ absl::Span<const FlagSubject> FlagSettings() {
       {"Where it listens, and what clients are told", ListenerFlags()},
       {"Its data", StorageFlags()},
       {"The cluster and its topics", TopicFlags()},
+      {"Defaults of topic configs", TopicDefaultFlagRows()},
       {"Consumer groups", GroupFlags()},
       {"Threads and queues", ThreadFlags()},
       {"Connections", ConnectionFlags()},

@@ -7,19 +7,7 @@
 
 namespace gyre {
 
-inline LogConfig ToLogConfig(const TopicConfig& topic) {
-  LogConfig config;
-  config.segment_bytes = topic.segment_bytes;
-  config.max_message_bytes = topic.max_message_bytes;
-  config.max_decompressed_message_bytes = topic.max_decompressed_message_bytes;
-  config.index_interval_bytes = topic.index_interval_bytes;
-  config.segment_index_bytes = topic.segment_index_bytes;
-  config.log_append_time = topic.log_append_time;
-  config.is_compacted = topic.cleanup_compact;
-  config.timestamp_before_max_ms = topic.timestamp_before_max_ms;
-  config.timestamp_after_max_ms = topic.timestamp_after_max_ms;
-  return config;
-}
+inline LogConfig ToLogConfig(const TopicConfig& topic) { return topic; }
 
 }  // namespace gyre
 

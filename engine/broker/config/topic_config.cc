@@ -8,6 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/broker/config/setting.h"
 #include "engine/broker/config/topic_settings.h"
+#include "engine/record/compression.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -40,9 +41,14 @@ class EffectiveValues {
     CHECK(absl::SimpleAtoi(Text(name), &to)) << name << " does not fit its field";
   }
 
+  void Read(absl::string_view name, double& to) const {
+    CHECK(absl::SimpleAtod(Text(name), &to)) << name << " is no number";
+  }
+
  private:
   const std::string* FindSet(absl::string_view name) const {
-    for (const auto* layer : {&of_topic_, &defaults_.of_broker, &defaults_.of_cluster}) {
+    for (const auto* layer :
+         {&of_topic_, &defaults_.of_broker, &defaults_.of_cluster, &defaults_.of_flags}) {
       const auto it = layer->find(name);
       if (it == layer->end()) continue;
       if (ValidateStoredTopicConfig(name, it->second).ok()) return &it->second;
@@ -53,6 +59,30 @@ class EffectiveValues {
   const TopicConfigOverrides& of_topic_;
   const TopicConfigDefaults& defaults_;
 };
+
+void ReadCompression(const EffectiveValues& values, CompressionChoice& choice) {
+  const std::string type = values.Text("compression.type");
+  if (type == "uncompressed") choice.codec = Codec::kNone;
+  for (const Codec codec : {Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
+    if (type == CodecName(codec)) choice.codec = codec;
+  }
+  values.Read("compression.gzip.level", choice.levels.gzip);
+  values.Read("compression.lz4.level", choice.levels.lz4);
+  values.Read("compression.zstd.level", choice.levels.zstd);
+}
+
+void ReadCleanup(const EffectiveValues& values, LogConfig& config) {
+  const std::string policy = values.Text("cleanup.policy");
+  config.is_compacted = absl::c_linear_search(SplitConfigList(policy), "compact");
+  config.cleanup_delete = absl::c_linear_search(SplitConfigList(policy), "delete");
+  values.Read("retention.ms", config.retention_ms);
+  values.Read("retention.bytes", config.retention_bytes);
+  values.Read("file.delete.delay.ms", config.file_delete_delay_ms);
+  values.Read("delete.retention.ms", config.delete_retention_ms);
+  values.Read("min.compaction.lag.ms", config.min_compaction_lag_ms);
+  values.Read("max.compaction.lag.ms", config.max_compaction_lag_ms);
+  values.Read("min.cleanable.dirty.ratio", config.min_cleanable_dirty_ratio);
+}
 
 }  // namespace
 
@@ -102,9 +132,11 @@ TopicConfig EffectiveTopicConfig(const TopicConfigOverrides& overrides,
   values.Read("message.timestamp.before.max.ms", config.timestamp_before_max_ms);
   values.Read("message.timestamp.after.max.ms", config.timestamp_after_max_ms);
   values.Read("min.insync.replicas", config.min_insync_replicas);
-  const std::string policy = values.Text("cleanup.policy");
-  config.cleanup_compact = absl::c_linear_search(SplitConfigList(policy), "compact");
-  config.cleanup_delete = absl::c_linear_search(SplitConfigList(policy), "delete");
+  values.Read("segment.ms", config.segment_ms);
+  values.Read("segment.jitter.ms", config.segment_jitter_ms);
+  ReadCompression(values, config.compression);
+  ReadCleanup(values, config);
+  config.cleanup_compact = config.is_compacted;
   config.log_append_time = values.Text("message.timestamp.type") == "LogAppendTime";
   return config;
 }
@@ -123,6 +155,7 @@ std::vector<ConfigValue> TopicConfigValues(const Setting& key,
   add(key.name, overrides, ConfigValue::kTopic);
   add(broker_name, defaults.of_broker, ConfigValue::kThisBroker);
   add(broker_name, defaults.of_cluster, ConfigValue::kAllBrokers);
+  add(broker_name, defaults.of_flags, ConfigValue::kStaticBroker);
   if (std::string of_flag = StaticDefault(key, defaults); of_flag != key.default_value) {
     values.push_back({broker_name, std::move(of_flag), ConfigValue::kStaticBroker});
   }

@@ -18,6 +18,7 @@
 #include "engine/broker/config/setting.h"
 #include "engine/broker/config/topic_config_keys.h"
 #include "engine/record/default_limits.h"
+#include "engine/storage/log/log_config.h"
 
 namespace gyre {
 
@@ -33,6 +34,8 @@ struct TopicConfigDefaults {
   // the names of topic configs (see ToTopicConfigs).
   TopicConfigOverrides of_broker;
   TopicConfigOverrides of_cluster;
+  // The other flags that were given, also under the names of topic configs.
+  TopicConfigOverrides of_flags;
 
   bool operator==(const TopicConfigDefaults&) const = default;
 };
@@ -47,18 +50,9 @@ absl::Status ValidateTogether(const TopicConfigOverrides& configs,
 
 // The effective values of the configs that the broker acts on. EffectiveTopicConfig fills
 // every field.
-struct TopicConfig {
-  int32_t max_message_bytes = 0;
-  int32_t max_decompressed_message_bytes = 0;
-  int64_t segment_bytes = 0;
-  int32_t segment_index_bytes = 0;
-  int32_t index_interval_bytes = 0;
-  int64_t timestamp_before_max_ms = 0;
-  int64_t timestamp_after_max_ms = 0;
+struct TopicConfig : LogConfig {
   int32_t min_insync_replicas = 0;
   bool cleanup_compact = false;
-  bool cleanup_delete = false;
-  bool log_append_time = false;
 };
 
 // Values that ValidateStoredTopicConfig refuses are skipped (a metadata log that a

@@ -46,22 +46,18 @@ std::vector<Setting> CompressionConfigs() {
       StringSetting("compression.type", "producer")
           .OneOf({"uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"})
           .Follows("compression.type")
-          .OnlyStored()
           .Text("The codec of stored batches. The value producer keeps the producer's codec."),
       IntSetting("compression.gzip.level", -1)
           .Between(-1, 9)
           .Follows("compression.gzip.level")
-          .OnlyStored()
           .Text("The compression level for gzip. -1 is the codec's default, and 0 is refused."),
       IntSetting("compression.lz4.level", 9)
           .Between(1, 17)
           .Follows("compression.lz4.level")
-          .OnlyStored()
-          .Text("The compression level for lz4."),
+          .Text("The compression level for lz4. As in Kafka, 9 selects the fast compressor."),
       IntSetting("compression.zstd.level", 3)
           .Between(-131072, 22)
           .Follows("compression.zstd.level")
-          .OnlyStored()
           .Text("The compression level for zstd."),
   };
 }
@@ -89,13 +85,11 @@ std::vector<Setting> SegmentConfigs() {
           .AtLeast(1)
           .Follows("log.roll.ms")
           .OwnDefault()
-          .OnlyStored()
           .Text("The age of a segment at which its log starts a new segment."),
       LongSetting("segment.jitter.ms", 0)
           .AtLeast(0)
           .Follows("log.roll.jitter.ms")
           .OwnDefault()
-          .OnlyStored()
           .Text("The longest random time that is subtracted from segment.ms."),
       BoolSetting("preallocate", false)
           .Follows("log.preallocate")
@@ -120,44 +114,37 @@ std::vector<Setting> CleanupConfigs() {
       ListSetting("cleanup.policy", "delete")
           .OneOf({"compact", "delete"})
           .Follows("log.cleanup.policy")
-          .Text("With compact in the list, every record needs a key. The broker neither compacts "
-                "nor deletes old records."),
+          .Text("With delete in the list, old segments are deleted. With compact, every record "
+                "needs a key, and the newest record of each key is kept."),
       LongSetting("retention.bytes", -1)
           .Follows("log.retention.bytes")
-          .OnlyStored()
           .Text("The size of a partition above which old segments are deleted. A negative value "
                 "means no limit."),
       LongSetting("retention.ms", 7 * kDayMs)
           .AtLeast(-1)
           .Follows("log.retention.ms")
           .OwnDefault()
-          .OnlyStored()
           .Text("The age at which segments are deleted. -1 means no limit."),
       LongSetting("file.delete.delay.ms", 60'000)
           .AtLeast(0)
           .Follows("log.segment.delete.delay.ms")
-          .OnlyStored()
           .Text("The time that the files of a deleted segment stay on disk."),
       LongSetting("delete.retention.ms", kDayMs)
           .AtLeast(0)
           .Follows("log.cleaner.delete.retention.ms")
-          .OnlyStored()
           .Text("The time for which compaction keeps a tombstone."),
       LongSetting("min.compaction.lag.ms", 0)
           .AtLeast(0)
           .Follows("log.cleaner.min.compaction.lag.ms")
-          .OnlyStored()
           .Text("The shortest time that a record stays uncompacted. The value must not exceed "
                 "max.compaction.lag.ms."),
       LongSetting("max.compaction.lag.ms", INT64_MAX)
           .AtLeast(1)
           .Follows("log.cleaner.max.compaction.lag.ms")
-          .OnlyStored()
           .Text("The age at which a record is due for compaction."),
       DoubleSetting("min.cleanable.dirty.ratio", 0.5)
           .Between(0, 1)
           .Follows("log.cleaner.min.cleanable.ratio")
-          .OnlyStored()
           .Text("The uncompacted share of a log at which the log is due for compaction."),
   };
 }

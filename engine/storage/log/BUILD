@@ -89,7 +89,10 @@ gyre_cc_library(
 gyre_cc_library(
     name = "log_config",
     hdrs = ["log_config.h"],
-    deps = ["//engine/record:default_limits"],
+    deps = [
+        "//engine/record:compression_choice",
+        "//engine/record:default_limits",
+    ],
 )
 
 gyre_cc_library(

@@ -108,6 +108,7 @@ bool PartitionLog::Prepare(AppendRequest* request) {
   rules.max_decompressed_record_bytes = config.max_decompressed_message_bytes;
   rules.is_compacted = config.is_compacted;
   rules.log_append_time = config.log_append_time;
+  rules.compression = config.compression;
   rules.now_ms = request->received_at_ms = clock_.WallTimeMs();
   rules.timestamp_before_max_ms = config.timestamp_before_max_ms;
   rules.timestamp_after_max_ms = config.timestamp_after_max_ms;

@@ -112,12 +112,16 @@ gyre_cc_library(
         ":flag_rules",
         "//engine/admin:admin_handler",
         "//engine/base:status_macros",
+        "//engine/broker/config:topic_config",
+        "//engine/broker/config:topic_config_keys",
+        "//engine/broker/config:topic_default_flags",
         "//engine/network:server_options",
         "//engine/network:socket_server",
         "//engine/network/connection:connection_quotas",
         "//engine/storage/log:flusher",
         "//tools/gyred:broker_server",
         "//tools/third_party:absl",
+        "//tools/third_party:gflags",
     ],
 )
 

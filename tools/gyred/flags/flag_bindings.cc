@@ -6,10 +6,14 @@
 #include "absl/strings/str_cat.h"
 #include "engine/admin/admin_handler.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/config/topic_config.h"
+#include "engine/broker/config/topic_config_keys.h"
+#include "engine/broker/config/topic_default_flags.h"
 #include "engine/network/connection/connection_quotas.h"
 #include "engine/network/server_options.h"
 #include "engine/network/socket_server.h"
 #include "engine/storage/log/flusher.h"
+#include "gflags/gflags.h"
 #include "tools/gyred/broker_server.h"
 #include "tools/gyred/flags/flag_rules.h"
 
@@ -93,9 +97,22 @@ FlagBinding BindConnection(const char* name, T ConnectionOptions::* field) {
 // glog reads its flags for every line, so a change needs no further step.
 absl::Status ReadByGlog(const std::string&, BrokerServer&) { return absl::OkStatus(); }
 
-}  // namespace
+FlagBinding BindTopicDefault(const TopicDefaultFlag& flag) {
+  const auto apply = [&flag](const std::string& value, BrokerServerOptions& options) {
+    const Setting& config = *flag.topic_config;
+    const bool is_given = value != config.default_value ||
+                          !gflags::GetCommandLineFlagInfoOrDie(flag.name.c_str()).is_default;
+    if (!is_given) return absl::OkStatus();
+    options.broker.topic_defaults.of_flags[config.name] = value;
+    absl::Status status = ValidateTopicDefault(config, value);
+    if (status.ok()) status = ValidateTogether({}, options.broker.topic_defaults);
+    if (status.ok()) return status;
+    return absl::InvalidArgumentError(absl::StrCat("--", flag.name, ": ", status.message()));
+  };
+  return {flag.name.c_str(), apply};
+}
 
-std::vector<FlagBinding> FlagBindings() {
+std::vector<FlagBinding> ListedBindings() {
   return {
       {"listeners", ApplyListeners},
       {"advertised_listeners", ApplyAdvertisedListeners},
@@ -200,5 +217,15 @@ std::vector<FlagBinding> FlagBindings() {
 }
 
 #undef INTO
+
+}  // namespace
+
+std::vector<FlagBinding> FlagBindings() {
+  std::vector<FlagBinding> bindings = ListedBindings();
+  for (const TopicDefaultFlag& flag : TopicDefaultFlags()) {
+    bindings.push_back(BindTopicDefault(flag));
+  }
+  return bindings;
+}
 
 }  // namespace gyre
