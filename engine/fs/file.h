@@ -20,6 +20,8 @@
 
 namespace gyre {
 
+class FileRef;
+
 class File {
  public:
   // The alignment of the positions, addresses and lengths of direct writes.
@@ -31,6 +33,10 @@ class File {
   // The descriptor, for ring operations; -1 where there is none (simulation).
   virtual int fd() const = 0;
   virtual const std::string& path() const = 0;
+  // This file with a descriptor that stays valid for as long as the result is held. A file of a
+  // cache of open files needs this call before a ring reads, writes or sends it. Null when the
+  // cache has no descriptor to spare; the calls below work even then. May block.
+  virtual FileRef Pin();
 
   // Up to `size_bytes` at `position`; fewer only at the end of the file or on
   // a short read of the device. 0 at the end.

@@ -153,6 +153,13 @@ class PosixFileSystem final : public FileSystem {
                      static_cast<int64_t>(info.f_bavail * info.f_frsize)};
   }
 
+  absl::StatusOr<FileStamp> Stamp(const std::string& path) override {
+    struct stat info;
+    if (stat(path.c_str(), &info) != 0) return FileError("stat", path, errno);
+    return FileStamp{info.st_size, info.st_ctim.tv_sec * 1'000'000'000 + info.st_ctim.tv_nsec,
+                     info.st_ino};
+  }
+
  private:
   ResidencyProbe probe_;
 };
@@ -170,17 +177,21 @@ absl::StatusOr<DiskSpace> FileSystem::Space(const std::string& path) {
   return absl::UnimplementedError(absl::StrCat(path, ": the file system has no known size"));
 }
 
+absl::StatusOr<FileStamp> FileSystem::Stamp(const std::string& path) {
+  return absl::UnimplementedError(absl::StrCat(path, ": the file system keeps no times"));
+}
+
 absl::StatusOr<std::string> FileSystem::ReadFile(const std::string& path) {
   absl::StatusOr<FileRef> file = Open(path, OpenMode::kRead);
   if (!file.ok()) return file.status();
   std::string content;
   // Until the end rather than by size: the size of some files (/proc) is 0.
   for (;;) {
-    constexpr size_t kChunkBytes = 64 * 1024;
     const size_t old_size = content.size();
-    content.resize(old_size + kChunkBytes);
+    const size_t chunk_bytes = std::max<size_t>(old_size, 4096);
+    content.resize(old_size + chunk_bytes);
     const IoResult result =
-        (*file)->ReadAt(static_cast<int64_t>(old_size), content.data() + old_size, kChunkBytes);
+        (*file)->ReadAt(static_cast<int64_t>(old_size), content.data() + old_size, chunk_bytes);
     if (!result.ok()) return FileError("read", path, result.error());
     content.resize(old_size + static_cast<size_t>(result.bytes()));
     if (result.bytes() == 0) return content;

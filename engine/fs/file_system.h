@@ -41,6 +41,13 @@ struct DiskSpace {
   int64_t usable_bytes = 0;  // free for an unprivileged process
 };
 
+// Tells the versions of a file apart without reading the file.
+struct FileStamp {
+  int64_t size_bytes = 0;
+  int64_t changed_at_ns = 0;  // st_ctime, which no program can set back
+  uint64_t inode = 0;
+};
+
 struct RealFileSystemOptions {
   bool use_cachestat = true;  // false: residency is asked of mincore alone
 };
@@ -67,6 +74,8 @@ class FileSystem {
   virtual absl::StatusOr<std::unique_ptr<FileLock>> Lock(const std::string& path) = 0;
   // The size of the file system that holds `path`; UNIMPLEMENTED where there is no such size.
   virtual absl::StatusOr<DiskSpace> Space(const std::string& path);
+  // UNIMPLEMENTED where files have no times.
+  virtual absl::StatusOr<FileStamp> Stamp(const std::string& path);
 
   // The whole file; for small text files.
   absl::StatusOr<std::string> ReadFile(const std::string& path);
