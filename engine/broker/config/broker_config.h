@@ -22,6 +22,22 @@ struct InternalTopicConfig {
   int32_t segment_bytes = 104857600;
 };
 
+// When the metadata log gets a snapshot, and how much history stays behind the newest snapshot.
+struct MetadataLogSettings {
+  int64_t bytes_between_snapshots = 20 << 20;
+  int64_t snapshot_interval_ms = 3'600'000;  // 0: age alone causes no snapshot
+  int64_t retention_bytes = 100 << 20;       // -1: no limit
+  int64_t retention_ms = 604'800'000;        // -1: no limit
+  // Small, because only whole segments are removed; the largest batch still fits.
+  int64_t segment_bytes = 16 << 20;
+};
+
+// The windows that determine the bursts of client quotas.
+struct QuotaWindows {
+  int32_t count = 11;
+  int32_t size_seconds = 1;
+};
+
 struct BrokerConfig {
   int32_t node_id = 1;
   std::string cluster_id;  // as in the data directory's meta.properties
@@ -38,6 +54,8 @@ struct BrokerConfig {
   ProducerLimits producers;
   TopicConfigDefaults topic_defaults;
   GroupConfig groups;
+  MetadataLogSettings metadata_log;
+  QuotaWindows quota_windows;
   InternalTopicConfig offsets_topic;
   InternalTopicConfig transactions_topic;
   InternalTopicConfig share_groups_topic;

@@ -16,6 +16,12 @@ absl::Status CheckRange(absl::string_view name, int64_t value, int64_t least) {
       absl::StrCat(name, "=", value, " is not valid; it must be from ", least, " to ", INT32_MAX));
 }
 
+absl::Status CheckRates(const IpLimits& rates) {
+  absl::Status status;
+  for (const auto& [address, rate] : rates) status.Update(CheckRange("a rate", rate, 1));
+  return status;
+}
+
 absl::Status NeedsOverrides() {
   return absl::InvalidArgumentError(
       "max_connections_per_ip=0 refuses every address; it needs max_connections_per_ip_overrides");
@@ -48,10 +54,11 @@ RateLimit ConnectionQuotas::ListenerRate(const ListenerState& state) const {
 }
 
 RateLimit ConnectionQuotas::AddressRate(const AddressKey& address) const {
-  const IpLimits& overrides = limits_.max_connection_creation_rate_per_ip_overrides;
-  const auto found = overrides.find(address);
-  return Rate(found == overrides.end() ? limits_.max_connection_creation_rate_per_ip
-                                       : found->second);
+  for (const IpLimits* rates :
+       {&assigned_rates_, &limits_.max_connection_creation_rate_per_ip_overrides}) {
+    if (const auto found = rates->find(address); found != rates->end()) return Rate(found->second);
+  }
+  return Rate(assigned_default_rate_.value_or(limits_.max_connection_creation_rate_per_ip));
 }
 
 int32_t ConnectionQuotas::AddressMaximum(const AddressKey& address) const {
@@ -311,12 +318,20 @@ absl::Status ConnectionQuotas::SetMaxConnectionCreationRatePerIp(int64_t value) 
 }
 
 absl::Status ConnectionQuotas::SetMaxConnectionCreationRatePerIpOverrides(IpLimits overrides) {
-  for (const auto& [address, rate] : overrides) {
-    const absl::Status status = CheckRange("a rate", rate, 1);
-    if (!status.ok()) return status;
-  }
+  if (absl::Status status = CheckRates(overrides); !status.ok()) return status;
   MutexLock lock(mutex_);
   limits_.max_connection_creation_rate_per_ip_overrides = std::move(overrides);
+  return absl::OkStatus();
+}
+
+absl::Status ConnectionQuotas::AssignCreationRates(IpLimits by_address,
+                                                   std::optional<int32_t> for_others) {
+  absl::Status status = CheckRates(by_address);
+  status.Update(CheckRange("a rate", for_others.value_or(1), 1));
+  if (!status.ok()) return status;
+  MutexLock lock(mutex_);
+  assigned_rates_ = std::move(by_address);
+  assigned_default_rate_ = for_others;
   return absl::OkStatus();
 }
 

@@ -163,6 +163,9 @@ class ConnectionQuotas {
   absl::Status SetMaxConnectionCreationRatePerIp(int64_t value);
   // For these addresses, instead of the above.
   absl::Status SetMaxConnectionCreationRatePerIpOverrides(IpLimits overrides);
+  // Rates from a second source, such as a protocol's own administration. An address gets the first
+  // rate that exists: `by_address`, the overrides above, `for_others`, the rate per IP above.
+  absl::Status AssignCreationRates(IpLimits by_address, std::optional<int32_t> for_others);
   // nullopt: the server's. NOT_FOUND for a name that is no listener's.
   absl::Status SetListenerMaxConnections(absl::string_view listener, std::optional<int64_t> value);
   absl::Status SetListenerMaxConnectionCreationRate(absl::string_view listener,
@@ -222,6 +225,8 @@ class ConnectionQuotas {
 
   mutable Mutex mutex_;
   ConnectionQuotaOptions limits_ ABSL_GUARDED_BY(mutex_);  // listeners: in listeners_
+  IpLimits assigned_rates_ ABSL_GUARDED_BY(mutex_);
+  std::optional<int32_t> assigned_default_rate_ ABSL_GUARDED_BY(mutex_);
   std::vector<ListenerState> listeners_ ABSL_GUARDED_BY(mutex_);
   absl::flat_hash_map<AddressKey, AddressState> addresses_ ABSL_GUARDED_BY(mutex_);
   size_t forget_at_ ABSL_GUARDED_BY(mutex_) = kForgetAtLeast;
