@@ -83,6 +83,17 @@ def crc(suite):
                   "slicing table")
 
 
+def record_check(suite):
+    """Is a 100-byte record checked in 50 ns, checksum included, and how much does the one pass save?"""
+    for size in (100, 1024):
+        def run(kind, size=size):
+            return 1e9 / one(suite, "record_check_benchmark", f"Validate/{kind}/{size}", core=CLIENT_CORE)["rate"]
+
+        got = suite.rounds({kind: lambda kind=kind, run=run: run(kind) for kind in ("one_pass", "each_record")})
+        suite.add(f"check of {size}-byte records", "ns a record", got["one_pass"], got["each_record"], None, True,
+                  "each record on its own")
+
+
 def syncs(suite):
     """How much sooner are 64 partitions synced by 16 workers of the kernel than by 4, on a disk that takes
     1 ms for each?"""
@@ -98,5 +109,6 @@ def syncs(suite):
                   "%d workers" % workers)
 
 
-BENCHMARKS = {"queue": queue, "timers": timers, "slab": slab, "syncs": syncs, "crc": crc}
+BENCHMARKS = {"queue": queue, "timers": timers, "slab": slab, "syncs": syncs, "crc": crc,
+              "record_check": record_check}
 __all__ = ["BENCHMARKS", "Unavailable"]

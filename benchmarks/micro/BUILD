@@ -74,3 +74,14 @@ gyre_cc_binary(
         "//tools/third_party:benchmark",
     ],
 )
+
+gyre_cc_binary(
+    name = "record_check_benchmark",
+    srcs = ["record_check_benchmark.cc"],
+    deps = [
+        "//engine/base:random",
+        "//engine/record:batch_builder",
+        "//engine/record:validator",
+        "//tools/third_party:benchmark",
+    ],
+)

@@ -44,6 +44,11 @@ bool CheckRecords(absl::string_view input) {
   ValidationRules rules;
   rules.now_ms = kNow;
   const ValidationResult result = ValidateBatch(stored, rules);
+  rules.passes_ordinary_records = false;
+  const ValidationResult plain = ValidateBatch(stored, rules);
+  CHECK_EQ(result.message, plain.message);
+  CHECK_EQ(result.max_timestamp, plain.max_timestamp);
+  CHECK(result.rewritten == plain.rewritten);
   if (!result.ok()) {
     CHECK(!result.message.empty());
     return false;
@@ -79,9 +84,10 @@ std::vector<std::string> RecordSeeds() {
       BatchBuilder builder(options);
       const RecordHeader header{"name", std::nullopt};
       builder.Add(kNow, "key", "value").Add(kNow + 5, std::nullopt, "value", {&header, 1});
+      builder.Add(kNow, "key", "long enough that the quick pass takes the second record");
       const std::string bytes = builder.Build();
       const absl::string_view payload = RecordBatchView(bytes).payload();
-      std::string seed = {static_cast<char>(codec), '\x02'};
+      std::string seed = {static_cast<char>(codec), '\x03'};
       seed.append(payload.data(), payload.size());
       seeds.push_back(seed);
     }

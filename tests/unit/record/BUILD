@@ -13,8 +13,8 @@ gyre_cc_test(
 gyre_cc_test(
     name = "record_batch_test",
     deps = [
+        "//engine/record",
         "//engine/record:batch_builder",
-        "//engine/record:record",
         "//engine/record:record_batch",
         "//tools/third_party:absl",
     ],
@@ -25,9 +25,9 @@ gyre_cc_test(
     deps = [
         "//engine/base:endian",
         "//engine/base:random",
+        "//engine/record",
         "//engine/record:batch_builder",
         "//engine/record:compression",
-        "//engine/record:record",
         "//engine/record:validator",
         "//proto/wire:varint",
         "//tools/third_party:absl",
@@ -40,6 +40,28 @@ gyre_cc_test(
         "//engine/base:endian",
         "//engine/record:compression",
         "//engine/record:legacy_message",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
+    name = "ordinary_records_test",
+    deps = [
+        "//engine/base:endian",
+        "//engine/base:random",
+        "//engine/record:batch_builder",
+        "//engine/record:batch_rewriter",
+        "//engine/record:ordinary_records",
+        "//engine/record:validator",
+    ],
+)
+
+gyre_cc_test(
+    name = "recompression_test",
+    deps = [
+        "//engine/record:batch_builder",
+        "//engine/record:compression_choice",
+        "//engine/record:validator",
         "//tools/third_party:absl",
     ],
 )
