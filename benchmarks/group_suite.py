@@ -29,15 +29,15 @@ def gyred(suite: Suite, directory: str) -> Any:
     return broker(suite, directory, flags=as_flags(SETTINGS))
 
 
-def kafka(suite: Suite, directory: str) -> Any:
+def kafka(suite: Suite, directory: str, settings: dict[str, int] = SETTINGS) -> Any:
     """An Apache Kafka that is not started yet, or None."""
     if suite.options.smoke:
         return None
     found = subprocess.run([ROOT / "tools/dev/kafka_tools"], capture_output=True, text=True)
     if found.returncode != 0:
-        suite.skip("Apache Kafka beside the groups", found.stderr.strip())
+        suite.skip("rows beside Apache Kafka", found.stderr.strip())
         return None
-    return ApacheKafka(found.stdout.strip(), f"{directory}/kafka", SETTINGS, pinned(SERVER_CORE, ["env", SERVER_JVM]))
+    return ApacheKafka(found.stdout.strip(), f"{directory}/kafka", settings, pinned(SERVER_CORE, ["env", SERVER_JVM]))
 
 
 @contextlib.contextmanager

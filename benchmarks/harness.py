@@ -1,5 +1,6 @@
 """What every benchmark of the suite uses: servers and clients pinned to different cores, rounds
 that interleave the candidates, and rows of ratios with their spread."""
+import contextlib
 import json
 import os
 import platform
@@ -90,6 +91,7 @@ class Suite:
         self.options = options
         self.rows = []
         self.skipped = []
+        self.until_the_end = contextlib.ExitStack()  # Holds the servers that benchmarks share.
 
     def binary(self, name, package=""):
         path = os.path.join(self.options.binaries, name)
@@ -109,10 +111,13 @@ class Suite:
         """One run of a load client; the JSON it prints."""
         return accounted(lambda: self.run_client(program, server, core, **flags))
 
-    def run_client(self, program, server, core, **flags):
+    def client_command(self, program, server, core, **flags):
         command = [self.binary("macro/" + program), "--port=%d" % server.port, "--server_pid=%d" % server.pid]
-        result = subprocess.run(pinned(core, command + ["--%s=%s" % pair for pair in flags.items()]),
-                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=600)
+        return pinned(core, command + ["--%s=%s" % pair for pair in flags.items()])
+
+    def run_client(self, program, server, core, **flags):
+        result = subprocess.run(self.client_command(program, server, core, **flags), stdin=subprocess.DEVNULL,
+                                capture_output=True, timeout=90 if self.options.quick else 600)
         if result.returncode != 0:
             raise RuntimeError("%s: %s" % (program, result.stderr.decode().strip()))
         return json.loads(result.stdout)
@@ -149,7 +154,7 @@ class Suite:
         met = None if limit is None or compared is None else compared <= limit if at_most else compared >= limit
         row = {"name": name, "ours": significant(statistics.median(ours)),
                "peer": significant(statistics.median(peer)) if peer else None,
-               "ratio": significant(measured), "target": limit, "unit": unit, "met": met,
+               "ratio": significant(measured), "target": significant(limit), "unit": unit, "met": met,
                "target_is": "none" if limit is None else ("at most" if at_most else "at least"),
                "target_of": "ours" if bound is not None else "ratio", "against": against,
                "spread": {"ours": spread(ours), "peer": spread(peer), "ratio": spread(ratios)},

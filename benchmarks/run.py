@@ -4,22 +4,29 @@ builds and starts it. benchmarks/README.md says what the figures mean."""
 import argparse
 import json
 import os
+import re
 import sys
+import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import before_suite  # noqa: E402
 import broker_suite  # noqa: E402
+import consume_suite  # noqa: E402
+import contenders  # noqa: E402
 import debian_suite  # noqa: E402
 import file_suite  # noqa: E402
 import group_suite  # noqa: E402
 import micro_suite  # noqa: E402
 import network_suite  # noqa: E402
+import produce_suite  # noqa: E402
 from harness import PRIORITY, Suite, Unavailable, line, log, machine  # noqa: E402
 from report import page  # noqa: E402
 
+# These come last, because their brokers stay until the run ends.
+BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS}
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,
-              **before_suite.BENCHMARKS}
+              **before_suite.BENCHMARKS, **BESIDE_KAFKA}
 
 
 def question(function):
@@ -38,7 +45,11 @@ def parse(arguments):
     parser.add_argument("--out", metavar="DIR", help="where the report goes (default benchmarks/results)")
     parser.add_argument("--scratch", metavar="DIR", help="a directory on a real disk for files (default /var/tmp)",
                         default="/var/tmp")
-    parser.add_argument("--kafka", metavar="PORT:PID", help="an Apache Kafka to produce to in the same rounds")
+    parser.add_argument("--kafka", metavar="PORT:PID", nargs="?", const="",
+                        help="alone: the benchmarks of the log, which start Apache Kafka; else a Kafka that runs")
+    parser.add_argument("--brokers", type=lambda text: text.split(","), metavar="A,B",
+                        help="the brokers of those benchmarks, ours first (default direct,buffered,before,kafka)")
+    parser.add_argument("--flag", action="append", default=[], help="a flag for their gyred: --flag=--log_flush=none")
     parser.add_argument("--before", metavar="DIR", help="bazel-bin of an earlier build of Gyre, to compare with")
     parser.add_argument("--binaries", required="--list" not in arguments, help=argparse.SUPPRESS)
     parser.add_argument("--gyred", help=argparse.SUPPRESS)
@@ -46,36 +57,50 @@ def parse(arguments):
     unknown = [name for name in options.names if name not in BENCHMARKS]
     if unknown:
         parser.error("no benchmark %s; there are %s" % (", ".join(unknown), ", ".join(BENCHMARKS)))
+    if options.kafka and not re.fullmatch(r"\d+:\d+", options.kafka):
+        parser.error("--kafka takes PORT:PID or nothing; put the names of benchmarks before it")
+    if options.kafka == "" and not options.names:
+        options.names = list(BESIDE_KAFKA)
+    options.brokers = options.brokers or ["direct", "buffered"] + ([] if options.smoke else ["before", "kafka"])
+    if not set(options.brokers) <= set(contenders.TITLES) or options.brokers[0] == "kafka":
+        parser.error("--brokers takes some of %s, and a gyred first" % ", ".join(contenders.TITLES))
     options.quick = options.quick or options.smoke
     options.rounds = options.rounds or (1 if options.smoke else 3 if options.quick else 10)
     return options
+
+
+def run_benchmark(suite, name):
+    """Returns False if the benchmark failed."""
+    before, began, succeeded = len(suite.rows), time.monotonic(), True
+    print("\n%s: %s" % (name, question(BENCHMARKS[name])), flush=True)
+    try:
+        BENCHMARKS[name](suite)
+    except Unavailable as reason:
+        suite.skip(name, str(reason))
+    except Exception as error:  # One benchmark's trouble is not another's.
+        log("%s: FAILED: %s: %s" % (name, type(error).__name__, error))
+        succeeded = False
+        suite.skip(name, "failed: %s" % error)
+    for row in suite.rows[before:]:
+        row["benchmark"] = name
+        row["question"] = question(BENCHMARKS[name])
+    print("(%.1f s)" % (time.monotonic() - began), flush=True)
+    return succeeded
 
 
 def main(arguments):
     options = parse(arguments)
     if options.list:
         for name, function in BENCHMARKS.items():
-            print("%-12s %s" % (name, question(function)))
+            print("%-16s %s" % (name, question(function)))
         return 0
     if options.realtime:
         PRIORITY[:] = ["chrt", "-f", "10"]
-    suite, about, failed = Suite(options), machine(), []
+    suite, about = Suite(options), machine()
     about.append(["rounds", "%d%s" % (options.rounds, ", short: the figures are rough" if options.quick else "") + (
         ", under SCHED_FIFO" if options.realtime else "")])
-    for name in options.names or BENCHMARKS:
-        before = len(suite.rows)
-        print("\n%s: %s" % (name, question(BENCHMARKS[name])), flush=True)
-        try:
-            BENCHMARKS[name](suite)
-        except Unavailable as reason:
-            suite.skip(name, str(reason))
-        except Exception as error:  # One benchmark's trouble is not another's.
-            log("%s: FAILED: %s: %s" % (name, type(error).__name__, error))
-            failed.append(name)
-            suite.skip(name, "failed: %s" % error)
-        for row in suite.rows[before:]:
-            row["benchmark"] = name
-            row["question"] = question(BENCHMARKS[name])
+    with suite.until_the_end:
+        failed = [name for name in options.names or BENCHMARKS if not run_benchmark(suite, name)]
     os.makedirs(options.out, exist_ok=True)
     write = lambda name, text: open(os.path.join(options.out, name), "w").write(text)
     write("report.json", json.dumps(suite.rows, indent=1) + "\n")

@@ -33,6 +33,17 @@ gyre_cc_binary(
 )
 
 gyre_cc_binary(
+    name = "rdkafka_client",
+    srcs = ["rdkafka_client.cc"],
+    deps = [
+        ":measurement",
+        "//benchmarks:sockets",
+        "//tools/third_party:gflags",
+        "//tools/third_party:rdkafka",
+    ],
+)
+
+gyre_cc_binary(
     name = "engine_server",
     srcs = ["engine_server.cc"],
     deps = [

@@ -4,6 +4,8 @@
 //                    partition i, until --megabytes are in
 //   --mode=fetch     Fetch v12 of --fetch_bytes, partition 0, round and round; never waits for more
 //   --mode=ranges    the same ranges from sendfile_server
+//   --mode=tail      one connection produces four batches, then a second one fetches them; the
+//                    server's CPU time counts during the fetches only
 // Prints one JSON object: requests, payload bytes, CPU times of server and client.
 #include <gflags/gflags.h>
 
@@ -14,7 +16,7 @@
 #include "benchmarks/sockets.h"
 #include "engine/base/crc32c.h"
 
-DEFINE_string(mode, "", "produce, fetch or ranges");
+DEFINE_string(mode, "", "produce, fetch, ranges or tail");
 DEFINE_int32(port, 0, "the server's port on 127.0.0.1");
 DEFINE_int32(server_pid, 0, "the server's process");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
@@ -28,6 +30,7 @@ DEFINE_int32(fetch_bytes, 1 << 20, "fetch, ranges: bytes of one answer at most")
 DEFINE_int64(file_bytes, 0, "ranges: size of the file");
 DEFINE_int64(warmup_megabytes, 16, "payload before the figures start");
 DEFINE_int64(megabytes, 256, "payload that is measured");
+DEFINE_int64(megabytes_per_second, 0, "the most payload a second; 0: no limit");
 
 namespace gyre::bench {
 namespace {
@@ -96,8 +99,16 @@ std::string Frame(const Bytes& content) {
   exit(1);
 }
 
+enum class Kind { kProduce, kFetch, kRanges };
+
+Kind KindOfStream(size_t index) {
+  if (FLAGS_mode == "produce" || (FLAGS_mode == "tail" && index == 0)) return Kind::kProduce;
+  return FLAGS_mode == "ranges" ? Kind::kRanges : Kind::kFetch;
+}
+
 // One request under way on one connection.
 struct Stream {
+  Kind kind = Kind::kProduce;
   int fd = -1;
   std::string request;
   std::vector<char> answer;
@@ -106,21 +117,25 @@ struct Stream {
 
 class Load {
  public:
-  Load() : streams_(static_cast<size_t>(FLAGS_connections)) {
-    const std::string batch = FLAGS_mode == "produce" ? Batch() : "";
+  Load() : streams_(FLAGS_mode == "tail" ? 2 : static_cast<size_t>(FLAGS_connections)) {
+    const std::string batch = Batch();
     for (size_t i = 0; i < streams_.size(); ++i) {
       streams_[i].fd = Connect(FLAGS_port, FLAGS_congestion);
-      if (FLAGS_mode == "produce") PrepareProduce(streams_[i], static_cast<int>(i), batch);
+      streams_[i].kind = KindOfStream(i);
+      if (streams_[i].kind == Kind::kProduce)
+        PrepareProduce(streams_[i], static_cast<int>(i), batch);
     }
     batch_bytes_ = static_cast<int64_t>(batch.size());
   }
 
   void Run() {
-    for (Stream& s : streams_) Send(s);
+    if (FLAGS_mode != "tail") {
+      for (Stream& s : streams_) Send(s);
+    }
     Measure(FLAGS_warmup_megabytes << 20);
     const int64_t server_before = ProcessCpuNs(FLAGS_server_pid), client_before = ProcessCpuNs(0);
     const int64_t start = NowNs();
-    requests_ = 0;
+    requests_ = uncounted_cpu_ns_ = 0;
     const int64_t bytes = Measure(FLAGS_megabytes << 20);
     const int64_t elapsed = NowNs() - start;
     printf(
@@ -128,22 +143,52 @@ class Load {
         "\"client_cpu_us\": %.1f}\n",
         static_cast<long long>(requests_), static_cast<long long>(bytes),
         static_cast<double>(elapsed) / 1e9,
-        static_cast<double>(ProcessCpuNs(FLAGS_server_pid) - server_before) / 1e3,
+        static_cast<double>(ProcessCpuNs(FLAGS_server_pid) - server_before - uncounted_cpu_ns_) /
+            1e3,
         static_cast<double>(ProcessCpuNs(0) - client_before) / 1e3);
   }
 
  private:
   // Goes on until `wanted` payload bytes were moved; returns how many were.
   int64_t Measure(int64_t wanted) {
+    const int64_t start_ns = NowNs();
     int64_t bytes = 0;
     while (bytes < wanted) {
-      for (Stream& s : streams_) {
-        bytes += Receive(s);
-        Send(s);
-        ++requests_;
-      }
+      bytes += FLAGS_mode == "tail" ? WriteThenRead(streams_[0], streams_[1]) : ServeEachStream();
+      if (FLAGS_megabytes_per_second == 0) continue;
+      const int64_t early_us = bytes / FLAGS_megabytes_per_second - (NowNs() - start_ns) / 1000;
+      if (early_us > 0) usleep(static_cast<useconds_t>(early_us));
     }
     return bytes;
+  }
+
+  int64_t ServeEachStream() {
+    int64_t bytes = 0;
+    for (Stream& s : streams_) {
+      bytes += Receive(s);
+      Send(s);
+      ++requests_;
+    }
+    return bytes;
+  }
+
+  int64_t WriteThenRead(Stream& writer, Stream& reader) {
+    constexpr int kBatches = 4;
+    constexpr int kSettleUs = 1000;  // A thread's CPU time shows once the thread sleeps.
+    const int64_t before_ns = ProcessCpuNs(FLAGS_server_pid);
+    for (int i = 0; i < kBatches; ++i) {
+      Send(writer);
+      Receive(writer);
+    }
+    usleep(kSettleUs);
+    uncounted_cpu_ns_ += ProcessCpuNs(FLAGS_server_pid) - before_ns;
+    for (const int64_t end = reader.position + kBatches * FLAGS_records; reader.position < end;) {
+      Send(reader);
+      if (Receive(reader) == 0) Refused("fetch of acknowledged records (use --acks=-1)", 0);
+      ++requests_;
+    }
+    usleep(kSettleUs);
+    return kBatches * batch_bytes_;
   }
 
   static void PrepareProduce(Stream& s, int partition, const std::string& batch) {
@@ -165,7 +210,7 @@ class Load {
   }
 
   void Send(Stream& s) {
-    if (FLAGS_mode == "fetch") {
+    if (s.kind == Kind::kFetch) {
       Bytes content;
       content.Int16(1).Int16(12).Int32(1).String("bench").Unsigned(0);
       content.Int32(-1).Int32(0).Int32(1).Int32(FLAGS_fetch_bytes).Int8(0).Int32(0).Int32(-1);
@@ -173,7 +218,7 @@ class Load {
       content.Int32(0).Int32(-1).Int64(s.position).Int32(-1).Int64(-1).Int32(FLAGS_fetch_bytes);
       content.Unsigned(0).Unsigned(0).Unsigned(1).CompactString("").Unsigned(0);
       s.request = Frame(content);
-    } else if (FLAGS_mode == "ranges") {
+    } else if (s.kind == Kind::kRanges) {
       if (s.position + FLAGS_fetch_bytes > FLAGS_file_bytes) s.position = 0;
       s.request = Frame(Bytes().Int64(s.position).Int32(FLAGS_fetch_bytes));
       s.position += FLAGS_fetch_bytes;
@@ -189,8 +234,8 @@ class Load {
     if (!ReadAll(s.fd, length, sizeof(length))) Die("the server closed a connection");
     s.answer.resize(GetInt32(length));
     if (!ReadAll(s.fd, s.answer.data(), s.answer.size())) Die("the server closed a connection");
-    if (FLAGS_mode == "produce") return OnProduced(s);
-    return FLAGS_mode == "fetch" ? OnFetched(s) : static_cast<int64_t>(s.answer.size()) - 76;
+    if (s.kind == Kind::kProduce) return OnProduced(s);
+    return s.kind == Kind::kFetch ? OnFetched(s) : static_cast<int64_t>(s.answer.size()) - 76;
   }
 
   int64_t OnProduced(const Stream& s) {
@@ -236,6 +281,7 @@ class Load {
   std::vector<Stream> streams_;
   int64_t batch_bytes_ = 0;
   int64_t requests_ = 0;
+  int64_t uncounted_cpu_ns_ = 0;
 };
 
 }  // namespace

@@ -10,6 +10,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_binary")
     ] + more,
 ) for name, more in {
     "epoll_echo": [],
+    "log_writer": [],
     "sendfile_server": [],
     "uring_echo": ["//tools/third_party:uring"],
 }.items()]

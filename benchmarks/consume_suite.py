@@ -1,0 +1,104 @@
+"""The read path beside Apache Kafka, an earlier build and bare sendfile, and its effect on producers."""
+import contextlib
+import os
+import re
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from pathlib import Path
+
+from before_suite import AT_MOST
+from contenders import (MB_PER_CPU_SECOND, P50, P99, Broker, Result, add_rows, brokers, fill, median, ours, own_gyred,
+                        produce, size, take_turns)
+from file_suite import make_file, scratch
+from harness import CLIENT_CORE, Suite
+
+NOT_WORSE = round(1 / AT_MOST, 2)
+STEADY_PRODUCER = {"rate": 2000, "linger_ms": 0}
+
+
+def fetch_sizes(suite: Suite) -> None:
+    """What do many fetches of 16 KiB and few of 1 MiB cost beside bare sendfile, all from the page cache?"""
+    megabytes = size(suite, 2, 128, 256)
+    with scratch(suite) as directory, contextlib.ExitStack() as running:
+        peer = running.enter_context(suite.peer("sendfile_server", file=make_file(directory, megabytes << 20),
+                                                congestion=""))
+        topics = {}
+        for broker in brokers(suite).values():
+            topics[broker.port] = running.enter_context(broker.topic())
+            fill(suite, broker, topics[broker.port], megabytes << 10, batch_records=15)
+
+        def fetch(flags: dict[str, int], broker: Broker) -> Result:
+            return suite.client("broker_client", broker, mode="fetch", topic=topics[broker.port], **flags)
+
+        for title, fetch_bytes, total, warming_seconds in (("16 KiB", 16 << 10, megabytes // 2, 25),
+                                                           ("1 MiB", 1 << 20, megabytes * 4, 2)):
+            flags = {"fetch_bytes": fetch_bytes, "megabytes": total, "warmup_megabytes": total // 16}
+            bare = partial(suite.client, "broker_client", peer, mode="ranges", file_bytes=megabytes << 20,
+                           **flags | {"megabytes": max(total * 4, 32)})  # CPU time shows in ticks: many are needed.
+            got = take_turns(suite, partial(fetch, flags), title, warming_seconds, {"header + sendfile": bare})
+            add_rows(suite, f"fetches of {title}", MB_PER_CPU_SECOND, got, before=NOT_WORSE)
+
+
+def consume_start(suite: Suite) -> None:
+    """What does it cost that librdkafka reads a log from its start, for the first time after it was written?"""
+    records = size(suite, 3000, 200_000, 1_000_000)
+
+    def run(broker: Broker) -> Result:
+        with broker.topic() as topic:
+            fill(suite, broker, topic, records)
+            return suite.client("rdkafka_client", broker, mode="consume", topic=topic, records=records)
+
+    add_rows(suite, "consume from the start", MB_PER_CPU_SECOND, take_turns(suite, run, "reads", 5), before=NOT_WORSE)
+
+
+def consume_tail(suite: Suite) -> None:
+    """What does it cost to read the 4 MB that were just written, without the cost of writing them?"""
+    def run(broker: Broker) -> Result:
+        with broker.topic() as topic:
+            return suite.client("broker_client", broker, mode="tail", topic=topic, records=1000,
+                                acks=-1, warmup_megabytes=size(suite, 0, 8, 16), megabytes=size(suite, 3, 96, 512))
+
+    add_rows(suite, "consume at the tail", MB_PER_CPU_SECOND, take_turns(suite, run, "reads", 8), kafka=4,
+             before=NOT_WORSE)
+
+
+def end_to_end(suite: Suite) -> None:
+    """How long does a record take from producer to consumer at 200 MB/s, and what do both cost together?"""
+    run = partial(produce, suite, mode="relay", rate=200_000_000 // 1024, linger_ms=5, seconds=size(suite, 0.02, 2, 5))
+    got = take_turns(suite, run, "relay", 4)
+    busy = f"the clients use {median(got[ours(suite)], 'client_cpu_us', 'seconds') / 1e6:.0%} of their core"
+    add_rows(suite, "producer to consumer, p99", P99, got, busy, buffered=1.2, before=1.2)
+    add_rows(suite, "producer to consumer, p50", P50, got)
+    add_rows(suite, "producer and consumer, CPU", MB_PER_CPU_SECOND, got, before=NOT_WORSE)
+
+
+def bytes_from_disk(pid: int) -> int:
+    return int(re.findall(r"read_bytes: (\d+)", Path(f"/proc/{pid}/io").read_text())[0])
+
+
+def cold_reader(suite: Suite) -> None:
+    """What does a consumer of cold data, at 100 MB/s, do to the p99 of a producer of 2,000 records a second?"""
+    seconds, megabytes = size(suite, 0.05, 1.5, 4), size(suite, 8, 170, 440)
+    with own_gyred(suite, ours(suite)) as broker, broker.topic() as topic, ThreadPoolExecutor() as background:
+        fill(suite, broker, topic, megabytes * 1500)  # The reader stops short of the bytes that gyred keeps in memory.
+        alone = partial(produce, suite, broker, seconds=seconds, **STEADY_PRODUCER)
+
+        def beside_reader() -> Result:
+            for path in broker.segments(topic):
+                with path.open("rb") as file:
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            before = bytes_from_disk(broker.pid)
+            reader = background.submit(suite.run_client, "broker_client", broker, CLIENT_CORE, mode="fetch",
+                                       topic=topic, connections=1, warmup_megabytes=0, megabytes=megabytes,
+                                       megabytes_per_second=100)
+            result = alone()
+            fetched = reader.result()["bytes"]
+            return {**result, "cold": (bytes_from_disk(broker.pid) - before) / fetched}
+
+        got = suite.rounds({"beside": beside_reader, "alone": alone})
+    add_rows(suite, "producer beside a cold reader", P99, got,
+             f"the disk read {median(got['beside'], 'cold'):.0%} of the fetched bytes", alone=1.2)
+
+
+BENCHMARKS = {"fetch_sizes": fetch_sizes, "consume_start": consume_start, "consume_tail": consume_tail,
+              "end_to_end": end_to_end, "cold_reader": cold_reader}

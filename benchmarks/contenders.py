@@ -1,0 +1,183 @@
+"""The brokers that take turns under one load: gyred with each write path, an earlier build and Apache
+Kafka. Each is started once for all benchmarks of a run, because a JVM takes long to warm up."""
+import contextlib
+import itertools
+import os
+import statistics
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
+from functools import cache, partial
+from pathlib import Path
+from typing import Any
+
+import group_suite
+from before_suite import earlier
+from file_suite import scratch
+from group_load import cpu_seconds
+from harness import CLIENT_CORE, Server, Suite, Unavailable, accounted
+
+# The modules above have put tests/interop on the path.
+import calls
+from messages import Client
+
+Result = dict[str, float]
+Rounds = dict[str, list[Result]]
+TITLES = {"default": "gyred", "direct": "--log_io=direct", "buffered": "--log_io=buffered",
+          "before": "the earlier build", "kafka": "Apache Kafka"}
+KAFKA_SETTINGS = {"log.segment.delete.delay.ms": 100, "log.initial.task.delay.ms": 100, "log.cleaner.backoff.ms": 1000}
+_topic_numbers = itertools.count()
+
+
+@dataclass
+class Broker:
+    port: int
+    pid: int
+    directory: Path | None  # None: another program started the broker.
+    warmed_seconds: dict[str, float] = field(default_factory=dict)
+
+    def segments(self, topic: str) -> list[Path]:
+        """The record files of partition 0, also those that are being cleaned or deleted."""
+        with contextlib.suppress(FileNotFoundError):
+            return sorted(self.directory.glob(f"{topic}-0*/*.log*")) if self.directory else []
+        return []
+
+    @contextlib.contextmanager
+    def topic(self, partitions: int = 1) -> Iterator[str]:
+        """A new topic. Its deletion is awaited, so that the next run has the core to itself."""
+        name = f"bench-{os.getpid()}-{next(_topic_numbers)}"
+        with Client(self.port) as client:
+            calls.create_topic(client, name, partitions, {"file.delete.delay.ms": "0"})
+            try:
+                yield name
+            finally:
+                client.delete_topic(name)
+        deadline = time.monotonic() + 1
+        while self.segments(name) and time.monotonic() < deadline:
+            time.sleep(0.01)
+        await_quiet(self.pid)
+
+
+def await_quiet(pid: int) -> None:
+    """Waits, for two seconds at most, until the process uses less than a tenth of a core."""
+    for _ in range(100):
+        before = cpu_seconds(pid)
+        time.sleep(0.02)
+        if cpu_seconds(pid) - before < 0.002:
+            return
+
+
+def size(suite: Suite, smoke: float, quick: float, full: float) -> Any:
+    return smoke if suite.options.smoke else quick if suite.options.quick else full
+
+
+def ours(suite: Suite) -> str:
+    return suite.options.brokers[0]
+
+
+def gyred(suite: Suite, name: str, directory: str, flags: Sequence[str] = ()) -> Any:
+    """A started gyred with its default threads and congestion control, as Kafka has its defaults."""
+    if name == "before":
+        command = [earlier(suite, "tools/gyred/gyred")]
+    else:
+        command = [suite.options.gyred, *([] if name == "default" else [f"--log_io={name}"]), *suite.options.flag]
+    return Server(name, [*command, "--listeners=PLAINTEXT://127.0.0.1:0", f"--log_dirs={directory}", *flags])
+
+
+@contextlib.contextmanager
+def own_gyred(suite: Suite, name: str, flags: Sequence[str] = ()) -> Iterator[Broker]:
+    with scratch(suite) as directory, gyred(suite, name, directory, flags) as server:
+        yield Broker(server.port, server.pid, Path(directory))
+
+
+@cache
+def shared(suite: Suite, name: str) -> Broker | None:
+    """The run's broker of that name, or None after the report was told the reason."""
+    if name != "kafka":
+        try:
+            return suite.until_the_end.enter_context(own_gyred(suite, name))
+        except Unavailable as reason:
+            suite.skip(f"rows beside {TITLES[name]}", str(reason))
+            return None
+    if suite.options.kafka:
+        port, pid = map(int, suite.options.kafka.split(":"))
+        return Broker(port, pid, None)
+    if peer := group_suite.kafka(suite, suite.until_the_end.enter_context(scratch(suite)), KAFKA_SETTINGS):
+        suite.until_the_end.enter_context(peer)
+        return Broker(peer.port, peer.pid, Path(peer.directory))
+    return None
+
+
+def brokers(suite: Suite) -> dict[str, Broker]:
+    if not shared(suite, ours(suite)):
+        raise Unavailable(f"{TITLES[ours(suite)]} is missing")
+    return {name: broker for name in suite.options.brokers if (broker := shared(suite, name))}
+
+
+def warm_kafka(suite: Suite, run: Callable[[Broker], Result], work: str, warming_seconds: float) -> None:
+    """Gives Kafka's compiler its time for that kind of `work`, less the time that earlier benchmarks gave."""
+    if kafka := brokers(suite).get("kafka"):
+        while kafka.warmed_seconds.setdefault(work, 0) < warming_seconds * size(suite, 0, 1, 3):
+            began = time.monotonic()
+            run(kafka)
+            kafka.warmed_seconds[work] += time.monotonic() - began
+
+
+def take_turns(suite: Suite, run: Callable[[Broker], Result], work: str, warming_seconds: float,
+               peers: dict[str, Callable[[], Result]] | None = None) -> Rounds:
+    """The rounds of all brokers and of `peers`, after `warm_kafka`."""
+    warm_kafka(suite, run, work, warming_seconds)
+    return suite.rounds({**{name: partial(run, broker) for name, broker in brokers(suite).items()}, **(peers or {})})
+
+
+@dataclass(frozen=True)
+class Figure:
+    unit: str
+    of: Callable[[Result], float]
+    less_is_better: bool = True
+
+
+MB_PER_CPU_SECOND = Figure("MB per server CPU second", lambda r: r["bytes"] / r["server_cpu_us"], False)
+CPU_PER_RECORD = Figure("server CPU us per record", lambda r: r["server_cpu_us"] / r["operations"])
+P50 = Figure("us, p50", lambda r: r["p50_us"])
+P99 = Figure("us, p99", lambda r: r["p99_us"])
+
+
+def median(results: list[Result], key: str, per: str = "") -> float:
+    return statistics.median(r[key] / (r[per] if per else 1) for r in results)
+
+
+def add_rows(suite: Suite, title: str, figure: Figure, got: Rounds, note: str = "", **targets: float) -> None:
+    """A row of the first candidate beside each other candidate. `targets` bound the ratios by name."""
+    first, *others = got
+    for name in others or ["nothing"]:
+        against = TITLES.get(name, name)
+        rates = " and ".join(f"{median(got[n], 'bytes', 'seconds') / 1e6:.4g}" for n in (first, name) if n in got)
+        suite.add(f"{title}, vs {against}", figure.unit, [figure.of(r) for r in got[first]],
+                  [figure.of(r) for r in got.get(name, [])], targets.get(name), figure.less_is_better, against,
+                  f"{rates} MB/s" + (note and f"; {note}"))
+
+
+def produce(suite: Suite, broker: Broker, **flags: Any) -> Result:
+    """One run of librdkafka on a new topic. The result also has the size of a batch from the middle of the run."""
+    def run() -> Result:
+        with broker.topic() as topic, Client(broker.port) as client:
+            result = suite.run_client("rdkafka_client", broker, CLIENT_CORE, topic=topic,
+                                      warmup_seconds=size(suite, 0.01, 0.1, 0.3), **flags)
+            return {**result, "batch_records": batch_records(client, topic, result["operations"] // 2)}
+    return accounted(run)
+
+
+def batch_records(client: Any, topic: str, offset: int) -> int:
+    wanted = {"topic": topic, "partitions": [{"partition": 0, "fetch_offset": offset, "partition_max_bytes": 1}]}
+    answer = client.call("Fetch", 4, max_wait_ms=5000, min_bytes=1, topics=[wanted])
+    return int.from_bytes(answer["responses"][0]["partitions"][0]["records"][57:61], "big")
+
+
+def fill(suite: Suite, broker: Broker, topic: str, records: int, **flags: Any) -> None:
+    """Appends records of 1 KiB, and leaves no dirty page that the kernel would write during a later run."""
+    suite.run_client("rdkafka_client", broker, CLIENT_CORE, topic=topic, records=records, acks="all",
+                     warmup_seconds=0, seconds=500, **flags)
+    for path in broker.segments(topic):
+        with contextlib.suppress(FileNotFoundError), path.open("rb") as file:
+            os.fsync(file)

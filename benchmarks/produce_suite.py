@@ -1,0 +1,105 @@
+"""The write path beside Apache Kafka, an earlier build and bare loops."""
+import contextlib
+import re
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from contenders import (CPU_PER_RECORD, MB_PER_CPU_SECOND, P50, Broker, Result, Rounds, add_rows, await_quiet, median,
+                        ours, own_gyred, produce, size, take_turns, warm_kafka)
+from harness import CLIENT_CORE, Suite
+
+ONE_RECORD = {"batch_records": 1, "linger_ms": 0}
+BARE_LOOPS = {"buffered": "receive + pwrite", "copy": "receive + copy + direct write",
+              "in_place": "receive + direct write in place"}
+
+
+def batch_note(suite: Suite, got: Rounds) -> str:
+    return f"{median(got[ours(suite)], 'batch_records'):.0f} records a batch"
+
+
+def full_batches(suite: Suite) -> None:
+    """What do librdkafka's full batches of 1 KiB records cost, with acks=1 and acks=all?"""
+    for acks in ("1", "all"):
+        run = partial(produce, suite, acks=acks, records=size(suite, 3000, 250_000, 1_000_000))
+        got = take_turns(suite, run, "batches", 15)
+        add_rows(suite, f"full batches of 1 KiB, acks={acks}", MB_PER_CPU_SECOND, got, batch_note(suite, got), kafka=4)
+
+
+def small_records(suite: Suite) -> None:
+    """What does a record of 100 bytes cost in librdkafka's full batches?"""
+    run = partial(produce, suite, record_bytes=100, records=size(suite, 30_000, 1_000_000, 5_000_000))
+    got = take_turns(suite, run, "batches", 20)
+    add_rows(suite, "full batches of 100 B", CPU_PER_RECORD, got, batch_note(suite, got), kafka=1 / 4)
+
+
+def single_records(suite: Suite) -> None:
+    """What does a request of one 1 KiB record cost, 64 under way on one connection, with acks=1 and acks=all?"""
+    for acks, factor in (("1", 6), ("all", 3)):
+        run = partial(produce, suite, acks=acks, unacknowledged=64, seconds=size(suite, 0.03, 0.5, 2), **ONE_RECORD)
+        got = take_turns(suite, run, "requests", 45)
+        add_rows(suite, f"one record a request, acks={acks}", CPU_PER_RECORD, got, batch_note(suite, got),
+                 kafka=1 / factor)
+
+
+def lone_records(suite: Suite) -> None:
+    """What does a request of one record cost that finds the broker idle (one at a time, acks=1)?"""
+    run = partial(produce, suite, unacknowledged=1, seconds=size(suite, 0.03, 0.4, 2), **ONE_RECORD)
+    add_rows(suite, "one record at a time, acks=1", CPU_PER_RECORD, take_turns(suite, run, "requests", 45), kafka=1 / 6)
+
+
+def ack_latency(suite: Suite) -> None:
+    """How long does acks=all take at 500 requests a second? gyred syncs each record; Kafka does not."""
+    warm_kafka(suite, partial(produce, suite, unacknowledged=64, acks="all", seconds=2, **ONE_RECORD), "requests", 45)
+    run = partial(produce, suite, acks="all", rate=500, seconds=size(suite, 0.03, 0.6, 3), **ONE_RECORD)
+    add_rows(suite, "acks=all at 500 a second", P50, take_turns(suite, run, "requests", 0), kafka=1.2)
+
+
+def bare_writes(suite: Suite) -> None:
+    """What does a batch of 1 MB cost beside loops that only receive and write (one request at a time)?"""
+    send = partial(suite.client, "broker_client", mode="produce", connections=1, records=1000,
+                   warmup_megabytes=size(suite, 1, 16, 16), megabytes=size(suite, 4, 128, 512))
+
+    def to_broker(broker: Broker) -> Result:
+        with broker.topic() as topic:
+            return send(broker, topic=topic)
+
+    def to_loop(loop: Any) -> Result:
+        result = send(loop)
+        await_quiet(loop.pid)
+        return result
+
+    with contextlib.ExitStack() as running:
+        loops = {title: running.enter_context(suite.peer("log_writer", method=method, directory=suite.options.scratch))
+                 for method, title in BARE_LOOPS.items()}
+        got = take_turns(suite, to_broker, "batches", 15, {name: partial(to_loop, loops[name]) for name in loops})
+    add_rows(suite, "1 MB at a time", MB_PER_CPU_SECOND, got)
+
+
+def status_megabytes(pid: int, name: str) -> float:
+    return int(re.findall(rf"{name}:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[0]) * 1024 / 1e6
+
+
+def write_memory(suite: Suite) -> None:
+    """Does memory_limit_bytes hold while 200 producers send 1 MB each, and has an idle broker grown (--before)?"""
+    limit, producers = 128 << 20, size(suite, 8, 200, 200)
+    flags = [f"--memory_limit_bytes={limit}", "--socket_request_max_bytes=2000000"]
+    with own_gyred(suite, ours(suite), flags) as broker, broker.topic(producers) as topic:
+        suite.run_client("broker_client", broker, CLIENT_CORE, mode="produce", topic=topic, connections=producers,
+                         records=1000, acks=-1, warmup_megabytes=0, megabytes=producers * 4)
+        peak = status_megabytes(broker.pid, "VmHWM") - status_megabytes(broker.pid, "RssFile")
+        suite.add("peak memory under producers, vs memory_limit_bytes", "MB resident", [peak], [limit / 1e6], 1, True,
+                  "the limit", "the whole process but for its program's pages")
+
+    def idle(name: str) -> list[float]:
+        with own_gyred(suite, name) as broker, broker.topic():
+            await_quiet(broker.pid)
+            return [status_megabytes(broker.pid, "VmRSS")]
+
+    suite.add("memory of an idle broker, vs the earlier build", "MB resident", idle(ours(suite)), idle("before"), 1,
+              True, "the earlier build", "with one partition; the program's own pages count")
+
+
+BENCHMARKS = {"single_records": single_records, "lone_records": lone_records, "ack_latency": ack_latency,
+              "full_batches": full_batches, "small_records": small_records, "bare_writes": bare_writes,
+              "write_memory": write_memory}
