@@ -11,6 +11,7 @@ package(default_visibility = [
     "//engine/process:__pkg__",
     "//engine/purgatory:__subpackages__",
     "//engine/record:__subpackages__",
+    "//engine/service:__pkg__",
     "//engine/storage:__subpackages__",
     "//engine/timer:__subpackages__",
     "//engine/uring:__subpackages__",

@@ -7,6 +7,7 @@ package(default_visibility = [
     "//engine/network:__subpackages__",
     "//engine/purgatory:__subpackages__",
     "//engine/record:__subpackages__",
+    "//engine/service:__pkg__",
     "//engine/storage:__subpackages__",
     "//engine/timer:__subpackages__",
     "//engine/uring:__subpackages__",

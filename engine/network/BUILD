@@ -71,6 +71,12 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "metric_names",
+    hdrs = ["metric_names.h"],
+    visibility = USERS,
+)
+
+gyre_cc_library(
     name = "network_metrics",
     srcs = [
         "listener_metrics.cc",
@@ -82,6 +88,7 @@ gyre_cc_library(
         "network_threads.h",
     ],
     deps = [
+        ":metric_names",
         "//engine/base:owner_counter",
         "//engine/base:time_share",
         "//engine/concurrent:mutex",
@@ -113,6 +120,7 @@ gyre_cc_library(
     srcs = ["network_collector.cc"],
     hdrs = ["network_collector.h"],
     deps = [
+        ":metric_names",
         ":network_health",
         ":network_metrics",
         ":network_plane",
@@ -148,6 +156,7 @@ gyre_cc_library(
     deps = [
         ":endpoint",
         ":frame_decoder",
+        ":metric_names",
         ":request_lane",
         "//engine/base:clock",
         "//engine/base:limits",

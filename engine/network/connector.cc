@@ -191,8 +191,9 @@ void Connector::OnReceive(Slot& slot, uint32_t index, const Completion& completi
   if (slot.state != State::kOpen) return;
   if (result.ok() && result.bytes() == 0) {
     return Fail(index, PeerError(absl::StatusCode::kUnavailable, slot.peer,
-                                 slot.partial.empty() ? "closed by the peer"
-                                                      : "closed by the peer within a frame"));
+                                 slot.partial.empty() && slot.remaining_body_bytes == 0
+                                     ? "closed by the peer"
+                                     : "closed by the peer within a frame"));
   }
   // Without a free buffer the receive ended; this turn gives all of them back.
   if (!result.ok() && result.error() != ENOBUFS && !uring::NotBegun(result)) {
@@ -206,18 +207,25 @@ bool Connector::Deliver(uint32_t index, absl::string_view bytes) {
   Slot& slot = *slots_[index];
   const ConnectionHandle connection = {index, slot.generation};
   while (!bytes.empty()) {
+    if (slot.remaining_body_bytes > 0) {
+      const absl::string_view piece =
+          bytes.substr(0, static_cast<size_t>(slot.remaining_body_bytes));
+      bytes.remove_prefix(piece.size());
+      slot.remaining_body_bytes -= static_cast<int64_t>(piece.size());
+      events_.OnBodyPiece(connection, piece, slot.remaining_body_bytes);
+      if (Find(connection) == nullptr) return false;
+      continue;
+    }
     if (!slot.partial.empty()) {
       if (!Assemble(index, &bytes)) return false;
       continue;
     }
     const FrameDecoder::Verdict verdict = decoder_.Inspect(bytes, 0);
-    const uint64_t whole_bytes =
-        verdict.skip_bytes + static_cast<uint64_t>(std::max<int64_t>(verdict.payload_bytes, 0));
-    if (verdict.kind == FrameDecoder::Kind::kFrame && whole_bytes <= bytes.size()) {
-      events_.OnFrame(connection,
-                      bytes.substr(verdict.skip_bytes, static_cast<size_t>(verdict.payload_bytes)));
-      if (Find(connection) == nullptr) return false;
-      bytes.remove_prefix(static_cast<size_t>(whole_bytes));
+    const auto whole_bytes = static_cast<size_t>(verdict.frame_bytes());
+    if (verdict.kind == FrameDecoder::Kind::kFrame && verdict.payload_bytes >= 0 &&
+        whole_bytes <= bytes.size()) {
+      if (!DeliverFrame(index, verdict, bytes)) return false;
+      bytes.remove_prefix(whole_bytes);
       continue;
     }
     slot.frame_bytes = 0;
@@ -228,9 +236,18 @@ bool Connector::Deliver(uint32_t index, absl::string_view bytes) {
   return true;
 }
 
-bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
+bool Connector::DeliverFrame(uint32_t index, const FrameDecoder::Verdict& verdict,
+                             absl::string_view bytes) {
   Slot& slot = *slots_[index];
   const ConnectionHandle connection = {index, slot.generation};
+  slot.remaining_body_bytes = verdict.body_bytes;
+  events_.OnFrame(connection,
+                  bytes.substr(verdict.skip_bytes, static_cast<size_t>(verdict.payload_bytes)));
+  return Find(connection) != nullptr;
+}
+
+bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
+  Slot& slot = *slots_[index];
   // Byte by byte until the decoder knows: it may see none beyond its frame's first ones.
   FrameDecoder::Verdict verdict = decoder_.Inspect(slot.partial, 0);
   while (slot.frame_bytes == 0) {
@@ -243,7 +260,7 @@ bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
       return false;
     }
     if (verdict.kind == FrameDecoder::Kind::kFrame) {
-      slot.frame_bytes = verdict.skip_bytes + static_cast<size_t>(verdict.payload_bytes);
+      slot.frame_bytes = static_cast<size_t>(verdict.frame_bytes());
       break;
     }
     if (bytes->empty()) return true;
@@ -259,8 +276,7 @@ bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
   // Out of the slot while it is shown: the event may close the connection.
   std::string frame = std::exchange(slot.partial, std::string());
   slot.frame_bytes = 0;
-  events_.OnFrame(connection, absl::string_view(frame).substr(verdict.skip_bytes));
-  if (Find(connection) == nullptr) return false;
+  if (!DeliverFrame(index, verdict, frame)) return false;
   if (frame.capacity() <= kKeptFrameBytes) {
     frame.clear();
     slot.partial = std::move(frame);
@@ -329,6 +345,7 @@ void Connector::FreeIfQuiet(Slot& slot, uint32_t index) {
   slot.state = State::kFree;
   slot.sending = false;
   slot.partial = std::string();
+  slot.remaining_body_bytes = 0;
   slot.frame_bytes = 0;
   slot.queue.clear();
   slot.batch.clear();

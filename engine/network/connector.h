@@ -47,6 +47,9 @@ class ConnectorEvents {
   virtual void OnConnected(ConnectionHandle connection) = 0;
   // One frame's payload, valid during the call.
   virtual void OnFrame(ConnectionHandle connection, absl::string_view payload) = 0;
+  // A piece of the streamed body behind the last frame (Verdict::WithBody), valid during the call.
+  virtual void OnBodyPiece(ConnectionHandle /*connection*/, absl::string_view /*piece*/,
+                           int64_t /*remaining_body_bytes*/) {}
   // It is gone: UNAVAILABLE (refused, closed, reset), DEADLINE_EXCEEDED (the connect), or
   // DATA_LOSS (what came is no frame). The message begins with the peer's address.
   virtual void OnClosed(ConnectionHandle connection, const absl::Status& why) = 0;
@@ -100,8 +103,9 @@ class Connector {
     bool sending = false;          // a send is under way, or waits for room in the socket
     uint32_t in_flight_count = 0;  // operations that the kernel holds
     SocketAddress peer;
-    std::string partial;             // the start of a frame
-    size_t frame_bytes = 0;          // of the whole frame in `partial`; 0: not known yet
+    std::string partial;     // the start of a frame
+    size_t frame_bytes = 0;  // of the whole frame in `partial`; 0: not known yet
+    int64_t remaining_body_bytes = 0;
     std::vector<std::string> queue;  // to send after `batch`
     std::vector<std::string> batch;  // what the send under way points to
     size_t batch_sent_bytes = 0;
@@ -131,6 +135,8 @@ class Connector {
   bool Deliver(uint32_t index, absl::string_view bytes);
   // Adds to slot.partial until it is a frame, which is delivered. `bytes` moves on.
   bool Assemble(uint32_t index, absl::string_view* bytes);
+  // `bytes` begins with the whole frame that `verdict` describes.
+  bool DeliverFrame(uint32_t index, const FrameDecoder::Verdict& verdict, absl::string_view bytes);
   // Tells the events, then closes.
   void Fail(uint32_t index, const absl::Status& why);
   void BeginClose(Slot& slot, uint32_t index);

@@ -32,4 +32,15 @@ FrameDecoder::Verdict Int32LengthPrefixed::Inspect(absl::string_view bytes,
   return Verdict::Frame(sizeof(int32_t), payload_bytes);
 }
 
+FrameDecoder::Verdict LineDelimited::Inspect(absl::string_view bytes, size_t seen_bytes) const {
+  constexpr Verdict kTooLong = Verdict::Invalid("a line longer than the limit");
+  const size_t newline = bytes.substr(0, max_undecided_bytes()).find('\n', seen_bytes);
+  if (newline == absl::string_view::npos) {
+    return bytes.size() < max_undecided_bytes() ? Verdict::NeedMore() : kTooLong;
+  }
+  const uint32_t ending_bytes = newline > 0 && bytes[newline - 1] == '\r' ? 2 : 1;
+  const auto line_bytes = static_cast<int64_t>(newline + 1 - ending_bytes);
+  return line_bytes <= max_line_bytes_ ? Verdict::Frame(0, line_bytes, ending_bytes) : kTooLong;
+}
+
 }  // namespace gyre

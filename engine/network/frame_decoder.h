@@ -9,6 +9,7 @@
 #ifndef GYRE_ENGINE_NETWORK_FRAME_DECODER_H_
 #define GYRE_ENGINE_NETWORK_FRAME_DECODER_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -21,7 +22,7 @@ class FrameDecoder {
  public:
   enum class Kind : uint8_t {
     kNeedMore,  // cannot tell yet
-    kFrame,     // skip_bytes of framing, then payload_bytes of payload
+    kFrame,     // skip_bytes, payload_bytes, trailer_bytes and body_bytes, in this order
     kInvalid,   // not this protocol, or beyond a limit: close
   };
   struct Verdict {
@@ -29,19 +30,34 @@ class FrameDecoder {
     uint32_t skip_bytes = 0;
     int64_t payload_bytes = 0;
     const char* reason = nullptr;  // kInvalid; static storage
+    uint32_t trailer_bytes = 0;    // at most kMostTrailerBytes
+    int64_t body_bytes = 0;
+
+    // The bytes that the engine holds at once: all but the body.
+    constexpr int64_t frame_bytes() const { return skip_bytes + payload_bytes + trailer_bytes; }
 
     static constexpr Verdict NeedMore() { return {}; }
-    static constexpr Verdict Frame(uint32_t skip_bytes, int64_t payload_bytes) {
-      return {Kind::kFrame, skip_bytes, payload_bytes, nullptr};
+    // The handler sees the payload without the bytes before and behind the payload.
+    static constexpr Verdict Frame(uint32_t skip_bytes, int64_t payload_bytes,
+                                   uint32_t trailer_bytes = 0) {
+      return {Kind::kFrame, skip_bytes, payload_bytes, nullptr, trailer_bytes};
+    }
+    // This frame as the head of a body of any size, which the decoder does not see. The head is a
+    // request, and so is each piece of the body as the piece arrives (Request::is_body_piece).
+    // Unanswered pieces hold the peer back, and frame_timeout_ms applies to each piece.
+    constexpr Verdict WithBody(int64_t size_bytes) const {
+      return {kind, skip_bytes, payload_bytes, reason, trailer_bytes, size_bytes};
     }
     static constexpr Verdict Invalid(const char* reason) { return {Kind::kInvalid, 0, 0, reason}; }
   };
+
+  static constexpr uint32_t kMostTrailerBytes = UINT16_MAX;
 
   virtual ~FrameDecoder() = default;
 
   // `bytes` starts at a frame's first byte and is not empty; the first
   // `seen_bytes` of it were looked at before with the verdict kNeedMore.
-  // skip + payload is above zero and at most socket_request_max_bytes and the four bytes of
+  // frame_bytes() is above zero and at most socket_request_max_bytes and the four bytes of
   // a length (as that is when the frame begins), else the frame counts as invalid, whoever
   // decodes; a decoder needs no limit of its own. It may reach beyond `bytes`.
   virtual Verdict Inspect(absl::string_view bytes, size_t seen_bytes) const = 0;
@@ -81,6 +97,25 @@ class Int32LengthPrefixed final : public FrameDecoder {
 
  private:
   std::atomic<int64_t> max_payload_bytes_;
+};
+
+// Lines that end in LF or CRLF. The payload is the line without its ending, and may be empty. A
+// line longer than the limit is invalid. A last line without an ending is no frame.
+//
+// Threads: any; immutable.
+class LineDelimited final : public FrameDecoder {
+ public:
+  // A larger limit is lowered to this.
+  static constexpr uint32_t kMostLineBytes = kMostUndecidedBytes - 2;
+
+  explicit constexpr LineDelimited(uint32_t max_line_bytes = 4096)
+      : max_line_bytes_(std::min(max_line_bytes, kMostLineBytes)) {}
+
+  Verdict Inspect(absl::string_view bytes, size_t seen_bytes) const override;
+  uint32_t max_undecided_bytes() const override { return max_line_bytes_ + 2; }
+
+ private:
+  const uint32_t max_line_bytes_;
 };
 
 }  // namespace gyre

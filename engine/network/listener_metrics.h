@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/metrics/counter.h"
 #include "engine/metrics/metric_registry.h"
+#include "engine/network/metric_names.h"
 
 namespace gyre {
 
@@ -26,7 +27,8 @@ struct ListenerMetrics {
   };
 
   ListenerMetrics() = default;  // counts nothing
-  ListenerMetrics(MetricRegistry* registry, absl::string_view listener);
+  ListenerMetrics(MetricRegistry* registry, absl::string_view listener,
+                  MetricNames names = MetricNames::kKafka);
 
   Counter accepted;
   Delays throttled;     // accepting, by the server's or the listener's rate

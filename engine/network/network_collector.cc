@@ -26,13 +26,14 @@ std::string HostOf(const AddressKey& address) {
 
 NetworkCollector::NetworkCollector(const Clock& clock, const NetworkThreads& threads,
                                    const ConnectionQuotas& quotas, NetworkPlane& data_plane,
-                                   std::vector<NetworkPlane*> control_planes)
+                                   std::vector<NetworkPlane*> control_planes, MetricNames names)
     : clock_(clock),
       threads_(threads),
       quotas_(quotas),
       data_plane_(data_plane),
       control_planes_(std::move(control_planes)),
-      made_ns_(clock.NowNs()) {}
+      made_ns_(clock.NowNs()),
+      names_(names) {}
 
 double NetworkCollector::Share(const std::string& name, int64_t now_ns, int64_t total_ns,
                                int64_t started_ns, int parallel) {
@@ -60,17 +61,20 @@ void NetworkCollector::Collect(MetricSink& sink) {
         break;
     }
   });
-  sink.Gauge("kafka_network_socketserver_networkprocessoravgidle_percent",
+  sink.Gauge(NameIn(names_, "network_processors_idle_ratio",
+                    "kafka_network_socketserver_networkprocessoravgidle_percent"),
              "Share of time that processors waited for work, from 0 to 1; the mean.", "",
              idle_.Value(1));
   for (const auto& [listener, blocked] : blocked_) {
-    sink.Gauge("kafka_network_acceptor_acceptorblocked_percent",
+    sink.Gauge(NameIn(names_, "network_listener_blocked_ratio",
+                      "kafka_network_acceptor_acceptorblocked_percent"),
                "Share of time that a maximum, a rate or missing descriptors kept the listener from "
                "accepting, from 0 to 1.",
                MetricLabel("listener", listener), blocked.Value(0));
   }
-  sink.Gauge("kafka_network_requestchannel_responsequeuesize", kResponseQueueHelp, "",
-             static_cast<double>(responses_queued_));
+  sink.Gauge(NameIn(names_, "network_response_queue_size",
+                    "kafka_network_requestchannel_responsequeuesize"),
+             kResponseQueueHelp, "", static_cast<double>(responses_queued_));
   CollectHandlers(now_ns, sink);
   CollectPlanes(sink);
   CollectAddresses(sink);
@@ -83,28 +87,34 @@ void NetworkCollector::CollectProcessor(const NetworkThread& thread, int64_t now
   const double idle = Share(name, now_ns, thread.waits.IdleNs(now_ns), thread.started_ns);
   idle_.sum += idle;
   ++idle_.count;
-  sink.Gauge("kafka_network_processor_idle_percent",
-             "Share of time that the processor waited for work, from 0 to 1.",
-             MetricLabel("networkprocessor", absl::StrCat(thread.index)), idle);
-  const std::string labels =
-      MetricLabels(MetricLabel("listener", thread.listener),
-                   MetricLabel("networkprocessor", absl::StrCat(thread.index)));
+  const std::string processor =
+      MetricLabel(NameIn(names_, "processor", "networkprocessor"), absl::StrCat(thread.index));
+  sink.Gauge(NameIn(names_, "network_processor_idle_ratio", "kafka_network_processor_idle_percent"),
+             "Share of time that the processor waited for work, from 0 to 1.", processor, idle);
+  const std::string labels = MetricLabels(MetricLabel("listener", thread.listener), processor);
   // Kafka's name ends like a histogram's count, so it has no type.
-  sink.Add(MetricType::kUntyped, "kafka_server_socket_server_metrics_connection_count",
+  sink.Add(names_ == MetricNames::kKafka ? MetricType::kUntyped : MetricType::kGauge,
+           NameIn(names_, "network_processor_connections",
+                  "kafka_server_socket_server_metrics_connection_count"),
            "Connections that are open.", labels,
            static_cast<double>(thread.open_connections->load(std::memory_order_relaxed)));
-  sink.Counter("kafka_server_socket_server_metrics_connection_creation_total",
+  sink.Counter(NameIn(names_, "network_processor_connections_opened_total",
+                      "kafka_server_socket_server_metrics_connection_creation_total"),
                "Connections that the processor was given.", labels,
                static_cast<double>(thread.connections_opened.Value()));
-  sink.Counter("kafka_server_socket_server_metrics_connection_close_total",
+  sink.Counter(NameIn(names_, "network_processor_connections_closed_total",
+                      "kafka_server_socket_server_metrics_connection_close_total"),
                "Connections that the processor closed.", labels,
                static_cast<double>(thread.connections_closed.Value()));
-  sink.Counter("kafka_server_socket_server_metrics_request_total", "Requests received.", labels,
-               static_cast<double>(thread.requests.Value()));
+  sink.Counter(NameIn(names_, "network_processor_requests_total",
+                      "kafka_server_socket_server_metrics_request_total"),
+               "Requests received.", labels, static_cast<double>(thread.requests.Value()));
   const int64_t queued = thread.responses_queued.Value();
   responses_queued_ += queued;
-  sink.Gauge("kafka_network_requestchannel_responsequeuesize", kResponseQueueHelp,
-             MetricLabel("processor", absl::StrCat(thread.index)), static_cast<double>(queued));
+  sink.Gauge(NameIn(names_, "network_response_queue_size",
+                    "kafka_network_requestchannel_responsequeuesize"),
+             kResponseQueueHelp, MetricLabel("processor", absl::StrCat(thread.index)),
+             static_cast<double>(queued));
   uring::CollectRingStats(thread.ring->stats(), name, sink);
 }
 
@@ -119,7 +129,8 @@ void NetworkCollector::CollectIntake(const NetworkThread& thread, int64_t now_ns
 void NetworkCollector::CollectHandlers(int64_t now_ns, MetricSink& sink) {
   int count = 0;
   const int64_t idle_ns = data_plane_.HandlerIdleNs(now_ns, &count);
-  sink.Gauge("kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
+  sink.Gauge(NameIn(names_, "network_handlers_idle_ratio",
+                    "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent"),
              "Share of time that handlers waited for work, from 0 to 1; the mean.", "",
              Share("handlers", now_ns, idle_ns, made_ns_, count));
   sink.Gauge("gyre_handler_threads", "Handlers of the data plane.", "", count);
@@ -134,15 +145,17 @@ void NetworkCollector::CollectHandlers(int64_t now_ns, MetricSink& sink) {
 }
 
 void NetworkCollector::CollectPlanes(MetricSink& sink) {
-  sink.Gauge("kafka_network_requestchannel_requestqueuesize",
-             "Runs of requests that wait for a handler.", "",
-             static_cast<double>(data_plane_.channel().queued_runs()));
+  sink.Gauge(
+      NameIn(names_, "network_request_queue_size", "kafka_network_requestchannel_requestqueuesize"),
+      "Runs of requests that wait for a handler.", "",
+      static_cast<double>(data_plane_.channel().queued_runs()));
   if (!control_planes_.empty()) {
     double queued = 0;
     for (NetworkPlane* plane : control_planes_) {
       queued += static_cast<double>(plane->channel().queued_runs());
     }
-    sink.Gauge("kafka_network_requestchannel_controlplanerequestqueuesize",
+    sink.Gauge(NameIn(names_, "network_privileged_request_queue_size",
+                      "kafka_network_requestchannel_controlplanerequestqueuesize"),
                "The same, of privileged listeners.", "", queued);
   }
   const RequestChannel& channel = data_plane_.channel();
@@ -155,11 +168,12 @@ void NetworkCollector::CollectPlanes(MetricSink& sink) {
   }
   const MemoryPool& memory = data_plane_.memory();
   const bool bounded = memory.capacity_bytes() != MemoryPool::kUnbounded;
-  sink.Gauge("kafka_network_socketserver_memorypoolused",
-             "Bytes of requests read and not yet answered.", "",
-             static_cast<double>(memory.used_bytes()));
+  sink.Gauge(
+      NameIn(names_, "network_request_memory_bytes", "kafka_network_socketserver_memorypoolused"),
+      "Bytes of requests read and not yet answered.", "", static_cast<double>(memory.used_bytes()));
   if (bounded) {
-    sink.Gauge("kafka_network_socketserver_memorypoolavailable",
+    sink.Gauge(NameIn(names_, "network_request_memory_available_bytes",
+                      "kafka_network_socketserver_memorypoolavailable"),
                "Bytes of requests that may still be read (queued_max_request_bytes).", "",
                static_cast<double>(memory.capacity_bytes() - memory.used_bytes()));
   }
@@ -169,7 +183,8 @@ void NetworkCollector::CollectPlanes(MetricSink& sink) {
 
 void NetworkCollector::CollectAddresses(MetricSink& sink) {
   for (const ConnectionQuotas::AddressAccepts& busy : quotas_.BusiestAddresses(kAddresses)) {
-    sink.Counter("kafka_server_socket_server_metrics_ip_connection_accept_total",
+    sink.Counter(NameIn(names_, "network_ip_accepts_total",
+                        "kafka_server_socket_server_metrics_ip_connection_accept_total"),
                  "Connections that were let in, of the addresses with the most; since they have "
                  "any, or a rate to be held to.",
                  MetricLabel("ip", HostOf(busy.address)), static_cast<double>(busy.accepted));

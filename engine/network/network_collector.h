@@ -16,6 +16,7 @@
 #include "engine/metrics/exposition.h"
 #include "engine/metrics/share_window.h"
 #include "engine/network/connection/connection_quotas.h"
+#include "engine/network/metric_names.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/network_plane.h"
 
@@ -26,7 +27,8 @@ class NetworkCollector final : public MetricCollector {
   // `control_planes`: those of privileged listeners.
   NetworkCollector(const Clock& clock, const NetworkThreads& threads,
                    const ConnectionQuotas& quotas, NetworkPlane& data_plane,
-                   std::vector<NetworkPlane*> control_planes);
+                   std::vector<NetworkPlane*> control_planes,
+                   MetricNames names = MetricNames::kKafka);
 
   void Collect(MetricSink& sink) override;
 
@@ -49,6 +51,7 @@ class NetworkCollector final : public MetricCollector {
   NetworkPlane& data_plane_;
   const std::vector<NetworkPlane*> control_planes_;
   const int64_t made_ns_;
+  const MetricNames names_;
 
   // By name; those of threads that are gone go with them.
   struct Window {

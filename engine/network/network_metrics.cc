@@ -2,7 +2,8 @@
 
 namespace gyre {
 
-NetworkMetrics::NetworkMetrics(MetricRegistry* registry) : registry_(registry) {
+NetworkMetrics::NetworkMetrics(MetricRegistry* registry, MetricNames names)
+    : registry_(registry), names_(names) {
   if (registry == nullptr) return;
   response_queue_cells_ = std::make_unique<ThreadCells>(kMaxResponseQueues);
   MetricRegistry& r = *registry;

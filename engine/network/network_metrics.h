@@ -13,13 +13,14 @@
 #include "engine/metrics/metric_registry.h"
 #include "engine/metrics/thread_cells.h"
 #include "engine/network/listener_metrics.h"
+#include "engine/network/metric_names.h"
 #include "engine/network/network_threads.h"
 
 namespace gyre {
 
 struct NetworkMetrics {
   // Counts nothing with a null registry.
-  explicit NetworkMetrics(MetricRegistry* registry);
+  explicit NetworkMetrics(MetricRegistry* registry, MetricNames names = MetricNames::kKafka);
 
   Counter connections_accepted;
   Counter connections_closed;
@@ -63,13 +64,14 @@ struct NetworkMetrics {
   Gauge MakeResponseQueueSize();
   // What is counted of the listener of that name. Any thread.
   ListenerMetrics OfListener(absl::string_view listener) const {
-    return ListenerMetrics(registry_, listener);
+    return ListenerMetrics(registry_, listener, names_);
   }
 
  private:
   static constexpr uint32_t kMaxResponseQueues = 1 << 15;
 
   MetricRegistry* const registry_;
+  const MetricNames names_;
   Mutex mutex_;
   std::unique_ptr<ThreadCells> response_queue_cells_ ABSL_GUARDED_BY(mutex_);  // null: uncounted
 };

@@ -22,6 +22,7 @@
 #include "engine/base/limits.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/frame_decoder.h"
+#include "engine/network/metric_names.h"
 #include "engine/network/request_lane.h"
 #include "engine/uring/ring.h"
 
@@ -101,6 +102,9 @@ struct ListenerOptions {
   std::optional<int32_t> num_network_threads;           // [1, kMaxNetworkThreads]
   std::optional<int32_t> max_connections;               // [1, INT32_MAX]
   std::optional<int32_t> max_connection_creation_rate;  // [1, INT32_MAX]
+
+  // For the program's own peers. The plain name of `inter_broker`: either has the same effect.
+  bool exempt_from_server_limits = false;
 };
 
 // Limits one connection obeys; the same for every processor.
@@ -241,6 +245,8 @@ struct SocketServerOptions {
   std::vector<std::string> api_names;
   // Requests of API i are counted by version up to api_max_versions[i], as far as it goes.
   std::vector<int16_t> api_max_versions;
+  // The default keeps existing dashboards working. A Service (engine/service) has plain names.
+  MetricNames metric_names = MetricNames::kKafka;
 };
 
 // INVALID_ARGUMENT names the first option that is out of range, and the range. SocketServer

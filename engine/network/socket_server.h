@@ -22,6 +22,10 @@
 #ifndef GYRE_ENGINE_NETWORK_SOCKET_SERVER_H_
 #define GYRE_ENGINE_NETWORK_SOCKET_SERVER_H_
 
+#if __cplusplus < 202002L
+#error "Gyre needs C++20: compile with -std=c++20. In .bazelrc write: build --cxxopt=-std=c++20"
+#endif
+
 #include <cstdint>
 #include <memory>
 #include <vector>

@@ -46,7 +46,8 @@ SocketServerOptions WithBudget(SocketServerOptions options) {
 
 // As in Kafka, an only listener is not protected, whoever uses it.
 bool IsProtected(const SocketServerOptions& options, const ListenerOptions& listener) {
-  return (listener.privileged || listener.inter_broker) && options.listeners.size() > 1;
+  return (listener.privileged || listener.inter_broker || listener.exempt_from_server_limits) &&
+         options.listeners.size() > 1;
 }
 
 ConnectionQuotaOptions QuotaOptionsOf(const SocketServerOptions& options,
@@ -97,8 +98,9 @@ SocketServer::State::State(SocketServerOptions server_options, RequestHandler& r
       connections_within(
           ConnectionsWithin(descriptor_limit, OpenDescriptorCount() + DescriptorsBeside(options))),
       quotas(QuotaOptionsOf(options, connections_within)),
-      metrics(options.metrics),
-      request_metrics(options.metrics, options.api_names, options.api_max_versions),
+      metrics(options.metrics, options.metric_names),
+      request_metrics(options.metrics, options.api_names, options.api_max_versions,
+                      options.metric_names),
       handlers(options.listeners, request_handler),
       data_plane(NetworkPlaneOptions{.name = options.thread_name_prefix,
                                      .num_io_threads = options.num_io_threads,
@@ -235,7 +237,7 @@ void SocketServer::State::RegisterGauges() {
     if (plane != nullptr) control_planes.push_back(plane.get());
   }
   collector = std::make_unique<NetworkCollector>(clock, metrics.threads, quotas, data_plane,
-                                                 std::move(control_planes));
+                                                 std::move(control_planes), options.metric_names);
   options.metrics->AddCollector(collector.get());
   memory_collector = std::make_unique<MemoryCollector>(*slab, large_ranges);
   options.metrics->AddCollector(memory_collector.get());

@@ -1,7 +1,7 @@
 """Who may use the engine's surface."""
 
 # What an engine user includes is visible to users; the rest to tests alone. A server of
-# one's own links the engine from a package under //tools.
+# one's own uses the public targets of the root package.
 USERS = [
     "//benchmarks:__subpackages__",
     "//engine/admin:__subpackages__",
@@ -9,6 +9,7 @@ USERS = [
     "//engine/client:__pkg__",
     "//engine/network:__subpackages__",
     "//engine/process:__pkg__",
+    "//engine/service:__pkg__",
     "//tests:__subpackages__",
     "//tools:__subpackages__",
 ]

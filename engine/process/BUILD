@@ -2,6 +2,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_library")
 
 package(default_visibility = [
     "//benchmarks:__subpackages__",
+    "//engine/service:__pkg__",
     "//tests:__subpackages__",
     "//tools:__subpackages__",
 ])

@@ -341,7 +341,7 @@ absl::StatusOr<Takeover> Takeover::Begin(const std::string& path, absl::string_v
   if (!is_offer || !absl::SimpleAtoi(words.first, &takeover.pid_) ||
       (!words.second.empty() && !absl::SimpleAtoi(words.second, &takeover.drain_timeout_ms_))) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "takeover_socket=", path, ": what listens there is no gyred that can be taken over"));
+        "takeover_socket=", path, ": what listens there is no server that can be taken over"));
   }
   GYRE_ASSIGN_OR_RETURN(takeover.sockets_, SocketsOf(text.substr(line_end), std::move(packet->fds)),
                         path);

@@ -143,3 +143,23 @@ gyre_cc_test(
         "//engine/base:random",
     ],
 )
+
+gyre_cc_library(
+    name = "framing_check",
+    testonly = True,
+    srcs = ["framing_check.cc"],
+    hdrs = ["framing_check.h"],
+    visibility = ["//tests/integration/framing:__pkg__"],
+    deps = [
+        "//engine/network:frame_decoder",
+        "//engine/network/connection:network_receive",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_fuzz(
+    name = "framing_fuzz",
+    srcs = ["framing_fuzz.cc"],
+    deps = [":framing_check"],
+)

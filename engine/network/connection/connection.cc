@@ -105,14 +105,14 @@ void Connection::MuteUntilAnswered() {
 }
 
 void Connection::OnRunDispatched(int32_t count, int64_t bytes, bool wants_started_notice,
-                                 bool alone) {
+                                 bool alone, bool in_body) {
   DCHECK(!alone || (count == 1 && in_flight_ == 0));
   if (in_flight_ == 0) throttled_since_dispatch_ = false;
   alone_in_flight_ = alone;
   in_flight_ += count;
   in_flight_bytes_ += bytes;
   run_active_ = wants_started_notice;
-  if (completes_last_frame_) last_frame_taken_ = true;
+  if (completes_last_frame_ && !in_body) last_frame_taken_ = true;
   if (in_flight_ >= in_flight_limit()) MuteUntilAnswered();
 }
 

@@ -119,7 +119,9 @@ class Connection {
   }
   // A run of `count` <= run_room() requests was handed over. `alone`: of one request,
   // with nothing before it in flight and nothing after it until it is answered.
-  void OnRunDispatched(int32_t count, int64_t bytes, bool wants_started_notice, bool alone);
+  // `in_body`: more pieces of a streamed frame follow, and a drain waits for those.
+  void OnRunDispatched(int32_t count, int64_t bytes, bool wants_started_notice, bool alone,
+                       bool in_body = false);
   void OnRunStarted() { run_active_ = false; }
   // The oldest `count` requests can leave; they count as in flight until sent.
   void OnResponsesReady(int32_t count) { ready_ += count; }

@@ -33,8 +33,7 @@ struct ConnectionMigration {
   NetworkReceive receive;
   // A frame that was taken and waits to start alone or in another lane.
   bool has_next_frame = false;
-  Buffer next_frame;
-  int64_t next_frame_charged_bytes = 0;
+  NetworkReceive::Frame next_frame;
   Session session;
   int64_t last_progress_ns = 0;
   ConnectionTraffic traffic;

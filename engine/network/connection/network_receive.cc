@@ -41,13 +41,15 @@ FrameDecoder::Verdict Inspect(const FrameDecoder& decoder, absl::string_view byt
     case FrameDecoder::Kind::kFrame:
       break;
   }
-  if (verdict.payload_bytes < 0 || verdict.payload_bytes > kMaxFrameBytes - verdict.skip_bytes) {
+  if (verdict.payload_bytes < 0 || verdict.body_bytes < 0 ||
+      verdict.trailer_bytes > FrameDecoder::kMostTrailerBytes ||
+      verdict.payload_bytes > kMaxFrameBytes - verdict.skip_bytes - verdict.trailer_bytes) {
     return Verdict::Invalid("a frame of a size that none may have");
   }
-  if (verdict.skip_bytes + verdict.payload_bytes == 0) {
+  if (verdict.frame_bytes() == 0) {
     return Verdict::Invalid("a frame without a byte");
   }
-  if (verdict.skip_bytes + verdict.payload_bytes > max_frame_bytes) {
+  if (verdict.frame_bytes() > max_frame_bytes) {
     return Verdict::Invalid("a request larger than the limit");
   }
   return verdict;
@@ -78,13 +80,14 @@ void NetworkReceive::Append(Buffer bytes, ReceiveMemory& memory) {
 
 bool NetworkReceive::MayHoldFrame(const FrameDecoder& decoder) const {
   if (!has_unseen()) return false;
+  if (in_body()) return true;
   if (assembling_) return total_bytes_ == 0 || assembled_bytes_ + pending_bytes_ >= total_bytes_;
   const FrameDecoder::Verdict verdict = Inspect(decoder, front().view(), 0, INT64_MAX);
   switch (verdict.kind) {
     case FrameDecoder::Kind::kNeedMore:
       return front().size_bytes() < pending_bytes_;
     case FrameDecoder::Kind::kFrame:
-      return verdict.skip_bytes + verdict.payload_bytes <= pending_bytes_;
+      return verdict.frame_bytes() <= pending_bytes_;
     case FrameDecoder::Kind::kInvalid:
       return false;
   }
@@ -108,7 +111,9 @@ NetworkReceive::Status NetworkReceive::Next(const FrameDecoder& decoder, Receive
   if (!assembling_) {
     if (pending_bytes_ == 0) return Status::kNeedMore;
     const Buffer& bytes = front();
-    const FrameDecoder::Verdict verdict = Inspect(decoder, bytes.view(), 0, memory.max_frame_bytes);
+    const FrameDecoder::Verdict verdict =
+        in_body() ? NextBodyPiece(memory.max_frame_bytes)
+                  : Inspect(decoder, bytes.view(), 0, memory.max_frame_bytes);
     switch (verdict.kind) {
       case FrameDecoder::Kind::kInvalid:
         *reason = verdict.reason;
@@ -118,31 +123,15 @@ NetworkReceive::Status NetworkReceive::Next(const FrameDecoder& decoder, Receive
         // that a slow peer holds no receive buffer.
         total_bytes_ = 0;
         skip_bytes_ = 0;
-        seen_bytes_ = 0;
         large_ = false;
         assembling_ = true;
         break;
-      case FrameDecoder::Kind::kFrame: {
-        const int64_t total_bytes = verdict.skip_bytes + verdict.payload_bytes;
-        if (total_bytes <= bytes.size_bytes()) {
-          if (!memory.TryCharge(total_bytes, MemoryUse::kWhole)) return Status::kNoMemory;
-          const auto payload_bytes = static_cast<uint32_t>(verdict.payload_bytes);
-          frame->charged_bytes = total_bytes;
-          if (memory.lent_too_many()) {
-            frame->payload = memory.Allocate(payload_bytes);
-            std::memcpy(frame->payload.data(), bytes.data() + verdict.skip_bytes, payload_bytes);
-          } else {
-            frame->payload = bytes.Slice(verdict.skip_bytes, payload_bytes);
-          }
-          DropFront(static_cast<uint32_t>(total_bytes));
-          return Status::kFrame;
-        }
-        if (const Status status = StartAssembly(total_bytes, verdict.skip_bytes, memory);
-            status != Status::kFrame) {
+      case FrameDecoder::Kind::kFrame:
+        if (verdict.frame_bytes() <= bytes.size_bytes()) return TakeFront(verdict, memory, frame);
+        if (const Status status = StartAssembly(verdict, memory); status != Status::kFrame) {
           return status;
         }
         break;
-      }
     }
   }
   if (total_bytes_ == 0) {
@@ -154,9 +143,33 @@ NetworkReceive::Status NetworkReceive::Next(const FrameDecoder& decoder, Receive
   return status;
 }
 
+FrameDecoder::Verdict NetworkReceive::NextBodyPiece(int64_t max_bytes) const {
+  const auto piece_bytes =
+      std::min<int64_t>({front().size_bytes(), remaining_body_bytes_, max_bytes, kSlabMaxBytes});
+  return FrameDecoder::Verdict::Frame(0, piece_bytes).WithBody(remaining_body_bytes_ - piece_bytes);
+}
+
+NetworkReceive::Status NetworkReceive::TakeFront(const FrameDecoder::Verdict& verdict,
+                                                 ReceiveMemory& memory, Frame* frame) {
+  if (!memory.TryCharge(verdict.frame_bytes(), MemoryUse::kWhole)) return Status::kNoMemory;
+  const auto payload_bytes = static_cast<uint32_t>(verdict.payload_bytes);
+  if (memory.lent_too_many()) {
+    frame->payload = memory.Allocate(payload_bytes);
+    std::memcpy(frame->payload.data(), front().data() + verdict.skip_bytes, payload_bytes);
+  } else {
+    frame->payload = front().Slice(verdict.skip_bytes, payload_bytes);
+  }
+  frame->charged_bytes = verdict.frame_bytes();
+  frame->is_body_piece = in_body();
+  frame->remaining_body_bytes = remaining_body_bytes_ = verdict.body_bytes;
+  DropFront(static_cast<uint32_t>(verdict.frame_bytes()));
+  return Status::kFrame;
+}
+
 // kFrame: the assembly is ready to be filled.
-NetworkReceive::Status NetworkReceive::StartAssembly(int64_t total_bytes, uint32_t skip_bytes,
+NetworkReceive::Status NetworkReceive::StartAssembly(const FrameDecoder::Verdict& verdict,
                                                      ReceiveMemory& memory) {
+  const int64_t total_bytes = verdict.frame_bytes();
   if (total_bytes > kSlabMaxBytes) {
     Buffer range = memory.TryAllocateLarge(static_cast<uint32_t>(total_bytes));
     if (range.empty() || !memory.TryOpenLarge(range, assembled_bytes_)) return Status::kNoMemory;
@@ -169,7 +182,9 @@ NetworkReceive::Status NetworkReceive::StartAssembly(int64_t total_bytes, uint32
     large_ = false;
   }
   total_bytes_ = total_bytes;
-  skip_bytes_ = skip_bytes;
+  skip_bytes_ = verdict.skip_bytes;
+  trailer_bytes_ = static_cast<uint16_t>(verdict.trailer_bytes);
+  remaining_body_bytes_ = verdict.body_bytes;
   assembling_ = true;
   return Status::kFrame;
 }
@@ -211,8 +226,7 @@ NetworkReceive::Status NetworkReceive::DecideAssembly(const FrameDecoder& decode
     DropFront(take);
     const FrameDecoder::Verdict verdict =
         Inspect(decoder, assembly_.view().substr(0, static_cast<size_t>(assembled_bytes_)),
-                seen_bytes_, memory.max_frame_bytes);
-    seen_bytes_ = static_cast<uint32_t>(assembled_bytes_);
+                static_cast<size_t>(assembled_bytes_ - take), memory.max_frame_bytes);
     switch (verdict.kind) {
       case FrameDecoder::Kind::kInvalid:
         *reason = verdict.reason;
@@ -220,7 +234,7 @@ NetworkReceive::Status NetworkReceive::DecideAssembly(const FrameDecoder& decode
       case FrameDecoder::Kind::kNeedMore:
         break;
       case FrameDecoder::Kind::kFrame: {
-        const int64_t total_bytes = verdict.skip_bytes + verdict.payload_bytes;
+        const int64_t total_bytes = verdict.frame_bytes();
         if (total_bytes < assembled_bytes_) {
           // More was gathered than the frame has: the rest goes back.
           const auto surplus = static_cast<uint32_t>(assembled_bytes_ - total_bytes);
@@ -231,7 +245,7 @@ NetworkReceive::Status NetworkReceive::DecideAssembly(const FrameDecoder& decode
           memory.Uncharge(std::exchange(charged_bytes_, total_bytes) - total_bytes,
                           MemoryUse::kPartial);
         }
-        const Status status = StartAssembly(total_bytes, verdict.skip_bytes, memory);
+        const Status status = StartAssembly(verdict, memory);
         if (status != Status::kFrame) {
           // Asked again later, from the bytes that are gathered.
           PushFront(assembly_.Slice(0, static_cast<uint32_t>(assembled_bytes_)), memory);
@@ -298,7 +312,10 @@ bool NetworkReceive::TryChargeUpTo(int64_t bytes, ReceiveMemory& memory) {
 }
 
 void NetworkReceive::TakeAssembly(Frame* frame) {
-  frame->payload = assembly_.Slice(skip_bytes_, static_cast<uint32_t>(total_bytes_ - skip_bytes_));
+  frame->payload = assembly_.Slice(
+      skip_bytes_, static_cast<uint32_t>(total_bytes_ - skip_bytes_ - trailer_bytes_));
+  frame->is_body_piece = false;
+  frame->remaining_body_bytes = remaining_body_bytes_;
   frame->charged_bytes = total_bytes_;
   assembly_.Reset();
   assembling_ = false;
@@ -311,6 +328,8 @@ bool NetworkReceive::TakeUnfinished(Frame* frame, ReceiveMemory& memory) {
   if (!assembling_ || large_ || assembled_bytes_ == 0) return false;
   total_bytes_ = assembled_bytes_;
   skip_bytes_ = 0;
+  trailer_bytes_ = 0;
+  remaining_body_bytes_ = 0;
   TakeAssembly(frame);
   frame->charged_bytes = std::exchange(charged_bytes_, 0);
   memory.MakeWhole(frame->charged_bytes);
@@ -361,12 +380,13 @@ void NetworkReceive::MoveTo(NetworkReceive* to, ReceiveMemory& memory) {
   }
   if (block.block() != nullptr) to->pending_.PushBack({std::move(block), 0}, memory);
   to->pending_bytes_ = pending_bytes_;
-  to->seen_bytes_ = seen_bytes_;
+  to->remaining_body_bytes_ = remaining_body_bytes_;
   to->assembly_ = std::move(assembly_);
   to->assembled_bytes_ = assembled_bytes_;
   to->total_bytes_ = total_bytes_;
   to->charged_bytes_ = charged_bytes_;
   to->skip_bytes_ = skip_bytes_;
+  to->trailer_bytes_ = trailer_bytes_;
   to->assembling_ = assembling_;
   to->large_ = large_;
   charged_bytes_ = 0;
@@ -377,6 +397,7 @@ void NetworkReceive::Clear(ReceiveMemory& memory) {
   if (charged_bytes_ > 0) memory.Uncharge(std::exchange(charged_bytes_, 0), MemoryUse::kPartial);
   pending_.Clear();
   pending_bytes_ = 0;
+  remaining_body_bytes_ = 0;
   assembly_.Reset();
   assembling_ = false;
   large_ = false;

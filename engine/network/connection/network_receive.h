@@ -2,7 +2,8 @@
 // received buffer becomes a slice of it, without a copy; one that straddles is
 // copied into slab memory that grows with the bytes that came; one above
 // kSlabMaxBytes goes into a large range, and once the bytes at hand are used up
-// the rest is received straight into it (wants_direct).
+// the rest is received straight into it (wants_direct). A streamed body is never gathered:
+// each received buffer of the body comes out as a frame of its own.
 //
 // The size a peer announces reserves nothing but address space. A frame that is not
 // whole is charged for the memory it lies in as that grows (MemoryUse::kPartial); one
@@ -60,6 +61,8 @@ class NetworkReceive {
   struct Frame {
     Buffer payload;             // may be empty
     int64_t charged_bytes = 0;  // as whole; the taker uncharges them
+    int64_t remaining_body_bytes = 0;
+    bool is_body_piece = false;
   };
   struct Target {
     char* to = nullptr;
@@ -95,7 +98,9 @@ class NetworkReceive {
   // False: what came cannot hold a whole frame.
   bool MayHoldFrame(const FrameDecoder& decoder) const;
   // Between a frame's first byte and its last.
-  bool mid_frame() const { return assembling_ || pending_bytes_ > 0; }
+  bool mid_frame() const { return assembling_ || pending_bytes_ > 0 || in_body(); }
+  // The head of a streamed body was given out, and the last piece was not.
+  bool in_body() const { return remaining_body_bytes_ > 0 && !assembling_; }
 
   // A large frame is under way and nothing is pending: receive into direct_target.
   bool wants_direct() const { return in_large_frame() && pending_bytes_ == 0; }
@@ -123,7 +128,11 @@ class NetworkReceive {
   const Buffer& front() const { return pending_.front().bytes; }
   void DropFront(uint32_t bytes);
   void PushFront(Buffer bytes, ReceiveMemory& memory);
-  Status StartAssembly(int64_t total_bytes, uint32_t skip_bytes, ReceiveMemory& memory);
+  // For a frame that lies whole in the front buffer.
+  Status TakeFront(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory, Frame* frame);
+  // The next piece of the body, described as the head of the rest of the body.
+  FrameDecoder::Verdict NextBodyPiece(int64_t max_bytes) const;
+  Status StartAssembly(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory);
   void Grow(uint32_t capacity_bytes, ReceiveMemory& memory);
   Status FillAssembly(ReceiveMemory& memory);
   Status DecideAssembly(const FrameDecoder& decoder, ReceiveMemory& memory, const char** reason);
@@ -135,8 +144,9 @@ class NetworkReceive {
 
   ReceivedPieces pending_;
   int64_t pending_bytes_ = 0;
-  uint32_t seen_bytes_ = 0;  // of an undecided assembly
+  int64_t remaining_body_bytes_ = 0;  // behind the assembly, if there is one
   uint32_t skip_bytes_ = 0;
+  uint16_t trailer_bytes_ = 0;
   bool assembling_ = false;
   bool large_ = false;
 

@@ -173,7 +173,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Response
   void CancelReceive(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
   void DispatchFrames(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
   // The connection's next whole frame as a request; null when there is none now.
-  ConnectionRequest* MakeRequest(Slot& slot, Buffer frame, int64_t charged_bytes)
+  ConnectionRequest* MakeRequest(Slot& slot, NetworkReceive::Frame& frame)
       GYRE_REQUIRES_OWNER(owner_);
   ConnectionRequest* TakeFrame(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
   // As much as belongs into one run, linked; null when nothing may be taken now.

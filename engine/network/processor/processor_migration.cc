@@ -61,9 +61,11 @@ void Processor::Migrate(Slot& slot) {
   if (ConnectionRequest* next = std::exchange(slot.next_request, nullptr)) {
     // Its bytes may lie in a buffer of this ring.
     migration.has_next_frame = true;
-    migration.next_frame = memory.Allocate(next->frame_bytes());
-    std::memcpy(migration.next_frame.data(), next->frame().data(), next->frame().size());
-    migration.next_frame_charged_bytes = next->TakeCharge();
+    migration.next_frame.payload = memory.Allocate(next->frame_bytes());
+    std::memcpy(migration.next_frame.payload.data(), next->frame().data(), next->frame().size());
+    migration.next_frame.charged_bytes = next->TakeCharge();
+    migration.next_frame.remaining_body_bytes = next->remaining_body_bytes();
+    migration.next_frame.is_body_piece = next->is_body_piece();
     next->ReleaseFrame();
     ReleaseRequest(next);
   }
@@ -87,7 +89,7 @@ void Processor::Drop(NewConnection connection) {
     if (charges_memory_) {
       MemoryPool& pool = channel_.memory();
       pool.Release(connection.migration->receive.charged_bytes(), MemoryUse::kPartial);
-      pool.Release(connection.migration->next_frame_charged_bytes, MemoryUse::kWhole);
+      pool.Release(connection.migration->next_frame.charged_bytes, MemoryUse::kWhole);
     }
     metrics_.connections_closed.Increment();
     metrics_.connections.Decrement();
@@ -117,8 +119,7 @@ void Processor::OnMigrated(NewConnection moved) {
   SlotMemory memory(*this, *slot);
   migration.receive.MoveTo(&slot->receive, memory);
   if (migration.has_next_frame) {
-    slot->next_request =
-        MakeRequest(*slot, std::move(migration.next_frame), migration.next_frame_charged_bytes);
+    slot->next_request = MakeRequest(*slot, migration.next_frame);
   }
   slot->traffic = migration.traffic;
   slot->frame_late = migration.frame_late;

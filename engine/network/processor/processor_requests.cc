@@ -52,8 +52,7 @@ ConnectionRequest* Processor::TakeFrame(Slot& slot) {
     slot.receive.Clear(memory);
   }
   if (status != NetworkReceive::Status::kFrame) return nullptr;
-  const int64_t charged_bytes = charges_memory_ ? frame.charged_bytes : 0;
-  ConnectionRequest* request = MakeRequest(slot, std::move(frame.payload), charged_bytes);
+  ConnectionRequest* request = MakeRequest(slot, frame);
   slot.dispatch_bytes += std::max(
       {int64_t{request->frame_bytes()}, ConnectionOptions::kSmallRequestBytes, inline_request_ns_});
   ++slot.traffic.requests;
@@ -62,10 +61,11 @@ ConnectionRequest* Processor::TakeFrame(Slot& slot) {
   return request;
 }
 
-ConnectionRequest* Processor::MakeRequest(Slot& slot, Buffer frame, int64_t charged_bytes) {
+ConnectionRequest* Processor::MakeRequest(Slot& slot, NetworkReceive::Frame& frame) {
   ConnectionRequest* request = requests_.Acquire();
-  request->Fill(&channel_, &seat_, &slot.session, slot.index, slot.generation, std::move(frame),
-                charged_bytes, now_ns_);
+  request->Fill(&channel_, &seat_, &slot.session, slot.index, slot.generation,
+                std::move(frame.payload), charges_memory_ ? frame.charged_bytes : 0, now_ns_);
+  request->SetBody(frame.is_body_piece, frame.remaining_body_bytes);
   if (channel_.lane_count() > 1) {
     const int lane = handler_.LaneOf(*request);
     if (lane > 0 && lane < channel_.lane_count()) request->lane = static_cast<uint8_t>(lane);
@@ -129,7 +129,8 @@ void Processor::DispatchFrames(Slot& slot) {
   // One that is alone says with its response that it was started.
   first->run.wants_started_notice = !first->alone;
   slot.connection.OnRunDispatched(static_cast<int32_t>(run.count), bytes,
-                                  first->run.wants_started_notice, first->alone);
+                                  first->run.wants_started_notice, first->alone,
+                                  slot.receive.in_body());
   // The first of a connection that had a little time left.
   if (draining_) slot.connection.BeginDrain();
   SendRun(slot, first);

@@ -150,6 +150,7 @@ gyre_cc_library(
         "//engine/metrics:exposition",
         "//engine/metrics:histogram",
         "//engine/metrics:metric_registry",
+        "//engine/network:metric_names",
         "//tools/third_party:absl",
     ],
 )

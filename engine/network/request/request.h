@@ -39,7 +39,7 @@ struct RequestTimes {
 
 class Request : public ResponseNode {
  public:
-  // The frame without its length prefix; valid until ReleaseFrame(), or the answer.
+  // The frame without its framing; valid until ReleaseFrame(), or the answer.
   absl::string_view frame() const {
     DCHECK(!is_gone()) << "the frame of a request that was answered";
     return frame_.view();
@@ -52,6 +52,10 @@ class Request : public ResponseNode {
   // Gives the frame's memory (and its bytes in the memory budget) back early.
   // Delayed operations call it before they wait.
   void ReleaseFrame();
+  // Of a streamed frame (Verdict::WithBody): the head is a request, and each piece of the body is
+  // another. Each needs an answer, usually ReplyNothing() until no byte of the body remains.
+  bool is_body_piece() const { return is_body_piece_; }
+  int64_t remaining_body_bytes() const { return remaining_body_bytes_; }
 
   Session& session() { return *session_; }
   const Session& session() const { return *session_; }
@@ -93,6 +97,7 @@ class Request : public ResponseNode {
 
   Buffer frame_;
   int64_t charged_bytes_ = 0;  // in the memory budget, until ReleaseFrame()
+  int64_t remaining_body_bytes_ = 0;
   Session* session_ = nullptr;
   RequestChannel* channel_ = nullptr;
   RequestTimes times_;
@@ -104,6 +109,7 @@ class Request : public ResponseNode {
   bool is_gone() const { return marks_.load(std::memory_order_relaxed) == (kStarted | kReplied); }
   std::atomic<uint8_t> marks_{0};
   bool throttled_ = false;
+  bool is_body_piece_ = false;
   // On its way before the response, and taken before it.
   ThrottleSignal throttle_start_;
   NetworkSend response_;

@@ -6,6 +6,12 @@
 #include "engine/metrics/exposition.h"
 
 namespace gyre {
+namespace {
+
+constexpr char kDuration[] = "gyre_request_duration_seconds";
+constexpr char kDurationHelp[] = "Where requests spend their time; phase=\"total\" is the whole.";
+
+}  // namespace
 
 RequestSpans RequestSpans::Of(const RequestTimes& times) {
   const int64_t dequeued_ns = std::max(times.dequeued_ns, times.received_ns);
@@ -23,7 +29,7 @@ RequestSpans RequestSpans::Of(const RequestTimes& times) {
 }
 
 RequestMetrics::RequestMetrics(MetricRegistry* registry, const std::vector<std::string>& api_names,
-                               const std::vector<int16_t>& api_max_versions)
+                               const std::vector<int16_t>& api_max_versions, MetricNames names)
     : names_(api_names) {
   names_.push_back("unknown");
   if (registry == nullptr) return;
@@ -31,33 +37,38 @@ RequestMetrics::RequestMetrics(MetricRegistry* registry, const std::vector<std::
   for (size_t i = 0; i < api_names.size(); ++i) {
     const int max_version = i < api_max_versions.size() ? api_max_versions[i] : -1;
     apis_.push_back(api_names[i].empty() ? PerApi()
-                                         : Register(*registry, api_names[i], max_version));
+                                         : Register(*registry, api_names[i], max_version, names));
   }
-  apis_.push_back(Register(*registry, "unknown", -1));
+  apis_.push_back(Register(*registry, "unknown", -1, names));
 }
 
 RequestMetrics::PerApi RequestMetrics::Register(MetricRegistry& registry, const std::string& name,
-                                                int max_version) {
+                                                int max_version, MetricNames names) {
   const std::string labels = MetricLabel("request", name);
+  const char* const requests =
+      NameIn(names, "network_requests_total", "kafka_network_requestmetrics_requests_total");
   PerApi api;
   for (int version = 0; version <= max_version; ++version) {
-    api.requests_by_version.push_back(registry.AddCounter(
-        "kafka_network_requestmetrics_requests_total", "Requests that were answered, or closed on.",
-        MetricLabels(labels, MetricLabel("version", absl::StrCat(version)))));
+    api.requests_by_version.push_back(
+        registry.AddCounter(requests, "Requests that were answered, or closed on.",
+                            MetricLabels(labels, MetricLabel("version", absl::StrCat(version)))));
   }
   api.requests_by_version.push_back(
-      registry.AddCounter("kafka_network_requestmetrics_requests_total",
-                          "Requests that were answered, or closed on.", labels));
-  api.request_bytes = registry.AddHistogram("kafka_network_requestmetrics_requestbytes",
-                                            "Size of requests.", labels);
+      registry.AddCounter(requests, "Requests that were answered, or closed on.", labels));
+  api.request_bytes = registry.AddHistogram(
+      NameIn(names, "network_request_bytes", "kafka_network_requestmetrics_requestbytes"),
+      "Size of requests.", labels);
   const auto add = [&](absl::string_view kafka_name, absl::string_view phase,
                        absl::string_view help) {
+    const std::string phase_labels = MetricLabels(labels, MetricLabel("phase", phase));
+    if (names == MetricNames::kPlain) {
+      return registry.AddHistogram(kDuration, kDurationHelp, phase_labels,
+                                   HistogramFormat::NanosecondsAsBuckets());
+    }
     const Histogram histogram =
         registry.AddHistogram(absl::StrCat("kafka_network_requestmetrics_", kafka_name), help,
                               labels, HistogramFormat::NanosecondsAsMilliseconds());
-    registry.AddHistogramView("gyre_request_duration_seconds",
-                              "Where requests spend their time; phase=\"total\" is the whole.",
-                              MetricLabels(labels, MetricLabel("phase", phase)), histogram,
+    registry.AddHistogramView(kDuration, kDurationHelp, phase_labels, histogram,
                               HistogramFormat::NanosecondsAsBuckets());
     return histogram;
   };

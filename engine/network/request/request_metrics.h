@@ -15,6 +15,7 @@
 #include "engine/metrics/counter.h"
 #include "engine/metrics/histogram.h"
 #include "engine/metrics/metric_registry.h"
+#include "engine/network/metric_names.h"
 #include "engine/network/request/request.h"
 
 namespace gyre {
@@ -39,7 +40,8 @@ class RequestMetrics {
   // values count as "unknown". Requests are counted by version up to
   // `api_max_versions[i]` where that is known. A null registry records nothing.
   RequestMetrics(MetricRegistry* registry, const std::vector<std::string>& api_names,
-                 const std::vector<int16_t>& api_max_versions = {});
+                 const std::vector<int16_t>& api_max_versions = {},
+                 MetricNames names = MetricNames::kKafka);
 
   void Record(int16_t api, int16_t version, const RequestSpans& spans, int64_t request_bytes);
   // "Fetch"; "unknown" for what is none of ours.
@@ -57,7 +59,8 @@ class RequestMetrics {
     Histogram response_send_ns;
     Histogram total_ns;
   };
-  static PerApi Register(MetricRegistry& registry, const std::string& name, int max_version);
+  static PerApi Register(MetricRegistry& registry, const std::string& name, int max_version,
+                         MetricNames names);
   size_t IndexOf(int16_t api) const;
 
   bool enabled_ = false;

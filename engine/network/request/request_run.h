@@ -67,6 +67,12 @@ class ConnectionRequest final : public Request {
   ConnectionRequest(const ConnectionRequest&) = delete;
   ConnectionRequest& operator=(const ConnectionRequest&) = delete;
 
+  // Processor, before the handler sees the request.
+  void SetBody(bool is_piece, int64_t remaining_bytes) {
+    is_body_piece_ = is_piece;
+    remaining_body_bytes_ = remaining_bytes;
+  }
+
   // Processor: makes a pooled object ready for a new life.
   void Fill(RequestChannel* channel, ResponseSink* sink, Session* session, uint32_t slot,
             uint32_t generation, Buffer frame, int64_t charged_bytes, int64_t received_ns) {

@@ -1,0 +1,31 @@
+// The property behind framing_fuzz: frames and bodies come out the same however the bytes are
+// cut, memory is refused and the connection is moved.
+#ifndef GYRE_TESTS_FUZZ_FRAMING_CHECK_H_
+#define GYRE_TESTS_FUZZ_FRAMING_CHECK_H_
+
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/strings/string_view.h"
+#include "engine/network/frame_decoder.h"
+
+namespace gyre {
+
+// Lines of up to 100 bytes. A line that is a number announces a body of that size.
+class LinesWithBodies final : public FrameDecoder {
+ public:
+  Verdict Inspect(absl::string_view bytes, size_t seen_bytes) const override;
+  uint32_t max_undecided_bytes() const override { return lines_.max_undecided_bytes(); }
+
+  static constexpr uint32_t kMaxLineBytes = 100;
+
+ private:
+  const LineDelimited lines_{kMaxLineBytes};
+};
+
+// CHECKs the property for `input`; `seed` chooses the cuts, the refusals and the moves.
+void CheckFraming(absl::string_view input, uint32_t seed);
+
+}  // namespace gyre
+
+#endif  // GYRE_TESTS_FUZZ_FRAMING_CHECK_H_

@@ -1,0 +1,180 @@
+// A protocol that is not Kafka's: lines, streamed bodies and plain metric names.
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <random>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/network/connector.h"
+#include "engine/network/memory_plan.h"
+#include "engine/uring/uring_ring.h"
+#include "gtest/gtest.h"
+#include "tests/fuzz/framing_check.h"
+#include "tests/integration/network_harness.h"
+
+namespace gyre::testing {
+namespace {
+
+const LinesWithBodies kDecoder;
+
+void UseLines(SocketServerOptions& options) { options.listeners[0].frame_decoder = &kDecoder; }
+
+// Answers a line with the line in brackets, and a piece with the piece.
+void Mirror(RequestPtr request) {
+  const std::string frame(request->frame());
+  NetworkSend send(Buffer::CopyOf(request->is_body_piece() ? frame : "[" + frame + "]"));
+  request.Reply(std::move(send));
+}
+
+TEST(FramingTest, FramesDoNotDependOnCutsRefusalsOrMoves) {
+  const std::vector<std::string> words = {
+      "\n", "\n", "\r\n",     "\r\n", "\r",
+      "a",  "7",  "\n40\r\n", "-",    "\n" + std::string(LinesWithBodies::kMaxLineBytes - 1, 'x')};
+  for (uint32_t seed = 1; seed <= 2000; ++seed) {
+    std::minstd_rand random(seed);
+    std::string input;
+    for (int i = 0; i < 40; ++i) input += words[random() % words.size()];
+    CheckFraming(input, seed);
+  }
+}
+
+TEST(FramingTest, LinesLoseTheirEndingsAndALongLineClosesTheConnection) {
+  const TestServer server("", Mirror, UseLines);
+  Client client(server.port());
+  client.Send("a\nb\r\n\nc\rd\n" + std::string(101, 'x') + "\n");
+  EXPECT_EQ(client.Read(100), "[a][b][][c\rd]");
+  EXPECT_EQ(server.Metric("network_frames_invalid_total"), 1);
+}
+
+TEST(FramingTest, ABodyLargerThanTheMemoryLimitWaitsForItsHandlerAndArrivesWhole) {
+  for (const int32_t in_flight : {1, 8}) {
+    Held held;
+    std::atomic<int32_t> request_count = 0;
+    int64_t limit_bytes = 0;
+    const TestServer server(
+        "",
+        [&](RequestPtr request) {
+          if (++request_count <= in_flight) return held.Add(std::move(request));
+          Mirror(std::move(request));
+        },
+        [&](SocketServerOptions& options) {
+          UseLines(options);
+          options.num_network_threads = 1;
+          options.slab_bytes = 1 << 20;
+          options.processor.receive_buffer_count = 64;
+          options.processor.connection.socket_request_max_bytes = 64 << 10;
+          options.processor.connection.max_in_flight_requests_per_connection = in_flight;
+          options.memory_limit_bytes = limit_bytes = LeastMemoryLimit(options) + (1 << 20);
+        });
+    const std::string body = Pattern(static_cast<size_t>(2 * limit_bytes), 1);
+    Client client(server.port());
+    client.SendInBackground(absl::StrCat(body.size(), "\n", body, "next\n"));
+    ASSERT_TRUE(held.Await(in_flight));
+    EXPECT_FALSE(client.Readable(100));
+    EXPECT_EQ(request_count, in_flight);
+    EXPECT_LT(server.Metric("network_received_bytes_total"), limit_bytes);
+
+    for (RequestPtr& request : held.TakeAll()) Mirror(std::move(request));
+    const std::string expected = absl::StrCat("[", body.size(), "]", body, "[next]");
+    EXPECT_TRUE(client.Read(expected.size()) == expected);
+  }
+}
+
+TEST(FramingTest, ADrainWaitsForTheRestOfABody) {
+  TestServer server("", Mirror, [](SocketServerOptions& options) {
+    UseLines(options);
+    options.num_network_threads = 1;
+  });
+  Client idle(server.port());
+  Client client(server.port());
+  client.Send("3\n");
+  ASSERT_EQ(client.Read(3), "[3]");
+  server.server().BeginDrain();
+  ASSERT_TRUE(idle.AtEnd());
+  for (const char* piece : {"a", "b", "c"}) {
+    client.Send(piece);
+    ASSERT_EQ(client.Read(1), piece);
+  }
+  EXPECT_TRUE(client.AtEnd());
+}
+
+TEST(FramingTest, ABodyThatStallsEndsAtTheFrameTimeout) {
+  const TestServer server("", Mirror, [](SocketServerOptions& options) {
+    UseLines(options);
+    options.processor.connection.frame_timeout_ms = 50;
+  });
+  Client client(server.port());
+  client.Send("3\na");
+  EXPECT_EQ(client.Read(4), "[3]a");
+  EXPECT_TRUE(client.AtEnd());
+}
+
+struct Transcript final : ConnectorEvents {
+  void OnConnected(ConnectionHandle) override {}
+  void OnFrame(ConnectionHandle, absl::string_view line) override {
+    absl::StrAppend(&text, "[", line, "]");
+  }
+  void OnBodyPiece(ConnectionHandle, absl::string_view piece, int64_t remaining_bytes) override {
+    absl::StrAppend(&text, piece, remaining_bytes == 0 ? "." : "");
+  }
+  void OnClosed(ConnectionHandle, const absl::Status&) override { is_closed = true; }
+
+  std::string text;
+  bool is_closed = false;
+};
+
+TEST(FramingTest, AConnectorStripsTrailersAndStreamsBodies) {
+  const TestServer server("", [](RequestPtr request) {
+    request.ReplyThenClose(
+        NetworkSend(Buffer::CopyOf("a\r\nstraddling\r\n12\nbody\nof\nsize\nz\n")));
+  });
+  const auto ring = uring::CreateUringRing(uring::ProbeFeatures({}).value(), {}).value();
+  Transcript events;
+  Connector connector(*ring, Clock::Real(), kDecoder, events, {.receive_buffer_bytes = 8});
+  ASSERT_TRUE(connector.Attach().ok());
+  const SocketAddress address = ToSocketAddress({"", "127.0.0.1", server.port()}).value();
+  connector.Send(connector.Connect(address).value(), Framed("go"));
+  ASSERT_TRUE(AwaitTrue([&] {
+    connector.RunOnce(1'000'000);
+    return events.is_closed;
+  }));
+  EXPECT_EQ(events.text, "[a][straddling][12]body\nof\nsize.[][z]");
+}
+
+TEST(PlainNamesTest, MetricsHaveNoWordOfKafkas) {
+  const TestServer server("", Echo, [](SocketServerOptions& options) {
+    options.metric_names = MetricNames::kPlain;
+    options.queued_max_request_bytes = 1 << 30;
+    options.listeners.push_back({.endpoint = {"CONTROL", "127.0.0.1", 0}, .privileged = true});
+  });
+  Client client(server.port());
+  client.SendFrame("a");
+  ASSERT_TRUE(
+      AwaitTrue([&] { return absl::StrContains(server.Exposition(), "phase=\"total\",le="); }));
+  const std::string text = absl::AsciiStrToLower(server.Exposition());
+  EXPECT_TRUE(absl::StrContains(text, "network_requests_total{request=\"unknown\"} 1"));
+  for (const char* word : {"kafka", "broker", "networkprocessor"}) {
+    EXPECT_FALSE(absl::StrContains(text, word)) << word;
+  }
+}
+
+TEST(PlainNamesTest, AnExemptListenerServesBeyondTheServersMaximum) {
+  const TestServer server("", Echo, [](SocketServerOptions& options) {
+    options.max_connections = 1;
+    options.listeners[0].exempt_from_server_limits = true;
+    options.listeners[0].max_connections = 2;
+    options.listeners.push_back({.endpoint = {"PUBLIC", "127.0.0.1", 0}});
+  });
+  const Client first(server.port());
+  Client second(server.port());
+  second.SendFrame("a");
+  EXPECT_EQ(second.ReadFrame(), "a");
+}
+
+}  // namespace
+}  // namespace gyre::testing
