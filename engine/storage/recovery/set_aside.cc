@@ -50,20 +50,24 @@ absl::Status Copy(const File& from, int64_t position, int64_t end, File& to) {
 
 }  // namespace
 
+absl::StatusOr<std::string> CopyAside(FileSystem& file_system, const File& file, int64_t position,
+                                      int64_t end) {
+  GYRE_ASSIGN_OR_RETURN(const bool is_kept, MightHoldRecords(file, position, end));
+  if (!is_kept) return "";
+  GYRE_ASSIGN_OR_RETURN(std::string path, FreePath(file_system, file.path(), position));
+  // The copy gets its name only when complete; the next start removes a ".tmp" file.
+  const std::string unfinished = absl::StrCat(path, ".tmp");
+  GYRE_ASSIGN_OR_RETURN(const FileRef copy, file_system.Open(unfinished, OpenMode::kCreate));
+  GYRE_RETURN_IF_ERROR(copy->Truncate(0));
+  GYRE_RETURN_IF_ERROR(Copy(file, position, end, *copy), "keeping what is cut off");
+  GYRE_RETURN_IF_ERROR(file_system.Rename(unfinished, path));
+  GYRE_RETURN_IF_ERROR(file_system.SyncDirectory(path.substr(0, path.rfind('/'))));
+  return path;
+}
+
 absl::StatusOr<std::string> SetAsideTail(FileSystem& file_system, File& file, int64_t size_bytes) {
   GYRE_ASSIGN_OR_RETURN(const int64_t file_bytes, file.SizeBytes());
-  GYRE_ASSIGN_OR_RETURN(const bool is_kept, MightHoldRecords(file, size_bytes, file_bytes));
-  std::string path;
-  if (is_kept) {
-    GYRE_ASSIGN_OR_RETURN(path, FreePath(file_system, file.path(), size_bytes));
-    // The copy gets its name only when complete; the next start removes a ".tmp" file.
-    const std::string unfinished = absl::StrCat(path, ".tmp");
-    GYRE_ASSIGN_OR_RETURN(const FileRef copy, file_system.Open(unfinished, OpenMode::kCreate));
-    GYRE_RETURN_IF_ERROR(copy->Truncate(0));
-    GYRE_RETURN_IF_ERROR(Copy(file, size_bytes, file_bytes, *copy), "keeping what is cut off");
-    GYRE_RETURN_IF_ERROR(file_system.Rename(unfinished, path));
-    GYRE_RETURN_IF_ERROR(file_system.SyncDirectory(path.substr(0, path.rfind('/'))));
-  }
+  GYRE_ASSIGN_OR_RETURN(std::string path, CopyAside(file_system, file, size_bytes, file_bytes));
   GYRE_RETURN_IF_ERROR(file.Truncate(size_bytes));
   GYRE_RETURN_IF_ERROR(file.Sync());
   return path;

@@ -16,6 +16,10 @@
 
 namespace gyre {
 
+// Copies [position, end) of `file`, durably. Returns the path of the copy, or "" without a copy.
+absl::StatusOr<std::string> CopyAside(FileSystem& file_system, const File& file, int64_t position,
+                                      int64_t end);
+
 // Cuts `file` to `size_bytes`, durably. Returns the path of the file that keeps the cut bytes, or
 // "" when they were dropped.
 absl::StatusOr<std::string> SetAsideTail(FileSystem& file_system, File& file, int64_t size_bytes);
