@@ -43,6 +43,7 @@ gyre_cc_library(
         ":network_receive",
         "//engine/base:fifo",
         "//engine/concurrent:mutex",
+        "//engine/memory:buffer",
         "//engine/network:endpoint",
         "//engine/network:listener",
         "//engine/network/request:session",
@@ -102,6 +103,7 @@ gyre_cc_library(
     hdrs = ["connection.h"],
     deps = [
         ":mute_state",
+        "//engine/network/push:close_reason",
         "//tools/third_party:glog",
     ],
 )
@@ -111,8 +113,8 @@ gyre_cc_library(
     srcs = ["output_queue.cc"],
     hdrs = ["output_queue.h"],
     deps = [
+        "//engine/network/request",
         "//engine/network/request:network_send",
-        "//engine/network/request:request",
         "//tools/third_party:glog",
     ],
 )
@@ -139,7 +141,6 @@ gyre_cc_library(
         "//engine/concurrent:mpsc_queue",
         "//engine/memory:memory_pool",
         "//engine/network:frame_decoder",
-        "//engine/network:listener",
         "//engine/network/request:session",
         "//engine/timer:timing_wheel",
         "//engine/uring:completion",
@@ -175,6 +176,25 @@ gyre_cc_library(
         "//engine/uring:ring",
         "//engine/uring:splice_pipe",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "courier",
+    srcs = ["courier.cc"],
+    hdrs = ["courier.h"],
+    deps = [
+        ":connection_table",
+        ":output_queue",
+        "//engine/base:object_pool",
+        "//engine/network/push:close_reason",
+        "//engine/network/push:connection_handle",
+        "//engine/network/push:connection_notices",
+        "//engine/network/push:delivery_round",
+        "//engine/network/push:post_office",
+        "//engine/network/request",
+        "//engine/network/request:session",
         "//tools/third_party:glog",
     ],
 )

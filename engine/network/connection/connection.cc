@@ -7,34 +7,22 @@
 namespace gyre {
 
 ConnectionStep Connection::Decide() const {
-  if (shutdown_done_) {
-    if (ready_ > 0 && !send_busy_) return ConnectionStep::kDropResponses;
-    if (operations_ > 0 || send_busy_) return ConnectionStep::kNone;
-    // Once closed it can no longer be reset, and how long the kernel reads pinned
-    // bytes would be up to the peer.
-    if (!closed_ && zero_copy_pending_ > 0 && !close_due_) return ConnectionStep::kNone;
-    if (!closed_) return ConnectionStep::kClose;
-    // Requests on the handlers' side point into the slot, and so do notifications.
-    return in_flight_ == 0 && !run_active_ && zero_copy_pending_ == 0 ? ConnectionStep::kFree
-                                                                      : ConnectionStep::kNone;
-  }
+  if (shutdown_done_) return DecideAfterShutdown();
   if (aborting_) return ConnectionStep::kShutdown;
   if (lingering_) {
     if (peer_finished_) return ConnectionStep::kShutdown;
     return receiving_ == Receiving::kNone && !starved_ ? ConnectionStep::kReceive
                                                        : ConnectionStep::kNone;
   }
+  if (MovesWithPushes()) return DecideMigration();
   if (ready_ > 0 && !send_busy_) {
     return output_dead_ ? ConnectionStep::kDropResponses : ConnectionStep::kSend;
   }
   if (unseen_input_ && run_room() > 0) return ConnectionStep::kDispatch;
+  if (const ConnectionStep step = DecideNotice(); step != ConnectionStep::kNone) return step;
   if (ShouldEnd()) return peer_finished_ ? ConnectionStep::kShutdown : ConnectionStep::kLinger;
   // While requests are in flight everything goes on as ever, but no more are taken.
-  if (migrating_ && !migration_held_ && in_flight_ == 0 && !send_busy_ && !run_active_ &&
-      !parked_ && zero_copy_pending_ == 0) {
-    if (!detached_) return ConnectionStep::kDetach;
-    return operations_ == 0 ? ConnectionStep::kMigrate : ConnectionStep::kNone;
-  }
+  if (MayMigrate() && !send_busy_) return DecideMigration();
   if (receiving_ == Receiving::kNone && TakesBytes()) {
     return wants_direct_ ? ConnectionStep::kReceiveDirect : ConnectionStep::kReceive;
   }
@@ -44,6 +32,33 @@ ConnectionStep Connection::Decide() const {
     return ConnectionStep::kWatchHangup;
   }
   return ConnectionStep::kNone;
+}
+
+ConnectionStep Connection::DecideAfterShutdown() const {
+  if (linked_ && !run_active_) return ConnectionStep::kTellClose;
+  if (ready_ > 0 && !send_busy_) return ConnectionStep::kDropResponses;
+  if (operations_ > 0 || send_busy_) return ConnectionStep::kNone;
+  // Once closed it can no longer be reset, and how long the kernel reads pinned
+  // bytes would be up to the peer.
+  if (!closed_ && zero_copy_pending_ > 0 && !close_due_) return ConnectionStep::kNone;
+  if (!closed_) return ConnectionStep::kClose;
+  // Requests on the handlers' side point into the slot, and so do notifications.
+  return in_flight_ == 0 && !run_active_ && zero_copy_pending_ == 0 ? ConnectionStep::kFree
+                                                                    : ConnectionStep::kNone;
+}
+
+ConnectionStep Connection::DecideMigration() const {
+  if (!detached_) return ConnectionStep::kDetach;
+  return operations_ == 0 ? ConnectionStep::kMigrate : ConnectionStep::kNone;
+}
+
+ConnectionStep Connection::DecideNotice() const {
+  if (!expects_pushes_ || pushes_ending_ || output_dead_ || run_active_)
+    return ConnectionStep::kNone;
+  if (peer_finished_ && !half_close_told_ && !closing_ && !unseen_input_) {
+    return ConnectionStep::kTellHalfClose;
+  }
+  return RequestsAreOver() ? ConnectionStep::kEndPushes : ConnectionStep::kNone;
 }
 
 int32_t Connection::run_room() const {
@@ -70,11 +85,16 @@ Connection Connection::Migrated(const Limits& limits) const {
 bool Connection::ShouldEnd() const {
   // Nobody is there to be answered: the socket need not wait for the handlers.
   if (output_dead_ && peer_finished_ && !unseen_input_ && !parked_ && !send_busy_) return true;
-  if (in_flight_ > 0 || send_busy_ || run_active_) return false;
+  if (send_busy_ || (expects_pushes_ && !output_dead_)) return false;
+  return RequestsAreOver();
+}
+
+bool Connection::RequestsAreOver() const {
+  if (in_flight_ > 0 || run_active_) return false;
   if (closing_) return true;
   if (parked_ || unseen_input_) return false;
   // A frame that was begun and will never be whole is dropped.
-  if (peer_finished_) return true;
+  if (peer_finished_) return !keeps_sending_ || draining_;
   return draining_ && (!mid_frame_ || last_frame_taken_);
 }
 
@@ -183,6 +203,12 @@ const char* ToString(ConnectionStep step) {
       return "Detach";
     case ConnectionStep::kMigrate:
       return "Migrate";
+    case ConnectionStep::kTellHalfClose:
+      return "TellHalfClose";
+    case ConnectionStep::kEndPushes:
+      return "EndPushes";
+    case ConnectionStep::kTellClose:
+      return "TellClose";
     case ConnectionStep::kLinger:
       return "Linger";
     case ConnectionStep::kShutdown:

@@ -15,6 +15,7 @@
 #include <cstdint>
 
 #include "engine/network/connection/mute_state.h"
+#include "engine/network/push/close_reason.h"
 
 namespace gyre {
 
@@ -29,6 +30,9 @@ enum class ConnectionStep : uint8_t {
   kDropResponses,  // nothing can be sent any more: those that are ready end here
   kDetach,         // about to migrate: take back what is in the kernel
   kMigrate,        // nothing is in flight: to another processor
+  kTellHalfClose,  // the handler learns that the peer sends no more
+  kEndPushes,      // the requests are over: handles take no more pushes
+  kTellClose,      // the handler gets its last notice
   kLinger,         // all was answered: end the sending side, if the peer has yet to take some
   kShutdown,       // shut the socket down and cancel what is in flight
   kClose,          // nothing in flight: close the descriptor
@@ -45,6 +49,8 @@ class Connection {
     int32_t max_in_flight = 1;
     int64_t max_in_flight_bytes = INT64_MAX;
     bool receive_is_multishot = true;
+    // A cancelled send reports how many of its bytes have left.
+    bool may_cancel_sends = false;
   };
 
   // The receiving side's operation in the kernel.
@@ -81,6 +87,7 @@ class Connection {
   void OnPeerFinished() { peer_finished_ = true; }
   // A reset or an error: whole frames that came are started, answers are dropped.
   void OnPeerLost() {
+    NoteFailure(CloseReason::kReset);
     peer_finished_ = true;
     output_dead_ = true;
   }
@@ -154,6 +161,35 @@ class Connection {
   // Sending failed: nothing more can leave.
   void OnSendFailed() { output_dead_ = true; }
 
+  // --- pushes and notices ----------------------------------------------------------
+  // The connection has handles. An orderly end then waits for OnLastPush.
+  void OnLinked() {
+    linked_ = true;
+    expects_pushes_ = true;
+  }
+  // A parcel of pushes counts in ready() but not in in_flight().
+  void OnParcelDone() { --ready_; }
+  void OnHalfCloseTold(bool keeps_sending) {
+    half_close_told_ = true;
+    keeps_sending_ = keeps_sending;
+  }
+  // Handles refuse pushes from now on; earlier pushes may still be on their way.
+  void OnPushesEnding() {
+    pushes_ending_ = true;
+    CloseAfterFlush(peer_finished_ && !keeps_sending_ ? CloseReason::kPeerClosed
+                                                      : CloseReason::kDrained);
+  }
+  void OnLastPush() {
+    expects_pushes_ = false;
+    CloseAfterFlush(CloseReason::kClosedByHandler);
+  }
+  void OnCloseTold() { linked_ = false; }
+  bool linked() const { return linked_; }
+  // The connection migrates now and takes its unsent pushes along, so no send may start.
+  bool MovesWithPushes() const {
+    return linked_ && (detached_ || (MayMigrate() && (!send_busy_ || limits_->may_cancel_sends)));
+  }
+
   // --- operations ----------------------------------------------------------------
   void OnOperationSubmitted() { ++operations_; }
   void OnOperationRetired() { --operations_; }
@@ -178,9 +214,17 @@ class Connection {
 
   // --- closing -------------------------------------------------------------------
   // No more requests are taken; what is in flight is answered, then closed.
-  void CloseAfterFlush() { closing_ = true; }
+  void CloseAfterFlush(CloseReason reason = CloseReason::kRefused) {
+    if (!closing() && !output_dead_) close_reason_ = reason;
+    closing_ = true;
+  }
   // Nothing is sent any more either.
-  void Abort() { aborting_ = true; }
+  void Abort(CloseReason reason = CloseReason::kRefused) {
+    NoteFailure(reason);
+    aborting_ = true;
+  }
+  // The first failure, or else the first reason for an orderly end.
+  CloseReason close_reason() const { return close_reason_; }
   // What has come is answered, and a frame of which a part has; then it ends, whatever
   // else its peer sends. A throttling ends: it protects a server that goes on.
   void BeginDrain() {
@@ -221,6 +265,18 @@ class Connection {
   bool idle() const { return in_flight_ == 0 && !send_busy_ && !parked_ && !throttled(); }
 
  private:
+  ConnectionStep DecideAfterShutdown() const;
+  ConnectionStep DecideMigration() const;
+  ConnectionStep DecideNotice() const;
+  bool MayMigrate() const {
+    return migrating_ && !migration_held_ && in_flight_ == 0 && !run_active_ && !parked_ &&
+           zero_copy_pending_ == 0;
+  }
+  // Every request is answered, and no other will be taken.
+  bool RequestsAreOver() const;
+  void NoteFailure(CloseReason reason) {
+    if (!output_dead() && !shutdown_done_) close_reason_ = reason;
+  }
   bool ShouldEnd() const;
   bool WantsCancel() const;
   // False: it is draining, and what is to be served is here.
@@ -246,7 +302,7 @@ class Connection {
   int64_t unparsed_bytes_ = 0;
   int64_t in_flight_bytes_ = 0;
   int32_t in_flight_ = 0;  // handed over and not yet sent
-  int32_t ready_ = 0;      // of those: may be sent now
+  int32_t ready_ = 0;      // of those, and parcels: may be sent now
   int32_t zero_copy_pending_ = 0;
   int32_t throttles_ = 0;   // started and not ended
   int16_t operations_ = 0;  // in the kernel
@@ -285,6 +341,12 @@ class Connection {
   bool shutdown_done_ : 1 = false;
   bool close_due_ : 1 = false;
   bool closed_ : 1 = false;
+  bool linked_ : 1 = false;
+  bool expects_pushes_ : 1 = false;
+  bool pushes_ending_ : 1 = false;
+  bool half_close_told_ : 1 = false;
+  bool keeps_sending_ : 1 = false;
+  CloseReason close_reason_ = CloseReason::kPeerClosed;
 };
 
 }  // namespace gyre

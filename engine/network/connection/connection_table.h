@@ -105,12 +105,15 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   int fd = -1;
   bool open = false;
   SendOperation sending = SendOperation::kNone;
-  bool zero_copy_off = false;     // it does not pay on this connection
-  uint8_t zero_copy_copied = 0;   // notifications in a row that said so
-  bool socket_readable = false;   // a direct receive need not wait for readiness
-  bool receiving_direct = false;  // one is in flight; else it waits for readiness
-  bool large_responses = false;   // its last answer was one
-  bool frame_late = false;        // its time is over: take what came of it
+  uint8_t zero_copy_copied = 0;  // notifications in a row that said so
+  bool socket_readable = false;  // a direct receive need not wait for readiness
+  MemoryUse granted_use = MemoryUse::kWhole;
+  bool zero_copy_off : 1 = false;         // it does not pay on this connection
+  bool receiving_direct : 1 = false;      // one is in flight; else it waits for readiness
+  bool large_responses : 1 = false;       // its last answer was one
+  bool frame_late : 1 = false;            // its time is over: take what came of it
+  bool counted_as_throttled : 1 = false;  // in the gauge
+  bool closed_for_memory : 1 = false;     // what it holds in the budget is on its way out
   uint32_t dispatch_turn = 0;
   Connection connection;
   Transport* transport = nullptr;
@@ -136,10 +139,7 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   ConnectionQuotas::Token quota;
   int64_t throttle_end_ns = 0;  // of what the processor times; 0: nothing
   uint32_t zero_copy_pinned_bytes = 0;
-  uint32_t zero_copy_record = 0;      // of the send in flight (SendOperation::kZeroCopy)
-  bool counted_as_throttled = false;  // in the gauge
-  bool closed_for_memory = false;     // what it holds in the budget is on its way out
-  MemoryUse granted_use = MemoryUse::kWhole;
+  uint32_t zero_copy_record = 0;  // of the send in flight (SendOperation::kZeroCopy)
 };
 
 class ConnectionTable {

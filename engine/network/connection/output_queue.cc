@@ -1,6 +1,7 @@
 #include "engine/network/connection/output_queue.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "glog/logging.h"
 
@@ -16,6 +17,7 @@ int64_t SizeOf(const NetworkSend::Part& part) {
 
 void OutputQueue::Push(ConnectionRequest* request) {
   request->next_in_order = nullptr;
+  request->previous_in_order = last_;
   if (last_ != nullptr) {
     last_->next_in_order = request;
   } else {
@@ -23,6 +25,24 @@ void OutputQueue::Push(ConnectionRequest* request) {
   }
   last_ = request;
   if (first_unready_ == nullptr) first_unready_ = request;
+}
+
+ConnectionRequest* OutputQueue::LastBeforeLetter(uint64_t number) const {
+  ConnectionRequest* next = first_unready_;
+  while (next != nullptr && (next->is_parcel || next->RepliedBeforeLetter(number))) {
+    next = next->next_in_order;
+  }
+  if (next == nullptr) return last_;
+  return next == first_ ? nullptr : next->previous_in_order;
+}
+
+void OutputQueue::InsertAfter(ConnectionRequest* previous, ConnectionRequest* parcel) {
+  ConnectionRequest* const next =
+      std::exchange(previous == nullptr ? first_ : previous->next_in_order, parcel);
+  (next == nullptr ? last_ : next->previous_in_order) = parcel;
+  parcel->previous_in_order = previous;
+  parcel->next_in_order = next;
+  if (first_unready_ == next) first_unready_ = parcel;
 }
 
 int32_t OutputQueue::MarkReady(ConnectionRequest* request) {
@@ -109,7 +129,7 @@ void OutputQueue::Advance(int64_t bytes) {
   auto& list = front_parts();
   while (bytes > 0) {
     if (part_ == list.size()) {
-      carried_bytes_ += bytes;
+      carried_bytes_ += static_cast<int32_t>(bytes);
       return;
     }
     const int64_t left = SizeOf(list[part_]) - part_offset_;
@@ -121,6 +141,25 @@ void OutputQueue::Advance(int64_t bytes) {
     part_offset_ = 0;
     ++part_;
   }
+}
+
+void OutputQueue::TrimFront() {
+  auto& list = front_parts();
+  list.erase(list.begin(), list.begin() + std::exchange(part_, 0));
+  const int64_t bytes = std::exchange(part_offset_, 0);
+  if (bytes == 0) return;
+  if (Buffer* buffer = std::get_if<Buffer>(&list.front())) {
+    return buffer->RemovePrefix(static_cast<uint32_t>(bytes));
+  }
+  FileSlice& slice = std::get<FileSlice>(list.front());
+  slice.position += bytes;
+  slice.size_bytes -= bytes;
+}
+
+void OutputQueue::Remove(ConnectionRequest* request) {
+  ConnectionRequest* const next = request->next_in_order;
+  request->previous_in_order->next_in_order = next;
+  (next == nullptr ? last_ : next->previous_in_order) = request->previous_in_order;
 }
 
 ConnectionRequest* OutputQueue::Pop() {

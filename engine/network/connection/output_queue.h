@@ -1,6 +1,6 @@
 // The requests of one connection that are in flight, in their order, and how far
 // the oldest response has been sent. Responses may become ready in any order; they
-// leave in this one.
+// leave in this one. Parcels of pushes are inserted ahead of the unanswered requests.
 //
 // Threads: owner (the connection's processor).
 // Owns: nothing; requests are pooled by the processor.
@@ -30,6 +30,10 @@ class OutputQueue {
 
   // A request was handed over: it will be answered after those before it.
   void Push(ConnectionRequest* request);
+  // The entry behind which the push of letter `number` belongs; null: the push goes first.
+  ConnectionRequest* LastBeforeLetter(uint64_t number) const;
+  // `previous` is the result of LastBeforeLetter. The parcel still needs MarkReady.
+  void InsertAfter(ConnectionRequest* previous, ConnectionRequest* parcel);
   // Its response is here. How many more requests may leave now.
   int32_t MarkReady(ConnectionRequest* request);
 
@@ -70,6 +74,10 @@ class OutputQueue {
   // `bytes` left, of the front responses in order. Buffers are released as they go.
   // Those beyond the front response count for the next one at Pop().
   void Advance(int64_t bytes);
+  // Cuts the bytes that have left off the front response.
+  void TrimFront();
+  // Takes out a ready request that has no bytes and is not the front.
+  void Remove(ConnectionRequest* request);
   // Takes out the front request.
   ConnectionRequest* Pop();
 
@@ -79,9 +87,9 @@ class OutputQueue {
   ConnectionRequest* first_ = nullptr;
   ConnectionRequest* last_ = nullptr;
   ConnectionRequest* first_unready_ = nullptr;
-  uint32_t part_ = 0;  // of the front response
+  uint32_t part_ = 0;          // of the front response
+  int32_t carried_bytes_ = 0;  // sent already of the responses behind the front
   int64_t part_offset_ = 0;
-  int64_t carried_bytes_ = 0;  // sent already of the responses behind the front
 };
 
 }  // namespace gyre

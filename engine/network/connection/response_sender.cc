@@ -52,6 +52,7 @@ void ResponseSender::Continue(ConnectionSlot& slot) {
       host_.OnFrontSent(slot);
       continue;
     }
+    if (slot.connection.MovesWithPushes()) return;
     if (std::holds_alternative<Buffer>(slot.output.front_part())) {
       StartSend(slot);
       return;
@@ -379,6 +380,7 @@ void ResponseSender::OnShortSend(ConnectionSlot& slot) {
 }
 
 void ResponseSender::WaitWritable(ConnectionSlot& slot) {
+  if (slot.connection.detached()) return;
   SetBusy(slot, SendOperation::kWritable);
   slot.connection.OnOperationSubmitted();
   ring_.Poll(slot.TokenFor(uring::OpKind::kPoll, Operation::kWritable), slot.fd, POLLOUT);

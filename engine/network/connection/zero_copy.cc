@@ -20,6 +20,8 @@ ZeroCopySends::ZeroCopySends(uring::Ring& ring, const SlabPool& slab,
       available_(ring.send_zero_copy_available() && ring.zero_copy_is_reported()) {}
 
 bool ZeroCopySends::ShouldUse(const ConnectionSlot& slot, int64_t bytes) const {
+  // A migration waits for pinned bytes, and pushes could pin new bytes for ever.
+  if (slot.connection.linked() && slot.connection.migrating()) return false;
   const int64_t min_bytes = options_.zero_copy_min_bytes;
   const int64_t max_bytes = options_.zero_copy_max_pinned_bytes;
   return available_ && min_bytes >= 0 && bytes >= min_bytes && bytes > 0 && !slot.zero_copy_off &&

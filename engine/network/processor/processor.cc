@@ -10,6 +10,16 @@ namespace gyre {
 using uring::Completion;
 using uring::OpKind;
 
+namespace {
+
+// Null for null and for a throttle signal.
+ConnectionRequest* AsAnswer(ResponseNode* response) {
+  if (response == nullptr || response->kind >= ResponseKind::kStartThrottling) return nullptr;
+  return static_cast<ConnectionRequest*>(static_cast<Request*>(response));
+}
+
+}  // namespace
+
 Processor::Processor(ProcessorSeat& seat, const ProcessorOptions& options, const Shared& shared,
                      std::unique_ptr<uring::Ring> ring)
     : seat_(seat),
@@ -32,6 +42,12 @@ Processor::Processor(ProcessorSeat& seat, const ProcessorOptions& options, const
       sender_(*this, *ring_, slab_, options_, metrics_),
       deadlines_(channel_.clock().NowNs()),
       completions_(kMaxCompletions) {
+  if (ConnectionNotices* const notices = handler_.connection_notices()) {
+    Courier::Host& host = *this;
+    courier_ = std::make_unique<Courier>(host, *notices, table_, seat_.letters_posted);
+    // A cancelled send keeps its count since Linux 6.1. The nearest feature to probe is of 6.2.
+    limits_.may_cancel_sends = ring_->zero_copy_is_reported();
+  }
   deadlines_.MakeLevels(kTimedAheadNs);
   seat_.Take(*ring_, metrics_);
   thread_.responses_queued = seat_.responses_queued();
@@ -50,7 +66,7 @@ Processor::~Processor() {
   // is dropped with the table.
   channel_.ForgetWaiter(&seat_);
   NewConnection connection;
-  while (seat_.TryPopConnection(&connection)) Drop(std::move(connection));
+  while (seat_.TryPopConnection(&connection)) Drop(std::move(connection), CloseReason::kStopped);
   seat_.Leave(table_.last_generation());
 }
 
@@ -88,6 +104,7 @@ void Processor::Rebalance(ProcessorSet* set) {
 void Processor::OnThreadStart() {
   owner_.Bind();
   owner_.Assert();
+  if (courier_ != nullptr) courier_->Start([this] { seat_.WakeIfParked(); });
   start_status_ = ring_->Attach();
   if (start_status_.ok()) start_status_ = receive_buffers_.Provide(*ring_);
   if (start_status_.ok()) {
@@ -107,6 +124,7 @@ void Processor::OnThreadStop() {
     if ((lanes >> lane & 1) != 0) channel_.PassRoomOn(lane);
   }
   intakes_.Abandon();
+  if (courier_ != nullptr) courier_->Stop();
   table_.ForEach([this](Slot& slot) {
     owner_.Assert();
     // Past the deadline of Stop: the kernel drops what is in flight with the ring.
@@ -144,8 +162,8 @@ bool Processor::RunOnce(int64_t now_ns) {
   thread_.waits.OnWoken(now_ns);
   // With turns queued, or more connections at the door than are let in at once, nobody
   // waits in the ring, so it is looked at here.
-  if (reaped_ == 0 &&
-      (options_.reap_every_turn || !turns_.empty() || !yielded_.empty() || more_new_connections_)) {
+  if (reaped_ == 0 && (options_.reap_every_turn || !turns_.empty() || !yielded_.empty() ||
+                       more_new_connections_ || HasLetters())) {
     reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
   }
   const size_t reaped = std::exchange(reaped_, 0);
@@ -182,6 +200,10 @@ bool Processor::RunOnce(int64_t now_ns) {
       Settle(*slot);
       if (was_last || turns_.empty()) break;
     }
+  }
+  if (HasLetters()) {
+    worked = true;
+    courier_->RunOnce();
   }
 
   EnforceResponseBudget();
@@ -234,24 +256,33 @@ void Processor::Wait(int64_t now_ns, int64_t deadline_ns) {
 
 bool Processor::MailboxesEmpty() const {
   return control_.empty() && lists_.empty() && !seat_.HasMail() && intakes_.AtRest() &&
-         !HasOrders() && ((starved_.empty() && !retiring_) || !receive_buffers_.has_released());
+         !HasLetters() && !HasOrders() &&
+         ((starved_.empty() && !retiring_) || !receive_buffers_.has_released());
+}
+
+bool Processor::TakeResponses() {
+  ResponseNode* response = seat_.PopResponse();
+  if (response == nullptr) return false;
+  const int64_t taken_ns = channel_.clock().NowNs();
+  while (response != nullptr) {
+    ConnectionRequest* const answer = AsAnswer(response);
+    if (answer == nullptr) {
+      OnThrottleSignal(static_cast<ThrottleSignal*>(response));
+      response = seat_.PopResponse();
+      continue;
+    }
+    Slot& slot = table_.At(answer->slot());
+    OnResponse(answer, taken_ns);
+    response = seat_.PopResponse();
+    // Consecutive answers of a connection leave in one send.
+    const ConnectionRequest* const next = AsAnswer(response);
+    if (next == nullptr || next->slot() != slot.index) Settle(slot);
+  }
+  return true;
 }
 
 bool Processor::DrainMailboxes() {
-  bool any = false;
-  int64_t taken_ns = 0;  // looked at where there is a response
-  while (ResponseNode* response = seat_.PopResponse()) {
-    if (taken_ns == 0) taken_ns = channel_.clock().NowNs();
-    any = true;
-    if (response->kind >= ResponseKind::kStartThrottling) {
-      OnThrottleSignal(static_cast<ThrottleSignal*>(response));
-      continue;
-    }
-    auto* request = static_cast<ConnectionRequest*>(static_cast<Request*>(response));
-    Slot& slot = table_.At(request->slot());
-    OnResponse(request, taken_ns);
-    Settle(slot);
-  }
+  bool any = TakeResponses();
   while (RequestRun* run = seat_.PopRunStarted()) {
     ConnectionRequest* const first = run->first;
     Slot& slot = table_.At(first->slot());
@@ -302,7 +333,7 @@ bool Processor::TakeOrders() {
     closing_all_ = true;
     table_.ForEach([this](Slot& slot) {
       owner_.Assert();
-      slot.connection.Abort();
+      slot.connection.Abort(CloseReason::kStopped);
       if (slot.connection.shutdown_done() && !slot.connection.closed()) OnCloseDeadline(slot);
       Settle(slot);
     });
@@ -326,7 +357,7 @@ void Processor::OnNewConnection(NewConnection connection) {
   }
   const bool too_late = closing_all_ || (draining_ && drain_grace_ends_ns_ == kNever);
   Slot* slot = too_late ? nullptr : table_.Acquire();
-  if (slot == nullptr) return Drop(std::move(connection));
+  if (slot == nullptr) return Drop(std::move(connection), CloseReason::kShed);
   slot->fd = connection.fd;
   slot->quota = std::move(connection.quota);
   slot->transport = &plaintext_;
@@ -338,6 +369,7 @@ void Processor::OnNewConnection(NewConnection connection) {
   metrics_.connections_accepted.Increment();
   metrics_.connections.Increment();
   ArmDeadline(*slot, now_ns_ + IdleNs());
+  if (courier_ != nullptr) courier_->Open(*slot);
   Settle(*slot);
 }
 
@@ -377,6 +409,15 @@ void Processor::Settle(Slot& slot) {
       case ConnectionStep::kMigrate:
         Migrate(slot);
         return;
+      case ConnectionStep::kTellHalfClose:
+        courier_->TellHalfClose(slot);
+        break;
+      case ConnectionStep::kEndPushes:
+        courier_->EndPushes(slot);
+        break;
+      case ConnectionStep::kTellClose:
+        courier_->TellClose(slot);
+        break;
       case ConnectionStep::kLinger:
         Linger(slot);
         break;
@@ -391,6 +432,11 @@ void Processor::Settle(Slot& slot) {
         return;
     }
   }
+}
+
+void Processor::OnDelivered(Slot& slot) {
+  owner_.Assert();
+  Settle(slot);
 }
 
 void Processor::OnCompletion(const Completion& completion) {

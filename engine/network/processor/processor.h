@@ -10,7 +10,8 @@
 // processor_requests.cc, processor_control.cc (options, lists), processor_throttle.cc
 // (throttling and idle expiry), processor_memory.cc (requests), processor_budget.cc
 // (answers), processor_shed.cc, processor_migration.cc;
-// response_sender has the sending side, processor_intakes what it accepts itself.
+// response_sender has the sending side, courier the pushes and notices, processor_intakes
+// what it accepts itself.
 //
 // Threads: RunOnce, Wait and every On… the owner (OnThreadStart's thread);
 // BeginDrain, CloseAll, Retire, Rebalance, Wake any, while it exists. What comes
@@ -37,6 +38,7 @@
 #include "engine/memory/slab_pool.h"
 #include "engine/network/accept/processor_set.h"
 #include "engine/network/connection/connection_table.h"
+#include "engine/network/connection/courier.h"
 #include "engine/network/connection/new_connection.h"
 #include "engine/network/connection/response_sender.h"
 #include "engine/network/network_metrics.h"
@@ -56,7 +58,10 @@
 
 namespace gyre {
 
-class Processor final : public ThreadBody, public ThreadWaiter, private ResponseSender::Host {
+class Processor final : public ThreadBody,
+                        public ThreadWaiter,
+                        private ResponseSender::Host,
+                        private Courier::Host {
  public:
   struct Shared {
     RequestChannel& channel;
@@ -145,6 +150,11 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Response
   void OnCloseResponse(Slot& slot) override;
   void OnSendFailed(Slot& slot, const char* reason) override;
   void OnQuantumUsed(Slot& slot) override;
+  // Courier::Host.
+  void OnOutputReady(Slot& slot, ConnectionRequest* output) override;
+  void OnParcelResized(Slot& slot, ConnectionRequest* parcel, int64_t bytes) override;
+  void OnOverflow(Slot& slot) override;
+  void OnDelivered(Slot& slot) override;
 
   // --- events --------------------------------------------------------------------
   void OnCompletion(const uring::Completion& completion) GYRE_REQUIRES_OWNER(owner_);
@@ -186,7 +196,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Response
   void DropResponses(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
   void Detach(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
   // Closes one that never got a slot here.
-  void Drop(NewConnection connection);
+  void Drop(NewConnection connection, CloseReason reason);
   void Migrate(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
   void Linger(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
   void OnLingerCheck(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
@@ -204,6 +214,8 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Response
   void ContinueList() GYRE_REQUIRES_OWNER(owner_);
   void DropLists() GYRE_REQUIRES_OWNER(owner_);
   void Shed() GYRE_REQUIRES_OWNER(owner_);
+  bool TakeResponses() GYRE_REQUIRES_OWNER(owner_);
+  bool HasLetters() const { return courier_ != nullptr && courier_->HasMail(); }
   bool DrainMailboxes() GYRE_REQUIRES_OWNER(owner_);
   void BeginDrainNow() GYRE_REQUIRES_OWNER(owner_);
   void Drain(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
@@ -262,6 +274,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Response
     if (heap_trim_due_ns_ == kNever) heap_trim_due_ns_ = now_ns_ + kHeapTrimDelayNs;
   }
   void SpendGranted(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
+  void CancelSending(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
   void CancelReceiving(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
   // It does not wait for the budget any more.
   void EndMemoryWait(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
@@ -276,7 +289,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Response
   void TellHandlers() GYRE_REQUIRES_OWNER(owner_);
   void ServeYielded() GYRE_REQUIRES_OWNER(owner_);
   void DropNextRequest(Slot& slot) GYRE_REQUIRES_OWNER(owner_);
-  void FinishFront(Slot& slot, bool sent) GYRE_REQUIRES_OWNER(owner_);
+  void Finish(Slot& slot, ConnectionRequest* request, bool sent) GYRE_REQUIRES_OWNER(owner_);
   void ReleaseRequest(ConnectionRequest* request) GYRE_REQUIRES_OWNER(owner_);
   // `request`: the one that is the reason, if one is.
   void LogClose(const Slot& slot, const char* reason, const ConnectionRequest* request = nullptr)
@@ -345,6 +358,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Response
   ConnectionTable table_ ABSL_GUARDED_BY(owner_);
   ResponseBudget response_budget_ ABSL_GUARDED_BY(owner_);
   ResponseSender sender_ ABSL_GUARDED_BY(owner_);
+  std::unique_ptr<Courier> courier_;  // null: the handler only answers
   TimingWheel deadlines_ ABSL_GUARDED_BY(owner_);
   IntrusiveList<Slot, StarvedTag> starved_ ABSL_GUARDED_BY(owner_);
   IntrusiveList<Slot, RangeTag> range_waiters_ ABSL_GUARDED_BY(owner_);

@@ -51,6 +51,20 @@ void Processor::HoldAnswer(Slot& slot, ConnectionRequest* request, int64_t bytes
   metrics_.response_memory_bytes.Add(change);
 }
 
+void Processor::OnParcelResized(Slot& slot, ConnectionRequest* parcel, int64_t bytes) {
+  owner_.Assert();
+  if (response_budget_.bounded()) HoldAnswer(slot, parcel, bytes);
+}
+
+void Processor::OnOverflow(Slot& slot) {
+  owner_.Assert();
+  metrics_.responses_shed.Increment();
+  LogClose(slot,
+           "its unsent pushes exceed the handler's max_unsent_bytes; raise that limit, or pace the "
+           "sender with NotifyWhenSent");
+  slot.connection.Abort(CloseReason::kTooSlow);
+}
+
 void Processor::CountAhead(Slot& slot) {
   const int64_t bytes = slot.receive.unparsed_bytes();
   const int64_t change = bytes - std::exchange(slot.counted_ahead_bytes, bytes);
@@ -151,7 +165,7 @@ void Processor::CloseForMemory(Slot& slot, const char* reason) {
     slot.closed_for_memory = true;
     response_budget_.OnLeaving(slot.held_answer_bytes + slot.counted_ahead_bytes);
   }
-  slot.connection.Abort();
+  slot.connection.Abort(CloseReason::kTooSlow);
   Settle(slot);
 }
 

@@ -54,29 +54,15 @@ void Processor::Shutdown(Slot& slot) {
   connection.EndThrottling();
   ReportThrottled(slot);
   deadlines_.Cancel(&slot);
+  if (courier_ != nullptr) {
+    courier_->Disconnect(slot);
+    // A FIN would wait behind the unread bytes, and would look like the end of a complete stream.
+    if (connection.close_reason() == CloseReason::kTooSlow) ring_->SetResetOnClose(slot.fd);
+  }
   ring_->Shutdown(slot.fd, /*write_side_only=*/false);
   CancelReceiving(slot);
   StopWaiting(slot);
-  switch (slot.sending) {
-    case Slot::SendOperation::kSend:
-      CancelOperation(slot, OpKind::kSend, Operation::kSend);
-      break;
-    case Slot::SendOperation::kZeroCopy:
-      sender_.CancelZeroCopy(slot);
-      break;
-    case Slot::SendOperation::kWritable:
-      CancelOperation(slot, OpKind::kPoll, Operation::kWritable);
-      break;
-    case Slot::SendOperation::kTurn:
-      static_cast<IntrusiveListNode<TurnTag>&>(slot).Unlink();
-      slot.sending = Slot::SendOperation::kNone;
-      connection.OnSendIdle();
-      break;
-    case Slot::SendOperation::kNone:
-    case Slot::SendOperation::kSplice:  // on the disk, and soon over
-    case Slot::SendOperation::kFileRead:
-      break;
-  }
+  CancelSending(slot);
   if (connection.zero_copy_pending() > 0) {
     if (closing_all_) {
       OnCloseDeadline(slot);
@@ -96,6 +82,29 @@ void Processor::Shutdown(Slot& slot) {
       request = next;
     }
     connection.OnRunStarted();
+  }
+}
+
+void Processor::CancelSending(Slot& slot) {
+  switch (slot.sending) {
+    case Slot::SendOperation::kSend:
+      CancelOperation(slot, OpKind::kSend, Operation::kSend);
+      break;
+    case Slot::SendOperation::kZeroCopy:
+      sender_.CancelZeroCopy(slot);
+      break;
+    case Slot::SendOperation::kWritable:
+      CancelOperation(slot, OpKind::kPoll, Operation::kWritable);
+      break;
+    case Slot::SendOperation::kTurn:
+      static_cast<IntrusiveListNode<TurnTag>&>(slot).Unlink();
+      slot.sending = Slot::SendOperation::kNone;
+      slot.connection.OnSendIdle();
+      break;
+    case Slot::SendOperation::kNone:
+    case Slot::SendOperation::kSplice:  // on the disk, and soon over
+    case Slot::SendOperation::kFileRead:
+      break;
   }
 }
 
@@ -161,7 +170,10 @@ void Processor::CloseSocket(Slot& slot) {
   seat_.OnConnectionLeft();
 }
 
-void Processor::Free(Slot& slot) { table_.Release(&slot); }
+void Processor::Free(Slot& slot) {
+  if (courier_ != nullptr) Courier::Release(slot.session);
+  table_.Release(&slot);
+}
 
 void Processor::LogClose(const Slot& slot, const char* reason, const ConnectionRequest* request) {
   uint64_t suppressed = 0;

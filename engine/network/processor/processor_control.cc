@@ -143,7 +143,7 @@ void Processor::EndStalledFrames() {
     if (!AwaitsRestOfFrame(slot) || slot.connection.starved()) return;
     if (now_ns_ - slot.last_progress_ns < kDrainStallNs) return;
     metrics_.connections_expired.Increment();
-    slot.connection.CloseAfterFlush();
+    slot.connection.CloseAfterFlush(CloseReason::kDrained);
     Settle(slot);
   });
 }

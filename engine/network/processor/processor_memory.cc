@@ -94,7 +94,7 @@ void Processor::WaitForMemory(Slot& slot, const SlotMemory& memory) {
   }
   EndMemoryWait(slot);
   LogClose(slot, "a request larger than queued_max_request_bytes");
-  slot.connection.CloseAfterFlush();
+  slot.connection.CloseAfterFlush(CloseReason::kRefused);
 }
 
 void Processor::EndMemoryWait(Slot& slot) {
@@ -174,7 +174,7 @@ void Processor::BreakPartials() {
   for (size_t i = 0; i < count; ++i) {
     freed_bytes += partial_holders_[i].held_bytes;
     metrics_.partials_broken.Increment();
-    partial_holders_[i].slot->connection.Abort();
+    partial_holders_[i].slot->connection.Abort(CloseReason::kTooSlow);
     Settle(*partial_holders_[i].slot);
   }
   LogMemory(absl::StrCat("closed ", count, " connections that hardly sent the rest of requests, ",

@@ -38,6 +38,8 @@ void Processor::GiveSurplus(ProcessorSet* set) {
 
 void Processor::Detach(Slot& slot) {
   slot.connection.OnDetached();
+  if (courier_ != nullptr) courier_->Depart(slot);
+  CancelSending(slot);
   CancelReceiving(slot);
   StopWaiting(slot);
 }
@@ -49,6 +51,7 @@ void Processor::Migrate(Slot& slot) {
   StopWaiting(slot);
   SpendGranted(slot);
   sender_.Abandon(slot);
+  if (courier_ != nullptr) courier_->ReturnUnsent(slot);
 
   NewConnection moved;
   moved.fd = std::exchange(slot.fd, -1);
@@ -83,9 +86,10 @@ void Processor::Migrate(Slot& slot) {
   seat_.OnConnectionLeft();
 }
 
-void Processor::Drop(NewConnection connection) {
+void Processor::Drop(NewConnection connection, CloseReason reason) {
   ring_->Close(connection.fd);
   if (connection.migration != nullptr) {
+    if (courier_ != nullptr) courier_->Drop(connection.migration->session, reason);
     if (charges_memory_) {
       MemoryPool& pool = channel_.memory();
       pool.Release(connection.migration->receive.charged_bytes(), MemoryUse::kPartial);
@@ -108,7 +112,7 @@ void Processor::OnMigrated(NewConnection moved) {
   Slot* slot = table_.Acquire();
   if (slot == nullptr) {
     // As many as one processor can have.
-    return Drop(std::move(moved));
+    return Drop(std::move(moved), CloseReason::kShed);
   }
   slot->connection = migration.connection.Migrated(limits_);
   slot->fd = moved.fd;
@@ -128,6 +132,7 @@ void Processor::OnMigrated(NewConnection moved) {
   slot->throttle_end_ns = migration.throttle_end_ns;
   ReportThrottled(*slot);
   ArmDeadline(*slot, slot->last_progress_ns + IdleNs());
+  if (courier_ != nullptr) courier_->Arrive(*slot);
   // Orders that came between its two homes.
   const bool in_grace = drain_grace_ends_ns_ != kNever && slot->traffic.requests == 0;
   if (draining_ && !in_grace) {
@@ -135,7 +140,7 @@ void Processor::OnMigrated(NewConnection moved) {
     stalled_check_ns_ = std::min(stalled_check_ns_, now_ns_ + kDrainStallCheckNs);
     ReportThrottled(*slot);
   }
-  if (closing_all_) slot->connection.Abort();
+  if (closing_all_) slot->connection.Abort(CloseReason::kStopped);
   Settle(*slot);
 }
 

@@ -67,7 +67,7 @@ void Processor::OnReceive(Slot& slot, const Completion& completion) {
     Buffer plain;
     if (!slot.transport->Unwrap(std::move(bytes), &plain)) {
       LogClose(slot, "the transport's protocol was broken");
-      connection.Abort();
+      connection.Abort(CloseReason::kRefused);
       return;
     }
     SlotMemory memory(*this, slot);
@@ -184,7 +184,7 @@ void Processor::OnHangup(Slot& slot, const Completion& completion) {
 }
 
 void Processor::OnPeerLost(Slot& slot) {
-  if (!slot.decoder().has_one_way_requests()) return slot.connection.Abort();
+  if (!slot.decoder().has_one_way_requests()) return slot.connection.Abort(CloseReason::kReset);
   slot.connection.OnPeerLost();
   // Only whole frames that came keep the socket until they are started.
   if (slot.next_request == nullptr && !slot.receive.MayHoldFrame(slot.decoder())) {

@@ -48,7 +48,7 @@ ConnectionRequest* Processor::TakeFrame(Slot& slot) {
   if (status == NetworkReceive::Status::kInvalid) {
     metrics_.frames_invalid.Increment();
     LogClose(slot, reason);
-    slot.connection.CloseAfterFlush();
+    slot.connection.CloseAfterFlush(CloseReason::kRefused);
     slot.receive.Clear(memory);
   }
   if (status != NetworkReceive::Status::kFrame) return nullptr;
@@ -126,8 +126,8 @@ void Processor::DispatchFrames(Slot& slot) {
   first->run.sink = &seat_;
   first->run.count = run.count;
   first->run.lane = first->lane;
-  // One that is alone says with its response that it was started.
-  first->run.wants_started_notice = !first->alone;
+  // One that is alone says with its response that it was started. Notices cannot wait for that.
+  first->run.wants_started_notice = !first->alone || courier_ != nullptr;
   slot.connection.OnRunDispatched(static_cast<int32_t>(run.count), bytes,
                                   first->run.wants_started_notice, first->alone,
                                   slot.receive.in_body());
@@ -244,13 +244,25 @@ void Processor::OnResponse(ConnectionRequest* request, int64_t taken_ns) {
     slot.answer_bytes = bytes;
   }
   if (request->tells_run_started) OnRunStarted(request->first_in_run);
-  const int32_t ready = slot.output.MarkReady(request);
+  if (courier_ == nullptr || !courier_->TryDefer(slot, request)) OnOutputReady(slot, request);
+}
+
+void Processor::OnOutputReady(Slot& slot, ConnectionRequest* output) {
+  owner_.Assert();
+  const int32_t ready = slot.output.MarkReady(output);
   if (ready == 0) return;
   if (slot.connection.ready() == 0) {
     slot.send_pace.Begin(now_ns_);
     slot.paced_sent_bytes = slot.traffic.sent_bytes;
   }
   slot.connection.OnResponsesReady(ready);
+  // A request without an answer does not wait behind pushes: a peer may send while it reads
+  // nothing.
+  if (courier_ != nullptr && output->response_kind() == ResponseKind::kNoOp &&
+      output != slot.output.front()) {
+    slot.output.Remove(output);
+    Finish(slot, output, true);
+  }
 }
 
 void Processor::OnRunStarted(ConnectionRequest* first) {
@@ -261,21 +273,21 @@ void Processor::OnRunStarted(ConnectionRequest* first) {
 
 void Processor::OnFrontSent(Slot& slot) {
   owner_.Assert();
-  FinishFront(slot, true);
+  Finish(slot, slot.output.Pop(), true);
 }
 
 void Processor::OnCloseResponse(Slot& slot) {
   owner_.Assert();
   const ConnectionRequest* const request = slot.output.front();
   if (request->close_reason() != nullptr) LogClose(slot, request->close_reason(), request);
-  FinishFront(slot, true);
-  slot.connection.Abort();
+  Finish(slot, slot.output.Pop(), true);
+  slot.connection.Abort(CloseReason::kClosedByHandler);
 }
 
 void Processor::OnSendFailed(Slot& slot, const char* reason) {
   owner_.Assert();
   if (reason != nullptr) LogClose(slot, reason);
-  slot.connection.Abort();
+  slot.connection.Abort(reason == nullptr ? CloseReason::kReset : CloseReason::kSendFailed);
 }
 
 void Processor::OnQuantumUsed(Slot& slot) {
@@ -283,8 +295,9 @@ void Processor::OnQuantumUsed(Slot& slot) {
   turns_.PushBack(&slot);
 }
 
-void Processor::FinishFront(Slot& slot, bool sent) {
-  ConnectionRequest* request = slot.output.Pop();
+void Processor::Finish(Slot& slot, ConnectionRequest* request, bool sent) {
+  slot.last_progress_ns = now_ns_;
+  if (request->is_parcel) return courier_->FinishParcel(slot, request, sent);
   // Most clients never change it, and those that have none leave its memory alone.
   if (!request->client_id.view().empty()) slot.session.client_id = request->client_id;
   request->times().sent_ns = sent ? now_ns_ : request->times().response_dequeued_ns;
@@ -294,17 +307,16 @@ void Processor::FinishFront(Slot& slot, bool sent) {
       slow_ms >= 0 && spans.total_ns >= slow_ms * 1'000'000) [[unlikely]] {
     slow_log_.Log(request_metrics_.NameOf(request->api), *request, spans, slot.session, now_ns_);
   }
-  if (request->closes_after()) slot.connection.CloseAfterFlush();
+  if (request->closes_after()) slot.connection.CloseAfterFlush(CloseReason::kClosedByHandler);
   slot.connection.OnResponseSent(request->in_flight_bytes);
   // A frame that came meanwhile had to wait: its time begins now.
   slot.frame_started_ns = now_ns_;
   slot.receive_pace.Begin(now_ns_);
-  slot.last_progress_ns = now_ns_;
   ReleaseRequest(request);
 }
 
 void Processor::DropResponses(Slot& slot) {
-  while (slot.output.front() != nullptr) FinishFront(slot, false);
+  while (slot.output.front() != nullptr) Finish(slot, slot.output.Pop(), false);
 }
 
 void Processor::ReleaseRequest(ConnectionRequest* request) {

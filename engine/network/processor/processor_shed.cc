@@ -28,7 +28,7 @@ void Processor::Shed() {
   seat_.WantShed();
   metrics_.connections_shed.Increment();
   LogClose(*victim, "its place is needed, and it was used least recently");
-  victim->connection.Abort();
+  victim->connection.Abort(CloseReason::kShed);
   Settle(*victim);
 }
 

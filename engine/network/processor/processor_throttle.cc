@@ -108,7 +108,7 @@ void Processor::OnDeadline(Slot& slot) {
   const int64_t idle_deadline_ns = (at_rest ? slot.last_progress_ns : now_ns_) + IdleNs();
   if (IdleNs() >= 0 && idle_deadline_ns <= now_ns_) {
     metrics_.connections_expired.Increment();
-    connection.Abort();
+    connection.Abort(CloseReason::kIdle);
   } else if (FrameDeadlineNs(slot) <= now_ns_) {
     metrics_.connections_expired.Increment();
     OnFrameLate(slot, idle_deadline_ns);
@@ -133,7 +133,7 @@ bool Processor::AwaitsRestOfFrame(const Slot& slot) const {
 void Processor::OnFrameLate(Slot& slot, int64_t idle_deadline_ns) {
   if (slot.frame_late || !slot.decoder().hands_over_late_frames() ||
       slot.receive.in_large_frame()) {
-    slot.connection.Abort();
+    slot.connection.Abort(CloseReason::kIdle);
     return;
   }
   // Its last chance: the answer to it has as long as the frame had.

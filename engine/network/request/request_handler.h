@@ -10,6 +10,8 @@
 
 namespace gyre {
 
+class ConnectionNotices;
+
 class RequestHandler {
  public:
   virtual ~RequestHandler() = default;
@@ -36,6 +38,10 @@ class RequestHandler {
   // request of its connection is answered, and the next one starts when it is. Asked
   // only where several may be in flight.
   virtual bool RunsAlone(const Request& request) const { return false; }
+
+  // Null: the handler only answers. Derive from ConnectionHandler (push/connection_handler.h) to
+  // push, to keep a state for each connection, and to get notices of open and close.
+  virtual ConnectionNotices* connection_notices() { return nullptr; }
 };
 
 }  // namespace gyre

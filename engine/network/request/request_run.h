@@ -44,6 +44,9 @@ class ResponseSink {
 
   // Tokens that will yet send an end; any thread.
   std::atomic<int64_t> throttle_tokens{0};
+  // Counts the letters (push/letter.h) that were posted to this sink. An answer notes the count,
+  // which is the answer's place among the pushes.
+  std::atomic<uint64_t> letters_posted{0};
 
  protected:
   ~ResponseSink() = default;
@@ -95,6 +98,7 @@ class ConnectionRequest final : public Request {
     slot_ = slot;
     generation_ = generation;
     marks_.store(0, std::memory_order_relaxed);
+    letters_before_ = 0;
     lane = 0;
     alone = false;
     in_flight_bytes = frame_bytes_;
@@ -118,7 +122,16 @@ class ConnectionRequest final : public Request {
     return Mark(kStarted) != 0;
   }
   // The replying side; true: Start returned before, and nobody replied.
-  bool MarkReplied() { return Mark(kReplied) == kStarted; }
+  bool MarkReplied() {
+    letters_before_ = sink_->letters_posted.load(std::memory_order_relaxed);
+    return Mark(kReplied) == kStarted;
+  }
+  // How many letters the sink had got at the reply.
+  uint64_t letters_before() const { return letters_before_; }
+  // The processor may ask while a handler still has the request.
+  bool RepliedBeforeLetter(uint64_t number) const {
+    return (marks_.load(std::memory_order_acquire) & kReplied) != 0 && letters_before_ <= number;
+  }
   // Start returned, and somebody has the right to answer still. Not true of an answer that
   // is being given at this moment.
   bool awaits_answer() const { return marks_.load(std::memory_order_acquire) == kStarted; }
@@ -150,6 +163,9 @@ class ConnectionRequest final : public Request {
   bool alone = false;           // nothing else of its connection is in flight with it
   int64_t in_flight_bytes = 0;  // of the connection's budget
   ConnectionRequest* next_in_order = nullptr;
+  ConnectionRequest* previous_in_order = nullptr;  // stale in the oldest request
+  bool is_parcel = false;           // carries pushes instead of an answer (connection/courier.h)
+  bool notifies = false;            // the handler is told when this parcel has left
   bool ready = false;               // the response is here
   bool run_notice_pending = false;  // `run` is still out
   bool finished = false;            // done with, but for the notice
@@ -161,6 +177,7 @@ class ConnectionRequest final : public Request {
   uint8_t Mark(uint8_t mark) { return marks_.fetch_or(mark, std::memory_order_acq_rel); }
 
   ResponseSink* sink_ = nullptr;
+  uint64_t letters_before_ = 0;
   uint32_t slot_ = 0;
   uint32_t generation_ = 0;
   uint32_t frame_bytes_ = 0;

@@ -22,6 +22,8 @@
 
 namespace gyre {
 
+struct ConnectionLink;
+
 // What a request calls its sender, in front of metrics and log lines; may be cut.
 using ClientId = ShortText<39>;
 
@@ -55,6 +57,7 @@ struct Session {
   ClientId client_id;  // of the last request that was answered
   // Made by the handler that was told; null: it was not.
   std::unique_ptr<const ClientSoftware> software;
+  ConnectionLink* link = nullptr;  // the engine's; null unless a ConnectionHandler serves
 };
 
 }  // namespace gyre

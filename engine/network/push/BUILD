@@ -1,0 +1,95 @@
+load("//engine/network:visibility.bzl", "USERS")
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+# Connections as something to hold: handles, sets, notices, and the way of a push to its processor.
+
+package(default_visibility = USERS)
+
+gyre_cc_library(
+    name = "post_office",
+    srcs = ["post_office.cc"],
+    hdrs = [
+        "connection_link.h",
+        "letter.h",
+        "link_pool.h",
+        "post_office.h",
+    ],
+    deps = [
+        "//engine/base:object_pool",
+        "//engine/base:ref_ptr",
+        "//engine/concurrent:mutex",
+        "//engine/network/request:network_send",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "close_reason",
+    srcs = ["close_reason.cc"],
+    hdrs = ["close_reason.h"],
+)
+
+gyre_cc_library(
+    name = "connection_handle",
+    srcs = ["connection_handle.cc"],
+    hdrs = ["connection_handle.h"],
+    deps = [
+        ":post_office",
+        "//engine/base:ref_ptr",
+        "//engine/memory:buffer",
+        "//engine/network/request:network_send",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "connection_handler",
+    hdrs = ["connection_handler.h"],
+    deps = [
+        ":close_reason",
+        ":connection_handle",
+        ":connection_notices",
+        ":post_office",
+        "//engine/base:ref_ptr",
+        "//engine/network/request",
+        "//engine/network/request:request_handler",
+        "//engine/network/request:session",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "connection_notices",
+    hdrs = ["connection_notices.h"],
+    deps = [
+        ":close_reason",
+        ":post_office",
+        "//engine/network/request:session",
+    ],
+)
+
+gyre_cc_library(
+    name = "connection_set",
+    srcs = ["connection_set.cc"],
+    hdrs = ["connection_set.h"],
+    deps = [
+        ":connection_handle",
+        ":post_office",
+        "//engine/base:ref_ptr",
+        "//engine/concurrent:mutex",
+        "//engine/memory:buffer",
+        "//engine/network/request:network_send",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "delivery_round",
+    srcs = ["delivery_round.cc"],
+    hdrs = ["delivery_round.h"],
+    deps = [
+        ":post_office",
+        "//tools/third_party:absl",
+    ],
+)

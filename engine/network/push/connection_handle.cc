@@ -1,0 +1,25 @@
+#include "engine/network/push/connection_handle.h"
+
+#include "engine/network/push/letter.h"
+#include "engine/network/push/post_office.h"
+
+namespace gyre {
+namespace {
+
+bool Post(const RefPtr<ConnectionLink>& link, const Letter& letter) {
+  return link && link->office->Post(letter, {&link, 1}) == 1;
+}
+
+}  // namespace
+
+bool ConnectionHandle::Send(const NetworkSend& message) const {
+  return Post(link_, PostOffice::LetterOf(message));
+}
+
+void ConnectionHandle::Close() const { Post(link_, {.kind = Letter::Kind::kClose}); }
+
+bool ConnectionHandle::NotifyWhenSent() const {
+  return Post(link_, {.kind = Letter::Kind::kPushAndNotify});
+}
+
+}  // namespace gyre
