@@ -282,3 +282,17 @@ gyre_cc_test(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_test(
+    name = "push_simulation_test",
+    size = "medium",
+    deps = [
+        ":sim_run",
+        ":sim_seeds",
+        ":sim_server",
+        "//engine/network/push:connection_handler",
+        "//engine/network/push:connection_set",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
