@@ -41,6 +41,15 @@ gyre_cc_library(
     ],
 )
 
+gyre_cc_library(
+    name = "counting_allocator",
+    testonly = True,
+    srcs = ["counting_allocator.cc"],
+    hdrs = ["counting_allocator.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = ["//tools/third_party:absl"],
+)
+
 gyre_cc_test(
     name = "fairness_test",
     size = "medium",
@@ -178,12 +187,8 @@ gyre_cc_test(
 gyre_cc_test(
     name = "allocation_test",
     size = "medium",
-    srcs = [
-        "allocation_test.cc",
-        "counting_allocator.cc",
-        "counting_allocator.h",
-    ],
     deps = [
+        ":counting_allocator",
         ":network_harness",
         "//engine/base:endian",
         "//engine/concurrent:mutex",
@@ -195,12 +200,8 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "append_allocation_test",
-    srcs = [
-        "append_allocation_test.cc",
-        "counting_allocator.cc",
-        "counting_allocator.h",
-    ],
     deps = [
+        ":counting_allocator",
         "//engine/fs:file_system",
         "//tests/unit/storage:storage_test_util",
         "//tests/unit/storage/producers:producer_batches",
@@ -211,12 +212,8 @@ gyre_cc_test(
 gyre_cc_test(
     name = "broker_allocation_test",
     size = "medium",
-    srcs = [
-        "broker_allocation_test.cc",
-        "counting_allocator.cc",
-        "counting_allocator.h",
-    ],
     deps = [
+        ":counting_allocator",
         ":broker_harness",
         "//tools/third_party:absl",
     ],
