@@ -1,0 +1,22 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_test")
+
+gyre_cc_test(
+    name = "gyre_log_test",
+    srcs = [
+        "salvage_test.cc",
+        "session_test.cc",
+    ],
+    deps = [
+        "//engine/base:endian",
+        "//engine/base:manual_clock",
+        "//engine/base:random",
+        "//engine/fs:fault_injecting_file_system",
+        "//engine/record:batch_builder",
+        "//engine/record:record_batch",
+        "//engine/storage/segment:log_segment",
+        "//tests/fuzz:salvage_check",
+        "//tools/log:console",
+        "//tools/log:session",
+        "//tools/log:target",
+    ],
+)

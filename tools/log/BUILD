@@ -1,0 +1,214 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_binary", "gyre_cc_library")
+
+package(default_visibility = ["//tests:__subpackages__"])
+
+gyre_cc_binary(
+    name = "gyre_log",
+    srcs = ["main.cc"],
+    visibility = ["//visibility:public"],
+    deps = [
+        ":console",
+        ":session",
+        ":target",
+        "//engine/base:clock",
+        "//engine/base:status_macros",
+        "//engine/broker/config:topic_config",
+        "//engine/broker/config:topic_config_keys",
+        "//engine/broker/config:topic_settings",
+        "//engine/fs:file_system",
+        "//tools/third_party:absl",
+        "//tools/third_party:gflags",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "console",
+    srcs = ["console.cc"],
+    hdrs = ["console.h"],
+    deps = [
+        "//engine/base:clock",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "examination",
+    srcs = ["examination.cc"],
+    hdrs = ["examination.h"],
+    deps = [
+        ":index_entries",
+        ":salvage",
+        ":target",
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//engine/fs:file_system",
+        "//engine/storage/index:aborted_transactions",
+        "//engine/storage/index:leader_epoch_cache",
+        "//engine/storage/producers:snapshot_format",
+        "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "file_dump",
+    srcs = ["file_dump.cc"],
+    hdrs = ["file_dump.h"],
+    deps = [
+        ":console",
+        ":file_window",
+        ":index_entries",
+        ":salvage",
+        ":target",
+        "//engine/base:endian",
+        "//engine/base:status_macros",
+        "//engine/fs:file_system",
+        "//engine/record",
+        "//engine/record:compression",
+        "//engine/record:legacy_message",
+        "//engine/record:record_batch",
+        "//engine/storage/index:aborted_transactions",
+        "//engine/storage/producers:snapshot_format",
+        "//engine/storage/segment:batch_cursor",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "file_window",
+    srcs = ["file_window.cc"],
+    hdrs = ["file_window.h"],
+    deps = [
+        "//engine/fs:file",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "index_entries",
+    srcs = ["index_entries.cc"],
+    hdrs = ["index_entries.h"],
+    deps = [
+        ":target",
+        "//engine/base:endian",
+        "//engine/base:status_macros",
+        "//engine/fs:file",
+        "//engine/record:record_batch",
+        "//engine/storage/index:offset_index",
+        "//engine/storage/index:time_index",
+        "//engine/storage/segment:batch_cursor",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "repair",
+    srcs = ["repair.cc"],
+    hdrs = ["repair.h"],
+    deps = [
+        ":examination",
+        ":file_window",
+        ":target",
+        "//engine/base:endian",
+        "//engine/base:status_macros",
+        "//engine/fs:file_system",
+        "//engine/record:batch_builder",
+        "//engine/record:record_batch",
+        "//engine/storage/recovery:set_aside",
+        "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "salvage",
+    srcs = ["salvage.cc"],
+    hdrs = ["salvage.h"],
+    deps = [
+        ":file_window",
+        "//engine/base:crc32c",
+        "//engine/base:status_macros",
+        "//engine/fs:file",
+        "//engine/record:legacy_message",
+        "//engine/record:record_batch",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "segment_list",
+    srcs = ["segment_list.cc"],
+    hdrs = ["segment_list.h"],
+    deps = [
+        ":console",
+        ":examination",
+        ":target",
+        ":topic_configs",
+        "//engine/base:status_macros",
+        "//engine/fs:file_system",
+        "//engine/record:record_batch",
+        "//engine/storage/cleaning:cleaning_plan",
+        "//engine/storage/segment:batch_cursor",
+        "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "session",
+    srcs = ["session.cc"],
+    hdrs = ["session.h"],
+    deps = [
+        ":console",
+        ":examination",
+        ":file_dump",
+        ":repair",
+        ":segment_list",
+        ":target",
+        ":topic_configs",
+        "//engine/base:status_macros",
+        "//engine/broker/config:topic_config",
+        "//engine/fs:file_system",
+        "//engine/storage/directory:data_directory",
+        "//engine/storage/recovery:interrupted_compaction",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "target",
+    srcs = ["target.cc"],
+    hdrs = ["target.h"],
+    deps = [
+        "//engine/base:status_macros",
+        "//engine/fs:file_system",
+        "//engine/storage/directory:foreign_entry",
+        "//engine/storage/directory:offset_checkpoint",
+        "//engine/storage/directory:retired_name",
+        "//engine/storage/directory:topic_partition",
+        "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "topic_configs",
+    srcs = ["topic_configs.cc"],
+    hdrs = ["topic_configs.h"],
+    deps = [
+        ":file_window",
+        ":salvage",
+        ":target",
+        "//engine/base:status_macros",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/config:topic_config",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:metadata_replayer",
+        "//engine/fs:file_system",
+        "//engine/storage/directory:topic_partition",
+        "//engine/storage/segment:batch_cursor",
+        "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+    ],
+)

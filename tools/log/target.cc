@@ -1,0 +1,156 @@
+#include "tools/log/target.h"
+
+#include <optional>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "engine/base/status_macros.h"
+#include "engine/storage/directory/foreign_entry.h"
+#include "engine/storage/directory/offset_checkpoint.h"
+#include "engine/storage/directory/retired_name.h"
+#include "engine/storage/directory/topic_partition.h"
+#include "engine/storage/segment/log_segment.h"
+
+namespace gyre::log_tool {
+namespace {
+
+constexpr size_t kOffsetDigits = 20;
+constexpr std::pair<absl::string_view, FileKind> kSuffixes[] = {
+    {".log", FileKind::kLog},
+    {".index", FileKind::kOffsetIndex},
+    {".timeindex", FileKind::kTimeIndex},
+    {".txnindex", FileKind::kTransactionIndex},
+    {".snapshot", FileKind::kProducerSnapshot},
+};
+
+std::string ParentOf(const std::string& path) {
+  const size_t slash = path.rfind('/');
+  return slash == 0 ? "/" : path.substr(0, slash);
+}
+
+std::string NameOf(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+
+bool Has(FileSystem& file_system, const std::string& directory, absl::string_view name) {
+  return file_system.Exists(absl::StrCat(directory, "/", name)).value_or(false);
+}
+
+bool IsDataDirectory(FileSystem& file_system, const std::string& path) {
+  return Has(file_system, path, "meta.properties") || Has(file_system, path, ".lock");
+}
+
+class Checkpoints {
+ public:
+  Checkpoints(FileSystem& file_system, const std::string& directory)
+      : was_closed_(Has(file_system, directory, ".kafka_cleanshutdown")),
+        recovery_points_(Read(file_system, directory + "/recovery-point-offset-checkpoint")),
+        log_starts_(Read(file_system, directory + "/log-start-offset-checkpoint")),
+        dirty_offsets_(Read(file_system, directory + "/cleaner-offset-checkpoint")) {}
+
+  const std::vector<std::string>& damage() const { return damage_; }
+  const OffsetMap& recovery_points() const { return recovery_points_; }
+
+  PartitionDirectory Describe(const std::string& path) const {
+    const TopicPartition key = TopicPartition::Parse(NameOf(path)).value_or(TopicPartition());
+    const auto in = [&](const OffsetMap& map) { return map.contains(key) ? map.at(key) : 0; };
+    return {
+        path, NameOf(path), was_closed_, in(recovery_points_), in(log_starts_), in(dirty_offsets_)};
+  }
+
+ private:
+  OffsetMap Read(FileSystem& file_system, const std::string& path) {
+    absl::StatusOr<OffsetMap> offsets = ReadOffsetCheckpoint(file_system, path);
+    if (offsets.ok()) return *std::move(offsets);
+    damage_.push_back(absl::StrCat(offsets.status().message(), "; restore or remove the file"));
+    return {};
+  }
+
+  std::vector<std::string> damage_;
+  const bool was_closed_;
+  const OffsetMap recovery_points_;
+  const OffsetMap log_starts_;
+  const OffsetMap dirty_offsets_;
+};
+
+Target WholeDirectory(FileSystem& file_system, const std::string& path,
+                      const std::vector<std::string>& names) {
+  const Checkpoints checkpoints(file_system, path);
+  Target target = {.data_directory = path, .damage = checkpoints.damage()};
+  for (const std::string& name : names) {
+    const std::string entry = absl::StrCat(path, "/", name);
+    if (!TopicPartition::Parse(name).has_value() || IsForeignEntry(file_system, entry)) continue;
+    target.partitions.push_back(checkpoints.Describe(entry));
+  }
+  if (!absl::c_binary_search(names, "meta.properties")) {
+    target.damage.push_back(path + "/meta.properties: the file is missing; restore the file");
+  }
+  for (const auto& synced : checkpoints.recovery_points()) {
+    const std::string name = synced.first.ToString();
+    if (synced.second == 0 || absl::c_binary_search(names, name)) continue;
+    const auto is_retired = [&](const auto& each) { return IsRetiredNameOf(each, synced.first); };
+    if (absl::c_any_of(names, is_retired)) continue;
+    target.damage.push_back(
+        absl::StrCat(path, "/", name, ": the partition is missing, but was synced up to offset ",
+                     synced.second, "; restore the directory, or create it empty and repair"));
+  }
+  return target;
+}
+
+Target OnePartition(FileSystem& file_system, const std::string& path,
+                    const std::string& file_name) {
+  const std::string parent = ParentOf(path);
+  if (!IsDataDirectory(file_system, parent)) {
+    return {.partitions = {PartitionDirectory{path, NameOf(path)}}, .file_name = file_name};
+  }
+  return {parent, {Checkpoints(file_system, parent).Describe(path)}, file_name};
+}
+
+}  // namespace
+
+FileName FileName::Parse(absl::string_view name) {
+  const auto offset = LogSegment::ParseFileName(name.substr(0, kOffsetDigits), "");
+  if (!offset.has_value()) return {};
+  name.remove_prefix(kOffsetDigits);
+  if (absl::EndsWith(name, ".checkpoint")) return {FileKind::kMetadataSnapshot, *offset, true};
+  for (const auto& [suffix, kind] : kSuffixes) {
+    if (absl::ConsumePrefix(&name, suffix)) return {kind, *offset, name.empty()};
+  }
+  return {};
+}
+
+std::string PartitionDirectory::PathOf(absl::string_view file_name) const {
+  return absl::StrCat(path, "/", file_name);
+}
+
+absl::StatusOr<Target> FindTarget(FileSystem& file_system, const std::string& path) {
+  const absl::StatusOr<std::vector<std::string>> names = file_system.List(path);
+  if (!names.ok()) {
+    GYRE_RETURN_IF_ERROR(file_system.Open(path, OpenMode::kRead).status());
+    if (FileName::Parse(NameOf(path)).kind != FileKind::kOther) {
+      return OnePartition(file_system, ParentOf(path), NameOf(path));
+    }
+    return absl::InvalidArgumentError(
+        path +
+        " is no file of a log; such a name has 20 digits and ends in .log, .index, .timeindex, "
+        ".txnindex, .snapshot or .checkpoint");
+  }
+  if (IsDataDirectory(file_system, path)) return WholeDirectory(file_system, path, *names);
+  const bool is_partition = IsDataDirectory(file_system, ParentOf(path)) &&
+                            TopicPartition::Parse(NameOf(path)).has_value();
+  if (is_partition || !SegmentBases(*names).empty()) return OnePartition(file_system, path, "");
+  return absl::InvalidArgumentError(path +
+                                    " holds neither meta.properties nor a segment; name a "
+                                    "directory of --log_dirs, a partition or a file");
+}
+
+std::vector<int64_t> SegmentBases(const std::vector<std::string>& names) {
+  std::vector<int64_t> bases;
+  for (const std::string& name : names) {
+    if (const auto base = LogSegment::ParseFileName(name, ".log")) bases.push_back(*base);
+  }
+  return bases;
+}
+
+}  // namespace gyre::log_tool
