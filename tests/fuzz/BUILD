@@ -117,6 +117,35 @@ gyre_cc_test(
 )
 
 gyre_cc_library(
+    name = "salvage_check",
+    testonly = True,
+    srcs = ["salvage_check.cc"],
+    hdrs = ["salvage_check.h"],
+    visibility = ["//tests/unit/log:__pkg__"],
+    deps = [
+        "//engine/base:manual_clock",
+        "//engine/fs:fault_injecting_file_system",
+        "//engine/storage/recovery:log_recovery",
+        "//tools/log:console",
+        "//tools/log:file_dump",
+        "//tools/log:salvage",
+        "//tools/log:target",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_fuzz(
+    name = "salvage_fuzz",
+    srcs = ["salvage_fuzz.cc"],
+    deps = [
+        ":salvage_check",
+        "//engine/record:batch_builder",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "snapshot_check",
     testonly = True,
     srcs = ["snapshot_check.cc"],
