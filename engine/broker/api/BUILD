@@ -13,6 +13,8 @@ gyre_cc_library(
     hdrs = ["request_context.h"],
     deps = [
         "//engine/broker/metrics:broker_metrics",
+        "//engine/broker/quotas:mutation_gate",
+        "//engine/broker/quotas:quota_ticket",
         "//engine/fs:file_slice",
         "//engine/memory:buffer",
         "//engine/memory:buffer_allocator",

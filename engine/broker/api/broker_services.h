@@ -9,6 +9,7 @@
 
 namespace gyre {
 
+class ClientQuotas;
 class Clock;
 class FetchSessionCache;
 class GroupCoordinator;
@@ -26,6 +27,7 @@ struct BrokerServices {
   ReplicaManager& replicas;
   BrokerMetrics& metrics;
   MetadataController* controller;               // never null while requests are served
+  ClientQuotas* quotas = nullptr;               // never null while requests are served
   FetchSessionCache* fetch_sessions = nullptr;  // never null while requests are served
   GroupCoordinator* groups = nullptr;           // never null while requests are served
 };

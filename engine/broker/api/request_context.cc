@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "engine/broker/quotas/quota_ticket.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -33,6 +34,20 @@ NetworkSend AssembleResponse(Buffer buffer, const wire::Writer& writer,
 }
 
 }  // namespace
+
+MutationGate RequestContext::MakeMutationGate(bool may_refuse) const {
+  if (quota_ == nullptr) return nullptr;
+  return [quota = quota_, may_refuse](int64_t partition_count) {
+    return quota->TryChargeMutations(partition_count, may_refuse);
+  };
+}
+
+int32_t RequestContext::SettleQuota(size_t size_bytes, absl::Span<const FileSlice> slices) {
+  for (const FileSlice& slice : slices) size_bytes += static_cast<size_t>(slice.size_bytes);
+  const int32_t time_ms = quota_->Settle(size_bytes);
+  request_->Throttle(int64_t{time_ms} * 1'000'000);
+  return time_ms;
+}
 
 void RequestContext::Send(Buffer buffer, const wire::Writer& writer, absl::Span<FileSlice> slices) {
   request_.Reply(AssembleResponse(std::move(buffer), writer, slices));

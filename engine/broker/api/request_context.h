@@ -9,12 +9,14 @@
 #define GYRE_ENGINE_BROKER_API_REQUEST_CONTEXT_H_
 
 #include <cstdint>
+#include <memory>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "engine/broker/metrics/broker_metrics.h"
+#include "engine/broker/quotas/mutation_gate.h"
 #include "engine/fs/file_slice.h"
 #include "engine/memory/buffer.h"
 #include "engine/memory/buffer_allocator.h"
@@ -25,6 +27,8 @@
 #include "proto/wire/writer.h"
 
 namespace gyre {
+
+class QuotaTicket;
 
 class RequestContext {
  public:
@@ -53,6 +57,12 @@ class RequestContext {
   // True when the client has disconnected. Precondition: the request is not answered yet.
   bool abandoned() const { return session().gone.load(std::memory_order_relaxed); }
 
+  // Null when no quota applies. The context charges the answer and throttles the connection.
+  const std::shared_ptr<QuotaTicket>& quota() const { return quota_; }
+  void set_quota(std::shared_ptr<QuotaTicket> quota) { quota_ = std::move(quota); }
+  // For MetadataController. See QuotaTicket::TryChargeMutations.
+  MutationGate MakeMutationGate(bool may_refuse) const;
+
   // False when the body is malformed: the connection is then being closed and
   // the context is spent. Bytes after the body are ignored, as Kafka does.
   template <typename Message>
@@ -76,11 +86,20 @@ class RequestContext {
     if (size_bytes > INT32_MAX) return Close("the answer is larger than a frame's 2 GiB");
     Buffer buffer = allocator_->Allocate(static_cast<uint32_t>(size_bytes));
     wire::Writer writer(buffer.data(), size_bytes);
-    proto::EncodeResponse(writer, response, correlation_id_, version);
+    const int32_t throttle_time_ms = quota_ == nullptr ? 0 : SettleQuota(size_bytes, slices);
+    if (throttle_time_ms == 0) [[likely]] {
+      proto::EncodeResponse(writer, response, correlation_id_, version);
+    } else {
+      proto::EncodeResponse(writer, Throttled(response, throttle_time_ms), correlation_id_,
+                            version);
+    }
     ForEachErrorCode(response, [this](ErrorCode code) { CountError(code); });
     Send(std::move(buffer), writer, slices);
   }
-  void ReplyNothing() { request_.ReplyNothing(); }
+  void ReplyNothing() {
+    if (quota_ != nullptr) SettleQuota(0, {});
+    request_.ReplyNothing();
+  }
   // Counts an error that appears in no response.
   void CountError(ErrorCode code) const { errors_->Count(api_, code); }
   // `reason` has static storage.
@@ -93,6 +112,13 @@ class RequestContext {
   }
 
  private:
+  template <typename Response>
+  static Response Throttled(Response response, [[maybe_unused]] int32_t time_ms) {
+    if constexpr (requires { response.throttle_time_ms; }) response.throttle_time_ms = time_ms;
+    return response;
+  }
+  // Charges an answer, throttles the connection, and returns the throttle time in milliseconds.
+  int32_t SettleQuota(size_t size_bytes, absl::Span<const FileSlice> slices);
   void Send(Buffer buffer, const wire::Writer& writer, absl::Span<FileSlice> slices);
 
   RequestPtr request_;
@@ -103,6 +129,7 @@ class RequestContext {
   int32_t correlation_id_;
   absl::string_view client_id_;
   absl::string_view body_;
+  std::shared_ptr<QuotaTicket> quota_;
 };
 
 }  // namespace gyre

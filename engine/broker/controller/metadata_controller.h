@@ -19,6 +19,8 @@
 #include "engine/broker/config/config_resource.h"
 #include "engine/broker/config/server_flags.h"
 #include "engine/broker/config/topic_config.h"
+#include "engine/broker/quotas/mutation_gate.h"
+#include "engine/broker/quotas/quota_rules.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
@@ -99,12 +101,28 @@ struct ConfigChangeResult {
   std::vector<FlagChange> flags;
 };
 
+struct QuotaChange {
+  struct Edit {
+    std::string key;
+    std::optional<double> value;  // null removes the quota
+  };
+  QuotaEntity entity;
+  std::vector<Edit> edits;
+};
+
+struct QuotaChangeResult {
+  QuotaEntity entity;
+  ErrorCode error = ErrorCode::kNone;
+  std::string message;
+};
+
 class MetadataController {
  public:
   using CreateTopicsDone = absl::AnyInvocable<void(std::vector<NewTopicResult>)>;
   using DeleteTopicsDone = absl::AnyInvocable<void(std::vector<DeleteTopicResult>)>;
   using CreatePartitionsDone = absl::AnyInvocable<void(std::vector<NewPartitionsResult>)>;
   using AlterConfigsDone = absl::AnyInvocable<void(std::vector<ConfigChangeResult>)>;
+  using AlterQuotasDone = absl::AnyInvocable<void(std::vector<QuotaChangeResult>)>;
   using ProducerIdDone = absl::AnyInvocable<void(std::optional<int64_t>)>;
 
   virtual ~MetadataController() = default;
@@ -112,16 +130,20 @@ class MetadataController {
   // One result per topic, in order; topics fail one by one, or all where the request is
   // too large. Precondition: names differ. With `validate_only` nothing is changed.
   virtual void CreateTopics(std::vector<NewTopic> topics, bool validate_only,
-                            CreateTopicsDone done) = 0;
+                            const MutationGate& gate, CreateTopicsDone done) = 0;
   // One result per distinct topic, even if `topics` names the topic several times.
-  virtual void DeleteTopics(std::vector<TopicSelector> topics, DeleteTopicsDone done) = 0;
+  virtual void DeleteTopics(std::vector<TopicSelector> topics, const MutationGate& gate,
+                            DeleteTopicsDone done) = 0;
   // One result per topic, in order. Precondition: names differ.
   virtual void CreatePartitions(std::vector<NewPartitions> topics, bool validate_only,
-                                CreatePartitionsDone done) = 0;
+                                const MutationGate& gate, CreatePartitionsDone done) = 0;
   // One result per change, in order; each change is made whole or not at all. Precondition:
   // resources differ, and ServerFlags::Check has passed the values of live flags.
   virtual void AlterConfigs(std::vector<ConfigChange> changes, bool validate_only,
                             AlterConfigsDone done) = 0;
+  // One result per distinct entity; each change is made whole or not at all.
+  virtual void AlterQuotas(std::vector<QuotaChange> changes, bool validate_only,
+                           AlterQuotasDone done) = 0;
   // Yields an id that the cluster has never given out, or null if no id can be reserved now.
   virtual void AllocateProducerId(ProducerIdDone done) = 0;
 };

@@ -11,9 +11,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/broker/controller/config_planner.h"
+#include "engine/broker/controller/metadata_snapshots.h"
+#include "engine/broker/controller/quota_planner.h"
 #include "engine/broker/controller/topic_planner.h"
+#include "engine/broker/metadata/control_record.h"
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/broker/metadata/topic_defaults.h"
+#include "engine/broker/quotas/mutation_gate.h"
 #include "engine/record/batch_builder.h"
 #include "glog/logging.h"
 #include "proto/producer_ids_record.h"
@@ -21,9 +25,6 @@
 namespace gyre {
 
 namespace {
-
-// Key of a LeaderChange control record: int16 version 0, int16 type 2.
-constexpr char kLeaderChangeKey[] = {0, 0, 0, 2};
 
 // Kafka's numbers: the next block is reserved while a tenth of the last block is left.
 constexpr int64_t kProducerIdBlockSize = 1000;
@@ -61,6 +62,8 @@ template <typename Planner>
 Planner MakePlanner(const MetadataStoreOptions& options, const MetadataImage& image) {
   if constexpr (std::is_same_v<Planner, TopicPlanner>) {
     return Planner(*options.config, options.directory_id, image, *options.random);
+  } else if constexpr (std::is_same_v<Planner, QuotaPlanner>) {
+    return Planner(*image.quotas());
   } else {
     return Planner(*options.config, image);
   }
@@ -89,7 +92,7 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
   MetadataDelta delta(tentative_);
   for (const std::string& record : records) {
     if (is_control) {
-      builder.Add(now_ms, absl::string_view(kLeaderChangeKey, sizeof(kLeaderChangeKey)),
+      builder.Add(now_ms, EncodeControlKey(MetadataControl::kLeaderChange),
                   absl::string_view(record));
       continue;
     }
@@ -148,22 +151,25 @@ void MetadataStore::Change(Plan plan, bool validate_only, Done done) {
 }
 
 void MetadataStore::CreateTopics(std::vector<NewTopic> topics, bool validate_only,
-                                 CreateTopicsDone done) {
-  Change<TopicPlanner>([&](TopicPlanner& planner) { return planner.Create(topics); }, validate_only,
+                                 const MutationGate& gate, CreateTopicsDone done) {
+  Change<TopicPlanner>([&](TopicPlanner& planner) { return planner.Create(topics, gate); },
+                       validate_only,
                        [this, done = std::move(done)](std::vector<NewTopicResult> results) mutable {
                          TellUnmade(*options_.replicas, "created", results);
                          done(std::move(results));
                        });
 }
 
-void MetadataStore::DeleteTopics(std::vector<TopicSelector> topics, DeleteTopicsDone done) {
-  Change<TopicPlanner>([&](TopicPlanner& planner) { return planner.Delete(topics); }, false,
+void MetadataStore::DeleteTopics(std::vector<TopicSelector> topics, const MutationGate& gate,
+                                 DeleteTopicsDone done) {
+  Change<TopicPlanner>([&](TopicPlanner& planner) { return planner.Delete(topics, gate); }, false,
                        std::move(done));
 }
 
 void MetadataStore::CreatePartitions(std::vector<NewPartitions> topics, bool validate_only,
-                                     CreatePartitionsDone done) {
-  Change<TopicPlanner>([&](TopicPlanner& planner) { return planner.Grow(topics); }, validate_only,
+                                     const MutationGate& gate, CreatePartitionsDone done) {
+  Change<TopicPlanner>([&](TopicPlanner& planner) { return planner.Grow(topics, gate); },
+                       validate_only,
                        [this, validate_only,
                         done = std::move(done)](std::vector<NewPartitionsResult> results) mutable {
                          if (!validate_only) TellUnmade(*options_.replicas, "enlarged", results);
@@ -175,6 +181,12 @@ void MetadataStore::AlterConfigs(std::vector<ConfigChange> changes, bool validat
                                  AlterConfigsDone done) {
   Change<ConfigPlanner>([&](ConfigPlanner& planner) { return planner.AlterAll(changes); },
                         validate_only, std::move(done));
+}
+
+void MetadataStore::AlterQuotas(std::vector<QuotaChange> changes, bool validate_only,
+                                AlterQuotasDone done) {
+  Change<QuotaPlanner>([&](QuotaPlanner& planner) { return planner.AlterAll(changes); },
+                       validate_only, std::move(done));
 }
 
 bool MetadataStore::MaybeReserveProducerIds() {

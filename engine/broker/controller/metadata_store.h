@@ -28,16 +28,19 @@
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/metadata_controller.h"
 #include "engine/broker/journal/journal.h"
+#include "engine/broker/metadata/control_record.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/metadata_image.h"
-#include "engine/broker/metadata/metadata_replayer.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/broker/quotas/mutation_gate.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file_system.h"
 #include "engine/storage/log/partition_log.h"
 
 namespace gyre {
+
+class MetadataSnapshots;
 
 struct MetadataStoreOptions {
   const BrokerConfig* config = nullptr;
@@ -96,14 +99,21 @@ class MetadataStore : public MetadataController {
   // Gives partitions that could not be made another chance; blocks on the disk.
   void RetryUnmadePartitions();
 
+  // Writes a snapshot if one is due, and removes old history. Blocks on the disk while changes go
+  // on; one call at a time. A failure is logged, and the next call tries again.
+  void MaintainSnapshots();
+
   // MetadataController.
-  void CreateTopics(std::vector<NewTopic> topics, bool validate_only,
+  void CreateTopics(std::vector<NewTopic> topics, bool validate_only, const MutationGate& gate,
                     CreateTopicsDone done) override;
-  void DeleteTopics(std::vector<TopicSelector> topics, DeleteTopicsDone done) override;
+  void DeleteTopics(std::vector<TopicSelector> topics, const MutationGate& gate,
+                    DeleteTopicsDone done) override;
   void CreatePartitions(std::vector<NewPartitions> topics, bool validate_only,
-                        CreatePartitionsDone done) override;
+                        const MutationGate& gate, CreatePartitionsDone done) override;
   void AlterConfigs(std::vector<ConfigChange> changes, bool validate_only,
                     AlterConfigsDone done) override;
+  void AlterQuotas(std::vector<QuotaChange> changes, bool validate_only,
+                   AlterQuotasDone done) override;
   void AllocateProducerId(ProducerIdDone done) override;
 
  private:
@@ -123,10 +133,8 @@ class MetadataStore : public MetadataController {
 
   // Enqueues, appends and waits; start-up and shutdown only.
   absl::Status Write(const std::vector<std::string>& records, bool is_control);
-  absl::Status Replay();
-  // Applies a snapshot if the log's beginning is gone. Returns the offset at which the replay
-  // continues.
-  absl::StatusOr<int64_t> ReplaySnapshot(MetadataReplayer& replayer);
+  // True when the log ends inside a metadata transaction.
+  absl::StatusOr<bool> Replay();
   absl::Status WriteBootstrapRecords();
   absl::Status WriteLeaderChange();
   bool MustLeadAnew(const PartitionImage& partition) const;
@@ -136,6 +144,8 @@ class MetadataStore : public MetadataController {
 
   const MetadataStoreOptions options_;
   std::shared_ptr<Journal> journal_;
+  std::unique_ptr<MetadataSnapshots> snapshots_;
+  QuorumRecords quorum_records_;
   int32_t epoch_ = 0;
   int64_t broker_epoch_ = -1;
   LeadershipChanges leadership_changes_;

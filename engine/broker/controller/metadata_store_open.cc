@@ -1,22 +1,23 @@
-// The blocking part of the store: replay, the records of a start, and a clean stop.
+// The blocking part of the store: replay, the records of a start, snapshots, and a clean stop.
 #include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/config_resource.h"
+#include "engine/broker/controller/metadata_snapshots.h"
 #include "engine/broker/controller/metadata_store.h"
 #include "engine/broker/controller/planned_batch.h"
 #include "engine/broker/controller/topic_planner.h"
 #include "engine/broker/journal/journal_reader.h"
+#include "engine/broker/metadata/control_record.h"
 #include "engine/broker/metadata/features.h"
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/broker/metadata/metadata_replayer.h"
+#include "glog/logging.h"
+#include "proto/abort_transaction_record.h"
 #include "proto/begin_transaction_record.h"
 #include "proto/broker_registration_change_record.h"
 #include "proto/end_transaction_record.h"
@@ -35,15 +36,6 @@ constexpr int16_t kRegisterBrokerVersion = 3;  // log directories, of 3.7-IV2
 constexpr int16_t kPartitionChangeVersion = 0;
 constexpr int16_t kPartitionChangeWithElrVersion = 2;
 constexpr int16_t kPlaintext = 0;
-constexpr size_t kOffsetDigits = 20;
-
-template <typename Record>
-std::string EncodeControlValue(const Record& record, int16_t version) {
-  std::string value(record.EncodedSize(version), '\0');
-  wire::Writer writer(value.data(), value.size());
-  record.Encode(writer, version);
-  return value;
-}
 
 absl::Status Refused() {
   return absl::UnavailableError("the metadata log is not writable; see earlier errors");
@@ -62,37 +54,17 @@ absl::Status MetadataStore::Write(const std::vector<std::string>& records, bool 
   return is_settled ? absl::OkStatus() : Refused();
 }
 
-absl::StatusOr<int64_t> MetadataStore::ReplaySnapshot(MetadataReplayer& replayer) {
-  // The log's beginning may be gone; then a snapshot stands for it.
-  const int64_t log_start = journal_->log().log_start_offset();
-  if (log_start == 0) return 0;
-  FileSystem& file_system = *options_.file_system;
-  GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                        file_system.List(journal_->log().path()));
-  // "<end offset, 20 digits>-<epoch, 10 digits>.checkpoint": the last is the newest.
-  for (auto name = names.rbegin(); name != names.rend(); ++name) {
-    const absl::string_view digits = absl::string_view(*name).substr(0, kOffsetDigits);
-    int64_t end_offset = -1;
-    if (!absl::EndsWith(*name, ".checkpoint") || !absl::SimpleAtoi(digits, &end_offset)) continue;
-    if (end_offset < log_start || end_offset > journal_->log().log_end_offset()) continue;
-    GYRE_ASSIGN_OR_RETURN(const std::string bytes,
-                          file_system.ReadFile(absl::StrCat(journal_->log().path(), "/", *name)));
-    GYRE_RETURN_IF_ERROR(replayer.Apply(bytes), *name);
-    return end_offset;
-  }
-  return absl::DataLossError(
-      absl::StrCat("starts at offset ", log_start, ", and no snapshot holds what was before"));
-}
-
-absl::Status MetadataStore::Replay() {
+absl::StatusOr<bool> MetadataStore::Replay() {
   MetadataReplayer replayer;
-  GYRE_ASSIGN_OR_RETURN(const int64_t start, ReplaySnapshot(replayer));
+  GYRE_ASSIGN_OR_RETURN(const int64_t start, snapshots_->Load(replayer));
   for (JournalReader reader(journal_->log(), start); !reader.done();) {
     GYRE_ASSIGN_OR_RETURN(const absl::string_view batches, reader.NextSlice());
     // Nothing compacts the metadata log, so a gap at its end is a loss.
     if (batches.empty()) return absl::DataLossError("its last records are missing");
     GYRE_RETURN_IF_ERROR(replayer.Apply(batches));
   }
+  const bool in_transaction = replayer.in_transaction();
+  quorum_records_ = replayer.quorum_records();
   std::shared_ptr<const MetadataImage> image = replayer.Finish();
   removed_topic_ids_ = replayer.removed_topic_ids();
   epoch_ = std::max(replayer.last_epoch(), journal_->log().latest_leader_epoch());
@@ -100,7 +72,7 @@ absl::Status MetadataStore::Replay() {
   // The process before may have given out any id of its last block.
   next_producer_id_ = image->next_producer_id();
   tentative_ = std::move(image);
-  return absl::OkStatus();
+  return in_transaction;
 }
 
 absl::Status MetadataStore::WriteLeaderChange() {
@@ -194,12 +166,18 @@ absl::Status MetadataStore::Open(LogRef log) {
   journal_ = std::make_shared<Journal>(std::move(log), *options_.lane);
   if (journal_->log().is_offline())
     return Annotate(journal_->log().offline_reason(), "metadata log");
-  GYRE_RETURN_IF_ERROR(Replay(), "metadata log");
+  snapshots_ = std::make_unique<MetadataSnapshots>(
+      options_.config->metadata_log, *options_.file_system, *options_.clock, journal_->log());
+  GYRE_ASSIGN_OR_RETURN(const bool in_transaction, Replay(), "metadata log");
   std::shared_ptr<const MetadataImage> image = TentativeImage();
   options_.replicas->RemoveStrayLogs(*image, removed_topic_ids_);
   ++epoch_;
   GYRE_RETURN_IF_ERROR(journal_->log().StartLeaderEpoch(epoch_), "metadata log");
   GYRE_RETURN_IF_ERROR(WriteLeaderChange());
+  if (in_transaction) {
+    // The next replay would otherwise take all later records for a part of that transaction.
+    GYRE_RETURN_IF_ERROR(Write({EncodeMetadataRecord(proto::AbortTransactionRecord(), 0)}, false));
+  }
   if (image->features().empty()) GYRE_RETURN_IF_ERROR(WriteBootstrapRecords());
   GYRE_RETURN_IF_ERROR(TakeLeadership());
   GYRE_RETURN_IF_ERROR(MendConfigs());
@@ -260,7 +238,16 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
   return Write({EncodeMetadataRecord(unfence, 0)}, false);
 }
 
+void MetadataStore::MaintainSnapshots() {
+  if (log_is_offline()) return;
+  absl::Status status = snapshots_->MaybeWrite(*options_.cache->Current(), quorum_records_);
+  status.Update(snapshots_->RemoveOldHistory());
+  if (!status.ok())
+    LOG(WARNING) << "metadata snapshots: " << status.message() << "; the broker will try again";
+}
+
 absl::Status MetadataStore::Close() {
+  MaintainSnapshots();
   absl::Status written;
   if (broker_epoch_ >= 0) {
     proto::BrokerRegistrationChangeRecord fence;

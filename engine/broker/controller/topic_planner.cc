@@ -20,6 +20,13 @@ namespace {
 
 constexpr int16_t kPartitionRecordVersion = 2;
 
+constexpr char kOverQuota[] =
+    "The client has exceeded its controller_mutation_rate. Try again after the throttle time.";
+
+bool Admits(const MutationGate& gate, size_t partition_count) {
+  return !gate || gate(static_cast<int64_t>(partition_count));
+}
+
 bool Refuse(NewTopicResult& result, ErrorCode error, std::string message) {
   result.error = error;
   result.message = std::move(message);
@@ -205,12 +212,17 @@ bool TopicPlanner::AsksForTooMuch(const std::vector<NewTopic>& topics) const {
   return partitions > static_cast<int64_t>(PlannedBatch::kMaxRecords);
 }
 
-bool TopicPlanner::TryCreate(const NewTopic& topic, NewTopicResult& result) {
+bool TopicPlanner::TryCreate(const NewTopic& topic, const MutationGate& gate,
+                             NewTopicResult& result) {
   result.name = topic.name;
   TopicConfigOverrides configs;
   Placement placement;
   if (!CheckName(topic, result) || !CheckConfigs(topic, configs, result) ||
       !Place(topic, placement, result)) {
+    return true;
+  }
+  if (!Admits(gate, placement.size())) {
+    Refuse(result, ErrorCode::kThrottlingQuotaExceeded, kOverQuota);
     return true;
   }
   const Uuid id = RandomUuid(random_);
@@ -223,12 +235,13 @@ bool TopicPlanner::TryCreate(const NewTopic& topic, NewTopicResult& result) {
   return true;
 }
 
-std::vector<NewTopicResult> TopicPlanner::Create(const std::vector<NewTopic>& topics) {
+std::vector<NewTopicResult> TopicPlanner::Create(const std::vector<NewTopic>& topics,
+                                                 const MutationGate& gate) {
   std::vector<NewTopicResult> results(topics.size());
   const char* refusal =
       AsksForTooMuch(topics) ? "Excessively large number of partitions per request." : nullptr;
   for (size_t i = 0; i < topics.size() && refusal == nullptr; ++i) {
-    if (!TryCreate(topics[i], results[i])) {
+    if (!TryCreate(topics[i], gate, results[i])) {
       refusal = "Unable to perform excessively large batch operation.";
     }
   }
@@ -242,7 +255,7 @@ std::vector<NewTopicResult> TopicPlanner::Create(const std::vector<NewTopic>& to
   return results;
 }
 
-NewPartitionsResult TopicPlanner::Grow(const NewPartitions& wanted) {
+NewPartitionsResult TopicPlanner::Grow(const NewPartitions& wanted, const MutationGate& gate) {
   const auto refuse = [&](ErrorCode error, const auto&... why) {
     return NewPartitionsResult{wanted.topic, error,
                                absl::StrCat("Topic '", wanted.topic, "' cannot grow to ",
@@ -275,20 +288,25 @@ NewPartitionsResult TopicPlanner::Grow(const NewPartitions& wanted) {
     const std::string why = WhyMisplaced(replicas, config_.node_id);
     if (!why.empty()) return refuse(ErrorCode::kInvalidReplicaAssignment, why);
   }
+  if (!Admits(gate, added_count)) return refuse(ErrorCode::kThrottlingQuotaExceeded, kOverQuota);
   std::vector<std::string> records;
   AddPartitionRecords(topic->id, count, placement, records);
   CHECK(batch_.TryAdd(std::move(records))) << "the records were counted, and each is small";
   return {wanted.topic};
 }
 
-std::vector<NewPartitionsResult> TopicPlanner::Grow(const std::vector<NewPartitions>& topics) {
+std::vector<NewPartitionsResult> TopicPlanner::Grow(const std::vector<NewPartitions>& topics,
+                                                    const MutationGate& gate) {
   std::vector<NewPartitionsResult> results;
   results.reserve(topics.size());
-  for (const NewPartitions& topic : topics) results.push_back(Grow(topic));
+  for (const NewPartitions& topic : topics) results.push_back(Grow(topic, gate));
   return results;
 }
 
-DeleteTopicResult TopicPlanner::Delete(const TopicImage& topic) {
+DeleteTopicResult TopicPlanner::Delete(const TopicImage& topic, const MutationGate& gate) {
+  if (!Admits(gate, topic.partitions.size())) {
+    return {topic.name, topic.id, ErrorCode::kThrottlingQuotaExceeded, kOverQuota};
+  }
   proto::RemoveTopicRecord record;
   record.topic_id = topic.id;
   if (!batch_.TryAdd({EncodeMetadataRecord(record, 0)})) {
@@ -298,7 +316,8 @@ DeleteTopicResult TopicPlanner::Delete(const TopicImage& topic) {
   return {topic.name, topic.id, ErrorCode::kNone, ""};
 }
 
-std::vector<DeleteTopicResult> TopicPlanner::Delete(const std::vector<TopicSelector>& topics) {
+std::vector<DeleteTopicResult> TopicPlanner::Delete(const std::vector<TopicSelector>& topics,
+                                                    const MutationGate& gate) {
   // Counts how often the request has each name and each id.
   std::map<std::string, int, std::less<>> names;
   std::map<Uuid, int> ids;
@@ -337,7 +356,7 @@ std::vector<DeleteTopicResult> TopicPlanner::Delete(const std::vector<TopicSelec
              "The provided topic name maps to an ID that was already supplied.");
     } else if (const auto name = names.find(found->name);
                by_name || name == names.end() || name->second != 1) {
-      results.push_back(Delete(*found));
+      results.push_back(Delete(*found, gate));
     }  // Otherwise the refusal of the topic's name also answers for its id.
   }
   return results;

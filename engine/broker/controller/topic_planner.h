@@ -21,6 +21,7 @@
 #include "engine/broker/controller/planned_batch.h"
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/metadata/topic_defaults.h"
+#include "engine/broker/quotas/mutation_gate.h"
 
 namespace gyre {
 
@@ -40,11 +41,14 @@ class TopicPlanner {
 
   // One result per topic, in order. Topics fail one by one, except that a request for
   // more than fits into one batch is refused whole. Precondition: names differ.
-  std::vector<NewTopicResult> Create(const std::vector<NewTopic>& topics);
+  std::vector<NewTopicResult> Create(const std::vector<NewTopic>& topics,
+                                     const MutationGate& gate = nullptr);
   // One result per distinct topic, even if `topics` names the topic several times.
-  std::vector<DeleteTopicResult> Delete(const std::vector<TopicSelector>& topics);
+  std::vector<DeleteTopicResult> Delete(const std::vector<TopicSelector>& topics,
+                                        const MutationGate& gate = nullptr);
   // One result per topic, in order. Precondition: names differ.
-  std::vector<NewPartitionsResult> Grow(const std::vector<NewPartitions>& topics);
+  std::vector<NewPartitionsResult> Grow(const std::vector<NewPartitions>& topics,
+                                        const MutationGate& gate = nullptr);
 
   // The frames of the records, for one batch.
   const std::vector<std::string>& records() const { return batch_.records(); }
@@ -55,9 +59,9 @@ class TopicPlanner {
 
   bool AsksForTooMuch(const std::vector<NewTopic>& topics) const;
   // False when the records do not fit; the result is then of no use.
-  bool TryCreate(const NewTopic& topic, NewTopicResult& result);
-  DeleteTopicResult Delete(const TopicImage& topic);
-  NewPartitionsResult Grow(const NewPartitions& wanted);
+  bool TryCreate(const NewTopic& topic, const MutationGate& gate, NewTopicResult& result);
+  DeleteTopicResult Delete(const TopicImage& topic, const MutationGate& gate);
+  NewPartitionsResult Grow(const NewPartitions& wanted, const MutationGate& gate);
 
   bool CheckName(const NewTopic& topic, NewTopicResult& result) const;
   bool CheckConfigs(const NewTopic& topic, TopicConfigOverrides& configs,

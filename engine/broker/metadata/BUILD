@@ -12,13 +12,16 @@ gyre_cc_library(
     srcs = ["metadata_image.cc"],
     hdrs = ["metadata_image.h"],
     deps = [
+        ":kept_records",
         ":metadata_record",
+        ":quota_record",
         ":topic_name",
+        "//engine/base:status_macros",
         "//engine/base:uuid",
         "//engine/broker/config:config_resource",
         "//engine/broker/config:topic_config",
+        "//engine/broker/quotas:quota_rules",
         "//proto:metadata_records",
-        "//proto/wire:codec",
         "//tools/third_party:absl",
     ],
 )
@@ -49,6 +52,7 @@ gyre_cc_library(
     srcs = ["metadata_replayer.cc"],
     hdrs = ["metadata_replayer.h"],
     deps = [
+        ":control_record",
         ":metadata_image",
         ":metadata_record",
         "//engine/base:status_macros",
@@ -118,6 +122,35 @@ gyre_cc_library(
         "//engine/broker/config:server_flags",
         "//engine/broker/config:topic_config_keys",
         "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "control_record",
+    hdrs = ["control_record.h"],
+    deps = ["//proto/wire:codec"],
+)
+
+gyre_cc_library(
+    name = "kept_records",
+    srcs = ["kept_records.cc"],
+    hdrs = ["kept_records.h"],
+    deps = [
+        ":metadata_record",
+        "//engine/base:status_macros",
+        "//proto:metadata_records",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "quota_record",
+    hdrs = ["quota_record.h"],
+    deps = [
+        ":metadata_record",
+        "//engine/broker/quotas:quota_rules",
+        "//proto:metadata_records",
         "//tools/third_party:absl",
     ],
 )

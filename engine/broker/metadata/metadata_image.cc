@@ -6,16 +6,16 @@
 #include "absl/algorithm/container.h"
 #include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
 #include "engine/broker/metadata/metadata_record.h"
+#include "engine/broker/metadata/quota_record.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "proto/abort_transaction_record.h"
-#include "proto/access_control_entry_record.h"
 #include "proto/begin_transaction_record.h"
 #include "proto/broker_registration_change_record.h"
 #include "proto/clear_elr_record.h"
 #include "proto/client_quota_record.h"
 #include "proto/config_record.h"
-#include "proto/delegation_token_record.h"
 #include "proto/end_transaction_record.h"
 #include "proto/feature_level_record.h"
 #include "proto/fence_broker_record.h"
@@ -24,17 +24,10 @@
 #include "proto/partition_record.h"
 #include "proto/producer_ids_record.h"
 #include "proto/register_broker_record.h"
-#include "proto/register_controller_record.h"
-#include "proto/remove_access_control_entry_record.h"
-#include "proto/remove_delegation_token_record.h"
 #include "proto/remove_topic_record.h"
-#include "proto/remove_user_scram_credential_record.h"
 #include "proto/topic_record.h"
 #include "proto/unfence_broker_record.h"
 #include "proto/unregister_broker_record.h"
-#include "proto/unregister_controller_record.h"
-#include "proto/user_scram_credential_record.h"
-#include "proto/wire/reader.h"
 #include "proto/zk_migration_state_record.h"
 
 namespace gyre {
@@ -44,23 +37,6 @@ namespace {
 // The values by which a change record leaves the leader or the recovery state as it is.
 constexpr int32_t kLeaderUnchanged = -2;
 constexpr int8_t kRecoveryStateUnchanged = -1;
-
-template <typename Record>
-absl::StatusOr<Record> Decode(const MetadataRecordFrame& frame) {
-  if (frame.version < Record::kMinVersion || frame.version > Record::kMaxVersion) {
-    return absl::UnimplementedError(absl::StrCat("metadata record type ", frame.type, " version ",
-                                                 frame.version, ": only up to ",
-                                                 Record::kMaxVersion, " is known"));
-  }
-  wire::Reader reader(frame.body);
-  Record record;
-  record.Decode(reader, frame.version);
-  if (!reader.ok() || reader.remaining() != 0) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("metadata record type ", frame.type, ": malformed body"));
-  }
-  return record;
-}
 
 absl::Status UnknownTopic(const Uuid& id) {
   return absl::InvalidArgumentError(
@@ -341,17 +317,54 @@ absl::Status MetadataDelta::SetFenced(int32_t broker_id, bool fenced) {
   return absl::OkStatus();
 }
 
+absl::Status MetadataDelta::ApplyQuota(const proto::ClientQuotaRecord& record) {
+  QuotaRules& rules = Copy(next_->quotas_, quotas_);
+  const auto rule = rules.try_emplace(ReadQuotaEntity(record)).first;
+  if (record.remove) {
+    rule->second.erase(std::string(record.key));
+  } else {
+    rule->second[std::string(record.key)] = record.value;
+  }
+  if (rule->second.empty()) rules.erase(rule);
+  return absl::OkStatus();
+}
+
+absl::Status MetadataDelta::ClearEligibleReplicas(absl::string_view topic_name) {
+  const auto clear = [this](const MetadataImage::TopicPtr& found) {
+    TopicImage* topic = found == nullptr ? nullptr : Mutable(found->id);
+    if (topic == nullptr) return;
+    for (PartitionImage& partition : topic->partitions) {
+      if (partition.eligible_leader_replicas.empty() && partition.last_known_elr.empty()) continue;
+      partition.eligible_leader_replicas.clear();
+      partition.last_known_elr.clear();
+      ++partition.partition_epoch;
+    }
+  };
+  if (topic_name.empty()) {
+    absl::c_for_each(ChangedTopics(), clear);
+    absl::c_for_each(base_->Topics(), clear);
+  } else {
+    clear(Find(topic_name));
+  }
+  return absl::OkStatus();
+}
+
 template <typename Record, typename Function>
 absl::Status MetadataDelta::DecodeAndApply(const MetadataRecordFrame& frame, Function apply) {
-  absl::StatusOr<Record> record = Decode<Record>(frame);
+  absl::StatusOr<Record> record = DecodeMetadataRecord<Record>(frame);
   if (!record.ok()) return record.status();
   return apply(*record);
 }
 
 absl::Status MetadataDelta::Apply(absl::string_view value) {
-  const absl::StatusOr<MetadataRecordFrame> parsed = ParseMetadataRecord(value);
-  if (!parsed.ok()) return parsed.status();
-  const MetadataRecordFrame& frame = *parsed;
+  GYRE_ASSIGN_OR_RETURN(const MetadataRecordFrame frame, ParseMetadataRecord(value));
+  if (KeptRecords::Concerns(frame.type)) {
+    GYRE_RETURN_IF_ERROR(Copy(next_->kept_records_, kept_records_).Apply(frame));
+  }
+  return Interpret(frame);
+}
+
+absl::Status MetadataDelta::Interpret(const MetadataRecordFrame& frame) {
   using namespace proto;  // NOLINT: the record names below
   switch (frame.type) {
     case RegisterBrokerRecord::kRecordType:
@@ -402,25 +415,22 @@ absl::Status MetadataDelta::Apply(absl::string_view value) {
         next_->next_producer_id_ = record.next_producer_id;
         return absl::OkStatus();
       });
+    case ClientQuotaRecord::kRecordType:
+      return DecodeAndApply<ClientQuotaRecord>(
+          frame, [this](const auto& record) { return ApplyQuota(record); });
+    case ClearElrRecord::kRecordType:
+      return DecodeAndApply<ClearElrRecord>(
+          frame, [this](const auto& record) { return ClearEligibleReplicas(record.topic_name); });
     // These records are valid, but change nothing that this broker serves.
     case NoOpRecord::kRecordType:
-    case RegisterControllerRecord::kRecordType:
-    case UnregisterControllerRecord::kRecordType:
-    case ClearElrRecord::kRecordType:
     case ZkMigrationStateRecord::kRecordType:
-    case ClientQuotaRecord::kRecordType:
-    case AccessControlEntryRecord::kRecordType:
-    case RemoveAccessControlEntryRecord::kRecordType:
-    case UserScramCredentialRecord::kRecordType:
-    case RemoveUserScramCredentialRecord::kRecordType:
-    case DelegationTokenRecord::kRecordType:
-    case RemoveDelegationTokenRecord::kRecordType:
     // MetadataReplayer handles transactions, and discards the delta of an aborted one.
     case BeginTransactionRecord::kRecordType:
     case EndTransactionRecord::kRecordType:
     case AbortTransactionRecord::kRecordType:
       return absl::OkStatus();
     default:
+      if (KeptRecords::Concerns(frame.type)) return absl::OkStatus();
       return absl::UnimplementedError(
           absl::StrCat("metadata record type ", frame.type, " is not known"));
   }

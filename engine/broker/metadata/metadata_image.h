@@ -1,6 +1,6 @@
 // The state of the cluster at one offset of the metadata log: topics with their partitions and
-// configs, brokers, feature levels. An image never changes; only MetadataDelta makes the next
-// image, from records in log order.
+// configs, brokers, quotas, feature levels. An image never changes; only MetadataDelta makes the
+// next image, from records in log order.
 //
 // Successive images share their unchanged parts. A delta copies only the shards of the topic tables
 // that it touches, so a change of one topic costs a 64th of a full copy.
@@ -23,11 +23,14 @@
 #include "engine/base/uuid.h"
 #include "engine/broker/config/config_resource.h"
 #include "engine/broker/config/topic_config.h"
+#include "engine/broker/metadata/kept_records.h"
+#include "engine/broker/quotas/quota_rules.h"
 
 namespace gyre {
 
 namespace proto {
 struct BrokerRegistrationChangeRecord;
+struct ClientQuotaRecord;
 struct PartitionChangeRecord;
 struct PartitionRecord;
 struct RegisterBrokerRecord;
@@ -107,6 +110,9 @@ class MetadataImage {
   }
   // The configs that are set on any resource; empty for an unknown resource.
   const TopicConfigOverrides& ConfigsOf(const ConfigResource& resource) const;
+  // Never null. Images share the object until a quota changes.
+  const std::shared_ptr<const QuotaRules>& quotas() const { return quotas_; }
+  const KeptRecords& kept_records() const { return *kept_records_; }
   // One past the highest producer id that any block handed out; 0 = none yet.
   int64_t next_producer_id() const { return next_producer_id_; }
 
@@ -131,6 +137,8 @@ class MetadataImage {
   std::map<int32_t, BrokerImage> brokers_;
   std::map<std::string, int16_t, std::less<>> features_;
   std::map<ConfigResource, TopicConfigOverrides> other_configs_;
+  std::shared_ptr<const QuotaRules> quotas_ = std::make_shared<const QuotaRules>();
+  std::shared_ptr<const KeptRecords> kept_records_ = std::make_shared<const KeptRecords>();
   int64_t next_producer_id_ = 0;
   int64_t offset_ = -1;
   int32_t epoch_ = 0;
@@ -176,6 +184,10 @@ class MetadataDelta {
   absl::Status ApplyRegisterBroker(const proto::RegisterBrokerRecord& record);
   absl::Status ApplyBrokerChange(const proto::BrokerRegistrationChangeRecord& record);
   absl::Status SetFenced(int32_t broker_id, bool fenced);
+  absl::Status ApplyQuota(const proto::ClientQuotaRecord& record);
+  // An empty name stands for all topics.
+  absl::Status ClearEligibleReplicas(absl::string_view topic_name);
+  absl::Status Interpret(const MetadataRecordFrame& frame);
 
   template <typename Record, typename Function>
   absl::Status DecodeAndApply(const MetadataRecordFrame& frame, Function apply);
@@ -189,6 +201,9 @@ class MetadataDelta {
   absl::flat_hash_set<Uuid> is_removed_;  // of the base's topics
   // Takes all changes but those of topics; its topic tables equal the base's until Finish.
   std::shared_ptr<MetadataImage> next_;
+  // The copies that next_ points to, made at their first change.
+  std::shared_ptr<QuotaRules> quotas_;
+  std::shared_ptr<KeptRecords> kept_records_;
 };
 
 }  // namespace gyre

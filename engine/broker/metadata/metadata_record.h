@@ -11,7 +11,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "proto/wire/reader.h"
 #include "proto/wire/varint.h"
 #include "proto/wire/writer.h"
 
@@ -28,6 +30,24 @@ struct MetadataRecordFrame {
 // INVALID_ARGUMENT for a malformed frame, UNIMPLEMENTED for a frame version
 // that this program does not know.
 absl::StatusOr<MetadataRecordFrame> ParseMetadataRecord(absl::string_view value);
+
+// The record points into the frame. Errors are those of ParseMetadataRecord.
+template <typename Record>
+absl::StatusOr<Record> DecodeMetadataRecord(const MetadataRecordFrame& frame) {
+  if (frame.version < Record::kMinVersion || frame.version > Record::kMaxVersion) {
+    return absl::UnimplementedError(absl::StrCat("metadata record type ", frame.type, " version ",
+                                                 frame.version, ": only up to ",
+                                                 Record::kMaxVersion, " is known"));
+  }
+  wire::Reader reader(frame.body);
+  Record record;
+  record.Decode(reader, frame.version);
+  if (!reader.ok() || reader.remaining() != 0) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("metadata record type ", frame.type, ": malformed body"));
+  }
+  return record;
+}
 
 // `Record` is a generated metadata record.
 template <typename Record>

@@ -1,5 +1,6 @@
 #include "engine/broker/metadata/metadata_replayer.h"
 
+#include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,12 @@ namespace gyre {
 void MetadataReplayer::NoteRemovedTopics() {
   removed_topic_ids_.insert(removed_topic_ids_.end(), delta_.removed_topic_ids().begin(),
                             delta_.removed_topic_ids().end());
+}
+
+void MetadataReplayer::NoteControlRecord(absl::string_view key, absl::string_view value) {
+  for (const MetadataControl type : {MetadataControl::kKraftVersion, MetadataControl::kVoters}) {
+    if (key == EncodeControlKey(type)) quorum_records_[type] = std::string(value);
+  }
 }
 
 absl::Status MetadataReplayer::ApplyRecord(absl::string_view value, int64_t offset) {
@@ -51,13 +58,16 @@ absl::Status MetadataReplayer::ApplyBatch(absl::string_view bytes) {
   const RecordBatchView batch(bytes);
   epoch_ = batch.leader_epoch();
   offset_ = batch.last_offset();
-  if (batch.is_control()) return absl::OkStatus();
   if (batch.codec() != Codec::kNone) {
     return absl::InvalidArgumentError("a batch of the metadata log is compressed");
   }
   RecordReader reader(batch, batch.payload());
   Record record;
   while (reader.Next(&record)) {
+    if (batch.is_control()) {
+      NoteControlRecord(record.key.value_or(""), record.value.value_or(""));
+      continue;
+    }
     GYRE_RETURN_IF_ERROR(ApplyRecord(record.value.value_or(""), record.offset),
                          absl::StrCat("offset ", record.offset));
   }

@@ -170,6 +170,7 @@ void HandleMetadata(const BrokerServices& services, RequestContext context) {
   // The client is told "unknown topic" and asks again; by then the topic exists.
   if (!builder.to_create().empty()) {
     services.controller->CreateTopics(std::move(builder.to_create()), false,
+                                      context.MakeMutationGate(/*may_refuse=*/true),
                                       [](const std::vector<NewTopicResult>&) {});
   }
 }

@@ -12,6 +12,7 @@ gyre_cc_library(
     hdrs = ["controller_apis.h"],
     deps = [
         ":alter_configs",
+        ":client_quotas",
         ":create_partitions",
         ":create_topics",
         ":delete_topics",
@@ -31,6 +32,7 @@ gyre_cc_library(
         "//engine/broker/api:request_context",
         "//engine/broker/controller:metadata_controller",
         "//engine/broker/metadata:topic_name",
+        "//engine/broker/quotas:mutation_gate",
         "//proto:create_topics",
     ],
 )
@@ -43,6 +45,7 @@ gyre_cc_library(
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/controller:metadata_controller",
+        "//engine/broker/quotas:mutation_gate",
         "//proto:delete_topics",
     ],
 )
@@ -75,6 +78,7 @@ gyre_cc_library(
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/controller:metadata_controller",
+        "//engine/broker/quotas:mutation_gate",
         "//proto:admin_api",
         "//tools/third_party:absl",
     ],
@@ -121,6 +125,23 @@ gyre_cc_library(
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:stored_configs",
         "//proto:admin_api",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "client_quotas",
+    srcs = ["client_quotas.cc"],
+    hdrs = ["client_quotas.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/controller:metadata_controller",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:quota_record",
+        "//engine/broker/quotas:quota_rules",
+        "//proto:admin_api",
+        "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],
 )

@@ -4,6 +4,7 @@
 
 #include "engine/broker/api/served_api.h"
 #include "engine/broker/handlers/controller/alter_configs.h"
+#include "engine/broker/handlers/controller/client_quotas.h"
 #include "engine/broker/handlers/controller/create_partitions.h"
 #include "engine/broker/handlers/controller/create_topics.h"
 #include "engine/broker/handlers/controller/delete_topics.h"
@@ -21,6 +22,8 @@ inline constexpr ServedApi kControllerApis[] = {
     {ApiKey::kAlterConfigs, HandleAlterConfigs, 0, 0, 2},
     {ApiKey::kIncrementalAlterConfigs, HandleIncrementalAlterConfigs, 0, 0, 1},
     {ApiKey::kListConfigResources, HandleListConfigResources, 0, 0, 1},
+    {ApiKey::kDescribeClientQuotas, HandleDescribeClientQuotas, 0, 0, 1},
+    {ApiKey::kAlterClientQuotas, HandleAlterClientQuotas, 0, 0, 1},
     {ApiKey::kInitProducerId, HandleInitProducerId, 0, 0, 4},
 };
 

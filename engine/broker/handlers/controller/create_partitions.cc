@@ -1,5 +1,6 @@
 #include "engine/broker/handlers/controller/create_partitions.h"
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
@@ -7,11 +8,14 @@
 
 #include "absl/strings/string_view.h"
 #include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/quotas/mutation_gate.h"
 #include "proto/create_partitions.h"
 
 namespace gyre {
 
 namespace {
+
+constexpr int16_t kFirstVersionWithQuotaError = 3;
 
 NewPartitions ToNewPartitions(const proto::CreatePartitionsRequest::Topic& topic) {
   NewPartitions wanted{std::string(topic.name), topic.count};
@@ -48,6 +52,8 @@ void HandleCreatePartitions(const BrokerServices& services, RequestContext conte
     if (occurrences[topic.name] == 1) topics.push_back(ToNewPartitions(topic));
   }
   context.ReleaseFrame();
+  const MutationGate gate =
+      context.MakeMutationGate(context.version() >= kFirstVersionWithQuotaError);
   auto reply = [context = std::move(context), refused = std::move(refused)](
                    const std::vector<NewPartitionsResult>& results) mutable {
     proto::CreatePartitionsResponse response;
@@ -55,7 +61,8 @@ void HandleCreatePartitions(const BrokerServices& services, RequestContext conte
     AddResults(results, response);
     context.Reply(response);
   };
-  services.controller->CreatePartitions(std::move(topics), request.validate_only, std::move(reply));
+  services.controller->CreatePartitions(std::move(topics), request.validate_only, gate,
+                                        std::move(reply));
 }
 
 }  // namespace gyre

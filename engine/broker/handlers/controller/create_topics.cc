@@ -1,5 +1,6 @@
 #include "engine/broker/handlers/controller/create_topics.h"
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
@@ -7,11 +8,14 @@
 
 #include "engine/broker/controller/metadata_controller.h"
 #include "engine/broker/metadata/topic_name.h"
+#include "engine/broker/quotas/mutation_gate.h"
 #include "proto/create_topics.h"
 
 namespace gyre {
 
 namespace {
+
+constexpr int16_t kFirstVersionWithQuotaError = 6;
 
 NewTopic ToNewTopic(const proto::CreateTopicsRequest::Topic& topic) {
   NewTopic result;
@@ -89,7 +93,9 @@ void HandleCreateTopics(const BrokerServices& services, RequestContext context) 
   }
   const bool validate_only = request.validate_only;
   context.ReleaseFrame();
-  services.controller->CreateTopics(std::move(topics), validate_only,
+  const MutationGate gate =
+      context.MakeMutationGate(context.version() >= kFirstVersionWithQuotaError);
+  services.controller->CreateTopics(std::move(topics), validate_only, gate,
                                     [context = std::move(context), refused = std::move(refused)](
                                         const std::vector<NewTopicResult>& results) mutable {
                                       Reply(context, refused, results);

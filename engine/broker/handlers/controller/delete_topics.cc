@@ -1,16 +1,19 @@
 #include "engine/broker/handlers/controller/delete_topics.h"
 
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/quotas/mutation_gate.h"
 #include "proto/delete_topics.h"
 
 namespace gyre {
 
 namespace {
 
+constexpr int16_t kFirstVersionWithQuotaError = 5;
 constexpr int16_t kFirstVersionWithIds = 6;
 
 std::vector<TopicSelector> Selectors(const proto::DeleteTopicsRequest& request, int16_t version) {
@@ -50,8 +53,10 @@ void HandleDeleteTopics(const BrokerServices& services, RequestContext context) 
   if (!context.Decode(request)) return;
   std::vector<TopicSelector> topics = Selectors(request, context.version());
   context.ReleaseFrame();
+  const MutationGate gate =
+      context.MakeMutationGate(context.version() >= kFirstVersionWithQuotaError);
   services.controller->DeleteTopics(
-      std::move(topics),
+      std::move(topics), gate,
       [context = std::move(context)](const std::vector<DeleteTopicResult>& results) mutable {
         Reply(context, results);
       });
