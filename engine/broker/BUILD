@@ -33,6 +33,7 @@ gyre_cc_library(
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/partitions:replica_manager",
         "//engine/broker/partitions:storage_health",
+        "//engine/broker/quotas:client_quotas",
         "//engine/concurrent:continuation",
         "//engine/fs:file_io",
         "//engine/fs:file_system",

@@ -23,8 +23,9 @@ constexpr int32_t kMaxMetadataBatchBytes = (8 << 20) + (1 << 20);
 
 TopicPartition MetadataPartition() { return {std::string(kMetadataTopicName), 0}; }
 
-LogConfig MetadataLogConfig() {
+LogConfig MetadataLogConfig(const MetadataLogSettings& settings) {
   LogConfig config;
+  config.segment_bytes = settings.segment_bytes;
   config.max_message_bytes = kMaxMetadataBatchBytes;
   return config;
 }
@@ -36,6 +37,7 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
       config_(options.config),
       random_(options.seed),
       directory_(std::move(directory)),
+      quotas_(config_.quota_windows, *options.clock, options.assign_address_rates),
       produce_purgatory_(*options.clock, *options.timer, *options.lane),
       fetch_purgatory_(*options.clock, *options.timer, *options.lane),
       fetch_sessions_(config_.fetch_session_cache_slots, config_.fetch_session_cache_bytes,
@@ -59,9 +61,11 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
   store.directory_id = directory_->directory_id();
   store.unclean_start = !directory_->was_clean_stop();
   store.on_published = [this](bool topics_were_removed) {
+    quotas_.SetRules(metadata_.Current()->quotas());
     groups_->OnMetadataPublished(topics_were_removed);
   };
   metadata_store_ = std::make_unique<MetadataStore>(store);
+  services_.quotas = &quotas_;
   services_.fetch_sessions = &fetch_sessions_;
   services_.controller = metadata_store_.get();
 }
@@ -71,6 +75,7 @@ Broker::~Broker() {
   DropDelayed();
   if (metrics_ == nullptr) return;
   metrics_->RemoveCallbackGauges(this);
+  metrics_->RemoveCollector(&quotas_);
   metrics_->RemoveCollector(&fetch_sessions_);
   metrics_->RemoveCollector(collector_.get());
   metrics_->RemoveCollector(groups_.get());
@@ -110,10 +115,11 @@ absl::Status Broker::CheckMetadataLogIsThere() const {
 
 absl::StatusOr<LogRef> Broker::OpenMetadataLog() {
   if (LogRef log = logs_->Find(MetadataPartition())) {
-    log->UpdateConfig(MetadataLogConfig());
+    log->UpdateConfig(MetadataLogConfig(config_.metadata_log));
     return log;
   }
-  return logs_->Create(MetadataPartition(), MetadataStore::kTopicId, MetadataLogConfig());
+  return logs_->Create(MetadataPartition(), MetadataStore::kTopicId,
+                       MetadataLogConfig(config_.metadata_log));
 }
 
 absl::Status Broker::OpenLogs() {
@@ -153,6 +159,7 @@ void Broker::RetryUnmadePartitions() {
 }
 
 void Broker::WriteCheckpoints() {
+  metadata_store_->MaintainSnapshots();
   logs_->ExpireProducers();
   const absl::Status written = logs_->WriteCheckpoints();
   if (!written.ok()) LOG(WARNING) << "checkpoints: " << written.message();
@@ -183,6 +190,7 @@ void Broker::AddMetrics(MetricRegistry& metrics) {
   counts_.Register(metrics);
   collector_ = std::make_unique<BrokerCollector>(config_, *directory_, metadata_, *metadata_store_,
                                                  replicas_);
+  metrics.AddCollector(&quotas_);
   metrics.AddCollector(&fetch_sessions_);
   metrics.AddCollector(collector_.get());
   metrics.AddCollector(groups_.get());

@@ -30,6 +30,7 @@
 #include "engine/broker/metrics/broker_collector.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/broker/quotas/client_quotas.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/fs/file_io.h"
 #include "engine/fs/file_system.h"
@@ -60,6 +61,8 @@ struct BrokerOptions {
   Timer* timer = nullptr;
   ContinuationLane* lane = nullptr;
   BufferAllocator* response_allocator = nullptr;
+  // Hands the quotas of `ip` entities to the server's network. May be empty.
+  ClientQuotas::AssignAddressRates assign_address_rates;
 };
 
 class Broker {
@@ -84,7 +87,7 @@ class Broker {
   void DismissWaitingMembers();
 
   // The server calls these periodically, on a thread that may block.
-  void WriteCheckpoints();  // also forgets expired producers
+  void WriteCheckpoints();  // also forgets expired producers and snapshots the metadata
   void RetryUnmadePartitions();
   void CheckDelayedFetches() { replicas_.CheckDelayedFetches(); }
   // Starts the periodic sync of FlushMode::kInterval; does not block.
@@ -123,6 +126,7 @@ class Broker {
   BrokerConfig config_;
   Random random_;
   std::unique_ptr<DataDirectory> directory_;
+  ClientQuotas quotas_;
   DelayedOperationPurgatory produce_purgatory_;
   DelayedOperationPurgatory fetch_purgatory_;
   FetchSessionCache fetch_sessions_;

@@ -12,7 +12,7 @@ import sys
 
 import calls
 import changing_hands
-from answers import configs, differences, groups, offsets, records, topics
+from answers import configs, differences, groups, offsets, quotas, records, topics
 from answers.conversation import Conversation
 from brokers import ApacheKafka, as_flags
 from harness import Gyred, Runner, Skip, TemporaryDirectory, check, check_equal
@@ -20,7 +20,7 @@ from installed import kafka_tools
 from messages import Client
 
 SETTINGS = changing_hands.SETTINGS | {"group.max.size": 3}
-CONVERSATIONS = groups.ALL + offsets.ALL + records.ALL + topics.ALL + configs.ALL
+CONVERSATIONS = groups.ALL + offsets.ALL + records.ALL + topics.ALL + configs.ALL + quotas.ALL
 
 
 def prepare(broker):

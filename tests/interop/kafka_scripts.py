@@ -1,10 +1,14 @@
 """Apache Kafka's admin scripts list, describe and change what a broker holds. Run by applications.py."""
 import json
 import re
+import shutil
 
 import calls
 import kafka_wire as wire
-from harness import check, check_equal, run_command
+from answers import quotas
+from brokers import ApacheKafka
+from harness import Skip, check, check_equal, run_command
+from messages import Client
 
 
 class Scripts:
@@ -61,6 +65,40 @@ def configs_of_the_broker_are_changed(scripts, _):
     scripts.expect(f"{broker} --describe --all", "DYNAMIC_BROKER_CONFIG:max.connections=500", " node.id=1 ")
 
 
+def quotas_are_set_and_throttle_kcat(scripts, client):
+    if isinstance(scripts.broker, ApacheKafka):
+        raise Skip("Apache Kafka never delivers a batch that is larger than the burst")
+    if not shutil.which("kcat"):
+        raise Skip("kcat is not installed")
+    calls.create_topic(client, "orders")
+    entity = "kafka-configs.sh --entity-type clients --entity-name slow"
+    scripts.expect(f"{entity} --alter --add-config producer_byte_rate=1000,consumer_byte_rate=1000", "Completed")
+    scripts.expect(f"{entity} --describe", "client-id 'slow'", "consumer_byte_rate=1000.0")
+    kcat = ["kcat", "-b", f"127.0.0.1:{scripts.broker.port}", "-t", "orders", "-X", "client.id=slow"]
+    line = "x" * 500_000 + "\n"
+    run_command([*kcat, "-P"], stdin=line.encode())
+    check_equal(run_command([*kcat, "-C", "-c", "1"])[1], line, "the consumed record")
+    for api, fields in (("Produce", dict(transactional_id=None, acks=1)), ("Fetch", {})):
+        with Client(scripts.broker.port) as same_budget:
+            same_budget.client_id = "slow"
+            check(same_budget.call(api, 9, **fields)["throttle_time_ms"] > 0, f"kcat's {api} left no debt")
+        check_equal(client.call(api, 9, **fields)["throttle_time_ms"], 0, f"throttle time of another client's {api}")
+
+
+def a_quota_limits_the_connections_of_an_address(scripts, client):
+    rate = quotas.entry({"ip": "127.0.0.1"}, (quotas.CONNECT, 1))
+    calls.succeeded(client.call("AlterClientQuotas", 1, entries=[rate])["entries"][0])
+
+    def is_refused():
+        try:
+            with Client(scripts.broker.port) as newcomer:
+                newcomer.call("ApiVersions", 0)
+        except (OSError, wire.Closed):
+            return True
+        return False
+    check(any(is_refused() for _ in range(500)), "500 connections in a row were all served")
+
+
 def groups_are_listed_described_reset_and_deleted(scripts, client):
     fill(client)
     calls.await_coordinator(client)
@@ -89,4 +127,4 @@ def offsets_and_log_dirs_are_shown(scripts, client):
 
 ALL = [topics_are_created_grown_described_and_deleted, configs_of_a_topic_are_changed_and_act,
        configs_of_the_broker_are_changed, groups_are_listed_described_reset_and_deleted,
-       offsets_and_log_dirs_are_shown]
+       offsets_and_log_dirs_are_shown, quotas_are_set_and_throttle_kcat, a_quota_limits_the_connections_of_an_address]

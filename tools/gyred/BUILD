@@ -20,6 +20,7 @@ gyre_cc_library(
         "//engine/broker/config:broker_config",
         "//engine/broker/config:server_defaults",
         "//engine/broker/handlers:served_apis",
+        "//engine/broker/quotas:quota_rules",
         "//engine/concurrent:continuation",
         "//engine/concurrent:poll_until",
         "//engine/concurrent:thread_runner",

@@ -10,6 +10,7 @@
 #include "engine/broker/api/broker_lanes.h"
 #include "engine/broker/broker.h"
 #include "engine/broker/handlers/served_apis.h"
+#include "engine/broker/quotas/quota_rules.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/poll_until.h"
 #include "engine/concurrent/thread_runner.h"
@@ -249,6 +250,13 @@ absl::Status BrokerServer::OpenBroker() {
   broker.timer = state.timer.get();
   broker.lane = &state.server->continuations();
   broker.response_allocator = &state.server->response_buffers();
+  broker.config.quota_windows = {state.options.network.quota_window_num,
+                                 state.options.network.quota_window_size_seconds};
+  broker.assign_address_rates = [&quotas = state.server->connection_quotas()](AddressRates rates) {
+    const absl::Status assigned =
+        quotas.AssignCreationRates(std::move(rates.by_address), rates.for_others);
+    CHECK(assigned.ok()) << "the broker hands over only valid rates: " << assigned;
+  };
   GYRE_ASSIGN_OR_RETURN(state.broker, Broker::Open(broker));
   state.handler.Set(&state.broker->request_handler());
   state.broker->AddMetrics(*state.metrics);

@@ -73,6 +73,22 @@ std::vector<Setting> StorageFlags() {
           .AtLeast(0)
           .Text("The default for a topic's max.message.bytes: the largest batch that a producer "
                 "may send."),
+      LongSetting("metadata_log_max_record_bytes_between_snapshots",
+                  broker.metadata_log.bytes_between_snapshots)
+          .AtLeast(1)
+          .Text("The bytes of new metadata records after which the broker writes a snapshot."),
+      LongSetting("metadata_log_max_snapshot_interval_ms", broker.metadata_log.snapshot_interval_ms)
+          .AtLeast(0)
+          .Text("The age of a new metadata record at which the broker writes a snapshot; 0 turns "
+                "this limit off."),
+      LongSetting("metadata_max_retention_bytes", broker.metadata_log.retention_bytes)
+          .AtLeast(-1)
+          .Text("The size of the metadata log and its snapshots beyond which the oldest history is "
+                "removed; -1 is no limit. The newest snapshot and all later records stay."),
+      LongSetting("metadata_max_retention_ms", broker.metadata_log.retention_ms)
+          .AtLeast(-1)
+          .Text("The age of a metadata snapshot at which all earlier history is removed; -1 is no "
+                "limit."),
       LongSetting("producer_id_expiration_ms", broker.producers.expiration_ms)
           .Between(1, INT32_MAX)
           .Text("How long a partition remembers an idempotent producer after the timestamp of its "

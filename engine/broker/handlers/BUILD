@@ -12,10 +12,13 @@ gyre_cc_library(
     hdrs = ["apis.h"],
     deps = [
         ":served_apis",
+        "//engine/base:clock",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/handlers/cluster:api_versions",
         "//engine/broker/metrics:broker_metrics",
+        "//engine/broker/quotas:client_quotas",
+        "//engine/broker/quotas:quota_ticket",
         "//engine/network/request:request_handler",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

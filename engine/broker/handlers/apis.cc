@@ -1,12 +1,17 @@
 #include "engine/broker/handlers/apis.h"
 
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/clock.h"
 #include "engine/broker/handlers/cluster/api_versions.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metrics/broker_metrics.h"
+#include "engine/broker/quotas/client_quotas.h"
+#include "engine/broker/quotas/quota_ticket.h"
 
 namespace gyre {
 
@@ -45,6 +50,18 @@ const ServedApi* ServedApiOf(const Request& request) {
   const absl::string_view frame = request.frame();
   if (frame.size() < kFixedHeaderBytes) return nullptr;
   return FindServedApi(static_cast<ApiKey>(wire::Reader(frame).ReadInt16()));
+}
+
+void HandleUnderQuotas(const ServedApi& api, const BrokerServices& services,
+                       RequestContext context) {
+  const std::shared_ptr<QuotaTicket> ticket =
+      services.quotas->TicketFor(api.key, context.session().principal(), context.client_id());
+  if (ticket == nullptr) return api.handle(services, std::move(context));
+  const int64_t start_ns = services.clock.NowNs();
+  ticket->ChargeRequest(context.request()->frame().size());
+  context.set_quota(ticket);
+  api.handle(services, std::move(context));
+  ticket->ChargeHandlerTime(services.clock.NowNs() - start_ns);
 }
 
 }  // namespace
@@ -98,10 +115,11 @@ void ApiRequestHandler::Start(RequestPtr request) {
     return request.CloseConnection("malformed request header");
   }
   request->client_id.Set(header.client_id.value_or(""));
-  api->handle(services_,
-              RequestContext(std::move(request), &allocator_, &services_.metrics.errors, api->key,
-                             version, correlation_id, header.client_id.value_or(""),
-                             reader.ReadRaw(reader.remaining())));
+  RequestContext context(std::move(request), &allocator_, &services_.metrics.errors, api->key,
+                         version, correlation_id, header.client_id.value_or(""),
+                         reader.ReadRaw(reader.remaining()));
+  if (services_.quotas->has_rules()) return HandleUnderQuotas(*api, services_, std::move(context));
+  api->handle(services_, std::move(context));
 }
 
 }  // namespace gyre

@@ -97,6 +97,7 @@ gyre_cc_test(
     deps = [
         ":broker_test_util",
         ":topics_test_util",
+        "//engine/broker/controller:snapshot_format",
         "//engine/broker/metadata:metadata_record",
         "//engine/broker/metadata:topic_name",
         "//engine/record:batch_builder",

@@ -1,10 +1,12 @@
 // The metadata log across restarts, crashes and power losses.
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "engine/broker/controller/snapshot_format.h"
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/record/batch_builder.h"
 #include "gtest/gtest.h"
@@ -206,16 +208,12 @@ TEST_F(TopicsTest, ASnapshotStandsForTheBeginningOfTheLog) {
   partition.replicas = partition.isr = {1};
   partition.leader = 1;
   partition.leader_epoch = partition.partition_epoch = 0;
-  const std::string topic_bytes = EncodeMetadataRecord(topic, 0);
-  const std::string partition_bytes = EncodeMetadataRecord(partition, 0);
-  BatchOptions snapshot;
-  snapshot.leader_epoch = 1;
+  MetadataDelta delta(std::make_shared<const MetadataImage>());
+  ASSERT_TRUE(delta.Apply(EncodeMetadataRecord(topic, 0)).ok());
+  ASSERT_TRUE(delta.Apply(EncodeMetadataRecord(partition, 0)).ok());
   ASSERT_TRUE(disk.WriteFileAtomically(
                       "/data/__cluster_metadata-0/00000000000000000004-0000000001.checkpoint",
-                      BatchBuilder(snapshot)
-                          .Add(kTestNow, std::nullopt, absl::string_view(topic_bytes))
-                          .Add(kTestNow, std::nullopt, absl::string_view(partition_bytes))
-                          .Build())
+                      EncodeMetadataSnapshot(*delta.Finish(3, 1), {}, kTestNow))
                   .ok());
   ASSERT_TRUE(disk.WriteFileAtomically("/data/log-start-offset-checkpoint",
                                        "0\n1\n__cluster_metadata 0 4\n")

@@ -597,6 +597,20 @@ TEST(ConnectionQuotasTest, TheRateOfAnAddressFollowsDefaultOverrideAndRemoval) {
   EXPECT_NEAR(server.Storm(kExternal, "10.0.0.1", 500, 5), 40 * 6, 3);
 }
 
+TEST(ConnectionQuotasTest, AssignedRatesGoBeforeTheOptionsOfTheirOwnKind) {
+  ConnectionQuotaOptions options = ThreeListeners();
+  options.max_connection_creation_rate_per_ip = 10;
+  options.max_connection_creation_rate_per_ip_overrides = *ParseIpRates("10.0.0.1:20,10.0.0.2:20");
+  Server server(options);
+  ASSERT_TRUE(server.quotas.AssignCreationRates(*ParseIpRates("10.0.0.1:60"), 40).ok());
+  EXPECT_FALSE(server.quotas.AssignCreationRates({}, 0).ok());
+  EXPECT_NEAR(server.Storm(kExternal, "10.0.0.1", 500, 5), 60 * 6, 3);
+  EXPECT_NEAR(server.Storm(kExternal, "10.0.0.2", 500, 5), 20 * 6, 3);
+  EXPECT_NEAR(server.Storm(kExternal, "10.0.0.3", 500, 5), 40 * 6, 3);
+  ASSERT_TRUE(server.quotas.AssignCreationRates({}, std::nullopt).ok());
+  EXPECT_NEAR(server.Storm(kExternal, "10.0.0.4", 500, 5), 10 * 6, 3);
+}
+
 // --- tokens -----------------------------------------------------------------------------------
 
 TEST(ConnectionQuotasTest, AMovedTokenReleasesOnce) {

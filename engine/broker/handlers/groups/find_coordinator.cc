@@ -92,7 +92,7 @@ void HandleFindCoordinator(const BrokerServices& services, RequestContext contex
   if (services.metadata.Current()->FindTopic(kOffsetsTopicName) != nullptr) return;
 
   services.controller->CreateTopics(
-      {AutoCreatedTopic(kOffsetsTopicName, services.config)}, false,
+      {AutoCreatedTopic(kOffsetsTopicName, services.config)}, false, /*gate=*/nullptr,
       [call](const std::vector<NewTopicResult>& results) {
         const NewTopicResult& made = results.front();
         if (made.error == ErrorCode::kNone || made.error == ErrorCode::kTopicAlreadyExists) return;

@@ -19,6 +19,7 @@ gyre_cc_library(
         "//engine/broker/fetch_sessions:fetch_session",
         "//engine/broker/fetch_sessions:fetch_session_cache",
         "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/quotas:quota_ticket",
         "//proto:fetch",
     ],
 )

@@ -8,6 +8,7 @@
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
 #include "engine/broker/handlers/records/fetch_operation.h"
 #include "engine/broker/metadata/metadata_cache.h"
+#include "engine/broker/quotas/quota_ticket.h"
 #include "proto/fetch.h"
 
 namespace gyre {
@@ -31,6 +32,7 @@ std::shared_ptr<const MetadataImage> ResolveTopicIds(const MetadataCache& metada
 void HandleFetch(const BrokerServices& services, RequestContext context) {
   proto::FetchRequest request;
   if (!context.Decode(request)) return;
+  if (context.quota()) request.max_bytes = context.quota()->LimitFetchBytes(request.max_bytes);
   const bool uses_topic_ids = context.version() >= FetchOperation::kFirstVersionWithTopicIds;
   std::unique_ptr<FetchSession> session;
   const ErrorCode error = services.fetch_sessions->Begin(request, uses_topic_ids, session);
