@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "engine/network/connection/output_queue.h"
-#include "engine/network/push/connection_handle.h"
+#include "engine/network/push/peer_handle.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -175,7 +175,7 @@ void Courier::EndPushes(ConnectionSlot& slot) {
   if (!link.is_open()) slot.connection.CloseAfterFlush(CloseReason::kClosedByHandler);
   slot.connection.OnPushesEnding();
   if (slot.connection.close_reason() == CloseReason::kDrained) notices_.TellDrain(link);
-  ConnectionHandle(&link).Close();
+  PeerHandle(&link).Close();
 }
 
 void Courier::TellClose(ConnectionSlot& slot) {

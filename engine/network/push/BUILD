@@ -31,9 +31,9 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "connection_handle",
-    srcs = ["connection_handle.cc"],
-    hdrs = ["connection_handle.h"],
+    name = "peer_handle",
+    srcs = ["peer_handle.cc"],
+    hdrs = ["peer_handle.h"],
     deps = [
         ":post_office",
         "//engine/base:ref_ptr",
@@ -48,8 +48,8 @@ gyre_cc_library(
     hdrs = ["connection_handler.h"],
     deps = [
         ":close_reason",
-        ":connection_handle",
         ":connection_notices",
+        ":peer_handle",
         ":post_office",
         "//engine/base:ref_ptr",
         "//engine/network/request",
@@ -74,7 +74,7 @@ gyre_cc_library(
     srcs = ["connection_set.cc"],
     hdrs = ["connection_set.h"],
     deps = [
-        ":connection_handle",
+        ":peer_handle",
         ":post_office",
         "//engine/base:ref_ptr",
         "//engine/concurrent:mutex",

@@ -29,10 +29,10 @@
 
 #include "engine/base/ref_ptr.h"
 #include "engine/network/push/close_reason.h"
-#include "engine/network/push/connection_handle.h"
 #include "engine/network/push/connection_link.h"
 #include "engine/network/push/connection_notices.h"
 #include "engine/network/push/link_pool.h"
+#include "engine/network/push/peer_handle.h"
 #include "engine/network/push/post_office.h"
 #include "engine/network/request/request.h"
 #include "engine/network/request/request_handler.h"
@@ -63,7 +63,7 @@ class ConnectionHandler : public RequestHandler, private ConnectionNotices {
   virtual void OnOpen(const Handle& connection, const Session& session) {}
   // Has the contract of RequestHandler::Start.
   virtual void OnRequest(const Handle& connection, RequestPtr request) = 0;
-  // Follows ConnectionHandle::NotifyWhenSent.
+  // Follows PeerHandle::NotifyWhenSent.
   virtual void OnSent(const Handle& connection) {}
   // The peer sends no more, and its last request has started. TCP does not tell whether the peer
   // still reads.

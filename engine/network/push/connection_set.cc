@@ -22,7 +22,7 @@ bool ByOfficeAndAddress(const Link& a, const Link& b) {
 
 }  // namespace
 
-bool ConnectionSet::Add(const ConnectionHandle& connection) {
+bool ConnectionSet::Add(const PeerHandle& connection) {
   if (!connection.is_open()) return false;
   const Link& link = connection.link_;
   Links closed;
@@ -34,7 +34,7 @@ bool ConnectionSet::Add(const ConnectionHandle& connection) {
   return true;
 }
 
-bool ConnectionSet::Remove(const ConnectionHandle& connection) {
+bool ConnectionSet::Remove(const PeerHandle& connection) {
   if (!connection) return false;
   const Link& link = connection.link_;
   MutexLock lock(mutex_);
@@ -54,7 +54,7 @@ bool ConnectionSet::empty() const {
   return std::none_of(members_.begin(), members_.end(), IsOpen);
 }
 
-size_t ConnectionSet::Broadcast(const NetworkSend& message, const ConnectionHandle& except) {
+size_t ConnectionSet::Broadcast(const NetworkSend& message, const PeerHandle& except) {
   const Letter letter = PostOffice::LetterOf(message);
   Links closed;
   MutexLock lock(mutex_);

@@ -15,8 +15,8 @@
 #include "engine/base/ref_ptr.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/memory/buffer.h"
-#include "engine/network/push/connection_handle.h"
 #include "engine/network/push/connection_link.h"
+#include "engine/network/push/peer_handle.h"
 #include "engine/network/request/network_send.h"
 
 namespace gyre {
@@ -24,20 +24,20 @@ namespace gyre {
 class ConnectionSet {
  public:
   // False: the connection is closed, or is a member already.
-  bool Add(const ConnectionHandle& connection);
+  bool Add(const PeerHandle& connection);
   // False: the connection is not a member.
-  bool Remove(const ConnectionHandle& connection);
+  bool Remove(const PeerHandle& connection);
   // Counts the open members, in linear time.
   size_t size() const;
   bool empty() const;
 
-  // Sends to every member but `except`, as ConnectionHandle::Send does, and returns how many
+  // Sends to every member but `except`, as PeerHandle::Send does, and returns how many
   // members accepted the message. The members share the bytes, and each processor is woken once.
-  size_t Broadcast(const NetworkSend& message, const ConnectionHandle& except = {});
-  size_t Broadcast(Buffer message, const ConnectionHandle& except = {}) {
+  size_t Broadcast(const NetworkSend& message, const PeerHandle& except = {});
+  size_t Broadcast(Buffer message, const PeerHandle& except = {}) {
     return Broadcast(NetworkSend(std::move(message)), except);
   }
-  size_t Broadcast(absl::string_view text, const ConnectionHandle& except = {}) {
+  size_t Broadcast(absl::string_view text, const PeerHandle& except = {}) {
     return Broadcast(Buffer::CopyOf(text), except);
   }
 

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "engine/base/ref_ptr.h"
-#include "engine/network/push/connection_handle.h"
 #include "engine/network/push/connection_set.h"
 #include "engine/network/push/delivery_round.h"
 #include "engine/network/push/link_pool.h"
+#include "engine/network/push/peer_handle.h"
 #include "gtest/gtest.h"
 #include "tests/integration/counting_allocator.h"
 

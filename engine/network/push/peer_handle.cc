@@ -1,4 +1,4 @@
-#include "engine/network/push/connection_handle.h"
+#include "engine/network/push/peer_handle.h"
 
 #include "engine/network/push/letter.h"
 #include "engine/network/push/post_office.h"
@@ -12,13 +12,13 @@ bool Post(const RefPtr<ConnectionLink>& link, const Letter& letter) {
 
 }  // namespace
 
-bool ConnectionHandle::Send(const NetworkSend& message) const {
+bool PeerHandle::Send(const NetworkSend& message) const {
   return Post(link_, PostOffice::LetterOf(message));
 }
 
-void ConnectionHandle::Close() const { Post(link_, {.kind = Letter::Kind::kClose}); }
+void PeerHandle::Close() const { Post(link_, {.kind = Letter::Kind::kClose}); }
 
-bool ConnectionHandle::NotifyWhenSent() const {
+bool PeerHandle::NotifyWhenSent() const {
   return Post(link_, {.kind = Letter::Kind::kPushAndNotify});
 }
 

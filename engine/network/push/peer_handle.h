@@ -6,8 +6,8 @@
 //
 // Threads: any; no call waits for the peer. Assignment needs the only access to that handle.
 // Owns: a share of the connection's state.
-#ifndef GYRE_ENGINE_NETWORK_PUSH_CONNECTION_HANDLE_H_
-#define GYRE_ENGINE_NETWORK_PUSH_CONNECTION_HANDLE_H_
+#ifndef GYRE_ENGINE_NETWORK_PUSH_PEER_HANDLE_H_
+#define GYRE_ENGINE_NETWORK_PUSH_PEER_HANDLE_H_
 
 #include <cstdint>
 #include <utility>
@@ -20,11 +20,11 @@
 
 namespace gyre {
 
-class ConnectionHandle {
+class PeerHandle {
  public:
   // An empty handle behaves like the handle of a closed connection.
-  ConnectionHandle() = default;
-  explicit ConnectionHandle(ConnectionLink* link) : link_(link) {}
+  PeerHandle() = default;
+  explicit PeerHandle(ConnectionLink* link) : link_(link) {}
 
   // Queues the message as it is, without framing. Returns false and drops the message when the
   // connection is closing or gone.
@@ -49,9 +49,9 @@ class ConnectionHandle {
   bool NotifyWhenSent() const;
 
   explicit operator bool() const { return static_cast<bool>(link_); }
-  friend bool operator==(const ConnectionHandle&, const ConnectionHandle&) = default;
+  friend bool operator==(const PeerHandle&, const PeerHandle&) = default;
   template <typename Hash>
-  friend Hash AbslHashValue(Hash hash, const ConnectionHandle& handle) {
+  friend Hash AbslHashValue(Hash hash, const PeerHandle& handle) {
     return Hash::combine(std::move(hash), handle.link());
   }
 
@@ -66,10 +66,10 @@ class ConnectionHandle {
 
 // A handle that also points to the connection's State. The engine does not lock the state.
 template <typename State>
-class HandleWith : public ConnectionHandle {
+class HandleWith : public PeerHandle {
  public:
   HandleWith() = default;
-  explicit HandleWith(LinkWith<State>* link) : ConnectionHandle(link) {}
+  explicit HandleWith(LinkWith<State>* link) : PeerHandle(link) {}
 
   // The handle must not be empty.
   State& operator*() const { return static_cast<LinkWith<State>*>(link())->state; }
@@ -78,4 +78,4 @@ class HandleWith : public ConnectionHandle {
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_NETWORK_PUSH_CONNECTION_HANDLE_H_
+#endif  // GYRE_ENGINE_NETWORK_PUSH_PEER_HANDLE_H_
