@@ -65,6 +65,7 @@ gyre_cc_library(
     hdrs = ["posix_file.h"],
     visibility = ["//visibility:private"],
     deps = [
+        ":direct_descriptor",
         ":file",
         ":file_error",
         ":page_cache",
@@ -94,12 +95,33 @@ gyre_cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        ":file",
         ":file_error",
         ":file_system",
-        "//engine/base:io_result",
+        ":simulated_bytes",
         "//engine/base:random",
         "//engine/concurrent:mutex",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "direct_descriptor",
+    srcs = ["direct_descriptor.cc"],
+    hdrs = ["direct_descriptor.h"],
+    deps = [
+        "//engine/base:io_result",
+        "//engine/base:unique_fd",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "simulated_bytes",
+    srcs = ["simulated_bytes.cc"],
+    hdrs = ["simulated_bytes.h"],
+    deps = [
+        ":file",
+        "//engine/base:random",
         "//tools/third_party:absl",
     ],
 )

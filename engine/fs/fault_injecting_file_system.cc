@@ -14,28 +14,16 @@
 namespace gyre {
 namespace {
 
-constexpr int64_t kSectorBytes = 512;
+using Change = SimulatedBytes::Change;
+
 constexpr size_t kMaxNameBytes = 255;
 
-// One change to a file's bytes that is not durable yet.
-struct FileChange {
-  bool is_truncate = false;
-  int64_t position = 0;  // the new size, for a truncate
-  std::string bytes;
-};
-
-void ApplyWrite(std::string* content, int64_t position, absl::string_view bytes) {
-  const auto begin = static_cast<size_t>(position);
-  if (content->size() < begin + bytes.size()) content->resize(begin + bytes.size(), '\0');
-  std::memcpy(content->data() + begin, bytes.data(), bytes.size());
-}
-
-void Apply(std::string* content, const FileChange& change) {
-  if (change.is_truncate) {
-    content->resize(static_cast<size_t>(change.position), '\0');
-  } else {
-    ApplyWrite(content, change.position, change.bytes);
-  }
+bool IsAligned(int64_t position, const iovec* parts, int part_count) {
+  return position % File::kPageBytes == 0 &&
+         std::all_of(parts, parts + part_count, [](const iovec& part) {
+           return (reinterpret_cast<uintptr_t>(part.iov_base) | part.iov_len) % File::kPageBytes ==
+                  0;
+         });
 }
 
 std::vector<std::string> Names(const std::string& path) {
@@ -68,11 +56,8 @@ struct FaultInjectingFileSystem::Node {
 
   bool is_directory = false;
   bool locked = false;
-  // A file's: what is seen, what a power loss leaves, and what is between.
-  std::string content;
-  std::string durable;
-  std::vector<FileChange> unsynced;
-  // A directory's, likewise.
+  SimulatedBytes bytes;  // of a file
+  // Of a directory: the entries that are seen, those that a power loss leaves, and the changes.
   Entries entries;
   Entries durable_entries;
   std::vector<EntryChange> unsynced_entries;
@@ -105,7 +90,11 @@ class FaultInjectingFileSystem::MemoryFile final : public File {
     return disk_->ReadAt(*this, position, to, size_bytes);
   }
   IoResult WriteVAt(int64_t position, const iovec* parts, int part_count) override {
-    return disk_->WriteVAt(*this, position, parts, part_count);
+    return disk_->WriteVAt(*this, position, parts, part_count, /*is_direct=*/false);
+  }
+  IoResult WriteDirect(int64_t position, const iovec* parts, int part_count) override {
+    if (!IsAligned(position, parts, part_count)) return IoResult::Error(EINVAL);
+    return disk_->WriteVAt(*this, position, parts, part_count, /*is_direct=*/true);
   }
   absl::Status Truncate(int64_t size_bytes) override { return disk_->Truncate(*this, size_bytes); }
   absl::Status Sync() override { return disk_->Sync(*this); }
@@ -386,7 +375,7 @@ size_t FaultInjectingFileSystem::MaybeShorten(size_t size_bytes) {
 }
 
 int64_t FaultInjectingFileSystem::UsedBytes(const Node& node) const {
-  auto used = static_cast<int64_t>(node.content.size());
+  auto used = static_cast<int64_t>(node.bytes.content().size());
   for (const auto& [name, child] : node.entries) used += UsedBytes(*child);
   return used;
 }
@@ -398,41 +387,42 @@ IoResult FaultInjectingFileSystem::ReadAt(const MemoryFile& file, int64_t positi
   if (const int error = Enter(Fault::Operation::kRead, file.path(), false); error != 0) {
     return IoResult::Error(error);
   }
-  const std::string& content = file.node().content;
+  const std::string& content = file.node().bytes.content();
   if (position < 0) return IoResult::Error(EINVAL);
   const auto begin = static_cast<size_t>(position);
   if (begin >= content.size()) return IoResult::Bytes(0);
   const size_t count = MaybeShorten(std::min(size_bytes, content.size() - begin));
+  fetched_pages_ += file.node().bytes.Cache(position, count);
   std::memcpy(to, content.data() + begin, count);
   return IoResult::Bytes(static_cast<int32_t>(count));
 }
 
 IoResult FaultInjectingFileSystem::WriteVAt(const MemoryFile& file, int64_t position,
-                                            const iovec* parts, int part_count) {
+                                            const iovec* parts, int part_count, bool is_direct) {
   MutexLock lock(mutex_);
+  if (is_direct && !direct_supported_) return IoResult::Error(EOPNOTSUPP);
   if (!file.Alive(epoch_)) return IoResult::Error(ESTALE);
   if (!file.writable()) return IoResult::Error(EBADF);
   if (position < 0) return IoResult::Error(EINVAL);
   if (const int error = Enter(Fault::Operation::kWrite, file.path(), true); error != 0) {
     return IoResult::Error(error);
   }
-  FileChange change;
-  change.position = position;
+  Change change = {is_direct ? Change::Kind::kDirectWrite : Change::Kind::kWrite, position, ""};
   for (int i = 0; i < part_count; ++i) {
     change.bytes.append(static_cast<const char*>(parts[i].iov_base), parts[i].iov_len);
   }
   change.bytes.resize(MaybeShorten(change.bytes.size()));
   Node& node = file.node();
   if (capacity_bytes_ >= 0 && !change.bytes.empty()) {
-    const auto size = static_cast<int64_t>(node.content.size());
+    const auto size = static_cast<int64_t>(node.bytes.content().size());
     const int64_t room = std::max<int64_t>(capacity_bytes_ - UsedBytes(*root_), 0);
     const int64_t may_write = std::max<int64_t>(size + room - position, 0);
     if (may_write == 0) return IoResult::Error(ENOSPC);
     change.bytes.resize(std::min(change.bytes.size(), static_cast<size_t>(may_write)));
   }
+  if (is_direct) change.bytes.resize(change.bytes.size() / File::kPageBytes * File::kPageBytes);
   const IoResult result = IoResult::Bytes(static_cast<int32_t>(change.bytes.size()));
-  Apply(&node.content, change);
-  node.unsynced.push_back(std::move(change));
+  fetched_pages_ += node.bytes.Make(std::move(change));
   return result;
 }
 
@@ -447,11 +437,7 @@ absl::Status FaultInjectingFileSystem::Truncate(const MemoryFile& file, int64_t 
     error = Enter(Fault::Operation::kTruncate, file.path(), true);
   }
   if (error != 0) return FileError("truncate", file.path(), error);
-  FileChange change;
-  change.is_truncate = true;
-  change.position = size_bytes;
-  Apply(&file.node().content, change);
-  file.node().unsynced.push_back(std::move(change));
+  file.node().bytes.Make({Change::Kind::kTruncate, size_bytes, ""});
   return absl::OkStatus();
 }
 
@@ -461,15 +447,14 @@ absl::Status FaultInjectingFileSystem::Sync(const MemoryFile& file) {
   Node& node = file.node();
   if (const int error = Enter(Fault::Operation::kSync, file.path(), true); error != 0) {
     // Without power nothing more happens; with it, the dirty pages are given up.
-    if (changing_operations_ < power_off_at_) node.unsynced.clear();
+    if (changing_operations_ < power_off_at_) node.bytes.FailSync();
     if (file.sync_error() == 0) file.set_sync_error(error);
     return FileError("fdatasync", file.path(), error);
   }
   if (file.sync_error() != 0) return FileError("fdatasync", file.path(), file.sync_error());
   ++syncs_;
   if (sync_disabled_) return absl::OkStatus();
-  for (const FileChange& change : node.unsynced) Apply(&node.durable, change);
-  node.unsynced.clear();
+  node.bytes.Sync();
   return absl::OkStatus();
 }
 
@@ -478,69 +463,24 @@ bool FaultInjectingFileSystem::DropCached(const MemoryFile& file, int64_t positi
   if (!file.Alive(epoch_)) return false;
   Node& node = file.node();
   const auto begin = static_cast<size_t>(position);
-  if (begin >= node.content.size()) return true;
-  if (!node.unsynced.empty() || random_.OneIn(4)) return false;
-  // The size is the inode's, which stays; what the disk does not have reads as zeros.
-  const size_t size = node.content.size();
-  node.content.resize(begin);
-  if (begin < node.durable.size()) node.content.append(node.durable, begin);
-  node.content.resize(size, '\0');
+  if (begin >= node.bytes.content().size()) return true;
+  if (!node.bytes.is_synced() || random_.OneIn(4)) return false;
+  node.bytes.DropCached(begin);
   return true;
 }
 
 absl::StatusOr<int64_t> FaultInjectingFileSystem::SizeBytes(const MemoryFile& file) {
   MutexLock lock(mutex_);
   if (!file.Alive(epoch_)) return FileError("fstat", file.path(), ESTALE);
-  return static_cast<int64_t>(file.node().content.size());
+  return static_cast<int64_t>(file.node().bytes.content().size());
 }
 
 // --- power ----------------------------------------------------------------------
 
-void FaultInjectingFileSystem::LoseFileChanges(Node& node, PowerLossMode mode) {
-  switch (mode) {
-    case PowerLossMode::kKeepEverything:
-      return;
-    case PowerLossMode::kDropUnsynced:
-      break;
-    case PowerLossMode::kKeepPrefix: {
-      const size_t kept = random_.Below(node.unsynced.size() + 1);
-      for (size_t i = 0; i < kept; ++i) Apply(&node.durable, node.unsynced[i]);
-      if (kept < node.unsynced.size() && !node.unsynced[kept].is_truncate) {
-        FileChange torn = node.unsynced[kept];
-        torn.bytes.resize(random_.Below(torn.bytes.size() + 1));
-        if (!torn.bytes.empty()) Apply(&node.durable, torn);
-      }
-      break;
-    }
-    case PowerLossMode::kKeepSubset:
-      for (const FileChange& change : node.unsynced) {
-        if (change.is_truncate) {
-          if (random_.OneIn(2)) Apply(&node.durable, change);
-          continue;
-        }
-        const auto size = static_cast<int64_t>(change.bytes.size());
-        for (int64_t begin = 0; begin < size;) {
-          const int64_t sector_end =
-              ((change.position + begin) / kSectorBytes + 1) * kSectorBytes - change.position;
-          const int64_t end = std::min(sector_end, size);
-          if (random_.OneIn(2)) {
-            ApplyWrite(&node.durable, change.position + begin,
-                       absl::string_view(change.bytes)
-                           .substr(static_cast<size_t>(begin), static_cast<size_t>(end - begin)));
-          }
-          begin = end;
-        }
-      }
-      break;
-  }
-  node.unsynced.clear();
-  node.content = node.durable;
-}
-
 void FaultInjectingFileSystem::Lose(Node& node, PowerLossMode mode) {
   node.locked = false;
   if (!node.is_directory) {
-    LoseFileChanges(node, mode);
+    node.bytes.LosePower(mode, random_);
     return;
   }
   if (mode != PowerLossMode::kKeepEverything) {
@@ -608,6 +548,16 @@ void FaultInjectingFileSystem::SetSyncDirectoryDisabled(bool disabled) {
 void FaultInjectingFileSystem::SetResident(bool resident) {
   MutexLock lock(mutex_);
   resident_ = resident;
+}
+
+void FaultInjectingFileSystem::SetDirectSupported(bool supported) {
+  MutexLock lock(mutex_);
+  direct_supported_ = supported;
+}
+
+uint64_t FaultInjectingFileSystem::fetched_page_count() const {
+  MutexLock lock(mutex_);
+  return fetched_pages_;
 }
 
 uint64_t FaultInjectingFileSystem::sync_count() const {

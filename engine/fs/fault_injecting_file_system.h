@@ -22,23 +22,9 @@
 #include "engine/base/random.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file_system.h"
+#include "engine/fs/simulated_bytes.h"
 
 namespace gyre {
-
-enum class PowerLossMode {
-  // The process died, not the machine: what was written is still there, and
-  // still unsynced.
-  kKeepEverything,
-  // Exactly what was synced is left.
-  kDropUnsynced,
-  // The device wrote unsynced changes in their order and stopped somewhere,
-  // possibly in the middle of a write.
-  kKeepPrefix,
-  // The device wrote some sectors of the unsynced writes, in any order; the
-  // rest of an extended file reads as zeros. Directory changes keep their
-  // order, as with a journal.
-  kKeepSubset,
-};
 
 struct Fault {
   enum class Operation {
@@ -103,7 +89,11 @@ class FaultInjectingFileSystem final : public FileSystem {
   void SetSyncDirectoryDisabled(bool disabled);
   // What File::IsResident says; true at first.
   void SetResident(bool resident);
+  // False: File::WriteDirect answers EOPNOTSUPP. True at first.
+  void SetDirectSupported(bool supported);
 
+  // The pages that had to come from the disk, because a direct write had left them uncached.
+  uint64_t fetched_page_count() const;
   uint64_t sync_count() const;
   uint64_t sync_directory_count() const;
 
@@ -128,11 +118,11 @@ class FaultInjectingFileSystem final : public FileSystem {
   size_t MaybeShorten(size_t size_bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   int64_t UsedBytes(const Node& node) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Lose(Node& node, PowerLossMode mode) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void LoseFileChanges(Node& node, PowerLossMode mode) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // The calls of MemoryFile.
   IoResult ReadAt(const MemoryFile& file, int64_t position, void* to, size_t size_bytes);
-  IoResult WriteVAt(const MemoryFile& file, int64_t position, const iovec* parts, int part_count);
+  IoResult WriteVAt(const MemoryFile& file, int64_t position, const iovec* parts, int part_count,
+                    bool is_direct);
   absl::Status Truncate(const MemoryFile& file, int64_t size_bytes);
   absl::Status Sync(const MemoryFile& file);
   bool DropCached(const MemoryFile& file, int64_t position);
@@ -151,6 +141,8 @@ class FaultInjectingFileSystem final : public FileSystem {
   bool sync_disabled_ ABSL_GUARDED_BY(mutex_) = false;
   bool sync_directory_disabled_ ABSL_GUARDED_BY(mutex_) = false;
   bool resident_ ABSL_GUARDED_BY(mutex_) = true;
+  bool direct_supported_ ABSL_GUARDED_BY(mutex_) = true;
+  uint64_t fetched_pages_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t syncs_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t directory_syncs_ ABSL_GUARDED_BY(mutex_) = 0;
 };

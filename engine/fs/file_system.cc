@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <utility>
 
@@ -72,7 +73,7 @@ class PosixFileSystem final : public FileSystem {
       close(fd);
       return FileError("open", path, EISDIR);
     }
-    return FileRef(new PosixFile(fd, path, &probe_));
+    return FileRef(new PosixFile(fd, path, &probe_, direct_count_));
   }
 
   absl::Status CreateDirectory(const std::string& path) override {
@@ -162,6 +163,7 @@ class PosixFileSystem final : public FileSystem {
 
  private:
   ResidencyProbe probe_;
+  std::atomic<int> direct_count_{0};
 };
 
 std::string ParentOf(absl::string_view path) {

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <string>
 
+#include "engine/fs/direct_descriptor.h"
 #include "engine/fs/file.h"
 #include "engine/fs/sync_gate.h"
 
@@ -30,9 +31,9 @@ class ResidencyProbe {
 
 class PosixFile final : public File {
  public:
-  // `probe` outlives the file.
-  PosixFile(int fd, std::string path, ResidencyProbe* probe)
-      : fd_(fd), path_(std::move(path)), probe_(probe) {}
+  // `probe` and `direct_count` outlive the file.
+  PosixFile(int fd, std::string path, ResidencyProbe* probe, std::atomic<int>& direct_count)
+      : fd_(fd), path_(std::move(path)), probe_(probe), direct_(direct_count) {}
   ~PosixFile() override;
 
   int fd() const override { return fd_; }
@@ -40,6 +41,10 @@ class PosixFile final : public File {
   IoResult ReadAt(int64_t position, void* to, size_t size_bytes) const override;
   IoResult ReadResident(int64_t position, void* to, size_t size_bytes) const override;
   IoResult WriteVAt(int64_t position, const iovec* parts, int part_count) override;
+  IoResult WriteDirect(int64_t position, const iovec* parts, int part_count) override {
+    return direct_.Write(fd_, position, parts, part_count);
+  }
+  void EndDirectWrites() override { direct_.Close(); }
   absl::Status Truncate(int64_t size_bytes) override;
   absl::Status Sync() override;
   bool TryBeginSync() override { return sync_gate_.TryBegin(); }
@@ -59,6 +64,7 @@ class PosixFile final : public File {
   // Relaxed: as the probe's.
   mutable std::atomic<bool> nowait_works_{true};
   SyncGate sync_gate_;
+  DirectDescriptor direct_;
 };
 
 }  // namespace gyre

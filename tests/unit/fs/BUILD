@@ -20,7 +20,9 @@ gyre_cc_test(
 gyre_cc_test(
     name = "posix_file_test",
     deps = [
+        "//engine/fs:direct_descriptor",
         "//engine/fs:file_system",
+        "//engine/fs:posix_file",
         "//tools/third_party:absl",
     ],
 )

@@ -8,9 +8,11 @@
 #include <cstdlib>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/fs/direct_descriptor.h"
 #include "engine/fs/file_system.h"
 #include "engine/fs/posix_file.h"
 #include "gtest/gtest.h"
@@ -44,6 +46,25 @@ INSTANTIATE_TEST_SUITE_P(Probes, PosixFileTest, ::testing::Bool(),
                          [](const ::testing::TestParamInfo<bool>& info) {
                            return info.param ? "Cachestat" : "Mincore";
                          });
+
+TEST_P(PosixFileTest, DirectWritesFollowARenamedFileAndKeepFewDescriptors) {
+  std::vector<FileRef> files(DirectDescriptor::kMaxKept + 3);
+  for (FileRef& file : files) file = NewFile(10);
+  ASSERT_TRUE(fs_->Rename(root_ + "/file", root_ + "/moved").ok());
+  const auto descriptor_count = [&] { return fs_->List("/proc/self/fd").value().size(); };
+  const size_t count_before = descriptor_count();
+  alignas(File::kPageBytes) char page[File::kPageBytes] = {};
+  const iovec part = {page, sizeof page};
+  for (const FileRef& file : files) {
+    ++page[0];
+    const IoResult written = file->WriteDirect(0, &part, 1);
+    if (written.error() == EOPNOTSUPP) GTEST_SKIP() << root_ << " has no direct I/O";
+    EXPECT_EQ(fs_->ReadFile(root_ + "/moved").value(), std::string(page, sizeof page));
+  }
+  EXPECT_EQ(descriptor_count(), count_before + DirectDescriptor::kMaxKept);
+  for (const FileRef& file : files) file->EndDirectWrites();
+  EXPECT_EQ(descriptor_count(), count_before);
+}
 
 TEST_P(PosixFileTest, DroppedPagesAreNotResident) {
   const FileRef file = NewFile(1 << 20);
