@@ -5,7 +5,7 @@
 
 Each round, producers with several requests in flight write numbered records and note every
 acknowledgement, a consumer notes what it was shown, and the process is killed at a moment drawn
-from the seed. After the restart
+from the seed. Rounds take turns at the methods of writing in METHODS. After the restart
   - every acknowledged batch is at its acknowledged offset, with its own records (also acks=1:
     the kernel outlives the process);
   - a batch that was not acknowledged is there once or not at all: nobody sent it twice;
@@ -18,6 +18,7 @@ process leaves its page cache): the fault-injecting file system is, in the unit 
 """
 import argparse
 import glob
+import itertools
 import os
 import random
 import sys
@@ -29,6 +30,11 @@ import kafka_wire as wire  # noqa: E402
 from harness import Gyred, Runner, TemporaryDirectory, check, check_equal  # noqa: E402
 
 IN_FLIGHT = 5
+METHODS = [
+    ["--log_io=direct", "--log_direct_min_bytes=500"],  # about half of the batches
+    ["--log_io=buffered"],
+    ["--log_io=direct", "--log_direct_min_bytes=1"],
+]
 
 
 class Producer(threading.Thread):
@@ -179,7 +185,8 @@ class Load:
 
 def kill_under_load(runner, binary, directory, flags, rounds, seconds, seed):
     load = Load(seed)
-    server = Gyred(binary, directory, flags)
+    methods = itertools.cycle(METHODS)
+    server = Gyred(binary, directory, next(methods) + flags)
     with server, runner.dependent_cases():
         with wire.Connection(server.port) as connection:
             check_equal(connection.create_topic("load", PARTITIONS, 1, {"segment.bytes": "1048576"}), 0,
@@ -189,6 +196,7 @@ def kill_under_load(runner, binary, directory, flags, rounds, seconds, seed):
                 if not server.alive():
                     server.start()
                 acknowledged = load.run_round(server, seconds)
+                server.flags = next(methods) + flags
                 start = time.monotonic()
                 server.start()
                 up = time.monotonic() - start
@@ -228,7 +236,8 @@ class Damage:
     """One log of several segments, a way to damage it, and what must still be readable."""
 
     def __init__(self, binary, scratch, name, flags):
-        self.server = Gyred(binary, os.path.join(scratch, name), flags)
+        # Damage is placed from the end of the file, so no padding may follow the last batch.
+        self.server = Gyred(binary, os.path.join(scratch, name), [*flags, "--log_io=buffered"])
         self.topic = os.path.join(self.server.directory, "torn-0")
 
     def segments(self, suffix): return sorted(glob.glob(os.path.join(self.topic, "*" + suffix)))

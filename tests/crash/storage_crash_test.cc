@@ -24,6 +24,7 @@ class StorageCrashTest : public testing::Test {
 TEST_F(StorageCrashTest, RandomLivesKeepTheirPromises) {
   int64_t acknowledged_count = 0;
   int64_t retry_count = 0;
+  int64_t direct_bytes = 0;
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     StorageWorld world(seed);
@@ -51,10 +52,12 @@ TEST_F(StorageCrashTest, RandomLivesKeepTheirPromises) {
     if (HasFailure()) return;
     acknowledged_count += world.acknowledged_count();
     retry_count += world.retry_count();
+    direct_bytes += world.direct_bytes();
   }
   // The test is about something.
   EXPECT_GT(acknowledged_count, 15000);
   EXPECT_GT(retry_count, 3000);
+  EXPECT_GT(direct_bytes, 500'000);
 }
 
 // The same script, with the power going at each of its changing operations.

@@ -9,6 +9,17 @@
 #include "engine/record/record.h"
 
 namespace gyre {
+namespace {
+
+WriteConfig WritesOf(uint64_t seed) {
+  return {.io = seed % 2 == 0 ? LogIo::kBuffered : LogIo::kDirect,
+          .direct_min_bytes = 160,
+          .window_bytes = 8 * File::kPageBytes,
+          .window_block_bytes = File::kPageBytes,
+          .prepared_segment_min_bytes = 0};
+}
+
+}  // namespace
 
 void ScheduledFileIo::RunOne(Random& random) {
   if (pending_.empty()) return;
@@ -23,12 +34,16 @@ void ScheduledFileIo::RunAll(Random& random) {
   while (!pending_.empty()) RunOne(random);
 }
 
-StorageWorld::StorageWorld(uint64_t seed, FlushMode mode) : disk_(seed), random_(seed + 1) {
+StorageWorld::StorageWorld(uint64_t seed, FlushMode mode)
+    : disk_(seed), random_(seed + 1), write_path_(WritesOf(seed), timer_, clock_) {
+  options_.write_path = &write_path_;
+  options_.lane = &lane_;
   options_.file_io = &file_io_;
   options_.clock = &clock_;
   options_.flush_mode = mode;
   options_.recovery_thread_count = 0;
   options_.default_config.segment_bytes = random_.Between(400, 3000);
+  if (seed % 4 == 3) options_.default_config.segment_bytes += File::kPageBytes;
   options_.default_config.index_interval_bytes = static_cast<int32_t>(random_.Between(50, 500));
   partitions_ = {{"steady", 0}, {"steady", 1}, {"brief", 0}};
 }
@@ -54,6 +69,7 @@ bool StorageWorld::Start() {
 void StorageWorld::Kill() {
   // The kernel finishes or fails what was submitted; nobody hears of it.
   pending_.clear();
+  lane_.RunAll();
   if (manager_ != nullptr) {
     while (!file_io_.idle()) file_io_.RunOne(random_);
   }
@@ -79,6 +95,7 @@ void StorageWorld::Step() {
     StepAppend(partitions_[random_.Below(partitions_.size())]);
   } else if (dice < 90) {
     file_io_.RunOne(random_);
+    lane_.RunAll();
   } else if (dice < 92) {
     StepDeleteRecords(partitions_[random_.Below(partitions_.size())]);
   } else if (dice < 95) {
@@ -87,6 +104,7 @@ void StorageWorld::Step() {
     StepCreateOrDelete();
   }
   clock_.AdvanceMs(1);
+  timer_.RunOnce(clock_.NowNs());
   CollectAcknowledgements();
 }
 
@@ -117,6 +135,7 @@ void StorageWorld::StepAppend(const TopicPartition& partition) {
   }
   append->records = builder.Build();
   append->request.records = append->records;
+  append->request.may_sync_later = next_value_ % 4 == 0;
   append->request.context = append.get();
   append->request.on_done = [](AppendRequest* request) {
     static_cast<PendingAppend*>(request->context)->done = true;

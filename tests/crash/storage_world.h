@@ -3,7 +3,8 @@
 // the log holds after each crash. Violations are collected, not asserted, so
 // that a test can show that the checker sees a loss.
 //
-// Everything runs on one thread in an order drawn from a seed.
+// Everything runs on one thread in an order drawn from a seed. Even seeds write through the page
+// cache alone; odd seeds mix both methods.
 #ifndef GYRE_TESTS_CRASH_STORAGE_WORLD_H_
 #define GYRE_TESTS_CRASH_STORAGE_WORLD_H_
 
@@ -17,7 +18,10 @@
 #include "engine/base/random.h"
 #include "engine/fs/fault_injecting_file_system.h"
 #include "engine/fs/file_io.h"
+#include "engine/storage/log/write_path.h"
 #include "engine/storage/log_manager.h"
+#include "engine/timer/timer.h"
+#include "tests/unit/storage/writes/queued_lane.h"
 
 namespace gyre {
 
@@ -57,6 +61,7 @@ class StorageWorld {
   const std::vector<std::string>& violations() const { return violations_; }
   int64_t acknowledged_count() const { return acknowledged_count_; }
   int64_t retry_count() const { return retry_count_; }
+  int64_t direct_bytes() { return write_path_.direct_io().direct_bytes; }
 
  private:
   struct PendingAppend {
@@ -92,6 +97,9 @@ class StorageWorld {
   Random random_;
   ManualClock clock_;
   ScheduledFileIo file_io_;
+  Timer timer_{clock_};
+  QueuedLane lane_;
+  WritePath write_path_;
   LogManagerOptions options_;
   std::unique_ptr<DataDirectory> directory_;
   std::unique_ptr<LogManager> manager_;

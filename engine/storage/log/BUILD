@@ -16,6 +16,7 @@ gyre_cc_library(
         "partition_log_open.cc",
         "partition_log_producers.cc",
         "partition_log_read.cc",
+        "partition_log_roll.cc",
         "partition_log_sync.cc",
         "partition_log_truncate.cc",
     ],
@@ -26,6 +27,8 @@ gyre_cc_library(
         ":flusher",
         ":log_config",
         ":log_listener",
+        ":roll_rule",
+        ":write_path",
         "//engine/base:clock",
         "//engine/base:endian",
         "//engine/base:status_macros",
@@ -51,6 +54,7 @@ gyre_cc_library(
         "//engine/storage/recovery:unsynced_tail",
         "//engine/storage/segment:batch_cursor",
         "//engine/storage/segment:log_segment",
+        "//engine/storage/segment:spare_files",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
@@ -100,6 +104,45 @@ gyre_cc_library(
     hdrs = ["log_listener.h"],
     deps = [
         "//engine/concurrent:mutex",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "roll_rule",
+    srcs = ["roll_rule.cc"],
+    hdrs = ["roll_rule.h"],
+    deps = [
+        ":log_config",
+        "//engine/base:random",
+    ],
+)
+
+gyre_cc_library(
+    name = "sync_gatherer",
+    srcs = ["sync_gatherer.cc"],
+    hdrs = ["sync_gatherer.h"],
+    deps = [
+        ":flusher",
+        "//engine/base:clock",
+        "//engine/concurrent:mutex",
+        "//engine/timer",
+        "//engine/timer:timing_wheel",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "write_path",
+    srcs = ["write_path.cc"],
+    hdrs = ["write_path.h"],
+    deps = [
+        ":sync_gatherer",
+        "//engine/base:clock",
+        "//engine/metrics:exposition",
+        "//engine/storage/direct:direct_io",
+        "//engine/storage/direct:write_config",
+        "//engine/timer",
         "//tools/third_party:absl",
     ],
 )

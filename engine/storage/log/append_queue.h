@@ -2,7 +2,7 @@
 // writer and must drain the queue; other threads leave after their push. Pushing is one
 // compare-and-swap; the writer takes everything with one exchange.
 //
-// Threads: Push any; TakeAll the writer.
+// Threads: Push and TryBeginTurn any; the rest the writer.
 // Owns: nothing; the nodes are the requests.
 // Invariant: at most one writer at a time; requests come out in push order.
 #ifndef GYRE_ENGINE_STORAGE_LOG_APPEND_QUEUE_H_
@@ -36,12 +36,8 @@ class AppendQueue {
   // Everything queued, linked by `next`, oldest first. Null: the queue is idle
   // and the caller no longer the writer.
   AppendRequest* TakeAll() {
-    AppendRequest* newest = Busy();
-    if (head_.compare_exchange_strong(newest, nullptr, std::memory_order_acq_rel,
-                                      std::memory_order_relaxed)) {
-      return nullptr;
-    }
-    newest = head_.exchange(Busy(), std::memory_order_acq_rel);
+    if (TryEndTurn()) return nullptr;
+    AppendRequest* newest = head_.exchange(Busy(), std::memory_order_acq_rel);
     AppendRequest* oldest = nullptr;
     while (newest != nullptr) {
       AppendRequest* const next = std::exchange(newest->next, oldest);
@@ -50,7 +46,17 @@ class AppendQueue {
     return oldest;
   }
 
+  // Makes the caller the writer of an idle queue, without a push.
+  bool TryBeginTurn() { return TryReplace(nullptr, Busy()); }
+  // False: requests are queued, and the caller is still the writer.
+  bool TryEndTurn() { return TryReplace(Busy(), nullptr); }
+
  private:
+  bool TryReplace(AppendRequest* from, AppendRequest* to) {
+    return head_.compare_exchange_strong(from, to, std::memory_order_acq_rel,
+                                         std::memory_order_relaxed);
+  }
+
   // Marks a queue that is empty but has a writer; never dereferenced.
   AppendRequest* Busy() { return reinterpret_cast<AppendRequest*>(&head_); }
 

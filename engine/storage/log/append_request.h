@@ -31,6 +31,11 @@ struct AppendRequest {
   absl::string_view records;
   // Written into the batch. An epoch above the log's latest starts a new epoch.
   int32_t leader_epoch = 0;
+  // Nobody waits for the sync of these records, so more appends may gather first.
+  bool may_sync_later = false;
+  // The caller must not wait for a lock or the disk. The caller then writes at most this request,
+  // and leaves all other writing to the log's lane. Without a lane the field has no effect.
+  bool must_not_block = false;
   // Runs exactly once, on the thread that called Append or on the one that wrote
   // the batch, holding no lock. Must not block; may Append again (to any log).
   void (*on_done)(AppendRequest* request) = nullptr;

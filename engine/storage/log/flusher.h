@@ -1,6 +1,6 @@
 // Group commit. Every log has at most one sync outstanding. Records that are appended during a sync
-// are covered by the next sync, so under load one fdatasync acknowledges many appends and no append
-// waits for a timer.
+// are covered by the next sync, so under load one fdatasync acknowledges many appends and no
+// request waits for a timer. sync_gatherer.h delays the syncs that nobody waits for.
 //
 // A sync that fails is final for its log: the kernel has dropped the dirty pages
 // and a second fdatasync would succeed without them. The log goes offline.
@@ -49,6 +49,8 @@ class Flushable {
   virtual Sync NextSync(int64_t wanted_offset) = 0;
   virtual void OnSynced(int64_t end_offset, uint64_t generation) = 0;
   virtual void OnSyncFailed(int error) = 0;
+  // Starts the sync of the appends that have gathered, if there are any. Does not block.
+  virtual void SyncGathered() = 0;
   // Keeps the log alive while an operation is outstanding.
   virtual std::shared_ptr<Flushable> KeepAlive() = 0;
 

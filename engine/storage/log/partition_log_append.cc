@@ -1,4 +1,4 @@
-// Appending to a log: validation, the writer's loop, and rolling to a new segment.
+// Appending to a log: validation, the writer's turn, and the runs that the writer stores.
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
@@ -8,8 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
-#include "engine/base/status_macros.h"
 #include "engine/storage/log/partition_log.h"
+#include "engine/storage/log/roll_rule.h"
+#include "engine/storage/log/write_path.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -21,6 +22,10 @@ constexpr int kMaxRunRequests = 128;
 constexpr int64_t kMaxRunBytes = 4 << 20;
 // How often a writer may find the queue filled again before it hands over.
 constexpr int kMaxWriterPasses = 8;
+// The most that a caller with must_not_block writes itself.
+constexpr int64_t kMaxUnblockedBytes = 16 << 10;
+// After a longer pause the file may be closed, or its last page evicted.
+constexpr int64_t kTailStaysCachedMs = 1000;
 
 void Refuse(AppendRequest* request, ErrorCode error, std::string message) {
   request->error = error;
@@ -53,6 +58,16 @@ void ForEachHeader(const AppendRequest& request, Visit visit) {
     visit(header);
     records.remove_prefix(static_cast<size_t>(header.size_bytes()));
   }
+}
+
+NextBatch AsNextBatch(const AppendRequest& request) {
+  NextBatch batch = {.size_bytes = static_cast<int64_t>(request.records.size()),
+                     .last_offset = request.last_offset,
+                     .received_at_ms = request.received_at_ms};
+  ForEachHeader(request, [&](const RecordBatchView& header) {
+    batch.max_timestamp = std::max(batch.max_timestamp, header.max_timestamp());
+  });
+  return batch;
 }
 
 void StageBatches(const AppendRequest& request, ProducerState& producers) {
@@ -147,7 +162,55 @@ void PartitionLog::Append(AppendRequest* request) {
     request->on_done(request);
     return;
   }
+  if (request->must_not_block && lane_ != nullptr) return AppendWithoutBlocking(request);
   if (queue_.Push(request)) RunWriter();
+}
+
+void PartitionLog::AppendWithoutBlocking(AppendRequest* request) {
+  const bool has_turn = queue_.TryBeginTurn();
+  if (has_turn && TryWriteAtOnce(request)) {
+    if (!queue_.TryEndTurn()) LeaveQueueToLane();
+    return request->on_done(request);
+  }
+  if (queue_.Push(request) || has_turn) LeaveQueueToLane();
+}
+
+bool PartitionLog::TryWriteAtOnce(AppendRequest* request) {
+  if (!write_mutex_.TryLock()) return false;
+  if (MightWaitForDisk(*request)) {
+    write_mutex_.Unlock();
+    return false;
+  }
+  request->next = nullptr;
+  const Written written = WriteAll(request);
+  write_mutex_.Unlock();
+  AfterWrite(written);
+  return true;
+}
+
+bool PartitionLog::MightWaitForDisk(const AppendRequest& request) {
+  NextBatch batch = AsNextBatch(request);
+  if (request.origin == AppendOrigin::kReplication || batch.size_bytes > kMaxUnblockedBytes ||
+      (write_path_ != nullptr && batch.size_bytes >= write_path_->direct_io().min_bytes)) {
+    return true;
+  }
+  // A new epoch is written to a file of its own, and a failed roll is repeated.
+  if (request.leader_epoch != epochs_.latest_epoch() || epochs_changed_ || unfinished_roll_ >= 0) {
+    return true;
+  }
+  const LogSegmentRef segment = ActiveSegment();
+  if (!segment->appender().was_last_run_buffered() ||
+      request.received_at_ms - last_append_ms_ > kTailStaysCachedMs) {
+    return true;
+  }
+  const LogConfig config = this->config();
+  batch.last_offset = log_end_offset() + RecordBatchView(request.header).last_offset_delta();
+  return IsRollDue(config, FillOf(*segment, config), batch);
+}
+
+void PartitionLog::LeaveQueueToLane() {
+  continuation_.keep_alive = shared_from_this();
+  lane_->Post(&continuation_);
 }
 
 void PartitionLog::ContinueWriting(Continuation* continuation) {
@@ -160,38 +223,21 @@ void PartitionLog::RunWriter() {
   // on_done may drop the caller's last reference to the log.
   const std::shared_ptr<PartitionLog> keep_alive = shared_from_this();
   for (int pass = 0;; ++pass) {
-    if (pass == kMaxWriterPasses && lane_ != nullptr) {
-      continuation_.keep_alive = keep_alive;
-      lane_->Post(&continuation_);
-      return;
-    }
+    if (pass == kMaxWriterPasses && lane_ != nullptr) return LeaveQueueToLane();
     AppendRequest* list = queue_.TakeAll();
     if (list == nullptr) return;
-    const int64_t end_before = log_end_offset();
-    bool has_rolled = false;
+    Written written;
     {
       MutexLock lock(write_mutex_);
-      WriteAll(list);
-      has_rolled = std::exchange(has_rolled_, false);
+      written = WriteAll(list);
     }
-    const int64_t end_offset = log_end_offset();
-    if (end_offset != end_before) AfterWrite(end_offset, has_rolled);
+    AfterWrite(written);
     while (list != nullptr) {
       AppendRequest* const request = list;
       list = request->next;
       request->on_done(request);
     }
   }
-}
-
-void PartitionLog::AfterWrite(int64_t end_offset, bool has_rolled) {
-  if (flusher_->mode() == FlushMode::kGroup) {
-    flusher_->RequestFlush(*this, end_offset);
-    return;
-  }
-  // A finished segment is synced in every mode, as in Kafka.
-  if (has_rolled) flusher_->RequestFlush(*this, ActiveSegment()->base_offset());
-  listeners_.Tell(&LogListener::OnSettled, *this);
 }
 
 bool PartitionLog::Place(AppendRequest* request, int64_t next_offset) {
@@ -236,10 +282,9 @@ void PartitionLog::Account(const AppendRequest& request, LogSegment& segment, in
 AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
   const LogConfig config = this->config();
   LogSegmentRef segment = ActiveSegment();
-  LogSegment::Extent extent = segment->extent();
-  int64_t index_room = segment->IndexRoom(config.segment_index_bytes);
+  SegmentFill fill = FillOf(*segment, config);
   Run run;
-  int64_t next_offset = extent.end_offset;
+  int64_t next_offset = segment->extent().end_offset;
   AppendRequest* request = first;
   for (; request != nullptr && run.has_room(); request = request->next) {
     if (!Place(request, next_offset)) continue;
@@ -252,12 +297,8 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
         continue;
       }
     }
-    const int64_t size_bytes = static_cast<int64_t>(request->records.size());
-    const int64_t segment_bytes = extent.size_bytes + run.size_bytes;
-    const bool is_full = segment_bytes + size_bytes > config.segment_bytes ||
-                         run.count >= index_room ||
-                         request->last_offset - segment->base_offset() > INT32_MAX;
-    if (unfinished_roll_ >= 0 || (segment_bytes > 0 && is_full)) {
+    const NextBatch batch = AsNextBatch(*request);
+    if (unfinished_roll_ >= 0 || IsRollDue(config, fill, batch)) {
       if (run.count > 0) break;
       if (const absl::Status status = Roll(request->base_offset); !status.ok()) {
         RememberRefusal(status);
@@ -265,20 +306,24 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
         continue;
       }
       segment = ActiveSegment();
-      extent = segment->extent();
-      index_room = segment->IndexRoom(config.segment_index_bytes);
+      fill = FillOf(*segment, config);
     }
     StageBatches(*request, producers_);
     run.Add(request);
+    fill.Add(batch);
     next_offset = request->last_offset + 1;
   }
-  if (run.count > 0) Store(run, *segment, extent, config.index_interval_bytes);
+  if (run.count > 0) Store(run, *segment, config);
   return request;
 }
 
-void PartitionLog::Store(Run& run, LogSegment& segment, LogSegment::Extent extent,
-                         int32_t index_interval_bytes) {
-  const absl::Status status = segment.Write(extent.size_bytes, run.parts, run.part_count);
+void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config) {
+  LogSegment::Extent extent = segment.extent();
+  const int64_t appended_bytes = appended_bytes_.load(std::memory_order_relaxed);
+  const AppendRoute route = {
+      .direct_io = write_path_ != nullptr ? &write_path_->direct_io() : nullptr,
+      .has_reader = appended_bytes < reader_expires_at_bytes_.load(std::memory_order_relaxed)};
+  const absl::Status status = segment.Write(extent.size_bytes, run.parts, run.part_count, route);
   if (!status.ok()) {
     for (int i = 0; i < run.count; ++i) {
       Refuse(run.requests[i], ErrorCode::kKafkaStorageError, std::string(status.message()));
@@ -288,66 +333,43 @@ void PartitionLog::Store(Run& run, LogSegment& segment, LogSegment::Extent exten
   }
   producers_.Commit();
   for (int i = 0; i < run.count; ++i) {
-    Account(*run.requests[i], segment, extent.size_bytes, index_interval_bytes, &extent);
+    Account(*run.requests[i], segment, extent.size_bytes, config.index_interval_bytes, &extent);
   }
   DCHECK_GT(extent.end_offset, log_end_offset());
-  segment.Publish(extent);
+  segment.PublishRun(extent);
   log_end_offset_.store(extent.end_offset, std::memory_order_release);
+  appended_bytes_.store(appended_bytes + run.size_bytes, std::memory_order_relaxed);
+  last_append_ms_ = run.requests[0]->received_at_ms;
+  MaybePrepareRoll(extent.size_bytes, config);
   if (refused_at_ns_.load(std::memory_order_relaxed) >= 0) {
     refused_at_ns_.store(-1, std::memory_order_relaxed);
   }
 }
 
-void PartitionLog::WriteAll(AppendRequest* list) {
-  while (list != nullptr) {
-    const bool is_deleted = deleted_.load(std::memory_order_acquire);
-    if (is_deleted || closed_ || is_offline()) {
-      for (; list != nullptr; list = list->next) {
-        Refuse(list,
-               is_deleted ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kKafkaStorageError,
-               is_deleted ? "the partition was deleted"
-               : closed_  ? "the log is closed"
-                          : "the partition is offline");
-      }
-      return;
-    }
-    list = WriteRun(list);
+PartitionLog::Written PartitionLog::WriteAll(AppendRequest* list) {
+  const int64_t bytes_before = appended_bytes_.load(std::memory_order_relaxed);
+  Written written;
+  for (const AppendRequest* request = list; request != nullptr; request = request->next) {
+    written.is_awaited |= !request->may_sync_later;
+    written.has_early_answer |= request->may_sync_later;
   }
-  if (std::exchange(epochs_changed_, false)) {
+  const bool is_deleted = deleted_.load(std::memory_order_acquire);
+  while (list != nullptr && !is_deleted && !closed_ && !is_offline()) list = WriteRun(list);
+  written.size_bytes = appended_bytes_.load(std::memory_order_relaxed) - bytes_before;
+  written.roll_sync_offset = std::exchange(roll_sync_offset_, 0);
+  if (list != nullptr) {
+    for (; list != nullptr; list = list->next) {
+      Refuse(list, is_deleted ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kKafkaStorageError,
+             is_deleted ? "the partition was deleted"
+             : closed_  ? "the log is closed"
+                        : "the partition is offline");
+    }
+  } else if (std::exchange(epochs_changed_, false)) {
     const absl::Status status = epochs_.Persist(file_system_, EpochPath());
     // The epochs are in the batches too: recovery finds them there.
     if (!status.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << status;
   }
-}
-
-absl::Status PartitionLog::SyncBeforeNext(const LogSegment& segment) {
-  const absl::Status synced = segment.file()->Sync();
-  if (!synced.ok()) GoOffline(synced);
-  return synced;
-}
-
-absl::Status PartitionLog::Roll(int64_t base_offset) {
-  const LogSegmentRef active = ActiveSegment();
-  if (flusher_->mode() == FlushMode::kGroup) GYRE_RETURN_IF_ERROR(SyncBeforeNext(*active));
-  const absl::Status sealed = active->Seal();
-  // An index that cannot be written is rebuilt at the next open.
-  if (!sealed.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << sealed;
-  const std::string path = this->path();
-  if (unfinished_roll_ >= 0 && unfinished_roll_ != base_offset) {
-    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path, unfinished_roll_));
-    GYRE_RETURN_IF_ERROR(RemoveSnapshotsOutsideLog());
-  }
-  unfinished_roll_ = base_offset;
-  // The snapshot comes first: a start takes a segment without one to begin without producers.
-  GYRE_RETURN_IF_ERROR(MaybeSnapshotProducers(base_offset));
-  GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Create(file_system_, path, base_offset));
-  GYRE_RETURN_IF_ERROR(file_system_.SyncDirectory(path));
-  unfinished_roll_ = -1;
-  has_rolled_ = true;
-  MutexLock lock(mutex_);
-  segments_.push_back(std::move(segment));
-  CheckInvariants();
-  return absl::OkStatus();
+  return written;
 }
 
 void PartitionLog::OnWriteFailed(LogSegment& segment, const absl::Status& status,

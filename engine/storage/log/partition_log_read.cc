@@ -8,6 +8,7 @@
 #include "engine/record/legacy_message.h"
 #include "engine/record/record_scanner.h"
 #include "engine/storage/log/partition_log.h"
+#include "engine/storage/log/write_path.h"
 #include "engine/storage/segment/batch_cursor.h"
 #include "glog/logging.h"
 
@@ -89,6 +90,14 @@ absl::StatusOr<LogSegment::Batch> PartitionLog::FindBatchFrom(int64_t offset,
   return absl::NotFoundError("the segment was removed");
 }
 
+void PartitionLog::NoteReader(int64_t behind_bytes) const {
+  if (write_path_ == nullptr) return;
+  const int64_t window_bytes = write_path_->direct_io().window.capacity_bytes();
+  if (behind_bytes >= window_bytes) return;
+  reader_expires_at_bytes_.store(appended_bytes_.load(std::memory_order_relaxed) + window_bytes,
+                                 std::memory_order_relaxed);
+}
+
 ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
                               bool min_one_batch) const {
   ReadResult result;
@@ -108,7 +117,10 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
     return result;
   }
   const int64_t bound_offset = std::min(upper_bound_offset, result.log_end_offset);
-  if (offset >= bound_offset) return result;
+  if (offset >= bound_offset) {
+    NoteReader(0);
+    return result;
+  }
   const auto failed = [&](const absl::Status& status) {
     LOG_EVERY_N(ERROR, 100) << topic_partition_.ToString() << ": read at offset " << offset << ": "
                             << status;
@@ -159,7 +171,9 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
     }
   }
   result.slice = {segment->file(), first->position, end_position - first->position};
+  result.recent = segment->recent_bytes();
   result.next_offset = end_offset;
+  if (extent.end_offset >= result.log_end_offset) NoteReader(extent.size_bytes - end_position);
   result.reached_segment_end = end_position == extent.size_bytes;
   return result;
 }

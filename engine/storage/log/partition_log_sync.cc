@@ -7,9 +7,48 @@
 #include "engine/base/status_macros.h"
 #include "engine/fs/file_error.h"
 #include "engine/storage/log/partition_log.h"
+#include "engine/storage/log/write_path.h"
 #include "glog/logging.h"
 
 namespace gyre {
+
+void PartitionLog::AfterWrite(const Written& written) {
+  if (written.roll_sync_offset > 0) flusher_->RequestFlush(*this, written.roll_sync_offset);
+  if (flusher_->mode() != FlushMode::kGroup) {
+    if (written.size_bytes > 0) listeners_.Tell(&LogListener::OnSettled, *this);
+    return;
+  }
+  // A retry writes nothing, but waits for the sync of its original.
+  if (written.size_bytes == 0) {
+    if (written.is_awaited) SyncGathered();
+    return;
+  }
+  if (write_path_ == nullptr) return flusher_->RequestFlush(*this, log_end_offset());
+  if (written.has_early_answer)
+    answered_early_offset_.store(log_end_offset(), std::memory_order_release);
+  const int64_t bytes_before =
+      gathered_bytes_.fetch_add(written.size_bytes, std::memory_order_seq_cst);
+  const bool reader_waits = reader_waits_.exchange(false, std::memory_order_seq_cst);
+  const WriteConfig& config = write_path_->config();
+  if (written.is_awaited || reader_waits || config.gather_ms == 0 ||
+      bytes_before + written.size_bytes >= config.gather_bytes) {
+    return SyncGathered();
+  }
+  if (bytes_before == 0) write_path_->gatherer().Add(weak_from_this());
+}
+
+void PartitionLog::SyncGathered() {
+  if (gathered_bytes_.exchange(0, std::memory_order_seq_cst) > 0) {
+    flusher_->RequestFlush(*this, log_end_offset());
+  }
+}
+
+void PartitionLog::OnReaderAtEnd() {
+  if (!reader_waits_.load(std::memory_order_seq_cst)) {
+    reader_waits_.store(true, std::memory_order_seq_cst);
+  }
+  if (gathered_bytes_.load(std::memory_order_seq_cst) > 0) SyncGathered();
+}
 
 Flushable::Sync PartitionLog::NextSync(int64_t wanted_offset) {
   MutexLock lock(mutex_);
@@ -91,6 +130,7 @@ absl::Status PartitionLog::Close() {
 absl::Status PartitionLog::SyncEverything() {
   const LogSegmentRef active = ActiveSegment();
   GYRE_RETURN_IF_ERROR(active->Seal());
+  if (spare_files_) spare_files_->Discard();
   // Kafka does not start on a last segment whose indexes are larger than the topic allows. That
   // happens when the limit was lowered, or was not yet known while the indexes were rebuilt.
   if (active->AreIndexesTooLarge(config().segment_index_bytes)) {

@@ -69,13 +69,22 @@ absl::string_view ReadHeader(absl::string_view bytes, char (&header)[batch::kHea
   return "";
 }
 
+absl::StatusOr<bool> IsPadding(Window& window, int64_t position, int64_t file_bytes) {
+  const int64_t size_bytes = file_bytes - position;
+  if (file_bytes % File::kPageBytes != 0 || size_bytes >= File::kPageBytes) return false;
+  GYRE_ASSIGN_OR_RETURN(const char* bytes, window.At(position, size_bytes));
+  return std::count(bytes, bytes + size_bytes, '\0') == size_bytes;
+}
+
 }  // namespace
 
 absl::StatusOr<SegmentScan> ScanSegment(
     const File& file, int64_t base_offset,
-    absl::FunctionRef<void(int64_t position, const RecordBatchView& header)> on_batch) {
+    absl::FunctionRef<void(int64_t position, const RecordBatchView& header)> on_batch,
+    int64_t from_position) {
   SegmentScan scan;
   GYRE_ASSIGN_OR_RETURN(scan.file_bytes, file.SizeBytes());
+  scan.valid_bytes = from_position;
   scan.end_offset = base_offset;
   Window window(file, scan.file_bytes);
   const auto damaged = [&](absl::string_view why) {
@@ -90,7 +99,10 @@ absl::StatusOr<SegmentScan> ScanSegment(
     char header[batch::kHeaderBytes];
     const absl::string_view fault =
         ReadHeader(absl::string_view(bytes, static_cast<size_t>(in_hand)), header);
-    if (!fault.empty()) return damaged(fault);
+    if (!fault.empty()) {
+      GYRE_ASSIGN_OR_RETURN(scan.is_padding, IsPadding(window, position, scan.file_bytes));
+      return damaged(scan.is_padding ? "zeros fill the last page" : fault);
+    }
     const RecordBatchView view(header);
     if (view.base_offset() < scan.end_offset) return damaged("its offset does not rise");
     if (view.base_offset() - base_offset > INT32_MAX ||
@@ -116,12 +128,14 @@ absl::StatusOr<SegmentScan> ScanSegment(
 }
 
 absl::StatusOr<SegmentScan> ScanAndIndexSegment(LogSegment& segment, int32_t index_interval_bytes,
-                                                LeaderEpochCache& epochs) {
-  return ScanSegment(*segment.file(), segment.base_offset(),
-                     [&](int64_t position, const RecordBatchView& header) {
-                       segment.IndexBatch(position, header, index_interval_bytes);
-                       epochs.Assign(header.leader_epoch(), header.base_offset());
-                     });
+                                                LeaderEpochCache& epochs, int64_t from_position) {
+  return ScanSegment(
+      *segment.file(), segment.base_offset(),
+      [&](int64_t position, const RecordBatchView& header) {
+        segment.IndexBatch(position, header, index_interval_bytes);
+        epochs.Assign(header.leader_epoch(), header.base_offset());
+      },
+      from_position);
 }
 
 }  // namespace gyre

@@ -25,19 +25,24 @@ struct SegmentScan {
   int64_t first_producer_offset = INT64_MAX;  // of the first batch with a producer id
   // Describes the damage at valid_bytes; empty when the file ends there.
   std::string damage;
+  // The damage is only the zeros with which a direct write filled its last page.
+  bool is_padding = false;
 };
 
 // Checks the batches of `file` and hands each, with its position, to `on_batch`. Offsets may leave
 // gaps, as after compaction, but must rise from `base_offset` on. Messages of magic 0 and 1 count
 // as batches (legacy_message.h). Only a failed read is an error; damage is reported in the result.
+// The bytes before `from_position`, where a batch begins, are taken as valid.
 absl::StatusOr<SegmentScan> ScanSegment(
     const File& file, int64_t base_offset,
-    absl::FunctionRef<void(int64_t position, const RecordBatchView& header)> on_batch);
+    absl::FunctionRef<void(int64_t position, const RecordBatchView& header)> on_batch,
+    int64_t from_position = 0);
 
 // Scans `segment`, whose indexes must be reset, fills them, and adds to `epochs`
 // the epochs it meets.
 absl::StatusOr<SegmentScan> ScanAndIndexSegment(LogSegment& segment, int32_t index_interval_bytes,
-                                                LeaderEpochCache& epochs);
+                                                LeaderEpochCache& epochs,
+                                                int64_t from_position = 0);
 
 }  // namespace gyre
 

@@ -18,9 +18,10 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/concurrent:mutex",
         "//engine/fs:file",
-        "//engine/fs:file_error",
         "//engine/fs:file_system",
         "//engine/record:record_batch",
+        "//engine/storage/direct:file_appender",
+        "//engine/storage/direct:tail_window",
         "//engine/storage/index:offset_index",
         "//engine/storage/index:time_index",
         "//tools/third_party:absl",
@@ -36,6 +37,21 @@ gyre_cc_library(
         "//engine/fs:file",
         "//engine/record:legacy_message",
         "//engine/record:record_batch",
+        "//engine/storage/direct:tail_window",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "spare_files",
+    srcs = ["spare_files.cc"],
+    hdrs = ["spare_files.h"],
+    deps = [
+        ":log_segment",
+        "//engine/base:ref_ptr",
+        "//engine/concurrent:continuation",
+        "//engine/concurrent:mutex",
+        "//engine/fs:file_system",
         "//tools/third_party:absl",
     ],
 )

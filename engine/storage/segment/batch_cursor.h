@@ -13,14 +13,15 @@
 #include "absl/status/status.h"
 #include "engine/fs/file.h"
 #include "engine/record/record_batch.h"
+#include "engine/storage/direct/tail_window.h"
 
 namespace gyre {
 
 class BatchCursor {
  public:
   // Walks [position, end) of `file`. A batch must start at `position`.
-  BatchCursor(const File& file, int64_t position, int64_t end)
-      : file_(file), next_position_(position), end_(end) {}
+  BatchCursor(const File& file, int64_t position, int64_t end, RecentBytes recent = {})
+      : file_(file), recent_(recent), next_position_(position), end_(end) {}
   BatchCursor(const BatchCursor&) = delete;
   BatchCursor& operator=(const BatchCursor&) = delete;
 
@@ -41,6 +42,7 @@ class BatchCursor {
   const char* ReadHeader(const char* at, int64_t in_hand_bytes);
 
   const File& file_;
+  const RecentBytes recent_;
   int64_t position_ = 0;
   int64_t next_position_;
   const int64_t end_;

@@ -1,7 +1,6 @@
 #include "engine/storage/segment/log_segment.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -10,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "engine/base/status_macros.h"
-#include "engine/fs/file_error.h"
 #include "engine/storage/segment/batch_cursor.h"
 #include "glog/logging.h"
 
@@ -127,31 +125,39 @@ void LogSegment::Publish(const Extent& extent) {
   extent_ = extent;
 }
 
-absl::Status LogSegment::Write(int64_t position, iovec* parts, int part_count) {
+void LogSegment::PublishRun(const Extent& extent) {
+  MutexLock lock(mutex_);
+  std::copy_backward(run_starts_.begin(), run_starts_.end() - 1, run_starts_.end());
+  run_starts_.front() = {extent_.end_offset, extent_.size_bytes};
+  extent_ = extent;
+}
+
+std::optional<int64_t> LogSegment::FindRun(int64_t offset) const {
+  MutexLock lock(mutex_);
+  for (const OffsetPosition& start : run_starts_) {
+    if (start.offset == offset) return start.position;
+  }
+  return std::nullopt;
+}
+
+absl::Status LogSegment::Write(int64_t position, iovec* parts, int part_count,
+                               const AppendRoute& route) {
   DCHECK_GE(position, extent().size_bytes) << "published bytes never change";
   is_dirty_ = true;
-  while (part_count > 0) {
-    const IoResult result = file_->WriteVAt(position, parts, part_count);
-    if (!result.ok()) return FileError("write", file_->path(), result.error());
-    // A device that takes nothing and reports nothing would loop for ever.
-    if (result.bytes() == 0) return FileError("write", file_->path(), EIO);
-    size_t written = static_cast<size_t>(result.bytes());
-    position += result.bytes();
-    while (part_count > 0 && written >= parts->iov_len) {
-      written -= parts->iov_len;
-      ++parts;
-      --part_count;
-    }
-    if (part_count > 0) {
-      parts->iov_base = static_cast<char*>(parts->iov_base) + written;
-      parts->iov_len -= written;
-    }
+  return appender_.Append(position, {parts, static_cast<size_t>(part_count)}, route);
+}
+
+int64_t LogSegment::FirstTimestamp() {
+  if (!first_timestamp_.has_value()) {
+    BatchCursor cursor(*file_, 0, extent().size_bytes);
+    first_timestamp_ = cursor.Next() ? cursor.header().max_timestamp() : -1;
   }
-  return absl::OkStatus();
+  return *first_timestamp_;
 }
 
 void LogSegment::IndexBatch(int64_t position, const RecordBatchView& batch,
                             int32_t index_interval_bytes) {
+  if (position == 0) first_timestamp_ = batch.max_timestamp();
   if (batch.max_timestamp() > largest_.timestamp) {
     largest_ = {batch.max_timestamp(), batch.last_offset()};
   }
@@ -176,6 +182,8 @@ bool LogSegment::AreIndexesTooLarge(int32_t segment_index_bytes) const {
 }
 
 absl::Status LogSegment::Seal() {
+  is_dirty_ |= appender_.is_padded();
+  GYRE_RETURN_IF_ERROR(appender_.CutPadding());
   if (!is_dirty_) return absl::OkStatus();
   has_unsynced_indexes_.store(true, std::memory_order_relaxed);
   time_index_.MaybeAppend(largest_.timestamp, largest_.offset);
@@ -200,8 +208,11 @@ absl::Status LogSegment::SyncIndexes() {
 
 absl::StatusOr<LogSegment::Batch> LogSegment::FindBatch(int64_t offset,
                                                         int64_t end_position) const {
-  const int64_t start = offset_index_.Lookup(offset).position;
   bool misled = false;
+  if (const std::optional<int64_t> run = FindRun(offset)) {
+    return FindBatchFrom(*run, offset, end_position, &misled);
+  }
+  const int64_t start = offset_index_.Lookup(offset).position;
   absl::StatusOr<Batch> found = FindBatchFrom(start, offset, end_position, &misled);
   if (!misled || start == 0) return found;
   // The index is damaged; the log need not be.
@@ -213,7 +224,7 @@ absl::StatusOr<LogSegment::Batch> LogSegment::FindBatch(int64_t offset,
 absl::StatusOr<LogSegment::Batch> LogSegment::FindBatchFrom(int64_t start, int64_t offset,
                                                             int64_t end_position,
                                                             bool* misled) const {
-  BatchCursor cursor(*file_, start, end_position);
+  BatchCursor cursor(*file_, start, end_position, recent_bytes());
   bool more = cursor.Next();
   *misled = more ? cursor.header().base_offset() > offset : !cursor.status().ok();
   for (; more; more = cursor.Next()) {
@@ -242,7 +253,7 @@ absl::StatusOr<int64_t> LogSegment::EndOfBatchesFrom(int64_t start, int64_t from
                                                      int64_t* next_offset) const {
   // A batch starts at `start`, so the batch before ends there and need not be read.
   int64_t end = from;
-  BatchCursor cursor(*file_, start, end_position);
+  BatchCursor cursor(*file_, start, end_position, recent_bytes());
   bool has_stepped = false;
   while (cursor.Next()) {
     if (cursor.end_position() > limit) {
@@ -268,7 +279,7 @@ absl::StatusOr<LogSegment::Batch> LogSegment::FindBatchByTimestamp(int64_t times
   const int64_t start_offset = std::max(from_offset, time_index_.LookupBelow(timestamp).offset);
   int64_t start = offset_index_.Lookup(start_offset).position;
   while (true) {
-    BatchCursor cursor(*file_, start, end_position);
+    BatchCursor cursor(*file_, start, end_position, recent_bytes());
     bool more = cursor.Next();
     if (start > 0 && (!more || cursor.header().base_offset() > start_offset)) {
       start = 0;  // The index is damaged; the log need not be.

@@ -7,12 +7,13 @@
 // Threads: the log's writer appends and seals; lookups any. Readers see the published Extent only.
 // Owns: its indexes, one reference to the file. Reference-counted, because a read may search a
 // segment that is being replaced or removed.
-// Invariant: below extent().size_bytes the file holds whole batches.
+// Invariant: below extent().size_bytes the file holds whole batches. Until Seal, zeros may follow.
 #ifndef GYRE_ENGINE_STORAGE_SEGMENT_LOG_SEGMENT_H_
 #define GYRE_ENGINE_STORAGE_SEGMENT_LOG_SEGMENT_H_
 
 #include <sys/uio.h>
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <optional>
@@ -27,6 +28,8 @@
 #include "engine/fs/file.h"
 #include "engine/fs/file_system.h"
 #include "engine/record/record_batch.h"
+#include "engine/storage/direct/file_appender.h"
+#include "engine/storage/direct/tail_window.h"
 #include "engine/storage/index/offset_index.h"
 #include "engine/storage/index/time_index.h"
 
@@ -77,6 +80,7 @@ class LogSegment : public RefCounted {
 
   int64_t base_offset() const { return base_offset_; }
   const FileRef& file() const { return file_; }
+  RecentBytes recent_bytes() const { return appender_.recent(); }
   Extent extent() const ABSL_LOCKS_EXCLUDED(mutex_);
   void Publish(const Extent& extent) ABSL_LOCKS_EXCLUDED(mutex_);
   const OffsetIndex& offset_index() const { return offset_index_; }
@@ -84,8 +88,14 @@ class LogSegment : public RefCounted {
 
   // --- For the log's writer.
 
-  // Writes all of `parts` at `position`, continuing short writes. May change `parts`.
-  absl::Status Write(int64_t position, iovec* parts, int part_count);
+  // See FileAppender::Append.
+  absl::Status Write(int64_t position, iovec* parts, int part_count, const AppendRoute& route = {});
+  FileAppender& appender() { return appender_; }
+  // Publishes the extent after an appended run, and remembers the run's start for FindBatch.
+  void PublishRun(const Extent& extent) ABSL_LOCKS_EXCLUDED(mutex_);
+  // The largest timestamp of the first batch; -1 when there is none. The first call may read the
+  // file.
+  int64_t FirstTimestamp();
   // Accounts for a batch that was written: an index entry when
   // `index_interval_bytes` went by since the last.
   void IndexBatch(int64_t position, const RecordBatchView& batch, int32_t index_interval_bytes);
@@ -95,7 +105,7 @@ class LogSegment : public RefCounted {
   // reserves room for its final entry.
   int64_t IndexRoom(int32_t segment_index_bytes) const;
   bool AreIndexesTooLarge(int32_t segment_index_bytes) const;
-  // Adds the final time index entry and writes both indexes out.
+  // Cuts the file to its batches, adds the final time index entry and writes both indexes out.
   absl::Status Seal();
   // Syncs log file and indexes, if anything was written since they were opened or last synced.
   absl::Status SyncAll();
@@ -125,10 +135,13 @@ class LogSegment : public RefCounted {
   LogSegment(int64_t base_offset, FileRef file)
       : base_offset_(base_offset),
         file_(std::move(file)),
+        appender_(*file_),
         offset_index_(base_offset),
         time_index_(base_offset),
         largest_{-1, base_offset} {}
 
+  // The position of the recent run that begins at `offset`.
+  std::optional<int64_t> FindRun(int64_t offset) const ABSL_LOCKS_EXCLUDED(mutex_);
   // FindBatch, beginning at position `start`. Sets `misled` when `start` holds no batch, or a batch
   // beyond `offset`.
   absl::StatusOr<Batch> FindBatchFrom(int64_t start, int64_t offset, int64_t end_position,
@@ -140,11 +153,13 @@ class LogSegment : public RefCounted {
 
   const int64_t base_offset_;
   const FileRef file_;
+  FileAppender appender_;
   OffsetIndex offset_index_;
   TimeIndex time_index_;
 
   // Only the log's writer uses these.
   int64_t bytes_since_index_entry_ = 0;
+  std::optional<int64_t> first_timestamp_;
   bool is_dirty_ = false;
   // Relaxed: the log's mutex orders it after what Seal wrote.
   std::atomic<bool> has_unsynced_indexes_{false};
@@ -152,6 +167,9 @@ class LogSegment : public RefCounted {
 
   mutable Mutex mutex_;
   Extent extent_ ABSL_GUARDED_BY(mutex_);
+  // The starts of the last runs, newest first. The index would lead a reader at the log's end to
+  // the batch before its own, which may have left the window.
+  std::array<OffsetPosition, 8> run_starts_ ABSL_GUARDED_BY(mutex_) = {};
 };
 
 }  // namespace gyre

@@ -7,6 +7,7 @@
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/network/request/network_send.h"
 #include "engine/storage/index/aborted_transactions.h"
 
 namespace gyre {
@@ -153,9 +154,10 @@ void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one
   state.high_watermark = high_watermark;
   state.log_start_offset = result.log_start_offset;
   state.slice = std::move(result.slice);
+  state.recent = result.recent;
   state.next_offset = result.next_offset;
   state.ready_bytes = state.slice.size_bytes;
-  if (result.next_offset >= high_watermark) return;
+  if (result.next_offset >= high_watermark) return partition.log().OnReaderAtEnd();
   // The log holds more than the slice. A slice has only whole batches and rarely meets its limit
   // exactly, so it counts as full: a client whose limit is not above its min_bytes must not wait
   // for the difference.
@@ -245,8 +247,9 @@ void FetchOperation::MaybeTellLeader(const PartitionState& state,
 void FetchOperation::Answer() {
   TopicMetrics& metrics = services_.metrics.topics;
   proto::FetchResponse response;
-  std::vector<FileSlice> slices;
-  slices.reserve(partition_count_);
+  std::vector<NetworkSend::Part> records;
+  records.reserve(partition_count_);
+  const auto add = [&records](auto part) { records.emplace_back(std::move(part)); };
   response.responses.resize(topics_.size());
   for (size_t t = 0; t < topics_.size(); ++t) {
     auto& topic = response.responses[t];
@@ -260,12 +263,12 @@ void FetchOperation::Answer() {
       MaybeTellLeader(state, partition, response);
       metrics.CountFetch(state.partition ? &state.partition->counts() : nullptr, state.error,
                          state.slice.size_bytes);
-      if (state.slice.size_bytes > 0) slices.push_back(std::move(state.slice));
+      if (state.slice.size_bytes > 0) state.recent.Split(std::move(state.slice), add, add);
     }
   }
   // The session must be back in the cache before the client can send its next request.
   if (session_ != nullptr) services_.fetch_sessions->Finish(std::move(session_), response);
-  context_.Reply(response, absl::MakeSpan(slices));
+  context_.Reply(response, absl::MakeSpan(records));
 }
 
 }  // namespace gyre

@@ -2,8 +2,8 @@
 // error. Otherwise it waits in purgatory until the partitions together hold min_bytes or
 // max_wait_ms have passed, and reads again.
 //
-// Records are ranges of segment files and are never copied here. Readers see
-// whole batches below the high watermark only.
+// Records are ranges of segment files or blocks of the window, and are never copied here. Readers
+// see whole batches below the high watermark only.
 //
 // Threads: handoff between handlers.
 // Owns: decoded values and the session, until the answer; the request's bytes are released at once.
@@ -22,6 +22,7 @@
 #include "engine/broker/partitions/partition.h"
 #include "engine/fs/file_slice.h"
 #include "engine/purgatory/delayed_operation.h"
+#include "engine/storage/direct/tail_window.h"
 #include "engine/storage/log/partition_log.h"
 #include "proto/fetch.h"
 
@@ -56,6 +57,7 @@ class FetchOperation final : public DelayedOperation {
     EpochEndOffset diverging;
     bool has_diverged = false;
     FileSlice slice;
+    RecentBytes recent;
     int64_t next_offset = -1;  // after the slice
     // The bytes that the slice counts towards min_bytes.
     int64_t ready_bytes = 0;

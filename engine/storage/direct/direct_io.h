@@ -1,0 +1,36 @@
+// The parts of direct writing that all logs of a broker share.
+//
+// Threads: any.
+#ifndef GYRE_ENGINE_STORAGE_DIRECT_DIRECT_IO_H_
+#define GYRE_ENGINE_STORAGE_DIRECT_DIRECT_IO_H_
+
+#include <atomic>
+#include <cstdint>
+
+#include "engine/base/clock.h"
+#include "engine/storage/direct/direct_gate.h"
+#include "engine/storage/direct/tail_window.h"
+#include "engine/storage/direct/write_config.h"
+
+namespace gyre {
+
+struct DirectIo {
+  DirectIo(const WriteConfig& config, const Clock& clock)
+      : min_bytes(config.io == LogIo::kDirect ? config.direct_min_bytes : INT64_MAX),
+        gate(clock, config.direct_patience_ms),
+        window(config.io == LogIo::kDirect ? config.window_bytes : 0, config.window_block_bytes) {}
+
+  const int64_t min_bytes;  // of a run that is written direct
+  DirectGate gate;
+  TailWindow window;
+
+  // Relaxed: no data hangs on these values.
+  std::atomic<int64_t> direct_bytes{0};
+  std::atomic<int64_t> buffered_bytes{0};
+  std::atomic<int64_t> copied_bytes{0};  // in user space
+  std::atomic<bool> has_met_unsupported_file{false};
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_DIRECT_DIRECT_IO_H_

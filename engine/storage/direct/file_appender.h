@@ -1,0 +1,76 @@
+// Appends runs to one file, each run either direct or through the page cache. A direct write
+// covers whole pages:
+//
+//   | ...written earlier | tail : run ......|............|...... : zeros |
+//                        ^ start of the write                    ^ the next run goes here
+//
+// The tail, the used part of the last page, is written again with the same bytes, so neither a
+// reader nor a torn write can see an appended byte change. The zeros stay until the next run or
+// CutPadding.
+//
+// Threads: one writer at a time; recent() any.
+// Borrows: the file, and the DirectIo of its appends, which is always the same.
+#ifndef GYRE_ENGINE_STORAGE_DIRECT_FILE_APPENDER_H_
+#define GYRE_ENGINE_STORAGE_DIRECT_FILE_APPENDER_H_
+
+#include <sys/uio.h>
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "engine/fs/file.h"
+#include "engine/storage/direct/block_pool.h"
+#include "engine/storage/direct/direct_io.h"
+#include "engine/storage/direct/tail_window.h"
+
+namespace gyre {
+
+struct AppendRoute {
+  DirectIo* direct_io = nullptr;  // null: through the page cache
+  // A reader follows the end of the file, so the window keeps the bytes of a direct write.
+  bool has_reader = false;
+};
+
+class FileAppender {
+ public:
+  explicit FileAppender(File& file) : file_(file) {}
+
+  // Writes all of `parts` at `position`, where the appended bytes end. May change `parts`. After a
+  // failure the caller truncates the file to `position`.
+  absl::Status Append(int64_t position, absl::Span<iovec> parts, const AppendRoute& route);
+
+  bool is_padded() const { return padded_end_ > end_; }
+  // Gives the file its exact size, without a sync, and frees the resources of direct writing.
+  absl::Status CutPadding();
+
+  // False when the next append begins in a page that the page cache may lack.
+  bool was_last_run_buffered() const { return was_last_run_buffered_; }
+  RecentBytes recent() const;
+
+ private:
+  absl::Status Write(absl::Span<iovec> parts, int64_t size_bytes, const AppendRoute& route);
+  // False: the run has to go through the page cache.
+  absl::StatusOr<bool> TryWriteDirect(absl::Span<const iovec> parts, int64_t size_bytes,
+                                      const AppendRoute& route);
+  // Writes the pages of `blocks` at `start`. False as above.
+  absl::StatusOr<bool> TryWritePages(int64_t start, const Blocks& blocks, DirectIo& direct_io);
+  absl::Status WriteBuffered(absl::Span<iovec> parts, int64_t size_bytes);
+
+  File& file_;
+  int64_t end_ = 0;         // of the appended bytes
+  int64_t padded_end_ = 0;  // of the last direct write
+  std::string tail_;        // only after a direct write, which leaves the page uncached
+  bool was_last_run_buffered_ = false;
+  bool is_direct_unsupported_ = false;
+  uint64_t file_id_ = 0;
+  // Stored once, with release, after file_id_.
+  std::atomic<TailWindow*> window_{nullptr};
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_DIRECT_FILE_APPENDER_H_

@@ -1,0 +1,33 @@
+// The broker's settings for writing and syncing its logs.
+//
+// Threads: immutable value.
+#ifndef GYRE_ENGINE_STORAGE_DIRECT_WRITE_CONFIG_H_
+#define GYRE_ENGINE_STORAGE_DIRECT_WRITE_CONFIG_H_
+
+#include <cstdint>
+
+namespace gyre {
+
+// --log_io.
+enum class LogIo : uint8_t {
+  kDirect,    // large runs pass the page cache by
+  kBuffered,  // every run goes through the page cache
+};
+
+struct WriteConfig {
+  LogIo io = LogIo::kDirect;
+  int32_t direct_min_bytes = 128 << 10;
+  // A direct write hesitates when it takes longer than this time for each MiB that it begins.
+  int32_t direct_patience_ms = 20;
+  int64_t window_bytes = 32 << 20;
+  int32_t window_block_bytes = 256 << 10;  // whole pages
+  // The bounds for appends whose sync nobody waits for. 0: appends do not gather.
+  int32_t gather_ms = 10;
+  int32_t gather_bytes = 8 << 20;
+  // Smaller segments fill too soon for their successors to be made ahead.
+  int64_t prepared_segment_min_bytes = 16 << 20;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_DIRECT_WRITE_CONFIG_H_

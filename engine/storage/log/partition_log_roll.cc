@@ -1,0 +1,76 @@
+// Rolling a log to a new segment.
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "engine/base/status_macros.h"
+#include "engine/storage/log/partition_log.h"
+#include "engine/storage/log/roll_rule.h"
+#include "engine/storage/log/write_path.h"
+#include "engine/storage/segment/spare_files.h"
+#include "glog/logging.h"
+
+namespace gyre {
+
+SegmentFill PartitionLog::FillOf(LogSegment& segment, const LogConfig& config) {
+  const uint64_t log_seed =
+      topic_id_.lo ^ (static_cast<uint64_t>(topic_partition_.partition) << 40);
+  return {.base_offset = segment.base_offset(),
+          .size_bytes = segment.extent().size_bytes,
+          .index_room = segment.IndexRoom(config.segment_index_bytes),
+          .first_timestamp = segment.FirstTimestamp(),
+          .opened_at_ms = active_since_ms_,
+          .jitter_seed = log_seed + static_cast<uint64_t>(segment.base_offset())};
+}
+
+void PartitionLog::MaybePrepareRoll(int64_t size_bytes, const LogConfig& config) {
+  constexpr int64_t kMaxLeadBytes = 128 << 20;
+  if (write_path_ == nullptr || lane_ == nullptr || spare_files_ ||
+      config.segment_bytes < write_path_->config().prepared_segment_min_bytes ||
+      config.segment_bytes - size_bytes > std::min(config.segment_bytes / 4, kMaxLeadBytes)) {
+    return;
+  }
+  spare_files_ = MakeRef<SpareFiles>(file_system_, path());
+  spare_files_->MakeOn(*lane_);
+  // The syncs of a roll wait for all bytes in the disk's cache, so most bytes leave beforehand.
+  roll_sync_offset_ = log_end_offset();
+}
+
+absl::Status PartitionLog::SyncBeforeNext(const LogSegment& segment) {
+  const absl::Status synced = segment.file()->Sync();
+  if (!synced.ok()) GoOffline(synced);
+  return synced;
+}
+
+absl::Status PartitionLog::Roll(int64_t base_offset) {
+  const LogSegmentRef active = ActiveSegment();
+  // Kafka's recovery deletes every segment behind a padded one, so the cut has to be durable.
+  const bool needs_sync = flusher_->mode() == FlushMode::kGroup || active->appender().is_padded();
+  GYRE_RETURN_IF_ERROR(active->appender().CutPadding());
+  if (needs_sync) GYRE_RETURN_IF_ERROR(SyncBeforeNext(*active));
+  const absl::Status sealed = active->Seal();
+  // An index that cannot be written is rebuilt at the next open.
+  if (!sealed.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << sealed;
+  const std::string path = this->path();
+  if (unfinished_roll_ >= 0 && unfinished_roll_ != base_offset) {
+    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path, unfinished_roll_));
+    GYRE_RETURN_IF_ERROR(RemoveSnapshotsOutsideLog());
+  }
+  unfinished_roll_ = base_offset;
+  // The snapshot comes first: a start takes a segment without one to begin without producers.
+  GYRE_RETURN_IF_ERROR(MaybeSnapshotProducers(base_offset));
+  if (spare_files_ && spare_files_->TryUse(base_offset)) spare_files_ = nullptr;
+  GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Create(file_system_, path, base_offset));
+  GYRE_RETURN_IF_ERROR(file_system_.SyncDirectory(path));
+  unfinished_roll_ = -1;
+  // A finished segment is synced in every mode, as in Kafka.
+  roll_sync_offset_ = base_offset;
+  active_since_ms_ = clock_.WallTimeMs();
+  MutexLock lock(mutex_);
+  segments_.push_back(std::move(segment));
+  CheckInvariants();
+  return absl::OkStatus();
+}
+
+}  // namespace gyre

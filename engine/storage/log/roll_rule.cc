@@ -1,0 +1,34 @@
+#include "engine/storage/log/roll_rule.h"
+
+#include <algorithm>
+
+#include "engine/base/random.h"
+
+namespace gyre {
+namespace {
+
+// The records' own time counts, so a replay of old records rolls where the original rolled.
+int64_t AgeMs(const SegmentFill& segment, const NextBatch& batch) {
+  if (segment.first_timestamp < 0) return batch.received_at_ms - segment.opened_at_ms;
+  return std::max<int64_t>(batch.max_timestamp, -1) - segment.first_timestamp;
+}
+
+int64_t MaxAgeMs(const LogConfig& config, uint64_t jitter_seed) {
+  const int64_t limit_ms = config.is_compacted
+                               ? std::min(config.segment_ms, config.max_compaction_lag_ms)
+                               : config.segment_ms;
+  const int64_t jitter_bound_ms = std::min(config.segment_jitter_ms, config.segment_ms);
+  if (jitter_bound_ms <= 0) return limit_ms;
+  return limit_ms - Random(jitter_seed).Between(0, jitter_bound_ms - 1);
+}
+
+}  // namespace
+
+bool IsRollDue(const LogConfig& config, const SegmentFill& segment, const NextBatch& batch) {
+  if (segment.size_bytes == 0) return false;
+  return segment.size_bytes + batch.size_bytes > config.segment_bytes || segment.index_room <= 0 ||
+         batch.last_offset - segment.base_offset > INT32_MAX ||
+         AgeMs(segment, batch) > MaxAgeMs(config, segment.jitter_seed);
+}
+
+}  // namespace gyre

@@ -1,0 +1,133 @@
+// Syncs that nobody waits for, and appends whose caller must not wait.
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "gtest/gtest.h"
+#include "tests/unit/storage/writes/write_fixture.h"
+
+namespace gyre {
+namespace {
+
+// Appends as acks=1 does, and finishes the syncs that have begun.
+int64_t DurableAfter(WriteFixture& f, std::string batch = MakeBatch("r")) {
+  Append append(std::move(batch));
+  append.request.may_sync_later = true;
+  f.log->Append(&append.request);
+  EXPECT_EQ(append.done_count, 1);
+  f.file_io.RunAll();
+  return f.log->durable_offset();
+}
+
+TEST(GatheringTest, AppendsShareOneSyncAtTheTimeBound) {
+  WriteFixture f;
+  for (int64_t round = 0; round < 3; ++round) {
+    EXPECT_EQ(DurableAfter(f), 2 * round);
+    f.AdvanceMs(kSmallWrites.gather_ms - 1);
+    EXPECT_EQ(DurableAfter(f), 2 * round);
+    f.AdvanceMs(1);
+    f.file_io.RunAll();
+  }
+  EXPECT_EQ(f.flusher.sync_count(), 3u);
+  EXPECT_EQ(f.timer.size(), 0u);
+}
+
+TEST(GatheringTest, TheByteBoundStartsTheSync) {
+  WriteFixture f;
+  for (const int expected : {0, 2, 2, 4}) {
+    EXPECT_EQ(DurableAfter(f, MakeBatch("r", 1, 30'000)), expected);
+  }
+}
+
+TEST(GatheringTest, ABoundOfZeroSyncsEveryAppend) {
+  WriteFixture f({}, {.gather_ms = 0});
+  EXPECT_EQ(DurableAfter(f), 1);
+}
+
+TEST(GatheringTest, AReaderAtTheEndGetsTheGatheredAppendsAndTheNextAppend) {
+  WriteFixture f;
+  DurableAfter(f);
+  f.log->OnReaderAtEnd();
+  f.file_io.RunAll();
+  EXPECT_EQ(f.log->durable_offset(), 1);
+  EXPECT_EQ(DurableAfter(f), 2);
+  EXPECT_EQ(DurableAfter(f), 2);
+}
+
+TEST(GatheringTest, AnAwaitedRetryStartsTheSyncOfItsOriginal) {
+  WriteFixture f;
+  const std::string batch =
+      MakeBatch("r", 1, 20, kTestNow, {.producer_id = 1, .producer_epoch = 0, .base_sequence = 0});
+  EXPECT_EQ(DurableAfter(f, batch), 0);
+  EXPECT_EQ(f.Add(batch), 0);
+  f.file_io.RunAll();
+  EXPECT_EQ(f.log->durable_offset(), 1);
+}
+
+// Appends with must_not_block. False: the lane had to write the record.
+bool CallerWrites(WriteFixture& f, size_t value_bytes = 20, int32_t leader_epoch = 0) {
+  Append append(MakeBatch("r", 1, value_bytes), leader_epoch);
+  append.request.must_not_block = true;
+  const uint64_t operations_before = f.disk.changing_operation_count();
+  f.log->Append(&append.request);
+  const bool was_written = append.done_count == 1;
+  EXPECT_EQ(f.disk.changing_operation_count() - operations_before, was_written ? 1u : 0u);
+  f.lane.RunAll();
+  EXPECT_EQ(append.done_count, 1);
+  EXPECT_EQ(append.request.error, ErrorCode::kNone);
+  return was_written;
+}
+
+TEST(MustNotBlockTest, TheCallerWritesOnlyIntoAPageThatIsKnownToBeCached) {
+  WriteFixture f;
+  EXPECT_FALSE(CallerWrites(f));
+  EXPECT_TRUE(CallerWrites(f));
+  EXPECT_FALSE(CallerWrites(f, 3000));
+  EXPECT_FALSE(CallerWrites(f));
+  EXPECT_TRUE(CallerWrites(f));
+  f.AdvanceMs(60'000);
+  EXPECT_FALSE(CallerWrites(f));
+}
+
+TEST(MustNotBlockTest, LargeAppendsRollsAndNewEpochsGoToTheLane) {
+  WriteFixture f({.segment_bytes = 30'000}, {.io = LogIo::kBuffered});
+  f.AddRecord(20);
+  EXPECT_FALSE(CallerWrites(f, 25'000));
+  EXPECT_FALSE(CallerWrites(f, 6000));
+  EXPECT_TRUE(CallerWrites(f, 6000));
+  EXPECT_FALSE(CallerWrites(f, 20, /*leader_epoch=*/1));
+}
+
+// Appends once, from a place where the log is busy, as another thread might.
+class Intruder final : public LogListener {
+ public:
+  void OnSettled(PartitionLog& log) override {
+    if (!std::exchange(append.request.must_not_block, true)) log.Append(&append.request);
+  }
+  void OnOffline(PartitionLog&) override {}
+
+  Append append{MakeBatch("intruder")};
+};
+
+TEST(MustNotBlockTest, TheCallerLeavesOtherRequestsToTheLane) {
+  Intruder intruder;
+  WriteFixture f({}, kSmallWrites, FlushMode::kNone);
+  f.AddRecord(20);
+  f.log->AddListener(&intruder);
+  EXPECT_TRUE(CallerWrites(f));
+  EXPECT_EQ(intruder.append.request.base_offset, 2);
+}
+
+TEST(MustNotBlockTest, TheCallerDoesNotWaitForTheWriteLock) {
+  Intruder intruder;
+  WriteFixture f;
+  f.AddRecord(20);
+  f.log->AddListener(&intruder);
+  ASSERT_TRUE(f.log->Close().ok());  // tells the listeners under the lock
+  EXPECT_EQ(intruder.append.done_count, 0);
+  f.lane.RunAll();
+  EXPECT_EQ(intruder.append.done_count, 1);
+}
+
+}  // namespace
+}  // namespace gyre
