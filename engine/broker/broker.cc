@@ -128,6 +128,7 @@ absl::Status Broker::OpenLogs() {
   options.producer_limits = config_.producers;
   options.flush_mode = options_.flush_mode;
   options.file_io = options_.file_io;
+  options.write_path = options_.write_path;
   options.clock = options_.clock;
   options.lane = options_.lane;
   options.recovery_thread_count = options_.recovery_thread_count;

@@ -57,6 +57,7 @@ struct BrokerOptions {
 
   FileSystem* file_system = nullptr;
   FileIo* file_io = nullptr;
+  WritePath* write_path = nullptr;  // may be null; see PartitionLogOptions
   const Clock* clock = nullptr;
   Timer* timer = nullptr;
   ContinuationLane* lane = nullptr;
@@ -76,6 +77,7 @@ class Broker {
   ~Broker();
 
   RequestHandler& request_handler() { return request_handler_; }
+  WritePath* write_path() const { return options_.write_path; }
 
   // Announces where clients find this broker; blocks until that is durable. Then handlers begin
   // to load the groups.

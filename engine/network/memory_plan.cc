@@ -18,6 +18,8 @@ constexpr int64_t kProgramShare = 8;
 constexpr int64_t kSlabShare = 8;
 // What zero copy may pin is at most one so many-th of the answers' part.
 constexpr int64_t kPinnedShare = 4;
+// The application's cache is bounded likewise.
+constexpr int64_t kCacheShare = 4;
 constexpr int64_t kRoundingBytes = 16;
 
 int64_t RingBytes(const SocketServerOptions& options) {
@@ -69,6 +71,7 @@ absl::StatusOr<MemoryPlan> PlanMemory(const SocketServerOptions& options) {
   plan.request_bytes = asked > 0 ? asked : MemoryPool::kUnbounded;
   plan.response_bytes = ResponseBudget::kUnbounded;
   plan.pinned_bytes = options.processor.connection.zero_copy_max_pinned_bytes;
+  plan.cache_bytes = std::max<int64_t>(options.cache_bytes, 0);
   const int64_t limit = options.memory_limit_bytes;
   plan.privileged_request_bytes =
       asked > 0 || limit > 0 ? LargestRequest(options) : MemoryPool::kUnbounded;
@@ -89,6 +92,8 @@ absl::StatusOr<MemoryPlan> PlanMemory(const SocketServerOptions& options) {
   }
   plan.request_bytes = asked > 0 ? asked : left / 2;
   plan.response_bytes = left - plan.request_bytes;
+  plan.cache_bytes = std::min(plan.cache_bytes, plan.response_bytes / kCacheShare);
+  plan.response_bytes -= plan.cache_bytes;
   const int64_t processors = std::max<int64_t>(1, ProcessorCount(options));
   plan.pinned_bytes = std::min(plan.pinned_bytes, plan.response_bytes / kPinnedShare / processors);
   plan.response_bytes -= plan.pinned_bytes * processors;

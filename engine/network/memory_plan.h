@@ -22,6 +22,7 @@ struct MemoryPlan {
   int64_t privileged_request_bytes = 0;
   int64_t response_bytes = 0;  // of all processors; ResponseBudget::kUnbounded: no limit
   int64_t pinned_bytes = 0;    // of each processor, lent to the kernel by zero copy
+  int64_t cache_bytes = 0;     // of the application, from the answers' half
 };
 
 // INVALID_ARGUMENT when the limit has no room for one request of the largest size.

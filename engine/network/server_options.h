@@ -219,6 +219,9 @@ struct SocketServerOptions {
   // counts from BufferAllocator::TryAllocate on, or else only from its reply on: what
   // handlers take in other ways meanwhile comes on top.
   int64_t memory_limit_bytes = 0;
+  // The memory that the application wants for a cache of its own, within that limit.
+  // MemoryPlan::cache_bytes is the amount that the application may use.
+  int64_t cache_bytes = 0;
   // Slab memory for responses, for requests that straddle receive buffers and for
   // copied file ranges; what does not fit comes from the heap.
   int64_t slab_bytes = 64 * 1024 * 1024;  // [0, 512 GiB]

@@ -79,6 +79,7 @@ PartitionLogOptions LogManager::MakeLogOptions(const LogConfig& config) {
   options.file_system = &directory_.file_system();
   options.clock = options_.clock;
   options.flusher = &flusher_;
+  options.write_path = options_.write_path;
   options.lane = options_.lane;
   options.config = config;
   options.producer_budget = producer_budget_;

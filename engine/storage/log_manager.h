@@ -42,6 +42,7 @@ struct LogManagerOptions {
   FileIo* file_io = nullptr;         // required: carries out the syncs
   const Clock* clock = nullptr;      // required
   ContinuationLane* lane = nullptr;  // may be null; see PartitionLogOptions
+  WritePath* write_path = nullptr;   // likewise
   int recovery_thread_count = 2;     // 0: on the calling thread
 };
 

@@ -209,6 +209,7 @@ gyre_cc_library(
         "//engine/broker",
         "//engine/fs:fault_injecting_file_system",
         "//engine/fs:file_io",
+        "//engine/storage/log:write_path",
         "//engine/timer",
         "//engine/uring:file_ring",
         "//tools/third_party:absl",

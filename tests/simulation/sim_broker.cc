@@ -54,7 +54,15 @@ absl::Status SimBroker::Start() {
   }
   incarnation->server = std::make_unique<SimServer>(random_.Next(), server, clock_, network_);
 
+  const WriteConfig writes = {.io = random_.OneIn(3) ? LogIo::kBuffered : LogIo::kDirect,
+                              .direct_min_bytes = static_cast<int32_t>(random_.Between(1, 200)),
+                              .window_bytes = random_.Between(2, 16) * File::kPageBytes,
+                              .window_block_bytes = File::kPageBytes,
+                              .prepared_segment_min_bytes = 0};
+  incarnation->write_path = std::make_unique<WritePath>(writes, *incarnation->timer, clock_);
+
   BrokerOptions broker;
+  broker.write_path = incarnation->write_path.get();
   broker.log_dir = kLogDir;
   broker.config.topic_defaults.segment_bytes = segment_bytes_;
   broker.flush_mode = flush_mode_;

@@ -18,6 +18,7 @@
 #include "engine/broker/broker.h"
 #include "engine/fs/fault_injecting_file_system.h"
 #include "engine/fs/file_io.h"
+#include "engine/storage/log/write_path.h"
 #include "engine/timer/timer.h"
 #include "engine/uring/file_ring.h"
 #include "tests/simulation/sim_network.h"
@@ -69,6 +70,7 @@ class SimBroker {
     std::unique_ptr<uring::FileRing> file_ring;
     std::unique_ptr<BlockingFileIo> file_io;
     std::unique_ptr<SimServer> server;
+    std::unique_ptr<WritePath> write_path;
     std::unique_ptr<Broker> broker;
   };
 

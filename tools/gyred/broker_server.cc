@@ -15,7 +15,9 @@
 #include "engine/concurrent/poll_until.h"
 #include "engine/concurrent/thread_runner.h"
 #include "engine/memory/memory_limit.h"
+#include "engine/network/memory_plan.h"
 #include "engine/network/socket_server.h"
+#include "engine/storage/log/write_path.h"
 #include "engine/timer/timer.h"
 #include "engine/uring/file_ring.h"
 #include "engine/uring/ring_metrics.h"
@@ -145,6 +147,7 @@ struct BrokerServer::State {
   std::unique_ptr<uring::FileRing> file_ring;
   std::unique_ptr<LogIoCollector> log_io_collector;
   std::unique_ptr<SocketServer> server;
+  std::unique_ptr<WritePath> write_path;
   std::unique_ptr<Broker> broker;
   PeriodicWork flush;
   PeriodicWork checkpoint;
@@ -171,6 +174,12 @@ BrokerServer::~BrokerServer() { Abandon(); }
 MetricRegistry& BrokerServer::metrics() { return *state_->metrics; }
 Broker& BrokerServer::broker() { return *state_->broker; }
 SocketServer& BrokerServer::network() { return *state_->server; }
+
+absl::Status BrokerServer::ResizeHandlerThreads(int32_t count) {
+  GYRE_RETURN_IF_ERROR(state_->server->ResizeHandlerThreads(count));
+  state_->write_path->direct_io().gate.SetHandlerCount(count);
+  return absl::OkStatus();
+}
 
 void BrokerServer::SetDrainTimeout(int64_t drain_timeout_ms) {
   state_->drain_timeout_ms.store(drain_timeout_ms, std::memory_order_relaxed);
@@ -231,9 +240,17 @@ absl::Status BrokerServer::OpenNetwork() {
     return uring::CreateUringRing(state.features, uring::RingOptions());
   };
   GYRE_RETURN_IF_ERROR(SetMemoryLimit(state.options, &network));
-  state.server = std::make_unique<SocketServer>(std::move(network), state.handler);
+  WriteConfig writes = state.options.writes;
+  if (writes.io == LogIo::kDirect) network.cache_bytes = writes.window_bytes;
+  state.server = std::make_unique<SocketServer>(network, state.handler);
   state.server->AdoptListenSockets(std::move(state.adopted));
-  return state.server->Open();
+  GYRE_RETURN_IF_ERROR(state.server->Open());
+  GYRE_ASSIGN_OR_RETURN(const MemoryPlan plan, PlanMemory(network));
+  writes.window_bytes = plan.cache_bytes;
+  state.write_path = std::make_unique<WritePath>(writes, *state.timer, state.clock);
+  state.write_path->direct_io().gate.SetHandlerCount(network.num_io_threads);
+  state.metrics->AddCollector(state.write_path.get());
+  return absl::OkStatus();
 }
 
 absl::Status BrokerServer::OpenBroker() {
@@ -246,6 +263,7 @@ absl::Status BrokerServer::OpenBroker() {
   broker.seed = state.options.seed;
   broker.file_system = state.options.file_system;
   broker.file_io = state.file_ring.get();
+  broker.write_path = state.write_path.get();
   broker.clock = &state.clock;
   broker.timer = state.timer.get();
   broker.lane = &state.server->continuations();
@@ -279,6 +297,7 @@ absl::Status BrokerServer::StartNetwork() {
   state.upkeep.work = [](Broker& broker) {
     broker.RetryUnmadePartitions();
     broker.CheckDelayedFetches();
+    broker.write_path()->direct_io().window.MaybeRelease();
   };
   StartPeriodicWork(&state.upkeep);
   if (state.options.flush_mode == FlushMode::kInterval) {
@@ -388,6 +407,7 @@ void BrokerServer::Abandon() {
   if (state.log_io_collector != nullptr)
     state.metrics->RemoveCollector(state.log_io_collector.get());
   state.broker.reset();
+  if (state.write_path != nullptr) state.metrics->RemoveCollector(state.write_path.get());
   state.server.reset();
 }
 

@@ -25,6 +25,7 @@
 #include "engine/network/accept/listen_socket.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/server_options.h"
+#include "engine/storage/direct/write_config.h"
 #include "engine/storage/log/flusher.h"
 #include "engine/uring/features.h"
 
@@ -56,6 +57,7 @@ struct BrokerServerOptions {
   BrokerConfig broker;
   std::string log_dir;
   std::optional<Uuid> cluster_id;
+  WriteConfig writes;
   FlushMode flush_mode = FlushMode::kGroup;
   int64_t flush_interval_ms = kDefaultLogFlushIntervalMs;  // FlushMode::kInterval
   // How often partitions that could not be made are tried again, and fetches of
@@ -120,6 +122,8 @@ class BrokerServer {
 
   // --- while serving: from one thread at a time --------------------------------
   SocketServer& network();
+  // As SocketServer::ResizeHandlerThreads; the share that may write direct follows the count.
+  absl::Status ResizeHandlerThreads(int32_t count);
   // Applies to the next drain.
   void SetDrainTimeout(int64_t drain_timeout_ms);
   int64_t drain_timeout_ms() const;

@@ -17,9 +17,9 @@
 #include "absl/types/span.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/quotas/mutation_gate.h"
-#include "engine/fs/file_slice.h"
 #include "engine/memory/buffer.h"
 #include "engine/memory/buffer_allocator.h"
+#include "engine/network/request/network_send.h"
 #include "engine/network/request/request.h"
 #include "proto/frame.h"
 #include "proto/wire/api_key.h"
@@ -74,14 +74,15 @@ class RequestContext {
     return false;
   }
 
-  // `slices` fill the response's external records, in order.
+  // `slices` fill the response's external records, in order. Buffers are the window's blocks.
   template <typename Response>
-  void Reply(const Response& response, absl::Span<FileSlice> slices = {}) {
+  void Reply(const Response& response, absl::Span<NetworkSend::Part> slices = {}) {
     ReplyAs(response, version_, slices);
   }
   // Answers in a version other than the request's. Only ApiVersions needs this.
   template <typename Response>
-  void ReplyAs(const Response& response, int16_t version, absl::Span<FileSlice> slices = {}) {
+  void ReplyAs(const Response& response, int16_t version,
+               absl::Span<NetworkSend::Part> slices = {}) {
     const size_t size_bytes = proto::ResponseSize(response, version);
     if (size_bytes > INT32_MAX) return Close("the answer is larger than a frame's 2 GiB");
     Buffer buffer = allocator_->Allocate(static_cast<uint32_t>(size_bytes));
@@ -118,8 +119,8 @@ class RequestContext {
     return response;
   }
   // Charges an answer, throttles the connection, and returns the throttle time in milliseconds.
-  int32_t SettleQuota(size_t size_bytes, absl::Span<const FileSlice> slices);
-  void Send(Buffer buffer, const wire::Writer& writer, absl::Span<FileSlice> slices);
+  int32_t SettleQuota(size_t size_bytes, absl::Span<const NetworkSend::Part> slices);
+  void Send(Buffer buffer, const wire::Writer& writer, absl::Span<NetworkSend::Part> slices);
 
   RequestPtr request_;
   BufferAllocator* allocator_;

@@ -37,6 +37,7 @@ gyre_cc_library(
         ":topic_settings",
         "//engine/network:server_options",
         "//engine/record:default_limits",
+        "//engine/storage/direct:write_config",
         "//tools/third_party:absl",
     ],
 )

@@ -9,6 +9,7 @@
 #include "engine/broker/config/topic_settings.h"
 #include "engine/network/server_options.h"
 #include "engine/record/default_limits.h"
+#include "engine/storage/direct/write_config.h"
 
 namespace gyre {
 
@@ -65,6 +66,30 @@ std::vector<Setting> StorageFlags() {
       LongSetting("log_flush_interval_ms", kDefaultLogFlushIntervalMs)
           .Between(1, INT32_MAX)
           .Text("The time between syncs with --log_flush=interval."),
+      IntSetting("log_flush_gather_ms", WriteConfig().gather_ms)
+          .Between(0, 60'000)
+          .Text("With --log_flush=group, the longest delay of a sync that no producer and no "
+                "consumer waits for. With 0, every append starts a sync."),
+      IntSetting("log_flush_gather_bytes", WriteConfig().gather_bytes)
+          .AtLeast(0)
+          .Text("The bytes of a partition that end the delay of log_flush_gather_ms early."),
+      StringSetting("log_io", "direct")
+          .OneOf({"direct", "buffered"})
+          .Text("With direct, large appends are written past the page cache (O_DIRECT), which "
+                "takes less CPU but makes acks=1 wait for the disk. With buffered, every append "
+                "goes through the page cache."),
+      IntSetting("log_direct_min_bytes", WriteConfig().direct_min_bytes)
+          .AtLeast(1)
+          .Text("The smallest write to a partition that --log_io=direct makes direct."),
+      IntSetting("log_direct_patience_ms", WriteConfig().direct_patience_ms)
+          .Between(1, 60'000)
+          .Text("When a direct write takes longer than this time for each MiB, the next appends go "
+                "through the page cache for a while."),
+      LongSetting("log_window_bytes", WriteConfig().window_bytes)
+          .Between(2 << 20, 1 << 30)
+          .Text("The memory from which direct writes leave, and from which consumers at the end of "
+                "a log are served. The window takes at most a quarter of the memory that "
+                "memory_limit_bytes leaves for answers."),
       IntSetting("log_segment_bytes", kDefaultSegmentBytes)
           .AtLeast(kMinSegmentBytes)
           .Text("The default for a topic's segment.bytes: the size at which a log starts a new "

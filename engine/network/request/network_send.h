@@ -33,6 +33,12 @@ class NetworkSend {
     size_bytes_ += buffer.size_bytes();
     parts_.emplace_back(std::move(buffer));
   }
+  // A buffer of the application's cache (SocketServerOptions::cache_bytes), which many answers
+  // share and memory_bytes leaves out. All such buffers of an answer have the same BufferOwner.
+  void AppendCached(Buffer buffer) {
+    if (!buffer.empty()) cache_ = buffer.block()->owner;
+    Append(std::move(buffer));
+  }
   // One that is not valid() is a bug, which ends a debug build; else whoever gets the answer
   // is closed instead.
   void Append(FileSlice slice) {
@@ -53,7 +59,9 @@ class NetworkSend {
   int64_t memory_bytes() const {
     int64_t bytes = 0;
     for (const Part& part : parts_) {
-      if (const Buffer* buffer = std::get_if<Buffer>(&part)) bytes += buffer->size_bytes();
+      const Buffer* buffer = std::get_if<Buffer>(&part);
+      if (buffer == nullptr || buffer->empty()) continue;
+      if (cache_ == nullptr || buffer->block()->owner != cache_) bytes += buffer->size_bytes();
     }
     return bytes;
   }
@@ -64,6 +72,7 @@ class NetworkSend {
  private:
   absl::InlinedVector<Part, 2> parts_;
   int64_t size_bytes_ = 0;
+  const BufferOwner* cache_ = nullptr;
   bool valid_ = true;
 };
 

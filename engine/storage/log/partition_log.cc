@@ -16,6 +16,7 @@ PartitionLog::PartitionLog(std::string path, const TopicPartition& topic_partiti
       file_system_(*options.file_system),
       clock_(*options.clock),
       flusher_(options.flusher),
+      write_path_(options.write_path),
       lane_(options.lane),
       config_(options.config),
       producers_(options.producer_budget),

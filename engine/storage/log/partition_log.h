@@ -1,7 +1,7 @@
 // One partition's records: a directory of segments, of which the last is written. Appends go
 // through one queue (append_queue.h): the caller that finds the queue idle writes everything queued
 // with one pwritev. Reads are file slices of whole batches and never touch the payload. Each
-// subject has a source file: partition_log_{open,append,read,sync,truncate,producers}.cc.
+// subject has a source file: partition_log_{open,append,roll,read,sync,truncate,producers}.cc.
 //
 // Threads: any. Appending, rolling and truncating hold write_mutex_; readers take mutex_ for a few
 // loads, never over I/O.
@@ -11,6 +11,7 @@
 #ifndef GYRE_ENGINE_STORAGE_LOG_PARTITION_LOG_H_
 #define GYRE_ENGINE_STORAGE_LOG_PARTITION_LOG_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -35,20 +36,26 @@
 #include "engine/storage/log/flusher.h"
 #include "engine/storage/log/log_config.h"
 #include "engine/storage/log/log_listener.h"
+#include "engine/storage/log/roll_rule.h"
 #include "engine/storage/producers/producer_budget.h"
 #include "engine/storage/producers/producer_state.h"
 #include "engine/storage/producers/snapshot_files.h"
 #include "engine/storage/recovery/log_recovery.h"
 #include "engine/storage/recovery/segment_tail.h"
 #include "engine/storage/segment/log_segment.h"
+#include "engine/storage/segment/spare_files.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
+
+class WritePath;
 
 struct PartitionLogOptions {
   FileSystem* file_system = nullptr;
   const Clock* clock = nullptr;
   Flusher* flusher = nullptr;
+  // Null: every run goes through the page cache, and no sync is delayed.
+  WritePath* write_path = nullptr;
   // A writer that has served other threads long enough leaves the rest of the queue on this lane.
   // Without a lane the writer goes on until the queue is empty.
   ContinuationLane* lane = nullptr;
@@ -63,6 +70,7 @@ struct ReadResult {
   ErrorCode error = ErrorCode::kNone;
   // Whole batches, the first of which holds the asked offset; size 0: none.
   FileSlice slice;
+  RecentBytes recent;  // of the slice's file
   // The offset after the slice's last record. With an empty slice: the requested offset, or the
   // reader's bound when no batch is left below that bound.
   int64_t next_offset = -1;
@@ -121,6 +129,12 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // kOffsetOutOfRange.
   ReadResult Read(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
                   bool min_one_batch) const;
+  // A reader has all settled records, so gathered appends and the next append are synced at once.
+  void OnReaderAtEnd();
+  // The end of the records that were answered ahead of a sync that could be delayed.
+  int64_t answered_early_offset() const {
+    return std::min(answered_early_offset_.load(std::memory_order_acquire), log_end_offset());
+  }
 
   // The first record below `upper_bound_offset` whose timestamp is at least `timestamp`.
   // Decompresses only the batch that holds the record.
@@ -199,11 +213,19 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   Sync NextSync(int64_t wanted_offset) override;
   void OnSynced(int64_t end_offset, uint64_t generation) override;
   void OnSyncFailed(int error) override;
+  void SyncGathered() override;
   std::shared_ptr<Flushable> KeepAlive() override { return shared_from_this(); }
 
  private:
   // The requests of one pwritev.
   struct Run;
+  // The facts about a pass of the writer that decide the next sync.
+  struct Written {
+    int64_t size_bytes = 0;
+    bool is_awaited = false;
+    bool has_early_answer = false;
+    int64_t roll_sync_offset = 0;
+  };
 
   // The rest of the queue, left on the continuation lane.
   struct WriterContinuation : Continuation {
@@ -248,16 +270,21 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
 
   // Validates and copies the header; false when `request` holds an error.
   bool Prepare(AppendRequest* request);
+  void AppendWithoutBlocking(AppendRequest* request);
+  // Precondition: the caller has the writer's turn.
+  bool TryWriteAtOnce(AppendRequest* request) ABSL_LOCKS_EXCLUDED(write_mutex_);
+  bool MightWaitForDisk(const AppendRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  void LeaveQueueToLane();
   // The writer's loop: until the queue is empty or the lane takes over.
   void RunWriter();
   static void ContinueWriting(Continuation* continuation);
   // Writes the requests of `list` in runs; leaves their results in them.
-  void WriteAll(AppendRequest* list) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  Written WriteAll(AppendRequest* list) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Writes requests from `first` on to the active segment with one pwritev, up
   // to a bound or to where a roll is due; returns the first that is left.
   AppendRequest* WriteRun(AppendRequest* first) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Writes and publishes `run`, or refuses all its requests.
-  void Store(Run& run, LogSegment& segment, LogSegment::Extent extent, int32_t index_interval_bytes)
+  void Store(Run& run, LogSegment& segment, const LogConfig& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Gives `request` its offsets from `next_offset` on; false when it is refused.
   bool Place(AppendRequest* request, int64_t next_offset)
@@ -265,6 +292,11 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // After a successful write at `position`: index, epochs, extent.
   void Account(const AppendRequest& request, LogSegment& segment, int64_t position,
                int32_t index_interval_bytes, LogSegment::Extent* extent)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  SegmentFill FillOf(LogSegment& segment, const LogConfig& config)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // Begins the slow steps of a roll when the active segment, of `size_bytes`, is nearly full.
+  void MaybePrepareRoll(int64_t size_bytes, const LogConfig& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Ensures that a power loss takes only the end of a log. Recovery would mistake a gap between two
   // segments for the work of compaction.
@@ -293,7 +325,9 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   void RememberRefusal(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mutex_);
   void GoOffline(const absl::Status& reason) ABSL_LOCKS_EXCLUDED(mutex_);
   // Asks for a sync or tells the listeners, as the flush mode requires.
-  void AfterWrite(int64_t end_offset, bool has_rolled);
+  void AfterWrite(const Written& written);
+  // Has the window keep the next direct writes, unless the reader is too far behind the log end.
+  void NoteReader(int64_t behind_bytes) const;
 
   // Asserts the order of the offsets and of the segments. Does nothing under NDEBUG.
   void CheckInvariants() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -308,6 +342,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   FileSystem& file_system_;
   const Clock& clock_;
   Flusher* flusher_;
+  WritePath* const write_path_;
   LogListeners listeners_;
   ContinuationLane* const lane_;
   bool was_recovered_ = false;
@@ -326,10 +361,19 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   std::atomic<int64_t> log_start_offset_{0};
   std::atomic<int64_t> log_end_offset_{0};
   std::atomic<int64_t> durable_offset_{0};
+  std::atomic<int64_t> answered_early_offset_{0};
   std::atomic<bool> offline_{false};
   std::atomic<bool> deleted_{false};
   // When refusal_ was set; -1 when an append was accepted since. Relaxed: mutex_ guards refusal_.
   std::atomic<int64_t> refused_at_ns_{-1};
+
+  // Relaxed hints. The log counts as read at its end until the first count reaches the second.
+  std::atomic<int64_t> appended_bytes_{0};
+  mutable std::atomic<int64_t> reader_expires_at_bytes_{0};
+  // seq_cst: the writer raises the bytes that have no sync yet, and then looks for a reader. A
+  // reader announces itself, and then looks for bytes.
+  std::atomic<int64_t> gathered_bytes_{0};
+  std::atomic<bool> reader_waits_{false};
 
   AppendQueue queue_;
   WriterContinuation continuation_;
@@ -339,7 +383,11 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   Mutex write_mutex_;
   bool closed_ ABSL_GUARDED_BY(write_mutex_) = false;
   bool epochs_changed_ ABSL_GUARDED_BY(write_mutex_) = false;
-  bool has_rolled_ ABSL_GUARDED_BY(write_mutex_) = false;
+  int64_t last_append_ms_ ABSL_GUARDED_BY(write_mutex_) = 0;
+  int64_t active_since_ms_ ABSL_GUARDED_BY(write_mutex_) = clock_.WallTimeMs();
+  // A roll, past or near, wants a sync up to this offset in every flush mode; 0: none.
+  int64_t roll_sync_offset_ ABSL_GUARDED_BY(write_mutex_) = 0;
+  RefPtr<SpareFiles> spare_files_ ABSL_GUARDED_BY(write_mutex_);
   // The base offset of a segment that a failed roll may have left; -1: none.
   int64_t unfinished_roll_ ABSL_GUARDED_BY(write_mutex_) = -1;
   ProducerState producers_ ABSL_GUARDED_BY(write_mutex_);

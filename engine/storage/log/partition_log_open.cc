@@ -290,7 +290,8 @@ absl::Status PartitionLog::Recover(const std::vector<int64_t>& bases, int64_t re
             absl::StrCat(scan.damage, "; it was synced up to offset ", recovery_point,
                          ", so no crash explains this"));
       }
-      GYRE_RETURN_IF_ERROR(CutTail(*segment, scan.valid_bytes, scan.damage));
+      GYRE_RETURN_IF_ERROR(scan.is_padding ? segment->file()->Truncate(scan.valid_bytes)
+                                           : CutTail(*segment, scan.valid_bytes, scan.damage));
     }
     GYRE_RETURN_IF_ERROR(segment->Seal());
     GYRE_RETURN_IF_ERROR(segment->SyncAll());

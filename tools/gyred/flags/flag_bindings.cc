@@ -43,6 +43,11 @@ bool Parse(const std::string& text, FlushMode* to) {
   return false;
 }
 
+bool Parse(const std::string& text, LogIo* to) {
+  *to = text == "direct" ? LogIo::kDirect : LogIo::kBuffered;
+  return text == "direct" || text == "buffered";
+}
+
 template <typename T>
 absl::Status Store(const std::string& value, T& option) {
   if (Parse(value, &option)) return absl::OkStatus();
@@ -58,6 +63,11 @@ absl::Status Store(const std::string& value, T& option) {
 absl::Status Call(BrokerServer& server, void (BrokerServer::*setter)(int64_t), int64_t number) {
   (server.*setter)(number);
   return absl::OkStatus();
+}
+
+absl::Status Call(BrokerServer& server, absl::Status (BrokerServer::*setter)(int32_t),
+                  int32_t number) {
+  return (server.*setter)(number);
 }
 
 absl::Status Call(BrokerServer& server, absl::Status (SocketServer::*setter)(int32_t),
@@ -124,6 +134,12 @@ std::vector<FlagBinding> ListedBindings() {
       {"log_dirs", ApplyLogDirs},
       {"log_flush", INTO(flush_mode)},
       {"log_flush_interval_ms", INTO(flush_interval_ms)},
+      {"log_flush_gather_ms", INTO(writes.gather_ms)},
+      {"log_flush_gather_bytes", INTO(writes.gather_bytes)},
+      {"log_io", INTO(writes.io)},
+      {"log_direct_min_bytes", INTO(writes.direct_min_bytes)},
+      {"log_direct_patience_ms", INTO(writes.direct_patience_ms)},
+      {"log_window_bytes", INTO(writes.window_bytes)},
       {"log_segment_bytes", INTO(broker.topic_defaults.segment_bytes)},
       {"message_max_bytes", INTO(broker.topic_defaults.max_message_bytes)},
       {"metadata_log_max_record_bytes_between_snapshots",
@@ -163,7 +179,7 @@ std::vector<FlagBinding> ListedBindings() {
 
       {"num_network_threads", INTO(network.num_network_threads),
        Calls(&SocketServer::ResizeNetworkThreads)},
-      {"num_io_threads", INTO(network.num_io_threads), Calls(&SocketServer::ResizeHandlerThreads)},
+      {"num_io_threads", INTO(network.num_io_threads), Calls(&BrokerServer::ResizeHandlerThreads)},
       BindConnection("dispatch", &ConnectionOptions::dispatch),
       {"queued_max_requests", INTO(network.queued_max_requests)},
       {"request_lane_weights", ApplyLaneWeights, ChangeLaneWeights},

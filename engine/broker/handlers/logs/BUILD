@@ -12,6 +12,7 @@ gyre_cc_library(
     srcs = ["list_offsets.cc"],
     hdrs = ["list_offsets.h"],
     deps = [
+        ":gathered_records",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/partitions:replica_manager",
@@ -36,6 +37,7 @@ gyre_cc_library(
     srcs = ["delete_records.cc"],
     hdrs = ["delete_records.h"],
     deps = [
+        ":gathered_records",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/metadata:topic_name",
@@ -68,5 +70,19 @@ gyre_cc_library(
         "//engine/broker/api:request_context",
         "//engine/broker/partitions:replica_manager",
         "//proto:admin_api",
+    ],
+)
+
+gyre_cc_library(
+    name = "gathered_records",
+    hdrs = ["gathered_records.h"],
+    deps = [
+        "//engine/base:ref_ptr",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/metadata:topic_name",
+        "//engine/broker/partitions:partition",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/purgatory:delayed_operation_purgatory",
     ],
 )

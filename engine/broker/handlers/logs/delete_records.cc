@@ -1,7 +1,10 @@
 #include "engine/broker/handlers/logs/delete_records.h"
 
+#include <utility>
+
 #include <cstdint>
 
+#include "engine/broker/handlers/logs/gathered_records.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "glog/logging.h"
@@ -36,11 +39,8 @@ void WithdrawSuccesses(proto::DeleteRecordsResponse& response) {
   }
 }
 
-}  // namespace
-
-void HandleDeleteRecords(const BrokerServices& services, RequestContext context) {
-  proto::DeleteRecordsRequest request;
-  if (!context.Decode(request)) return;
+void Answer(const BrokerServices& services, RequestContext context,
+            const proto::DeleteRecordsRequest& request) {
   proto::DeleteRecordsResponse response;
   for (const auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
@@ -56,6 +56,12 @@ void HandleDeleteRecords(const BrokerServices& services, RequestContext context)
     WithdrawSuccesses(response);
   }
   context.Reply(response);
+}
+
+}  // namespace
+
+void HandleDeleteRecords(const BrokerServices& services, RequestContext context) {
+  GatheredRecordsWait<proto::DeleteRecordsRequest>::Start(services, std::move(context), &Answer);
 }
 
 }  // namespace gyre

@@ -1,7 +1,9 @@
 #include "engine/broker/handlers/logs/list_offsets.h"
 
 #include <map>
+#include <utility>
 
+#include "engine/broker/handlers/logs/gathered_records.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "proto/list_offsets.h"
 
@@ -68,11 +70,8 @@ std::map<absl::string_view, std::map<int32_t, int>> Occurrences(
   return occurrences;
 }
 
-}  // namespace
-
-void HandleListOffsets(const BrokerServices& services, RequestContext context) {
-  proto::ListOffsetsRequest request;
-  if (!context.Decode(request)) return;
+void Answer(const BrokerServices& services, RequestContext context,
+            const proto::ListOffsetsRequest& request) {
   auto occurrences = Occurrences(request);
   proto::ListOffsetsResponse response;
   response.topics.reserve(request.topics.size());
@@ -105,6 +104,12 @@ void HandleListOffsets(const BrokerServices& services, RequestContext context) {
     if (out_topic.partitions.empty()) response.topics.pop_back();
   }
   context.Reply(response);
+}
+
+}  // namespace
+
+void HandleListOffsets(const BrokerServices& services, RequestContext context) {
+  GatheredRecordsWait<proto::ListOffsetsRequest>::Start(services, std::move(context), &Answer);
 }
 
 }  // namespace gyre
