@@ -39,7 +39,10 @@ gyre_cc_library(
 gyre_cc_library(
     name = "kernel_abi",
     hdrs = ["kernel_abi.h"],
-    visibility = ["//visibility:private"],
+    visibility = [
+        "//benchmarks/peers:__pkg__",
+        "//tests/unit/uring:__pkg__",
+    ],
     deps = ["//tools/third_party:uring"],
 )
 

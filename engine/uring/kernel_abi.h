@@ -24,6 +24,13 @@ inline constexpr uint16_t kSendZeroCopyReportUsage = 1u << 3;
 // The answer, in cqe->res of the notification.
 inline constexpr uint32_t kNotifUsageCopied = 1u << 31;
 
+// Busy polling of the network card's queues (6.9), with struct io_uring_napi.
+inline constexpr unsigned kRegisterNapi = 27;
+struct Napi {
+  uint32_t busy_poll_us = 0;
+  uint32_t unused[3] = {};  // Zeros: the kernel finds the queues from the ring's sockets.
+};
+
 // Later headers call this field min_wait_usec; a header that moves it must
 // break the build, not the run.
 inline void SetMinWait(io_uring_getevents_arg* arg, uint32_t min_wait_us) {

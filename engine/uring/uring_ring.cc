@@ -45,6 +45,19 @@ void IgnoreSigpipe() {
   }
 }
 
+absl::Status StartBusyPolling(int ring_fd, int32_t busy_poll_us) {
+  if (busy_poll_us < 0 || busy_poll_us > kMaxBusyPollUs) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("busy_poll_us=", busy_poll_us, " must be from 0 to ", kMaxBusyPollUs));
+  }
+  abi::Napi napi = {.busy_poll_us = static_cast<uint32_t>(busy_poll_us)};
+  const int ret = io_uring_register(static_cast<unsigned>(ring_fd), abi::kRegisterNapi, &napi, 1);
+  if (ret == 0) return absl::OkStatus();
+  return absl::UnimplementedError(
+      absl::StrCat("the kernel refuses busy polling (", std::strerror(-ret),
+                   "), which needs Linux 6.9 with CONFIG_NET_RX_BUSY_POLL; set busy_poll_us to 0"));
+}
+
 class UringRing final : public Ring {
  public:
   UringRing(const Features& features, const RingOptions& options)
@@ -178,7 +191,8 @@ absl::Status UringRing::Init() {
     event_fd_ = eventfd(0, EFD_CLOEXEC);
     if (event_fd_ < 0) return SetupError(errno, ReadSetupEnvironment());
   }
-  return absl::OkStatus();
+  if (options_.busy_poll_us == 0) return absl::OkStatus();
+  return StartBusyPolling(ring_.ring_fd, options_.busy_poll_us);
 }
 
 absl::Status UringRing::Attach() {

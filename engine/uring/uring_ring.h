@@ -17,6 +17,8 @@
 
 namespace gyre::uring {
 
+inline constexpr int32_t kMaxBusyPollUs = 10'000;
+
 struct RingOptions {
   // Powers of two. The completion queue takes at least four times the
   // submission queue; give it one entry for each operation that may complete
@@ -27,6 +29,9 @@ struct RingOptions {
   // reads, splices, syncs). The kernel's own bound is the process limit.
   uint32_t bounded_workers = 4;
   uint32_t unbounded_workers = 4;
+  // A wait polls the network card's queues for this long before it sleeps (NAPI, Linux 6.9), which
+  // spends CPU to save the latency of an interrupt. Loopback has no such queue. 0: no polling.
+  int32_t busy_poll_us = 0;  // [0, kMaxBusyPollUs]
 };
 
 // What one ring counts against the limit of locked memory, from Linux 6.14 on: the entries of

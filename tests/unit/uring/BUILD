@@ -39,9 +39,15 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "uring_ring_test",
+    srcs = [
+        "busy_poll_test.cc",
+        "uring_ring_test.cc",
+    ],
     deps = [
         ":uring_test_util",
+        "//engine/uring:kernel_abi",
         "//engine/uring:uring_ring",
+        "//tools/third_party:absl",
     ],
 )
 
