@@ -31,15 +31,16 @@ def compare(suite: Suite, title: str, unit: str, servers: List[Server], run: Cal
     suite.add("%s, vs the earlier build" % title, unit, ours, before, AT_MOST, True, "the earlier build")
 
 
-def compare_engine(suite: Suite, title: str, unit: str, run: Callable[[Server], Result], **flags: Any) -> None:
+def compare_engine(suite: Suite, title: str, unit: str, run: Callable[[Server], Result],
+                   cost: Callable[[List[Result]], List[float]] = per_operation, **flags: Any) -> None:
     program = earlier(suite, "benchmarks/macro/engine_server")
     servers = [suite.engine(**flags),
                Server("before", [program] + ["--%s=%s" % pair for pair in flags.items()])]
-    with_servers(servers, lambda _: compare(suite, title, unit, servers, run, per_operation))
+    with_servers(servers, lambda _: compare(suite, title, unit, servers, run, cost))
 
 
 def engine(suite: Suite) -> None:
-    """Does the engine cost more CPU than in an earlier build (--before DIR)?"""
+    """Does the engine cost more CPU or time than in an earlier build (--before DIR)?"""
     def echo(server: Server) -> Result:
         return suite.client("echo_client", server, seconds=suite.seconds())
 
@@ -48,6 +49,9 @@ def engine(suite: Suite) -> None:
     compare_engine(suite, "connections accepted and closed", "server CPU us per connection",
                    lambda server: suite.client("connect_client", server, seconds=suite.seconds()),
                    dispatch="inline")
+    compare_engine(suite, "latency of one connection", "us, p50",
+                   lambda server: suite.client("latency_client", server, seconds=suite.seconds(1.0)),
+                   lambda results: [result["p50_us"] for result in results], dispatch="inline")
     with scratch(suite) as directory:
         path = make_file(directory, 64 << 20)
 

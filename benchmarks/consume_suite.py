@@ -7,8 +7,8 @@ from functools import partial
 from pathlib import Path
 
 from before_suite import AT_MOST
-from contenders import (MB_PER_CPU_SECOND, P50, P99, Broker, Result, add_rows, brokers, fill, median, ours, own_gyred,
-                        produce, size, take_turns)
+from contenders import Broker, brokers, fill, ours, own_gyred, produce, take_turns
+from figures import MB_PER_CPU_SECOND, P50, P99, Result, add_rows, median, size
 from file_suite import make_file, scratch
 from harness import CLIENT_CORE, Suite
 

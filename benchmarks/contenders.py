@@ -3,7 +3,6 @@ Kafka. Each is started once for all benchmarks of a run, because a JVM takes lon
 import contextlib
 import itertools
 import os
-import statistics
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -13,6 +12,7 @@ from typing import Any
 
 import group_suite
 from before_suite import earlier
+from figures import TITLES, Result, Rounds, size
 from file_suite import scratch
 from group_load import cpu_seconds
 from harness import CLIENT_CORE, Server, Suite, Unavailable, accounted
@@ -21,10 +21,6 @@ from harness import CLIENT_CORE, Server, Suite, Unavailable, accounted
 import calls
 from messages import Client
 
-Result = dict[str, float]
-Rounds = dict[str, list[Result]]
-TITLES = {"default": "gyred", "direct": "--log_io=direct", "buffered": "--log_io=buffered",
-          "before": "the earlier build", "kafka": "Apache Kafka"}
 KAFKA_SETTINGS = {"log.segment.delete.delay.ms": 100, "log.initial.task.delay.ms": 100, "log.cleaner.backoff.ms": 1000}
 _topic_numbers = itertools.count()
 
@@ -65,10 +61,6 @@ def await_quiet(pid: int) -> None:
         time.sleep(0.02)
         if cpu_seconds(pid) - before < 0.002:
             return
-
-
-def size(suite: Suite, smoke: float, quick: float, full: float) -> Any:
-    return smoke if suite.options.smoke else quick if suite.options.quick else full
 
 
 def ours(suite: Suite) -> str:
@@ -128,34 +120,6 @@ def take_turns(suite: Suite, run: Callable[[Broker], Result], work: str, warming
     """The rounds of all brokers and of `peers`, after `warm_kafka`."""
     warm_kafka(suite, run, work, warming_seconds)
     return suite.rounds({**{name: partial(run, broker) for name, broker in brokers(suite).items()}, **(peers or {})})
-
-
-@dataclass(frozen=True)
-class Figure:
-    unit: str
-    of: Callable[[Result], float]
-    less_is_better: bool = True
-
-
-MB_PER_CPU_SECOND = Figure("MB per server CPU second", lambda r: r["bytes"] / r["server_cpu_us"], False)
-CPU_PER_RECORD = Figure("server CPU us per record", lambda r: r["server_cpu_us"] / r["operations"])
-P50 = Figure("us, p50", lambda r: r["p50_us"])
-P99 = Figure("us, p99", lambda r: r["p99_us"])
-
-
-def median(results: list[Result], key: str, per: str = "") -> float:
-    return statistics.median(r[key] / (r[per] if per else 1) for r in results)
-
-
-def add_rows(suite: Suite, title: str, figure: Figure, got: Rounds, note: str = "", **targets: float) -> None:
-    """A row of the first candidate beside each other candidate. `targets` bound the ratios by name."""
-    first, *others = got
-    for name in others or ["nothing"]:
-        against = TITLES.get(name, name)
-        rates = " and ".join(f"{median(got[n], 'bytes', 'seconds') / 1e6:.4g}" for n in (first, name) if n in got)
-        suite.add(f"{title}, vs {against}", figure.unit, [figure.of(r) for r in got[first]],
-                  [figure.of(r) for r in got.get(name, [])], targets.get(name), figure.less_is_better, against,
-                  f"{rates} MB/s" + (note and f"; {note}"))
 
 
 def produce(suite: Suite, broker: Broker, **flags: Any) -> Result:

@@ -107,8 +107,12 @@ def connections(suite):
     many, few = cost["ours %d" % MANY], cost["ours 64"]
     factor = lambda name: "its own factor from 64 connections is %.2f" % (
         sum(cost["%s %d" % (name, MANY)]) / sum(cost[name + " 64"]))
-    suite.add("echo with 10,000 connections vs 64", ECHO_UNIT, many, few, 1.3, True,
+    factors = {name: [a / b for a, b in zip(cost["%s %d" % (name, MANY)], cost[name + " 64"], strict=True)]
+               for name in ("ours", "uring")}
+    suite.add("echo with 10,000 connections vs 64", ECHO_UNIT, many, few, None, True,
               "the engine with 64 connections", note)
+    suite.add("factor from 64 to 10,000 connections vs minimal io_uring's", "factor", factors["ours"], factors["uring"],
+              1, True, "peers/uring_echo")
     suite.add("echo with 10,000 connections, all with a frame under way, vs 64", ECHO_UNIT, cost["busy"], few, None,
               True, "the engine with 64 connections")
     suite.add("echo with 10,000 connections vs minimal epoll's", ECHO_UNIT, many, cost["epoll %d" % MANY], None, True,

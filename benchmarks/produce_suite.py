@@ -5,10 +5,11 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from contenders import (CPU_PER_RECORD, MB_PER_CPU_SECOND, P50, Broker, Result, Rounds, add_rows, await_quiet, median,
-                        ours, own_gyred, produce, size, take_turns, warm_kafka)
+from contenders import Broker, await_quiet, ours, own_gyred, produce, take_turns, warm_kafka
+from figures import MB_PER_CPU_SECOND, P50, Result, Rounds, add_rows, cpu_per, median, size
 from harness import CLIENT_CORE, Suite
 
+CPU_PER_RECORD = cpu_per("record")
 ONE_RECORD = {"batch_records": 1, "linger_ms": 0}
 BARE_LOOPS = {"buffered": "receive + pwrite", "copy": "receive + copy + direct write",
               "in_place": "receive + direct write in place"}

@@ -12,21 +12,24 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import before_suite  # noqa: E402
 import broker_suite  # noqa: E402
 import consume_suite  # noqa: E402
-import contenders  # noqa: E402
 import debian_suite  # noqa: E402
 import file_suite  # noqa: E402
 import group_suite  # noqa: E402
+import kernel_suite  # noqa: E402
+import lifetime_suite  # noqa: E402
+import messaging_suite  # noqa: E402
 import micro_suite  # noqa: E402
 import network_suite  # noqa: E402
 import produce_suite  # noqa: E402
+from figures import TITLES  # noqa: E402
 from harness import PRIORITY, Suite, Unavailable, line, log, machine  # noqa: E402
 from report import page  # noqa: E402
 
 # These come last, because their brokers stay until the run ends.
-BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS}
+BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS, **lifetime_suite.BENCHMARKS}
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,
-              **before_suite.BENCHMARKS, **BESIDE_KAFKA}
+              **before_suite.BENCHMARKS, **messaging_suite.BENCHMARKS, **kernel_suite.BENCHMARKS, **BESIDE_KAFKA}
 
 
 def question(function):
@@ -62,8 +65,8 @@ def parse(arguments):
     if options.kafka == "" and not options.names:
         options.names = list(BESIDE_KAFKA)
     options.brokers = options.brokers or ["direct", "buffered"] + ([] if options.smoke else ["before", "kafka"])
-    if not set(options.brokers) <= set(contenders.TITLES) or options.brokers[0] == "kafka":
-        parser.error("--brokers takes some of %s, and a gyred first" % ", ".join(contenders.TITLES))
+    if not set(options.brokers) <= set(TITLES) or options.brokers[0] == "kafka":
+        parser.error("--brokers takes some of %s, and a gyred first" % ", ".join(TITLES))
     options.quick = options.quick or options.smoke
     options.rounds = options.rounds or (1 if options.smoke else 3 if options.quick else 10)
     return options
@@ -92,7 +95,7 @@ def main(arguments):
     options = parse(arguments)
     if options.list:
         for name, function in BENCHMARKS.items():
-            print("%-16s %s" % (name, question(function)))
+            print("%-18s %s" % (name, question(function)))
         return 0
     if options.realtime:
         PRIORITY[:] = ["chrt", "-f", "10"]

@@ -120,6 +120,9 @@ inline int64_t ProcessCpuNs(pid_t pid) {
 inline constexpr size_t kRangeRequestBytes = 16;
 inline constexpr size_t kRangeHeaderBytes = 80;
 
+// A server of broadcasts sends a frame to all connections if its payload begins with this mark.
+inline constexpr char kBroadcastMark = '!';
+
 // Big-endian integers of the wire.
 inline void PutInt32(char* to, uint32_t value) {
   value = htonl(value);

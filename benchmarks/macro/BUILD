@@ -16,6 +16,7 @@ gyre_cc_library(
         "//tools/third_party:gflags",
     ],
 ) for name in [
+    "broadcast_client",
     "connect_client",
     "echo_client",
     "latency_client",

@@ -3,6 +3,7 @@
 //   --in_flight=0   each connection always has one frame under way
 //   --in_flight=N   N frames are under way in all, and they go round the connections in turn, so
 //                   that the number of connections is all that differs between two runs
+//   --pipeline=N    N frames are written at once in place of one, as redis-benchmark -P does
 //   --protocol=redis  the payload is what Redis' ECHO is asked to echo
 // Prints one JSON object with the echoes and the CPU times of server and client between the end
 // of the warm-up and the end of the run.
@@ -20,6 +21,7 @@ DEFINE_int32(server_pid, 0, "the server's process");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
 DEFINE_int32(connections, 64, "connections");
 DEFINE_int32(in_flight, 0, "frames under way; 0: one on each connection");
+DEFINE_int32(pipeline, 1, "frames that a connection sends before it awaits their echoes");
 DEFINE_int32(payload_bytes, 128, "bytes of a frame after its length");
 DEFINE_string(protocol, "frame", "frame (int32 length, payload) or redis (the command ECHO)");
 DEFINE_double(warmup_seconds, 0.4, "before the figures start");
@@ -52,8 +54,14 @@ class EchoLoad {
         streams_(static_cast<size_t>(FLAGS_connections)),
         measurement_(FLAGS_server_pid) {
     for (int i = 0; i < 26; ++i) {
-      exchanges_.push_back(MakeExchange(
-          std::string(static_cast<size_t>(FLAGS_payload_bytes), static_cast<char>('a' + i))));
+      Exchange& all = exchanges_.emplace_back();
+      for (int frame = 0; frame < FLAGS_pipeline; ++frame) {
+        const auto letter = static_cast<char>('a' + (i + frame) % 26);
+        const Exchange one =
+            MakeExchange(std::string(static_cast<size_t>(FLAGS_payload_bytes), letter));
+        all.request += one.request;
+        all.answer += one.answer;
+      }
     }
     size_ = exchanges_[0].answer.size();
     echo_.resize(size_ + 1);
@@ -81,7 +89,7 @@ class EchoLoad {
         measurement_.Start();
       } else if (measuring && elapsed >= FLAGS_seconds) {
         std::vector<int64_t> none;
-        measurement_.Print(echoes_, echoes_ * static_cast<int64_t>(size_), none);
+        measurement_.Print(echoes_ * FLAGS_pipeline, echoes_ * static_cast<int64_t>(size_), none);
         return;
       }
       const int n = epoll_wait(epoll_, events, 256, 100);

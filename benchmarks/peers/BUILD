@@ -1,4 +1,16 @@
-load("//tools/bazel:defs.bzl", "gyre_cc_binary")
+load("//tools/bazel:defs.bzl", "gyre_cc_binary", "gyre_cc_library")
+
+gyre_cc_library(
+    name = "ring_parts",
+    hdrs = [
+        "buffer_ring.h",
+        "newer_abi.h",
+    ],
+    deps = [
+        "//benchmarks:sockets",
+        "//tools/third_party:uring",
+    ],
+)
 
 # The least programs that do the same job as the engine: benchmarks/README.md.
 [gyre_cc_binary(
@@ -12,17 +24,28 @@ load("//tools/bazel:defs.bzl", "gyre_cc_binary")
     "epoll_echo": [],
     "log_writer": [],
     "sendfile_server": [],
-    "uring_echo": ["//tools/third_party:uring"],
+    "uring_echo": [
+        ":ring_parts",
+        "//engine/uring:kernel_abi",
+        "//tools/third_party:uring",
+    ],
+    "zero_copy_probe": [
+        ":ring_parts",
+        "//tools/third_party:uring",
+    ],
 }.items()]
 
-# Needs Debian's libasio-dev (tools/dev/setup --bench); `manual` keeps it out of `//...`.
-gyre_cc_binary(
-    name = "asio_echo",
-    srcs = ["asio_echo.cc"],
+# These need Debian's libasio-dev (tools/dev/setup --bench); `manual` keeps them out of `//...`.
+[gyre_cc_binary(
+    name = name,
+    srcs = [name + ".cc"],
     copts = ["-fexceptions"],
     tags = ["manual"],
     deps = [
         "//benchmarks:sockets",
         "//tools/third_party:gflags",
     ],
-)
+) for name in [
+    "asio_broadcast",
+    "asio_echo",
+]]

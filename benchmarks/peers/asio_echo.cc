@@ -14,6 +14,7 @@
 
 DEFINE_int32(port, 0, "port on 127.0.0.1; 0 picks one and prints it");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
+DEFINE_bool(write_each, false, "a write for each frame, as a loop of request and answer has");
 
 namespace gyre::bench {
 namespace {
@@ -40,7 +41,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const ssize_t whole = WholeFrames(in_.data(), used_, kMaxFrameBytes);
     if (whole < 0) return;  // The last reference goes, and the socket with it.
     if (whole == 0) return Receive();
-    asio::async_write(socket_, asio::buffer(in_.data(), static_cast<size_t>(whole)),
+    const size_t size = FLAGS_write_each ? 4 + GetInt32(in_.data()) : static_cast<size_t>(whole);
+    asio::async_write(socket_, asio::buffer(in_.data(), size),
                       [self = shared_from_this()](const asio::error_code& error, size_t sent) {
                         if (!error) self->OnSent(sent);
                       });
@@ -49,7 +51,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void OnSent(size_t sent) {
     used_ -= sent;
     std::copy_n(in_.begin() + static_cast<std::ptrdiff_t>(sent), used_, in_.begin());
-    Receive();
+    OnReceived(0);
   }
 
   tcp::socket socket_;

@@ -3,33 +3,61 @@
 // work), multishot accept, multishot receive into provided buffers, frames checked against a
 // limit, whole frames echoed with one send, and the engine's wait batching: under load a wait
 // asks for about as many completions as recent waits brought, but settles for one after 20 us.
+//
+// Each switch tries a newer feature of the kernel. A kernel that lacks the feature ends the program
+// with 1 and its answer.
 #include <gflags/gflags.h>
 #include <liburing.h>
 #include <signal.h>
-#include <sys/mman.h>
+#include <sys/uio.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <deque>
+#include <memory>
+#include <new>
 #include <string>
+#include <thread>
 #include <vector>
 
+#include "benchmarks/peers/buffer_ring.h"
+#include "benchmarks/peers/newer_abi.h"
 #include "benchmarks/sockets.h"
+#include "engine/uring/kernel_abi.h"
 
 DEFINE_int32(port, 0, "port on 127.0.0.1; 0 picks one and prints it");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
+DEFINE_uint32(buffer_count, 1024, "receive buffers; a power of two");
+DEFINE_uint32(buffer_bytes, 4096, "bytes of a receive buffer");
+DEFINE_bool(receive_bundles, false, "a receive may fill several buffers");
+DEFINE_bool(incremental, false, "a receive leaves the rest of its buffer to the next receive");
+DEFINE_bool(gather, false, "each frame is a part of a sendmsg");
+DEFINE_bool(send_bundles, false, "each frame is a buffer of a send bundle");
+DEFINE_uint32(direct_descriptors, 0, "the size of the ring's own table of sockets; 0: no table");
+DEFINE_bool(timed_waits, false, "every wait has a timeout, as in a server with timers");
+DEFINE_bool(registered_waits, false, "every wait has a timeout, in registered memory");
+DEFINE_bool(hand_over, false, "the ring is made disabled, and another thread enables and runs it");
+DEFINE_bool(any_thread, false, "the ring is not bound to a single thread");
+DEFINE_uint32(busy_poll_us, 0, "the time of NAPI busy polling before a wait sleeps");
+DEFINE_bool(probe, false, "end when the kernel has accepted the switches");
 
 namespace gyre::bench {
 namespace {
 
 constexpr uint32_t kMaxFrameBytes = 1 << 20;
-constexpr unsigned kBufferCount = 1024;  // A power of two.
-constexpr unsigned kBufferBytes = 4096;
-constexpr int kGroup = 0;
+constexpr unsigned kMaxParts = 64;
+constexpr __kernel_timespec kTimeout = {1, 0};
 // As engine/uring/uring_ring.h has them.
 constexpr unsigned kBatchThreshold = 4;
 constexpr unsigned kMaxBatch = 16;
 constexpr unsigned kMinWaitUs = 20;
-constexpr unsigned kFeatureMinTimeout = 1u << 15;  // Linux 6.12; newer than liburing 2.3.
+
+// The frames of a send, for --gather and --send_bundles.
+struct Parts {
+  std::vector<iovec> frames;
+  msghdr message = {};
+  std::unique_ptr<BufferRing> bundle;
+};
 
 struct Connection {
   int fd = -1;
@@ -37,32 +65,37 @@ struct Connection {
   std::string partial;  // The head of a frame that is not whole yet.
   std::string sent;     // In flight; must not move.
   std::string waiting;  // Whole frames to send next.
+  size_t unsent_bytes = 0;
+  std::unique_ptr<Parts> parts;
 };
 
-enum Kind : uint64_t { kAccept, kReceive, kSend };
+enum Kind : uint64_t { kAccept, kReceive, kSend, kClose };
 
 class UringEcho {
  public:
   UringEcho() {
-    io_uring_params params = {};
-    params.flags = IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN |
-                   IORING_SETUP_TASKRUN_FLAG | IORING_SETUP_CQSIZE;
-    params.cq_entries = 8192;
-    int result = io_uring_queue_init_params(1024, &ring_, &params);
-    if (result == -EINVAL) {  // Before 6.1.
-      params = {};
-      params.flags = IORING_SETUP_COOP_TASKRUN | IORING_SETUP_TASKRUN_FLAG | IORING_SETUP_CQSIZE;
-      params.cq_entries = 8192;
-      result = io_uring_queue_init_params(1024, &ring_, &params);
+    MakeRing();
+    if ((FLAGS_receive_bundles || FLAGS_send_bundles) && !(ring_.features & kFeatureBundles)) {
+      CheckRing(-EOPNOTSUPP, "IORING_FEAT_RECVSEND_BUNDLE");
     }
-    errno = -result;
-    Checked(result, "io_uring_queue_init_params");
+    if (FLAGS_direct_descriptors > 0) {
+      CheckRing(io_uring_register_files_sparse(&ring_, FLAGS_direct_descriptors),
+                "IORING_REGISTER_FILES2");
+    }
+    if (FLAGS_busy_poll_us > 0) {
+      uring::abi::Napi napi = {FLAGS_busy_poll_us};
+      Register(ring_, uring::abi::kRegisterNapi, &napi, "IORING_REGISTER_NAPI");
+    }
+    if (FLAGS_registered_waits) RegisterWait();
     RegisterBuffers();
-    listener_ = Listen("uring_echo", FLAGS_port, FLAGS_congestion);
-    ArmAccept();
   }
 
   [[noreturn]] void Run() {
+    if (ring_.flags & IORING_SETUP_R_DISABLED) {
+      Register(ring_, IORING_REGISTER_ENABLE_RINGS, nullptr, "IORING_REGISTER_ENABLE_RINGS");
+    }
+    listener_ = Listen("uring_echo", FLAGS_port, FLAGS_congestion);
+    ArmAccept();
     for (;;) {
       const int result = SubmitAndWait();
       if (result < 0 && result != -EINTR && result != -EBUSY && result != -ETIME) {
@@ -81,80 +114,137 @@ class UringEcho {
   }
 
  private:
+  void MakeRing() {
+    const auto make = [this](unsigned flags) {
+      io_uring_params params = {};
+      params.flags = flags | IORING_SETUP_TASKRUN_FLAG | IORING_SETUP_CQSIZE;
+      if (FLAGS_hand_over || FLAGS_registered_waits) params.flags |= IORING_SETUP_R_DISABLED;
+      params.cq_entries = 8192;
+      return io_uring_queue_init_params(1024, &ring_, &params);
+    };
+    // Kernels before 6.1 refuse these flags.
+    if (!FLAGS_any_thread && make(IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN) == 0)
+      return;
+    CheckRing(make(IORING_SETUP_COOP_TASKRUN), "io_uring_setup");
+  }
+
+  void RegisterWait() {
+    const auto page_bytes = static_cast<size_t>(getpagesize());
+    Region region = {MapPages(page_bytes), page_bytes};
+    registered_wait_ = new (region.address) RegisteredWait{kTimeout};
+    WaitRegion registration = {&region};
+    Register(ring_, kRegisterRegion, &registration, "IORING_REGISTER_MEM_REGION");
+  }
+
   int SubmitAndWait() {
-    const unsigned wanted = std::min(sixteenths_per_wait_ / 16, kMaxBatch);
-    if (wanted < kBatchThreshold || !(ring_.features & kFeatureMinTimeout)) {
+    unsigned wanted = std::min(sixteenths_per_wait_ / 16, kMaxBatch);
+    if (wanted < kBatchThreshold || !(ring_.features & uring::abi::kFeatMinTimeout)) wanted = 1;
+    const unsigned min_wait_us = wanted > 1 ? kMinWaitUs : 0;
+    if (registered_wait_ != nullptr) {
+      registered_wait_->min_wait_us = min_wait_us;
+      return Enter(wanted, kEnterRegisteredWait, nullptr, sizeof(RegisteredWait));
+    }
+    if (wanted == 1 && !FLAGS_timed_waits) {
       return io_uring_submit_and_wait(&ring_, 1);
     }
+    io_uring_getevents_arg arg = {};
+    arg.sigmask_sz = _NSIG / 8;
+    if (FLAGS_timed_waits) arg.ts = reinterpret_cast<uint64_t>(&kTimeout);
+    uring::abi::SetMinWait(&arg, min_wait_us);
+    return Enter(wanted, 0, &arg, sizeof(arg));
+  }
+
+  int Enter(unsigned wanted, unsigned flags, void* arg, size_t arg_bytes) {
     io_uring_sq& queue = ring_.sq;
     if (queue.sqe_head != queue.sqe_tail) {
       queue.sqe_head = queue.sqe_tail;
       __atomic_store_n(queue.ktail, queue.sqe_tail, __ATOMIC_RELEASE);
     }
-    io_uring_getevents_arg arg = {};
-    arg.sigmask_sz = _NSIG / 8;
-    arg.pad = kMinWaitUs;  // Later headers call it min_wait_usec.
     return io_uring_enter2(static_cast<unsigned>(ring_.ring_fd),
                            queue.sqe_tail - __atomic_load_n(queue.khead, __ATOMIC_ACQUIRE), wanted,
-                           IORING_ENTER_GETEVENTS | IORING_ENTER_EXT_ARG,
-                           reinterpret_cast<sigset_t*>(&arg), sizeof(arg));
+                           IORING_ENTER_GETEVENTS | IORING_ENTER_EXT_ARG | flags,
+                           static_cast<sigset_t*>(arg), arg_bytes);
   }
 
   void RegisterBuffers() {
-    void* ring_memory = mmap(nullptr, kBufferCount * sizeof(io_uring_buf), PROT_READ | PROT_WRITE,
-                             MAP_ANONYMOUS | MAP_PRIVATE, -1, 0);
-    if (ring_memory == MAP_FAILED) Die("mmap");
-    buffer_ring_ = static_cast<io_uring_buf_ring*>(ring_memory);
-    buffers_.resize(size_t{kBufferCount} * kBufferBytes);
-    io_uring_buf_reg registration = {};
-    registration.ring_addr = reinterpret_cast<uint64_t>(ring_memory);
-    registration.ring_entries = kBufferCount;
-    registration.bgid = kGroup;
-    const int result = io_uring_register_buf_ring(&ring_, &registration, 0);
-    errno = -result;
-    Checked(result, "io_uring_register_buf_ring");
-    for (unsigned id = 0; id < kBufferCount; ++id) {
-      io_uring_buf_ring_add(buffer_ring_, Buffer(id), kBufferBytes, static_cast<uint16_t>(id),
-                            io_uring_buf_ring_mask(kBufferCount), static_cast<int>(id));
-    }
-    io_uring_buf_ring_advance(buffer_ring_, kBufferCount);
+    buffer_ring_ = std::make_unique<BufferRing>(ring_, 0, FLAGS_buffer_count,
+                                                FLAGS_incremental ? kIncrementalBuffers : 0);
+    buffers_.resize(size_t{FLAGS_buffer_count} * FLAGS_buffer_bytes);
+    for (unsigned id = 0; id < FLAGS_buffer_count; ++id) Provide(id);
   }
 
-  char* Buffer(unsigned id) { return buffers_.data() + size_t{id} * kBufferBytes; }
+  char* Buffer(unsigned id) { return buffers_.data() + size_t{id} * FLAGS_buffer_bytes; }
+  void Provide(unsigned id) { buffer_ring_->Add(Buffer(id), FLAGS_buffer_bytes, id); }
 
-  io_uring_sqe* Entry(Kind kind, unsigned slot) {
+  io_uring_sqe* Entry() {
+    if (io_uring_sq_space_left(&ring_) == 0) io_uring_submit(&ring_);
     io_uring_sqe* sqe = io_uring_get_sqe(&ring_);
-    if (sqe == nullptr) {
-      io_uring_submit(&ring_);
-      sqe = io_uring_get_sqe(&ring_);
-    }
-    sqe->user_data = kind << 32 | slot;
+    if (sqe == nullptr) Die("the submission queue stays full");
     return sqe;
   }
 
+  // Completes a prepared operation on a connection's socket.
+  static void Address(io_uring_sqe* sqe, Kind kind, unsigned slot) {
+    sqe->user_data = kind << 32 | slot;
+    if (FLAGS_direct_descriptors > 0) sqe->flags |= IOSQE_FIXED_FILE;
+  }
+
   void ArmAccept() {
-    io_uring_sqe* sqe = Entry(kAccept, 0);
-    const uint64_t token = sqe->user_data;
-    io_uring_prep_multishot_accept(sqe, listener_, nullptr, nullptr, SOCK_CLOEXEC);
-    sqe->user_data = token;
+    io_uring_sqe* sqe = Entry();
+    if (FLAGS_direct_descriptors > 0) {
+      io_uring_prep_multishot_accept_direct(sqe, listener_, nullptr, nullptr, 0);
+    } else {
+      io_uring_prep_multishot_accept(sqe, listener_, nullptr, nullptr, SOCK_CLOEXEC);
+    }
+    sqe->user_data = kAccept << 32;
   }
 
   void ArmReceive(unsigned slot) {
-    io_uring_sqe* sqe = Entry(kReceive, slot);
-    const uint64_t token = sqe->user_data;
+    io_uring_sqe* sqe = Entry();
     io_uring_prep_recv_multishot(sqe, connections_[slot].fd, nullptr, 0, 0);
-    sqe->flags |= IOSQE_BUFFER_SELECT;
-    sqe->buf_group = kGroup;
-    sqe->user_data = token;
+    buffer_ring_->SelectFor(*sqe);
+    if (FLAGS_receive_bundles) sqe->ioprio |= kBundle;
+    Address(sqe, kReceive, slot);
     connections_[slot].receiving = true;
   }
 
+  void CancelReceive(unsigned slot) {
+    io_uring_sqe* sqe = Entry();
+    io_uring_prep_cancel64(sqe, kReceive << 32 | slot, 0);
+    sqe->user_data = kClose << 32;
+  }
+
+  // The last part takes all frames beyond kMaxParts.
+  static Parts& SplitFrames(Connection& c) {
+    if (c.parts == nullptr) c.parts = std::make_unique<Parts>();
+    std::vector<iovec>& frames = c.parts->frames;
+    frames.clear();
+    for (size_t at = 0; at < c.sent.size(); at += frames.back().iov_len) {
+      const bool is_last = frames.size() + 1 == kMaxParts;
+      frames.push_back({&c.sent[at], is_last ? c.sent.size() - at : 4 + GetInt32(&c.sent[at])});
+    }
+    c.parts->message = {.msg_iov = frames.data(), .msg_iovlen = frames.size()};
+    return *c.parts;
+  }
+
   void Send(unsigned slot) {
+    constexpr int kFlags = MSG_NOSIGNAL | MSG_WAITALL;
     Connection& c = connections_[slot];
-    io_uring_sqe* sqe = Entry(kSend, slot);
-    const uint64_t token = sqe->user_data;
-    io_uring_prep_send(sqe, c.fd, c.sent.data(), c.sent.size(), MSG_NOSIGNAL | MSG_WAITALL);
-    sqe->user_data = token;
+    io_uring_sqe* sqe = Entry();
+    if (FLAGS_send_bundles) {
+      Parts& parts = SplitFrames(c);
+      if (!parts.bundle) parts.bundle = std::make_unique<BufferRing>(ring_, slot + 1, kMaxParts, 0);
+      for (const iovec& frame : parts.frames) parts.bundle->Add(frame.iov_base, frame.iov_len, 0);
+      io_uring_prep_send(sqe, c.fd, nullptr, 0, kFlags);
+      parts.bundle->SelectFor(*sqe);
+      sqe->ioprio |= kBundle;
+    } else if (FLAGS_gather) {
+      io_uring_prep_sendmsg(sqe, c.fd, &SplitFrames(c).message, kFlags);
+    } else {
+      io_uring_prep_send(sqe, c.fd, c.sent.data(), c.sent.size(), kFlags);
+    }
+    Address(sqe, kSend, slot);
+    c.unsent_bytes = c.sent.size();
     c.sending = true;
   }
 
@@ -168,8 +258,10 @@ class UringEcho {
         OnReceive(slot, cqe);
         break;
       case kSend:
-        OnSend(slot, cqe.res);
+        OnSend(slot, cqe);
         break;
+      case kClose:
+        return;
     }
     MaybeClose(slot);
   }
@@ -194,11 +286,7 @@ class UringEcho {
     Connection& c = connections_[slot];
     if (!(cqe.flags & IORING_CQE_F_MORE)) c.receiving = false;
     if (cqe.res > 0) {
-      const unsigned id = cqe.flags >> IORING_CQE_BUFFER_SHIFT;
-      if (!Take(c, Buffer(id), static_cast<size_t>(cqe.res))) c.closing = true;
-      io_uring_buf_ring_add(buffer_ring_, Buffer(id), kBufferBytes, static_cast<uint16_t>(id),
-                            io_uring_buf_ring_mask(kBufferCount), 0);
-      io_uring_buf_ring_advance(buffer_ring_, 1);
+      TakeBuffers(c, cqe.flags >> IORING_CQE_BUFFER_SHIFT, static_cast<size_t>(cqe.res));
       if (!c.sending && !c.waiting.empty()) {
         c.sent.swap(c.waiting);
         Send(slot);
@@ -206,8 +294,19 @@ class UringEcho {
     } else if (cqe.res != -ENOBUFS) {
       c.closing = true;
     }
-    if (c.closing && c.receiving) shutdown(c.fd, SHUT_RD);
+    if (c.closing && c.receiving) CancelReceive(slot);
     if (!c.closing && !c.receiving) ArmReceive(slot);
+  }
+
+  // Buffers return in the order in which they were filled, so a bundle's ids are consecutive.
+  void TakeBuffers(Connection& c, unsigned id, size_t left) {
+    for (; left > 0; id = (id + 1) & (FLAGS_buffer_count - 1)) {
+      const size_t size = std::min(left, FLAGS_buffer_bytes - filled_bytes_);
+      if (!Take(c, Buffer(id) + filled_bytes_, size)) c.closing = true;
+      left -= size;
+      if (FLAGS_incremental) filled_bytes_ = (filled_bytes_ + size) % FLAGS_buffer_bytes;
+      if (filled_bytes_ == 0) Provide(id);
+    }
   }
 
   // Moves the whole frames to `waiting`; false on a bad length.
@@ -227,12 +326,14 @@ class UringEcho {
     return true;
   }
 
-  void OnSend(unsigned slot, int result) {
+  void OnSend(unsigned slot, const io_uring_cqe& cqe) {
     Connection& c = connections_[slot];
+    if (cqe.res > 0) c.unsent_bytes -= static_cast<size_t>(cqe.res);
+    if (cqe.flags & IORING_CQE_F_MORE) return;
     c.sending = false;
-    if (result < static_cast<int>(c.sent.size())) {
+    if (c.unsent_bytes > 0) {
       c.closing = true;
-      shutdown(c.fd, SHUT_RDWR);
+      if (c.receiving) CancelReceive(slot);
       return;
     }
     c.sent.clear();
@@ -244,7 +345,14 @@ class UringEcho {
   void MaybeClose(unsigned slot) {
     Connection& c = connections_[slot];
     if (!c.closing || c.receiving || c.sending) return;
-    close(c.fd);
+    if (FLAGS_direct_descriptors > 0) {
+      io_uring_sqe* sqe = Entry();
+      io_uring_prep_close_direct(sqe, static_cast<unsigned>(c.fd));
+      sqe->flags |= IOSQE_CQE_SKIP_SUCCESS;
+      sqe->user_data = kClose << 32;
+    } else {
+      close(c.fd);
+    }
     c = Connection();
     free_.push_back(slot);
   }
@@ -252,7 +360,9 @@ class UringEcho {
   io_uring ring_ = {};
   unsigned sixteenths_per_wait_ = 0;
   int listener_ = -1;
-  io_uring_buf_ring* buffer_ring_ = nullptr;
+  RegisteredWait* registered_wait_ = nullptr;
+  std::unique_ptr<BufferRing> buffer_ring_;
+  size_t filled_bytes_ = 0;  // of the buffer that incremental receives are filling
   std::vector<char> buffers_;
   std::deque<Connection> connections_;  // A deque: what is in flight must not move.
   std::vector<unsigned> free_;
@@ -263,5 +373,8 @@ class UringEcho {
 
 int main(int argc, char** argv) {
   gflags::ParseCommandLineFlags(&argc, &argv, true);
-  gyre::bench::UringEcho().Run();
+  gyre::bench::UringEcho server;
+  if (FLAGS_probe) return 0;
+  if (!FLAGS_hand_over) server.Run();
+  std::thread([&server] { server.Run(); }).join();
 }
