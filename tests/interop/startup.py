@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 import time
+from pathlib import Path
 
 import kafka_wire
 from harness import Gyred, Skip, check, check_equal, run_command
@@ -439,6 +440,25 @@ def the_features_line_tells_the_rung(binary, scratch):
     return strip(texts[1][0])[:160]
 
 
+def only_processors_poll_the_card(binary, scratch):
+    def rings(flags):
+        with Gyred(binary, os.path.join(scratch, "polling"), ["--num_network_threads=2", *flags]) as server:
+            # The kernel does not describe a ring that is in use at the moment.
+            server.process.send_signal(signal.SIGSTOP)
+            os.waitid(os.P_PID, server.process.pid, os.WSTOPPED)
+            try:
+                texts = [path.read_text() for path in Path(f"/proc/{server.process.pid}/fdinfo").iterdir()]
+            finally:
+                server.process.send_signal(signal.SIGCONT)
+        return re.findall(r"NAPI:\s*(\w+)", "".join(texts))
+
+    by_default = rings([])
+    if not by_default:
+        raise Skip("this kernel does not show whether a ring polls")
+    check_equal(by_default.count("enabled"), 0, "rings that poll by default")
+    check_equal(rings(["--busy_poll_us=50"]).count("enabled"), 2, "rings that poll")
+
+
 ALL = [
     help_prints_the_flags,
     version_is_one_line,
@@ -466,4 +486,5 @@ ALL = [
     a_pipe_that_nobody_reads_holds_nothing_up,
     a_wildcard_admin_listener_is_named_as_it_is_reached,
     the_features_line_tells_the_rung,
+    only_processors_poll_the_card,
 ]

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
@@ -236,8 +237,11 @@ absl::Status BrokerServer::OpenNetwork() {
   NameApis(network);
   if (network.lanes.empty()) network.lanes = DefaultLanes();
   network.require_registered_buffers = state.options.require_registered_buffers;
-  network.ring_factory = [&state](absl::string_view) {
-    return uring::CreateUringRing(state.features, uring::RingOptions());
+  network.ring_factory = [&state](absl::string_view thread_name) {
+    uring::RingOptions ring;
+    if (absl::StrContains(thread_name, "processor-"))
+      ring.busy_poll_us = state.options.busy_poll_us;
+    return uring::CreateUringRing(state.features, ring);
   };
   GYRE_RETURN_IF_ERROR(SetMemoryLimit(state.options, &network));
   WriteConfig writes = state.options.writes;

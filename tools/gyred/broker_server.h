@@ -72,6 +72,7 @@ struct BrokerServerOptions {
   // If true, socket_request_max_bytes is not lowered when memory is short.
   bool keeps_largest_request = false;
   uring::FeatureSet uring_hidden;
+  int32_t busy_poll_us = 0;  // of the processors' rings
   bool require_registered_buffers = false;
 
   FileSystem* file_system = nullptr;  // null: the kernel's

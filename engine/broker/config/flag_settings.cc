@@ -355,6 +355,11 @@ std::vector<Setting> TransferFlags() {
       StringSetting("uring_disable")
           .Text("The io_uring features that gyred must not use, separated by commas. The value all "
                 "leaves only the features of Linux 5.19."),
+      IntSetting("busy_poll_us", 0)
+          .Between(0, 10'000)
+          .Text("The time for which a network thread polls the network card before the thread "
+                "sleeps (NAPI, Linux 6.9). Polling spends CPU to save latency, and does nothing on "
+                "loopback. 0 turns polling off."),
       BoolSetting("require_registered_buffers", network.require_registered_buffers)
           .Text(
               "Refuse to start if the kernel refuses registered buffers (see the memlock limit)."),

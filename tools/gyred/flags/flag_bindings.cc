@@ -216,6 +216,7 @@ std::vector<FlagBinding> ListedBindings() {
       BindConnection("receive_ahead_bytes", &ConnectionOptions::receive_ahead_bytes),
 
       {"uring_disable", ApplyUringDisable},
+      {"busy_poll_us", INTO(busy_poll_us)},
       {"require_registered_buffers", INTO(require_registered_buffers)},
       BindConnection("file_transfer", &ConnectionOptions::file_transfer),
       BindConnection("file_copy_max_bytes", &ConnectionOptions::file_copy_max_bytes),
