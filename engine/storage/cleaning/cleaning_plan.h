@@ -15,6 +15,11 @@
 
 namespace gyre {
 
+// A config of INT64_MAX means never, so the sum must not wrap.
+constexpr int64_t TimeAfter(int64_t now_ms, int64_t delay_ms) {
+  return now_ms > INT64_MAX - delay_ms ? INT64_MAX : now_ms + delay_ms;
+}
+
 // Times are milliseconds since 1970; a negative time is unknown.
 struct SegmentFacts {
   int64_t base_offset = 0;

@@ -17,6 +17,11 @@ void PartitionLog::ExpireProducers(int64_t expiration_ms) {
   producers_.Expire(clock_.WallTimeMs(), expiration_ms);
 }
 
+void PartitionLog::VisitProducers(absl::FunctionRef<void(const ProducerMap&)> visit) {
+  MutexLock lock(write_mutex_);
+  visit(producers_.producers());
+}
+
 absl::Status PartitionLog::MaybeSnapshotProducers(int64_t offset) {
   if (!snapshots_.IsDue(offset, producers_.producers())) return absl::OkStatus();
   GYRE_RETURN_IF_ERROR(snapshots_.Write(offset, producers_.producers()));

@@ -46,6 +46,7 @@ absl::Status PartitionLog::ReplaceByPrefix(const LogSegmentRef& segment,
 }
 
 absl::Status PartitionLog::TruncateTo(int64_t offset) {
+  MutexLock files_lock(files_mutex_);
   MutexLock write_lock(write_mutex_);
   if (is_offline()) return offline_reason();
   if (offset >= log_end_offset()) return absl::OkStatus();
@@ -93,6 +94,7 @@ absl::Status PartitionLog::Truncate(int64_t offset) {
     log_end_offset_.store(end_offset, std::memory_order_release);
     CheckInvariants();
   }
+  set_cleaned_offset(std::min(cleaned_offset(), active->base_offset()));
   GYRE_RETURN_IF_ERROR(LoadProducers(active->base_offset()));
   epochs_.TruncateFromEnd(end_offset);
   return epochs_.Persist(file_system_, EpochPath());
@@ -101,6 +103,7 @@ absl::Status PartitionLog::Truncate(int64_t offset) {
 absl::Status PartitionLog::DeleteRecordsBefore(int64_t offset) {
   // Closing a removed file frees its blocks, which is slow. These references outlive the lock.
   std::vector<LogSegmentRef> removed;
+  MutexLock files_lock(files_mutex_);
   MutexLock write_lock(write_mutex_);
   if (closed_ || deleted_.load(std::memory_order_acquire)) {
     return absl::FailedPreconditionError(absl::StrCat(path(), ": the log is closed or deleted"));
@@ -121,7 +124,7 @@ absl::Status PartitionLog::DeleteRecordsBefore(int64_t offset) {
   if (offset == log_end_offset() && ActiveSegment()->base_offset() < offset) freed = Roll(offset);
   freed.Update(RemoveSegmentsBelowStart(&removed));
   if (!freed.ok()) {
-    LOG(WARNING) << freed << "; deleted records keep their disk space until the next deletion";
+    LOG(WARNING) << freed << "; deleted records keep their disk space until retention runs";
   }
   return offline_reason();
 }

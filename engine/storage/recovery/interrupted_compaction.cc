@@ -10,13 +10,12 @@
 #include "engine/base/status_macros.h"
 #include "engine/storage/recovery/log_recovery.h"
 #include "engine/storage/segment/log_segment.h"
+#include "engine/storage/segment/segment_renaming.h"
 #include "glog/logging.h"
 
 namespace gyre {
 namespace {
 
-constexpr absl::string_view kCleaned = ".cleaned";
-constexpr absl::string_view kSwap = ".swap";
 // The suffixes of a segment's files.
 constexpr absl::string_view kSegmentFiles[] = {".log", ".index", ".timeindex", ".txnindex",
                                                ".snapshot"};
@@ -44,8 +43,8 @@ std::vector<SegmentFile> FilesWith(const std::vector<std::string>& names,
 absl::Status FinishInterruptedCompaction(FileSystem& file_system, const std::string& directory) {
   GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system.List(directory));
   const auto path_of = [&](const std::string& name) { return absl::StrCat(directory, "/", name); };
-  const std::vector<SegmentFile> cleaned = FilesWith(names, kCleaned);
-  std::vector<SegmentFile> swapped = FilesWith(names, kSwap);
+  const std::vector<SegmentFile> cleaned = FilesWith(names, kCleanedSuffix);
+  std::vector<SegmentFile> swapped = FilesWith(names, kSwapSuffix);
   if (cleaned.empty() && swapped.empty()) return absl::OkStatus();
 
   // A ".cleaned" file marks an unfinished round. The ".swap" files above belong to the same round,
@@ -88,8 +87,10 @@ absl::Status FinishInterruptedCompaction(FileSystem& file_system, const std::str
     if (old.base_offset < begin || old.base_offset >= end) continue;
     GYRE_RETURN_IF_ERROR(file_system.Remove(path_of(old.name)));
   }
+  // Only the ".swap" names say that the old segments are replaced.
+  GYRE_RETURN_IF_ERROR(file_system.SyncDirectory(directory));
   for (const SegmentFile& file : swapped) {
-    const std::string plain = file.name.substr(0, file.name.size() - kSwap.size());
+    const std::string plain = file.name.substr(0, file.name.size() - kSwapSuffix.size());
     GYRE_RETURN_IF_ERROR(file_system.Rename(path_of(file.name), path_of(plain)));
   }
   LOG(INFO) << directory << ": a compaction was interrupted; "

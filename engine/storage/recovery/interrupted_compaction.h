@@ -1,4 +1,4 @@
-// Finishes a compaction that a crash interrupted. Kafka's cleaner writes the new segments under
+// Finishes a compaction that a crash interrupted. The cleaner writes the new segments under
 // ".cleaned" names, renames them to ".swap" (highest offset first), removes the old segments, and
 // gives the new segments their plain names.
 //

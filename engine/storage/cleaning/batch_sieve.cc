@@ -1,0 +1,146 @@
+#include "engine/storage/cleaning/batch_sieve.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+#include "engine/record/legacy_message.h"
+#include "engine/storage/cleaning/cleaning_plan.h"
+
+namespace gyre {
+
+void BatchSieve::NoteOpaque(int64_t offset, const absl::Status& why) {
+  findings_.first_opaque_offset = std::min(findings_.first_opaque_offset, offset);
+  findings_.unreadable.Update(why);
+}
+
+absl::StatusOr<BatchSieve::Kind> BatchSieve::Open(const SegmentReader& reader,
+                                                  absl::string_view batch) {
+  const RecordBatchView header = reader.header();
+  auto outcome = TransactionOutcome::kCommitted;
+  if (header.is_transactional() && !header.is_control()) {
+    if (!outcomes_.has_value()) {
+      GYRE_ASSIGN_OR_RETURN(outcomes_,
+                            TransactionOutcomes::Read(log_.segments, log_.durable_offset, pace_));
+    }
+    outcome = outcomes_->Of(header);
+  }
+  if (outcome == TransactionOutcome::kAborted) return Kind::kAborted;
+  if (outcome == TransactionOutcome::kOpen || IsLegacyMagic(header.magic())) {
+    NoteOpaque(header.base_offset());
+    return Kind::kOpaque;
+  }
+  const absl::Status opened = filter_.Open(batch);
+  if (opened.ok()) return Kind::kRecords;
+  NoteOpaque(header.base_offset(), absl::DataLossError(absl::StrCat(
+                                       reader.Where(), ": ", opened.message(),
+                                       "; the batch at offset ", header.base_offset(), " is kept",
+                                       absl::IsResourceExhausted(opened)
+                                           ? " until --log_cleaner_dedupe_buffer_size is raised"
+                                           : "")));
+  return Kind::kOpaque;
+}
+
+absl::Status BatchSieve::Learn(SegmentReader& reader, int64_t dirty_offset) {
+  const RecordBatchView header = reader.header();
+  if (header.last_offset() < dirty_offset || header.base_offset() >= unlearned_offset_)
+    return absl::OkStatus();
+  GYRE_ASSIGN_OR_RETURN(const absl::string_view batch, reader.Load());
+  GYRE_ASSIGN_OR_RETURN(const Kind kind, Open(reader, batch));
+  if (kind != Kind::kRecords || header.is_control()) return absl::OkStatus();
+  filter_.ForEach([&](const KeyedRecord& record) {
+    if (record.offset < dirty_offset || record.offset >= unlearned_offset_) return;
+    if (record.key.has_value() && !keys_.TryPut(*record.key, record.offset))
+      unlearned_offset_ = record.offset;
+  });
+  return absl::OkStatus();
+}
+
+absl::StatusOr<BatchSieve::Sifted> BatchSieve::Sift(SegmentReader& reader,
+                                                    Transactions& transactions) {
+  const RecordBatchView header = reader.header();
+  if (header.is_transactional() && !header.is_control())
+    transactions.unended.insert(header.producer_id());
+  if (keys_.AreAllSuperseded(header.base_offset(), header.last_offset()))
+    return WithoutRecords(header);
+  GYRE_ASSIGN_OR_RETURN(const absl::string_view batch, reader.Load());
+  if (header.base_offset() >= unlearned_offset_) return Sifted{batch, false};
+  GYRE_ASSIGN_OR_RETURN(const Kind kind, Open(reader, batch));
+  if (kind == Kind::kOpaque) return Sifted{batch, false};
+  if (kind == Kind::kAborted || header.record_count() <= 0) return WithoutRecords(header);
+  return header.is_control() ? SiftMarker(batch, transactions) : SiftRecords(batch);
+}
+
+BatchSieve::Sifted BatchSieve::SiftRecords(absl::string_view batch) {
+  const RecordBatchView header(batch);
+  const bool has_expired = HasExpired(header);
+  int32_t kept_count = 0;
+  bool keeps_tombstone = false;
+  is_kept_.clear();
+  filter_.ForEach([&](const KeyedRecord& record) {
+    const bool is_kept = record.key.has_value() && !(record.is_tombstone && has_expired) &&
+                         !keys_.IsSuperseded(*record.key, record.offset);
+    is_kept_.push_back(is_kept);
+    if (!is_kept) return;
+    ++kept_count;
+    keeps_tombstone = keeps_tombstone || record.is_tombstone;
+  });
+  if (kept_count == 0) return WithoutRecords(header);
+  const std::optional<int64_t> horizon_ms =
+      keeps_tombstone ? KeepHorizon(header) : DeleteHorizonOf(header);
+  if (kept_count == header.record_count() && horizon_ms == DeleteHorizonOf(header))
+    return {batch, false};
+  size_t index = 0;
+  const auto keeps = [&](const KeyedRecord&) -> bool { return is_kept_[index++]; };
+  return {filter_.Rewrite(keeps, horizon_ms, log_.config.compression.levels)};
+}
+
+BatchSieve::Sifted BatchSieve::SiftMarker(absl::string_view batch, Transactions& transactions) {
+  const RecordBatchView header(batch);
+  if (transactions.unended.erase(header.producer_id()) > 0 || !MayExpire(header))
+    return {batch, false};
+  // Consumers are told of an aborted transaction until the log is opened again. Without the marker
+  // they would take the producer's later transactions for aborted too.
+  const bool is_listed = std::ranges::binary_search(log_.aborted, header.base_offset(), {},
+                                                    &AbortedTransaction::last_offset);
+  if (is_listed) transactions.spent_aborts.insert(header.base_offset());
+  if (HasExpired(header)) return is_listed ? Sifted{batch, false} : WithoutRecords(header);
+  const std::optional<int64_t> horizon_ms = KeepHorizon(header);
+  if (horizon_ms == DeleteHorizonOf(header)) return {batch, false};
+  return {filter_.Rewrite([](const KeyedRecord&) { return true; }, horizon_ms, {})};
+}
+
+BatchSieve::Sifted BatchSieve::WithoutRecords(const RecordBatchView& header) {
+  if (!IsHeaderNeeded(header)) return {};
+  return {filter_.Emptied(header), header.record_count() != 0};
+}
+
+bool BatchSieve::IsHeaderNeeded(const RecordBatchView& header) const {
+  // The last header leads consumers to the log end.
+  if (header.next_offset() >= log_.durable_offset) return true;
+  // A producer's last header holds its sequence or its epoch, should the snapshots be lost.
+  const auto found = log_.producers.find(header.producer_id());
+  if (found == log_.producers.end()) return false;
+  const LogSnapshot::KnownProducer& producer = found->second;
+  if (producer.last_data_offset >= 0) return header.last_offset() == producer.last_data_offset;
+  return header.is_control() && header.producer_epoch() == producer.epoch;
+}
+
+bool BatchSieve::MayExpire(const RecordBatchView& header) const {
+  return header.last_offset() < std::min(unlearned_offset_, findings_.first_opaque_offset);
+}
+
+bool BatchSieve::HasExpired(const RecordBatchView& header) const {
+  return MayExpire(header) && DeleteHorizonOf(header).value_or(INT64_MAX) <= log_.now_ms;
+}
+
+std::optional<int64_t> BatchSieve::KeepHorizon(const RecordBatchView& header) {
+  if (!MayExpire(header)) return DeleteHorizonOf(header);
+  const int64_t horizon_ms =
+      DeleteHorizonOf(header).value_or(TimeAfter(log_.now_ms, log_.config.delete_retention_ms));
+  findings_.delete_horizon_ms = std::min(findings_.delete_horizon_ms, horizon_ms);
+  return horizon_ms;
+}
+
+}  // namespace gyre

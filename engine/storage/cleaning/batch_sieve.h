@@ -1,0 +1,108 @@
+// The rules of one compaction. The first pass shows the uncompacted batches to Learn. The second
+// pass shows all batches from the log's start to Sift, which returns what is left of each.
+//
+// A batch is *opaque* when the sieve cannot judge its records: they are unreadable, in a legacy
+// format, or part of an open transaction. An opaque batch stays and supersedes nothing. The
+// tombstones and markers behind it stay too, because they may apply to its records.
+//
+// Threads: one at a time. Takes no lock of the log.
+// Borrows: the objects that the constructor gets.
+#ifndef GYRE_ENGINE_STORAGE_CLEANING_BATCH_SIEVE_H_
+#define GYRE_ENGINE_STORAGE_CLEANING_BATCH_SIEVE_H_
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "engine/record/record_batch.h"
+#include "engine/storage/cleaning/batch_filter.h"
+#include "engine/storage/cleaning/key_map.h"
+#include "engine/storage/cleaning/segment_reader.h"
+#include "engine/storage/cleaning/transaction_outcomes.h"
+#include "engine/storage/index/aborted_transactions.h"
+#include "engine/storage/log/log_config.h"
+#include "engine/storage/segment/log_segment.h"
+
+namespace gyre {
+
+// A log at the start of a compaction.
+struct LogSnapshot {
+  struct KnownProducer {
+    int16_t epoch = kNoProducerEpoch;
+    int64_t last_data_offset = -1;
+  };
+
+  LogConfig config;
+  int64_t now_ms = 0;
+  int64_t durable_offset = 0;
+  std::vector<LogSegmentRef> segments;  // null once the second pass has finished a segment
+  absl::flat_hash_map<int64_t, KnownProducer> producers;
+  std::vector<AbortedTransaction> aborted;  // as consumers get them; last offsets rise
+};
+
+struct SieveFindings {
+  int64_t first_opaque_offset = INT64_MAX;
+  int64_t delete_horizon_ms = INT64_MAX;  // the earliest that was kept and can still take effect
+  absl::Status unreadable;                // names the first unreadable batch
+};
+
+class BatchSieve {
+ public:
+  // The state of the second pass. A copy lets the caller sift a segment again.
+  struct Transactions {
+    absl::flat_hash_set<int64_t> unended;       // producers with batches since their last marker
+    absl::flat_hash_set<int64_t> spent_aborts;  // offsets of abort markers that end no batch
+  };
+
+  struct Sifted {
+    absl::string_view batch;  // empty when nothing is left; valid until the next call
+    bool is_changed = true;
+  };
+
+  BatchSieve(const LogSnapshot& log, KeyMap& keys, const Pace& pace, int64_t max_payload_bytes)
+      : log_(log), keys_(keys), pace_(pace), filter_(max_payload_bytes) {}
+
+  // Notes the keys of the reader's batch from `dirty_offset` on, until the map is full.
+  absl::Status Learn(SegmentReader& reader, int64_t dirty_offset);
+  // The first offset that did not fit into the map; INT64_MAX when all did.
+  int64_t unlearned_offset() const { return unlearned_offset_; }
+
+  absl::StatusOr<Sifted> Sift(SegmentReader& reader, Transactions& transactions);
+
+  // `why` is OK when the records are opaque without being damaged.
+  void NoteOpaque(int64_t offset, const absl::Status& why = absl::OkStatus());
+  const SieveFindings& findings() const { return findings_; }
+
+ private:
+  enum class Kind : uint8_t { kRecords, kAborted, kOpaque };
+
+  // Judges the reader's loaded batch, and opens the filter for kRecords.
+  absl::StatusOr<Kind> Open(const SegmentReader& reader, absl::string_view batch);
+  Sifted SiftRecords(absl::string_view batch);
+  Sifted SiftMarker(absl::string_view batch, Transactions& transactions);
+  Sifted WithoutRecords(const RecordBatchView& header);
+  bool IsHeaderNeeded(const RecordBatchView& header) const;
+  // True when this compaction removes every record that the batch's tombstones delete.
+  bool MayExpire(const RecordBatchView& header) const;
+  bool HasExpired(const RecordBatchView& header) const;
+  // The horizon for a batch that keeps a tombstone or a marker.
+  std::optional<int64_t> KeepHorizon(const RecordBatchView& header);
+
+  const LogSnapshot& log_;
+  KeyMap& keys_;
+  const Pace& pace_;
+  BatchFilter filter_;
+  std::optional<TransactionOutcomes> outcomes_;  // read at the first transactional batch
+  std::vector<bool> is_kept_;                    // for each record of the current batch
+  int64_t unlearned_offset_ = INT64_MAX;
+  SieveFindings findings_;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_CLEANING_BATCH_SIEVE_H_

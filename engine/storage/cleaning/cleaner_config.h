@@ -1,0 +1,24 @@
+// The broker's settings for retention and compaction. LogConfig has the settings of a topic.
+//
+// Threads: immutable value.
+#ifndef GYRE_ENGINE_STORAGE_CLEANING_CLEANER_CONFIG_H_
+#define GYRE_ENGINE_STORAGE_CLEANING_CLEANER_CONFIG_H_
+
+#include <cstdint>
+
+namespace gyre {
+
+struct CleanerConfig {
+  int64_t retention_check_interval_ms = 300'000;
+  int64_t initial_delay_ms = 30'000;
+  bool trusts_future_timestamps = false;
+  bool compacts = true;
+  bool compacts_idle_logs = true;
+  int64_t backoff_ms = 15'000;
+  int64_t dedupe_buffer_bytes = 128 << 20;
+  int64_t io_max_bytes_per_second = 0;  // 0: no limit
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_CLEANING_CLEANER_CONFIG_H_

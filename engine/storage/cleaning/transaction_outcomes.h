@@ -1,0 +1,46 @@
+// How the transactions of a log ended, read from their markers. The `.txnindex` files are not
+// asked, because a lost entry there would let an aborted record supersede a committed record.
+//
+// Threads: one at a time.
+#ifndef GYRE_ENGINE_STORAGE_CLEANING_TRANSACTION_OUTCOMES_H_
+#define GYRE_ENGINE_STORAGE_CLEANING_TRANSACTION_OUTCOMES_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "engine/record/record_batch.h"
+#include "engine/storage/cleaning/segment_reader.h"
+#include "engine/storage/segment/log_segment.h"
+
+namespace gyre {
+
+enum class TransactionOutcome : uint8_t { kCommitted, kAborted, kOpen };
+
+class TransactionOutcomes {
+ public:
+  // Reads the markers below `end_offset`, up to the first damage. Skips null segments.
+  static absl::StatusOr<TransactionOutcomes> Read(absl::Span<const LogSegmentRef> segments,
+                                                  int64_t end_offset, const Pace& pace);
+
+  // The outcome for a transactional batch of records.
+  TransactionOutcome Of(const RecordBatchView& header) const;
+
+ private:
+  // Consecutive transactions of one producer with the same outcome.
+  struct Run {
+    int64_t last_marker_offset;
+    TransactionOutcome outcome;
+  };
+
+  // False when the control batch is malformed.
+  bool TryAdd(const RecordBatchView& marker);
+
+  absl::flat_hash_map<int64_t, std::vector<Run>> runs_;  // by producer id
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_CLEANING_TRANSACTION_OUTCOMES_H_

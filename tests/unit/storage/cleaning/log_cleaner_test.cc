@@ -1,0 +1,261 @@
+#include "engine/storage/cleaning/log_cleaner.h"
+
+#include <atomic>
+#include <cerrno>
+#include <cstdint>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/endian.h"
+#include "gtest/gtest.h"
+#include "tests/unit/storage/cleaning/cleaning_fixture.h"
+
+namespace gyre {
+namespace {
+
+using Offsets = std::vector<int64_t>;
+
+class LogCleanerTest : public testing::Test, public CleaningFixture {
+ protected:
+  bool HealthNames(absl::string_view text) {
+    return absl::StrContains(cleaner->Health().message(), text);
+  }
+  bool CompactAfter(int64_t delay_ms) {
+    clock.AdvanceMs(delay_ms);
+    return Compact();
+  }
+  void UseRetention() {
+    options.config.cleanup_delete = true;
+    options.config.retention_ms = 100;
+    log->UpdateConfig(options.config);
+  }
+};
+
+TEST_F(LogCleanerTest, ExpiredSegmentLeavesTheLogAtOnceAndTheDiskAfterItsDelay) {
+  UseRetention();
+  AddSegment(KeyedBatch("a=1", {}, kTestNow - 101));
+  Add(KeyedBatch("b=2"));
+  const ReadResult under_way = Read(0);
+  const std::string bytes = BytesOf(under_way.slice);
+  Retain();
+  EXPECT_EQ(Text(), "1:b=2");
+  EXPECT_EQ(Read(0).error, ErrorCode::kOffsetOutOfRange);
+  RemoveDueFiles();
+  EXPECT_EQ(CountFiles(".log.deleted"), 1);
+  clock.AdvanceMs(options.config.file_delete_delay_ms);
+  RemoveDueFiles();
+  EXPECT_EQ(CountFiles(".deleted"), 0);
+  EXPECT_EQ(BytesOf(under_way.slice), bytes);
+}
+
+TEST(LogRetentionTest, UnsyncedActiveSegmentExpiresAndItsOffsetsAreNeverReused) {
+  CleaningFixture fixture(1, FlushMode::kNone);
+  fixture.log->UpdateConfig({.cleanup_delete = true, .retention_bytes = 0});
+  fixture.Add(KeyedBatch("a=1 b=2"));
+  fixture.Retain();
+  fixture.disk.PowerLoss(PowerLossMode::kDropUnsynced);
+  fixture.Restart();
+  EXPECT_EQ(fixture.log->log_start_offset(), 2);
+  EXPECT_EQ(fixture.Add(KeyedBatch("c=3")), 2);
+}
+
+TEST_F(LogCleanerTest, FailedRetentionIsReportedAndRepeated) {
+  UseRetention();
+  AddSegment(KeyedBatch("a=1", {}, 5));
+  disk.InjectFault({.operation = Fault::Operation::kRename, .nth = 2});
+  Retain();
+  EXPECT_TRUE(HealthNames("t-0: retention failed"));
+  Retain();
+  EXPECT_EQ(log->log_start_offset(), 1);
+  EXPECT_TRUE(cleaner->Health().ok());
+}
+
+TEST_F(LogCleanerTest, NewestRecordsStayInOneSegmentAndTheActiveSegmentSupersedesNothing) {
+  AddSegment(KeyedBatch("a=1 b=1"));
+  AddSegment(KeyedBatch("a=2 c=1 c=2"));
+  Add(KeyedBatch("b=2"));
+  EXPECT_TRUE(Compact());
+  EXPECT_EQ(Text(), "1:b=1 2:a=2 4:c=2 5:b=2");
+  EXPECT_EQ(log->segment_count(), 2);
+  EXPECT_EQ(log->log_start_offset(), 0);
+  EXPECT_FALSE(Compact());
+}
+
+TEST_F(LogCleanerTest, SegmentThatLosesNothingIsNotWritten) {
+  AddSegment(KeyedBatch("a=1 b=1"));
+  const uint64_t count = disk.changing_operation_count();
+  EXPECT_TRUE(Compact());
+  EXPECT_EQ(disk.changing_operation_count(), count);
+}
+
+TEST_F(LogCleanerTest, DeadBatchesAreReadOnlyOnce) {
+  for (int i = 0; i < 50; ++i) Add(MakeBatch("v", 16, 1000));
+  Roll();
+  const int64_t size_bytes = log->size_bytes();
+  int64_t io_bytes = 0;
+  pace = [&](int64_t bytes) {
+    io_bytes += bytes;
+    return absl::OkStatus();
+  };
+  EXPECT_TRUE(Compact());
+  EXPECT_GT(io_bytes, size_bytes);
+  EXPECT_LT(io_bytes, size_bytes * 11 / 10);
+}
+
+TEST_F(LogCleanerTest, TombstoneOfAnIdleLogGoesAtItsHorizonAndLeavesTheLastHeader) {
+  AddSegment(KeyedBatch("a=1 a"));
+  EXPECT_TRUE(Compact());
+  EXPECT_FALSE(CompactAfter(999));
+  EXPECT_EQ(Text(), "1:a");
+  EXPECT_TRUE(CompactAfter(1));
+  EXPECT_EQ(Text(), "");
+  EXPECT_EQ(log->size_bytes(), batch::kHeaderBytes);
+  EXPECT_FALSE(CompactAfter(5000));
+}
+
+TEST_F(LogCleanerTest, IdleLogRollsAtItsMaximumLagOnlyWhereTheSettingAllows) {
+  options.config.max_compaction_lag_ms = 100;
+  Add(KeyedBatch("a=1 a=2"));
+  for (const bool compacts_idle_logs : {false, true}) {
+    cleaner_config.compacts_idle_logs = compacts_idle_logs;
+    Restart();
+    EXPECT_FALSE(Compact());
+    EXPECT_EQ(CompactAfter(101), compacts_idle_logs);
+  }
+  EXPECT_EQ(Text(), "1:a=2");
+}
+
+TEST_F(LogCleanerTest, BatchWithMoreKeysThanTheMapHoldsIsTakenInParts) {
+  cleaner_config.dedupe_buffer_bytes = KeyMap::kMinBytes;
+  Restart();
+  AddSegment(KeyedBatch("a=1 b=1 c=1 d=1 e=1 a=2 b=2 c=2 d=2 e=2"));
+  for (int round = 0; round < 3; ++round) EXPECT_TRUE(Compact());
+  EXPECT_EQ(Text(), "5:a=2 6:b=2 7:c=2 8:d=2 9:e=2");
+}
+
+TEST_F(LogCleanerTest, LastHeaderOfAProducerStaysUntilTheProducerExpires) {
+  for (const int32_t sequence : {0, 1})
+    Add(KeyedBatch("a=1", {.producer_id = 7, .producer_epoch = 0, .base_sequence = sequence}));
+  AddSegment(KeyedBatch("a=2"));
+  EXPECT_TRUE(Compact());
+  EXPECT_EQ(BaseOffsets(), (Offsets{1, 2}));
+  clock.AdvanceMs(10);
+  log->ExpireProducers(1);
+  AddSegment(KeyedBatch("b=1"));
+  EXPECT_TRUE(Compact());
+  EXPECT_EQ(BaseOffsets(), (Offsets{2, 3}));
+}
+
+TEST_F(LogCleanerTest, AbortedAndOpenRecordsNeverWinEvenWithoutATransactionIndex) {
+  WriteSegment(0, KeyedBatch("a=1 b=1") + KeyedBatch("a=2", InTransaction(7, 2)) +
+                      KeyedBatch("b=2", InTransaction(8, 3)) +
+                      KeyedBatch("c=1 c=2", {.base_offset = 4}));
+  WriteSegment(6, Marker(7, 6, false));
+  Restart();
+  EXPECT_TRUE(Compact());
+  EXPECT_EQ(Text(), "0:a=1 1:b=1 3:b=2 5:c=2");
+  EXPECT_TRUE(cleaner->Health().ok());
+}
+
+TEST_F(LogCleanerTest, AbortMarkerStaysForAsLongAsConsumersAreToldOfItsTransaction) {
+  WriteSegment(0,
+               KeyedBatch("a=1", InTransaction(7, 0)) + Marker(7, 1, false) +
+                   KeyedBatch("b=1", InTransaction(7, 2)) + Marker(7, 3, true),
+               {{7, 0, 1, 2}});
+  Restart();
+  for (int round = 0; round < 4; ++round) {
+    AddSegment(KeyedBatch("c=1"));
+    EXPECT_TRUE(CompactAfter(1000));
+    EXPECT_EQ(CountFiles(".txnindex"), round == 0 ? 1 : 0);
+  }
+  EXPECT_EQ(Text(), "2:b=1 7:c=1");
+  Restart();
+  EXPECT_FALSE(Compact());
+  EXPECT_TRUE(CompactAfter(1000));
+  EXPECT_EQ(BaseOffsets(), (Offsets{2, 3, 7}));
+}
+
+TEST_F(LogCleanerTest, MalformedBatchIsNamedAndKeptWithTheTombstonesBehindIt) {
+  std::string bad = KeyedBatch("b=1", {.base_offset = 1});
+  StoreBigEndian<int32_t>(&bad[batch::kRecordCountAt], 2);
+  StoreBigEndian(&bad[batch::kCrcAt], ComputeBatchCrc(bad));
+  WriteSegment(0, KeyedBatch("a=1") + bad + KeyedBatch("b", {.base_offset = 2}));
+  Restart();
+  for (int round = 0; round < 3; ++round) {
+    AddSegment(KeyedBatch("a=2"));
+    EXPECT_TRUE(CompactAfter(1000));
+  }
+  EXPECT_EQ(Text(), "1:b=1 2:b 5:a=2");
+  EXPECT_FALSE(Compact());
+  EXPECT_TRUE(HealthNames("offset 1"));
+  EXPECT_EQ(log->cleaned_offset(), 1);
+}
+
+TEST_F(LogCleanerTest, SegmentWithAWrongChecksumIsNamedUntilRetentionDeletesIt) {
+  for (const char* records : {"a=1 b=1", "b=2", "a=2 a=3"}) AddSegment(KeyedBatch(records));
+  ASSERT_TRUE(log->Segments()[1]->file()->WriteAll(batch::kCrcAt, "oops", 4).ok());
+  EXPECT_TRUE(Compact());
+  EXPECT_EQ(Text(), "1:b=1 2:b=2 4:a=3");
+  EXPECT_TRUE(HealthNames("00000000000000000002.log at position 0"));
+  UseRetention();
+  clock.AdvanceMs(101);
+  Retain();
+  EXPECT_FALSE(Compact());
+  EXPECT_TRUE(cleaner->Health().ok());
+}
+
+TEST_F(LogCleanerTest, RoundOnAFullDiskLeavesNoFilesAndIsRepeatedLater) {
+  AddSegment(KeyedBatch("a=1 a=2"));
+  disk.InjectFault({.operation = Fault::Operation::kWrite, .error = ENOSPC});
+  EXPECT_FALSE(Compact());
+  EXPECT_EQ(CountFiles(".cleaned"), 0);
+  EXPECT_FALSE(Compact());
+  EXPECT_TRUE(HealthNames("compaction failed"));
+  EXPECT_TRUE(CompactAfter(60'000));
+  EXPECT_TRUE(cleaner->Health().ok());
+}
+
+TEST_F(LogCleanerTest, RoundGivesWayToDeletedRecords) {
+  AddSegment(KeyedBatch("a=1"));
+  AddSegment(KeyedBatch("b=1 b=2"));
+  pace = [&](int64_t bytes) { return log->DeleteRecordsBefore(bytes > 0 ? 1 : 0); };
+  EXPECT_FALSE(Compact());
+  EXPECT_TRUE(cleaner->Health().ok());
+  EXPECT_TRUE(Compact());
+  EXPECT_EQ(Text(), "2:b=2");
+}
+
+TEST_F(LogCleanerTest, RoundGivesWayToAChangedPolicy) {
+  AddSegment(KeyedBatch("a=1 a=2"));
+  pace = [&](int64_t bytes) {
+    if (bytes > 0) log->UpdateConfig({});
+    return absl::OkStatus();
+  };
+  EXPECT_FALSE(Compact());
+  EXPECT_EQ(Text(), "0:a=1 1:a=2");
+}
+
+TEST_F(LogCleanerTest, ReaderSeesEveryLiveKeyWhileSegmentsAreSwapped) {
+  std::atomic<int> key_count = 0;
+  std::atomic<bool> is_done = false;
+  std::thread reader([&] {
+    while (!is_done) {
+      int missing_count = key_count;
+      for (const SeenRecord& record : Consume()) missing_count -= record.key == "hot" ? 0 : 1;
+      ASSERT_LE(missing_count, 0);
+    }
+  });
+  for (; key_count < 40; ++key_count) {
+    Add(KeyedBatch(absl::StrCat(key_count.load(), "=1")));
+    AddSegment(KeyedBatch("hot=1"));
+    EXPECT_TRUE(Compact());
+  }
+  is_done = true;
+  reader.join();
+}
+
+}  // namespace
+}  // namespace gyre
