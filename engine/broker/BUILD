@@ -41,6 +41,7 @@ gyre_cc_library(
         "//engine/network/request:request_handler",
         "//engine/purgatory:delayed_operation_purgatory",
         "//engine/storage:log_manager",
+        "//engine/storage/cleaning:log_cleaner",
         "//engine/storage/directory:data_directory",
         "//engine/storage/log:flusher",
         "//engine/timer",

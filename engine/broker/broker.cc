@@ -12,6 +12,7 @@
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/partitions/storage_health.h"
 #include "engine/metrics/metric_registry.h"
+#include "engine/storage/cleaning/log_cleaner.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -50,6 +51,7 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
       GroupCoordinatorOptions{config_.groups, metadata_, replicas_, *options.clock, *options.timer,
                               *options.lane, options.seed});
   services_.groups = groups_.get();
+  cleaner_ = MakeCleaner();
   MetadataStoreOptions store;
   store.config = &config_;
   store.clock = options.clock;
@@ -70,6 +72,22 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
   services_.controller = metadata_store_.get();
 }
 
+std::unique_ptr<LogCleaner> Broker::MakeCleaner() {
+  LogCleanerOptions options{config_.cleaner, options_.clock, options_.cleaner_seed};
+  // Only served partitions have their topic's config; the metadata log is not among them.
+  options.logs = [this] {
+    std::vector<LogRef> logs;
+    for (const PartitionRef& partition : replicas_.All())
+      logs.push_back(partition->log().shared_from_this());
+    return logs;
+  };
+  options.write_checkpoints = [this] {
+    const absl::Status written = logs_->WriteCheckpoints();
+    if (!written.ok()) LOG(WARNING) << "checkpoints after cleaning: " << written.message();
+  };
+  return std::make_unique<LogCleaner>(std::move(options));
+}
+
 Broker::~Broker() {
   // The last syncs of log-io, or a start that failed, may have left work in the lane.
   DropDelayed();
@@ -78,6 +96,7 @@ Broker::~Broker() {
   metrics_->RemoveCollector(&quotas_);
   metrics_->RemoveCollector(&fetch_sessions_);
   metrics_->RemoveCollector(collector_.get());
+  metrics_->RemoveCollector(cleaner_.get());
   metrics_->RemoveCollector(groups_.get());
 }
 
@@ -183,7 +202,8 @@ absl::Status Broker::Close() {
 
 absl::Status Broker::Health() const {
   GYRE_RETURN_IF_ERROR(StorageHealth(*directory_, *logs_, replicas_));
-  return groups_->runtime().Health();
+  GYRE_RETURN_IF_ERROR(groups_->runtime().Health());
+  return cleaner_->Health();
 }
 
 void Broker::AddMetrics(MetricRegistry& metrics) {
@@ -194,6 +214,7 @@ void Broker::AddMetrics(MetricRegistry& metrics) {
   metrics.AddCollector(&quotas_);
   metrics.AddCollector(&fetch_sessions_);
   metrics.AddCollector(collector_.get());
+  metrics.AddCollector(cleaner_.get());
   metrics.AddCollector(groups_.get());
   const auto add = [&](absl::string_view name, absl::string_view help,
                        MetricRegistry::ReadGauge read) {

@@ -44,6 +44,7 @@
 namespace gyre {
 
 class GroupCoordinator;
+class LogCleaner;
 class MetricRegistry;
 
 struct BrokerOptions {
@@ -53,7 +54,8 @@ struct BrokerOptions {
   std::optional<Uuid> cluster_id;  // An old directory must have this id; a new one gets it.
   FlushMode flush_mode = FlushMode::kGroup;
   int recovery_thread_count = 2;
-  uint64_t seed = 0;  // of topic ids, member ids, incarnations and a new directory's ids
+  uint64_t seed = 0;          // of topic ids, member ids, incarnations and a new directory's ids
+  uint64_t cleaner_seed = 0;  // of key hashes; apart from `seed`, which those ids give away
 
   FileSystem* file_system = nullptr;
   FileIo* file_io = nullptr;
@@ -114,6 +116,8 @@ class Broker {
   MetadataStore& metadata_store() { return *metadata_store_; }
   ReplicaManager& replicas() { return replicas_; }
   LogManager& logs() { return *logs_; }
+  // The server runs its steps between Register and Close.
+  LogCleaner& cleaner() { return *cleaner_; }
   const DataDirectory& directory() const { return *directory_; }
 
  private:
@@ -123,6 +127,7 @@ class Broker {
   // Refuses a directory that has partitions but has lost its metadata log.
   absl::Status CheckMetadataLogIsThere() const;
   absl::StatusOr<LogRef> OpenMetadataLog();
+  std::unique_ptr<LogCleaner> MakeCleaner();
 
   const BrokerOptions options_;
   BrokerConfig config_;
@@ -140,6 +145,7 @@ class Broker {
   BrokerServices services_;
   ApiRequestHandler request_handler_;
   std::unique_ptr<GroupCoordinator> groups_;
+  std::unique_ptr<LogCleaner> cleaner_;
   std::unique_ptr<BrokerCollector> collector_;
   MetricRegistry* metrics_ = nullptr;
 };

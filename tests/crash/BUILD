@@ -23,6 +23,17 @@ gyre_cc_library(
 )
 
 gyre_cc_test(
+    name = "cleaning_crash_test",
+    size = "medium",
+    deps = [
+        "//engine/base:random",
+        "//tests/unit/storage/cleaning:cleaning_fixture",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_test(
     name = "storage_crash_test",
     size = "medium",
     deps = [

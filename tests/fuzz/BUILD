@@ -1,6 +1,26 @@
 load("//tools/bazel:defs.bzl", "gyre_cc_binary", "gyre_cc_fuzz", "gyre_cc_library", "gyre_cc_test")
 
 gyre_cc_library(
+    name = "batch_filter_check",
+    testonly = True,
+    srcs = ["batch_filter_check.cc"],
+    hdrs = ["batch_filter_check.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//engine/record:record_batch",
+        "//engine/storage/cleaning:batch_filter",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_fuzz(
+    name = "batch_filter_fuzz",
+    srcs = ["batch_filter_fuzz.cc"],
+    deps = [":batch_filter_check"],
+)
+
+gyre_cc_library(
     name = "decode_check",
     testonly = True,
     srcs = ["decode_check.cc"],
@@ -86,9 +106,9 @@ gyre_cc_library(
     hdrs = ["record_check.h"],
     deps = [
         "//engine/base:endian",
+        "//engine/record",
         "//engine/record:batch_builder",
         "//engine/record:compression",
-        "//engine/record:record",
         "//engine/record:record_batch",
         "//engine/record:validator",
         "//tools/third_party:absl",

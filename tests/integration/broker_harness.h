@@ -196,6 +196,10 @@ class BrokerHarness {
     options.network.num_io_threads = 2;
     options.network.listeners.emplace_back().endpoint = {"PLAINTEXT", "127.0.0.1", 0};
     options.drain_timeout_ms = 10'000;
+    // The batches have an old timestamp, so a slow test would otherwise lose them.
+    options.broker.cleaner = {.retention_check_interval_ms = INT32_MAX,
+                              .initial_delay_ms = INT32_MAX,
+                              .backoff_ms = INT32_MAX};
   }
   ~BrokerHarness() {
     server.reset();

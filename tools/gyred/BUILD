@@ -32,6 +32,7 @@ gyre_cc_library(
         "//engine/network:server_options",
         "//engine/network:socket_server",
         "//engine/network/accept:listen_socket",
+        "//engine/storage/cleaning:cleaner_threads",
         "//engine/storage/direct:write_config",
         "//engine/storage/log:flusher",
         "//engine/storage/log:write_path",

@@ -18,6 +18,7 @@
 #include "engine/memory/memory_limit.h"
 #include "engine/network/memory_plan.h"
 #include "engine/network/socket_server.h"
+#include "engine/storage/cleaning/cleaner_threads.h"
 #include "engine/storage/log/write_path.h"
 #include "engine/timer/timer.h"
 #include "engine/uring/file_ring.h"
@@ -37,6 +38,8 @@ constexpr size_t kLogIoMaxInFlight = 256;
 constexpr uint32_t kLogIoWorkers = 16;
 constexpr int64_t kDrainSliceMs = 100;
 constexpr int16_t kPlaintext = 0;
+// The cleaner's map may take half of the eighth that the memory plan leaves to the program.
+constexpr int64_t kCleanerMemoryShare = 16;
 // The room that a produce request needs beside the largest batch.
 constexpr int64_t kBesideRecordsBytes = 64 * 1024;
 
@@ -155,6 +158,7 @@ struct BrokerServer::State {
   PeriodicWork upkeep;
   std::unique_ptr<ThreadRunner> timer_thread;
   std::unique_ptr<ThreadRunner> log_io_thread;
+  std::unique_ptr<CleanerThreads> cleaner_threads;
   std::vector<ListenSocket> adopted;
   std::atomic<int64_t> drain_timeout_ms{0};
   bool prepared = false;
@@ -244,6 +248,10 @@ absl::Status BrokerServer::OpenNetwork() {
     return uring::CreateUringRing(state.features, ring);
   };
   GYRE_RETURN_IF_ERROR(SetMemoryLimit(state.options, &network));
+  if (network.memory_limit_bytes > 0) {
+    int64_t& map_bytes = state.options.broker.cleaner.dedupe_buffer_bytes;
+    map_bytes = std::min(map_bytes, network.memory_limit_bytes / kCleanerMemoryShare);
+  }
   WriteConfig writes = state.options.writes;
   if (writes.io == LogIo::kDirect) network.cache_bytes = writes.window_bytes;
   state.server = std::make_unique<SocketServer>(network, state.handler);
@@ -265,6 +273,7 @@ absl::Status BrokerServer::OpenBroker() {
   broker.cluster_id = state.options.cluster_id;
   broker.flush_mode = state.options.flush_mode;
   broker.seed = state.options.seed;
+  broker.cleaner_seed = state.options.cleaner_seed;
   broker.file_system = state.options.file_system;
   broker.file_io = state.file_ring.get();
   broker.write_path = state.write_path.get();
@@ -287,6 +296,8 @@ absl::Status BrokerServer::OpenBroker() {
 
 absl::Status BrokerServer::StartNetwork() {
   State& state = *state_;
+  state.cleaner_threads = std::make_unique<CleanerThreads>(state.broker->cleaner(), state.clock);
+  GYRE_RETURN_IF_ERROR(state.cleaner_threads->Start());
   GYRE_RETURN_IF_ERROR(state.server->Start());
   for (PeriodicWork* work : {&state.flush, &state.checkpoint, &state.upkeep}) {
     work->timer = state.timer.get();
@@ -380,9 +391,10 @@ void BrokerServer::Drain() {
   }
 }
 
-// Stops the network, the handlers and the timer. The log-io thread stays for the last syncs.
+// Stops cleaner, network, handlers and timer. The log-io thread stays for the last syncs.
 void BrokerServer::StopThreads() {
   State& state = *state_;
+  state.cleaner_threads.reset();
   if (state.server != nullptr) state.server->Stop();
   if (state.timer_thread != nullptr) state.timer_thread->Stop();
   if (state.timer != nullptr) {

@@ -66,6 +66,7 @@ struct BrokerServerOptions {
   int64_t checkpoint_interval_ms = 60'000;  // bounds the scan after a crash
   int64_t drain_timeout_ms = kDefaultDrainTimeoutMs;
   uint64_t seed = 0;
+  uint64_t cleaner_seed = 0;
 
   AdminListenerOptions admin;
   TakeoverOptions takeover;

@@ -167,6 +167,7 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   gyre::BrokerServerOptions server_options = options;
   server_options.broker.server_flags = &live_flags;
   server_options.seed = Entropy();
+  server_options.cleaner_seed = Entropy();
   server_options.metrics = &metrics;
   gyre::BrokerServer server(std::move(server_options));
   server.AdoptListenSockets(std::move(start->sockets.listeners));

@@ -13,6 +13,7 @@ gyre_cc_library(
     deps = [
         ":group_config",
         ":topic_config",
+        "//engine/storage/cleaning:cleaner_config",
         "//engine/storage/producers:producer_budget",
     ],
 )
@@ -37,6 +38,7 @@ gyre_cc_library(
         ":topic_settings",
         "//engine/network:server_options",
         "//engine/record:default_limits",
+        "//engine/storage/cleaning:cleaner_config",
         "//engine/storage/direct:write_config",
         "//tools/third_party:absl",
     ],

@@ -10,6 +10,7 @@
 
 #include "engine/broker/config/group_config.h"
 #include "engine/broker/config/topic_config.h"
+#include "engine/storage/cleaning/cleaner_config.h"
 #include "engine/storage/producers/producer_budget.h"
 
 namespace gyre {
@@ -52,6 +53,7 @@ struct BrokerConfig {
   int32_t fetch_session_cache_slots = 1000;
   int32_t fetch_session_cache_bytes = 32 << 20;
   ProducerLimits producers;
+  CleanerConfig cleaner;
   TopicConfigDefaults topic_defaults;
   GroupConfig groups;
   MetadataLogSettings metadata_log;

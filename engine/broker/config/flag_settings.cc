@@ -9,6 +9,7 @@
 #include "engine/broker/config/topic_settings.h"
 #include "engine/network/server_options.h"
 #include "engine/record/default_limits.h"
+#include "engine/storage/cleaning/cleaner_config.h"
 #include "engine/storage/direct/write_config.h"
 
 namespace gyre {
@@ -177,6 +178,37 @@ std::vector<Setting> TopicFlags() {
                  broker.share_groups_topic.segment_bytes)
           .AtLeast(kMinTopicSegmentBytes)
           .Text("The segment.bytes that __share_group_state is created with."),
+  };
+}
+
+std::vector<Setting> CleanerFlags() {
+  const CleanerConfig cleaner;
+  return {
+      LongSetting("log_retention_check_interval_ms", cleaner.retention_check_interval_ms)
+          .Between(1, INT32_MAX)
+          .Text("The time between two checks for segments to delete."),
+      LongSetting("log_initial_task_delay_ms", cleaner.initial_delay_ms)
+          .Between(0, INT32_MAX)
+          .Text("The longest time between the start and the first check for segments to delete."),
+      BoolSetting("log_retention_trust_future_timestamps", cleaner.trusts_future_timestamps)
+          .Text("Let a timestamp from the future keep its segment and all later segments, as Kafka "
+                "does. Otherwise such a segment is as old as its file."),
+      BoolSetting("log_cleaner_enable", cleaner.compacts)
+          .Text("Compact the topics whose cleanup.policy contains compact. Retention runs either "
+                "way."),
+      BoolSetting("log_cleaner_idle_logs", cleaner.compacts_idle_logs)
+          .Text("Apply segment.ms, max.compaction.lag.ms and delete.retention.ms to compacted logs "
+                "that get no new records. Kafka waits for new records."),
+      LongSetting("log_cleaner_backoff_ms", cleaner.backoff_ms)
+          .Between(1, INT32_MAX)
+          .Text("The time that the cleaner sleeps when no log is due for compaction."),
+      LongSetting("log_cleaner_dedupe_buffer_size", cleaner.dedupe_buffer_bytes)
+          .Between(1024, INT32_MAX)
+          .Text("The most bytes for the keys of one round of compaction, at 29 bytes a key. More "
+                "keys take more rounds. At most a sixteenth of --memory_limit_bytes is used."),
+      LongSetting("log_cleaner_io_max_bytes_per_second", cleaner.io_max_bytes_per_second)
+          .AtLeast(0)
+          .Text("The most bytes that compaction reads and writes in a second. 0 means no limit."),
   };
 }
 
@@ -465,6 +497,7 @@ absl::Span<const FlagSubject> FlagSettings() {
       {"Its data", StorageFlags()},
       {"The cluster and its topics", TopicFlags()},
       {"Defaults of topic configs", TopicDefaultFlagRows()},
+      {"Retention and compaction", CleanerFlags()},
       {"Consumer groups", GroupFlags()},
       {"Threads and queues", ThreadFlags()},
       {"Connections", ConnectionFlags()},

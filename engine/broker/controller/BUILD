@@ -35,6 +35,7 @@ gyre_cc_library(
         ":metadata_snapshots",
         ":planned_batch",
         ":quota_planner",
+        ":retention_upgrade",
         ":topic_planner",
         "//engine/base:clock",
         "//engine/base:random",
@@ -189,5 +190,22 @@ gyre_cc_library(
         "//proto:data_messages",
         "//proto:metadata_records",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "retention_upgrade",
+    srcs = ["retention_upgrade.cc"],
+    hdrs = ["retention_upgrade.h"],
+    deps = [
+        ":planned_batch",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/config:topic_config",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:topic_defaults",
+        "//engine/broker/metadata:topic_name",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )

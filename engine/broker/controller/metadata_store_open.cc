@@ -10,6 +10,7 @@
 #include "engine/broker/controller/metadata_snapshots.h"
 #include "engine/broker/controller/metadata_store.h"
 #include "engine/broker/controller/planned_batch.h"
+#include "engine/broker/controller/retention_upgrade.h"
 #include "engine/broker/controller/topic_planner.h"
 #include "engine/broker/journal/journal_reader.h"
 #include "engine/broker/metadata/control_record.h"
@@ -159,6 +160,11 @@ absl::Status MetadataStore::MendConfigs() {
       GYRE_RETURN_IF_ERROR(Write(std::exchange(records, {}), false));
     }
   }
+  for (std::string& record : PlanRetentionUpgrade(*image, *options_.config)) {
+    records.push_back(std::move(record));
+    if (records.size() < PlannedBatch::kMaxRecords) continue;
+    GYRE_RETURN_IF_ERROR(Write(std::exchange(records, {}), false));
+  }
   return records.empty() ? absl::OkStatus() : Write(records, false);
 }
 
@@ -222,6 +228,8 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
                                .min_supported_version = feature.min_level,
                                .max_supported_version = feature.max_level});
   }
+  broker.features.push_back(
+      {.name = kRetentionFeature, .min_supported_version = 0, .max_supported_version = 1});
   GYRE_RETURN_IF_ERROR(Write({EncodeMetadataRecord(controller, 0)}, false));
   {
     MutexLock lock(mutex_);

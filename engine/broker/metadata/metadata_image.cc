@@ -297,6 +297,9 @@ absl::Status MetadataDelta::ApplyRegisterBroker(const proto::RegisterBrokerRecor
     broker.endpoints.push_back({std::string(endpoint.name), std::string(endpoint.host),
                                 endpoint.port, endpoint.security_protocol});
   }
+  for (const auto& feature : record.features) {
+    broker.max_feature_levels[std::string(feature.name)] = feature.max_supported_version;
+  }
   next_->brokers_[record.broker_id] = std::move(broker);
   return absl::OkStatus();
 }

@@ -83,6 +83,7 @@ struct BrokerImage {
   std::string rack;
   bool has_rack = false;
   std::vector<BrokerEndpointImage> endpoints;
+  std::map<std::string, int16_t> max_feature_levels;
 };
 
 class MetadataImage {

@@ -23,6 +23,20 @@ AbortedTransaction Decode(const char* entry) {
 
 }  // namespace
 
+std::string EncodeAbortedTransactions(absl::Span<const AbortedTransaction> transactions) {
+  std::string bytes;
+  for (const AbortedTransaction& transaction : transactions) {
+    char entry[kEntryBytes];
+    StoreBigEndian(entry, kVersion);
+    StoreBigEndian(entry + 2, transaction.producer_id);
+    StoreBigEndian(entry + 10, transaction.first_offset);
+    StoreBigEndian(entry + 18, transaction.last_offset);
+    StoreBigEndian(entry + 26, transaction.last_stable_offset);
+    bytes.append(entry, kEntryBytes);
+  }
+  return bytes;
+}
+
 absl::Status AbortedTransactions::Load(FileSystem& file_system, const std::string& path,
                                        int64_t base_offset, int64_t end_offset) {
   GYRE_ASSIGN_OR_RETURN(const std::string bytes, file_system.ReadFile(path));

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/types/span.h"
 #include "engine/fs/file_system.h"
 
 namespace gyre {
@@ -25,6 +26,9 @@ struct AbortedTransaction {
 
   bool operator==(const AbortedTransaction&) const = default;
 };
+
+// The content of a `.txnindex` file.
+std::string EncodeAbortedTransactions(absl::Span<const AbortedTransaction> transactions);
 
 class AbortedTransactions {
  public:

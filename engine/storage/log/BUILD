@@ -13,6 +13,7 @@ gyre_cc_library(
     srcs = [
         "partition_log.cc",
         "partition_log_append.cc",
+        "partition_log_clean.cc",
         "partition_log_open.cc",
         "partition_log_producers.cc",
         "partition_log_read.cc",
@@ -54,6 +55,7 @@ gyre_cc_library(
         "//engine/storage/recovery:unsynced_tail",
         "//engine/storage/segment:batch_cursor",
         "//engine/storage/segment:log_segment",
+        "//engine/storage/segment:segment_renaming",
         "//engine/storage/segment:spare_files",
         "//proto/wire:error_code",
         "//tools/third_party:absl",

@@ -156,6 +156,7 @@ absl::Status PartitionLog::DropLeaderEpochsAbove(int32_t epoch) {
 }
 
 absl::Status PartitionLog::MarkDeleted(const std::string& new_path) {
+  MutexLock files_lock(files_mutex_);
   MutexLock write_lock(write_mutex_);
   absl::Status renamed = file_system_.Rename(path(), new_path);
   if (!renamed.ok() && !absl::IsNotFound(renamed)) return renamed;

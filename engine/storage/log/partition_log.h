@@ -20,8 +20,10 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "engine/base/clock.h"
 #include "engine/base/uuid.h"
 #include "engine/concurrent/continuation.h"
@@ -209,6 +211,31 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   absl::Status MarkDeleted(const std::string& new_path);
   absl::Status RemoveFiles();
 
+  // --- For storage/cleaning, beside appends and reads but not beside TruncateTo or Close. The
+  // steps add the ".deleted" files that they leave to `retired`, and give ABORTED for a log that is
+  // deleted or offline.
+
+  std::vector<LogSegmentRef> Segments() const ABSL_LOCKS_EXCLUDED(mutex_);
+  FileSystem& file_system() const { return file_system_; }
+  bool is_deleted() const { return deleted_.load(std::memory_order_acquire); }
+  // The records below this offset are compacted.
+  int64_t cleaned_offset() const { return cleaned_offset_.load(std::memory_order_acquire); }
+  void set_cleaned_offset(int64_t offset) {
+    cleaned_offset_.store(offset, std::memory_order_release);
+  }
+  // Appends wait while `visit` runs.
+  void VisitProducers(absl::FunctionRef<void(const ProducerMap&)> visit)
+      ABSL_LOCKS_EXCLUDED(write_mutex_);
+  // Syncs and finishes the active segment, if the log still ends at `end_offset`.
+  absl::Status MaybeRollAt(int64_t end_offset) ABSL_LOCKS_EXCLUDED(write_mutex_);
+  // Takes out the finished, synced segments that lie wholly below `offset`, and raises the log
+  // start, durably.
+  absl::Status RetireSegmentsBefore(int64_t offset, std::vector<std::string>* retired);
+  // Replaces the consecutive segments `old` by the synced ".cleaned" files with their first base.
+  // ABORTED when a segment has left the log. A failure among the renames takes the log offline.
+  absl::Status SwapInCleaned(absl::Span<const LogSegmentRef> old,
+                             std::vector<std::string>* retired);
+
   // --- Flushable.
   Sync NextSync(int64_t wanted_offset) override;
   void OnSynced(int64_t end_offset, uint64_t generation) override;
@@ -309,6 +336,13 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   absl::Status Truncate(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status RemoveSegmentsBelowStart(std::vector<LogSegmentRef>* removed)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  absl::Status CheckCleanable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  absl::Status RetireFiles(absl::Span<const LogSegmentRef> segments,
+                           std::vector<std::string>* retired)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(files_mutex_);
+  absl::StatusOr<LogSegmentRef> SwapFiles(absl::Span<const LogSegmentRef> old, int64_t next_base,
+                                          std::vector<std::string>* retired)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(files_mutex_);
   // Makes the log durable up to `offset` on this thread. A failure takes the log offline.
   absl::Status SyncUpTo(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status SyncEverything() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
@@ -332,7 +366,6 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // Asserts the order of the offsets and of the segments. Does nothing under NDEBUG.
   void CheckInvariants() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   LogSegmentRef ActiveSegment() const ABSL_LOCKS_EXCLUDED(mutex_);
-  std::vector<LogSegmentRef> Segments() const ABSL_LOCKS_EXCLUDED(mutex_);
   // The segment that would hold `offset`, and the one after it (null: none).
   LogSegmentRef SegmentFor(int64_t offset, LogSegmentRef* next) const ABSL_LOCKS_EXCLUDED(mutex_);
   std::string EpochPath() const;
@@ -361,6 +394,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   std::atomic<int64_t> log_start_offset_{0};
   std::atomic<int64_t> log_end_offset_{0};
   std::atomic<int64_t> durable_offset_{0};
+  std::atomic<int64_t> cleaned_offset_{0};
   std::atomic<int64_t> answered_early_offset_{0};
   std::atomic<bool> offline_{false};
   std::atomic<bool> deleted_{false};
@@ -378,6 +412,8 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   AppendQueue queue_;
   WriterContinuation continuation_;
 
+  // Held while segments leave the log or its directory is renamed; before write_mutex_.
+  Mutex files_mutex_;
   // Lock order: write_mutex_, then mutex_. Held by the writer over its I/O and
   // by the cold calls that must keep writers out; never by readers.
   Mutex write_mutex_;

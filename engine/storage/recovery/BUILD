@@ -74,6 +74,7 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/fs:file_system",
         "//engine/storage/segment:log_segment",
+        "//engine/storage/segment:segment_renaming",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

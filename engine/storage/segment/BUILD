@@ -55,3 +55,15 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "segment_renaming",
+    srcs = ["segment_renaming.cc"],
+    hdrs = ["segment_renaming.h"],
+    deps = [
+        ":log_segment",
+        "//engine/base:status_macros",
+        "//engine/fs:file_system",
+        "//tools/third_party:absl",
+    ],
+)

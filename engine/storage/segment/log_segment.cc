@@ -51,13 +51,13 @@ std::optional<int64_t> LogSegment::ParseFileName(absl::string_view name, absl::s
 }
 
 absl::StatusOr<LogSegmentRef> LogSegment::Create(FileSystem& file_system,
-                                                 const std::string& directory,
-                                                 int64_t base_offset) {
-  const std::string path = PathOf(directory, base_offset, kLogSuffix);
+                                                 const std::string& directory, int64_t base_offset,
+                                                 absl::string_view suffix) {
+  const std::string path = PathOf(directory, base_offset, absl::StrCat(kLogSuffix, suffix));
   GYRE_ASSIGN_OR_RETURN(FileRef file, file_system.Open(path, OpenMode::kCreate));
   GYRE_RETURN_IF_ERROR(file->Truncate(0));
   LogSegmentRef segment(new LogSegment(base_offset, std::move(file)));
-  GYRE_RETURN_IF_ERROR(segment->ResetIndexes(file_system, directory));
+  GYRE_RETURN_IF_ERROR(segment->ResetIndexes(file_system, directory, suffix));
   segment->Publish({0, base_offset, -1});
   return segment;
 }
@@ -100,14 +100,16 @@ absl::Status LogSegment::CheckIndexOrder() const {
   return time_index_.CheckOrder();
 }
 
-absl::Status LogSegment::ResetIndexes(FileSystem& file_system, const std::string& directory) {
-  GYRE_ASSIGN_OR_RETURN(
-      FileRef index,
-      file_system.Open(PathOf(directory, base_offset_, kIndexSuffix), OpenMode::kCreate));
+absl::Status LogSegment::ResetIndexes(FileSystem& file_system, const std::string& directory,
+                                      absl::string_view suffix) {
+  GYRE_ASSIGN_OR_RETURN(FileRef index, file_system.Open(PathOf(directory, base_offset_,
+                                                               absl::StrCat(kIndexSuffix, suffix)),
+                                                        OpenMode::kCreate));
   GYRE_RETURN_IF_ERROR(offset_index_.Reset(std::move(index)));
   GYRE_ASSIGN_OR_RETURN(
       FileRef time_index,
-      file_system.Open(PathOf(directory, base_offset_, kTimeIndexSuffix), OpenMode::kCreate));
+      file_system.Open(PathOf(directory, base_offset_, absl::StrCat(kTimeIndexSuffix, suffix)),
+                       OpenMode::kCreate));
   GYRE_RETURN_IF_ERROR(time_index_.Reset(std::move(time_index)));
   largest_ = {-1, base_offset_};
   bytes_since_index_entry_ = 0;

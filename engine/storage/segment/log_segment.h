@@ -61,9 +61,9 @@ class LogSegment : public RefCounted {
   static std::optional<int64_t> ParseFileName(absl::string_view name, absl::string_view suffix);
 
   // New empty files in `directory`; files in the way are replaced. The caller
-  // syncs the directory.
+  // syncs the directory. Every name ends in `suffix`.
   static absl::StatusOr<LogSegmentRef> Create(FileSystem& file_system, const std::string& directory,
-                                              int64_t base_offset);
+                                              int64_t base_offset, absl::string_view suffix = "");
   // Opens the log file; the indexes are loaded by LoadIndexes or made anew by
   // ResetIndexes. The extent is empty until published.
   static absl::StatusOr<LogSegmentRef> Open(FileSystem& file_system, const std::string& directory,
@@ -76,7 +76,8 @@ class LogSegment : public RefCounted {
                            int64_t log_bytes);
   // DATA_LOSS when an entry of a loaded index is out of order; LoadIndexes looks at the last block.
   absl::Status CheckIndexOrder() const;
-  absl::Status ResetIndexes(FileSystem& file_system, const std::string& directory);
+  absl::Status ResetIndexes(FileSystem& file_system, const std::string& directory,
+                            absl::string_view suffix = "");
 
   int64_t base_offset() const { return base_offset_; }
   const FileRef& file() const { return file_; }

@@ -153,6 +153,15 @@ std::vector<FlagBinding> ListedBindings() {
       {"fetch_session_cache_bytes", INTO(broker.fetch_session_cache_bytes)},
       {"fetch_max_bytes", INTO(broker.fetch_max_bytes)},
 
+      {"log_retention_check_interval_ms", INTO(broker.cleaner.retention_check_interval_ms)},
+      {"log_initial_task_delay_ms", INTO(broker.cleaner.initial_delay_ms)},
+      {"log_retention_trust_future_timestamps", INTO(broker.cleaner.trusts_future_timestamps)},
+      {"log_cleaner_enable", INTO(broker.cleaner.compacts)},
+      {"log_cleaner_idle_logs", INTO(broker.cleaner.compacts_idle_logs)},
+      {"log_cleaner_backoff_ms", INTO(broker.cleaner.backoff_ms)},
+      {"log_cleaner_dedupe_buffer_size", INTO(broker.cleaner.dedupe_buffer_bytes)},
+      {"log_cleaner_io_max_bytes_per_second", INTO(broker.cleaner.io_max_bytes_per_second)},
+
       {"node_id", INTO(broker.node_id)},
       {"cluster_id", ApplyClusterId},
       {"num_partitions", INTO(broker.num_partitions)},
