@@ -140,7 +140,7 @@ def stop_cleanly(server: Server) -> float:
 
 def many_partitions(suite: Suite) -> None:
     """How much memory do 10,000 idle partitions take, and how long is their start after a clean stop?"""
-    each, topics = size(suite, 50, 250, 250), [f"wide-{number}" for number in range(size(suite, 2, 40, 40))]
+    each, topics = size(suite, 8, 250, 250), [f"wide-{number}" for number in range(size(suite, 2, 40, 40))]
     title, seconds = f"{each * len(topics):,} partitions", []
     with scratch(suite) as directory:
         with gyred(suite, ours(suite), directory) as server:

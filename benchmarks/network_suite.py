@@ -1,5 +1,6 @@
 """The engine's network layer against the least servers that do the same framing and the same work
 (benchmarks/peers), and against itself in another mode."""
+import functools
 import resource
 import select
 import subprocess
@@ -121,27 +122,29 @@ def connections(suite):
               True, "peers/uring_echo with 10,000 connections", factor("uring"))
 
 
+def bytes_per_idle_connection(suite, start, count=MANY):
+    with start() as server:
+        suite.client("echo_client", server, connections=64, seconds=0.2)  # Allocations that happen once.
+        time.sleep(0.2)
+        before = server.resident_bytes()
+        holder = subprocess.Popen(
+            pinned(CLIENT_CORE, [suite.binary("macro/connect_client"), "--mode=hold", "--port=%d" % server.port,
+                                 "--server_pid=%d" % server.pid, "--connections=%d" % count]),
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        try:
+            if not select.select([holder.stdout], [], [], 120)[0] or not holder.stdout.readline():
+                raise RuntimeError("connect_client did not hold its connections")
+            return max(server.resident_bytes() - before, 4096) / count  # A few connections may need no new page.
+        finally:
+            holder.stdin.close()
+            holder.wait(60)
+            holder.stdout.close()
+
+
 def memory(suite):
     """How much user memory does an idle connection take, 10,000 of them, each after one echo?"""
     note = many_connections()
-
-    def run(start):
-        with start() as server:
-            suite.client("echo_client", server, connections=64, seconds=0.2)  # what is made once is made
-            time.sleep(0.2)
-            before = server.resident_bytes()
-            holder = subprocess.Popen(
-                pinned(CLIENT_CORE, [suite.binary("macro/connect_client"), "--mode=hold", "--port=%d" % server.port,
-                                     "--server_pid=%d" % server.pid, "--connections=%d" % MANY]),
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-            try:
-                if not select.select([holder.stdout], [], [], 120)[0] or not holder.stdout.readline():
-                    raise RuntimeError("connect_client did not hold its connections")
-                return (server.resident_bytes() - before) / MANY
-            finally:
-                holder.stdin.close()
-                holder.wait(60)
-                holder.stdout.close()
+    run = functools.partial(bytes_per_idle_connection, suite)
     got = suite.rounds({"ours": lambda: run(lambda: suite.engine(dispatch="inline")),
                         "epoll": lambda: run(lambda: suite.peer("epoll_echo"))}, divide=4)
     suite.add("user memory per idle connection", "bytes (proportional set size)", got["ours"], got["epoll"], None, True,

@@ -59,3 +59,19 @@ gyre_cc_binary(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_binary(
+    name = "push_server",
+    srcs = ["push_server.cc"],
+    deps = [
+        "//benchmarks:sockets",
+        "//engine/memory:buffer",
+        "//engine/network:socket_server",
+        "//engine/network/push:connection_handler",
+        "//engine/network/push:connection_set",
+        "//engine/process:stop_signals",
+        "//tools/third_party:absl",
+        "//tools/third_party:gflags",
+        "//tools/third_party:glog",
+    ],
+)
