@@ -17,8 +17,8 @@ ConnectionSlot* ConnectionTable::Acquire() {
     if (made_ == max_slots_) return nullptr;
     if (made_ % kChunkSlots == 0) {
       chunks_.push_back(std::make_unique<Chunk>());
-      // So that Release never allocates.
-      free_.reserve(chunks_.size() * kChunkSlots);
+      // So that Release never allocates. Growing by doubling leaves fewer holes in the heap.
+      free_.reserve(chunks_.capacity() * kChunkSlots);
     }
     Chunk& chunk = *chunks_.back();
     slot =

@@ -15,7 +15,6 @@ gyre_cc_library(
         "post_office.h",
     ],
     deps = [
-        "//engine/base:object_pool",
         "//engine/base:ref_ptr",
         "//engine/concurrent:mutex",
         "//engine/network/request:network_send",

@@ -26,6 +26,8 @@ struct Letter {
   };
   // The bookkeeping of a queued part. Without this charge, tiny pushes would evade the limits.
   static constexpr uint32_t kPartBytes = 64;
+  // A notice keeps a parcel for itself.
+  static constexpr uint32_t kNoticeBytes = 512;
 
   Kind kind = Kind::kPush;
   uint32_t charged_bytes = 0;  // in each recipient's backlog

@@ -19,7 +19,7 @@ bool PeerHandle::Send(const NetworkSend& message) const {
 void PeerHandle::Close() const { Post(link_, {.kind = Letter::Kind::kClose}); }
 
 bool PeerHandle::NotifyWhenSent() const {
-  return Post(link_, {.kind = Letter::Kind::kPushAndNotify});
+  return Post(link_, {.kind = Letter::Kind::kPushAndNotify, .charged_bytes = Letter::kNoticeBytes});
 }
 
 }  // namespace gyre
