@@ -22,7 +22,6 @@ gyre_cc_test(
     deps = [
         "//engine/fs:direct_descriptor",
         "//engine/fs:file_system",
-        "//engine/fs:posix_file",
         "//tools/third_party:absl",
     ],
 )
