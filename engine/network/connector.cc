@@ -96,6 +96,8 @@ absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer) {
   slot.fd = fd;
   slot.state = State::kConnecting;
   slot.reset = false;
+  slot.paused = false;
+  slot.finishes_sending = false;
   slot.peer = peer;
   StartConnect(slot, index);
   const ConnectionHandle connection = {index, slot.generation};
@@ -107,7 +109,7 @@ absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer) {
 
 bool Connector::Send(ConnectionHandle connection, std::string bytes) {
   Slot* const slot = Find(connection);
-  if (slot == nullptr) return false;
+  if (slot == nullptr || slot->finishes_sending) return false;
   if (bytes.empty()) return true;
   slot->unsent_bytes += bytes.size();
   slot->queue.push_back(std::move(bytes));
@@ -118,6 +120,17 @@ bool Connector::Send(ConnectionHandle connection, std::string bytes) {
 size_t Connector::unsent_bytes(ConnectionHandle connection) const {
   const Slot* const slot = Find(connection);
   return slot == nullptr ? 0 : slot->unsent_bytes;
+}
+
+void Connector::FinishSending(ConnectionHandle connection) {
+  Slot* const slot = Find(connection);
+  if (slot == nullptr || std::exchange(slot->finishes_sending, true)) return;
+  MaybeFinishSending(*slot);
+}
+
+void Connector::MaybeFinishSending(Slot& slot) {
+  if (!slot.finishes_sending || slot.state != State::kOpen || slot.unsent_bytes > 0) return;
+  ring_.Shutdown(slot.fd, /*write_side_only=*/true);
 }
 
 void Connector::StartSend(Slot& slot, uint32_t index) {
@@ -170,18 +183,32 @@ void Connector::OnSend(Slot& slot, uint32_t index, IoResult result) {
   size_t batch_bytes = 0;
   for (const std::string& bytes : slot.batch) batch_bytes += bytes.size();
   if (slot.batch_sent_bytes == batch_bytes) slot.batch.clear();
-  if (slot.unsent_bytes > 0) StartSend(slot, index);
+  if (slot.unsent_bytes > 0) return StartSend(slot, index);
+  MaybeFinishSending(slot);
+  events_.OnFlushed({index, slot.generation});
 }
 
 // --- receiving ----------------------------------------------------------------------
 
+void Connector::SetPaused(ConnectionHandle connection, bool paused) {
+  Slot* const slot = Find(connection);
+  if (slot == nullptr || std::exchange(slot->paused, paused) == paused) return;
+  if (slot->state != State::kOpen) return;
+  if (!paused) return ArmReceive(*slot, connection.slot);
+  ++slot->in_flight_count;
+  ring_.Cancel(TokenFor(OpKind::kCancel, *slot, connection.slot),
+               TokenFor(OpKind::kRecv, *slot, connection.slot));
+}
+
 void Connector::ArmReceive(Slot& slot, uint32_t index) {
+  if (slot.paused || std::exchange(slot.receiving, true)) return;
   ++slot.in_flight_count;
   ring_.RecvProvided(TokenFor(OpKind::kRecv, slot, index), slot.fd);
 }
 
 void Connector::OnReceive(Slot& slot, uint32_t index, const Completion& completion) {
   const IoResult result = completion.result;
+  if (!completion.more) slot.receiving = false;
   if (slot.state == State::kOpen && result.ok() && result.bytes() > 0) {
     const char* const from =
         buffers_.get() + size_t{completion.buffer_id} * options_.receive_buffer_bytes;
@@ -196,7 +223,8 @@ void Connector::OnReceive(Slot& slot, uint32_t index, const Completion& completi
                                      : "closed by the peer within a frame"));
   }
   // Without a free buffer the receive ended; this turn gives all of them back.
-  if (!result.ok() && result.error() != ENOBUFS && !uring::NotBegun(result)) {
+  if (!result.ok() && result.error() != ENOBUFS && !result.cancelled() &&
+      !uring::NotBegun(result)) {
     return Fail(index, PeerError(absl::StatusCode::kUnavailable, slot.peer,
                                  absl::StrCat("receive: ", std::strerror(result.error()))));
   }
@@ -302,6 +330,7 @@ void Connector::OnConnect(Slot& slot, uint32_t index, IoResult result) {
   slot.state = State::kOpen;
   ArmReceive(slot, index);
   if (slot.unsent_bytes > 0) StartSend(slot, index);
+  MaybeFinishSending(slot);
   events_.OnConnected({index, slot.generation});
 }
 

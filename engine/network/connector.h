@@ -50,6 +50,8 @@ class ConnectorEvents {
   // A piece of the streamed body behind the last frame (Verdict::WithBody), valid during the call.
   virtual void OnBodyPiece(ConnectionHandle /*connection*/, absl::string_view /*piece*/,
                            int64_t /*remaining_body_bytes*/) {}
+  // The kernel has taken every byte that Send queued.
+  virtual void OnFlushed(ConnectionHandle /*connection*/) {}
   // It is gone: UNAVAILABLE (refused, closed, reset), DEADLINE_EXCEEDED (the connect), or
   // DATA_LOSS (what came is no frame). The message begins with the peer's address.
   virtual void OnClosed(ConnectionHandle connection, const absl::Status& why) = 0;
@@ -82,6 +84,11 @@ class Connector {
   bool Send(ConnectionHandle connection, std::string bytes);
   // Queued and not yet taken by the kernel.
   size_t unsent_bytes(ConnectionHandle connection) const;
+  // Ends the sending side behind the queued bytes. Send refuses from now on; receiving goes on.
+  void FinishSending(ConnectionHandle connection);
+  // A paused connection leaves the peer's bytes and its close in the socket, which holds the peer
+  // back. Bytes that have reached the receive buffers are still delivered.
+  void SetPaused(ConnectionHandle connection, bool paused);
   // Drops what is queued and closes without an OnClosed; with `reset`, by a RST, which
   // leaves no TIME_WAIT behind. Nothing happens to a connection that is gone.
   void Close(ConnectionHandle connection, bool reset = false);
@@ -100,6 +107,9 @@ class Connector {
     int fd = -1;
     State state = State::kFree;
     bool reset = false;
+    bool paused = false;
+    bool receiving = false;  // a receive is armed
+    bool finishes_sending = false;
     bool sending = false;          // a send is under way, or waits for room in the socket
     uint32_t in_flight_count = 0;  // operations that the kernel holds
     SocketAddress peer;
@@ -124,6 +134,7 @@ class Connector {
   void ArmReceive(Slot& slot, uint32_t index);
   void StartConnect(Slot& slot, uint32_t index);
   void StartSend(Slot& slot, uint32_t index);
+  void MaybeFinishSending(Slot& slot);
   // For a send that the kernel did not begin.
   void WaitWritable(Slot& slot, uint32_t index);
   void OnWritable(Slot& slot, uint32_t index);
