@@ -55,8 +55,9 @@ gyre_cc_library(
         ":http_request",
         ":http_response",
         "//engine/base:clock",
+        "//engine/metrics:counter",
         "//engine/metrics:metric_registry",
-        "//engine/network/request:request",
+        "//engine/network/request",
         "//engine/network/request:request_handler",
         "//tools/third_party:absl",
         "//tools/third_party:nlohmann_json",
@@ -75,6 +76,20 @@ gyre_cc_library(
         "//engine/network:socket_server",
         "//engine/uring:features",
         "//engine/uring:uring_ring",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "http_handler",
+    srcs = ["http_handler.cc"],
+    hdrs = ["http_handler.h"],
+    deps = [
+        ":http_decoder",
+        ":http_request",
+        ":http_response",
+        "//engine/base:clock",
+        "//engine/network/request:request_handler",
         "//tools/third_party:absl",
     ],
 )

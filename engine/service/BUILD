@@ -1,0 +1,77 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "connector_thread",
+    srcs = ["connector_thread.cc"],
+    hdrs = ["connector_thread.h"],
+    deps = [
+        "//engine/base:clock",
+        "//engine/base:status_macros",
+        "//engine/concurrent:mutex",
+        "//engine/concurrent:thread_runner",
+        "//engine/network:connector",
+        "//engine/uring:features",
+        "//engine/uring:ring",
+        "//engine/uring:uring_ring",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "service",
+    srcs = ["service.cc"],
+    hdrs = ["service.h"],
+    deps = [
+        ":service_pages",
+        ":succession",
+        "//engine/admin:admin_server",
+        "//engine/base:status_macros",
+        "//engine/memory:memory_limit",
+        "//engine/metrics:metric_registry",
+        "//engine/network:frame_decoder",
+        "//engine/network:server_options",
+        "//engine/network:socket_server",
+        "//engine/network/request:request_handler",
+        "//engine/process:stop_signals",
+        "//tools/third_party:absl",
+        "//tools/third_party:gflags",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "service_pages",
+    srcs = ["service_pages.cc"],
+    hdrs = ["service_pages.h"],
+    deps = [
+        "//engine/admin:admin_source",
+        "//engine/base:clock",
+        "//engine/base:status_macros",
+        "//engine/concurrent:mutex",
+        "//engine/metrics:metric_registry",
+        "//engine/network:socket_server",
+        "//tools/third_party:absl",
+        "//tools/third_party:gflags",
+    ],
+)
+
+gyre_cc_library(
+    name = "succession",
+    srcs = ["succession.cc"],
+    hdrs = ["succession.h"],
+    deps = [
+        "//engine/admin:admin_server",
+        "//engine/base:clock",
+        "//engine/base:status_macros",
+        "//engine/network:socket_server",
+        "//engine/process:takeover",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)

@@ -1,0 +1,127 @@
+#include "engine/service/service.h"
+
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "engine/admin/admin_server.h"
+#include "engine/base/status_macros.h"
+#include "engine/memory/memory_limit.h"
+#include "engine/service/service_pages.h"
+#include "engine/service/succession.h"
+#include "gflags/gflags.h"
+#include "glog/logging.h"
+
+DEFINE_string(listen, "127.0.0.1:0", "HOST:PORT to serve; with port 0 the kernel chooses");
+DEFINE_string(admin_listen, "", "HOST:PORT of the admin pages; empty: no pages");
+DEFINE_string(takeover_socket, "",
+              "path of a Unix socket; a later process with the same path replaces this process");
+DEFINE_int32(network_threads, 2, "threads that own connections");
+DEFINE_int32(handler_threads, 2, "threads that run the requests which do not run inline");
+DEFINE_uint32(drain_timeout_ms, 10'000, "how long a stop waits for the last answers to leave");
+DEFINE_int64(
+    memory_limit_bytes, 0,
+    "bounds requests, answers and pushes; 0: half of the cgroup's or the machine's memory");
+
+namespace gyre {
+namespace {
+
+// The memory limit must have room for the largest request, also in a small container.
+constexpr int64_t kMaxRequestBytes = int64_t{16} << 20;
+
+absl::StatusOr<Endpoint> EndpointOfFlag(const char* flag, const std::string& text,
+                                        const char* listener_name) {
+  absl::StatusOr<Endpoint> endpoint = ParseHostPort(text);
+  if (!endpoint.ok()) return Annotate(endpoint.status(), flag);
+  endpoint->listener_name = listener_name;
+  return endpoint;
+}
+
+void Announce(const std::string& program, const SocketServer& server, const AdminServer* admin) {
+  const auto address = [](const Endpoint& bound) { return ToSocketAddress(bound)->ToString(); };
+  std::string line = absl::StrCat(program, ": listening on ", address(server.bound_endpoints()[0]));
+  if (admin != nullptr) absl::StrAppend(&line, ", admin pages on ", address(admin->endpoint()));
+  std::puts(line.c_str());
+  std::fflush(stdout);
+}
+
+}  // namespace
+
+Service::Service(int argc, char** argv) {
+  FLAGS_logtostderr = true;
+  gflags::SetUsageMessage("--helpon=service lists the server's flags");
+  gflags::ParseCommandLineFlags(&argc, &argv, /*remove_flags=*/false);
+  if (!google::IsGoogleLoggingInitialized()) google::InitGoogleLogging(argv[0]);
+  program_ = gflags::ProgramInvocationShortName();
+  options_.listeners.resize(1);
+  options_.num_network_threads = FLAGS_network_threads;
+  options_.num_io_threads = FLAGS_handler_threads;
+  options_.memory_limit_bytes =
+      FLAGS_memory_limit_bytes != 0 ? FLAGS_memory_limit_bytes : DefaultMemoryLimit().bytes;
+  options_.processor.connection.socket_request_max_bytes = kMaxRequestBytes;
+  options_.processor.connection.dispatch = Dispatch::kInline;
+  options_.metric_names = MetricNames::kPlain;
+  if (!FLAGS_admin_listen.empty()) options_.metrics = &metrics_;
+}
+
+int Service::Run(RequestHandler& handler, const FrameDecoder& decoder, const ServiceHooks& hooks) {
+  const absl::Status status = RunServer(handler, decoder, hooks);
+  if (status.ok()) return EXIT_SUCCESS;
+  std::fputs(absl::StrCat(program_, ": ", status.message(), "\n").c_str(), stderr);
+  return EXIT_FAILURE;
+}
+
+absl::Status Service::RunServer(RequestHandler& handler, const FrameDecoder& decoder,
+                                const ServiceHooks& hooks) {
+  CHECK(!options_.listeners.empty()) << "a Service needs the first listener of its options";
+  ListenerOptions& listener = options_.listeners[0];
+  GYRE_ASSIGN_OR_RETURN(listener.endpoint, EndpointOfFlag("--listen", FLAGS_listen, "MAIN"));
+  listener.frame_decoder = &decoder;
+  // The server would otherwise warn about an address that only Kafka's clients are told.
+  if (listener.advertised_host.empty())
+    listener.advertised_host = DefaultAdvertisedHost(listener.endpoint);
+  SocketServer server(options_, handler);
+  if (hooks.on_start) GYRE_RETURN_IF_ERROR(hooks.on_start(server));
+  absl::Status status = Serve(server, hooks);
+  server.Stop();
+  if (hooks.on_stop) hooks.on_stop();
+  return status;
+}
+
+absl::Status Service::Serve(SocketServer& server, const ServiceHooks& hooks) {
+  ServicePages pages(program_, server, metrics_);
+  AdminServerOptions admin_options;
+  std::unique_ptr<AdminServer> admin;
+  if (!FLAGS_admin_listen.empty()) {
+    GYRE_ASSIGN_OR_RETURN(admin_options.endpoint,
+                          EndpointOfFlag("--admin_listen", FLAGS_admin_listen, "ADMIN"));
+    admin = std::make_unique<AdminServer>(admin_options, pages);
+  }
+  Succession succession(FLAGS_takeover_socket, server, admin.get());
+  GYRE_RETURN_IF_ERROR(succession.AdoptSockets(options_, admin_options.endpoint));
+  GYRE_RETURN_IF_ERROR(server.Start());
+
+  // Clients may have come from here on, so a failure drains as well.
+  absl::Status status = admin != nullptr ? admin->Start() : absl::OkStatus();
+  if (status.ok()) status = succession.TakeOver();
+  if (status.ok()) {
+    Announce(program_, server, admin.get());
+    signals_.Wait();
+  }
+
+  // A probe must reach the successor, which is ready, and not this process.
+  if (succession.StopOffering() && admin != nullptr) admin->Stop();
+  signals_.EndAtNext("a second signal ends the process before its drain is over\n");
+  pages.OnDraining();
+  server.BeginDrain();
+  succession.Release();
+  if (hooks.on_drain) hooks.on_drain();
+  if (!server.Drain(FLAGS_drain_timeout_ms)) {
+    LOG(WARNING) << "closing " << server.connection_count()
+                 << " connections after --drain_timeout_ms=" << FLAGS_drain_timeout_ms;
+  }
+  return status;
+}
+
+}  // namespace gyre

@@ -1,0 +1,67 @@
+// All of a server's main but the protocol: flags, logging, a memory limit, admin pages, a drain at
+// SIGTERM, and a restart that refuses no connection. engine/docs/service.md lists the flags.
+//
+//   int main(int argc, char** argv) {
+//     gyre::Service service(argc, argv);
+//     MyHandler handler;
+//     return service.Run(handler, gyre::LineDelimited());
+//   }
+//
+// Threads: the main thread, which makes the process's only Service before any other thread.
+// Owns: the metrics and the stop signals; during Run, the server.
+#ifndef GYRE_ENGINE_SERVICE_SERVICE_H_
+#define GYRE_ENGINE_SERVICE_SERVICE_H_
+
+#include <functional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "engine/metrics/metric_registry.h"
+#include "engine/network/frame_decoder.h"
+#include "engine/network/request/request_handler.h"
+#include "engine/network/server_options.h"
+#include "engine/network/socket_server.h"
+#include "engine/process/stop_signals.h"
+
+namespace gyre {
+
+// For a program that holds requests or has threads of its own. Hooks run on the main thread.
+struct ServiceHooks {
+  // Runs before the first connection. An error ends the program.
+  std::function<absl::Status(SocketServer&)> on_start;
+  // The drain has begun: answer the requests that wait for an event.
+  std::function<void()> on_drain;
+  // No handler runs any more, and the server is about to be destroyed: join the threads that
+  // answer, and drop requests and the server's buffers. Follows every successful on_start.
+  std::function<void()> on_stop;
+};
+
+class Service {
+ public:
+  // Parses the command line, the program's own gflags included. A wrong flag ends the process.
+  Service(int argc, char** argv);
+
+  // Filled from the flags; change them before Run. Run gives the first listener its address and
+  // its decoder.
+  SocketServerOptions& options() { return options_; }
+  // The content of /metrics, where the program may add its own.
+  MetricRegistry& metrics() { return metrics_; }
+
+  // Prints the address, serves until a stop signal or a successor comes, and drains. Returns the
+  // exit code: 0, or 1 after a line on standard error.
+  int Run(RequestHandler& handler, const FrameDecoder& decoder, const ServiceHooks& hooks = {});
+
+ private:
+  absl::Status RunServer(RequestHandler& handler, const FrameDecoder& decoder,
+                         const ServiceHooks& hooks);
+  absl::Status Serve(SocketServer& server, const ServiceHooks& hooks);
+
+  const StopSignals signals_;
+  std::string program_;
+  MetricRegistry metrics_;
+  SocketServerOptions options_;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_SERVICE_SERVICE_H_

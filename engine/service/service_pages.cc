@@ -1,0 +1,70 @@
+#include "engine/service/service_pages.h"
+
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/clock.h"
+#include "engine/base/status_macros.h"
+#include "gflags/gflags.h"
+
+namespace gyre {
+namespace {
+
+constexpr char kNetworkThreads[] = "network_threads";
+constexpr char kHandlerThreads[] = "handler_threads";
+constexpr int64_t kListTimeoutMs = 2'000;
+
+AdminFlag LiveCount(const char* name, int32_t count) {
+  const gflags::CommandLineFlagInfo flag = gflags::GetCommandLineFlagInfoOrDie(name);
+  return {.name = name,
+          .group = "threads",
+          .type = flag.type,
+          .value = absl::StrCat(count),
+          .default_value = flag.default_value,
+          .help = flag.description,
+          .live = true};
+}
+
+}  // namespace
+
+ServicePages::ServicePages(std::string program, SocketServer& server, const MetricRegistry& metrics)
+    : version_{.program = std::move(program),
+               .version = gflags::VersionString(),
+               .start_time_unix_ms = Clock::Real().WallTimeMs()},
+      server_(server),
+      metrics_(metrics) {}
+
+absl::Status ServicePages::Ready() {
+  if (is_draining_.load(std::memory_order_relaxed)) return absl::UnavailableError("draining");
+  return absl::OkStatus();
+}
+
+std::vector<AdminFlag> ServicePages::Flags() {
+  const std::string& listener = server_.bound_endpoints()[0].listener_name;
+  return {LiveCount(kNetworkThreads, server_.network_threads(listener)),
+          LiveCount(kHandlerThreads, server_.handler_threads())};
+}
+
+absl::Status ServicePages::SetFlag(absl::string_view name, absl::string_view value) {
+  if (name != kNetworkThreads && name != kHandlerThreads) {
+    return absl::NotFoundError(
+        absl::StrCat("the live flags are ", kNetworkThreads, " and ", kHandlerThreads));
+  }
+  int32_t count = 0;
+  if (!absl::SimpleAtoi(value, &count)) {
+    return absl::InvalidArgumentError(absl::StrCat(name, " takes a number"));
+  }
+  MutexLock lock(orders_mutex_);
+  GYRE_RETURN_IF_ERROR(Ready());
+  return name == kNetworkThreads ? server_.ResizeNetworkThreads(count)
+                                 : server_.ResizeHandlerThreads(count);
+}
+
+std::vector<ConnectionInfo> ServicePages::Connections(size_t max_count, int64_t* open_count) {
+  MutexLock lock(orders_mutex_);
+  *open_count = server_.connection_count();
+  return server_.ListConnections(max_count, kListTimeoutMs);
+}
+
+}  // namespace gyre

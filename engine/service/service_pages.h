@@ -1,0 +1,47 @@
+// The content of a Service's admin pages. The thread counts are the live flags.
+//
+// Threads: any, after the server's Start.
+// Borrows: the server and the metrics.
+#ifndef GYRE_ENGINE_SERVICE_SERVICE_PAGES_H_
+#define GYRE_ENGINE_SERVICE_SERVICE_PAGES_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "engine/admin/admin_source.h"
+#include "engine/concurrent/mutex.h"
+#include "engine/metrics/metric_registry.h"
+#include "engine/network/socket_server.h"
+
+namespace gyre {
+
+class ServicePages final : public AdminSource {
+ public:
+  ServicePages(std::string program, SocketServer& server, const MetricRegistry& metrics);
+
+  void OnDraining() { is_draining_.store(true, std::memory_order_relaxed); }
+
+  std::string Metrics() override { return metrics_.Exposition(); }
+  absl::Status Health() override { return server_.Health(); }
+  absl::Status Ready() override;
+  AdminVersion Version() override { return version_; }
+  std::vector<AdminFlag> Flags() override;
+  absl::Status SetFlag(absl::string_view name, absl::string_view value) override;
+  std::vector<ConnectionInfo> Connections(size_t max_count, int64_t* open_count) override;
+
+ private:
+  const AdminVersion version_;
+  SocketServer& server_;
+  const MetricRegistry& metrics_;
+  std::atomic<bool> is_draining_{false};
+  Mutex orders_mutex_;  // the server takes orders from one thread at a time
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_SERVICE_SERVICE_PAGES_H_
