@@ -6,6 +6,8 @@ gyre_cc_binary:  programs.
 gyre_cc_fuzz:    a libFuzzer target under --config=fuzz; elsewhere a test that replays seeds.
 """
 
+load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library", "cc_test")
+
 COPTS = [
     "-std=c++20",
     "-Wall",
@@ -36,7 +38,13 @@ COPTS = [
 # These tests run little and compile long, so they are not optimised.
 _UNOPTIMISED = ("tests/unit", "tests/integration", "tests/stress", "tests/crash", "tests/compat")
 
+# Another project chooses the compiler, whose warnings about Gyre are not that project's concern.
+_DEPENDENCY_COPTS = ["-std=c++20", "-fno-exceptions", "-w"]
+
 def _compile(rule, copts, deps, **kwargs):
+    if native.repository_name() != "@":
+        rule(copts = _DEPENDENCY_COPTS + copts, deps = deps, **kwargs)
+        return
     is_unoptimised = native.package_name().startswith(_UNOPTIMISED)
     all_copts = COPTS + (["-O0"] if is_unoptimised else []) + copts
 
@@ -53,17 +61,17 @@ def _if_precompiled(items):
 def gyre_cc_library(name, copts = [], deps = [], **kwargs):
     # Programs and tests are linked statically, so nobody needs a shared library. One for each
     # unit would also lose what --as-needed finds unneeded in a test itself.
-    _compile(native.cc_library, copts, deps, name = name, linkstatic = True, **kwargs)
+    _compile(cc_library, copts, deps, name = name, linkstatic = True, **kwargs)
 
 def gyre_cc_binary(name, copts = [], deps = [], **kwargs):
-    _compile(native.cc_binary, copts, deps, name = name, **kwargs)
+    _compile(cc_binary, copts, deps, name = name, **kwargs)
 
 def gyre_cc_test(name, srcs = None, deps = [], copts = [], size = "small", **kwargs):
     deps = deps + ["//tools/third_party:gtest_main"]
-    _compile(native.cc_test, copts, deps, name = name, srcs = srcs or [name + ".cc"], size = size, **kwargs)
+    _compile(cc_test, copts, deps, name = name, srcs = srcs or [name + ".cc"], size = size, **kwargs)
 
 def gyre_cc_fuzz(name, srcs, deps = [], **kwargs):
-    native.cc_binary(
+    cc_binary(
         name = name,
         srcs = srcs,
         copts = COPTS,

@@ -1,0 +1,29 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = ["//:__pkg__"])
+
+# The server, its decoders, connection handles and the connector.
+gyre_cc_library(
+    name = "network",
+    deps = [
+        "//engine/network:connector",
+        "//engine/network:socket_server",
+        "//engine/network/push:connection_handler",
+        "//engine/network/push:connection_set",
+    ],
+)
+
+# The network with Service, HTTP, files, timers and delayed operations.
+gyre_cc_library(
+    name = "gyre",
+    deps = [
+        ":network",
+        "//engine/admin:http_handler",
+        "//engine/fs:file_system",
+        "//engine/process:service_notifier",
+        "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/service",
+        "//engine/service:connector_thread",
+        "//engine/timer",
+    ],
+)

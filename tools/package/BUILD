@@ -1,0 +1,13 @@
+# The content of the Debian packages that tools/dev/package makes.
+load(":library_tree.bzl", "library_tree")
+
+library_tree(
+    name = "libgyre-dev",
+    library = "//:gyre",
+    tags = ["manual"],
+    templates = {
+        "libgyre-dev.control": "DEBIAN/control",
+        "gyre-config.cmake": "usr/lib/cmake/gyre/gyre-config.cmake",
+        "gyre.pc": "usr/lib/pkgconfig/gyre.pc",
+    },
+)
