@@ -61,3 +61,16 @@ gyre_cc_binary(
         "//tools/third_party:glog",
     ],
 )
+
+# These use the public target, as a program outside the tree does.
+[gyre_cc_binary(
+    name = name,
+    srcs = [name + ".cc"],
+    visibility = ["//tests:__subpackages__"],
+    deps = ["//:gyre"],
+) for name in [
+    "chat_server",
+    "json_api_server",
+    "proxy_server",
+    "pubsub_server",
+]]

@@ -1,0 +1,30 @@
+# Tests of the examples on gyre::Service.
+
+sh_test(
+    name = "examples_test",
+    size = "medium",
+    srcs = ["examples_test.py"],
+    data = [
+        "program.py",
+        "//tools/examples:chat_server",
+        "//tools/examples:json_api_server",
+        "//tools/examples:proxy_server",
+        "//tools/examples:pubsub_server",
+    ],
+)
+
+# The full crowd needs 15,000 descriptors, and runs only when it is named.
+[sh_test(
+    name = "chat_%d_test" % clients,
+    size = "medium",
+    srcs = ["chat_crowd_test.py"],
+    args = [str(clients)],
+    data = [
+        "program.py",
+        "//tools/examples:chat_server",
+    ],
+    tags = tags,
+) for clients, tags in {
+    500: [],
+    10000: ["manual"],
+}.items()]
