@@ -21,7 +21,8 @@ IoResult DirectDescriptor::Write(int first_fd, int64_t position, const iovec* pa
       const bool passes = errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == EINTR;
       return IoResult::Error(passes ? EAGAIN : EOPNOTSUPP);
     }
-    may_keep = kept_count_.fetch_add(1, std::memory_order_relaxed) < kMaxKept;
+    may_keep =
+        kept_count_ == nullptr || kept_count_->fetch_add(1, std::memory_order_relaxed) < kMaxKept;
   }
   ssize_t ret = 0;
   do {
@@ -36,7 +37,7 @@ IoResult DirectDescriptor::Write(int first_fd, int64_t position, const iovec* pa
 void DirectDescriptor::Close() {
   if (!fd_) return;
   fd_.Reset();
-  kept_count_.fetch_sub(1, std::memory_order_relaxed);
+  if (kept_count_ != nullptr) kept_count_->fetch_sub(1, std::memory_order_relaxed);
 }
 
 }  // namespace gyre

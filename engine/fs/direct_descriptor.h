@@ -21,7 +21,8 @@ class DirectDescriptor {
  public:
   static constexpr int kMaxKept = 16;
 
-  explicit DirectDescriptor(std::atomic<int>& kept_count) : kept_count_(kept_count) {}
+  // Without a count the descriptor is always kept.
+  explicit DirectDescriptor(std::atomic<int>* kept_count) : kept_count_(kept_count) {}
   DirectDescriptor(const DirectDescriptor&) = delete;
   DirectDescriptor& operator=(const DirectDescriptor&) = delete;
   ~DirectDescriptor() { Close(); }
@@ -31,7 +32,7 @@ class DirectDescriptor {
   void Close();
 
  private:
-  std::atomic<int>& kept_count_;  // relaxed: no data hangs on the count
+  std::atomic<int>* const kept_count_;  // relaxed: no data hangs on the count
   UniqueFd fd_;
 };
 

@@ -73,7 +73,7 @@ class PosixFileSystem final : public FileSystem {
       close(fd);
       return FileError("open", path, EISDIR);
     }
-    return FileRef(new PosixFile(fd, path, &probe_, direct_count_));
+    return FileRef(new PosixFile(fd, path, &probe_, &direct_count_));
   }
 
   absl::Status CreateDirectory(const std::string& path) override {

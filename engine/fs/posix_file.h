@@ -32,7 +32,8 @@ class ResidencyProbe {
 class PosixFile final : public File {
  public:
   // `probe` and `direct_count` outlive the file.
-  PosixFile(int fd, std::string path, ResidencyProbe* probe, std::atomic<int>& direct_count)
+  PosixFile(int fd, std::string path, ResidencyProbe* probe,
+            std::atomic<int>* direct_count = nullptr)
       : fd_(fd), path_(std::move(path)), probe_(probe), direct_(direct_count) {}
   ~PosixFile() override;
 
