@@ -1,0 +1,38 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//engine/storage:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "open_file_cache",
+    srcs = ["open_file_cache.cc"],
+    hdrs = ["open_file_cache.h"],
+    deps = [
+        ":open_file_table",
+        "//engine/base:io_result",
+        "//engine/base:status_macros",
+        "//engine/fs:file",
+        "//engine/fs:file_error",
+        "//engine/fs:file_system",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "open_file_table",
+    srcs = ["open_file_table.cc"],
+    hdrs = ["open_file_table.h"],
+    deps = [
+        "//engine/base:status_macros",
+        "//engine/concurrent:mutex",
+        "//engine/fs:file",
+        "//engine/fs:file_error",
+        "//engine/fs:file_system",
+        "//tools/third_party:absl",
+    ],
+)
