@@ -1,5 +1,6 @@
 #include "engine/storage/index/index_file.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -8,90 +9,108 @@
 
 namespace gyre {
 
-absl::Status IndexFile::Load(FileRef file,
-                             bool (*in_order)(const char* previous, const char* next)) {
-  GYRE_ASSIGN_OR_RETURN(const int64_t size_bytes, file->SizeBytes());
+void IndexFile::Adopt(FileRef file, const Summary& summary) {
   file_ = std::move(file);
   broken_ = false;
   MutexLock lock(mutex_);
-  const int64_t entry_bytes = static_cast<int64_t>(entry_bytes_);
-  const int64_t count = size_bytes / entry_bytes;
-  block_count_ = count / static_cast<int64_t>(kBlockEntries);
-  tail_count_ = count % static_cast<int64_t>(kBlockEntries);
-  absl::Status status = absl::OkStatus();
-  if (size_bytes % entry_bytes != 0) {
-    status = absl::DataLossError(
-        absl::StrCat(file_->path(), ": ", size_bytes, " bytes are no whole number of entries"));
-  } else if (tail_count_ > 0) {
-    status = file_->ReadExactly(BlockPosition(block_count_), tail_,
-                                static_cast<size_t>(tail_count_ * entry_bytes));
-  }
-  for (int64_t i = 1; status.ok() && i < tail_count_; ++i) {
-    const char* entry = tail_ + i * entry_bytes;
-    if (!in_order(entry - entry_bytes, entry)) {
-      status = absl::DataLossError(absl::StrCat(file_->path(), ": entries out of order at ",
-                                                BlockPosition(block_count_) + i * entry_bytes));
-    }
-  }
-  if (!status.ok()) block_count_ = tail_count_ = 0;
-  return status;
+  summary_ = summary;
+  written_count_ = summary.entry_count;
+  waiting_.clear();
 }
 
-absl::Status IndexFile::CheckOrder(bool (*in_order)(const char* previous, const char* next)) const {
-  MutexLock lock(mutex_);
-  char previous[kMaxEntryBytes];
+absl::StatusOr<IndexFile::Summary> IndexFile::ReadInOrder(int64_t first, int64_t end,
+                                                          InOrder in_order) const {
+  Summary read{.entry_count = first};
   char block[kBlockEntries * kMaxEntryBytes];
-  for (int64_t i = 0; i <= block_count_; ++i) {
-    const int64_t count = i < block_count_ ? static_cast<int64_t>(kBlockEntries) : tail_count_;
-    const char* entries = i < block_count_ ? block : tail_;
-    if (i < block_count_) {
-      GYRE_RETURN_IF_ERROR(
-          file_->ReadExactly(BlockPosition(i), block, kBlockEntries * entry_bytes_));
-    }
-    for (int64_t entry = 0; entry < count; ++entry) {
-      const char* at = entries + entry * static_cast<int64_t>(entry_bytes_);
-      if (i + entry > 0 && !in_order(previous, at)) {
-        return absl::DataLossError(
-            absl::StrCat(file_->path(), ": entries out of order at ",
-                         BlockPosition(i) + entry * static_cast<int64_t>(entry_bytes_)));
-      }
-      std::memcpy(previous, at, entry_bytes_);
+  while (read.entry_count < end) {
+    const int64_t count = std::min(kBlockEntries, end - read.entry_count);
+    GYRE_RETURN_IF_ERROR(Read(read.entry_count, count, block));
+    for (int64_t i = 0; i < count; ++i, ++read.entry_count) {
+      const char* entry = block + PositionOf(i);
+      if (read.entry_count > first && !in_order(read.last.bytes, entry)) return read;
+      std::memcpy(read.last.bytes, entry, entry_bytes_);
     }
   }
+  return read;
+}
+
+absl::Status IndexFile::OutOfOrderAt(int64_t index) const {
+  return absl::DataLossError(
+      absl::StrCat(file_->path(), ": entries out of order at ", PositionOf(index)));
+}
+
+absl::Status IndexFile::Load(const FileRef& file, InOrder in_order) {
+  Adopt(file, {});
+  GYRE_ASSIGN_OR_RETURN(const int64_t size_bytes, file->SizeBytes());
+  const int64_t count = size_bytes / PositionOf(1);
+  if (PositionOf(count) != size_bytes) {
+    return absl::DataLossError(
+        absl::StrCat(file->path(), ": ", size_bytes, " bytes are no whole number of entries"));
+  }
+  const int64_t last_block = std::max<int64_t>(count - 1, 0) / kBlockEntries;
+  GYRE_ASSIGN_OR_RETURN(const Summary read,
+                        ReadInOrder(last_block * kBlockEntries, count, in_order));
+  if (read.entry_count < count) return OutOfOrderAt(read.entry_count);
+  Adopt(file, read);
   return absl::OkStatus();
 }
 
+absl::Status IndexFile::LoadOrderedPrefix(const FileRef& file, InOrder in_order) {
+  Adopt(file, {});
+  GYRE_ASSIGN_OR_RETURN(const int64_t size_bytes, file->SizeBytes());
+  GYRE_ASSIGN_OR_RETURN(const Summary read, ReadInOrder(0, size_bytes / PositionOf(1), in_order));
+  Adopt(file, read);
+  return absl::OkStatus();
+}
+
+absl::Status IndexFile::CheckOrder(InOrder in_order) const {
+  GYRE_ASSIGN_OR_RETURN(const Summary read, ReadInOrder(0, entry_count(), in_order));
+  return read.entry_count < entry_count() ? OutOfOrderAt(read.entry_count) : absl::OkStatus();
+}
+
 absl::Status IndexFile::Reset(FileRef file) {
-  file_ = std::move(file);
-  broken_ = false;
-  MutexLock lock(mutex_);
-  block_count_ = tail_count_ = 0;
+  Adopt(std::move(file), {});
   return file_->Truncate(0);
 }
 
 void IndexFile::Append(const char* entry) {
   if (broken_) return;
-  MutexLock lock(mutex_);
-  DCHECK_LT(tail_count_, static_cast<int64_t>(kBlockEntries));
-  std::memcpy(tail_ + tail_count_ * static_cast<int64_t>(entry_bytes_), entry, entry_bytes_);
-  if (++tail_count_ < static_cast<int64_t>(kBlockEntries)) return;
-  const absl::Status status =
-      file_->WriteAll(BlockPosition(block_count_), tail_, kBlockEntries * entry_bytes_);
-  if (!status.ok()) {
+  {
+    MutexLock lock(mutex_);
+    waiting_.append(entry, entry_bytes_);
+    std::memcpy(summary_.last.bytes, entry, entry_bytes_);
+    if (++summary_.entry_count % kBlockEntries != 0) return;
+  }
+  if (const absl::Status status = WriteWaiting(); !status.ok()) {
     LOG(ERROR) << "index " << file_->path() << " ends here, reads will scan more: " << status;
     broken_ = true;
-    --tail_count_;
-    return;
   }
-  ++block_count_;
-  tail_count_ = 0;
+}
+
+absl::Status IndexFile::WriteWaiting() {
+  char block[kBlockEntries * kMaxEntryBytes];
+  int64_t first = 0;
+  size_t size_bytes = 0;
+  {
+    MutexLock lock(mutex_);
+    first = written_count_;
+    size_bytes = waiting_.copy(block, sizeof block);
+  }
+  if (size_bytes == 0) return absl::OkStatus();
+  GYRE_RETURN_IF_ERROR(file_->WriteAll(PositionOf(first), block, size_bytes));
+  const int64_t end = first + static_cast<int64_t>(size_bytes / entry_bytes_);
+  MutexLock lock(mutex_);
+  if (end <= written_count_) return absl::OkStatus();  // Another thread wrote the same entries.
+  waiting_.erase(0, static_cast<size_t>(PositionOf(end - written_count_)));
+  written_count_ = end;
+  return absl::OkStatus();
 }
 
 absl::Status IndexFile::Flush() {
+  GYRE_RETURN_IF_ERROR(WriteWaiting());
   MutexLock lock(mutex_);
-  if (broken_ || tail_count_ == 0) return absl::OkStatus();
-  return file_->WriteAll(BlockPosition(block_count_), tail_,
-                         static_cast<size_t>(tail_count_) * entry_bytes_);
+  waiting_.shrink_to_fit();
+  return absl::OkStatus();
 }
 
 absl::Status IndexFile::Sync() {
@@ -99,24 +118,15 @@ absl::Status IndexFile::Sync() {
   return file_->Sync();
 }
 
-int64_t IndexFile::entry_count() const {
+IndexFile::Summary IndexFile::summary() const {
   MutexLock lock(mutex_);
-  return block_count_ * static_cast<int64_t>(kBlockEntries) + tail_count_;
+  return summary_;
 }
 
 bool IndexFile::Last(Entry* entry) const {
-  int64_t block_count = 0;
-  {
-    MutexLock lock(mutex_);
-    block_count = block_count_;
-    if (tail_count_ > 0) {
-      std::memcpy(entry->bytes, tail_ + (tail_count_ - 1) * static_cast<int64_t>(entry_bytes_),
-                  entry_bytes_);
-      return true;
-    }
-  }
-  return block_count > 0 && ReadAt(BlockPosition(block_count) - static_cast<int64_t>(entry_bytes_),
-                                   entry->bytes, entry_bytes_);
+  MutexLock lock(mutex_);
+  *entry = summary_.last;
+  return summary_.entry_count > 0;
 }
 
 }  // namespace gyre

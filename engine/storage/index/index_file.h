@@ -1,15 +1,15 @@
 // An append-only file of sorted fixed-size entries, searched by a predicate: the common part of the
-// offset index and the time index. The last, unfinished block of entries lives in memory and is
-// written when full, so appending costs a system call per 512 entries. A finished segment's index
-// is synced before the recovery point passes the segment; after a crash the other indexes are
-// rebuilt from the log.
+// offset index and the time index. New entries wait in memory and are written together, so
+// appending costs a system call per 512 entries. A flushed index keeps only its last entry in
+// memory. A finished segment's index is synced before the recovery point passes the segment; after
+// a crash the other indexes are completed from the log.
 //
-// Threads: Append, Reset, Flush one at a time (the log's writer); lookups any.
-// Owns: its file and one block.
-// Invariant: block i of the file is complete iff i < block_count.
+// Threads: changes one at a time (the log's writer); Flush and lookups any. No I/O holds the lock.
+// Owns: its file and the waiting entries.
 #ifndef GYRE_ENGINE_STORAGE_INDEX_INDEX_FILE_H_
 #define GYRE_ENGINE_STORAGE_INDEX_INDEX_FILE_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <cstring>
 #include <string>
@@ -24,98 +24,115 @@ namespace gyre {
 
 class IndexFile {
  public:
-  static constexpr size_t kBlockEntries = 512;
+  static constexpr int64_t kBlockEntries = 512;
   static constexpr size_t kMaxEntryBytes = 12;
 
   struct Entry {
     char bytes[kMaxEntryBytes];
   };
+  // All that a flushed index keeps in memory.
+  struct Summary {
+    int64_t entry_count = 0;
+    Entry last = {};
+  };
+  using InOrder = bool (*)(const char* previous, const char* next);
 
   // `entry_bytes` is 8 or 12.
   explicit IndexFile(size_t entry_bytes) : entry_bytes_(entry_bytes) {}
   IndexFile(const IndexFile&) = delete;
   IndexFile& operator=(const IndexFile&) = delete;
 
-  // Takes over `file` and checks its last block with `in_order(previous, next)`. A wrong size or
-  // order gives DATA_LOSS and leaves the index empty.
-  absl::Status Load(FileRef file, bool (*in_order)(const char* previous, const char* next));
-  // Reads the whole file. DATA_LOSS when any entry is out of order.
-  absl::Status CheckOrder(bool (*in_order)(const char* previous, const char* next)) const
-      ABSL_LOCKS_EXCLUDED(mutex_);
+  // Takes over `file` and checks its last block. A wrong size or order gives DATA_LOSS and leaves
+  // the index empty.
+  absl::Status Load(const FileRef& file, InOrder in_order);
+  // Takes over `file` up to its first entry that is out of order.
+  absl::Status LoadOrderedPrefix(const FileRef& file, InOrder in_order);
+  // Takes over `file` without reading it.
+  void Adopt(FileRef file, const Summary& summary) ABSL_LOCKS_EXCLUDED(mutex_);
   // Takes over `file` and empties it.
   absl::Status Reset(FileRef file);
+  // Reads the whole file of a loaded index. DATA_LOSS when any entry is out of order.
+  absl::Status CheckOrder(InOrder in_order) const;
 
-  void Append(const char* entry);
-  // Writes the unfinished block, so that the file holds every entry.
-  absl::Status Flush();
+  void Append(const char* entry) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Writes the waiting entries and frees their memory.
+  absl::Status Flush() ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status Sync();
 
-  int64_t entry_count() const ABSL_LOCKS_EXCLUDED(mutex_);
-  // False when the index is empty or unreadable.
-  bool Last(Entry* entry) const ABSL_LOCKS_EXCLUDED(mutex_);
+  Summary summary() const ABSL_LOCKS_EXCLUDED(mutex_);
+  int64_t entry_count() const { return summary().entry_count; }
+  // False when the index is empty.
+  bool Last(Entry* entry) const;
 
   // Copies the last entry that satisfies `holds` to `found` and returns its index, or -1. The
   // entries that satisfy `holds` must be a prefix of all entries.
   template <typename Predicate>
   int64_t FindLast(Predicate holds, Entry* found) const ABSL_LOCKS_EXCLUDED(mutex_);
 
- private:
-  // Index of the last of `count` entries at `entries` that holds, or -1.
+  // Cuts a loaded index behind the last entry that satisfies `holds`.
   template <typename Predicate>
-  int64_t SearchIn(const char* entries, int64_t count, Predicate holds) const {
+  absl::Status KeepPrefix(Predicate holds) {
+    Summary kept;
+    kept.entry_count = FindLast(holds, &kept.last) + 1;
+    Adopt(file_, kept);
+    return file_->Truncate(PositionOf(kept.entry_count));
+  }
+
+ private:
+  // FindLast among `count` entries in memory.
+  template <typename Predicate>
+  int64_t SearchIn(const char* entries, int64_t count, Predicate holds, Entry* found) const {
     int64_t low = -1;
     int64_t high = count;
     while (high - low > 1) {
       const int64_t middle = low + (high - low) / 2;
-      (holds(entries + middle * static_cast<int64_t>(entry_bytes_)) ? low : high) = middle;
+      (holds(entries + PositionOf(middle)) ? low : high) = middle;
     }
+    if (low >= 0) std::memcpy(found->bytes, entries + PositionOf(low), entry_bytes_);
     return low;
   }
-  int64_t BlockPosition(int64_t block) const {
-    return block * static_cast<int64_t>(kBlockEntries * entry_bytes_);
+  int64_t PositionOf(int64_t index) const { return index * static_cast<int64_t>(entry_bytes_); }
+  absl::Status Read(int64_t first, int64_t count, char* to) const {
+    return file_->ReadExactly(PositionOf(first), to, static_cast<size_t>(PositionOf(count)));
   }
-  bool ReadAt(int64_t position, char* to, size_t size_bytes) const {
-    return file_->ReadExactly(position, to, size_bytes).ok();
-  }
+  // Reads the entries [first, end), and stops before an entry that is out of order.
+  absl::StatusOr<Summary> ReadInOrder(int64_t first, int64_t end, InOrder in_order) const;
+  absl::Status OutOfOrderAt(int64_t index) const;
+  absl::Status WriteWaiting() ABSL_LOCKS_EXCLUDED(mutex_);
 
   const size_t entry_bytes_;
   FileRef file_;
   // After a failed write no entries are added; lookups use the earlier entries.
   bool broken_ = false;
   mutable Mutex mutex_;
-  int64_t block_count_ ABSL_GUARDED_BY(mutex_) = 0;
-  int64_t tail_count_ ABSL_GUARDED_BY(mutex_) = 0;
-  char tail_[kBlockEntries * kMaxEntryBytes] ABSL_GUARDED_BY(mutex_);
+  Summary summary_ ABSL_GUARDED_BY(mutex_);
+  int64_t written_count_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::string waiting_ ABSL_GUARDED_BY(mutex_);  // the entries from written_count_ on
 };
 
 template <typename Predicate>
 int64_t IndexFile::FindLast(Predicate holds, Entry* found) const {
-  int64_t block_count = 0;
+  int64_t high = 0;
   {
     MutexLock lock(mutex_);
-    block_count = block_count_;
-    if (tail_count_ > 0 && holds(tail_)) {
-      const int64_t index = SearchIn(tail_, tail_count_, holds);
-      std::memcpy(found->bytes, tail_ + index * static_cast<int64_t>(entry_bytes_), entry_bytes_);
-      return block_count_ * static_cast<int64_t>(kBlockEntries) + index;
+    if (summary_.entry_count > 0 && holds(summary_.last.bytes)) {
+      *found = summary_.last;
+      return summary_.entry_count - 1;
     }
+    high = written_count_;
+    const int64_t index = SearchIn(waiting_.data(), summary_.entry_count - high, holds, found);
+    if (index >= 0) return high + index;
   }
-  // Searches the first entries of the blocks, then inside one block.
-  int64_t low = -1;
-  int64_t high = block_count;
-  char first[kMaxEntryBytes];
-  while (high - low > 1) {
-    const int64_t middle = low + (high - low) / 2;
-    if (!ReadAt(BlockPosition(middle), first, entry_bytes_)) return -1;
-    (holds(first) ? low : high) = middle;
-  }
-  if (low < 0) return -1;
+  // Narrows the range to one block. Most readers are near the end, so the search begins there.
   char block[kBlockEntries * kMaxEntryBytes];
-  if (!ReadAt(BlockPosition(low), block, kBlockEntries * entry_bytes_)) return -1;
-  const int64_t index = SearchIn(block, kBlockEntries, holds);
-  if (index < 0) return -1;  // the file changed under us: as if there were no index
-  std::memcpy(found->bytes, block + index * static_cast<int64_t>(entry_bytes_), entry_bytes_);
-  return low * static_cast<int64_t>(kBlockEntries) + index;
+  int64_t low = 0;
+  for (int64_t at = high - kBlockEntries; high - low > kBlockEntries; at = low + (high - low) / 2) {
+    if (!Read(at, 1, block).ok()) return -1;
+    (holds(block) ? low : high) = at;
+  }
+  if (high == 0 || !Read(low, high - low, block).ok()) return -1;
+  const int64_t index = SearchIn(block, high - low, holds, found);
+  return index < 0 ? -1 : low + index;
 }
 
 }  // namespace gyre

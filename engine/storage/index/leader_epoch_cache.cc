@@ -21,6 +21,7 @@ absl::Status LeaderEpochCache::Load(FileSystem& file_system, const std::string& 
   {
     MutexLock lock(mutex_);
     entries_.clear();
+    persisted_.reset();
   }
   GYRE_ASSIGN_OR_RETURN(const std::string text, file_system.ReadFile(path));
   const std::vector<absl::string_view> lines = absl::StrSplit(text, '\n', absl::SkipEmpty());
@@ -44,18 +45,31 @@ absl::Status LeaderEpochCache::Load(FileSystem& file_system, const std::string& 
     }
     entries.push_back(entry);
   }
-  MutexLock lock(mutex_);
-  entries_ = std::move(entries);
+  Adopt(std::move(entries));
   return absl::OkStatus();
 }
 
-absl::Status LeaderEpochCache::Persist(FileSystem& file_system, const std::string& path) const {
-  const std::vector<Entry> entries = this->entries();
+void LeaderEpochCache::Adopt(std::vector<Entry> entries) {
+  MutexLock lock(mutex_);
+  entries_ = std::move(entries);
+  persisted_ = entries_;
+}
+
+absl::Status LeaderEpochCache::Persist(FileSystem& file_system, const std::string& path) {
+  std::vector<Entry> entries = this->entries();
+  {
+    MutexLock lock(mutex_);
+    if (persisted_ == entries) return absl::OkStatus();
+    persisted_.reset();
+  }
   std::string text = absl::StrCat("0\n", entries.size(), "\n");
   for (const Entry& entry : entries) {
     absl::StrAppend(&text, entry.epoch, " ", entry.start_offset, "\n");
   }
-  return file_system.WriteFileAtomically(path, text);
+  GYRE_RETURN_IF_ERROR(file_system.WriteFileAtomically(path, text));
+  MutexLock lock(mutex_);
+  persisted_ = std::move(entries);
+  return absl::OkStatus();
 }
 
 bool LeaderEpochCache::Assign(int32_t epoch, int64_t start_offset) {

@@ -7,6 +7,7 @@
 #define GYRE_ENGINE_STORAGE_INDEX_LEADER_EPOCH_CACHE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,7 +42,10 @@ class LeaderEpochCache {
 
   // NOT_FOUND when there is no file, DATA_LOSS when it is damaged; empty then.
   absl::Status Load(FileSystem& file_system, const std::string& path);
-  absl::Status Persist(FileSystem& file_system, const std::string& path) const;
+  // As Load, for a file that is known to hold `entries`.
+  void Adopt(std::vector<Entry> entries);
+  // Writes nothing when the file holds the entries already.
+  absl::Status Persist(FileSystem& file_system, const std::string& path);
 
   // Starts `epoch` at `start_offset`; false when it is not above the latest.
   // Entries of epochs that wrote nothing (same start offset) are replaced.
@@ -63,6 +67,8 @@ class LeaderEpochCache {
  private:
   mutable Mutex mutex_;
   std::vector<Entry> entries_ ABSL_GUARDED_BY(mutex_);
+  // The content of the file, where known.
+  std::optional<std::vector<Entry>> persisted_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace gyre

@@ -23,7 +23,7 @@ OffsetPosition OffsetIndex::Decode(const char* entry) const {
   return {base_offset_ + RelativeOffset(entry), Position(entry)};
 }
 
-absl::Status OffsetIndex::Load(FileRef file, int64_t log_bytes) {
+absl::Status OffsetIndex::Load(const FileRef& file, int64_t log_bytes) {
   GYRE_RETURN_IF_ERROR(file_.Load(file, &InOrder));
   IndexFile::Entry entry;
   // Position 0 in a longer index is the zeros of a preallocated file that was
@@ -35,6 +35,14 @@ absl::Status OffsetIndex::Load(FileRef file, int64_t log_bytes) {
         absl::StrCat(file->path(), ": last entry points outside the segment"));
   }
   return absl::OkStatus();
+}
+
+absl::Status OffsetIndex::LoadOrderedPrefix(const FileRef& file) {
+  return file_.LoadOrderedPrefix(file, &InOrder);
+}
+
+absl::Status OffsetIndex::KeepUpTo(int64_t offset) {
+  return file_.KeepPrefix([&](const char* at) { return Decode(at).offset <= offset; });
 }
 
 absl::Status OffsetIndex::CheckOrder() const { return file_.CheckOrder(&InOrder); }

@@ -7,6 +7,7 @@
 #define GYRE_ENGINE_STORAGE_INDEX_OFFSET_INDEX_H_
 
 #include <cstdint>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "engine/fs/file.h"
@@ -28,7 +29,13 @@ class OffsetIndex {
   explicit OffsetIndex(int64_t base_offset) : base_offset_(base_offset), file_(kEntryBytes) {}
 
   // See IndexFile. A last entry at or beyond `log_bytes` is DATA_LOSS too.
-  absl::Status Load(FileRef file, int64_t log_bytes);
+  absl::Status Load(const FileRef& file, int64_t log_bytes);
+  absl::Status LoadOrderedPrefix(const FileRef& file);
+  void Adopt(FileRef file, const IndexFile::Summary& summary) {
+    file_.Adopt(std::move(file), summary);
+  }
+  // Drops the entries above `offset` from a loaded index.
+  absl::Status KeepUpTo(int64_t offset);
   absl::Status CheckOrder() const;
   absl::Status Reset(FileRef file);
 
@@ -44,6 +51,7 @@ class OffsetIndex {
 
   absl::Status Flush() { return file_.Flush(); }
   absl::Status Sync() { return file_.Sync(); }
+  IndexFile::Summary summary() const { return file_.summary(); }
   int64_t entry_count() const { return file_.entry_count(); }
 
  private:

@@ -1,7 +1,5 @@
 #include "engine/storage/index/time_index.h"
 
-#include <utility>
-
 #include "engine/base/endian.h"
 
 namespace gyre {
@@ -21,7 +19,15 @@ TimestampOffset TimeIndex::Decode(const char* entry) const {
   return {Timestamp(entry), base_offset_ + RelativeOffset(entry)};
 }
 
-absl::Status TimeIndex::Load(FileRef file) { return file_.Load(std::move(file), &InOrder); }
+absl::Status TimeIndex::Load(const FileRef& file) { return file_.Load(file, &InOrder); }
+
+absl::Status TimeIndex::LoadOrderedPrefix(const FileRef& file) {
+  return file_.LoadOrderedPrefix(file, &InOrder);
+}
+
+absl::Status TimeIndex::KeepUpTo(int64_t offset) {
+  return file_.KeepPrefix([&](const char* at) { return Decode(at).offset <= offset; });
+}
 
 absl::Status TimeIndex::CheckOrder() const { return file_.CheckOrder(&InOrder); }
 

@@ -8,6 +8,7 @@
 #define GYRE_ENGINE_STORAGE_INDEX_TIME_INDEX_H_
 
 #include <cstdint>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "engine/fs/file.h"
@@ -28,7 +29,13 @@ class TimeIndex {
 
   explicit TimeIndex(int64_t base_offset) : base_offset_(base_offset), file_(kEntryBytes) {}
 
-  absl::Status Load(FileRef file);
+  absl::Status Load(const FileRef& file);
+  absl::Status LoadOrderedPrefix(const FileRef& file);
+  void Adopt(FileRef file, const IndexFile::Summary& summary) {
+    file_.Adopt(std::move(file), summary);
+  }
+  // Drops the entries above `offset` from a loaded index.
+  absl::Status KeepUpTo(int64_t offset);
   absl::Status CheckOrder() const;
   absl::Status Reset(FileRef file) { return file_.Reset(std::move(file)); }
 
@@ -44,6 +51,7 @@ class TimeIndex {
 
   absl::Status Flush() { return file_.Flush(); }
   absl::Status Sync() { return file_.Sync(); }
+  IndexFile::Summary summary() const { return file_.summary(); }
   int64_t entry_count() const { return file_.entry_count(); }
 
  private:
