@@ -12,17 +12,16 @@ gyre_cc_library(
     srcs = ["log_manager.cc"],
     hdrs = ["log_manager.h"],
     deps = [
+        ":log_directory",
+        ":parallel_for",
         "//engine/base:clock",
         "//engine/base:status_macros",
-        "//engine/base:unique_fd",
         "//engine/base:uuid",
         "//engine/concurrent:continuation",
         "//engine/concurrent:mutex",
-        "//engine/fs:file_error",
         "//engine/fs:file_io",
         "//engine/storage/directory:data_directory",
-        "//engine/storage/directory:foreign_entry",
-        "//engine/storage/directory:retired_name",
+        "//engine/storage/directory:directory_set",
         "//engine/storage/directory:topic_partition",
         "//engine/storage/log:flusher",
         "//engine/storage/log:log_config",
@@ -31,4 +30,36 @@ gyre_cc_library(
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
+)
+
+gyre_cc_library(
+    name = "log_directory",
+    srcs = [
+        "log_directory.cc",
+        "log_directory_open.cc",
+    ],
+    hdrs = ["log_directory.h"],
+    deps = [
+        ":parallel_for",
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//engine/concurrent:mutex",
+        "//engine/storage/directory:data_directory",
+        "//engine/storage/directory:foreign_entry",
+        "//engine/storage/directory:offset_checkpoint",
+        "//engine/storage/directory:retired_name",
+        "//engine/storage/directory:topic_partition",
+        "//engine/storage/log:log_config",
+        "//engine/storage/log:partition_log",
+        "//engine/storage/recovery:log_summary",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "parallel_for",
+    srcs = ["parallel_for.cc"],
+    hdrs = ["parallel_for.h"],
+    deps = ["//tools/third_party:absl"],
 )

@@ -44,6 +44,7 @@ gyre_cc_library(
         "//engine/concurrent:mutex",
         "//engine/purgatory:delayed_operation_purgatory",
         "//engine/storage:log_manager",
+        "//engine/storage:parallel_for",
         "//engine/storage/log:partition_log",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
@@ -57,8 +58,8 @@ gyre_cc_library(
     hdrs = ["storage_health.h"],
     deps = [
         ":replica_manager",
+        "//engine/metrics:exposition",
         "//engine/storage:log_manager",
-        "//engine/storage/directory:data_directory",
         "//tools/third_party:absl",
     ],
 )

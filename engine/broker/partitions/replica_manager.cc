@@ -10,11 +10,26 @@
 #include "absl/strings/str_join.h"
 #include "engine/broker/config/log_settings.h"
 #include "engine/broker/metadata/topic_name.h"
+#include "engine/storage/parallel_for.h"
 #include "glog/logging.h"
 
 namespace gyre {
 
 namespace {
+
+// Fewer partitions are not worth starting threads for.
+constexpr size_t kMinParallelCount = 8;
+
+size_t ReplicaIndex(const PartitionImage& partition, int32_t node_id) {
+  return static_cast<size_t>(absl::c_find(partition.replicas, node_id) -
+                             partition.replicas.begin());
+}
+
+// Zero in the metadata of Kafka before 3.7.
+Uuid AssignedDirectory(const PartitionImage& partition, int32_t node_id) {
+  const size_t index = ReplicaIndex(partition, node_id);
+  return index < partition.directories.size() ? partition.directories[index] : Uuid();
+}
 
 bool HasReplica(const MetadataImage& image, const TopicPartition& topic_partition,
                 int32_t node_id) {
@@ -79,7 +94,7 @@ ErrorCode ReplicaManager::WhyMissing(absl::string_view topic, int32_t partition)
 void ReplicaManager::Apply(absl::Span<const MetadataImage::TopicPtr> removed,
                            absl::Span<const MetadataImage::TopicPtr> changed) {
   for (const MetadataImage::TopicPtr& topic : removed) Remove(*topic);
-  for (const MetadataImage::TopicPtr& topic : changed) Change(topic);
+  Change(changed);
 }
 
 void ReplicaManager::RetryUnmade() {
@@ -88,7 +103,7 @@ void ReplicaManager::RetryUnmade() {
     MutexLock lock(unmade_mutex_);
     for (const auto& [name, unmade] : unmade_) topics.push_back(unmade.topic);
   }
-  for (const MetadataImage::TopicPtr& topic : topics) Change(topic);
+  Change(topics);
 }
 
 absl::Status ReplicaManager::UnmadeOf(absl::string_view topic) const {
@@ -129,27 +144,47 @@ void ReplicaManager::Remove(const TopicImage& topic) {
     partitions = std::move(it->second);
     shard.topics.erase(it);
   }
+  std::erase_if(partitions, [](const PartitionRef& partition) { return !partition; });
+  std::vector<LogRef> logs;
   for (const PartitionRef& partition : partitions) {
-    if (!partition) continue;
     partition->MarkDeleted();
-    const absl::Status deleted = logs_->Delete(partition->topic_partition());
-    if (!deleted.ok()) {
-      LOG(ERROR) << "deleting a partition: " << deleted.message();
-      undeleted_topic_ids_.insert(topic.id);
-    }
-    WakeWaiters(*partition);
+    logs.push_back(partition->log().shared_from_this());
   }
+  if (const absl::Status deleted = logs_->DeleteLogs(logs); !deleted.ok()) {
+    LOG(ERROR) << "deleting topic " << topic.name << ": " << deleted.message();
+    undeleted_topic_ids_.insert(topic.id);
+  }
+  for (const PartitionRef& partition : partitions) WakeWaiters(*partition);
 }
 
-void ReplicaManager::Change(const MetadataImage::TopicPtr& changed_topic) {
+void ReplicaManager::Change(absl::Span<const MetadataImage::TopicPtr> topics) {
+  std::vector<TopicConfig> configs;
+  std::vector<std::vector<absl::Status>> results;
+  std::vector<std::pair<size_t, size_t>> ours;  // indexes of a topic and of its partition
+  for (size_t t = 0; t < topics.size(); ++t) {
+    const TopicImage& topic = *topics[t];
+    configs.push_back(EffectiveTopicConfig(topic.configs, topic_defaults_));
+    results.emplace_back(topic.partitions.size());
+    for (size_t p = 0; p < topic.partitions.size(); ++p) {
+      if (absl::c_linear_search(topic.partitions[p].replicas, config_.node_id))
+        ours.emplace_back(t, p);
+    }
+  }
+  ParallelFor(ours.size(), ours.size() < kMinParallelCount ? 0 : logs_->thread_count(),
+              [&](size_t i) {
+                const auto [t, p] = ours[i];
+                results[t][p] = ChangePartition(*topics[t], static_cast<int32_t>(p), configs[t]);
+              });
+  for (size_t t = 0; t < topics.size(); ++t) RememberUnmade(topics[t], results[t]);
+}
+
+void ReplicaManager::RememberUnmade(const MetadataImage::TopicPtr& changed_topic,
+                                    absl::Span<const absl::Status> results) {
   const TopicImage& topic = *changed_topic;
   UnmadePartitions unmade{changed_topic, {}, ""};
-  const TopicConfig config = EffectiveTopicConfig(topic.configs, topic_defaults_);
-  for (size_t i = 0; i < topic.partitions.size(); ++i) {
-    if (!absl::c_linear_search(topic.partitions[i].replicas, config_.node_id)) continue;
-    const absl::Status changed = ChangePartition(topic, static_cast<int32_t>(i), config);
-    if (changed.ok()) continue;
-    if (unmade.partitions.empty()) unmade.why = std::string(changed.message());
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (results[i].ok()) continue;
+    if (unmade.partitions.empty()) unmade.why = std::string(results[i].message());
     unmade.partitions.push_back(static_cast<int32_t>(i));
   }
   MutexLock lock(unmade_mutex_);
@@ -166,8 +201,9 @@ void ReplicaManager::Change(const MetadataImage::TopicPtr& changed_topic) {
 }
 
 absl::StatusOr<LogRef> ReplicaManager::OpenLog(const TopicPartition& topic_partition,
-                                               const Uuid& topic_id, const LogConfig& config) {
-  absl::StatusOr<LogRef> log = logs_->Create(topic_partition, topic_id, config);
+                                               const Uuid& topic_id, const LogConfig& config,
+                                               const Uuid& directory_id) {
+  absl::StatusOr<LogRef> log = logs_->Create(topic_partition, topic_id, config, directory_id);
   if (!absl::IsAlreadyExists(log.status())) return log;
   // The existing log is deleted only if its topic is known to be removed.
   const LogRef existing = logs_->Find(topic_partition);
@@ -176,16 +212,18 @@ absl::StatusOr<LogRef> ReplicaManager::OpenLog(const TopicPartition& topic_parti
   const absl::Status gone =
       is_removed ? logs_->Delete(topic_partition) : logs_->SetAside(topic_partition);
   if (!gone.ok()) return gone;
-  return logs_->Create(topic_partition, topic_id, config);
+  return logs_->Create(topic_partition, topic_id, config, directory_id);
 }
 
 absl::Status ReplicaManager::ChangePartition(const TopicImage& topic, int32_t index,
                                              const TopicConfig& topic_config) {
   const LogConfig config = ToLogConfig(topic_config);
-  const int32_t leader_epoch = topic.partitions[static_cast<size_t>(index)].leader_epoch;
+  const PartitionImage& image = topic.partitions[static_cast<size_t>(index)];
+  const int32_t leader_epoch = image.leader_epoch;
   PartitionRef partition = Find(topic.name, index);
   if (!partition) {
-    absl::StatusOr<LogRef> log = OpenLog({topic.name, index}, topic.id, config);
+    absl::StatusOr<LogRef> log =
+        OpenLog({topic.name, index}, topic.id, config, AssignedDirectory(image, config_.node_id));
     if (!log.ok()) return log.status();
     (*log)->AddListener(this);
     partition = MakeRef<Partition>(topic.id, *std::move(log), leader_epoch);
@@ -212,6 +250,21 @@ absl::Status ReplicaManager::ChangePartition(const TopicImage& topic, int32_t in
   return absl::OkStatus();
 }
 
+std::optional<std::vector<Uuid>> ReplicaManager::CorrectedDirectories(const TopicImage& topic,
+                                                                      int32_t index) const {
+  const PartitionImage& image = topic.partitions[static_cast<size_t>(index)];
+  const PartitionRef partition = Find(topic.name, index);
+  const DataDirectory* actual = partition ? logs_->DirectoryOf(partition->log()) : nullptr;
+  const size_t replica = ReplicaIndex(image, config_.node_id);
+  if (actual == nullptr || replica >= image.directories.size() ||
+      image.directories[replica] == actual->directory_id()) {
+    return std::nullopt;
+  }
+  std::vector<Uuid> directories = image.directories;
+  directories[replica] = actual->directory_id();
+  return directories;
+}
+
 void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
                                      absl::Span<const Uuid> removed_topic_ids) {
   const absl::flat_hash_set<Uuid> removed(removed_topic_ids.begin(), removed_topic_ids.end());
@@ -221,7 +274,7 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
     if (log->is_missing()) {
       // A missing log is no loss when its topic was removed or moved to another broker.
       if (HasReplica(image, topic_partition, config_.node_id)) continue;
-      const absl::Status forgotten = logs_->Delete(topic_partition);
+      const absl::Status forgotten = logs_->DeleteLogs({log});
       if (!forgotten.ok()) LOG(WARNING) << forgotten.message();
       continue;
     }
@@ -234,7 +287,7 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
       continue;
     }
     LOG(INFO) << topic_partition.ToString() << ": finishing an interrupted deletion";
-    const absl::Status deleted = logs_->Delete(topic_partition);
+    const absl::Status deleted = logs_->DeleteLogs({log});
     if (!deleted.ok()) {
       LOG(ERROR) << deleted.message();
       undeleted_topic_ids_.insert(log->topic_id());

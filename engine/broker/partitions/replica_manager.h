@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -63,7 +64,7 @@ class ReplicaManager : public LogListener {
   void Apply(absl::Span<const MetadataImage::TopicPtr> removed,
              absl::Span<const MetadataImage::TopicPtr> changed);
 
-  // Tries again to make the partitions that failed, for example for lack of descriptors or space.
+  // Tries again to make the partitions that failed, for example for lack of space.
   // Must not run at the same time as Apply.
   void RetryUnmade();
 
@@ -75,6 +76,11 @@ class ReplicaManager : public LogListener {
   // Deletes the logs of removed topics that a crash left behind. Reports but keeps logs that the
   // metadata does not explain. Forgets missing logs that no topic needs.
   void RemoveStrayLogs(const MetadataImage& image, absl::Span<const Uuid> removed_topic_ids);
+
+  // The partition's directories as the metadata should list them; none when the metadata is right.
+  // An operator may have moved the partition, or have given up its directory.
+  std::optional<std::vector<Uuid>> CorrectedDirectories(const TopicImage& topic,
+                                                        int32_t index) const;
 
   // Completes every waiting Fetch as if its time were up, so that a drain need not wait for them.
   void CompleteDelayedFetches();
@@ -110,11 +116,15 @@ class ReplicaManager : public LogListener {
 
   Shard& ShardOf(absl::string_view topic) const;
   void Remove(const TopicImage& topic);
-  void Change(const MetadataImage::TopicPtr& topic);
+  // Precondition: the names of the topics differ.
+  void Change(absl::Span<const MetadataImage::TopicPtr> topics);
+  // `results` has an element for each partition.
+  void RememberUnmade(const MetadataImage::TopicPtr& changed_topic,
+                      absl::Span<const absl::Status> results);
   absl::Status ChangePartition(const TopicImage& topic, int32_t index,
                                const TopicConfig& topic_config);
   absl::StatusOr<LogRef> OpenLog(const TopicPartition& topic_partition, const Uuid& topic_id,
-                                 const LogConfig& config);
+                                 const LogConfig& config, const Uuid& directory_id);
   void WakeWaiters(const Partition& partition);
 
   const BrokerConfig& config_;

@@ -43,18 +43,55 @@ absl::Status RefusedAppends(const std::vector<LogRef>& logs) {
       "the reason names: appends go on by themselves"));
 }
 
+void CollectUsage(const DataDirectory& directory, const std::string& label, MetricSink& sink) {
+  const DiskReserve& reserve = *directory.reserve();
+  if (const auto space = directory.file_system().Space(directory.path()); space.ok()) {
+    sink.Gauge("gyre_log_directory_free_bytes", "Free space of a data directory's file system.",
+               label, static_cast<double>(space->usable_bytes));
+    sink.Gauge("gyre_log_directory_reserved_bytes", "Free space below which producers are refused.",
+               label, static_cast<double>(reserve.ReservedOf(space->total_bytes)));
+  }
+  sink.Counter("gyre_log_directory_refused_batches_total", "Batches refused to keep the reserve.",
+               label, static_cast<double>(reserve.refusal_count()));
+  const OpenFileStats files = directory.file_system().stats();
+  sink.Gauge("gyre_log_open_files", "Files of logs that have a descriptor.", label,
+             static_cast<double>(files.open_count));
+  sink.Counter("gyre_log_file_reopens_total",
+               "Files that were opened again after the cache had closed them.", label,
+               static_cast<double>(files.reopen_count));
+}
+
 }  // namespace
 
-absl::Status StorageHealth(const DataDirectory& directory, const LogManager& logs,
-                           const ReplicaManager& replicas) {
+absl::Status StorageHealth(const LogManager& logs, const ReplicaManager& replicas) {
   const std::vector<LogRef> all = logs.All();
   std::vector<std::string> wrong;
-  for (const absl::Status& status :
-       {directory.CheckStillThere(), OfflineLogs(all), RefusedAppends(all), replicas.Unmade()}) {
+  for (const DirectoryState& state : logs.DirectoryStates()) {
+    const absl::Status status =
+        state.status.ok() ? state.directory->reserve()->Check() : state.status;
+    if (!status.ok()) wrong.emplace_back(status.message());
+  }
+  for (const absl::Status& status : {OfflineLogs(all), RefusedAppends(all), replicas.Unmade()}) {
     if (!status.ok()) wrong.emplace_back(status.message());
   }
   if (wrong.empty()) return absl::OkStatus();
   return absl::UnavailableError(absl::StrJoin(wrong, "; "));
+}
+
+void CollectDirectories(const LogManager& logs, bool is_metadata_log_offline, MetricSink& sink) {
+  int offline_count = 0;
+  for (const DirectoryState& state : logs.DirectoryStates()) {
+    const std::string label = MetricLabel("logdirectory", state.path);
+    const bool is_offline =
+        !state.status.ok() || (is_metadata_log_offline && state.directory == &logs.directory());
+    if (is_offline) ++offline_count;
+    sink.Gauge("kafka_log_logmanager_logdirectoryoffline", "1 for an offline data directory.",
+               label, is_offline ? 1 : 0);
+    if (state.status.ok()) CollectUsage(*state.directory, label, sink);
+  }
+  sink.Gauge("kafka_log_logmanager_offlinelogdirectorycount",
+             "Data directories that are missing, have failed, or failed to keep the metadata log.",
+             "", offline_count);
 }
 
 int64_t OfflineReplicaCount(const LogManager& logs, const ReplicaManager& replicas) {

@@ -13,11 +13,12 @@ gyre_cc_library(
     srcs = ["data_directory.cc"],
     hdrs = ["data_directory.h"],
     deps = [
+        ":disk_reserve",
         ":offset_checkpoint",
-        ":topic_partition",
         "//engine/base:status_macros",
         "//engine/base:uuid",
         "//engine/fs:file_system",
+        "//engine/storage/open_files:open_file_cache",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
@@ -61,5 +62,31 @@ gyre_cc_library(
     deps = [
         "//engine/fs:file_system",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "directory_set",
+    srcs = ["directory_set.cc"],
+    hdrs = ["directory_set.h"],
+    deps = [
+        ":data_directory",
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//engine/fs:file_system",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "disk_reserve",
+    srcs = ["disk_reserve.cc"],
+    hdrs = ["disk_reserve.h"],
+    deps = [
+        "//engine/concurrent:mutex",
+        "//engine/fs:file_system",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )

@@ -89,6 +89,22 @@ std::string Get(const Properties& properties, const std::string& key) {
 
 }  // namespace
 
+DataDirectory::DataDirectory(FileSystem& file_system, std::string path,
+                             const DataDirectoryOptions& options)
+    : file_system_(file_system, options.max_open_files),
+      path_(std::move(path)),
+      reserve_(std::make_shared<DiskReserve>(file_system, path_, options.min_free_bytes)) {}
+
+absl::StatusOr<bool> DataDirectory::IsFormatted(FileSystem& file_system, const std::string& path) {
+  return file_system.Exists(absl::StrCat(path, "/", kMetaName));
+}
+
+absl::Status DataDirectory::Probe() {
+  const std::string path = PathOf(".gyre-probe");
+  GYRE_RETURN_IF_ERROR(file_system_.WriteFileAtomically(path, "probe\n"));
+  return file_system_.Remove(path);
+}
+
 std::string DataDirectory::LockPathOf(absl::string_view path) {
   return absl::StrCat(path, "/", kLockName);
 }
@@ -99,7 +115,7 @@ std::string DataDirectory::PathOf(absl::string_view name) const {
 
 absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(
     FileSystem& file_system, const std::string& path, const DataDirectoryOptions& options) {
-  std::unique_ptr<DataDirectory> directory(new DataDirectory(file_system, path));
+  std::unique_ptr<DataDirectory> directory(new DataDirectory(file_system, path, options));
   const std::string noun = absl::StrCat("data directory ", path);
   GYRE_RETURN_IF_ERROR(file_system.CreateDirectory(path),
                        absl::StrCat(noun,
@@ -145,14 +161,15 @@ absl::Status DataDirectory::CheckStillThere() const {
 
 absl::Status DataDirectory::Check(FileSystem& file_system, const std::string& path,
                                   const DataDirectoryOptions& options) {
-  DataDirectory directory(file_system, path);
+  DataDirectory directory(file_system, path, options);
   const absl::Status loaded = directory.LoadMeta(options);
   if (absl::IsNotFound(loaded)) return absl::OkStatus();
   return Annotate(loaded, absl::StrCat("data directory ", path));
 }
 
 absl::Status DataDirectory::CreateMeta(const DataDirectoryOptions& options) {
-  cluster_id_ = options.cluster_id.value_or(options.fresh_cluster_id).ToString();
+  cluster_id_ = options.sibling_cluster_id.value_or(
+      options.cluster_id.value_or(options.fresh_cluster_id).ToString());
   directory_id_ = options.fresh_directory_id;
   node_id_ = options.node_id;
   is_new_ = true;
@@ -264,11 +281,14 @@ absl::Status DataDirectory::WriteLogStartOffsets(const OffsetMap& offsets) {
   return WriteOffsetCheckpoint(file_system_, PathOf(kLogStartName), offsets);
 }
 
-absl::Status DataDirectory::ForgetCompactionOf(const TopicPartition& topic_partition) {
+absl::Status DataDirectory::ForgetCompactionOf(absl::Span<const TopicPartition> partitions) {
   const std::string path = PathOf(kCleanerName);
   absl::StatusOr<OffsetMap> offsets = ReadOffsetCheckpoint(file_system_, path);
   // Kafka replaces a damaged cleaner checkpoint by itself.
-  if (!offsets.ok() || offsets->erase(topic_partition) == 0) return absl::OkStatus();
+  if (!offsets.ok()) return absl::OkStatus();
+  size_t erased_count = 0;
+  for (const TopicPartition& partition : partitions) erased_count += offsets->erase(partition);
+  if (erased_count == 0) return absl::OkStatus();
   return WriteOffsetCheckpoint(file_system_, path, *offsets);
 }
 

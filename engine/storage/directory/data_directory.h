@@ -1,12 +1,13 @@
-// The directory that holds all data, with its lock, its identity (meta.properties), the clean-stop
+// A directory that holds logs, with its lock, its identity (meta.properties), the clean-stop
 // marker, and the checkpoints of per-partition offsets. File names and formats are Kafka's, see
 // FORMAT.md.
 //
 // Threads: one at a time, except the const accessors.
-// Owns: the lock, until destroyed.  Borrows: the FileSystem.
+// Owns: the lock, the cache of open files and the reserve.  Borrows: the FileSystem.
 #ifndef GYRE_ENGINE_STORAGE_DIRECTORY_DATA_DIRECTORY_H_
 #define GYRE_ENGINE_STORAGE_DIRECTORY_DATA_DIRECTORY_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -15,9 +16,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "engine/base/uuid.h"
 #include "engine/fs/file_system.h"
+#include "engine/storage/directory/disk_reserve.h"
 #include "engine/storage/directory/offset_checkpoint.h"
+#include "engine/storage/open_files/open_file_cache.h"
 
 namespace gyre {
 
@@ -26,10 +30,14 @@ struct DataDirectoryOptions {
   // When set, a directory of another cluster is refused. Otherwise the directory's id is used, or
   // fresh_cluster_id in a new directory.
   std::optional<Uuid> cluster_id;
+  // The cluster id of the broker's other directories, which a new directory takes.
+  std::optional<std::string> sibling_cluster_id;
   // Drawn by the caller (randomness is passed in); used when meta.properties is
   // missing and the directory holds no partitions.
   Uuid fresh_cluster_id;
   Uuid fresh_directory_id;
+  size_t max_open_files = 1024;  // see OpenFileCache
+  int64_t min_free_bytes = DiskReserve::kAutomatic;
 };
 
 class DataDirectory {
@@ -46,12 +54,19 @@ class DataDirectory {
   static absl::Status Check(FileSystem& file_system, const std::string& path,
                             const DataDirectoryOptions& options);
 
+  // False when the directory at `path` is missing or has no meta.properties.
+  static absl::StatusOr<bool> IsFormatted(FileSystem& file_system, const std::string& path);
+
   // Not OK when the directory was removed or replaced since Open: no later start would find the
   // records written now. Any thread.
   absl::Status CheckStillThere() const;
+  // Writes, syncs and removes a small file, to tell a failing disk from a damaged log.
+  absl::Status Probe();
 
   const std::string& path() const { return path_; }
-  FileSystem& file_system() const { return file_system_; }
+  // Every file of the directory must be opened, renamed and removed through this object.
+  OpenFileCache& file_system() const { return file_system_; }
+  const std::shared_ptr<DiskReserve>& reserve() const { return reserve_; }
   // As in meta.properties; a cluster id made by other tools need not be a Uuid.
   const std::string& cluster_id() const { return cluster_id_; }
   const Uuid& directory_id() const { return directory_id_; }
@@ -73,16 +88,15 @@ class DataDirectory {
   absl::Status WriteHighWatermarks(const OffsetMap& offsets);
   absl::StatusOr<OffsetMap> ReadLogStartOffsets() const;
   absl::Status WriteLogStartOffsets(const OffsetMap& offsets);
-  // Removes the partition from Kafka's cleaner checkpoint, so that a later partition of the same
+  // Removes the partitions from Kafka's cleaner checkpoint, so that a later partition of the same
   // name is compacted from its start.
-  absl::Status ForgetCompactionOf(const TopicPartition& topic_partition);
+  absl::Status ForgetCompactionOf(absl::Span<const TopicPartition> partitions);
 
   // The very last write of a clean stop, after everything else is synced.
   absl::Status WriteCleanStopMarker(int64_t broker_epoch);
 
  private:
-  DataDirectory(FileSystem& file_system, std::string path)
-      : file_system_(file_system), path_(std::move(path)) {}
+  DataDirectory(FileSystem& file_system, std::string path, const DataDirectoryOptions& options);
 
   absl::Status Lock();
   // NOT_FOUND when the directory is new.
@@ -93,8 +107,9 @@ class DataDirectory {
   absl::Status TakeCleanStopMarker();
   std::string PathOf(absl::string_view name) const;
 
-  FileSystem& file_system_;
+  mutable OpenFileCache file_system_;
   const std::string path_;
+  const std::shared_ptr<DiskReserve> reserve_;
   std::unique_ptr<FileLock> lock_;
   std::string cluster_id_;
   Uuid directory_id_;

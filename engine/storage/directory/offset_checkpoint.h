@@ -18,6 +18,12 @@ namespace gyre {
 
 using OffsetMap = std::map<TopicPartition, int64_t>;
 
+inline int64_t OffsetOr(const OffsetMap& offsets, const TopicPartition& partition,
+                        int64_t otherwise) {
+  const auto found = offsets.find(partition);
+  return found == offsets.end() ? otherwise : found->second;
+}
+
 // A missing or empty file has no entries, as in Kafka. A damaged file gives DATA_LOSS with the
 // line.
 absl::StatusOr<OffsetMap> ReadOffsetCheckpoint(FileSystem& file_system, const std::string& path);

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/recovery/interrupted_compaction.h"
+#include "engine/storage/recovery/resume_point.h"
 #include "engine/storage/recovery/segment_tail.h"
 #include "engine/storage/recovery/set_aside.h"
 #include "engine/storage/recovery/unsynced_tail.h"
@@ -41,10 +42,10 @@ absl::StatusOr<std::shared_ptr<PartitionLog>> PartitionLog::Create(
     const PartitionLogOptions& options) {
   FileSystem& file_system = *options.file_system;
   GYRE_RETURN_IF_ERROR(file_system.CreateDirectory(path));
-  GYRE_RETURN_IF_ERROR(WriteTopicId(file_system, path, topic_id));
   std::shared_ptr<PartitionLog> log(new PartitionLog(path, topic_partition, topic_id, options));
   GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Create(file_system, path, 0));
-  GYRE_RETURN_IF_ERROR(log->SyncDirectory());
+  // This write syncs the directory, and so the segment's names too.
+  GYRE_RETURN_IF_ERROR(WriteTopicId(file_system, path, topic_id));
   MutexLock lock(log->mutex_);
   log->segments_.push_back(std::move(segment));
   return log;
@@ -53,10 +54,14 @@ absl::StatusOr<std::shared_ptr<PartitionLog>> PartitionLog::Create(
 std::shared_ptr<PartitionLog> PartitionLog::Open(const std::string& path,
                                                  const TopicPartition& topic_partition, bool clean,
                                                  int64_t recovery_point, int64_t log_start_offset,
-                                                 const PartitionLogOptions& options) {
+                                                 const PartitionLogOptions& options,
+                                                 const LogSummary* summary) {
   std::shared_ptr<PartitionLog> log(new PartitionLog(path, topic_partition, Uuid(), options));
-  absl::Status status = log->LoadTopicId();
-  if (status.ok()) status = log->Load(clean, recovery_point, log_start_offset);
+  absl::Status status;
+  if (summary == nullptr || !log->Restore(*summary, recovery_point, log_start_offset).ok()) {
+    status = log->LoadTopicId();
+    if (status.ok()) status = log->Load(clean, recovery_point, log_start_offset);
+  }
   if (status.ok()) {
     log->epochs_.TruncateFromStart(log->log_start_offset());
     MutexLock lock(log->write_mutex_);
@@ -171,10 +176,7 @@ absl::Status PartitionLog::Load(bool clean, int64_t recovery_point, int64_t log_
     LOG(WARNING) << path() << ": begins at offset " << bases.front()
                  << ": the records before were deleted, or are lost";
   }
-  log_start_offset_.store(std::min(std::max(log_start_offset, bases.front()), end.end_offset),
-                          std::memory_order_release);
-  log_end_offset_.store(end.end_offset, std::memory_order_release);
-  durable_offset_.store(end.end_offset, std::memory_order_release);
+  SetOffsets(log_start_offset);
   if (!epochs.ok() && end.end_offset > 0) return RebuildEpochs();
   if (epochs_.TruncateFromEnd(end.end_offset + 1) || was_recovered_) {
     return epochs_.Persist(file_system_, EpochPath());
@@ -182,11 +184,25 @@ absl::Status PartitionLog::Load(bool clean, int64_t recovery_point, int64_t log_
   return absl::OkStatus();
 }
 
-absl::StatusOr<SegmentScan> PartitionLog::Rescan(LogSegment& segment) {
+void PartitionLog::SetOffsets(int64_t log_start_offset) {
+  const int64_t start_offset = std::max(log_start_offset, Segments().front()->base_offset());
+  const int64_t end_offset = ActiveSegment()->extent().end_offset;
+  log_start_offset_.store(std::min(start_offset, end_offset), std::memory_order_release);
+  log_end_offset_.store(end_offset, std::memory_order_release);
+  durable_offset_.store(end_offset, std::memory_order_release);
+}
+
+absl::StatusOr<SegmentScan> PartitionLog::Rescan(LogSegment& segment, int64_t recovery_point) {
   was_recovered_ = true;
-  GYRE_RETURN_IF_ERROR(segment.ResetIndexes(file_system_, path()));
-  GYRE_ASSIGN_OR_RETURN(SegmentScan scan,
-                        ScanAndIndexSegment(segment, config().index_interval_bytes, epochs_));
+  const int64_t position =
+      CutIndexesAtResumePoint(file_system_, path(), segment, recovery_point).value_or(0);
+  GYRE_RETURN_IF_ERROR(position > 0 ? segment.ResumeIndexes(file_system_, path(), position)
+                                    : segment.ResetIndexes(file_system_, path()));
+  GYRE_ASSIGN_OR_RETURN(
+      SegmentScan scan,
+      ScanAndIndexSegment(segment, config().index_interval_bytes, epochs_, position));
+  // The skipped batches may have producers. The newest snapshot bounds their replay.
+  if (position > 0) scan.first_producer_offset = segment.base_offset();
   segment.Publish({scan.valid_bytes, scan.end_offset, segment.largest_timestamp().timestamp});
   return scan;
 }
@@ -281,7 +297,7 @@ absl::Status PartitionLog::Recover(const std::vector<int64_t>& bases, int64_t re
       GYRE_RETURN_IF_ERROR(LoadSealed(*segment, next_base, IndexCheck::kThorough));
       continue;
     }
-    GYRE_ASSIGN_OR_RETURN(const SegmentScan scan, Rescan(*segment));
+    GYRE_ASSIGN_OR_RETURN(const SegmentScan scan, Rescan(*segment, recovery_point));
     first_recovered_producer_offset_ =
         std::min(first_recovered_producer_offset_, scan.first_producer_offset);
     if (!scan.damage.empty()) {

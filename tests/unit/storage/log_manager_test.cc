@@ -1,8 +1,5 @@
 #include "engine/storage/log_manager.h"
 
-#include <sys/eventfd.h>
-#include <sys/resource.h>
-
 #include <cerrno>
 #include <memory>
 #include <string>
@@ -10,7 +7,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/unique_fd.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/storage_test_util.h"
 
@@ -73,25 +69,6 @@ class LogManagerTest : public testing::Test {
   std::unique_ptr<DataDirectory> directory_;
   std::unique_ptr<LogManager> manager_;
 };
-
-TEST_F(LogManagerTest, OnlyNewLogsAreRefusedTheLastDescriptors) {
-  Start();
-  Create(kFirst);
-  rlimit before{};
-  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
-  const rlimit lowered = {.rlim_cur = 256, .rlim_max = before.rlim_max};
-  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &lowered), 0);
-  std::vector<UniqueFd> taken;
-  do {
-    taken.emplace_back(eventfd(0, 0));
-  } while (taken.back().valid() && taken.back().get() < 245);
-
-  EXPECT_TRUE(absl::IsResourceExhausted(manager_->Create(kSecond, kTopicId, {}).status()));
-  EXPECT_TRUE(manager_->Create(kFirst, kTopicId, {}).ok());
-  taken.clear();
-  EXPECT_TRUE(manager_->Create(kSecond, kTopicId, {}).ok());
-  EXPECT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
-}
 
 TEST_F(LogManagerTest, LogsSurviveACleanStop) {
   Start();

@@ -44,15 +44,17 @@ std::string AbsolutePath(const std::string& path) {
 }
 
 // The result points into `partitions`.
-proto::DescribeLogDirsResponse::Result Describe(const DataDirectory& directory,
+proto::DescribeLogDirsResponse::Result Describe(const LogManager& logs, const DirectoryState& state,
                                                 const std::vector<PartitionRef>& partitions) {
-  if (!directory.CheckStillThere().ok()) return {.error_code = ErrorCode::kKafkaStorageError};
+  if (!state.status.ok()) return {.error_code = ErrorCode::kKafkaStorageError};
+  const DataDirectory& directory = *state.directory;
   proto::DescribeLogDirsResponse::Result result;
   if (const auto space = directory.file_system().Space(directory.path()); space.ok()) {
     result.total_bytes = space->total_bytes;
     result.usable_bytes = space->usable_bytes;
   }
   for (const PartitionRef& partition : partitions) {
+    if (logs.DirectoryOf(partition->log()) != &directory) continue;
     const auto& [topic, index] = partition->topic_partition();
     if (result.topics.empty() || result.topics.back().name != topic) {
       result.topics.emplace_back().name = topic;
@@ -69,11 +71,14 @@ void HandleDescribeLogDirs(const BrokerServices& services, RequestContext contex
   proto::DescribeLogDirsRequest request;
   if (!context.Decode(request)) return;
   proto::DescribeLogDirsResponse response;
-  const DataDirectory& directory = services.replicas.logs().directory();
-  const std::string path = AbsolutePath(directory.path());
+  const LogManager& logs = services.replicas.logs();
   const std::vector<PartitionRef> partitions = Select(services.replicas, request);
-  response.results.push_back(Describe(directory, partitions));
-  response.results.back().log_dir = path;
+  std::vector<DirectoryState> states = logs.DirectoryStates();
+  for (DirectoryState& state : states) {
+    state.path = AbsolutePath(state.path);
+    response.results.push_back(Describe(logs, state, partitions));
+    response.results.back().log_dir = state.path;
+  }
   context.Reply(response);
 }
 

@@ -1,0 +1,208 @@
+#include "engine/storage/directory/directory_set.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "engine/base/status_macros.h"
+#include "glog/logging.h"
+
+namespace gyre {
+namespace {
+
+constexpr size_t kMinOpenFiles = 8;
+
+// Paths by directory id.
+using Roster = std::map<Uuid, std::string>;
+
+std::string RosterPath(const DataDirectory& directory) {
+  return absl::StrCat(directory.path(), "/.gyre-directories");
+}
+
+// A damaged roster loses no data: the metadata log knows the directory of each partition too.
+Roster ReadRoster(const DataDirectory& directory) {
+  const std::string text = directory.file_system().ReadFile(RosterPath(directory)).value_or("");
+  Roster roster;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    const std::pair<std::string, std::string> words = absl::StrSplit(line, absl::MaxSplits(' ', 1));
+    if (const std::optional<Uuid> id = Uuid::Parse(words.first)) roster[*id] = words.second;
+  }
+  return roster;
+}
+
+// One spelling for "data", "./data" and "data/".
+std::string Normalize(const std::string& path) {
+  std::error_code ignored;
+  return (std::filesystem::absolute(path, ignored) / "").lexically_normal().parent_path().string();
+}
+
+class Opener {
+ public:
+  Opener(FileSystem& file_system, const DirectorySetOptions& options,
+         absl::FunctionRef<Uuid()> draw_id)
+      : file_system_(file_system), options_(options), draw_id_(draw_id) {}
+
+  absl::StatusOr<DirectorySet> Run() && {
+    std::vector<std::string> blank;
+    for (const std::string& path : options_.paths) {
+      if (DataDirectory::IsFormatted(file_system_, path).value_or(true)) {
+        GYRE_RETURN_IF_ERROR(Add(path));
+      } else {
+        blank.push_back(path);
+      }
+    }
+    FindAbsent();
+    GYRE_RETURN_IF_ERROR(PutEssentialFirst());
+    const bool is_first_start = set_.online.empty();
+    for (const std::string& path : blank) {
+      GYRE_RETURN_IF_ERROR(AddBlank(path));
+      if (is_first_start && !set_.offline.empty()) return set_.offline.front().reason;
+    }
+    WriteRosters();
+    return std::move(set_);
+  }
+
+ private:
+  absl::Status Add(const std::string& path) {
+    DataDirectoryOptions options = options_.directory;
+    options.fresh_directory_id = draw_id_();
+    options.max_open_files =
+        std::max(options.max_open_files / options_.paths.size(), kMinOpenFiles);
+    if (!set_.online.empty()) options.sibling_cluster_id = set_.online.front()->cluster_id();
+    auto directory = DataDirectory::Open(file_system_, path, options);
+    // The flags are wrong, not the disk.
+    if (absl::IsFailedPrecondition(directory.status())) return directory.status();
+    if (!directory.ok()) {
+      set_.offline.push_back({path, directory.status()});
+      return absl::OkStatus();
+    }
+    GYRE_RETURN_IF_ERROR(CheckBelongs(**directory));
+    set_.online.push_back(*std::move(directory));
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckBelongs(const DataDirectory& directory) const {
+    for (const auto& other : set_.online) {
+      const bool is_copy = other->directory_id() == directory.directory_id();
+      if (!is_copy && other->cluster_id() == directory.cluster_id()) continue;
+      return absl::FailedPreconditionError(
+          absl::StrCat("data directories ", other->path(), " and ", directory.path(),
+                       is_copy ? " have the same directory.id" : " belong to different clusters",
+                       "; take one of them out of --log_dirs"));
+    }
+    return absl::OkStatus();
+  }
+
+  void FindAbsent() {
+    for (const auto& directory : set_.online) absent_.merge(ReadRoster(*directory));
+    for (const auto& directory : set_.online) absent_.erase(directory->directory_id());
+    for (const Uuid& id : options_.lost_ids) absent_.erase(id);
+  }
+
+  absl::Status PutEssentialFirst() {
+    const auto others = absl::c_stable_partition(set_.online, [&](const auto& directory) {
+      return file_system_.Exists(absl::StrCat(directory->path(), "/", options_.essential_name))
+          .value_or(false);
+    });
+    if (others - set_.online.begin() > 1) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("data directories ", set_.online[0]->path(), " and ", set_.online[1]->path(),
+                       " both hold ", options_.essential_name, "; move the outdated copy away"));
+    }
+    if (others != set_.online.begin()) return absl::OkStatus();
+    if (!set_.offline.empty()) return set_.offline.front().reason;
+    if (absent_.empty()) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat("no data directory holds ", options_.essential_name, ", and data directory ",
+                     absent_.begin()->second,
+                     " is missing; mount or restore that directory and name it in --log_dirs"));
+  }
+
+  absl::Status AddBlank(const std::string& path) {
+    for (const auto& [id, known_path] : absent_) {
+      if (known_path != Normalize(path)) continue;
+      set_.offline.push_back(
+          {path, absl::NotFoundError(absl::StrCat(
+                     "data directory ", path,
+                     ": was in use, but is missing or empty; mount its disk and restart, "
+                     "or give up its records with --log_dirs_lost=",
+                     id.ToString()))});
+      return absl::OkStatus();
+    }
+    return Add(path);
+  }
+
+  void WriteRosters() const {
+    Roster roster;
+    // A directory that was taken out of the list is forgotten.
+    for (const OfflineDirectory& offline : set_.offline) {
+      for (const auto& [id, path] : absent_) {
+        if (path == Normalize(offline.path)) roster[id] = path;
+      }
+    }
+    for (const auto& directory : set_.online)
+      roster[directory->directory_id()] = Normalize(directory->path());
+    if (roster.size() == 1) roster.clear();
+    std::string text;
+    for (const auto& [id, path] : roster) absl::StrAppend(&text, id.ToString(), " ", path, "\n");
+    for (const auto& directory : set_.online) {
+      if (ReadRoster(*directory) == roster) continue;
+      const absl::Status written =
+          directory->file_system().WriteFileAtomically(RosterPath(*directory), text);
+      LOG_IF(WARNING, !written.ok()) << written;
+    }
+  }
+
+  FileSystem& file_system_;
+  const DirectorySetOptions& options_;
+  const absl::FunctionRef<Uuid()> draw_id_;
+  DirectorySet set_;
+  Roster absent_;  // the directories that a roster names and that were not found
+};
+
+}  // namespace
+
+absl::StatusOr<DirectorySet> DirectorySet::Open(FileSystem& file_system,
+                                                const DirectorySetOptions& options,
+                                                absl::FunctionRef<Uuid()> draw_id) {
+  GYRE_RETURN_IF_ERROR(CheckPaths(options.paths));
+  return Opener(file_system, options, draw_id).Run();
+}
+
+bool DirectorySet::was_clean_stop() const {
+  return absl::c_all_of(online, [](const auto& directory) { return directory->was_clean_stop(); });
+}
+
+std::vector<std::string> DirectorySet::SplitPaths(absl::string_view list) {
+  std::vector<std::string> paths = absl::StrSplit(list, ',');
+  if (paths.size() == 1) return paths;
+  for (std::string& path : paths) absl::StripAsciiWhitespace(&path);
+  return paths;
+}
+
+absl::Status DirectorySet::CheckPaths(const std::vector<std::string>& paths) {
+  if (paths.empty() || absl::c_linear_search(paths, "")) {
+    return absl::InvalidArgumentError(
+        "--log_dirs has an empty entry; give directories with commas between them");
+  }
+  for (const std::string& outer : paths) {
+    for (const std::string& inner : paths) {
+      if (&inner == &outer || !(Normalize(inner) + "/").starts_with(Normalize(outer) + "/"))
+        continue;
+      return absl::InvalidArgumentError(absl::StrCat(
+          "--log_dirs: ", inner, " repeats or lies inside ", outer, "; give separate directories"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace gyre

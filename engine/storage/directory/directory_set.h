@@ -1,0 +1,60 @@
+// The data directories of a broker. A missing or empty directory may be a new disk, or the mount
+// point of a disk that is not mounted. To tell the two apart, each directory of a set keeps a
+// roster with the ids and paths of all (FORMAT.md).
+//
+// Threads: immutable after Open.
+// Owns: the directories.  Borrows: the FileSystem.
+#ifndef GYRE_ENGINE_STORAGE_DIRECTORY_DIRECTORY_SET_H_
+#define GYRE_ENGINE_STORAGE_DIRECTORY_DIRECTORY_SET_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "engine/base/uuid.h"
+#include "engine/fs/file_system.h"
+#include "engine/storage/directory/data_directory.h"
+
+namespace gyre {
+
+struct DirectorySetOptions {
+  std::vector<std::string> paths;
+  // Ids of directories whose data the operator has given up.
+  std::vector<Uuid> lost_ids;
+  // The name of an entry that the broker cannot do without: the directory of its metadata log.
+  std::string essential_name;
+  // max_open_files is divided among the directories.
+  DataDirectoryOptions directory;
+};
+
+struct OfflineDirectory {
+  std::string path;
+  absl::Status reason;
+};
+
+struct DirectorySet {
+  // Opens the directories and formats the new ones, with ids from `draw_id`. A directory that is
+  // unmounted or fails is offline. The call fails when the essential entry may be in an absent
+  // directory, and when a directory is in use, is named twice or belongs to another broker.
+  static absl::StatusOr<DirectorySet> Open(FileSystem& file_system,
+                                           const DirectorySetOptions& options,
+                                           absl::FunctionRef<Uuid()> draw_id);
+  // The entries of a list with commas.
+  static std::vector<std::string> SplitPaths(absl::string_view list);
+  // Refuses empty, repeated and nested paths.
+  static absl::Status CheckPaths(const std::vector<std::string>& paths);
+
+  bool was_clean_stop() const;
+
+  // Never empty. The first directory holds the essential entry, or is to get it.
+  std::vector<std::unique_ptr<DataDirectory>> online;
+  std::vector<OfflineDirectory> offline;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_DIRECTORY_DIRECTORY_SET_H_

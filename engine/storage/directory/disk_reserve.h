@@ -1,0 +1,58 @@
+// Keeps producers from filling a file system, so that deletions, offset commits and metadata
+// changes still find room. Appends draw on an allowance, and the free space is measured whenever
+// the allowance is used up. A timer alone would be too slow for a fast producer.
+//
+// Threads: any; Admit takes no lock within the allowance.
+// Borrows: the FileSystem.
+#ifndef GYRE_ENGINE_STORAGE_DIRECTORY_DISK_RESERVE_H_
+#define GYRE_ENGINE_STORAGE_DIRECTORY_DISK_RESERVE_H_
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "engine/concurrent/mutex.h"
+#include "engine/fs/file_system.h"
+
+namespace gyre {
+
+class DiskReserve {
+ public:
+  // As `min_free_bytes`: a twentieth of the file system, but at most 256 MiB.
+  static constexpr int64_t kAutomatic = -1;
+
+  DiskReserve(FileSystem& file_system, std::string path, int64_t min_free_bytes)
+      : file_system_(file_system), path_(std::move(path)), min_free_bytes_(min_free_bytes) {}
+
+  // RESOURCE_EXHAUSTED, with advice, when `size_bytes` more would reach into the reserve. A file
+  // system that cannot be measured admits everything.
+  absl::Status Admit(int64_t size_bytes) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Measures now, since other programs use the disk too. Fails until the last refused append fits.
+  absl::Status Check() ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // The size of the reserve on a file system of `total_bytes`.
+  int64_t ReservedOf(int64_t total_bytes) const;
+  // As of the last measurement.
+  bool is_full() const { return is_full_.load(std::memory_order_relaxed); }
+  int64_t refusal_count() const { return refusal_count_.load(std::memory_order_relaxed); }
+
+ private:
+  absl::Status Measure(int64_t wanted_bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  FileSystem& file_system_;
+  const std::string path_;
+  const int64_t min_free_bytes_;
+  // Relaxed: no other data depends on these values.
+  std::atomic<int64_t> allowance_bytes_{0};
+  std::atomic<int64_t> refusal_count_{0};
+  std::atomic<bool> is_full_{false};
+  Mutex mutex_;
+  int64_t refused_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_DIRECTORY_DISK_RESERVE_H_

@@ -1,0 +1,119 @@
+// Sparing the next start the reading of the log: after a clean stop and after a crash.
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "engine/base/status_macros.h"
+#include "engine/storage/log/partition_log.h"
+#include "engine/storage/recovery/log_summary.h"
+#include "glog/logging.h"
+
+namespace gyre {
+namespace {
+
+// A snapshot costs two syncs, during which appends wait. Fewer bytes are replayed sooner.
+constexpr int64_t kMinBytesBetweenSnapshots = 4 << 20;
+
+// True for the files that an ordinary start removes or renames.
+bool IsLeftover(absl::string_view name) {
+  return absl::EndsWith(name, ".deleted") || absl::EndsWith(name, ".tmp") ||
+         absl::EndsWith(name, ".cleaned") || absl::EndsWith(name, ".swap");
+}
+
+// False when a write to an index failed, or when another program changed a file of the open log.
+bool MatchesItsFiles(FileSystem& file_system, const std::string& directory,
+                     const LogSegment& segment) {
+  const auto has_size = [&](absl::string_view suffix, int64_t size_bytes) {
+    const absl::StatusOr<FileStamp> stamp = file_system.Stamp(
+        absl::StrCat(directory, "/", LogSegment::FileName(segment.base_offset(), suffix)));
+    return stamp.ok() && stamp->size_bytes == size_bytes;
+  };
+  return segment.time_index().Last().timestamp == segment.extent().max_timestamp &&
+         has_size(".log", segment.extent().size_bytes) &&
+         has_size(".index",
+                  segment.offset_index().entry_count() * int64_t{OffsetIndex::kEntryBytes}) &&
+         has_size(".timeindex",
+                  segment.time_index().entry_count() * int64_t{TimeIndex::kEntryBytes});
+}
+
+}  // namespace
+
+absl::StatusOr<LogSummary> PartitionLog::Summarize() const {
+  GYRE_RETURN_IF_ERROR(offline_reason());
+  const std::string path = this->path();
+  LogSummary summary;
+  for (const LogSegmentRef& segment : Segments()) {
+    if (!MatchesItsFiles(file_system_, path, *segment))
+      return absl::AbortedError("a segment differs from its files");
+    const LogSegment::Extent extent = segment->extent();
+    summary.segments.push_back({segment->base_offset(), extent.size_bytes, extent.end_offset,
+                                segment->offset_index().summary(),
+                                segment->time_index().summary()});
+  }
+  GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system_.List(path));
+  const auto is_segment = [](const std::string& name) { return absl::EndsWith(name, ".log"); };
+  if (absl::c_any_of(names, IsLeftover) || !absl::c_linear_search(names, "partition.metadata") ||
+      absl::c_count_if(names, is_segment) != std::ssize(summary.segments)) {
+    return absl::AbortedError("the next start has to tidy up");
+  }
+  GYRE_ASSIGN_OR_RETURN(summary.fingerprint, Fingerprint(file_system_, path, names));
+  summary.topic_id = topic_id_;
+  summary.epochs = epochs_.entries();
+  return summary;
+}
+
+absl::Status PartitionLog::Restore(const LogSummary& summary, int64_t recovery_point,
+                                   int64_t log_start_offset) {
+  const std::string path = this->path();
+  GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system_.List(path));
+  GYRE_ASSIGN_OR_RETURN(const uint64_t fingerprint, Fingerprint(file_system_, path, names));
+  if (fingerprint != summary.fingerprint || summary.segments.back().end_offset < recovery_point) {
+    return absl::AbortedError("the log has changed");
+  }
+  std::vector<int64_t> bases;
+  std::vector<LogSegmentRef> segments;
+  for (const LogSummary::Segment& saved : summary.segments) {
+    GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment,
+                          LogSegment::Open(file_system_, path, saved.base_offset));
+    GYRE_RETURN_IF_ERROR(segment->AdoptIndexes(file_system_, path, saved.size_bytes,
+                                               saved.offset_index, saved.time_index));
+    segment->Publish({saved.size_bytes, saved.end_offset, segment->largest_timestamp().timestamp});
+    bases.push_back(saved.base_offset);
+    segments.push_back(std::move(segment));
+  }
+  topic_id_ = summary.topic_id;
+  epochs_.Adopt(summary.epochs);
+  LoadAbortedTransactions(names, bases);
+  {
+    MutexLock write_lock(write_mutex_);
+    snapshots_.Discover(names);
+    MutexLock lock(mutex_);
+    segments_ = std::move(segments);
+  }
+  SetOffsets(log_start_offset);
+  return absl::OkStatus();
+}
+
+void PartitionLog::MaybeSaveResumePoint() {
+  MutexLock lock(write_mutex_);
+  if (closed_ || is_offline() || deleted_.load(std::memory_order_acquire) || unfinished_roll_ >= 0)
+    return;
+  const LogSegmentRef active = ActiveSegment();
+  absl::Status saved = active->FlushIndexes();
+  const OffsetIndex& index = active->offset_index();
+  const int64_t last_position = index.Last().position;
+  if (last_position >= kMinBytesBetweenSnapshots && durable_offset() > active->base_offset() &&
+      last_position - index.Lookup(snapshots_.newest_offset()).position >=
+          kMinBytesBetweenSnapshots) {
+    // Even an empty snapshot helps: it proves that the batches before it need no replay.
+    saved.Update(SnapshotProducers(log_end_offset()));
+  }
+  LOG_IF(WARNING, !saved.ok()) << saved << "; a recovery would read more of the log";
+}
+
+}  // namespace gyre

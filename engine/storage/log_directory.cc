@@ -1,0 +1,251 @@
+#include "engine/storage/log_directory.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
+#include "engine/storage/directory/retired_name.h"
+#include "glog/logging.h"
+
+namespace gyre {
+namespace {
+
+std::vector<TopicPartition> NamesOf(absl::Span<const LogRef> logs) {
+  std::vector<TopicPartition> names;
+  names.reserve(logs.size());
+  for (const LogRef& log : logs) names.push_back(log->topic_partition());
+  return names;
+}
+
+bool HasAny(const OffsetMap& offsets, absl::Span<const TopicPartition> partitions) {
+  return absl::c_any_of(partitions,
+                        [&](const auto& partition) { return offsets.contains(partition); });
+}
+
+OffsetMap Without(OffsetMap offsets, absl::Span<const TopicPartition> partitions) {
+  for (const TopicPartition& partition : partitions) offsets.erase(partition);
+  return offsets;
+}
+
+absl::Status RemoveEntries(FileSystem& file_system, const std::string& directory) {
+  const absl::StatusOr<std::vector<std::string>> names = file_system.List(directory);
+  if (!names.ok()) return absl::IsNotFound(names.status()) ? absl::OkStatus() : names.status();
+  for (const std::string& name : *names) {
+    GYRE_RETURN_IF_ERROR(file_system.RemoveRecursively(absl::StrCat(directory, "/", name)));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+LogDirectory::LogDirectory(DataDirectory& directory, PartitionLogOptions log_options,
+                           int thread_count)
+    : directory_(directory), log_options_(std::move(log_options)), thread_count_(thread_count) {
+  log_options_.file_system = &directory.file_system();
+  log_options_.reserve = directory.reserve();
+}
+
+std::string LogDirectory::PathOf(absl::string_view name) const {
+  return absl::StrCat(directory_.path(), "/", name);
+}
+
+LogRef LogDirectory::Find(const TopicPartition& topic_partition) const {
+  MutexLock lock(mutex_);
+  const auto found = logs_.find(topic_partition);
+  return found == logs_.end() ? nullptr : found->second;
+}
+
+std::vector<LogRef> LogDirectory::All() const {
+  MutexLock lock(mutex_);
+  std::vector<LogRef> logs;
+  logs.reserve(logs_.size());
+  for (const auto& [partition, log] : logs_) logs.push_back(log);
+  return logs;
+}
+
+size_t LogDirectory::log_count() const {
+  MutexLock lock(mutex_);
+  return logs_.size();
+}
+
+absl::StatusOr<LogRef> LogDirectory::Create(const TopicPartition& topic_partition,
+                                            const Uuid& topic_id, const LogConfig& config) {
+  GYRE_RETURN_IF_ERROR(failure());
+  // The mount point of a disk that has gone must not get the partition.
+  GYRE_RETURN_IF_ERROR(directory_.CheckStillThere());
+  absl::StatusOr<LogRef> log = CreateFiles(topic_partition, topic_id, config);
+  GYRE_RETURN_IF_ERROR(Watch(log.status()), absl::StrCat("partition ", topic_partition.ToString()));
+  MutexLock lock(mutex_);
+  GYRE_RETURN_IF_ERROR(failure_);
+  logs_.emplace(topic_partition, *log);
+  return log;
+}
+
+absl::StatusOr<LogRef> LogDirectory::CreateFiles(const TopicPartition& topic_partition,
+                                                 const Uuid& topic_id, const LogConfig& config) {
+  // An interrupted deletion of a partition with this name may have left checkpoint entries.
+  GYRE_RETURN_IF_ERROR(RemoveFromCheckpoints({topic_partition}));
+  FileSystem& file_system = directory_.file_system();
+  const std::string path = PathOf(topic_partition.ToString());
+  // Failing here keeps the cleanup below from removing a foreign file of this name.
+  GYRE_RETURN_IF_ERROR(file_system.CreateDirectory(path));
+  PartitionLogOptions options = log_options_;
+  options.config = config;
+  absl::StatusOr<LogRef> log = PartitionLog::Create(path, topic_partition, topic_id, options);
+  absl::Status status = log.ok() ? file_system.SyncDirectory(directory_.path()) : log.status();
+  if (status.ok()) return log;
+  // The next start must not take the incomplete directory for a partition.
+  const absl::Status removed = file_system.RemoveRecursively(path);
+  LOG_IF(ERROR, !removed.ok()) << removed;
+  return status;
+}
+
+absl::Status LogDirectory::RemoveFromCheckpoints(absl::Span<const TopicPartition> partitions) {
+  // A later partition of the same name must not inherit a recovery point.
+  MutexLock lock(checkpoint_mutex_);
+  if (HasAny(recovery_points_, partitions)) {
+    GYRE_RETURN_IF_ERROR(ReplaceRecoveryPoints(Without(recovery_points_, partitions)));
+  }
+  if (are_log_starts_uncertain_ || HasAny(log_starts_, partitions)) {
+    GYRE_RETURN_IF_ERROR(ReplaceLogStarts(Without(log_starts_, partitions)));
+  }
+  return directory_.ForgetCompactionOf(partitions);
+}
+
+void LogDirectory::Forget(absl::Span<const LogRef> logs) {
+  MutexLock lock(mutex_);
+  for (const LogRef& log : logs) logs_.erase(log->topic_partition());
+}
+
+absl::Status LogDirectory::Retire(absl::Span<const LogRef> logs, absl::string_view suffix) {
+  for (const LogRef& log : logs) {
+    const uint64_t number = deletion_count_.fetch_add(1, std::memory_order_relaxed) + 1;
+    GYRE_RETURN_IF_ERROR(log->MarkDeleted(
+        PathOf(RetiredName(log->topic_partition(), log->topic_id(), number, suffix))));
+  }
+  // Until the new names are durable the logs stay known, so that the caller can repeat this.
+  GYRE_RETURN_IF_ERROR(directory_.file_system().SyncDirectory(directory_.path()));
+  Forget(logs);
+  // A deletion must go on when the disk is full. Delete repeats this step once there is room.
+  const absl::Status removed = RemoveFromCheckpoints(NamesOf(logs));
+  LOG_IF(WARNING, !removed.ok()) << removed;
+  return absl::OkStatus();
+}
+
+absl::Status LogDirectory::Delete(absl::Span<const LogRef> logs) {
+  if (!failure().ok()) {
+    // The names are free for other directories. A later start finds that the topic was removed.
+    Forget(logs);
+    return absl::OkStatus();
+  }
+  GYRE_RETURN_IF_ERROR(Watch(Retire(logs, kDeletedSuffix)));
+  absl::Status status;
+  for (const LogRef& log : logs)
+    status.Update(RemoveEntries(directory_.file_system(), log->path()));
+  // Repeats the step of Retire that a full disk may have prevented. The directories go last,
+  // because their names tell the next start that the partitions were deleted and not lost.
+  GYRE_RETURN_IF_ERROR(RemoveFromCheckpoints(NamesOf(logs)));
+  for (const LogRef& log : logs) status.Update(log->RemoveFiles());
+  return Watch(status);
+}
+
+absl::Status LogDirectory::SetAside(const LogRef& log) {
+  GYRE_RETURN_IF_ERROR(Retire({log}, "-stray"));
+  LOG(ERROR) << log->topic_partition().ToString() << ": its files, of topic id "
+             << log->topic_id().ToString() << ", are kept in " << log->path();
+  return absl::OkStatus();
+}
+
+absl::Status LogDirectory::ReplaceRecoveryPoints(OffsetMap recovery_points) {
+  if (recovery_points == recovery_points_) return absl::OkStatus();
+  GYRE_RETURN_IF_ERROR(Watch(directory_.WriteRecoveryPoints(recovery_points)));
+  recovery_points_ = std::move(recovery_points);
+  return absl::OkStatus();
+}
+
+absl::Status LogDirectory::ReplaceLogStarts(OffsetMap log_starts) {
+  if (log_starts == log_starts_ && !are_log_starts_uncertain_) return absl::OkStatus();
+  are_log_starts_uncertain_ = true;
+  GYRE_RETURN_IF_ERROR(Watch(directory_.WriteLogStartOffsets(log_starts)));
+  are_log_starts_uncertain_ = false;
+  log_starts_ = std::move(log_starts);
+  return absl::OkStatus();
+}
+
+absl::Status LogDirectory::WriteLogStarts() {
+  MutexLock lock(checkpoint_mutex_);
+  OffsetMap log_starts;
+  for (const LogRef& log : All()) {
+    int64_t start = log->log_start_offset();
+    // A log that failed to open does not know its start.
+    if (log->is_offline())
+      start = std::max(start, OffsetOr(log_starts_, log->topic_partition(), 0));
+    if (start > 0) log_starts[log->topic_partition()] = start;
+  }
+  return ReplaceLogStarts(std::move(log_starts));
+}
+
+absl::Status LogDirectory::WriteCheckpoints() {
+  for (const LogRef& log : All()) log->MaybeSaveResumePoint();
+  GYRE_RETURN_IF_ERROR(WriteLogStarts());
+  MutexLock lock(checkpoint_mutex_);
+  OffsetMap recovery_points;
+  for (const LogRef& log : All()) {
+    const TopicPartition& partition = log->topic_partition();
+    if (log->is_offline()) {
+      // An offline log keeps its last recovery point.
+      const auto point = recovery_points_.find(partition);
+      if (point != recovery_points_.end()) recovery_points.insert(*point);
+      continue;
+    }
+    recovery_points[partition] = log->MakeRecoveryPoint();
+  }
+  return ReplaceRecoveryPoints(std::move(recovery_points));
+}
+
+absl::Status LogDirectory::Watch(absl::Status status) {
+  if (!status.ok()) needs_probe_.store(true, std::memory_order_relaxed);
+  return status;
+}
+
+void LogDirectory::CheckDisk() {
+  if (!failure().ok()) return;
+  directory_.reserve()->Check().IgnoreError();
+  const absl::Status there = Watch(directory_.CheckStillThere());
+  is_there_.store(there.ok(), std::memory_order_relaxed);
+  // A directory that was moved away may be moved back.
+  if (absl::IsDataLoss(there)) return;
+  const int64_t offline_count =
+      absl::c_count_if(All(), [](const LogRef& log) { return log->is_offline(); });
+  const bool has_new_offline = std::exchange(probed_offline_count_, offline_count) < offline_count;
+  if (!needs_probe_.exchange(false, std::memory_order_relaxed) && !has_new_offline) return;
+  const absl::Status probed = directory_.Probe();
+  if (!probed.ok() && !absl::IsResourceExhausted(probed)) Fail(probed);
+}
+
+void LogDirectory::Fail(const absl::Status& reason) {
+  const absl::Status failure = absl::UnavailableError(
+      absl::StrCat("data directory ", directory_.path(), " has failed (", reason.message(),
+                   "); repair or replace its disk and restart"));
+  {
+    MutexLock lock(mutex_);
+    if (!failure_.ok()) return;
+    failure_ = failure;
+  }
+  LOG(ERROR) << failure.message();
+  for (const LogRef& log : All()) log->GoOffline(failure);
+}
+
+absl::Status LogDirectory::failure() const {
+  MutexLock lock(mutex_);
+  return failure_;
+}
+
+bool LogDirectory::is_fit_for_new_logs() const {
+  return failure().ok() && is_there_.load(std::memory_order_relaxed) &&
+         !directory_.reserve()->is_full();
+}
+
+}  // namespace gyre

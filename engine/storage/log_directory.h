@@ -1,0 +1,131 @@
+// The logs of one data directory, with their checkpoints. LogManager has one for each directory,
+// and documents the calls that it passes on.
+//
+// Threads: as LogManager.
+// Owns: the logs, shared with the holders of a LogRef.  Borrows: the directory.
+#ifndef GYRE_ENGINE_STORAGE_LOG_DIRECTORY_H_
+#define GYRE_ENGINE_STORAGE_LOG_DIRECTORY_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "engine/base/uuid.h"
+#include "engine/concurrent/mutex.h"
+#include "engine/storage/directory/data_directory.h"
+#include "engine/storage/directory/offset_checkpoint.h"
+#include "engine/storage/directory/topic_partition.h"
+#include "engine/storage/log/log_config.h"
+#include "engine/storage/log/partition_log.h"
+#include "engine/storage/recovery/log_summary.h"
+
+namespace gyre {
+
+// The broker's partition holds a LogRef for its whole life, so hot paths need not copy one.
+using LogRef = std::shared_ptr<PartitionLog>;
+
+class LogDirectory {
+ public:
+  // The findings of Scan, from which the logs are opened.
+  struct Contents {
+    // Takes over the checkpoints of the partitions that an operator moved here from `other`.
+    void AdoptMovedFrom(Contents& other);
+    // Includes the partitions with a recovery point but no directory, which will be offline.
+    std::set<TopicPartition> ToOpen() const;
+
+    std::set<TopicPartition> found;
+    OffsetMap recovery_points;
+    OffsetMap log_starts;
+    LogSummaries summaries;
+  };
+
+  LogDirectory(DataDirectory& directory, PartitionLogOptions log_options, int thread_count);
+
+  // --- The start: Scan, then OpenLog for each partition on any thread, then FinishOpen.
+
+  // Also finishes interrupted deletions.
+  absl::StatusOr<Contents> Scan();
+  absl::Status OpenLog(const TopicPartition& topic_partition, const Contents& contents);
+  absl::Status FinishOpen(const Contents& contents);
+
+  DataDirectory& data() const { return directory_; }
+  LogRef Find(const TopicPartition& topic_partition) const;
+  std::vector<LogRef> All() const;
+  size_t log_count() const;
+
+  // Precondition: the directory has no such log.
+  absl::StatusOr<LogRef> Create(const TopicPartition& topic_partition, const Uuid& topic_id,
+                                const LogConfig& config);
+  absl::Status Delete(absl::Span<const LogRef> logs);
+  absl::Status SetAside(const LogRef& log);
+
+  absl::Status WriteCheckpoints();
+  absl::Status WriteLogStarts();
+  absl::Status Close(int64_t broker_epoch);
+
+  // Measures the free space. After an error in this directory, also probes the disk and calls Fail
+  // when the probe fails. One thread at a time.
+  void CheckDisk();
+  // Takes every log offline until the next start.
+  void Fail(const absl::Status& reason);
+  absl::Status failure() const;
+  // False when the directory has failed, or when CheckDisk found it full or removed.
+  bool is_fit_for_new_logs() const;
+
+ private:
+  static constexpr absl::string_view kDeletedSuffix = "-delete";
+  static constexpr absl::string_view kSummariesName = ".gyre-log-summaries";
+
+  std::string PathOf(absl::string_view name) const;
+  // Removes the directories `names` of interrupted deletions, and their recovery points unless a
+  // partition of the same name is among `found`.
+  absl::Status FinishDeletions(const std::vector<std::string>& names,
+                               const std::set<TopicPartition>& found, OffsetMap* recovery_points);
+  absl::StatusOr<LogRef> CreateFiles(const TopicPartition& topic_partition, const Uuid& topic_id,
+                                     const LogConfig& config);
+  // Renames the directories of `logs` and forgets the logs.
+  absl::Status Retire(absl::Span<const LogRef> logs, absl::string_view suffix);
+  void Forget(absl::Span<const LogRef> logs);
+  absl::Status RemoveFromCheckpoints(absl::Span<const TopicPartition> partitions);
+  absl::Status ReplaceRecoveryPoints(OffsetMap recovery_points)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  absl::Status ReplaceLogStarts(OffsetMap log_starts)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  void WriteSummaries(const std::vector<LogRef>& logs);
+  // Returns `status`. An error makes the next CheckDisk probe the disk.
+  absl::Status Watch(absl::Status status);
+
+  DataDirectory& directory_;
+  PartitionLogOptions log_options_;
+  const int thread_count_;
+  int64_t probed_offline_count_ = 0;  // Only CheckDisk uses this count.
+  // Relaxed: no other data depends on these values.
+  std::atomic<bool> needs_probe_{false};
+  std::atomic<bool> is_there_{true};
+  std::atomic<uint64_t> deletion_count_{0};
+
+  // Held over the checkpoint files' I/O; before mutex_.
+  Mutex checkpoint_mutex_;
+  OffsetMap recovery_points_ ABSL_GUARDED_BY(checkpoint_mutex_);  // as last written
+  OffsetMap log_starts_ ABSL_GUARDED_BY(checkpoint_mutex_);
+  // After a failed write the file may hold either the old or the new offsets.
+  bool are_log_starts_uncertain_ ABSL_GUARDED_BY(checkpoint_mutex_) = false;
+
+  mutable Mutex mutex_;
+  std::map<TopicPartition, LogRef> logs_ ABSL_GUARDED_BY(mutex_);
+  absl::Status failure_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_LOG_DIRECTORY_H_

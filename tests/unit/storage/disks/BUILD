@@ -1,0 +1,20 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_test")
+
+gyre_cc_test(
+    name = "disks_test",
+    srcs = [
+        "open_file_cache_test.cc",
+        "quick_start_test.cc",
+    ],
+    deps = [
+        "//engine/base:crc32c",
+        "//engine/base:random",
+        "//engine/fs:fault_injecting_file_system",
+        "//engine/storage:log_manager",
+        "//engine/storage:parallel_for",
+        "//engine/storage/open_files:open_file_cache",
+        "//engine/storage/recovery:log_summary",
+        "//tests/unit/storage:storage_test_util",
+        "//tools/third_party:absl",
+    ],
+)
