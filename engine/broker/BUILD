@@ -43,6 +43,7 @@ gyre_cc_library(
         "//engine/storage:log_manager",
         "//engine/storage/cleaning:log_cleaner",
         "//engine/storage/directory:data_directory",
+        "//engine/storage/directory:directory_set",
         "//engine/storage/log:flusher",
         "//engine/timer",
         "//tools/third_party:absl",

@@ -33,11 +33,11 @@ LogConfig MetadataLogConfig(const MetadataLogSettings& settings) {
 
 }  // namespace
 
-Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> directory)
+Broker::Broker(const BrokerOptions& options, DirectorySet directories)
     : options_(options),
       config_(options.config),
       random_(options.seed),
-      directory_(std::move(directory)),
+      directories_(std::move(directories)),
       quotas_(config_.quota_windows, *options.clock, options.assign_address_rates),
       produce_purgatory_(*options.clock, *options.timer, *options.lane),
       fetch_purgatory_(*options.clock, *options.timer, *options.lane),
@@ -46,7 +46,7 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
       replicas_(config_, produce_purgatory_, fetch_purgatory_),
       services_{ServedApis(), config_, *options.clock, metadata_, replicas_, counts_, nullptr},
       request_handler_(services_, *options.response_allocator) {
-  config_.cluster_id = directory_->cluster_id();
+  config_.cluster_id = directory().cluster_id();
   groups_ = std::make_unique<GroupCoordinator>(
       GroupCoordinatorOptions{config_.groups, metadata_, replicas_, *options.clock, *options.timer,
                               *options.lane, options.seed});
@@ -59,9 +59,8 @@ Broker::Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> dire
   store.cache = &metadata_;
   store.replicas = &replicas_;
   store.lane = options.lane;
-  store.file_system = options.file_system;
-  store.directory_id = directory_->directory_id();
-  store.unclean_start = !directory_->was_clean_stop();
+  store.file_system = &directory().file_system();
+  store.unclean_start = !directories_.was_clean_stop();
   store.on_published = [this](bool topics_were_removed) {
     quotas_.SetRules(metadata_.Current()->quotas());
     groups_->OnMetadataPublished(topics_were_removed);
@@ -102,15 +101,19 @@ Broker::~Broker() {
 
 absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& options) {
   Random random(options.seed ^ 0x9e3779b97f4a7c15);
-  DataDirectoryOptions directory_options;
-  directory_options.node_id = options.config.node_id;
-  directory_options.cluster_id = options.cluster_id;
-  directory_options.fresh_cluster_id = RandomUuid(random);
-  directory_options.fresh_directory_id = RandomUuid(random);
+  DirectorySetOptions set;
+  set.paths = DirectorySet::SplitPaths(options.log_dir);
+  set.lost_ids = options.lost_directory_ids;
+  set.essential_name = MetadataPartition().ToString();
+  set.directory.node_id = options.config.node_id;
+  set.directory.cluster_id = options.cluster_id;
+  set.directory.fresh_cluster_id = RandomUuid(random);
+  set.directory.max_open_files = options.max_open_files;
+  set.directory.min_free_bytes = options.min_free_bytes;
   GYRE_ASSIGN_OR_RETURN(
-      std::unique_ptr<DataDirectory> directory,
-      DataDirectory::Open(*options.file_system, options.log_dir, directory_options));
-  std::unique_ptr<Broker> broker(new Broker(options, std::move(directory)));
+      DirectorySet directories,
+      DirectorySet::Open(*options.file_system, set, [&] { return RandomUuid(random); }));
+  std::unique_ptr<Broker> broker(new Broker(options, std::move(directories)));
   GYRE_RETURN_IF_ERROR(broker->OpenLogs());
   return broker;
 }
@@ -138,7 +141,7 @@ absl::StatusOr<LogRef> Broker::OpenMetadataLog() {
     return log;
   }
   return logs_->Create(MetadataPartition(), MetadataStore::kTopicId,
-                       MetadataLogConfig(config_.metadata_log));
+                       MetadataLogConfig(config_.metadata_log), directory().directory_id());
 }
 
 absl::Status Broker::OpenLogs() {
@@ -151,8 +154,13 @@ absl::Status Broker::OpenLogs() {
   options.clock = options_.clock;
   options.lane = options_.lane;
   options.recovery_thread_count = options_.recovery_thread_count;
-  GYRE_ASSIGN_OR_RETURN(logs_, LogManager::Open(*directory_, options));
-  if (const int count = logs_->recovered_log_count(); count > 0 && directory_->was_clean_stop()) {
+  options.offline_directories = directories_.offline;
+  options.lost_directory_ids = options_.lost_directory_ids;
+  std::vector<DataDirectory*> online;
+  online.reserve(directories_.online.size());
+  for (const auto& directory : directories_.online) online.push_back(directory.get());
+  GYRE_ASSIGN_OR_RETURN(logs_, LogManager::Open(online, options));
+  if (const int count = logs_->recovered_log_count(); count > 0 && directories_.was_clean_stop()) {
     LOG(INFO) << "rebuilt indexes of " << count << " logs after a clean stop";
   } else if (count > 0) {
     LOG(INFO) << "recovered " << count << " logs after an unclean stop";
@@ -201,7 +209,7 @@ absl::Status Broker::Close() {
 }
 
 absl::Status Broker::Health() const {
-  GYRE_RETURN_IF_ERROR(StorageHealth(*directory_, *logs_, replicas_));
+  GYRE_RETURN_IF_ERROR(StorageHealth(*logs_, replicas_));
   GYRE_RETURN_IF_ERROR(groups_->runtime().Health());
   return cleaner_->Health();
 }
@@ -209,8 +217,7 @@ absl::Status Broker::Health() const {
 void Broker::AddMetrics(MetricRegistry& metrics) {
   metrics_ = &metrics;
   counts_.Register(metrics);
-  collector_ = std::make_unique<BrokerCollector>(config_, *directory_, metadata_, *metadata_store_,
-                                                 replicas_);
+  collector_ = std::make_unique<BrokerCollector>(config_, metadata_, *metadata_store_, replicas_);
   metrics.AddCollector(&quotas_);
   metrics.AddCollector(&fetch_sessions_);
   metrics.AddCollector(collector_.get());

@@ -37,6 +37,7 @@
 #include "engine/network/request/request_handler.h"
 #include "engine/purgatory/delayed_operation_purgatory.h"
 #include "engine/storage/directory/data_directory.h"
+#include "engine/storage/directory/directory_set.h"
 #include "engine/storage/log/flusher.h"
 #include "engine/storage/log_manager.h"
 #include "engine/timer/timer.h"
@@ -50,7 +51,10 @@ class MetricRegistry;
 struct BrokerOptions {
   // cluster_id is filled in from the data directory.
   BrokerConfig config;
-  std::string log_dir;
+  std::string log_dir;  // one directory, or several with commas between them
+  std::vector<Uuid> lost_directory_ids;
+  size_t max_open_files = 1024;
+  int64_t min_free_bytes = DiskReserve::kAutomatic;
   std::optional<Uuid> cluster_id;  // An old directory must have this id; a new one gets it.
   FlushMode flush_mode = FlushMode::kGroup;
   int recovery_thread_count = 2;
@@ -92,6 +96,7 @@ class Broker {
 
   // The server calls these periodically, on a thread that may block.
   void WriteCheckpoints();  // also forgets expired producers and snapshots the metadata
+  void CheckDisks() { logs_->CheckDisks(); }
   void RetryUnmadePartitions();
   void CheckDelayedFetches() { replicas_.CheckDelayedFetches(); }
   // Starts the periodic sync of FlushMode::kInterval; does not block.
@@ -118,10 +123,11 @@ class Broker {
   LogManager& logs() { return *logs_; }
   // The server runs its steps between Register and Close.
   LogCleaner& cleaner() { return *cleaner_; }
-  const DataDirectory& directory() const { return *directory_; }
+  // The directory of the metadata log.
+  const DataDirectory& directory() const { return *directories_.online.front(); }
 
  private:
-  Broker(const BrokerOptions& options, std::unique_ptr<DataDirectory> directory);
+  Broker(const BrokerOptions& options, DirectorySet directories);
 
   absl::Status OpenLogs();
   // Refuses a directory that has partitions but has lost its metadata log.
@@ -132,7 +138,7 @@ class Broker {
   const BrokerOptions options_;
   BrokerConfig config_;
   Random random_;
-  std::unique_ptr<DataDirectory> directory_;
+  DirectorySet directories_;
   ClientQuotas quotas_;
   DelayedOperationPurgatory produce_purgatory_;
   DelayedOperationPurgatory fetch_purgatory_;

@@ -180,6 +180,17 @@ gyre_cc_library(
 )
 
 gyre_cc_fuzz(
+    name = "log_summary_fuzz",
+    srcs = ["log_summary_fuzz.cc"],
+    deps = [
+        "//engine/base:crc32c",
+        "//engine/base:endian",
+        "//engine/storage/recovery:log_summary",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_fuzz(
     name = "snapshot_fuzz",
     srcs = ["snapshot_fuzz.cc"],
     deps = [":snapshot_check"],

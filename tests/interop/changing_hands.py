@@ -72,14 +72,20 @@ def take_turns(*brokers):
     return tenants
 
 
+def with_second_disk(directory):
+    return SETTINGS | {"log.dirs": f"{directory},{directory}-second"}
+
+
 def a_directory_of_gyred_goes_to_kafka_and_back(binary, tools, directory):
-    gyred = Gyred(binary, directory, as_flags(SETTINGS))
-    take_turns(gyred, ApacheKafka(tools, directory, SETTINGS), gyred)
+    settings = with_second_disk(directory)
+    gyred = Gyred(binary, directory, as_flags(settings))
+    take_turns(gyred, ApacheKafka(tools, directory, settings), gyred)
 
 
 def a_directory_of_kafka_goes_to_gyred_and_back(binary, tools, directory):
-    kafka = ApacheKafka(tools, directory, SETTINGS)
-    take_turns(kafka, Gyred(binary, directory, as_flags(SETTINGS)), kafka)
+    settings = with_second_disk(directory)
+    kafka = ApacheKafka(tools, directory, settings)
+    take_turns(kafka, Gyred(binary, directory, as_flags(settings)), kafka)
 
 
 def kafka_dump_log_reads_offsets_and_groups(binary, tools, directory):

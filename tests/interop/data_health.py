@@ -5,6 +5,7 @@ import shutil
 import stat
 
 import kafka_wire as wire
+import several_disks
 from admin_pages import AdminGyred, ask
 from harness import Skip, check, check_equal
 
@@ -22,7 +23,7 @@ def unwell(server, mention):
     return text.strip()
 
 
-def a_topic_beyond_the_descriptors_is_an_error_and_named(binary, scratch):
+def a_topic_has_more_partitions_than_there_are_descriptors(binary, scratch):
     if os.environ.get("GYRE_CONFIG", "opt") != "opt":
         raise Skip("sanitizers need descriptors themselves, to look into memory and to name functions")
     limited = os.path.join(scratch, "limited-to-100")
@@ -31,15 +32,15 @@ def a_topic_beyond_the_descriptors_is_an_error_and_named(binary, scratch):
     os.chmod(limited, 0o755)
     with start(limited, scratch, "few-descriptors") as server:
         with wire.Connection(server.port) as connection:
-            check_equal(connection.create_topic("wide", 60), KAFKA_STORAGE_ERROR, "CreateTopics")
-            line = unwell(server, r"\d+ of 60 partitions of topic wide cannot be made .*ulimit -n")
-            metrics = ask(server, "GET", "/metrics")[1]
-            count = re.search(r"^kafka_server_replicamanager_offlinereplicacount (\d+)$", metrics, re.M)
-            check(count and 0 < int(count.group(1)) < 60, "the gauge: %s" % count)
+            check_equal(connection.create_topic("wide", 120), 0, "CreateTopics")
+            for index in range(120):
+                batch = wire.batch([(None, b"x" * 100)])
+                check_equal(connection.produce("wide", index, batch), (0, 0), "produce")
+            for index in range(120):
+                check_equal(len(connection.read_all("wide", index)), 1, "records")
             check_equal(connection.delete_topic("wide"), 0, "DeleteTopics")
             check_equal(ask(server, "GET", "/health"), (200, "well\n"), "/health when it is gone")
         check_equal(server.stop(), 0, "exit code")
-    return line
 
 
 def a_partition_whose_directory_is_gone_is_not_empty(binary, scratch):
@@ -84,8 +85,9 @@ def a_socket_that_a_killed_process_left_is_no_partition(binary, scratch):
 
 
 ALL = [
+    *several_disks.ALL,
     a_socket_that_a_killed_process_left_is_no_partition,
-    a_topic_beyond_the_descriptors_is_an_error_and_named,
+    a_topic_has_more_partitions_than_there_are_descriptors,
     a_partition_whose_directory_is_gone_is_not_empty,
     a_data_directory_that_is_moved_away_is_named,
 ]

@@ -20,6 +20,7 @@ gyre_cc_library(
         "//engine/broker/config:broker_config",
         "//engine/broker/config:server_defaults",
         "//engine/broker/handlers:served_apis",
+        "//engine/broker/metadata:topic_name",
         "//engine/broker/quotas:quota_rules",
         "//engine/concurrent:continuation",
         "//engine/concurrent:poll_until",
@@ -34,6 +35,8 @@ gyre_cc_library(
         "//engine/network/accept:listen_socket",
         "//engine/storage/cleaning:cleaner_threads",
         "//engine/storage/direct:write_config",
+        "//engine/storage/directory:directory_set",
+        "//engine/storage/directory:disk_reserve",
         "//engine/storage/log:flusher",
         "//engine/storage/log:write_path",
         "//engine/timer",
@@ -74,7 +77,9 @@ gyre_cc_library(
         "//engine/network/connection:ip_limits",
         "//engine/process:takeover",
         "//engine/storage/directory:data_directory",
+        "//engine/storage/directory:directory_set",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

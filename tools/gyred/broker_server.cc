@@ -11,14 +11,17 @@
 #include "engine/broker/api/broker_lanes.h"
 #include "engine/broker/broker.h"
 #include "engine/broker/handlers/served_apis.h"
+#include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/quotas/quota_rules.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/poll_until.h"
 #include "engine/concurrent/thread_runner.h"
 #include "engine/memory/memory_limit.h"
+#include "engine/network/accept/listen_socket.h"
 #include "engine/network/memory_plan.h"
 #include "engine/network/socket_server.h"
 #include "engine/storage/cleaning/cleaner_threads.h"
+#include "engine/storage/directory/directory_set.h"
 #include "engine/storage/log/write_path.h"
 #include "engine/timer/timer.h"
 #include "engine/uring/file_ring.h"
@@ -135,6 +138,17 @@ absl::Status SetDefaultMemoryLimit(const BrokerServerOptions& options,
       int64_t{options.broker.topic_defaults.max_message_bytes} + kBesideRecordsBytes;
   return FitMemoryLimit(DefaultMemoryLimit(),
                         options.keeps_largest_request ? largest_bytes : produce_bytes, network);
+}
+
+std::string MetadataDirectoryOf(const BrokerServerOptions& options) {
+  const std::vector<std::string> paths = DirectorySet::SplitPaths(options.log_dir);
+  for (const std::string& path : paths) {
+    if (FileSystem::Real()
+            .Exists(absl::StrCat(path, "/", kMetadataTopicName, "-0"))
+            .value_or(false))
+      return path;
+  }
+  return paths.front();
 }
 
 struct BrokerServer::State {
@@ -270,6 +284,13 @@ absl::Status BrokerServer::OpenBroker() {
   BrokerOptions broker;
   broker.config = state.options.broker;
   broker.log_dir = state.options.log_dir;
+  broker.lost_directory_ids = state.options.lost_directory_ids;
+  broker.min_free_bytes = state.options.min_free_bytes;
+  // Connections may take three quarters of the descriptors; rings and pipes need some too.
+  broker.max_open_files = state.options.max_open_files > 0
+                              ? static_cast<size_t>(state.options.max_open_files)
+                              : RaiseDescriptorLimit() / 6;
+  broker.recovery_thread_count = state.options.recovery_thread_count;
   broker.cluster_id = state.options.cluster_id;
   broker.flush_mode = state.options.flush_mode;
   broker.seed = state.options.seed;
@@ -310,6 +331,7 @@ absl::Status BrokerServer::StartNetwork() {
   StartPeriodicWork(&state.checkpoint);
   state.upkeep.interval_ms = state.options.upkeep_interval_ms;
   state.upkeep.work = [](Broker& broker) {
+    broker.CheckDisks();
     broker.RetryUnmadePartitions();
     broker.CheckDelayedFetches();
     broker.write_path()->direct_io().window.MaybeRelease();

@@ -26,6 +26,7 @@
 #include "engine/network/endpoint.h"
 #include "engine/network/server_options.h"
 #include "engine/storage/direct/write_config.h"
+#include "engine/storage/directory/disk_reserve.h"
 #include "engine/storage/log/flusher.h"
 #include "engine/uring/features.h"
 
@@ -55,7 +56,11 @@ struct BrokerServerOptions {
   // ring_factory, clock, metrics and api_names are filled in by the server.
   SocketServerOptions network;
   BrokerConfig broker;
-  std::string log_dir;
+  std::string log_dir;  // one directory, or several with commas between them
+  std::vector<Uuid> lost_directory_ids;
+  int64_t min_free_bytes = DiskReserve::kAutomatic;
+  int32_t max_open_files = 0;  // 0: a share of the descriptor limit
+  int32_t recovery_thread_count = kDefaultRecoveryThreadCount;
   std::optional<Uuid> cluster_id;
   WriteConfig writes;
   FlushMode flush_mode = FlushMode::kGroup;
@@ -79,6 +84,9 @@ struct BrokerServerOptions {
   FileSystem* file_system = nullptr;  // null: the kernel's
   MetricRegistry* metrics = nullptr;  // null: the server makes its own
 };
+
+// The data directory that holds the metadata log, or will hold it.
+std::string MetadataDirectoryOf(const BrokerServerOptions& options);
 
 // Sets a memory limit if `network` has none. If memory is short, also lowers
 // socket_request_max_bytes (memory_fit.h).

@@ -18,6 +18,8 @@
 #include "engine/network/server_options.h"
 #include "engine/process/takeover.h"
 #include "engine/storage/directory/data_directory.h"
+#include "engine/storage/directory/directory_set.h"
+#include "glog/logging.h"
 
 namespace gyre {
 namespace {
@@ -78,11 +80,18 @@ absl::Status CheckPlace(const std::string& path) {
 }
 
 absl::Status CheckData(const BrokerServerOptions& options) {
-  GYRE_RETURN_IF_ERROR(CheckPlace(options.log_dir));
   DataDirectoryOptions directory;
   directory.node_id = options.broker.node_id;
   directory.cluster_id = options.cluster_id;
-  return DataDirectory::Check(FileSystem::Real(), options.log_dir, directory);
+  for (const std::string& path : DirectorySet::SplitPaths(options.log_dir)) {
+    absl::Status status = CheckPlace(path);
+    if (status.ok()) status = DataDirectory::Check(FileSystem::Real(), path, directory);
+    if (status.ok()) continue;
+    if (absl::IsFailedPrecondition(status) || path == MetadataDirectoryOf(options)) return status;
+    // The broker can serve without a disk that is missing or fails.
+    LOG(WARNING) << status.message();
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace

@@ -28,12 +28,13 @@ constexpr int64_t kNextSuccessorNs = int64_t{60} * 1'000'000'000;
 // Sockets of one mode are no good in the other, and who waits for another data directory
 // to be released would open its own at once.
 std::string TermsOf(const BrokerServerOptions& options) {
-  const std::unique_ptr<char, decltype(&std::free)> path(realpath(options.log_dir.c_str(), nullptr),
+  const std::string directory = MetadataDirectoryOf(options);
+  const std::unique_ptr<char, decltype(&std::free)> path(realpath(directory.c_str(), nullptr),
                                                          &std::free);
   return absl::StrCat(
       "accept_mode=",
       options.network.accept_mode == AcceptMode::kReusePort ? "reuseport" : "acceptor",
-      " log_dirs=", path != nullptr ? path.get() : options.log_dir);
+      " log_dirs=", path != nullptr ? path.get() : directory);
 }
 
 absl::Status NoTaker(const BrokerServerOptions& options, const Endpoint& endpoint, int pid) {
@@ -67,17 +68,19 @@ bool IsLocked(const std::string& path) {
 }  // namespace
 
 absl::Status WithHolder(const BrokerServerOptions& options, absl::Status status) {
-  if (!absl::IsAlreadyExists(status) || !IsLocked(DataDirectory::LockPathOf(options.log_dir))) {
+  const std::string directory = MetadataDirectoryOf(options);
+  if (!absl::IsAlreadyExists(status) || !IsLocked(DataDirectory::LockPathOf(directory))) {
     return status;
   }
   return absl::AlreadyExistsError(
-      absl::StrCat(status.message(), ". Another process has the data directory ", options.log_dir,
+      absl::StrCat(status.message(), ". Another process has the data directory ", directory,
                    ": it starts, serves or ends; --takeover takes over from one that serves"));
 }
 
 std::string TakeoverSocketOf(const BrokerServerOptions& options) {
-  return options.takeover.socket.empty() ? absl::StrCat(options.log_dir, "/takeover.sock")
-                                         : options.takeover.socket;
+  return options.takeover.socket.empty()
+             ? absl::StrCat(MetadataDirectoryOf(options), "/takeover.sock")
+             : options.takeover.socket;
 }
 
 absl::StatusOr<std::optional<Takeover>> BeginTakeover(const BrokerServerOptions& options) {

@@ -56,8 +56,23 @@ std::vector<Setting> StorageFlags() {
   const BrokerConfig broker;
   return {
       StringSetting("log_dirs")
-          .Text("The one directory that holds all data. This flag is required. gyred creates a "
-                "missing directory, but not its parents."),
+          .Text("The directories that hold the data, one per disk, with commas between them. This "
+                "flag is required. gyred creates a new directory, but not its parents."),
+      StringSetting("log_dirs_lost")
+          .Text("The ids of data directories whose records are given up, with commas between them. "
+                "Their partitions begin anew, empty. /health names the id of a missing directory."),
+      LongSetting("log_min_free_bytes", -1)
+          .AtLeast(-1)
+          .Text("Producers are refused when a data directory would have less free space than this. "
+                "-1 means a twentieth of the file system, but at most 256 MiB. 0 lets producers "
+                "fill the disk."),
+      IntSetting("log_max_open_files", 0)
+          .AtLeast(0)
+          .Text("The number of log and index files that stay open, shared equally by the data "
+                "directories (at least 8 each). 0 means a sixth of ulimit -n."),
+      IntSetting("num_recovery_threads_per_data_dir", kDefaultRecoveryThreadCount)
+          .Between(1, 256)
+          .Text("The threads of each data directory that open, recover, create and close logs."),
       StringSetting("log_flush", "group")
           .OneOf({"group", "interval", "none"})
           .Text("With group, acks=all is answered after an fdatasync that many appends share, and "
@@ -465,7 +480,7 @@ std::vector<Setting> ProgramFlags() {
                 "normally."),
       StringSetting("takeover_socket")
           .Text("The Unix socket on which a process offers its listening sockets to --takeover. "
-                "The default is takeover.sock in the data directory."),
+                "The default is takeover.sock beside the metadata log."),
       LongSetting("takeover_timeout_ms", kDefaultTakeoverTimeoutMs)
           .Between(1, INT32_MAX)
           .Text("The time that --takeover waits for the old process to drain and release its data; "

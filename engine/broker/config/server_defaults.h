@@ -8,6 +8,7 @@
 namespace gyre {
 
 inline constexpr int64_t kDefaultLogFlushIntervalMs = 1000;
+inline constexpr int32_t kDefaultRecoveryThreadCount = 8;
 inline constexpr int64_t kDefaultDrainTimeoutMs = 30'000;
 inline constexpr int64_t kDefaultTakeoverTimeoutMs = 60'000;
 inline constexpr int32_t kDefaultAdminMaxConnections = 64;

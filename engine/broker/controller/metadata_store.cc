@@ -61,7 +61,7 @@ void TellUnmade(const ReplicaManager& replicas, const char* verb, std::vector<Re
 template <typename Planner>
 Planner MakePlanner(const MetadataStoreOptions& options, const MetadataImage& image) {
   if constexpr (std::is_same_v<Planner, TopicPlanner>) {
-    return Planner(*options.config, options.directory_id, image, *options.random);
+    return Planner(*options.config, options.replicas->logs().MakePlacer(), image, *options.random);
   } else if constexpr (std::is_same_v<Planner, QuotaPlanner>) {
     return Planner(*image.quotas());
   } else {

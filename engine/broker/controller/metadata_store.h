@@ -50,7 +50,6 @@ struct MetadataStoreOptions {
   ReplicaManager* replicas = nullptr;
   ContinuationLane* lane = nullptr;
   FileSystem* file_system = nullptr;
-  Uuid directory_id;
   // Partitions get a new leader epoch: records that were acknowledged under the
   // old one may be gone.
   bool unclean_start = false;
@@ -141,6 +140,8 @@ class MetadataStore : public MetadataController {
   absl::Status TakeLeadership();
   // An earlier release stored lists with empty items, on which Kafka does not start.
   absl::Status MendConfigs();
+  // Records the directory of every partition that is not where the metadata says.
+  absl::Status MendDirectories();
 
   const MetadataStoreOptions options_;
   std::shared_ptr<Journal> journal_;

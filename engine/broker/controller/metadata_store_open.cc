@@ -35,6 +35,7 @@ namespace {
 constexpr int16_t kLeaderChangeVersion = 0;
 constexpr int16_t kRegisterBrokerVersion = 3;  // log directories, of 3.7-IV2
 constexpr int16_t kPartitionChangeVersion = 0;
+constexpr int16_t kPartitionChangeWithDirectoriesVersion = 1;
 constexpr int16_t kPartitionChangeWithElrVersion = 2;
 constexpr int16_t kPlaintext = 0;
 
@@ -168,6 +169,24 @@ absl::Status MetadataStore::MendConfigs() {
   return records.empty() ? absl::OkStatus() : Write(records, false);
 }
 
+absl::Status MetadataStore::MendDirectories() {
+  const std::shared_ptr<const MetadataImage> image = TentativeImage();
+  std::vector<std::string> records;
+  for (const MetadataImage::TopicPtr& topic : image->Topics()) {
+    for (size_t i = 0; i < topic->partitions.size(); ++i) {
+      proto::PartitionChangeRecord change;
+      change.partition_id = static_cast<int32_t>(i);
+      change.topic_id = topic->id;
+      change.directories = options_.replicas->CorrectedDirectories(*topic, change.partition_id);
+      if (!change.directories.has_value()) continue;
+      records.push_back(EncodeMetadataRecord(change, kPartitionChangeWithDirectoriesVersion));
+      if (records.size() < PlannedBatch::kMaxRecords) continue;
+      GYRE_RETURN_IF_ERROR(Write(std::exchange(records, {}), false));
+    }
+  }
+  return records.empty() ? absl::OkStatus() : Write(records, false);
+}
+
 absl::Status MetadataStore::Open(LogRef log) {
   journal_ = std::make_shared<Journal>(std::move(log), *options_.lane);
   if (journal_->log().is_offline())
@@ -191,7 +210,7 @@ absl::Status MetadataStore::Open(LogRef log) {
   image = TentativeImage();
   options_.replicas->Apply({}, image->Topics());
   options_.cache->Publish(std::move(image));
-  return absl::OkStatus();
+  return MendDirectories();
 }
 
 absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints) {
@@ -206,7 +225,9 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
   controller.controller_id = node_id;
   broker.broker_id = node_id;
   broker.rack.reset();
-  broker.log_dirs.push_back(options_.directory_id);
+  for (const DataDirectory* directory : options_.replicas->logs().directories()) {
+    broker.log_dirs.push_back(directory->directory_id());
+  }
   // The controller is reached through the broker, so its listener is the first.
   if (!endpoints.empty()) {
     controller.end_points.push_back({.name = "CONTROLLER",

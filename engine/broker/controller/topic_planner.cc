@@ -193,7 +193,7 @@ void TopicPlanner::AddPartitionRecords(const Uuid& id, size_t first_index,
     partition.leader = placement[i].front();
     partition.leader_epoch = 0;
     partition.partition_epoch = 0;
-    partition.directories.assign(placement[i].size(), directory_id_);
+    partition.directories.assign(placement[i].size(), next_directory_());
     records.push_back(EncodeMetadataRecord(partition, kPartitionRecordVersion));
   }
 }

@@ -9,8 +9,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -31,10 +33,11 @@ Uuid RandomUuid(Random& random);
 
 class TopicPlanner {
  public:
-  TopicPlanner(const BrokerConfig& config, const Uuid& directory_id, const MetadataImage& image,
-               Random& random)
+  // `next_directory` names the data directory for one new partition per call.
+  TopicPlanner(const BrokerConfig& config, std::function<Uuid()> next_directory,
+               const MetadataImage& image, Random& random)
       : config_(config),
-        directory_id_(directory_id),
+        next_directory_(std::move(next_directory)),
         image_(image),
         defaults_(TopicDefaults(config, image)),
         random_(random) {}
@@ -75,7 +78,7 @@ class TopicPlanner {
                            std::vector<std::string>& records) const;
 
   const BrokerConfig& config_;
-  const Uuid directory_id_;
+  const std::function<Uuid()> next_directory_;
   const MetadataImage& image_;
   const TopicConfigDefaults defaults_;
   Random& random_;

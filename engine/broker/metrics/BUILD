@@ -37,8 +37,8 @@ gyre_cc_library(
         "//engine/broker/metadata:topic_defaults",
         "//engine/broker/partitions:partition",
         "//engine/broker/partitions:replica_manager",
+        "//engine/broker/partitions:storage_health",
         "//engine/metrics:exposition",
-        "//engine/storage/directory:data_directory",
         "//tools/third_party:absl",
     ],
 )

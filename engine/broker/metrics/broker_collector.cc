@@ -8,6 +8,7 @@
 #include "engine/broker/config/topic_config.h"
 #include "engine/broker/metadata/topic_defaults.h"
 #include "engine/broker/metrics/broker_metrics.h"
+#include "engine/broker/partitions/storage_health.h"
 
 namespace gyre {
 namespace {
@@ -29,7 +30,7 @@ void BrokerCollector::Collect(MetricSink& sink) {
   std::vector<TopicView> topics = Look(*image);
   CollectCluster(*image, topics, sink);
   CollectReplicas(topics, sink);
-  CollectDirectory(sink);
+  CollectDirectories(replicas_.logs(), store_.log_is_offline(), sink);
   sink.Gauge("gyre_metrics_topics_left_out",
              "Topics without series of their own, because --metrics_max_partitions is reached.", "",
              static_cast<double>(LeaveOut(&topics)));
@@ -142,15 +143,6 @@ void BrokerCollector::CollectReplicas(const std::vector<TopicView>& topics,
   sink.Counter("kafka_server_replicamanager_isrshrinks_total",
                "Times that a set of in-sync replicas shrank.", "",
                static_cast<double>(changes.isr_shrinks));
-}
-
-void BrokerCollector::CollectDirectory(MetricSink& sink) const {
-  const bool is_offline = !directory_.CheckStillThere().ok() || store_.log_is_offline();
-  sink.Gauge("kafka_log_logmanager_offlinelogdirectorycount",
-             "Data directories that were removed, or failed to keep the metadata log.", "",
-             is_offline ? 1 : 0);
-  sink.Gauge("kafka_log_logmanager_logdirectoryoffline", "1 for an offline data directory.",
-             MetricLabel("logdirectory", directory_.path()), is_offline ? 1 : 0);
 }
 
 size_t BrokerCollector::LeaveOut(std::vector<TopicView>* topics) {

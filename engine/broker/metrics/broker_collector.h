@@ -23,20 +23,14 @@
 #include "engine/broker/partitions/partition.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/metrics/exposition.h"
-#include "engine/storage/directory/data_directory.h"
 
 namespace gyre {
 
 class BrokerCollector final : public MetricCollector {
  public:
-  BrokerCollector(const BrokerConfig& config, const DataDirectory& directory,
-                  const MetadataCache& metadata, const MetadataStore& store,
-                  const ReplicaManager& replicas)
-      : config_(config),
-        directory_(directory),
-        metadata_(metadata),
-        store_(store),
-        replicas_(replicas) {}
+  BrokerCollector(const BrokerConfig& config, const MetadataCache& metadata,
+                  const MetadataStore& store, const ReplicaManager& replicas)
+      : config_(config), metadata_(metadata), store_(store), replicas_(replicas) {}
 
   void Collect(MetricSink& sink) override;
 
@@ -59,7 +53,6 @@ class BrokerCollector final : public MetricCollector {
   void CollectCluster(const MetadataImage& image, const std::vector<TopicView>& topics,
                       MetricSink& sink) const;
   void CollectReplicas(const std::vector<TopicView>& topics, MetricSink& sink) const;
-  void CollectDirectory(MetricSink& sink) const;
   // Removes the topics that get no series of their own; returns how many.
   size_t LeaveOut(std::vector<TopicView>* topics);
   static void CollectTopic(const TopicView& topic, MetricSink& sink);
@@ -67,7 +60,6 @@ class BrokerCollector final : public MetricCollector {
                                MetricSink& sink);
 
   const BrokerConfig& config_;
-  const DataDirectory& directory_;
   const MetadataCache& metadata_;
   const MetadataStore& store_;
   const ReplicaManager& replicas_;

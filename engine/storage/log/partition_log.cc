@@ -14,6 +14,7 @@ PartitionLog::PartitionLog(std::string path, const TopicPartition& topic_partiti
     : topic_partition_(topic_partition),
       topic_id_(topic_id),
       file_system_(*options.file_system),
+      reserve_(options.reserve),
       clock_(*options.clock),
       flusher_(options.flusher),
       write_path_(options.write_path),

@@ -30,6 +30,7 @@
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file_slice.h"
 #include "engine/fs/file_system.h"
+#include "engine/storage/directory/disk_reserve.h"
 #include "engine/storage/directory/topic_partition.h"
 #include "engine/storage/index/aborted_transactions.h"
 #include "engine/storage/index/leader_epoch_cache.h"
@@ -43,6 +44,7 @@
 #include "engine/storage/producers/producer_state.h"
 #include "engine/storage/producers/snapshot_files.h"
 #include "engine/storage/recovery/log_recovery.h"
+#include "engine/storage/recovery/log_summary.h"
 #include "engine/storage/recovery/segment_tail.h"
 #include "engine/storage/segment/log_segment.h"
 #include "engine/storage/segment/spare_files.h"
@@ -54,6 +56,7 @@ class WritePath;
 
 struct PartitionLogOptions {
   FileSystem* file_system = nullptr;
+  std::shared_ptr<DiskReserve> reserve;  // null: producers may fill the disk
   const Clock* clock = nullptr;
   Flusher* flusher = nullptr;
   // Null: every run goes through the page cache, and no sync is delayed.
@@ -97,11 +100,13 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
                                                               const Uuid& topic_id,
                                                               const PartitionLogOptions& options);
   // Opens the log at `path`. Every record below `recovery_point` was synced (-1: unknown). After a
-  // `clean` stop the tail is trusted. Damage that no crash explains yields an offline log.
+  // `clean` stop the tail is trusted. Damage that no crash explains yields an offline log. A
+  // `summary` that still matches the files spares reading them.
   static std::shared_ptr<PartitionLog> Open(const std::string& path,
                                             const TopicPartition& topic_partition, bool clean,
                                             int64_t recovery_point, int64_t log_start_offset,
-                                            const PartitionLogOptions& options);
+                                            const PartitionLogOptions& options,
+                                            const LogSummary* summary = nullptr);
   ~PartitionLog() override;
 
   const TopicPartition& topic_partition() const { return topic_partition_; }
@@ -161,6 +166,8 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   int segment_count() const ABSL_LOCKS_EXCLUDED(mutex_);
 
   bool is_offline() const { return offline_.load(std::memory_order_acquire); }
+  // Refuses appends and reads until the log is opened again. The first reason is kept.
+  void GoOffline(const absl::Status& reason) ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status offline_reason() const ABSL_LOCKS_EXCLUDED(mutex_);
   // Not OK when an append was refused for want of space (or of descriptors) in the last
   // `within_ms` and none was accepted since: the log is online, readers notice nothing.
@@ -201,6 +208,11 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // Syncs everything on this thread, indexes included, and stops appends
   // (kKafkaStorageError afterwards). Where that fails the log goes offline.
   absl::Status Close();
+  // For the next Open. Precondition: Close has returned.
+  absl::StatusOr<LogSummary> Summarize() const;
+  // Writes the waiting index entries and, after much growth, the producers, so that a recovery can
+  // resume near the log end (resume_point.h). May run beside appends.
+  void MaybeSaveResumePoint() ABSL_LOCKS_EXCLUDED(write_mutex_);
 
   // Syncs the indexes of finished segments and returns the offset below which a start needs no
   // recovery. May run beside appends.
@@ -265,6 +277,9 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
 
   // Open's steps.
   absl::Status LoadTopicId();
+  // A failure leaves the log as it was.
+  absl::Status Restore(const LogSummary& summary, int64_t recovery_point, int64_t log_start_offset);
+  void SetOffsets(int64_t log_start_offset);
   absl::Status Load(bool clean, int64_t recovery_point, int64_t log_start_offset);
   absl::StatusOr<std::vector<int64_t>> ListSegments();
   // Loads the ".txnindex" files among `names` that belong to the segments `bases`.
@@ -280,7 +295,8 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   absl::Status LoadActive(LogSegment& segment);
   absl::Status LoadClosed(const std::vector<int64_t>& bases);
   absl::Status Recover(const std::vector<int64_t>& bases, int64_t recovery_point);
-  absl::StatusOr<SegmentScan> Rescan(LogSegment& segment);
+  // Rebuilds the indexes from a batch below `recovery_point` on, or from the start.
+  absl::StatusOr<SegmentScan> Rescan(LogSegment& segment, int64_t recovery_point = 0);
   absl::Status RebuildEpochs();
   absl::Status SyncDirectory();
 
@@ -291,6 +307,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   absl::Status ReplayProducers(const LogSegment& segment, int64_t from_offset)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status MaybeSnapshotProducers(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  absl::Status SnapshotProducers(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // A snapshot beyond the log end would later pass for a snapshot of the new records at the same
   // offsets. A snapshot before the first segment cannot be brought up to date.
   absl::Status RemoveSnapshotsOutsideLog() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
@@ -357,7 +374,6 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   static absl::Status FindRecord(const LogSegment& segment, const LogSegment::Batch& found,
                                  int64_t timestamp, int64_t from_offset, TimestampResult* result);
   void RememberRefusal(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mutex_);
-  void GoOffline(const absl::Status& reason) ABSL_LOCKS_EXCLUDED(mutex_);
   // Asks for a sync or tells the listeners, as the flush mode requires.
   void AfterWrite(const Written& written);
   // Has the window keep the next direct writes, unless the reader is too far behind the log end.
@@ -373,6 +389,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   const TopicPartition topic_partition_;
   Uuid topic_id_;
   FileSystem& file_system_;
+  const std::shared_ptr<DiskReserve> reserve_;
   const Clock& clock_;
   Flusher* flusher_;
   WritePath* const write_path_;

@@ -141,6 +141,13 @@ bool PartitionLog::Prepare(AppendRequest* request) {
     request->record_errors = std::move(result.record_errors);
     return false;
   }
+  // The reserve is kept for the coordinators: offset commits and metadata changes.
+  if (reserve_ != nullptr && request->origin != AppendOrigin::kCoordinator) {
+    if (const absl::Status room = reserve_->Admit(std::ssize(request->records)); !room.ok()) {
+      Refuse(request, ErrorCode::kKafkaStorageError, std::string(room.message()));
+      return false;
+    }
+  }
   if (is_replication) return true;
   request->rewritten = std::move(result.rewritten);
   if (!request->rewritten.empty()) request->records = request->rewritten;

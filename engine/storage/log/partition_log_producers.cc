@@ -24,6 +24,10 @@ void PartitionLog::VisitProducers(absl::FunctionRef<void(const ProducerMap&)> vi
 
 absl::Status PartitionLog::MaybeSnapshotProducers(int64_t offset) {
   if (!snapshots_.IsDue(offset, producers_.producers())) return absl::OkStatus();
+  return SnapshotProducers(offset);
+}
+
+absl::Status PartitionLog::SnapshotProducers(int64_t offset) {
   GYRE_RETURN_IF_ERROR(snapshots_.Write(offset, producers_.producers()));
   // The snapshot at a segment's base stays, for a truncation into that segment.
   const auto is_superseded = [&](int64_t older) {

@@ -44,6 +44,9 @@ class SnapshotFiles {
   // Returns whether any snapshot was removed. The caller syncs the directory where that matters.
   absl::StatusOr<bool> RemoveIf(absl::FunctionRef<bool(int64_t offset)> is_obsolete);
 
+  // -1 when there is no intact snapshot.
+  int64_t newest_offset() const { return newest_intact_offset_; }
+
  private:
   std::string PathOf(int64_t offset) const;
 

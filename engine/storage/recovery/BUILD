@@ -79,3 +79,35 @@ gyre_cc_library(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_library(
+    name = "log_summary",
+    srcs = ["log_summary.cc"],
+    hdrs = ["log_summary.h"],
+    deps = [
+        "//engine/base:crc32c",
+        "//engine/base:endian",
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//engine/fs:file_system",
+        "//engine/storage/index:index_file",
+        "//engine/storage/index:leader_epoch_cache",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "resume_point",
+    srcs = ["resume_point.cc"],
+    hdrs = ["resume_point.h"],
+    deps = [
+        "//engine/base:status_macros",
+        "//engine/fs:file_system",
+        "//engine/storage/index:offset_index",
+        "//engine/storage/index:time_index",
+        "//engine/storage/segment:batch_cursor",
+        "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+    ],
+)

@@ -95,6 +95,29 @@ absl::Status LogSegment::LoadIndexes(FileSystem& file_system, const std::string&
   return absl::OkStatus();
 }
 
+absl::Status LogSegment::AdoptIndexes(FileSystem& file_system, const std::string& directory,
+                                      int64_t log_bytes, const IndexFile::Summary& offsets,
+                                      const IndexFile::Summary& times) {
+  const auto open = [&](absl::string_view suffix) {
+    return file_system.Open(PathOf(directory, base_offset_, suffix), OpenMode::kReadWrite);
+  };
+  GYRE_ASSIGN_OR_RETURN(FileRef index, open(kIndexSuffix));
+  GYRE_ASSIGN_OR_RETURN(FileRef time_index, open(kTimeIndexSuffix));
+  offset_index_.Adopt(std::move(index), offsets);
+  time_index_.Adopt(std::move(time_index), times);
+  largest_ = time_index_.Last();
+  bytes_since_index_entry_ = log_bytes - offset_index_.Last().position;
+  return absl::OkStatus();
+}
+
+absl::Status LogSegment::ResumeIndexes(FileSystem& file_system, const std::string& directory,
+                                       int64_t position) {
+  GYRE_RETURN_IF_ERROR(LoadIndexes(file_system, directory, position + 1));
+  bytes_since_index_entry_ = 0;
+  is_dirty_ = true;
+  return absl::OkStatus();
+}
+
 absl::Status LogSegment::CheckIndexOrder() const {
   GYRE_RETURN_IF_ERROR(offset_index_.CheckOrder());
   return time_index_.CheckOrder();
@@ -189,6 +212,10 @@ absl::Status LogSegment::Seal() {
   if (!is_dirty_) return absl::OkStatus();
   has_unsynced_indexes_.store(true, std::memory_order_relaxed);
   time_index_.MaybeAppend(largest_.timestamp, largest_.offset);
+  return FlushIndexes();
+}
+
+absl::Status LogSegment::FlushIndexes() {
   GYRE_RETURN_IF_ERROR(offset_index_.Flush());
   return time_index_.Flush();
 }

@@ -74,6 +74,13 @@ class LogSegment : public RefCounted {
 
   absl::Status LoadIndexes(FileSystem& file_system, const std::string& directory,
                            int64_t log_bytes);
+  // As LoadIndexes, without reading the files.
+  absl::Status AdoptIndexes(FileSystem& file_system, const std::string& directory,
+                            int64_t log_bytes, const IndexFile::Summary& offsets,
+                            const IndexFile::Summary& times);
+  // Loads indexes that end with the batch at `position`, for a recovery that goes on from there.
+  absl::Status ResumeIndexes(FileSystem& file_system, const std::string& directory,
+                             int64_t position);
   // DATA_LOSS when an entry of a loaded index is out of order; LoadIndexes looks at the last block.
   absl::Status CheckIndexOrder() const;
   absl::Status ResetIndexes(FileSystem& file_system, const std::string& directory,
@@ -110,6 +117,8 @@ class LogSegment : public RefCounted {
   absl::Status Seal();
   // Syncs log file and indexes, if anything was written since they were opened or last synced.
   absl::Status SyncAll();
+  // Writes the index entries that wait in memory.
+  absl::Status FlushIndexes();
 
   // --- For finished segments; any thread.
 

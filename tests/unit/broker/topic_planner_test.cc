@@ -16,7 +16,9 @@ class TopicPlannerTest : public ::testing::Test {
     config_.num_partitions = 3;
   }
 
-  TopicPlanner Planner() { return TopicPlanner(config_, Uuid{9, 9}, *image_, random_); }
+  TopicPlanner Planner() {
+    return TopicPlanner(config_, [] { return Uuid{9, 9}; }, *image_, random_);
+  }
   static NewTopic Topic(std::string name, int32_t partitions = 1, int16_t factor = 1) {
     NewTopic topic;
     topic.name = std::move(name);

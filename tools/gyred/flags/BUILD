@@ -93,6 +93,7 @@ gyre_cc_library(
         "//engine/network:socket_server",
         "//engine/network/connection:connection_quotas",
         "//engine/network/connection:ip_limits",
+        "//engine/storage/directory:directory_set",
         "//engine/uring:features",
         "//tools/gyred:broker_server",
         "//tools/third_party:absl",

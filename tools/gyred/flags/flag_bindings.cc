@@ -132,6 +132,10 @@ std::vector<FlagBinding> ListedBindings() {
       {"accept_mode", INTO(network.accept_mode)},
 
       {"log_dirs", ApplyLogDirs},
+      {"log_dirs_lost", ApplyLostLogDirs},
+      {"log_min_free_bytes", INTO(min_free_bytes)},
+      {"log_max_open_files", INTO(max_open_files)},
+      {"num_recovery_threads_per_data_dir", INTO(recovery_thread_count)},
       {"log_flush", INTO(flush_mode)},
       {"log_flush_interval_ms", INTO(flush_interval_ms)},
       {"log_flush_gather_ms", INTO(writes.gather_ms)},

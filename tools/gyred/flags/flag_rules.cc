@@ -20,6 +20,7 @@
 #include "engine/network/listener_overrides.h"
 #include "engine/network/server_options.h"
 #include "engine/network/socket_server.h"
+#include "engine/storage/directory/directory_set.h"
 #include "engine/uring/features.h"
 #include "gflags/gflags.h"
 #include "tools/gyred/broker_server.h"
@@ -124,6 +125,17 @@ absl::Status ApplyControlPlaneListener(const std::string& value, BrokerServerOpt
   return absl::OkStatus();
 }
 
+absl::Status ApplyLostLogDirs(const std::string& value, BrokerServerOptions& options) {
+  for (const absl::string_view text : absl::StrSplit(value, ',', absl::SkipEmpty())) {
+    const std::optional<Uuid> id = Uuid::Parse(text);
+    if (!id.has_value())
+      return BadFlagValue("log_dirs_lost", value,
+                          "directory ids of 22 characters, as /health names them");
+    options.lost_directory_ids.push_back(*id);
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ApplyLogDirs(const std::string& value, BrokerServerOptions& options) {
   // Kafka also calls the data directory log.dir, but --log_dir is a flag of glog.
   const gflags::CommandLineFlagInfo log_dir = gflags::GetCommandLineFlagInfoOrDie("log_dir");
@@ -136,7 +148,7 @@ absl::Status ApplyLogDirs(const std::string& value, BrokerServerOptions& options
     return absl::InvalidArgumentError(
         "--log_dirs is missing; name the directory that shall hold the data");
   }
-  if (absl::StrContains(value, ',')) return BadFlagValue("log_dirs", value, "one directory");
+  GYRE_RETURN_IF_ERROR(DirectorySet::CheckPaths(DirectorySet::SplitPaths(value)));
   options.log_dir = value;
   return absl::OkStatus();
 }

@@ -20,6 +20,7 @@ absl::Status ApplyAdvertisedListeners(const std::string& value, BrokerServerOpti
 absl::Status ApplyListenerOptions(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyInterBrokerListener(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyControlPlaneListener(const std::string& value, BrokerServerOptions& options);
+absl::Status ApplyLostLogDirs(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyLogDirs(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyClusterId(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyReplicationFactor(const std::string& value, BrokerServerOptions& options);

@@ -39,12 +39,14 @@ gyre_cc_library(
         "//engine/broker/partitions:partition",
         "//engine/broker/partitions:replica_manager",
         "//engine/fs:file_slice",
+        "//engine/memory:buffer",
         "//engine/network/request:network_send",
         "//engine/purgatory:delayed_operation_purgatory",
         "//engine/storage/direct:tail_window",
         "//engine/storage/index:aborted_transactions",
         "//engine/storage/log:partition_log",
         "//proto:fetch",
+        "//tools/third_party:glog",
     ],
 )
 

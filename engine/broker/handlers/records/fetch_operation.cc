@@ -9,6 +9,7 @@
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/network/request/network_send.h"
 #include "engine/storage/index/aborted_transactions.h"
+#include "glog/logging.h"
 
 namespace gyre {
 
@@ -224,7 +225,22 @@ void FetchOperation::Describe(const PartitionState& state,
   if (read_committed_ && !state.partition->log().aborted_transactions().empty()) {
     TellAborted(state, partition);
   }
-  partition.records = wire::RecordsView::External(static_cast<size_t>(state.slice.size_bytes));
+  partition.records = state.slice.file
+                          ? wire::RecordsView::External(static_cast<size_t>(state.slice.size_bytes))
+                          : wire::RecordsView(state.copy.view());
+}
+
+void FetchOperation::PinOrCopy(PartitionState& state) {
+  FileSlice& slice = state.slice;
+  const FileRef file = std::exchange(slice.file, slice.file->Pin());
+  if (slice.file) return;
+  state.copy = Buffer::Allocate(static_cast<uint32_t>(slice.size_bytes));
+  const absl::Status read =
+      file->ReadExactly(slice.position, state.copy.data(), state.copy.size_bytes());
+  if (read.ok()) return;
+  LOG_EVERY_N(ERROR, 100) << read;
+  state.error = ErrorCode::kKafkaStorageError;
+  slice = FileSlice();
 }
 
 void FetchOperation::MaybeTellLeader(const PartitionState& state,
@@ -259,11 +275,14 @@ void FetchOperation::Answer() {
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
       PartitionState& state = topics_[t].partitions[p];
       auto& partition = topic.partitions[p];
+      if (state.slice.size_bytes > 0) PinOrCopy(state);
       Describe(state, partition);
       MaybeTellLeader(state, partition, response);
       metrics.CountFetch(state.partition ? &state.partition->counts() : nullptr, state.error,
                          state.slice.size_bytes);
-      if (state.slice.size_bytes > 0) state.recent.Split(std::move(state.slice), add, add);
+      if (state.slice.file && state.slice.size_bytes > 0) {
+        state.recent.Split(std::move(state.slice), add, add);
+      }
     }
   }
   // The session must be back in the cache before the client can send its next request.

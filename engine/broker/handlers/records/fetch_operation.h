@@ -21,6 +21,7 @@
 #include "engine/broker/fetch_sessions/fetch_session.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/fs/file_slice.h"
+#include "engine/memory/buffer.h"
 #include "engine/purgatory/delayed_operation.h"
 #include "engine/storage/direct/tail_window.h"
 #include "engine/storage/log/partition_log.h"
@@ -56,6 +57,7 @@ class FetchOperation final : public DelayedOperation {
     int64_t log_start_offset = -1;
     EpochEndOffset diverging;
     bool has_diverged = false;
+    Buffer copy;  // the records of a slice that has no file any more
     FileSlice slice;
     RecentBytes recent;
     int64_t next_offset = -1;  // after the slice
@@ -90,6 +92,8 @@ class FetchOperation final : public DelayedOperation {
   bool HasNewData() const;
   bool MustAnswer() const;
   void Answer();
+  // Gives the slice a descriptor for the send. Without a spare descriptor the records are copied.
+  static void PinOrCopy(PartitionState& state);
   void Describe(const PartitionState& state, proto::FetchResponse::Partition& partition) const;
   // Adds the leader to an error about leadership, which saves the client a Metadata request
   // (KIP-951).
