@@ -29,6 +29,9 @@ NetworkMetrics::NetworkMetrics(MetricRegistry* registry, MetricNames names)
   frames_received = r.AddCounter("network_frames_received_total", "Whole frames received.");
   frames_invalid =
       r.AddCounter("network_frames_invalid_total", "Connections closed for a bad frame.");
+  receive_assembled_bytes =
+      r.AddCounter("network_receive_assembled_bytes_total",
+                   "Bytes copied from receive buffers into requests that span several buffers.");
   receive_starved =
       r.AddCounter("network_receive_starved_total", "Receives that found no provided buffer.");
   receive_copied_out =

@@ -34,6 +34,7 @@ struct NetworkMetrics {
   Counter bytes_sent;
   Counter frames_received;
   Counter frames_invalid;
+  Counter receive_assembled_bytes;
   Counter receive_starved;     // receives that found no provided buffer
   Counter receive_copied_out;  // receives copied because too many buffers were lent
   Counter receive_cancelled;   // receive-ahead reached its bound

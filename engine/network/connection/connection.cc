@@ -110,7 +110,7 @@ bool Connection::WantsCancel() const {
   // A one-shot receive ends by itself, unless it would take bytes that belong to
   // a large frame; those are copied over, which costs at most one buffer.
   if (!limits_->receive_is_multishot) return false;
-  return wants_direct_ || in_large_frame_ || unparsed_bytes_ > ahead_limit();
+  return receive_outdated_ || wants_direct_ || in_large_frame_ || unparsed_bytes_ > ahead_limit();
 }
 
 void Connection::ApplyMute(MuteEvent event) {

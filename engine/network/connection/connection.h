@@ -63,6 +63,7 @@ class Connection {
   // --- receiving -------------------------------------------------------------
   // A receive was submitted (or a wait for readiness ahead of a direct one).
   void OnReceiveArmed(Receiving kind) {
+    receive_outdated_ = false;
     receiving_ = kind;
     cancel_sent_ = false;
   }
@@ -82,6 +83,13 @@ class Connection {
     in_large_frame_ = in_large_frame;
     mid_frame_ = mid_frame;
     if (news) unseen_input_ = true;
+  }
+  // Bytes of a large frame that are received ahead must be copied. While large frames come, the
+  // connection therefore takes one buffer, learns the size from it, and receives the rest in place.
+  void SetExpectsLargeFrames(bool expects) {
+    // A multishot receive may have brought the whole frame, and would bring the next frames too.
+    if (expects && !expects_large_frames_) receive_outdated_ = receives_multishot();
+    expects_large_frames_ = expects;
   }
   // The peer sent its FIN: what it sent before is still served.
   void OnPeerFinished() { peer_finished_ = true; }
@@ -287,7 +295,8 @@ class Connection {
     return receiving_ == Receiving::kProvided && limits_->receive_is_multishot;
   }
   int64_t ahead_limit() const {
-    return completes_frame_ ? limits_->complete_ahead_bytes : limits_->receive_ahead_bytes;
+    if (completes_frame_) return limits_->complete_ahead_bytes;
+    return expects_large_frames_ ? 0 : limits_->receive_ahead_bytes;
   }
   int32_t in_flight_limit() const {
     return one_at_a_time_ || alone_in_flight_ ? 1 : limits_->max_in_flight;
@@ -313,6 +322,8 @@ class Connection {
   bool unseen_input_ : 1 = false;
   bool wants_direct_ : 1 = false;
   bool in_large_frame_ : 1 = false;
+  bool expects_large_frames_ : 1 = false;
+  bool receive_outdated_ : 1 = false;
   bool mid_frame_ : 1 = false;
   bool peer_finished_ : 1 = false;
   bool output_dead_ : 1 = false;

@@ -152,6 +152,7 @@ FrameDecoder::Verdict NetworkReceive::NextBodyPiece(int64_t max_bytes) const {
 NetworkReceive::Status NetworkReceive::TakeFront(const FrameDecoder::Verdict& verdict,
                                                  ReceiveMemory& memory, Frame* frame) {
   if (!memory.TryCharge(verdict.frame_bytes(), MemoryUse::kWhole)) return Status::kNoMemory;
+  large_ = false;
   const auto payload_bytes = static_cast<uint32_t>(verdict.payload_bytes);
   if (memory.lent_too_many()) {
     frame->payload = memory.Allocate(payload_bytes);
@@ -294,6 +295,7 @@ NetworkReceive::Status NetworkReceive::FillAssembly(ReceiveMemory& memory) {
     }
     std::memcpy(assembly_.data() + assembled_bytes_, front().data(), take);
     assembled_bytes_ += take;
+    memory.assembled_bytes += take;
     DropFront(take);
   }
   return Status::kFrame;
@@ -319,7 +321,6 @@ void NetworkReceive::TakeAssembly(Frame* frame) {
   frame->charged_bytes = total_bytes_;
   assembly_.Reset();
   assembling_ = false;
-  large_ = false;
   assembled_bytes_ = 0;
   total_bytes_ = 0;
 }

@@ -45,6 +45,8 @@ class ReceiveMemory {
   virtual bool lent_too_many() const = 0;
   // A frame with its framing takes no more, whatever its decoder says.
   int64_t max_frame_bytes = INT64_MAX;
+  // Grows by the bytes that are copied from received buffers into frames.
+  int64_t assembled_bytes = 0;
 
  protected:
   ~ReceiveMemory() = default;
@@ -106,6 +108,8 @@ class NetworkReceive {
   bool wants_direct() const { return in_large_frame() && pending_bytes_ == 0; }
   // A large frame is under way and not whole yet.
   bool in_large_frame() const { return assembling_ && large_ && assembled_bytes_ < total_bytes_; }
+  // The frame under way, or else the last frame, is large. The next frame is likely to be so too.
+  bool expects_large_frames() const { return large_; }
   Target direct_target(size_t max_bytes) const;
   // Charges for up to `max_bytes` ahead of a direct receive whose data is known to be
   // waiting, and says for how many; 0: refused.

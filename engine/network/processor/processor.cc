@@ -510,6 +510,7 @@ void Processor::ReportInput(Slot& slot, bool news) {
     slot.frame_started_ns = now_ns_;
     slot.receive_pace.Begin(now_ns_);
   }
+  slot.connection.SetExpectsLargeFrames(slot.receive.expects_large_frames());
   slot.connection.OnInput(slot.receive.unparsed_bytes(), slot.receive.wants_direct(),
                           slot.receive.in_large_frame(), slot.receive.mid_frame(), news);
   CountAhead(slot);

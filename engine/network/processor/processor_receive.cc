@@ -25,7 +25,7 @@ void Processor::Receive(Slot& slot) {
       limits_.receive_ahead_bytes == 0 || !memory_waiters_.empty() ||
       response_budget_.capacity_bytes() - response_budget_.used_bytes() < buffers_bytes;
   // Nor does one that delivers bytes tell of a reset for certain, and the watch is used up.
-  if (memory_is_short || slot.connection.hangup_told()) {
+  if (memory_is_short || slot.connection.hangup_told() || slot.receive.expects_large_frames()) {
     return ring_->RecvProvidedOnce(token, slot.fd);
   }
   ring_->RecvProvided(token, slot.fd);
