@@ -74,6 +74,11 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "large_frame_test",
+    deps = [":network_harness"],
+)
+
+gyre_cc_test(
     name = "throttle_test",
     size = "medium",
     deps = [

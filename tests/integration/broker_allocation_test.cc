@@ -43,7 +43,10 @@ class BrokerAllocationTest : public ::testing::TestWithParam<Dispatch>, public B
   }
 
   void Exchange(int rounds) {
-    const std::string small = Client::Batch("x");
+    // A Produce that runs inline allocates as on a handler, so these batches are too large for
+    // that.
+    const std::string small =
+        Client::Batch(std::string(GetParam() == Dispatch::kInline ? 20'000 : 1, 'x'));
     const std::string large = Client::Batch(std::string(60'000, 'y'));
     Client producer = Connect();
     Client consumer = Connect();

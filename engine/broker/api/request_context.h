@@ -57,6 +57,10 @@ class RequestContext {
   // True when the client has disconnected. Precondition: the request is not answered yet.
   bool abandoned() const { return session().gone.load(std::memory_order_relaxed); }
 
+  // A handler that starts on a processor must not wait for a lock or the disk.
+  bool starts_on_processor() const { return starts_on_processor_; }
+  void set_starts_on_processor(bool value) { starts_on_processor_ = value; }
+
   // Null when no quota applies. The context charges the answer and throttles the connection.
   const std::shared_ptr<QuotaTicket>& quota() const { return quota_; }
   void set_quota(std::shared_ptr<QuotaTicket> quota) { quota_ = std::move(quota); }
@@ -128,6 +132,7 @@ class RequestContext {
   ApiKey api_;
   int16_t version_;
   int32_t correlation_id_;
+  bool starts_on_processor_ = false;
   absl::string_view client_id_;
   absl::string_view body_;
   std::shared_ptr<QuotaTicket> quota_;

@@ -272,10 +272,10 @@ std::vector<Setting> ThreadFlags() {
           .Between(1, kMaxIoThreads)
           .Live()
           .Text("The number of handler threads, which run the requests."),
-      StringSetting("dispatch", "pool")
+      StringSetting("dispatch", "inline")
           .OneOf({"pool", "inline"})
-          .Text("With pool, requests run on handler threads. With inline, requests that never "
-                "block run on the network thread."),
+          .Text("With pool, all requests run on handler threads. With inline, the network thread "
+                "serves requests that never block, and appends small batches to idle partitions."),
       IntSetting("queued_max_requests", network.queued_max_requests)
           .Between(1, kMaxQueuedRequests)
           .Text("The most requests that wait for a handler in each lane. A connection that finds "

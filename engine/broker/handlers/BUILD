@@ -16,6 +16,7 @@ gyre_cc_library(
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/handlers/cluster:api_versions",
+        "//engine/broker/handlers/records:inline_produces",
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/quotas:client_quotas",
         "//engine/broker/quotas:quota_ticket",

@@ -68,7 +68,9 @@ void HandleUnderQuotas(const ServedApi& api, const BrokerServices& services,
 
 bool ApiRequestHandler::RunsInline(const Request& request) const {
   const ServedApi* api = ServedApiOf(request);
-  return api == nullptr || api->runs_inline;
+  if (api == nullptr || api->runs_inline) return true;
+  return api->key == ApiKey::kProduce &&
+         inline_produces_.Admits(request.frame(), services_.clock.NowNs());
 }
 
 int ApiRequestHandler::LaneOf(const Request& request) const {
@@ -87,6 +89,16 @@ bool ApiRequestHandler::RunsAlone(const Request& request) const {
 }
 
 void ApiRequestHandler::Start(RequestPtr request) {
+  Serve(std::move(request), /*on_processor=*/false);
+}
+
+void ApiRequestHandler::StartInline(RequestPtr request) {
+  const int64_t start_ns = request->times().dequeued_ns;
+  Serve(std::move(request), /*on_processor=*/true);
+  inline_produces_.OnServed(start_ns, services_.clock.NowNs());
+}
+
+void ApiRequestHandler::Serve(RequestPtr request, bool on_processor) {
   const absl::string_view frame = request->frame();
   if (frame.size() < kFixedHeaderBytes) {
     return request.CloseConnection("frame is shorter than a request header");
@@ -118,6 +130,7 @@ void ApiRequestHandler::Start(RequestPtr request) {
   RequestContext context(std::move(request), &allocator_, &services_.metrics.errors, api->key,
                          version, correlation_id, header.client_id.value_or(""),
                          reader.ReadRaw(reader.remaining()));
+  context.set_starts_on_processor(on_processor);
   if (services_.quotas->has_rules()) return HandleUnderQuotas(*api, services_, std::move(context));
   api->handle(services_, std::move(context));
 }

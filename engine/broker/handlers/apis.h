@@ -11,6 +11,7 @@
 
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
+#include "engine/broker/handlers/records/inline_produces.h"
 #include "engine/network/request/request_handler.h"
 
 namespace gyre {
@@ -21,16 +22,20 @@ class ApiRequestHandler : public RequestHandler {
       : services_(services), allocator_(allocator) {}
 
   void Start(RequestPtr request) override;
+  void StartInline(RequestPtr request) override;
   // The next four answer from the API's row (served_apis.h). A frame of no served API runs inline,
-  // because Start only closes its connection.
+  // because Start only closes its connection. InlineProduces decides for a Produce.
   bool RunsInline(const Request& request) const override;
   int LaneOf(const Request& request) const override;
   int16_t ApiOf(const Request& request) const override;
   bool RunsAlone(const Request& request) const override;
 
  private:
+  void Serve(RequestPtr request, bool on_processor);
+
   const BrokerServices& services_;
   BufferAllocator& allocator_;
+  InlineProduces inline_produces_;
 };
 
 }  // namespace gyre

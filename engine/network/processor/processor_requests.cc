@@ -40,6 +40,7 @@ ConnectionRequest* Processor::TakeFrame(Slot& slot) {
   NetworkReceive::Frame frame;
   const char* reason = nullptr;
   NetworkReceive::Status status = slot.receive.Next(slot.decoder(), memory, &frame, &reason);
+  if (memory.assembled_bytes > 0) metrics_.receive_assembled_bytes.Add(memory.assembled_bytes);
   if (slot.frame_late && status == NetworkReceive::Status::kNeedMore &&
       slot.receive.TakeUnfinished(&frame, memory)) {
     status = NetworkReceive::Status::kFrame;
@@ -205,7 +206,7 @@ void Processor::StartInline(Slot& slot, ConnectionRequest* first) {
   while (request != nullptr) {
     ConnectionRequest* const next = request->next_in_run;
     request->times().dequeued_ns = started_ns;
-    handler_.Start(RequestPtr(request));
+    handler_.StartInline(RequestPtr(request));
     started_ns = channel_.clock().NowNs();
     ++count;
     if (request->MarkStarted(started_ns)) {

@@ -6,6 +6,8 @@
 #ifndef GYRE_ENGINE_NETWORK_REQUEST_REQUEST_HANDLER_H_
 #define GYRE_ENGINE_NETWORK_REQUEST_REQUEST_HANDLER_H_
 
+#include <utility>
+
 #include "engine/network/request/request.h"
 
 namespace gyre {
@@ -24,6 +26,8 @@ class RequestHandler {
   // True when Start(request) neither blocks nor does file I/O, so that it may
   // run on the processor.
   virtual bool RunsInline(const Request& request) const { return false; }
+  // Replaces Start on the processor, for a handler that has to know where it runs.
+  virtual void StartInline(RequestPtr request) { Start(std::move(request)); }
 
   // Which of the request channel's lanes it waits in (see SocketServerOptions::lanes);
   // one that there is not means lane 0. On the processor, like the next one: a look at

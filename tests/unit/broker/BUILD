@@ -95,7 +95,6 @@ gyre_cc_test(
         "topics_test.cc",
     ],
     deps = [
-        ":broker_test_util",
         ":topics_test_util",
         "//engine/broker/controller:snapshot_format",
         "//engine/broker/metadata:metadata_record",
@@ -158,5 +157,14 @@ gyre_cc_test(
         "//engine/broker/journal:journal_reader",
         "//tests/unit/storage:storage_test_util",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
+    name = "inline_produces_test",
+    deps = [
+        ":broker_test_util",
+        "//engine/broker/handlers/records:inline_produces",
+        "//engine/record:batch_builder",
     ],
 )

@@ -136,8 +136,7 @@ class TestBroker : public ResponseSink {
     Pump();
   }
 
-  // Starts a request that is given as a frame without its length.
-  std::shared_ptr<Exchange> SendFrame(absl::string_view frame) {
+  std::shared_ptr<Exchange> MakeExchange(absl::string_view frame) {
     auto exchange = std::make_shared<Exchange>();
     ConnectionRequest& request = exchange->request_;
     request.Fill(&channel_, this, &session, 0, 0, Buffer::CopyOf(frame), 0, clock.NowNs());
@@ -145,17 +144,33 @@ class TestBroker : public ResponseSink {
     request.run.sink = this;
     request.run.count = 1;
     in_flight_.push_back(exchange);
+    return exchange;
+  }
+  // Starts a request as inline dispatch does. No handler runs until the next Pump.
+  std::shared_ptr<Exchange> StartOnProcessor(absl::string_view frame) {
+    auto exchange = MakeExchange(frame);
+    broker->request_handler().StartInline(RequestPtr(&exchange->request_));
+    if (exchange->request_.MarkStarted(clock.NowNs())) EnqueueResponse(&exchange->request_);
+    return exchange;
+  }
+  // Starts a request that is given as a frame without its length.
+  std::shared_ptr<Exchange> SendFrame(absl::string_view frame) {
+    auto exchange = MakeExchange(frame);
     HandlerTurn turn;
-    HandlerWorker::StartRun(&request.run, broker->request_handler(), clock, turn);
+    HandlerWorker::StartRun(&exchange->request_.run, broker->request_handler(), clock, turn);
     Pump();
     return exchange;
   }
   template <typename Message>
-  std::shared_ptr<Exchange> Send(const Message& message, int16_t version) {
+  std::string FrameOf(const Message& message, int16_t version) {
     std::string bytes(proto::RequestSize(message, client_id, version), '\0');
     wire::Writer writer(bytes.data(), bytes.size());
     proto::EncodeRequest(writer, message, client_id, Exchange::kCorrelationId, version);
-    return SendFrame(absl::string_view(bytes).substr(proto::kFrameSizePrefix));
+    return bytes.substr(proto::kFrameSizePrefix);
+  }
+  template <typename Message>
+  std::shared_ptr<Exchange> Send(const Message& message, int16_t version) {
+    return SendFrame(FrameOf(message, version));
   }
   // The exchange stays alive as long as this object: responses point into it.
   template <typename Message>

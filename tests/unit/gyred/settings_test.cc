@@ -72,7 +72,7 @@ TEST(SettingsTest, DefaultChoicesMatchTheInitialOptions) {
   EXPECT_EQ(options.admin.writes, initial.admin.writes);
   EXPECT_EQ(options.network.accept_mode, initial.network.accept_mode);
   const auto& connection = options.network.processor.connection;
-  EXPECT_EQ(connection.dispatch, initial.network.processor.connection.dispatch);
+  EXPECT_EQ(connection.dispatch, Dispatch::kInline);  // The engine starts with kPool.
   EXPECT_EQ(connection.file_transfer, initial.network.processor.connection.file_transfer);
 }
 

@@ -91,3 +91,16 @@ gyre_cc_library(
         "//engine/broker/api:served_api",
     ],
 )
+
+gyre_cc_library(
+    name = "inline_produces",
+    srcs = ["inline_produces.cc"],
+    hdrs = ["inline_produces.h"],
+    deps = [
+        "//engine/record:record_batch",
+        "//proto:frame",
+        "//proto:produce",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+    ],
+)

@@ -60,6 +60,7 @@ void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode r
       state.append.records = from.partition_data[p].records.bytes();
       state.append.leader_epoch = state.partition->leader_epoch();
       state.append.may_sync_later = acks_ != kAcksAll;
+      state.append.must_not_block = context_.starts_on_processor();
       state.append.on_done = &OnAppended;
       state.append.context = this;
     }

@@ -1,0 +1,38 @@
+// Large frames are received where they stay.
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "gtest/gtest.h"
+#include "tests/integration/network_harness.h"
+
+namespace gyre::testing {
+namespace {
+
+TEST(LargeFrameTest, OnlyTheFirstReceiveBufferOfEachFrameIsCopied) {
+  constexpr int64_t kFrames = 20;
+  constexpr char kCopied[] = "network_receive_assembled_bytes_total";
+  const std::string payload = Pattern(1'000'000, 1);
+  for (const char* disabled : {"", "all"}) {
+    TestServer server(disabled, [&](RequestPtr request) {
+      const bool is_whole = request->frame() == payload;
+      ReplyFramed(std::move(request), is_whole ? "whole" : "other");
+    });
+    Client client(server.port());
+    // The first large frame comes as a surprise to the connection's receive.
+    client.SendFrame(payload);
+    ASSERT_EQ(client.ReadFrame(), "whole");
+    const int64_t copied_before = server.Metric(kCopied);
+    EXPECT_GT(copied_before, 0);
+
+    for (int i = 0; i < kFrames; ++i) client.SendFrame(payload);
+    for (int i = 0; i < kFrames; ++i) ASSERT_EQ(client.ReadFrame(), "whole");
+    EXPECT_LE(server.Metric(kCopied) - copied_before, kFrames * 16 * 1024);
+
+    client.Send(Framed("small") + Framed("small"));
+    for (int i = 0; i < 2; ++i) EXPECT_EQ(client.ReadFrame(), "other");
+  }
+}
+
+}  // namespace
+}  // namespace gyre::testing

@@ -1,0 +1,64 @@
+// The Produce requests that a processor serves without a handler.
+#include "engine/broker/handlers/records/inline_produces.h"
+
+#include <cstdint>
+#include <string>
+
+#include "engine/record/batch_builder.h"
+#include "gtest/gtest.h"
+#include "tests/unit/broker/broker_test_util.h"
+
+namespace gyre {
+namespace {
+
+class InlineProducesTest : public BrokerTest {
+ protected:
+  std::string ProduceFrame(size_t value_bytes, Codec codec = Codec::kNone, int partitions = 1) {
+    const std::string records =
+        BatchBuilder({.codec = codec}).Add(-1, "key", std::string(value_bytes, 'v')).Build();
+    proto::ProduceRequest request = MakeProduce("t", records, /*acks=*/1);
+    request.topic_data[0].partition_data.resize(partitions,
+                                                {.records = absl::string_view(records)});
+    return FrameOf(request, 9);
+  }
+
+  bool RunsInline(absl::string_view frame) {
+    ConnectionRequest request;
+    request.Fill(nullptr, nullptr, nullptr, 0, 0, Buffer::CopyOf(frame), 0, 0);
+    return broker->request_handler().RunsInline(request);
+  }
+};
+
+TEST_F(InlineProducesTest, OnlyOneSmallUncompressedBatchRunsInline) {
+  EXPECT_TRUE(RunsInline(ProduceFrame(16'000)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(20'000)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kZstd)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kNone, 2)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(100).substr(0, 80)));
+}
+
+TEST_F(InlineProducesTest, AProcessorAppendsToAWarmLogAndLeavesAColdLogToAHandler) {
+  ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
+  const auto cold = StartOnProcessor(ProduceFrame(100));
+  EXPECT_FALSE(cold->answered());
+  Pump();
+  EXPECT_TRUE(cold->answered());
+
+  const auto warm = StartOnProcessor(ProduceFrame(100));
+  ASSERT_TRUE(warm->answered());
+  EXPECT_EQ(warm->As<proto::ProduceResponse>(9).responses[0].partition_responses[0].base_offset, 1);
+}
+
+TEST_F(InlineProducesTest, AStallSendsProducesToTheHandlersForAWhile) {
+  constexpr int64_t kStall = InlineProduces::kStallNs;
+  const std::string frame = ProduceFrame(100);
+  InlineProduces produces;
+  produces.OnServed(0, kStall - 1);
+  EXPECT_TRUE(produces.Admits(frame, kStall));
+  produces.OnServed(0, kStall);
+  EXPECT_FALSE(produces.Admits(frame, InlineProduces::kPausePerStall * kStall));
+  EXPECT_TRUE(produces.Admits(frame, (InlineProduces::kPausePerStall + 1) * kStall));
+}
+
+}  // namespace
+}  // namespace gyre
