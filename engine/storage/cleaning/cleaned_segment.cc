@@ -1,9 +1,11 @@
 #include "engine/storage/cleaning/cleaned_segment.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <iterator>
 #include <utility>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/segment/segment_renaming.h"
@@ -14,6 +16,17 @@ namespace {
 constexpr size_t kWriteBytes = 256 << 10;
 // A producer's sync may have to wait for the dirty pages of other files.
 constexpr int64_t kMaxUnsyncedBytes = 2 << 20;
+
+// Compaction may be the only way to free a full disk, so it may use space that producers are
+// refused. The last bytes are left to offset commits and metadata changes.
+absl::Status CheckRoom(FileSystem& file_system, const std::string& directory, int64_t size_bytes) {
+  const absl::StatusOr<DiskSpace> space = file_system.Space(directory);
+  if (!space.ok() || size_bytes == 0) return absl::OkStatus();
+  const int64_t spared_bytes = std::min<int64_t>(space->total_bytes / 100, 32 << 20);
+  if (space->usable_bytes - size_bytes >= spared_bytes) return absl::OkStatus();
+  return absl::ResourceExhaustedError(
+      absl::StrCat(directory, ": the disk has no room for a compacted segment; free some space"));
+}
 
 }  // namespace
 
@@ -44,6 +57,7 @@ absl::Status CleanedSegment::Diverge() {
 absl::Status CleanedSegment::Flush() {
   File& file = *segment_->file();
   GYRE_RETURN_IF_ERROR(pace_(std::ssize(unwritten_)));
+  GYRE_RETURN_IF_ERROR(CheckRoom(file_system_, directory_, std::ssize(unwritten_)));
   GYRE_RETURN_IF_ERROR(
       file.WriteAll(size_bytes_ - std::ssize(unwritten_), unwritten_.data(), unwritten_.size()));
   unwritten_.clear();

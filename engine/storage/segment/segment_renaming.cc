@@ -13,6 +13,9 @@ absl::Status RenameSegmentFiles(FileSystem& file_system, const std::string& dire
   // The log file goes first. Left behind without its ".txnindex", it would show aborted records.
   for (const absl::string_view kind : {".log", ".index", ".timeindex", ".txnindex"}) {
     const std::string path = absl::StrCat(directory, "/", LogSegment::FileName(base_offset, kind));
+    // A rename over a file of an earlier round would free its blocks under the directory's lock.
+    if (kind == ".log" && to == kDeletedSegmentSuffix)
+      file_system.Remove(absl::StrCat(path, to)).IgnoreError();
     const absl::Status status =
         file_system.Rename(absl::StrCat(path, from), absl::StrCat(path, to));
     if (absl::IsNotFound(status) && (kind != ".log" || to == kDeletedSegmentSuffix)) continue;

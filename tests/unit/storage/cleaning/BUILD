@@ -12,6 +12,7 @@ gyre_cc_library(
         "//engine/record:compression",
         "//engine/storage/cleaning:log_cleaner",
         "//engine/storage/index:aborted_transactions",
+        "//engine/storage/open_files:open_file_cache",
         "//tests/unit/storage:storage_test_util",
         "//tools/third_party:absl",
         "//tools/third_party:gtest",

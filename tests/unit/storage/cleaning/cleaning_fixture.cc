@@ -59,6 +59,7 @@ std::string Marker(int64_t producer_id, int64_t offset, bool commits) {
 
 CleaningFixture::CleaningFixture(uint64_t seed, FlushMode mode) : LogFixture(mode, seed) {
   file_io.set_immediate(true);
+  options.file_system = &cached_disk;
   options.config.is_compacted = true;
   options.config.min_cleanable_dirty_ratio = 0;
   options.config.delete_retention_ms = 1000;

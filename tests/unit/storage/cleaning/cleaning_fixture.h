@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "engine/record/batch_builder.h"
 #include "engine/storage/cleaning/log_cleaner.h"
 #include "engine/storage/index/aborted_transactions.h"
+#include "engine/storage/open_files/open_file_cache.h"
 #include "tests/unit/storage/storage_test_util.h"
 
 namespace gyre {
@@ -31,6 +33,15 @@ std::string KeyedBatch(absl::string_view records, const BatchOptions& options = 
                        int64_t timestamp = kTestNow);
 BatchOptions InTransaction(int64_t producer_id, int64_t offset);
 std::string Marker(int64_t producer_id, int64_t offset, bool commits);
+
+// The broker's cache of open files, on a disk whose free space the test sets.
+class CachedDisk final : public OpenFileCache {
+ public:
+  using OpenFileCache::OpenFileCache;
+  absl::StatusOr<DiskSpace> Space(const std::string&) override { return space; }
+
+  DiskSpace space{1'000'000, 1'000'000};
+};
 
 class CleaningFixture : public LogFixture {
  public:
@@ -52,6 +63,7 @@ class CleaningFixture : public LogFixture {
   std::string Text();
   int64_t CountFiles(absl::string_view suffix);
 
+  CachedDisk cached_disk{disk, 256};
   CleanerConfig cleaner_config{.dedupe_buffer_bytes = 1 << 16};
   Pace pace = [](int64_t) { return absl::OkStatus(); };
   std::unique_ptr<LogCleaner> cleaner;

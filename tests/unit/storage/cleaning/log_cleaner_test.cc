@@ -218,6 +218,15 @@ TEST_F(LogCleanerTest, RoundOnAFullDiskLeavesNoFilesAndIsRepeatedLater) {
   EXPECT_TRUE(cleaner->Health().ok());
 }
 
+TEST_F(LogCleanerTest, RoundLeavesTheLastFreeBytesToOffsetCommits) {
+  AddSegment(KeyedBatch("a=1 a=2"));
+  cached_disk.space.usable_bytes = 10'000;
+  EXPECT_FALSE(Compact());
+  EXPECT_TRUE(HealthNames("no room"));
+  cached_disk.space.usable_bytes = 10'100;
+  EXPECT_TRUE(CompactAfter(60'000));
+}
+
 TEST_F(LogCleanerTest, RoundGivesWayToDeletedRecords) {
   AddSegment(KeyedBatch("a=1"));
   AddSegment(KeyedBatch("b=1 b=2"));
