@@ -202,7 +202,19 @@ absl::Status LogDirectory::WriteCheckpoints() {
     }
     recovery_points[partition] = log->MakeRecoveryPoint();
   }
-  return ReplaceRecoveryPoints(std::move(recovery_points));
+  GYRE_RETURN_IF_ERROR(ReplaceRecoveryPoints(std::move(recovery_points)));
+  return WriteCleanedOffsets();
+}
+
+absl::Status LogDirectory::WriteCleanedOffsets() {
+  OffsetMap offsets;
+  for (const LogRef& log : All()) {
+    if (log->cleaned_offset() > 0) offsets[log->topic_partition()] = log->cleaned_offset();
+  }
+  if (offsets == cleaned_offsets_) return absl::OkStatus();
+  GYRE_RETURN_IF_ERROR(Watch(directory_.WriteCleanedOffsets(offsets)));
+  cleaned_offsets_ = std::move(offsets);
+  return absl::OkStatus();
 }
 
 absl::Status LogDirectory::Watch(absl::Status status) {

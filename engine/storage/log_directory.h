@@ -46,6 +46,7 @@ class LogDirectory {
     std::set<TopicPartition> found;
     OffsetMap recovery_points;
     OffsetMap log_starts;
+    OffsetMap cleaned_offsets;
     LogSummaries summaries;
   };
 
@@ -101,6 +102,7 @@ class LogDirectory {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   absl::Status ReplaceLogStarts(OffsetMap log_starts)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  absl::Status WriteCleanedOffsets() ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   void WriteSummaries(const std::vector<LogRef>& logs);
   // Returns `status`. An error makes the next CheckDisk probe the disk.
   absl::Status Watch(absl::Status status);
@@ -117,6 +119,7 @@ class LogDirectory {
   // Held over the checkpoint files' I/O; before mutex_.
   Mutex checkpoint_mutex_;
   OffsetMap recovery_points_ ABSL_GUARDED_BY(checkpoint_mutex_);  // as last written
+  OffsetMap cleaned_offsets_ ABSL_GUARDED_BY(checkpoint_mutex_);
   OffsetMap log_starts_ ABSL_GUARDED_BY(checkpoint_mutex_);
   // After a failed write the file may hold either the old or the new offsets.
   bool are_log_starts_uncertain_ ABSL_GUARDED_BY(checkpoint_mutex_) = false;

@@ -49,12 +49,14 @@ absl::StatusOr<LogDirectory::Contents> LogDirectory::Scan() {
   Contents contents;
   contents.recovery_points = TakeOrWarn(directory_.ReadRecoveryPoints());
   contents.log_starts = TakeOrWarn(directory_.ReadLogStartOffsets());
+  contents.cleaned_offsets = TakeOrWarn(directory_.ReadCleanedOffsets());
   contents.summaries =
       DecodeLogSummaries(file_system.ReadFile(PathOf(kSummariesName)).value_or(""));
   {
     MutexLock lock(checkpoint_mutex_);
     recovery_points_ = contents.recovery_points;
     log_starts_ = contents.log_starts;
+    cleaned_offsets_ = contents.cleaned_offsets;
   }
   std::vector<std::string> deleted;
   for (const std::string& name : names) {
@@ -117,6 +119,9 @@ absl::Status LogDirectory::OpenLog(const TopicPartition& topic_partition,
       !log->has_set_aside()) {
     return log->RemoveFiles();
   }
+  // An offset beyond the end belongs to other records, so the log is compacted from its start.
+  const int64_t cleaned_offset = OffsetOr(contents.cleaned_offsets, topic_partition, 0);
+  if (cleaned_offset <= log->log_end_offset()) log->set_cleaned_offset(cleaned_offset);
   MutexLock lock(mutex_);
   logs_.emplace(topic_partition, std::move(log));
   return absl::OkStatus();
@@ -126,7 +131,8 @@ absl::Status LogDirectory::FinishOpen(const Contents& contents) {
   // A checkpointed start beyond a log's end would hide new records after the next crash.
   GYRE_RETURN_IF_ERROR(WriteLogStarts());
   MutexLock lock(checkpoint_mutex_);
-  return ReplaceRecoveryPoints(contents.recovery_points);
+  GYRE_RETURN_IF_ERROR(ReplaceRecoveryPoints(contents.recovery_points));
+  return WriteCleanedOffsets();
 }
 
 absl::Status LogDirectory::Close(int64_t broker_epoch) {

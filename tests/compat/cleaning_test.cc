@@ -107,7 +107,7 @@ TEST_F(BrokerCleaningTest, RetentionRunsByItselfAndSparesTheMetadataLog) {
   EXPECT_EQ(LogOf("__cluster_metadata")->log_start_offset(), 0);
 }
 
-TEST_F(BrokerCleaningTest, CompactionRunsByItself) {
+TEST_F(BrokerCleaningTest, CompactionRunsByItselfAndItsProgressSurvivesARestart) {
   flags["cleanup.policy"] = "compact";
   options.broker.cleaner.backoff_ms = 5;
   ASSERT_TRUE(Start().ok());
@@ -116,6 +116,16 @@ TEST_F(BrokerCleaningTest, CompactionRunsByItself) {
   options.broker.cleaner.compacts = false;
   Restart();
   EXPECT_EQ(RecordBatchView(Connect().Fetch("t", 0)).record_count(), 1);
+  EXPECT_EQ(LogOf("t")->cleaned_offset(), 100);
+}
+
+TEST_F(BrokerCleaningTest, StartDropsACleanedOffsetBeyondTheLogEnd) {
+  ASSERT_TRUE(Start().ok());
+  Fill("t");
+  LogOf("t")->set_cleaned_offset(101);
+  Restart();
+  EXPECT_EQ(FileSystem::Real().ReadFile(options.log_dir + "/cleaner-offset-checkpoint").value(),
+            "0\n0\n");
 }
 
 TEST_F(BrokerCleaningTest, StopInterruptsAThrottledRound) {

@@ -280,11 +280,17 @@ absl::StatusOr<OffsetMap> DataDirectory::ReadLogStartOffsets() const {
 absl::Status DataDirectory::WriteLogStartOffsets(const OffsetMap& offsets) {
   return WriteOffsetCheckpoint(file_system_, PathOf(kLogStartName), offsets);
 }
+absl::StatusOr<OffsetMap> DataDirectory::ReadCleanedOffsets() const {
+  return ReadOffsetCheckpoint(file_system_, PathOf(kCleanerName));
+}
+absl::Status DataDirectory::WriteCleanedOffsets(const OffsetMap& offsets) {
+  return WriteOffsetCheckpoint(file_system_, PathOf(kCleanerName), offsets);
+}
 
 absl::Status DataDirectory::ForgetCompactionOf(absl::Span<const TopicPartition> partitions) {
   const std::string path = PathOf(kCleanerName);
   absl::StatusOr<OffsetMap> offsets = ReadOffsetCheckpoint(file_system_, path);
-  // Kafka replaces a damaged cleaner checkpoint by itself.
+  // A start ignores a damaged checkpoint, and the next compaction replaces it.
   if (!offsets.ok()) return absl::OkStatus();
   size_t erased_count = 0;
   for (const TopicPartition& partition : partitions) erased_count += offsets->erase(partition);

@@ -88,7 +88,9 @@ class DataDirectory {
   absl::Status WriteHighWatermarks(const OffsetMap& offsets);
   absl::StatusOr<OffsetMap> ReadLogStartOffsets() const;
   absl::Status WriteLogStartOffsets(const OffsetMap& offsets);
-  // Removes the partitions from Kafka's cleaner checkpoint, so that a later partition of the same
+  absl::StatusOr<OffsetMap> ReadCleanedOffsets() const;
+  absl::Status WriteCleanedOffsets(const OffsetMap& offsets);
+  // Removes the partitions from the cleaner's checkpoint, so that a later partition of the same
   // name is compacted from its start.
   absl::Status ForgetCompactionOf(absl::Span<const TopicPartition> partitions);
 
