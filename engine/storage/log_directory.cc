@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/directory/retired_name.h"
+#include "engine/storage/parallel_for.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -141,14 +142,17 @@ absl::Status LogDirectory::Delete(absl::Span<const LogRef> logs) {
     return absl::OkStatus();
   }
   GYRE_RETURN_IF_ERROR(Watch(Retire(logs, kDeletedSuffix)));
-  absl::Status status;
-  for (const LogRef& log : logs)
-    status.Update(RemoveEntries(directory_.file_system(), log->path()));
+  // The last step reports the files that this step could not remove.
+  ParallelFor(logs.size(), thread_count_, [&](size_t i) {
+    RemoveEntries(directory_.file_system(), logs[i]->path()).IgnoreError();
+  });
   // Repeats the step of Retire that a full disk may have prevented. The directories go last,
   // because their names tell the next start that the partitions were deleted and not lost.
   GYRE_RETURN_IF_ERROR(RemoveFromCheckpoints(NamesOf(logs)));
-  for (const LogRef& log : logs) status.Update(log->RemoveFiles());
-  return Watch(status);
+  std::vector<absl::Status> removed(logs.size());
+  ParallelFor(logs.size(), thread_count_, [&](size_t i) { removed[i] = logs[i]->RemoveFiles(); });
+  for (const absl::Status& status : removed) GYRE_RETURN_IF_ERROR(Watch(status));
+  return absl::OkStatus();
 }
 
 absl::Status LogDirectory::SetAside(const LogRef& log) {

@@ -9,6 +9,15 @@
 #include "engine/fs/file_error.h"
 
 namespace gyre {
+namespace {
+
+// Freeing a file's blocks may wait for the device. While the result is held, the loss of the file's
+// name frees nothing, so that wait falls outside the table's lock.
+FileRef HoldBlocks(FileSystem& disk, const std::string& path) {
+  return disk.Open(path, OpenMode::kReadWrite).value_or(FileRef());
+}
+
+}  // namespace
 
 FileRef OpenFileTable::Entry::Use() {
   MutexLock lock(mutex_);
@@ -187,20 +196,22 @@ void OpenFileTable::OnRemoved(const std::string& path) {
 }
 
 absl::Status OpenFileTable::Remove(const std::string& path) {
-  {
+  const auto is_known = [&] {
     MutexLock lock(mutex_);
-    if (names_.contains(path)) {
-      OpenForReaders(path);
-      GYRE_RETURN_IF_ERROR(disk_.Remove(path));
-      OnRemoved(path);
-      return absl::OkStatus();
-    }
-  }
-  return disk_.Remove(path);
+    return names_.contains(path);
+  };
+  if (!is_known()) return disk_.Remove(path);
+  const FileRef blocks = HoldBlocks(disk_, path);
+  MutexLock lock(mutex_);
+  OpenForReaders(path);
+  GYRE_RETURN_IF_ERROR(disk_.Remove(path));
+  OnRemoved(path);
+  return absl::OkStatus();
 }
 
 absl::Status OpenFileTable::Rename(const std::string& from, const std::string& to) {
   if (from == to) return disk_.Rename(from, to);
+  const FileRef blocks = HoldBlocks(disk_, to);
   MutexLock lock(mutex_);
   OpenForReaders(to);
   GYRE_RETURN_IF_ERROR(disk_.Rename(from, to));
