@@ -19,7 +19,6 @@ gyre_cc_library(
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/config:broker_config",
-        "//engine/broker/config:log_settings",
         "//engine/broker/controller:metadata_store",
         "//engine/broker/controller:topic_planner",
         "//engine/broker/fetch_sessions:fetch_session_cache",

@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
-#include "engine/broker/config/log_settings.h"
 #include "engine/broker/controller/topic_planner.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/handlers/served_apis.h"
@@ -146,7 +145,7 @@ absl::StatusOr<LogRef> Broker::OpenMetadataLog() {
 
 absl::Status Broker::OpenLogs() {
   LogManagerOptions options;
-  options.default_config = ToLogConfig(EffectiveTopicConfig({}, config_.topic_defaults));
+  options.default_config = EffectiveTopicConfig({}, config_.topic_defaults);
   options.producer_limits = config_.producers;
   options.flush_mode = options_.flush_mode;
   options.file_io = options_.file_io;

@@ -84,15 +84,6 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "log_settings",
-    hdrs = ["log_settings.h"],
-    deps = [
-        ":topic_config",
-        "//engine/storage/log:log_config",
-    ],
-)
-
-gyre_cc_library(
     name = "server_defaults",
     hdrs = ["server_defaults.h"],
 )

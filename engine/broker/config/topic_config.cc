@@ -136,7 +136,6 @@ TopicConfig EffectiveTopicConfig(const TopicConfigOverrides& overrides,
   values.Read("segment.jitter.ms", config.segment_jitter_ms);
   ReadCompression(values, config.compression);
   ReadCleanup(values, config);
-  config.cleanup_compact = config.is_compacted;
   config.log_append_time = values.Text("message.timestamp.type") == "LogAppendTime";
   return config;
 }

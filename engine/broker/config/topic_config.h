@@ -52,7 +52,8 @@ absl::Status ValidateTogether(const TopicConfigOverrides& configs,
 // every field.
 struct TopicConfig : LogConfig {
   int32_t min_insync_replicas = 0;
-  bool cleanup_compact = false;
+
+  bool operator==(const TopicConfig&) const = default;
 };
 
 // Values that ValidateStoredTopicConfig refuses are skipped (a metadata log that a

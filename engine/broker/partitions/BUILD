@@ -37,7 +37,6 @@ gyre_cc_library(
     deps = [
         ":partition",
         "//engine/broker/config:broker_config",
-        "//engine/broker/config:log_settings",
         "//engine/broker/config:topic_config",
         "//engine/broker/metadata:metadata_image",
         "//engine/broker/metadata:topic_name",

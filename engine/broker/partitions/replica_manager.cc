@@ -8,7 +8,6 @@
 #include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "engine/broker/config/log_settings.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/storage/parallel_for.h"
 #include "glog/logging.h"
@@ -217,7 +216,7 @@ absl::StatusOr<LogRef> ReplicaManager::OpenLog(const TopicPartition& topic_parti
 
 absl::Status ReplicaManager::ChangePartition(const TopicImage& topic, int32_t index,
                                              const TopicConfig& topic_config) {
-  const LogConfig config = ToLogConfig(topic_config);
+  const LogConfig& config = topic_config;
   const PartitionImage& image = topic.partitions[static_cast<size_t>(index)];
   const int32_t leader_epoch = image.leader_epoch;
   PartitionRef partition = Find(topic.name, index);
@@ -230,7 +229,7 @@ absl::Status ReplicaManager::ChangePartition(const TopicImage& topic, int32_t in
   }
   PartitionLog& log = partition->log();
   log.UpdateConfig(config);
-  partition->SetOnlyCompacted(topic_config.cleanup_compact && !topic_config.cleanup_delete);
+  partition->SetOnlyCompacted(topic_config.is_compacted && !topic_config.cleanup_delete);
   if (!log.is_offline() && log.latest_leader_epoch() > leader_epoch) {
     const absl::Status dropped = log.DropLeaderEpochsAbove(leader_epoch);
     if (!dropped.ok()) return dropped;

@@ -142,8 +142,8 @@ TEST(TopicConfigTest, ValuesAreTakenAndRefusedAsKafkaDoes) {
 
 // Release ee612f0 accepts empty items, and Kafka does not.
 TEST(TopicConfigTest, AStoredPolicyWithAnEmptyItemMeansItsOthers) {
-  EXPECT_TRUE(EffectiveTopicConfig({{"cleanup.policy", "compact,"}}, {}).cleanup_compact);
-  EXPECT_TRUE(EffectiveTopicConfig({{"cleanup.policy", ",compact"}}, {}).cleanup_compact);
+  EXPECT_TRUE(EffectiveTopicConfig({{"cleanup.policy", "compact,"}}, {}).is_compacted);
+  EXPECT_TRUE(EffectiveTopicConfig({{"cleanup.policy", ",compact"}}, {}).is_compacted);
 }
 
 TEST(TopicConfigTest, WhatRangesCannotSayIsCheckedToo) {
@@ -174,13 +174,13 @@ TEST(TopicConfigTest, ATopicsOwnValueWinsOverTheBrokersOverTheBuiltIn) {
   defaults.max_message_bytes = 5000;
   TopicConfig config = EffectiveTopicConfig({}, defaults);
   EXPECT_EQ(config.max_message_bytes, 5000);
-  EXPECT_FALSE(config.cleanup_compact);
+  EXPECT_FALSE(config.is_compacted);
   config = EffectiveTopicConfig({{"max.message.bytes", "7000"},
                                  {"cleanup.policy", "compact"},
                                  {"message.timestamp.type", "LogAppendTime"}},
                                 defaults);
   EXPECT_EQ(config.max_message_bytes, 7000);
-  EXPECT_TRUE(config.cleanup_compact);
+  EXPECT_TRUE(config.is_compacted);
   EXPECT_TRUE(config.log_append_time);
 }
 

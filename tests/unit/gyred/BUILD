@@ -53,7 +53,6 @@ gyre_cc_test(
     name = "settings_test",
     deps = [
         "//engine/broker/config:flag_settings",
-        "//engine/broker/config:log_settings",
         "//engine/broker/config:setting",
         "//engine/broker/config:topic_config",
         "//engine/broker/config:topic_settings",

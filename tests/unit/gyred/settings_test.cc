@@ -8,7 +8,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/broker/config/flag_settings.h"
-#include "engine/broker/config/log_settings.h"
 #include "engine/broker/config/setting.h"
 #include "engine/broker/config/topic_config.h"
 #include "engine/broker/config/topic_settings.h"
@@ -82,8 +81,7 @@ TEST(SettingsTest, ATopicConfigIsMarkedOnlyStoredExactlyIfNoValueHasAnEffect) {
     bool has_effect = false;
     for (const std::string& value : ExtremeValues(row)) {
       const TopicConfig set = EffectiveTopicConfig({{row.name, value}}, {});
-      has_effect |= ToLogConfig(set) != ToLogConfig(unset) ||
-                    set.min_insync_replicas != unset.min_insync_replicas;
+      has_effect |= set != unset;
     }
     EXPECT_EQ(row.only_stored, !has_effect) << row.name;
   }
