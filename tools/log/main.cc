@@ -30,6 +30,7 @@
 DEFINE_bool(batches, false, "Print each file of a directory, with a line for each batch.");
 DEFINE_bool(deep_iteration, false, "Also print a line for each record.");
 DEFINE_bool(print_data_log, false, "Also print keys and values; a terminal gets them escaped.");
+DEFINE_bool(log_retention_trust_future_timestamps, false, "Assume that gyred runs with this flag.");
 DEFINE_string(metadata_dir, "", "Read topic configs from this data directory's metadata log.");
 
 namespace gyre::log_tool {
@@ -49,7 +50,7 @@ Flags of dump:
 )";
 
 constexpr char kUsageEnd[] = R"(  --log_retention_ms=N, --log_cleanup_policy=LIST, ...
-                       Assume the defaults for topics that gyred gets from these flags.
+      Assume the defaults for topics that gyred gets from these flags.
 
 Examples:
   gyre_log dump data/orders-0
@@ -65,8 +66,8 @@ void PrintHelp() {
   std::cout << kUsage;
   for (const gflags::CommandLineFlagInfo& flag : flags) {
     if (flag.filename != __FILE__) continue;
-    std::cout << absl::StrFormat("  --%-18s %s\n", flag.name + (flag.type == "bool" ? "" : "=DIR"),
-                                 flag.description);
+    std::cout << absl::StrFormat("  --%s\n      %s\n",
+                                 flag.name + (flag.type == "bool" ? "" : "=DIR"), flag.description);
   }
   std::cout << kUsageEnd;
 }
@@ -121,6 +122,7 @@ absl::StatusOr<Options> Parse(const std::vector<std::string>& arguments,
   if (FLAGS_deep_iteration) options.detail = Detail::kRecords;
   if (FLAGS_print_data_log) options.detail = Detail::kData;
   options.metadata_directory = FLAGS_metadata_dir;
+  options.trusts_future_timestamps = FLAGS_log_retention_trust_future_timestamps;
   options.now_ms = Clock::Real().WallTimeMs();
   return options;
 }

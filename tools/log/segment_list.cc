@@ -1,7 +1,5 @@
 #include "tools/log/segment_list.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -21,12 +19,6 @@ std::string TimeText(int64_t time_ms) {
   return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::FromUnixMillis(time_ms), absl::UTCTimeZone());
 }
 
-int64_t ModifiedAtMs(const File& file) {
-  struct stat info;
-  return fstat(file.fd(), &info) == 0 ? absl::ToUnixMillis(absl::TimeFromTimespec(info.st_mtim))
-                                      : -1;
-}
-
 // Adds the segment to `log` and `counts`, and returns the segment's line.
 absl::StatusOr<std::string> AddSegment(FileSystem& file_system, const PartitionDirectory& partition,
                                        int64_t base_offset, LogFacts& log, Counts& counts) {
@@ -35,7 +27,8 @@ absl::StatusOr<std::string> AddSegment(FileSystem& file_system, const PartitionD
                         file_system.Open(partition.PathOf(name), OpenMode::kRead));
   SegmentFacts facts = {.base_offset = base_offset, .end_offset = base_offset};
   GYRE_ASSIGN_OR_RETURN(facts.size_bytes, file->SizeBytes());
-  facts.modified_at_ms = ModifiedAtMs(*file);
+  const absl::StatusOr<FileStamp> stamp = file_system.Stamp(file->path());
+  if (stamp.ok()) facts.modified_at_ms = stamp->changed_at_ns / 1'000'000;
   int64_t record_count = 0;
   BatchCursor cursor(*file, 0, facts.size_bytes);
   for (; cursor.Next(); ++counts.batches) {
@@ -74,8 +67,9 @@ std::string ConfigText(const LogConfig& config) {
   return text;
 }
 
-std::vector<std::string> Reasons(const LogFacts& log, const LogConfig& config, int64_t now_ms) {
-  const RetentionPlan retention = PlanRetention(log, config, now_ms);
+std::vector<std::string> Reasons(const LogFacts& log, const LogConfig& config, int64_t now_ms,
+                                 bool trusts_future_timestamps) {
+  const RetentionPlan retention = PlanRetention(log, config, now_ms, trusts_future_timestamps);
   const CompactionPlan compaction = PlanCompaction(log, config, now_ms);
   std::vector<std::string> reasons(log.segments.size());
   for (size_t i = 0; i < reasons.size(); ++i) {
@@ -92,8 +86,8 @@ std::vector<std::string> Reasons(const LogFacts& log, const LogConfig& config, i
 }  // namespace
 
 absl::Status ListSegments(FileSystem& file_system, const PartitionDirectory& partition,
-                          const TopicConfigs& configs, int64_t now_ms, Counts& counts,
-                          Console& console) {
+                          const TopicConfigs& configs, int64_t now_ms,
+                          bool trusts_future_timestamps, Counts& counts, Console& console) {
   GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system.List(partition.path));
   LogFacts log;
   std::vector<std::string> lines;
@@ -114,7 +108,7 @@ absl::Status ListSegments(FileSystem& file_system, const PartitionDirectory& par
       partition.name, ": log start ", log.log_start_offset, ", log end ", log.durable_offset, "; ",
       config.ok() ? ConfigText(*config) : std::string(config.status().message())));
   std::vector<std::string> reasons;
-  if (config.ok()) reasons = Reasons(log, *config, now_ms);
+  if (config.ok()) reasons = Reasons(log, *config, now_ms, trusts_future_timestamps);
   for (size_t i = 0; i < lines.size(); ++i) {
     console.Print(lines[i]);
     if (config.ok()) console.Print(reasons[i]);

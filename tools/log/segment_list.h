@@ -18,8 +18,8 @@ namespace gyre::log_tool {
 
 // Reads batch headers only, and adds to `counts`.
 absl::Status ListSegments(FileSystem& file_system, const PartitionDirectory& partition,
-                          const TopicConfigs& configs, int64_t now_ms, Counts& counts,
-                          Console& console);
+                          const TopicConfigs& configs, int64_t now_ms,
+                          bool trusts_future_timestamps, Counts& counts, Console& console);
 
 }  // namespace gyre::log_tool
 

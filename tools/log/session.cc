@@ -58,7 +58,8 @@ void Session::Dump(const Target& target) {
                              options_.of_flags);
   for (const PartitionDirectory& partition : target.partitions) {
     ++partition_count_;
-    Report(ListSegments(file_system_, partition, configs, options_.now_ms, counts_, console_));
+    Report(ListSegments(file_system_, partition, configs, options_.now_ms,
+                        options_.trusts_future_timestamps, counts_, console_));
     if (options_.detail != Detail::kSegments) Report(DumpFiles(partition, ""));
   }
 }

@@ -29,6 +29,7 @@ struct Options {
   Detail detail = Detail::kSegments;
   std::string metadata_directory;  // empty: the target's data directory
   TopicConfigOverrides of_flags;
+  bool trusts_future_timestamps = false;
 };
 
 class Session {
