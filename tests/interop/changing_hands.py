@@ -1,4 +1,4 @@
-"""Apache Kafka and gyred read each other's groups, offsets and producer state. Run by beside_kafka.py."""
+"""Apache Kafka and gyred read each other's logs, groups, offsets and producer state. Run by beside_kafka.py."""
 import json
 import re
 from pathlib import Path
@@ -6,11 +6,15 @@ from pathlib import Path
 import calls
 import kafka_wire as wire
 from brokers import ApacheKafka, as_flags
+from handed_logs import CompactedLog, LargeBatches
 from harness import Gyred, check, check_equal
 from log_dump import dump
 from messages import Client
 
 SETTINGS = {"offsets.topic.num.partitions": 3, "group.initial.rebalance.delay.ms": 0}
+CLEANING = SETTINGS | {"log.cleaner.backoff.ms": 200}
+# A busy disk must not send the large batches through the page cache.
+PATIENT = {"log.direct.patience.ms": 60000}
 OUT_OF_ORDER_SEQUENCE_NUMBER = 45
 
 
@@ -54,9 +58,22 @@ class Tenant:
         check_equal(config["value"], "86400000", f"{name}: retention.ms")
 
 
-def take_turns(*brokers):
-    """Each broker continues the work of all earlier tenants, and adds a tenant."""
-    tenants = []
+def end_turn(broker, large, is_killed):
+    if is_killed:
+        broker.kill()
+    else:
+        check_equal(broker.stop(), 0, "exit code")
+    *finished, last = large.padding_bytes(with_second_disk(broker.directory)["log.dirs"].split(","))
+    # Kafka would take padding in a finished segment for the end of the log.
+    check(not any(finished), f"finished segments have {finished} bytes of padding")
+    check(last < (4096 if is_killed else 1), f"the last segment has {last} bytes of padding")
+    if is_killed:
+        print(f"  the kill left {last} bytes of padding")  # 0 on a file system without direct I/O.
+
+
+def take_turns(*brokers, killed=None):
+    """Each broker continues the work of all earlier brokers, and adds a tenant. `killed` gets no clean stop."""
+    tenants, logs = [], []
     for turn, broker in enumerate(brokers):
         try:
             with broker, Client(broker.port) as client:
@@ -65,7 +82,12 @@ def take_turns(*brokers):
                     tenant.check_kept(client, broker.port)
                     tenant.work(client)
                 tenants.append(Tenant(client, f"tenant{turn}"))
-                check_equal(broker.stop(), 0, "exit code")
+                for log in logs:
+                    log.check_kept(client, broker.port)
+                logs = logs or [CompactedLog(client, "compacted"), LargeBatches(client, "large")]
+                for log in logs:
+                    log.work(client, broker.port)
+                end_turn(broker, logs[-1], broker is killed)
         except AssertionError as error:
             raise AssertionError(f"{type(broker).__name__} in turn {turn}: {error}") from error
     check_equal(len({tenant.producer_id for tenant in tenants}), len(tenants), "distinct producer ids")
@@ -73,23 +95,24 @@ def take_turns(*brokers):
 
 
 def with_second_disk(directory):
-    return SETTINGS | {"log.dirs": f"{directory},{directory}-second"}
+    return CLEANING | {"log.dirs": f"{directory},{directory}-second"}
 
 
 def a_directory_of_gyred_goes_to_kafka_and_back(binary, tools, directory):
     settings = with_second_disk(directory)
-    gyred = Gyred(binary, directory, as_flags(settings))
+    gyred = Gyred(binary, directory, as_flags(settings | PATIENT))
     take_turns(gyred, ApacheKafka(tools, directory, settings), gyred)
 
 
-def a_directory_of_kafka_goes_to_gyred_and_back(binary, tools, directory):
+def a_directory_of_kafka_goes_to_gyred_and_back_after_a_kill(binary, tools, directory):
     settings = with_second_disk(directory)
     kafka = ApacheKafka(tools, directory, settings)
-    take_turns(kafka, Gyred(binary, directory, as_flags(settings)), kafka)
+    gyred = Gyred(binary, directory, as_flags(settings | PATIENT))
+    take_turns(kafka, gyred, kafka, killed=gyred)
 
 
 def kafka_dump_log_reads_offsets_and_groups(binary, tools, directory):
-    [tenant] = take_turns(Gyred(binary, directory, as_flags(SETTINGS)))
+    [tenant] = take_turns(Gyred(binary, directory, as_flags(CLEANING)))
     logs = ",".join(str(log) for log in Path(directory).glob("__consumer_offsets-*/*.log"))
     out = dump(tools / "kafka-dump-log.sh", "--offsets-decoder", "--files", logs)
     latest = {tuple(json.loads(key)["data"].values()): None if value == "<DELETE>" else json.loads(value)["data"]
@@ -103,11 +126,11 @@ def kafka_dump_log_reads_offsets_and_groups(binary, tools, directory):
 
 
 def kafka_dump_log_reads_producer_snapshots(binary, tools, directory):
-    [tenant] = take_turns(Gyred(binary, directory, as_flags(SETTINGS)))
+    [tenant] = take_turns(Gyred(binary, directory, as_flags(CLEANING)))
     out = dump(tools / "kafka-dump-log.sh", "--files", f"{directory}/{tenant.name}-0/{3:020}.snapshot")
     wanted = f"producerId: {tenant.producer_id} producerEpoch: 0 .* lastSequence: 2 lastOffset: 2 "
     check(re.search(wanted, out), f"the snapshot does not hold '{wanted}': {out}")
 
 
-ALL = [a_directory_of_gyred_goes_to_kafka_and_back, a_directory_of_kafka_goes_to_gyred_and_back,
+ALL = [a_directory_of_gyred_goes_to_kafka_and_back, a_directory_of_kafka_goes_to_gyred_and_back_after_a_kill,
        kafka_dump_log_reads_offsets_and_groups, kafka_dump_log_reads_producer_snapshots]
