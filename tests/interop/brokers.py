@@ -8,6 +8,10 @@ import kafka_wire as wire
 from calls import wait_until
 from messages import Client
 
+# Settings for librdkafka clients that outlive restarts. Their log would only tell of the lost connections.
+IMPATIENT = {"reconnect.backoff.ms": 10, "reconnect.backoff.max.ms": 50, "retry.backoff.ms": 10,
+             "retry.backoff.max.ms": 50, "log_level": 0}
+
 _reservations = []
 
 
