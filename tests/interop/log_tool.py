@@ -71,8 +71,13 @@ def dump_prints_the_lines_of_kafka_dump_log(programs, home):
 
 def dump_says_why_each_segment_stays(programs, home):
     hour_ms = 3_600_000
-    with Gyred(programs.gyred, f"{home}/data") as server, Client(server.port) as client:
+    server = Gyred(programs.gyred, f"{home}/data", ["--metadata_log_max_record_bytes_between_snapshots=1"])
+    with server, Client(server.port) as client:
         fill(client, "blocked", {"retention.ms": str(hour_ms)}, [0] * 3 + [2 * hour_ms] * 3)
+        check_equal(server.stop(), 0, "exit code")
+    check(list(home.glob("data/*/*.checkpoint")), "no metadata snapshot holds the first topic")
+    run(programs, "verify", server.directory)
+    with server, Client(server.port) as client:
         fill(client, "young", {"cleanup.policy": "compact", "min.compaction.lag.ms": str(hour_ms)})
         fill(client, "plain", {}, [hour_ms] * 6)
         fill(client, "early", {}, [-hour_ms // 2])

@@ -81,7 +81,7 @@ class Examiner {
       if (is_torn) Add(Remedy::kNotNeeded, name, "the next start cuts off an unfinished write");
       stretches.pop_back();
     }
-    // A start never uses the indexes of a segment that it recovers.
+    // These indexes may be unsynced; the next start checks and completes them.
     if (!partition_.was_closed && next_base > partition_.recovery_point) return absl::OkStatus();
     return CheckIndexes(base_offset, *log, stretches.empty() ? 0 : stretches.back().end_position);
   }
