@@ -18,15 +18,12 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "interop"))
 import calls  # noqa: E402
-from brokers import fixed_listener  # noqa: E402
+from brokers import IMPATIENT, fixed_listener  # noqa: E402
 from harness import Gyred, Runner, Skip, TemporaryDirectory, check, check_equal  # noqa: E402
 from installed import client_home  # noqa: E402
 from messages import Client  # noqa: E402
 
 TOPIC, GROUP, PARTITIONS, PRODUCERS = "numbers", "counter", 3, ("a", "b")
-# Short pauses make short rounds; the log would only tell of the lost connections.
-IMPATIENT = {"reconnect.backoff.ms": 10, "reconnect.backoff.max.ms": 50, "retry.backoff.ms": 10,
-             "retry.backoff.max.ms": 50, "log_level": 0}
 # Small batches keep five requests in flight, so a kill finds batches that are written but not answered.
 PRODUCER = {"enable.idempotence": True, "acks": "all", "batch.num.messages": 3, "linger.ms": 0}
 CONSUMER = {"group.id": GROUP, "enable.auto.commit": False, "auto.offset.reset": "earliest"}
