@@ -11,6 +11,7 @@ namespace {
 
 // More than the bytes that are read between two checks of a record's end.
 constexpr ptrdiff_t kSlackBytes = 16;
+constexpr char kNull = 1;  // -1 as a varint
 
 // Reads without checks of bounds; the caller keeps kSlackBytes behind every `end`.
 class WordCursor {
@@ -22,11 +23,22 @@ class WordCursor {
   bool met_long_number() const { return met_long_number_; }
 
   void SkipByte() { ++at_; }
+  bool TrySkipByte(char byte) {
+    if (*at_ != byte) return false;
+    ++at_;
+    return true;
+  }
 
-  int32_t ReadVarint() {
+  [[gnu::always_inline]] int32_t ReadVarint() {
     static_assert(std::endian::native == std::endian::little);
     uint32_t word = 0;
     std::memcpy(&word, at_, sizeof word);
+    // Lengths of one and two bytes mix at random, so no branch tells those two apart.
+    if ((word & 0x8080) != 0x8080) [[likely]] {
+      const uint32_t has_second = word >> 7 & 1;
+      at_ += 1 + has_second;
+      return wire::ZigZagDecode((word & 0x7f) | (word >> 1 & 0x3f80 & -has_second));
+    }
     const uint32_t last_bytes = ~word & 0x80808080;
     met_long_number_ |= last_bytes == 0;
     at_ += (std::countr_zero(last_bytes | 0x80000000) + 1) / 8;
@@ -38,17 +50,17 @@ class WordCursor {
   }
 
   // Skips a size and that many bytes.
-  bool SkipField(const char* end, bool nullable) {
-    const int32_t size = ReadVarint();
-    const int32_t bytes = std::max(size, 0);
-    if (size < (nullable ? -1 : 0) || bytes > end - at_) return false;
+  [[gnu::always_inline]] bool SkipField(const char* end, bool nullable) {
+    if (TrySkipByte(kNull)) return nullable && at_ <= end;
+    const int32_t bytes = ReadVarint();
+    if (bytes < 0 || bytes > end - at_) return false;
     at_ += bytes;
     return true;
   }
 
   // True when the headers end exactly at `end`.
-  bool SkipHeaders(const char* end) {
-    int32_t count = ReadVarint();
+  [[gnu::always_inline]] bool SkipHeaders(const char* end) {
+    int32_t count = TrySkipByte(0) ? 0 : ReadVarint();
     for (; count > 0; --count) {
       if (!SkipField(end, /*nullable=*/false) || !SkipField(end, /*nullable=*/true)) return false;
     }
