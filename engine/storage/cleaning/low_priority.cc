@@ -7,12 +7,29 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <cstdint>
+
 namespace gyre {
 namespace {
 
 // A tenth of a busy core. The idle classes would let a busy broker's disk run full.
 constexpr int kNiceIncrement = 10;
 constexpr int kLowestIoLevel = 7;
+
+// Since Linux 6.12 a waking thread displaces at once a thread that has a longer time slice.
+constexpr uint64_t kSliceNs = 20'000'000;
+
+// The argument of sched_setattr(2), which the C library does not declare.
+struct SchedulingAttributes {
+  uint32_t size = sizeof(SchedulingAttributes);
+  uint32_t policy = SCHED_BATCH;
+  uint64_t flags = 0;
+  int32_t nice = 0;
+  uint32_t priority = 0;
+  uint64_t runtime_ns = kSliceNs;
+  uint64_t deadline_ns = 0;
+  uint64_t period_ns = 0;
+};
 
 struct Job {
   absl::FunctionRef<absl::Status()> work;
@@ -21,9 +38,8 @@ struct Job {
 
 void* RunJob(void* context) {
   // On Linux these calls change only the calling thread. A refusal costs only latency.
-  const sched_param parameters{};
-  sched_setscheduler(0, SCHED_BATCH, &parameters);
-  setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + kNiceIncrement);
+  SchedulingAttributes attributes = {.nice = getpriority(PRIO_PROCESS, 0) + kNiceIncrement};
+  syscall(SYS_sched_setattr, 0, &attributes, 0);
   syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0,
           IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, kLowestIoLevel));
   Job& job = *static_cast<Job*>(context);
