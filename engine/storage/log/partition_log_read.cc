@@ -170,6 +170,7 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
       end_position = *end;
     }
   }
+  segment->NoteReadEnd({end_offset, end_position});
   result.slice = {segment->file(), first->position, end_position - first->position};
   result.recent = segment->recent_bytes();
   result.next_offset = end_offset;

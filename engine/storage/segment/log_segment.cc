@@ -157,10 +157,19 @@ void LogSegment::PublishRun(const Extent& extent) {
   extent_ = extent;
 }
 
-std::optional<int64_t> LogSegment::FindRun(int64_t offset) const {
+void LogSegment::NoteReadEnd(const OffsetPosition& end) {
+  MutexLock lock(mutex_);
+  std::copy_backward(read_ends_.begin(), read_ends_.end() - 1, read_ends_.end());
+  read_ends_.front() = end;
+}
+
+std::optional<int64_t> LogSegment::FindRemembered(int64_t offset) const {
   MutexLock lock(mutex_);
   for (const OffsetPosition& start : run_starts_) {
     if (start.offset == offset) return start.position;
+  }
+  for (const OffsetPosition& end : read_ends_) {
+    if (end.offset == offset) return end.position;
   }
   return std::nullopt;
 }
@@ -238,8 +247,8 @@ absl::Status LogSegment::SyncIndexes() {
 absl::StatusOr<LogSegment::Batch> LogSegment::FindBatch(int64_t offset,
                                                         int64_t end_position) const {
   bool misled = false;
-  if (const std::optional<int64_t> run = FindRun(offset)) {
-    return FindBatchFrom(*run, offset, end_position, &misled);
+  if (const std::optional<int64_t> position = FindRemembered(offset)) {
+    return FindBatchFrom(*position, offset, end_position, &misled);
   }
   const int64_t start = offset_index_.Lookup(offset).position;
   absl::StatusOr<Batch> found = FindBatchFrom(start, offset, end_position, &misled);
@@ -266,7 +275,11 @@ absl::StatusOr<LogSegment::Batch> LogSegment::FindBatchFrom(int64_t start, int64
 absl::StatusOr<int64_t> LogSegment::EndOfBatchesBefore(int64_t from, int64_t limit,
                                                        int64_t end_position,
                                                        int64_t* next_offset) const {
-  const int64_t start = std::max(from, offset_index_.LookupPosition(limit).position);
+  // Walking this far takes fewer reads than a search of the index.
+  constexpr int64_t kWalkBytes = 16 << 10;
+  const int64_t start = limit - from <= kWalkBytes
+                            ? from
+                            : std::max(from, offset_index_.LookupPosition(limit).position);
   int64_t found_next = *next_offset;
   absl::StatusOr<int64_t> end = EndOfBatchesFrom(start, from, limit, end_position, &found_next);
   if (!end.ok() && start > from) {

@@ -99,6 +99,8 @@ class LogSegment : public RefCounted {
   // See FileAppender::Append.
   absl::Status Write(int64_t position, iovec* parts, int part_count, const AppendRoute& route = {});
   FileAppender& appender() { return appender_; }
+  // Remembers where a read ended, so that the consumer's next FindBatch needs no index.
+  void NoteReadEnd(const OffsetPosition& end) ABSL_LOCKS_EXCLUDED(mutex_);
   // Publishes the extent after an appended run, and remembers the run's start for FindBatch.
   void PublishRun(const Extent& extent) ABSL_LOCKS_EXCLUDED(mutex_);
   // The largest timestamp of the first batch; -1 when there is none. The first call may read the
@@ -150,8 +152,8 @@ class LogSegment : public RefCounted {
         time_index_(base_offset),
         largest_{-1, base_offset} {}
 
-  // The position of the recent run that begins at `offset`.
-  std::optional<int64_t> FindRun(int64_t offset) const ABSL_LOCKS_EXCLUDED(mutex_);
+  // The position of `offset`, if a recent run began or a recent read ended there.
+  std::optional<int64_t> FindRemembered(int64_t offset) const ABSL_LOCKS_EXCLUDED(mutex_);
   // FindBatch, beginning at position `start`. Sets `misled` when `start` holds no batch, or a batch
   // beyond `offset`.
   absl::StatusOr<Batch> FindBatchFrom(int64_t start, int64_t offset, int64_t end_position,
@@ -180,6 +182,7 @@ class LogSegment : public RefCounted {
   // The starts of the last runs, newest first. The index would lead a reader at the log's end to
   // the batch before its own, which may have left the window.
   std::array<OffsetPosition, 8> run_starts_ ABSL_GUARDED_BY(mutex_) = {};
+  std::array<OffsetPosition, 4> read_ends_ ABSL_GUARDED_BY(mutex_) = {};  // newest first
 };
 
 }  // namespace gyre
