@@ -24,7 +24,7 @@ constexpr int64_t kMaxRunBytes = 4 << 20;
 constexpr int kMaxWriterPasses = 8;
 // The most that a caller with must_not_block writes itself.
 constexpr int64_t kMaxUnblockedBytes = 16 << 10;
-// After a longer pause the file may be closed, or its last page evicted.
+// After a longer pause the file's last page may be evicted.
 constexpr int64_t kTailStaysCachedMs = 1000;
 
 void Refuse(AppendRequest* request, ErrorCode error, std::string message) {
@@ -210,6 +210,8 @@ bool PartitionLog::MightWaitForDisk(const AppendRequest& request) {
       request.received_at_ms - last_append_ms_ > kTailStaysCachedMs) {
     return true;
   }
+  // A file that the cache of open files has closed has not even an empty range at hand.
+  if (!segment->file()->IsResident(0, 0)) return true;
   const LogConfig config = this->config();
   batch.last_offset = log_end_offset() + RecordBatchView(request.header).last_offset_delta();
   return IsRollDue(config, FillOf(*segment, config), batch);

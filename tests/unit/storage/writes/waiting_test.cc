@@ -87,6 +87,8 @@ TEST(MustNotBlockTest, TheCallerWritesOnlyIntoAPageThatIsKnownToBeCached) {
   EXPECT_TRUE(CallerWrites(f));
   f.AdvanceMs(60'000);
   EXPECT_FALSE(CallerWrites(f));
+  f.disk.SetResident(false);
+  EXPECT_FALSE(CallerWrites(f));
 }
 
 TEST(MustNotBlockTest, LargeAppendsRollsAndNewEpochsGoToTheLane) {
