@@ -89,7 +89,7 @@ std::vector<Setting> StorageFlags() {
       IntSetting("log_flush_gather_bytes", WriteConfig().gather_bytes)
           .AtLeast(0)
           .Text("The bytes of a partition that end the delay of log_flush_gather_ms early."),
-      StringSetting("log_io", "direct")
+      StringSetting("log_io", "buffered")
           .OneOf({"direct", "buffered"})
           .Text("With direct, large appends are written past the page cache (O_DIRECT), which "
                 "takes less CPU but makes acks=1 wait for the disk. With buffered, every append "
@@ -285,7 +285,7 @@ std::vector<Setting> ThreadFlags() {
           .Text("Each lane's share of the requests that handlers take, as LANE:WEIGHT,… A lane "
                 "that is not named keeps its default: control:8, produce:4, fetch:4, other:2."),
       // The engine's own default is 1, because not every protocol can be pipelined.
-      IntSetting("max_in_flight_requests_per_connection", 5)
+      IntSetting("max_in_flight_requests_per_connection", 32)
           .Between(1, 1024)
           .Live()
           .Text("The most Produce and OffsetCommit requests of one connection that are in flight "

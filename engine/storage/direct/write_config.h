@@ -19,7 +19,7 @@ struct WriteConfig {
   int32_t direct_min_bytes = 128 << 10;
   // A direct write hesitates when it takes longer than this time for each MiB that it begins.
   int32_t direct_patience_ms = 20;
-  int64_t window_bytes = 32 << 20;
+  int64_t window_bytes = 16 << 20;
   int32_t window_block_bytes = 256 << 10;  // whole pages
   // The bounds for appends whose sync nobody waits for. 0: appends do not gather.
   int32_t gather_ms = 10;
