@@ -14,7 +14,7 @@ from messages import Client
 SETTINGS = {"offsets.topic.num.partitions": 3, "group.initial.rebalance.delay.ms": 0}
 CLEANING = SETTINGS | {"log.cleaner.backoff.ms": 200}
 # A busy disk must not send the large batches through the page cache.
-PATIENT = {"log.direct.patience.ms": 60000}
+DIRECT = {"log.io": "direct", "log.direct.patience.ms": 60000}
 OUT_OF_ORDER_SEQUENCE_NUMBER = 45
 
 
@@ -100,14 +100,14 @@ def with_second_disk(directory):
 
 def a_directory_of_gyred_goes_to_kafka_and_back(binary, tools, directory):
     settings = with_second_disk(directory)
-    gyred = Gyred(binary, directory, as_flags(settings | PATIENT))
+    gyred = Gyred(binary, directory, as_flags(settings | DIRECT))
     take_turns(gyred, ApacheKafka(tools, directory, settings), gyred)
 
 
 def a_directory_of_kafka_goes_to_gyred_and_back_after_a_kill(binary, tools, directory):
     settings = with_second_disk(directory)
     kafka = ApacheKafka(tools, directory, settings)
-    gyred = Gyred(binary, directory, as_flags(settings | PATIENT))
+    gyred = Gyred(binary, directory, as_flags(settings | DIRECT))
     take_turns(kafka, gyred, kafka, killed=gyred)
 
 

@@ -133,6 +133,7 @@ class Soak:
         else:
             time.sleep(self.source.uniform(0, 0.015))  # The last batches are under way.
         self.stop(kills=self.source.random() < 0.7)
+        self.server.flags[0] = self.source.choice(WRITE_METHODS)
         self.server.start()
         with self.connect() as client:
             calls.await_coordinator(client)
@@ -203,7 +204,7 @@ class Soak:
 
 def logs_lose_exactly_the_due_records(kafka, options, flags, scratch):
     directories = [Path(scratch, "first"), Path(scratch, "second")]
-    flags = [fixed_listener(), "--log_dirs=" + ",".join(map(str, directories)), *FLAGS, *flags]
+    flags = [WRITE_METHODS[0], fixed_listener(), "--log_dirs=" + ",".join(map(str, directories)), *FLAGS, *flags]
     with Gyred(options.gyred, str(directories[0]), flags, start_timeout=180) as server:
         soak = Soak(kafka, server, directories, options)
         deadline = time.monotonic() + options.seconds

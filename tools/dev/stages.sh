@@ -46,18 +46,18 @@ stage() {
   fi
 }
 
-# start_beside COMMAND...: starts the command at the lowest priority, to use the cores while the next
-# stages wait for clients. `stage once NAME await_beside` ends that and counts the command's result.
+# start_beside NAME COMMAND...: starts the command at the lowest priority, to use the cores while the
+# next stages wait for clients. `stage once NAME await_beside NAME` counts the command's result.
 start_beside() {
-  { run_logged "beside the stages above" /dev/null nice -n 19 "$@"; echo $? >"$logs/beside.code"; } \
-    >"$logs/beside.output" 2>&1 &
+  { run_logged "beside the stages above" /dev/null nice -n 19 "${@:2}"; echo $? >"$logs/$1.code"; } \
+    >"$logs/$1.output" 2>&1 &
 }
 
 # A stage runs in a subshell, which cannot `wait` for a child of this shell.
 await_beside() {
-  until [ -s "$logs/beside.code" ] || [ $SECONDS -gt $((last_second + 60)) ]; do sleep 0.2; done
-  cat "$logs/beside.output"
-  return "$(cat "$logs/beside.code" || echo 1)"
+  until [ -s "$logs/$1.code" ] || [ $SECONDS -gt $((last_second + 60)) ]; do sleep 0.2; done
+  cat "$logs/$1.output"
+  return "$(cat "$logs/$1.code" || echo 1)"
 }
 
 # leave_out NAME REASON: tells the summary of a stage that did not run.

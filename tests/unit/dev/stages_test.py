@@ -54,7 +54,7 @@ class StagesTest(unittest.TestCase):
         return self.run_ci("stage script s $PYTHON -B cases.py " + names, passed, failed)
 
     def test_command_beside_other_stages_keeps_its_output_and_exit_code(self):
-        stages = "start_beside sh fake; stage once a touch go; stage once b await_beside"
+        stages = "start_beside b sh fake; stage once a touch go; stage once b await_beside b"
         waits = "until [ -e go ]; do sleep 0.1; done; echo finding; exit "
         self.run_ci(stages, 2, 0, first=waits + "0")
         self.assertIn("finding", self.run_ci(stages, 1, 1, first=waits + "1"))

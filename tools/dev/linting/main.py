@@ -23,7 +23,7 @@ def passes(name: str, linter: Callable[[list[Change]], list[str]], changes: list
     return not findings
 
 
-def new_lines_pass(release: str, files: list[str], tidy_flags: list[str] | None) -> bool:
+def new_lines_pass(release: str, files: list[str], tidy_flags: list[str] | None, tidied: str | None = None) -> bool:
     def chosen(changes: list[Change], language: str) -> list[Change]:
         return [change for change in changes if change.language == language and (not files or change.path in files)]
 
@@ -35,7 +35,7 @@ def new_lines_pass(release: str, files: list[str], tidy_flags: list[str] | None)
         passes("mypy", linters.mypy, list(filter(linters.needs_types, chosen(new, "python")))),
     ]
     if tidy_flags is not None:
-        recent = chosen(changes_since(start_of_recent_work(release)), "c++")
+        recent = chosen(changes_since(start_of_recent_work(tidied or release)), "c++")
         results.append(passes("clang-tidy", partial(clang_tidy, flags=tidy_flags + SHALLOW_ANALYSIS),
                               [change for change in recent if change.alters_code()]))
     return all(results)
@@ -44,6 +44,7 @@ def new_lines_pass(release: str, files: list[str], tidy_flags: list[str] | None)
 def main() -> int:
     parser = argparse.ArgumentParser(prog="lint", description=__doc__, usage="see tools/dev/lint --help")
     parser.add_argument("--since", help="lint the lines that are new since this commit; else tidy whole files")
+    parser.add_argument("--tidied", help="with --since: a commit whose lines have passed clang-tidy")
     parser.add_argument("--generated", default=".", help="the directory of generated headers")
     parser.add_argument("--no-tidy", action="store_true", help="with --since: leave out clang-tidy")
     parser.add_argument("files", nargs="*", type=os.path.relpath)
@@ -53,7 +54,7 @@ def main() -> int:
             parser.error(f"{path} is not a file: give paths from the root of the tree")
     flags = ["-I" + options.generated]
     if options.since:
-        passed = new_lines_pass(options.since, options.files, None if options.no_tidy else flags)
+        passed = new_lines_pass(options.since, options.files, None if options.no_tidy else flags, options.tidied)
     else:
         whole_files = [Change(path, read(path)) for path in options.files]
         passed = passes("clang-tidy", partial(clang_tidy, flags=flags), whole_files)
