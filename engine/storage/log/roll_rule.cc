@@ -9,15 +9,21 @@ namespace {
 
 // The records' own time counts, so a replay of old records rolls where the original rolled.
 int64_t AgeMs(const SegmentFill& segment, const NextBatch& batch) {
-  if (segment.first_timestamp < 0) return batch.received_at_ms - segment.opened_at_ms;
-  return std::max<int64_t>(batch.max_timestamp, -1) - segment.first_timestamp;
+  const int64_t by_clock_ms = batch.received_at_ms - segment.opened_at_ms;
+  if (segment.first_timestamp < 0) return by_clock_ms;
+  const int64_t by_records_ms =
+      std::max<int64_t>(batch.max_timestamp, -1) - segment.first_timestamp;
+  // A first batch from the future would keep its segment from retention and compaction until full.
+  const bool begins_in_future = segment.first_timestamp > batch.received_at_ms;
+  return begins_in_future ? std::max(by_records_ms, by_clock_ms) : by_records_ms;
 }
 
 int64_t MaxAgeMs(const LogConfig& config, uint64_t jitter_seed) {
   const int64_t limit_ms = config.is_compacted
                                ? std::min(config.segment_ms, config.max_compaction_lag_ms)
                                : config.segment_ms;
-  const int64_t jitter_bound_ms = std::min(config.segment_jitter_ms, config.segment_ms);
+  // A jitter above the limit would give every batch its own segment.
+  const int64_t jitter_bound_ms = std::min(config.segment_jitter_ms, limit_ms);
   if (jitter_bound_ms <= 0) return limit_ms;
   return limit_ms - Random(jitter_seed).Between(0, jitter_bound_ms - 1);
 }

@@ -65,6 +65,22 @@ TEST(RollingTest, JitterShortensEachSegmentByItsOwnAmount) {
   EXPECT_EQ(ages, (std::set<int64_t>{17, 18, 19, 20, 21}));
 }
 
+TEST(RollingTest, JitterStaysBelowTheCompactionLag) {
+  LogConfig config{.is_compacted = true, .max_compaction_lag_ms = 100};
+  config.segment_jitter_ms = 1'000'000;
+  WriteFixture f(config);
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(SegmentsAfter(f, kPast), 1);
+}
+
+TEST(RollingTest, ASegmentThatBeginsInTheFutureAgesByTheClock) {
+  WriteFixture f({.segment_ms = 1000});
+  EXPECT_EQ(SegmentsAfter(f, kTestNow + 1'000'000), 1);
+  for (const int expected : {1, 1, 2}) {
+    f.AdvanceMs(500);
+    EXPECT_EQ(SegmentsAfter(f, kTestNow), expected);
+  }
+}
+
 TEST(RollingTest, EitherFullIndexRollsTheLog) {
   // 48 bytes hold six offset entries, or three time entries and the final one.
   for (const int64_t step_ms : {0, 1}) {
