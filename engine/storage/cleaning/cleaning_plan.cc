@@ -45,6 +45,14 @@ int64_t OverdueMs(const SegmentFacts& segment, int64_t limit_ms, int64_t now_ms)
   return now_ms - begun_at_ms - limit_ms;
 }
 
+// A merged segment expires with its newest record. If every round added newer records to the oldest
+// segment, that segment would never expire. So a segment takes no records of a later period.
+int64_t ExpiryPeriodOf(const SegmentFacts& segment, const LogConfig& config) {
+  constexpr int64_t kPeriodsPerRetention = 8;
+  if (!config.cleanup_delete || config.retention_ms < 0) return 0;
+  return segment.max_timestamp / std::max<int64_t>(config.retention_ms / kPeriodsPerRetention, 1);
+}
+
 }  // namespace
 
 absl::string_view DescribeFate(SegmentFate fate) {
@@ -151,8 +159,11 @@ CompactionPlan PlanCompaction(const LogFacts& log, const LogConfig& config, int6
   return plan;
 }
 
-bool IsIdleRollDue(const LogFacts& log, const LogConfig& config, int64_t now_ms) {
+bool IsIdleRollDue(const LogFacts& log, const LogConfig& config, int64_t now_ms,
+                   int64_t last_idle_roll_ms) {
   const int64_t limit_ms = std::min(config.segment_ms, config.max_compaction_lag_ms);
+  // A trickle of records with old timestamps would otherwise get a segment for each record.
+  if (now_ms - last_idle_roll_ms <= limit_ms) return false;
   return config.is_compacted && OverdueMs(log.segments.back(), limit_ms, now_ms) > 0;
 }
 
@@ -162,10 +173,13 @@ size_t CountMergeable(absl::Span<const SegmentFacts> segments, const LogConfig& 
       std::max<int64_t>(config.index_interval_bytes, batch::kHeaderBytes);
   const int64_t max_bytes = std::min(config.segment_bytes, entry_count * bytes_per_entry);
   int64_t size_bytes = segments.front().size_bytes;
+  int64_t period = ExpiryPeriodOf(segments.front(), config);
   size_t count = 1;
   for (; count < segments.size(); ++count) {
     const SegmentFacts& next = segments[count];
     if (next.size_bytes == 0) continue;
+    if (size_bytes == 0) period = ExpiryPeriodOf(next, config);
+    if (ExpiryPeriodOf(next, config) > period) break;
     size_bytes += next.size_bytes;
     if (size_bytes > max_bytes || next.end_offset - 1 - segments.front().base_offset > INT32_MAX)
       break;

@@ -87,8 +87,10 @@ struct CompactionPlan {
 
 CompactionPlan PlanCompaction(const LogFacts& log, const LogConfig& config, int64_t now_ms);
 
-// True when a compacted log would begin a new segment if a record came now.
-bool IsIdleRollDue(const LogFacts& log, const LogConfig& config, int64_t now_ms);
+// True when a compacted log would begin a new segment if a record came now, and its last
+// idle roll is as long ago as a segment may last.
+bool IsIdleRollDue(const LogFacts& log, const LogConfig& config, int64_t now_ms,
+                   int64_t last_idle_roll_ms);
 
 // The number of leading `segments` that compaction merges into one segment; at least 1.
 size_t CountMergeable(absl::Span<const SegmentFacts> segments, const LogConfig& config);

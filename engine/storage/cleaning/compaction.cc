@@ -96,12 +96,15 @@ class Round {
     return absl::OkStatus();
   }
 
+  // The segments on either side of a damaged segment are still merged, or they would pile up.
   absl::Status CleanAroundDamage(Group group) {
-    if (group.size() > 1) {
-      if (absl::Status merged = Clean(group); !absl::IsDataLoss(merged)) return merged;
-    }
-    for (size_t i = 0; i < group.size(); ++i) {
-      GYRE_RETURN_IF_ERROR(TolerateDamage(*group[i], Clean(group.subspan(i, 1))));
+    while (!group.empty()) {
+      absl::Status cleaned = Clean(group);
+      if (!absl::IsDataLoss(cleaned) || read_count_ == group.size()) return cleaned;
+      const size_t damaged = read_count_;
+      if (damaged > 0) GYRE_RETURN_IF_ERROR(Clean(group.first(damaged)));
+      GYRE_RETURN_IF_ERROR(TolerateDamage(*group[damaged], cleaned));
+      group.remove_prefix(damaged + 1);
     }
     return absl::OkStatus();
   }
@@ -129,6 +132,7 @@ class Round {
   }
 
   absl::Status Write(Group group, BatchSieve::Transactions& transactions, CleanedSegment& output) {
+    read_count_ = 0;
     if (group.size() > 1) GYRE_RETURN_IF_ERROR(output.Diverge());
     for (const LogSegmentRef& segment : group) {
       SegmentReader reader(*segment, options_.pace);
@@ -139,6 +143,7 @@ class Round {
         return sifted.batch.empty() ? absl::OkStatus()
                                     : output.Add(RecordBatchView(sifted.batch), sifted.batch);
       }));
+      ++read_count_;
     }
     if (!output.has_files()) return absl::OkStatus();
     std::vector<AbortedTransaction> aborted;
@@ -157,6 +162,7 @@ class Round {
   LogSnapshot snapshot_;
   BatchSieve sieve_;
   BatchSieve::Transactions transactions_;  // after the last finished group
+  size_t read_count_ = 0;                  // of the segments that the last Write read to their end
   CompactionResult result_;
 };
 

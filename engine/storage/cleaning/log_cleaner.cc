@@ -104,10 +104,13 @@ LogFacts LogCleaner::FactsWithProgress(const Log& log) {
 
 void LogCleaner::MaybeRollIdle(const Log& log) {
   const int64_t end_offset = log->log_end_offset();
-  if (std::exchange(ProgressOf(log).seen_end_offset, end_offset) != end_offset) return;
+  Progress& progress = ProgressOf(log);
+  if (std::exchange(progress.seen_end_offset, end_offset) != end_offset) return;
   const int64_t now_ms = clock_.WallTimeMs();
-  if (!IsIdleRollDue(FactsOf(*log, now_ms), log->config(), now_ms)) return;
+  if (!IsIdleRollDue(FactsOf(*log, now_ms), log->config(), now_ms, progress.last_idle_roll_ms))
+    return;
   const absl::Status rolled = log->MaybeRollAt(end_offset);
+  if (rolled.ok()) progress.last_idle_roll_ms = now_ms;
   LOG_IF(WARNING, !rolled.ok()) << rolled << "; the idle segment is compacted later";
 }
 

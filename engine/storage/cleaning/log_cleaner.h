@@ -63,6 +63,7 @@ class LogCleaner final : public MetricCollector {
     // Runs ahead of the log's cleaned offset, which stops at the first opaque batch.
     int64_t dirty_offset = 0;
     int64_t seen_end_offset = -1;
+    int64_t last_idle_roll_ms = 0;  // wall time
     int64_t retry_at_ms = 0;
     SieveFindings findings;
   };

@@ -7,6 +7,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
@@ -128,6 +129,49 @@ TEST_F(LogCleanerTest, IdleLogRollsAtItsMaximumLagOnlyWhereTheSettingAllows) {
   EXPECT_EQ(Text(), "1:a=2");
 }
 
+TEST_F(LogCleanerTest, TrickleOfOldRecordsDoesNotRollAtEveryPause) {
+  options.config.min_cleanable_dirty_ratio = 1;
+  options.config.segment_ms = 3'600'000;
+  Restart();
+  for (int i = 0; i < 5; ++i) {
+    Add(KeyedBatch("a=1", {}, 5));
+    for (int look = 0; look < 2; ++look) EXPECT_FALSE(CompactAfter(15'000));
+  }
+  EXPECT_EQ(log->segment_count(), 2);
+  EXPECT_FALSE(CompactAfter(options.config.segment_ms));
+  EXPECT_EQ(log->segment_count(), 3);
+}
+
+TEST_F(LogCleanerTest, KeyExpiresAlthoughRoundsKeepMergingSegments) {
+  UseRetention();
+  AddSegment(KeyedBatch("old=1"));
+  for (int age_ms = 5; age_ms <= 115; age_ms += 5) {
+    AddSegment(KeyedBatch(absl::StrCat(age_ms, "=1"), {}, kTestNow + age_ms));
+    EXPECT_TRUE(CompactAfter(5));
+    Retain();
+  }
+  EXPECT_FALSE(absl::StrContains(Text(), "old"));
+  EXPECT_TRUE(absl::StrContains(Text(), ":15=1"));
+  EXPECT_LE(log->segment_count(), 11);
+}
+
+TEST_F(LogCleanerTest, LegacyMessageIsKeptWithTheTombstonesBehindIt) {
+  // "key0=value0" at offset 0, with magic 0.
+  const std::string message = absl::HexStringToBytes(
+      "000000000000000000000018c3791b4b0000000000046b6579300000000676616c756530");
+  WriteSegment(0, message + KeyedBatch("a=1 key0", {.base_offset = 1}));
+  for (int round = 0; round < 3; ++round) {
+    Restart();
+    AddSegment(KeyedBatch("a=2"));
+    EXPECT_TRUE(CompactAfter(1000));
+  }
+  EXPECT_TRUE(cleaner->Health().ok());
+  EXPECT_EQ(BytesOf(Read(0, /*max_bytes=*/1).slice), message);
+  // Text() reads only batches.
+  ASSERT_TRUE(log->DeleteRecordsBefore(1).ok());
+  EXPECT_EQ(Text(), "2:key0 5:a=2");
+}
+
 TEST_F(LogCleanerTest, BatchWithMoreKeysThanTheMapHoldsIsTakenInParts) {
   cleaner_config.dedupe_buffer_bytes = KeyMap::kMinBytes;
   Restart();
@@ -205,6 +249,17 @@ TEST_F(LogCleanerTest, SegmentWithAWrongChecksumIsNamedUntilRetentionDeletesIt) 
   Retain();
   EXPECT_FALSE(Compact());
   EXPECT_TRUE(cleaner->Health().ok());
+}
+
+TEST_F(LogCleanerTest, SegmentsOnBothSidesOfADamagedSegmentAreMerged) {
+  for (const char* records : {"a=1", "b=1", "c=1", "a=2", "c"}) AddSegment(KeyedBatch(records));
+  ASSERT_TRUE(log->Segments()[2]->file()->WriteAll(batch::kCrcAt, "oops", 4).ok());
+  for (int round = 0; round < 3; ++round) {
+    AddSegment(KeyedBatch("d=1"));
+    EXPECT_TRUE(CompactAfter(1000));
+    EXPECT_EQ(log->segment_count(), 4);
+  }
+  EXPECT_EQ(Text(), "1:b=1 2:c=1 3:a=2 4:c 7:d=1");
 }
 
 TEST_F(LogCleanerTest, RoundOnAFullDiskLeavesNoFilesAndIsRepeatedLater) {
