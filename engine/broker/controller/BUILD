@@ -205,6 +205,7 @@ gyre_cc_library(
         "//engine/broker/metadata:metadata_image",
         "//engine/broker/metadata:topic_defaults",
         "//engine/broker/metadata:topic_name",
+        "//engine/broker/metadata:upgrade_configs",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

@@ -154,3 +154,14 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "upgrade_configs",
+    srcs = ["upgrade_configs.cc"],
+    hdrs = ["upgrade_configs.h"],
+    deps = [
+        ":metadata_image",
+        ":topic_name",
+        "//engine/broker/config:topic_config",
+    ],
+)
