@@ -113,6 +113,18 @@ def gyred_serves_all_whole_batches_after_a_repair(programs, home):
     run(programs, "verify", server.directory, says=["2 offsets have no batch"])
 
 
+def verify_finds_an_empty_or_lost_metadata_snapshot(programs, home):
+    flags = ["--metadata_log_max_record_bytes_between_snapshots=1", "--metadata_max_retention_bytes=1"]
+    with Gyred(programs.gyred, f"{home}/data", flags) as server:
+        check_equal(server.stop(), 0, "exit code")
+    run(programs, "verify", server.directory)
+    (snapshot,) = home.glob("data/*/*.checkpoint")
+    snapshot.write_bytes(b"")
+    run(programs, "verify", server.directory, code=1, says=["footer is missing"])
+    snapshot.unlink()
+    run(programs, "verify", server.directory, code=1, says=["no .checkpoint file"])
+
+
 def directories_of_kafka_and_earlier_releases_are_sound(programs, home):
     archives = sorted((Path(__file__).resolve().parents[1] / "compat").glob("*.tar.gz"))
     check(archives, "tests/compat has no archives")
@@ -120,7 +132,8 @@ def directories_of_kafka_and_earlier_releases_are_sound(programs, home):
         (home / archive.name).mkdir()
         run_command(["tar", "-xf", archive, "-C", home / archive.name])
         run(programs, "verify", home / archive.name / "data")
-        run(programs, "dump", "--deep_iteration", home / archive.name / "data", says=["cleanup.policy="])
+        out = run(programs, "dump", "--deep_iteration", home / archive.name / "data", says=["cleanup.policy="])
+        check_equal("retention.ms=604800000" in out, archive.name.startswith("kafka"), f"seven days in {archive.name}")
 
 
 def old_messages_are_found_behind_damage(programs, home):
@@ -156,6 +169,7 @@ def wrong_arguments_end_with_advice(programs, home):
 
 
 ALL = [dump_prints_the_lines_of_kafka_dump_log, dump_says_why_each_segment_stays,
+       verify_finds_an_empty_or_lost_metadata_snapshot,
        gyred_serves_all_whole_batches_after_a_repair, directories_of_kafka_and_earlier_releases_are_sound,
        old_messages_are_found_behind_damage, only_a_terminal_gets_escaped_bytes, wrong_arguments_end_with_advice]
 

@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/uuid.h"
+#include "engine/broker/controller/snapshot_format.h"
 #include "engine/storage/index/aborted_transactions.h"
 #include "engine/storage/index/leader_epoch_cache.h"
 #include "engine/storage/producers/snapshot_format.h"
@@ -105,7 +106,11 @@ class Examiner {
       Add(Remedy::kNotNeeded, name, "a start or a repair set these bytes aside");
     }
     if (!parsed.is_live) return absl::OkStatus();
-    if (parsed.kind == FileKind::kMetadataSnapshot) return CheckIrreplaceable(name, 0);
+    if (parsed.kind == FileKind::kMetadataSnapshot) {
+      GYRE_ASSIGN_OR_RETURN(const std::string bytes, file_system_.ReadFile(path));
+      snapshot_offset_ = std::max(snapshot_offset_, parsed.offset);
+      return Judge(CheckMetadataSnapshot(bytes), Remedy::kByHand, name);
+    }
     if (parsed.kind == FileKind::kTransactionIndex) {
       return Judge(AbortedTransactions().Load(file_system_, path, parsed.offset, kNoLimit),
                    Remedy::kByHand, name);
@@ -129,6 +134,14 @@ class Examiner {
     if (gap_count == 0 || partition_.first_dirty_offset > 0) return;
     Add(Remedy::kNotNeeded, "",
         absl::StrCat(gap_count, " offsets have no batch, although no compaction is on record"));
+  }
+
+  // Call this after all files.
+  void CheckMetadataStart(int64_t first_base) {
+    const int64_t log_start = std::max(first_base, partition_.log_start_offset);
+    if (partition_.name != kMetadataPartition || snapshot_offset_ >= log_start) return;
+    Add(Remedy::kByHand, "",
+        absl::StrCat("no .checkpoint file holds the metadata before offset ", log_start));
   }
 
   std::vector<Finding> TakeFindings() { return std::move(findings_); }
@@ -187,7 +200,8 @@ class Examiner {
   Counts& counts_;
   std::vector<Finding> findings_;
   int64_t end_offset_ = 0;
-  int64_t covered_count_ = 0;  // of the offsets in whole batches
+  int64_t covered_count_ = 0;    // of the offsets in whole batches
+  int64_t snapshot_offset_ = 0;  // of the newest metadata snapshot
 };
 
 }  // namespace
@@ -220,6 +234,7 @@ absl::StatusOr<std::vector<Finding>> Examine(FileSystem& file_system,
   for (const std::string& name : names) {
     if (takes_all || name == only_file) GYRE_RETURN_IF_ERROR(examiner.CheckOtherFile(name));
   }
+  if (takes_all && !bases.empty()) examiner.CheckMetadataStart(bases.front());
   return examiner.TakeFindings();
 }
 

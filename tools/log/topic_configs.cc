@@ -9,6 +9,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/config_resource.h"
 #include "engine/broker/metadata/metadata_replayer.h"
+#include "engine/broker/metadata/upgrade_configs.h"
 #include "engine/storage/directory/topic_partition.h"
 #include "engine/storage/segment/batch_cursor.h"
 #include "engine/storage/segment/log_segment.h"
@@ -88,11 +89,14 @@ absl::StatusOr<TopicConfig> TopicConfigs::Of(absl::string_view partition_name) c
   const auto configs_of = [&](const std::string& broker) {
     return ToTopicConfigs(image.ConfigsOf({ConfigResourceType::kBroker, broker}));
   };
+  const int32_t node_id = topic->partitions[key.partition].replicas.front();
   TopicConfigDefaults defaults;
-  defaults.of_broker = configs_of(absl::StrCat(topic->partitions[key.partition].replicas.front()));
+  defaults.of_broker = configs_of(absl::StrCat(node_id));
   defaults.of_cluster = configs_of(kAllBrokersName);
   defaults.of_flags = of_flags_;
-  return EffectiveTopicConfig(topic->configs, defaults);
+  const bool awaits_upgrade = WasRunWithoutRetention(image, node_id);
+  return EffectiveTopicConfig(awaits_upgrade ? UpgradedConfigs(*topic, defaults) : topic->configs,
+                              defaults);
 }
 
 }  // namespace gyre::log_tool
