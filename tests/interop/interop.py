@@ -25,6 +25,7 @@ import starting
 import startup
 import stopping
 import takeover
+import topic_settings
 from harness import Gyred, Runner, TemporaryDirectory, check_equal
 
 
@@ -76,6 +77,8 @@ def main():
             runner.run("stopping/" + test.__name__, test, options.gyred, scratch)
         for test in data_health.ALL:
             runner.run("data_health/" + test.__name__, test, options.gyred, scratch)
+        for test in topic_settings.ALL:
+            runner.run("topic_settings/" + test.__name__, test, options.gyred, scratch)
         for test in alert_rules.ALL:
             runner.run("alert_rules/" + test.__name__, test, options.gyred, scratch)
         for test in takeover.ALL:
