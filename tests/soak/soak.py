@@ -37,6 +37,7 @@ TOPICS = {
     "window": COMPACTED | {"cleanup.policy": "compact,delete", "retention.ms": 7000, "compression.type": "lz4"},
 }
 OFFSETS = ("__consumer_offsets", 0)
+WRITE_METHODS = ["--log_io=direct", "--log_io=buffered"]  # The first flag of the server, drawn at each start.
 FLAGS = [f"--log_segment_bytes={SEGMENT_BYTES}", "--log_roll_ms=700", "--log_retention_check_interval_ms=200",
          "--log_cleaner_backoff_ms=200", "--log_cleaner_min_cleanable_ratio=0.05",
          "--log_cleaner_max_compaction_lag_ms=3000", "--log_segment_delete_delay_ms=300",
