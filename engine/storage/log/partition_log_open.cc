@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -33,6 +34,15 @@ absl::Status WriteTopicId(FileSystem& file_system, absl::string_view directory,
   return file_system.WriteFileAtomically(
       MetadataPath(directory),
       absl::StrCat("version: 0\n", kTopicIdKey, topic_id.ToString(), "\n"));
+}
+
+// True when the files explain a log start above the checkpointed start. Retention keeps its
+// ".deleted" files until the checkpoint is written, and a metadata snapshot replaces old records.
+bool ShowsDeliberateDeletion(FileSystem& file_system, const std::string& directory) {
+  const absl::StatusOr<std::vector<std::string>> names = file_system.List(directory);
+  return names.ok() && absl::c_any_of(*names, [](absl::string_view name) {
+           return absl::EndsWith(name, ".log.deleted") || absl::EndsWith(name, ".checkpoint");
+         });
 }
 
 }  // namespace
@@ -139,6 +149,8 @@ void PartitionLog::LoadAbortedTransactions(const std::vector<std::string>& names
 }
 
 absl::Status PartitionLog::Load(bool clean, int64_t recovery_point, int64_t log_start_offset) {
+  // ListSegments removes the evidence.
+  const bool may_begin_later = ShowsDeliberateDeletion(file_system_, path());
   absl::StatusOr<std::vector<int64_t>> listed = ListSegments();
   if (absl::IsNotFound(listed.status())) {
     is_missing_ = true;
@@ -172,7 +184,7 @@ absl::Status PartitionLog::Load(bool clean, int64_t recovery_point, int64_t log_
         ": acknowledged records are lost; restore its files, or serve what is left by removing ",
         kItsLine));
   }
-  if (bases.front() > std::max<int64_t>(log_start_offset, 0)) {
+  if (!may_begin_later && bases.front() > std::max<int64_t>(log_start_offset, 0)) {
     LOG(WARNING) << path() << ": begins at offset " << bases.front()
                  << ": the records before were deleted, or are lost";
   }

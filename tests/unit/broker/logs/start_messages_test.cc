@@ -1,6 +1,7 @@
 // The lines that a start logs about the state of the logs.
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "glog/logging.h"
@@ -22,6 +23,14 @@ class StartMessagesTest : public BrokerTest, private google::LogSink {
     google::AddLogSink(this);
     EXPECT_TRUE(Open().ok());
     google::RemoveLogSink(this);
+  }
+
+  void RetireFirstSegmentAndCrash() {
+    PartitionLog& log = *broker->logs().Find({"t", 0});
+    std::vector<std::string> retired;
+    ASSERT_TRUE(log.MaybeRollAt(1).ok());
+    ASSERT_TRUE(log.RetireSegmentsBefore(1, &retired).ok());
+    Crash();
   }
 
   std::string notes;
@@ -48,6 +57,19 @@ TEST_F(StartMessagesTest, DamagedRecordsAfterACleanStopAreReported) {
   ASSERT_TRUE(disk.WriteFileAtomically("/data/t-0/00000000000000000000.log", "garbage!").ok());
   Start();
   EXPECT_TRUE(absl::StrContains(warnings, "no crash explains this")) << warnings;
+}
+
+TEST_F(StartMessagesTest, SegmentsThatRetentionDeletedAreNoLoss) {
+  RetireFirstSegmentAndCrash();
+  Start();
+  EXPECT_EQ(warnings, "");
+}
+
+TEST_F(StartMessagesTest, SegmentsThatVanishedAreReported) {
+  RetireFirstSegmentAndCrash();
+  ASSERT_TRUE(disk.Remove("/data/t-0/00000000000000000000.log.deleted").ok());
+  Start();
+  EXPECT_TRUE(absl::StrContains(warnings, "begins at offset 1")) << warnings;
 }
 
 TEST_F(StartMessagesTest, ACrashIsCalledAnUncleanStop) {
