@@ -69,10 +69,7 @@ class CachedFile final : public File {
     return file->Truncate(size_bytes);
   }
 
-  absl::Status Sync() override {
-    GYRE_ASSIGN_OR_RETURN(const FileRef file, Acquire());
-    return entry_->Sync(*file);
-  }
+  absl::Status Sync() override { return table_->Sync(entry_); }
 
   bool TryBeginSync() override {
     // A ring may have more syncs waiting than the cache has descriptors.

@@ -104,6 +104,13 @@ absl::StatusOr<FileRef> OpenFileTable::Acquire(const EntryRef& entry) {
   }
 }
 
+absl::Status OpenFileTable::Sync(const EntryRef& entry) {
+  const absl::StatusOr<FileRef> file = Acquire(entry);
+  if (file.ok()) return entry->Sync(**file);
+  MutexLock lock(mutex_);
+  return entry->name_ == names_.end() ? entry->OnSyncEnded(absl::OkStatus()) : file.status();
+}
+
 OpenFileTable::EntryRef OpenFileTable::FindIdle() {
   for (size_t steps = 2 * closable_.size(); steps > 0; --steps) {
     const EntryRef& entry = closable_.front();

@@ -77,6 +77,8 @@ class OpenFileTable {
   // The open file, for any length of time. Null when half of the capacity is pinned. The table
   // does not see writes to a pinned file, so a writer syncs before it lets go.
   FileRef Pin(const EntryRef& entry) ABSL_LOCKS_EXCLUDED(mutex_);
+  // A file that was closed and then removed has nothing left to sync.
+  absl::Status Sync(const EntryRef& entry) ABSL_LOCKS_EXCLUDED(mutex_);
   // Closes files until one more fits. False when too many files are in use.
   bool TryMakeRoom() { return TryShrinkBelow(capacity_); }
 

@@ -67,6 +67,18 @@ TEST_F(OpenFileCacheTest, RandomRenamesRemovalsAndWritesKeepEachFileItsContent) 
   }
 }
 
+TEST_F(OpenFileCacheTest, ASyncSucceedsForRemovedFilesButNotForALostFile) {
+  const FileRef lost = Make("/lost");
+  const std::vector<FileRef> files = MakeMany("/f");
+  CloseIdleFiles();
+  for (const FileRef& file : files) {
+    ASSERT_TRUE(cache_.Remove(file->path()).ok());
+    EXPECT_TRUE(file->Sync().ok());
+  }
+  ASSERT_TRUE(disk_.Remove("/lost").ok());
+  EXPECT_FALSE(lost->Sync().ok());
+}
+
 TEST_F(OpenFileCacheTest, AClosedFileFollowsItsDirectory) {
   ASSERT_TRUE(cache_.CreateDirectory("/t-1").ok());
   const std::vector<FileRef> files = {Make("/t-1/a"), Make("/t-10"), Make("/t-1.x")};
