@@ -44,6 +44,8 @@ class LogDirectory {
     std::set<TopicPartition> ToOpen() const;
 
     std::set<TopicPartition> found;
+    // The clean-stop marker of this directory says nothing about these partitions.
+    std::set<TopicPartition> moved_here;
     OffsetMap recovery_points;
     OffsetMap log_starts;
     OffsetMap cleaned_offsets;

@@ -31,7 +31,9 @@ void LogDirectory::Contents::AdoptMovedFrom(Contents& other) {
     if (other.found.contains(partition)) continue;
     auto point = other.recovery_points.extract(partition);
     auto start = other.log_starts.extract(partition);
-    if (recovery_points.insert(std::move(point)).inserted) log_starts.insert(std::move(start));
+    if (!recovery_points.insert(std::move(point)).inserted) continue;
+    log_starts.insert(std::move(start));
+    moved_here.insert(partition);
   }
 }
 
@@ -110,7 +112,9 @@ absl::Status LogDirectory::OpenLog(const TopicPartition& topic_partition,
                                    const Contents& contents) {
   const std::string name = topic_partition.ToString();
   const auto summary = contents.summaries.find(name);
-  LogRef log = PartitionLog::Open(PathOf(name), topic_partition, directory_.was_clean_stop(),
+  const bool was_closed =
+      directory_.was_clean_stop() && !contents.moved_here.contains(topic_partition);
+  LogRef log = PartitionLog::Open(PathOf(name), topic_partition, was_closed,
                                   OffsetOr(contents.recovery_points, topic_partition, -1),
                                   OffsetOr(contents.log_starts, topic_partition, 0), log_options_,
                                   summary == contents.summaries.end() ? nullptr : &summary->second);

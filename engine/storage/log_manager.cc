@@ -45,6 +45,13 @@ absl::Status NoSuchLog(const TopicPartition& topic_partition) {
   return absl::NotFoundError(absl::StrCat("no partition ", topic_partition.ToString()));
 }
 
+absl::Status RecordsAreAbsent(const Uuid& directory_id) {
+  return absl::UnavailableError(absl::StrCat(
+      "the records are in a data directory that is offline or not in --log_dirs; bring that "
+      "directory back and restart, or give up its records with --log_dirs_lost=",
+      directory_id.ToString()));
+}
+
 }  // namespace
 
 LogManager::LogManager(absl::Span<DataDirectory* const> directories,
@@ -199,6 +206,17 @@ std::function<Uuid()> LogManager::MakePlacer() const {
   };
 }
 
+bool LogManager::MayBeOffline(const Uuid& directory_id) const {
+  if (NamesNoDirectory(directory_id) ||
+      absl::c_linear_search(options_.lost_directory_ids, directory_id)) {
+    return false;
+  }
+  for (const auto& directory : directories_) {
+    if (directory->data().directory_id() == directory_id) return !directory->failure().ok();
+  }
+  return !options_.offline_directories.empty();
+}
+
 absl::StatusOr<LogDirectory*> LogManager::DirectoryForNewLog(Uuid directory_id) const {
   const auto find = [this](const Uuid& id) -> LogDirectory* {
     for (const auto& directory : directories_) {
@@ -211,10 +229,7 @@ absl::StatusOr<LogDirectory*> LogManager::DirectoryForNewLog(Uuid directory_id) 
     // Any offline directory may hold the partition.
     for (const DirectoryState& state : DirectoryStates()) GYRE_RETURN_IF_ERROR(state.status);
   } else if (!absl::c_linear_search(options_.lost_directory_ids, directory_id)) {
-    return absl::UnavailableError(absl::StrCat(
-        "the records are in a data directory that is offline or not in --log_dirs; bring that "
-        "directory back and restart, or give up its records with --log_dirs_lost=",
-        directory_id.ToString()));
+    return RecordsAreAbsent(directory_id);
   }
   return find(MakePlacer()());
 }
@@ -253,6 +268,8 @@ absl::StatusOr<LogRef> LogManager::Create(const TopicPartition& topic_partition,
         << topic_partition.ToString() << ": begins anew, empty, because of --log_dirs_lost";
     return directory->Create(topic_partition, topic_id, config);
   }
+  // An outdated copy must not pass for a moved partition while the current copy is out of sight.
+  if (!existing->is_offline() && MayBeOffline(directory_id)) return RecordsAreAbsent(directory_id);
   if (existing->topic_id() == topic_id) return existing;
   if (existing->topic_id().is_zero()) {
     // partition.metadata is missing or unreadable, but the records may be intact.

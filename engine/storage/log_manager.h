@@ -137,6 +137,8 @@ class LogManager {
   // As Find, but first sets aside the outdated copies that other directories have.
   absl::StatusOr<LogRef> FindOnlyCopy(const TopicPartition& topic_partition, const Uuid& topic_id,
                                       const Uuid& directory_id);
+  // True when the directory is not given up and may be one of the offline directories.
+  bool MayBeOffline(const Uuid& directory_id) const;
   absl::StatusOr<LogDirectory*> DirectoryForNewLog(Uuid directory_id) const;
   // Calls `write` for every directory that has not failed, and returns the first error.
   absl::Status WriteEach(absl::Status (LogDirectory::*write)());

@@ -162,6 +162,35 @@ TEST_F(LogDirsTest, APartitionThatWasMovedKeepsItsOffsetsAndGetsItsNewDirectoryR
   EXPECT_EQ(Add("t", 1).error_code, kStorageError);
 }
 
+TEST_F(LogDirsTest, AnOutdatedCopyIsNotServedWhileTheCurrentCopyIsOffline) {
+  options.lost_directory_ids = {broker->logs().directories().back()->directory_id()};
+  StopAndMove("/b", "/old");
+  ASSERT_TRUE(Restart("/a,/b").ok());
+  for (const int offset : {0, 1, 2}) ASSERT_EQ(Add("t", 0).base_offset, offset);
+  options.lost_directory_ids.clear();
+  StopAndMove("/b", "/unmounted");
+  ASSERT_TRUE(Restart("/a,/b,/old").ok());
+  EXPECT_EQ(Add("t", 0).error_code, kStorageError);
+  StopAndMove("/unmounted", "/b");
+  ASSERT_TRUE(Restart("/a,/b,/old").ok());
+  EXPECT_EQ(Add("t", 0).base_offset, 3);
+}
+
+TEST_F(LogDirsTest, APartitionThatWasMovedOffAFailingDiskIsRecovered) {
+  ASSERT_TRUE(Restart("/a,/b").ok());
+  ASSERT_EQ(Add("t", 0).base_offset, 1);
+  disk.InjectFault({Fault::Operation::kSync, 1, EIO, true, "/b"});
+  ASSERT_FALSE(Close().ok());
+  disk.ClearFaults();
+  ASSERT_TRUE(disk.Rename("/b/t-0", "/a/t-0").ok());
+  const std::string path = "/a/t-0/00000000000000000000.log";
+  std::string torn = disk.ReadFile(path).value();
+  torn.back() ^= 1;
+  ASSERT_TRUE(disk.WriteFileAtomically(path, torn).ok());
+  ASSERT_TRUE(Restart("/a,/b").ok());
+  EXPECT_EQ(Add("t", 0).base_offset, 1);
+}
+
 TEST_F(LogDirsTest, AFailingDiskTakesOnlyItsOwnPartitionsOffline) {
   ASSERT_EQ(CreateTopic("idle"), kOk);
   disk.InjectFault({Fault::Operation::kSync, 1, EIO, true, "/b"});
