@@ -1,6 +1,7 @@
 """The procedures of engine/docs/disks.md, on a real gyred with two data directories."""
 import os
 import re
+import shlex
 import shutil
 
 import kafka_wire as wire
@@ -73,8 +74,21 @@ def a_takeover_reorders_and_adds_disks_and_lowers_the_reserve(binary, scratch):
             expect_offsets_and_stop(new, 1, 1)
 
 
+def the_limit_of_open_files_stays_below_ulimit(binary, scratch):
+    limited = os.path.join(scratch, "limited-gyred")
+    with open(limited, "w") as script:
+        script.write(f'#!/bin/sh\nulimit -n 256 && exec {shlex.quote(binary)} "$@"\n')
+    os.chmod(limited, 0o755)
+    with start(limited, [limited + "-data"], "--log_max_open_files=100000",
+               "--num_network_threads=1") as server:
+        with wire.Connection(server.port) as connection:
+            check_equal(connection.create_topic("orders", 100), 0, "CreateTopics")
+        expect_offsets_and_stop(server, 0, 0)
+
+
 ALL = [
     a_lost_disk_is_given_up_by_the_id_that_health_names,
     a_disk_is_copied_then_emptied_and_taken_out,
     a_takeover_reorders_and_adds_disks_and_lowers_the_reserve,
+    the_limit_of_open_files_stays_below_ulimit,
 ]

@@ -46,6 +46,16 @@ constexpr int64_t kCleanerMemoryShare = 16;
 // The room that a produce request needs beside the largest batch.
 constexpr int64_t kBesideRecordsBytes = 64 * 1024;
 
+// Connections may take three quarters of the descriptors; rings and pipes need some too.
+size_t MaxOpenFiles(size_t wanted) {
+  const size_t limit = RaiseDescriptorLimit();
+  if (wanted == 0) return limit / 6;
+  LOG_IF(WARNING, wanted > limit / 2)
+      << "--log_max_open_files is lowered to " << limit / 2
+      << ", half of ulimit -n; raise that limit to keep more files open";
+  return std::min(wanted, limit / 2);
+}
+
 // Stands in for the broker's handler while the server, whose lane the broker
 // needs, is built first.
 class LateHandler final : public RequestHandler {
@@ -286,10 +296,7 @@ absl::Status BrokerServer::OpenBroker() {
   broker.log_dir = state.options.log_dir;
   broker.lost_directory_ids = state.options.lost_directory_ids;
   broker.min_free_bytes = state.options.min_free_bytes;
-  // Connections may take three quarters of the descriptors; rings and pipes need some too.
-  broker.max_open_files = state.options.max_open_files > 0
-                              ? static_cast<size_t>(state.options.max_open_files)
-                              : RaiseDescriptorLimit() / 6;
+  broker.max_open_files = MaxOpenFiles(static_cast<size_t>(state.options.max_open_files));
   broker.recovery_thread_count = state.options.recovery_thread_count;
   broker.cluster_id = state.options.cluster_id;
   broker.flush_mode = state.options.flush_mode;

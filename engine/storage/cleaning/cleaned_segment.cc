@@ -21,7 +21,8 @@ constexpr int64_t kMaxUnsyncedBytes = 2 << 20;
 // refused. The last bytes are left to offset commits and metadata changes.
 absl::Status CheckRoom(FileSystem& file_system, const std::string& directory, int64_t size_bytes) {
   const absl::StatusOr<DiskSpace> space = file_system.Space(directory);
-  if (!space.ok() || size_bytes == 0) return absl::OkStatus();
+  // Some file systems, such as ramfs, report no size.
+  if (!space.ok() || space->total_bytes == 0 || size_bytes == 0) return absl::OkStatus();
   const int64_t spared_bytes = std::min<int64_t>(space->total_bytes / 100, 32 << 20);
   if (space->usable_bytes - size_bytes >= spared_bytes) return absl::OkStatus();
   return absl::ResourceExhaustedError(

@@ -182,7 +182,10 @@ bool LogCleaner::TryCompact(const Log& log, const Pace& pace) {
   if (result.ok()) FinishRound(log, *result, clock_.NowMs() - begun_at_ms);
   MutexLock lock(mutex_);
   counts_.io_bytes += io_bytes;
-  if (!result.ok() && !absl::IsAborted(result.status())) {
+  // The cache of open files keeps only some deleted segments readable.
+  const bool met_deletion = absl::IsNotFound(result.status()) &&
+                            log->log_start_offset() >= facts.segments.front().end_offset;
+  if (!result.ok() && !absl::IsAborted(result.status()) && !met_deletion) {
     progress.retry_at_ms = clock_.NowMs() + kBackoffsAfterFailure * config().backoff_ms;
     Report(compaction_problems_, log,
            Annotate(result.status(), "compaction failed and will be repeated"));

@@ -143,7 +143,9 @@ bool PartitionLog::Prepare(AppendRequest* request) {
   }
   // The reserve is kept for the coordinators: offset commits and metadata changes.
   if (reserve_ != nullptr && request->origin != AppendOrigin::kCoordinator) {
-    if (const absl::Status room = reserve_->Admit(std::ssize(request->records)); !room.ok()) {
+    const int64_t stored_bytes =
+        result.rewritten.empty() ? std::ssize(request->records) : std::ssize(result.rewritten);
+    if (const absl::Status room = reserve_->Admit(stored_bytes); !room.ok()) {
       Refuse(request, ErrorCode::kKafkaStorageError, std::string(room.message()));
       return false;
     }

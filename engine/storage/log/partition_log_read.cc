@@ -121,7 +121,15 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
     NoteReader(0);
     return result;
   }
+  // The log start may pass `offset` during this read, and a deleted file may be unreadable.
+  const auto out_of_range = [&] {
+    result.log_start_offset = log_start_offset();
+    result.error = ErrorCode::kOffsetOutOfRange;
+    result.slice = {};
+    return result;
+  };
   const auto failed = [&](const absl::Status& status) {
+    if (offset < log_start_offset()) return out_of_range();
     LOG_EVERY_N(ERROR, 100) << topic_partition_.ToString() << ": read at offset " << offset << ": "
                             << status;
     result.error = ErrorCode::kKafkaStorageError;
@@ -130,12 +138,7 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
   LogSegmentRef segment;
   LogSegment::Extent extent;
   const absl::StatusOr<LogSegment::Batch> first = FindBatchFrom(offset, &segment, &extent);
-  if (!segment) {
-    // The log start has passed `offset` since the check above.
-    result.log_start_offset = log_start_offset();
-    result.error = ErrorCode::kOffsetOutOfRange;
-    return result;
-  }
+  if (!segment) return out_of_range();
   if (absl::IsOutOfRange(first.status()) || (first.ok() && first->last_offset >= bound_offset)) {
     // Compaction removed every batch below the bound.
     result.next_offset = bound_offset;
@@ -172,6 +175,8 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
   }
   segment->NoteReadEnd({end_offset, end_position});
   result.slice = {segment->file(), first->position, end_position - first->position};
+  // The slice keeps its file readable only through a deletion that comes later.
+  if (offset < log_start_offset()) return out_of_range();
   result.recent = segment->recent_bytes();
   result.next_offset = end_offset;
   if (extent.end_offset >= result.log_end_offset) NoteReader(extent.size_bytes - end_position);
@@ -201,6 +206,8 @@ TimestampResult PartitionLog::OffsetForTimestamp(int64_t timestamp,
           found.ok() ? FindRecord(*segment, *found, timestamp, from_offset, &result)
                      : found.status();
       if (!status.ok()) {
+        if (log_start_offset() > log_start)
+          return OffsetForTimestamp(timestamp, upper_bound_offset);
         LOG(ERROR) << topic_partition_.ToString() << ": offset by timestamp: " << status;
         result.error = ErrorCode::kKafkaStorageError;
         return result;
@@ -215,12 +222,14 @@ TimestampResult PartitionLog::OffsetForTimestamp(int64_t timestamp,
 
 TimestampResult PartitionLog::OffsetOfMaxTimestamp(int64_t upper_bound_offset) const {
   int64_t largest = kNoTimestamp;
+  const int64_t log_start = log_start_offset();
   // The newest segment comes first, because its timestamps usually rule out all other segments.
   for (std::vector<LogSegmentRef> left = Segments(); !left.empty(); left.pop_back()) {
     if (left.back()->extent().max_timestamp <= largest) continue;
     const absl::StatusOr<int64_t> timestamp =
-        MaxTimestampInSegment(*left.back(), log_start_offset(), upper_bound_offset);
+        MaxTimestampInSegment(*left.back(), log_start, upper_bound_offset);
     if (!timestamp.ok()) {
+      if (log_start_offset() > log_start) return OffsetOfMaxTimestamp(upper_bound_offset);
       LOG(ERROR) << topic_partition_.ToString() << ": largest timestamp: " << timestamp.status();
       return {.error = ErrorCode::kKafkaStorageError};
     }

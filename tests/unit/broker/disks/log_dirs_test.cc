@@ -238,6 +238,15 @@ TEST_F(LogDirsTest, AFullDiskRefusesItsProducersAndKeepsTheReserve) {
   EXPECT_TRUE(broker->Health().ok());
 }
 
+TEST_F(LogDirsTest, TheReserveCountsABatchAsItIsStored) {
+  LogConfig config;
+  config.compression.codec = Codec::kNone;
+  broker->logs().Find({"t", 0})->UpdateConfig(config);
+  const std::string batch = MakeBatch("a", 1, 600'000, kTestNow, {.codec = Codec::kGzip});
+  EXPECT_EQ(Produce("t", batch).error_code, kOk);
+  EXPECT_EQ(Produce("t", batch).error_code, kStorageError);
+}
+
 TEST_F(LogDirsTest, MetadataChangesAndDeletionsGoOnInsideTheReserve) {
   options.min_free_bytes = disks_.total_bytes;
   ASSERT_TRUE(Restart("/a,/b").ok());

@@ -292,6 +292,19 @@ TEST_F(LogCleanerTest, RoundGivesWayToDeletedRecords) {
   EXPECT_EQ(Text(), "2:b=2");
 }
 
+TEST_F(LogCleanerTest, RoundGivesWayToADeletionOfMoreFilesThanStayOpen) {
+  for (int i = 0; i < 150; ++i) AddSegment(KeyedBatch("a=1"));
+  pace = [&](int64_t bytes) { return log->DeleteRecordsBefore(bytes > 0 ? 150 : 0); };
+  EXPECT_FALSE(Compact());
+  EXPECT_EQ(cleaner->Health(), absl::OkStatus());
+}
+
+TEST_F(LogCleanerTest, RoundRunsOnAFileSystemThatReportsNoSize) {
+  AddSegment(KeyedBatch("a=1 a=2"));
+  cached_disk.space = {0, 0};
+  EXPECT_TRUE(Compact());
+}
+
 TEST_F(LogCleanerTest, RoundGivesWayToAChangedPolicy) {
   AddSegment(KeyedBatch("a=1 a=2"));
   pace = [&](int64_t bytes) {

@@ -5,6 +5,7 @@ gyre_cc_test(
     srcs = [
         "open_file_cache_test.cc",
         "quick_start_test.cc",
+        "read_beside_deletion_test.cc",
     ],
     deps = [
         "//engine/base:crc32c",
