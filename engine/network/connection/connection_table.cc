@@ -10,16 +10,13 @@ namespace gyre {
 
 ConnectionSlot* ConnectionTable::Acquire() {
   ConnectionSlot* slot = nullptr;
-  if (!free_.empty()) {
-    slot = &At(free_.back());
-    free_.pop_back();
+  if (used_ < made_) {
+    slot = &At(first_free_);
+    first_free_ = slot->next_free;
   } else {
     if (made_ == max_slots_) return nullptr;
-    if (made_ % kChunkSlots == 0) {
-      chunks_.push_back(std::make_unique<Chunk>());
-      // So that Release never allocates. Growing by doubling leaves fewer holes in the heap.
-      free_.reserve(chunks_.capacity() * kChunkSlots);
-    }
+    // A chunk is not zeroed, so that its unused pages are not resident.
+    if (made_ % kChunkSlots == 0) chunks_.push_back(std::make_unique_for_overwrite<Chunk>());
     Chunk& chunk = *chunks_.back();
     slot =
         new (&chunk.storage[size_t{chunk.made} * sizeof(ConnectionSlot)]) ConnectionSlot(limits_);
@@ -58,7 +55,8 @@ void ConnectionTable::Release(ConnectionSlot* slot) {
   slot->frame_late = false;
   std::destroy_at(&slot->session);
   std::construct_at(&slot->session);
-  free_.push_back(slot->index);
+  slot->next_free = first_free_;
+  first_free_ = slot->index;
   --used_;
 }
 

@@ -139,7 +139,10 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   ConnectionQuotas::Token quota;
   int64_t throttle_end_ns = 0;  // of what the processor times; 0: nothing
   uint32_t zero_copy_pinned_bytes = 0;
-  uint32_t zero_copy_record = 0;  // of the send in flight (SendOperation::kZeroCopy)
+  union {
+    uint32_t zero_copy_record = 0;  // of the send in flight (SendOperation::kZeroCopy)
+    uint32_t next_free;             // the table's, while the slot is not open
+  };
 };
 
 class ConnectionTable {
@@ -200,7 +203,7 @@ class ConnectionTable {
   const uint32_t first_generation_;
   uint32_t last_generation_ = first_generation_;
   std::vector<std::unique_ptr<Chunk>> chunks_;
-  std::vector<uint32_t> free_;
+  uint32_t first_free_ = 0;  // heads a chain of made_ - used_ slots
   uint32_t made_ = 0;
   uint32_t used_ = 0;
 };

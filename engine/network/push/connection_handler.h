@@ -79,7 +79,7 @@ class ConnectionHandler : public RequestHandler, private ConnectionNotices {
   ConnectionNotices* connection_notices() final { return this; }
   void Start(RequestPtr request) final {
     ConnectionLink* const link = request->session().link;
-    CHECK(link != nullptr && link->office == links_.get())
+    CHECK(link != nullptr && link->office() == links_.get())
         << "a handler that wraps a ConnectionHandler must forward connection_notices() too";
     if (link->is_closing()) return request.ReplyNothing();
     OnRequest(HandleOf(*link), std::move(request));

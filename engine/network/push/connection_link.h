@@ -7,6 +7,7 @@
 #define GYRE_ENGINE_NETWORK_PUSH_CONNECTION_LINK_H_
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 
 namespace gyre {
@@ -20,6 +21,15 @@ struct SlotAddress {
   bool operator==(const SlotAddress&) const = default;
 };
 
+// The head of the memory that links lie in. A link finds the head by rounding its own address down,
+// which saves every connection a pointer.
+struct LinkChunk {
+  static constexpr size_t kAlignment = size_t{256} * 1024;
+
+  PostOffice* office = nullptr;
+};
+
+// Only a LinkPool makes links.
 struct ConnectionLink {
   enum class Phase : uint8_t {
     kOpen,
@@ -33,6 +43,10 @@ struct ConnectionLink {
   void AddReference() { references.fetch_add(1, std::memory_order_relaxed); }
   void ReleaseReference();
 
+  PostOffice* office() const {
+    const size_t offset = reinterpret_cast<uintptr_t>(this) % LinkChunk::kAlignment;
+    return reinterpret_cast<const LinkChunk*>(reinterpret_cast<const char*>(this) - offset)->office;
+  }
   bool is_open() const { return phase.load(std::memory_order_relaxed) == Phase::kOpen; }
   bool is_closing() const { return phase.load(std::memory_order_relaxed) == Phase::kClosing; }
 
@@ -51,7 +65,6 @@ struct ConnectionLink {
     sent_bytes.store(sent_bytes.load(std::memory_order_relaxed) + bytes, std::memory_order_release);
   }
 
-  PostOffice* office = nullptr;  // constant
   std::atomic<uint32_t> references{0};
   // Two sums that wrap around. Each has one writer, so a delivery needs no locked instruction.
   std::atomic<uint32_t> posted_bytes{0};
@@ -61,7 +74,7 @@ struct ConnectionLink {
   uint16_t mailbox = kMoving;
   std::atomic<Phase> phase{Phase::kOpen};
 };
-static_assert(sizeof(ConnectionLink) == 32, "every connection with notices pays for this size");
+static_assert(sizeof(ConnectionLink) == 24, "every connection with notices pays for this size");
 
 template <typename State>
 struct LinkWith : ConnectionLink {

@@ -14,10 +14,10 @@ using Link = RefPtr<ConnectionLink>;
 
 bool IsOpen(const Link& link) { return link->is_open(); }
 
-bool ByOffice(const Link& a, const Link& b) { return std::less<>()(a->office, b->office); }
+bool ByOffice(const Link& a, const Link& b) { return std::less<>()(a->office(), b->office()); }
 
 bool ByOfficeAndAddress(const Link& a, const Link& b) {
-  return a->office == b->office ? std::less<>()(a.get(), b.get()) : ByOffice(a, b);
+  return a->office() == b->office() ? std::less<>()(a.get(), b.get()) : ByOffice(a, b);
 }
 
 }  // namespace
@@ -62,7 +62,7 @@ size_t ConnectionSet::Broadcast(const NetworkSend& message, const PeerHandle& ex
   for (absl::Span<const Link> rest = members_; !rest.empty();) {
     const Link* const end = std::upper_bound(rest.begin(), rest.end(), rest.front(), ByOffice);
     const auto count = static_cast<size_t>(end - rest.begin());
-    accepted += rest.front()->office->Post(letter, rest.first(count), except.link());
+    accepted += rest.front()->office()->Post(letter, rest.first(count), except.link());
     rest.remove_prefix(count);
   }
   if (accepted < members_.size()) closed = TakeClosed();

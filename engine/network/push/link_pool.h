@@ -6,6 +6,7 @@
 #ifndef GYRE_ENGINE_NETWORK_PUSH_LINK_POOL_H_
 #define GYRE_ENGINE_NETWORK_PUSH_LINK_POOL_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <new>
@@ -25,36 +26,44 @@ class LinkPool final : public PostOffice {
   using PostOffice::PostOffice;
 
  private:
-  static constexpr size_t kChunkCells = 128;
   using Link = LinkWith<State>;
   // Free cells are chained through their own memory; an ObjectPool costs a pointer more for each.
   union Cell {
     Cell* next_free;
     alignas(Link) std::byte bytes[sizeof(Link)];
   };
+  // Every cell begins within the alignment, even the only cell of a huge state.
+  static constexpr size_t kChunkCells =
+      std::max<size_t>(1, (LinkChunk::kAlignment - alignof(Cell)) / sizeof(Cell));
+  struct alignas(LinkChunk::kAlignment) Chunk {
+    // Leaves the cells untouched, so that unused pages are not resident.
+    explicit Chunk(PostOffice* office) : head{office} {}
+
+    LinkChunk head;
+    Cell cells[kChunkCells];
+  };
 
   Cell* AcquireCell() {
     MutexLock lock(cells_mutex_);
-    if (free_ == nullptr) {
-      chunks_.push_back(std::make_unique<Cell[]>(kChunkCells));
-      for (size_t i = kChunkCells; i > 0; --i) Free(&chunks_.back()[i - 1]);
+    if (free_ != nullptr) return std::exchange(free_, free_->next_free);
+    if (used_cells_ == kChunkCells) {
+      chunks_.push_back(std::make_unique<Chunk>(this));
+      used_cells_ = 0;
     }
-    return std::exchange(free_, free_->next_free);
-  }
-  void Free(void* memory) ABSL_EXCLUSIVE_LOCKS_REQUIRED(cells_mutex_) {
-    free_ = new (memory) Cell{free_};
+    return &chunks_.back()->cells[used_cells_++];
   }
   ConnectionLink* NewLink() override { return new (AcquireCell()) Link; }
   void DeleteLink(ConnectionLink* link) override {
     auto* const typed = static_cast<Link*>(link);
     std::destroy_at(typed);
     MutexLock lock(cells_mutex_);
-    Free(typed);
+    free_ = new (typed) Cell{free_};
   }
 
   Mutex cells_mutex_;
   Cell* free_ ABSL_GUARDED_BY(cells_mutex_) = nullptr;
-  std::vector<std::unique_ptr<Cell[]>> chunks_ ABSL_GUARDED_BY(cells_mutex_);
+  std::vector<std::unique_ptr<Chunk>> chunks_ ABSL_GUARDED_BY(cells_mutex_);
+  size_t used_cells_ ABSL_GUARDED_BY(cells_mutex_) = kChunkCells;  // of the last chunk
 };
 
 }  // namespace gyre

@@ -7,7 +7,7 @@ namespace gyre {
 namespace {
 
 bool Post(const RefPtr<ConnectionLink>& link, const Letter& letter) {
-  return link && link->office->Post(letter, {&link, 1}) == 1;
+  return link && link->office()->Post(letter, {&link, 1}) == 1;
 }
 
 }  // namespace

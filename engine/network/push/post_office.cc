@@ -86,7 +86,7 @@ struct PostOffice::Posting {
 void ConnectionLink::ReleaseReference() {
   // The writes of other holders happen before the state's destructor.
   if (references.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-  RefPtr<PostOffice>::Adopt(office)->DeleteLink(this);
+  RefPtr<PostOffice>::Adopt(office())->DeleteLink(this);
 }
 
 PostOffice::PostOffice(int64_t max_unsent_bytes)
@@ -165,9 +165,8 @@ void PostOffice::Collect(uint16_t mailbox, Mailbag* bag) {
 }
 
 RefPtr<ConnectionLink> PostOffice::MakeLink() {
-  RefPtr<ConnectionLink> link(NewLink());
-  link->office = RefPtr<PostOffice>(this).Leak();
-  return link;
+  AddReference();  // until the link's last release
+  return RefPtr<ConnectionLink>(NewLink());
 }
 
 std::vector<Letter> PostOffice::Arrive(ConnectionLink& link, uint16_t mailbox, SlotAddress slot) {

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <thread>
@@ -110,6 +111,19 @@ TEST_F(BroadcastTest, LoneMessageMayExceedTheLimitAndARefusalIsFinal) {
   EXPECT_TRUE(handle.Send("fits"));
   EXPECT_FALSE(handle.Send(Buffer::Allocate(2000)));
   EXPECT_FALSE(handle.Send("fits"));
+}
+
+template <size_t kStateBytes>
+void ExpectLinksFindTheirOffice() {
+  const RefPtr<PostOffice> office = MakeRef<LinkPool<std::array<char, kStateBytes>>>(1000);
+  std::vector<RefPtr<ConnectionLink>> links(3 + LinkChunk::kAlignment / kStateBytes);
+  for (RefPtr<ConnectionLink>& link : links) link = office->MakeLink();
+  for (const RefPtr<ConnectionLink>& link : links) ASSERT_EQ(link->office(), office.get());
+}
+
+TEST(LinkPoolTest, LinksOfAnySizeFindTheirPostOffice) {
+  ExpectLinksFindTheirOffice<8>();
+  ExpectLinksFindTheirOffice<LinkChunk::kAlignment + 1>();
 }
 
 }  // namespace
