@@ -12,6 +12,7 @@ gyre_cc_library(
     srcs = ["http_request.cc"],
     hdrs = ["http_request.h"],
     deps = [
+        "//engine/network:frame_decoder",
         "//tools/third_party:absl",
         "//tools/third_party:http_parser",
     ],

@@ -22,6 +22,9 @@ class HttpHandler : public RequestHandler {
   virtual HttpResponse Answer(const HttpRequest& request) = 0;
 
   void Start(RequestPtr request) final;
+  // Any answer may end the connection, and the bytes behind a refused head must not run as
+  // requests.
+  bool RunsAlone(const Request&) const final { return true; }
 
  private:
   const HttpLimits limits_;

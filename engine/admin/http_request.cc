@@ -248,7 +248,7 @@ HttpRequest ParseHttpRequest(absl::string_view bytes, const HttpLimits& limits) 
   }
   if (!chunked) {
     const uint64_t body_bytes = has_length ? parser.content_length : 0;
-    if (body_bytes > limits.max_skipped_body_bytes) {
+    if (body_bytes > std::max(limits.max_body_bytes, limits.max_skipped_body_bytes)) {
       Refuse(413, "the body is too long", request);
       return request;
     }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "engine/network/frame_decoder.h"
 
 namespace gyre {
 
@@ -26,10 +27,15 @@ struct HttpLimits {
   uint32_t max_skipped_body_bytes = 1024 * 1024;
 
   // What a request may take before it is decided: head, chunks and their framing.
-  uint32_t max_undecided_bytes() const { return max_head_bytes + 2 * max_body_bytes; }
+  // The bound is below the engine's own, at which a connection closes without an answer.
+  uint32_t max_undecided_bytes() const {
+    return static_cast<uint32_t>(std::min<int64_t>(max_head_bytes + int64_t{2} * max_body_bytes,
+                                                   FrameDecoder::kMostUndecidedBytes - 1));
+  }
   // What it may take in all, and so be to its server.
   int64_t max_request_bytes() const {
-    const int64_t skipped_bytes = int64_t{max_head_bytes} + max_skipped_body_bytes;
+    const int64_t skipped_bytes =
+        int64_t{max_head_bytes} + std::max(max_body_bytes, max_skipped_body_bytes);
     return std::max<int64_t>(skipped_bytes, max_undecided_bytes() + 1);
   }
 };

@@ -11,6 +11,10 @@ absl::string_view HttpReason(int status) {
       return "OK";
     case 201:
       return "Created";
+    case 204:
+      return "No Content";
+    case 304:
+      return "Not Modified";
     case 400:
       return "Bad Request";
     case 403:
@@ -54,12 +58,18 @@ Buffer EncodeHttpResponse(const HttpResponse& response, bool head_only, bool kee
       "%a, %d %b %Y %H:%M:%S GMT", absl::FromUnixSeconds(unix_seconds), absl::UTCTimeZone());
   const std::string allow =
       response.allow.empty() ? "" : absl::StrCat("Allow: ", response.allow, "\r\n");
-  const std::string head = absl::StrCat(
-      "HTTP/1.1 ", response.status, " ", HttpReason(response.status), "\r\nDate: ", date,
-      "\r\nContent-Type: ", response.content_type, "\r\nContent-Length: ", response.body.size(),
-      "\r\n", allow, "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nConnection: ",
-      keep_alive ? "keep-alive" : "close", "\r\n\r\n");
-  return Buffer::CopyOf(absl::StrCat(head, head_only ? "" : response.body));
+  // A client would read a body of these statuses as the next answer. RFC 9112, 6.3.
+  const bool has_content = response.status != 204 && response.status != 304;
+  const std::string content_headers =
+      has_content ? absl::StrCat("Content-Type: ", response.content_type,
+                                 "\r\nContent-Length: ", response.body.size(), "\r\n")
+                  : "";
+  const std::string head =
+      absl::StrCat("HTTP/1.1 ", response.status, " ", HttpReason(response.status),
+                   "\r\nDate: ", date, "\r\n", content_headers, allow,
+                   "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nConnection: ",
+                   keep_alive ? "keep-alive" : "close", "\r\n\r\n");
+  return Buffer::CopyOf(absl::StrCat(head, head_only || !has_content ? "" : response.body));
 }
 
 }  // namespace gyre

@@ -263,6 +263,28 @@ TEST(HttpDecoder, DecidesWithinItsLimitWhateverComes) {
   }
 }
 
+TEST(HttpRequest, RaisingOnlyTheBodyLimitAdmitsALargeBody) {
+  const HttpLimits limits = {.max_body_bytes = 2'000'000};
+  const std::string bytes =
+      "PUT / HTTP/1.0\r\nContent-Length: 2000000\r\n\r\n" + std::string(2'000'000, 'x');
+  EXPECT_EQ(ParseHttpRequest(bytes, limits).body.size(), limits.max_body_bytes);
+  EXPECT_GE(limits.max_request_bytes(), static_cast<int64_t>(bytes.size()));
+}
+
+TEST(HttpRequest, ALongChunkedBodyIsRefusedBeforeTheEngineCloses) {
+  std::string bytes = "PUT / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nfffff\r\n";
+  bytes.resize(FrameDecoder::kMostUndecidedBytes, 'x');
+  EXPECT_EQ(ParseHttpRequest(bytes, {.max_body_bytes = 2'000'000}).refusal, 413);
+}
+
+TEST(HttpResponse, AStatusWithoutContentHasNoLengthAndNoBody) {
+  for (const int status : {204, 304}) {
+    const Buffer bytes = EncodeHttpResponse({.status = status, .body = "null"}, false, true, 0);
+    EXPECT_TRUE(absl::EndsWith(bytes.view(), "\r\n\r\n"));
+    EXPECT_FALSE(absl::StrContains(bytes.view(), "Content-Length"));
+  }
+}
+
 TEST(HttpResponse, AHeadHasTheLengthAndNoBody) {
   const Buffer full = EncodeHttpResponse({.status = 200, .body = "12345"}, false, true, 784111777);
   const Buffer head = EncodeHttpResponse({.status = 200, .body = "12345"}, true, true, 784111777);
