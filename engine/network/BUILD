@@ -16,11 +16,18 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "checked_verdict",
+    hdrs = ["checked_verdict.h"],
+    deps = [":frame_decoder"],
+)
+
+gyre_cc_library(
     name = "connector",
     srcs = ["connector.cc"],
     hdrs = ["connector.h"],
     visibility = USERS,
     deps = [
+        ":checked_verdict",
         ":endpoint",
         ":frame_decoder",
         "//engine/base:clock",

@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/network/checked_verdict.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -248,10 +249,9 @@ bool Connector::Deliver(uint32_t index, absl::string_view bytes) {
       if (!Assemble(index, &bytes)) return false;
       continue;
     }
-    const FrameDecoder::Verdict verdict = decoder_.Inspect(bytes, 0);
+    const FrameDecoder::Verdict verdict = CheckedVerdict(decoder_.Inspect(bytes, 0));
     const auto whole_bytes = static_cast<size_t>(verdict.frame_bytes());
-    if (verdict.kind == FrameDecoder::Kind::kFrame && verdict.payload_bytes >= 0 &&
-        whole_bytes <= bytes.size()) {
+    if (verdict.kind == FrameDecoder::Kind::kFrame && whole_bytes <= bytes.size()) {
       if (!DeliverFrame(index, verdict, bytes)) return false;
       bytes.remove_prefix(whole_bytes);
       continue;
@@ -277,7 +277,7 @@ bool Connector::DeliverFrame(uint32_t index, const FrameDecoder::Verdict& verdic
 bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
   Slot& slot = *slots_[index];
   // Byte by byte until the decoder knows: it may see none beyond its frame's first ones.
-  FrameDecoder::Verdict verdict = decoder_.Inspect(slot.partial, 0);
+  FrameDecoder::Verdict verdict = CheckedVerdict(decoder_.Inspect(slot.partial, 0));
   while (slot.frame_bytes == 0) {
     if (verdict.kind == FrameDecoder::Kind::kInvalid ||
         (verdict.kind == FrameDecoder::Kind::kNeedMore &&
@@ -294,17 +294,21 @@ bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
     if (bytes->empty()) return true;
     slot.partial.push_back(bytes->front());
     bytes->remove_prefix(1);
-    verdict = decoder_.Inspect(slot.partial, slot.partial.size() - 1);
+    verdict = CheckedVerdict(decoder_.Inspect(slot.partial, slot.partial.size() - 1));
   }
-  const size_t taken = std::min(slot.frame_bytes - slot.partial.size(), bytes->size());
+  const size_t missing_bytes = slot.frame_bytes - std::min(slot.frame_bytes, slot.partial.size());
+  const size_t taken = std::min(missing_bytes, bytes->size());
   slot.partial.append(bytes->data(), taken);
   bytes->remove_prefix(taken);
   if (slot.partial.size() < slot.frame_bytes) return true;
 
   // Out of the slot while it is shown: the event may close the connection.
   std::string frame = std::exchange(slot.partial, std::string());
+  const absl::string_view surplus = absl::string_view(frame).substr(slot.frame_bytes);
   slot.frame_bytes = 0;
   if (!DeliverFrame(index, verdict, frame)) return false;
+  // The decoder has looked beyond its frame to find the frame's end.
+  if (!surplus.empty()) return Deliver(index, surplus);
   if (frame.capacity() <= kKeptFrameBytes) {
     frame.clear();
     slot.partial = std::move(frame);

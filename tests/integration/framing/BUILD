@@ -3,6 +3,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_test")
 gyre_cc_test(
     name = "framing_test",
     deps = [
+        "//engine/admin:http_handler",
         "//engine/network:connector",
         "//engine/network:memory_plan",
         "//engine/uring:uring_ring",

@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/admin/http_handler.h"
 #include "engine/network/connector.h"
 #include "engine/network/memory_plan.h"
 #include "engine/uring/uring_ring.h"
@@ -91,6 +92,9 @@ TEST(FramingTest, ADrainWaitsForTheRestOfABody) {
     options.num_network_threads = 1;
   });
   Client idle(server.port());
+  // The drain would give a connection without a request time, in which the body would stall.
+  idle.Send("\n");
+  ASSERT_EQ(idle.Read(2), "[]");
   Client client(server.port());
   client.Send("3\n");
   ASSERT_EQ(client.Read(3), "[3]");
@@ -128,22 +132,70 @@ struct Transcript final : ConnectorEvents {
   bool is_closed = false;
 };
 
-TEST(FramingTest, AConnectorStripsTrailersAndStreamsBodies) {
-  const TestServer server("", [](RequestPtr request) {
-    request.ReplyThenClose(
-        NetworkSend(Buffer::CopyOf("a\r\nstraddling\r\n12\nbody\nof\nsize\nz\n")));
+// The frames that a connector with tiny buffers cuts from `stream`.
+std::string ReadByConnector(const FrameDecoder& decoder, absl::string_view stream) {
+  const TestServer server("", [stream](RequestPtr request) {
+    request.ReplyThenClose(NetworkSend(Buffer::CopyOf(stream)));
   });
   const auto ring = uring::CreateUringRing(uring::ProbeFeatures({}).value(), {}).value();
   Transcript events;
-  Connector connector(*ring, Clock::Real(), kDecoder, events, {.receive_buffer_bytes = 8});
-  ASSERT_TRUE(connector.Attach().ok());
+  Connector connector(*ring, Clock::Real(), decoder, events, {.receive_buffer_bytes = 8});
+  EXPECT_TRUE(connector.Attach().ok());
   const SocketAddress address = ToSocketAddress({"", "127.0.0.1", server.port()}).value();
   connector.Send(connector.Connect(address).value(), Framed("go"));
-  ASSERT_TRUE(AwaitTrue([&] {
+  EXPECT_TRUE(AwaitTrue([&] {
     connector.RunOnce(1'000'000);
     return events.is_closed;
   }));
-  EXPECT_EQ(events.text, "[a][straddling][12]body\nof\nsize.[][z]");
+  return events.text;
+}
+
+TEST(FramingTest, AConnectorStripsTrailersAndStreamsBodies) {
+  EXPECT_EQ(ReadByConnector(kDecoder, "a\r\nstraddling\r\n12\nbody\nof\nsize\nz\n"),
+            "[a][straddling][12]body\nof\nsize.[][z]");
+}
+
+// A frame ends before the next '>'. Frames that begin with '0' or '-' get impossible sizes.
+class UpToTheNextMark final : public FrameDecoder {
+ public:
+  Verdict Inspect(absl::string_view bytes, size_t) const override {
+    if (bytes[0] == '0') return Verdict::Frame(0, 0);
+    if (bytes[0] == '-') return Verdict::Frame(2, -1);
+    const size_t mark = bytes.find('>', 1);
+    if (mark == absl::string_view::npos) return Verdict::NeedMore();
+    return Verdict::Frame(1, static_cast<int64_t>(mark) - 1);
+  }
+  uint32_t max_undecided_bytes() const override { return 100; }
+};
+
+TEST(FramingTest, AConnectorKeepsTheBytesThatItsDecoderSawBeyondAFrame) {
+  EXPECT_EQ(ReadByConnector(UpToTheNextMark(), ">straddling>a>b>last>"),
+            "[straddling][a][b][last]");
+}
+
+TEST(FramingTest, AConnectorClosesAtAnImpossibleFrame) {
+  for (const char* stream : {"0>a>", "->a>"}) {
+    EXPECT_EQ(ReadByConnector(UpToTheNextMark(), stream), "");
+  }
+}
+
+TEST(FramingTest, NoHttpRequestRunsBehindTheRequestThatClosesItsConnection) {
+  struct Counting final : HttpHandler {
+    HttpResponse Answer(const HttpRequest&) override {
+      ++count;
+      return {};
+    }
+    std::atomic<int> count = 0;
+  } handler;
+  const TestServer server("", Echo, [&](SocketServerOptions& options) {
+    options.listeners[0].handler = &handler;
+    options.listeners[0].frame_decoder = &handler.decoder();
+    options.processor.connection.max_in_flight_requests_per_connection = 8;
+  });
+  Client client(server.port());
+  client.Send("GET / HTTP/1.0\r\n\r\nDELETE / HTTP/1.0\r\n\r\n");
+  EXPECT_TRUE(absl::StartsWith(client.Read(1000), "HTTP/1.1 200"));
+  EXPECT_EQ(handler.count, 1);
 }
 
 TEST(PlainNamesTest, MetricsHaveNoWordOfKafkas) {
