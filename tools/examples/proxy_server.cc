@@ -29,6 +29,8 @@ class Unframed final : public gyre::FrameDecoder {
     return Verdict::Frame(0, static_cast<int64_t>(bytes.size()));
   }
   uint32_t max_undecided_bytes() const override { return 1; }
+  // A reset ends the tunnel at once, even while the client's bytes wait for the upstream.
+  bool has_one_way_requests() const override { return false; }
 };
 const Unframed kUnframed;
 
@@ -75,8 +77,10 @@ class Proxy final : public gyre::ConnectionHandler<Tunnel>, private gyre::Connec
     thread_.Enqueue([this, client] { thread_.connector().FinishSending(client->upstream); });
     return gyre::AfterHalfClose::kKeepSending;
   }
-  void OnClose(const Handle& client, gyre::CloseReason) override {
-    thread_.Enqueue([this, client] { CloseTunnel(client); });
+  void OnClose(const Handle& client, gyre::CloseReason why) override {
+    // The upstream must not take a broken stream for a complete stream.
+    const bool reset = why != gyre::CloseReason::kDrained;
+    thread_.Enqueue([this, client, reset] { CloseTunnel(client, reset); });
   }
 
   // The upstream's side.
@@ -98,11 +102,11 @@ class Proxy final : public gyre::ConnectionHandler<Tunnel>, private gyre::Connec
     tunnel.is_paused = paused;
     thread_.connector().SetPaused(tunnel.upstream, paused);
   }
-  void CloseTunnel(const Handle& client) {
+  void CloseTunnel(const Handle& client, bool reset = false) {
     client.Close();
     if (client->unsent) client->unsent.ReplyNothing();
     const Upstream upstream = std::exchange(client->upstream, {});
-    thread_.connector().Close(upstream);
+    thread_.connector().Close(upstream, reset);
     clients_.erase(upstream.slot);
   }
 
