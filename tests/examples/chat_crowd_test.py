@@ -34,7 +34,7 @@ class Member:
         self.socket.settimeout(TIMEOUT_S)
         reset_on_close(self.socket)
         if self.is_slow:  # Small segments keep the server's socket buffer small as well.
-            self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+            self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 8192)  # With less, TCP stalls for seconds.
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
         self.socket.connect(("127.0.0.1", port))
         self.socket.sendall(b"%d room%d\n" % (number, number // ROOM_SIZE))
@@ -107,10 +107,20 @@ def catch_up(rooms, slow_too=False):
 
 
 def talk(rooms):
-    """Fills every slow window. In two rooms the lines also exceed the server's socket buffers."""
+    """Leaves every slow client behind. In two rooms the lines far exceed the slow windows."""
     for room in rooms:
         room.say(*((50, 4000) if room in rooms[:2] else (5, 800)))
     catch_up(rooms)
+
+
+def flood_until(room, is_done):
+    """The kernel decides how much a socket holds, so no fixed amount would do."""
+    for _ in range(50):
+        if is_done():
+            return
+        room.say(50, 4000)
+        catch_up([room])
+    raise AssertionError("10 MB of unread lines had no effect")
 
 
 def resize(chat, count, rooms):
@@ -134,17 +144,20 @@ def join(port, count):
 
 
 def live_through_resizes(chat, rooms, chance):
+    def has_backlog():
+        return metric(chat, "network_response_memory_bytes") > 0
+
     resize(chat, 4, rooms)
     talk(rooms)
+    flood_until(rooms[0], has_backlog)
     for room in rooms:
         room.lose_a_tenth(chance)
     resize(chat, 2, rooms)
     assert metric(chat, "network_connections_migrated_total") > 0
-    for _ in range(8):
-        rooms[-1].say(50, 4000)
-        catch_up(rooms[-1:])
+    slow_count = sum(member.is_slow for member in rooms[-1].members)
+    flood_until(rooms[-1], lambda: rooms[-1].speaker.heard.count(b"too slow") == slow_count)
     talk(rooms)
-    assert metric(chat, "network_response_memory_bytes") > 0, "no line waits in the server"
+    flood_until(rooms[0], has_backlog)
 
 
 def main(count=10_000, seed=1):
