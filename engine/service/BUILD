@@ -55,6 +55,7 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/concurrent:mutex",
         "//engine/metrics:metric_registry",
+        "//engine/network:server_options",
         "//engine/network:socket_server",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",

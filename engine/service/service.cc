@@ -1,10 +1,14 @@
 #include "engine/service/service.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <iterator>
 #include <memory>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/admin/admin_server.h"
 #include "engine/base/status_macros.h"
 #include "engine/memory/memory_limit.h"
@@ -40,7 +44,9 @@ absl::StatusOr<Endpoint> EndpointOfFlag(const char* flag, const std::string& tex
 
 void Announce(const std::string& program, const SocketServer& server, const AdminServer* admin) {
   const auto address = [](const Endpoint& bound) { return ToSocketAddress(bound)->ToString(); };
-  std::string line = absl::StrCat(program, ": listening on ", address(server.bound_endpoints()[0]));
+  std::vector<std::string> addresses;
+  std::ranges::transform(server.bound_endpoints(), std::back_inserter(addresses), address);
+  std::string line = absl::StrCat(program, ": listening on ", absl::StrJoin(addresses, " and "));
   if (admin != nullptr) absl::StrAppend(&line, ", admin pages on ", address(admin->endpoint()));
   std::puts(line.c_str());
   std::fflush(stdout);
@@ -75,22 +81,24 @@ int Service::Run(RequestHandler& handler, const FrameDecoder& decoder, const Ser
 absl::Status Service::RunServer(RequestHandler& handler, const FrameDecoder& decoder,
                                 const ServiceHooks& hooks) {
   CHECK(!options_.listeners.empty()) << "a Service needs the first listener of its options";
-  ListenerOptions& listener = options_.listeners[0];
-  GYRE_ASSIGN_OR_RETURN(listener.endpoint, EndpointOfFlag("--listen", FLAGS_listen, "MAIN"));
-  listener.frame_decoder = &decoder;
-  // The server would otherwise warn about an address that only Kafka's clients are told.
-  if (listener.advertised_host.empty())
-    listener.advertised_host = DefaultAdvertisedHost(listener.endpoint);
+  GYRE_ASSIGN_OR_RETURN(options_.listeners[0].endpoint,
+                        EndpointOfFlag("--listen", FLAGS_listen, "MAIN"));
+  for (ListenerOptions& listener : options_.listeners) {
+    if (listener.frame_decoder == nullptr) listener.frame_decoder = &decoder;
+    // The server would otherwise warn about an address that only Kafka's clients are told.
+    if (listener.advertised_host.empty()) {
+      listener.advertised_host = DefaultAdvertisedHost(listener.endpoint);
+    }
+  }
   SocketServer server(options_, handler);
-  if (hooks.on_start) GYRE_RETURN_IF_ERROR(hooks.on_start(server));
   absl::Status status = Serve(server, hooks);
   server.Stop();
-  if (hooks.on_stop) hooks.on_stop();
+  if (owes_on_stop_ && hooks.on_stop) hooks.on_stop();
   return status;
 }
 
 absl::Status Service::Serve(SocketServer& server, const ServiceHooks& hooks) {
-  ServicePages pages(program_, server, metrics_);
+  ServicePages pages(program_, server, options_, metrics_);
   AdminServerOptions admin_options;
   std::unique_ptr<AdminServer> admin;
   if (!FLAGS_admin_listen.empty()) {
@@ -100,6 +108,9 @@ absl::Status Service::Serve(SocketServer& server, const ServiceHooks& hooks) {
   }
   Succession succession(FLAGS_takeover_socket, server, admin.get());
   GYRE_RETURN_IF_ERROR(succession.AdoptSockets(options_, admin_options.endpoint));
+  GYRE_RETURN_IF_ERROR(server.Open());
+  if (hooks.on_start) GYRE_RETURN_IF_ERROR(hooks.on_start(server));
+  owes_on_stop_ = true;
   GYRE_RETURN_IF_ERROR(server.Start());
 
   // Clients may have come from here on, so a failure drains as well.

@@ -27,7 +27,8 @@ namespace gyre {
 
 // For a program that holds requests or has threads of its own. Hooks run on the main thread.
 struct ServiceHooks {
-  // Runs before the first connection. An error ends the program.
+  // The server has its addresses and its buffers, and no connection yet. An error ends the program.
+  // In a takeover the predecessor waits only 10 s, so do slow work before Run.
   std::function<absl::Status(SocketServer&)> on_start;
   // The drain has begun: answer the requests that wait for an event.
   std::function<void()> on_drain;
@@ -41,8 +42,8 @@ class Service {
   // Parses the command line, the program's own gflags included. A wrong flag ends the process.
   Service(int argc, char** argv);
 
-  // Filled from the flags; change them before Run. Run gives the first listener its address and
-  // its decoder.
+  // Filled from the flags; change them before Run. Run gives the first listener its address, and
+  // gives its decoder to every listener that has none.
   SocketServerOptions& options() { return options_; }
   // The content of /metrics, where the program may add its own.
   MetricRegistry& metrics() { return metrics_; }
@@ -60,6 +61,7 @@ class Service {
   std::string program_;
   MetricRegistry metrics_;
   SocketServerOptions options_;
+  bool owes_on_stop_ = false;
 };
 
 }  // namespace gyre

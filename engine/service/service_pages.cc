@@ -1,5 +1,6 @@
 #include "engine/service/service_pages.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -28,11 +29,13 @@ AdminFlag LiveCount(const char* name, int32_t count) {
 
 }  // namespace
 
-ServicePages::ServicePages(std::string program, SocketServer& server, const MetricRegistry& metrics)
+ServicePages::ServicePages(std::string program, SocketServer& server,
+                           const SocketServerOptions& options, const MetricRegistry& metrics)
     : version_{.program = std::move(program),
                .version = gflags::VersionString(),
                .start_time_unix_ms = Clock::Real().WallTimeMs()},
       server_(server),
+      options_(options),
       metrics_(metrics) {}
 
 absl::Status ServicePages::Ready() {
@@ -57,8 +60,25 @@ absl::Status ServicePages::SetFlag(absl::string_view name, absl::string_view val
   }
   MutexLock lock(orders_mutex_);
   GYRE_RETURN_IF_ERROR(Ready());
-  return name == kNetworkThreads ? server_.ResizeNetworkThreads(count)
+  return name == kNetworkThreads ? ResizeNetworkThreads(count)
                                  : server_.ResizeHandlerThreads(count);
+}
+
+// Added threads take their receive buffers from the memory of answers. Without that memory the
+// server would close healthy connections.
+absl::Status ServicePages::ResizeNetworkThreads(int32_t count) {
+  const int64_t listeners =
+      std::ranges::count_if(options_.listeners, [](const ListenerOptions& each) {
+        return !each.privileged && !each.num_network_threads.has_value();
+      });
+  const int64_t ring_bytes =
+      int64_t{options_.processor.receive_buffer_bytes} * options_.processor.receive_buffer_count;
+  const int64_t spare_rings = server_.connection_options().response_budget_bytes / 2 / ring_bytes;
+  const int64_t most = options_.num_network_threads + spare_rings / std::max<int64_t>(listeners, 1);
+  if (count <= most) return server_.ResizeNetworkThreads(count);
+  return absl::InvalidArgumentError(
+      absl::StrCat("the memory limit has room for ", most,
+                   " network threads; restart with a larger --memory_limit_bytes"));
 }
 
 std::vector<ConnectionInfo> ServicePages::Connections(size_t max_count, int64_t* open_count) {

@@ -1,7 +1,7 @@
 // The content of a Service's admin pages. The thread counts are the live flags.
 //
 // Threads: any, after the server's Start.
-// Borrows: the server and the metrics.
+// Borrows: the server, its options and the metrics.
 #ifndef GYRE_ENGINE_SERVICE_SERVICE_PAGES_H_
 #define GYRE_ENGINE_SERVICE_SERVICE_PAGES_H_
 
@@ -16,13 +16,15 @@
 #include "engine/admin/admin_source.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/metrics/metric_registry.h"
+#include "engine/network/server_options.h"
 #include "engine/network/socket_server.h"
 
 namespace gyre {
 
 class ServicePages final : public AdminSource {
  public:
-  ServicePages(std::string program, SocketServer& server, const MetricRegistry& metrics);
+  ServicePages(std::string program, SocketServer& server, const SocketServerOptions& options,
+               const MetricRegistry& metrics);
 
   void OnDraining() { is_draining_.store(true, std::memory_order_relaxed); }
 
@@ -35,8 +37,11 @@ class ServicePages final : public AdminSource {
   std::vector<ConnectionInfo> Connections(size_t max_count, int64_t* open_count) override;
 
  private:
+  absl::Status ResizeNetworkThreads(int32_t count);
+
   const AdminVersion version_;
   SocketServer& server_;
+  const SocketServerOptions& options_;
   const MetricRegistry& metrics_;
   std::atomic<bool> is_draining_{false};
   Mutex orders_mutex_;  // the server takes orders from one thread at a time

@@ -1,4 +1,12 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_binary")
+
 # Tests of the examples on gyre::Service.
+
+gyre_cc_binary(
+    name = "two_listeners",
+    srcs = ["two_listeners.cc"],
+    deps = ["//:gyre"],
+)
 
 sh_test(
     name = "examples_test",
@@ -6,6 +14,7 @@ sh_test(
     srcs = ["examples_test.py"],
     data = [
         "program.py",
+        ":two_listeners",
         "//tools/examples:chat_server",
         "//tools/examples:json_api_server",
         "//tools/examples:proxy_server",

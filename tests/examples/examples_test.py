@@ -10,7 +10,7 @@ import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from program import TIMEOUT_S, Client, Program, ask_http
+from program import TIMEOUT_S, Client, Program, ask_http, reset_on_close
 
 CHAT, PUBSUB, API, PROXY = (f"tools/examples/{name}_server" for name in ("chat", "pubsub", "json_api", "proxy"))
 ADMIN = "--admin_listen=127.0.0.1:0"
@@ -35,6 +35,16 @@ class ServiceTest(unittest.TestCase):
             metrics = api.admin("GET", "/metrics")[1]
             self.assertIn("gyre_handler_threads 3", metrics)
             self.assertNotIn("kafka", metrics.lower())
+
+    def test_added_threads_cannot_take_the_memory_of_answers(self):
+        with Program(API, ADMIN, "--memory_limit_bytes=150000000") as api:
+            status, text = api.admin("PUT", "/flags/network_threads", "4")
+            self.assertEqual(status, 400)
+            self.assertIn("memory_limit_bytes", text)
+
+    def test_a_second_listener_speaks_the_same_protocol(self):
+        with Program("tests/examples/two_listeners") as server:
+            server.connect(listener=1).ask(b"hello\n", b"hello")
 
     def test_only_a_successor_that_serves_takes_over(self):
         with tempfile.TemporaryDirectory(dir="/tmp") as directory:
@@ -159,6 +169,16 @@ class ProxyTest(unittest.TestCase):
                 pool.submit(writer.socket.sendall, data[sent:])
                 for _ in range(100):
                     reader.expect(block)
+
+    def test_a_client_that_vanishes_resets_its_stalled_upstream(self):
+        client, upstream = self.open_tunnel()
+        while select.select([], [client.socket], [], 0.3)[1]:
+            client.socket.send(bytes(1 << 20))
+        reset_on_close(client.socket)
+        client.close()
+        errors = select.poll()
+        errors.register(upstream.socket, select.POLLERR)
+        self.assertTrue(errors.poll(TIMEOUT_S * 1000))
 
     def test_a_stop_closes_both_ends(self):
         ends = self.open_tunnel()

@@ -17,7 +17,7 @@ class Program:
         with self.process.stdout as output:
             ports = [int(port) for port in re.findall(r"127\.0\.0\.1:(\d+)", output.readline())]
         assert ports, f"{path} did not start"
-        self.port, self.admin_port = ports[0], ports[-1]
+        self.ports, self.port, self.admin_port = ports, ports[0], ports[-1]
         self.clients = []
 
     def __enter__(self):
@@ -38,8 +38,8 @@ class Program:
         code = self.process.wait(TIMEOUT_S)
         assert code == 0, f"exit code {code}"
 
-    def connect(self):
-        self.clients.append(Client(socket.create_connection(("127.0.0.1", self.port))))
+    def connect(self, listener=0):
+        self.clients.append(Client(socket.create_connection(("127.0.0.1", self.ports[listener]))))
         return self.clients[-1]
 
     def admin(self, method, path, body=None):
