@@ -6,6 +6,12 @@ load("//tools/bazel:defs.bzl", "gyre_cc_library")
 package(default_visibility = USERS)
 
 gyre_cc_library(
+    name = "scarce_buffer_owner",
+    hdrs = ["scarce_buffer_owner.h"],
+    deps = ["//engine/memory:buffer"],
+)
+
+gyre_cc_library(
     name = "post_office",
     srcs = ["post_office.cc"],
     hdrs = [
@@ -15,6 +21,7 @@ gyre_cc_library(
         "post_office.h",
     ],
     deps = [
+        ":scarce_buffer_owner",
         "//engine/base:ref_ptr",
         "//engine/concurrent:mutex",
         "//engine/network/request:network_send",

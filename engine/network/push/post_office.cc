@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <iterator>
 #include <utility>
+#include <variant>
 
 #include "absl/container/inlined_vector.h"
+#include "engine/network/push/scarce_buffer_owner.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -98,8 +100,15 @@ Letter PostOffice::LetterOf(const NetworkSend& message) {
   if (!message.valid()) return {.kind = Letter::Kind::kInvalid};
   const int64_t part_count = std::max<int64_t>(1, std::ssize(message.parts()));
   const int64_t bytes = message.memory_bytes() + part_count * Letter::kPartBytes;
-  return {.charged_bytes = static_cast<uint32_t>(std::min(bytes, kMaxBacklogBytes)),
-          .parts = message.parts()};
+  Letter letter = {.charged_bytes = static_cast<uint32_t>(std::min(bytes, kMaxBacklogBytes)),
+                   .parts = message.parts()};
+  for (NetworkSend::Part& part : letter.parts) {
+    Buffer* const buffer = std::get_if<Buffer>(&part);
+    if (buffer != nullptr && ScarceBufferOwner::Owns(*buffer)) {
+      *buffer = Buffer::CopyOf(buffer->view());
+    }
+  }
+  return letter;
 }
 
 size_t PostOffice::Post(const Letter& letter, absl::Span<const RefPtr<ConnectionLink>> links,
