@@ -91,6 +91,7 @@ gyre_cc_library(
         "//engine/memory:buffer",
         "//engine/memory:large_ranges",
         "//engine/memory:memory_pool",
+        "//engine/network:checked_verdict",
         "//engine/network:frame_decoder",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

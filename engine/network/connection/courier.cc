@@ -51,7 +51,7 @@ void Courier::Stop() {
     if (slot.connection.linked()) TellClose(slot);
   });
   office_.CloseMailbox(mailbox_);
-  // The letters may refer to the receive buffers of a seat that is destroyed before this courier.
+  // The letters must not hold their buffers and files beyond the stop.
   round_ = DeliveryRound(posted_.load(std::memory_order_relaxed));
 }
 

@@ -6,6 +6,7 @@
 
 #include "engine/base/limits.h"
 #include "engine/memory/large_ranges.h"
+#include "engine/network/checked_verdict.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -27,29 +28,11 @@ constexpr int64_t kFreeBytes = 64;
 constexpr int64_t kMaxFrameBytes = LargeRanges::kMaxRangeBytes;
 static_assert(FrameDecoder::kMostUndecidedBytes == kSlabMaxBytes);
 
-// What the decoder says, made safe: whoever serves a protocol of his own may be wrong, and
-// sizes come off the wire.
 FrameDecoder::Verdict Inspect(const FrameDecoder& decoder, absl::string_view bytes,
                               size_t seen_bytes, int64_t max_frame_bytes) {
   using Verdict = FrameDecoder::Verdict;
-  const Verdict verdict = decoder.Inspect(bytes, seen_bytes);
-  switch (verdict.kind) {
-    case FrameDecoder::Kind::kNeedMore:
-      return verdict;
-    case FrameDecoder::Kind::kInvalid:
-      return verdict.reason != nullptr ? verdict : Verdict::Invalid("no frame of its protocol");
-    case FrameDecoder::Kind::kFrame:
-      break;
-  }
-  if (verdict.payload_bytes < 0 || verdict.body_bytes < 0 ||
-      verdict.trailer_bytes > FrameDecoder::kMostTrailerBytes ||
-      verdict.payload_bytes > kMaxFrameBytes - verdict.skip_bytes - verdict.trailer_bytes) {
-    return Verdict::Invalid("a frame of a size that none may have");
-  }
-  if (verdict.frame_bytes() == 0) {
-    return Verdict::Invalid("a frame without a byte");
-  }
-  if (verdict.frame_bytes() > max_frame_bytes) {
+  const Verdict verdict = CheckedVerdict(decoder.Inspect(bytes, seen_bytes), kMaxFrameBytes);
+  if (verdict.kind == FrameDecoder::Kind::kFrame && verdict.frame_bytes() > max_frame_bytes) {
     return Verdict::Invalid("a request larger than the limit");
   }
   return verdict;

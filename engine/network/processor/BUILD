@@ -41,6 +41,7 @@ gyre_cc_library(
     hdrs = ["receive_buffers.h"],
     deps = [
         "//engine/memory:buffer",
+        "//engine/network/push:scarce_buffer_owner",
         "//engine/uring:ring",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

@@ -11,6 +11,18 @@ namespace gyre {
 
 using uring::OpKind;
 
+namespace {
+
+bool CutsPushesOff(const ConnectionSlot& slot) {
+  const CloseReason reason = slot.connection.close_reason();
+  // The handler has chosen the stream's end, and a reset could drop the handler's last words.
+  if (reason == CloseReason::kClosedByHandler) return false;
+  return reason == CloseReason::kTooSlow || reason == CloseReason::kSendFailed ||
+         slot.session.link->unsent_bytes() > 0;
+}
+
+}  // namespace
+
 // The kernel resets a connection when bytes come for it that nobody will read, and with it
 // goes what the peer has not taken yet. So the end of ours is told, and bytes are taken and
 // dropped, until the peer has everything, ends as well, or hardly takes anything.
@@ -54,12 +66,13 @@ void Processor::Shutdown(Slot& slot) {
   connection.EndThrottling();
   ReportThrottled(slot);
   deadlines_.Cancel(&slot);
-  if (courier_ != nullptr) {
-    courier_->Disconnect(slot);
-    // A FIN would wait behind the unread bytes, and would look like the end of a complete stream.
-    if (connection.close_reason() == CloseReason::kTooSlow) ring_->SetResetOnClose(slot.fd);
+  if (courier_ != nullptr) courier_->Disconnect(slot);
+  if (courier_ != nullptr && CutsPushesOff(slot)) {
+    // A FIN would look like the end of a complete stream.
+    ring_->SetResetOnClose(slot.fd);
+  } else {
+    ring_->Shutdown(slot.fd, /*write_side_only=*/false);
   }
-  ring_->Shutdown(slot.fd, /*write_side_only=*/false);
   CancelReceiving(slot);
   StopWaiting(slot);
   CancelSending(slot);

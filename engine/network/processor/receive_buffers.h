@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "engine/memory/buffer.h"
+#include "engine/network/push/scarce_buffer_owner.h"
 #include "engine/uring/ring.h"
 
 namespace gyre {
@@ -29,7 +30,7 @@ class Waker {
   ~Waker() = default;
 };
 
-class ReceiveBuffers final : public BufferOwner {
+class ReceiveBuffers final : public ScarceBufferOwner {
  public:
   // `base` has count * buffer_bytes bytes; `count` is a power of two.
   ReceiveBuffers(Waker& waker, char* base, uint32_t buffer_bytes, uint32_t count);

@@ -1,5 +1,8 @@
 // The order of pushes, and pushes under backpressure, memory limits and migration.
+#include <sys/socket.h>
+
 #include <atomic>
+#include <cerrno>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -90,6 +93,41 @@ TEST_P(PushTest, SlowSubscriberGetsAPrefixAndACloseWhileOthersGetEverything) {
   EXPECT_EQ(handler_->everyone.size(), 1);
 }
 
+bool EndsWithReset(const Client& client) {
+  char bytes[4096];
+  for (;;) {
+    const ssize_t count = recv(client.fd(), bytes, sizeof(bytes), 0);
+    if (count == 0) return false;
+    if (count < 0 && errno != EINTR) return errno == ECONNRESET;
+  }
+}
+
+TEST_P(PushTest, BurstBeyondTheLimitResetsEvenAnEmptySocket) {
+  handler_ = std::make_unique<DiaryHandler>(1);
+  // The burst runs on the processor, so that no push can leave meanwhile.
+  handler_->on_request = [](const Handle& connection, RequestPtr request) {
+    connection.Send("lone");
+    connection.Send("too much");
+    request.ReplyNothing();
+  };
+  Start([](SocketServerOptions& options) {
+    options.processor.connection.dispatch = Dispatch::kInline;
+  });
+  Peer peer = Connect();
+  peer.client.SendFrame("burst");
+  EXPECT_TRUE(EndsWithReset(peer.client));
+}
+
+TEST_P(PushTest, StopResetsOnlyTheStreamsThatItCutsOff) {
+  Start();
+  const Peer complete = Connect();
+  const Peer behind = Connect();
+  behind.handle.Send(Pattern(kStallBytes, 1));
+  server_->server().Stop();
+  EXPECT_FALSE(EndsWithReset(complete.client));
+  EXPECT_TRUE(EndsWithReset(behind.client));
+}
+
 TEST_P(PushTest, UnreadPushesCountInTheMemoryLimit) {
   handler_ = std::make_unique<DiaryHandler>(INT64_MAX);
   Start([](SocketServerOptions& options) {
@@ -130,6 +168,21 @@ TEST_P(PushTest, StalledSubscriberMigratesWithItsBacklog) {
   ASSERT_TRUE(server_->server().ResizeNetworkThreads(1).ok());
   EXPECT_EQ(server_->Metric("network_connections_migrated_total"), 1);
   for (Peer& peer : peers) EXPECT_TRUE(peer.client.Read(kStallBytes) == Pattern(kStallBytes, 1));
+}
+
+TEST_P(PushTest, UnreadPushOfAFrameHoldsNoReceiveBuffer) {
+  HoldRequests();
+  Start();
+  Peer peer = Connect();
+  peer.client.SendFrame("news");
+  ASSERT_TRUE(held_.Await(1));
+  std::vector<RequestPtr> requests = held_.TakeAll();
+  const Buffer frame = requests[0]->frame_buffer();
+  requests[0].ReplyNothing();
+  peer.handle.Send(Pattern(kStallBytes, 1));
+  peer.handle.Send(frame);
+  EXPECT_TRUE(AwaitTrue([&] { return frame.block()->references == 1; }));
+  EXPECT_TRUE(absl::EndsWith(peer.client.Read(kStallBytes + 4), "news"));
 }
 
 TEST_P(PushTest, BroadcastsStayInOrderThroughResizes) {
