@@ -341,22 +341,18 @@ ValidationResult ValidateReplicated(absl::string_view records) {
   return {};
 }
 
-namespace {
-
-void RestampCrc(char* header, absl::string_view payload) {
+void StampMaxTimestamp(char* header, absl::string_view payload, int64_t max_timestamp) {
+  StoreBigEndian<int64_t>(header + batch::kMaxTimestampAt, max_timestamp);
   uint32_t crc = Crc32c(header + batch::kAttributesAt, batch::kHeaderBytes - batch::kAttributesAt);
   crc = ExtendCrc32c(crc, payload.data(), payload.size());
   StoreBigEndian<uint32_t>(header + batch::kCrcAt, crc);
 }
 
-}  // namespace
-
 void StampLogAppendTime(char* header, absl::string_view payload, int64_t append_time_ms) {
   const int16_t attributes = RecordBatchView(header).attributes();
   StoreBigEndian<int16_t>(header + batch::kAttributesAt,
                           static_cast<int16_t>(attributes | batch::kLogAppendTimeBit));
-  StoreBigEndian<int64_t>(header + batch::kMaxTimestampAt, append_time_ms);
-  RestampCrc(header, payload);
+  StampMaxTimestamp(header, payload, append_time_ms);
 }
 
 void StampCreateTime(char* header, absl::string_view payload, int64_t max_timestamp) {
@@ -364,8 +360,7 @@ void StampCreateTime(char* header, absl::string_view payload, int64_t max_timest
   if (!view.is_log_append_time() && view.max_timestamp() == max_timestamp) return;
   StoreBigEndian<int16_t>(header + batch::kAttributesAt,
                           static_cast<int16_t>(view.attributes() & ~batch::kLogAppendTimeBit));
-  StoreBigEndian<int64_t>(header + batch::kMaxTimestampAt, max_timestamp);
-  RestampCrc(header, payload);
+  StampMaxTimestamp(header, payload, max_timestamp);
 }
 
 }  // namespace gyre

@@ -82,6 +82,8 @@ void StampLogAppendTime(char* header, absl::string_view payload, int64_t append_
 // The same for a CreateTime batch whose largest timestamp is `max_timestamp`: corrects
 // header fields that a producer set wrong, and touches nothing else.
 void StampCreateTime(char* header, absl::string_view payload, int64_t max_timestamp);
+// Sets only the largest timestamp and the CRC.
+void StampMaxTimestamp(char* header, absl::string_view payload, int64_t max_timestamp);
 
 }  // namespace gyre
 

@@ -24,3 +24,12 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "released_names_test",
+    deps = [
+        "//engine/network/accept:acceptor",
+        "//engine/record:batch_builder",
+        "//engine/record:validator",
+    ],
+)

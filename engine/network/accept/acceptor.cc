@@ -24,6 +24,14 @@ Acceptor::Acceptor(const Listener& listener, std::vector<UniqueFd> listen_fds,
   metrics_.threads.Add(&thread_);
 }
 
+Acceptor::Acceptor(const Listener& listener, UniqueFd listen_fd, std::unique_ptr<uring::Ring> ring,
+                   ConnectionQuotas& quotas, ProcessorSet& processors, NetworkMetrics& metrics)
+    : Acceptor(listener, std::vector<UniqueFd>(), std::move(ring), quotas, processors, metrics) {
+  Intake::Host& host = *this;
+  intakes_.push_back(std::make_unique<Intake>(listener, std::move(listen_fd), /*slot=*/0, *ring_,
+                                              quotas, metrics, host));
+}
+
 Acceptor::~Acceptor() { metrics_.threads.Remove(&thread_); }
 
 void Acceptor::StopAccepting() {

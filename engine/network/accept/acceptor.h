@@ -31,12 +31,16 @@ class Acceptor final : public ThreadBody, public ThreadWaiter, private Intake::H
   Acceptor(const Listener& listener, std::vector<UniqueFd> listen_fds,
            std::unique_ptr<uring::Ring> ring, ConnectionQuotas& quotas, ProcessorSet& processors,
            NetworkMetrics& metrics);
+  Acceptor(const Listener& listener, UniqueFd listen_fd, std::unique_ptr<uring::Ring> ring,
+           ConnectionQuotas& quotas, ProcessorSet& processors, NetworkMetrics& metrics);
   ~Acceptor() override;
 
   // Accepts no more, closes the listening sockets and what is held. Any thread;
   // done when stopped().
   void StopAccepting();
   bool stopped() const;
+  // The time for which the first socket did not accept. Any thread.
+  int64_t paused_ns(int64_t now_ns) const { return intakes_.front()->paused_ns(now_ns); }
   const absl::Status& AwaitStart() const {
     started_.wait(false, std::memory_order_acquire);
     return start_status_;
