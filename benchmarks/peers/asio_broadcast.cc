@@ -8,6 +8,8 @@
 #include <asio.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
+#include <exception>
 #include <memory>
 #include <set>
 #include <span>
@@ -108,5 +110,10 @@ void Run() {
 
 int main(int argc, char** argv) {
   gflags::ParseCommandLineFlags(&argc, &argv, true);
-  gyre::bench::Run();
+  try {
+    gyre::bench::Run();
+  } catch (const std::exception& error) {
+    fprintf(stderr, "asio_broadcast: %s\n", error.what());
+    return 1;
+  }
 }

@@ -64,6 +64,17 @@ TEST(GatheringTest, AnAwaitedRetryStartsTheSyncOfItsOriginal) {
   EXPECT_EQ(f.log->durable_offset(), 1);
 }
 
+TEST(ReadingTest, AReadThatContinuesTheLastReadNeedsNoIndex) {
+  WriteFixture f({.index_interval_bytes = 0});
+  for (int i = 0; i < 600; ++i) f.AddRecord(20);
+  const int64_t next_offset = f.log->Read(0, 1000, 600, true).next_offset;
+  // The fault is spent by the first read of the index.
+  f.disk.InjectFault({.operation = Fault::Operation::kRead, .path_contains = ".index"});
+  const ReadResult read = f.log->Read(next_offset, 1000, 600, true);
+  EXPECT_EQ(RecordBatchView(f.Sent(read)).base_offset(), next_offset);
+  EXPECT_FALSE(f.disk.ReadFile(absl::StrCat(f.kPath, "/", LogSegment::FileName(0, ".index"))).ok());
+}
+
 // Appends with must_not_block. False: the lane had to write the record.
 bool CallerWrites(WriteFixture& f, size_t value_bytes = 20, int32_t leader_epoch = 0) {
   Append append(MakeBatch("r", 1, value_bytes), leader_epoch);
