@@ -123,6 +123,7 @@ gyre_cc_library(
         ":processor_seat",
         ":receive_buffers",
         ":response_budget",
+        ":shared_pushes",
         "//engine/base:log_every",
         "//engine/base:object_pool",
         "//engine/base:thread_owner",
@@ -145,5 +146,18 @@ gyre_cc_library(
         "//engine/uring:ring",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "shared_pushes",
+    srcs = ["shared_pushes.cc"],
+    hdrs = ["shared_pushes.h"],
+    deps = [
+        ":memory_victims",
+        "//engine/memory:buffer",
+        "//engine/network/connection:connection_table",
+        "//engine/network/request",
+        "//tools/third_party:absl",
     ],
 )

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/network/processor/processor.h"
+#include "engine/network/processor/shared_pushes.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -142,7 +143,13 @@ void Processor::EnforceResponseBudget() {
     reader_holders_.push_back({&slot, slot.held_answer_bytes, slot.counted_ahead_bytes,
                                slot.send_pace.BehindNs(now_ns_)});
   });
-  const size_t count = ChooseVictims(excess_bytes, slack_bytes, &reader_holders_);
+  int64_t wanted_bytes = excess_bytes;
+  if (courier_ != nullptr) {
+    wanted_bytes -=
+        SpareSharingReaders(excess_bytes, options_.response_stall_ms * 1'000'000, &reader_holders_);
+  }
+  const size_t count =
+      wanted_bytes > 0 ? ChooseVictims(wanted_bytes, slack_bytes, &reader_holders_) : 0;
   int64_t held_bytes = 0;
   for (size_t i = 0; i < count; ++i) {
     const ReaderHolder& holder = reader_holders_[i];

@@ -139,11 +139,25 @@ TEST_P(PushTest, UnreadPushesCountInTheMemoryLimit) {
   const Buffer message = Buffer::CopyOf(Pattern(kStallBytes, 1));
   handler_->everyone.Broadcast(message);
   EXPECT_TRUE(server_->AwaitMetric("network_response_memory_bytes", kStallBytes));
-  for (int i = 0; i < 100; ++i) handler_->everyone.Broadcast(message);
+  for (int i = 0; i < 8; ++i) handler_->everyone.Broadcast(Buffer::CopyOf(message.view()));
   ASSERT_TRUE(AwaitTrue([&] { return handler_->everyone.size() < 2; }));
   EXPECT_EQ(LifeOf(peers[peers[0].handle.is_open() ? 1 : 0].handle), "open, too slow");
   server_->server().Stop();
   EXPECT_EQ(server_->Metric("network_response_memory_bytes"), 0);
+}
+
+TEST_P(PushTest, ABroadcastCountsOnceForSubscribersThatKeepUp) {
+  Start([](SocketServerOptions& options) {
+    options.num_network_threads = 1;
+    options.processor.response_stall_ms = 600'000;
+    options.processor.connection.socket_request_max_bytes = 2 * kStallBytes;
+    options.memory_limit_bytes = LeastMemoryLimit(options);
+  });
+  Peer peers[] = {Connect(), Connect(), Connect(), Connect(), Connect(), Connect()};
+  const std::string message = Pattern(kStallBytes, 1);
+  handler_->everyone.Broadcast(message);
+  EXPECT_TRUE(server_->AwaitMetric("network_response_memory_bytes", 4 * kStallBytes));
+  for (Peer& peer : peers) EXPECT_TRUE(peer.client.Read(kStallBytes) == message);
 }
 
 TEST_P(PushTest, BroadcastTakesFilesAndZeroCopy) {
