@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/record/legacy_message.h"
@@ -49,11 +50,18 @@ absl::Status BatchSieve::Learn(SegmentReader& reader, int64_t dirty_offset) {
   GYRE_ASSIGN_OR_RETURN(const absl::string_view batch, reader.Load());
   GYRE_ASSIGN_OR_RETURN(const Kind kind, Open(reader, batch));
   if (kind != Kind::kRecords || header.is_control()) return absl::OkStatus();
+  absl::InlinedVector<KeyMap::KeyAt, KeyMap::kMaxPutsAtOnce> waiting;
+  const auto put_waiting = [&] {
+    const size_t count = keys_.PutSome(waiting);
+    if (count < waiting.size()) unlearned_offset_ = waiting[count].offset;
+    waiting.clear();
+  };
   filter_.ForEach([&](const KeyedRecord& record) {
     if (record.offset < dirty_offset || record.offset >= unlearned_offset_) return;
-    if (record.key.has_value() && !keys_.TryPut(*record.key, record.offset))
-      unlearned_offset_ = record.offset;
+    if (record.key.has_value()) waiting.push_back({*record.key, record.offset});
+    if (waiting.size() == KeyMap::kMaxPutsAtOnce) put_waiting();
   });
+  put_waiting();
   return absl::OkStatus();
 }
 

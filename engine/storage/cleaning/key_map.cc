@@ -64,11 +64,27 @@ void KeyMap::GrowBuckets() {
   for (uint32_t i = 0; i < count_; ++i) Link(i);
 }
 
-bool KeyMap::TryPut(absl::string_view key, int64_t offset) {
+bool KeyMap::TryPut(absl::string_view key, int64_t offset) { return PutSome({{key, offset}}) == 1; }
+
+size_t KeyMap::PutSome(absl::Span<const KeyAt> keys) {
+  CHECK_LE(keys.size(), kMaxPutsAtOnce);
+  KeyHash hashes[kMaxPutsAtOnce];
+  for (size_t i = 0; i < keys.size(); ++i) {
+    hashes[i] = HashKey(seed_, keys[i].key);
+    __builtin_prefetch(&BucketOf(hashes[i]));
+  }
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (const uint32_t link = BucketOf(hashes[i])) __builtin_prefetch(&entries_[link - 1]);
+  }
+  size_t count = 0;
+  while (count < keys.size() && TryPutHash(hashes[count], keys[count].offset)) ++count;
+  return count;
+}
+
+bool KeyMap::TryPutHash(const KeyHash& hash, int64_t offset) {
   if (count_ == 0) first_offset_ = offset;
   if (!std::in_range<uint32_t>(offset - first_offset_)) return false;
   const auto distance = static_cast<uint32_t>(offset - first_offset_);
-  const KeyHash hash = HashKey(seed_, key);
   if (Entry* entry = Find(hash)) {
     const uint32_t older = std::exchange(entry->distance, distance);
     DCHECK_LT(older, distance);

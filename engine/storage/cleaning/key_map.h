@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "engine/storage/cleaning/key_hash.h"
 
 namespace gyre {
@@ -32,6 +33,14 @@ class KeyMap {
   // Offsets must rise. False when the map is full, or `offset` lies 2^32 beyond the first offset.
   bool TryPut(absl::string_view key, int64_t offset);
 
+  struct KeyAt {
+    absl::string_view key;
+    int64_t offset = 0;
+  };
+  static constexpr size_t kMaxPutsAtOnce = 32;
+  // TryPut for up to kMaxPutsAtOnce keys, whose cache misses overlap. Returns how many were put.
+  size_t PutSome(absl::Span<const KeyAt> keys);
+
   // True when the key was put with a higher offset. If `offset` lies between offsets that were put,
   // it must have been put too.
   bool IsSuperseded(absl::string_view key, int64_t offset) const;
@@ -49,6 +58,7 @@ class KeyMap {
   };
 
   KeyMap(void* memory, size_t size_bytes, const KeyHashSeed& seed);
+  bool TryPutHash(const KeyHash& hash, int64_t offset);
   uint32_t& BucketOf(const KeyHash& hash) const;
   Entry* Find(const KeyHash& hash) const;
   void Link(uint32_t index);
