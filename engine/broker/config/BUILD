@@ -34,12 +34,10 @@ gyre_cc_library(
         ":group_config",
         ":server_defaults",
         ":setting",
+        ":storage_flags",
         ":topic_default_flags",
         ":topic_settings",
         "//engine/network:server_options",
-        "//engine/record:default_limits",
-        "//engine/storage/cleaning:cleaner_config",
-        "//engine/storage/direct:write_config",
         "//tools/third_party:absl",
     ],
 )
@@ -124,5 +122,20 @@ gyre_cc_library(
         ":setting",
         ":topic_settings",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "storage_flags",
+    srcs = ["storage_flags.cc"],
+    hdrs = ["storage_flags.h"],
+    deps = [
+        ":broker_config",
+        ":server_defaults",
+        ":setting",
+        ":topic_settings",
+        "//engine/record:default_limits",
+        "//engine/storage/cleaning:cleaner_config",
+        "//engine/storage/direct:write_config",
     ],
 )

@@ -11,7 +11,7 @@ namespace gyre {
 
 namespace {
 
-// flag_settings.cc has the rows of these two flags, and TopicConfigDefaults their fields.
+// storage_flags.cc has the rows of these two flags, and TopicConfigDefaults their fields.
 bool HasOwnFlag(absl::string_view name) {
   return name == "segment.bytes" || name == "max.message.bytes";
 }

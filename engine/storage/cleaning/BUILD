@@ -99,6 +99,7 @@ gyre_cc_library(
     deps = [
         ":batch_sieve",
         ":cleaned_segment",
+        ":cleaner_config",
         ":cleaning_plan",
         ":key_hash",
         ":key_map",
@@ -117,6 +118,7 @@ gyre_cc_library(
     srcs = ["deleted_files.cc"],
     hdrs = ["deleted_files.h"],
     deps = [
+        ":cleaner_config",
         ":cleaning_plan",
         ":low_priority",
         "//engine/base:clock",
@@ -197,7 +199,10 @@ gyre_cc_library(
     name = "low_priority",
     srcs = ["low_priority.cc"],
     hdrs = ["low_priority.h"],
-    deps = ["//tools/third_party:absl"],
+    deps = [
+        ":cleaner_config",
+        "//tools/third_party:absl",
+    ],
 )
 
 gyre_cc_library(

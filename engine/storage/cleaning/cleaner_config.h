@@ -8,6 +8,12 @@
 
 namespace gyre {
 
+// The CPU time that cleaning gets on a busy core.
+enum class CleanerCpu : uint8_t {
+  kShare,  // a tenth, for which clients may wait a few milliseconds
+  kIdle,   // next to none, so a broker that is always busy falls behind with cleaning
+};
+
 struct CleanerConfig {
   int64_t retention_check_interval_ms = 300'000;
   int64_t initial_delay_ms = 30'000;
@@ -17,6 +23,7 @@ struct CleanerConfig {
   int64_t backoff_ms = 15'000;
   int64_t dedupe_buffer_bytes = 128 << 20;
   int64_t io_max_bytes_per_second = 0;  // 0: no limit
+  CleanerCpu cpu = CleanerCpu::kShare;
 };
 
 }  // namespace gyre

@@ -66,7 +66,7 @@ int64_t CleanerThreads::RunRetention() {
     next_retention_ms_ = clock_.NowMs() + cleaner_.config().retention_check_interval_ms;
   }
   DeletedFiles& files = cleaner_.deleted_files();
-  while (SleepUntil(0).ok() && files.TryRemoveOne()) {
+  while (SleepUntil(0).ok() && files.TryRemoveOne(cleaner_.config().cpu)) {
   }
   // Compaction adds files without waking this thread.
   return std::min(

@@ -51,7 +51,7 @@ class Round {
 
   absl::StatusOr<CompactionResult> Run() {
     GYRE_RETURN_IF_ERROR(RemoveCleanedFiles(log_.file_system(), directory_));
-    GYRE_RETURN_IF_ERROR(RunAtLowPriority([&] { return LearnKeys(); }));
+    GYRE_RETURN_IF_ERROR(RunAtLowPriority(options_.cpu, [&] { return LearnKeys(); }));
     std::vector<SegmentFacts> facts;
     for (const LogSegmentRef& segment : snapshot_.segments) {
       if (segment->base_offset() >= end_offset()) break;
@@ -113,7 +113,8 @@ class Round {
     CleanedSegment output(log_.file_system(), directory_, *group.front(),
                           snapshot_.config.index_interval_bytes, options_.pace);
     BatchSieve::Transactions transactions{.unended = transactions_.unended};
-    absl::Status status = RunAtLowPriority([&] { return Write(group, transactions, output); });
+    absl::Status status =
+        RunAtLowPriority(options_.cpu, [&] { return Write(group, transactions, output); });
     if (status.ok() && output.has_files()) {
       std::vector<std::string> retired;
       status = log_.SwapInCleaned(group, &retired);

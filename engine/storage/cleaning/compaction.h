@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/storage/cleaning/batch_sieve.h"
+#include "engine/storage/cleaning/cleaner_config.h"
 #include "engine/storage/cleaning/key_hash.h"
 #include "engine/storage/cleaning/segment_reader.h"
 #include "engine/storage/log/partition_log.h"
@@ -31,6 +32,7 @@ struct CompactionOptions {
   Pace pace;
   // Receives the paths of the replaced segments' ".deleted" files.
   std::function<void(const std::vector<std::string>&)> on_retired;
+  CleanerCpu cpu = CleanerCpu::kShare;
 };
 
 struct CompactionResult {

@@ -17,7 +17,7 @@ void DeletedFiles::Add(const PartitionLog& log, const std::vector<std::string>& 
     by_due_ms_.emplace(due_ms, Waiting{&log.file_system(), path});
 }
 
-bool DeletedFiles::TryRemoveOne() {
+bool DeletedFiles::TryRemoveOne(CleanerCpu cpu) {
   Waiting file;
   {
     MutexLock lock(mutex_);
@@ -27,7 +27,7 @@ bool DeletedFiles::TryRemoveOne() {
   const auto remove = [&] { return file.file_system->Remove(file.path); };
   // Freeing the cached pages of a large file takes much CPU time.
   const absl::Status removed =
-      absl::EndsWith(file.path, ".log.deleted") ? RunAtLowPriority(remove) : remove();
+      absl::EndsWith(file.path, ".log.deleted") ? RunAtLowPriority(cpu, remove) : remove();
   // The file's topic may have been deleted meanwhile.
   LOG_IF(WARNING, !removed.ok() && !absl::IsNotFound(removed))
       << removed << "; the next start removes the file";

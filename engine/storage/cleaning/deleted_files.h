@@ -15,6 +15,7 @@
 #include "engine/base/clock.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file_system.h"
+#include "engine/storage/cleaning/cleaner_config.h"
 #include "engine/storage/log/partition_log.h"
 
 namespace gyre {
@@ -25,7 +26,7 @@ class DeletedFiles {
 
   void Add(const PartitionLog& log, const std::vector<std::string>& paths);
   // Removes one file; false when none is due.
-  bool TryRemoveOne();
+  bool TryRemoveOne(CleanerCpu cpu = CleanerCpu::kShare);
   // By Clock::NowMs; INT64_MAX when no file waits.
   int64_t next_due_ms() const;
 

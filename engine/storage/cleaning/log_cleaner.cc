@@ -171,6 +171,7 @@ bool LogCleaner::TryCompact(const Log& log, const Pace& pace) {
                           .now_ms = clock_.WallTimeMs(),
                           .map_bytes = config().dedupe_buffer_bytes,
                           .seed = {random_.Next(), random_.Next()}};
+  round.cpu = config().cpu;
   round.pace = [&](int64_t size_bytes) {
     io_bytes += size_bytes;
     return IsUsable(*log) ? pace(size_bytes) : absl::AbortedError("the log is gone");

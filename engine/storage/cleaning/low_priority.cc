@@ -12,7 +12,7 @@
 namespace gyre {
 namespace {
 
-// A tenth of a busy core. The idle classes would let a busy broker's disk run full.
+// A tenth of a busy core.
 constexpr int kNiceIncrement = 10;
 constexpr int kLowestIoLevel = 7;
 
@@ -32,25 +32,30 @@ struct SchedulingAttributes {
 };
 
 struct Job {
+  CleanerCpu cpu;
   absl::FunctionRef<absl::Status()> work;
   absl::Status result;
 };
 
 void* RunJob(void* context) {
+  Job& job = *static_cast<Job*>(context);
   // On Linux these calls change only the calling thread. A refusal costs only latency.
   SchedulingAttributes attributes = {.nice = getpriority(PRIO_PROCESS, 0) + kNiceIncrement};
+  if (job.cpu == CleanerCpu::kIdle) {
+    attributes.policy = SCHED_IDLE;
+    attributes.runtime_ns = 0;  // Every other class displaces this one anyway.
+  }
   syscall(SYS_sched_setattr, 0, &attributes, 0);
   syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0,
           IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, kLowestIoLevel));
-  Job& job = *static_cast<Job*>(context);
   job.result = job.work();
   return nullptr;
 }
 
 }  // namespace
 
-absl::Status RunAtLowPriority(absl::FunctionRef<absl::Status()> work) {
-  Job job{work, absl::OkStatus()};
+absl::Status RunAtLowPriority(CleanerCpu cpu, absl::FunctionRef<absl::Status()> work) {
+  Job job{cpu, work, absl::OkStatus()};
   pthread_t thread;
   if (pthread_create(&thread, nullptr, &RunJob, &job) != 0) return work();
   pthread_join(thread, nullptr);

@@ -7,11 +7,12 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "engine/storage/cleaning/cleaner_config.h"
 
 namespace gyre {
 
 // Waits for `work`. When the system allows no more threads, the caller's thread does the work.
-absl::Status RunAtLowPriority(absl::FunctionRef<absl::Status()> work);
+absl::Status RunAtLowPriority(CleanerCpu cpu, absl::FunctionRef<absl::Status()> work);
 
 }  // namespace gyre
 

@@ -119,6 +119,7 @@ gyre_cc_library(
         "//engine/network:server_options",
         "//engine/network:socket_server",
         "//engine/network/connection:connection_quotas",
+        "//engine/storage/cleaning:cleaner_config",
         "//engine/storage/log:flusher",
         "//tools/gyred:broker_server",
         "//tools/third_party:absl",

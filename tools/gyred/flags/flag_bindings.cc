@@ -12,6 +12,7 @@
 #include "engine/network/connection/connection_quotas.h"
 #include "engine/network/server_options.h"
 #include "engine/network/socket_server.h"
+#include "engine/storage/cleaning/cleaner_config.h"
 #include "engine/storage/log/flusher.h"
 #include "gflags/gflags.h"
 #include "tools/gyred/broker_server.h"
@@ -46,6 +47,11 @@ bool Parse(const std::string& text, FlushMode* to) {
 bool Parse(const std::string& text, LogIo* to) {
   *to = text == "direct" ? LogIo::kDirect : LogIo::kBuffered;
   return text == "direct" || text == "buffered";
+}
+
+bool Parse(const std::string& text, CleanerCpu* to) {
+  *to = text == "idle" ? CleanerCpu::kIdle : CleanerCpu::kShare;
+  return text == "idle" || text == "share";
 }
 
 template <typename T>
@@ -164,6 +170,7 @@ std::vector<FlagBinding> ListedBindings() {
       {"log_cleaner_idle_logs", INTO(broker.cleaner.compacts_idle_logs)},
       {"log_cleaner_backoff_ms", INTO(broker.cleaner.backoff_ms)},
       {"log_cleaner_dedupe_buffer_size", INTO(broker.cleaner.dedupe_buffer_bytes)},
+      {"log_cleaner_cpu", INTO(broker.cleaner.cpu)},
       {"log_cleaner_io_max_bytes_per_second", INTO(broker.cleaner.io_max_bytes_per_second)},
 
       {"node_id", INTO(broker.node_id)},

@@ -1,4 +1,5 @@
 // The parts of cleaning that need no log.
+#include <sched.h>
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -159,7 +160,11 @@ TEST(IoThrottleTest, BytesAreSpreadAtTheRateAndIdleTimeEarnsLittle) {
 
 TEST(LowPriorityTest, OnlyTheWorkLosesPriority) {
   const int before = getpriority(PRIO_PROCESS, 0);
-  EXPECT_TRUE(absl::IsAborted(RunAtLowPriority([&] {
+  EXPECT_TRUE(RunAtLowPriority(CleanerCpu::kIdle, [] {
+                EXPECT_EQ(sched_getscheduler(0), SCHED_IDLE);
+                return absl::OkStatus();
+              }).ok());
+  EXPECT_TRUE(absl::IsAborted(RunAtLowPriority(CleanerCpu::kShare, [&] {
     EXPECT_EQ(getpriority(PRIO_PROCESS, 0), std::min(before + 10, 19));
     return absl::AbortedError("");
   })));
