@@ -56,17 +56,17 @@ void LogCleaner::Collect(MetricSink& sink) {
   show("kafka_log_logcleaner_cleaner_recopy_percent",
        "The share of bytes that the last round kept.",
        100 * last.bytes_after / std::max<int64_t>(last.bytes_before, 1));
-  show("kafka_log_logcleaner_max_clean_time_secs", "The duration of the last round.",
+  show("kafka_log_logcleaner_max_clean_time_seconds", "The duration of the last round.",
        static_cast<double>(counts_.last_round_ms) / 1000);
-  show("kafka_log_logcleaner_max_compaction_delay_secs",
+  show("kafka_log_logcleaner_max_compaction_delay_seconds",
        "The longest wait of a log beyond its max.compaction.lag.ms.",
        counts_.max_overdue_ms / 1000);
   show("kafka_log_logcleanermanager_max_dirty_percent", "The largest uncompacted share of a log.",
        100 * counts_.max_dirty_ratio);
-  show("kafka_log_logcleanermanager_time_since_last_run_ms",
+  show("kafka_log_logcleanermanager_time_since_last_run_seconds",
        "The time since the cleaner looked for logs to compact.",
-       clock_.NowMs() - counts_.last_run_at_ms);
-  show("kafka_log_logcleanermanager_uncleanable_partitions_count",
+       (clock_.NowMs() - counts_.last_run_at_ms) / 1000);
+  show("kafka_log_logcleanermanager_uncleanable_partitions",
        "Logs with an unreadable batch, or whose last round failed.", compaction_problems_.size());
 }
 
