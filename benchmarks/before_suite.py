@@ -85,7 +85,7 @@ def whole_broker(suite: Suite) -> None:
                 compare(suite, title, unit, servers, functools.partial(produce, records, acks), per_megabyte)
             for server in servers:
                 topic(server.port, "hot", 1)
-                suite.client("broker_client", server, mode="produce", topic="hot", connections=1, acks=1,
+                suite.client("broker_client", server, mode="produce", topic="hot", connections=1, acks=-1,
                              warmup_megabytes=0, megabytes=64 if not suite.options.quick else 8)
             compare(suite, "fetch of hot pages, 64 KiB", unit, servers, fetch, per_megabyte)
 

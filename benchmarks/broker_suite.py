@@ -84,7 +84,7 @@ def fetch(suite):
     """What does a Fetch of pages in the cache cost beside a header and sendfile of the same ranges?"""
     with scratch(suite) as directory, broker(suite, directory) as server:
         topic(server.port, "hot", 1)
-        suite.client("broker_client", server, mode="produce", topic="hot", connections=1, acks=1, warmup_megabytes=0,
+        suite.client("broker_client", server, mode="produce", topic="hot", connections=1, acks=-1, warmup_megabytes=0,
                      megabytes=megabytes(suite))
         segment = os.path.join(directory, "data", "hot-0", "0" * 20 + ".log")
         with suite.peer("sendfile_server", file=segment) as peer:
