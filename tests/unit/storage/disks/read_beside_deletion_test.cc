@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -34,7 +35,10 @@ class ReadBesideDeletionTest : public testing::Test, public LogFixture {
     Create();
     for (const int i : {0, 1}) Add(MakeBatch("a", 1, 20, kTestNow + i));
     ASSERT_TRUE(cache_.Open("/takes-the-only-descriptor", OpenMode::kCreate).ok());
-    hooked_.before_failing_once = [this] { EXPECT_TRUE(log->DeleteRecordsBefore(1).ok()); };
+    hooked_.before_failing_once = [this] {
+      // The deletion has a thread of its own, as in a broker: the reader holds the cache's lock.
+      std::thread([&] { EXPECT_TRUE(log->DeleteRecordsBefore(1).ok()); }).join();
+    };
   }
 
   HookedDisk hooked_{disk, 100};
