@@ -66,6 +66,10 @@ class BrokerAllocationTest : public ::testing::TestWithParam<Dispatch>, public B
 };
 
 TEST_P(BrokerAllocationTest, ProducesAndFetchesAllocateNothingOnIoThreads) {
+  // A small fetch leaves as several buffers, so every processor makes its first gathered send here.
+  Client readers[] = {Connect(), Connect(), Connect(), Connect()};
+  ASSERT_EQ(readers[0].Produce("t", Client::Batch("x")), end_offset_++);
+  for (Client& reader : readers) ASSERT_FALSE(reader.Fetch("t", 0).empty());
   // Connections come and go on every processor.
   for (int i = 0; i < 6 && !HasFatalFailure(); ++i) Exchange(8);
   if (HasFatalFailure()) return;
