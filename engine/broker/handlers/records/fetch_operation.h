@@ -2,8 +2,8 @@
 // error. Otherwise it waits in purgatory until the partitions together hold min_bytes or
 // max_wait_ms have passed, and reads again.
 //
-// Records are ranges of segment files or blocks of the window, and are never copied here. Readers
-// see whole batches below the high watermark only.
+// Records are ranges of segment files or blocks of the window, and are copied here only while
+// descriptors are short. Readers see whole batches below the high watermark only.
 //
 // Threads: handoff between handlers.
 // Owns: decoded values and the session, until the answer; the request's bytes are released at once.
