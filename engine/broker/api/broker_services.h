@@ -9,6 +9,8 @@
 
 namespace gyre {
 
+class Authenticator;
+class Authorizer;
 class ClientQuotas;
 class Clock;
 class FetchSessionCache;
@@ -30,6 +32,8 @@ struct BrokerServices {
   ClientQuotas* quotas = nullptr;               // never null while requests are served
   FetchSessionCache* fetch_sessions = nullptr;  // never null while requests are served
   GroupCoordinator* groups = nullptr;           // never null while requests are served
+  Authenticator* authenticator = nullptr;       // null: no listener has SASL
+  Authorizer* authorizer = nullptr;             // null: everything is allowed
 };
 
 }  // namespace gyre

@@ -12,6 +12,7 @@ gyre_cc_library(
     hdrs = ["broker_config.h"],
     deps = [
         ":group_config",
+        ":security_settings",
         ":topic_config",
         "//engine/storage/cleaning:cleaner_config",
         "//engine/storage/producers:producer_budget",
@@ -138,4 +139,11 @@ gyre_cc_library(
         "//engine/storage/cleaning:cleaner_config",
         "//engine/storage/direct:write_config",
     ],
+)
+
+gyre_cc_library(
+    name = "security_settings",
+    srcs = ["security_settings.cc"],
+    hdrs = ["security_settings.h"],
+    deps = ["//tools/third_party:absl"],
 )

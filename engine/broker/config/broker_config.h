@@ -9,6 +9,7 @@
 #include <string>
 
 #include "engine/broker/config/group_config.h"
+#include "engine/broker/config/security_settings.h"
 #include "engine/broker/config/topic_config.h"
 #include "engine/storage/cleaning/cleaner_config.h"
 #include "engine/storage/producers/producer_budget.h"
@@ -56,6 +57,7 @@ struct BrokerConfig {
   CleanerConfig cleaner;
   TopicConfigDefaults topic_defaults;
   GroupConfig groups;
+  SecuritySettings security;
   MetadataLogSettings metadata_log;
   QuotaWindows quota_windows;
   InternalTopicConfig offsets_topic;
