@@ -31,7 +31,6 @@ gyre_cc_library(
         ":endpoint",
         ":frame_decoder",
         "//engine/base:clock",
-        "//engine/base:io_result",
         "//engine/base:status_macros",
         "//engine/uring:ring",
         "//tools/third_party:absl",
@@ -68,7 +67,16 @@ gyre_cc_library(
     name = "listener",
     hdrs = ["listener.h"],
     visibility = USERS,
-    deps = [":endpoint"],
+    deps = [
+        ":endpoint",
+        ":login_options",
+    ],
+)
+
+gyre_cc_library(
+    name = "login_options",
+    hdrs = ["login_options.h"],
+    visibility = USERS,
 )
 
 gyre_cc_library(
@@ -97,7 +105,6 @@ gyre_cc_library(
     deps = [
         ":metric_names",
         "//engine/base:owner_counter",
-        "//engine/base:time_share",
         "//engine/concurrent:mutex",
         "//engine/concurrent:wait_meter",
         "//engine/metrics:counter",
@@ -163,6 +170,7 @@ gyre_cc_library(
     deps = [
         ":endpoint",
         ":frame_decoder",
+        ":login_options",
         ":metric_names",
         ":request_lane",
         "//engine/base:clock",
@@ -192,7 +200,7 @@ gyre_cc_library(
     deps = [
         "//engine/base:clock",
         "//engine/memory:memory_pool",
-        "//engine/network/request:request",
+        "//engine/network/request",
         "//engine/network/request:request_handler",
         "//engine/network/request:request_handler_pool",
     ],
@@ -218,14 +226,12 @@ gyre_cc_library(
         ":server_options",
         "//engine/base:clock",
         "//engine/base:status_macros",
-        "//engine/base:unique_fd",
         "//engine/concurrent:mutex",
         "//engine/concurrent:thread_runner",
         "//engine/memory:large_ranges",
         "//engine/memory:slab_pool",
         "//engine/network/accept:acceptor",
         "//engine/network/accept:listen_socket",
-        "//engine/network/accept:listen_socket_handover",
         "//engine/network/connection:connection_quotas",
         "//engine/network/processor:processor_pool",
         "//engine/network/request:request_handler",
@@ -261,6 +267,7 @@ gyre_cc_library(
     visibility = USERS,
     deps = [
         ":endpoint",
+        ":frame_decoder",
         ":listener_handlers",
         ":listener_overrides",
         ":listener_runtime",
@@ -272,6 +279,7 @@ gyre_cc_library(
         ":network_metrics",
         ":network_plane",
         ":server_options",
+        "//engine/base:clock",
         "//engine/base:status_macros",
         "//engine/concurrent:continuation",
         "//engine/concurrent:poll_until",
@@ -279,10 +287,10 @@ gyre_cc_library(
         "//engine/memory:large_ranges",
         "//engine/memory:slab_pool",
         "//engine/network/accept:listen_socket",
+        "//engine/network/connection:connection_info",
         "//engine/network/connection:connection_quotas",
         "//engine/network/connection:ip_limits",
         "//engine/network/request:request_handler",
-        "//engine/network/request:request_handler_pool",
         "//engine/network/request:request_metrics",
         "//engine/uring:features",
         "//engine/uring:setup_error",

@@ -9,10 +9,12 @@
 #include <string>
 
 #include "engine/network/endpoint.h"
+#include "engine/network/login_options.h"
 
 namespace gyre {
 
 class FrameDecoder;
+class StreamFactory;
 
 // Outlives the connections that came through it.
 struct Listener {
@@ -27,6 +29,11 @@ struct Listener {
   // As in ListenerOptions.
   bool sheds_when_full = false;
   std::string max_connections_name;
+  LoginOptions login;
+  StreamFactory* streams = nullptr;
+
+  // Whether each connection gets a Login.
+  bool has_logins() const { return login.required || streams != nullptr; }
 };
 
 }  // namespace gyre

@@ -44,6 +44,8 @@ ListenerRuntime::ListenerRuntime(int index, const ListenerOptions& options,
   listener_.index = index;
   listener_.sheds_when_full = options.when_full == ListenerOptions::WhenFull::kShed;
   listener_.max_connections_name = options.max_connections_name;
+  listener_.login = options.login;
+  listener_.streams = options.streams;
   listener_.max_frame_bytes = &shared.max_frame_bytes;
   listener_.frame_decoder =
       options.frame_decoder != nullptr ? options.frame_decoder : &default_decoder;
@@ -142,8 +144,10 @@ absl::Status ListenerRuntime::DuplicateSockets(std::vector<ListenSocket>* socket
 void ListenerRuntime::WarnIfOpen() const {
   const absl::StatusOr<SocketAddress> address = ToSocketAddress(listener_.bound);
   if (!address.ok() || address->is_loopback()) return;
-  LOG(WARNING) << "listener " << listener_.bound.ToString()
-               << " can be reached from other machines and authenticates nobody";
+  // Only the maker of a stream knows whether the stream asks for a peer's certificate.
+  LOG_IF(WARNING, !listener_.has_logins())
+      << "listener " << listener_.bound.ToString()
+      << " can be reached from other machines and authenticates nobody";
   if (options_.advertised_host.empty() && listener_.advertised_host != listener_.bound.host) {
     LOG(WARNING) << "listener " << listener_.bound.ToString() << " sends clients to "
                  << listener_.advertised_host

@@ -22,6 +22,7 @@
 #include "engine/base/limits.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/frame_decoder.h"
+#include "engine/network/login_options.h"
 #include "engine/network/metric_names.h"
 #include "engine/network/request_lane.h"
 #include "engine/uring/ring.h"
@@ -30,6 +31,7 @@ namespace gyre {
 
 class MetricRegistry;
 class RequestHandler;
+class StreamFactory;
 
 // Where a handler runs.
 enum class Dispatch : uint8_t {
@@ -105,6 +107,10 @@ struct ListenerOptions {
 
   // For the program's own peers. The plain name of `inter_broker`: either has the same effect.
   bool exempt_from_server_limits = false;
+
+  LoginOptions login;
+  // Makes a stream, such as TLS, for each connection; null: plain text. Borrowed.
+  StreamFactory* streams = nullptr;
 };
 
 // Limits one connection obeys; the same for every processor.

@@ -56,6 +56,9 @@ absl::Status CheckListener(const ListenerOptions& listener) {
       {"privileged_io_threads", listener.privileged_io_threads, 1, kMaxIoThreads},
       {"privileged_queued_max_requests", listener.privileged_queued_max_requests, 1,
        kMaxQueuedRequests},
+      {"login.max_frame_bytes", listener.login.max_frame_bytes, 1,
+       ConnectionOptions::kMaxRequestBytes},
+      {"login.timeout_ms", listener.login.timeout_ms, 1, kMaxTimeMs},
   });
 }
 

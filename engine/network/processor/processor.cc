@@ -364,6 +364,7 @@ void Processor::OnNewConnection(NewConnection connection) {
   slot->last_progress_ns = now_ns_;
   slot->session.listener = connection.listener;
   slot->session.peer = PeerAddress::Of(connection.peer);
+  if (connection.listener->has_logins()) slot->session.owned_login = std::make_unique<Login>();
   slot->traffic = ConnectionTraffic{.opened_ns = now_ns_};
   ++thread_.connections_opened;
   metrics_.connections_accepted.Increment();

@@ -22,10 +22,18 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "login",
+    hdrs = ["login.h"],
+    visibility = USERS,
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
     name = "session",
     hdrs = ["session.h"],
     visibility = USERS,
     deps = [
+        ":login",
         "//engine/base:short_text",
         "//engine/network:endpoint",
         "//engine/network:listener",

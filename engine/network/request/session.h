@@ -3,7 +3,7 @@
 // of itself (software, id) comes with its requests and is the processor's.
 //
 // It moves with its connection, while no request of it is in flight. It is small, and
-// making one allocates nothing: there may be many, and they come and go.
+// making one allocates nothing but its Login: there may be many, and they come and go.
 //
 // Threads: written by the processor before the first request; the client's software
 // and id the processor alone.
@@ -19,6 +19,7 @@
 #include "engine/base/short_text.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/listener.h"
+#include "engine/network/request/login.h"
 
 namespace gyre {
 
@@ -33,13 +34,16 @@ struct ClientSoftware {
 };
 
 struct Session {
-  // Nobody authenticates.
-  static constexpr absl::string_view kAnonymous = "User:ANONYMOUS";
+  static constexpr absl::string_view kAnonymous = Login::kAnonymous;
   static constexpr absl::string_view kUnknown = "unknown";
 
   const Listener* listener = nullptr;  // outlives it
   PeerAddress peer;
-  absl::string_view principal() const { return kAnonymous; }
+  // Null on a plain listener that requires no login.
+  Login* login() const { return owned_login.get(); }
+  absl::string_view principal() const {
+    return owned_login ? owned_login->principal() : kAnonymous;
+  }
   absl::string_view software_name() const { return software ? software->name : kUnknown; }
   absl::string_view software_version() const { return software ? software->version : kUnknown; }
 
@@ -58,6 +62,7 @@ struct Session {
   // Made by the handler that was told; null: it was not.
   std::unique_ptr<const ClientSoftware> software;
   ConnectionLink* link = nullptr;  // the engine's; null unless a ConnectionHandler serves
+  std::unique_ptr<Login> owned_login;
 };
 
 }  // namespace gyre
