@@ -147,3 +147,14 @@ gyre_cc_library(
     hdrs = ["security_settings.h"],
     deps = ["//tools/third_party:absl"],
 )
+
+gyre_cc_library(
+    name = "security_protocol",
+    srcs = ["security_protocol.cc"],
+    hdrs = ["security_protocol.h"],
+    deps = [
+        ":security_settings",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)

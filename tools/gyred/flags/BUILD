@@ -1,13 +1,14 @@
 load("//tools/bazel:defs.bzl", "gyre_cc_library")
 
+package(default_visibility = [
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
 gyre_cc_library(
     name = "nearest_name",
     srcs = ["nearest_name.cc"],
     hdrs = ["nearest_name.h"],
-    visibility = [
-        "//tests:__subpackages__",
-        "//tools:__subpackages__",
-    ],
     deps = ["//tools/third_party:absl"],
 )
 
@@ -15,10 +16,6 @@ gyre_cc_library(
     name = "saved_text",
     srcs = ["saved_text.cc"],
     hdrs = ["saved_text.h"],
-    visibility = [
-        "//tests:__subpackages__",
-        "//tools:__subpackages__",
-    ],
     deps = [
         "//engine/base:status_macros",
         "//engine/fs:file_error",
@@ -30,11 +27,8 @@ gyre_cc_library(
     name = "flag_text",
     srcs = ["flag_text.cc"],
     hdrs = ["flag_text.h"],
-    visibility = [
-        "//tests:__subpackages__",
-        "//tools:__subpackages__",
-    ],
     deps = [
+        ":saved_text",
         "//engine/base:status_macros",
         "//tools/third_party:absl",
     ],
@@ -145,5 +139,28 @@ gyre_cc_library(
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "properties",
+    srcs = ["properties.cc"],
+    hdrs = ["properties.h"],
+    deps = [
+        ":saved_text",
+        "//engine/base:status_macros",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "secret_source",
+    srcs = ["secret_source.cc"],
+    hdrs = ["secret_source.h"],
+    deps = [
+        ":properties",
+        ":saved_text",
+        "//engine/base:status_macros",
+        "//tools/third_party:absl",
     ],
 )

@@ -9,9 +9,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
+#include "tools/gyred/flags/saved_text.h"
 
 namespace gyre {
 namespace {
@@ -32,36 +32,6 @@ absl::Status Refused(absl::string_view name, absl::string_view value, absl::stri
   return absl::InvalidArgumentError(absl::StrCat("--", absl::Utf8SafeCHexEscape(name), "=",
                                                  absl::Utf8SafeCHexEscape(value),
                                                  " is not valid; it must be ", good));
-}
-
-// Spaces that look like one are one, and those without a width are none.
-std::string WithPlainSpaces(absl::string_view text) {
-  return absl::StrReplaceAll(text, {{"\u00a0", " "},
-                                    {"\u2007", " "},
-                                    {"\u2009", " "},
-                                    {"\u202f", " "},
-                                    {"\u3000", " "},
-                                    {"\u200b", ""},
-                                    {"\u2060", ""},
-                                    {"\ufeff", ""}});
-}
-
-bool IsUtf8(absl::string_view text) {
-  while (!text.empty()) {
-    const auto first = static_cast<unsigned char>(text.front());
-    const size_t size = first < 0x80                    ? 1
-                        : first >= 0xc2 && first < 0xe0 ? 2
-                        : first >= 0xe0 && first < 0xf0 ? 3
-                        : first >= 0xf0 && first < 0xf5 ? 4
-                                                        : 0;
-    if (size == 0 || size > text.size()) return false;
-    const absl::string_view rest = text.substr(1, size - 1);
-    if (!std::all_of(rest.begin(), rest.end(), [](char c) { return (c & 0xc0) == 0x80; })) {
-      return false;
-    }
-    text.remove_prefix(size);
-  }
-  return true;
 }
 
 bool ConsumeTypographicDash(absl::string_view* text) {

@@ -3,14 +3,19 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <cstdint>
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "absl/types/span.h"
 #include "engine/base/status_macros.h"
 #include "engine/fs/file_error.h"
 
@@ -18,6 +23,12 @@ namespace gyre {
 namespace {
 
 constexpr absl::string_view kUtf8Mark = "\xef\xbb\xbf";
+
+// Each odd space, and its plain form.
+constexpr std::pair<absl::string_view, absl::string_view> kOddSpaces[] = {
+    {"\u00a0", " "}, {"\u2007", " "}, {"\u2009", " "}, {"\u202f", " "},
+    {"\u3000", " "}, {"\u200b", ""},  {"\u2060", ""},  {"\ufeff", ""},
+};
 
 // Whether every other byte is zero, as in UTF-16 of Latin letters without a byte order mark.
 bool AlternatesWithZeros(absl::string_view text) {
@@ -41,7 +52,7 @@ absl::string_view OtherEncodingOf(absl::string_view text) {
   return text[0] == '\0' ? "UTF-16BE" : "UTF-16LE";
 }
 
-absl::StatusOr<std::string> ReadToTheEnd(const std::string& path) {
+absl::StatusOr<std::string> ReadToTheEnd(const std::string& path, size_t max_bytes) {
   const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return FileError("open", path, errno);
   std::string text;
@@ -52,10 +63,12 @@ absl::StatusOr<std::string> ReadToTheEnd(const std::string& path) {
     size = read(fd, chunk, sizeof(chunk));
     error = size < 0 ? errno : 0;
     if (size > 0) text.append(chunk, static_cast<size_t>(size));
-  } while (size > 0 || error == EINTR);
+  } while ((size > 0 || error == EINTR) && text.size() <= max_bytes);
   close(fd);
   if (size < 0) return FileError("read", path, error);
-  return text;
+  if (text.size() <= max_bytes) return text;
+  return absl::InvalidArgumentError(
+      absl::StrCat(path, " has more than ", max_bytes, " bytes; is it the right file?"));
 }
 
 }  // namespace
@@ -78,9 +91,45 @@ absl::StatusOr<std::vector<std::string>> LinesOfSavedText(absl::string_view text
 }
 
 absl::StatusOr<std::vector<std::string>> ReadSavedLines(const std::string& path) {
-  GYRE_ASSIGN_OR_RETURN(const std::string text, ReadToTheEnd(path));
+  GYRE_ASSIGN_OR_RETURN(const std::string text, ReadToTheEnd(path, SIZE_MAX));
   GYRE_ASSIGN_OR_RETURN(std::vector<std::string> lines, LinesOfSavedText(text), path);
   return lines;
+}
+
+absl::StatusOr<std::string> ReadSettingsFile(const std::string& path) {
+  constexpr size_t kMaxBytes = 4 << 20;
+  return ReadToTheEnd(path, kMaxBytes);
+}
+
+bool IsUtf8(absl::string_view text) {
+  while (!text.empty()) {
+    const auto first = static_cast<unsigned char>(text.front());
+    const size_t size = first < 0x80                    ? 1
+                        : first >= 0xc2 && first < 0xe0 ? 2
+                        : first >= 0xe0 && first < 0xf0 ? 3
+                        : first >= 0xf0 && first < 0xf5 ? 4
+                                                        : 0;
+    if (size == 0 || size > text.size()) return false;
+    const absl::string_view rest = text.substr(1, size - 1);
+    if (!std::all_of(rest.begin(), rest.end(), [](char c) { return (c & 0xc0) == 0x80; })) {
+      return false;
+    }
+    text.remove_prefix(size);
+  }
+  return true;
+}
+
+std::string WithPlainSpaces(absl::string_view text) {
+  return absl::StrReplaceAll(text, absl::MakeConstSpan(kOddSpaces));
+}
+
+absl::string_view WithoutLeadingSpaces(absl::string_view text) {
+  for (size_t before = 0; before != text.size();) {
+    before = text.size();
+    text = absl::StripLeadingAsciiWhitespace(text);
+    for (const auto& space : kOddSpaces) absl::ConsumePrefix(&text, space.first);
+  }
+  return text;
 }
 
 }  // namespace gyre

@@ -21,6 +21,16 @@ absl::StatusOr<std::vector<std::string>> LinesOfSavedText(absl::string_view text
 // The same of a file. The message names the path.
 absl::StatusOr<std::vector<std::string>> ReadSavedLines(const std::string& path);
 
+// The bytes of a file of settings. Refuses a file too large to be one, such as a log segment.
+absl::StatusOr<std::string> ReadSettingsFile(const std::string& path);
+
+bool IsUtf8(absl::string_view text);
+
+// Turns the no-break and thin spaces of web pages into plain spaces, and drops spaces of no width.
+std::string WithPlainSpaces(absl::string_view text);
+// Skips those spaces and the spaces of ASCII.
+absl::string_view WithoutLeadingSpaces(absl::string_view text);
+
 }  // namespace gyre
 
 #endif  // GYRE_TOOLS_GYRED_FLAGS_SAVED_TEXT_H_
