@@ -10,6 +10,7 @@ package(default_visibility = [
     "//engine/service:__pkg__",
     "//engine/storage:__subpackages__",
     "//engine/timer:__subpackages__",
+    "//engine/tls:__subpackages__",
     "//engine/uring:__subpackages__",
     "//tests:__subpackages__",
     "//tools:__subpackages__",
