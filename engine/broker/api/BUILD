@@ -55,3 +55,19 @@ gyre_cc_library(
         "//proto/wire:api_key",
     ],
 )
+
+gyre_cc_library(
+    name = "rights",
+    srcs = ["rights.cc"],
+    hdrs = ["rights.h"],
+    deps = [
+        ":broker_services",
+        ":request_context",
+        "//engine/broker/security/acl",
+        "//engine/broker/security/acl:acl_index",
+        "//engine/broker/security/acl:authorizer",
+        "//engine/network/request:session",
+        "//proto/wire:api_key",
+        "//tools/third_party:absl",
+    ],
+)
