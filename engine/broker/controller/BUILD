@@ -15,8 +15,10 @@ gyre_cc_library(
         "//engine/broker/config:config_resource",
         "//engine/broker/config:server_flags",
         "//engine/broker/config:topic_config",
+        "//engine/broker/metadata:security_records",
         "//engine/broker/quotas:mutation_gate",
         "//engine/broker/quotas:quota_rules",
+        "//engine/broker/security/acl",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],
@@ -30,12 +32,14 @@ gyre_cc_library(
     ],
     hdrs = ["metadata_store.h"],
     deps = [
+        ":acl_planner",
         ":config_planner",
         ":metadata_controller",
         ":metadata_snapshots",
         ":planned_batch",
         ":quota_planner",
         ":retention_upgrade",
+        ":scram_planner",
         ":topic_planner",
         "//engine/base:clock",
         "//engine/base:random",
@@ -184,6 +188,7 @@ gyre_cc_library(
         "//engine/broker/metadata:metadata_image",
         "//engine/broker/metadata:metadata_record",
         "//engine/broker/metadata:quota_record",
+        "//engine/broker/metadata:security_records",
         "//engine/record",
         "//engine/record:batch_builder",
         "//engine/record:record_batch",
@@ -208,5 +213,35 @@ gyre_cc_library(
         "//engine/broker/metadata:upgrade_configs",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "acl_planner",
+    srcs = ["acl_planner.cc"],
+    hdrs = ["acl_planner.h"],
+    deps = [
+        ":metadata_controller",
+        ":planned_batch",
+        ":topic_planner",
+        "//engine/base:random",
+        "//engine/base:uuid",
+        "//engine/broker/metadata:security_records",
+        "//engine/broker/security/acl",
+        "//engine/broker/security/acl:acl_checks",
+        "//proto/wire:error_code",
+    ],
+)
+
+gyre_cc_library(
+    name = "scram_planner",
+    srcs = ["scram_planner.cc"],
+    hdrs = ["scram_planner.h"],
+    deps = [
+        ":metadata_controller",
+        ":planned_batch",
+        "//engine/broker/metadata:security_records",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
     ],
 )

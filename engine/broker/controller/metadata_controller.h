@@ -19,8 +19,10 @@
 #include "engine/broker/config/config_resource.h"
 #include "engine/broker/config/server_flags.h"
 #include "engine/broker/config/topic_config.h"
+#include "engine/broker/metadata/security_records.h"
 #include "engine/broker/quotas/mutation_gate.h"
 #include "engine/broker/quotas/quota_rules.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
@@ -116,6 +118,24 @@ struct QuotaChangeResult {
   std::string message;
 };
 
+struct AclChangeResult {
+  ErrorCode error = ErrorCode::kNone;
+  std::string message;
+  // The ACLs that were added or removed. Valid when `error` is kNone.
+  std::vector<Acl> acls;
+};
+
+struct ScramChange {
+  ScramUser user;
+  std::optional<StoredScramCredential> credential;  // null removes the credential
+};
+
+struct ScramChangeResult {
+  std::string name;
+  ErrorCode error = ErrorCode::kNone;
+  std::string message;
+};
+
 class MetadataController {
  public:
   using CreateTopicsDone = absl::AnyInvocable<void(std::vector<NewTopicResult>)>;
@@ -123,6 +143,8 @@ class MetadataController {
   using CreatePartitionsDone = absl::AnyInvocable<void(std::vector<NewPartitionsResult>)>;
   using AlterConfigsDone = absl::AnyInvocable<void(std::vector<ConfigChangeResult>)>;
   using AlterQuotasDone = absl::AnyInvocable<void(std::vector<QuotaChangeResult>)>;
+  using ChangeAclsDone = absl::AnyInvocable<void(std::vector<AclChangeResult>)>;
+  using AlterScramDone = absl::AnyInvocable<void(std::vector<ScramChangeResult>)>;
   using ProducerIdDone = absl::AnyInvocable<void(std::optional<int64_t>)>;
 
   virtual ~MetadataController() = default;
@@ -144,6 +166,12 @@ class MetadataController {
   // One result per distinct entity; each change is made whole or not at all.
   virtual void AlterQuotas(std::vector<QuotaChange> changes, bool validate_only,
                            AlterQuotasDone done) = 0;
+  // One result per ACL, in order. An ACL that exists already is a success.
+  virtual void CreateAcls(std::vector<Acl> acls, ChangeAclsDone done) = 0;
+  // One result per filter, in order. An ACL is listed under every filter that matches.
+  virtual void DeleteAcls(std::vector<AclFilter> filters, ChangeAclsDone done) = 0;
+  // One result per distinct user name. A user who is named twice stays unchanged.
+  virtual void AlterScramCredentials(std::vector<ScramChange> changes, AlterScramDone done) = 0;
   // Yields an id that the cluster has never given out, or null if no id can be reserved now.
   virtual void AllocateProducerId(ProducerIdDone done) = 0;
 };

@@ -10,9 +10,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/broker/controller/acl_planner.h"
 #include "engine/broker/controller/config_planner.h"
 #include "engine/broker/controller/metadata_snapshots.h"
 #include "engine/broker/controller/quota_planner.h"
+#include "engine/broker/controller/scram_planner.h"
 #include "engine/broker/controller/topic_planner.h"
 #include "engine/broker/metadata/control_record.h"
 #include "engine/broker/metadata/metadata_record.h"
@@ -31,15 +33,16 @@ constexpr int64_t kProducerIdBlockSize = 1000;
 constexpr int64_t kSpareProducerIds = kProducerIdBlockSize / 10;
 
 // True for outcomes that rest on the tentative image, which may never become durable.
-bool DependsOnTopics(ErrorCode error) {
+bool DependsOnImage(ErrorCode error) {
   return error == ErrorCode::kNone || error == ErrorCode::kTopicAlreadyExists ||
-         error == ErrorCode::kUnknownTopicOrPartition || error == ErrorCode::kUnknownTopicId;
+         error == ErrorCode::kUnknownTopicOrPartition || error == ErrorCode::kUnknownTopicId ||
+         error == ErrorCode::kResourceNotFound;
 }
 
 template <typename Result>
 void FailAll(std::vector<Result>& results) {
   for (Result& result : results) {
-    if (!DependsOnTopics(result.error)) continue;
+    if (!DependsOnImage(result.error)) continue;
     result.error = ErrorCode::kKafkaStorageError;
     result.message = "The metadata log is not writable.";
   }
@@ -64,6 +67,10 @@ Planner MakePlanner(const MetadataStoreOptions& options, const MetadataImage& im
     return Planner(*options.config, options.replicas->logs().MakePlacer(), image, *options.random);
   } else if constexpr (std::is_same_v<Planner, QuotaPlanner>) {
     return Planner(*image.quotas());
+  } else if constexpr (std::is_same_v<Planner, AclPlanner>) {
+    return Planner(*image.acls(), *options.random);
+  } else if constexpr (std::is_same_v<Planner, ScramPlanner>) {
+    return Planner(image.scram_credentials());
   } else {
     return Planner(*options.config, image);
   }
@@ -187,6 +194,21 @@ void MetadataStore::AlterQuotas(std::vector<QuotaChange> changes, bool validate_
                                 AlterQuotasDone done) {
   Change<QuotaPlanner>([&](QuotaPlanner& planner) { return planner.AlterAll(changes); },
                        validate_only, std::move(done));
+}
+
+void MetadataStore::CreateAcls(std::vector<Acl> acls, ChangeAclsDone done) {
+  Change<AclPlanner>([&](AclPlanner& planner) { return planner.Create(acls); }, false,
+                     std::move(done));
+}
+
+void MetadataStore::DeleteAcls(std::vector<AclFilter> filters, ChangeAclsDone done) {
+  Change<AclPlanner>([&](AclPlanner& planner) { return planner.Delete(filters); }, false,
+                     std::move(done));
+}
+
+void MetadataStore::AlterScramCredentials(std::vector<ScramChange> changes, AlterScramDone done) {
+  Change<ScramPlanner>([&](ScramPlanner& planner) { return planner.AlterAll(changes); }, false,
+                       std::move(done));
 }
 
 bool MetadataStore::MaybeReserveProducerIds() {

@@ -70,6 +70,10 @@ class MetadataStore : public MetadataController {
   // partitions without a leader. Returns when the records are durable and applied.
   absl::Status Open(LogRef log);
 
+  // Stores `users` and returns true, unless any credential is stored: a start must not bring back a
+  // deleted user or an old password. Call between Open and Register; blocks like them.
+  absl::StatusOr<bool> AddFirstScramCredentials(const std::vector<ScramChange>& users);
+
   // Registers this process as controller and broker, and unfences the broker. Clients reach the
   // broker at `endpoints`. Returns when the records are durable.
   absl::Status Register(std::vector<BrokerEndpointImage> endpoints);
@@ -113,6 +117,9 @@ class MetadataStore : public MetadataController {
                     AlterConfigsDone done) override;
   void AlterQuotas(std::vector<QuotaChange> changes, bool validate_only,
                    AlterQuotasDone done) override;
+  void CreateAcls(std::vector<Acl> acls, ChangeAclsDone done) override;
+  void DeleteAcls(std::vector<AclFilter> filters, ChangeAclsDone done) override;
+  void AlterScramCredentials(std::vector<ScramChange> changes, AlterScramDone done) override;
   void AllocateProducerId(ProducerIdDone done) override;
 
  private:

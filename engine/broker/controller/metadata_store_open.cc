@@ -11,6 +11,7 @@
 #include "engine/broker/controller/metadata_store.h"
 #include "engine/broker/controller/planned_batch.h"
 #include "engine/broker/controller/retention_upgrade.h"
+#include "engine/broker/controller/scram_planner.h"
 #include "engine/broker/controller/topic_planner.h"
 #include "engine/broker/journal/journal_reader.h"
 #include "engine/broker/metadata/control_record.h"
@@ -211,6 +212,20 @@ absl::Status MetadataStore::Open(LogRef log) {
   options_.replicas->Apply({}, image->Topics());
   options_.cache->Publish(std::move(image));
   return MendDirectories();
+}
+
+absl::StatusOr<bool> MetadataStore::AddFirstScramCredentials(
+    const std::vector<ScramChange>& users) {
+  const std::shared_ptr<const MetadataImage> image = TentativeImage();
+  if (users.empty() || !image->scram_credentials().empty()) return false;
+  ScramPlanner planner(image->scram_credentials());
+  for (const ScramChange& user : users) {
+    const ScramChangeResult result = planner.Alter(user);
+    if (result.error == ErrorCode::kNone) continue;
+    return absl::InvalidArgumentError("user " + result.name + ": " + result.message);
+  }
+  GYRE_RETURN_IF_ERROR(Write(planner.records(), false));
+  return true;
 }
 
 absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints) {

@@ -14,6 +14,7 @@
 #include "engine/broker/controller/planned_batch.h"
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/broker/metadata/quota_record.h"
+#include "engine/broker/metadata/security_records.h"
 #include "engine/record/batch_builder.h"
 #include "engine/record/record.h"
 #include "engine/record/record_batch.h"
@@ -119,6 +120,10 @@ void AddImage(const MetadataImage& image, SnapshotBuilder& snapshot) {
   }
   for (const auto& [entity, values] : *image.quotas()) {
     for (const auto& [key, value] : values) snapshot.Add(EncodeQuotaRecord(entity, key, value));
+  }
+  for (const auto& [id, acl] : *image.acls()) snapshot.Add(EncodeAclRecord(id, acl));
+  for (const auto& [user, credential] : image.scram_credentials()) {
+    snapshot.Add(EncodeScramRecord(user, credential));
   }
   if (image.next_producer_id() == 0) return;
   const proto::ProducerIdsRecord ids{.broker_id = -1, .next_producer_id = image.next_producer_id()};

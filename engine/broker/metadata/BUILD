@@ -15,12 +15,14 @@ gyre_cc_library(
         ":kept_records",
         ":metadata_record",
         ":quota_record",
+        ":security_records",
         ":topic_name",
         "//engine/base:status_macros",
         "//engine/base:uuid",
         "//engine/broker/config:config_resource",
         "//engine/broker/config:topic_config",
         "//engine/broker/quotas:quota_rules",
+        "//engine/broker/security/acl",
         "//proto:metadata_records",
         "//tools/third_party:absl",
     ],
@@ -163,5 +165,19 @@ gyre_cc_library(
         ":metadata_image",
         ":topic_name",
         "//engine/broker/config:topic_config",
+    ],
+)
+
+gyre_cc_library(
+    name = "security_records",
+    srcs = ["security_records.cc"],
+    hdrs = ["security_records.h"],
+    deps = [
+        ":metadata_record",
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//engine/broker/security/acl",
+        "//proto:metadata_records",
+        "//tools/third_party:absl",
     ],
 )

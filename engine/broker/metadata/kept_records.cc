@@ -7,19 +7,15 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
-#include "proto/access_control_entry_record.h"
 #include "proto/broker_registration_change_record.h"
 #include "proto/delegation_token_record.h"
 #include "proto/fence_broker_record.h"
 #include "proto/register_broker_record.h"
 #include "proto/register_controller_record.h"
-#include "proto/remove_access_control_entry_record.h"
 #include "proto/remove_delegation_token_record.h"
-#include "proto/remove_user_scram_credential_record.h"
 #include "proto/unfence_broker_record.h"
 #include "proto/unregister_broker_record.h"
 #include "proto/unregister_controller_record.h"
-#include "proto/user_scram_credential_record.h"
 
 namespace gyre {
 namespace {
@@ -36,10 +32,6 @@ std::string IdentityOf(const Record& record) {
     return absl::StrCat(record.controller_id);
   } else if constexpr (requires { record.token_id; }) {
     return std::string(record.token_id);
-  } else if constexpr (requires { record.mechanism; }) {
-    return absl::StrCat(int{record.mechanism}, " ", record.name);
-  } else if constexpr (requires { record.id.ToString(); }) {
-    return record.id.ToString();
   } else {
     return absl::StrCat(record.id);
   }
@@ -111,10 +103,6 @@ constexpr Effect kEffects[] = {
     kErases<proto::UnregisterBrokerRecord, Registration>,
     kPuts<proto::RegisterControllerRecord>,
     kErases<proto::UnregisterControllerRecord, proto::RegisterControllerRecord>,
-    kPuts<proto::AccessControlEntryRecord>,
-    kErases<proto::RemoveAccessControlEntryRecord, proto::AccessControlEntryRecord>,
-    kPuts<proto::UserScramCredentialRecord>,
-    kErases<proto::RemoveUserScramCredentialRecord, proto::UserScramCredentialRecord>,
     kPuts<proto::DelegationTokenRecord>,
     kErases<proto::RemoveDelegationTokenRecord, proto::DelegationTokenRecord>,
 };

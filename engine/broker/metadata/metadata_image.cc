@@ -11,6 +11,7 @@
 #include "engine/broker/metadata/quota_record.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "proto/abort_transaction_record.h"
+#include "proto/access_control_entry_record.h"
 #include "proto/begin_transaction_record.h"
 #include "proto/broker_registration_change_record.h"
 #include "proto/clear_elr_record.h"
@@ -24,10 +25,13 @@
 #include "proto/partition_record.h"
 #include "proto/producer_ids_record.h"
 #include "proto/register_broker_record.h"
+#include "proto/remove_access_control_entry_record.h"
 #include "proto/remove_topic_record.h"
+#include "proto/remove_user_scram_credential_record.h"
 #include "proto/topic_record.h"
 #include "proto/unfence_broker_record.h"
 #include "proto/unregister_broker_record.h"
+#include "proto/user_scram_credential_record.h"
 #include "proto/zk_migration_state_record.h"
 
 namespace gyre {
@@ -421,6 +425,12 @@ absl::Status MetadataDelta::Interpret(const MetadataRecordFrame& frame) {
     case ClientQuotaRecord::kRecordType:
       return DecodeAndApply<ClientQuotaRecord>(
           frame, [this](const auto& record) { return ApplyQuota(record); });
+    case AccessControlEntryRecord::kRecordType:
+    case RemoveAccessControlEntryRecord::kRecordType:
+      return ApplyAclRecord(frame, Copy(next_->acls_, acls_));
+    case UserScramCredentialRecord::kRecordType:
+    case RemoveUserScramCredentialRecord::kRecordType:
+      return ApplyScramRecord(frame, Copy(next_->scram_credentials_, scram_credentials_));
     case ClearElrRecord::kRecordType:
       return DecodeAndApply<ClearElrRecord>(
           frame, [this](const auto& record) { return ClearEligibleReplicas(record.topic_name); });

@@ -1,6 +1,6 @@
 // The state of the cluster at one offset of the metadata log: topics with their partitions and
-// configs, brokers, quotas, feature levels. An image never changes; only MetadataDelta makes the
-// next image, from records in log order.
+// configs, brokers, quotas, ACLs, users, feature levels. An image never changes; only MetadataDelta
+// makes the next image, from records in log order.
 //
 // Successive images share their unchanged parts. A delta copies only the shards of the topic tables
 // that it touches, so a change of one topic costs a 64th of a full copy.
@@ -24,7 +24,9 @@
 #include "engine/broker/config/config_resource.h"
 #include "engine/broker/config/topic_config.h"
 #include "engine/broker/metadata/kept_records.h"
+#include "engine/broker/metadata/security_records.h"
 #include "engine/broker/quotas/quota_rules.h"
+#include "engine/broker/security/acl/acl.h"
 
 namespace gyre {
 
@@ -113,6 +115,9 @@ class MetadataImage {
   const TopicConfigOverrides& ConfigsOf(const ConfigResource& resource) const;
   // Never null. Images share the object until a quota changes.
   const std::shared_ptr<const QuotaRules>& quotas() const { return quotas_; }
+  // Never null. Images share the object until an ACL changes.
+  const std::shared_ptr<const AclTable>& acls() const { return acls_; }
+  const ScramTable& scram_credentials() const { return *scram_credentials_; }
   const KeptRecords& kept_records() const { return *kept_records_; }
   // One past the highest producer id that any block handed out; 0 = none yet.
   int64_t next_producer_id() const { return next_producer_id_; }
@@ -139,6 +144,8 @@ class MetadataImage {
   std::map<std::string, int16_t, std::less<>> features_;
   std::map<ConfigResource, TopicConfigOverrides> other_configs_;
   std::shared_ptr<const QuotaRules> quotas_ = std::make_shared<const QuotaRules>();
+  std::shared_ptr<const AclTable> acls_ = std::make_shared<const AclTable>();
+  std::shared_ptr<const ScramTable> scram_credentials_ = std::make_shared<const ScramTable>();
   std::shared_ptr<const KeptRecords> kept_records_ = std::make_shared<const KeptRecords>();
   int64_t next_producer_id_ = 0;
   int64_t offset_ = -1;
@@ -204,6 +211,8 @@ class MetadataDelta {
   std::shared_ptr<MetadataImage> next_;
   // The copies that next_ points to, made at their first change.
   std::shared_ptr<QuotaRules> quotas_;
+  std::shared_ptr<AclTable> acls_;
+  std::shared_ptr<ScramTable> scram_credentials_;
   std::shared_ptr<KeptRecords> kept_records_;
 };
 
