@@ -33,6 +33,7 @@ namespace {
 
 // The memory limit must have room for the largest request, also in a small container.
 constexpr int64_t kMaxRequestBytes = int64_t{16} << 20;
+constexpr char kListenerName[] = "MAIN";
 
 absl::StatusOr<Endpoint> EndpointOfFlag(const char* flag, const std::string& text,
                                         const char* listener_name) {
@@ -61,6 +62,7 @@ Service::Service(int argc, char** argv) {
   if (!google::IsGoogleLoggingInitialized()) google::InitGoogleLogging(argv[0]);
   program_ = gflags::ProgramInvocationShortName();
   options_.listeners.resize(1);
+  options_.listeners[0].endpoint.listener_name = kListenerName;
   options_.num_network_threads = FLAGS_network_threads;
   options_.num_io_threads = FLAGS_handler_threads;
   options_.memory_limit_bytes =
@@ -82,7 +84,7 @@ absl::Status Service::RunServer(RequestHandler& handler, const FrameDecoder& dec
                                 const ServiceHooks& hooks) {
   CHECK(!options_.listeners.empty()) << "a Service needs the first listener of its options";
   GYRE_ASSIGN_OR_RETURN(options_.listeners[0].endpoint,
-                        EndpointOfFlag("--listen", FLAGS_listen, "MAIN"));
+                        EndpointOfFlag("--listen", FLAGS_listen, kListenerName));
   for (ListenerOptions& listener : options_.listeners) {
     if (listener.frame_decoder == nullptr) listener.frame_decoder = &decoder;
     // The server would otherwise warn about an address that only Kafka's clients are told.

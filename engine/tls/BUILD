@@ -99,3 +99,20 @@ gyre_cc_library(
         "//tools/third_party:openssl",
     ],
 )
+
+gyre_cc_library(
+    name = "certificate_keeper",
+    srcs = ["certificate_keeper.cc"],
+    hdrs = ["certificate_keeper.h"],
+    deps = [
+        ":certificate",
+        ":stores",
+        ":tls_context",
+        "//engine/concurrent:mutex",
+        "//engine/metrics:counter",
+        "//engine/metrics:exposition",
+        "//engine/metrics:metric_registry",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)

@@ -18,7 +18,6 @@
 namespace gyre {
 
 struct TlsContext::Generation {
-  TlsOptions options;
   std::string digest;
   SslContextPtr context;
   std::vector<CertificateInfo> chain;
@@ -141,7 +140,8 @@ bool TrustsOwnChain(SSL_CTX* context) {
 
 }  // namespace
 
-TlsContext::TlsContext(bool is_server) : is_server_(is_server) {}
+TlsContext::TlsContext(bool is_server, TlsOptions options)
+    : is_server_(is_server), options_(std::move(options)) {}
 TlsContext::~TlsContext() = default;
 
 absl::StatusOr<std::unique_ptr<TlsContext>> TlsContext::ForServer(const TlsOptions& options) {
@@ -154,27 +154,28 @@ absl::StatusOr<std::unique_ptr<TlsContext>> TlsContext::ForClient(const TlsOptio
 
 absl::StatusOr<std::unique_ptr<TlsContext>> TlsContext::Create(bool is_server,
                                                                const TlsOptions& options) {
-  std::unique_ptr<TlsContext> context(new TlsContext(is_server));
+  std::unique_ptr<TlsContext> context(new TlsContext(is_server, options));
   GYRE_ASSIGN_OR_RETURN(context->mapper_, PrincipalMapper::Parse(options.principal_mapping_rules),
                         "ssl.principal.mapping.rules");
-  GYRE_ASSIGN_OR_RETURN(GenerationPtr first, context->Load(options));
-  context->Commit(std::move(first));
+  GYRE_RETURN_IF_ERROR(context->Reload());
   return context;
 }
 
-absl::StatusOr<TlsContext::GenerationPtr> TlsContext::Load(const TlsOptions& options) const {
-  if (is_server_) GYRE_RETURN_IF_ERROR(CheckServerHasStores(options));
+absl::StatusOr<TlsContext::GenerationPtr> TlsContext::Load() const {
+  if (is_server_) GYRE_RETURN_IF_ERROR(CheckServerHasStores(options_));
   ERR_clear_error();
   auto next = std::make_shared<Generation>();
-  next->options = options;
   // The digest comes first, so that a file that changes during this call still counts as changed.
-  next->digest = DigestOfFiles(options);
-  GYRE_ASSIGN_OR_RETURN(next->context, NewSslContext(is_server_, options));
-  GYRE_ASSIGN_OR_RETURN(const Identity identity, LoadIdentity(options.key_store));
+  next->digest = DigestOfFiles(options_);
+  GYRE_ASSIGN_OR_RETURN(next->context, NewSslContext(is_server_, options_));
+  GYRE_ASSIGN_OR_RETURN(const Identity identity, LoadIdentity(options_.key_store));
   GYRE_RETURN_IF_ERROR(UseIdentity(next->context.get(), identity));
-  GYRE_RETURN_IF_ERROR(UseTrustStore(next->context.get(), is_server_, options.trust_store));
-  if (is_server_) GYRE_RETURN_IF_ERROR(CheckAnswersHello(next->context.get(), options));
+  GYRE_RETURN_IF_ERROR(UseTrustStore(next->context.get(), is_server_, options_.trust_store));
+  if (is_server_) GYRE_RETURN_IF_ERROR(CheckAnswersHello(next->context.get(), options_));
   for (const X509Ptr& link : identity.chain) next->chain.push_back(CertificateInfo::Of(*link));
+  if (const GenerationPtr old = current(); old != nullptr && !old->chain.empty()) {
+    GYRE_RETURN_IF_ERROR(CheckSuccessor(old->chain[0], next->chain[0], options_));
+  }
   if (customize_) customize_(next->context.get());
   return GenerationPtr(std::move(next));
 }
@@ -185,15 +186,14 @@ TlsContext::GenerationPtr TlsContext::current() const {
 }
 
 SslPtr TlsContext::NewSsl(const std::string& host) const {
-  const GenerationPtr generation = current();
-  SslPtr ssl(SSL_new(generation->context.get()));
+  SslPtr ssl(SSL_new(current()->context.get()));
   if (ssl == nullptr) return nullptr;
   if (is_server_) {
     SSL_set_accept_state(ssl.get());
     return ssl;
   }
   SSL_set_connect_state(ssl.get());
-  if (generation->options.check_host_name && !ExpectHost(ssl.get(), host)) return nullptr;
+  if (options_.check_host_name && !ExpectHost(ssl.get(), host)) return nullptr;
   // RFC 6066 allows no address as a server name.
   if (!host.empty() && !IsAddress(host) && SSL_set_tlsext_host_name(ssl.get(), host.c_str()) != 1) {
     return nullptr;
@@ -214,42 +214,16 @@ void TlsContext::Customize(std::function<void(SSL_CTX*)> customize) {
   customize_(current()->context.get());
 }
 
-absl::StatusOr<TlsContext::GenerationPtr> TlsContext::PrepareReload(
-    const KeyStoreOptions& key_store, const TrustStoreOptions& trust_store) const {
-  const GenerationPtr old = current();
-  TlsOptions options = old->options;
-  if (key_store.empty() != options.key_store.empty() ||
-      trust_store.empty() != options.trust_store.empty()) {
-    return absl::InvalidArgumentError(
-        "a reload only replaces stores; adding or removing a store needs a restart");
-  }
-  options.key_store = key_store;
-  options.trust_store = trust_store;
-  GYRE_ASSIGN_OR_RETURN(GenerationPtr next, Load(options));
-  if (!key_store.empty()) {
-    GYRE_RETURN_IF_ERROR(CheckSuccessor(old->chain[0], next->chain[0], options));
-  }
-  return next;
-}
-
-void TlsContext::Commit(GenerationPtr generation) {
-  MutexLock lock(mutex_);
-  current_.swap(generation);
-}
-
 absl::Status TlsContext::Reload() {
-  const TlsOptions same = options();
-  GYRE_ASSIGN_OR_RETURN(GenerationPtr next, PrepareReload(same.key_store, same.trust_store));
-  Commit(std::move(next));
+  GYRE_ASSIGN_OR_RETURN(GenerationPtr next, Load());
+  MutexLock lock(mutex_);
+  current_.swap(next);
   return absl::OkStatus();
 }
 
-bool TlsContext::FilesChanged() const {
-  const GenerationPtr generation = current();
-  return DigestOfFiles(generation->options) != generation->digest;
-}
+absl::Status TlsContext::CheckReload() const { return Load().status(); }
 
-TlsOptions TlsContext::options() const { return current()->options; }
+bool TlsContext::FilesChanged() const { return DigestOfFiles(options_) != current()->digest; }
 
 std::vector<CertificateInfo> TlsContext::chain() const { return current()->chain; }
 
@@ -270,7 +244,7 @@ std::vector<std::string> TlsContext::Warnings(const std::string& host) const {
                      names.empty() ? chain[0].subject : absl::StrJoin(names, ", "),
                      "; add the host to the certificate, or advertise one of those names"));
   }
-  if (!generation->options.trust_store.empty() && !TrustsOwnChain(context)) {
+  if (!options_.trust_store.empty() && !TrustsOwnChain(context)) {
     warnings.push_back(absl::StrCat(
         "the certificate's chain ends at ", chain.back().issuer,
         ", which is not in the trust store; if that issuer is an intermediate authority, add its "

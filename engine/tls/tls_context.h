@@ -42,20 +42,15 @@ class TlsContext {
   // Applies `customize` to the SSL_CTX now and after each reload. Call before the first NewSsl.
   void Customize(std::function<void(SSL_CTX*)> customize);
 
-  // Stores that were read and found usable.
-  struct Generation;
-  using GenerationPtr = std::shared_ptr<const Generation>;
-  // Reads the stores and changes nothing. A new certificate must be valid now, and must keep the
-  // subject and the alternative names unless the options allow a change.
-  absl::StatusOr<GenerationPtr> PrepareReload(const KeyStoreOptions& key_store,
-                                              const TrustStoreOptions& trust_store) const;
-  void Commit(GenerationPtr generation);
-  // Prepares and commits the current stores. After a failure the old certificate still serves.
+  // Reads the stores again. A new certificate must be valid now, and must keep the subject and the
+  // alternative names unless the options allow a change. After a failure the old stores serve on.
   absl::Status Reload();
+  // Returns the outcome that Reload would have, and changes nothing.
+  absl::Status CheckReload() const;
   // Whether the content of the files differs from the content in use, or cannot be read.
   bool FilesChanged() const;
 
-  TlsOptions options() const;
+  const TlsOptions& options() const { return options_; }
   // The own certificate comes first.
   std::vector<CertificateInfo> chain() const;
   // The reasons why clients that connect to `host` may refuse this server's certificate. An empty
@@ -63,13 +58,18 @@ class TlsContext {
   std::vector<std::string> Warnings(const std::string& host) const;
 
  private:
-  explicit TlsContext(bool is_server);
+  // Stores that were read and found usable.
+  struct Generation;
+  using GenerationPtr = std::shared_ptr<const Generation>;
+
+  TlsContext(bool is_server, TlsOptions options);
   static absl::StatusOr<std::unique_ptr<TlsContext>> Create(bool is_server,
                                                             const TlsOptions& options);
-  absl::StatusOr<GenerationPtr> Load(const TlsOptions& options) const;
+  absl::StatusOr<GenerationPtr> Load() const;
   GenerationPtr current() const;
 
   const bool is_server_;
+  const TlsOptions options_;
   std::unique_ptr<const PrincipalMapper> mapper_;
   std::function<void(SSL_CTX*)> customize_;
   mutable Mutex mutex_;

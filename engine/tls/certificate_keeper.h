@@ -1,0 +1,51 @@
+// Keeps one listener's certificate current: reloads the stores, counts and logs the outcomes, and
+// warns as the expiry comes near.
+//
+// Threads: any; calls take turns, and read files.
+// Borrows: the context, which is a server's, and the registry.
+#ifndef GYRE_ENGINE_TLS_CERTIFICATE_KEEPER_H_
+#define GYRE_ENGINE_TLS_CERTIFICATE_KEEPER_H_
+
+#include <string>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "engine/concurrent/mutex.h"
+#include "engine/metrics/counter.h"
+#include "engine/metrics/metric_registry.h"
+#include "engine/tls/tls_context.h"
+
+namespace gyre {
+
+class CertificateKeeper {
+ public:
+  // `metrics` may be null.
+  CertificateKeeper(std::string listener_name, TlsContext& context, MetricRegistry* metrics);
+  ~CertificateKeeper();
+
+  // After a failure the old certificate still serves.
+  absl::Status Reload();
+  // Tries unusable files again at each call, because a certificate may become valid. The log gets
+  // one line for each content.
+  void ReloadIfChanged();
+  // Logs a line a day during the last 30 days of the chain, and after them.
+  void WarnOfExpiry(absl::Time now);
+
+ private:
+  void LogCertificate() const;
+
+  const std::string listener_name_;
+  TlsContext& context_;
+  MetricRegistry* const metrics_;
+  Counter loaded_;
+  Counter refused_;
+
+  Mutex mutex_;
+  std::string refused_digest_ ABSL_GUARDED_BY(mutex_);
+  absl::Time next_warning_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_TLS_CERTIFICATE_KEEPER_H_
