@@ -70,6 +70,7 @@ gyre_cc_library(
     srcs = ["admin_server.cc"],
     hdrs = ["admin_server.h"],
     deps = [
+        ":admin_gate",
         ":admin_handler",
         ":admin_source",
         ":http_decoder",
@@ -92,5 +93,26 @@ gyre_cc_library(
         "//engine/base:clock",
         "//engine/network/request:request_handler",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "admin_gate",
+    srcs = ["admin_gate.cc"],
+    hdrs = ["admin_gate.h"],
+    deps = [
+        ":admin_source",
+        ":http_request",
+        ":http_response",
+        "//engine/base:clock",
+        "//engine/base:log_every",
+        "//engine/metrics:counter",
+        "//engine/metrics:metric_registry",
+        "//engine/network/request",
+        "//engine/network/request:login",
+        "//engine/network/request:request_handler",
+        "//engine/network/request:session",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )

@@ -35,6 +35,9 @@ SocketServerOptions AdminServer::ServerOptions(const AdminServerOptions& options
   listener.frame_decoder = &decoder;
   listener.when_full = ListenerOptions::WhenFull::kShed;
   listener.max_connections_name = "admin_max_connections";
+  listener.streams = options.access.streams;
+  // With a certificate the handshake completes the login, and names the principal for the gate.
+  listener.login.required = options.access.is_token && !options.access.needs_certificate;
   server.thread_name_prefix = "admin-";
   server.num_network_threads = 1;
   // Writes may take two of them for a time (see AdminHandler); the pages are there all the same.
@@ -67,7 +70,9 @@ AdminServer::AdminServer(AdminServerOptions options, AdminSource& source)
     : options_(std::move(options)),
       decoder_(options_.limits),
       handler_(source, options_.limits, options_.writes, ClockOf(options_), options_.metrics),
-      server_(ServerOptions(options_, decoder_), handler_) {}
+      gate_(options_.access, handler_, source, options_.limits, ClockOf(options_),
+            options_.metrics),
+      server_(ServerOptions(options_, decoder_), gate_) {}
 
 absl::Status AdminServer::Start() { return Annotate(server_.Start(), "admin_listener"); }
 

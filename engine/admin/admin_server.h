@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "engine/admin/admin_gate.h"
 #include "engine/admin/admin_handler.h"
 #include "engine/admin/admin_source.h"
 #include "engine/admin/http_decoder.h"
@@ -33,6 +34,7 @@ struct AdminServerOptions {
   const Clock* clock = nullptr;       // null: the real one
   MetricRegistry* metrics = nullptr;  // may be null
   uring::FeatureSet hidden_features;  // of io_uring: what to do without
+  AdminAccess access;
 };
 
 class AdminServer {
@@ -62,6 +64,7 @@ class AdminServer {
   const AdminServerOptions options_;
   const HttpDecoder decoder_;
   AdminHandler handler_;
+  AdminGate gate_;
   SocketServer server_;
 };
 

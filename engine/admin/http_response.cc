@@ -17,6 +17,8 @@ absl::string_view HttpReason(int status) {
       return "Not Modified";
     case 400:
       return "Bad Request";
+    case 401:
+      return "Unauthorized";
     case 403:
       return "Forbidden";
     case 404:
@@ -58,6 +60,9 @@ Buffer EncodeHttpResponse(const HttpResponse& response, bool head_only, bool kee
       "%a, %d %b %Y %H:%M:%S GMT", absl::FromUnixSeconds(unix_seconds), absl::UTCTimeZone());
   const std::string allow =
       response.allow.empty() ? "" : absl::StrCat("Allow: ", response.allow, "\r\n");
+  const std::string challenge =
+      response.challenge.empty() ? ""
+                                 : absl::StrCat("WWW-Authenticate: ", response.challenge, "\r\n");
   // A client would read a body of these statuses as the next answer. RFC 9112, 6.3.
   const bool has_content = response.status != 204 && response.status != 304;
   const std::string content_headers =
@@ -66,7 +71,7 @@ Buffer EncodeHttpResponse(const HttpResponse& response, bool head_only, bool kee
                   : "";
   const std::string head =
       absl::StrCat("HTTP/1.1 ", response.status, " ", HttpReason(response.status),
-                   "\r\nDate: ", date, "\r\n", content_headers, allow,
+                   "\r\nDate: ", date, "\r\n", content_headers, allow, challenge,
                    "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nConnection: ",
                    keep_alive ? "keep-alive" : "close", "\r\n\r\n");
   return Buffer::CopyOf(absl::StrCat(head, head_only || !has_content ? "" : response.body));

@@ -16,7 +16,8 @@ struct HttpResponse {
   int status = 200;
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
-  std::string allow;  // of a 405
+  std::string allow;      // of a 405
+  std::string challenge;  // of a 401: the header WWW-Authenticate
 };
 
 // `unix_seconds` for the Date header. A HEAD request gets the head alone, with the

@@ -10,6 +10,7 @@ USERS = [
     "//engine/network:__subpackages__",
     "//engine/process:__pkg__",
     "//engine/service:__pkg__",
+    "//engine/tls:__subpackages__",
     "//tests:__subpackages__",
     "//tools:__subpackages__",
 ]

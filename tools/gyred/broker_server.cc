@@ -10,6 +10,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/broker/api/broker_lanes.h"
 #include "engine/broker/broker.h"
+#include "engine/broker/config/security_protocol.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/quotas/quota_rules.h"
@@ -28,6 +29,7 @@
 #include "engine/uring/ring_metrics.h"
 #include "engine/uring/uring_ring.h"
 #include "glog/logging.h"
+#include "tools/gyred/listener_security.h"
 #include "tools/gyred/memory_fit.h"
 
 namespace gyre {
@@ -40,7 +42,6 @@ constexpr size_t kLogIoMaxInFlight = 256;
 // with 64 hardly less again (benchmarks/micro/file_sync_benchmark). An idle worker ends.
 constexpr uint32_t kLogIoWorkers = 16;
 constexpr int64_t kDrainSliceMs = 100;
-constexpr int16_t kPlaintext = 0;
 // The cleaner's map may take half of the eighth that the memory plan leaves to the program.
 constexpr int64_t kCleanerMemoryShare = 16;
 // The room that a produce request needs beside the largest batch.
@@ -174,6 +175,7 @@ struct BrokerServer::State {
   std::unique_ptr<Timer> timer;
   std::unique_ptr<uring::FileRing> file_ring;
   std::unique_ptr<LogIoCollector> log_io_collector;
+  std::unique_ptr<ListenerSecurity> security;
   std::unique_ptr<SocketServer> server;
   std::unique_ptr<WritePath> write_path;
   std::unique_ptr<Broker> broker;
@@ -263,6 +265,11 @@ absl::Status BrokerServer::OpenNetwork() {
   network.clock = &state.clock;
   network.metrics = state.metrics;
   NameApis(network);
+  state.security =
+      std::make_unique<ListenerSecurity>(state.options.broker.security, *state.metrics);
+  for (ListenerOptions& listener : network.listeners) {
+    GYRE_RETURN_IF_ERROR(state.security->Secure(listener));
+  }
   if (network.lanes.empty()) network.lanes = DefaultLanes();
   network.require_registered_buffers = state.options.require_registered_buffers;
   network.ring_factory = [&state](absl::string_view thread_name) {
@@ -293,6 +300,7 @@ absl::Status BrokerServer::OpenBroker() {
   State& state = *state_;
   BrokerOptions broker;
   broker.config = state.options.broker;
+  broker.config.certificates = state.security.get();
   broker.log_dir = state.options.log_dir;
   broker.lost_directory_ids = state.options.lost_directory_ids;
   broker.min_free_bytes = state.options.min_free_bytes;
@@ -363,7 +371,8 @@ absl::Status BrokerServer::Register() {
     endpoint.host = listener.advertised_host.empty() ? DefaultAdvertisedHost(bound[i])
                                                      : listener.advertised_host;
     endpoint.port = listener.advertised_port == 0 ? bound[i].port : listener.advertised_port;
-    endpoint.security_protocol = kPlaintext;
+    endpoint.security_protocol =
+        static_cast<int16_t>(ProtocolOf(state.options.broker.security, endpoint.name));
   }
   return state.broker->Register(std::move(endpoints));
 }
@@ -454,6 +463,7 @@ void BrokerServer::Abandon() {
   state.broker.reset();
   if (state.write_path != nullptr) state.metrics->RemoveCollector(state.write_path.get());
   state.server.reset();
+  state.security.reset();
 }
 
 }  // namespace gyre

@@ -173,11 +173,12 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   server.AdoptListenSockets(std::move(start->sockets.listeners));
   absl::Status status = server.Prepare();
   if (status.ok()) {
-    status = admin.Start(options.admin, options.uring_hidden, std::move(start->sockets.admin));
+    status = admin.Start(options.admin, options.uring_hidden, std::move(start->sockets.admin),
+                         options.broker.security);
   }
   if (!status.ok()) return Refuse(gyre::WithHolder(options, std::move(status)));
   if (admin.listening()) {
-    std::printf("gyred: admin pages on http://%s\n", admin.Address().c_str());
+    std::printf("gyred: admin pages on %s://%s\n", admin.scheme(), admin.Address().c_str());
     std::fflush(stdout);
   }
   if (status.ok() && takeover.has_value()) {

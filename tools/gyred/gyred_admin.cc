@@ -46,7 +46,8 @@ GyredAdmin::~GyredAdmin() {
 }
 
 absl::Status GyredAdmin::Start(const AdminListenerOptions& options, uring::FeatureSet hidden,
-                               std::vector<ListenSocket> adopted) {
+                               std::vector<ListenSocket> adopted,
+                               const SecuritySettings& security) {
   if (!options.enabled) return absl::OkStatus();
   GYRE_ASSIGN_OR_RETURN(const uring::Features features, uring::ProbeFeatures(hidden));
   version_.kernel = features.kernel_release;
@@ -58,6 +59,9 @@ absl::Status GyredAdmin::Start(const AdminListenerOptions& options, uring::Featu
   server.hidden_features = hidden;
   server.max_connections = options.max_connections;
   server.connections_max_idle_ms = options.connections_max_idle_ms;
+  security_ = std::make_unique<ListenerSecurity>(security, metrics_);
+  GYRE_ASSIGN_OR_RETURN(server.access, security_->SecureAdminPages(options.endpoint));
+  if (server.access.streams != nullptr) scheme_ = "https";
   server_ = std::make_unique<AdminServer>(std::move(server), *this);
   server_->AdoptListenSockets(std::move(adopted));
   absl::Status status = server_->Start();

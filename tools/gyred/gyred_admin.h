@@ -16,11 +16,13 @@
 #include "absl/base/thread_annotations.h"
 #include "engine/admin/admin_server.h"
 #include "engine/admin/admin_source.h"
+#include "engine/broker/config/security_settings.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/metrics/metric_registry.h"
 #include "engine/metrics/process_collector.h"
 #include "tools/gyred/broker_server.h"
 #include "tools/gyred/flags/flag_registry.h"
+#include "tools/gyred/listener_security.h"
 
 namespace gyre {
 
@@ -32,11 +34,12 @@ class GyredAdmin final : public AdminSource {
   // Opens the listener that `options` ask for, or takes `adopted`, the socket of a process
   // that is taken over. An error is one actionable line.
   absl::Status Start(const AdminListenerOptions& options, uring::FeatureSet hidden,
-                     std::vector<ListenSocket> adopted = {});
+                     std::vector<ListenSocket> adopted = {}, const SecuritySettings& security = {});
   // To hand over; none without a listener.
   absl::StatusOr<std::vector<ListenSocket>> DuplicateListenSockets();
   // "127.0.0.1:9644", as bound; only after a Start that was asked for one.
   std::string Address() const;
+  const char* scheme() const { return scheme_; }
   bool listening() const { return server_ != nullptr; }
 
   // `server` serves clients from now on.
@@ -60,6 +63,8 @@ class GyredAdmin final : public AdminSource {
   AdminVersion version_;
   std::atomic<int64_t> broker_state_;
   ProcessCollector process_;
+  const char* scheme_ = "http";
+  std::unique_ptr<ListenerSecurity> security_;
   std::unique_ptr<AdminServer> server_;
 
   // The broker server for as long as one page needs it; null while none serves.

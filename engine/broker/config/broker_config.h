@@ -16,6 +16,7 @@
 
 namespace gyre {
 
+class CertificateReloader;
 class ServerFlags;
 
 // The settings for creating a topic that holds the broker's own state.
@@ -45,6 +46,7 @@ struct BrokerConfig {
   std::string cluster_id;  // as in the data directory's meta.properties
   // Borrowed. Null for a broker that no flags configure; its flags are then no broker configs.
   ServerFlags* server_flags = nullptr;
+  CertificateReloader* certificates = nullptr;  // borrowed; null without a server
   int32_t num_partitions = 1;
   int16_t default_replication_factor = 1;
   bool auto_create_topics_enable = true;

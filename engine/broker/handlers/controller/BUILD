@@ -55,6 +55,7 @@ gyre_cc_library(
     srcs = ["alter_configs.cc"],
     hdrs = ["alter_configs.h"],
     deps = [
+        ":certificate_reloads",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/config:broker_config",
@@ -142,6 +143,21 @@ gyre_cc_library(
         "//engine/broker/quotas:quota_rules",
         "//proto:admin_api",
         "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "certificate_reloads",
+    srcs = ["certificate_reloads.cc"],
+    hdrs = ["certificate_reloads.h"],
+    deps = [
+        "//engine/base:status_macros",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/controller:metadata_controller",
+        "//engine/broker/metadata:stored_configs",
+        "//engine/broker/security/tls:certificate_reloader",
         "//tools/third_party:absl",
     ],
 )

@@ -19,6 +19,7 @@
 #include "engine/broker/config/server_flags.h"
 #include "engine/broker/controller/config_planner.h"
 #include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/handlers/controller/certificate_reloads.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/stored_configs.h"
 #include "proto/alter_configs.h"
@@ -88,7 +89,11 @@ void Alter(const BrokerServices& services, std::vector<ConfigChange> changes, bo
       results.push_back({change.resource, ErrorCode::kInvalidRequest, "Duplicate resource."});
       continue;
     }
+    const std::vector<ConfigEdit> tls_edits = TakeTlsEdits(change);
     results.push_back(CheckFlags(services, change));
+    if (results.back().error == ErrorCode::kNone && !tls_edits.empty()) {
+      results.back() = ReloadCertificates(services.config, change, tls_edits, validate_only);
+    }
     if (results.back().error == ErrorCode::kNone) passed.push_back(std::move(change));
   }
   auto on_stored = [&services, validate_only, results = std::move(results),

@@ -1,0 +1,65 @@
+#include "engine/tls/server/tls_listeners.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/time/clock.h"
+#include "engine/base/clock.h"
+#include "engine/base/status_macros.h"
+#include "engine/tls/certificate_keeper.h"
+#include "engine/tls/tls_context.h"
+
+namespace gyre {
+namespace {
+
+// The warnings of expiry are daily.
+constexpr int64_t kMaxIntervalMs = 86'400'000;
+
+}  // namespace
+
+struct TlsListeners::Secured {
+  std::string name;
+  std::unique_ptr<TlsContext> context;
+  std::unique_ptr<CertificateKeeper> keeper;
+};
+
+TlsListeners::TlsListeners(MetricRegistry* metrics, int64_t reload_interval_ms)
+    : metrics_(metrics),
+      reload_interval_ms_(std::min(reload_interval_ms, kMaxIntervalMs)),
+      thread_("tls-reload", *this, wakeup_, Clock::Real()) {}
+
+TlsListeners::~TlsListeners() { thread_.Stop(); }
+
+absl::Status TlsListeners::Secure(ListenerOptions& listener, const TlsOptions& options,
+                                  bool kernel_offload) {
+  auto secured = std::make_unique<Secured>();
+  secured->name = listener.endpoint.listener_name;
+  GYRE_ASSIGN_OR_RETURN(secured->context, TlsContext::ForServer(options));
+  secured->keeper = std::make_unique<CertificateKeeper>(secured->name, *secured->context, metrics_);
+  return absl::UnimplementedError("this build has no TLS stream");
+}
+
+absl::Status TlsListeners::Reload(absl::string_view listener_name, bool validate_only) {
+  MutexLock lock(mutex_);
+  for (const std::unique_ptr<Secured>& listener : listeners_) {
+    if (!absl::EqualsIgnoreCase(listener->name, listener_name)) continue;
+    return validate_only ? listener->context->CheckReload() : listener->keeper->Reload();
+  }
+  return absl::NotFoundError("no TLS listener has that name");
+}
+
+bool TlsListeners::RunOnce(int64_t now_ns) {
+  if (now_ns < next_round_ns_) return false;
+  const bool watches = reload_interval_ms_ > 0;
+  next_round_ns_ = now_ns + (watches ? reload_interval_ms_ : kDefaultReloadIntervalMs) * 1'000'000;
+  MutexLock lock(mutex_);
+  for (const std::unique_ptr<Secured>& listener : listeners_) {
+    if (watches) listener->keeper->ReloadIfChanged();
+    listener->keeper->WarnOfExpiry(absl::Now());
+  }
+  return false;
+}
+
+}  // namespace gyre
