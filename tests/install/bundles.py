@@ -1,0 +1,58 @@
+"""The tarball and the image, which bring their own libraries."""
+import json
+import re
+import shlex
+import tarfile
+
+from tests.install.machine import HOME
+from tests.install.steps import connecting_client, follow, taken_over, unit
+from tests.install.upgrading import old_broker_serves_again_when_its_successor_dies
+from tests.interop.harness import check_equal
+
+
+def recipe_of(machine):
+    return dict(re.findall(r"^([A-Z]+) (.*)", machine.path(f"{HOME}/gyre-image/Containerfile").read_text(), re.M))
+
+
+def tarball_serves_and_upgrades_on_its_own_libraries(machine):
+    follow(machine, "tarball")
+    with taken_over(machine, "/opt/gyre/bin/gyred"):
+        follow(machine, "tarball-upgrade")
+    maps = machine.sudo(f"cat /proc/{unit(machine, 'MainPID')}/maps")
+    check_equal(set(re.findall(r" (/\S+)/\S+\.so\b", maps)), {"/opt/gyre/lib"}, "the libraries' directories")
+    old_broker_serves_again_when_its_successor_dies(machine)
+    machine.sudo("systemctl stop gyred")
+
+
+def image_holds_only_programs_libraries_and_licences(machine):
+    recipe = recipe_of(machine)
+    check_equal((recipe["FROM"], recipe["ADD"]), ("scratch", "root.tar /"), "the image's sources")
+    with tarfile.open(machine.path(f"{HOME}/gyre-image/root.tar")) as archive:
+        members = archive.getmembers()
+    library = re.compile(r"opt/gyre/(lib/[^/]+\.so[.\d]*|share/doc/libraries/.+)")
+    check_equal([each.name for each in members if not each.isdir() and not library.fullmatch(each.name)],
+                ["opt/gyre/bin/" + name for name in ("gyre_load", "gyre_log", "gyred")], "the other files")
+    check_equal({"/" + each.name: f"{each.uid}:{each.gid}" for each in members if each.uid or each.gid},
+                {recipe["VOLUME"]: recipe["USER"]}, "the files that root does not own")
+    check_equal([each.name for each in members if not each.issym() and each.mode & 0o6022], ["tmp"],
+                "the files that others may write, or that set an id")
+
+
+def image_serves_without_a_distribution(machine):
+    recipe = recipe_of(machine)
+    command = shlex.join(json.loads(recipe["ENTRYPOINT"]) + json.loads(recipe["CMD"]))
+    user, _ = recipe["USER"].split(":")
+    start = f"systemd-run -p RootDirectory=/srv/image -p MountAPIVFS=yes --uid={user}"
+    machine.sudo(f"""mkdir /srv/image; tar -xf gyre-image/root.tar -C /srv/image
+        useradd --uid={user} image
+        {start} --unit=gyre-image --service-type=notify {command}""")
+    with connecting_client(machine):
+        machine.sudo(f"{start} --pipe /opt/gyre/bin/gyre_load --help")
+    machine.sudo(f"systemctl stop gyre-image; {start} --pipe /opt/gyre/bin/gyre_log verify {recipe['VOLUME']}")
+
+
+ALL = [
+    tarball_serves_and_upgrades_on_its_own_libraries,
+    image_holds_only_programs_libraries_and_licences,
+    image_serves_without_a_distribution,
+]

@@ -1,0 +1,100 @@
+"""A first install, and the first hour with the service."""
+import re
+import socket
+
+from tests.install.machine import await_true, run
+from tests.install.steps import PORT, check_says, check_switched_off, follow, taken_over, unit, values_of
+from tests.interop.harness import check, check_equal
+
+
+def install_starts_and_enables_the_service(machine):
+    check_says(follow(machine, "install"), "active (running)")
+    check_equal(unit(machine, "UnitFileState"), "enabled", "the unit at the next boot")
+    check_equal(machine.sudo("dpkg --verify gyred gyre-tools"), "", "changed files")
+
+
+def man_pages_and_completion_have_every_flag(machine):
+    def completions(program, *words):
+        return machine.shell(f"""set +e; source /usr/share/bash-completion/completions/{program}
+            COMP_WORDS=({program} {" ".join(words)}) COMP_CWORD={len(words)}
+            _{program}; echo "${{COMPREPLY[@]}}" """).split()
+
+    for program in ("gyred", "gyre_load", "gyre_log"):
+        flags = set(re.findall(r"^  (--\w+)", machine.shell(f"{program} --help"), re.M))
+        (page,) = machine.root.glob(f"usr/share/man/man?/{program}.?.gz")
+        check_equal(run(["sh", "-c", f"zcat {page} | groff -man -Tutf8 -ww -z"]), "", "groff's warnings")
+        text = run(["sh", "-c", f"zcat {page} | groff -man -Tutf8 -P-cbu"])
+        check_equal(flags - set(re.findall(r"--\w+", text)), set(), f"flags that {page.name} lacks")
+        check_equal(flags - set(completions(program, "--")), set(), f"flags that {program} does not complete")
+    check_equal(completions("gyred", "--log_flush", "="), ["group", "interval", "none"], "a flag's values")
+    check_equal(completions("gyre_load", "--workload", "=", "p"), ["produce"], "a begun value")
+    check_equal(completions("gyre_log", "v"), ["verify"], "a command")
+
+
+def flag_file_shows_the_true_defaults(machine):
+    _, defaults = machine.sudo("cat /etc/gyre/gyred.flags").split("show the defaults")
+    usage = machine.shell("gyred --help")
+    for flag in re.findall(r"^#(--.*)", defaults, re.M):
+        check_says(usage, f"\n  {flag}\n")
+
+
+def unit_is_valid_and_confines_the_broker(machine):
+    check_equal(machine.sudo("systemd-analyze verify --man=no gyred.service"), "", "complaints")
+    pid = unit(machine, "MainPID")
+    status = machine.sudo(f"cat /proc/{pid}/status")
+    for line in ("CapBnd:\t0000000000000000", "NoNewPrivs:\t1", "Uid:\t" + machine.sudo("id -u gyre").strip()):
+        check_says(status, line)
+    check_says(machine.sudo(f"touch /proc/{pid}/root/etc/gyre/new", ok=False), "Read-only file system")
+    for directory in ("/etc/gyre", "/var/lib/gyre"):
+        check_says(machine.shell(f"ls {directory}", ok=False), "Permission denied")
+    return "exposure " + re.findall(r": (\d\.\d)", machine.sudo("systemd-analyze security --threshold=16 gyred"))[-1]
+
+
+def unit_hides_no_feature_of_the_kernel(machine):
+    unconfined = machine.shell("""
+        coproc gyred --log_dirs=unconfined --listeners=PLAINTEXT://127.0.0.1:0 2>unconfined.log
+        read -r <&"$COPROC"; kill $!; wait; grep -o 'io_uring on kernel.*' unconfined.log""")
+    check_says(machine.sudo("journalctl --sync; journalctl --unit=gyred"), unconfined)
+
+
+def install_beside_another_broker_switches_the_service_off(machine):
+    machine.sudo("dpkg --purge gyred; rm -r /var/lib/gyre")
+    with socket.create_server(("127.0.0.1", PORT)):
+        output = machine.sudo("dpkg --install gyred_*.deb")
+    check_says(output, f"127.0.0.1:{PORT}")
+    check_switched_off(machine)
+    follow(machine, "start")
+
+
+def first_record_comes_back(machine):
+    check_equal(follow(machine, "first-record").splitlines()[-1], "hello", "the record")
+    check_says(follow(machine, "watch"), "gyred: listening on")
+
+
+def reload_applies_a_setting(machine):
+    with taken_over(machine):
+        follow(machine, "change")
+    flags = machine.shell("curl -fsS 127.0.0.1:9644/flags")
+    check(re.search(r"\blog_retention_ms\b[^\d\n]*-1\b", flags), "the setting is not in /flags")
+
+
+def successor_logs_to_the_journal_and_restarts_after_a_crash(machine):
+    pid = unit(machine, "MainPID")
+    machine.sudo(f"kill -USR1 {pid}")
+    await_true(lambda: "# TYPE" in machine.sudo("journalctl --unit=gyred"), "the journal has the metrics")
+    machine.sudo(f"kill -KILL {pid}")
+    await_true(lambda: unit(machine, "NRestarts") != "0" and unit(machine, "SubState") == "running", "gyred is back")
+    check_equal(values_of(machine, "greetings"), ["hello"], "the records")
+
+
+ALL = [
+    install_starts_and_enables_the_service,
+    man_pages_and_completion_have_every_flag,
+    flag_file_shows_the_true_defaults,
+    unit_is_valid_and_confines_the_broker,
+    unit_hides_no_feature_of_the_kernel,
+    install_beside_another_broker_switches_the_service_off,
+    first_record_comes_back,
+    reload_applies_a_setting,
+    successor_logs_to_the_journal_and_restarts_after_a_crash,
+]
