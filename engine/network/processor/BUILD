@@ -103,29 +103,27 @@ gyre_cc_library(
 
 gyre_cc_library(
     name = "processor",
-    srcs = [
-        "processor.cc",
-        "processor_budget.cc",
-        "processor_closing.cc",
-        "processor_control.cc",
-        "processor_memory.cc",
-        "processor_migration.cc",
-        "processor_receive.cc",
-        "processor_requests.cc",
-        "processor_shed.cc",
-        "processor_throttle.cc",
-    ],
+    srcs = ["processor.cc"],
     hdrs = ["processor.h"],
     deps = [
+        ":answer_memory",
+        ":close_log",
+        ":closer",
+        ":connection_lister",
         ":control_mailbox",
-        ":memory_victims",
+        ":deadlines",
+        ":dispatcher",
+        ":drain",
+        ":memory_shortage",
+        ":migrator",
         ":processor_intakes",
         ":processor_seat",
-        ":receive_buffers",
-        ":response_budget",
-        ":shared_pushes",
-        "//engine/base:log_every",
-        "//engine/base:object_pool",
+        ":receiver",
+        ":request_memory",
+        ":responder",
+        ":run_handover",
+        ":settler",
+        ":turn",
         "//engine/base:thread_owner",
         "//engine/concurrent:thread_runner",
         "//engine/memory:large_ranges",
@@ -136,13 +134,11 @@ gyre_cc_library(
         "//engine/network/connection:connection_table",
         "//engine/network/connection:courier",
         "//engine/network/connection:new_connection",
-        "//engine/network/connection:response_sender",
         "//engine/network/request",
+        "//engine/network/request:login",
         "//engine/network/request:request_handler",
         "//engine/network/request:request_metrics",
-        "//engine/network/request:requester_text",
-        "//engine/network/request:slow_request_log",
-        "//engine/timer:timing_wheel",
+        "//engine/uring:completion",
         "//engine/uring:ring",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
@@ -160,4 +156,304 @@ gyre_cc_library(
         "//engine/network/request",
         "//tools/third_party:absl",
     ],
+)
+
+gyre_cc_library(
+    name = "answer_memory",
+    srcs = ["answer_memory.cc"],
+    hdrs = ["answer_memory.h"],
+    deps = [
+        ":close_log",
+        ":memory_shortage",
+        ":memory_victims",
+        ":response_budget",
+        ":settler",
+        ":shared_pushes",
+        ":slot_steps",
+        ":turn",
+        "//engine/base:intrusive_list",
+        "//engine/concurrent:thread_runner",
+        "//engine/network:network_metrics",
+        "//engine/network:server_options",
+        "//engine/network/connection:connection_table",
+        "//engine/network/request",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "close_log",
+    srcs = ["close_log.cc"],
+    hdrs = ["close_log.h"],
+    deps = [
+        ":turn",
+        "//engine/base:log_every",
+        "//engine/network/connection:connection_table",
+        "//engine/network/request",
+        "//engine/network/request:request_metrics",
+        "//engine/network/request:requester_text",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "closer",
+    srcs = ["closer.cc"],
+    hdrs = ["closer.h"],
+    deps = [
+        ":answer_memory",
+        ":close_log",
+        ":deadlines",
+        ":dispatcher",
+        ":processor_seat",
+        ":receiver",
+        ":request_memory",
+        ":responder",
+        ":run_handover",
+        ":settler",
+        ":slot_steps",
+        ":turn",
+        "//engine/network:network_metrics",
+        "//engine/network:server_options",
+        "//engine/network/connection:connection_table",
+        "//engine/network/connection:courier",
+        "//engine/network/connection:new_connection",
+        "//engine/uring:ring",
+    ],
+)
+
+gyre_cc_library(
+    name = "connection_lister",
+    srcs = ["connection_lister.cc"],
+    hdrs = ["connection_lister.h"],
+    deps = [
+        ":control_mailbox",
+        ":login_limits",
+        ":turn",
+        "//engine/network/connection:connection_table",
+    ],
+)
+
+gyre_cc_library(
+    name = "deadlines",
+    srcs = ["deadlines.cc"],
+    hdrs = ["deadlines.h"],
+    deps = [
+        ":close_log",
+        ":login_limits",
+        ":receiver",
+        ":settler",
+        ":slot_steps",
+        ":turn",
+        "//engine/concurrent:thread_runner",
+        "//engine/network:network_metrics",
+        "//engine/network:server_options",
+        "//engine/network/connection:connection_table",
+        "//engine/network/request",
+        "//engine/timer:timing_wheel",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "dispatcher",
+    srcs = ["dispatcher.cc"],
+    hdrs = ["dispatcher.h"],
+    deps = [
+        ":answer_memory",
+        ":close_log",
+        ":login_limits",
+        ":processor_seat",
+        ":receiver",
+        ":request_memory",
+        ":responder",
+        ":run_handover",
+        ":settler",
+        ":slot_steps",
+        ":turn",
+        "//engine/base:intrusive_list",
+        "//engine/network:network_metrics",
+        "//engine/network:server_options",
+        "//engine/network/connection:connection_table",
+        "//engine/network/connection:network_receive",
+        "//engine/network/request",
+        "//engine/network/request:request_handler",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "drain",
+    srcs = ["drain.cc"],
+    hdrs = ["drain.h"],
+    deps = [
+        ":deadlines",
+        ":dispatcher",
+        ":settler",
+        ":slot_steps",
+        ":turn",
+        "//engine/concurrent:thread_runner",
+        "//engine/network:network_metrics",
+        "//engine/network/connection:connection_table",
+    ],
+)
+
+gyre_cc_library(
+    name = "login_limits",
+    hdrs = ["login_limits.h"],
+    deps = [
+        "//engine/concurrent:thread_runner",
+        "//engine/network:server_options",
+        "//engine/network/connection:connection_table",
+    ],
+)
+
+gyre_cc_library(
+    name = "memory_shortage",
+    hdrs = ["memory_shortage.h"],
+    deps = [
+        ":turn",
+        "//engine/concurrent:thread_runner",
+        "//engine/network/request:heap_trim",
+    ],
+)
+
+gyre_cc_library(
+    name = "migrator",
+    srcs = ["migrator.cc"],
+    hdrs = ["migrator.h"],
+    deps = [
+        ":answer_memory",
+        ":closer",
+        ":deadlines",
+        ":dispatcher",
+        ":processor_seat",
+        ":request_memory",
+        ":responder",
+        ":settler",
+        ":turn",
+        "//engine/network:network_metrics",
+        "//engine/network/accept:processor_set",
+        "//engine/network/connection:connection_table",
+        "//engine/network/connection:courier",
+        "//engine/network/connection:new_connection",
+        "//engine/network/request",
+    ],
+)
+
+gyre_cc_library(
+    name = "receiver",
+    srcs = ["receiver.cc"],
+    hdrs = ["receiver.h"],
+    deps = [
+        ":answer_memory",
+        ":close_log",
+        ":login_limits",
+        ":receive_buffers",
+        ":request_memory",
+        ":response_budget",
+        ":settler",
+        ":slot_steps",
+        ":turn",
+        "//engine/base:intrusive_list",
+        "//engine/memory:buffer",
+        "//engine/network:network_metrics",
+        "//engine/network:server_options",
+        "//engine/network/connection:connection_table",
+        "//engine/network/connection:network_receive",
+        "//engine/uring:completion",
+        "//engine/uring:ring",
+    ],
+)
+
+gyre_cc_library(
+    name = "request_memory",
+    srcs = ["request_memory.cc"],
+    hdrs = ["request_memory.h"],
+    deps = [
+        ":close_log",
+        ":login_limits",
+        ":memory_shortage",
+        ":memory_victims",
+        ":processor_seat",
+        ":settler",
+        ":slot_steps",
+        ":turn",
+        "//engine/base:intrusive_list",
+        "//engine/base:object_pool",
+        "//engine/concurrent:thread_runner",
+        "//engine/memory:buffer",
+        "//engine/memory:large_ranges",
+        "//engine/memory:memory_pool",
+        "//engine/memory:slab_pool",
+        "//engine/network:network_metrics",
+        "//engine/network/connection:connection_table",
+        "//engine/network/connection:network_receive",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "responder",
+    srcs = ["responder.cc"],
+    hdrs = ["responder.h"],
+    deps = [
+        ":answer_memory",
+        ":close_log",
+        ":settler",
+        ":slot_steps",
+        ":turn",
+        "//engine/base:intrusive_list",
+        "//engine/base:object_pool",
+        "//engine/memory:slab_pool",
+        "//engine/network:network_metrics",
+        "//engine/network:server_options",
+        "//engine/network/connection:connection_table",
+        "//engine/network/connection:courier",
+        "//engine/network/connection:response_sender",
+        "//engine/network/request",
+        "//engine/network/request:request_metrics",
+        "//engine/network/request:slow_request_log",
+        "//engine/uring:completion",
+        "//engine/uring:ring",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "run_handover",
+    srcs = ["run_handover.cc"],
+    hdrs = ["run_handover.h"],
+    deps = [
+        ":processor_seat",
+        "//engine/base:intrusive_list",
+        "//engine/network:network_metrics",
+        "//engine/network:request_lane",
+        "//engine/network/connection:connection_table",
+        "//engine/network/request",
+    ],
+)
+
+gyre_cc_library(
+    name = "settler",
+    hdrs = ["settler.h"],
+    deps = ["//engine/network/connection:connection_table"],
+)
+
+gyre_cc_library(
+    name = "slot_steps",
+    hdrs = ["slot_steps.h"],
+    deps = [
+        "//engine/base:intrusive_list",
+        "//engine/network/connection:connection_table",
+        "//engine/uring:ring",
+    ],
+)
+
+gyre_cc_library(
+    name = "turn",
+    hdrs = ["turn.h"],
 )

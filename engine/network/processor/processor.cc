@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/network/request/login.h"
+#include "engine/network/request/request_run.h"
+#include "engine/network/request/response.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -11,6 +14,10 @@ using uring::Completion;
 using uring::OpKind;
 
 namespace {
+
+constexpr size_t kMaxCompletions = 256;
+// A storm of new connections must not starve the open connections.
+constexpr int kMaxNewPerTurn = 20;
 
 // Null for null and for a throttle signal.
 ConnectionRequest* AsAnswer(ResponseNode* response) {
@@ -23,32 +30,43 @@ ConnectionRequest* AsAnswer(ResponseNode* response) {
 Processor::Processor(ProcessorSeat& seat, const ProcessorOptions& options, const Shared& shared,
                      std::unique_ptr<uring::Ring> ring)
     : seat_(seat),
-      options_(options),
-      charges_memory_(shared.channel.memory().capacity_bytes() != MemoryPool::kUnbounded),
       channel_(shared.channel),
-      handler_(shared.handler),
       slab_(shared.slab),
-      large_ranges_(shared.large_ranges),
       metrics_(shared.metrics),
-      request_metrics_(shared.request_metrics),
       ring_(std::move(ring)),
+      options_(options),
       limits_{options_.connection.receive_ahead_bytes, options_.connection.receive_ahead_bytes,
               options_.connection.max_in_flight_requests_per_connection,
               options_.connection.max_in_flight_bytes_per_connection, ring_->recv_is_multishot()},
-      receive_buffers_(seat.receive_buffers()),
-      intakes_(*ring_, metrics_, seat),
       table_(options_.max_connections, limits_, seat.first_generation()),
-      response_budget_(options_.connection.response_budget_bytes),
-      sender_(*this, *ring_, slab_, options_, metrics_),
-      deadlines_(channel_.clock().NowNs()),
+      intakes_(*ring_, metrics_, seat),
+      close_log_(turn_, shared.request_metrics),
+      shortage_(turn_, channel_.heap_trim()),
+      request_memory_(*this, turn_, table_, seat_, limits_, channel_.memory(), shared.slab,
+                      shared.large_ranges, shortage_, close_log_, metrics_),
+      answer_memory_(*this, turn_, table_, options_, shortage_, close_log_, metrics_),
+      receiver_(*this, turn_, *ring_, seat_.receive_buffers(), options_, limits_, request_memory_,
+                answer_memory_, close_log_, metrics_),
+      responder_(*this, turn_, *ring_, table_, options_, limits_, answer_memory_, close_log_,
+                 shared.request_metrics, metrics_, shared.slab, seat_,
+                 shared.handler.connection_notices()),
+      handover_(table_, seat_, channel_, metrics_),
+      dispatcher_(*this, turn_, seat_, options_, limits_, channel_, shared.handler, request_memory_,
+                  answer_memory_, receiver_, responder_, handover_, close_log_, thread_, metrics_),
+      deadlines_(*this, turn_, table_, options_, receiver_, close_log_, metrics_,
+                 channel_.clock().NowNs()),
+      closer_(*this, turn_, *ring_, table_, seat_, options_, request_memory_, answer_memory_,
+              receiver_, responder_, dispatcher_, deadlines_, close_log_, thread_, metrics_),
+      drain_(*this, turn_, table_, dispatcher_, deadlines_, metrics_),
+      migrator_(*this, turn_, table_, seat_, limits_, request_memory_, answer_memory_, responder_,
+                dispatcher_, deadlines_, closer_, metrics_),
+      lister_(turn_, table_, seat_.index()),
+      courier_(responder_.courier()),
       completions_(kMaxCompletions) {
-  if (ConnectionNotices* const notices = handler_.connection_notices()) {
-    Courier::Host& host = *this;
-    courier_ = std::make_unique<Courier>(host, *notices, table_, seat_.letters_posted);
+  if (courier_ != nullptr) {
     // A cancelled send keeps its count since Linux 6.1. The nearest feature to probe is of 6.2.
     limits_.may_cancel_sends = ring_->zero_copy_is_reported();
   }
-  deadlines_.MakeLevels(kTimedAheadNs);
   seat_.Take(*ring_, metrics_);
   thread_.responses_queued = seat_.responses_queued();
   thread_.kind = NetworkThread::Kind::kProcessor;
@@ -62,19 +80,16 @@ Processor::Processor(ProcessorSeat& seat, const ProcessorOptions& options, const
 
 Processor::~Processor() {
   metrics_.threads.Remove(&thread_);
-  // Never started, or stopped with connections left: what the handlers still hold
-  // is dropped with the table.
+  // The thread never started, or stopped with connections left.
   channel_.ForgetWaiter(&seat_);
   NewConnection connection;
-  while (seat_.TryPopConnection(&connection)) Drop(std::move(connection), CloseReason::kStopped);
+  while (seat_.TryPopConnection(&connection))
+    closer_.Drop(std::move(connection), CloseReason::kStopped);
   seat_.Leave(table_.last_generation());
 }
 
 int64_t Processor::requests_awaiting_answer() const ABSL_NO_THREAD_SAFETY_ANALYSIS {
-  int64_t count = 0;
-  requests_.ForEach(
-      [&count](const ConnectionRequest& request) { count += request.awaits_answer() ? 1 : 0; });
-  return count;
+  return responder_.requests_awaiting_answer();
 }
 
 // --- any thread ----------------------------------------------------------------
@@ -99,6 +114,16 @@ void Processor::Rebalance(ProcessorSet* set) {
   seat_.WakeIfParked();
 }
 
+void Processor::EnqueueOptions(const ConnectionOptions& options) {
+  control_.PostOptions(options);
+  seat_.WakeIfParked();
+}
+
+void Processor::EnqueueList(std::shared_ptr<ConnectionList> list) {
+  control_.PostList(std::move(list));
+  seat_.WakeIfParked();
+}
+
 // --- the owner's thread ----------------------------------------------------------
 
 void Processor::OnThreadStart() {
@@ -106,10 +131,10 @@ void Processor::OnThreadStart() {
   owner_.Assert();
   if (courier_ != nullptr) courier_->Start([this] { seat_.WakeIfParked(); });
   start_status_ = ring_->Attach();
-  if (start_status_.ok()) start_status_ = receive_buffers_.Provide(*ring_);
+  if (start_status_.ok()) start_status_ = seat_.receive_buffers().Provide(*ring_);
   if (start_status_.ok()) {
     registered_buffers_ = ring_->RegisterBuffers(slab_.RegisteredBuffers());
-    if (registered_buffers_.ok()) sender_.OnSlabRegistered();
+    if (registered_buffers_.ok()) responder_.OnSlabRegistered();
   }
   started_.store(true, std::memory_order_release);
   started_.notify_all();
@@ -117,38 +142,16 @@ void Processor::OnThreadStart() {
 
 void Processor::OnThreadStop() {
   owner_.Assert();
-  channel_.ForgetWaiter(&seat_);
-  // Room that was told of and not used is another's.
-  const uint32_t lanes = seat_.TakeRoom();
-  for (int lane = 0; lane < kMaxLanes; ++lane) {
-    if ((lanes >> lane & 1) != 0) channel_.PassRoomOn(lane);
-  }
+  handover_.Stop();
   intakes_.Abandon();
   if (courier_ != nullptr) courier_->Stop();
-  table_.ForEach([this](Slot& slot) {
-    owner_.Assert();
-    // Past the deadline of Stop: the kernel drops what is in flight with the ring.
-    static_cast<IntrusiveListNode<StarvedTag>&>(slot).Unlink();
-    static_cast<IntrusiveListNode<RangeTag>&>(slot).Unlink();
-    if (slot.parked_run != nullptr) Unpark(slot);
-    static_cast<IntrusiveListNode<TurnTag>&>(slot).Unlink();
-    static_cast<IntrusiveListNode<YieldTag>&>(slot).Unlink();
-    deadlines_.Cancel(&slot);
-    if (slot.memory_wait != nullptr) {
-      static_cast<IntrusiveListNode<MemoryTag>*>(slot.memory_wait)->Unlink();
-      channel_.memory().CancelWait(slot.memory_wait);
-    }
-    if (slot.fd >= 0 && !slot.connection.closed()) {
-      if (slot.connection.zero_copy_pending() > 0) ring_->SetResetOnClose(slot.fd);
-      ring_->Close(slot.fd);
-    }
-    slot.quota.Release();
-  });
+  closer_.AbandonAll();
   // Grants that came too late to be called off: their waits go with this processor.
   while (seat_.PopGranted() != nullptr) {
   }
-  DropLists();
-  sender_.Stop();
+  for (std::shared_ptr<ConnectionList>& list : control_.Take().lists) lister_.Add(std::move(list));
+  lister_.Stop();
+  responder_.Stop();
   thread_.turn_began_ns.store(NetworkThread::kNoTurn, std::memory_order_relaxed);
   owner_.Unbind();
 }
@@ -156,80 +159,31 @@ void Processor::OnThreadStop() {
 bool Processor::RunOnce(int64_t now_ns) {
   owner_.Assert();
   if (!start_status_.ok()) return false;
-  last_turn_ns_ = std::exchange(now_ns_, now_ns);
-  ++turn_;
+  turn_.Begin(now_ns);
   thread_.turn_began_ns.store(now_ns, std::memory_order_relaxed);
   thread_.waits.OnWoken(now_ns);
-  // With turns queued, or more connections at the door than are let in at once, nobody
-  // waits in the ring, so it is looked at here.
-  if (reaped_ == 0 && (options_.reap_every_turn || !turns_.empty() || !yielded_.empty() ||
-                       more_new_connections_ || HasLetters())) {
-    reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
-  }
-  const size_t reaped = std::exchange(reaped_, 0);
-  for (size_t i = 0; i < reaped; ++i) OnCompletion(completions_[i]);
 
-  bool worked = reaped > 0;
-  if (intakes_.RunOnce(now_ns_)) worked = true;
-  if (DrainMailboxes()) worked = true;
-  if (HandleControl()) worked = true;
-  if (receive_buffers_.ReturnReleased() > 0 || !starved_.empty()) RearmStarved();
+  bool worked = TakeCompletions();
+  worked |= intakes_.RunOnce(now_ns);
+  worked |= DrainMailboxes();
+  worked |= HandleControl();
+  receiver_.RunOnce();
   ExpireDeadlines();
-  if (!range_waiters_.empty() && now_ns_ >= range_retry_ns_) RetryLargeRanges();
-  if (now_ns_ >= partial_check_ns_ && WatchesPartials()) BreakPartials();
-  if (now_ns_ >= heap_trim_due_ns_) {
-    heap_trim_due_ns_ = kNever;
-    channel_.heap_trim().Request();
-  }
-  UpdateResponseBudget();
-  if (HasResponseWaiters()) ServeResponseWaiters();
-  if (!yielded_.empty()) {
-    worked = true;
-    ServeYielded();
-  }
-  // Those that were in line when the turn began.
-  if (!turns_.empty()) {
-    worked = true;
-    Slot* const last = turns_.back();
-    for (;;) {
-      Slot* slot = turns_.PopFront();
-      slot->sending = Slot::SendOperation::kNone;
-      slot->turn_bytes = 0;
-      slot->connection.OnSendIdle();
-      const bool was_last = slot == last;
-      Settle(*slot);
-      if (was_last || turns_.empty()) break;
-    }
-  }
-  if (HasLetters()) {
-    worked = true;
-    courier_->RunOnce();
-  }
+  request_memory_.RunOnce();
+  shortage_.RunOnce();
+  answer_memory_.RunOnce(responder_.zero_copy_excess_bytes());
+  worked |= ServeLines();
+  answer_memory_.Enforce(/*has_pushes=*/courier_ != nullptr);
+  if (migrator_.retiring() && HoldsNothing()) retired_.store(true, std::memory_order_release);
+  drain_.RunOnce();
+  handover_.WakeHandlers();
 
-  EnforceResponseBudget();
-
-  if (retiring_ && open_connections() == 0 && table_.size() == 0 &&
-      receive_buffers_.lent_count() == 0 && !seat_.HasMail() && seat_.listening_sockets() == 0) {
-    retired_.store(true, std::memory_order_release);
-  }
-
-  if (now_ns_ >= drain_grace_ends_ns_) EndDrainGrace();
-  if (now_ns_ >= stalled_check_ns_) EndStalledFrames();
-
-  // Nothing is handed over behind this.
-  TellHandlers();
-
-  next_deadline_ns_ = std::min(deadlines_.NextExpiryNs(), intakes_.NextDeadlineNs());
-  next_deadline_ns_ = std::min({next_deadline_ns_, drain_grace_ends_ns_, stalled_check_ns_});
-  next_deadline_ns_ = std::min(next_deadline_ns_, heap_trim_due_ns_);
-  if (!range_waiters_.empty()) next_deadline_ns_ = std::min(next_deadline_ns_, range_retry_ns_);
-  if (HasResponseWaiters()) next_deadline_ns_ = std::min(next_deadline_ns_, stall_check_ns_);
-  // Bytes that must wait for their turn wait in the sockets while memory is short.
-  limits_.receive_ahead_bytes =
-      response_budget_.HasRoomAhead() ? options_.connection.receive_ahead_bytes : 0;
-  if (WatchesPartials()) next_deadline_ns_ = std::min(next_deadline_ns_, partial_check_ns_);
+  UpdateReceiveAhead();
+  next_deadline_ns_ = std::min({deadlines_.NextDeadlineNs(), intakes_.NextDeadlineNs(),
+                                drain_.NextDeadlineNs(), shortage_.NextDeadlineNs(),
+                                request_memory_.NextDeadlineNs(), answer_memory_.NextDeadlineNs()});
   if (options_.reap_every_turn) return worked;
-  return !turns_.empty() || !yielded_.empty() || !MailboxesEmpty() || CanServeResponseWaiters();
+  return HasLines() || !MailboxesEmpty() || answer_memory_.CanServeWaiters();
 }
 
 int64_t Processor::NextDeadlineNs() const {
@@ -254,10 +208,55 @@ void Processor::Wait(int64_t now_ns, int64_t deadline_ns) {
   seat_.Unpark();
 }
 
+bool Processor::TakeCompletions() {
+  // While work is queued the thread does not get to Wait, which would have reaped the ring.
+  if (reaped_ == 0 &&
+      (options_.reap_every_turn || HasLines() || more_new_connections_ || HasLetters())) {
+    reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
+  }
+  const size_t reaped = std::exchange(reaped_, 0);
+  for (size_t i = 0; i < reaped; ++i) OnCompletion(completions_[i]);
+  return reaped > 0;
+}
+
+bool Processor::ServeLines() {
+  const bool had_lines = HasLines();
+  if (dispatcher_.has_yielded()) dispatcher_.ServeYielded();
+  if (responder_.has_turns()) responder_.ServeTurns();
+  if (!HasLetters()) return had_lines;
+  courier_->RunOnce();
+  return true;
+}
+
+void Processor::ExpireDeadlines() {
+  deadlines_.ForEachExpired([this](ConnectionSlot& slot) {
+    owner_.Assert();
+    if (Closer::IsEnding(slot)) {
+      closer_.OnDeadline(slot);
+    } else {
+      deadlines_.OnDeadline(slot);
+    }
+    Settle(slot);
+  });
+}
+
+// While memory is short, bytes that must wait for their turn stay in the sockets.
+void Processor::UpdateReceiveAhead() {
+  limits_.receive_ahead_bytes =
+      answer_memory_.budget().HasRoomAhead() ? options_.connection.receive_ahead_bytes : 0;
+}
+
+bool Processor::HoldsNothing() const {
+  return open_connections() == 0 && table_.size() == 0 &&
+         seat_.receive_buffers().lent_count() == 0 && !seat_.HasMail() &&
+         seat_.listening_sockets() == 0;
+}
+
+// --- mailboxes -------------------------------------------------------------------
+
 bool Processor::MailboxesEmpty() const {
-  return control_.empty() && lists_.empty() && !seat_.HasMail() && intakes_.AtRest() &&
-         !HasLetters() && !HasOrders() &&
-         ((starved_.empty() && !retiring_) || !receive_buffers_.has_released());
+  return control_.empty() && !lister_.HasWork() && !seat_.HasMail() && intakes_.AtRest() &&
+         !HasLetters() && !HasOrders() && !receiver_.HasWork();
 }
 
 bool Processor::TakeResponses() {
@@ -267,12 +266,12 @@ bool Processor::TakeResponses() {
   while (response != nullptr) {
     ConnectionRequest* const answer = AsAnswer(response);
     if (answer == nullptr) {
-      OnThrottleSignal(static_cast<ThrottleSignal*>(response));
+      deadlines_.OnThrottleSignal(static_cast<ThrottleSignal*>(response));
       response = seat_.PopResponse();
       continue;
     }
-    Slot& slot = table_.At(answer->slot());
-    OnResponse(answer, taken_ns);
+    ConnectionSlot& slot = table_.At(answer->slot());
+    responder_.OnResponse(answer, taken_ns);
     response = seat_.PopResponse();
     // Consecutive answers of a connection leave in one send.
     const ConnectionRequest* const next = AsAnswer(response);
@@ -285,19 +284,17 @@ bool Processor::DrainMailboxes() {
   bool any = TakeResponses();
   while (RequestRun* run = seat_.PopRunStarted()) {
     ConnectionRequest* const first = run->first;
-    Slot& slot = table_.At(first->slot());
-    OnRunStarted(first);
+    ConnectionSlot& slot = table_.At(first->slot());
+    responder_.OnRunStarted(first);
     Settle(slot);
     any = true;
   }
   while (MpscNode* node = seat_.PopGranted()) {
-    OnMemoryGranted(*static_cast<MemoryWait*>(node)->slot);
+    request_memory_.OnGranted(*static_cast<MemoryWait*>(node)->slot);
     any = true;
   }
   if (const uint32_t lanes = seat_.TakeRoom()) {
-    for (int lane = 0; lane < kMaxLanes; ++lane) {
-      if ((lanes >> lane & 1) != 0) OnRoom(lane);
-    }
+    handover_.OnRoom(lanes);
     any = true;
   }
   NewConnection connection;
@@ -309,106 +306,144 @@ bool Processor::DrainMailboxes() {
   more_new_connections_ = new_count == kMaxNewPerTurn;
   any |= new_count > 0;
   if (seat_.TakeShed()) {
-    Shed();
+    closer_.Shed();
     any = true;
   }
   if (seat_.TakeStallCheck()) {
-    if (now_ns_ >= stall_check_ns_) CloseStalledReaders();
+    answer_memory_.MaybeCloseStalledReaders();
     any = true;
   }
   return TakeOrders() || any;
 }
 
 bool Processor::HasOrders() const {
-  return drain_requested_.load(std::memory_order_seq_cst) != draining_ ||
-         close_requested_.load(std::memory_order_seq_cst) != closing_all_ ||
-         (retire_to_.load(std::memory_order_seq_cst) != nullptr) != retiring_ ||
+  return drain_requested_.load(std::memory_order_seq_cst) != drain_.begun() ||
+         close_requested_.load(std::memory_order_seq_cst) != closer_.closing_all() ||
+         (retire_to_.load(std::memory_order_seq_cst) != nullptr) != migrator_.retiring() ||
          rebalance_to_.load(std::memory_order_seq_cst) != nullptr;
 }
 
 bool Processor::TakeOrders() {
   if (!HasOrders()) return false;
-  if (!draining_ && drain_requested_.load(std::memory_order_seq_cst)) BeginDrainNow();
-  if (!closing_all_ && close_requested_.load(std::memory_order_seq_cst)) {
-    closing_all_ = true;
-    table_.ForEach([this](Slot& slot) {
-      owner_.Assert();
-      slot.connection.Abort(CloseReason::kStopped);
-      if (slot.connection.shutdown_done() && !slot.connection.closed()) OnCloseDeadline(slot);
-      Settle(slot);
-    });
+  if (!drain_.begun() && drain_requested_.load(std::memory_order_seq_cst)) drain_.Begin();
+  if (!closer_.closing_all() && close_requested_.load(std::memory_order_seq_cst))
+    closer_.CloseAll();
+  ProcessorSet* const set = rebalance_to_.exchange(nullptr, std::memory_order_seq_cst);
+  if (set != nullptr && !migrator_.retiring() && !stopping()) {
+    intakes_.MoveSurplusTo(set);
+    migrator_.GiveSurplus(set);
   }
-  if (ProcessorSet* set = rebalance_to_.exchange(nullptr, std::memory_order_seq_cst)) {
-    GiveSurplus(set);
+  ProcessorSet* const others = retire_to_.load(std::memory_order_seq_cst);
+  if (others != nullptr && !migrator_.retiring()) {
+    intakes_.MoveTo(others);
+    receiver_.AwaitAllBuffers();
+    migrator_.Retire(others);
   }
-  if (!retiring_ && retire_to_.load(std::memory_order_seq_cst) != nullptr) BeginRetirement();
   return true;
+}
+
+bool Processor::HandleControl() {
+  if (control_.empty() && !lister_.HasWork()) return false;
+  if (!control_.empty()) {
+    ControlMailbox::Posted posted = control_.Take();
+    if (posted.options.has_value()) SetOptions(*posted.options);
+    for (std::shared_ptr<ConnectionList>& list : posted.lists) lister_.Add(std::move(list));
+  }
+  if (lister_.HasWork()) lister_.Continue();
+  return true;
+}
+
+void Processor::SetOptions(const ConnectionOptions& options) {
+  options_.connection = options;
+  const int64_t ahead_bytes = options.receive_ahead_bytes;
+  const bool new_limits = limits_.complete_ahead_bytes != ahead_bytes ||
+                          limits_.max_in_flight != options.max_in_flight_requests_per_connection ||
+                          limits_.max_in_flight_bytes != options.max_in_flight_bytes_per_connection;
+  limits_.max_in_flight = options.max_in_flight_requests_per_connection;
+  limits_.max_in_flight_bytes = options.max_in_flight_bytes_per_connection;
+  limits_.complete_ahead_bytes = ahead_bytes;
+  UpdateReceiveAhead();
+  table_.ForEach([this, ahead_bytes, new_limits](ConnectionSlot& slot) {
+    owner_.Assert();
+    if (Closer::IsEnding(slot)) return;
+    // The entries lie where the old time-outs put them.
+    deadlines_.Arm(slot);
+    if (!new_limits) return;
+    slot.connection.OnLimitsChanged();
+    // An armed multishot receive would ignore the new limit and empty the socket.
+    const bool is_armed = slot.connection.receiving() == Connection::Receiving::kProvided;
+    if (ahead_bytes == 0 && is_armed) receiver_.CancelReceive(slot);
+    Settle(slot);
+  });
 }
 
 // --- connections -----------------------------------------------------------------
 
 void Processor::OnNewConnection(NewConnection connection) {
-  if (connection.migration != nullptr) return OnMigrated(std::move(connection));
-  if (retiring_ && !draining_ && !closing_all_) {
-    // It was on its way when the others took over.
-    others_->Place(std::move(connection));
-    seat_.OnConnectionLeft();
-    return;
-  }
-  const bool too_late = closing_all_ || (draining_ && drain_grace_ends_ns_ == kNever);
-  Slot* slot = too_late ? nullptr : table_.Acquire();
-  if (slot == nullptr) return Drop(std::move(connection), CloseReason::kShed);
+  // The connection was already on its way when this processor left the set.
+  if (migrator_.retiring() && !stopping()) return migrator_.PassOn(std::move(connection));
+  const bool is_new = connection.migration == nullptr;
+  const bool too_late = is_new && (closer_.closing_all() || drain_.past_grace());
+  ConnectionSlot* const slot = too_late ? nullptr : table_.Acquire();
+  if (slot == nullptr) return closer_.Drop(std::move(connection), CloseReason::kShed);
   slot->fd = connection.fd;
   slot->quota = std::move(connection.quota);
   slot->transport = &plaintext_;
-  slot->last_progress_ns = now_ns_;
-  slot->session.listener = connection.listener;
-  slot->session.peer = PeerAddress::Of(connection.peer);
-  if (connection.listener->has_logins()) slot->session.owned_login = std::make_unique<Login>();
-  slot->traffic = ConnectionTraffic{.opened_ns = now_ns_};
-  ++thread_.connections_opened;
-  metrics_.connections_accepted.Increment();
-  metrics_.connections.Increment();
-  ArmDeadline(*slot, now_ns_ + IdleNs());
-  if (courier_ != nullptr) courier_->Open(*slot);
+  if (is_new) {
+    Open(*slot, connection);
+  } else {
+    migrator_.Arrive(*slot, *connection.migration);
+    drain_.OnArrived(*slot);
+    if (closer_.closing_all()) slot->connection.Abort(CloseReason::kStopped);
+  }
   Settle(*slot);
 }
 
-void Processor::Settle(Slot& slot) {
+void Processor::Open(ConnectionSlot& slot, const NewConnection& connection) {
+  slot.last_progress_ns = turn_.now_ns;
+  slot.session.listener = connection.listener;
+  slot.session.peer = PeerAddress::Of(connection.peer);
+  if (connection.listener->has_logins()) slot.session.owned_login = std::make_unique<Login>();
+  slot.traffic = ConnectionTraffic{.opened_ns = turn_.now_ns};
+  ++thread_.connections_opened;
+  metrics_.connections_accepted.Increment();
+  metrics_.connections.Increment();
+  deadlines_.Arm(slot);
+  if (courier_ != nullptr) courier_->Open(slot);
+}
+
+void Processor::Settle(ConnectionSlot& slot) {
+  owner_.Assert();
   for (;;) {
     switch (slot.connection.Decide()) {
       case ConnectionStep::kNone:
         return;
       case ConnectionStep::kReceive:
-        Receive(slot);
+        receiver_.Receive(slot);
         break;
       case ConnectionStep::kReceiveDirect:
-        ReceiveDirect(slot);
+        receiver_.ReceiveDirect(slot);
         break;
       case ConnectionStep::kCancelReceive:
-        CancelReceive(slot);
+        receiver_.CancelReceive(slot);
         break;
       case ConnectionStep::kWatchHangup:
-        slot.connection.OnHangupWatchArmed();
-        slot.connection.OnOperationSubmitted();
-        // No event is asked for: POLLERR and POLLHUP are always told.
-        ring_->Poll(slot.TokenFor(OpKind::kPoll, Operation::kHangup), slot.fd, 0);
+        receiver_.WatchHangup(slot);
         break;
       case ConnectionStep::kDispatch:
-        DispatchFrames(slot);
+        dispatcher_.DispatchFrames(slot);
         break;
       case ConnectionStep::kSend:
-        sender_.Continue(slot);
-        CountSent(slot);
+        responder_.Send(slot);
         break;
       case ConnectionStep::kDropResponses:
-        DropResponses(slot);
+        responder_.DropResponses(slot);
         break;
       case ConnectionStep::kDetach:
-        Detach(slot);
+        migrator_.Detach(slot);
         break;
       case ConnectionStep::kMigrate:
-        Migrate(slot);
+        migrator_.Migrate(slot);
         return;
       case ConnectionStep::kTellHalfClose:
         courier_->TellHalfClose(slot);
@@ -420,101 +455,64 @@ void Processor::Settle(Slot& slot) {
         courier_->TellClose(slot);
         break;
       case ConnectionStep::kLinger:
-        Linger(slot);
+        closer_.Linger(slot);
         break;
       case ConnectionStep::kShutdown:
-        Shutdown(slot);
+        closer_.Shutdown(slot);
         break;
       case ConnectionStep::kClose:
-        CloseSocket(slot);
+        closer_.CloseSocket(slot);
         break;
       case ConnectionStep::kFree:
-        Free(slot);
+        closer_.Free(slot);
         return;
     }
   }
 }
 
-void Processor::OnDelivered(Slot& slot) {
-  owner_.Assert();
-  Settle(slot);
-}
-
 void Processor::OnCompletion(const Completion& completion) {
   const uring::Token& token = completion.token;
-  if (token.kind == OpKind::kAccept) return intakes_.OnCompletion(completion, now_ns_);
+  if (token.kind == OpKind::kAccept) return intakes_.OnCompletion(completion, turn_.now_ns);
   if (token.kind == OpKind::kSendZeroCopy) {
-    // It names a send, not a slot.
-    if (Slot* const slot = sender_.OnZeroCopy(completion)) {
-      slot->last_progress_ns = now_ns_;
-      CountSent(*slot);
-      Settle(*slot);
-    }
+    // The token names a send, not a slot.
+    if (ConnectionSlot* const slot = responder_.OnZeroCopy(completion)) Settle(*slot);
     return;
   }
-  Slot& slot = table_.At(token.slot);
+  ConnectionSlot& slot = table_.At(token.slot);
   if (!ConnectionTable::IsCurrent(slot, token)) {
-    // Cannot be: a slot is freed only with nothing in flight.
+    // Only a bug leads here: a slot is freed with nothing in flight.
     LOG_IF(DFATAL, true) << "completion of a freed connection, kind "
                          << static_cast<int>(token.kind);
     if (completion.buffer_id != uring::kNoBuffer) {
-      receive_buffers_.Take(completion.buffer_id, 0);
+      seat_.receive_buffers().Take(completion.buffer_id, 0);
     }
     return;
   }
   if (!completion.more) slot.connection.OnOperationRetired();
-  switch (token.kind) {
-    case OpKind::kCancel:
-      break;
-    case OpKind::kRecv:
-    case OpKind::kPoll:
-    case OpKind::kSend:
-    case OpKind::kSplice:
-    case OpKind::kFile:
-      switch (ConnectionTable::OperationOf(token)) {
-        case Operation::kReceive:
-          OnReceive(slot, completion);
-          break;
-        case Operation::kReceiveDirect:
-          OnReceiveDirect(slot, completion);
-          break;
-        case Operation::kReadable:
-          OnReadable(slot, completion);
-          break;
-        case Operation::kHangup:
-          OnHangup(slot, completion);
-          break;
-        case Operation::kSend:
-        case Operation::kWritable:
-        case Operation::kSplice:
-        case Operation::kFileRead:
-          if (completion.result.bytes() > 0) slot.last_progress_ns = now_ns_;
-          sender_.OnCompletion(slot, ConnectionTable::OperationOf(token), completion);
-          CountSent(slot);
-          break;
-      }
-      break;
-    case OpKind::kInternal:
-    case OpKind::kWake:
-    case OpKind::kAccept:
-    case OpKind::kSendZeroCopy:
-    case OpKind::kTimer:
-    case OpKind::kConnect:
-      DCHECK(false) << "kind " << static_cast<int>(token.kind);
-      break;
-  }
+  if (token.kind != OpKind::kCancel) OnOperation(slot, completion);
   Settle(slot);
 }
 
-void Processor::ReportInput(Slot& slot, bool news) {
-  if (!slot.connection.mid_frame()) {
-    slot.frame_started_ns = now_ns_;
-    slot.receive_pace.Begin(now_ns_);
+void Processor::OnOperation(ConnectionSlot& slot, const Completion& completion) {
+  const OpKind kind = completion.token.kind;
+  DCHECK(kind == OpKind::kRecv || kind == OpKind::kPoll || kind == OpKind::kSend ||
+         kind == OpKind::kSplice || kind == OpKind::kFile)
+      << "kind " << static_cast<int>(kind);
+  switch (ConnectionTable::OperationOf(completion.token)) {
+    case Operation::kReceive:
+      return receiver_.OnReceive(slot, completion);
+    case Operation::kReceiveDirect:
+      return receiver_.OnReceiveDirect(slot, completion);
+    case Operation::kReadable:
+      return receiver_.OnReadable(slot, completion);
+    case Operation::kHangup:
+      return receiver_.OnHangup(slot, completion);
+    case Operation::kSend:
+    case Operation::kWritable:
+    case Operation::kSplice:
+    case Operation::kFileRead:
+      return responder_.OnCompletion(slot, completion);
   }
-  slot.connection.SetExpectsLargeFrames(slot.receive.expects_large_frames());
-  slot.connection.OnInput(slot.receive.unparsed_bytes(), slot.receive.wants_direct(),
-                          slot.receive.in_large_frame(), slot.receive.mid_frame(), news);
-  CountAhead(slot);
 }
 
 }  // namespace gyre

@@ -1,0 +1,189 @@
+#include "engine/network/processor/answer_memory.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/network/processor/shared_pushes.h"
+#include "engine/network/processor/slot_steps.h"
+
+namespace gyre {
+
+namespace {
+
+constexpr int64_t kStallCheckNs = 100'000'000;
+// A tolerated excess is checked again after this time, or when the excess grows.
+constexpr int64_t kShedCheckNs = 20'000'000;
+
+}  // namespace
+
+AnswerMemory::AnswerMemory(Settler& settler, const Turn& turn, ConnectionTable& table,
+                           const ProcessorOptions& options, MemoryShortage& shortage,
+                           CloseLog& close_log, NetworkMetrics& metrics)
+    : settler_(settler),
+      turn_(turn),
+      table_(table),
+      options_(options),
+      shortage_(shortage),
+      close_log_(close_log),
+      metrics_(metrics),
+      budget_(options.connection.response_budget_bytes) {}
+
+bool AnswerMemory::TryAdmit(ConnectionSlot& slot) {
+  // A connection with large answers would immediately take the memory that it has just released,
+  // ahead of connections that wait for that memory.
+  const bool is_its_turn =
+      std::exchange(served_waiter_, nullptr) == &slot || large_waiters_.empty();
+  const bool must_wait =
+      slot.large_responses ? !is_its_turn || budget_.IsExhausted() : budget_.IsOverdrawn();
+  if (!must_wait) return true;
+  metrics_.memory_waits.Increment();
+  shortage_.Note();
+  if (!has_waiters()) stall_check_ns_ = turn_.now_ns + kStallCheckNs;
+  slot.connection.SetWaitingForMemory(true);
+  (slot.large_responses ? large_waiters_ : small_waiters_).PushBack(&slot);
+  return false;
+}
+
+void AnswerMemory::CountRequests(ConnectionSlot& slot, ConnectionRequest* first) {
+  if (!budget_.bounded() || !slot.large_responses) return;
+  for (ConnectionRequest* request = first; request != nullptr; request = request->next_in_run) {
+    request->counts_in_budget = true;
+    budget_.OnRequest();
+  }
+}
+
+void AnswerMemory::CountAnswer(ConnectionSlot& slot, ConnectionRequest* request) {
+  if (!budget_.bounded()) return;
+  if (std::exchange(request->counts_in_budget, false)) budget_.OnAnswered();
+  const int64_t bytes = request->response().memory_bytes();
+  budget_.Learn(bytes);
+  slot.large_responses = bytes > ResponseBudget::kSmallBytes;
+  Hold(slot, request, bytes);
+}
+
+void AnswerMemory::Hold(ConnectionSlot& slot, ConnectionRequest* request, int64_t bytes) {
+  const int64_t change = bytes - std::exchange(request->budget_bytes, bytes);
+  if (change == 0) return;
+  slot.held_answer_bytes += change;
+  budget_.ChangeAnswers(change, slot.closed_for_memory);
+  metrics_.response_memory_bytes.Add(change);
+}
+
+void AnswerMemory::CountAhead(ConnectionSlot& slot) {
+  const int64_t bytes = slot.receive.unparsed_bytes();
+  const int64_t change = bytes - std::exchange(slot.counted_ahead_bytes, bytes);
+  if (change == 0 || !budget_.bounded()) return;
+  budget_.ChangeAhead(change, slot.closed_for_memory);
+  metrics_.response_memory_bytes.Add(change);
+}
+
+void AnswerMemory::CountSent(ConnectionSlot& slot) {
+  if (!budget_.bounded()) return;
+  const int64_t sent = slot.traffic.sent_bytes - slot.paced_sent_bytes;
+  if (sent > 0) {
+    slot.paced_sent_bytes += sent;
+    slot.send_pace.Move(turn_.now_ns, sent);
+  }
+  // Parts leave, and pieces of files are read into memory.
+  ConnectionRequest* const front = slot.output.front();
+  if (front != nullptr) Hold(slot, front, front->response().memory_bytes());
+}
+
+void AnswerMemory::ServeWaiters() {
+  const auto serve = [this](ConnectionSlot* slot) {
+    slot->connection.SetWaitingForMemory(false);
+    RestartFrameClock(*slot, turn_.now_ns);
+    served_waiter_ = slot;
+    settler_.Settle(*slot);
+    served_waiter_ = nullptr;
+  };
+  while (!small_waiters_.empty() && !budget_.IsOverdrawn()) {
+    serve(small_waiters_.PopFront());
+  }
+  while (!large_waiters_.empty() && !budget_.IsExhausted()) {
+    serve(large_waiters_.PopFront());
+  }
+  if (has_waiters()) MaybeCloseStalledReaders();
+}
+
+void AnswerMemory::MaybeCloseStalledReaders() {
+  if (turn_.now_ns < stall_check_ns_) return;
+  stall_check_ns_ = turn_.now_ns + kStallCheckNs;
+  const int64_t stall_ns = options_.response_stall_ms * 1'000'000;
+  table_.ForEach([this, stall_ns](ConnectionSlot& slot) {
+    const bool waits_for_peer = slot.sending == ConnectionSlot::SendOperation::kSend ||
+                                slot.sending == ConnectionSlot::SendOperation::kZeroCopy ||
+                                slot.sending == ConnectionSlot::SendOperation::kWritable;
+    if (slot.connection.shutdown_done() || !waits_for_peer || slot.held_answer_bytes == 0 ||
+        slot.send_pace.BehindNs(turn_.now_ns) < stall_ns) {
+      return;
+    }
+    metrics_.responses_stalled.Increment();
+    Close(slot, "it hardly reads its answers, and others wait for their memory");
+  });
+}
+
+void AnswerMemory::CloseForExcess(bool has_pushes) {
+  const int64_t excess_bytes = budget_.excess_bytes();
+  const int64_t slack_bytes = budget_.slack_bytes();
+  if (excess_bytes <= tolerated_bytes_ + slack_bytes && turn_.now_ns < shed_check_ns_) return;
+  reader_holders_.clear();
+  table_.ForEach([this](ConnectionSlot& slot) {
+    if (slot.connection.shutdown_done() || slot.closed_for_memory) return;
+    if (slot.held_answer_bytes + slot.counted_ahead_bytes == 0) return;
+    reader_holders_.push_back({&slot, slot.held_answer_bytes, slot.counted_ahead_bytes,
+                               slot.send_pace.BehindNs(turn_.now_ns)});
+  });
+  int64_t wanted_bytes = excess_bytes;
+  if (has_pushes) {
+    wanted_bytes -=
+        SpareSharingReaders(excess_bytes, options_.response_stall_ms * 1'000'000, &reader_holders_);
+  }
+  const size_t count =
+      wanted_bytes > 0 ? ChooseVictims(wanted_bytes, slack_bytes, &reader_holders_) : 0;
+  int64_t held_bytes = 0;
+  for (size_t i = 0; i < count; ++i) {
+    const ReaderHolder& holder = reader_holders_[i];
+    held_bytes += holder.held_bytes();
+    metrics_.responses_shed.Increment();
+    Close(*holder.slot, nullptr);
+  }
+  tolerated_bytes_ = std::max<int64_t>(0, excess_bytes - held_bytes);
+  shed_check_ns_ = turn_.now_ns + kShedCheckNs;
+  if (count == 0) return;
+  close_log_.LogSweep(
+      absl::StrCat("closed ", count, " connections that held ", held_bytes,
+                   " bytes of answers they do not read, or of requests sent ahead, beyond "
+                   "what memory_limit_bytes leaves for them"));
+}
+
+void AnswerMemory::Close(ConnectionSlot& slot, const char* reason) {
+  if (reason != nullptr) close_log_.Log(slot, reason);
+  shortage_.Note();
+  if (!slot.closed_for_memory) {
+    slot.closed_for_memory = true;
+    budget_.OnLeaving(slot.held_answer_bytes + slot.counted_ahead_bytes);
+  }
+  slot.connection.Abort(CloseReason::kTooSlow);
+  settler_.Settle(slot);
+}
+
+// The number of processors changes. The receive buffers of processors that were added after the
+// limit was divided come out of the answers' memory.
+void AnswerMemory::UpdateShare(int64_t lent_bytes) {
+  const Share share = {
+      .total_bytes = options_.connection.response_budget_bytes,
+      .sharers = std::max<int64_t>(1, metrics_.threads.processor_count()),
+      .lent_bytes = lent_bytes,
+  };
+  if (share == share_) return;
+  share_ = share;
+  const int64_t more = std::max<int64_t>(0, share.sharers - options_.response_budget_processors);
+  const int64_t ring_bytes = int64_t{options_.receive_buffer_bytes} * options_.receive_buffer_count;
+  const int64_t whole_bytes = std::max<int64_t>(0, share.total_bytes - more * ring_bytes);
+  budget_.SetCapacity(std::max<int64_t>(0, whole_bytes / share.sharers - share.lent_bytes));
+}
+
+}  // namespace gyre

@@ -1,0 +1,88 @@
+// Turns a connection's whole frames into a run of requests, and starts the run inline or hands it
+// to the handlers. A connection that has had its share of a turn yields to the others.
+//
+// Threads: owner (the processor).
+// Owns: the line of connections that yielded.
+#ifndef GYRE_ENGINE_NETWORK_PROCESSOR_DISPATCHER_H_
+#define GYRE_ENGINE_NETWORK_PROCESSOR_DISPATCHER_H_
+
+#include <cstdint>
+
+#include "engine/base/intrusive_list.h"
+#include "engine/network/connection/connection_table.h"
+#include "engine/network/connection/network_receive.h"
+#include "engine/network/network_metrics.h"
+#include "engine/network/network_threads.h"
+#include "engine/network/processor/answer_memory.h"
+#include "engine/network/processor/close_log.h"
+#include "engine/network/processor/processor_seat.h"
+#include "engine/network/processor/receiver.h"
+#include "engine/network/processor/request_memory.h"
+#include "engine/network/processor/responder.h"
+#include "engine/network/processor/run_handover.h"
+#include "engine/network/processor/settler.h"
+#include "engine/network/processor/turn.h"
+#include "engine/network/request/request_channel.h"
+#include "engine/network/request/request_handler.h"
+#include "engine/network/request/request_run.h"
+#include "engine/network/server_options.h"
+
+namespace gyre {
+
+class Dispatcher {
+ public:
+  Dispatcher(Settler& settler, const Turn& turn, ProcessorSeat& seat,
+             const ProcessorOptions& options, const Connection::Limits& limits,
+             RequestChannel& channel, RequestHandler& handler, RequestMemory& request_memory,
+             AnswerMemory& answer_memory, Receiver& receiver, Responder& responder,
+             RunHandover& handover, CloseLog& close_log, NetworkThread& thread,
+             NetworkMetrics& metrics);
+
+  // ConnectionStep::kDispatch.
+  void DispatchFrames(ConnectionSlot& slot);
+  // Takes the frame's payload and charge.
+  ConnectionRequest* MakeRequest(ConnectionSlot& slot, NetworkReceive::Frame& frame);
+  // Releases slot.next_request, if there is such a request.
+  void DropNextRequest(ConnectionSlot& slot);
+
+  bool has_yielded() const { return !yielded_.empty(); }
+  void ServeYielded();
+  static void StopWaiting(ConnectionSlot& slot);
+  // From now on a connection drains once it has dispatched a run.
+  void OnDrain() { draining_ = true; }
+
+ private:
+  // False: the connection has had its share of this turn, and now waits in line.
+  bool MayTakeMore(ConnectionSlot& slot);
+  // The next whole frame as a request, or null.
+  ConnectionRequest* TakeFrame(ConnectionSlot& slot);
+  void RefuseFrame(ConnectionSlot& slot, const char* reason);
+  // The first of a run's linked requests, or null.
+  ConnectionRequest* TakeRun(ConnectionSlot& slot, RequestRun* run, int64_t* bytes);
+  void SendRun(ConnectionSlot& slot, ConnectionRequest* first);
+  void StartInline(ConnectionSlot& slot, ConnectionRequest* first);
+
+  Settler& settler_;
+  const Turn& turn_;
+  ProcessorSeat& seat_;
+  const ProcessorOptions& options_;
+  const Connection::Limits& limits_;
+  RequestChannel& channel_;
+  RequestHandler& handler_;
+  RequestMemory& request_memory_;
+  AnswerMemory& answer_memory_;
+  Receiver& receiver_;
+  Responder& responder_;
+  RunHandover& handover_;
+  CloseLog& close_log_;
+  NetworkThread& thread_;
+  NetworkMetrics& metrics_;
+
+  IntrusiveList<ConnectionSlot, YieldTag> yielded_;
+  int64_t inline_request_ns_ = 0;  // a moving average
+  bool draining_ = false;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_NETWORK_PROCESSOR_DISPATCHER_H_

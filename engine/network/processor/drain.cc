@@ -1,0 +1,64 @@
+#include "engine/network/processor/drain.h"
+
+#include "engine/network/processor/slot_steps.h"
+
+namespace gyre {
+
+namespace {
+
+constexpr int64_t kGraceNs = 1'000'000'000;
+// After the grace period, a peer may pause this long in the middle of a frame.
+constexpr int64_t kStallNs = 2'000'000'000;
+constexpr int64_t kStallCheckNs = 100'000'000;
+
+}  // namespace
+
+Drain::Drain(Settler& settler, const Turn& turn, ConnectionTable& table, Dispatcher& dispatcher,
+             Deadlines& deadlines, NetworkMetrics& metrics)
+    : settler_(settler),
+      turn_(turn),
+      table_(table),
+      dispatcher_(dispatcher),
+      deadlines_(deadlines),
+      metrics_(metrics) {}
+
+void Drain::Begin() {
+  begun_ = true;
+  dispatcher_.OnDrain();
+  grace_ends_ns_ = turn_.now_ns + kGraceNs;
+  table_.ForEach([this](ConnectionSlot& slot) {
+    if (slot.traffic.requests > 0) DrainConnection(slot);
+  });
+}
+
+void Drain::OnArrived(ConnectionSlot& slot) {
+  if (!begun_ || (!past_grace() && slot.traffic.requests == 0)) return;
+  slot.connection.BeginDrain();
+  deadlines_.ReportThrottled(slot);
+  stalled_check_ns_ = std::min(stalled_check_ns_, turn_.now_ns + kStallCheckNs);
+}
+
+void Drain::DrainConnection(ConnectionSlot& slot) {
+  slot.connection.BeginDrain();
+  deadlines_.ReportThrottled(slot);
+  settler_.Settle(slot);
+}
+
+void Drain::EndGrace() {
+  grace_ends_ns_ = ThreadBody::kNever;
+  stalled_check_ns_ = turn_.now_ns;
+  table_.ForEach([this](ConnectionSlot& slot) { DrainConnection(slot); });
+}
+
+void Drain::EndStalledFrames() {
+  stalled_check_ns_ = table_.size() > 0 ? turn_.now_ns + kStallCheckNs : ThreadBody::kNever;
+  table_.ForEach([this](ConnectionSlot& slot) {
+    if (!AwaitsRestOfFrame(slot) || slot.connection.starved()) return;
+    if (turn_.now_ns - slot.last_progress_ns < kStallNs) return;
+    metrics_.connections_expired.Increment();
+    slot.connection.CloseAfterFlush(CloseReason::kDrained);
+    settler_.Settle(slot);
+  });
+}
+
+}  // namespace gyre

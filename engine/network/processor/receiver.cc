@@ -1,0 +1,281 @@
+#include "engine/network/processor/receiver.h"
+
+#include <poll.h>
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+#include <utility>
+
+#include "engine/network/connection/network_receive.h"
+#include "engine/network/processor/login_limits.h"
+#include "engine/network/processor/response_budget.h"
+#include "engine/network/processor/slot_steps.h"
+
+namespace gyre {
+
+using uring::Completion;
+using uring::OpKind;
+
+namespace {
+
+constexpr int64_t kDirectMaxBytes = int64_t{256} * 1024;
+
+// Whether the connection looks at each buffer before receiving the next. The rest of a large frame
+// then arrives in place, and an unknown peer's surplus stays in the socket.
+bool TakesSingleBuffers(const ConnectionSlot& slot) {
+  return slot.receive.expects_large_frames() || AwaitsLogin(slot);
+}
+
+}  // namespace
+
+Receiver::Receiver(Settler& settler, const Turn& turn, uring::Ring& ring,
+                   ReceiveBuffers& receive_buffers, const ProcessorOptions& options,
+                   const Connection::Limits& limits, RequestMemory& request_memory,
+                   AnswerMemory& answer_memory, CloseLog& close_log, NetworkMetrics& metrics)
+    : settler_(settler),
+      turn_(turn),
+      ring_(ring),
+      receive_buffers_(receive_buffers),
+      options_(options),
+      limits_(limits),
+      request_memory_(request_memory),
+      answer_memory_(answer_memory),
+      close_log_(close_log),
+      metrics_(metrics) {}
+
+void Receiver::Receive(ConnectionSlot& slot) {
+  slot.connection.OnReceiveArmed(Connection::Receiving::kProvided);
+  slot.connection.OnOperationSubmitted();
+  const uring::Token token = slot.TokenFor(OpKind::kRecv, Operation::kReceive);
+  // A multishot receive empties the socket before a cancel can stop it, and may fill every buffer.
+  // If the budget cannot hold that much, the connection would be closed for the excess.
+  const int64_t buffers_bytes =
+      int64_t{options_.receive_buffer_bytes} * options_.receive_buffer_count;
+  const ResponseBudget& budget = answer_memory_.budget();
+  const bool memory_is_short = limits_.receive_ahead_bytes == 0 || request_memory_.has_waiters() ||
+                               budget.capacity_bytes() - budget.used_bytes() < buffers_bytes;
+  // A multishot receive may also miss a reset, which matters once the hang-up watch is used up.
+  if (memory_is_short || slot.connection.hangup_told() || TakesSingleBuffers(slot)) {
+    return ring_.RecvProvidedOnce(token, slot.fd);
+  }
+  ring_.RecvProvided(token, slot.fd);
+}
+
+void Receiver::CancelReceive(ConnectionSlot& slot) {
+  metrics_.receive_cancelled.Increment();
+  slot.connection.OnCancelSent();
+  CancelOperation(ring_, slot, OpKind::kRecv, Operation::kReceive);
+}
+
+void Receiver::OnReceive(ConnectionSlot& slot, const Completion& completion) {
+  Connection& connection = slot.connection;
+  if (!completion.more) connection.OnReceiveRetired();
+  const IoResult result = completion.result;
+  Buffer bytes;
+  if (completion.buffer_id != uring::kNoBuffer) {
+    bytes = receive_buffers_.Take(completion.buffer_id, static_cast<uint32_t>(result.bytes()));
+  }
+  if (connection.shutdown_done()) return;
+  if (result.bytes() > 0) {
+    CountReceived(slot, result.bytes());
+    if (!connection.lingering()) OnBytes(slot, std::move(bytes));
+    return;
+  }
+  if (result.ok()) {
+    connection.OnPeerFinished();
+    return;
+  }
+  switch (result.error()) {
+    case ENOBUFS:
+      metrics_.receive_starved.Increment();
+      if (connection.starved()) return;
+      connection.SetStarved(true);
+      starved_.PushBack(&slot);
+      NoteStarved();
+      return;
+    case ECANCELED:
+    case EAGAIN:
+    case EINTR:
+      return;  // armed again when the connection wants it
+    default:
+      OnPeerLost(slot);
+      return;
+  }
+}
+
+void Receiver::OnBytes(ConnectionSlot& slot, Buffer bytes) {
+  RequestMemory::Account memory(request_memory_, slot);
+  if (receive_buffers_.lent_too_many()) {
+    metrics_.receive_copied_out.Increment();
+    Buffer copy = memory.Allocate(bytes.size_bytes());
+    std::copy_n(bytes.data(), bytes.size_bytes(), copy.data());
+    bytes = std::move(copy);
+  }
+  Buffer plain;
+  if (!slot.transport->Unwrap(std::move(bytes), &plain)) {
+    close_log_.Log(slot, "the transport's protocol was broken");
+    slot.connection.Abort(CloseReason::kRefused);
+    return;
+  }
+  slot.receive.Append(std::move(plain), memory);
+  ReportInput(slot, true);
+  request_memory_.OnInput(slot);
+}
+
+void Receiver::CountReceived(ConnectionSlot& slot, int64_t bytes) {
+  slot.last_progress_ns = turn_.now_ns;
+  slot.receive_pace.Move(turn_.now_ns, bytes);
+  metrics_.bytes_received.Add(bytes);
+  slot.traffic.received_bytes += bytes;
+}
+
+void Receiver::ReportInput(ConnectionSlot& slot, bool news) {
+  if (!slot.connection.mid_frame()) RestartFrameClock(slot, turn_.now_ns);
+  slot.connection.SetExpectsLargeFrames(TakesSingleBuffers(slot));
+  slot.connection.OnInput(slot.receive.unparsed_bytes(), slot.receive.wants_direct(),
+                          slot.receive.in_large_frame(), slot.receive.mid_frame(), news);
+  answer_memory_.CountAhead(slot);
+}
+
+void Receiver::ReceiveDirect(ConnectionSlot& slot) {
+  slot.connection.OnReceiveArmed(Connection::Receiving::kDirect);
+  if (std::exchange(slot.socket_readable, false)) return StartDirect(slot);
+  // Memory is charged once bytes are known to wait, so that an announced frame
+  // that does not come holds none.
+  slot.connection.OnOperationSubmitted();
+  ring_.Poll(slot.TokenFor(OpKind::kPoll, Operation::kReadable), slot.fd, POLLIN);
+}
+
+void Receiver::OnReadable(ConnectionSlot& slot, const Completion& completion) {
+  if (slot.connection.shutdown_done()) {
+    slot.connection.OnReceiveRetired();
+    return;
+  }
+  if (!completion.result.ok() || slot.connection.detached() || slot.connection.lingering()) {
+    slot.connection.OnReceiveRetired();
+    return;
+  }
+  StartDirect(slot);
+}
+
+void Receiver::StartDirect(ConnectionSlot& slot) {
+  if (slot.connection.waiting_for_memory()) {
+    // The direct receive goes on after that wait.
+    slot.connection.OnReceiveRetired();
+    slot.socket_readable = true;
+    return;
+  }
+  RequestMemory::Account memory(request_memory_, slot);
+  const int64_t charged_bytes = slot.receive.TryChargeDirect(kDirectMaxBytes, memory);
+  if (charged_bytes == 0) {
+    slot.connection.OnReceiveRetired();
+    slot.socket_readable = true;
+    request_memory_.Wait(slot, memory);
+    return;
+  }
+  request_memory_.ReturnGrant(slot);
+  slot.receiving_direct = true;
+  const NetworkReceive::Target target =
+      slot.receive.direct_target(static_cast<size_t>(charged_bytes));
+  slot.connection.OnOperationSubmitted();
+  ring_.RecvInto(slot.TokenFor(OpKind::kRecv, Operation::kReceiveDirect), slot.fd, target.to,
+                 target.size_bytes);
+}
+
+void Receiver::OnReceiveDirect(ConnectionSlot& slot, const Completion& completion) {
+  Connection& connection = slot.connection;
+  connection.OnReceiveRetired();
+  const IoResult result = completion.result;
+  RequestMemory::Account memory(request_memory_, slot);
+  slot.receiving_direct = false;
+  slot.receive.OnDirectDone(result.bytes(), memory);
+  if (connection.shutdown_done()) return;
+  if (result.bytes() > 0) {
+    CountReceived(slot, result.bytes());
+    slot.socket_readable = completion.socket_nonempty;
+    ReportInput(slot, true);
+    return;
+  }
+  if (result.ok()) {
+    connection.OnPeerFinished();
+  } else if (result.error() != EAGAIN && result.error() != EINTR && !result.cancelled()) {
+    OnPeerLost(slot);
+  }
+}
+
+void Receiver::WatchHangup(ConnectionSlot& slot) {
+  slot.connection.OnHangupWatchArmed();
+  slot.connection.OnOperationSubmitted();
+  // The mask is empty because the kernel always reports POLLERR and POLLHUP.
+  ring_.Poll(slot.TokenFor(OpKind::kPoll, Operation::kHangup), slot.fd, 0);
+}
+
+void Receiver::OnHangup(ConnectionSlot& slot, const Completion& completion) {
+  // The kernel also tells of a peer that only finished sending (POLLRDHUP), again
+  // and again: once is enough.
+  const bool useful = !completion.result.ok();
+  slot.connection.OnHangupWatchRetired(useful);
+  // While lingering, both sides may have ended with bytes still unread. The receive finds the end.
+  if (slot.connection.shutdown_done() || slot.connection.lingering()) return;
+  if (!completion.result.ok() || (completion.result.bytes() & (POLLERR | POLLHUP)) == 0) return;
+  const Connection& connection = slot.connection;
+  if (connection.receiving() == Connection::Receiving::kProvided && connection.TakesBytes()) {
+    // The armed receive may have missed the reset. The next receive reports it, after the data.
+    return CancelReceive(slot);
+  }
+  OnPeerLost(slot);
+}
+
+void Receiver::OnPeerLost(ConnectionSlot& slot) {
+  if (!slot.decoder().has_one_way_requests()) return slot.connection.Abort(CloseReason::kReset);
+  slot.connection.OnPeerLost();
+  // Only whole frames that came keep the socket until they are started.
+  if (slot.next_request == nullptr && !slot.receive.MayHoldFrame(slot.decoder())) {
+    slot.connection.OnInputExhausted();
+  }
+}
+
+void Receiver::CancelAll(ConnectionSlot& slot) {
+  Connection& connection = slot.connection;
+  switch (connection.receiving()) {
+    case Connection::Receiving::kNone:
+      break;
+    case Connection::Receiving::kProvided:
+      CancelOperation(ring_, slot, OpKind::kRecv, Operation::kReceive);
+      break;
+    case Connection::Receiving::kDirect:
+      if (slot.receiving_direct) {
+        CancelOperation(ring_, slot, OpKind::kRecv, Operation::kReceiveDirect);
+      } else {
+        CancelOperation(ring_, slot, OpKind::kPoll, Operation::kReadable);
+      }
+      break;
+  }
+  if (connection.hangup_watch()) CancelOperation(ring_, slot, OpKind::kPoll, Operation::kHangup);
+}
+
+void Receiver::RearmStarved() {
+  uint32_t available = receive_buffers_.free_count();
+  while (available > 0) {
+    ConnectionSlot* slot = starved_.PopFront();
+    if (slot == nullptr) break;
+    --available;
+    slot->connection.SetStarved(false);
+    RestartFrameClock(*slot, turn_.now_ns);
+    settler_.Settle(*slot);
+  }
+  NoteStarved();
+}
+
+void Receiver::StopWaiting(ConnectionSlot& slot) {
+  LeaveLine<StarvedTag>(slot);
+  slot.connection.SetStarved(false);
+  NoteStarved();
+}
+
+void Receiver::AwaitAllBuffers() {
+  awaits_all_buffers_ = true;
+  NoteStarved();
+}
+
+}  // namespace gyre

@@ -1,0 +1,203 @@
+#include "engine/network/processor/responder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/network/processor/slot_steps.h"
+#include "glog/logging.h"
+
+namespace gyre {
+
+using uring::OpKind;
+
+Responder::Responder(Settler& settler, const Turn& turn, uring::Ring& ring, ConnectionTable& table,
+                     const ProcessorOptions& options, const Connection::Limits& limits,
+                     AnswerMemory& answer_memory, CloseLog& close_log,
+                     RequestMetrics& request_metrics, NetworkMetrics& metrics, SlabPool& slab,
+                     ResponseSink& sink, ConnectionNotices* notices)
+    : settler_(settler),
+      turn_(turn),
+      ring_(ring),
+      table_(table),
+      options_(options),
+      limits_(limits),
+      answer_memory_(answer_memory),
+      close_log_(close_log),
+      request_metrics_(request_metrics),
+      metrics_(metrics),
+      sender_(*this, ring, slab, options, metrics) {
+  if (notices == nullptr) return;
+  Courier::Host& host = *this;
+  courier_ = std::make_unique<Courier>(host, *notices, table, sink.letters_posted);
+}
+
+void Responder::OnResponse(ConnectionRequest* request, int64_t taken_ns) {
+  request->times().response_dequeued_ns = taken_ns;
+  request->ReleaseFrame();
+  ConnectionSlot& slot = table_.At(request->slot());
+  if (auto software = request->TakeClientSoftware()) [[unlikely]] {
+    slot.session.software = std::move(software);
+  }
+  DCHECK(slot.open);
+  DCHECK_EQ(slot.generation, request->generation());
+  if (!slot.transport->passes_through()) slot.transport->Wrap(&request->response());
+  slot.last_progress_ns = turn_.now_ns;
+  answer_memory_.CountAnswer(slot, request);
+  if (limits_.max_in_flight > 1) {
+    const int64_t bytes = request->response().memory_bytes();
+    slot.connection.OnInFlightBytes(bytes - request->in_flight_bytes);
+    request->in_flight_bytes = bytes;
+    slot.answer_bytes = static_cast<int32_t>(std::min<int64_t>(bytes, INT32_MAX));
+  }
+  if (request->tells_run_started) OnRunStarted(request->first_in_run);
+  if (courier_ == nullptr || !courier_->TryDefer(slot, request)) OnOutputReady(slot, request);
+}
+
+void Responder::OnOutputReady(ConnectionSlot& slot, ConnectionRequest* output) {
+  const int32_t ready = slot.output.MarkReady(output);
+  if (ready == 0) return;
+  if (slot.connection.ready() == 0) {
+    slot.send_pace.Begin(turn_.now_ns);
+    slot.paced_sent_bytes = slot.traffic.sent_bytes;
+  }
+  slot.connection.OnResponsesReady(ready);
+  // A request without an answer does not wait behind pushes: a peer may send while it reads
+  // nothing.
+  if (courier_ != nullptr && output->response_kind() == ResponseKind::kNoOp &&
+      output != slot.output.front()) {
+    slot.output.Remove(output);
+    Finish(slot, output, true);
+  }
+}
+
+void Responder::OnRunStarted(ConnectionRequest* first) {
+  first->run_notice_pending = false;
+  table_.At(first->slot()).connection.OnRunStarted();
+  if (first->finished) ReleaseRequest(first);
+}
+
+void Responder::DropRun(ConnectionSlot& slot, ConnectionRequest* first) {
+  first->run_notice_pending = false;
+  for (ConnectionRequest* request = first; request != nullptr;) {
+    OnResponse(std::exchange(request, request->next_in_run), turn_.now_ns);
+  }
+  slot.connection.OnRunStarted();
+}
+
+void Responder::Finish(ConnectionSlot& slot, ConnectionRequest* request, bool sent) {
+  slot.last_progress_ns = turn_.now_ns;
+  if (request->is_parcel) return courier_->FinishParcel(slot, request, sent);
+  // A request without a client id leaves the session's cache line untouched.
+  if (!request->client_id.view().empty()) slot.session.client_id = request->client_id;
+  request->times().sent_ns = sent ? turn_.now_ns : request->times().response_dequeued_ns;
+  const RequestSpans spans = RequestSpans::Of(request->times());
+  request_metrics_.Record(request->api, request->api_version, spans, request->frame_bytes());
+  if (const int64_t slow_ms = options_.connection.slow_request_log_ms;
+      slow_ms >= 0 && spans.total_ns >= slow_ms * 1'000'000) [[unlikely]] {
+    slow_log_.Log(request_metrics_.NameOf(request->api), *request, spans, slot.session,
+                  turn_.now_ns);
+  }
+  if (request->closes_after()) slot.connection.CloseAfterFlush(CloseReason::kClosedByHandler);
+  slot.connection.OnResponseSent(request->in_flight_bytes);
+  // A frame that came meanwhile had to wait: its time begins now.
+  RestartFrameClock(slot, turn_.now_ns);
+  ReleaseRequest(request);
+}
+
+void Responder::ReleaseRequest(ConnectionRequest* request) {
+  if (request->budget_bytes != 0) answer_memory_.Hold(table_.At(request->slot()), request, 0);
+  request->ReleaseResponse();
+  // The run's node is still out: the notice brings the object back.
+  request->finished = true;
+  if (!request->run_notice_pending) requests_.Release(request);
+}
+
+int64_t Responder::requests_awaiting_answer() const {
+  int64_t count = 0;
+  requests_.ForEach(
+      [&count](const ConnectionRequest& request) { count += request.awaits_answer() ? 1 : 0; });
+  return count;
+}
+
+// --- sending ---------------------------------------------------------------------
+
+ConnectionSlot* Responder::OnZeroCopy(const uring::Completion& completion) {
+  ConnectionSlot* const slot = sender_.OnZeroCopy(completion);
+  if (slot == nullptr) return nullptr;
+  slot->last_progress_ns = turn_.now_ns;
+  answer_memory_.CountSent(*slot);
+  return slot;
+}
+
+void Responder::ServeTurns() {
+  const ConnectionSlot* const last = turns_.back();
+  while (ConnectionSlot* const slot = turns_.PopFront()) {
+    slot->sending = ConnectionSlot::SendOperation::kNone;
+    slot->turn_bytes = 0;
+    slot->connection.OnSendIdle();
+    settler_.Settle(*slot);
+    if (slot == last) break;
+  }
+}
+
+void Responder::DropResponses(ConnectionSlot& slot) {
+  while (slot.output.front() != nullptr) Finish(slot, slot.output.Pop(), false);
+}
+
+void Responder::CancelSending(ConnectionSlot& slot) {
+  switch (slot.sending) {
+    case ConnectionSlot::SendOperation::kSend:
+      CancelOperation(ring_, slot, OpKind::kSend, Operation::kSend);
+      break;
+    case ConnectionSlot::SendOperation::kZeroCopy:
+      sender_.CancelZeroCopy(slot);
+      break;
+    case ConnectionSlot::SendOperation::kWritable:
+      CancelOperation(ring_, slot, OpKind::kPoll, Operation::kWritable);
+      break;
+    case ConnectionSlot::SendOperation::kTurn:
+      LeaveLine<TurnTag>(slot);
+      slot.sending = ConnectionSlot::SendOperation::kNone;
+      slot.connection.OnSendIdle();
+      break;
+    case ConnectionSlot::SendOperation::kNone:
+    case ConnectionSlot::SendOperation::kSplice:  // on the disk, and soon over
+    case ConnectionSlot::SendOperation::kFileRead:
+      break;
+  }
+}
+
+void Responder::OnFrontSent(ConnectionSlot& slot) { Finish(slot, slot.output.Pop(), true); }
+
+void Responder::OnCloseResponse(ConnectionSlot& slot) {
+  const ConnectionRequest* const request = slot.output.front();
+  if (request->close_reason() != nullptr) close_log_.Log(slot, request->close_reason(), request);
+  Finish(slot, slot.output.Pop(), true);
+  slot.connection.Abort(CloseReason::kClosedByHandler);
+}
+
+void Responder::OnSendFailed(ConnectionSlot& slot, const char* reason) {
+  if (reason != nullptr) close_log_.Log(slot, reason);
+  slot.connection.Abort(reason == nullptr ? CloseReason::kReset : CloseReason::kSendFailed);
+}
+
+void Responder::OnQuantumUsed(ConnectionSlot& slot) { turns_.PushBack(&slot); }
+
+// --- pushes ----------------------------------------------------------------------
+
+void Responder::OnParcelResized(ConnectionSlot& slot, ConnectionRequest* parcel, int64_t bytes) {
+  if (answer_memory_.budget().bounded()) answer_memory_.Hold(slot, parcel, bytes);
+}
+
+void Responder::OnOverflow(ConnectionSlot& slot) {
+  metrics_.responses_shed.Increment();
+  close_log_.Log(
+      slot,
+      "its unsent pushes exceed the handler's max_unsent_bytes; raise that limit, or pace the "
+      "sender with NotifyWhenSent");
+  slot.connection.Abort(CloseReason::kTooSlow);
+}
+
+void Responder::OnDelivered(ConnectionSlot& slot) { settler_.Settle(slot); }
+
+}  // namespace gyre

@@ -1,0 +1,112 @@
+// Follows each request from the handler's answer to the end: puts the answer in order, has the
+// ResponseSender send it, records the request's times and recycles the request.
+//
+// Threads: owner (the processor).
+// Owns: the requests, the sender, the courier, and the line of connections that used up their send
+// quantum.
+#ifndef GYRE_ENGINE_NETWORK_PROCESSOR_RESPONDER_H_
+#define GYRE_ENGINE_NETWORK_PROCESSOR_RESPONDER_H_
+
+#include <cstdint>
+#include <memory>
+
+#include "engine/base/intrusive_list.h"
+#include "engine/base/object_pool.h"
+#include "engine/memory/slab_pool.h"
+#include "engine/network/connection/connection_table.h"
+#include "engine/network/connection/courier.h"
+#include "engine/network/connection/response_sender.h"
+#include "engine/network/network_metrics.h"
+#include "engine/network/processor/answer_memory.h"
+#include "engine/network/processor/close_log.h"
+#include "engine/network/processor/settler.h"
+#include "engine/network/processor/turn.h"
+#include "engine/network/request/request_metrics.h"
+#include "engine/network/request/request_run.h"
+#include "engine/network/request/slow_request_log.h"
+#include "engine/network/server_options.h"
+#include "engine/uring/completion.h"
+#include "engine/uring/ring.h"
+
+namespace gyre {
+
+class Responder final : private ResponseSender::Host, private Courier::Host {
+ public:
+  Responder(Settler& settler, const Turn& turn, uring::Ring& ring, ConnectionTable& table,
+            const ProcessorOptions& options, const Connection::Limits& limits,
+            AnswerMemory& answer_memory, CloseLog& close_log, RequestMetrics& request_metrics,
+            NetworkMetrics& metrics, SlabPool& slab, ResponseSink& sink,
+            ConnectionNotices* notices);
+
+  // Null: the handler only answers.
+  Courier* courier() const { return courier_.get(); }
+
+  // --- requests ------------------------------------------------------------------
+  ConnectionRequest* AcquireRequest() { return requests_.Acquire(); }
+  void ReleaseRequest(ConnectionRequest* request);
+  // `taken_ns`: when the answer left the mailbox. The turn may have begun long before.
+  void OnResponse(ConnectionRequest* request, int64_t taken_ns);
+  void OnRunStarted(ConnectionRequest* first);
+  // Ends a run that no handler has seen, as if each request had an empty answer.
+  void DropRun(ConnectionSlot& slot, ConnectionRequest* first);
+  int64_t requests_awaiting_answer() const;
+
+  // --- sending -------------------------------------------------------------------
+  void Send(ConnectionSlot& slot) {
+    sender_.Continue(slot);
+    answer_memory_.CountSent(slot);
+  }
+  void OnCompletion(ConnectionSlot& slot, const uring::Completion& completion) {
+    if (completion.result.bytes() > 0) slot.last_progress_ns = turn_.now_ns;
+    sender_.OnCompletion(slot, ConnectionTable::OperationOf(completion.token), completion);
+    answer_memory_.CountSent(slot);
+  }
+  // Returns the connection to settle, or null.
+  ConnectionSlot* OnZeroCopy(const uring::Completion& completion);
+  void DropResponses(ConnectionSlot& slot);
+  void CancelSending(ConnectionSlot& slot);
+  bool has_turns() const { return !turns_.empty(); }
+  // Gives another quantum to each connection that is in line now. Requires has_turns().
+  void ServeTurns();
+
+  // As in ResponseSender.
+  void OnSlabRegistered() { sender_.OnSlabRegistered(); }
+  int64_t zero_copy_excess_bytes() const { return sender_.zero_copy_excess_bytes(); }
+  void Abandon(ConnectionSlot& slot) { sender_.Abandon(slot); }
+  void Stop() { sender_.Stop(); }
+
+ private:
+  // ResponseSender::Host.
+  void OnFrontSent(ConnectionSlot& slot) override;
+  void OnCloseResponse(ConnectionSlot& slot) override;
+  void OnSendFailed(ConnectionSlot& slot, const char* reason) override;
+  void OnQuantumUsed(ConnectionSlot& slot) override;
+  // Courier::Host.
+  void OnOutputReady(ConnectionSlot& slot, ConnectionRequest* output) override;
+  void OnParcelResized(ConnectionSlot& slot, ConnectionRequest* parcel, int64_t bytes) override;
+  void OnOverflow(ConnectionSlot& slot) override;
+  void OnDelivered(ConnectionSlot& slot) override;
+
+  void Finish(ConnectionSlot& slot, ConnectionRequest* request, bool sent);
+
+  Settler& settler_;
+  const Turn& turn_;
+  uring::Ring& ring_;
+  ConnectionTable& table_;
+  const ProcessorOptions& options_;
+  const Connection::Limits& limits_;
+  AnswerMemory& answer_memory_;
+  CloseLog& close_log_;
+  RequestMetrics& request_metrics_;
+  NetworkMetrics& metrics_;
+
+  ResponseSender sender_;
+  std::unique_ptr<Courier> courier_;
+  ObjectPool<ConnectionRequest, 32> requests_;
+  IntrusiveList<ConnectionSlot, TurnTag> turns_;
+  SlowRequestLog slow_log_;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_NETWORK_PROCESSOR_RESPONDER_H_
