@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/network/processor/control_mailbox.h"
 #include "glog/logging.h"
 
 namespace gyre::sim {
@@ -76,6 +77,7 @@ SimServer::SimServer(uint64_t seed, const SimServerOptions& options, const Clock
   listener_.advertised_host = "127.0.0.1";
   listener_.advertised_port = options.port;
   listener_.frame_decoder = &frame_decoder_;
+  listener_.login = options.login;
 }
 
 SimServer::~SimServer() { Halt(); }
@@ -177,6 +179,13 @@ void SimServer::SetConnectionOptions(const ConnectionOptions& options) {
   for (const auto* processors : {&processors_, &retiring_}) {
     for (const auto& processor : *processors) processor->EnqueueOptions(options);
   }
+}
+
+std::vector<ConnectionInfo> SimServer::ListConnections(size_t count) {
+  const auto list = std::make_shared<ConnectionList>(count, static_cast<int>(processors_.size()));
+  for (const auto& processor : processors_) processor->EnqueueList(list);
+  scheduler_->RunUntil([&list] { return list->full(); }, 100'000);
+  return list->Await(0);
 }
 
 void SimServer::BeginStop(bool drain) {

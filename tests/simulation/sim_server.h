@@ -7,6 +7,7 @@
 #ifndef GYRE_TESTS_SIMULATION_SIM_SERVER_H_
 #define GYRE_TESTS_SIMULATION_SIM_SERVER_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -19,7 +20,9 @@
 #include "engine/metrics/metric_registry.h"
 #include "engine/network/accept/acceptor.h"
 #include "engine/network/accept/processor_set.h"
+#include "engine/network/connection/connection_info.h"
 #include "engine/network/connection/connection_quotas.h"
+#include "engine/network/login_options.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/processor/processor.h"
 #include "engine/network/processor/processor_seat.h"
@@ -42,6 +45,7 @@ struct SimServerOptions {
   ConnectionQuotaOptions quotas{.max_connections = 100};
   ProcessorOptions processor;
   SimRing::Options ring;
+  LoginOptions login;
 
   // Bounds that a few small requests reach, drawn from the seed.
   static SimServerOptions Tight(uint64_t seed);
@@ -77,6 +81,9 @@ class SimServer {
     return Metric("network_connections_accepted_total") -
            Metric("network_connections_closed_total");
   }
+  int64_t request_bytes() const { return memory_.used_bytes(); }
+  // The rows of /connections. Runs the scheduler until `count` rows are there.
+  std::vector<ConnectionInfo> ListConnections(size_t count);
   // Connections that were closed because memory was short.
   int64_t closed_for_memory() const {
     return Metric("network_partial_requests_broken_total") +

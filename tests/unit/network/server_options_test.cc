@@ -59,6 +59,11 @@ std::function<void(SocketServerOptions&, int64_t)> Of(Member ListenerOptions::* 
     options.listeners[0].*member = static_cast<int32_t>(value);
   };
 }
+std::function<void(SocketServerOptions&, int64_t)> Of(int64_t LoginOptions::* member) {
+  return [member](SocketServerOptions& options, int64_t value) {
+    options.listeners[0].login.*member = value;
+  };
+}
 
 std::vector<Case> ConnectionCases() {
   using C = ConnectionOptions;
@@ -150,6 +155,8 @@ std::vector<Case> StartCases() {
       {"listen_backlog_size", Of(&SocketOptions::listen_backlog_size), {-1, 0}, {1}},
       {"send_buffer_bytes", Of(&SocketOptions::send_buffer_bytes), {-2, INT32_MIN}, {-1, 0}},
       {"socket_receive_buffer_bytes", Of(&SocketOptions::receive_buffer_bytes), {-2}, {-1, 0}},
+      {"login.max_frame_bytes", Of(&LoginOptions::max_frame_bytes), {-1, 0, INT64_MAX}, {1}},
+      {"login.timeout_ms", Of(&LoginOptions::timeout_ms), {-1, 0, INT64_MAX}, {1, kMaxTimeMs}},
       {"privileged_io_threads", Of(&L::privileged_io_threads), {0, 1025}, {1}},
       {"privileged_queued_max_requests",
        Of(&L::privileged_queued_max_requests),
