@@ -1,7 +1,8 @@
 #include "engine/broker/handlers/cluster/describe_cluster.h"
 
-#include "engine/broker/api/authorized_operations.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/describe_cluster.h"
 
 namespace gyre {
@@ -35,7 +36,8 @@ void HandleDescribeCluster(const BrokerServices& services, RequestContext contex
                               .host = context.session().listener->advertised_host,
                               .port = context.session().listener->advertised_port});
   if (request.include_cluster_authorized_operations) {
-    response.cluster_authorized_operations = kAllClusterOperations;
+    response.cluster_authorized_operations =
+        Rights(services, context).OperationsOn(kClusterResource);
   }
   context.Reply(response);
 }

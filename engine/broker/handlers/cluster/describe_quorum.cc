@@ -3,10 +3,12 @@
 #include <cstdint>
 
 #include "engine/base/clock.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/handlers/cluster/partition_answers.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/describe_quorum.h"
 
 namespace gyre {
@@ -44,6 +46,10 @@ DescribeQuorumResponse Refuse(const DescribeQuorumRequest& request) {
 void HandleDescribeQuorum(const BrokerServices& services, RequestContext context) {
   DescribeQuorumRequest request;
   if (!context.Decode(request)) return;
+  if (!Rights(services, context).Allows(AclOperation::kDescribe, kClusterResource)) {
+    return context.Reply(DescribeQuorumResponse{
+        .error_code = ErrorCode::kClusterAuthorizationFailed, .error_message = kClusterRefusal});
+  }
   if (!NamesOnlyTheMetadataLog(request)) return context.Reply(Refuse(request));
   const auto image = services.metadata.Current();
   const int64_t now_ms = services.clock.WallTimeMs();

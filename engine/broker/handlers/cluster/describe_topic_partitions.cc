@@ -7,10 +7,11 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/string_view.h"
-#include "engine/broker/api/authorized_operations.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/handlers/cluster/partition_answers.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/describe_topic_partitions.h"
 
 namespace gyre {
@@ -22,12 +23,16 @@ using Page = proto::DescribeTopicPartitionsResponse;
 // The default of Kafka's max.request.partition.size.limit.
 constexpr int32_t kMaxPartitionsPerPage = 2000;
 
-// Sorted, each name once. A request without topics asks for all.
+// Sorted, each name once. A request without topics asks for all that the client may see.
 std::vector<absl::string_view> RequestedNames(const PageRequest& request,
-                                              const MetadataImage& image) {
+                                              const MetadataImage& image, const Rights& rights) {
   std::vector<absl::string_view> names;
   if (request.topics.empty()) {
-    for (const MetadataImage::TopicPtr& topic : image.Topics()) names.emplace_back(topic->name);
+    for (const MetadataImage::TopicPtr& topic : image.Topics()) {
+      if (rights.WouldAllow(AclOperation::kDescribe, TopicResource(topic->name))) {
+        names.emplace_back(topic->name);
+      }
+    }
     return names;
   }
   names.reserve(request.topics.size());
@@ -46,10 +51,10 @@ bool HasValidCursor(const PageRequest& request) {
 }
 
 // `topic` is null when no topic has the name.
-Page::Topic DescribeTopic(absl::string_view name, const TopicImage* topic) {
+Page::Topic DescribeTopic(absl::string_view name, const TopicImage* topic, const Rights& rights) {
   Page::Topic answer;
   answer.name = name;
-  answer.topic_authorized_operations = kAllTopicOperations;
+  answer.topic_authorized_operations = rights.OperationsOn(TopicResource(name));
   if (topic == nullptr) {
     answer.error_code = WhyTopicNameIsInvalid(name) == nullptr ? ErrorCode::kUnknownTopicOrPartition
                                                                : ErrorCode::kInvalidTopic;
@@ -60,18 +65,22 @@ Page::Topic DescribeTopic(absl::string_view name, const TopicImage* topic) {
   return answer;
 }
 
-void FillPage(const BrokerServices& services, const MetadataImage& image,
+void FillPage(const BrokerServices& services, const MetadataImage& image, const Rights& rights,
               const PageRequest& request, Page& page) {
   const PageRequest::Cursor cursor = request.cursor.value_or(PageRequest::Cursor());
   int32_t room = std::clamp(request.response_partition_limit, 1, kMaxPartitionsPerPage);
   const auto end_before = [&page](absl::string_view name, int32_t index) {
     page.next_cursor = Page::NextCursor{.topic_name = name, .partition_index = index};
   };
-  for (const absl::string_view name : RequestedNames(request, image)) {
+  for (const absl::string_view name : RequestedNames(request, image, rights)) {
     if (name < cursor.topic_name) continue;
     if (room == 0) return end_before(name, 0);
+    if (!request.topics.empty() && !rights.Allows(AclOperation::kDescribe, TopicResource(name))) {
+      page.topics.push_back({.error_code = ErrorCode::kTopicAuthorizationFailed, .name = name});
+      continue;
+    }
     const MetadataImage::TopicPtr topic = image.FindTopic(name);
-    page.topics.push_back(DescribeTopic(name, topic.get()));
+    page.topics.push_back(DescribeTopic(name, topic.get(), rights));
     if (topic == nullptr) continue;
     const int32_t first = name == cursor.topic_name ? cursor.partition_index : 0;
     for (int32_t index = first; index < std::ssize(topic->partitions); ++index) {
@@ -95,7 +104,7 @@ void HandleDescribeTopicPartitions(const BrokerServices& services, RequestContex
   const auto image = services.metadata.Current();
   Page page;
   if (HasValidCursor(request)) {
-    FillPage(services, *image, request, page);
+    FillPage(services, *image, Rights(services, context), request, page);
   } else {
     for (const auto& topic : request.topics) {
       page.topics.push_back({.error_code = ErrorCode::kInvalidRequest, .name = topic.name});

@@ -4,8 +4,10 @@
 #include <iterator>
 #include <vector>
 
+#include "engine/broker/api/rights.h"
 #include "engine/broker/handlers/cluster/partition_answers.h"
 #include "engine/broker/metadata/metadata_cache.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/elect_leaders.h"
 
 namespace gyre {
@@ -68,11 +70,29 @@ void ElectNamed(int8_t type, const std::vector<ElectLeadersRequest::TopicPartiti
   }
 }
 
+// Version 0 has errors only in its partitions.
+ElectLeadersResponse Refuse(const ElectLeadersRequest& request) {
+  ElectLeadersResponse response{.error_code = ErrorCode::kClusterAuthorizationFailed};
+  const auto& topics = request.topic_partitions;
+  if (!topics.has_value() || NamesTooManyPartitions(*topics)) return response;
+  for (const auto& named : *topics) {
+    auto& answer = response.replica_election_results.emplace_back();
+    answer.topic = named.topic;
+    for (const int32_t index : named.partitions) {
+      answer.partition_result.push_back({index, response.error_code, kClusterRefusal});
+    }
+  }
+  return response;
+}
+
 }  // namespace
 
 void HandleElectLeaders(const BrokerServices& services, RequestContext context) {
   ElectLeadersRequest request;
   if (!context.Decode(request)) return;
+  if (!Rights(services, context).Allows(AclOperation::kAlter, kClusterResource)) {
+    return context.Reply(Refuse(request));
+  }
   const auto image = services.metadata.Current();
   ElectLeadersResponse response;
   if (!IsKnownElection(request.election_type)) response.error_code = ErrorCode::kInvalidRequest;

@@ -7,13 +7,14 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "engine/broker/api/authorized_operations.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/internal_topics.h"
 #include "engine/broker/controller/metadata_controller.h"
 #include "engine/broker/handlers/cluster/partition_answers.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/metadata.h"
 
 namespace gyre {
@@ -33,23 +34,35 @@ class Builder {
  public:
   Builder(const BrokerServices& services, const RequestContext& context,
           const MetadataRequest& request)
-      : services_(services), request_(request), image_(services.metadata.Current()) {
+      : services_(services),
+        rights_(services, context),
+        request_(request),
+        image_(services.metadata.Current()) {
     response_.brokers.push_back({.node_id = services.config.node_id,
                                  .host = context.session().listener->advertised_host,
                                  .port = context.session().listener->advertised_port});
     response_.cluster_id = absl::string_view(services.config.cluster_id);
     response_.controller_id = services.config.node_id;
     if (request.include_cluster_authorized_operations) {
-      response_.cluster_authorized_operations = kAllClusterOperations;
+      response_.cluster_authorized_operations = rights_.OperationsOn(kClusterResource);
     }
   }
 
   void AddAll() {
-    for (TopicPtr& topic : image_->Topics()) Add(std::move(topic));
+    for (TopicPtr& topic : image_->Topics()) {
+      if (rights_.WouldAllow(AclOperation::kDescribe, TopicResource(topic->name))) {
+        Add(std::move(topic));
+      }
+    }
   }
 
   void AddByName(absl::string_view name, bool may_create) {
+    if (!MayDescribe(name)) return Refuse(name, Uuid::kZero);
     if (TopicPtr topic = image_->FindTopic(name)) return Add(std::move(topic));
+    if (may_create &&
+        !rights_.AllowsOnClusterOrTopic(AclOperation::kCreate, AclOperation::kCreate, name)) {
+      return Refuse(name, Uuid::kZero);
+    }
     auto& result = AddError(ErrorCode::kUnknownTopicOrPartition, name, Uuid::kZero);
     if (WhyTopicNameIsInvalid(name) != nullptr) {
       result.error_code = ErrorCode::kInvalidTopic;
@@ -59,7 +72,10 @@ class Builder {
   }
 
   void AddById(const Uuid& id) {
-    if (TopicPtr topic = image_->FindTopic(id)) return Add(std::move(topic));
+    if (TopicPtr topic = image_->FindTopic(id)) {
+      if (!MayDescribe(topic->name)) return Refuse(std::nullopt, id);
+      return Add(std::move(topic));
+    }
     AddError(ErrorCode::kUnknownTopicId, std::nullopt, id);
   }
 
@@ -71,7 +87,7 @@ class Builder {
     result.topic_id = id;
     result.is_internal = name.has_value() && IsInternalTopic(*name);
     if (name.has_value() && request_.include_topic_authorized_operations) {
-      result.topic_authorized_operations = kAllTopicOperations;
+      result.topic_authorized_operations = rights_.OperationsOn(TopicResource(*name));
     }
     return result;
   }
@@ -80,13 +96,23 @@ class Builder {
   std::vector<NewTopic>& to_create() { return to_create_; }
 
  private:
+  bool MayDescribe(absl::string_view topic) const {
+    return rights_.Allows(AclOperation::kDescribe, TopicResource(topic));
+  }
+
+  // The answer repeats only the name or the id that the client sent.
+  void Refuse(std::optional<absl::string_view> name, const Uuid& id) {
+    response_.topics.push_back(
+        {.error_code = ErrorCode::kTopicAuthorizationFailed, .name = name, .topic_id = id});
+  }
+
   void Add(TopicPtr topic) {
     auto& result = response_.topics.emplace_back();
     result.name = absl::string_view(topic->name);
     result.topic_id = topic->id;
     result.is_internal = IsInternalTopic(topic->name);
     if (request_.include_topic_authorized_operations) {
-      result.topic_authorized_operations = kAllTopicOperations;
+      result.topic_authorized_operations = rights_.OperationsOn(TopicResource(topic->name));
     }
     result.partitions.reserve(topic->partitions.size());
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
@@ -103,6 +129,7 @@ class Builder {
   }
 
   const BrokerServices& services_;
+  const Rights rights_;
   const MetadataRequest& request_;
   const std::shared_ptr<const MetadataImage> image_;
   std::vector<TopicPtr> topics_;

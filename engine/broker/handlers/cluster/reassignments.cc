@@ -3,8 +3,10 @@
 #include <cstdint>
 #include <optional>
 
+#include "engine/broker/api/rights.h"
 #include "engine/broker/handlers/cluster/partition_answers.h"
 #include "engine/broker/metadata/metadata_cache.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/alter_partition_reassignments.h"
 #include "proto/list_partition_reassignments.h"
 
@@ -36,6 +38,10 @@ AlterResponse::Partition Reassign(const TopicImage* topic, const AlterRequest::P
 void HandleAlterPartitionReassignments(const BrokerServices& services, RequestContext context) {
   AlterRequest request;
   if (!context.Decode(request)) return;
+  if (!Rights(services, context).Allows(AclOperation::kAlter, kClusterResource)) {
+    return context.Reply(AlterResponse{.error_code = ErrorCode::kClusterAuthorizationFailed,
+                                       .error_message = kClusterRefusal});
+  }
   if (NamesTooManyPartitions(request.topics)) {
     return context.Reply(AlterResponse{.error_code = ErrorCode::kInvalidRequest,
                                        .error_message = kTooManyPartitionsMessage});
@@ -55,9 +61,13 @@ void HandleAlterPartitionReassignments(const BrokerServices& services, RequestCo
   context.Reply(response);
 }
 
-void HandleListPartitionReassignments(const BrokerServices&, RequestContext context) {
+void HandleListPartitionReassignments(const BrokerServices& services, RequestContext context) {
   proto::ListPartitionReassignmentsRequest request;
   if (!context.Decode(request)) return;
+  if (!Rights(services, context).Allows(AclOperation::kDescribe, kClusterResource)) {
+    return context.Reply(proto::ListPartitionReassignmentsResponse{
+        .error_code = ErrorCode::kClusterAuthorizationFailed, .error_message = kClusterRefusal});
+  }
   context.Reply(proto::ListPartitionReassignmentsResponse{.error_message = std::nullopt});
 }
 

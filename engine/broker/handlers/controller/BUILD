@@ -11,6 +11,7 @@ gyre_cc_library(
     name = "controller_apis",
     hdrs = ["controller_apis.h"],
     deps = [
+        ":acls",
         ":alter_configs",
         ":client_quotas",
         ":create_partitions",
@@ -30,9 +31,11 @@ gyre_cc_library(
     deps = [
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/controller:metadata_controller",
         "//engine/broker/metadata:topic_name",
         "//engine/broker/quotas:mutation_gate",
+        "//engine/broker/security/acl",
         "//proto:create_topics",
     ],
 )
@@ -44,8 +47,11 @@ gyre_cc_library(
     deps = [
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/controller:metadata_controller",
+        "//engine/broker/metadata:metadata_cache",
         "//engine/broker/quotas:mutation_gate",
+        "//engine/broker/security/acl",
         "//proto:delete_topics",
     ],
 )
@@ -56,8 +62,10 @@ gyre_cc_library(
     hdrs = ["alter_configs.h"],
     deps = [
         ":certificate_reloads",
+        ":config_rights",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/config:broker_config",
         "//engine/broker/config:broker_settings",
         "//engine/broker/config:config_resource",
@@ -66,6 +74,7 @@ gyre_cc_library(
         "//engine/broker/controller:metadata_controller",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:stored_configs",
+        "//engine/broker/security/acl",
         "//proto:admin_api",
         "//tools/third_party:absl",
     ],
@@ -78,8 +87,10 @@ gyre_cc_library(
     deps = [
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/controller:metadata_controller",
         "//engine/broker/quotas:mutation_gate",
+        "//engine/broker/security/acl",
         "//proto:admin_api",
         "//tools/third_party:absl",
     ],
@@ -90,13 +101,16 @@ gyre_cc_library(
     srcs = ["describe_configs.cc"],
     hdrs = ["describe_configs.h"],
     deps = [
+        ":config_rights",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/config:config_resource",
         "//engine/broker/config:topic_config",
         "//engine/broker/metadata:config_describer",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:stored_configs",
+        "//engine/broker/security/acl",
         "//proto:admin_api",
         "//tools/third_party:absl",
     ],
@@ -109,7 +123,9 @@ gyre_cc_library(
     deps = [
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/controller:metadata_controller",
+        "//engine/broker/security/acl",
         "//proto:init_producer_id",
         "//tools/third_party:glog",
     ],
@@ -122,9 +138,11 @@ gyre_cc_library(
     deps = [
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/config:config_resource",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:stored_configs",
+        "//engine/broker/security/acl",
         "//proto:admin_api",
         "//tools/third_party:absl",
     ],
@@ -137,13 +155,46 @@ gyre_cc_library(
     deps = [
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/controller:metadata_controller",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:quota_record",
         "//engine/broker/quotas:quota_rules",
+        "//engine/broker/security/acl",
         "//proto:admin_api",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "acls",
+    srcs = ["acls.cc"],
+    hdrs = ["acls.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
+        "//engine/broker/controller:metadata_controller",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/security/acl",
+        "//engine/broker/security/acl:acl_text",
+        "//proto:admin_api",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "config_rights",
+    hdrs = ["config_rights.h"],
+    deps = [
+        "//engine/broker/api:rights",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/metadata:stored_configs",
+        "//engine/broker/security/acl",
+        "//proto/wire:error_code",
     ],
 )
 

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/config/broker_settings.h"
 #include "engine/broker/config/config_resource.h"
@@ -20,8 +21,10 @@
 #include "engine/broker/controller/config_planner.h"
 #include "engine/broker/controller/metadata_controller.h"
 #include "engine/broker/handlers/controller/certificate_reloads.h"
+#include "engine/broker/handlers/controller/config_rights.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/stored_configs.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/alter_configs.h"
 #include "proto/incremental_alter_configs.h"
 
@@ -78,13 +81,18 @@ void ApplyFlags(const BrokerServices& services, Results results, Done done) {
 }
 
 // Gives `done` one result per change, in order.
-void Alter(const BrokerServices& services, std::vector<ConfigChange> changes, bool validate_only,
-           Done done) {
+void Alter(const BrokerServices& services, const Rights& rights, std::vector<ConfigChange> changes,
+           bool validate_only, Done done) {
   std::map<ConfigResource, int> occurrences;
   for (const ConfigChange& change : changes) ++occurrences[change.resource];
   Results results;
   std::vector<ConfigChange> passed;
   for (ConfigChange& change : changes) {
+    if (const auto refusal =
+            CheckConfigRight(rights, AclOperation::kAlterConfigs, change.resource)) {
+      results.push_back({change.resource, refusal->error, refusal->message});
+      continue;
+    }
     if (occurrences[change.resource] > 1) {
       results.push_back({change.resource, ErrorCode::kInvalidRequest, "Duplicate resource."});
       continue;
@@ -153,7 +161,8 @@ void Handle(const BrokerServices& services, RequestContext context) {
   changes.reserve(request.resources.size());
   for (const auto& resource : request.resources) changes.push_back(ToChange(resource, permission));
   context.ReleaseFrame();
-  Alter(services, std::move(changes), request.validate_only,
+  const Rights rights(services, context);
+  Alter(services, rights, std::move(changes), request.validate_only,
         [context = std::move(context)](const Results& results) mutable {
           Reply<typename Message::Response>(context, results);
         });

@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/controller/metadata_controller.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/quota_record.h"
 #include "engine/broker/quotas/quota_rules.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/alter_client_quotas.h"
 #include "proto/describe_client_quotas.h"
 #include "proto/wire/error_code.h"
@@ -57,11 +59,29 @@ bool Matches(const Filter& filter, const QuotaEntity& entity) {
   });
 }
 
+proto::AlterClientQuotasResponse Refuse(const proto::AlterClientQuotasRequest& request) {
+  proto::AlterClientQuotasResponse response;
+  for (const auto& entry : request.entries) {
+    response.entries.push_back(
+        {.error_code = ErrorCode::kClusterAuthorizationFailed, .error_message = kClusterRefusal});
+    for (const auto& part : entry.entity) {
+      response.entries.back().entity.push_back({part.entity_type, part.entity_name});
+    }
+  }
+  return response;
+}
+
 }  // namespace
 
 void HandleDescribeClientQuotas(const BrokerServices& services, RequestContext context) {
   Filter filter;
   if (!context.Decode(filter)) return;
+  if (!Rights(services, context).Allows(AclOperation::kDescribeConfigs, kClusterResource)) {
+    return context.Reply(
+        proto::DescribeClientQuotasResponse{.error_code = ErrorCode::kClusterAuthorizationFailed,
+                                            .error_message = kClusterRefusal,
+                                            .entries = std::nullopt});
+  }
   const absl::Status valid = CheckFilter(filter);
   proto::DescribeClientQuotasResponse response;
   response.error_message = valid.message();
@@ -85,6 +105,9 @@ void HandleDescribeClientQuotas(const BrokerServices& services, RequestContext c
 void HandleAlterClientQuotas(const BrokerServices& services, RequestContext context) {
   proto::AlterClientQuotasRequest request;
   if (!context.Decode(request)) return;
+  if (!Rights(services, context).Allows(AclOperation::kAlterConfigs, kClusterResource)) {
+    return context.Reply(Refuse(request));
+  }
   std::vector<QuotaChange> changes;
   for (const auto& entry : request.entries) {
     QuotaChange& change = changes.emplace_back();

@@ -1,8 +1,9 @@
-// The served APIs that change the cluster's metadata or read its configs.
+// The served APIs that change the cluster's metadata or read its configs and ACLs.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_CONTROLLER_CONTROLLER_APIS_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_CONTROLLER_CONTROLLER_APIS_H_
 
 #include "engine/broker/api/served_api.h"
+#include "engine/broker/handlers/controller/acls.h"
 #include "engine/broker/handlers/controller/alter_configs.h"
 #include "engine/broker/handlers/controller/client_quotas.h"
 #include "engine/broker/handlers/controller/create_partitions.h"
@@ -24,6 +25,9 @@ inline constexpr ServedApi kControllerApis[] = {
     {ApiKey::kListConfigResources, HandleListConfigResources, 0, 0, 1},
     {ApiKey::kDescribeClientQuotas, HandleDescribeClientQuotas, 0, 0, 1},
     {ApiKey::kAlterClientQuotas, HandleAlterClientQuotas, 0, 0, 1},
+    {ApiKey::kDescribeAcls, HandleDescribeAcls, 1, 1, 3},
+    {ApiKey::kCreateAcls, HandleCreateAcls, 1, 1, 3},
+    {ApiKey::kDeleteAcls, HandleDeleteAcls, 1, 1, 3},
     {ApiKey::kInitProducerId, HandleInitProducerId, 0, 0, 4},
 };
 

@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/controller/metadata_controller.h"
 #include "engine/broker/quotas/mutation_gate.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/create_partitions.h"
 
 namespace gyre {
@@ -47,9 +49,16 @@ void HandleCreatePartitions(const BrokerServices& services, RequestContext conte
     if (count == 1) continue;
     refused.push_back({std::string(name), ErrorCode::kInvalidRequest, "Duplicate topic name."});
   }
+  const Rights rights(services, context);
   std::vector<NewPartitions> topics;
   for (const auto& topic : request.topics) {
-    if (occurrences[topic.name] == 1) topics.push_back(ToNewPartitions(topic));
+    if (occurrences[topic.name] > 1) continue;
+    if (rights.Allows(AclOperation::kAlter, TopicResource(topic.name))) {
+      topics.push_back(ToNewPartitions(topic));
+    } else {
+      refused.push_back(
+          {std::string(topic.name), ErrorCode::kTopicAuthorizationFailed, kTopicRefusal});
+    }
   }
   context.ReleaseFrame();
   const MutationGate gate =

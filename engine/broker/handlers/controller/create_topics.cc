@@ -6,9 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "engine/broker/api/rights.h"
 #include "engine/broker/controller/metadata_controller.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/quotas/mutation_gate.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/create_topics.h"
 
 namespace gyre {
@@ -41,7 +43,8 @@ NewTopicResult Refused(absl::string_view name, const char* message) {
   return result;
 }
 
-void AddTopic(const NewTopicResult& result, proto::CreateTopicsResponse& response) {
+void AddTopic(const Rights& rights, const NewTopicResult& result,
+              proto::CreateTopicsResponse& response) {
   auto& topic = response.topics.emplace_back();
   topic.name = result.name;
   topic.error_code = result.error;
@@ -51,6 +54,10 @@ void AddTopic(const NewTopicResult& result, proto::CreateTopicsResponse& respons
     return;
   }
   topic.topic_id = result.id;
+  if (!rights.WouldAllow(AclOperation::kDescribeConfigs, TopicResource(result.name))) {
+    topic.topic_config_error_code = ErrorCode::kTopicAuthorizationFailed;
+    return;
+  }
   topic.num_partitions = result.num_partitions;
   topic.replication_factor = result.replication_factor;
   auto& configs = topic.configs.emplace();
@@ -61,12 +68,12 @@ void AddTopic(const NewTopicResult& result, proto::CreateTopicsResponse& respons
   }
 }
 
-void Reply(RequestContext& context, const std::vector<NewTopicResult>& refused,
-           const std::vector<NewTopicResult>& results) {
+void Reply(RequestContext& context, const Rights& rights,
+           const std::vector<NewTopicResult>& refused, const std::vector<NewTopicResult>& results) {
   proto::CreateTopicsResponse response;
   response.topics.reserve(refused.size() + results.size());
-  for (const NewTopicResult& result : refused) AddTopic(result, response);
-  for (const NewTopicResult& result : results) AddTopic(result, response);
+  for (const NewTopicResult& result : refused) AddTopic(rights, result, response);
+  for (const NewTopicResult& result : results) AddTopic(rights, result, response);
   context.Reply(response);
 }
 
@@ -75,6 +82,7 @@ void Reply(RequestContext& context, const std::vector<NewTopicResult>& refused,
 void HandleCreateTopics(const BrokerServices& services, RequestContext context) {
   proto::CreateTopicsRequest request;
   if (!context.Decode(request)) return;
+  const Rights rights(services, context);
   std::map<absl::string_view, int> occurrences;
   for (const auto& topic : request.topics) ++occurrences[topic.name];
   std::vector<NewTopicResult> refused;
@@ -84,6 +92,11 @@ void HandleCreateTopics(const BrokerServices& services, RequestContext context) 
   }
   for (const auto& topic : request.topics) {
     if (occurrences[topic.name] > 1) continue;
+    if (!rights.AllowsOnClusterOrTopic(AclOperation::kCreate, AclOperation::kCreate, topic.name)) {
+      refused.push_back(
+          {std::string(topic.name), ErrorCode::kTopicAuthorizationFailed, kTopicRefusal});
+      continue;
+    }
     if (topic.name == kMetadataTopicName) {
       refused.push_back(
           Refused(topic.name, "Creation of internal topic __cluster_metadata is prohibited."));
@@ -95,11 +108,12 @@ void HandleCreateTopics(const BrokerServices& services, RequestContext context) 
   context.ReleaseFrame();
   const MutationGate gate =
       context.MakeMutationGate(context.version() >= kFirstVersionWithQuotaError);
-  services.controller->CreateTopics(std::move(topics), validate_only, gate,
-                                    [context = std::move(context), refused = std::move(refused)](
-                                        const std::vector<NewTopicResult>& results) mutable {
-                                      Reply(context, refused, results);
-                                    });
+  services.controller->CreateTopics(
+      std::move(topics), validate_only, gate,
+      [context = std::move(context), rights,
+       refused = std::move(refused)](const std::vector<NewTopicResult>& results) mutable {
+        Reply(context, rights, refused, results);
+      });
 }
 
 }  // namespace gyre

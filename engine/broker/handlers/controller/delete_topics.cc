@@ -1,12 +1,16 @@
 #include "engine/broker/handlers/controller/delete_topics.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "engine/broker/api/rights.h"
 #include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/quotas/mutation_gate.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/delete_topics.h"
 
 namespace gyre {
@@ -32,6 +36,42 @@ std::vector<TopicSelector> Selectors(const proto::DeleteTopicsRequest& request, 
   return selectors;
 }
 
+// Null when the controller may have the selector.
+std::optional<DeleteTopicResult> CheckRight(const Rights& rights, const MetadataImage& image,
+                                            const TopicSelector& topic) {
+  DeleteTopicResult refusal = {topic.name, topic.id, ErrorCode::kTopicAuthorizationFailed,
+                               kTopicRefusal};
+  const MetadataImage::TopicPtr of_id = image.FindTopic(topic.id);
+  if (!topic.name.has_value() && of_id == nullptr) {
+    if (topic.id.is_zero()) return std::nullopt;  // malformed, as the controller will say
+    // The controller's image is newer, and may have a topic whose name cannot be checked here.
+    return DeleteTopicResult{std::nullopt, topic.id, ErrorCode::kUnknownTopicId,
+                             "This server does not host this topic ID."};
+  }
+  const std::string& name = topic.name.has_value() ? *topic.name : of_id->name;
+  if (!rights.Allows(AclOperation::kDescribe, TopicResource(name))) return refusal;
+  if (rights.Allows(AclOperation::kDelete, TopicResource(name))) return std::nullopt;
+  refusal.name = name;
+  return refusal;
+}
+
+// Removes the topics that the client may not delete, and returns their results.
+std::vector<DeleteTopicResult> TakeRefused(const Rights& rights, const MetadataImage& image,
+                                           std::vector<TopicSelector>& topics) {
+  std::vector<DeleteTopicResult> refused;
+  // The second question puts the use of the cluster's right into the audit log.
+  if (rights.WouldAllow(AclOperation::kDelete, kClusterResource) &&
+      rights.Allows(AclOperation::kDelete, kClusterResource)) {
+    return refused;
+  }
+  std::erase_if(topics, [&](const TopicSelector& topic) {
+    const std::optional<DeleteTopicResult> refusal = CheckRight(rights, image, topic);
+    if (refusal.has_value()) refused.push_back(*refusal);
+    return refusal.has_value();
+  });
+  return refused;
+}
+
 void Reply(RequestContext& context, const std::vector<DeleteTopicResult>& results) {
   proto::DeleteTopicsResponse response;
   response.responses.reserve(results.size());
@@ -52,14 +92,17 @@ void HandleDeleteTopics(const BrokerServices& services, RequestContext context) 
   proto::DeleteTopicsRequest request;
   if (!context.Decode(request)) return;
   std::vector<TopicSelector> topics = Selectors(request, context.version());
+  std::vector<DeleteTopicResult> refused =
+      TakeRefused(Rights(services, context), *services.metadata.Current(), topics);
   context.ReleaseFrame();
   const MutationGate gate =
       context.MakeMutationGate(context.version() >= kFirstVersionWithQuotaError);
-  services.controller->DeleteTopics(
-      std::move(topics), gate,
-      [context = std::move(context)](const std::vector<DeleteTopicResult>& results) mutable {
-        Reply(context, results);
-      });
+  services.controller->DeleteTopics(std::move(topics), gate,
+                                    [context = std::move(context), refused = std::move(refused)](
+                                        std::vector<DeleteTopicResult> results) mutable {
+                                      results.insert(results.end(), refused.begin(), refused.end());
+                                      Reply(context, results);
+                                    });
 }
 
 }  // namespace gyre

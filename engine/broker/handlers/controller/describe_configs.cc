@@ -9,11 +9,14 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/config/config_resource.h"
 #include "engine/broker/config/topic_config.h"
+#include "engine/broker/handlers/controller/config_rights.h"
 #include "engine/broker/metadata/config_describer.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/stored_configs.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/describe_configs.h"
 
 namespace gyre {
@@ -29,8 +32,13 @@ constexpr int kMaxRepeatedResources = 100;
 // Makes the results of one request, and owns the texts to which the results point.
 class Answer {
  public:
-  Answer(const DescribeRequest& request, const BrokerConfig& config, const MetadataImage& image)
-      : request_(request), config_(config), image_(image), describer_(config, image) {}
+  Answer(const DescribeRequest& request, const Rights& rights, const BrokerConfig& config,
+         const MetadataImage& image)
+      : request_(request),
+        rights_(rights),
+        config_(config),
+        image_(image),
+        describer_(config, image) {}
 
   DescribeResponse::Result Describe(const DescribeRequest::Resource& asked) {
     DescribeResponse::Result result;
@@ -53,6 +61,9 @@ class Answer {
 
  private:
   std::optional<ConfigRefusal> Admit(const ConfigResource& resource) {
+    if (auto refusal = CheckConfigRight(rights_, AclOperation::kDescribeConfigs, resource)) {
+      return refusal;
+    }
     if (auto refusal = CheckConfigResource(resource, config_, image_)) return refusal;
     if (seen_.insert(resource).second || ++repeat_count_ <= kMaxRepeatedResources) {
       return std::nullopt;
@@ -90,6 +101,7 @@ class Answer {
   absl::string_view Keep(const std::string& text) { return *texts_.insert(text).first; }
 
   const DescribeRequest& request_;
+  const Rights rights_;
   const BrokerConfig& config_;
   const MetadataImage& image_;
   const ConfigDescriber describer_;
@@ -104,7 +116,7 @@ void HandleDescribeConfigs(const BrokerServices& services, RequestContext contex
   DescribeRequest request;
   if (!context.Decode(request)) return;
   const std::shared_ptr<const MetadataImage> image = services.metadata.Current();
-  Answer answer(request, services.config, *image);
+  Answer answer(request, Rights(services, context), services.config, *image);
   DescribeResponse response;
   response.results.reserve(request.resources.size());
   for (const auto& asked : request.resources) response.results.push_back(answer.Describe(asked));

@@ -4,7 +4,9 @@
 #include <optional>
 #include <utility>
 
+#include "engine/broker/api/rights.h"
 #include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/security/acl/acl.h"
 #include "glog/logging.h"
 #include "proto/init_producer_id.h"
 
@@ -26,6 +28,14 @@ void Refuse(RequestContext& context, ErrorCode error) {
 void HandleInitProducerId(const BrokerServices& services, RequestContext context) {
   proto::InitProducerIdRequest request;
   if (!context.Decode(request)) return;
+  const Rights rights(services, context);
+  if (const auto& id = request.transactional_id) {
+    if (!rights.Allows(AclOperation::kWrite, {AclResourceType::kTransactionalId, *id})) {
+      return Refuse(context, ErrorCode::kTransactionalIdAuthorizationFailed);
+    }
+  } else if (!rights.AllowsProducerId()) {
+    return Refuse(context, ErrorCode::kClusterAuthorizationFailed);
+  }
   const bool has_id = request.producer_id != kNoIdOrEpoch;
   const bool has_epoch = request.producer_epoch != kNoIdOrEpoch;
   if (has_id != has_epoch || request.transactional_id == "") {

@@ -7,9 +7,11 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/config/config_resource.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/stored_configs.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/list_config_resources.h"
 
 namespace gyre {
@@ -18,6 +20,10 @@ void HandleListConfigResources(const BrokerServices& services, RequestContext co
   using Type = ConfigResourceType;
   proto::ListConfigResourcesRequest request;
   if (!context.Decode(request)) return;
+  if (!Rights(services, context).Allows(AclOperation::kDescribeConfigs, kClusterResource)) {
+    return context.Reply(
+        proto::ListConfigResourcesResponse{.error_code = ErrorCode::kClusterAuthorizationFailed});
+  }
   const std::set<Type> known = {Type::kTopic, Type::kBroker, Type::kBrokerLogger,
                                 Type::kClientMetrics, Type::kGroup};
   std::set<Type> wanted;

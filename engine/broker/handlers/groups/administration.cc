@@ -13,10 +13,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "engine/broker/api/authorized_operations.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/groups/group_messages.h"
 #include "engine/broker/handlers/groups/group_call.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/delete_groups.h"
 #include "proto/describe_groups.h"
 #include "proto/list_groups.h"
@@ -37,6 +38,7 @@ struct DescribedGroup {
   ErrorCode error = ErrorCode::kNone;
   std::optional<std::string> message;
   std::optional<GroupDescription> description;
+  int32_t authorized_operations = 0;
 };
 using ListCall = GroupCall<proto::ListGroupsRequest, std::vector<ListedShard>>;
 using DescribeCall = GroupCall<proto::DescribeGroupsRequest, std::vector<DescribedGroup>>;
@@ -46,6 +48,15 @@ bool Passes(const std::vector<absl::string_view>& filter, absl::string_view word
   return filter.empty() || std::ranges::any_of(filter, [&](absl::string_view wanted) {
            return absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(wanted), word);
          });
+}
+
+std::vector<GroupDescription> ListVisible(const GroupTable& table, const Rights& rights) {
+  std::vector<GroupDescription> groups = table.List();
+  if (rights.WouldAllow(AclOperation::kDescribe, kClusterResource)) return groups;
+  std::erase_if(groups, [&rights](const GroupDescription& group) {
+    return !rights.WouldAllow(AclOperation::kDescribe, GroupResource(group.group_id));
+  });
+  return groups;
 }
 
 proto::ListGroupsResponse MakeListResponse(const ListCall& call) {
@@ -93,7 +104,7 @@ proto::DescribeGroupsResponse MakeDescribeResponse(const DescribeCall& call) {
     response.groups.push_back({group.error, group.message, call.request.groups[i]});
     if (group.description.has_value()) Tell(*group.description, response.groups.back());
     if (call.request.include_authorized_operations && group.error == ErrorCode::kNone) {
-      response.groups.back().authorized_operations = kAllGroupOperations;
+      response.groups.back().authorized_operations = group.authorized_operations;
     }
   }
   return response;
@@ -114,9 +125,13 @@ void HandleListGroups(const BrokerServices& services, RequestContext context) {
   if (call == nullptr) return;
   const std::vector<CoordinatorRuntime::ShardPtr> shards = services.groups->runtime().All();
   call->result.resize(shards.size());
+  const Rights rights(services, call->context());
   for (size_t i = 0; i < shards.size(); ++i) {
     GroupCoordinator::RunOn(
-        *shards[i], [call, i](GroupTable& table) { call->result[i].groups = table.List(); },
+        *shards[i],
+        [call, i, rights](GroupTable& table) {
+          call->result[i].groups = ListVisible(table, rights);
+        },
         ReplaceOnError(call, call->result[i]));
   }
 }
@@ -126,12 +141,17 @@ void HandleDescribeGroups(const BrokerServices& services, RequestContext context
   if (call == nullptr || !call->CheckItemCount(call->request.groups.size())) return;
   DropRepeated(call->request.groups);
   call->result.resize(call->request.groups.size());
+  const Rights rights(services, call->context());
   for (size_t i = 0; i < call->result.size(); ++i) {
     const absl::string_view id = call->request.groups[i];
+    if (!CheckGroupRight(rights, AclOperation::kDescribe, id, call->result[i])) continue;
+    const int32_t operations =
+        call->request.include_authorized_operations ? rights.OperationsOn(GroupResource(id)) : 0;
     services.groups->Run(
         id,
-        [call, i, id](GroupTable& table) {
+        [call, i, id, operations](GroupTable& table) {
           call->result[i] = Describe(table, id, call->version());
+          call->result[i].authorized_operations = operations;
         },
         ReplaceOnError(call, call->result[i]));
   }
@@ -142,8 +162,10 @@ void HandleDeleteGroups(const BrokerServices& services, RequestContext context) 
   if (call == nullptr || !call->CheckItemCount(call->request.groups_names.size())) return;
   DropRepeated(call->request.groups_names);
   call->result.resize(call->request.groups_names.size());
+  const Rights rights(services, call->context());
   for (size_t i = 0; i < call->result.size(); ++i) {
     const absl::string_view id = call->request.groups_names[i];
+    if (!CheckGroupRight(rights, AclOperation::kDelete, id, call->result[i])) continue;
     services.groups->Run(
         id, [call, i, id](GroupTable& table) { call->result[i] = table.Delete(id); },
         ReplaceOnError(call, call->result[i]));

@@ -5,8 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/internal_topics.h"
 #include "engine/broker/controller/metadata_controller.h"
@@ -14,6 +16,7 @@
 #include "engine/broker/handlers/groups/group_call.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
+#include "engine/broker/security/acl/acl.h"
 #include "glog/logging.h"
 #include "proto/find_coordinator.h"
 #include "proto/wire/error_code.h"
@@ -30,6 +33,7 @@ constexpr int8_t kShareGroupKey = 2;
 
 struct Search {
   const BrokerServices* services = nullptr;
+  absl::flat_hash_set<absl::string_view> allowed_groups;
   std::string why_unavailable =
       "The group's partition of __consumer_offsets is not available; see the broker's /health.";
 };
@@ -41,6 +45,7 @@ Coordinator Locate(const FindCall& call, absl::string_view key) {
     return Coordinator{
         .key = key, .node_id = -1, .port = -1, .error_code = error, .error_message = message};
   };
+  const BrokerServices& services = *call.result.services;
   const int8_t type = call.request.key_type;
   if (type == kTransactionKey) {
     // Clients give up on this code at once; on "not available" they retry until their timeout.
@@ -48,10 +53,15 @@ Coordinator Locate(const FindCall& call, absl::string_view key) {
                   "This broker has no transactions; leave transactional.id unset.");
   }
   if (type == kShareGroupKey && call.version() >= kFirstVersionWithShareGroups) {
+    if (!Rights(services, call.context()).Allows(AclOperation::kClusterAction, kClusterResource)) {
+      return refuse(ErrorCode::kClusterAuthorizationFailed, kClusterRefusal);
+    }
     return refuse(ErrorCode::kCoordinatorNotAvailable, "This broker has no share groups.");
   }
   if (type != kGroupKey) return refuse(ErrorCode::kInvalidRequest, "Unknown coordinator key type.");
-  const BrokerServices& services = *call.result.services;
+  if (!call.result.allowed_groups.contains(key)) {
+    return refuse(ErrorCode::kGroupAuthorizationFailed, kGroupRefusal);
+  }
   if (!services.groups->Coordinates(key)) {
     return refuse(ErrorCode::kCoordinatorNotAvailable, call.result.why_unavailable);
   }
@@ -78,6 +88,16 @@ proto::FindCoordinatorResponse MakeResponse(const FindCall& call) {
   return response;
 }
 
+void FindAllowedGroups(const Rights& rights, FindCall& call) {
+  const auto ask = [&](absl::string_view key) {
+    if (rights.Allows(AclOperation::kDescribe, GroupResource(key))) {
+      call.result.allowed_groups.insert(key);
+    }
+  };
+  if (call.version() < kFirstVersionWithKeyList) ask(call.request.key);
+  for (const absl::string_view key : call.request.coordinator_keys) ask(key);
+}
+
 }  // namespace
 
 void HandleFindCoordinator(const BrokerServices& services, RequestContext context) {
@@ -89,6 +109,9 @@ void HandleFindCoordinator(const BrokerServices& services, RequestContext contex
                                  "no transactions";
   }
   if (call->request.key_type != kGroupKey) return;
+  FindAllowedGroups(Rights(services, call->context()), *call);
+  // A client without any right must not cause the creation of a topic.
+  if (call->result.allowed_groups.empty()) return;
   if (services.metadata.Current()->FindTopic(kOffsetsTopicName) != nullptr) return;
 
   services.controller->CreateTopics(

@@ -17,6 +17,8 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/string_view.h"
 #include "engine/broker/api/request_context.h"
+#include "engine/broker/api/rights.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
@@ -72,6 +74,15 @@ auto ReplaceOnError(std::shared_ptr<Call> call, Part& part) {
   return [call = std::move(call), &part](ErrorCode error) {
     if (error != ErrorCode::kNone) part = Part{error};
   };
+}
+
+// True if the client may do `operation` on the group. Otherwise the refusal replaces `part`.
+template <typename Part>
+bool CheckGroupRight(const Rights& rights, AclOperation operation, absl::string_view group_id,
+                     Part& part) {
+  if (rights.Allows(operation, GroupResource(group_id))) return true;
+  part = Part{ErrorCode::kGroupAuthorizationFailed};
+  return false;
 }
 
 // Keeps the first item of each key, so that a short request cannot ask for a large answer often.

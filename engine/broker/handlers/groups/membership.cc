@@ -10,9 +10,11 @@
 
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/groups/group_messages.h"
 #include "engine/broker/handlers/groups/group_call.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/heartbeat.h"
 #include "proto/join_group.h"
 #include "proto/leave_group.h"
@@ -36,6 +38,12 @@ struct LeaveResult {
   std::vector<ErrorCode> of_members;  // in the order of the request
 };
 using LeaveCall = GroupCall<proto::LeaveGroupRequest, LeaveResult>;
+
+template <typename Call>
+bool CheckMayBeMember(const BrokerServices& services, Call& call) {
+  return CheckGroupRight(Rights(services, call.context()), AclOperation::kRead,
+                         call.request.group_id, call.result);
+}
 
 // Offsets may be stored under an empty group id, but members may not.
 template <typename Call, typename Operation>
@@ -144,12 +152,14 @@ proto::LeaveGroupResponse MakeLeaveResponse(const LeaveCall& call) {
 void HandleJoinGroup(const BrokerServices& services, RequestContext context) {
   const auto call = JoinCall::Decode(std::move(context), MakeJoinResponse);
   if (call == nullptr || !call->CheckItemCount(call->request.protocols.size())) return;
+  if (!CheckMayBeMember(services, *call)) return;
   WaitInGroup(services, call, &GroupTable::Join);
 }
 
 void HandleSyncGroup(const BrokerServices& services, RequestContext context) {
   const auto call = SyncCall::Decode(std::move(context), MakeSyncResponse);
   if (call == nullptr || !call->CheckItemCount(call->request.assignments.size())) return;
+  if (!CheckMayBeMember(services, *call)) return;
   const bool names_protocol =
       call->request.protocol_type.has_value() && call->request.protocol_name.has_value();
   if (call->version() >= kFirstSyncWithProtocol && !names_protocol) {
@@ -162,6 +172,7 @@ void HandleSyncGroup(const BrokerServices& services, RequestContext context) {
 void HandleHeartbeat(const BrokerServices& services, RequestContext context) {
   const auto call = HeartbeatCall::Decode(std::move(context), MakeHeartbeatResponse);
   if (call == nullptr) return;
+  if (!CheckMayBeMember(services, *call)) return;
   RunInGroup(services, call, call->request.group_id, [call](GroupTable& table) {
     const proto::HeartbeatRequest& request = call->request;
     call->result = table.Heartbeat(
@@ -172,6 +183,7 @@ void HandleHeartbeat(const BrokerServices& services, RequestContext context) {
 void HandleLeaveGroup(const BrokerServices& services, RequestContext context) {
   const auto call = LeaveCall::Decode(std::move(context), MakeLeaveResponse);
   if (call == nullptr || !call->CheckItemCount(call->request.members.size())) return;
+  if (!CheckMayBeMember(services, *call)) return;
   if (call->version() < kFirstLeaveWithMemberList) {
     call->request.members.push_back({.member_id = call->request.member_id});
   }

@@ -8,9 +8,11 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/groups/group_offsets.h"
 #include "engine/broker/handlers/groups/group_call.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/offset_commit.h"
 #include "proto/offset_delete.h"
 #include "proto/offset_fetch.h"
@@ -26,8 +28,29 @@ constexpr int16_t kFirstFetchWithGroupList = 8;
 
 // --- Committing and deleting.
 
-using CommitCall = GroupCall<proto::OffsetCommitRequest, GroupTable::PartitionErrors>;
-using DeleteCall = GroupCall<proto::OffsetDeleteRequest, GroupTable::PartitionErrors>;
+template <typename Request>
+struct ChangeResult {
+  GroupTable::PartitionErrors errors;
+  // Taken out of the request before the group sees the request.
+  std::vector<typename Request::Topic> refused_topics;
+};
+template <typename Request>
+using ChangeCall = GroupCall<Request, ChangeResult<Request>>;
+using CommitCall = ChangeCall<proto::OffsetCommitRequest>;
+using DeleteCall = ChangeCall<proto::OffsetDeleteRequest>;
+
+// False when the group is refused. Otherwise sets aside the topics that the client may not read.
+template <typename Request>
+bool CheckRights(const BrokerServices& services, AclOperation on_group, ChangeCall<Request>& call) {
+  const Rights rights(services, call.context());
+  if (!CheckGroupRight(rights, on_group, call.request.group_id, call.result.errors)) return false;
+  std::erase_if(call.request.topics, [&](const auto& topic) {
+    if (rights.Allows(AclOperation::kRead, TopicResource(topic.name))) return false;
+    call.result.refused_topics.push_back(topic);
+    return true;
+  });
+  return true;
+}
 
 template <typename Request>
 size_t TopicAndPartitionCount(const Request& request) {
@@ -36,12 +59,11 @@ size_t TopicAndPartitionCount(const Request& request) {
   return count;
 }
 
-// A response that repeats the request's partitions; `error_of(n)` is the error of the nth.
-template <typename Request, typename ErrorOf>
-typename Request::Response AnswerEachPartition(const Request& request, ErrorOf error_of) {
-  typename Request::Response response;
+// Repeats the partitions of `topics` in `response`; `error_of(n)` is the error of the nth.
+template <typename Topics, typename Response, typename ErrorOf>
+void AnswerTopics(const Topics& topics, Response& response, ErrorOf error_of) {
   size_t index = 0;
-  for (const auto& topic : request.topics) {
+  for (const auto& topic : topics) {
     if (topic.partitions.empty()) continue;
     auto& answered = response.topics.emplace_back();
     answered.name = topic.name;
@@ -50,13 +72,21 @@ typename Request::Response AnswerEachPartition(const Request& request, ErrorOf e
       answered.partitions.push_back({partition.partition_index, error_of(index++)});
     }
   }
+}
+
+template <typename Request, typename ErrorOf>
+typename Request::Response AnswerEachPartition(const ChangeCall<Request>& call, ErrorOf error_of) {
+  typename Request::Response response;
+  AnswerTopics(call.request.topics, response, error_of);
+  AnswerTopics(call.result.refused_topics, response,
+               [](size_t) { return ErrorCode::kTopicAuthorizationFailed; });
   return response;
 }
 
 proto::OffsetCommitResponse MakeCommitResponse(const CommitCall& call) {
-  const GroupTable::PartitionErrors& errors = call.result;
+  const GroupTable::PartitionErrors& errors = call.result.errors;
   const bool is_old = call.version() < kFirstCommitWithGroupIdNotFound;
-  return AnswerEachPartition(call.request, [&](size_t index) {
+  return AnswerEachPartition(call, [&](size_t index) {
     const ErrorCode error =
         errors.of_partitions.empty() ? errors.of_group : errors.of_partitions[index];
     return is_old && error == ErrorCode::kGroupIdNotFound ? ErrorCode::kIllegalGeneration : error;
@@ -64,10 +94,9 @@ proto::OffsetCommitResponse MakeCommitResponse(const CommitCall& call) {
 }
 
 proto::OffsetDeleteResponse MakeDeleteResponse(const DeleteCall& call) {
-  const GroupTable::PartitionErrors& errors = call.result;
+  const GroupTable::PartitionErrors& errors = call.result.errors;
   if (errors.of_group != ErrorCode::kNone) return {.error_code = errors.of_group};
-  return AnswerEachPartition(call.request,
-                             [&](size_t index) { return errors.of_partitions[index]; });
+  return AnswerEachPartition(call, [&](size_t index) { return errors.of_partitions[index]; });
 }
 
 // --- Fetching.
@@ -75,6 +104,7 @@ proto::OffsetDeleteResponse MakeDeleteResponse(const DeleteCall& call) {
 struct FetchedTopic {
   std::string name;
   std::vector<std::pair<int32_t, CommittedOffset>> partitions;
+  ErrorCode error = ErrorCode::kNone;
 };
 struct FetchedGroup {
   ErrorCode error = ErrorCode::kNone;
@@ -104,26 +134,30 @@ size_t ItemCount(const std::vector<WantedGroup>& groups) {
   return count;
 }
 
-std::vector<FetchedTopic> FetchAll(const GroupOffsets* offsets) {
+std::vector<FetchedTopic> FetchAll(const GroupOffsets* offsets, const Rights& rights) {
   std::vector<FetchedTopic> topics;
   if (offsets == nullptr) return topics;
   for (const auto& [name, partitions] : offsets->by_topic()) {
+    if (!rights.WouldAllow(AclOperation::kDescribe, TopicResource(name))) continue;
     topics.push_back({name, {partitions.begin(), partitions.end()}});
   }
   return topics;
 }
 
 // `offsets` is null for an unknown group.
-std::vector<FetchedTopic> Fetch(const GroupOffsets* offsets, const WantedGroup& wanted) {
-  if (!wanted.topics.has_value()) return FetchAll(offsets);
+std::vector<FetchedTopic> Fetch(const GroupOffsets* offsets, const WantedGroup& wanted,
+                                const Rights& rights) {
+  if (!wanted.topics.has_value()) return FetchAll(offsets, rights);
   std::vector<FetchedTopic> topics;
   // Metadata is told once, however often the request repeats its partition.
   absl::flat_hash_set<const CommittedOffset*> told;
   for (const auto& topic : *wanted.topics) {
     topics.push_back({std::string(topic.name)});
+    const bool is_allowed = rights.Allows(AclOperation::kDescribe, TopicResource(topic.name));
+    if (!is_allowed) topics.back().error = ErrorCode::kTopicAuthorizationFailed;
     for (const int32_t index : topic.partition_indexes) {
       const CommittedOffset* found =
-          offsets == nullptr ? nullptr : offsets->Find(topic.name, index);
+          offsets == nullptr || !is_allowed ? nullptr : offsets->Find(topic.name, index);
       if (found != nullptr && !found->metadata.empty() && !told.insert(found).second) continue;
       topics.back().partitions.emplace_back(index, found == nullptr ? CommittedOffset() : *found);
     }
@@ -140,7 +174,7 @@ void Tell(const FetchedGroup& group, Answer& answer) {
     told.name = topic.name;
     for (const auto& [index, committed] : topic.partitions) {
       told.partitions.push_back(
-          {index, committed.offset, committed.leader_epoch, committed.metadata});
+          {index, committed.offset, committed.leader_epoch, committed.metadata, topic.error});
     }
   }
 }
@@ -179,23 +213,25 @@ proto::OffsetFetchResponse MakeFetchResponse(const FetchCall& call) {
 void HandleOffsetCommit(const BrokerServices& services, RequestContext context) {
   const auto call = CommitCall::Decode(std::move(context), MakeCommitResponse);
   if (call == nullptr || !call->CheckItemCount(TopicAndPartitionCount(call->request))) return;
+  if (!CheckRights(services, AclOperation::kRead, *call)) return;
   services.groups->Run(
       call->request.group_id,
-      [call](GroupTable& table) { call->result = table.CommitOffsets(call->request); },
-      ReplaceOnError(call, call->result));
+      [call](GroupTable& table) { call->result.errors = table.CommitOffsets(call->request); },
+      ReplaceOnError(call, call->result.errors));
 }
 
 void HandleOffsetDelete(const BrokerServices& services, RequestContext context) {
   const auto call = DeleteCall::Decode(std::move(context), MakeDeleteResponse);
   if (call == nullptr || !call->CheckItemCount(TopicAndPartitionCount(call->request))) return;
+  if (!CheckRights(services, AclOperation::kDelete, *call)) return;
   if (call->request.group_id.empty()) {
-    call->result.of_group = ErrorCode::kInvalidGroupId;
+    call->result.errors.of_group = ErrorCode::kInvalidGroupId;
     return;
   }
   services.groups->Run(
       call->request.group_id,
-      [call](GroupTable& table) { call->result = table.DeleteOffsets(call->request); },
-      ReplaceOnError(call, call->result));
+      [call](GroupTable& table) { call->result.errors = table.DeleteOffsets(call->request); },
+      ReplaceOnError(call, call->result.errors));
 }
 
 void HandleOffsetFetch(const BrokerServices& services, RequestContext context) {
@@ -206,10 +242,14 @@ void HandleOffsetFetch(const BrokerServices& services, RequestContext context) {
   if (!call->CheckItemCount(ItemCount(groups))) return;
   DropRepeated(groups, [](const WantedGroup& group) { return group.group_id; });
   call->result.resize(groups.size());
+  const Rights rights(services, call->context());
   for (size_t i = 0; i < groups.size(); ++i) {
-    auto fetch = [call, i](GroupTable& table) {
+    if (!CheckGroupRight(rights, AclOperation::kDescribe, groups[i].group_id, call->result[i])) {
+      continue;
+    }
+    auto fetch = [call, i, rights](GroupTable& table) {
       const WantedGroup& wanted = call->request.groups[i];
-      call->result[i].topics = Fetch(table.FindOffsets(wanted.group_id), wanted);
+      call->result[i].topics = Fetch(table.FindOffsets(wanted.group_id), wanted, rights);
     };
     services.groups->Run(groups[i].group_id, std::move(fetch),
                          ReplaceOnError(call, call->result[i]));

@@ -15,7 +15,9 @@ gyre_cc_library(
         ":gathered_records",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/partitions:replica_manager",
+        "//engine/broker/security/acl",
         "//proto:list_offsets",
     ],
 )
@@ -40,8 +42,10 @@ gyre_cc_library(
         ":gathered_records",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/metadata:topic_name",
         "//engine/broker/partitions:replica_manager",
+        "//engine/broker/security/acl",
         "//proto:admin_api",
         "//tools/third_party:glog",
     ],
@@ -54,7 +58,9 @@ gyre_cc_library(
     deps = [
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/partitions:replica_manager",
+        "//engine/broker/security/acl",
         "//engine/fs:file_system",
         "//proto:admin_api",
         "//tools/third_party:absl",
@@ -68,7 +74,9 @@ gyre_cc_library(
     deps = [
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/partitions:replica_manager",
+        "//engine/broker/security/acl",
         "//proto:admin_api",
     ],
 )
@@ -80,9 +88,11 @@ gyre_cc_library(
         "//engine/base:ref_ptr",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/metadata:topic_name",
         "//engine/broker/partitions:partition",
         "//engine/broker/partitions:replica_manager",
+        "//engine/broker/security/acl",
         "//engine/purgatory:delayed_operation_purgatory",
     ],
 )

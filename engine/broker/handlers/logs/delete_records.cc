@@ -4,9 +4,11 @@
 
 #include <cstdint>
 
+#include "engine/broker/api/rights.h"
 #include "engine/broker/handlers/logs/gathered_records.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/broker/security/acl/acl.h"
 #include "glog/logging.h"
 #include "proto/delete_records.h"
 
@@ -41,14 +43,24 @@ void WithdrawSuccesses(proto::DeleteRecordsResponse& response) {
 
 void Answer(const BrokerServices& services, RequestContext context,
             const proto::DeleteRecordsRequest& request) {
+  const Rights rights(services, context);
   proto::DeleteRecordsResponse response;
+  bool any_is_allowed = false;
   for (const auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
     out.name = topic.name;
+    const bool is_allowed = rights.Allows(AclOperation::kDelete, TopicResource(topic.name));
+    any_is_allowed |= is_allowed;
     for (const auto& asked : topic.partitions) {
-      out.partitions.push_back(Delete(services.replicas, topic.name, asked));
+      if (is_allowed) {
+        out.partitions.push_back(Delete(services.replicas, topic.name, asked));
+      } else {
+        out.partitions.push_back(
+            {asked.partition_index, kNoLowWatermark, ErrorCode::kTopicAuthorizationFailed});
+      }
     }
   }
+  if (!any_is_allowed) return context.Reply(response);
   // The checkpoint comes last, because on a full disk the removed segments make room for it.
   if (const absl::Status written = services.replicas.logs().WriteLogStarts(); !written.ok()) {
     LOG_EVERY_N(ERROR, 100)
@@ -61,7 +73,8 @@ void Answer(const BrokerServices& services, RequestContext context,
 }  // namespace
 
 void HandleDeleteRecords(const BrokerServices& services, RequestContext context) {
-  GatheredRecordsWait<proto::DeleteRecordsRequest>::Start(services, std::move(context), &Answer);
+  GatheredRecordsWait<proto::DeleteRecordsRequest>::Start(services, std::move(context),
+                                                          AclOperation::kDelete, &Answer);
 }
 
 }  // namespace gyre

@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/broker/security/acl/acl.h"
 #include "engine/fs/file_system.h"
 #include "proto/describe_log_dirs.h"
 
@@ -70,6 +72,10 @@ proto::DescribeLogDirsResponse::Result Describe(const LogManager& logs, const Di
 void HandleDescribeLogDirs(const BrokerServices& services, RequestContext context) {
   proto::DescribeLogDirsRequest request;
   if (!context.Decode(request)) return;
+  if (!Rights(services, context).Allows(AclOperation::kDescribe, kClusterResource)) {
+    return context.Reply(
+        proto::DescribeLogDirsResponse{.error_code = ErrorCode::kClusterAuthorizationFailed});
+  }
   proto::DescribeLogDirsResponse response;
   const LogManager& logs = services.replicas.logs();
   const std::vector<PartitionRef> partitions = Select(services.replicas, request);

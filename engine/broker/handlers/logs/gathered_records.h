@@ -14,9 +14,11 @@
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/broker/security/acl/acl.h"
 #include "engine/purgatory/delayed_operation.h"
 
 namespace gyre {
@@ -27,12 +29,14 @@ class GatheredRecordsWait final : public DelayedOperation {
  public:
   using Answer = void (*)(const BrokerServices&, RequestContext, const Message&);
 
-  // Decodes the request and leads to `answer`, now or later.
-  static void Start(const BrokerServices& services, RequestContext context, Answer answer) {
+  // Decodes the request and leads to `answer`, now or later. The request waits only for topics on
+  // which the client may do `operation`; `answer` refuses the other topics.
+  static void Start(const BrokerServices& services, RequestContext context, AclOperation operation,
+                    Answer answer) {
     const RefPtr<GatheredRecordsWait> wait(
         new GatheredRecordsWait(services, std::move(context), answer));
     if (!wait->context_.Decode(wait->request_)) return;
-    const std::vector<WatchKey> keys = wait->StartSyncs();
+    const std::vector<WatchKey> keys = wait->StartSyncs(operation);
     if (keys.empty()) return wait->OnComplete();
     services.replicas.fetch_purgatory().TryCompleteElseWatch(wait, keys);
   }
@@ -52,11 +56,13 @@ class GatheredRecordsWait final : public DelayedOperation {
         context_(std::move(context)),
         answer_(answer) {}
 
-  std::vector<WatchKey> StartSyncs() {
+  std::vector<WatchKey> StartSyncs(AclOperation operation) {
+    const Rights rights(services_, context_);
     std::vector<WatchKey> keys;
     for (const auto& topic : request_.topics) {
       // A huge name must not be hashed once for each partition.
       if (topic.name.size() > kMaxTopicNameLength) continue;
+      if (!rights.WouldAllow(operation, TopicResource(topic.name))) continue;
       for (const auto& asked : topic.partitions) {
         const PartitionRef partition = services_.replicas.Find(topic.name, asked.partition_index);
         if (!partition) continue;

@@ -3,8 +3,10 @@
 #include <map>
 #include <utility>
 
+#include "engine/broker/api/rights.h"
 #include "engine/broker/handlers/logs/gathered_records.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/list_offsets.h"
 
 namespace gyre {
@@ -72,6 +74,7 @@ std::map<absl::string_view, std::map<int32_t, int>> Occurrences(
 
 void Answer(const BrokerServices& services, RequestContext context,
             const proto::ListOffsetsRequest& request) {
+  const Rights rights(services, context);
   auto occurrences = Occurrences(request);
   proto::ListOffsetsResponse response;
   response.topics.reserve(request.topics.size());
@@ -80,11 +83,16 @@ void Answer(const BrokerServices& services, RequestContext context,
     out_topic.name = topic.name;
     out_topic.partitions.reserve(topic.partitions.size());
     auto& counts = occurrences[topic.name];
+    const bool is_allowed = rights.Allows(AclOperation::kDescribe, TopicResource(topic.name));
     for (const RequestPartition& asked : topic.partitions) {
       int& count = counts[asked.partition_index];
       if (count == 0) continue;  // refused already
       ResponsePartition& out = out_topic.partitions.emplace_back();
       out.partition_index = asked.partition_index;
+      if (!is_allowed) {
+        out.error_code = ErrorCode::kTopicAuthorizationFailed;
+        continue;
+      }
       if (count > 1) {
         out.error_code = ErrorCode::kInvalidRequest;
         count = 0;  // one entry stands for all of them
@@ -109,7 +117,8 @@ void Answer(const BrokerServices& services, RequestContext context,
 }  // namespace
 
 void HandleListOffsets(const BrokerServices& services, RequestContext context) {
-  GatheredRecordsWait<proto::ListOffsetsRequest>::Start(services, std::move(context), &Answer);
+  GatheredRecordsWait<proto::ListOffsetsRequest>::Start(services, std::move(context),
+                                                        AclOperation::kDescribe, &Answer);
 }
 
 }  // namespace gyre

@@ -1,6 +1,8 @@
 #include "engine/broker/handlers/logs/offset_for_leader_epoch.h"
 
+#include "engine/broker/api/rights.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/broker/security/acl/acl.h"
 #include "proto/offset_for_leader_epoch.h"
 
 namespace gyre {
@@ -23,12 +25,20 @@ proto::OffsetForLeaderEpochResponse::Partition FindEnd(
 void HandleOffsetForLeaderEpoch(const BrokerServices& services, RequestContext context) {
   proto::OffsetForLeaderEpochRequest request;
   if (!context.Decode(request)) return;
+  const Rights rights(services, context);
   proto::OffsetForLeaderEpochResponse response;
   for (const auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
     out.topic = topic.topic;
+    const bool is_allowed = rights.AllowsOnClusterOrTopic(AclOperation::kClusterAction,
+                                                          AclOperation::kDescribe, topic.topic);
     for (const auto& asked : topic.partitions) {
-      out.partitions.push_back(FindEnd(services.replicas, topic.topic, asked));
+      if (is_allowed) {
+        out.partitions.push_back(FindEnd(services.replicas, topic.topic, asked));
+      } else {
+        out.partitions.push_back(
+            {.error_code = ErrorCode::kTopicAuthorizationFailed, .partition = asked.partition});
+      }
     }
   }
   context.Reply(response);

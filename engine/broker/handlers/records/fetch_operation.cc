@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/broker/security/acl/acl.h"
 #include "engine/network/request/network_send.h"
 #include "engine/storage/index/aborted_transactions.h"
 #include "glog/logging.h"
@@ -45,6 +47,7 @@ FetchOperation::FetchOperation(const BrokerServices& services, RequestContext co
     topic.id = from.topic_id;
     topic.partitions.resize(from.partitions.size());
     partition_count_ += topic.partitions.size();
+    const bool is_allowed = MayRead(topic);
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
       PartitionState& state = topic.partitions[p];
       state.index = from.partitions[p].partition;
@@ -52,9 +55,22 @@ FetchOperation::FetchOperation(const BrokerServices& services, RequestContext co
       state.last_fetched_epoch = from.partitions[p].last_fetched_epoch;
       state.fetch_offset = from.partitions[p].fetch_offset;
       state.max_bytes = std::max(from.partitions[p].partition_max_bytes, 0);
-      FindPartition(topic, state);
+      if (is_allowed) {
+        FindPartition(topic, state);
+      } else {
+        state.why_missing = ErrorCode::kTopicAuthorizationFailed;
+      }
     }
   }
+}
+
+bool FetchOperation::MayRead(const TopicState& topic) const {
+  if (services_.authorizer == nullptr) return true;
+  const Rights rights(services_, context_);
+  if (replica_id_ >= 0) return rights.Allows(AclOperation::kClusterAction, kClusterResource);
+  // An unknown topic id has no name to ask for, and no partition to read.
+  if (topic.name.empty() && context_.version() >= kFirstVersionWithTopicIds) return true;
+  return rights.Allows(AclOperation::kRead, TopicResource(topic.name));
 }
 
 void FetchOperation::FindPartition(const TopicState& topic, PartitionState& state) const {

@@ -65,9 +65,11 @@ class FetchOperation final : public DelayedOperation {
     int64_t ready_bytes = 0;
     bool cannot_grow = false;
 
+    // A partition that the client may not read counts as unknown.
     bool is_unknown() const {
       return !partition && (why_missing == ErrorCode::kUnknownTopicOrPartition ||
-                            why_missing == ErrorCode::kUnknownTopicId);
+                            why_missing == ErrorCode::kUnknownTopicId ||
+                            why_missing == ErrorCode::kTopicAuthorizationFailed);
     }
     // An urgent error is answered at once. As in Kafka, a partition that is unknown when the
     // request arrives is not urgent: a consumer of a deleted topic would otherwise ask again
@@ -85,6 +87,8 @@ class FetchOperation final : public DelayedOperation {
   void OnComplete() override;
   void OnDrop() override { context_.Close("the broker stops"); }
 
+  // Asked at every request for every topic of the session, so a lost right ends the reading.
+  bool MayRead(const TopicState& topic) const;
   // Sets `state.partition`, or else `state.why_missing`.
   void FindPartition(const TopicState& topic, PartitionState& state) const;
   void ReadAll();

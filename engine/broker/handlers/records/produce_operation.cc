@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/broker/api/rights.h"
 #include "engine/broker/controller/internal_topics.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/broker/security/acl/acl.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -29,6 +31,13 @@ bool TellsLogStart(ErrorCode error) {
          error == ErrorCode::kOutOfOrderSequenceNumber || error == ErrorCode::kInvalidProducerEpoch;
 }
 
+// A refused transactional id comes before the topic's right, and the right before other errors.
+ErrorCode CheckTopic(const Rights& rights, absl::string_view topic, ErrorCode request_error) {
+  if (request_error == ErrorCode::kTransactionalIdAuthorizationFailed) return request_error;
+  if (rights.Allows(AclOperation::kWrite, TopicResource(topic))) return request_error;
+  return ErrorCode::kTopicAuthorizationFailed;
+}
+
 }  // namespace
 
 ProduceOperation::ProduceOperation(const BrokerServices& services, RequestContext context,
@@ -39,18 +48,20 @@ ProduceOperation::ProduceOperation(const BrokerServices& services, RequestContex
       acks_(request.acks) {}
 
 void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode request_error) {
+  const Rights rights(services_, context_);
   topics_.resize(request.topic_data.size());
   for (size_t t = 0; t < topics_.size(); ++t) {
     const auto& from = request.topic_data[t];
     TopicState& topic = topics_[t];
     topic.name = std::string(from.name);
+    const ErrorCode topic_error = CheckTopic(rights, topic.name, request_error);
     const bool may_write = MayProduceTo(topic.name, context_.client_id());
     topic.partitions.resize(from.partition_data.size());
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
       PartitionState& state = topic.partitions[p];
       state.index = from.partition_data[p].index;
-      state.error = request_error;
-      if (request_error != ErrorCode::kNone) continue;
+      state.error = topic_error;
+      if (topic_error != ErrorCode::kNone) continue;
       state.partition = services_.replicas.Find(topic.name, state.index);
       state.error = state.partition ? state.partition->CheckUsable()
                                     : services_.replicas.WhyMissing(topic.name, state.index);
