@@ -5,11 +5,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/config/security_protocol.h"
 #include "engine/broker/controller/topic_planner.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/partitions/storage_health.h"
+#include "engine/broker/security/acl/authorizer.h"
 #include "engine/metrics/metric_registry.h"
 #include "engine/storage/cleaning/log_cleaner.h"
 #include "glog/logging.h"
@@ -61,6 +63,7 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
   store.file_system = &directory().file_system();
   store.unclean_start = !directories_.was_clean_stop();
   store.on_published = [this](bool topics_were_removed) {
+    if (authorizer_ != nullptr) authorizer_->SetAcls(metadata_.Current()->acls());
     quotas_.SetRules(metadata_.Current()->quotas());
     groups_->OnMetadataPublished(topics_were_removed);
   };
@@ -113,6 +116,7 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& option
       DirectorySet directories,
       DirectorySet::Open(*options.file_system, set, [&] { return RandomUuid(random); }));
   std::unique_ptr<Broker> broker(new Broker(options, std::move(directories)));
+  GYRE_RETURN_IF_ERROR(broker->MakeAuthorizer());
   GYRE_RETURN_IF_ERROR(broker->OpenLogs());
   return broker;
 }
@@ -131,6 +135,14 @@ absl::Status Broker::CheckMetadataLogIsThere() const {
         " but no metadata log; restore ", MetadataPartition().ToString(),
         " or give an empty directory with --log_dirs"));
   }
+  return absl::OkStatus();
+}
+
+absl::Status Broker::MakeAuthorizer() {
+  GYRE_ASSIGN_OR_RETURN(acl_settings_, ReadAclSettings(config_.security));
+  if (!acl_settings_.enabled) return absl::OkStatus();
+  authorizer_ = std::make_unique<Authorizer>(acl_settings_, *options_.clock);
+  services_.authorizer = authorizer_.get();
   return absl::OkStatus();
 }
 
@@ -173,6 +185,10 @@ absl::Status Broker::OpenLogs() {
 }
 
 absl::Status Broker::Register(std::vector<BrokerEndpointImage> endpoints) {
+  const bool has_secure_listener = std::ranges::any_of(endpoints, [this](const auto& endpoint) {
+    return ProtocolOf(config_.security, endpoint.name) != SecurityProtocol::kPlaintext;
+  });
+  WarnAboutAclSettings(acl_settings_, metadata_.Current()->acls()->size(), has_secure_listener);
   GYRE_RETURN_IF_ERROR(metadata_store_->Register(std::move(endpoints)));
   groups_->runtime().Start();
   return absl::OkStatus();
@@ -222,6 +238,7 @@ void Broker::AddMetrics(MetricRegistry& metrics) {
   metrics.AddCollector(collector_.get());
   metrics.AddCollector(cleaner_.get());
   metrics.AddCollector(groups_.get());
+  if (authorizer_ != nullptr) authorizer_->AddMetrics(metrics);
   const auto add = [&](absl::string_view name, absl::string_view help,
                        MetricRegistry::ReadGauge read) {
     metrics.AddCallbackGauge(name, help, "", read, this);

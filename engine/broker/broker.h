@@ -31,6 +31,7 @@
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/quotas/client_quotas.h"
+#include "engine/broker/security/acl/acl_settings.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/fs/file_io.h"
 #include "engine/fs/file_system.h"
@@ -129,6 +130,7 @@ class Broker {
  private:
   Broker(const BrokerOptions& options, DirectorySet directories);
 
+  absl::Status MakeAuthorizer();
   absl::Status OpenLogs();
   // Refuses a directory that has partitions but has lost its metadata log.
   absl::Status CheckMetadataLogIsThere() const;
@@ -140,6 +142,8 @@ class Broker {
   Random random_;
   DirectorySet directories_;
   ClientQuotas quotas_;
+  AclSettings acl_settings_;
+  std::unique_ptr<Authorizer> authorizer_;  // null: everything is allowed
   DelayedOperationPurgatory produce_purgatory_;
   DelayedOperationPurgatory fetch_purgatory_;
   FetchSessionCache fetch_sessions_;

@@ -154,6 +154,14 @@ class PosixFileSystem final : public FileSystem {
                      static_cast<int64_t>(info.f_bavail * info.f_frsize)};
   }
 
+  absl::Status HideFromOthers(const std::string& path) override {
+    struct stat info;
+    if (stat(path.c_str(), &info) != 0) return FileError("stat", path, errno);
+    const mode_t mode = info.st_mode & ~mode_t{S_IRWXO};
+    if (mode == info.st_mode || chmod(path.c_str(), mode) == 0) return absl::OkStatus();
+    return FileError("chmod", path, errno);
+  }
+
   absl::StatusOr<FileStamp> Stamp(const std::string& path) override {
     struct stat info;
     if (stat(path.c_str(), &info) != 0) return FileError("stat", path, errno);
@@ -178,6 +186,8 @@ std::string ParentOf(absl::string_view path) {
 absl::StatusOr<DiskSpace> FileSystem::Space(const std::string& path) {
   return absl::UnimplementedError(absl::StrCat(path, ": the file system has no known size"));
 }
+
+absl::Status FileSystem::HideFromOthers(const std::string&) { return absl::OkStatus(); }
 
 absl::StatusOr<FileStamp> FileSystem::Stamp(const std::string& path) {
   return absl::UnimplementedError(absl::StrCat(path, ": the file system keeps no times"));

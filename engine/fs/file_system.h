@@ -76,6 +76,9 @@ class FileSystem {
   virtual absl::StatusOr<DiskSpace> Space(const std::string& path);
   // UNIMPLEMENTED where files have no times.
   virtual absl::StatusOr<FileStamp> Stamp(const std::string& path);
+  // Takes every permission on `path` from users who are neither its owner nor in its group. Does
+  // nothing where files have no permissions.
+  virtual absl::Status HideFromOthers(const std::string& path);
 
   // The whole file; for small text files.
   absl::StatusOr<std::string> ReadFile(const std::string& path);

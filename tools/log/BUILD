@@ -64,6 +64,7 @@ gyre_cc_library(
         ":target",
         "//engine/base:endian",
         "//engine/base:status_macros",
+        "//engine/broker/metadata:metadata_record",
         "//engine/fs:file_system",
         "//engine/record",
         "//engine/record:compression",
@@ -72,6 +73,7 @@ gyre_cc_library(
         "//engine/storage/index:aborted_transactions",
         "//engine/storage/producers:snapshot_format",
         "//engine/storage/segment:batch_cursor",
+        "//proto:metadata_records",
         "//tools/third_party:absl",
     ],
 )

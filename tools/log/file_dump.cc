@@ -4,11 +4,13 @@
 #include <optional>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/endian.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/metadata/metadata_record.h"
 #include "engine/record/compression.h"
 #include "engine/record/legacy_message.h"
 #include "engine/record/record.h"
@@ -16,6 +18,8 @@
 #include "engine/storage/index/aborted_transactions.h"
 #include "engine/storage/producers/snapshot_format.h"
 #include "engine/storage/segment/batch_cursor.h"
+#include "proto/config_record.h"
+#include "proto/user_scram_credential_record.h"
 #include "tools/log/file_window.h"
 #include "tools/log/index_entries.h"
 #include "tools/log/salvage.h"
@@ -73,6 +77,21 @@ std::string ControlText(absl::string_view key, absl::string_view value) {
                       " coordinatorEpoch: ", LoadBigEndian<int32_t>(value.data() + 2));
 }
 
+// Goes by the content, because a copy of a metadata segment may lie in any directory.
+bool HoldsSecret(absl::string_view value) {
+  const absl::StatusOr<MetadataRecordFrame> frame = ParseMetadataRecord(value);
+  if (!frame.ok()) return false;
+  if (frame->type == proto::UserScramCredentialRecord::kRecordType) {
+    return DecodeMetadataRecord<proto::UserScramCredentialRecord>(*frame).ok();
+  }
+  if (frame->type != proto::ConfigRecord::kRecordType) return false;
+  // Kafka stores the secrets among a broker's dynamic configs as plain text.
+  const auto config = DecodeMetadataRecord<proto::ConfigRecord>(*frame);
+  return config.ok() &&
+         (absl::EndsWith(config->name, ".password") || absl::EndsWith(config->name, ".key") ||
+          absl::EndsWith(config->name, ".jaas.config"));
+}
+
 std::string RecordLine(const RecordBatchView& header, const Record& record, Detail detail) {
   const auto size_of = [](const std::optional<absl::string_view>& bytes) {
     return bytes.has_value() ? static_cast<int64_t>(bytes->size()) : -1;
@@ -90,8 +109,8 @@ std::string RecordLine(const RecordBatchView& header, const Record& record, Deta
   }
   if (detail != Detail::kData) return line;
   if (record.key.has_value()) absl::StrAppend(&line, " key: ", *record.key);
-  if (record.value.has_value()) absl::StrAppend(&line, " payload: ", *record.value);
-  return line;
+  if (!record.value.has_value()) return line;
+  return absl::StrCat(line, " payload: ", HoldsSecret(*record.value) ? "[hidden]" : *record.value);
 }
 
 // False when the records are malformed.

@@ -23,7 +23,8 @@ inline constexpr int32_t kNoFetchSession = 0;
 
 class FetchSession {
  public:
-  explicit FetchSession(bool uses_topic_ids) : uses_topic_ids_(uses_topic_ids) {}
+  FetchSession(bool uses_topic_ids, absl::string_view principal)
+      : uses_topic_ids_(uses_topic_ids), principal_(principal) {}
 
   // The most that `request` can add to size_bytes() of a session in Expand.
   static int64_t BytesAddedBy(const proto::FetchRequest& request);
@@ -41,6 +42,7 @@ class FetchSession {
   int32_t id() const { return id_; }
   void set_id(int32_t id) { id_ = id; }
   bool uses_topic_ids() const { return uses_topic_ids_; }
+  const std::string& principal() const { return principal_; }
   int64_t partition_count() const { return static_cast<int64_t>(entries_.size()); }
   // The memory of the partitions. Takes time in proportion to their number.
   int64_t size_bytes() const;
@@ -75,6 +77,7 @@ class FetchSession {
   void Forget(const std::vector<proto::FetchRequest::ForgottenTopic>& topics);
 
   const bool uses_topic_ids_;
+  const std::string principal_;
   int32_t id_ = kNoFetchSession;
   std::vector<Entry> entries_;
 };

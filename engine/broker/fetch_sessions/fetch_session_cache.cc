@@ -26,20 +26,21 @@ FetchSessionCache::~FetchSessionCache() {
 }
 
 ErrorCode FetchSessionCache::Begin(proto::FetchRequest& request, bool uses_topic_ids,
-                                   std::unique_ptr<FetchSession>& session) {
+                                   std::unique_ptr<FetchSession>& session,
+                                   absl::string_view principal) {
   if (request.session_epoch == kNoSessionEpoch) {
-    Close(request.session_id);
+    Close(request.session_id, principal);
     return ErrorCode::kNone;
   }
   // A session copies the topic's name for each partition, which may far exceed the request.
   const bool can_fit = max_sessions_ > 0 && FetchSession::BytesAddedBy(request) <= max_bytes_;
   if (request.session_epoch == kNewSessionEpoch) {
-    Close(request.session_id);
+    Close(request.session_id, principal);
     if (!can_fit) return ErrorCode::kNone;
-    session = std::make_unique<FetchSession>(uses_topic_ids);
+    session = std::make_unique<FetchSession>(uses_topic_ids, principal);
   } else {
-    if (!can_fit) Close(request.session_id);
-    const ErrorCode error = Borrow(request, uses_topic_ids, session);
+    if (!can_fit) Close(request.session_id, principal);
+    const ErrorCode error = Borrow(request, uses_topic_ids, session, principal);
     if (error != ErrorCode::kNone) return error;
   }
   session->Expand(request);
@@ -56,23 +57,26 @@ void FetchSessionCache::Finish(std::unique_ptr<FetchSession> session,
       session->id() == kNoFetchSession ? Admit(size, now_ms) : Readmit(session->id(), size);
   response.session_id = slot == nullptr ? kNoFetchSession : slot->id;
   if (slot == nullptr) return;
+  if (session->id() == kNoFetchSession) slot->principal = session->principal();
   session->set_id(slot->id);
   slot->session = std::move(session);
   Resize(*slot, size);
   Touch(*slot, now_ms);
 }
 
-void FetchSessionCache::Close(int32_t id) {
+void FetchSessionCache::Close(int32_t id, absl::string_view principal) {
   if (id == kNoFetchSession) return;
   MutexLock lock(mutex_);
-  if (Slot* const slot = Find(id)) Remove(*slot);
+  Slot* const slot = Find(id);
+  if (slot != nullptr && slot->principal == principal) Remove(*slot);
 }
 
 ErrorCode FetchSessionCache::Borrow(const proto::FetchRequest& request, bool uses_topic_ids,
-                                    std::unique_ptr<FetchSession>& session) {
+                                    std::unique_ptr<FetchSession>& session,
+                                    absl::string_view principal) {
   MutexLock lock(mutex_);
   Slot* const slot = Find(request.session_id);
-  if (slot == nullptr) return ErrorCode::kFetchSessionIdNotFound;
+  if (slot == nullptr || slot->principal != principal) return ErrorCode::kFetchSessionIdNotFound;
   // A client moves to the next epoch when it has the answer, so no epoch is valid before that.
   if (slot->session == nullptr || slot->next_epoch != request.session_epoch) {
     return ErrorCode::kInvalidFetchSessionEpoch;

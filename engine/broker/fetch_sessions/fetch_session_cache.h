@@ -13,10 +13,12 @@
 #include <cstdint>
 #include <memory>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/node_hash_map.h"
+#include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
 #include "engine/base/intrusive_list.h"
 #include "engine/base/random.h"
@@ -42,9 +44,11 @@ class FetchSessionCache final : public MetricCollector {
   ~FetchSessionCache();
 
   // Acts on the session id and epoch of `request`, which afterwards names every partition to read.
-  // Sets `session` if the fetch has one. An error is the whole response's.
+  // Sets `session` if the fetch has one. An error is the whole response's. A session exists
+  // only for the principal that began the session.
   ErrorCode Begin(proto::FetchRequest& request, bool uses_topic_ids,
-                  std::unique_ptr<FetchSession>& session) ABSL_LOCKS_EXCLUDED(mutex_);
+                  std::unique_ptr<FetchSession>& session, absl::string_view principal = "")
+      ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Takes the session of Begin back, trims `response` and sets its session id. The id is 0 if the
   // session has ended or found no room. Precondition: `response` does not point into the session.
@@ -64,12 +68,14 @@ class FetchSessionCache final : public MetricCollector {
     int64_t created_ms = 0;
     int64_t used_ms = 0;
     Size size;
+    std::string principal;
     std::unique_ptr<FetchSession> session;  // null while borrowed
   };
 
-  void Close(int32_t id) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Close(int32_t id, absl::string_view principal) ABSL_LOCKS_EXCLUDED(mutex_);
   ErrorCode Borrow(const proto::FetchRequest& request, bool uses_topic_ids,
-                   std::unique_ptr<FetchSession>& session) ABSL_LOCKS_EXCLUDED(mutex_);
+                   std::unique_ptr<FetchSession>& session, absl::string_view principal)
+      ABSL_LOCKS_EXCLUDED(mutex_);
   // These two return the slot for a session of `size`, or null if the session is not kept.
   Slot* Admit(Size size, int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Slot* Readmit(int32_t id, Size size) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

@@ -113,6 +113,7 @@ void ForEachErrorCode(const Message& message, const Visitor& visit) {
     each(message.partition_responses);
   if constexpr (requires { message.coordinators.begin(); }) each(message.coordinators);
   if constexpr (requires { message.entries.begin(); }) each(message.entries);
+  if constexpr (requires { message.filter_results.begin(); }) each(message.filter_results);
   if constexpr (requires { message.groups.begin(); }) each(message.groups);
   if constexpr (requires { message.members.begin(); }) each(message.members);
   if constexpr (requires { message.results.begin(); }) each(message.results);

@@ -49,6 +49,9 @@ class OpenFileCache : public FileSystem {
   }
   absl::StatusOr<DiskSpace> Space(const std::string& path) override { return disk_.Space(path); }
   absl::StatusOr<FileStamp> Stamp(const std::string& path) override { return disk_.Stamp(path); }
+  absl::Status HideFromOthers(const std::string& path) override {
+    return disk_.HideFromOthers(path);
+  }
 
  private:
   FileSystem& disk_;

@@ -35,7 +35,8 @@ void HandleFetch(const BrokerServices& services, RequestContext context) {
   if (context.quota()) request.max_bytes = context.quota()->LimitFetchBytes(request.max_bytes);
   const bool uses_topic_ids = context.version() >= FetchOperation::kFirstVersionWithTopicIds;
   std::unique_ptr<FetchSession> session;
-  const ErrorCode error = services.fetch_sessions->Begin(request, uses_topic_ids, session);
+  const ErrorCode error = services.fetch_sessions->Begin(request, uses_topic_ids, session,
+                                                         context.session().principal());
   if (error != ErrorCode::kNone) return context.Reply(proto::FetchResponse{.error_code = error});
   const auto owner_of_names =
       uses_topic_ids ? ResolveTopicIds(services.metadata, request) : nullptr;
