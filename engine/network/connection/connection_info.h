@@ -16,8 +16,8 @@ struct ConnectionInfo {
   std::string client_id;  // of its last request; may be cut
   std::string client_software_name;
   std::string client_software_version;
-  // The first that holds: "closing", "half-closed", "throttled", "sending", "waiting for
-  // memory", "waiting for a handler", "in flight", "receiving", "idle".
+  // The first that holds: "closing", "half-closed", "logging in", "throttled", "sending",
+  // "waiting for memory", "waiting for a handler", "in flight", "receiving", "idle".
   const char* state = "";
   int32_t processor = 0;
   int32_t in_flight = 0;
