@@ -180,6 +180,16 @@ gyre_cc_library(
 )
 
 gyre_cc_fuzz(
+    name = "properties_fuzz",
+    srcs = ["properties_fuzz.cc"],
+    deps = [
+        "//tools/gyred/flags:properties",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_fuzz(
     name = "log_summary_fuzz",
     srcs = ["log_summary_fuzz.cc"],
     deps = [

@@ -60,7 +60,7 @@ def bad_flags_are_one_line(binary, scratch):
     for flag in ("--socket_request_max_bytes=2147483647", "--queued_max_request_bytes=1",
                  "--max_connections_per_ip=0", "--connections_max_idle_ms=9223372036854775807"):
         refused(binary, ["--check_config", listen_flag(), place, flag], flag[2:].split("=")[0] + r".*\d")
-    refused(binary, ["--listeners=SSL://127.0.0.1:0", place], r"SSL.*PLAINTEXT")
+    refused(binary, ["--listeners=SSL://127.0.0.1:0", place], r"ssl.keystore.location")
     refused(binary, ["--listeners=nonsense", place], r"listeners|nonsense")
     return refused(binary, ["--listeners=PLAINTEXT://127.0.0.1:70000", place], r"listeners|70000|port")
 
@@ -154,6 +154,7 @@ def a_listener_beyond_loopback_is_warned_of(binary, scratch):
         lines = [line for line in server.stderr().splitlines() if "authenticates nobody" in line]
         check_equal(len(lines), 1, "warnings")
         check("listener OPEN://0.0.0.0:" in lines[0], lines[0])
+        check_equal(server.stderr().count("can read, write and delete every topic"), 1, "lines about rights")
         check_equal(server.stop(), 0, "exit code")
 
 

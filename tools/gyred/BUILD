@@ -71,6 +71,7 @@ gyre_cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":broker_server",
+        ":exposure",
         "//engine/base:status_macros",
         "//engine/broker/security/tls:tls_settings",
         "//engine/network:endpoint",
@@ -96,6 +97,8 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//tools/gyred/flags:flag_groups",
         "//tools/gyred/flags:flag_registry",
+        "//tools/gyred/flags:flag_text",
+        "//tools/gyred/flags:security_values",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
     ],
@@ -151,6 +154,7 @@ gyre_cc_binary(
     deps = [
         ":broker_server",
         ":config_check",
+        ":exposure",
         ":gyred_admin",
         ":gyred_flags",
         ":gyred_takeover",
@@ -163,7 +167,9 @@ gyre_cc_binary(
         "//engine/process:stop_signals",
         "//engine/process:takeover",
         "//tools/gyred/flags:command_line",
+        "//tools/gyred/kafka_config:import",
         "//tools/third_party:absl",
+        "//tools/third_party:gflags",
         "//tools/third_party:glog",
     ],
 )
@@ -242,5 +248,23 @@ gyre_cc_library(
         "//engine/tls/server:tls_listeners",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "exposure",
+    srcs = ["exposure.cc"],
+    hdrs = ["exposure.h"],
+    visibility = [
+        "//tests:__subpackages__",
+        "//tools/gyred:__subpackages__",
+    ],
+    deps = [
+        ":broker_server",
+        "//engine/broker/config:security_protocol",
+        "//engine/broker/config:security_settings",
+        "//engine/network:endpoint",
+        "//engine/network:server_options",
+        "//tools/third_party:absl",
     ],
 )

@@ -21,6 +21,7 @@
 #include "engine/storage/directory/data_directory.h"
 #include "engine/storage/directory/directory_set.h"
 #include "glog/logging.h"
+#include "tools/gyred/exposure.h"
 
 namespace gyre {
 namespace {
@@ -106,6 +107,7 @@ absl::Status CheckAddressLimits(const SocketServerOptions& network) {
 }
 
 absl::Status CheckConfig(const BrokerServerOptions& options) {
+  GYRE_RETURN_IF_ERROR(CheckAuthenticationRequired(options));
   GYRE_RETURN_IF_ERROR(CheckNetwork(options));
   GYRE_RETURN_IF_ERROR(CheckAdmin(options));
   GYRE_RETURN_IF_ERROR(CheckTls(options.broker.security, options.network.listeners));

@@ -25,13 +25,16 @@
 #include "engine/process/start_watch.h"
 #include "engine/process/stop_signals.h"
 #include "engine/process/takeover.h"
+#include "gflags/gflags.h"
 #include "glog/logging.h"
 #include "tools/gyred/broker_server.h"
 #include "tools/gyred/config_check.h"
+#include "tools/gyred/exposure.h"
 #include "tools/gyred/flags/command_line.h"
 #include "tools/gyred/gyred_admin.h"
 #include "tools/gyred/gyred_flags.h"
 #include "tools/gyred/gyred_takeover.h"
+#include "tools/gyred/kafka_config/import.h"
 #include "tools/gyred/live_flags.h"
 
 namespace {
@@ -77,6 +80,14 @@ void WriteToStandardError(absl::string_view text) {
 int Refuse(const absl::Status& status) {
   std::fprintf(stderr, "gyred: %s\n", std::string(status.message()).c_str());
   return 1;
+}
+
+int PrintChecked(const std::string& text, const gyre::BrokerServerOptions& options) {
+  for (const std::string& warning : gyre::ExposureWarnings(options)) {
+    std::fprintf(stderr, "gyred: warning: %s\n", warning.c_str());
+  }
+  if (std::fputs(text.c_str(), stdout) >= 0 && std::fflush(stdout) == 0) return 0;
+  return Refuse(absl::ErrnoToStatus(errno, "the flags are valid, but their output is incomplete"));
 }
 
 uint64_t Entropy() {
@@ -195,6 +206,7 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   watch.Stop();
   status = server.Start();
   if (!status.ok()) return Refuse(status);
+  for (const std::string& warning : gyre::ExposureWarnings(options)) LOG(WARNING) << warning;
   live_flags.OnServing();
   admin.OnServing(server);
   PrintEndpoints(server);
@@ -224,7 +236,8 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   admin.Stop();
   if (handed_over) {
     point->Done();
-    std::vector<std::string> arguments = gyre::FlagsAsArguments(live_flags.HiddenStartValues());
+    std::vector<std::string> arguments =
+        gyre::FlagsAsArguments(flags, live_flags.HiddenStartValues());
     arguments.insert(arguments.begin(), program);
     gyre::StandBy(options, *point, signals, arguments);
   }
@@ -237,7 +250,7 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
 
 int main(int argc, char** argv) {
   OpenStandardStreams();
-  FLAGS_logtostderr = true;
+  gflags::SetCommandLineOptionWithMode("logtostderr", "true", gflags::SET_FLAGS_DEFAULT);
   gyre::FlagRegistry flags(gyre::AllFlagGroups());
   if (absl::Status status = gyre::ParseCommandLine({argv + 1, argv + argc}, flags); !status.ok()) {
     return Refuse(status);
@@ -250,13 +263,18 @@ int main(int argc, char** argv) {
     std::printf("gyred %s\n", kVersion);
     return 0;
   }
+  const absl::StatusOr<std::vector<std::string>> remarks = gyre::ImportKafkaConfig(flags);
+  if (!remarks.ok()) return Refuse(remarks.status());
   absl::StatusOr<gyre::BrokerServerOptions> options = gyre::OptionsFromFlags(flags);
-  if (!options.ok()) return Refuse(options.status());
-  if (absl::Status status = gyre::CheckConfig(*options); !status.ok()) return Refuse(status);
-  if (gyre::CheckConfigWanted()) {
-    std::printf("gyred: the configuration is valid\n");
-    return 0;
+  if (absl::Status status = options.ok() ? gyre::CheckConfig(*options) : options.status();
+      !status.ok()) {
+    // A misspelled or overridden setting may be the cause.
+    for (const std::string& remark : *remarks) std::fprintf(stderr, "%s\n", remark.c_str());
+    return Refuse(status);
   }
+  if (gyre::CheckConfigWanted())
+    return PrintChecked(gyre::CheckConfigText(flags, *remarks), *options);
   google::InitGoogleLogging(argv[0]);
+  for (const std::string& remark : *remarks) LOG(WARNING) << remark;
   return Run(argv[0], flags, *std::move(options));
 }

@@ -3,6 +3,8 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "gflags/gflags.h"
+#include "tools/gyred/flags/flag_text.h"
+#include "tools/gyred/flags/security_values.h"
 
 namespace gyre {
 
@@ -40,11 +42,20 @@ void ShareLocalhost(BrokerServerOptions& options) {
   }
 }
 
+// The given flags that describe the broker rather than this run of the program.
+FlagValues LastingFlags(const FlagRegistry& flags) {
+  FlagValues values = flags.Given();
+  for (const char* name : {"flagfile", "config", "check_config", "takeover"}) values.erase(name);
+  return values;
+}
+
 }  // namespace
 
 absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags) {
   BrokerServerOptions options;
   GYRE_RETURN_IF_ERROR(flags.Apply(options));
+  GYRE_ASSIGN_OR_RETURN(options.broker.security,
+                        SecurityFromFlags(flags, options.network.listeners));
   ShareLocalhost(options);
   GYRE_RETURN_IF_ERROR(FitLargestRequest(options));
   return options;
@@ -53,23 +64,36 @@ absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags) 
 std::string HelpText(const FlagRegistry& flags) {
   return absl::StrCat(
       "gyred: a broker that speaks the Kafka protocol, on io_uring.\n\n"
-      "  gyred --log_dirs=/var/lib/gyre --listeners=PLAINTEXT://127.0.0.1:9092\n\n"
+      "  gyred --log_dirs=/var/lib/gyre --listeners=PLAINTEXT://127.0.0.1:9092\n"
+      "  gyred --config=server.properties\n\n"
       "SIGTERM, SIGINT or SIGHUP drains and stops it; SIGUSR1 prints its metrics to stderr.\n"
       "Flags marked live can be changed while it runs.\n",
       flags.Help(IsSet("helpfull")));
 }
 
-std::vector<std::string> FlagsAsArguments(const FlagValues& instead) {
-  std::vector<std::string> arguments;
-  std::vector<gflags::CommandLineFlagInfo> all;
-  gflags::GetAllFlags(&all);
-  for (gflags::CommandLineFlagInfo& flag : all) {
-    if (instead.contains(flag.name)) flag.current_value = instead.at(flag.name);
-    if (flag.current_value == flag.default_value) continue;
-    if (flag.name == "flagfile" || flag.name == "takeover") continue;
-    arguments.push_back(absl::StrCat("--", flag.name, "=", flag.current_value));
+std::vector<std::string> FlagsAsArguments(const FlagRegistry& flags, const FlagValues& instead) {
+  FlagValues values = LastingFlags(flags);
+  for (const auto& [name, value] : instead) {
+    values[name] = value;
+    if (value == gflags::GetCommandLineFlagInfoOrDie(name.c_str()).default_value)
+      values.erase(name);
   }
+  std::vector<std::string> arguments;
+  arguments.reserve(values.size());
+  for (const auto& [name, value] : values)
+    arguments.push_back(absl::StrCat("--", name, "=", value));
   return arguments;
+}
+
+std::string CheckConfigText(const FlagRegistry& flags, const std::vector<std::string>& remarks) {
+  // Scripts compare the output with this line.
+  constexpr char kValid[] = "gyred: the configuration is valid\n";
+  if (CurrentFlagValue("config").empty()) return kValid;
+  std::string text = absl::StrCat("# ", kValid);
+  for (const std::string& remark : remarks) absl::StrAppend(&text, "# ", remark, "\n");
+  for (const auto& [name, value] : LastingFlags(flags))
+    absl::StrAppend(&text, FlagFileLine(name, value), "\n");
+  return text;
 }
 
 bool HelpWanted() { return IsSet("help") || IsSet("helpfull") || IsSet("helpshort"); }

@@ -15,7 +15,8 @@
 
 namespace gyre {
 
-// Builds the options from the flags. INVALID_ARGUMENT names the first bad flag.
+// Builds the options from the flags, and reads the secrets. INVALID_ARGUMENT names the first bad
+// flag.
 absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags);
 
 // --help: the flags by subject, with defaults. --helpfull: the libraries' as well.
@@ -24,7 +25,11 @@ std::string HelpText(const FlagRegistry& flags);
 // Arguments that give another start every flag as it is now, live changes included, except
 // that it takes nothing over. A flag file is not read again: it may be meant for another
 // version. The values in `instead` replace those of their flags.
-std::vector<std::string> FlagsAsArguments(const FlagValues& instead);
+std::vector<std::string> FlagsAsArguments(const FlagRegistry& flags, const FlagValues& instead);
+
+// The output of --check_config for valid flags. With --config, the output is a flag file that
+// starts the same broker, with `remarks` as comments.
+std::string CheckConfigText(const FlagRegistry& flags, const std::vector<std::string>& remarks);
 
 bool HelpWanted();
 bool VersionWanted();

@@ -19,6 +19,8 @@ namespace gyre {
 
 namespace {
 
+constexpr auto kStored = FlagRegistry::Lifetime::kStored;
+
 FlagValues ValuesOf(const FlagRegistry& registry) {
   FlagValues values;
   for (FlagRegistry::Entry& entry : registry.List()) values[entry.name] = std::move(entry.value);
@@ -62,7 +64,7 @@ void LiveFlags::OnRecovered(BrokerServer& server) {
       continue;
     }
     LOG(INFO) << "the stored broker config " << ConfigNameOfFlag(flag) << " replaces --" << flag;
-    const bool is_set = registry_.Set(flag, value.value_or(""), server).ok();
+    const bool is_set = registry_.Set(flag, value.value_or(""), server, kStored).ok();
     MutexLock lock(mutex_);
     Queue({{flag, value}});
     if (is_set) queued_.values.erase(flag);
@@ -231,8 +233,8 @@ absl::Status LiveFlags::SetInSteps(const std::string& flag, const std::string& v
     GYRE_ASSIGN_OR_RETURN(const SocketServerOptions to, NetworkWith(values));
     // A network thread ends only after its requests are answered, and the waiters are requests.
     if (EndsNetworkThreads(from, to)) AnswerEarly();
-    if (CheckOneStep(from, to).ok()) return registry_.Set(flag, value, *server_);
-    GYRE_RETURN_IF_ERROR(registry_.Set(flag, NextStep(flag, from, to), *server_));
+    if (CheckOneStep(from, to).ok()) return registry_.Set(flag, value, *server_, kStored);
+    GYRE_RETURN_IF_ERROR(registry_.Set(flag, NextStep(flag, from, to), *server_, kStored));
   }
 }
 

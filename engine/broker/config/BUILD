@@ -33,6 +33,7 @@ gyre_cc_library(
     deps = [
         ":broker_config",
         ":group_config",
+        ":security_flags",
         ":server_defaults",
         ":setting",
         ":storage_flags",
@@ -98,6 +99,7 @@ gyre_cc_library(
     hdrs = ["broker_settings.h"],
     deps = [
         ":flag_settings",
+        ":security_flags",
         ":setting",
         ":topic_settings",
         "//tools/third_party:absl",
@@ -156,5 +158,15 @@ gyre_cc_library(
         ":security_settings",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "security_flags",
+    srcs = ["security_flags.cc"],
+    hdrs = ["security_flags.h"],
+    deps = [
+        ":setting",
+        "//tools/third_party:absl",
     ],
 )

@@ -3,6 +3,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
 #include "engine/broker/config/flag_settings.h"
+#include "engine/broker/config/security_flags.h"
 #include "engine/broker/config/topic_settings.h"
 
 namespace gyre {
@@ -18,7 +19,8 @@ BrokerSettingsByName CollectSettings() {
   BrokerSettingsByName settings;
   for (const FlagSubject& subject : FlagSettings()) {
     for (const Setting& row : subject.flags) {
-      if (row.hidden) continue;
+      // Clients never see the value of an unknown config, not even a value that Kafka stored.
+      if (row.hidden || NamesSecret(row.name)) continue;
       settings[ConfigNameOfFlag(row.name)] = {.row = &row, .is_flag = true, .read_only = !row.live};
     }
   }
@@ -45,6 +47,10 @@ const BrokerSetting* FindBrokerSetting(absl::string_view name) {
 
 std::string ConfigNameOfFlag(absl::string_view flag) {
   return absl::StrReplaceAll(flag, {{"_", "."}});
+}
+
+std::string FlagNameOfConfig(absl::string_view config) {
+  return absl::StrReplaceAll(config, {{".", "_"}});
 }
 
 }  // namespace gyre

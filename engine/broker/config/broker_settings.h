@@ -28,6 +28,7 @@ const BrokerSetting* FindBrokerSetting(absl::string_view name);
 
 // "num.io.threads" for "num_io_threads".
 std::string ConfigNameOfFlag(absl::string_view flag);
+std::string FlagNameOfConfig(absl::string_view config);
 
 }  // namespace gyre
 

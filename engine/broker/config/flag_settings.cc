@@ -4,6 +4,7 @@
 
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/config/group_config.h"
+#include "engine/broker/config/security_flags.h"
 #include "engine/broker/config/server_defaults.h"
 #include "engine/broker/config/storage_flags.h"
 #include "engine/broker/config/topic_default_flags.h"
@@ -25,7 +26,7 @@ std::vector<Setting> ListenerFlags() {
           .Text("The addresses to bind, as NAME://HOST:PORT,… HOST is an IPv4 or [IPv6] literal or "
                 "localhost. An empty HOST or 0.0.0.0 binds every IPv4 address; [::] binds every "
                 "IPv6 address and no IPv4 address. With port 0 the kernel chooses a port, which "
-                "gyred prints."),
+                "gyred prints. The names SSL, SASL_PLAINTEXT and SASL_SSL choose those protocols."),
       StringSetting("advertised_listeners")
           .Text("The addresses that clients are told to connect to, as NAME://HOST:PORT,… by "
                 "listener name. The default is the bound address. Set this flag if clients reach "
@@ -355,7 +356,11 @@ std::vector<Setting> ProgramFlags() {
                 "serving."),
       BoolSetting("check_config", false)
           .Hidden()
-          .Text("Check the flags and exit, without starting or changing anything."),
+          .Text("Check the flags and exit, without starting or changing anything. With --config, "
+                "print the result as a flag file."),
+      StringSetting("config").Hidden().Text(
+          "Read the server.properties of Apache Kafka. Flags win over the file. gyred lists the "
+          "settings that it ignores, and refuses those whose loss would be unsafe."),
       BoolSetting("version", false).Hidden().FromLibrary().Text("Print the version."),
       BoolSetting("help", false).Hidden().FromLibrary().Text("Print the flags of gyred."),
       BoolSetting("helpfull", false)
@@ -375,6 +380,9 @@ std::vector<Setting> ProgramFlags() {
 absl::Span<const FlagSubject> FlagSettings() {
   static const auto* const subjects = new std::vector<FlagSubject>{
       {"Where it listens, and what clients are told", ListenerFlags()},
+      {"Authentication and rights", AccessFlags()},
+      {"TLS", TlsFlags()},
+      {"SASL", SaslFlags()},
       {"Its data", StorageFlags()},
       {"The cluster and its topics", TopicFlags()},
       {"Defaults of topic configs", TopicDefaultFlagRows()},

@@ -6,6 +6,7 @@
 //      reads its default from there.
 //   2. Bind the flag to its option with a line in tools/gyred/flags/flag_bindings.cc.
 //   3. Regenerate engine/docs/flags.md with the command at the top of that page.
+// A row in security_flags.cc needs no binding.
 //
 // Threads: any; immutable.
 #ifndef GYRE_ENGINE_BROKER_CONFIG_FLAG_SETTINGS_H_

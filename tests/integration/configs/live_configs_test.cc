@@ -221,8 +221,8 @@ TEST_F(LiveConfigsTest, AChangeWhileStoppingActsAtTheNextStart) {
 
 TEST_F(LiveConfigsTest, AProcessThatServesAgainDoesNotTakeStoredValuesForFlags) {
   ASSERT_EQ(Alter(kThisBroker, {Set("num.io.threads", "2")}), kOk);
-  EXPECT_TRUE(
-      absl::c_linear_search(FlagsAsArguments(live_->HiddenStartValues()), "--num_io_threads=1"));
+  EXPECT_TRUE(absl::c_linear_search(FlagsAsArguments(registry_, live_->HiddenStartValues()),
+                                    "--num_io_threads=1"));
 }
 
 }  // namespace

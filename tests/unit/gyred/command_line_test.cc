@@ -97,9 +97,7 @@ TEST_F(CommandLineTest, AWrongArgumentIsOneLineThatSaysWhatIsRight) {
        "there is no flag --test.thread.count; did you mean --test_thread_count?"},
       {{"--nosuchthing"}, "there is no flag --nosuchthing"},
       {{"--test.limit.byte=5"},
-       "there is no flag --test.limit.byte; gyred --help lists those of Kafka's settings that "
-       "there "
-       "are, with underscores"},
+       "there is no flag --test.limit.byte; --config=FILE reads settings under Kafka's names"},
       {{"--=5"}, "there is no flag --"},
       {{"--test_limit_bytes=10G"},
        "--test_limit_bytes=10G is not valid; it must be a whole number, at least -1"},
@@ -169,7 +167,7 @@ TEST_F(CommandLineTest, TheAdviceForALineWorks) {
   for (const char* line : {"test_thread_count=21", "test.thread.count=21", "--test_thread_count 21",
                            "--test.thread.count = 21", "test_thread_count: 21",
                            "Test-Thread-Count = \"21\" # threads"}) {
-    const std::string error = ErrorOfFile(line);
+    const std::string error = ErrorOfFile(absl::StrCat("--test_enabled\n", line));
     const size_t advice = error.find("in a file it is ");
     ASSERT_NE(advice, std::string::npos) << error;
     FLAGS_test_thread_count = 3;

@@ -213,7 +213,7 @@ TEST(GyredFlagGroups, AWrongListenerFlagIsOneLineThatNamesIt) {
   };
   const Case cases[] = {
       {"listeners", "PLAINTEXT:9092", "--listeners: listener \"PLAINTEXT:9092\": no"},
-      {"listeners", "SASL_SSL://127.0.0.1:9092", "would be served as PLAINTEXT"},
+      {"listener_security_protocol_map", "PLAINTEXT:TLS", "--listener_security_protocol_map: "},
       {"advertised_listeners", "PLAINTEXT://0.0.0.0:1", "--advertised_listeners: listener"},
       {"advertised_listeners", "OTHER://a:1", "named like one of --listeners"},
       {"inter_broker_listener_name", "OTHER", "--inter_broker_listener_name=OTHER"},
@@ -287,7 +287,7 @@ TEST(GyredFlagGroups, KafkasNamesLeadToTheirFlags) {
 // --log_dir is a flag of glog, so gyred cannot refuse it as unknown.
 TEST(GyredFlagGroups, LogDirIsToldFromLogDirs) {
   gflags::FlagSaver saver;
-  const FlagRegistry flags(AllFlagGroups());
+  FlagRegistry flags(AllFlagGroups());
   ASSERT_TRUE(flags.SetBeforeStart("log_dir", "/data").ok());
   const absl::Status status = OptionsFromFlags(flags).status();
   EXPECT_TRUE(absl::StrContains(status.message(), "--log_dirs=/data")) << status;

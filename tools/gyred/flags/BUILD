@@ -47,6 +47,7 @@ gyre_cc_library(
         ":flag_text",
         ":saved_text",
         "//engine/base:status_macros",
+        "//engine/broker/config:security_flags",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
     ],
@@ -61,8 +62,13 @@ gyre_cc_library(
         "//tools/gyred:__subpackages__",
     ],
     deps = [
+        ":flag_text",
+        ":kafka_names",
         ":nearest_name",
+        ":secret_source",
         "//engine/base:status_macros",
+        "//engine/broker/config:broker_settings",
+        "//engine/broker/config:security_flags",
         "//engine/broker/config:setting",
         "//engine/concurrent:mutex",
         "//tools/gyred:broker_server",
@@ -107,6 +113,7 @@ gyre_cc_library(
         ":flag_rules",
         "//engine/admin:admin_handler",
         "//engine/base:status_macros",
+        "//engine/broker/config:security_flags",
         "//engine/broker/config:topic_config",
         "//engine/broker/config:topic_config_keys",
         "//engine/broker/config:topic_default_flags",
@@ -161,6 +168,29 @@ gyre_cc_library(
         ":properties",
         ":saved_text",
         "//engine/base:status_macros",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "kafka_names",
+    srcs = ["kafka_names.cc"],
+    hdrs = ["kafka_names.h"],
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "security_values",
+    srcs = ["security_values.cc"],
+    hdrs = ["security_values.h"],
+    deps = [
+        ":flag_registry",
+        ":secret_source",
+        "//engine/base:status_macros",
+        "//engine/broker/config:security_flags",
+        "//engine/broker/config:security_protocol",
+        "//engine/broker/config:security_settings",
+        "//engine/network:server_options",
         "//tools/third_party:absl",
     ],
 )

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/config/security_flags.h"
 #include "gflags/gflags.h"
 #include "tools/gyred/flags/flag_text.h"
 #include "tools/gyred/flags/saved_text.h"
@@ -25,32 +26,39 @@ namespace {
 constexpr int kMaxDepth = 16;
 
 absl::Status Wrong(absl::string_view text, absl::string_view what) {
-  return absl::InvalidArgumentError(absl::StrCat("'", absl::Utf8SafeCHexEscape(text), "' ", what));
+  return absl::InvalidArgumentError(
+      absl::StrCat("'", absl::Utf8SafeCHexEscape(WithoutSecret(text)), "' ", what));
 }
 
-bool IsKnown(absl::string_view name) {
-  gflags::CommandLineFlagInfo info;
-  return gflags::GetCommandLineFlagInfo(std::string(name).c_str(), &info);
-}
+bool IsKnown(absl::string_view name) { return !FlagRegistry::TypeOf(name).empty(); }
+bool IsSwitch(absl::string_view name) { return FlagRegistry::TypeOf(name) == "bool"; }
+bool NeedsValue(absl::string_view name) { return IsKnown(name) && !IsSwitch(name); }
 
-bool IsSwitch(absl::string_view name) {
-  gflags::CommandLineFlagInfo info;
-  return gflags::GetCommandLineFlagInfo(std::string(name).c_str(), &info) && info.type == "bool";
+// Whether the lines have a key with a dot, and no flag.
+bool AreProperties(const std::vector<std::string>& lines) {
+  bool has_dotted_key = false;
+  for (const std::string& line : lines) {
+    const absl::StatusOr<FlagLine> flag = ParseFlagLine(line, IsKnown);
+    if (!flag.ok() || flag->is_blank) continue;
+    if (flag->is_dashed && IsKnown(flag->name)) return false;
+    has_dotted_key |= !flag->is_dashed && absl::StrContains(flag->name, '.');
+  }
+  return has_dotted_key;
 }
 
 class Reader {
  public:
-  explicit Reader(const FlagRegistry& registry) : registry_(registry) {}
+  explicit Reader(FlagRegistry& registry) : registry_(registry) {}
 
   absl::Status ReadArguments(const std::vector<std::string>& arguments) {
     for (size_t i = 0; i < arguments.size(); ++i) {
       absl::string_view name = arguments[i];
       if (name == "--" && i + 1 == arguments.size()) break;
       if (!ConsumeDashes(&name) || arguments[i] == "-") {
-        return Wrong(arguments[i],
-                     access(arguments[i].c_str(), R_OK) == 0
-                         ? "is not a flag; flags are read from a file by --flagfile=FILE"
-                         : "is not a flag; see gyred --help");
+        return Wrong(arguments[i], access(arguments[i].c_str(), R_OK) == 0
+                                       ? "is not a flag; give a file of flags as --flagfile=FILE, "
+                                         "and Kafka's server.properties as --config=FILE"
+                                       : "is not a flag; see gyred --help");
       }
       if (NeedsValue(name) && i + 1 < arguments.size()) {
         GYRE_RETURN_IF_ERROR(SetTyped(name, arguments[++i]));
@@ -62,11 +70,6 @@ class Reader {
   }
 
  private:
-  static bool NeedsValue(absl::string_view name) {
-    gflags::CommandLineFlagInfo info;
-    return gflags::GetCommandLineFlagInfo(std::string(name).c_str(), &info) && info.type != "bool";
-  }
-
   absl::Status ReadFile(const std::string& path) {
     if (++depth_ > kMaxDepth) {
       return absl::InvalidArgumentError(absl::StrCat("--flagfile=", path,
@@ -75,6 +78,10 @@ class Reader {
     }
     GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, ReadSavedLines(path),
                           absl::StrCat("--flagfile=", path));
+    if (AreProperties(lines)) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          path, " holds Kafka's properties, not flags; give the file as --config=", path));
+    }
     for (size_t i = 0; i < lines.size(); ++i) {
       GYRE_RETURN_IF_ERROR(ReadLine(lines[i]), absl::StrCat(path, ":", i + 1));
     }
@@ -93,9 +100,18 @@ class Reader {
     }
     const std::string meant = registry_.MeantBy(flag.name);
     if (meant.empty()) return registry_.NoSuchFlag(flag.name);
+    // The advice is given only if the advised line would be accepted.
+    if (!flag.value.has_value() && NeedsValue(meant)) return SetAlone(meant);
+    GYRE_ASSIGN_OR_RETURN(const std::string value,
+                          ValueAsMeant(meant, flag.value.value_or("true"), IsKnown));
+    GYRE_RETURN_IF_ERROR(registry_.CheckValue(meant, value));
+    if (absl::EndsWith(meant, "listeners") && absl::StrContains(value, "CONTROLLER:")) {
+      return Wrong(absl::StripAsciiWhitespace(line),
+                   "is not a flag; put the line into the file of --config, which keeps the "
+                   "controller's address from clients");
+    }
     return Wrong(absl::StripAsciiWhitespace(line),
-                 absl::StrCat("is not a flag; in a file it is --", meant,
-                              flag.value.has_value() ? "=" : "", flag.value.value_or("")));
+                 absl::StrCat("is not a flag; in a file it is ", FlagFileLine(meant, value)));
   }
 
   // "NAME=VALUE", "SWITCH" or "noSWITCH".
@@ -141,19 +157,19 @@ class Reader {
         return absl::InvalidArgumentError(
             absl::StrCat("--", how, "=", names, ": ", variable, " is not in the environment"));
       }
-      GYRE_RETURN_IF_ERROR(SetTyped(name, value), variable);
+      const std::string typed = NamesSecret(name) ? absl::StrCat("${env:", variable, "}") : value;
+      GYRE_RETURN_IF_ERROR(SetTyped(name, typed), variable);
     }
     return absl::OkStatus();
   }
 
-  const FlagRegistry& registry_;
+  FlagRegistry& registry_;
   int depth_ = 0;
 };
 
 }  // namespace
 
-absl::Status ParseCommandLine(const std::vector<std::string>& arguments,
-                              const FlagRegistry& registry) {
+absl::Status ParseCommandLine(const std::vector<std::string>& arguments, FlagRegistry& registry) {
   return Reader(registry).ReadArguments(arguments);
 }
 

@@ -21,8 +21,7 @@ namespace gyre {
 
 // `arguments` without the program's name. INVALID_ARGUMENT: "PATH:LINE: …" for what stands
 // in a file. Flags before the bad one are set then.
-absl::Status ParseCommandLine(const std::vector<std::string>& arguments,
-                              const FlagRegistry& registry);
+absl::Status ParseCommandLine(const std::vector<std::string>& arguments, FlagRegistry& registry);
 
 }  // namespace gyre
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/admin/admin_handler.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/config/security_flags.h"
 #include "engine/broker/config/topic_config.h"
 #include "engine/broker/config/topic_config_keys.h"
 #include "engine/broker/config/topic_default_flags.h"
@@ -255,6 +256,7 @@ std::vector<FlagBinding> ListedBindings() {
       {"takeover_socket", INTO(takeover.socket)},
       {"takeover_timeout_ms", INTO(takeover.timeout_ms)},
       {"check_config"},  // main reads this flag
+      {"config"},        // ImportKafkaConfig reads this flag
   };
 }
 
@@ -267,6 +269,8 @@ std::vector<FlagBinding> FlagBindings() {
   for (const TopicDefaultFlag& flag : TopicDefaultFlags()) {
     bindings.push_back(BindTopicDefault(flag));
   }
+  // SecurityFromFlags reads these flags once. A binding would run again at every live change.
+  for (const Setting& row : SecurityFlags()) bindings.push_back({row.name});
   return bindings;
 }
 

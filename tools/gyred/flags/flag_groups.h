@@ -5,8 +5,6 @@
 #ifndef GYRE_TOOLS_GYRED_FLAGS_FLAG_GROUPS_H_
 #define GYRE_TOOLS_GYRED_FLAGS_FLAG_GROUPS_H_
 
-#include <functional>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -17,9 +15,6 @@ namespace gyre {
 
 // Joins the rows with their bindings, in the order of --help. CHECKs that no binding is missing.
 std::vector<FlagGroup> AllFlagGroups();
-
-// A flag's value by its name.
-using FlagValues = std::map<std::string, std::string, std::less<>>;
 
 std::string CurrentFlagValue(const char* name);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -11,23 +12,26 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/config/broker_settings.h"
+#include "engine/broker/config/security_flags.h"
 #include "gflags/gflags.h"
 #include "glog/logging.h"
 #include "tools/gyred/broker_server.h"
+#include "tools/gyred/flags/flag_text.h"
+#include "tools/gyred/flags/kafka_names.h"
 #include "tools/gyred/flags/nearest_name.h"
+#include "tools/gyred/flags/secret_source.h"
 
 namespace gyre {
 
 namespace {
 
-// Kafka's names, with underscores, for the flags that have another name here.
+// Topic configs, with underscores, that people mistake for the flags of their defaults.
 struct KafkaName {
   absl::string_view name;
   const char* flag;
 };
 constexpr KafkaName kKafkaNames[] = {
-    {"broker_id", "node_id"},
-    {"log_dir", "log_dirs"},
     {"max_message_bytes", "message_max_bytes"},
     {"segment_bytes", "log_segment_bytes"},
 };
@@ -80,12 +84,27 @@ void AppendFlag(const FlagSpec& flag, std::string* out) {
       absl::StrCat(HelpOf(flag), notes.empty() ? "" : " [", notes, notes.empty() ? "" : "]"), out);
 }
 
+// "ssl_protocol" for "listener.name.client.ssl.protocol". Other names stay as they are.
+std::string WithoutListener(absl::string_view name) {
+  const std::optional<SecurityKey> key = ParseSecurityKey(name);
+  return key.has_value() && !key->listener.empty() ? key->row->name : std::string(name);
+}
+
+absl::Status CheckNoSecret(absl::string_view name, absl::string_view value) {
+  const std::optional<SecurityKey> key = ParseSecurityKey(name);
+  if (!key.has_value() || !key->is_secret() || value.empty() || IsReference(value))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("--", key->FlagName(), " is a secret, and other users can read flags; give --",
+                   key->Twin().FlagName(), "=PATH or --", key->FlagName(), "='${env:NAME}'"));
+}
+
 }  // namespace
 
 absl::Status BadFlagValue(absl::string_view flag, absl::string_view text,
                           absl::string_view choices) {
   return absl::InvalidArgumentError(
-      absl::StrCat("--", flag, "=", text, " is not valid; it must be ", choices));
+      absl::StrCat("--", flag, "=", WithoutSecret(text), " is not valid; it must be ", choices));
 }
 
 absl::Status FlagSpec::Check(absl::string_view type, absl::string_view text) const {
@@ -181,14 +200,21 @@ std::vector<FlagRegistry::Entry> FlagRegistry::List() const {
       entry.unit = UnitOf(info.name);
       entry.good_values = info.type == "bool" ? "true or false" : flag.GoodValues();
       entry.live = flag.live() != nullptr;
+      const Entry of_all = entry;
+      for (const auto& [name, value] : of_listeners_) {
+        if (WithoutListener(name) != of_all.name) continue;
+        Entry& of_listener = entries.emplace_back(of_all);
+        of_listener.name = name;
+        of_listener.value = value;
+      }
     }
   }
   return entries;
 }
 
 absl::Status FlagRegistry::Set(absl::string_view name, absl::string_view value,
-                               BrokerServer& server) {
-  const FlagSpec* flag = Find(name);
+                               BrokerServer& server, Lifetime lifetime) {
+  const FlagSpec* flag = Find(WithoutListener(name));
   if (flag == nullptr) return absl::NotFoundError(NoSuchFlag(name).message());
   if (flag->live() == nullptr) {
     return absl::FailedPreconditionError(
@@ -208,22 +234,49 @@ absl::Status FlagRegistry::Set(absl::string_view name, absl::string_view value,
     gflags::SetCommandLineOption(flag->name(), before.current_value.c_str());
     return status;
   }
-  LOG(INFO) << "--" << name << " is now " << value << ", was " << before.current_value;
+  LOG(INFO) << "--" << name << " is now " << value << ", was " << before.current_value
+            << (lifetime == Lifetime::kStored
+                    ? "; the metadata log keeps the change"
+                    : absl::StrCat("; the change lasts until the restart, unless you add ",
+                                   FlagFileLine(name, value), " to the flag file"));
   return absl::OkStatus();
 }
 
-absl::Status FlagRegistry::SetBeforeStart(absl::string_view name, absl::string_view value) const {
+std::string FlagRegistry::TypeOf(absl::string_view name) {
   gflags::CommandLineFlagInfo info;
-  if (!gflags::GetCommandLineFlagInfo(std::string(name).c_str(), &info)) {
-    return NoSuchFlag(name);
-  }
+  return gflags::GetCommandLineFlagInfo(WithoutListener(name).c_str(), &info) ? info.type : "";
+}
+
+absl::Status FlagRegistry::CheckValue(absl::string_view name, absl::string_view value) const {
+  GYRE_RETURN_IF_ERROR(CheckNoSecret(name, value));
+  if (TypeOf(name).empty()) return NoSuchFlag(name);
+  const gflags::CommandLineFlagInfo info = InfoOf(WithoutListener(name).c_str());
   const FlagSpec* const ours = Find(info.name);
   const FlagSpec library(info.name.c_str());
-  GYRE_RETURN_IF_ERROR((ours != nullptr ? *ours : library).Check(info.type, value));
-  if (gflags::SetCommandLineOption(info.name.c_str(), std::string(value).c_str()).empty()) {
-    return BadFlagValue(info.name, value, absl::StrCat("of type ", info.type));
+  return (ours != nullptr ? *ours : library).Check(info.type, value);
+}
+
+absl::Status FlagRegistry::SetBeforeStart(absl::string_view name, absl::string_view value) {
+  GYRE_RETURN_IF_ERROR(CheckValue(name, value));
+  if (WithoutListener(name) != name) {
+    bool is_on = false;
+    if (TypeOf(name) == "bool" && absl::SimpleAtob(value, &is_on)) value = is_on ? "true" : "false";
+    of_listeners_[MeantBy(name)] = std::string(value);
+  } else if (gflags::SetCommandLineOption(std::string(name).c_str(), std::string(value).c_str())
+                 .empty()) {
+    return BadFlagValue(name, value, absl::StrCat("of type ", TypeOf(name)));
   }
   return absl::OkStatus();
+}
+
+FlagValues FlagRegistry::Given() const {
+  FlagValues given = of_listeners_;
+  std::vector<gflags::CommandLineFlagInfo> all;
+  gflags::GetAllFlags(&all);
+  for (const gflags::CommandLineFlagInfo& flag : all) {
+    if (!flag.is_default) given[flag.name] = flag.current_value;
+  }
+  return given;
 }
 
 std::string FlagRegistry::MeantBy(absl::string_view name) const {
@@ -232,26 +285,42 @@ std::string FlagRegistry::MeantBy(absl::string_view name) const {
   for (const KafkaName& kafka : kKafkaNames) {
     if (plain == kafka.name) return kafka.flag;
   }
+  for (const KafkaSynonym& synonym : kKafkaSynonyms) {
+    if (synonym.unit_ms == 0 && plain == FlagNameOfConfig(synonym.key))
+      return FlagNameOfConfig(synonym.preferred_key);
+  }
+  if (const std::optional<SecurityKey> key = ParseSecurityKey(name); key.has_value())
+    return key->FlagName();
   gflags::CommandLineFlagInfo info;
   return gflags::GetCommandLineFlagInfo(plain.c_str(), &info) ? info.name : "";
 }
 
-absl::Status FlagRegistry::NoSuchFlag(absl::string_view name) const {
-  std::string suggestion;
-  if (const std::string meant = MeantBy(name); !meant.empty()) {
-    suggestion = absl::StrCat("; did you mean --", meant, "?");
-  } else if (absl::StrContains(name, '.')) {
-    // gyred lacks this Kafka config, and a flag with a similar name would do something else.
-    suggestion = "; gyred --help lists those of Kafka's settings that there are, with underscores";
-  } else {
-    std::vector<std::string> names;
-    for (const FlagGroup& group : groups_) {
-      for (const FlagSpec& flag : group.flags) names.emplace_back(flag.name());
-    }
-    suggestion = DidYouMean(name, names);
+std::string FlagRegistry::AdviceFor(absl::string_view unknown_name) const {
+  if (const std::string meant = MeantBy(unknown_name); !meant.empty()) {
+    return absl::StrCat("; did you mean --", meant, "?");
   }
-  return absl::InvalidArgumentError(
-      absl::StrCat("there is no flag --", absl::Utf8SafeCHexEscape(name), suggestion));
+  // For a setting of Kafka, a flag with a similar name would do something else.
+  const std::string key = absl::StrReplaceAll(unknown_name, {{"_", "."}, {"-", "."}});
+  for (const KafkaSynonym& synonym : kKafkaSynonyms) {
+    if (key != synonym.key) continue;
+    return absl::StrCat("; multiply the value by ", synonym.unit_ms, " and give --",
+                        FlagNameOfConfig(synonym.preferred_key));
+  }
+  if (const AbsentSettings* absent = FindAbsentSetting(key); absent != nullptr) {
+    return absl::StrCat("; leave this setting of Kafka out (", absent->advice, ")");
+  }
+  if (absl::StrContains(unknown_name, '.'))
+    return "; --config=FILE reads settings under Kafka's names";
+  std::vector<std::string> names;
+  for (const FlagGroup& group : groups_) {
+    for (const FlagSpec& flag : group.flags) names.emplace_back(flag.name());
+  }
+  return DidYouMean(unknown_name, names);
+}
+
+absl::Status FlagRegistry::NoSuchFlag(absl::string_view name) const {
+  return absl::InvalidArgumentError(absl::StrCat(
+      "there is no flag --", absl::Utf8SafeCHexEscape(WithoutSecret(name)), AdviceFor(name)));
 }
 
 absl::Status FlagRegistry::ApplyGroup(const FlagSpec& flag, BrokerServerOptions& options) const {

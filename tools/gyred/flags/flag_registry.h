@@ -7,7 +7,9 @@
 #ifndef GYRE_TOOLS_GYRED_FLAGS_FLAG_REGISTRY_H_
 #define GYRE_TOOLS_GYRED_FLAGS_FLAG_REGISTRY_H_
 
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +23,9 @@ namespace gyre {
 
 class BrokerServer;
 struct BrokerServerOptions;
+
+// A flag's value by its name.
+using FlagValues = std::map<std::string, std::string, std::less<>>;
 
 class FlagSpec {
  public:
@@ -72,6 +77,8 @@ class FlagRegistry {
     bool live = false;
   };
 
+  enum class Lifetime : uint8_t { kUntilRestart, kStored };
+
   // CHECKs that each named flag exists.
   explicit FlagRegistry(std::vector<FlagGroup> groups);
 
@@ -82,7 +89,13 @@ class FlagRegistry {
 
   // Sets any flag, a library's too, from the command line. INVALID_ARGUMENT names the
   // good values, or the nearest flag if `name` is unknown.
-  absl::Status SetBeforeStart(absl::string_view name, absl::string_view value) const;
+  absl::Status SetBeforeStart(absl::string_view name, absl::string_view value);
+  // The error that SetBeforeStart would return.
+  absl::Status CheckValue(absl::string_view name, absl::string_view value) const;
+  // The flags that were set, even to their defaults.
+  FlagValues Given() const;
+  // gflags' type of a flag, or "" if there is no such flag.
+  static std::string TypeOf(absl::string_view name);
 
   // The flag that is meant by a name in another spelling, Kafka's among them (log.dirs,
   // broker.id); "" if no flag matches.
@@ -97,14 +110,18 @@ class FlagRegistry {
   std::vector<Entry> List() const;
   // NOT_FOUND: gyred has no such flag. FAILED_PRECONDITION: the flag is not live.
   // INVALID_ARGUMENT: a bad value. An error changes nothing.
-  absl::Status Set(absl::string_view name, absl::string_view value, BrokerServer& server);
+  absl::Status Set(absl::string_view name, absl::string_view value, BrokerServer& server,
+                   Lifetime lifetime = Lifetime::kUntilRestart);
 
  private:
+  std::string AdviceFor(absl::string_view unknown_name) const;
   const FlagSpec* Find(absl::string_view name) const;
   // Applies only the group that `flag` belongs to.
   absl::Status ApplyGroup(const FlagSpec& flag, BrokerServerOptions& options) const;
 
   const std::vector<FlagGroup> groups_;
+  // Security flags with the prefix of a listener, whose names gflags cannot know in advance.
+  FlagValues of_listeners_;
   Mutex mutex_;  // one change at a time
 };
 

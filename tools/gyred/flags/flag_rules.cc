@@ -65,14 +65,6 @@ absl::Status ApplyListeners(const std::string& value, BrokerServerOptions& optio
   GYRE_ASSIGN_OR_RETURN(const std::vector<Endpoint> endpoints, ParseEndpoints(value),
                         "--listeners");
   for (const Endpoint& endpoint : endpoints) {
-    // Kafka's own names for protocols that are not plain text.
-    const std::string name = absl::AsciiStrToUpper(endpoint.listener_name);
-    if (name == "SSL" || name == "SASL_PLAINTEXT" || name == "SASL_SSL") {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "--listeners: ", endpoint.ToString(),
-          " would be served as PLAINTEXT, neither encrypted "
-          "nor authenticated; name it PLAINTEXT, or anything but a security protocol"));
-    }
     options.network.listeners.emplace_back().endpoint = endpoint;
   }
   return absl::OkStatus();

@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 #include "tools/gyred/flags/saved_text.h"
@@ -28,10 +29,21 @@ constexpr QuotationMark kQuotationMarks[] = {
     {"»", '"'},  {"'", '\''}, {"‘", '\''}, {"’", '\''}, {"‚", '\''}, {"‛", '\''},
 };
 
+size_t FindSecretWord(absl::string_view text) {
+  const std::string plain =
+      absl::StrReplaceAll(absl::AsciiStrToLower(text), {{".", "_"}, {"-", "_"}});
+  size_t first = std::string::npos;
+  for (const char* word :
+       {"passw", "passphrase", "secret", "token", "jaas", "store_key", "initial_users", "user_"}) {
+    first = std::min(first, plain.find(word));
+  }
+  return first;
+}
+
 absl::Status Refused(absl::string_view name, absl::string_view value, absl::string_view good) {
-  return absl::InvalidArgumentError(absl::StrCat("--", absl::Utf8SafeCHexEscape(name), "=",
-                                                 absl::Utf8SafeCHexEscape(value),
-                                                 " is not valid; it must be ", good));
+  const std::string flag = WithoutSecret(absl::StrCat("--", name, "=", value));
+  return absl::InvalidArgumentError(
+      absl::StrCat(absl::Utf8SafeCHexEscape(flag), " is not valid; it must be ", good));
 }
 
 bool ConsumeTypographicDash(absl::string_view* text) {
@@ -125,7 +137,7 @@ absl::StatusOr<std::string> ValueAsMeant(absl::string_view name, absl::string_vi
   }
   if (const absl::string_view other = FlagWithin(meant, is_flag); !other.empty()) {
     return Refused(name, value,
-                   absl::StrCat("one value: --", other,
+                   absl::StrCat("one value: --", MentionsSecret(name) ? "…" : other,
                                 " needs a line of its own in a file, and an argument of its own "
                                 "on a command line"));
   }
@@ -144,8 +156,9 @@ absl::StatusOr<FlagLine> ParseFlagLine(absl::string_view line, IsFlag is_flag) {
   flag.is_blank = text.empty() || text.front() == '#';
   if (flag.is_blank) return flag;
   if (!IsUtf8(text)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "'", absl::CHexEscape(text), "' is not UTF-8; save the file in that encoding"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", absl::CHexEscape(WithoutSecret(text)),
+                     "' is not UTF-8; save the file in that encoding"));
   }
   flag.is_dashed = ConsumeDashes(&text);
   const size_t name_end = std::min(text.find_first_of("=: \t"), text.size());
@@ -169,6 +182,24 @@ absl::StatusOr<FlagLine> ParseFlagLine(absl::string_view line, IsFlag is_flag) {
     flag.value = std::string(value);
   }
   return flag;
+}
+
+std::string FlagFileLine(absl::string_view name, absl::string_view value) {
+  const bool is_plain = absl::StripAsciiWhitespace(WithoutComment(value)) == value;
+  const char* const mark = is_plain                                          ? ""
+                           : FindMark(value, '"') == absl::string_view::npos ? "\""
+                                                                             : "'";
+  return absl::StrCat("--", name, "=", mark, value, mark);
+}
+
+bool BeginsWithQuotationMark(absl::string_view text) { return ConsumeOpeningMark(&text) != 0; }
+
+bool MentionsSecret(absl::string_view text) { return FindSecretWord(text) != std::string::npos; }
+
+std::string WithoutSecret(absl::string_view text) {
+  const size_t name_end = text.find_first_of("=: \t", FindSecretWord(text));
+  if (name_end == absl::string_view::npos) return std::string(text);
+  return absl::StrCat(text.substr(0, name_end + 1), "…");
 }
 
 }  // namespace gyre

@@ -38,6 +38,16 @@ bool ConsumeDashes(absl::string_view* text);
 absl::StatusOr<std::string> ValueAsMeant(absl::string_view name, absl::string_view value,
                                          IsFlag is_flag);
 
+// "--NAME=VALUE", with quotation marks where ParseFlagLine needs them.
+std::string FlagFileLine(absl::string_view name, absl::string_view value);
+
+bool BeginsWithQuotationMark(absl::string_view text);
+
+// Whether `text` has a word such as "password". The test is loose, for text that no parser accepts.
+bool MentionsSecret(absl::string_view text);
+// `text` for an error message: "…" replaces everything after the name with such a word.
+std::string WithoutSecret(absl::string_view text);
+
 }  // namespace gyre
 
 #endif  // GYRE_TOOLS_GYRED_FLAGS_FLAG_TEXT_H_

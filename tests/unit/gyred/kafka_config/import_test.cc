@@ -1,0 +1,183 @@
+// A server.properties becomes flags; a setting that does not is listed or refused.
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/broker/config/security_protocol.h"
+#include "gtest/gtest.h"
+#include "tests/unit/gyred/kafka_config/configuring.h"
+
+namespace gyre {
+namespace {
+
+using Case = std::pair<const char*, const char*>;
+
+constexpr char kOneNode[] = R"(process.roles=broker,controller
+node.id=1
+controller.quorum.bootstrap.servers=localhost:9093
+listeners=PLAINTEXT://:9092,QUORUM://:9093
+inter.broker.listener.name=PLAINTEXT
+advertised.listeners=PLAINTEXT://localhost:9092,QUORUM://localhost:9093
+controller.listener.names=QUORUM
+listener.security.protocol.map=QUORUM:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL
+log.dirs=/data
+offsets.topic.replication.factor=1
+transaction.state.log.min.isr=1
+log.retention.hours=168
+)";
+
+constexpr char kSecured[] = R"(listeners=CONTROLLER://:9091,INTERNAL://:9092,CLIENT://:9093
+listener.security.protocol.map=CONTROLLER:SSL,INTERNAL:SSL,CLIENT:SASL_SSL
+listener.name.controller.ssl.client.auth=required
+ssl.key.password=S3CRET #"1
+ssl.truststore.certificates=-----BEGIN-----\nAAAA\n-----END-----
+ssl.principal.mapping.rules=RULE:^CN=([^,]+),OU=Ops,.*$/$1/,DEFAULT
+super.users=User:admin;User:O="Acme, Inc"
+listener.name.client.plain.sasl.jaas.config=Module required \
+  user_a="S3CRET";
+)";
+
+TEST(ImportTest, TheFileOfASingleNodeWorksWithoutTheControllersListener) {
+  const Configured result = FromProperties(kOneNode);
+  ASSERT_EQ(result.error, "");
+  ASSERT_EQ(result.options.network.listeners.size(), 1u);
+  EXPECT_EQ(result.options.network.listeners[0].endpoint.port, 9092);
+  EXPECT_EQ(result.options.log_dir, "/data");
+  EXPECT_TRUE(Has(result.printed, "QUORUM://:9093 is for controllers and stays closed"));
+}
+
+TEST(ImportTest, AFlagCannotOpenTheControllersListener) {
+  EXPECT_TRUE(Has(FromProperties(kOneNode, {"--listeners=QUORUM://:1"}).error, "for controllers"));
+  EXPECT_TRUE(
+      Has(FromProperties(kOneNode, {"--listeners=SSL://:9093"}).error, "controller's port"));
+}
+
+TEST(ImportTest, SecuritySettingsArriveWholeAndSecretsAreNotPrinted) {
+  const Configured result = FromProperties(kSecured);
+  ASSERT_EQ(result.error, "");
+  EXPECT_EQ(result.options.network.listeners.size(), 2u);
+  const auto& security = result.options.broker.security;
+  EXPECT_EQ(ProtocolOf(security, "CLIENT"), SecurityProtocol::kSaslSsl);
+  EXPECT_EQ(security.Text("ssl.key.password"), "S3CRET #\"1");
+  EXPECT_EQ(security.Text("super.users"), "User:admin;User:O=\"Acme, Inc\"");
+  EXPECT_EQ(security.Text("sasl.jaas.config", "CLIENT", "PLAIN"),
+            "Module required user_a=\"S3CRET\";");
+  EXPECT_FALSE(Has(result.printed, "S3CRET"));
+}
+
+TEST(ImportTest, ThePrintedFileAndTheArgumentsGiveTheSameBroker) {
+  for (const char* text : {kOneNode, kSecured}) {
+    const Configured first = FromProperties(text, {"--takeover_socket=/a #b", "--check_config"});
+    for (const Configured& again :
+         {Configured({"--flagfile=" + FileWith(first.printed)}), Configured(first.arguments)}) {
+      ASSERT_EQ(again.error, "");
+      EXPECT_EQ(again.arguments, first.arguments);
+      EXPECT_EQ(again.options.broker.security.entries(), first.options.broker.security.entries());
+      EXPECT_EQ(again.printed, "gyred: the configuration is valid\n");
+    }
+  }
+}
+
+TEST(ImportTest, OtherNamesAndUnitsAreConvertedInKafkasOrder) {
+  for (const auto& [text, flag] : {
+           Case{"broker.id=7", "--node_id=7"},
+           Case{"log.dir=/a", "--log_dirs=/a"},
+           Case{"log.dirs=/b, /c\nlog.dir=/a", "--log_dirs=/b,/c"},
+           Case{"log.retention.hours=2147483647", "--log_retention_ms=7730941129200000"},
+           Case{"log.retention.hours=-1", "--log_retention_ms=-1"},
+           Case{"log.retention.hours=−1", "--log_retention_ms=-1"},
+           Case{"log.retention.minutes=2\nlog.retention.hours=1", "--log_retention_ms=120000"},
+           Case{"log.retention.ms=5\nlog.retention.minutes=2", "--log_retention_ms=5"},
+           Case{"log.roll.hours=2", "--log_roll_ms=7200000"},
+           Case{"log.cleaner.io.max.bytes.per.second=1.7976931348623157E308",
+                "--log_cleaner_io_max_bytes_per_second=0"},
+           Case{"listeners=A://localhost:1", "--advertised_listeners=A://localhost:1"},
+           Case{"listeners=A://127.1:1", "--listeners=A://127.0.0.1:1"},
+           Case{"listener.name.plaintext.max.connections=5",
+                "--listener_overrides=listener.name.plaintext.max.connections=5"},
+       }) {
+    const Configured result = FromProperties(text);
+    EXPECT_EQ(result.error, "");
+    EXPECT_TRUE(Has(result.printed, absl::StrCat("\n", flag, "\n")));
+  }
+}
+
+TEST(ImportTest, AFlagWinsEvenWithItsDefaultAndBeforeTheFile) {
+  const std::string flags = "--node_id=1\n--config=" + FileWith("broker.id=5\nnum.partitions=3");
+  const Configured result({"--flagfile=" + FileWith(flags)});
+  EXPECT_EQ(result.options.broker.node_id, 1);
+  EXPECT_EQ(result.options.broker.num_partitions, 3);
+  EXPECT_TRUE(Has(result.printed, "--node_id=1 wins"));
+}
+
+TEST(ImportTest, AnIgnoredSettingIsListedWithAdvice) {
+  for (const auto& [text, advice] : {
+           Case{"num.io.thraeds=4", "did you mean num.io.threads?"},
+           Case{"metric.reporters=a.B", "/metrics"},
+           Case{"delete.topic.enable=TRUE", "nothing to do"},
+           Case{"log.flush.interval.ms=9223372036854775807", "--log_flush=interval"},
+           Case{"num.partitions=1\nnum.partitions=2", "line 2 wins"},
+           Case{"acme.plugin.colour=red", "no such setting"},
+       }) {
+    EXPECT_TRUE(Has(FromProperties(text).printed, advice));
+  }
+  EXPECT_TRUE(Has(Configured({"--config=" + FileWith(kSecured, 0644)}).printed, "chmod o-rw"));
+}
+
+TEST(ImportTest, AnUnsafeSettingIsRefusedWithItsLineAndTheFix) {
+  for (const auto& [line, fix] : {
+           Case{"process.roles=broker", "empty log.dirs"},
+           Case{"controller.quorum.voters=1@a:1,2@b:1,3@c:1", "3 controllers"},
+           Case{"controller.quorum.voters=2@a:1", "not node 1"},
+           Case{"zookeeper.connect=a:2181", "KRaft"},
+           Case{"default.replication.factor=3", "write default.replication.factor=1"},
+           Case{"metadata.log.dir=/meta", "write log.dirs=/meta,/data"},
+           Case{"listeners=QUORUM://:9093", "no listener is meant for clients"},
+           Case{"listeners=RAFT://:9093", "add RAFT to controller.listener.names"},
+           Case{"delete.topic.enable=false", "ACL"},
+           Case{"listener.name.plaintext.principal.builder.class=a.B", "mapping.rules"},
+           Case{"listener.name.SSL.ssl.client.auth=required", "mean listener.name.ssl.ssl.client"},
+           Case{"authoriser.class.name=a.B", "mean authorizer.class.name?"},
+           Case{"log.retention.huors=-1", "mean log.retention.hours?"},
+           Case{"log.retention.hours=7d", "whole number"},
+           Case{"log.dirs=/data # the disk", "a line of its own"},
+           Case{"log.dirs=“/data”", "quotation marks"},
+           Case{"log.dirs=${env:GYRE_UNSET}", "GYRE_UNSET is empty or not set"},
+           Case{"num.io.threads=0", "from 1 to"},
+       }) {
+    const std::string error = FromProperties(absl::StrCat(kOneNode, line)).error;
+    EXPECT_TRUE(Has(error, ":13: ")) << line;
+    EXPECT_TRUE(Has(error, fix));
+  }
+}
+
+TEST(ImportTest, AllRefusalsComeAtOnceAndQuoteNoSecret) {
+  const std::string error =
+      FromProperties("ssl.key.pasword=S3CRET\nuser_a=\"S3CRET\";\nS3CRET+A==\nS3CRET.b").error;
+  EXPECT_TRUE(Has(error, "4 settings are refused"));
+  EXPECT_FALSE(Has(error, "S3CRET"));
+}
+
+TEST(ImportTest, AFileOfTheOtherKindPointsToTheOtherFlag) {
+  const std::string path = FileWith(kSecured);
+  EXPECT_TRUE(Has(Configured({"--flagfile=" + path}).error, "--config=" + path));
+  EXPECT_TRUE(Has(Configured({path}).error, "--config="));
+  EXPECT_TRUE(Has(FromProperties("--node_id=1").error, "--flagfile="));
+}
+
+TEST(ImportTest, AFlagFileAdvisesNoLineThatWouldFail) {
+  for (const auto& [line, advice] : {
+           Case{"num.io.threads=0", "from 1 to"},
+           Case{"log.dirs", "lacks its value"},
+           Case{"log.dir = '/a #b'", "it is --log_dirs=\"/a #b\""},
+           Case{"--log_retention_hours=1", "by 3600000 and give --log_retention_ms"},
+           Case{"--controller_listener_names=A", "leave this setting of Kafka out"},
+           Case{"listeners=A://:1,CONTROLLER://:2", "--config"},
+       }) {
+    const std::string path = FileWith(absl::StrCat("--node_id=1\n", line));
+    EXPECT_TRUE(Has(Configured({"--flagfile=" + path}).error, advice));
+  }
+}
+
+}  // namespace
+}  // namespace gyre

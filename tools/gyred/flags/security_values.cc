@@ -1,0 +1,80 @@
+#include "tools/gyred/flags/security_values.h"
+
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/base/status_macros.h"
+#include "engine/broker/config/security_flags.h"
+#include "engine/broker/config/security_protocol.h"
+#include "tools/gyred/flags/secret_source.h"
+
+namespace gyre {
+namespace {
+
+absl::Status Add(const SecurityKey& key, const std::string& value, SecuritySettings& settings) {
+  // An empty value for one listener hides the value for all listeners.
+  if (value.empty() && (key.listener.empty() || key.is_secret_file())) return absl::OkStatus();
+  const std::string name = key.is_secret_file() ? key.Twin().ToString() : key.ToString();
+  if (!settings.Text(name).empty()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--", key.Twin().FlagName(), " gives the same secret; remove one of the two flags"));
+  }
+  GYRE_ASSIGN_OR_RETURN(std::string text,
+                        key.is_secret_file() ? ReadSecretFile(value) : ResolveReferences(value));
+  settings.Set(name, std::move(text));
+  return absl::OkStatus();
+}
+
+absl::Status LacksProtocol(const std::string& listener) {
+  return absl::InvalidArgumentError(absl::StrCat(
+      "listener ", listener, " has no protocol; add ", listener,
+      ":SASL_SSL (or SSL, SASL_PLAINTEXT, PLAINTEXT) to --listener_security_protocol_map"));
+}
+
+// A listener without a protocol speaks plain text, but only while no setting suggests otherwise.
+absl::Status CheckListeners(const SecuritySettings& settings,
+                            const std::vector<ListenerOptions>& listeners) {
+  GYRE_ASSIGN_OR_RETURN(const ProtocolMap map, ParseProtocolMap(settings.Text(kProtocolMapKey)),
+                        "--listener_security_protocol_map");
+  std::set<std::string> names;
+  for (const ListenerOptions& listener : listeners) {
+    const std::string& name = listener.endpoint.listener_name;
+    names.insert(name);
+    if (!map.empty() && !map.contains(name) && !ParseSecurityProtocol(name).has_value())
+      return LacksProtocol(name);
+  }
+  for (const auto& [key, value] : settings.entries()) {
+    const std::string name =
+        absl::AsciiStrToUpper(ParseSecurityKey(key).value_or(SecurityKey()).listener);
+    if (name.empty() || name == "ADMIN_PAGES" || map.contains(name)) continue;
+    if (!names.contains(name)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(key, " would never be read, because there is no listener ", name,
+                       "; the listeners are ", absl::StrJoin(names, ", ")));
+    }
+    if (!ParseSecurityProtocol(name).has_value()) return Annotate(LacksProtocol(name), key);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<SecuritySettings> SecurityFromFlags(const FlagRegistry& flags,
+                                                   const std::vector<ListenerOptions>& listeners) {
+  SecuritySettings settings;
+  for (const auto& [flag, value] : flags.Given()) {
+    const std::optional<SecurityKey> key = ParseSecurityKey(flag);
+    if (!key.has_value()) continue;
+    GYRE_RETURN_IF_ERROR(Add(*key, value, settings), absl::StrCat("--", flag));
+  }
+  GYRE_RETURN_IF_ERROR(CheckListeners(settings, listeners));
+  return settings;
+}
+
+}  // namespace gyre
