@@ -41,6 +41,7 @@ gyre_cc_library(
         ":connection",
         ":connection_quotas",
         ":network_receive",
+        ":slot_stream",
         "//engine/base:fifo",
         "//engine/concurrent:mutex",
         "//engine/memory:buffer",
@@ -58,15 +59,6 @@ gyre_cc_library(
     deps = [
         "//engine/network:endpoint",
         "//tools/third_party:absl",
-    ],
-)
-
-gyre_cc_library(
-    name = "transport",
-    hdrs = ["transport.h"],
-    deps = [
-        "//engine/memory:buffer",
-        "//engine/network/request:network_send",
     ],
 )
 
@@ -136,7 +128,7 @@ gyre_cc_library(
         ":new_connection",
         ":output_queue",
         ":pace",
-        ":transport",
+        ":slot_stream",
         "//engine/base:intrusive_list",
         "//engine/base:limits",
         "//engine/concurrent:mpsc_queue",
@@ -169,6 +161,7 @@ gyre_cc_library(
     hdrs = ["response_sender.h"],
     deps = [
         ":connection_table",
+        ":stream_gatherer",
         ":zero_copy",
         "//engine/base:object_pool",
         "//engine/memory:slab_pool",
@@ -187,6 +180,7 @@ gyre_cc_library(
     hdrs = ["courier.h"],
     deps = [
         ":connection_table",
+        ":new_connection",
         ":output_queue",
         "//engine/base:object_pool",
         "//engine/network/push:close_reason",
@@ -197,5 +191,28 @@ gyre_cc_library(
         "//engine/network/request",
         "//engine/network/request:session",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "slot_stream",
+    hdrs = ["slot_stream.h"],
+    deps = [
+        "//engine/concurrent:mpsc_queue",
+        "//engine/memory:buffer",
+        "//engine/network/stream",
+    ],
+)
+
+gyre_cc_library(
+    name = "stream_gatherer",
+    srcs = ["stream_gatherer.cc"],
+    hdrs = ["stream_gatherer.h"],
+    deps = [
+        ":output_queue",
+        "//engine/fs:file_slice",
+        "//engine/memory:buffer",
+        "//engine/network/request",
+        "//tools/third_party:absl",
     ],
 )

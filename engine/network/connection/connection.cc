@@ -15,12 +15,21 @@ ConnectionStep Connection::Decide() const {
                                                        : ConnectionStep::kNone;
   }
   if (MovesWithPushes()) return DecideMigration();
+  if (has_stream_) {
+    if (in_handshake_step_) return ConnectionStep::kNone;
+    // The last receive may have caused output, which moves along.
+    if (detached_) return DecideMigration();
+    if (stream_output_ && !send_busy_ && !output_dead_) return ConnectionStep::kSend;
+  }
   if (ready_ > 0 && !send_busy_) {
     return output_dead_ ? ConnectionStep::kDropResponses : ConnectionStep::kSend;
   }
   if (unseen_input_ && run_room() > 0) return ConnectionStep::kDispatch;
   if (const ConnectionStep step = DecideNotice(); step != ConnectionStep::kNone) return step;
-  if (ShouldEnd()) return peer_finished_ ? ConnectionStep::kShutdown : ConnectionStep::kLinger;
+  if (ShouldEnd()) {
+    if (owes_goodbye()) return ConnectionStep::kEndStream;
+    return peer_finished_ ? ConnectionStep::kShutdown : ConnectionStep::kLinger;
+  }
   // While requests are in flight everything goes on as ever, but no more are taken.
   if (MayMigrate() && !send_busy_) return DecideMigration();
   if (receiving_ == Receiving::kNone && TakesBytes()) {
@@ -209,6 +218,8 @@ const char* ToString(ConnectionStep step) {
       return "EndPushes";
     case ConnectionStep::kTellClose:
       return "TellClose";
+    case ConnectionStep::kEndStream:
+      return "EndStream";
     case ConnectionStep::kLinger:
       return "Linger";
     case ConnectionStep::kShutdown:

@@ -26,13 +26,14 @@ enum class ConnectionStep : uint8_t {
   kCancelReceive,  // stop the armed receive
   kWatchHangup,    // poll for a hang-up while nothing is received
   kDispatch,       // look for whole frames and hand over a run
-  kSend,           // go on with the oldest response that is ready
+  kSend,           // go on with the stream's output or the oldest response that is ready
   kDropResponses,  // nothing can be sent any more: those that are ready end here
   kDetach,         // about to migrate: take back what is in the kernel
   kMigrate,        // nothing is in flight: to another processor
   kTellHalfClose,  // the handler learns that the peer sends no more
   kEndPushes,      // the requests are over: handles take no more pushes
   kTellClose,      // the handler gets its last notice
+  kEndStream,      // all was answered: the stream says its goodbye
   kLinger,         // all was answered: end the sending side, if the peer has yet to take some
   kShutdown,       // shut the socket down and cancel what is in flight
   kClose,          // nothing in flight: close the descriptor
@@ -169,6 +170,23 @@ class Connection {
   // Sending failed: nothing more can leave.
   void OnSendFailed() { output_dead_ = true; }
 
+  // --- the stream (stream/stream.h) ------------------------------------------------
+  void OnStreamOpened() { has_stream_ = true; }
+  // Another thread has the stream. Only an abort can happen until the step ends.
+  void OnHandshakeStepBegun() {
+    in_handshake_step_ = true;
+    OnOperationSubmitted();
+  }
+  void OnHandshakeStepEnded() {
+    in_handshake_step_ = false;
+    OnOperationRetired();
+  }
+  // Whether wire bytes wait, with or without a ready response.
+  void SetStreamOutput(bool waits) { stream_output_ = waits; }
+  void OnStreamEnded() { stream_ended_ = true; }
+  bool in_handshake_step() const { return in_handshake_step_; }
+  bool owes_goodbye() const { return has_stream_ && !stream_ended_ && !output_dead_; }
+
   // --- pushes and notices ----------------------------------------------------------
   // The connection has handles. An orderly end then waits for OnLastPush.
   void OnLinked() {
@@ -283,7 +301,8 @@ class Connection {
   // Every request is answered, and no other will be taken.
   bool RequestsAreOver() const;
   void NoteFailure(CloseReason reason) {
-    if (!output_dead() && !shutdown_done_) close_reason_ = reason;
+    // A peer that has closed answers the stream's goodbye with a reset.
+    if (!output_dead() && !shutdown_done_ && !stream_ended_) close_reason_ = reason;
   }
   bool ShouldEnd() const;
   bool WantsCancel() const;
@@ -357,6 +376,10 @@ class Connection {
   bool pushes_ending_ : 1 = false;
   bool half_close_told_ : 1 = false;
   bool keeps_sending_ : 1 = false;
+  bool has_stream_ : 1 = false;
+  bool in_handshake_step_ : 1 = false;
+  bool stream_output_ : 1 = false;
+  bool stream_ended_ : 1 = false;
   CloseReason close_reason_ = CloseReason::kPeerClosed;
 };
 

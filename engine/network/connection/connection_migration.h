@@ -10,10 +10,12 @@
 #define GYRE_ENGINE_NETWORK_CONNECTION_CONNECTION_MIGRATION_H_
 
 #include <cstdint>
+#include <memory>
 
 #include "engine/memory/buffer.h"
 #include "engine/network/connection/connection.h"
 #include "engine/network/connection/network_receive.h"
+#include "engine/network/connection/slot_stream.h"
 #include "engine/network/request/session.h"
 
 namespace gyre {
@@ -30,6 +32,7 @@ struct ConnectionMigration {
   explicit ConnectionMigration(const Connection& from) : connection(from) {}
 
   Connection connection;
+  std::unique_ptr<SlotStream> stream;
   NetworkReceive receive;
   // A frame that was taken and waits to start alone or in another lane.
   bool has_next_frame = false;

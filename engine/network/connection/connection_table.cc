@@ -36,6 +36,7 @@ void ConnectionTable::Release(ConnectionSlot* slot) {
   DCHECK(slot->open);
   DCHECK(slot->output.empty());
   DCHECK(slot->transfer == nullptr);
+  DCHECK(slot->stream == nullptr);
   DCHECK(slot->next_request == nullptr);
   DCHECK_EQ(slot->zero_copy_pinned_bytes, 0u);
   DCHECK_EQ(slot->counted_ahead_bytes, 0);

@@ -23,7 +23,7 @@
 #include "engine/network/connection/network_receive.h"
 #include "engine/network/connection/output_queue.h"
 #include "engine/network/connection/pace.h"
-#include "engine/network/connection/transport.h"
+#include "engine/network/connection/slot_stream.h"
 #include "engine/network/frame_decoder.h"
 #include "engine/network/request/session.h"
 #include "engine/timer/timing_wheel.h"
@@ -91,6 +91,10 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
     const std::atomic<int64_t>* const limit = session.listener->max_frame_bytes;
     return limit == nullptr ? INT64_MAX : limit->load(std::memory_order_relaxed);
   }
+  // A part of a frame has come, or a part of the stream's next record.
+  bool mid_frame() const {
+    return receive.mid_frame() || (stream != nullptr && stream->mid_record);
+  }
   uring::Token TokenFor(uring::OpKind kind, Operation operation) const {
     return uring::Token{kind, index,
                         generation << kOperationBits | static_cast<uint32_t>(operation)};
@@ -116,7 +120,7 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   bool closed_for_memory : 1 = false;     // what it holds in the budget is on its way out
   uint32_t dispatch_turn = 0;
   Connection connection;
-  Transport* transport = nullptr;
+  std::unique_ptr<SlotStream> stream;  // null: plain text
   NetworkReceive receive;
   OutputQueue output;
   Transfer* transfer = nullptr;               // leased while a send needs more than a pointer

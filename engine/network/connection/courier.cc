@@ -99,7 +99,6 @@ void Courier::Deliver(const Letter& letter, uint64_t number, ConnectionSlot& slo
 }
 
 void Courier::Pack(const Letter& letter, uint64_t number, ConnectionSlot& slot) {
-  DCHECK(slot.transport->passes_through()) << "pushes do not go through Transport::Wrap";
   ConnectionRequest* const previous = slot.output.LastBeforeLetter(number);
   ConnectionRequest* parcel = previous;
   if (!TakesMorePushes(previous)) {
@@ -159,8 +158,12 @@ void Courier::Recycle(ConnectionSlot& slot, ConnectionRequest* parcel) {
 
 void Courier::Open(ConnectionSlot& slot) {
   slot.session.link = office_.MakeLink().Leak();
-  slot.connection.OnLinked();
   Arrive(slot);
+  if (slot.stream == nullptr) TellOpen(slot);
+}
+
+void Courier::TellOpen(ConnectionSlot& slot) {
+  slot.connection.OnLinked();
   notices_.TellOpen(*slot.session.link, slot.session);
 }
 
@@ -216,9 +219,10 @@ void Courier::Arrive(ConnectionSlot& slot) {
   changed_.clear();
 }
 
-void Courier::Drop(Session& session, CloseReason reason) {
+void Courier::Drop(ConnectionMigration& migration, CloseReason reason) {
+  Session& session = migration.session;
   office_.Disconnect(*session.link);
-  notices_.TellClose(*session.link, reason);
+  if (migration.connection.linked()) notices_.TellClose(*session.link, reason);
   Release(session);
 }
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "engine/base/object_pool.h"
+#include "engine/network/connection/connection_migration.h"
 #include "engine/network/connection/connection_table.h"
 #include "engine/network/push/close_reason.h"
 #include "engine/network/push/connection_link.h"
@@ -68,7 +69,9 @@ class Courier {
   void FinishParcel(ConnectionSlot& slot, ConnectionRequest* parcel, bool sent);
 
   // --- a connection's life, in order -----------------------------------------------------
+  // The handler learns of a connection with a stream only by TellOpen, after the handshake.
   void Open(ConnectionSlot& slot);
+  void TellOpen(ConnectionSlot& slot);
   void TellHalfClose(ConnectionSlot& slot);
   void EndPushes(ConnectionSlot& slot);
   void Disconnect(ConnectionSlot& slot) { office_.Disconnect(*slot.session.link); }
@@ -82,7 +85,7 @@ class Courier {
   void ReturnUnsent(ConnectionSlot& slot);
   void Arrive(ConnectionSlot& slot);
   // Ends a connection that cannot arrive.
-  void Drop(Session& session, CloseReason reason);
+  void Drop(ConnectionMigration& migration, CloseReason reason);
 
  private:
   void Deliver(const Letter& letter, uint64_t number, ConnectionSlot& slot);

@@ -21,6 +21,7 @@ constexpr int64_t kReadMaxBytes = 64 * 1024;
 // A small slice and the header before it are one buffer up to this size.
 constexpr uint32_t kJoinMaxBytes = 16 * 1024;
 
+constexpr char kSendFailed[] = "sending failed";
 constexpr char kFileEnded[] = "a file that was to be sent ended early";
 constexpr char kFileFailed[] = "a file that was to be sent could not be read";
 
@@ -43,39 +44,149 @@ ResponseSender::ResponseSender(Host& host, uring::Ring& ring, SlabPool& slab,
           options.splice_pipe_bytes)) {}
 
 void ResponseSender::Continue(ConnectionSlot& slot) {
+  if (slot.stream != nullptr && !ContinueStream(slot)) return;
   while (ConnectionRequest* request = slot.output.front()) {
-    if (request->response_kind() == ResponseKind::kCloseConnection) {
-      host_.OnCloseResponse(slot);
-      return;
-    }
+    if (request->response_kind() == ResponseKind::kCloseConnection) return OnCloseResponse(slot);
     if (slot.output.front_done()) {
       host_.OnFrontSent(slot);
       continue;
     }
     if (slot.connection.MovesWithPushes()) return;
-    if (std::holds_alternative<Buffer>(slot.output.front_part())) {
-      StartSend(slot);
-      return;
-    }
-    if (!ContinueSlice(slot)) return;
+    DCHECK(slot.stream == nullptr || slot.stream->offloaded);
+    const bool is_buffer = std::holds_alternative<Buffer>(slot.output.front_part());
+    if (!(is_buffer ? SendBuffers(slot) : ContinueSlice(slot))) return;
   }
   ReleaseTransfer(slot);
 }
 
-bool ResponseSender::CopyParts(const ConnectionSlot& slot) const {
-  return options_.connection.file_transfer == FileTransfer::kAuto ||
-         options_.connection.file_transfer == FileTransfer::kCopy ||
-         !slot.transport->passes_through();
+void ResponseSender::OnCloseResponse(ConnectionSlot& slot) {
+  if (!slot.connection.owes_goodbye()) return host_.OnCloseResponse(slot);
+  // The response stays at the front until the goodbye has left.
+  slot.connection.CloseAfterFlush(CloseReason::kClosedByHandler);
+  EndStream(slot);
 }
 
-void ResponseSender::StartSend(ConnectionSlot& slot) {
-  if (CopyParts(slot) && !CopySmallSlices(slot, slot.output.part_index() + 1)) {
-    return Fail(slot, kFileEnded);
+void ResponseSender::EndStream(ConnectionSlot& slot) {
+  slot.stream->protocol->End();
+  slot.connection.OnStreamEnded();
+  slot.connection.SetStreamOutput(true);
+}
+
+bool ResponseSender::ContinueStream(ConnectionSlot& slot) {
+  SlotStream& stream = *slot.stream;
+  Stream& protocol = *stream.protocol;
+  while (FlushStream(slot)) {
+    if (slot.output.front() == nullptr) return true;
+    if (protocol.state() == Stream::State::kFailed) {
+      slot.connection.Abort(CloseReason::kRefused);
+      return false;
+    }
+    if (stream.offloaded) return true;
+    // Only a connection that sends a large slice gains from the kernel's encoding.
+    const int64_t max_slice_bytes =
+        protocol.may_offload() ? options_.connection.file_copy_max_bytes : INT64_MAX;
+    const StreamGatherer::Piece piece =
+        gatherer_.Gather(slot.output, max_slice_bytes, [&] { host_.OnFrontSent(slot); });
+    const ConnectionRequest* const front = slot.output.front();
+    if (!piece.bytes.empty()) {
+      metrics_.file_bytes_copied.Add(piece.file_bytes);
+      stream.unsent = protocol.Encode(piece.bytes.view());
+      slot.connection.SetStreamOutput(true);
+      if (protocol.state() == Stream::State::kFailed) Fail(slot, protocol.failure());
+    } else if (front == nullptr || front->response_kind() == ResponseKind::kCloseConnection) {
+      return true;
+    } else if (protocol.may_offload()) {
+      stream.offloaded = protocol.TryOffload(ring_, slot.fd);
+    } else {
+      StartRead(slot);
+      return false;
+    }
+  }
+  return false;
+}
+
+bool ResponseSender::FlushStream(ConnectionSlot& slot) {
+  Connection& connection = slot.connection;
+  if (connection.in_handshake_step() || connection.MovesWithPushes()) return false;
+  SlotStream& stream = *slot.stream;
+  if (stream.unsent.empty() && !stream.protocol->has_output()) {
+    connection.SetStreamOutput(false);
+    return true;
+  }
+  if (stream.offloaded) {
+    const IoResult sent = stream.protocol->SendOutput(ring_, slot.fd);
+    // A full socket leaves a record with the kernel's TLS layer, where a shutdown would lose it.
+    if (sent.ok() || sent.would_block()) {
+      WaitWritable(slot);
+    } else {
+      Fail(slot, nullptr);
+    }
+    return false;
+  }
+  if (stream.unsent.empty()) stream.unsent = stream.protocol->Encode({});
+  gatherer_.CountInFlight(stream.unsent.size_bytes());
+  SetBusy(slot, SendOperation::kSend);
+  connection.OnOperationSubmitted();
+  ring_.Send(slot.TokenFor(uring::OpKind::kSend, Operation::kSend), slot.fd, stream.unsent.data(),
+             stream.unsent.size_bytes(), /*more_follows=*/false);
+  return false;
+}
+
+void ResponseSender::OnSendDone(ConnectionSlot& slot, int32_t bytes) {
+  metrics_.bytes_sent.Add(bytes);
+  slot.traffic.sent_bytes += bytes;
+  if (slot.stream == nullptr) return slot.output.Advance(bytes);
+  Buffer& unsent = slot.stream->unsent;
+  gatherer_.CountInFlight(-int64_t{unsent.size_bytes()});
+  unsent.RemovePrefix(static_cast<uint32_t>(bytes));
+  if (unsent.empty()) unsent.Reset();
+}
+
+bool ResponseSender::CopyParts() const {
+  return options_.connection.file_transfer == FileTransfer::kAuto ||
+         options_.connection.file_transfer == FileTransfer::kCopy;
+}
+
+bool ResponseSender::SendBuffers(ConnectionSlot& slot) {
+  if (CopyParts() && !CopySmallSlices(slot, slot.output.part_index() + 1)) {
+    Fail(slot, kFileEnded);
+    return false;
   }
   iovec parts[kGatherParts];
   int64_t bytes = 0;
   bool more_follows = false;
   const int count = slot.output.Gather(parts, kGatherParts, kSendMaxBytes, &bytes, &more_follows);
+  // Kernel TLS refuses zero copy and the MSG_WAITALL of the ring's sends.
+  if (slot.stream != nullptr) return SendNow(slot, parts, count);
+  StartSend(slot, parts, count, bytes, more_follows);
+  return false;
+}
+
+bool ResponseSender::SendNow(ConnectionSlot& slot, iovec* parts, int count) {
+  if (YieldsTurn(slot)) return false;
+  msghdr message = {};
+  message.msg_iov = parts;
+  message.msg_iovlen = static_cast<size_t>(count);
+  const IoResult sent = ring_.SendMessageNow(slot.fd, message);
+  if (!sent.ok() && !sent.would_block()) {
+    Fail(slot, IsPeerGone(sent.error()) ? nullptr : kSendFailed);
+    return false;
+  }
+  // After a short send, the next call finds the socket full.
+  OnSentInline(slot, sent.bytes());
+  if (sent.would_block()) WaitWritable(slot);
+  return sent.ok();
+}
+
+bool ResponseSender::YieldsTurn(ConnectionSlot& slot) {
+  if (slot.turn_bytes < options_.connection.send_quantum_bytes) return false;
+  SetBusy(slot, SendOperation::kTurn);
+  host_.OnQuantumUsed(slot);
+  return true;
+}
+
+void ResponseSender::StartSend(ConnectionSlot& slot, iovec* parts, int count, int64_t bytes,
+                               bool more_follows) {
   const msghdr* message = nullptr;
   if (count > 1) {
     Transfer& transfer = TransferOf(slot);
@@ -152,11 +263,7 @@ bool ResponseSender::ContinueSlice(ConnectionSlot& slot) {
   const int64_t position = slice.position + slot.output.part_offset();
   const int64_t left_bytes = slice.size_bytes - slot.output.part_offset();
   const int64_t quantum_left = options_.connection.send_quantum_bytes - slot.turn_bytes;
-  if (quantum_left <= 0) {
-    SetBusy(slot, SendOperation::kTurn);
-    host_.OnQuantumUsed(slot);
-    return false;
-  }
+  if (YieldsTurn(slot)) return false;
   const int64_t chunk_bytes = std::min(left_bytes, quantum_left);
   switch (Choose(slot, slice, position, chunk_bytes)) {
     case Method::kCopySmall:
@@ -183,8 +290,7 @@ ResponseSender::Method ResponseSender::Choose(const ConnectionSlot& slot, const 
                                               int64_t position, int64_t chunk_bytes) const {
   const bool small =
       slice.size_bytes <= options_.connection.file_copy_max_bytes && slot.output.part_offset() == 0;
-  if (small && CopyParts(slot)) return Method::kCopySmall;
-  if (!slot.transport->passes_through()) return Method::kRead;
+  if (small && CopyParts()) return Method::kCopySmall;
   switch (options_.connection.file_transfer) {
     case FileTransfer::kCopy:
       return Method::kRead;
@@ -207,7 +313,7 @@ bool ResponseSender::Sendfile(ConnectionSlot& slot, const FileSlice& slice, int6
                                           static_cast<size_t>(chunk_bytes), more_follows);
   if (sent.bytes() == 0) return OnNothingSent(slot, sent, kFileEnded);
   metrics_.file_bytes_sendfile.Add(sent.bytes());
-  OnFileBytesSent(slot, sent.bytes());
+  OnSentInline(slot, sent.bytes());
   if (sent.bytes() < chunk_bytes) {
     // The socket is full (or the file ended, which the next call tells).
     OnShortSend(slot);
@@ -229,7 +335,7 @@ bool ResponseSender::OnNothingSent(ConnectionSlot& slot, const IoResult& sent,
   return false;
 }
 
-void ResponseSender::OnFileBytesSent(ConnectionSlot& slot, int64_t bytes) {
+void ResponseSender::OnSentInline(ConnectionSlot& slot, int64_t bytes) {
   metrics_.bytes_sent.Add(bytes);
   slot.traffic.sent_bytes += bytes;
   slot.turn_bytes += bytes;
@@ -271,7 +377,7 @@ bool ResponseSender::DrainPipe(ConnectionSlot& slot) {
   if (sent.bytes() == 0) return OnNothingSent(slot, sent, kFileFailed);
   metrics_.file_bytes_spliced.Add(sent.bytes());
   transfer.pipe_bytes -= static_cast<uint32_t>(sent.bytes());
-  OnFileBytesSent(slot, sent.bytes());
+  OnSentInline(slot, sent.bytes());
   if (transfer.pipe_bytes > 0) {
     OnShortSend(slot);
     return false;
@@ -313,16 +419,12 @@ void ResponseSender::OnCompletion(ConnectionSlot& slot, Operation operation,
   const IoResult result = completion.result;
   switch (operation) {
     case Operation::kSend:
-      if (result.bytes() > 0) {
-        metrics_.bytes_sent.Add(result.bytes());
-        slot.traffic.sent_bytes += result.bytes();
-        slot.output.Advance(result.bytes());
-      }
+      OnSendDone(slot, result.bytes());
       if (slot.connection.shutdown_done()) return;
       // Once the socket has room the kernel sends without a worker.
       if (uring::NotBegun(result)) return WaitWritable(slot);
       if (!result.ok() && result.error() != EINTR) {
-        return Fail(slot, IsPeerGone(result.error()) ? nullptr : "sending failed");
+        return Fail(slot, IsPeerGone(result.error()) ? nullptr : kSendFailed);
       }
       return Continue(slot);
     case Operation::kWritable:

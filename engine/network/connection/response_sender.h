@@ -10,6 +10,9 @@
 //   cold slices   spliced into a pooled pipe by the ring's workers, from there to
 //                 the socket inline; with no pipe free, or no worker, read through
 //                 the ring
+//   a stream      one piece is gathered, encoded and sent, and only then the next; cold
+//                 slices are read through the ring. Once the kernel encodes, slices go as
+//                 above and buffers by an inline sendmsg.
 //
 // Threads: owner (the processor).
 // Owns: transfers (leased while a send needs more than a pointer) and the pipes.
@@ -27,6 +30,7 @@
 #include "engine/base/object_pool.h"
 #include "engine/memory/slab_pool.h"
 #include "engine/network/connection/connection_table.h"
+#include "engine/network/connection/stream_gatherer.h"
 #include "engine/network/connection/zero_copy.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/server_options.h"
@@ -70,6 +74,8 @@ class ResponseSender {
   // Sends from where the front response stands until an operation is in flight,
   // the quantum is used up, or nothing is ready.
   void Continue(ConnectionSlot& slot);
+  // Queues the goodbye of the connection's stream.
+  static void EndStream(ConnectionSlot& slot);
   // An operation of the sending side was retired.
   void OnCompletion(ConnectionSlot& slot, Operation operation, const uring::Completion& completion);
   // A completion of OpKind::kSendZeroCopy: whose connection it moved on; null when
@@ -89,9 +95,18 @@ class ResponseSender {
  private:
   enum class Method : uint8_t { kCopySmall, kSendfile, kSplice, kRead };
 
-  void StartSend(ConnectionSlot& slot);
-  // True: go on at once.
+  void OnCloseResponse(ConnectionSlot& slot);
+  // True: the stream has nothing left to do, and the front of the output goes the plain way.
+  bool ContinueStream(ConnectionSlot& slot);
+  // True: no encoded byte and no output of the stream's own waits.
+  bool FlushStream(ConnectionSlot& slot);
+  void OnSendDone(ConnectionSlot& slot, int32_t bytes);
+  // True, for these three: go on at once.
+  bool SendBuffers(ConnectionSlot& slot);
+  bool SendNow(ConnectionSlot& slot, iovec* parts, int count);
   bool ContinueSlice(ConnectionSlot& slot);
+  // True: the quantum is used up, and the connection now waits for its next turn.
+  bool YieldsTurn(ConnectionSlot& slot);
   Method Choose(const ConnectionSlot& slot, const FileSlice& slice, int64_t position,
                 int64_t chunk_bytes) const;
   bool Sendfile(ConnectionSlot& slot, const FileSlice& slice, int64_t position,
@@ -99,10 +114,11 @@ class ResponseSender {
   bool StartSplice(ConnectionSlot& slot, const FileSlice& slice, int64_t position,
                    int64_t left_bytes);
   bool DrainPipe(ConnectionSlot& slot);
+  void StartSend(ConnectionSlot& slot, iovec* parts, int count, int64_t bytes, bool more_follows);
   // After an inline call that moved no byte: true where it is to be made again. `if_none`
   // is why there was none to move.
   bool OnNothingSent(ConnectionSlot& slot, const IoResult& sent, const char* if_none);
-  void OnFileBytesSent(ConnectionSlot& slot, int64_t bytes);
+  void OnSentInline(ConnectionSlot& slot, int64_t bytes);
   void StartRead(ConnectionSlot& slot, const FileSlice& slice, int64_t position,
                  int64_t chunk_bytes);
   // What is left of the front part.
@@ -115,7 +131,7 @@ class ResponseSender {
   enum class Copied : uint8_t { kAll, kNotResident, kFileEnded };
   // `*out` is a copy of `head`, where there is one, and of the slice.
   Copied CopySlice(const FileSlice& slice, const Buffer* head, Buffer* out);
-  bool CopyParts(const ConnectionSlot& slot) const;
+  bool CopyParts() const;
   void OnShortSend(ConnectionSlot& slot);
   void WaitWritable(ConnectionSlot& slot);
   void SetBusy(ConnectionSlot& slot, ConnectionSlot::SendOperation operation);
@@ -131,6 +147,7 @@ class ResponseSender {
   const ProcessorOptions& options_;
   NetworkMetrics& metrics_;
   ZeroCopySends zero_copy_;
+  StreamGatherer gatherer_;
   std::unique_ptr<uring::SplicePipePool> pipes_;
   ObjectPool<Transfer, 4> transfers_;
 };

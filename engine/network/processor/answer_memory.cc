@@ -64,7 +64,10 @@ void AnswerMemory::CountAnswer(ConnectionSlot& slot, ConnectionRequest* request)
 }
 
 void AnswerMemory::Hold(ConnectionSlot& slot, ConnectionRequest* request, int64_t bytes) {
-  const int64_t change = bytes - std::exchange(request->budget_bytes, bytes);
+  ChangeAnswers(slot, bytes - std::exchange(request->budget_bytes, bytes));
+}
+
+void AnswerMemory::ChangeAnswers(ConnectionSlot& slot, int64_t change) {
   if (change == 0) return;
   slot.held_answer_bytes += change;
   budget_.ChangeAnswers(change, slot.closed_for_memory);
@@ -72,7 +75,8 @@ void AnswerMemory::Hold(ConnectionSlot& slot, ConnectionRequest* request, int64_
 }
 
 void AnswerMemory::CountAhead(ConnectionSlot& slot) {
-  const int64_t bytes = slot.receive.unparsed_bytes();
+  const int64_t bytes =
+      slot.receive.unparsed_bytes() + (slot.stream != nullptr ? slot.stream->held_bytes : 0);
   const int64_t change = bytes - std::exchange(slot.counted_ahead_bytes, bytes);
   if (change == 0 || !budget_.bounded()) return;
   budget_.ChangeAhead(change, slot.closed_for_memory);
@@ -89,6 +93,16 @@ void AnswerMemory::CountSent(ConnectionSlot& slot) {
   // Parts leave, and pieces of files are read into memory.
   ConnectionRequest* const front = slot.output.front();
   if (front != nullptr) Hold(slot, front, front->response().memory_bytes());
+  if (slot.stream == nullptr) return;
+  const int64_t unsent_bytes = slot.stream->unsent.size_bytes();
+  ChangeAnswers(slot,
+                unsent_bytes - std::exchange(slot.stream->counted_unsent_bytes, unsent_bytes));
+}
+
+std::unique_ptr<SlotStream> AnswerMemory::TakeStream(ConnectionSlot& slot) {
+  if (slot.stream == nullptr) return nullptr;
+  ChangeAnswers(slot, -std::exchange(slot.stream->counted_unsent_bytes, 0));
+  return std::move(slot.stream);
 }
 
 void AnswerMemory::ServeWaiters() {

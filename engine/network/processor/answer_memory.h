@@ -8,11 +8,13 @@
 #define GYRE_ENGINE_NETWORK_PROCESSOR_ANSWER_MEMORY_H_
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "engine/base/intrusive_list.h"
 #include "engine/concurrent/thread_runner.h"
 #include "engine/network/connection/connection_table.h"
+#include "engine/network/connection/slot_stream.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/processor/close_log.h"
 #include "engine/network/processor/memory_shortage.h"
@@ -45,6 +47,8 @@ class AnswerMemory {
   void CountAhead(ConnectionSlot& slot);
   // Call after each step of the sending side.
   void CountSent(ConnectionSlot& slot);
+  // Takes the stream, if there is any, out of the slot and the budget. CountAhead must follow.
+  std::unique_ptr<SlotStream> TakeStream(ConnectionSlot& slot);
 
   // --- each turn -----------------------------------------------------------------
   // `lent_bytes`: zero copy pins so much beyond its own bound, after that bound was lowered.
@@ -75,6 +79,7 @@ class AnswerMemory {
   };
 
   bool has_waiters() const { return !large_waiters_.empty() || !small_waiters_.empty(); }
+  void ChangeAnswers(ConnectionSlot& slot, int64_t change);
   void ServeWaiters();
   void CloseForExcess(bool has_pushes);
   // A null `reason` is not logged.

@@ -148,6 +148,7 @@ void Closer::CloseSocket(ConnectionSlot& slot) {
   responder_.Abandon(slot);
   RequestMemory::Account memory(request_memory_, slot);
   slot.receive.Clear(memory);
+  answer_memory_.TakeStream(slot).reset();
   answer_memory_.CountAhead(slot);
   dispatcher_.DropNextRequest(slot);
   request_memory_.ReturnGrant(slot);
@@ -194,7 +195,7 @@ void Closer::CloseAll() {
 void Closer::Drop(NewConnection connection, CloseReason reason) {
   ring_.Close(connection.fd);
   if (connection.migration != nullptr) {
-    if (courier_ != nullptr) courier_->Drop(connection.migration->session, reason);
+    if (courier_ != nullptr) courier_->Drop(*connection.migration, reason);
     request_memory_.Release(*connection.migration);
     metrics_.connections_closed.Increment();
     metrics_.connections.Decrement();

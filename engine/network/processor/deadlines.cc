@@ -70,13 +70,23 @@ void Deadlines::OnDeadline(ConnectionSlot& slot) {
   const int64_t idle_deadline_ns = (at_rest ? slot.last_progress_ns : turn_.now_ns) + IdleNs();
   if (IdleNs() >= 0 && idle_deadline_ns <= turn_.now_ns) {
     metrics_.connections_expired.Increment();
-    connection.Abort(CloseReason::kIdle);
+    CloseIdle(slot);
   } else if (FrameDeadlineNs(slot) <= turn_.now_ns) {
     metrics_.connections_expired.Increment();
     OnFrameLate(slot, idle_deadline_ns);
   } else {
     Arm(slot, idle_deadline_ns);
   }
+}
+
+void Deadlines::CloseIdle(ConnectionSlot& slot) {
+  Connection& connection = slot.connection;
+  if (!connection.owes_goodbye() || !connection.idle() || connection.closing()) {
+    return connection.Abort(CloseReason::kIdle);
+  }
+  // Without the stream's goodbye, the client would log an error.
+  connection.CloseAfterFlush(CloseReason::kIdle);
+  Arm(slot, turn_.now_ns + IdleNs());
 }
 
 int64_t Deadlines::FrameDeadlineNs(const ConnectionSlot& slot) const {
@@ -100,6 +110,7 @@ void Deadlines::OnFrameLate(ConnectionSlot& slot, int64_t idle_deadline_ns) {
 
 void Deadlines::OnLoginLate(ConnectionSlot& slot) {
   const LoginOptions& login = slot.session.listener->login;
+  if (slot.stream != nullptr) slot.stream->protocol->OnDeadlinePassed();
   metrics_.connections_expired.Increment();
   close_log_.Log(
       slot, absl::StrCat(

@@ -58,6 +58,7 @@ class Deadlines {
   void Arm(ConnectionSlot& slot, int64_t idle_deadline_ns);
   int64_t FrameDeadlineNs(const ConnectionSlot& slot) const;
   void OnFrameLate(ConnectionSlot& slot, int64_t idle_deadline_ns);
+  void CloseIdle(ConnectionSlot& slot);
   void OnLoginLate(ConnectionSlot& slot);
   void StartThrottle(ConnectionSlot& slot, int64_t end_ns);
 

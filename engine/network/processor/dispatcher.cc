@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/network/frame_decoder.h"
 #include "engine/network/processor/login_limits.h"
 #include "engine/network/processor/slot_steps.h"
 
@@ -117,6 +118,11 @@ ConnectionRequest* Dispatcher::TakeFrame(ConnectionSlot& slot) {
 
 void Dispatcher::RefuseFrame(ConnectionSlot& slot, const char* reason) {
   metrics_.frames_invalid.Increment();
+  if (reason == Int32LengthPrefixed::kTlsHandshake) {
+    // TLS libraries recognise text: Java asks "plaintext connection?", and OpenSSL reports "wrong
+    // version number". An alert would suggest that this port speaks TLS.
+    responder_.SendLastWords(slot, "This port speaks plaintext, not TLS.\n");
+  }
   if (AwaitsLogin(slot)) {
     close_log_.Log(slot, absl::StrCat(reason, "; before the login a request may have ",
                                       MaxFrameBytes(slot) - kLengthBytes, " bytes"));

@@ -75,6 +75,7 @@ void Migrator::Migrate(ConnectionSlot& slot) {
   moved.quota = std::move(slot.quota);
   moved.migration = std::make_unique<ConnectionMigration>(slot.connection);
   ConnectionMigration& migration = *moved.migration;
+  migration.stream = answer_memory_.TakeStream(slot);
   PackInput(slot, migration);
   migration.session = std::move(slot.session);
   migration.last_progress_ns = slot.last_progress_ns;
@@ -110,6 +111,8 @@ void Migrator::Arrive(ConnectionSlot& slot, ConnectionMigration& migration) {
   slot.session = std::move(migration.session);
   RequestMemory::Account memory(request_memory_, slot);
   migration.receive.MoveTo(&slot.receive, memory);
+  slot.stream = std::move(migration.stream);
+  answer_memory_.CountAhead(slot);
   if (migration.has_next_frame) {
     slot.next_request = dispatcher_.MakeRequest(slot, migration.next_frame);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/network/connection/response_sender.h"
 #include "engine/network/request/login.h"
 #include "engine/network/request/request_run.h"
 #include "engine/network/request/response.h"
@@ -45,8 +46,9 @@ Processor::Processor(ProcessorSeat& seat, const ProcessorOptions& options, const
       request_memory_(*this, turn_, table_, seat_, limits_, channel_.memory(), shared.slab,
                       shared.large_ranges, shortage_, close_log_, metrics_),
       answer_memory_(*this, turn_, table_, options_, shortage_, close_log_, metrics_),
+      streams_(table_, seat_, shared.slab, request_memory_, close_log_),
       receiver_(*this, turn_, *ring_, seat_.receive_buffers(), options_, limits_, request_memory_,
-                answer_memory_, close_log_, metrics_),
+                answer_memory_, streams_, metrics_),
       responder_(*this, turn_, *ring_, table_, options_, limits_, answer_memory_, close_log_,
                  shared.request_metrics, metrics_, shared.slab, seat_,
                  shared.handler.connection_notices()),
@@ -143,6 +145,7 @@ void Processor::OnThreadStart() {
 void Processor::OnThreadStop() {
   owner_.Assert();
   handover_.Stop();
+  streams_.Stop();
   intakes_.Abandon();
   if (courier_ != nullptr) courier_->Stop();
   closer_.AbandonAll();
@@ -256,7 +259,7 @@ bool Processor::HoldsNothing() const {
 
 bool Processor::MailboxesEmpty() const {
   return control_.empty() && !lister_.HasWork() && !seat_.HasMail() && intakes_.AtRest() &&
-         !HasLetters() && !HasOrders() && !receiver_.HasWork();
+         !HasLetters() && !HasOrders() && !receiver_.HasWork() && !streams_.HasMail();
 }
 
 bool Processor::TakeResponses() {
@@ -280,8 +283,20 @@ bool Processor::TakeResponses() {
   return true;
 }
 
+bool Processor::TakeHandshakeSteps() {
+  if (!streams_.HasMail()) return false;
+  while (ConnectionSlot* const slot = streams_.PopStep()) {
+    const bool established = streams_.OnStepDone(*slot);
+    if (established && courier_ != nullptr) courier_->TellOpen(*slot);
+    receiver_.ReportInput(*slot, established);
+    Settle(*slot);
+  }
+  return true;
+}
+
 bool Processor::DrainMailboxes() {
   bool any = TakeResponses();
+  any |= TakeHandshakeSteps();
   while (RequestRun* run = seat_.PopRunStarted()) {
     ConnectionRequest* const first = run->first;
     ConnectionSlot& slot = table_.At(first->slot());
@@ -388,7 +403,6 @@ void Processor::OnNewConnection(NewConnection connection) {
   if (slot == nullptr) return closer_.Drop(std::move(connection), CloseReason::kShed);
   slot->fd = connection.fd;
   slot->quota = std::move(connection.quota);
-  slot->transport = &plaintext_;
   if (is_new) {
     Open(*slot, connection);
   } else {
@@ -404,6 +418,7 @@ void Processor::Open(ConnectionSlot& slot, const NewConnection& connection) {
   slot.session.listener = connection.listener;
   slot.session.peer = PeerAddress::Of(connection.peer);
   if (connection.listener->has_logins()) slot.session.owned_login = std::make_unique<Login>();
+  if (connection.listener->streams != nullptr) streams_.Open(slot);
   slot.traffic = ConnectionTraffic{.opened_ns = turn_.now_ns};
   ++thread_.connections_opened;
   metrics_.connections_accepted.Increment();
@@ -453,6 +468,9 @@ void Processor::Settle(ConnectionSlot& slot) {
         break;
       case ConnectionStep::kTellClose:
         courier_->TellClose(slot);
+        break;
+      case ConnectionStep::kEndStream:
+        ResponseSender::EndStream(slot);
         break;
       case ConnectionStep::kLinger:
         closer_.Linger(slot);

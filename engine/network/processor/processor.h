@@ -50,6 +50,7 @@
 #include "engine/network/processor/responder.h"
 #include "engine/network/processor/run_handover.h"
 #include "engine/network/processor/settler.h"
+#include "engine/network/processor/stream_receiver.h"
 #include "engine/network/processor/turn.h"
 #include "engine/network/request/request_channel.h"
 #include "engine/network/request/request_handler.h"
@@ -132,6 +133,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   bool TakeCompletions() GYRE_REQUIRES_OWNER(owner_);
   bool DrainMailboxes() GYRE_REQUIRES_OWNER(owner_);
   bool TakeResponses() GYRE_REQUIRES_OWNER(owner_);
+  bool TakeHandshakeSteps() GYRE_REQUIRES_OWNER(owner_);
   bool TakeOrders() GYRE_REQUIRES_OWNER(owner_);
   bool HandleControl() GYRE_REQUIRES_OWNER(owner_);
   bool ServeLines() GYRE_REQUIRES_OWNER(owner_);
@@ -161,7 +163,6 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   ProcessorOptions options_ ABSL_GUARDED_BY(owner_);
   Connection::Limits limits_ ABSL_GUARDED_BY(owner_);
   Turn turn_ ABSL_GUARDED_BY(owner_);
-  PlaintextTransport plaintext_ ABSL_GUARDED_BY(owner_);
   ConnectionTable table_ ABSL_GUARDED_BY(owner_);
 
   // The parts. Each part knows only parts that are listed before it.
@@ -170,6 +171,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   MemoryShortage shortage_ ABSL_GUARDED_BY(owner_);
   RequestMemory request_memory_ ABSL_GUARDED_BY(owner_);
   AnswerMemory answer_memory_ ABSL_GUARDED_BY(owner_);
+  StreamReceiver streams_ ABSL_GUARDED_BY(owner_);
   Receiver receiver_ ABSL_GUARDED_BY(owner_);
   Responder responder_ ABSL_GUARDED_BY(owner_);
   RunHandover handover_ ABSL_GUARDED_BY(owner_);

@@ -31,7 +31,7 @@ bool TakesSingleBuffers(const ConnectionSlot& slot) {
 Receiver::Receiver(Settler& settler, const Turn& turn, uring::Ring& ring,
                    ReceiveBuffers& receive_buffers, const ProcessorOptions& options,
                    const Connection::Limits& limits, RequestMemory& request_memory,
-                   AnswerMemory& answer_memory, CloseLog& close_log, NetworkMetrics& metrics)
+                   AnswerMemory& answer_memory, StreamReceiver& streams, NetworkMetrics& metrics)
     : settler_(settler),
       turn_(turn),
       ring_(ring),
@@ -40,7 +40,7 @@ Receiver::Receiver(Settler& settler, const Turn& turn, uring::Ring& ring,
       limits_(limits),
       request_memory_(request_memory),
       answer_memory_(answer_memory),
-      close_log_(close_log),
+      streams_(streams),
       metrics_(metrics) {}
 
 void Receiver::Receive(ConnectionSlot& slot) {
@@ -105,19 +105,16 @@ void Receiver::OnReceive(ConnectionSlot& slot, const Completion& completion) {
 
 void Receiver::OnBytes(ConnectionSlot& slot, Buffer bytes) {
   RequestMemory::Account memory(request_memory_, slot);
-  if (receive_buffers_.lent_too_many()) {
+  if (slot.stream != nullptr) {
+    streams_.OnWire(slot, bytes.view());
+  } else if (receive_buffers_.lent_too_many()) {
     metrics_.receive_copied_out.Increment();
     Buffer copy = memory.Allocate(bytes.size_bytes());
     std::copy_n(bytes.data(), bytes.size_bytes(), copy.data());
-    bytes = std::move(copy);
+    slot.receive.Append(std::move(copy), memory);
+  } else {
+    slot.receive.Append(std::move(bytes), memory);
   }
-  Buffer plain;
-  if (!slot.transport->Unwrap(std::move(bytes), &plain)) {
-    close_log_.Log(slot, "the transport's protocol was broken");
-    slot.connection.Abort(CloseReason::kRefused);
-    return;
-  }
-  slot.receive.Append(std::move(plain), memory);
   ReportInput(slot, true);
   request_memory_.OnInput(slot);
 }
@@ -133,7 +130,7 @@ void Receiver::ReportInput(ConnectionSlot& slot, bool news) {
   if (!slot.connection.mid_frame()) RestartFrameClock(slot, turn_.now_ns);
   slot.connection.SetExpectsLargeFrames(TakesSingleBuffers(slot));
   slot.connection.OnInput(slot.receive.unparsed_bytes(), slot.receive.wants_direct(),
-                          slot.receive.in_large_frame(), slot.receive.mid_frame(), news);
+                          slot.receive.in_large_frame(), slot.mid_frame(), news);
   answer_memory_.CountAhead(slot);
 }
 
@@ -175,8 +172,8 @@ void Receiver::StartDirect(ConnectionSlot& slot) {
   }
   request_memory_.ReturnGrant(slot);
   slot.receiving_direct = true;
-  const NetworkReceive::Target target =
-      slot.receive.direct_target(static_cast<size_t>(charged_bytes));
+  NetworkReceive::Target target = slot.receive.direct_target(static_cast<size_t>(charged_bytes));
+  if (slot.stream != nullptr) target = streams_.BeginDirect(slot, target.size_bytes);
   slot.connection.OnOperationSubmitted();
   ring_.RecvInto(slot.TokenFor(OpKind::kRecv, Operation::kReceiveDirect), slot.fd, target.to,
                  target.size_bytes);
@@ -186,9 +183,13 @@ void Receiver::OnReceiveDirect(ConnectionSlot& slot, const Completion& completio
   Connection& connection = slot.connection;
   connection.OnReceiveRetired();
   const IoResult result = completion.result;
-  RequestMemory::Account memory(request_memory_, slot);
   slot.receiving_direct = false;
-  slot.receive.OnDirectDone(result.bytes(), memory);
+  if (slot.stream != nullptr) {
+    streams_.OnDirectDone(slot, static_cast<size_t>(result.bytes()));
+  } else {
+    RequestMemory::Account memory(request_memory_, slot);
+    slot.receive.OnDirectDone(result.bytes(), memory);
+  }
   if (connection.shutdown_done()) return;
   if (result.bytes() > 0) {
     CountReceived(slot, result.bytes());
@@ -252,6 +253,7 @@ void Receiver::CancelAll(ConnectionSlot& slot) {
       break;
   }
   if (connection.hangup_watch()) CancelOperation(ring_, slot, OpKind::kPoll, Operation::kHangup);
+  streams_.MaybeCancelStep(slot);
 }
 
 void Receiver::RearmStarved() {

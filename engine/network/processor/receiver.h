@@ -13,10 +13,10 @@
 #include "engine/network/connection/connection_table.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/processor/answer_memory.h"
-#include "engine/network/processor/close_log.h"
 #include "engine/network/processor/receive_buffers.h"
 #include "engine/network/processor/request_memory.h"
 #include "engine/network/processor/settler.h"
+#include "engine/network/processor/stream_receiver.h"
 #include "engine/network/processor/turn.h"
 #include "engine/network/server_options.h"
 #include "engine/uring/completion.h"
@@ -28,7 +28,7 @@ class Receiver {
  public:
   Receiver(Settler& settler, const Turn& turn, uring::Ring& ring, ReceiveBuffers& receive_buffers,
            const ProcessorOptions& options, const Connection::Limits& limits,
-           RequestMemory& request_memory, AnswerMemory& answer_memory, CloseLog& close_log,
+           RequestMemory& request_memory, AnswerMemory& answer_memory, StreamReceiver& streams,
            NetworkMetrics& metrics);
 
   // --- steps (ConnectionStep) ------------------------------------------------------
@@ -45,7 +45,7 @@ class Receiver {
 
   // Tells the Connection the state of slot.receive. `news`: there are bytes to look at.
   void ReportInput(ConnectionSlot& slot, bool news);
-  // Cancels the receive and the watch for a hang-up.
+  // Cancels the receive, the watch for a hang-up and a queued handshake step.
   void CancelAll(ConnectionSlot& slot);
   void StopWaiting(ConnectionSlot& slot);
 
@@ -74,7 +74,7 @@ class Receiver {
   const Connection::Limits& limits_;
   RequestMemory& request_memory_;
   AnswerMemory& answer_memory_;
-  CloseLog& close_log_;
+  StreamReceiver& streams_;
   NetworkMetrics& metrics_;
 
   IntrusiveList<ConnectionSlot, StarvedTag> starved_;

@@ -1,5 +1,7 @@
 #include "engine/network/processor/responder.h"
 
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -40,7 +42,6 @@ void Responder::OnResponse(ConnectionRequest* request, int64_t taken_ns) {
   }
   DCHECK(slot.open);
   DCHECK_EQ(slot.generation, request->generation());
-  if (!slot.transport->passes_through()) slot.transport->Wrap(&request->response());
   slot.last_progress_ns = turn_.now_ns;
   answer_memory_.CountAnswer(slot, request);
   if (limits_.max_in_flight > 1) {
@@ -120,6 +121,15 @@ int64_t Responder::requests_awaiting_answer() const {
 }
 
 // --- sending ---------------------------------------------------------------------
+
+void Responder::SendLastWords(ConnectionSlot& slot, absl::string_view text) {
+  if (slot.stream != nullptr || slot.traffic.sent_bytes > 0 || !slot.output.empty()) return;
+  iovec part = {const_cast<char*>(text.data()), text.size()};
+  msghdr message = {};
+  message.msg_iov = &part;
+  message.msg_iovlen = 1;
+  slot.traffic.sent_bytes += ring_.SendMessageNow(slot.fd, message).bytes();
+}
 
 ConnectionSlot* Responder::OnZeroCopy(const uring::Completion& completion) {
   ConnectionSlot* const slot = sender_.OnZeroCopy(completion);

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "absl/strings/string_view.h"
 #include "engine/base/intrusive_list.h"
 #include "engine/base/object_pool.h"
 #include "engine/memory/slab_pool.h"
@@ -63,6 +64,8 @@ class Responder final : private ResponseSender::Host, private Courier::Host {
   }
   // Returns the connection to settle, or null.
   ConnectionSlot* OnZeroCopy(const uring::Completion& completion);
+  // Sends a short text to a plain connection that is being refused and has no other output.
+  void SendLastWords(ConnectionSlot& slot, absl::string_view text);
   void DropResponses(ConnectionSlot& slot);
   void CancelSending(ConnectionSlot& slot);
   bool has_turns() const { return !turns_.empty(); }

@@ -34,8 +34,7 @@ inline void RestartFrameClock(ConnectionSlot& slot, int64_t now_ns) {
 
 // A frame is under way, and only the peer holds the frame up.
 inline bool AwaitsRestOfFrame(const ConnectionSlot& slot) {
-  return slot.receive.mid_frame() && slot.connection.idle() &&
-         !slot.connection.waiting_for_memory();
+  return slot.mid_frame() && slot.connection.idle() && !slot.connection.waiting_for_memory();
 }
 
 }  // namespace gyre

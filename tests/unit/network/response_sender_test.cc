@@ -45,7 +45,6 @@ class ResponseSenderTest : public ::testing::Test, public ResponseSender::Host {
     options_.connection.zero_copy_min_bytes = 1000;
     options_.connection.zero_copy_max_pinned_bytes = 64'000;  // 8,000 for one connection
     slot_ = table_.Acquire();
-    slot_->transport = &plaintext_;
     slot_->fd = 7;
   }
   ResponseSender& Sender() {
@@ -128,7 +127,6 @@ class ResponseSenderTest : public ::testing::Test, public ResponseSender::Host {
   MemoryPool memory_{MemoryPool::kUnbounded};
   RequestChannel channel_{4, Clock::Real(), memory_};
   Sink sink_;
-  PlaintextTransport plaintext_;
   const std::unique_ptr<SlabPool> slab_ = MakeSlab();
   FakeRing ring_;
   ProcessorOptions options_;

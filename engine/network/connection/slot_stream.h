@@ -1,0 +1,50 @@
+// A connection's stream and the wire bytes around it. The slot holds only a pointer, which is null
+// for plain text. The object moves with its connection to another processor.
+//
+// Threads: owner (the connection's processor); OnStepDone any.
+// Owns: the stream and the buffers.
+#ifndef GYRE_ENGINE_NETWORK_CONNECTION_SLOT_STREAM_H_
+#define GYRE_ENGINE_NETWORK_CONNECTION_SLOT_STREAM_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+#include "engine/concurrent/mpsc_queue.h"
+#include "engine/memory/buffer.h"
+#include "engine/network/stream/stream.h"
+
+namespace gyre {
+
+struct SlotStream final : MpscNode, Stream::StepListener {
+  class StepSink {
+   public:
+    virtual void EnqueueStepDone(SlotStream* stream) = 0;
+
+   protected:
+    ~StepSink() = default;
+  };
+
+  void OnStepDone() override { sink->EnqueueStepDone(this); }
+
+  std::unique_ptr<Stream> protocol;
+
+  // The way back from a handshake step.
+  StepSink* sink = nullptr;
+  uint32_t slot_index = 0;
+  // Copies of the protocol's answers, because nobody may ask during a step.
+  bool mid_record = false;
+  int64_t held_bytes = 0;
+
+  // A direct receive lands here, and is decoded into so many bytes of the large frame.
+  Buffer direct_wire;
+  size_t direct_room_bytes = 0;
+
+  Buffer unsent;                     // encoded, and so bound to leave next
+  int64_t counted_unsent_bytes = 0;  // in the response budget
+  bool offloaded = false;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_NETWORK_CONNECTION_SLOT_STREAM_H_

@@ -1,0 +1,214 @@
+#include "engine/tls/stream/tls_stream.h"
+
+#include <openssl/ssl.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/limits.h"
+#include "engine/tls/openssl_ptr.h"
+#include "engine/tls/stream/kernel_tls.h"
+#include "engine/tls/stream/record_header.h"
+
+namespace gyre::tls {
+namespace {
+
+// OpenSSL's memory during a handshake, about.
+constexpr size_t kEngineBytes = 50'000;
+// Leaves room for the 100 KiB that OpenSSL allows a client's certificate chain.
+constexpr size_t kMaxHandshakeBytes = size_t{128} * 1024;
+// Later steps go first in the pool, so tiny records must not buy any number of them.
+constexpr int kMaxSteps = 64;
+// Key updates, warnings and empty records cost time and bring no request.
+constexpr int kMaxRecordsWithoutData = 32;
+
+constexpr char kRecordTooLong[] = "a record is longer than TLS allows";
+
+absl::string_view WholeRecords(absl::string_view wire) {
+  absl::string_view rest = wire;
+  while (RecordBytes(rest) <= rest.size()) rest.remove_prefix(RecordBytes(rest));
+  return wire.substr(0, wire.size() - rest.size());
+}
+
+}  // namespace
+
+TlsStream::~TlsStream() {
+  if (state_ != State::kHandshaking) return;
+  (deadline_passed_ ? shared_.metrics.timeout : shared_.metrics.abandoned).Increment();
+}
+
+int64_t TlsStream::held_bytes() const {
+  if (state_ != State::kHandshaking) return partial_.size_bytes();
+  return static_cast<int64_t>(handshake_bytes_ + (engine_ != nullptr ? kEngineBytes : 0));
+}
+
+// --- the handshake -----------------------------------------------------------------
+
+bool TlsStream::Handshake(absl::string_view wire, StepListener& listener) {
+  TlsMetrics& metrics = shared_.metrics;
+  absl::StrAppend(&input_, wire);
+  handshake_bytes_ += wire.size();
+  listener_ = &listener;
+  if (steps_ == 0 && TypeOf(input_) != RecordType::kHandshake) {
+    // Kafka sends the same alert. A plaintext client reports it as a response of 352518912 bytes,
+    // and a search for that number finds the explanation.
+    RefuseHandshake(metrics.plaintext, SSL_AD_INTERNAL_ERROR,
+                    "plaintext on a TLS listener; turn on TLS in the client");
+  } else if (RecordBytes(input_) > kMaxRecordBytes) {
+    RefuseHandshake(metrics.failed, SSL_AD_RECORD_OVERFLOW, kRecordTooLong);
+  } else if (handshake_bytes_ > kMaxHandshakeBytes || steps_ == kMaxSteps) {
+    RefuseHandshake(metrics.failed, SSL_AD_UNEXPECTED_MESSAGE,
+                    "the client's handshake has more than 128 KiB or 64 pieces");
+  }
+  if (state_ == State::kFailed || RecordBytes(input_) > input_.size()) return false;
+  if (steps_++ > 0) {
+    shared_.pool.EnqueueLater(this);
+    return true;
+  }
+  if (shared_.pool.TryEnqueueFirst(this)) return true;
+  // Java's clients give up after an alert, but try again after a plain close.
+  FailHandshake(metrics.overloaded,
+                "too many handshakes wait for the CPU; limit the rate of new connections");
+  return false;
+}
+
+void TlsStream::Run() {
+  Step();
+  listener_->OnStepDone();
+}
+
+void TlsStream::Step() {
+  Counter& failed = shared_.metrics.failed;
+  if (engine_ == nullptr) engine_ = SslEngine::Create(shared_.context.NewSsl(), output_);
+  if (engine_ == nullptr) return FailHandshake(failed, TakeOpenSslError());
+  const absl::string_view offered = WholeRecords(input_);
+  absl::string_view rest = offered;
+  const absl::StatusOr<bool> complete = engine_->Handshake(&rest);
+  input_.erase(0, offered.size() - rest.size());
+  if (!complete.ok()) return FailHandshake(failed, complete.status().message());
+  if (*complete) Establish();
+}
+
+void TlsStream::Establish() {
+  absl::StatusOr<std::string> principal = shared_.context.PrincipalOf(engine_->ssl());
+  const bool resumed = SSL_session_reused(engine_->ssl()) == 1;
+  if (!principal.ok()) return FailHandshake(shared_.metrics.failed, principal.status().message());
+  principal_ = *std::move(principal);
+  state_ = State::kOpen;
+  (resumed ? shared_.metrics.resumed : shared_.metrics.full).Increment();
+}
+
+Stream::Established TlsStream::TakeEstablished() {
+  return {std::exchange(principal_, {}), std::exchange(input_, {})};
+}
+
+void TlsStream::FailHandshake(Counter& result, absl::string_view reason) {
+  result.Increment();
+  failure_ = absl::StrCat("the TLS handshake failed: ", reason);
+  state_ = State::kFailed;
+  engine_.reset();
+}
+
+void TlsStream::RefuseHandshake(Counter& result, char alert, absl::string_view reason) {
+  // After the first step the client may expect encrypted alerts.
+  if (steps_ == 0) output_ = {SSL3_RT_ALERT, 3, 3, 0, 2, SSL3_AL_FATAL, alert};
+  FailHandshake(result, reason);
+}
+
+// --- receiving ---------------------------------------------------------------------
+
+size_t TlsStream::Decode(absl::string_view* wire, absl::Span<char> plain) {
+  size_t plain_bytes = 0;
+  while (state_ == State::kOpen) {
+    const absl::string_view record = NextRecord(wire);
+    if (record.empty() || record.size() - kHeaderBytes > plain.size() - plain_bytes) break;
+    plain_bytes += Open(record, plain.data() + plain_bytes);
+    if (std::exchange(partial_bytes_, 0) == 0) wire->remove_prefix(record.size());
+    partial_.Reset();
+  }
+  return plain_bytes;
+}
+
+absl::string_view TlsStream::NextRecord(absl::string_view* wire) {
+  for (;;) {
+    const absl::string_view known = partial_bytes_ > 0 ? partial() : *wire;
+    const size_t record_bytes = RecordBytes(known);
+    if (record_bytes > kMaxRecordBytes) {
+      Fail(kRecordTooLong);
+      return {};
+    }
+    if (record_bytes <= known.size()) return known.substr(0, record_bytes);
+    if (wire->empty()) return {};
+    const absl::string_view piece = wire->substr(0, record_bytes - partial_bytes_);
+    AppendToPartial(piece, record_bytes);
+    wire->remove_prefix(piece.size());
+  }
+}
+
+void TlsStream::AppendToPartial(absl::string_view bytes, size_t record_bytes) {
+  const size_t needed_bytes = partial_bytes_ + bytes.size();
+  if (needed_bytes > partial_.size_bytes()) {
+    // A length that was only announced takes at most a page.
+    const size_t capacity_bytes =
+        needed_bytes > kPageBytes ? record_bytes : std::min<size_t>(record_bytes, kPageBytes);
+    Buffer larger = buffers_.Allocate(static_cast<uint32_t>(capacity_bytes));
+    partial().copy(larger.data(), partial_bytes_);
+    partial_ = std::move(larger);
+  }
+  partial_bytes_ += bytes.copy(partial_.data() + partial_bytes_, bytes.size());
+}
+
+size_t TlsStream::Open(absl::string_view record, char* to) {
+  const absl::StatusOr<size_t> plain_bytes = engine_->Open(record, to);
+  if (!plain_bytes.ok()) {
+    Fail(plain_bytes.status().message());
+  } else if (*plain_bytes > 0) {
+    records_without_data_ = 0;
+  } else if (engine_->peer_finished()) {
+    state_ = State::kPeerFinished;
+  } else if (++records_without_data_ > kMaxRecordsWithoutData) {
+    Fail("the client sent more than 32 key updates or other records without data in a row");
+  }
+  return plain_bytes.value_or(0);
+}
+
+void TlsStream::Fail(absl::string_view reason) {
+  shared_.metrics.record_failures.Increment();
+  failure_ = absl::StrCat("TLS failed: ", reason);
+  state_ = State::kFailed;
+}
+
+// --- sending -----------------------------------------------------------------------
+
+Buffer TlsStream::Encode(absl::string_view plain) {
+  const std::string own = std::exchange(output_, {});
+  const size_t room_bytes = plain.empty() ? 0 : engine_->MaxSealedBytes(plain.size());
+  Buffer wire = buffers_.Allocate(static_cast<uint32_t>(own.size() + room_bytes));
+  own.copy(wire.data(), own.size());
+  if (plain.empty()) return wire;
+  const absl::StatusOr<size_t> sealed_bytes =
+      engine_->Seal(plain, {wire.data() + own.size(), room_bytes});
+  if (!sealed_bytes.ok()) Fail(sealed_bytes.status().message());
+  wire.Truncate(static_cast<uint32_t>(own.size() + sealed_bytes.value_or(0)));
+  return wire;
+}
+
+void TlsStream::End() {
+  if (state_ == State::kOpen || state_ == State::kPeerFinished) engine_->Close();
+}
+
+bool TlsStream::TryOffload(uring::Ring& ring, int socket_fd) {
+  if (!engine_->TryOffload(ring, socket_fd)) return false;
+  shared_.metrics.offloads.Increment();
+  return true;
+}
+
+IoResult TlsStream::SendOutput(uring::Ring& ring, int socket_fd) {
+  const IoResult sent = SendAlertThroughKernel(ring, socket_fd, output_);
+  output_.erase(0, static_cast<size_t>(sent.bytes()));
+  return sent;
+}
+
+}  // namespace gyre::tls

@@ -1,0 +1,166 @@
+// Handshakes that succeed in unusual ways, and peers that break the protocol.
+#include <openssl/ssl.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "gtest/gtest.h"
+#include "tests/integration/tls_stream/tls_harness.h"
+
+namespace gyre::testing {
+namespace {
+
+using TlsPeerTest = TlsServerTest;
+INSTANTIATE_TEST_SUITE_P(Modes, TlsPeerTest,
+                         ::testing::Values(NetworkMode{"", Dispatch::kPool},
+                                           NetworkMode{"all", Dispatch::kInline}),
+                         NameOfMode);
+
+void TellPrincipal(RequestPtr request) {
+  const std::string principal(request->session().principal());
+  ReplyFramed(std::move(request), principal);
+}
+
+TEST_P(TlsPeerTest, PlaintextClientGetsKafkasAlert) {
+  Start();
+  Client client(server_->port());
+  client.SendFrame("a request");
+  EXPECT_EQ(client.Read(100), std::string("\x15\x03\x03\x00\x02\x02\x50", 7));
+  EXPECT_TRUE(AwaitHandshakes("plaintext", 1));
+}
+
+TEST_P(TlsPeerTest, TlsClientOnAPlainPortReportsAWrongVersion) {
+  const auto plain = Serve(Echo);
+  TlsClient client(plain->port());
+  EXPECT_FALSE(client.Handshake());
+  EXPECT_EQ(client.ending, "wrong version number");
+}
+
+TEST_P(TlsPeerTest, OldVersionGetsItsAlert) {
+  Start();
+  TlsClient client(server_->port(), TLS1_1_VERSION);
+  SSL_set_cipher_list(client.ssl(), "ALL:@SECLEVEL=0");
+  EXPECT_FALSE(client.Handshake());
+  EXPECT_EQ(client.ending, "tlsv1 alert protocol version");
+  EXPECT_TRUE(AwaitHandshakes("failed", 1));
+}
+
+TEST_P(TlsPeerTest, OnlyAValidCertificateNamesThePrincipal) {
+  tls_options_.client_auth = ClientAuth::kRequired;
+  tls_options_.principal_mapping_rules = "RULE:^CN=(alice)$/$1/";
+  Start(TellPrincipal);
+  const auto answer_to = [&](const TestCertificate& certificate) {
+    TlsClient client(server_->port());
+    client.Present(certificate);
+    EXPECT_TRUE(client.Handshake());
+    return client.Ask("");
+  };
+  EXPECT_EQ(answer_to(TestAuthority().Issue({.common_name = "alice"})), "User:alice");
+  EXPECT_EQ(answer_to(TestAuthority().Issue({.common_name = "unmapped"})), "cut off");
+  EXPECT_EQ(answer_to(TestCertificate::Authority("Other").Issue()), "tlsv1 alert unknown ca");
+  EXPECT_TRUE(answer_to(TestAuthority().Issue({.first_day = -9, .last_day = -1}))
+                  .ends_with("alert certificate expired"));
+  EXPECT_EQ(Connect().Ask(""), "tlsv13 alert certificate required");
+  EXPECT_TRUE(AwaitHandshakes("failed", 4));
+}
+
+TEST_P(TlsPeerTest, ResumedSessionKeepsItsPrincipal) {
+  tls_options_.client_auth = ClientAuth::kRequired;
+  Start(TellPrincipal);
+  for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION}) {
+    TlsClient first(server_->port(), version);
+    first.Present(TestAuthority().Issue({.common_name = "alice"}));
+    ASSERT_TRUE(first.Handshake());
+    EXPECT_EQ(first.Ask(""), "User:CN=alice");
+    TlsClient second(server_->port(), version);
+    SSL_set_session(second.ssl(), SSL_get_session(first.ssl()));
+    ASSERT_TRUE(second.Handshake());
+    EXPECT_EQ(second.Ask(""), "User:CN=alice");
+  }
+  EXPECT_TRUE(AwaitHandshakes("full", 2));
+  EXPECT_TRUE(AwaitHandshakes("resumed", 2));
+}
+
+TEST_P(TlsPeerTest, HandshakeDoesNotReplaceARequiredLogin) {
+  Start(
+      [](RequestPtr request) {
+        const bool complete = request->session().login()->complete();
+        ReplyFramed(std::move(request), complete ? "known" : "unknown");
+      },
+      [](SocketServerOptions& options) { options.listeners[0].login.required = true; });
+  EXPECT_EQ(Connect().Ask(""), "unknown");
+}
+
+TEST_P(TlsPeerTest, DrippingHandshakeEndsAtTheDeadline) {
+  Start(Echo, [](SocketServerOptions& options) { options.listeners[0].login.timeout_ms = 50; });
+  Client client(server_->port());
+  client.Send("\x16\x03\x01\x3f\xff");
+  for (int i = 0; i < 2000 && !client.Readable(10); ++i) client.Send("x");
+  EXPECT_TRUE(client.AtEnd());
+  EXPECT_TRUE(AwaitHandshakes("timeout", 1));
+}
+
+TEST_P(TlsPeerTest, UnfinishedHandshakeCountsInTheMemoryBudget) {
+  Start();
+  TlsClient client = Connect();
+  EXPECT_GT(HeldBytes(), 40'000);
+  client.socket.Reset();
+  EXPECT_TRUE(AwaitHandshakes("abandoned", 1));
+}
+
+TEST_P(TlsPeerTest, OversizedRecordIsRefusedByItsHeader) {
+  Start();
+  Client early(server_->port());
+  early.Send("\x16\x03\x01\xff\xff");
+  EXPECT_EQ(early.Read(100), std::string("\x15\x03\x03\x00\x02\x02\x16", 7));
+  TlsClient late = Connect(TLS1_2_VERSION);
+  late.socket.Send("\x17\x03\x03\xff\xff");
+  EXPECT_TRUE(late.socket.AtEnd());
+}
+
+TEST_P(TlsPeerTest, DamagedRecordOfALargeFrameReachesNoHandler) {
+  Start([](RequestPtr) { ADD_FAILURE(); });
+  TlsClient client = Connect();
+  std::string wire = client.Seal(Framed(std::string(600'000, 'x')));
+  wire.back() ^= 1;
+  client.socket.Send(wire);
+  EXPECT_TRUE(client.ReadFrame().ends_with("alert bad record mac")) << client.ending;
+}
+
+TEST_P(TlsPeerTest, RenegotiationIsRefused) {
+  Start();
+  TlsClient client = Connect(TLS1_2_VERSION);
+  ASSERT_EQ(SSL_renegotiate(client.ssl()), 1);
+  SSL_do_handshake(client.ssl());
+  client.Flush();
+  EXPECT_EQ(client.ReadFrame(), "no renegotiation");
+  EXPECT_TRUE(client.socket.AtEnd());
+}
+
+TEST_P(TlsPeerTest, KeyUpdatesWithoutDataAreLimited) {
+  Start();
+  TlsClient client = Connect();
+  for (int i = 0; i < 32; ++i) client.socket.Send(client.KeyUpdate());
+  EXPECT_EQ(client.Ask("served"), "served");
+  for (int i = 0; i < 33; ++i) client.socket.Send(client.KeyUpdate());
+  EXPECT_EQ(client.Ask("served"), "cut off");
+}
+
+TEST_P(TlsPeerTest, ServerStopsAmidHandshakes) {
+  Start();
+  TlsPeer peer;
+  peer.Feed("");
+  const std::string hello = peer.TakeWire();
+  constexpr int kClients = 100;
+  std::vector<Client> clients;
+  clients.reserve(kClients);
+  for (int i = 0; i < kClients; ++i) clients.emplace_back(server_->port());
+  ASSERT_TRUE(server_->AwaitMetric("network_connections_accepted_total", kClients));
+  for (Client& client : clients) client.Send(hello);
+  server_.reset();
+  EXPECT_TRUE(AwaitHandshakes("abandoned", kClients));
+}
+
+}  // namespace
+}  // namespace gyre::testing
