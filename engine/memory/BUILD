@@ -12,6 +12,7 @@ package(default_visibility = [
     "//engine/timer:__subpackages__",
     "//engine/uring:__subpackages__",
     "//proto:__subpackages__",
+    "//engine/tls:__subpackages__",
     "//tests:__subpackages__",
     "//tools:__subpackages__",
 ])

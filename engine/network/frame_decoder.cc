@@ -12,7 +12,7 @@ const char* ReasonForPrefix(absl::string_view prefix, const char* otherwise) {
     if (prefix == method) return "an HTTP request on this port";
   }
   if (prefix == "SSH-") return "an SSH client on this port";
-  if (prefix[0] == 0x16 && prefix[1] == 0x03) return "a TLS handshake on a plaintext port";
+  if (prefix[0] == 0x16 && prefix[1] == 0x03) return Int32LengthPrefixed::kTlsHandshake;
   return otherwise;
 }
 

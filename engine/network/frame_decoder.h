@@ -84,6 +84,9 @@ class FrameDecoder {
 // Threads: any; the limit may change at any time.
 class Int32LengthPrefixed final : public FrameDecoder {
  public:
+  // The reason of a verdict, by whose address the engine knows to answer the client.
+  static constexpr char kTlsHandshake[] = "a TLS handshake on a plaintext port";
+
   explicit constexpr Int32LengthPrefixed(int64_t max_payload_bytes)
       : max_payload_bytes_(max_payload_bytes) {}
 

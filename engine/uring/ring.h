@@ -16,6 +16,7 @@
 
 #include <sys/socket.h>
 
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
 
@@ -108,6 +109,11 @@ class Ring {
   virtual void SyncFile(Token token, const File& file) = 0;
 
   // --- inline, non-blocking --------------------------------------------------
+  // One sendmsg, which may be short. Unlike SendMessage, this call works on a socket with kernel
+  // TLS.
+  virtual IoResult SendMessageNow(int socket_fd, const msghdr& message) {
+    return IoResult::Error(EOPNOTSUPP);
+  }
   virtual IoResult SendFileNow(int socket_fd, const File& file, int64_t position, size_t size_bytes,
                                bool more_follows) = 0;
   virtual IoResult SplicePipeToSocketNow(const PipeFds& pipe, int socket_fd, size_t size_bytes,

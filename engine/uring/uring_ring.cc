@@ -90,6 +90,7 @@ class UringRing final : public Ring {
   void WriteFile(Token token, const File& file, int64_t position, const iovec* parts,
                  int part_count) override;
   void SyncFile(Token token, const File& file) override;
+  IoResult SendMessageNow(int socket_fd, const msghdr& message) override;
   IoResult SendFileNow(int socket_fd, const File& file, int64_t position, size_t size_bytes,
                        bool more_follows) override;
   IoResult SplicePipeToSocketNow(const PipeFds& pipe, int socket_fd, size_t size_bytes,
@@ -394,6 +395,11 @@ void UringRing::SyncFile(Token token, const File& file) {
 }
 
 // --- inline calls ---------------------------------------------------------------
+
+IoResult UringRing::SendMessageNow(int socket_fd, const msghdr& message) {
+  const ssize_t ret = sendmsg(socket_fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
+  return IoResult::FromSyscall(ret, errno);
+}
 
 IoResult UringRing::SendFileNow(int socket_fd, const File& file, int64_t position,
                                 size_t size_bytes, bool more_follows) {

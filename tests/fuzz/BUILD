@@ -214,6 +214,17 @@ gyre_cc_test(
     ],
 )
 
+gyre_cc_fuzz(
+    name = "tls_stream_fuzz",
+    srcs = ["tls_stream_fuzz.cc"],
+    deps = [
+        "//tests/integration/tls_stream:tls_peer",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+        "//tools/third_party:openssl",
+    ],
+)
+
 gyre_cc_library(
     name = "framing_check",
     testonly = True,

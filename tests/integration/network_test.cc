@@ -195,6 +195,9 @@ TEST_P(NetworkTest, BadFramesCloseTheirConnectionAndNoOther) {
   for (const std::string& input : inputs) {
     Client client(server->port());
     client.Send(input);
+    if (input[0] == '\x16') {
+      EXPECT_EQ(client.Read(100), "This port speaks plaintext, not TLS.\n");
+    }
     EXPECT_TRUE(client.AtEnd());
     bystander.SendFrame("still here");
     EXPECT_EQ(bystander.ReadFrame(), "still here");

@@ -26,6 +26,7 @@ gyre_cc_library(
     name = "push_harness",
     testonly = True,
     hdrs = ["push_harness.h"],
+    visibility = ["//tests/integration:__subpackages__"],
     deps = [
         "//engine/concurrent:mutex",
         "//engine/network/push:connection_handler",

@@ -1,4 +1,15 @@
-load("//tools/bazel:defs.bzl", "gyre_cc_test")
+load("//tools/bazel:defs.bzl", "gyre_cc_library", "gyre_cc_test")
+
+gyre_cc_library(
+    name = "fake_ring",
+    testonly = True,
+    hdrs = ["fake_ring.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//engine/uring:ring",
+        "//tools/third_party:absl",
+    ],
+)
 
 gyre_cc_test(
     name = "connection_quotas_test",
@@ -41,11 +52,8 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "connector_test",
-    srcs = [
-        "connector_test.cc",
-        "fake_ring.h",
-    ],
     deps = [
+        ":fake_ring",
         "//engine/base:clock",
         "//engine/network:connector",
         "//engine/uring:ring",
@@ -55,11 +63,8 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "intake_test",
-    srcs = [
-        "fake_ring.h",
-        "intake_test.cc",
-    ],
     deps = [
+        ":fake_ring",
         "//engine/metrics:metric_registry",
         "//engine/network/accept:intake",
         "//engine/uring:ring",
@@ -148,11 +153,8 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "response_sender_test",
-    srcs = [
-        "fake_ring.h",
-        "response_sender_test.cc",
-    ],
     deps = [
+        ":fake_ring",
         "//engine/base:clock",
         "//engine/fs:fault_injecting_file_system",
         "//engine/memory:memory_pool",
