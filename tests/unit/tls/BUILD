@@ -1,4 +1,4 @@
-load("//tools/bazel:defs.bzl", "gyre_cc_library")
+load("//tools/bazel:defs.bzl", "gyre_cc_library", "gyre_cc_test")
 
 package(default_visibility = [
     "//benchmarks:__subpackages__",
@@ -14,6 +14,29 @@ gyre_cc_library(
         "//engine/tls:openssl_ptr",
         "//engine/tls:tls_options",
         "//tools/third_party:glog",
+        "//tools/third_party:openssl",
+    ],
+)
+
+gyre_cc_test(
+    name = "tls_test",
+    srcs = [
+        "names_test.cc",
+        "stores_test.cc",
+        "tls_context_test.cc",
+    ],
+    deps = [
+        ":test_certificates",
+        "//engine/metrics:metric_registry",
+        "//engine/tls:certificate",
+        "//engine/tls:certificate_keeper",
+        "//engine/tls:openssl_ptr",
+        "//engine/tls:principal_mapper",
+        "//engine/tls:stores",
+        "//engine/tls:tls_context",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+        "//tools/third_party:gmock",
         "//tools/third_party:openssl",
     ],
 )

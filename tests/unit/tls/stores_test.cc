@@ -1,0 +1,120 @@
+#include "engine/tls/stores.h"
+
+#include <openssl/pkcs12.h>
+
+#include <initializer_list>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_replace.h"
+#include "engine/tls/certificate.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "tests/unit/tls/test_certificates.h"
+
+namespace gyre {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+std::string Subjects(const std::vector<X509Ptr>& certificates) {
+  std::string text;
+  for (const X509Ptr& each : certificates) text += CertificateInfo::Of(*each).subject + ";";
+  return text;
+}
+
+// The subjects, or the error.
+std::string Chain(const KeyStoreOptions& store) {
+  const absl::StatusOr<Identity> identity = LoadIdentity(store);
+  EXPECT_EQ(ERR_peek_error(), 0);
+  return identity.ok() ? Subjects(identity->chain) : identity.status().ToString();
+}
+
+std::string Trusted(const TrustStoreOptions& store) {
+  const auto trusted = LoadTrusted(store);
+  return trusted.ok() ? Subjects(*trusted) : trusted.status().ToString();
+}
+
+class StoresTest : public ::testing::Test {
+ protected:
+  // Holds `own_` with its key, under the password "secret".
+  std::string Pkcs12(std::initializer_list<const TestCertificate*> others) const {
+    STACK_OF(X509)* stack = sk_X509_new_null();
+    for (const TestCertificate* other : others) sk_X509_push(stack, other->certificate.get());
+    const OpenSslPtr<PKCS12, PKCS12_free> store(PKCS12_create(
+        "secret", "own", own_.key.get(), own_.certificate.get(), stack, 0, 0, 0, 0, 0));
+    sk_X509_free(stack);
+    std::string bytes(i2d_PKCS12(store.get(), nullptr), '\0');
+    auto* cursor = reinterpret_cast<unsigned char*>(bytes.data());
+    i2d_PKCS12(store.get(), &cursor);
+    return bytes;
+  }
+
+  const TestCertificate root_ = TestCertificate::Authority("root");
+  const TestCertificate middle_ = root_.Issue({.common_name = "middle", .is_authority = true});
+  const TestCertificate own_ = middle_.Issue({.common_name = "own"});
+  const std::string pem_ = own_.KeyPem() + own_.CertificatePem();
+};
+
+TEST_F(StoresTest, PemBlocksComeInAnyOrder) {
+  EXPECT_EQ(Chain({.chain_pem = root_.CertificatePem() + "Bag Attributes\n" +
+                                own_.CertificatePem() + middle_.CertificatePem() + own_.KeyPem()}),
+            "CN=own;CN=middle;CN=root;");
+}
+
+TEST_F(StoresTest, PemSurvivesEditorsAndPropertiesFiles) {
+  for (const char* line_end : {"\r\n", " ", "", "\n    "}) {
+    EXPECT_EQ(Chain({.chain_pem = "\xef\xbb\xbf" + absl::StrReplaceAll(pem_, {{"\n", line_end}})}),
+              "CN=own;");
+  }
+}
+
+TEST_F(StoresTest, EncryptedKeyNeedsItsPassword) {
+  KeyStoreOptions store = {.key_pem = own_.KeyPem("secret"), .chain_pem = own_.CertificatePem()};
+  EXPECT_THAT(Chain(store), HasSubstr("set ssl.key.password"));
+  store.key_password = "wrong";
+  EXPECT_THAT(Chain(store), HasSubstr("does not decrypt"));
+  store.key_password = "secret";
+  EXPECT_EQ(Chain(store), "CN=own;");
+}
+
+TEST_F(StoresTest, Pkcs12YieldsOnlyTheChainOfItsKey) {
+  const TestCertificate stranger = TestCertificate::Authority("stranger");
+  KeyStoreOptions store = {.chain_pem = Pkcs12({&stranger, &middle_})};
+  EXPECT_THAT(Chain(store), HasSubstr("ssl.keystore.password is not set"));
+  store.password = "wrong";
+  EXPECT_THAT(Chain(store), HasSubstr("ssl.keystore.password is wrong"));
+  store.password = "secret";
+  EXPECT_EQ(Chain(store), "CN=own;CN=middle;");
+}
+
+TEST_F(StoresTest, IssuersOfAKeyEntryAreTrustedOnlyWithAnEntryOfTheirOwn) {
+  EXPECT_EQ(Trusted({.password = "secret", .pem = Pkcs12({&middle_, &root_})}), "CN=own;");
+  EXPECT_EQ(Trusted({.password = "secret", .pem = Pkcs12({&middle_, &root_, &root_})}),
+            "CN=root;CN=own;");
+}
+
+TEST_F(StoresTest, MistakesAreNamed) {
+  EXPECT_THAT(Chain({.chain_pem = own_.KeyPem()}), HasSubstr("holds no certificate"));
+  EXPECT_THAT(Chain({.chain_pem = own_.CertificatePem()}), HasSubstr("holds no private key"));
+  EXPECT_THAT(Chain({.key_pem = own_.KeyPem()}), HasSubstr("has no certificate"));
+  EXPECT_THAT(Chain({.chain_pem = pem_ + root_.KeyPem()}), HasSubstr("several private keys"));
+  EXPECT_THAT(Chain({.chain_pem = pem_ + middle_.CertificatePem().substr(0, 200)}),
+              HasSubstr("cut short"));
+  EXPECT_THAT(Chain({.key_pem = root_.KeyPem(), .chain_pem = own_.CertificatePem()}),
+              HasSubstr("does not belong to the certificate of CN=own"));
+  EXPECT_THAT(Chain({.path = "a.pem", .chain_pem = pem_}), HasSubstr("both set"));
+  EXPECT_THAT(Chain({.path = pem_}), HasSubstr("must name a file"));
+  EXPECT_THAT(Chain({.path = ::testing::TempDir()}), HasSubstr("regular file"));
+  EXPECT_THAT(Trusted({.pem = pem_}), HasSubstr("holds a private key"));
+}
+
+TEST_F(StoresTest, CertificateListsItsNamesAndAddresses) {
+  const TestCertificate named = root_.Issue({.alternative_names = "DNS:a,IP:::1,URI:spiffe://b"});
+  EXPECT_THAT(CertificateInfo::Of(*named.certificate).alternative_names,
+              ElementsAre("DNS:a", "IP:::1", "URI:spiffe://b"));
+}
+
+}  // namespace
+}  // namespace gyre
