@@ -98,8 +98,8 @@ class SecuredGyred(Gyred):
     def kcat(self, listener, *arguments, settings=None, **options):
         """Returns as run_command does. The protocol is the listener's name unless `settings` name another."""
         merged = {"security.protocol": listener, "ssl.ca.location": self.site.ca.certificate, **(settings or {})}
-        return run_command(["kcat", "-b", self.address(listener), *(f"-X{key}={value}" for key, value in merged.items()),
-                            *arguments], **options)
+        properties = [f"-X{key}={value}" for key, value in merged.items()]
+        return run_command(["kcat", "-b", self.address(listener), *properties, *arguments], **options)
 
 
 class Site:
