@@ -30,6 +30,7 @@ gyre_cc_library(
         "//engine/tls:certificate_keeper",
         "//engine/tls:tls_context",
         "//engine/tls:tls_options",
+        "//engine/tls/stream:tls_stream_factory",
         "//tools/third_party:absl",
     ],
 )

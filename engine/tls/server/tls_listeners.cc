@@ -9,6 +9,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
 #include "engine/tls/certificate_keeper.h"
+#include "engine/tls/stream/tls_stream_factory.h"
 #include "engine/tls/tls_context.h"
 
 namespace gyre {
@@ -22,6 +23,7 @@ constexpr int64_t kMaxIntervalMs = 86'400'000;
 struct TlsListeners::Secured {
   std::string name;
   std::unique_ptr<TlsContext> context;
+  std::unique_ptr<TlsStreamFactory> streams;
   std::unique_ptr<CertificateKeeper> keeper;
 };
 
@@ -37,8 +39,16 @@ absl::Status TlsListeners::Secure(ListenerOptions& listener, const TlsOptions& o
   auto secured = std::make_unique<Secured>();
   secured->name = listener.endpoint.listener_name;
   GYRE_ASSIGN_OR_RETURN(secured->context, TlsContext::ForServer(options));
+  const TlsStreamOptions stream = {
+      .listener_name = secured->name, .metrics = metrics_, .kernel_offload = kernel_offload};
+  GYRE_ASSIGN_OR_RETURN(secured->streams, TlsStreamFactory::Create(*secured->context, stream));
+  if (!thread_.running()) GYRE_RETURN_IF_ERROR(thread_.Start());
   secured->keeper = std::make_unique<CertificateKeeper>(secured->name, *secured->context, metrics_);
-  return absl::UnimplementedError("this build has no TLS stream");
+  secured->keeper->WarnOfExpiry(absl::Now());
+  listener.streams = secured->streams.get();
+  MutexLock lock(mutex_);
+  listeners_.push_back(std::move(secured));
+  return absl::OkStatus();
 }
 
 absl::Status TlsListeners::Reload(absl::string_view listener_name, bool validate_only) {
