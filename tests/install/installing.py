@@ -3,7 +3,7 @@ import re
 import socket
 
 from tests.install.machine import await_true, run
-from tests.install.steps import PORT, check_says, check_switched_off, follow, taken_over, unit, values_of
+from tests.install.steps import PORT, added_flags, check_says, check_switched_off, follow, taken_over, unit, values_of
 from tests.interop.harness import check, check_equal
 
 
@@ -71,6 +71,19 @@ def first_record_comes_back(machine):
     check_says(follow(machine, "watch"), "gyred: listening on")
 
 
+def doctor_finds_no_problem(machine):
+    check_says(follow(machine, "doctor"), f"process {unit(machine, 'MainPID')}")
+
+
+def service_reads_server_properties(machine):
+    machine.shell(r"printf 'log.dirs=/var/lib/kafka\nlog.retention.bytes=987654321\n' >server.properties")
+    with added_flags(machine):
+        follow(machine, "properties")
+    check_says(machine.shell("curl -fsS 127.0.0.1:9644/flags"), "987654321")
+    check_equal(values_of(machine, "greetings"), ["hello"], "the records")
+    machine.sudo("rm /etc/gyre/server.properties")
+
+
 def reload_applies_a_setting(machine):
     with taken_over(machine):
         follow(machine, "change")
@@ -95,6 +108,8 @@ ALL = [
     unit_hides_no_feature_of_the_kernel,
     install_beside_another_broker_switches_the_service_off,
     first_record_comes_back,
+    doctor_finds_no_problem,
+    service_reads_server_properties,
     reload_applies_a_setting,
     successor_logs_to_the_journal_and_restarts_after_a_crash,
 ]

@@ -42,6 +42,7 @@ def values_of(machine, topic):
 
 @contextlib.contextmanager
 def added_flags(machine, *flags):
+    """Afterwards the flag file is as before."""
     before = machine.path(FLAG_FILE).read_text()
     machine.path(FLAG_FILE).write_text(before + "".join(flag + "\n" for flag in flags))
     yield
