@@ -3,6 +3,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_library")
 package(default_visibility = [
     "//benchmarks:__subpackages__",
     "//engine/broker:__subpackages__",
+    "//engine/client:__subpackages__",
     "//tests:__subpackages__",
     "//tools:__subpackages__",
 ])
@@ -31,6 +32,8 @@ gyre_cc_library(
     hdrs = ["channel.h"],
     deps = [
         ":client_options",
+        ":frames",
+        ":host_names",
         ":lost_connections",
         "//engine/base:clock",
         "//engine/network:connector",
@@ -60,7 +63,10 @@ gyre_cc_library(
     srcs = ["sync_client.cc"],
     hdrs = ["sync_client.h"],
     deps = [
+        ":answer_decoder",
         ":client_options",
+        ":frames",
+        ":host_names",
         "//engine/base:clock",
         "//engine/base:status_macros",
         "//engine/network:connector",
@@ -72,6 +78,7 @@ gyre_cc_library(
 gyre_cc_library(
     name = "client_options",
     hdrs = ["client_options.h"],
+    deps = ["//engine/network:connector"],
 )
 
 gyre_cc_library(
@@ -110,6 +117,44 @@ gyre_cc_library(
         "//proto:group_api",
         "//proto/wire:api_key",
         "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "admin_calls",
+    srcs = ["admin_calls.cc"],
+    hdrs = ["admin_calls.h"],
+    deps = [
+        ":cluster",
+        ":host_names",
+        ":sync_client",
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//proto:admin_api",
+        "//proto:api_versions",
+        "//proto:create_topics",
+        "//proto:delete_topics",
+        "//proto:metadata",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "answer_decoder",
+    hdrs = ["answer_decoder.h"],
+    deps = [
+        "//engine/network:frame_decoder",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "frames",
+    hdrs = ["frames.h"],
+    deps = [
+        "//proto:frame",
         "//tools/third_party:absl",
     ],
 )

@@ -45,7 +45,8 @@ Channel::~Channel() {
 
 void Channel::Turn(int64_t now_ns) {
   if (state_ == State::kDown && now_ns >= retry_at_ns_) {
-    absl::StatusOr<ConnectionHandle> connection = connector_.Connect(peer_);
+    absl::StatusOr<ConnectionHandle> connection =
+        connector_.Connect(peer_, options_.NewLayer(peer_.name));
     retry_at_ns_ = now_ns + kLongestPauseNs;
     if (!connection.ok()) return;
     connection_ = *connection;

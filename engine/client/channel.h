@@ -17,6 +17,8 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
 #include "engine/client/client_options.h"
+#include "engine/client/frames.h"
+#include "engine/client/host_names.h"
 #include "engine/client/lost_connections.h"
 #include "engine/network/connector.h"
 #include "proto/frame.h"
@@ -57,12 +59,12 @@ class ChannelRouter : public ConnectorEvents {
 class Channel {
  public:
   Channel(Connector& connector, ChannelRouter& router, const Clock& clock, ClientOptions options,
-          const SocketAddress& peer, ChannelEvents& events)
+          NamedAddress peer, ChannelEvents& events)
       : connector_(connector),
         router_(router),
         clock_(clock),
         options_(std::move(options)),
-        peer_(peer),
+        peer_(std::move(peer)),
         events_(events) {}
   ~Channel();
   Channel(const Channel&) = delete;
@@ -79,9 +81,7 @@ class Channel {
   // Precondition: up(). `expects_answer` is false for Produce with acks=0.
   template <typename Request>
   void Send(const Request& request, int16_t version, uint64_t tag, bool expects_answer = true) {
-    std::string bytes(proto::RequestSize(request, options_.client_id, version), '\0');
-    wire::Writer writer(bytes.data(), bytes.size());
-    proto::EncodeRequest(writer, request, options_.client_id, next_correlation_id_, version);
+    std::string bytes = RequestFrame(request, options_.client_id, next_correlation_id_, version);
     if (expects_answer) {
       in_flight_.push_back({next_correlation_id_, Request::kApiKey, version, tag, clock_.NowNs()});
     }
@@ -114,7 +114,7 @@ class Channel {
   ChannelRouter& router_;
   const Clock& clock_;
   const ClientOptions options_;
-  const SocketAddress peer_;
+  const NamedAddress peer_;
   ChannelEvents& events_;
   State state_ = State::kDown;
   ConnectionHandle connection_;

@@ -5,13 +5,32 @@
 #define GYRE_ENGINE_CLIENT_CLIENT_OPTIONS_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
+
+#include "engine/network/connector_layer.h"
 
 namespace gyre {
 
+// security/client_security.h implements this, so a plain client links no OpenSSL.
+class LayerFactory {
+ public:
+  virtual ~LayerFactory() = default;
+
+  // `host` is the name that the server's certificate must have. Null means plain text.
+  virtual std::unique_ptr<ConnectorLayer> NewLayer(const std::string& host,
+                                                   const std::string& client_id) const = 0;
+  virtual bool logs_in() const = 0;
+};
+
 struct ClientOptions {
-  std::string client_id;   // sent in the header of every request
-  int64_t timeout_ns = 0;  // the longest wait for one answer
+  std::string client_id;                                   // sent in the header of every request
+  int64_t timeout_ns = 0;                                  // the longest wait for one answer
+  std::shared_ptr<const LayerFactory> security = nullptr;  // null: plain text without a login
+
+  std::unique_ptr<ConnectorLayer> NewLayer(const std::string& host) const {
+    return security == nullptr ? nullptr : security->NewLayer(host, client_id);
+  }
 };
 
 }  // namespace gyre

@@ -14,7 +14,7 @@ constexpr int32_t kMaxPartitions = 1'000'000;
 
 }  // namespace
 
-const SocketAddress* Cluster::LeaderOf(int32_t partition) const {
+const NamedAddress* Cluster::LeaderOf(int32_t partition) const {
   if (static_cast<size_t>(partition) >= leaders.size()) return nullptr;
   const auto node = nodes.find(leaders[static_cast<size_t>(partition)]);
   return node == nodes.end() ? nullptr : &node->second;
@@ -52,7 +52,7 @@ absl::Status ApplyMetadata(const proto::MetadataResponse& response, absl::string
   absl::Status unknown;
   for (const auto& broker : response.brokers) {
     if (broker.port < 1 || broker.port > 65535) continue;
-    const absl::StatusOr<SocketAddress> address =
+    const absl::StatusOr<NamedAddress> address =
         hosts.Find(std::string(broker.host), static_cast<uint16_t>(broker.port));
     if (address.ok()) {
       cluster->nodes[broker.node_id] = *address;

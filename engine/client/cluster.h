@@ -31,13 +31,13 @@ struct SpokenApi {
 
 struct Cluster {
   std::map<ApiKey, int16_t> versions;  // of the APIs that client and broker share
-  std::map<int32_t, SocketAddress> nodes;
+  std::map<int32_t, NamedAddress> nodes;
   std::vector<int32_t> leaders;  // by partition; -1: no leader
 
   int16_t VersionOf(ApiKey key) const { return versions.at(key); }
   bool Offers(ApiKey key) const { return versions.contains(key); }
   // Null when the partition has no leader, or Metadata did not list the leader.
-  const SocketAddress* LeaderOf(int32_t partition) const;
+  const NamedAddress* LeaderOf(int32_t partition) const;
 };
 
 // Picks the highest version of each API that client and broker share. UNIMPLEMENTED names a

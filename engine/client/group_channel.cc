@@ -76,7 +76,7 @@ void GroupChannel::ForgetCoordinator() {
   must_reconnect_ = true;
 }
 
-const SocketAddress& GroupChannel::NextBroker() {
+const NamedAddress& GroupChannel::NextBroker() {
   const auto index = static_cast<ptrdiff_t>(look_up_count_++ % cluster_.nodes.size());
   return std::next(cluster_.nodes.begin(), index)->second;
 }

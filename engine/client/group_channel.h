@@ -37,7 +37,7 @@ inline constexpr SpokenApi kGroupClientApis[] = {
 class GroupChannel final : private ChannelEvents {
  public:
   // The channel's timeout must exceed the rebalance timeout, for which a JoinGroup may wait.
-  using MakeChannel = std::function<std::unique_ptr<Channel>(const SocketAddress&, ChannelEvents&)>;
+  using MakeChannel = std::function<std::unique_ptr<Channel>(const NamedAddress&, ChannelEvents&)>;
 
   // Precondition: `cluster` has a broker.
   GroupChannel(GroupClient& member, const Cluster& cluster, HostNames& hosts,
@@ -65,13 +65,13 @@ class GroupChannel final : private ChannelEvents {
   void Handle(const Response& response);
   void Handle(const proto::FindCoordinatorResponse& response);
   void ForgetCoordinator();
-  const SocketAddress& NextBroker();
+  const NamedAddress& NextBroker();
 
   GroupClient& member_;
   const Cluster& cluster_;
   HostNames& hosts_;
   const MakeChannel make_channel_;
-  std::optional<SocketAddress> coordinator_;
+  std::optional<NamedAddress> coordinator_;
   std::unique_ptr<Channel> channel_;  // to the coordinator, or to any broker while that is unknown
   bool (GroupChannel::*receive_)(wire::Reader&) = nullptr;  // reads the awaited response
   // A channel must not be destroyed inside its own event, so Turn replaces it.

@@ -37,13 +37,13 @@ absl::StatusOr<SocketAddress> AddressInfo(const std::string& host, int flags) {
   return address;
 }
 
-SocketAddress WithPort(SocketAddress address, uint16_t port) {
+NamedAddress Named(SocketAddress address, const std::string& host, uint16_t port) {
   if (address.storage.ss_family == AF_INET6) {
     reinterpret_cast<sockaddr_in6*>(&address.storage)->sin6_port = htons(port);
   } else {
     reinterpret_cast<sockaddr_in*>(&address.storage)->sin_port = htons(port);
   }
-  return address;
+  return {address, host};
 }
 
 absl::Status NotYet(const std::string& host) {
@@ -96,23 +96,23 @@ HostNames::HostNames() : HostNames([](const std::string& host) { return AddressI
 
 HostNames::HostNames(LookUp look_up) : known_(std::make_shared<Known>(std::move(look_up))) {}
 
-absl::StatusOr<SocketAddress> HostNames::Find(const std::string& host, uint16_t port) {
+absl::StatusOr<NamedAddress> HostNames::Find(const std::string& host, uint16_t port) {
   const absl::StatusOr<SocketAddress> literal = AddressInfo(host, AI_NUMERICHOST);
-  if (literal.ok()) return WithPort(*literal, port);
+  if (literal.ok()) return Named(*literal, host, port);
   const Known::Host known = Known::Ask(known_, host);
-  if (known.address.has_value()) return WithPort(*known.address, port);
+  if (known.address.has_value()) return Named(*known.address, host, port);
   return known.failure.ok() ? NotYet(host) : known.failure;
 }
 
-absl::StatusOr<SocketAddress> HostNames::Await(const std::string& host, uint16_t port,
-                                               int64_t timeout_ns,
-                                               const std::atomic<bool>& interrupted) {
+absl::StatusOr<NamedAddress> HostNames::Await(const std::string& host, uint16_t port,
+                                              int64_t timeout_ns,
+                                              const std::atomic<bool>& interrupted) {
   const int64_t deadline_ns = Clock::Real().NowNs() + timeout_ns;
-  absl::StatusOr<SocketAddress> found = Find(host, port);
+  absl::StatusOr<NamedAddress> found = Find(host, port);
   while (!found.ok()) {
     MutexLock lock(known_->mutex);
     const Known::Host& entry = known_->hosts[host];
-    if (entry.address.has_value()) return WithPort(*entry.address, port);
+    if (entry.address.has_value()) return Named(*entry.address, host, port);
     if (!entry.under_way) return entry.failure;
     if (interrupted.load(std::memory_order_relaxed)) return absl::CancelledError("interrupted");
     if (Clock::Real().NowNs() >= deadline_ns) {

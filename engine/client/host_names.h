@@ -18,6 +18,11 @@
 
 namespace gyre {
 
+// An address that remembers the name it was found by, which TLS looks for in the certificate.
+struct NamedAddress : SocketAddress {
+  std::string name;
+};
+
 class HostNames {
  public:
   // The first address of a host, with any port. Called on a thread of its own.
@@ -28,11 +33,11 @@ class HostNames {
 
   // Returns a literal or cached address at once. Otherwise starts a look-up and returns
   // UNAVAILABLE, with the failure of the previous look-up if there was one.
-  absl::StatusOr<SocketAddress> Find(const std::string& host, uint16_t port);
+  absl::StatusOr<NamedAddress> Find(const std::string& host, uint16_t port);
   // Waits for the first look-up: DEADLINE_EXCEEDED after `timeout_ns`, CANCELLED when
   // `interrupted`.
-  absl::StatusOr<SocketAddress> Await(const std::string& host, uint16_t port, int64_t timeout_ns,
-                                      const std::atomic<bool>& interrupted);
+  absl::StatusOr<NamedAddress> Await(const std::string& host, uint16_t port, int64_t timeout_ns,
+                                     const std::atomic<bool>& interrupted);
 
  private:
   struct Known;

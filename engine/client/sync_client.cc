@@ -31,8 +31,11 @@ absl::Status SyncClient::Await(Done done, absl::string_view what) {
   const int64_t deadline_ns = clock_.NowNs() + options_.timeout_ns;
   while (!done()) {
     if (!closed_.ok()) return closed_;
-    if (interrupted_.load(std::memory_order_relaxed)) return absl::CancelledError("interrupted");
-    if (clock_.NowNs() > deadline_ns) {
+    if (interruptible_ && interrupted_.load(std::memory_order_relaxed)) {
+      return absl::CancelledError("interrupted");
+    }
+    // The connector ends a late connect itself, and knows the step that was late.
+    if (connected_ && clock_.NowNs() > deadline_ns) {
       return absl::DeadlineExceededError(absl::StrCat(peer_.ToString(), ": no answer to ", what,
                                                       " within ", options_.timeout_ns / 1'000'000,
                                                       " ms"));
@@ -42,12 +45,12 @@ absl::Status SyncClient::Await(Done done, absl::string_view what) {
   return absl::OkStatus();
 }
 
-absl::Status SyncClient::ConnectTo(const SocketAddress& peer) {
+absl::Status SyncClient::ConnectTo(const NamedAddress& peer) {
   if (connection_.has_value()) connector_->Close(*connection_);
   peer_ = peer;
   connected_ = false;
   closed_ = absl::OkStatus();
-  GYRE_ASSIGN_OR_RETURN(connection_, connector_->Connect(peer));
+  GYRE_ASSIGN_OR_RETURN(connection_, connector_->Connect(peer, options_.NewLayer(peer.name)));
   return Await([this] { return connected_; }, "the connect");
 }
 

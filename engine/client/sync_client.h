@@ -15,7 +15,10 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
+#include "engine/client/answer_decoder.h"
 #include "engine/client/client_options.h"
+#include "engine/client/frames.h"
+#include "engine/client/host_names.h"
 #include "engine/network/connector.h"
 #include "proto/frame.h"
 
@@ -29,22 +32,21 @@ class SyncClient final : public ConnectorEvents {
                                                           const std::atomic<bool>& interrupted);
 
   // Closes the previous connection, if any.
-  absl::Status ConnectTo(const SocketAddress& peer);
+  absl::Status ConnectTo(const NamedAddress& peer);
+
+  const NamedAddress& peer() const { return peer_; }
+  const ClientOptions& options() const { return options_; }
+  // While this is false, calls wait for their answers despite an interruption.
+  void set_interruptible(bool interruptible) { interruptible_ = interruptible; }
 
   // Views in the response last until the next call.
   template <typename Request>
   absl::StatusOr<typename Request::Response> Call(const Request& request, int16_t version) {
-    std::string bytes(proto::RequestSize(request, options_.client_id, version), '\0');
-    wire::Writer writer(bytes.data(), bytes.size());
-    proto::EncodeRequest(writer, request, options_.client_id, ++correlation_id_, version);
     const absl::string_view api = ApiKeyName(Request::kApiKey);
-    GYRE_RETURN_IF_ERROR(Exchange(std::move(bytes), api));
-    wire::Reader reader(frame_);
-    reader.set_allocation_limit(kMaxDecodedBytes);
-    proto::ResponseHeader header;
+    GYRE_RETURN_IF_ERROR(
+        Exchange(RequestFrame(request, options_.client_id, ++correlation_id_, version), api));
     typename Request::Response response;
-    if (!proto::DecodeResponseHeader(reader, Request::kApiKey, version, header) ||
-        header.correlation_id != correlation_id_ || !response.Decode(reader, version)) {
+    if (!DecodeAnswer(frame_, correlation_id_, version, response)) {
       return absl::DataLossError(absl::StrCat(peer_.ToString(), ": what it answered to ", api,
                                               " is not what a Kafka broker answers"));
     }
@@ -56,8 +58,6 @@ class SyncClient final : public ConnectorEvents {
   void OnClosed(ConnectionHandle connection, const absl::Status& why) override;
 
  private:
-  static constexpr size_t kMaxDecodedBytes = 64 << 20;
-
   SyncClient(const ClientOptions& options, const Clock& clock, const std::atomic<bool>& interrupted)
       : clock_(clock), interrupted_(interrupted), options_(options) {}
 
@@ -69,11 +69,12 @@ class SyncClient final : public ConnectorEvents {
   const Clock& clock_;
   const std::atomic<bool>& interrupted_;
   const ClientOptions options_;
-  const Int32LengthPrefixed decoder_{64 << 20};
+  const AnswerDecoder decoder_{64 << 20};
   std::unique_ptr<uring::Ring> ring_;
   std::unique_ptr<Connector> connector_;
-  SocketAddress peer_;
+  NamedAddress peer_;
   std::optional<ConnectionHandle> connection_;
+  bool interruptible_ = true;
   bool connected_ = false;
   bool answered_ = false;
   absl::Status closed_;

@@ -114,9 +114,9 @@ gyre_cc_library(
     deps = [
         ":options",
         ":result",
-        ":schedule",
         ":stats",
         "//engine/base:clock",
+        "//engine/client:client_options",
         "//engine/client:host_names",
         "//engine/network:connector",
         "//tools/third_party:absl",
@@ -130,9 +130,8 @@ gyre_cc_library(
     deps = [
         ":workload",
         "//engine/base:status_macros",
+        "//engine/client:answer_decoder",
         "//engine/concurrent:mutex",
-        "//engine/network:connector",
-        "//engine/network:frame_decoder",
         "//engine/uring:ring",
         "//tools/third_party:absl",
     ],
@@ -184,11 +183,10 @@ gyre_cc_library(
         ":progress",
         ":result",
         ":worker",
-        ":workload",
         "//engine/base:clock",
-        "//engine/base:random",
         "//engine/base:status_macros",
         "//engine/client:host_names",
+        "//tools/gyred/client_config",
         "//tools/gyred/flags:saved_text",
         "//tools/load/kafka:kafka_part",
         "//tools/load/report:metrics_page",
@@ -206,6 +204,7 @@ gyre_cc_binary(
     deps = [
         ":find_max",
         ":help",
+        ":made_topics",
         ":options",
         ":run",
         ":scenario",
@@ -222,4 +221,21 @@ gyre_cc_library(
     name = "group_check",
     srcs = ["group_check.cc"],
     hdrs = ["group_check.h"],
+)
+
+gyre_cc_library(
+    name = "made_topics",
+    srcs = ["made_topics.cc"],
+    hdrs = ["made_topics.h"],
+    deps = [
+        ":load_ring",
+        ":options",
+        "//engine/base:clock",
+        "//engine/base:status_macros",
+        "//engine/client:admin_calls",
+        "//engine/client:client_options",
+        "//engine/client:host_names",
+        "//engine/client:sync_client",
+        "//tools/third_party:absl",
+    ],
 )

@@ -32,6 +32,10 @@ Examples
   gyre_load --workload=end-to-end --brokers=127.0.0.1:9092 --rate=5000 --connections=4 \
             --group=load --rebalance_every=2s
 
+  # Through TLS and SASL, and leave no topic behind
+  gyre_load --workload=produce --brokers=localhost:9093 --client_config=client.properties \
+            --nokeep_topic
+
   # Read what is there, round and round
   gyre_load --workload=consume --brokers=127.0.0.1:9092 --at_end=rewind
 
@@ -47,6 +51,8 @@ Examples
 What to do
   --workload            echo, produce, consume, end-to-end, connect, idle or mixed
   --brokers             HOST:PORT[,HOST:PORT...] to start from
+  --client_config       TLS and SASL: a client's properties file, with Java's or librdkafka's
+                        names (security.protocol, ssl.*, sasl.*)
   --scenario            mixed: a file of [name] sections with one flag=value a line; each
                         section is a workload, and all run at once. A # at the beginning of
                         a line or behind a space begins a comment
@@ -75,6 +81,9 @@ Records
 Producing
   --topic               (gyre_load)
   --create_topic        make it if it is not there (true)
+  --keep_topic          keep a topic that this run made; --nokeep_topic removes it at the
+                        end. By default it stays for later runs if --topic names it or if
+                        --workload=produce fills it without --find_max, and is else removed
   --partitions          of a topic that is made (6)
   --replication_factor  of a topic that is made (1)
   --acks                all, 1 or 0 (all)

@@ -14,6 +14,7 @@
 #include "engine/base/status_macros.h"
 #include "tools/load/find_max.h"
 #include "tools/load/help.h"
+#include "tools/load/made_topics.h"
 #include "tools/load/options.h"
 #include "tools/load/report/compare.h"
 #include "tools/load/report/html.h"
@@ -57,11 +58,12 @@ absl::Status WriteFile(const std::string& path, const std::string& text) {
 }
 
 // One run of the search. The last one's result is kept for the report.
-absl::StatusOr<SearchStep> RunStep(const Options& options, double rate, RunResult* last) {
+absl::StatusOr<SearchStep> RunStep(const Options& options, double rate,
+                                   std::vector<MadeTopic>* made, RunResult* last) {
   Options step = options;
   step.rate = rate;
   step.duration_ns = options.step_ns;
-  GYRE_ASSIGN_OR_RETURN(*last, RunParts({step}, interrupted));
+  GYRE_ASSIGN_OR_RETURN(*last, RunParts({step}, interrupted, made));
   if (last->interrupted) return absl::CancelledError("interrupted");
   const PartResult& part = last->parts[0];
   const SearchStep result = {
@@ -76,11 +78,12 @@ absl::StatusOr<SearchStep> RunStep(const Options& options, double rate, RunResul
   return result;
 }
 
-absl::StatusOr<RunResult> RunSearch(const Options& options, Search* search) {
+absl::StatusOr<RunResult> RunSearch(const Options& options, std::vector<MadeTopic>* made,
+                                    Search* search) {
   RunResult last, kept;
   absl::StatusOr<Search> found =
       FindMax(options.rate > 0 ? options.rate : 1000, options.p99_ms, [&](double rate) {
-        absl::StatusOr<SearchStep> step = RunStep(options, rate, &last);
+        absl::StatusOr<SearchStep> step = RunStep(options, rate, made, &last);
         if (step.ok() && step->valid && step->p99_ms <= options.p99_ms) kept = last;
         return step;
       });
@@ -89,6 +92,22 @@ absl::StatusOr<RunResult> RunSearch(const Options& options, Search* search) {
   // What is reported is the last run that kept the bound, unless there is none.
   RunResult result = kept.parts.empty() ? last : kept;
   result.interrupted = interrupted;
+  return result;
+}
+
+// Removes the new topics however the runs end.
+absl::StatusOr<RunResult> RunAndTidy(const std::vector<Options>& parts, Search* search) {
+  std::vector<MadeTopic> made;
+  absl::StatusOr<RunResult> result =
+      parts[0].find_max ? RunSearch(parts[0], &made, search) : RunParts(parts, interrupted, &made);
+  for (const std::string& line : RemoveMadeTopics(made)) {
+    if (result.ok()) {
+      result->notes.push_back(line);
+    } else {
+      result =
+          absl::Status(result.status().code(), absl::StrCat(result.status().message(), "; ", line));
+    }
+  }
   return result;
 }
 
@@ -121,14 +140,11 @@ absl::StatusOr<int> Run(const std::vector<std::string>& arguments) {
   }
   HandleSignals();
 
-  Search search;
-  RunResult result;
-  if (options.find_max) {
-    if (parts.size() > 1) return absl::InvalidArgumentError("--find_max: not with a scenario");
-    GYRE_ASSIGN_OR_RETURN(result, RunSearch(parts[0], &search));
-  } else {
-    GYRE_ASSIGN_OR_RETURN(result, RunParts(parts, interrupted));
+  if (options.find_max && parts.size() > 1) {
+    return absl::InvalidArgumentError("--find_max: not with a scenario");
   }
+  Search search;
+  GYRE_ASSIGN_OR_RETURN(const RunResult result, RunAndTidy(parts, &search));
   const bool json_to_stdout = options.json == "-";
   if (!json_to_stdout) {
     fputs(TableText(result).c_str(), stdout);

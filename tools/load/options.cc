@@ -1,5 +1,6 @@
 #include "tools/load/options.h"
 
+#include <algorithm>
 #include <functional>
 
 #include "absl/strings/match.h"
@@ -188,6 +189,7 @@ struct Entry {
 constexpr Entry kEntries[] = {
     {"workload", SetWorkload},
     {"brokers", SetBrokers},
+    {"client_config", Text<&Options::client_config>},
     {"scenario", Text<&Options::scenario>},
     {"rate", Double<&Options::rate>},
     {"arrivals", SetArrivals},
@@ -206,6 +208,7 @@ constexpr Entry kEntries[] = {
     {"partitions", Int<&Options::partitions, 1, 100'000>},
     {"replication_factor", Int<&Options::replication_factor, 1, 100>},
     {"create_topic", Bool<&Options::create_topic>, true},
+    {"keep_topic", Bool<&Options::keep_topic>, true},
     {"acks", SetAcks},
     {"compression", SetCompression},
     {"idempotence", SetIdempotence},
@@ -341,6 +344,13 @@ absl::Status SetOptionAlone(absl::string_view name, Options* options) {
     return SetOption(positive, "false", options);
   }
   return SetOption(name, "", options);
+}
+
+bool KeepsTopic(const Options& options) {
+  const bool is_named = std::any_of(options.given.begin(), options.given.end(),
+                                    [](const auto& flag) { return flag.first == "topic"; });
+  const bool only_fills = options.workload == Workload::kProduce && !options.find_max;
+  return options.keep_topic.value_or(is_named || only_fills);
 }
 
 bool IsOption(absl::string_view name) { return FindEntry(name) != nullptr; }

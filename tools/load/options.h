@@ -6,6 +6,7 @@
 #define GYRE_TOOLS_LOAD_OPTIONS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,6 +44,7 @@ struct Options {
   Workload workload = Workload::kNone;
   std::string scenario;
   std::vector<std::pair<std::string, uint16_t>> brokers;  // host, port
+  std::string client_config;
 
   double rate = 0;  // per second; 0: closed loop
   Arrivals arrivals = Arrivals::kConstant;
@@ -63,6 +65,7 @@ struct Options {
   int32_t partitions = 6;
   int32_t replication_factor = 1;
   bool create_topic = true;
+  std::optional<bool> keep_topic;  // unset: see KeepsTopic
   int16_t acks = -1;
   Codec compression = Codec::kNone;
   Idempotence idempotence = Idempotence::kAuto;
@@ -118,6 +121,10 @@ bool IsOption(absl::string_view name);
 absl::StatusOr<Options> ParseArguments(const std::vector<std::string>& arguments);
 // What no run can do, in one line.
 absl::Status CheckOptions(const Options& options);
+
+// Whether a topic that the run makes stays. Without --keep_topic a topic stays if a later run may
+// be meant to read it: the user named the topic, or the run only fills it.
+bool KeepsTopic(const Options& options);
 
 // "500ms", "10s", "2m", "10" (seconds).
 absl::StatusOr<int64_t> ParseDuration(absl::string_view text);

@@ -9,6 +9,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
 #include "engine/client/host_names.h"
+#include "tools/gyred/client_config/client_config.h"
 #include "tools/gyred/flags/saved_text.h"
 #include "tools/load/environment.h"
 #include "tools/load/kafka/kafka_part.h"
@@ -43,13 +44,28 @@ struct RunningPart {
   }
 };
 
+absl::Status ConfigureClient(RunningPart& running) {
+  const Options& options = running.part.options;
+  running.part.client = {.client_id = "gyre_load", .timeout_ns = options.timeout_ns};
+  if (options.client_config.empty()) return absl::OkStatus();
+  GYRE_ASSIGN_OR_RETURN(const ClientConfig config, ReadClientConfig(options.client_config));
+  if (options.workload == Workload::kEcho && config.security->logs_in()) {
+    return absl::InvalidArgumentError("an echo server has no SASL; set security.protocol=SSL");
+  }
+  running.part.client.security = config.security;
+  running.result.notes.push_back(absl::StrCat("connections use ", config.summary));
+  return absl::OkStatus();
+}
+
 class Conductor {
  public:
-  Conductor(const std::vector<Options>& parts, const std::atomic<bool>& interrupted)
+  Conductor(const std::vector<Options>& parts, const std::atomic<bool>& interrupted,
+            std::vector<MadeTopic>* made_topics)
       : interrupted_(interrupted), clock_(Clock::Real()), progress_(parts.front().progress) {
     for (const Options& options : parts) {
       parts_.push_back(std::make_unique<RunningPart>());
       parts_.back()->part.options = options;
+      parts_.back()->part.made_topics = made_topics;
     }
   }
 
@@ -80,8 +96,9 @@ absl::Status Conductor::Prepare(RunningPart& running) {
   part.clock = &clock_;
   part.hosts = &hosts_;
   part.run = static_cast<uint32_t>(Random(static_cast<uint64_t>(clock_.NowNs())).Next());
+  GYRE_RETURN_IF_ERROR(ConfigureClient(running), "--client_config");
   for (const auto& [host, port] : options.brokers) {
-    GYRE_ASSIGN_OR_RETURN(const SocketAddress address,
+    GYRE_ASSIGN_OR_RETURN(const NamedAddress address,
                           hosts_.Await(host, port, options.timeout_ns, interrupted_), "--brokers");
     part.addresses.push_back(address);
   }
@@ -259,8 +276,9 @@ absl::StatusOr<RunResult> Conductor::Run() {
 }  // namespace
 
 absl::StatusOr<RunResult> RunParts(const std::vector<Options>& parts,
-                                   const std::atomic<bool>& interrupted) {
-  return Conductor(parts, interrupted).Run();
+                                   const std::atomic<bool>& interrupted,
+                                   std::vector<MadeTopic>* made_topics) {
+  return Conductor(parts, interrupted, made_topics).Run();
 }
 
 }  // namespace gyre::load

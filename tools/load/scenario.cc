@@ -14,8 +14,9 @@ namespace {
 
 // What belongs to the run as a whole, not to a section.
 bool IsOfTheRun(absl::string_view name) {
-  for (const absl::string_view other : {"duration", "warmup", "scenario", "json", "report",
-                                        "metrics_url", "progress", "find_max", "p99_ms", "help"}) {
+  for (const absl::string_view other :
+       {"duration", "warmup", "scenario", "json", "report", "metrics_url", "progress", "find_max",
+        "p99_ms", "keep_topic", "help"}) {
     if (name == other) return true;
   }
   return false;

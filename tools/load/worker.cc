@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/client/answer_decoder.h"
 
 namespace gyre::load {
 namespace {
@@ -55,7 +56,7 @@ void Worker::Start() {
 
 void Worker::Run() {
   prctl(PR_SET_TIMERSLACK, 1, 0, 0, 0);  // Arrivals to the microsecond, not to the fifty.
-  const Int32LengthPrefixed decoder(kMaxFrameBytes);
+  const AnswerDecoder decoder(kMaxFrameBytes);
   ConnectorOptions connector_options;
   connector_options.connect_timeout_ns = part_.options.timeout_ns;
   Connector connector(*ring_, *part_.clock, decoder, *load_, connector_options);

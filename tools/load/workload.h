@@ -5,12 +5,15 @@
 #ifndef GYRE_TOOLS_LOAD_WORKLOAD_H_
 #define GYRE_TOOLS_LOAD_WORKLOAD_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "engine/base/clock.h"
+#include "engine/client/client_options.h"
 #include "engine/client/host_names.h"
 #include "engine/network/connector.h"
 #include "tools/load/options.h"
@@ -19,16 +22,25 @@
 
 namespace gyre::load {
 
+struct MadeTopic;
+
 // What the threads of one part share.
 struct Part {
   Options options;
   const Clock* clock = nullptr;
   HostNames* hosts = nullptr;
-  std::vector<SocketAddress> addresses;    // of --brokers
+  std::vector<MadeTopic>* made_topics = nullptr;  // for the set-up; may be null
+  ClientOptions client;
+  std::vector<NamedAddress> addresses;     // of --brokers
   uint32_t run = 0;                        // in every payload
   std::vector<std::string> payload_lines;  // of --payload_file
   Board board;
 
+  // Connects to the addresses in turn, by `number`.
+  absl::StatusOr<ConnectionHandle> Connect(Connector& connector, size_t number) const {
+    const NamedAddress& peer = addresses[number % addresses.size()];
+    return connector.Connect(peer, client.NewLayer(peer.name));
+  }
   const std::vector<std::string>* lines() const {
     return options.payload_file.empty() ? nullptr : &payload_lines;
   }

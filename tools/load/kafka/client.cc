@@ -39,9 +39,8 @@ void KafkaClient::Turn(int64_t now_ns) {
   if (control_ != nullptr && move_on_) control_ = nullptr;
   move_on_ = false;
   if (control_ == nullptr) {
-    control_ =
-        std::make_unique<Channel>(connector_, router_, *part_.clock, ClientOptionsOf(part_.options),
-                                  part_.addresses[next_address_], *this);
+    control_ = std::make_unique<Channel>(connector_, router_, *part_.clock, part_.client,
+                                         part_.addresses[next_address_], *this);
   }
   control_->Turn(now_ns);
   if (!control_->up() || metadata_asked_) return;
@@ -72,13 +71,13 @@ void KafkaClient::OnBroken(Channel&, const absl::Status&, const std::vector<uint
 
 Channel* ChannelSet::ToLeader(int32_t partition) {
   const Cluster& cluster = client_.cluster();
-  const SocketAddress* const address = cluster.LeaderOf(partition);
+  const NamedAddress* const address = cluster.LeaderOf(partition);
   if (address == nullptr) return nullptr;
   std::unique_ptr<Channel>& channel = by_node_[cluster.leaders[static_cast<size_t>(partition)]];
   if (channel == nullptr) {
     channel =
         std::make_unique<Channel>(client_.connector(), client_.router(), *client_.part().clock,
-                                  ClientOptionsOf(client_.options()), *address, events_);
+                                  client_.part().client, *address, events_);
   }
   return channel.get();
 }

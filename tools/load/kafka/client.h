@@ -24,10 +24,6 @@
 
 namespace gyre::load {
 
-inline ClientOptions ClientOptionsOf(const Options& options) {
-  return {.client_id = "gyre_load", .timeout_ns = options.timeout_ns};
-}
-
 // A producer's identity, where the broker gave one.
 struct ProducerIdentity {
   int64_t id = kNoProducerId;

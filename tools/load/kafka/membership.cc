@@ -10,8 +10,8 @@ namespace gyre::load {
 namespace {
 
 GroupChannel::MakeChannel ChannelMaker(KafkaClient& client) {
-  return [&client](const SocketAddress& peer, ChannelEvents& events) {
-    ClientOptions options = ClientOptionsOf(client.options());
+  return [&client](const NamedAddress& peer, ChannelEvents& events) {
+    ClientOptions options = client.part().client;
     options.timeout_ns = RebalancePatienceNs(client.options());
     return std::make_unique<Channel>(client.connector(), client.router(), *client.part().clock,
                                      options, peer, events);

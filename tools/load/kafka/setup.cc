@@ -11,15 +11,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/client/admin_calls.h"
 #include "engine/client/group_channel.h"
 #include "engine/client/sync_client.h"
-#include "proto/create_topics.h"
 #include "proto/find_coordinator.h"
 #include "proto/init_producer_id.h"
 #include "proto/list_offsets.h"
 #include "proto/offset_fetch.h"
 #include "proto/wire/error_code.h"
 #include "tools/load/load_ring.h"
+#include "tools/load/made_topics.h"
 
 namespace gyre::load {
 namespace {
@@ -30,9 +31,10 @@ constexpr int64_t kPauseNs = 50'000'000;
 
 // The generator needs neither topic ids (Produce 13, Fetch 13) nor the transactions of Produce 12.
 constexpr SpokenApi kSpoken[] = {
-    {ApiKey::kProduce, 3, 9, true},       {ApiKey::kFetch, 4, 12, true},
-    {ApiKey::kListOffsets, 1, 6, true},   {ApiKey::kMetadata, 4, 12, true},
-    {ApiKey::kCreateTopics, 2, 7, false}, {ApiKey::kInitProducerId, 0, 4, false},
+    {ApiKey::kProduce, 3, 9, true},
+    {ApiKey::kFetch, 4, 12, true},
+    {ApiKey::kListOffsets, 1, 6, true},
+    {ApiKey::kInitProducerId, 0, 4, false},
 };
 
 void Pause() {
@@ -53,7 +55,7 @@ class Setup {
   // Connects to the first of --brokers that speaks Kafka's protocol.
   absl::Status Bootstrap();
   absl::Status FindTopic();
-  absl::Status CreateTopic();
+  absl::Status MakeTopic();
   absl::Status AskForIdentities();
   absl::Status ListOffsets(int64_t timestamp, std::vector<int64_t>* offsets);
   absl::Status ListOffsetsOf(int32_t node, int64_t timestamp, std::vector<int64_t>* offsets);
@@ -67,54 +69,29 @@ class Setup {
 
 absl::Status Setup::Bootstrap() {
   GYRE_ASSIGN_OR_RETURN(std::unique_ptr<uring::Ring> ring, MakeLoadRing(options_));
-  GYRE_ASSIGN_OR_RETURN(client_, SyncClient::Make(std::move(ring), ClientOptionsOf(options_),
-                                                  *part_.clock, interrupted_));
+  GYRE_ASSIGN_OR_RETURN(
+      client_, SyncClient::Make(std::move(ring), part_.client, *part_.clock, interrupted_));
   std::vector<SpokenApi> spoken(std::begin(kSpoken), std::end(kSpoken));
   if (!options_.group.empty()) {
     spoken.insert(spoken.end(), std::begin(kGroupClientApis), std::end(kGroupClientApis));
   }
   absl::Status status;
-  for (const SocketAddress& address : part_.addresses) {
+  for (const NamedAddress& address : part_.addresses) {
     status = client_->ConnectTo(address);
-    if (!status.ok()) continue;
-    // Every broker answers version 0.
-    absl::StatusOr<proto::ApiVersionsResponse> response =
-        client_->Call(proto::ApiVersionsRequest(), 0);
-    status = response.status();
-    if (!status.ok()) continue;
-    if (response->error_code != ErrorCode::kNone) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(address.ToString(), ": ApiVersions: ", ErrorCodeName(response->error_code)));
-    }
-    return Annotate(ChooseVersions(*response, spoken, &shared_.cluster), address.ToString());
+    if (status.ok()) status = AgreeOnVersions(*client_, spoken, &shared_.cluster);
+    if (status.ok()) break;
   }
   return status;
 }
 
-absl::Status Setup::CreateTopic() {
-  if (!shared_.cluster.Offers(ApiKey::kCreateTopics)) {
-    return absl::UnimplementedError(
-        absl::StrCat("topic ", options_.topic, " is not there, and the broker makes none"));
+absl::Status Setup::MakeTopic() {
+  const absl::StatusOr<CreatedTopic> topic =
+      CreateTopic(*client_, shared_.cluster, options_.topic, options_.partitions,
+                  static_cast<int16_t>(options_.replication_factor));
+  if (topic.ok() && part_.made_topics != nullptr) {
+    part_.made_topics->push_back({*topic, options_, part_.client, part_.addresses});
   }
-  proto::CreateTopicsRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.name = options_.topic;
-  topic.num_partitions = options_.partitions;
-  topic.replication_factor = static_cast<int16_t>(options_.replication_factor);
-  request.timeout_ms = static_cast<int32_t>(options_.timeout_ns / 1'000'000);
-  GYRE_ASSIGN_OR_RETURN(const proto::CreateTopicsResponse response,
-                        client_->Call(request, shared_.cluster.VersionOf(ApiKey::kCreateTopics)));
-  if (response.topics.size() != 1) {
-    return absl::DataLossError("CreateTopics was answered for other topics");
-  }
-  const auto& answer = response.topics[0];
-  if (answer.error_code == ErrorCode::kNone ||
-      answer.error_code == ErrorCode::kTopicAlreadyExists) {
-    return absl::OkStatus();
-  }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "topic ", options_.topic, " cannot be created: ", ErrorCodeName(answer.error_code),
-      answer.error_message.value_or("").empty() ? "" : ": ", answer.error_message.value_or("")));
+  return absl::IsAlreadyExists(topic.status()) ? absl::OkStatus() : topic.status();
 }
 
 absl::Status Setup::FindTopic() {
@@ -122,14 +99,13 @@ absl::Status Setup::FindTopic() {
   bool created = false;
   for (;;) {
     GYRE_ASSIGN_OR_RETURN(const proto::MetadataResponse response,
-                          client_->Call(MakeMetadataRequest(options_.topic),
-                                        shared_.cluster.VersionOf(ApiKey::kMetadata)));
+                          AskForMetadata(*client_, shared_.cluster, options_.topic));
     const absl::Status status =
         ApplyMetadata(response, options_.topic, *part_.hosts, &shared_.cluster);
     if (status.ok()) return status;
     const bool missing = absl::IsNotFound(status);
     if (missing && !created && options_.create_topic && Writes()) {
-      GYRE_RETURN_IF_ERROR(CreateTopic());
+      GYRE_RETURN_IF_ERROR(MakeTopic());
       created = true;
     } else if ((missing && !created) || (!missing && !absl::IsUnavailable(status)) ||
                part_.clock->NowNs() > deadline_ns) {
@@ -258,7 +234,7 @@ absl::StatusOr<PartitionOffsets> Setup::FetchGroupOffsets() {
     ErrorCode error = found.error_code;
     if (error == ErrorCode::kNone) {
       GYRE_ASSIGN_OR_RETURN(
-          const SocketAddress coordinator,
+          const NamedAddress coordinator,
           part_.hosts->Await(std::string(found.host), static_cast<uint16_t>(found.port),
                              options_.timeout_ns, interrupted_));
       GYRE_RETURN_IF_ERROR(client_->ConnectTo(coordinator));

@@ -13,8 +13,6 @@ gyre_cc_library(
         "//engine/base:crc32c",
         "//engine/base:endian",
         "//engine/client:lost_connections",
-        "//engine/network:connector",
-        "//tools/load:checks",
         "//tools/load:payload",
         "//tools/load:workload",
         "//tools/third_party:absl",
@@ -27,9 +25,8 @@ gyre_cc_library(
     hdrs = ["connect.h"],
     deps = [
         "//engine/base:endian",
-        "//engine/network:connector",
+        "//engine/client:frames",
         "//proto:api_versions",
-        "//proto:frame",
         "//tools/load:workload",
         "//tools/third_party:absl",
     ],
@@ -41,7 +38,6 @@ gyre_cc_library(
     hdrs = ["idle.h"],
     deps = [
         "//engine/client:lost_connections",
-        "//engine/network:connector",
         "//tools/load:workload",
         "//tools/third_party:absl",
     ],

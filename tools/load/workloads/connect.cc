@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/endian.h"
+#include "engine/client/frames.h"
 #include "proto/api_versions.h"
-#include "proto/frame.h"
 
 namespace gyre::load {
 namespace {
@@ -43,16 +43,12 @@ absl::Status ConnectLoad::failure() const {
 }
 
 std::string ConnectLoad::Request(int32_t correlation_id) const {
-  const proto::ApiVersionsRequest request;
-  std::string bytes(proto::RequestSize(request, "gyre_load", 0), '\0');
-  wire::Writer writer(bytes.data(), bytes.size());
-  proto::EncodeRequest(writer, request, "gyre_load", correlation_id, 0);
-  return bytes;
+  return RequestFrame(proto::ApiVersionsRequest(), part_.client.client_id, correlation_id, 0);
 }
 
 absl::Status ConnectLoad::Begin(int64_t intended_ns, int64_t now_ns) {
-  const size_t peer = static_cast<size_t>(next_correlation_id_) % part_.addresses.size();
-  absl::StatusOr<ConnectionHandle> connection = connector_->Connect(part_.addresses[peer]);
+  absl::StatusOr<ConnectionHandle> connection =
+      part_.Connect(*connector_, static_cast<size_t>(next_correlation_id_));
   if (!connection.ok()) return connection.status();
   if (connection->slot >= attempts_.size()) attempts_.resize(connection->slot + 1);
   attempts_[connection->slot] = {*connection, true, intended_ns, now_ns, next_correlation_id_++};

@@ -35,8 +35,7 @@ absl::Status EchoLoad::Open(Connector& connector) {
 }
 
 absl::Status EchoLoad::Connect(uint32_t index) {
-  const size_t peer = index % part_.addresses.size();
-  absl::StatusOr<ConnectionHandle> connection = connector_->Connect(part_.addresses[peer]);
+  absl::StatusOr<ConnectionHandle> connection = part_.Connect(*connector_, index);
   if (!connection.ok()) return connection.status();
   streams_[index].connection = *connection;
   streams_[index].connecting = true;

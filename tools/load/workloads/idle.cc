@@ -19,7 +19,7 @@ absl::Status IdleLoad::Open(Connector& connector) {
 }
 
 absl::Status IdleLoad::ConnectNext() {
-  return connector_->Connect(part_.addresses[opened_count_++ % part_.addresses.size()]).status();
+  return part_.Connect(*connector_, opened_count_++).status();
 }
 
 void IdleLoad::OnConnected(ConnectionHandle) {
