@@ -1,0 +1,174 @@
+"""gyred --doctor under real limits, and from a client's side of plain and secured listeners."""
+import ctypes
+import errno
+import resource
+import socket
+import struct
+import subprocess
+
+from harness import Gyred, check, check_equal, run_command
+
+from secured.harness import check_in
+from secured.own_clients import PASSWORD, client_config, secured_broker, topics_of, write_token
+
+STEPS = ["resolve", "connect", "versions", "metadata", "advertised address", "create topic", "produce", "read back",
+         "remove topic"]
+PR_SET_SECCOMP, PR_CAPBSET_DROP, PR_SET_NO_NEW_PRIVS = 22, 24, 38
+CAP_IPC_LOCK, SECCOMP_MODE_FILTER, SYS_IO_URING_SETUP = 14, 2, 425
+
+
+def doctor(site, *flags, prepare=None):
+    """Returns the findings, after checking that the exit code fits them. `prepare` runs in the child."""
+    result = subprocess.run([site.binary, "--doctor", *flags], capture_output=True, text=True, timeout=120,
+                            preexec_fn=prepare, check=False)
+    check_equal(result.returncode, 2 if "PROBLEM" in result.stdout else 0, result.stdout + result.stderr)
+    check(PASSWORD not in result.stdout + result.stderr, "the password is shown")
+    return result.stdout
+
+
+def examine(site, *flags, address="127.0.0.1:0", prepare=None):
+    return doctor(site, f"--log_dirs={site.home}/data", "--listeners=PLAINTEXT://" + address, *flags, prepare=prepare)
+
+
+def visit(site, port, *flags):
+    return doctor(site, f"--bootstrap=127.0.0.1:{port}", *flags)
+
+
+def plain_broker(site, *flags, name="data"):
+    return Gyred(str(site.binary), str(site.home / name), [*site.flags, *flags])
+
+
+def check_fails_at(step, words, text):
+    check_in(f"PROBLEM  {step}: ", text)
+    check_in(words, text.partition("PROBLEM")[2])
+
+
+def prctl(option, first, second=0):
+    return ctypes.CDLL(None).prctl(option, *map(ctypes.c_ulong, (first, second, 0, 0)))
+
+
+def the_machine_is_examined_and_left_as_it_is(site):
+    text = examine(site)
+    for subject in ("kernel", "locked memory", "descriptors", "swap", "clock", "TCP", f"disk {site.home}/data"):
+        check_in(f" {subject}: ", text)
+    check_equal(list(site.home.iterdir()), [], "files after the examination")
+    check_in("producers are refused below", examine(site, f"--log_min_free_bytes={2**50}"))
+    on_every_address = examine(site, address=":0")
+    check_in("clients are sent to 127.0.0.1, which is loopback", on_every_address)
+    check_in("WARNING  flags: ", on_every_address)
+
+
+def lowered_limits_are_found(site):
+    def lower():
+        prctl(PR_CAPBSET_DROP, CAP_IPC_LOCK)  # Fails for an ordinary user, who lacks the capability anyway.
+        resource.setrlimit(resource.RLIMIT_MEMLOCK, (65536, 65536))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (100, 400))
+
+    text = examine(site, prepare=lower)
+    check_in("PROBLEM  locked memory: the limit is 64 KiB", text)
+    check_in("WARNING  descriptors: the limit is 400", text)
+
+
+def a_seccomp_filter_is_found(site):
+    def forbid_io_uring():
+        load_number, jump_if_equal, give, fail_with, allow = 0x20, 0x15, 0x06, 0x50000, 0x7FFF0000
+        rules = [(load_number, 0, 0, 0), (jump_if_equal, 0, 1, SYS_IO_URING_SETUP),
+                 (give, 0, 0, fail_with | errno.EPERM), (give, 0, 0, allow)]
+        code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *rule) for rule in rules))
+        program = ctypes.create_string_buffer(struct.pack("HP", len(rules), ctypes.addressof(code)))
+        prctl(PR_SET_NO_NEW_PRIVS, 1)
+        prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, ctypes.addressof(program))
+
+    check_fails_at("kernel", "seccomp", examine(site, prepare=forbid_io_uring))
+
+
+def a_running_broker_is_judged_by_its_own_limits(site):
+    with plain_broker(site) as broker:
+        resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (900, 900))
+        text = examine(site, address=f"127.0.0.1:{broker.port}")
+        for words in ("ok       flags", f"process {broker.process.pid}", "the limit is 900", "ok       listener"):
+            check_in(words, text)
+    with socket.create_server(("127.0.0.1", 0)) as other:
+        check_in("the port is taken", examine(site, address=f"127.0.0.1:{other.getsockname()[1]}"))
+
+
+def wrong_flags_end_with_one(site):
+    for flags, words in [(["--doctor"], "--log_dirs"), (["--doctor", "--bootstrap=9092"], "HOST:PORT"),
+                         (["--client_config=x"], "need --doctor"), (["--doctor", "--client_config=x"], "--bootstrap")]:
+        code, _, error = run_command([site.binary, *flags], ok=False)
+        check_equal(code, 1, error)
+        check_in(words, error)
+
+
+def a_round_trip_names_its_steps_and_leaves_no_topic(site):
+    with plain_broker(site, "--compression_type=zstd", "--log_cleanup_policy=compact") as broker:
+        lines = visit(site, broker.port).splitlines()
+        check_equal([line.split(":")[0] for line in lines[:-2]], ["ok       " + step for step in STEPS], "steps")
+        check_equal(topics_of(broker), [], "topics")
+
+
+def a_failed_produce_leaves_no_topic(site):
+    with plain_broker(site, "--message_max_bytes=70") as broker:
+        check_fails_at("produce", "MESSAGE_TOO_LARGE", visit(site, broker.port))
+        check_equal(topics_of(broker), [], "topics")
+
+
+def wrong_addresses_are_named(site):
+    with socket.socket() as closed, plain_broker(site, name="other") as other:
+        closed.bind(("127.0.0.1", 0))
+        check_fails_at("connect", "refused", visit(site, closed.getsockname()[1]))
+        for port, words in [(closed.getsockname()[1], "--advertised_listeners"), (other.port, "another cluster")]:
+            with plain_broker(site, f"--advertised_listeners=PLAINTEXT://127.0.0.1:{port}") as broker:
+                check_fails_at("advertised address", words, visit(site, broker.port))
+
+
+def a_wrong_protocol_is_named(site):
+    with secured_broker(site) as broker:
+        for listener, settings, step, words in [
+                ("SSL", ["PLAINTEXT"], "versions", "wants TLS"),
+                ("SASL_SSL", ["SASL_PLAINTEXT", "PLAIN"], "connect", "wants TLS"),
+                ("SASL_PLAINTEXT", ["PLAINTEXT"], "metadata", "wants SASL (SCRAM-SHA-256)"),
+                ("SASL_SSL", ["SSL"], "metadata", "wants SASL (PLAIN, "),
+                ("PLAINTEXT", ["SSL"], "connect", "does not speak TLS"),
+                ("PLAINTEXT", ["SASL_PLAINTEXT", "PLAIN"], "connect", "does not use SASL"),
+                ("SASL_PLAINTEXT", ["SASL_PLAINTEXT", "PLAIN"], "connect", "offers only SCRAM-SHA-256")]:
+            check_fails_at(step, words, visit(site, broker.ports[listener], client_config(site, *settings)))
+
+
+def wrong_credentials_are_named(site):
+    with secured_broker(site) as broker:
+        port = broker.ports["SASL_SSL"]
+        check_in("0 problems", visit(site, port, client_config(site, "SASL_SSL", "SCRAM-SHA-512")))
+        for mechanism in ("PLAIN", "SCRAM-SHA-512"):
+            config = client_config(site, "SASL_SSL", mechanism, {"sasl.password": PASSWORD + "!"})
+            check_fails_at("connect", "check the user name and the password", visit(site, port, config))
+        config = client_config(site, "SASL_SSL", "OAUTHBEARER")
+        write_token(site, seconds=-3600)
+        check_fails_at("connect", "invalid_token", visit(site, port, config))
+        check_in("wants a client certificate", visit(site, broker.ports["SSL"], client_config(site, "SSL")))
+
+
+def the_certificate_must_be_trusted_and_name_each_address(site):
+    with site.gyred(settings={"ssl.keystore.location": site.ca.issue(names="DNS:localhost").store}) as broker:
+        port = broker.ports["SSL"]
+        check_fails_at("connect", "issue it for 127.0.0.1", visit(site, port, client_config(site, "SSL")))
+        # The short form of the address is a name to TLS, and needs no resolver.
+        check_fails_at("connect", "hostname mismatch",
+                       doctor(site, f"--bootstrap=127.1:{port}", client_config(site, "SSL")))
+        unchecked = {"ssl.endpoint.identification.algorithm": ""}
+        check_in("0 problems", visit(site, port, client_config(site, "SSL", changes=unchecked)))
+        foreign = unchecked | {"ssl.ca.location": site.authority("Other CA").certificate}
+        check_fails_at("connect", "name its authority", visit(site, port, client_config(site, "SSL", changes=foreign)))
+
+
+def a_missing_right_gets_its_command(site):
+    authorizer = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
+    with site.gyred([], authorizer | {"super.users": "User:admin"}) as broker:
+        check_fails_at("create topic", "--operation All --topic gyre-doctor- ", visit(site, broker.port))
+
+
+ALL = [the_machine_is_examined_and_left_as_it_is, lowered_limits_are_found, a_seccomp_filter_is_found,
+       a_running_broker_is_judged_by_its_own_limits, wrong_flags_end_with_one,
+       a_round_trip_names_its_steps_and_leaves_no_topic, a_failed_produce_leaves_no_topic, wrong_addresses_are_named,
+       a_wrong_protocol_is_named, wrong_credentials_are_named, the_certificate_must_be_trusted_and_name_each_address,
+       a_missing_right_gets_its_command]
