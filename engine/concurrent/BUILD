@@ -3,7 +3,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_library")
 package(default_visibility = [
     "//benchmarks:__subpackages__",
     "//engine/broker:__subpackages__",
-    "//engine/client:__pkg__",
+    "//engine/client:__subpackages__",
     "//engine/fs:__subpackages__",
     "//engine/memory:__subpackages__",
     "//engine/metrics:__subpackages__",

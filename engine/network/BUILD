@@ -24,7 +24,10 @@ gyre_cc_library(
 gyre_cc_library(
     name = "connector",
     srcs = ["connector.cc"],
-    hdrs = ["connector.h"],
+    hdrs = [
+        "connector.h",
+        "connector_layer.h",
+    ],
     visibility = USERS,
     deps = [
         ":checked_verdict",

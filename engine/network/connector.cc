@@ -31,6 +31,22 @@ absl::Status PeerError(absl::StatusCode code, const SocketAddress& peer, absl::s
   return absl::Status(code, absl::StrCat(peer.ToString(), ": ", what));
 }
 
+size_t HeldBytes(const ConnectorLayer* layer) { return layer == nullptr ? 0 : layer->held_bytes(); }
+
+// Sends without the ring, because the shutdown that follows would overtake a submission.
+void FinishLayer(ConnectorLayer& layer, int fd) {
+  layer.Finish();
+  const std::string bytes = layer.TakeOutput();
+  if (!bytes.empty()) send(fd, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+absl::Status Explained(const absl::Status& why, const ConnectorLayer& layer,
+                       const SocketAddress& peer) {
+  if (!layer.failure().ok()) return Annotate(layer.failure(), peer.ToString());
+  if (absl::IsDataLoss(why) || layer.ExplainLoss().empty()) return why;
+  return absl::Status(why.code(), absl::StrCat(why.message(), " ", layer.ExplainLoss()));
+}
+
 }  // namespace
 
 Connector::Connector(uring::Ring& ring, const Clock& clock, const FrameDecoder& decoder,
@@ -77,6 +93,11 @@ Token Connector::TokenFor(OpKind kind, const Slot& slot, uint32_t index) const {
 }
 
 absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer) {
+  return Connect(peer, nullptr);
+}
+
+absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer,
+                                                    std::unique_ptr<ConnectorLayer> layer) {
   // Not a method of the ring: the simulated network brings its own peers.
   const int fd = socket(peer.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) {
@@ -100,6 +121,8 @@ absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer) {
   slot.paused = false;
   slot.finishes_sending = false;
   slot.peer = peer;
+  slot.awaits_layer = layer != nullptr;
+  slot.layer = std::move(layer);
   StartConnect(slot, index);
   const ConnectionHandle connection = {index, slot.generation};
   connect_deadlines_.push_back({connection, clock_.NowNs() + options_.connect_timeout_ns});
@@ -111,16 +134,26 @@ absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer) {
 bool Connector::Send(ConnectionHandle connection, std::string bytes) {
   Slot* const slot = Find(connection);
   if (slot == nullptr || slot->finishes_sending) return false;
-  if (bytes.empty()) return true;
-  slot->unsent_bytes += bytes.size();
-  slot->queue.push_back(std::move(bytes));
-  if (slot->state == State::kOpen && !slot->sending) StartSend(*slot, connection.slot);
+  if (slot->layer != nullptr) {
+    slot->layer->Send(std::move(bytes));
+    bytes = slot->layer->TakeOutput();
+    // Send raises no event, so the end of the receive reports the failure.
+    if (!slot->layer->failure().ok()) ring_.Shutdown(slot->fd, /*write_side_only=*/false);
+  }
+  Enqueue(*slot, connection.slot, std::move(bytes));
   return true;
+}
+
+void Connector::Enqueue(Slot& slot, uint32_t index, std::string bytes) {
+  if (bytes.empty()) return;
+  slot.unsent_bytes += bytes.size();
+  slot.queue.push_back(std::move(bytes));
+  if (slot.state == State::kOpen && !slot.sending) StartSend(slot, index);
 }
 
 size_t Connector::unsent_bytes(ConnectionHandle connection) const {
   const Slot* const slot = Find(connection);
-  return slot == nullptr ? 0 : slot->unsent_bytes;
+  return slot == nullptr ? 0 : slot->unsent_bytes + HeldBytes(slot->layer.get());
 }
 
 void Connector::FinishSending(ConnectionHandle connection) {
@@ -131,6 +164,8 @@ void Connector::FinishSending(ConnectionHandle connection) {
 
 void Connector::MaybeFinishSending(Slot& slot) {
   if (!slot.finishes_sending || slot.state != State::kOpen || slot.unsent_bytes > 0) return;
+  if (slot.awaits_layer || HeldBytes(slot.layer.get()) > 0) return;
+  if (slot.layer != nullptr) FinishLayer(*slot.layer, slot.fd);
   ring_.Shutdown(slot.fd, /*write_side_only=*/true);
 }
 
@@ -186,6 +221,7 @@ void Connector::OnSend(Slot& slot, uint32_t index, IoResult result) {
   if (slot.batch_sent_bytes == batch_bytes) slot.batch.clear();
   if (slot.unsent_bytes > 0) return StartSend(slot, index);
   MaybeFinishSending(slot);
+  if (slot.awaits_layer || HeldBytes(slot.layer.get()) > 0) return;
   events_.OnFlushed({index, slot.generation});
 }
 
@@ -213,7 +249,12 @@ void Connector::OnReceive(Slot& slot, uint32_t index, const Completion& completi
   if (slot.state == State::kOpen && result.ok() && result.bytes() > 0) {
     const char* const from =
         buffers_.get() + size_t{completion.buffer_id} * options_.receive_buffer_bytes;
-    Deliver(index, absl::string_view(from, static_cast<size_t>(result.bytes())));
+    const absl::string_view bytes(from, static_cast<size_t>(result.bytes()));
+    if (slot.layer == nullptr) {
+      Deliver(index, bytes);
+    } else {
+      DeliverThroughLayer(slot, index, bytes);
+    }
   }
   if (completion.buffer_id != uring::kNoBuffer) ring_.ReturnBuffer(completion.buffer_id);
   if (slot.state != State::kOpen) return;
@@ -230,6 +271,28 @@ void Connector::OnReceive(Slot& slot, uint32_t index, const Completion& completi
                                  absl::StrCat("receive: ", std::strerror(result.error()))));
   }
   if (!completion.more) ArmReceive(slot, index);
+}
+
+void Connector::DeliverThroughLayer(Slot& slot, uint32_t index, absl::string_view wire) {
+  scratch_.resize(options_.receive_buffer_bytes);
+  absl::string_view plain;
+  do {
+    plain = slot.layer->Receive(&wire, absl::MakeSpan(scratch_));
+  } while (FollowLayer(slot, index) && !plain.empty() && Deliver(index, plain));
+}
+
+bool Connector::FollowLayer(Slot& slot, uint32_t index) {
+  const ConnectionHandle connection = {index, slot.generation};
+  if (const absl::Status failure = slot.layer->failure(); !failure.ok()) {
+    Fail(index, failure);
+    return false;
+  }
+  Enqueue(slot, index, slot.layer->TakeOutput());
+  if (slot.layer->established() && std::exchange(slot.awaits_layer, false)) {
+    MaybeFinishSending(slot);
+    events_.OnConnected(connection);
+  }
+  return Find(connection) != nullptr;
 }
 
 bool Connector::Deliver(uint32_t index, absl::string_view bytes) {
@@ -269,8 +332,10 @@ bool Connector::DeliverFrame(uint32_t index, const FrameDecoder::Verdict& verdic
   Slot& slot = *slots_[index];
   const ConnectionHandle connection = {index, slot.generation};
   slot.remaining_body_bytes = verdict.body_bytes;
-  events_.OnFrame(connection,
-                  bytes.substr(verdict.skip_bytes, static_cast<size_t>(verdict.payload_bytes)));
+  const absl::string_view payload =
+      bytes.substr(verdict.skip_bytes, static_cast<size_t>(verdict.payload_bytes));
+  if (slot.layer != nullptr && slot.layer->TakeFrame(payload)) return FollowLayer(slot, index);
+  events_.OnFrame(connection, payload);
   return Find(connection) != nullptr;
 }
 
@@ -334,6 +399,11 @@ void Connector::OnConnect(Slot& slot, uint32_t index, IoResult result) {
   slot.state = State::kOpen;
   ArmReceive(slot, index);
   if (slot.unsent_bytes > 0) StartSend(slot, index);
+  if (slot.layer != nullptr) {
+    slot.layer->Start();
+    FollowLayer(slot, index);
+    return;
+  }
   MaybeFinishSending(slot);
   events_.OnConnected({index, slot.generation});
 }
@@ -341,8 +411,9 @@ void Connector::OnConnect(Slot& slot, uint32_t index, IoResult result) {
 void Connector::Fail(uint32_t index, const absl::Status& why) {
   Slot& slot = *slots_[index];
   const ConnectionHandle connection = {index, slot.generation};
+  const absl::Status reason = slot.layer == nullptr ? why : Explained(why, *slot.layer, slot.peer);
   BeginClose(slot, index);
-  events_.OnClosed(connection, why);
+  events_.OnClosed(connection, reason);
 }
 
 void Connector::Close(ConnectionHandle connection, bool reset) {
@@ -364,6 +435,7 @@ void Connector::BeginClose(Slot& slot, uint32_t index) {
       ++slot.in_flight_count;
     }
   } else {
+    if (slot.layer != nullptr && slot.unsent_bytes == 0) FinishLayer(*slot.layer, slot.fd);
     ring_.Shutdown(slot.fd, /*write_side_only=*/false);
   }
   slot.state = State::kClosing;
@@ -375,6 +447,7 @@ void Connector::FreeIfQuiet(Slot& slot, uint32_t index) {
   if (slot.reset) ring_.SetResetOnClose(slot.fd);
   ring_.Close(slot.fd);
   slot.fd = -1;
+  slot.layer = nullptr;
   slot.state = State::kFree;
   slot.sending = false;
   slot.partial = std::string();
@@ -392,7 +465,8 @@ void Connector::ExpireConnects(int64_t now_ns) {
   while (!connect_deadlines_.empty()) {
     const Deadline deadline = connect_deadlines_.front();
     const Slot* const slot = Find(deadline.connection);
-    const bool waiting = slot != nullptr && slot->state == State::kConnecting;
+    const bool waiting =
+        slot != nullptr && (slot->state == State::kConnecting || slot->awaits_layer);
     if (waiting && deadline.at_ns > now_ns) return;
     connect_deadlines_.pop_front();
     if (waiting) {

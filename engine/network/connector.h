@@ -27,6 +27,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
+#include "engine/network/connector_layer.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/frame_decoder.h"
 #include "engine/uring/ring.h"
@@ -80,6 +81,10 @@ class Connector {
 
   // Starts connecting. RESOURCE_EXHAUSTED: no descriptor left; nothing was started.
   absl::StatusOr<ConnectionHandle> Connect(const SocketAddress& peer);
+  // The same through `layer`, unless that is null. The connect's deadline lasts until the layer is
+  // established, and OnClosed may carry the layer's failure.
+  absl::StatusOr<ConnectionHandle> Connect(const SocketAddress& peer,
+                                           std::unique_ptr<ConnectorLayer> layer);
   // Queues bytes, also before OnConnected. False: the connection is gone.
   bool Send(ConnectionHandle connection, std::string bytes);
   // Queued and not yet taken by the kernel.
@@ -113,8 +118,10 @@ class Connector {
     bool sending = false;          // a send is under way, or waits for room in the socket
     uint32_t in_flight_count = 0;  // operations that the kernel holds
     SocketAddress peer;
-    std::string partial;     // the start of a frame
-    size_t frame_bytes = 0;  // of the whole frame in `partial`; 0: not known yet
+    std::unique_ptr<ConnectorLayer> layer;
+    bool awaits_layer = false;  // OnConnected is still owed
+    std::string partial;        // the start of a frame
+    size_t frame_bytes = 0;     // of the whole frame in `partial`; 0: not known yet
     int64_t remaining_body_bytes = 0;
     std::vector<std::string> queue;  // to send after `batch`
     std::vector<std::string> batch;  // what the send under way points to
@@ -133,6 +140,7 @@ class Connector {
   uring::Token TokenFor(uring::OpKind kind, const Slot& slot, uint32_t index) const;
   void ArmReceive(Slot& slot, uint32_t index);
   void StartConnect(Slot& slot, uint32_t index);
+  void Enqueue(Slot& slot, uint32_t index, std::string bytes);
   void StartSend(Slot& slot, uint32_t index);
   void MaybeFinishSending(Slot& slot);
   // For a send that the kernel did not begin.
@@ -142,6 +150,9 @@ class Connector {
   void OnConnect(Slot& slot, uint32_t index, IoResult result);
   void OnReceive(Slot& slot, uint32_t index, const uring::Completion& completion);
   void OnSend(Slot& slot, uint32_t index, IoResult result);
+  void DeliverThroughLayer(Slot& slot, uint32_t index, absl::string_view wire);
+  // Acts on the layer's output and state. False: the connection was closed.
+  bool FollowLayer(Slot& slot, uint32_t index);
   // Cuts frames from what came. False: the connection was closed meanwhile.
   bool Deliver(uint32_t index, absl::string_view bytes);
   // Adds to slot.partial until it is a frame, which is delivered. `bytes` moves on.
@@ -160,6 +171,7 @@ class Connector {
   ConnectorEvents& events_;
   const ConnectorOptions options_;
   std::unique_ptr<char[]> buffers_;
+  std::vector<char> scratch_;                 // for layers
   std::vector<std::unique_ptr<Slot>> slots_;  // stable: the kernel reads `message`
   std::vector<uint32_t> free_slots_;
   // In the order of their deadlines: the timeout is one for all.

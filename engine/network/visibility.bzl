@@ -6,7 +6,7 @@ USERS = [
     "//benchmarks:__subpackages__",
     "//engine/admin:__subpackages__",
     "//engine/broker:__subpackages__",
-    "//engine/client:__pkg__",
+    "//engine/client:__subpackages__",
     "//engine/network:__subpackages__",
     "//engine/process:__pkg__",
     "//engine/service:__pkg__",

@@ -127,6 +127,33 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "gyred_doctor",
+    srcs = ["gyred_doctor.cc"],
+    hdrs = ["gyred_doctor.h"],
+    deps = [
+        ":broker_server",
+        ":config_check",
+        ":exposure",
+        ":gyred_flags",
+        "//engine/base:status_macros",
+        "//engine/client:host_names",
+        "//engine/network:endpoint",
+        "//engine/network:memory_plan",
+        "//engine/storage/directory:directory_set",
+        "//engine/uring:uring_ring",
+        "//tools/gyred/client_config",
+        "//tools/gyred/doctor:facts",
+        "//tools/gyred/doctor:finding",
+        "//tools/gyred/doctor:gathering",
+        "//tools/gyred/doctor:judgement",
+        "//tools/gyred/doctor:round_trip",
+        "//tools/gyred/flags:flag_registry",
+        "//tools/third_party:absl",
+        "//tools/third_party:gflags",
+    ],
+)
+
+gyre_cc_library(
     name = "gyred_takeover",
     srcs = ["gyred_takeover.cc"],
     hdrs = ["gyred_takeover.h"],
@@ -156,6 +183,7 @@ gyre_cc_binary(
         ":config_check",
         ":exposure",
         ":gyred_admin",
+        ":gyred_doctor",
         ":gyred_flags",
         ":gyred_takeover",
         ":live_flags",

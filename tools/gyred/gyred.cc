@@ -32,6 +32,7 @@
 #include "tools/gyred/exposure.h"
 #include "tools/gyred/flags/command_line.h"
 #include "tools/gyred/gyred_admin.h"
+#include "tools/gyred/gyred_doctor.h"
 #include "tools/gyred/gyred_flags.h"
 #include "tools/gyred/gyred_takeover.h"
 #include "tools/gyred/kafka_config/import.h"
@@ -265,6 +266,10 @@ int main(int argc, char** argv) {
   }
   const absl::StatusOr<std::vector<std::string>> remarks = gyre::ImportKafkaConfig(flags);
   if (!remarks.ok()) return Refuse(remarks.status());
+  if (gyre::doctor::Wanted()) {
+    const absl::StatusOr<int> code = gyre::doctor::Run(flags);
+    return code.ok() ? *code : Refuse(code.status());
+  }
   absl::StatusOr<gyre::BrokerServerOptions> options = gyre::OptionsFromFlags(flags);
   if (absl::Status status = options.ok() ? gyre::CheckConfig(*options) : options.status();
       !status.ok()) {

@@ -361,6 +361,15 @@ std::vector<Setting> ProgramFlags() {
       StringSetting("config").Hidden().Text(
           "Read the server.properties of Apache Kafka. Flags win over the file. gyred lists the "
           "settings that it ignores, and refuses those whose loss would be unsafe."),
+      BoolSetting("doctor", false)
+          .Hidden()
+          .Text("Examine this machine for the other flags, print the findings, and exit."),
+      StringSetting("bootstrap")
+          .Hidden()
+          .Text("With --doctor: examine a client's way to the broker at HOST:PORT instead."),
+      StringSetting("client_config")
+          .Hidden()
+          .Text("With --bootstrap: a client's properties file with its TLS and SASL settings."),
       BoolSetting("version", false).Hidden().FromLibrary().Text("Print the version."),
       BoolSetting("help", false).Hidden().FromLibrary().Text("Print the flags of gyred."),
       BoolSetting("helpfull", false)

@@ -13,6 +13,11 @@ gyre_cc_library(
     name = "address_holder",
     srcs = ["address_holder.cc"],
     hdrs = ["address_holder.h"],
+    visibility = [
+        "//engine/network:__subpackages__",
+        "//tests:__subpackages__",
+        "//tools/gyred/doctor:__pkg__",
+    ],
     deps = [
         "//engine/network:endpoint",
         "//tools/third_party:absl",

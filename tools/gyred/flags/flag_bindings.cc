@@ -257,6 +257,9 @@ std::vector<FlagBinding> ListedBindings() {
       {"takeover_timeout_ms", INTO(takeover.timeout_ms)},
       {"check_config"},  // main reads this flag
       {"config"},        // ImportKafkaConfig reads this flag
+      {"doctor"},        // gyred_doctor.cc reads these three
+      {"bootstrap"},
+      {"client_config"},
   };
 }
 
