@@ -73,6 +73,7 @@ gyre_cc_library(
         ":broker_server",
         ":exposure",
         "//engine/base:status_macros",
+        "//engine/broker/security/acl:acl_settings",
         "//engine/broker/security/tls:tls_settings",
         "//engine/network:endpoint",
         "//engine/network:memory_plan",

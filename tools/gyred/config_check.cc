@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/security/acl/acl_settings.h"
 #include "engine/broker/security/tls/tls_settings.h"
 #include "engine/network/accept/listen_socket.h"
 #include "engine/network/connection/ip_limits.h"
@@ -108,6 +109,7 @@ absl::Status CheckAddressLimits(const SocketServerOptions& network) {
 
 absl::Status CheckConfig(const BrokerServerOptions& options) {
   GYRE_RETURN_IF_ERROR(CheckAuthenticationRequired(options));
+  GYRE_RETURN_IF_ERROR(CheckAclSettings(options.broker.security));
   GYRE_RETURN_IF_ERROR(CheckNetwork(options));
   GYRE_RETURN_IF_ERROR(CheckAdmin(options));
   GYRE_RETURN_IF_ERROR(CheckTls(options.broker.security, options.network.listeners));

@@ -264,6 +264,7 @@ int main(int argc, char** argv) {
     std::printf("gyred %s\n", kVersion);
     return 0;
   }
+  google::InitGoogleLogging(argv[0]);
   const absl::StatusOr<std::vector<std::string>> remarks = gyre::ImportKafkaConfig(flags);
   if (!remarks.ok()) return Refuse(remarks.status());
   if (gyre::doctor::Wanted()) {
@@ -279,7 +280,6 @@ int main(int argc, char** argv) {
   }
   if (gyre::CheckConfigWanted())
     return PrintChecked(gyre::CheckConfigText(flags, *remarks), *options);
-  google::InitGoogleLogging(argv[0]);
   for (const std::string& remark : *remarks) LOG(WARNING) << remark;
   return Run(argv[0], flags, *std::move(options));
 }

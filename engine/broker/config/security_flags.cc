@@ -132,7 +132,7 @@ std::vector<Setting> TlsFlags() {
       ListSetting("ssl_enabled_protocols", "TLSv1.2,TLSv1.3")
           .Text("The versions of TLS that clients may use."),
       StringSetting("ssl_protocol", "TLSv1.3")
-          .Text("The newest version of TLS that clients may use."),
+          .Text("TLSv1.3, TLSv1.2 or TLS. Only ssl_enabled_protocols restricts the versions."),
       ListSetting("ssl_cipher_suites").Text("Restricts the cipher suites to these IANA names."),
       IntSetting("ssl_reload_interval_ms", 60'000)
           .AtLeast(0)

@@ -76,7 +76,9 @@ class Reader {
                                                      ": too many files within "
                                                      "each other"));
     }
-    GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, ReadSavedLines(path),
+    GYRE_ASSIGN_OR_RETURN(const std::string text, ReadSettingsFile(path),
+                          absl::StrCat("--flagfile=", path));
+    GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> lines, LinesOfSavedText(text),
                           absl::StrCat("--flagfile=", path));
     if (AreProperties(lines)) {
       return absl::InvalidArgumentError(absl::StrCat(

@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
@@ -18,6 +19,11 @@ namespace gyre {
 namespace {
 
 absl::Status Add(const SecurityKey& key, const std::string& value, SecuritySettings& settings) {
+  // A variable that a script forgot to set must not turn a check off.
+  if (value.empty() && absl::StartsWith(key.row->name, "admin_token")) {
+    return absl::InvalidArgumentError(
+        "the value is empty; for admin pages without a token, remove the setting");
+  }
   // An empty value for one listener hides the value for all listeners.
   if (value.empty() && (key.listener.empty() || key.is_secret_file())) return absl::OkStatus();
   const std::string name = key.is_secret_file() ? key.Twin().ToString() : key.ToString();
@@ -42,11 +48,14 @@ absl::Status CheckListeners(const SecuritySettings& settings,
                             const std::vector<ListenerOptions>& listeners) {
   GYRE_ASSIGN_OR_RETURN(const ProtocolMap map, ParseProtocolMap(settings.Text(kProtocolMapKey)),
                         "--listener_security_protocol_map");
+  const bool expects_protocols = !map.empty() ||
+                                 settings.Find("ssl.keystore.location") != nullptr ||
+                                 settings.Find("sasl.enabled.mechanisms") != nullptr;
   std::set<std::string> names;
   for (const ListenerOptions& listener : listeners) {
     const std::string& name = listener.endpoint.listener_name;
     names.insert(name);
-    if (!map.empty() && !map.contains(name) && !ParseSecurityProtocol(name).has_value())
+    if (expects_protocols && !map.contains(name) && !ParseSecurityProtocol(name).has_value())
       return LacksProtocol(name);
   }
   for (const auto& [key, value] : settings.entries()) {

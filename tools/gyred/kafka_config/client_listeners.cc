@@ -37,8 +37,8 @@ void Append(absl::string_view item, Property& list) {
 
 std::vector<std::string> ControllerNames(const ServerProperties& file) {
   const std::string names = file.Get("controller.listener.names").value;
-  // Kafka may have got the setting by --override, so the customary name counts without the line.
-  return ItemsOf(names.empty() ? "CONTROLLER" : absl::AsciiStrToUpper(names));
+  // The customary name always counts: the line may be misspelled, or Kafka got it by --override.
+  return ItemsOf(absl::StrCat("CONTROLLER,", absl::AsciiStrToUpper(names)));
 }
 
 void RemoveControllerAddresses(absl::string_view key, ServerProperties& file) {

@@ -46,6 +46,12 @@ TEST(ImportTest, TheFileOfASingleNodeWorksWithoutTheControllersListener) {
   EXPECT_TRUE(Has(result.printed, "QUORUM://:9093 is for controllers and stays closed"));
 }
 
+TEST(ImportTest, AMisspelledControllerNameOpensNoListener) {
+  const Configured result =
+      FromProperties("listeners=A://:1,CONTROLLER://:2\ncontroller.listener.names=CONTROLER");
+  EXPECT_EQ(result.options.network.listeners.size(), 1u);
+}
+
 TEST(ImportTest, AFlagCannotOpenTheControllersListener) {
   EXPECT_TRUE(Has(FromProperties(kOneNode, {"--listeners=QUORUM://:1"}).error, "for controllers"));
   EXPECT_TRUE(

@@ -43,6 +43,7 @@ TEST(SecurityFlagsTest, NoListenerFallsBackToPlainTextByMistake) {
   EXPECT_TRUE(Has(error("--listener_security_protocol_map=A:SSL,A:PLAINTEXT"), "two protocols"));
   EXPECT_TRUE(Has(error("--listener.name.a.ssl.client.auth=required"), "A has no protocol"));
   EXPECT_TRUE(Has(error("--listener.name.b.ssl.client.auth=required"), "no listener B"));
+  EXPECT_TRUE(Has(error("--ssl_keystore_location=a.pem"), "A has no protocol"));
 }
 
 TEST(SecurityFlagsTest, ASecretComesFromAFileOrTheEnvironment) {
@@ -64,6 +65,7 @@ TEST(SecurityFlagsTest, ASecretComesFromAFileOrTheEnvironment) {
 TEST(SecurityFlagsTest, ABadSourceOfASecretIsRefused) {
   EXPECT_TRUE(Has(PasswordBy({"--ssl_key_password_file=" + FileWith("p", 0644)}), "chmod o-rw"));
   EXPECT_TRUE(Has(PasswordBy({"--ssl_key_password_file=" + FileWith("\n")}), "is empty"));
+  EXPECT_TRUE(Has(Configured({"--admin_token_file="}).error, "is empty"));
   EXPECT_TRUE(Has(PasswordBy({"--ssl_key_password=${vault:a:b}"}), "a reference must be"));
   const std::string path = FileWith("k=1");
   const std::string flag = absl::StrCat("--ssl_key_password=${file:", path, ":k}");
