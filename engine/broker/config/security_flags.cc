@@ -180,7 +180,7 @@ std::vector<Setting> SaslFlags() {
       StringSetting("sasl_oauthbearer_jwks_endpoint_url")
           .Text("The file: URL of the public keys that sign tokens."),
       LongSetting("sasl_oauthbearer_jwks_endpoint_refresh_ms", kHourMs)
-          .AtLeast(0)
+          .AtLeast(1)
           .Text("The time between two checks for changed keys."),
       StringSetting("sasl_oauthbearer_expected_issuer").Text("The issuer that a token must name."),
       ListSetting("sasl_oauthbearer_expected_audience")

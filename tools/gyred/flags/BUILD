@@ -185,6 +185,8 @@ gyre_cc_library(
     hdrs = ["security_values.h"],
     deps = [
         ":flag_registry",
+        ":flag_text",
+        ":saved_text",
         ":secret_source",
         "//engine/base:status_macros",
         "//engine/broker/config:security_flags",
@@ -192,5 +194,6 @@ gyre_cc_library(
         "//engine/broker/config:security_settings",
         "//engine/network:server_options",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )

@@ -13,10 +13,22 @@
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/security_flags.h"
 #include "engine/broker/config/security_protocol.h"
+#include "glog/logging.h"
+#include "tools/gyred/flags/flag_text.h"
+#include "tools/gyred/flags/saved_text.h"
 #include "tools/gyred/flags/secret_source.h"
 
 namespace gyre {
 namespace {
+
+// Any bytes make a valid secret, but these two forms usually explain a "wrong password".
+void WarnIfOdd(const std::string& name, const std::string& secret) {
+  LOG_IF(WARNING, BeginsWithQuotationMark(secret))
+      << name
+      << ": the quotation marks are part of the secret; remove them unless they belong to it";
+  LOG_IF(WARNING, !IsUtf8(secret))
+      << name << ": the secret is not UTF-8; check the encoding of its file";
+}
 
 absl::Status Add(const SecurityKey& key, const std::string& value, SecuritySettings& settings) {
   // A variable that a script forgot to set must not turn a check off.
@@ -33,6 +45,7 @@ absl::Status Add(const SecurityKey& key, const std::string& value, SecuritySetti
   }
   GYRE_ASSIGN_OR_RETURN(std::string text,
                         key.is_secret_file() ? ReadSecretFile(value) : ResolveReferences(value));
+  if (NamesSecret(name)) WarnIfOdd(name, text);
   settings.Set(name, std::move(text));
   return absl::OkStatus();
 }

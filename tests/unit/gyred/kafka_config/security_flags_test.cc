@@ -62,6 +62,15 @@ TEST(SecurityFlagsTest, ASecretComesFromAFileOrTheEnvironment) {
             "5");
 }
 
+TEST(SecurityFlagsTest, AnOddlySavedSecretIsKeptWithAWarning) {
+  testing::internal::CaptureStderr();
+  EXPECT_EQ(PasswordBy({"--ssl_key_password_file=" + FileWith("'S3CRET\xe9'")}), "'S3CRET\xe9'");
+  const std::string log = testing::internal::GetCapturedStderr();
+  EXPECT_TRUE(Has(log, "quotation marks"));
+  EXPECT_TRUE(Has(log, "not UTF-8"));
+  EXPECT_FALSE(Has(log, "S3CRET"));
+}
+
 TEST(SecurityFlagsTest, ABadSourceOfASecretIsRefused) {
   EXPECT_TRUE(Has(PasswordBy({"--ssl_key_password_file=" + FileWith("p", 0644)}), "chmod o-rw"));
   EXPECT_TRUE(Has(PasswordBy({"--ssl_key_password_file=" + FileWith("\n")}), "is empty"));
