@@ -269,7 +269,9 @@ HttpResponse AdminHandler::SetFlag(const HttpRequest& request, absl::string_view
   if (!status.ok()) {
     return ErrorText(HttpStatusOf(status), status.message());
   }
-  return Text(200, absl::StrCat(name, "=", value, "\n"));
+  return Text(200, absl::StrCat(name, "=", value,
+                                "\n# The change lasts until the restart. To keep it, give --", name,
+                                "=", value, " at the start, as in a flag file.\n"));
 }
 
 HttpResponse AdminHandler::Connections(const HttpRequest& request) {

@@ -19,6 +19,7 @@ import clients
 import data_health
 import listening
 import live_flags
+import server_properties
 import short_memory
 import standby
 import starting
@@ -67,6 +68,8 @@ def main():
             parser.error("name the gyred to test")
         for test in startup.ALL:
             runner.run("startup/" + test.__name__, test, options.gyred, scratch)
+        for test in server_properties.ALL:
+            runner.run("server_properties/" + test.__name__, test, options.gyred, scratch)
         for test in starting.ALL:
             runner.run("starting/" + test.__name__, test, options.gyred, scratch)
         for test in listening.ALL:

@@ -21,8 +21,9 @@ def connect(server): return wire.Connection(server.port, timeout=PATIENCE_SECOND
 
 
 def put(server, flag, value):
-    check_equal(ask(server, "PUT", "/flags/" + flag, str(value)),
-                (200, "%s=%s\n" % (flag, value)), "PUT")
+    status, text = ask(server, "PUT", "/flags/" + flag, str(value))
+    check_equal((status, text.splitlines()[0]), (200, "%s=%s" % (flag, value)), "PUT")
+    check("until the restart. To keep it, give --%s=%s " % (flag, value) in text, text)
 
 
 def value_of(server, flag):
@@ -384,6 +385,7 @@ def minloglevel(server):
         put(server, "slow_request_log_ms", 86_399_999)
     put(server, "slow_request_log_ms", -1)
     until("information again", lambda: "--slow_request_log_ms is now -1" in server.stderr())
+    check("restart, unless you add --slow_request_log_ms=-1" in server.stderr(), "no advice in the log")
     check("is now 86399999" not in server.stderr(), "information is logged all the same")
 
 
