@@ -36,6 +36,7 @@ gyre_cc_library(
         "//engine/broker/quotas:client_quotas",
         "//engine/broker/security/acl:acl_settings",
         "//engine/broker/security/acl:authorizer",
+        "//engine/broker/security/sasl:authenticator",
         "//engine/concurrent:continuation",
         "//engine/fs:file_io",
         "//engine/fs:file_system",

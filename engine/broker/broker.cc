@@ -12,6 +12,7 @@
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/partitions/storage_health.h"
 #include "engine/broker/security/acl/authorizer.h"
+#include "engine/broker/security/sasl/authenticator.h"
 #include "engine/metrics/metric_registry.h"
 #include "engine/storage/cleaning/log_cleaner.h"
 #include "glog/logging.h"
@@ -64,6 +65,7 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
   store.unclean_start = !directories_.was_clean_stop();
   store.on_published = [this](bool topics_were_removed) {
     if (authorizer_ != nullptr) authorizer_->SetAcls(metadata_.Current()->acls());
+    if (authenticator_ != nullptr) authenticator_->OnMetadataPublished(metadata_.Current());
     quotas_.SetRules(metadata_.Current()->quotas());
     groups_->OnMetadataPublished(topics_were_removed);
   };
@@ -99,6 +101,7 @@ Broker::~Broker() {
   metrics_->RemoveCollector(collector_.get());
   metrics_->RemoveCollector(cleaner_.get());
   metrics_->RemoveCollector(groups_.get());
+  if (authenticator_ != nullptr) metrics_->RemoveCollector(authenticator_.get());
 }
 
 absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& options) {
@@ -117,7 +120,9 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& option
       DirectorySet::Open(*options.file_system, set, [&] { return RandomUuid(random); }));
   std::unique_ptr<Broker> broker(new Broker(options, std::move(directories)));
   GYRE_RETURN_IF_ERROR(broker->MakeAuthorizer());
+  GYRE_RETURN_IF_ERROR(broker->MakeAuthenticator());
   GYRE_RETURN_IF_ERROR(broker->OpenLogs());
+  GYRE_RETURN_IF_ERROR(broker->StartLogins());
   return broker;
 }
 
@@ -144,6 +149,22 @@ absl::Status Broker::MakeAuthorizer() {
   authorizer_ = std::make_unique<Authorizer>(acl_settings_, *options_.clock);
   services_.authorizer = authorizer_.get();
   return absl::OkStatus();
+}
+
+absl::Status Broker::MakeAuthenticator() {
+  if (options_.sasl == nullptr || options_.sasl->listeners.empty()) return absl::OkStatus();
+  GYRE_ASSIGN_OR_RETURN(std::string decoy_key, LoadDecoyKey(directory()));
+  authenticator_ = std::make_unique<Authenticator>(std::move(decoy_key), *options_.clock,
+                                                   *options_.timer, *options_.lane);
+  services_.authenticator = authenticator_.get();
+  return absl::OkStatus();
+}
+
+absl::Status Broker::StartLogins() {
+  if (options_.sasl == nullptr) return absl::OkStatus();
+  GYRE_RETURN_IF_ERROR(AddInitialUsers(*options_.sasl, *metadata_store_));
+  if (authenticator_ == nullptr) return absl::OkStatus();
+  return authenticator_->Start(*options_.sasl, *metadata_.Current());
 }
 
 absl::StatusOr<LogRef> Broker::OpenMetadataLog() {
@@ -211,6 +232,7 @@ void Broker::WriteCheckpoints() {
 void Broker::DropDelayed() {
   produce_purgatory_.Shutdown();
   fetch_purgatory_.Shutdown();
+  if (authenticator_ != nullptr) authenticator_->failures().Shutdown();
   groups_->runtime().Stop();
   // The lane holds the operations that were ready to complete.
   options_.lane->DropAll();
@@ -238,6 +260,7 @@ void Broker::AddMetrics(MetricRegistry& metrics) {
   metrics.AddCollector(collector_.get());
   metrics.AddCollector(cleaner_.get());
   metrics.AddCollector(groups_.get());
+  if (authenticator_ != nullptr) metrics.AddCollector(authenticator_.get());
   if (authorizer_ != nullptr) authorizer_->AddMetrics(metrics);
   const auto add = [&](absl::string_view name, absl::string_view help,
                        MetricRegistry::ReadGauge read) {

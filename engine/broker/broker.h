@@ -48,11 +48,13 @@ namespace gyre {
 class GroupCoordinator;
 class LogCleaner;
 class MetricRegistry;
+struct SaslSettings;
 
 struct BrokerOptions {
   // cluster_id is filled in from the data directory.
   BrokerConfig config;
-  std::string log_dir;  // one directory, or several with commas between them
+  std::shared_ptr<const SaslSettings> sasl;  // may be null
+  std::string log_dir;                       // one directory, or several with commas between them
   std::vector<Uuid> lost_directory_ids;
   size_t max_open_files = 1024;
   int64_t min_free_bytes = DiskReserve::kAutomatic;
@@ -131,6 +133,8 @@ class Broker {
   Broker(const BrokerOptions& options, DirectorySet directories);
 
   absl::Status MakeAuthorizer();
+  absl::Status MakeAuthenticator();
+  absl::Status StartLogins();
   absl::Status OpenLogs();
   // Refuses a directory that has partitions but has lost its metadata log.
   absl::Status CheckMetadataLogIsThere() const;
@@ -143,7 +147,8 @@ class Broker {
   DirectorySet directories_;
   ClientQuotas quotas_;
   AclSettings acl_settings_;
-  std::unique_ptr<Authorizer> authorizer_;  // null: everything is allowed
+  std::unique_ptr<Authorizer> authorizer_;        // null: everything is allowed
+  std::unique_ptr<Authenticator> authenticator_;  // null: no listener has SASL
   DelayedOperationPurgatory produce_purgatory_;
   DelayedOperationPurgatory fetch_purgatory_;
   FetchSessionCache fetch_sessions_;

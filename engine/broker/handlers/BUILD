@@ -17,6 +17,7 @@ gyre_cc_library(
         "//engine/broker/api:request_context",
         "//engine/broker/handlers/cluster:api_versions",
         "//engine/broker/handlers/records:inline_produces",
+        "//engine/broker/handlers/sasl:login_gate",
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/quotas:client_quotas",
         "//engine/broker/quotas:quota_ticket",
@@ -37,6 +38,7 @@ gyre_cc_library(
         "//engine/broker/handlers/groups:group_apis",
         "//engine/broker/handlers/logs:log_apis",
         "//engine/broker/handlers/records:record_apis",
+        "//engine/broker/handlers/sasl:sasl_apis",
         "//tools/third_party:absl",
     ],
 )

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/broker/handlers/cluster/api_versions.h"
+#include "engine/broker/handlers/sasl/login_gate.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/quotas/client_quotas.h"
@@ -54,6 +55,8 @@ const ServedApi* ServedApiOf(const Request& request) {
 
 void HandleUnderQuotas(const ServedApi& api, const BrokerServices& services,
                        RequestContext context) {
+  // A stranger has no user yet, and must not spend the budget of a client id.
+  if (AwaitsLogin(context.session())) return api.handle(services, std::move(context));
   const std::shared_ptr<QuotaTicket> ticket =
       services.quotas->TicketFor(api.key, context.session().principal(), context.client_id());
   if (ticket == nullptr) return api.handle(services, std::move(context));
@@ -67,6 +70,8 @@ void HandleUnderQuotas(const ServedApi& api, const BrokerServices& services,
 }  // namespace
 
 bool ApiRequestHandler::RunsInline(const Request& request) const {
+  // Checking a credential takes too long for a processor.
+  if (AwaitsLogin(request.session())) return false;
   const ServedApi* api = ServedApiOf(request);
   if (api == nullptr || api->runs_inline) return true;
   return api->key == ApiKey::kProduce &&
@@ -99,6 +104,7 @@ void ApiRequestHandler::StartInline(RequestPtr request) {
 }
 
 void ApiRequestHandler::Serve(RequestPtr request, bool on_processor) {
+  if (HasLoginGate(request->session()) && !TryPassLoginGate(services_, allocator_, request)) return;
   const absl::string_view frame = request->frame();
   if (frame.size() < kFixedHeaderBytes) {
     return request.CloseConnection("frame is shorter than a request header");

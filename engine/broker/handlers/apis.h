@@ -1,4 +1,5 @@
-// Reads a request's header and sends it to the handler of its api.
+// Reads a request's header and sends it to the handler of its api. On a SASL listener, every
+// frame first passes sasl/login_gate.h.
 //
 // A request that cannot be served is not answered with an error: clients would
 // read the answer with the wrong schema. The connection is closed, with one
