@@ -14,6 +14,7 @@
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/quotas/quota_rules.h"
+#include "engine/broker/security/sasl/sasl_settings.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/poll_until.h"
 #include "engine/concurrent/thread_runner.h"
@@ -300,6 +301,9 @@ absl::Status BrokerServer::OpenBroker() {
   State& state = *state_;
   BrokerOptions broker;
   broker.config = state.options.broker;
+  GYRE_ASSIGN_OR_RETURN(SaslSettings sasl,
+                        ReadSaslSettings(broker.config.security, state.options.network.listeners));
+  broker.sasl = std::make_shared<const SaslSettings>(std::move(sasl));
   broker.config.certificates = state.security.get();
   broker.log_dir = state.options.log_dir;
   broker.lost_directory_ids = state.options.lost_directory_ids;

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/security/acl/acl_settings.h"
+#include "engine/broker/security/sasl/sasl_settings.h"
 #include "engine/broker/security/tls/tls_settings.h"
 #include "engine/network/accept/listen_socket.h"
 #include "engine/network/connection/ip_limits.h"
@@ -112,6 +113,8 @@ absl::Status CheckConfig(const BrokerServerOptions& options) {
   GYRE_RETURN_IF_ERROR(CheckAclSettings(options.broker.security));
   GYRE_RETURN_IF_ERROR(CheckNetwork(options));
   GYRE_RETURN_IF_ERROR(CheckAdmin(options));
+  GYRE_RETURN_IF_ERROR(
+      ReadSaslSettings(options.broker.security, options.network.listeners).status());
   GYRE_RETURN_IF_ERROR(CheckTls(options.broker.security, options.network.listeners));
   if (!options.takeover.socket.empty()) {
     GYRE_RETURN_IF_ERROR(CheckTakeoverSocket(options.takeover.socket));

@@ -8,6 +8,7 @@
 #include "engine/broker/handlers/groups/group_apis.h"
 #include "engine/broker/handlers/logs/log_apis.h"
 #include "engine/broker/handlers/records/record_apis.h"
+#include "engine/broker/handlers/sasl/sasl_apis.h"
 
 namespace gyre {
 namespace {
@@ -21,7 +22,8 @@ constexpr auto Merge(const ServedApi (&... tables)[kSizes]) {
   return all;
 }
 
-constexpr auto kAll = Merge(kClusterApis, kControllerApis, kGroupApis, kLogApis, kRecordApis);
+constexpr auto kAll =
+    Merge(kClusterApis, kControllerApis, kGroupApis, kLogApis, kRecordApis, kSaslApis);
 static_assert(std::ranges::adjacent_find(kAll, {}, &ServedApi::key) == kAll.end(),
               "an API stands in two rows");
 
