@@ -12,7 +12,7 @@ from calls import create_topic, end_offsets, stored_values, succeeded, wait_unti
 from harness import check, check_equal
 from messages import Client
 
-from secured.harness import check_in
+from secured.harness import check_in, write_secret
 from secured.logins import (
     LISTENER,
     PASSWORD,
@@ -103,6 +103,7 @@ def unknown_users_look_like_wrong_passwords_over_a_restart(site):
             return [scram_login(gyred, user, "wrong") for user in ("alice", "nobody")]
     known, unknown = attempts()
     check_equal(attempts(), [known, unknown], "the answers after a restart")
+    check_equal((site.home / "data/scram-decoy.key").stat().st_mode & 0o7, 0, "other users' rights to the decoy key")
     for answer in known, unknown:
         check(re.fullmatch(rb"[0-9a-z]{20,26}", answer.pop("salt")), "the salt has the shape of Java's salts")
     check_equal(unknown, known, "the answer to an unknown user")
@@ -131,7 +132,8 @@ def changed_users_survive_a_start_with_the_initial_users(site):
     with sasl_gyred(site, settings) as gyred, plain_client(gyred) as admin, plain_client(gyred, "bob") as bob:
         check_equal(errors_by_user(bob.call("AlterUserScramCredentials", 0, upsertions=[upsertion("x")])), {"x": 31},
                     "a change without the right")
-        check_equal(bob.call("DescribeUserScramCredentials", 0, users=None)["error_code"], 31, "a list without the right")
+        check_equal(bob.call("DescribeUserScramCredentials", 0, users=None)["error_code"], 31,
+                    "a list without the right")
         answer = admin.call(
             "AlterUserScramCredentials", 0, deletions=[dict(name=name, mechanism=2) for name in ("bob", "gone")],
             upsertions=[upsertion("alice"), upsertion("zoë"), upsertion("few", iterations=1), upsertion("twice"),
@@ -170,8 +172,8 @@ def pipelined_records_stop_at_a_failed_login(site):
                 create_topic(Client(gyred.port), "t")
             for passwords, answer_count in (["no"], 2), ([PASSWORD, "no"], 7), ([PASSWORD, PASSWORD], 10):
                 with Client(gyred.ports[LISTENER]) as client:
-                    client.send_raw(b"".join(login_frames(client, password) + 3 * produce_frame(client, password.encode())
-                                             for password in passwords))
+                    client.send_raw(b"".join(login_frames(client, each) + 3 * produce_frame(client, each.encode())
+                                             for each in passwords))
                     for _ in range(answer_count):
                         client.receive()
                     check("no" not in passwords or client.closed_within(60), "a failure closes the connection")
@@ -216,6 +218,15 @@ def strangers_get_little_memory_and_time(site):
         check(max(sizes) - sizes[0] < len(strangers) * 100_000, f"the memory grew: {sizes}")
 
 
+def a_jaas_file_must_be_private(site):
+    path = write_secret(site.home / "jaas.conf", f"""KafkaServer {{
+        org.apache.kafka.common.security.plain.PlainLoginModule required user_carol="{PASSWORD}"; }};""")
+    settings = {"sasl.jaas.file": path, "listener.name.sasl_plaintext.plain.sasl.jaas.config": None}
+    with sasl_gyred(site, settings) as gyred, plain_client(gyred, "carol"):
+        Path(path).chmod(0o644)
+        check_in("chmod", gyred.check_config()[1])
+
+
 def config_calls_cannot_change_logins(site):
     changes = {"listener.name.sasl_plaintext.plain.sasl.jaas.config": "com.example.OtherLoginModule required;",
                "sasl.oauthbearer.jwks.endpoint.url": f"file:{site.home}/keys.json"}
@@ -230,4 +241,4 @@ ALL = [clients_log_in_with_each_mechanism, clients_log_in_over_tls, failures_are
        strangers_neither_fill_nor_forge_the_log, unknown_users_look_like_wrong_passwords_over_a_restart,
        a_replayed_proof_is_refused, changed_users_survive_a_start_with_the_initial_users,
        pipelined_records_stop_at_a_failed_login, an_expired_session_stores_nothing, quotas_follow_the_user,
-       strangers_get_little_memory_and_time, config_calls_cannot_change_logins]
+       strangers_get_little_memory_and_time, a_jaas_file_must_be_private, config_calls_cannot_change_logins]

@@ -31,6 +31,8 @@ absl::StatusOr<std::string> LoadDecoyKey(const DataDirectory& directory) {
   if (!needs_new_key) return stored;
   std::string key = SecureRandomBytes(kDecoyKeyBytes);
   GYRE_RETURN_IF_ERROR(directory.file_system().WriteFileAtomically(path, key));
+  // A file system without modes gets its warning when the metadata log opens.
+  directory.file_system().HideFromOthers(path).IgnoreError();
   return key;
 }
 
