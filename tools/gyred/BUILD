@@ -85,6 +85,7 @@ gyre_cc_library(
         "//engine/process:takeover",
         "//engine/storage/directory:data_directory",
         "//engine/storage/directory:directory_set",
+        "//tools/gyred/flags:secret_source",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

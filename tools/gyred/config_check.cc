@@ -24,6 +24,7 @@
 #include "engine/storage/directory/directory_set.h"
 #include "glog/logging.h"
 #include "tools/gyred/exposure.h"
+#include "tools/gyred/flags/secret_source.h"
 
 namespace gyre {
 namespace {
@@ -35,6 +36,14 @@ absl::Status CheckNetwork(const BrokerServerOptions& options) {
   GYRE_RETURN_IF_ERROR(PlanMemory(network).status());
   GYRE_RETURN_IF_ERROR(CheckAddressLimits(network));
   return CheckSocketOptions(network.listeners[0].endpoint, network.sockets);
+}
+
+absl::Status CheckSasl(const BrokerServerOptions& options) {
+  const SecuritySettings& security = options.broker.security;
+  for (const auto& [key, path] : security.entries()) {
+    if (key.ends_with("sasl.jaas.file")) GYRE_RETURN_IF_ERROR(CheckPrivate(path), key);
+  }
+  return ReadSaslSettings(security, options.network.listeners).status();
 }
 
 absl::Status CheckAdmin(const BrokerServerOptions& options) {
@@ -113,8 +122,7 @@ absl::Status CheckConfig(const BrokerServerOptions& options) {
   GYRE_RETURN_IF_ERROR(CheckAclSettings(options.broker.security));
   GYRE_RETURN_IF_ERROR(CheckNetwork(options));
   GYRE_RETURN_IF_ERROR(CheckAdmin(options));
-  GYRE_RETURN_IF_ERROR(
-      ReadSaslSettings(options.broker.security, options.network.listeners).status());
+  GYRE_RETURN_IF_ERROR(CheckSasl(options));
   GYRE_RETURN_IF_ERROR(CheckTls(options.broker.security, options.network.listeners));
   if (!options.takeover.socket.empty()) {
     GYRE_RETURN_IF_ERROR(CheckTakeoverSocket(options.takeover.socket));

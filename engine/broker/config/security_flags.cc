@@ -178,10 +178,10 @@ std::vector<Setting> SaslFlags() {
           .Between(0, kHourMs)
           .Text("The delay of the answer to a failed login."),
       StringSetting("sasl_oauthbearer_jwks_endpoint_url")
-          .Text("The file: URL of the public keys that sign tokens."),
+          .Text("The https: or file: URL of the public keys that sign tokens."),
       LongSetting("sasl_oauthbearer_jwks_endpoint_refresh_ms", kHourMs)
           .AtLeast(1)
-          .Text("The time between two checks for changed keys."),
+          .Text("The time between two downloads of the keys. A file is read every second."),
       StringSetting("sasl_oauthbearer_expected_issuer").Text("The issuer that a token must name."),
       ListSetting("sasl_oauthbearer_expected_audience")
           .Text("The audiences of which a token must name at least one."),
