@@ -161,9 +161,11 @@ gyre_cc_library(
     hdrs = ["response_sender.h"],
     deps = [
         ":connection_table",
+        ":slice_copier",
         ":stream_gatherer",
         ":zero_copy",
         "//engine/base:object_pool",
+        "//engine/memory:buffer_allocator",
         "//engine/memory:slab_pool",
         "//engine/network:network_metrics",
         "//engine/network:server_options",
@@ -212,7 +214,23 @@ gyre_cc_library(
         ":output_queue",
         "//engine/fs:file_slice",
         "//engine/memory:buffer",
+        "//engine/network:server_options",
         "//engine/network/request",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "slice_copier",
+    srcs = ["slice_copier.cc"],
+    hdrs = ["slice_copier.h"],
+    deps = [
+        ":output_queue",
+        "//engine/base:io_result",
+        "//engine/fs:file_slice",
+        "//engine/memory:buffer",
+        "//engine/memory:buffer_allocator",
+        "//engine/network:network_metrics",
+        "//engine/network:server_options",
     ],
 )

@@ -18,8 +18,6 @@ using SendOperation = ConnectionSlot::SendOperation;
 constexpr int64_t kSendMaxBytes = 1 << 20;
 // One read through the ring, where a file is copied.
 constexpr int64_t kReadMaxBytes = 64 * 1024;
-// A small slice and the header before it are one buffer up to this size.
-constexpr uint32_t kJoinMaxBytes = 16 * 1024;
 
 constexpr char kSendFailed[] = "sending failed";
 constexpr char kFileEnded[] = "a file that was to be sent ended early";
@@ -35,10 +33,12 @@ ResponseSender::ResponseSender(Host& host, uring::Ring& ring, SlabPool& slab,
                                const ProcessorOptions& options, NetworkMetrics& metrics)
     : host_(host),
       ring_(ring),
-      slab_(slab),
+      buffers_(&slab),
       options_(options),
       metrics_(metrics),
+      copier_(buffers_, options.connection, metrics),
       zero_copy_(ring, slab, options, metrics),
+      gatherer_(options),
       pipes_(std::make_unique<uring::SplicePipePool>(
           ring, static_cast<size_t>(std::max(1, options.splice_pipe_count)),
           options.splice_pipe_bytes)) {}
@@ -148,7 +148,7 @@ bool ResponseSender::CopyParts() const {
 }
 
 bool ResponseSender::SendBuffers(ConnectionSlot& slot) {
-  if (CopyParts() && !CopySmallSlices(slot, slot.output.part_index() + 1)) {
+  if (CopyParts() && !copier_.CopySmallSlices(slot.output, slot.output.part_index() + 1)) {
     Fail(slot, kFileEnded);
     return false;
   }
@@ -208,55 +208,6 @@ void ResponseSender::StartSend(ConnectionSlot& slot, iovec* parts, int count, in
              more_follows);
 }
 
-bool ResponseSender::CopySmallSlices(ConnectionSlot& slot, uint32_t index) {
-  auto& parts = slot.output.front_parts();
-  const auto end = static_cast<uint32_t>(std::min<size_t>(parts.size(), index + kGatherParts));
-  Copied copied = Copied::kAll;
-  // Those before `kept` stay; slices that went into the buffer before them leave a gap.
-  uint32_t kept = index;
-  uint32_t next = index;
-  for (; next < end; ++next) {
-    if (const FileSlice* slice = std::get_if<FileSlice>(&parts[next])) {
-      if (slice->size_bytes > options_.connection.file_copy_max_bytes) break;
-      // Behind the buffer before it, if none of that has left: one piece is cheaper
-      // to send than two.
-      const Buffer* head = slot.output.UnsentBufferBefore(kept);
-      if (head != nullptr && head->size_bytes() + slice->size_bytes > kJoinMaxBytes) head = nullptr;
-      Buffer bytes;
-      copied = CopySlice(*slice, head, &bytes);
-      if (copied != Copied::kAll) break;
-      if (head != nullptr) {
-        parts[kept - 1] = std::move(bytes);
-        continue;
-      }
-      parts[next] = std::move(bytes);
-    }
-    if (kept != next) parts[kept] = std::move(parts[next]);
-    ++kept;
-  }
-  parts.erase(parts.begin() + kept, parts.begin() + next);
-  return copied != Copied::kFileEnded;
-}
-
-ResponseSender::Copied ResponseSender::CopySlice(const FileSlice& slice, const Buffer* head,
-                                                 Buffer* out) {
-  const auto size_bytes = static_cast<uint32_t>(slice.size_bytes);
-  const uint32_t head_bytes = head == nullptr ? 0 : head->size_bytes();
-  *out = Allocate(head_bytes + size_bytes);
-  if (head != nullptr) std::copy_n(head->data(), head_bytes, out->data());
-  uint32_t done = 0;
-  while (done < size_bytes) {
-    const IoResult read = slice.file->ReadResident(
-        slice.position + done, out->data() + head_bytes + done, size_bytes - done);
-    if (read.would_block()) return Copied::kNotResident;
-    if (read.error() == EINTR) continue;
-    if (read.bytes() == 0) return Copied::kFileEnded;
-    done += static_cast<uint32_t>(read.bytes());
-  }
-  metrics_.file_bytes_copied.Add(size_bytes);
-  return Copied::kAll;
-}
-
 bool ResponseSender::ContinueSlice(ConnectionSlot& slot) {
   if (slot.transfer != nullptr && slot.transfer->pipe_bytes > 0) return DrainPipe(slot);
   const FileSlice& slice = std::get<FileSlice>(slot.output.front_part());
@@ -267,7 +218,7 @@ bool ResponseSender::ContinueSlice(ConnectionSlot& slot) {
   const int64_t chunk_bytes = std::min(left_bytes, quantum_left);
   switch (Choose(slot, slice, position, chunk_bytes)) {
     case Method::kCopySmall:
-      if (!CopySmallSlices(slot, slot.output.part_index())) {
+      if (!copier_.CopySmallSlices(slot.output, slot.output.part_index())) {
         Fail(slot, kFileEnded);
         return false;
       }
@@ -390,7 +341,7 @@ void ResponseSender::StartRead(ConnectionSlot& slot, const FileSlice& slice, int
                                int64_t chunk_bytes) {
   const auto size_bytes = static_cast<uint32_t>(std::min(chunk_bytes, kReadMaxBytes));
   Transfer& transfer = TransferOf(slot);
-  transfer.read = Allocate(size_bytes);
+  transfer.read = buffers_.Allocate(size_bytes);
   transfer.read_part = {transfer.read.data(), size_bytes};
   SetBusy(slot, SendOperation::kFileRead);
   slot.connection.OnOperationSubmitted();
@@ -496,11 +447,6 @@ void ResponseSender::SetBusy(ConnectionSlot& slot, SendOperation operation) {
 
 void ResponseSender::Fail(ConnectionSlot& slot, const char* reason) {
   host_.OnSendFailed(slot, reason);
-}
-
-Buffer ResponseSender::Allocate(uint32_t size_bytes) {
-  Buffer buffer = slab_.Allocate(size_bytes);
-  return buffer.block() != nullptr ? buffer : Buffer::Allocate(size_bytes);
 }
 
 Transfer& ResponseSender::TransferOf(ConnectionSlot& slot) {

@@ -28,8 +28,10 @@
 #include <memory>
 
 #include "engine/base/object_pool.h"
+#include "engine/memory/buffer_allocator.h"
 #include "engine/memory/slab_pool.h"
 #include "engine/network/connection/connection_table.h"
+#include "engine/network/connection/slice_copier.h"
 #include "engine/network/connection/stream_gatherer.h"
 #include "engine/network/connection/zero_copy.h"
 #include "engine/network/network_metrics.h"
@@ -125,27 +127,21 @@ class ResponseSender {
   void StartRead(ConnectionSlot& slot);
   // The read that the kernel did not begin. This thread waits for the disk, as a last resort.
   static IoResult ReadHere(ConnectionSlot& slot);
-  // Copies the resident small slices among the next parts of the front response, from
-  // `index` on: what one send takes, since there may be thousands. False: a file ended early.
-  bool CopySmallSlices(ConnectionSlot& slot, uint32_t index);
-  enum class Copied : uint8_t { kAll, kNotResident, kFileEnded };
-  // `*out` is a copy of `head`, where there is one, and of the slice.
-  Copied CopySlice(const FileSlice& slice, const Buffer* head, Buffer* out);
   bool CopyParts() const;
   void OnShortSend(ConnectionSlot& slot);
   void WaitWritable(ConnectionSlot& slot);
   void SetBusy(ConnectionSlot& slot, ConnectionSlot::SendOperation operation);
   void Fail(ConnectionSlot& slot, const char* reason);
-  Buffer Allocate(uint32_t size_bytes);
   Transfer& TransferOf(ConnectionSlot& slot);
   void ReleasePipe(Transfer& transfer);
   void ReleaseTransfer(ConnectionSlot& slot);
 
   Host& host_;
   uring::Ring& ring_;
-  SlabPool& slab_;
+  SlabAllocator buffers_;
   const ProcessorOptions& options_;
   NetworkMetrics& metrics_;
+  SliceCopier copier_;
   ZeroCopySends zero_copy_;
   StreamGatherer gatherer_;
   std::unique_ptr<uring::SplicePipePool> pipes_;

@@ -14,8 +14,8 @@ namespace {
 constexpr uint32_t kLargePieceBytes = 240 * 1024;
 constexpr uint32_t kMediumPieceBytes = 48 * 1024;
 constexpr uint32_t kSmallPieceBytes = 15 * 1024;
-constexpr int64_t kLargeUntilBytes = int64_t{2} << 20;
-constexpr int64_t kMediumUntilBytes = int64_t{6} << 20;
+// A processor's memory for pieces above the smallest size.
+constexpr int64_t kMaxSpareBytes = int64_t{6} << 20;
 
 // True: a part is next.
 bool PopFinished(OutputQueue& output, absl::FunctionRef<void()> pop_front) {
@@ -38,8 +38,12 @@ uint32_t ReadCached(const FileSlice& slice, int64_t offset, char* to, uint32_t r
 }  // namespace
 
 uint32_t StreamGatherer::MaxPieceBytes() const {
-  if (in_flight_bytes_ < kLargeUntilBytes) return kLargePieceBytes;
-  return in_flight_bytes_ < kMediumUntilBytes ? kMediumPieceBytes : kSmallPieceBytes;
+  // Large pieces must not use up a small budget, or readers would be closed for the excess.
+  const int64_t budget_bytes = options_.connection.response_budget_bytes /
+                               std::max<int64_t>(1, options_.response_budget_processors);
+  const int64_t spare_bytes = std::min(kMaxSpareBytes, budget_bytes / 4);
+  if (in_flight_bytes_ + kLargePieceBytes <= spare_bytes / 2) return kLargePieceBytes;
+  return in_flight_bytes_ < spare_bytes ? kMediumPieceBytes : kSmallPieceBytes;
 }
 
 StreamGatherer::Piece StreamGatherer::Gather(OutputQueue& output, int64_t max_slice_bytes,

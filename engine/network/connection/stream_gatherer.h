@@ -11,6 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "engine/memory/buffer.h"
 #include "engine/network/connection/output_queue.h"
+#include "engine/network/server_options.h"
 
 namespace gyre {
 
@@ -20,6 +21,8 @@ class StreamGatherer {
     Buffer bytes;  // valid until the next Gather
     int64_t file_bytes = 0;
   };
+
+  explicit StreamGatherer(const ProcessorOptions& options) : options_(options) {}
 
   // Stops at a close, at a slice longer than `max_slice_bytes`, and at file bytes that cannot be
   // read at once. `pop_front` must take a finished answer out of `output`.
@@ -32,6 +35,7 @@ class StreamGatherer {
  private:
   uint32_t MaxPieceBytes() const;
 
+  const ProcessorOptions& options_;
   Buffer scratch_;
   int64_t in_flight_bytes_ = 0;
 };

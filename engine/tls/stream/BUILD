@@ -79,6 +79,7 @@ gyre_cc_library(
         ":record_header",
         ":ssl_engine",
         ":tls_metrics",
+        "//engine/base:endian",
         "//engine/base:io_result",
         "//engine/base:limits",
         "//engine/memory:buffer",

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/endian.h"
 #include "engine/base/limits.h"
 #include "engine/tls/openssl_ptr.h"
 #include "engine/tls/stream/kernel_tls.h"
@@ -19,12 +20,21 @@ namespace {
 constexpr size_t kEngineBytes = 50'000;
 // Leaves room for the 100 KiB that OpenSSL allows a client's certificate chain.
 constexpr size_t kMaxHandshakeBytes = size_t{128} * 1024;
+// Leaves room for post-quantum key shares, and for a ticket that holds a certificate.
+constexpr uint32_t kMaxHelloBytes = 32 * 1024;
 // Later steps go first in the pool, so tiny records must not buy any number of them.
 constexpr int kMaxSteps = 64;
 // Key updates, warnings and empty records cost time and bring no request.
 constexpr int kMaxRecordsWithoutData = 32;
 
 constexpr char kRecordTooLong[] = "a record is longer than TLS allows";
+
+// OpenSSL allocates the length that a hello announces, up to 128 KiB, before the bytes come.
+bool AnnouncesModestHello(absl::string_view first_record) {
+  constexpr uint32_t kLengthMask = 0xffffff;  // the message's type comes first
+  return RecordBytes(first_record) >= kHeaderBytes + sizeof(uint32_t) &&
+         (LoadBigEndian<uint32_t>(&first_record[kHeaderBytes]) & kLengthMask) <= kMaxHelloBytes;
+}
 
 absl::string_view WholeRecords(absl::string_view wire) {
   absl::string_view rest = wire;
@@ -63,6 +73,11 @@ bool TlsStream::Handshake(absl::string_view wire, StepListener& listener) {
                     "the client's handshake has more than 128 KiB or 64 pieces");
   }
   if (state_ == State::kFailed || RecordBytes(input_) > input_.size()) return false;
+  if (steps_ == 0 && !AnnouncesModestHello(input_)) {
+    RefuseHandshake(metrics.failed, SSL_AD_ILLEGAL_PARAMETER,
+                    "the client's first record does not begin a hello of at most 32 KiB");
+    return false;
+  }
   if (steps_++ > 0) {
     shared_.pool.EnqueueLater(this);
     return true;

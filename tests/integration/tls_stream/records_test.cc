@@ -77,9 +77,17 @@ TEST(TlsStreamTest, HelloInTinyRecordsIsRefused) {
   StreamDriver server(*listener.factory);
   TlsPeer client;
   client.Feed("");
-  for (const char byte : client.TakeWire().substr(5))
-    server.Feed(std::string{22, 3, 1, 0, 1, byte});
+  const std::string hello = client.TakeWire().substr(5);
+  server.Feed(std::string{22, 3, 1, 0, 4} + hello.substr(0, 4));
+  for (const char byte : hello.substr(4)) server.Feed(std::string{22, 3, 1, 0, 1, byte});
   EXPECT_TRUE(std::string(server.stream->failure()).ends_with("64 pieces"));
+}
+
+TEST(TlsStreamTest, HugeHelloIsRefusedByItsLength) {
+  const TlsListener listener;
+  StreamDriver server(*listener.factory);
+  server.Feed(std::string{22, 3, 1, 0, 4, 1, 2, 0, 0});
+  EXPECT_TRUE(std::string(server.stream->failure()).ends_with("at most 32 KiB"));
 }
 
 TEST(TlsStreamTest, IdleStreamHoldsNoRecordBuffer) {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <iterator>
 #include <string>
@@ -167,6 +168,17 @@ TEST_P(TlsTrafficTest, SlowReaderOfAHundredMegabytesHoldsOnePiece) {
     ASSERT_LE(HeldBytes(), 256 * 1024);
     ASSERT_TRUE(client.Read(kMegabyte) == Content()) << i;
   }
+}
+
+TEST_P(TlsTrafficTest, ManySlowReadersFitASmallBudget) {
+  const TempFile file(Content());
+  ServeFile(file, 1);
+  ConnectionOptions options = server_->server().connection_options();
+  options.response_budget_bytes = int64_t{2} << 20;
+  ASSERT_TRUE(server_->server().SetConnectionOptions(options).ok());
+  std::deque<TlsClient> clients;
+  for (int i = 0; i < 24; ++i) clients.emplace_back(Connect()).SendFrame("");
+  for (TlsClient& client : clients) ASSERT_TRUE(client.Read(kMegabyte) == Content());
 }
 
 TEST_P(TlsTrafficTest, CloseNotifyGetsTheAnswersAndACloseNotify) {
