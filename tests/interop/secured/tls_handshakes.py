@@ -93,7 +93,7 @@ def clients_on_the_wrong_port_are_explained(site):
         check_equal(read_to_end(client).hex(), "15030300020250", "the alert that Kafka sends")
         broker.await_log("plaintext on a TLS listener")
         s_client(broker, listener="PLAINTEXT")
-        broker.await_log("TLS on a plaintext listener")
+        broker.await_log("a TLS handshake on a plaintext port")
 
 
 def truncated_and_oversized_handshakes_are_closed(site):
