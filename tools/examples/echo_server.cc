@@ -6,8 +6,11 @@
 #include <utility>
 
 #include "engine/base/endian.h"
+#include "engine/base/status_macros.h"
 #include "engine/network/socket_server.h"
 #include "engine/process/stop_signals.h"
+#include "engine/tls/server/tls_flags.h"
+#include "engine/tls/server/tls_listeners.h"
 #include "engine/uring/features.h"
 #include "engine/uring/uring_ring.h"
 #include "gflags/gflags.h"
@@ -65,6 +68,8 @@ absl::Status Run(const gyre::StopSignals& signals) {
   options.ring_factory = [&features](absl::string_view) {
     return gyre::uring::CreateUringRing(*features, gyre::uring::RingOptions());
   };
+  gyre::TlsListeners tls;
+  GYRE_RETURN_IF_ERROR(gyre::SecureByFlags(tls, options.listeners[0]));
 
   EchoHandler handler;
   gyre::SocketServer server(std::move(options), handler);

@@ -16,9 +16,12 @@
 #include "engine/admin/http_request.h"
 #include "engine/admin/http_response.h"
 #include "engine/base/clock.h"
+#include "engine/base/status_macros.h"
 #include "engine/fs/file_system.h"
 #include "engine/network/socket_server.h"
 #include "engine/process/stop_signals.h"
+#include "engine/tls/server/tls_flags.h"
+#include "engine/tls/server/tls_listeners.h"
 #include "gflags/gflags.h"
 #include "glog/logging.h"
 
@@ -146,6 +149,8 @@ absl::Status Run(const gyre::StopSignals& signals) {
   options.processor.connection.dispatch = gyre::Dispatch::kInline;
   options.processor.connection.frame_timeout_ms = 10'000;
   options.processor.connection.socket_request_max_bytes = kLimits.max_request_bytes();
+  gyre::TlsListeners tls;
+  GYRE_RETURN_IF_ERROR(gyre::SecureByFlags(tls, options.listeners[0]));
 
   gyre::SocketServer server(std::move(options), handler);
   handler.SetBuffers(&server.response_buffers());

@@ -9,5 +9,7 @@ library_tree(
         "libgyre-dev.control": "DEBIAN/control",
         "gyre-config.cmake": "usr/lib/cmake/gyre/gyre-config.cmake",
         "gyre.pc": "usr/lib/pkgconfig/gyre.pc",
+        "gyre-tls.pc": "usr/lib/pkgconfig/gyre-tls.pc",
     },
+    tls_library = "//:tls",
 )

@@ -27,3 +27,9 @@ gyre_cc_library(
         "//engine/timer",
     ],
 )
+
+# TLS for listeners. Only this target needs OpenSSL and RE2.
+gyre_cc_library(
+    name = "tls",
+    deps = ["//engine/tls/server:tls_flags"],
+)
