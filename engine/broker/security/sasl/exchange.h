@@ -38,9 +38,9 @@ struct SaslStep {
   std::string reason;
 };
 
-class SaslExchange {
+class ServerExchange {
  public:
-  virtual ~SaslExchange() = default;
+  virtual ~ServerExchange() = default;
   // Precondition: every earlier step was a challenge.
   virtual SaslStep OnMessage(absl::string_view message) = 0;
 };

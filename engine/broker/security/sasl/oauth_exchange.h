@@ -15,7 +15,7 @@
 
 namespace gyre {
 
-class OAuthExchange : public SaslExchange {
+class OAuthExchange : public ServerExchange {
  public:
   // UNAVAILABLE means that no token can be checked now.
   using Check = std::function<absl::StatusOr<TokenOwner>(absl::string_view token)>;

@@ -16,7 +16,7 @@ namespace gyre {
 
 using PlainPasswords = std::map<std::string, std::string, std::less<>>;  // by user
 
-class PlainExchange : public SaslExchange {
+class PlainExchange : public ServerExchange {
  public:
   explicit PlainExchange(const PlainPasswords& passwords) : passwords_(passwords) {}
   SaslStep OnMessage(absl::string_view message) override;

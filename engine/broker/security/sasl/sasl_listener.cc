@@ -43,7 +43,7 @@ absl::Status SaslListener::Start() {
   return key_source_->Start();
 }
 
-std::unique_ptr<SaslExchange> SaslListener::Begin(SaslMechanism mechanism) const {
+std::unique_ptr<ServerExchange> SaslListener::Begin(SaslMechanism mechanism) const {
   if (IsScram(mechanism))
     return std::make_unique<ScramExchange>(ScramHashOf(mechanism), scram_users_, MakeScramNonce());
   if (mechanism == SaslMechanism::kPlain)

@@ -57,7 +57,7 @@ class SaslListener {
     Results renewals;
   };
 
-  std::unique_ptr<SaslExchange> Begin(SaslMechanism mechanism) const;
+  std::unique_ptr<ServerExchange> Begin(SaslMechanism mechanism) const;
   absl::StatusOr<TokenOwner> OwnerOf(absl::string_view token) const;
 
   const SaslListenerSettings settings_;

@@ -31,7 +31,7 @@ namespace gyre {
 struct SaslOffer {
   SaslMechanism mechanism = SaslMechanism::kPlain;
   int64_t max_lifetime_ms = 0;  // 0 = unlimited
-  std::function<std::unique_ptr<SaslExchange>()> begin;
+  std::function<std::unique_ptr<ServerExchange>()> begin;
 };
 
 struct SaslAnswer {
@@ -94,7 +94,7 @@ class SaslSession {
 
   const absl::Span<const SaslOffer> offers_;
   const SaslOffer* offer_ = nullptr;
-  std::unique_ptr<SaslExchange> exchange_;
+  std::unique_ptr<ServerExchange> exchange_;
   std::string user_;
   int64_t expires_ms_ = kNever;
   int64_t next_renewal_ms_ = INT64_MIN;

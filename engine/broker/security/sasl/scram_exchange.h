@@ -16,7 +16,7 @@
 
 namespace gyre {
 
-class ScramExchange : public SaslExchange {
+class ScramExchange : public ServerExchange {
  public:
   ScramExchange(ScramHash hash, const ScramUsers& users, std::string server_nonce)
       : hash_(hash), users_(users), server_nonce_(std::move(server_nonce)) {}

@@ -27,7 +27,7 @@ std::string KeysJson() {
 }
 
 // Only alice can log in, and only with her secret.
-void CheckExchange(SaslExchange&& exchange, absl::string_view messages) {
+void CheckExchange(ServerExchange&& exchange, absl::string_view messages) {
   for (const absl::string_view message : absl::StrSplit(messages, '|')) {
     const SaslStep step = exchange.OnMessage(message);
     if (step.kind == SaslStep::Kind::kAccepted) {

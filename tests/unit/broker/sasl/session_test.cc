@@ -15,7 +15,7 @@ namespace {
 using Admission = SaslSession::Admission;
 
 // The token dictates the step.
-class ObedientExchange : public SaslExchange {
+class ObedientExchange : public ServerExchange {
   SaslStep OnMessage(absl::string_view token) override {
     if (token == "more") return SaslStep::Challenge("");
     if (token == "wrong") return SaslStep::Refused("wrong");
@@ -73,7 +73,7 @@ class Walk {
   }
 
  private:
-  static std::unique_ptr<SaslExchange> Begin() { return std::make_unique<ObedientExchange>(); }
+  static std::unique_ptr<ServerExchange> Begin() { return std::make_unique<ObedientExchange>(); }
 
   template <typename T>
   T AnyOf(const std::vector<T>& choices) {
