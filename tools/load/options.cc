@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -63,13 +64,11 @@ absl::Status Text(absl::string_view value, Options* options) {
 
 template <auto kMember>
 absl::Status Bool(absl::string_view value, Options* options) {
-  if (value == "true" || value == "1" || value == "yes") {
-    options->*kMember = true;
-  } else if (value == "false" || value == "0" || value == "no") {
-    options->*kMember = false;
-  } else {
-    return Expected("true or false");
+  bool is_on = false;
+  if (!absl::SimpleAtob(value, &is_on)) {
+    return Expected(absl::StrCat("true or false, not \"", value, "\""));
   }
+  options->*kMember = is_on;
   return absl::OkStatus();
 }
 
@@ -77,6 +76,14 @@ template <auto kMember>
 absl::Status Duration(absl::string_view value, Options* options) {
   GYRE_ASSIGN_OR_RETURN(options->*kMember, ParseDuration(value));
   return absl::OkStatus();
+}
+
+// For a value that is one word of a list, in any case.
+template <Setter kSet>
+absl::Status Word(absl::string_view value, Options* options) {
+  absl::Status status = kSet(absl::AsciiStrToLower(value), options);
+  if (status.ok()) return status;
+  return absl::InvalidArgumentError(absl::StrCat(status.message(), ", not \"", value, "\""));
 }
 
 absl::Status SetWorkload(absl::string_view value, Options* options) {
@@ -94,6 +101,7 @@ absl::Status SetWorkload(absl::string_view value, Options* options) {
 absl::Status SetBrokers(absl::string_view value, Options* options) {
   options->brokers.clear();
   for (absl::string_view item : absl::StrSplit(value, ',')) {
+    item = absl::StripAsciiWhitespace(item);
     const size_t colon = item.rfind(':');
     int32_t port = 0;
     if (colon == absl::string_view::npos || colon == 0 ||
@@ -187,12 +195,12 @@ struct Entry {
 };
 
 constexpr Entry kEntries[] = {
-    {"workload", SetWorkload},
+    {"workload", Word<SetWorkload>},
     {"brokers", SetBrokers},
     {"client_config", Text<&Options::client_config>},
     {"scenario", Text<&Options::scenario>},
     {"rate", Double<&Options::rate>},
-    {"arrivals", SetArrivals},
+    {"arrivals", Word<SetArrivals>},
     {"duration", Duration<&Options::duration_ns>},
     {"warmup", Duration<&Options::warmup_ns>},
     {"drain", Duration<&Options::drain_ns>},
@@ -209,15 +217,15 @@ constexpr Entry kEntries[] = {
     {"replication_factor", Int<&Options::replication_factor, 1, 100>},
     {"create_topic", Bool<&Options::create_topic>, true},
     {"keep_topic", Bool<&Options::keep_topic>, true},
-    {"acks", SetAcks},
-    {"compression", SetCompression},
-    {"idempotence", SetIdempotence},
+    {"acks", Word<SetAcks>},
+    {"compression", Word<SetCompression>},
+    {"idempotence", Word<SetIdempotence>},
     {"batch_bytes", Int<&Options::batch_bytes, 1, 64 << 20>},
     {"batch_records", Int<&Options::batch_records, 0, 1'000'000>},
     {"linger", Duration<&Options::linger_ns>},
     {"buffer_bytes", Int<&Options::buffer_bytes, 1 << 10, int64_t{1} << 40>},
-    {"from", SetFrom},
-    {"at_end", SetAtEnd},
+    {"from", Word<SetFrom>},
+    {"at_end", Word<SetAtEnd>},
     {"fetch_max_bytes", Int<&Options::fetch_max_bytes, 1, 100 << 20>},
     {"fetch_partition_bytes", Int<&Options::fetch_partition_bytes, 1, 100 << 20>},
     {"fetch_min_bytes", Int<&Options::fetch_min_bytes, 0, 100 << 20>},
@@ -237,7 +245,7 @@ constexpr Entry kEntries[] = {
     {"json", Text<&Options::json>},
     {"report", Text<&Options::report>},
     {"metrics_url", Text<&Options::metrics_url>},
-    {"progress", SetProgress},
+    {"progress", Word<SetProgress>},
     {"uring_disable", Text<&Options::uring_disable>},
     {"help", Bool<&Options::help>, true},
 };

@@ -179,5 +179,33 @@ TEST(ScenarioTest, AMistakeIsNamedByItsLine) {
   }
 }
 
+TEST(ScenarioTest, WordsHaveAnyCaseAndListsHaveSpaces) {
+  const Options part = ParseScenario({"[a]", "workload=Produce", "verify=False", "compression=LZ4",
+                                      "brokers=a:1, b:2"},
+                                     Options())
+                           .value()
+                           .at(0);
+  EXPECT_EQ(part.workload, Workload::kProduce);
+  EXPECT_FALSE(part.verify);
+  EXPECT_EQ(part.compression, Codec::kLz4);
+  EXPECT_EQ(part.brokers.at(1).first, "b");
+}
+
+TEST(ScenarioTest, AWrongWordIsQuoted) {
+  EXPECT_EQ(ParseScenario({"[a]", "acks=all."}, Options()).status().message(),
+            "line 2: --acks: expected all, 1 or 0, not \"all.\"");
+}
+
+TEST(OptionsTest, ATopicStaysIfALaterRunMayReadIt) {
+  const auto keeps = [](const std::vector<std::string>& flags) {
+    return KeepsTopic(ParseArguments(flags).value());
+  };
+  EXPECT_TRUE(keeps({"--workload=produce"}));
+  EXPECT_TRUE(keeps({"--workload=end-to-end", "--topic=gyre_load"}));
+  EXPECT_FALSE(keeps({"--workload=end-to-end"}));
+  EXPECT_FALSE(keeps({"--workload=produce", "--find_max"}));
+  EXPECT_FALSE(keeps({"--workload=produce", "--nokeep_topic"}));
+}
+
 }  // namespace
 }  // namespace gyre::load
