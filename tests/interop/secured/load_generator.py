@@ -7,6 +7,7 @@ import subprocess
 
 from calls import wait_until
 from harness import Gyred, check, check_equal, run_command
+from messages import Client
 
 from secured.harness import check_in
 from secured.own_clients import MECHANISMS, PASSWORD, client_config, secured_broker, topics_of, write_token
@@ -74,8 +75,9 @@ def a_renewal_reads_the_token_again(site):
     with secured_broker(site, {"connections.max.reauth.ms": 2000}) as broker:
         arguments = command(site, broker.ports["SASL_SSL"], "produce", "--rate=50", "--duration=1h",
                             client_config(site, "SASL_SSL", "OAUTHBEARER"))
-        with running(arguments):
-            wait_until(lambda: any(log.stat().st_size for log in site.home.glob("data/gyre_load-*/*.log")), "a record")
+        with running(arguments) as load, Client(broker.port) as client:
+            wait_until(lambda: load.poll() is not None or client.list_offset("gyre_load", 0, -1)[-1] > 0, "a record")
+            check_equal(load.poll(), None, "exit code with the first token")
             write_token(site, seconds=-3600)
             broker.await_log("expired")
 

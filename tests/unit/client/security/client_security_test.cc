@@ -222,6 +222,7 @@ TEST(ClientConfigTest, ARefusalNamesItsCauseAndNoSecret) {
       {sasl + "sasl.mechanism=OAUTHBEARER", "file:///PATH"},
       {jaas + "password=\"S3CRET", "line 4: sasl.jaas.config"},
       {jaas + "username=a password=b;", "says otherwise"},
+      {jaas + "username=\"a\"\u00a0password\u00a0\"S3CRET\";", "no-break space"},
       {jaas + "tokenauth=true;", "delegation tokens"},
   };
   for (const auto& [text, words] : cases) ExpectError(Interpret(text).status(), words);
