@@ -1,0 +1,75 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_fuzz", "gyre_cc_library", "gyre_cc_test")
+
+gyre_cc_test(
+    name = "acl_test",
+    srcs = [
+        "authorizer_test.cc",
+        "every_api_test.cc",
+        "huge_counts_test.cc",
+        "side_doors_test.cc",
+        "stored_acls_test.cc",
+    ],
+    deps = [
+        ":acl_test_util",
+        "//engine/base:manual_clock",
+        "//engine/base:random",
+        "//engine/broker/handlers:served_apis",
+        "//engine/broker/metadata:metadata_record",
+        "//engine/broker/security/acl",
+        "//engine/broker/security/acl:acl_host",
+        "//engine/broker/security/acl:acl_index",
+        "//engine/broker/security/acl:acl_settings",
+        "//engine/broker/security/acl:authorizer",
+        "//engine/metrics:metric_registry",
+        "//engine/network:endpoint",
+        "//proto:admin_api",
+        "//proto:all_messages",
+        "//proto:api_versions",
+        "//proto:controller_api",
+        "//proto:delete_topics",
+        "//proto:describe_cluster",
+        "//proto:fetch",
+        "//proto:find_coordinator",
+        "//proto:group_api",
+        "//proto:init_producer_id",
+        "//proto:list_offsets",
+        "//proto:metadata",
+        "//proto:metadata_records",
+        "//proto:produce",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_fuzz(
+    name = "acl_fuzz",
+    srcs = ["acl_fuzz.cc"],
+    deps = [
+        "//engine/broker/security/acl",
+        "//engine/broker/security/acl:acl_checks",
+        "//engine/broker/security/acl:acl_index",
+        "//engine/broker/security/acl:acl_text",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "acl_test_util",
+    testonly = True,
+    hdrs = ["acl_test_util.h"],
+    deps = [
+        "//engine/base:uuid",
+        "//engine/broker/metrics:broker_metrics",
+        "//engine/broker/security/acl",
+        "//engine/network/request:login",
+        "//proto:admin_api",
+        "//proto:fetch",
+        "//proto/wire:error_code",
+        "//tests/integration:counting_allocator",
+        "//tests/unit/broker:topics_test_util",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+        "//tools/third_party:gtest",
+    ],
+)

@@ -1,0 +1,236 @@
+// The rights that each served API needs. A new API fails here until it has a row.
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/broker/handlers/served_apis.h"
+#include "engine/broker/security/acl/acl.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "proto/alter_client_quotas.h"
+#include "proto/alter_configs.h"
+#include "proto/alter_partition_reassignments.h"
+#include "proto/alter_user_scram_credentials.h"
+#include "proto/api_versions.h"
+#include "proto/create_acls.h"
+#include "proto/create_partitions.h"
+#include "proto/delete_acls.h"
+#include "proto/delete_groups.h"
+#include "proto/delete_records.h"
+#include "proto/delete_topics.h"
+#include "proto/describe_acls.h"
+#include "proto/describe_client_quotas.h"
+#include "proto/describe_cluster.h"
+#include "proto/describe_configs.h"
+#include "proto/describe_groups.h"
+#include "proto/describe_log_dirs.h"
+#include "proto/describe_quorum.h"
+#include "proto/describe_topic_partitions.h"
+#include "proto/describe_user_scram_credentials.h"
+#include "proto/elect_leaders.h"
+#include "proto/fetch.h"
+#include "proto/find_coordinator.h"
+#include "proto/heartbeat.h"
+#include "proto/incremental_alter_configs.h"
+#include "proto/init_producer_id.h"
+#include "proto/join_group.h"
+#include "proto/leave_group.h"
+#include "proto/list_config_resources.h"
+#include "proto/list_groups.h"
+#include "proto/list_offsets.h"
+#include "proto/list_partition_reassignments.h"
+#include "proto/metadata.h"
+#include "proto/offset_commit.h"
+#include "proto/offset_delete.h"
+#include "proto/offset_fetch.h"
+#include "proto/offset_for_leader_epoch.h"
+#include "proto/sasl_authenticate.h"
+#include "proto/sasl_handshake.h"
+#include "proto/sync_group.h"
+#include "proto/wire/error_code.h"
+#include "tests/unit/broker/acl/acl_test_util.h"
+
+namespace gyre {
+namespace {
+
+using enum AclOperation;
+
+struct Need {
+  AclOperation operation;
+  AclResource resource;
+  ErrorCode refusal;
+};
+Need OnTopic(AclOperation operation) {
+  return {operation, TopicResource("t"), ErrorCode::kTopicAuthorizationFailed};
+}
+Need OnGroup(AclOperation operation) {
+  return {operation, GroupResource("g"), ErrorCode::kGroupAuthorizationFailed};
+}
+Need OnCluster(AclOperation operation, ErrorCode refusal = ErrorCode::kClusterAuthorizationFailed) {
+  return {operation, kClusterResource, refusal};
+}
+
+class EveryApiTest : public AclBrokerTest {
+ protected:
+  // `needs` are in the order of the broker's checks. Versions before `first_version` lack a field
+  // of the request or the error.
+  template <typename Message>
+  void Row(const Message& request, const std::vector<Need>& needs, int16_t first_version = 0) {
+    Check(Message::kApiKey, needs, first_version,
+          [&](int16_t version) { return ErrorsOf(Call(request, version)); });
+  }
+
+  void RowsOfRecords() {
+    Row(MakeProduce("t", MakeBatch("a")), {OnTopic(kWrite)});
+    Row(proto::FetchRequest{.topics = {StartOf("t")}}, {OnTopic(kRead)});
+    Row(
+        proto::FetchRequest{
+            .replica_id = 1, .replica_state = {.replica_id = 1}, .topics = {StartOf("t")}},
+        {OnCluster(kClusterAction, ErrorCode::kTopicAuthorizationFailed)});
+    Row(proto::ListOffsetsRequest{.topics = {{"t", {{0}}}}}, {OnTopic(kDescribe)});
+    Row(proto::DeleteRecordsRequest{.topics = {{"t", {{0}}}}}, {OnTopic(kDelete)});
+    const proto::OffsetForLeaderEpochRequest epoch{.topics = {{"t", {{0}}}}};
+    Row(epoch, {OnTopic(kDescribe)});
+    Row(epoch, {OnCluster(kClusterAction, ErrorCode::kTopicAuthorizationFailed)});
+    const proto::InitProducerIdRequest producer{.transactional_id = std::nullopt};
+    Row(producer, {OnCluster(kIdempotentWrite)});
+    Row(producer, {{kWrite, TopicResource("t"), ErrorCode::kClusterAuthorizationFailed}});
+  }
+
+  void RowsOfGroups() {
+    Row(proto::FindCoordinatorRequest{.key = "g", .coordinator_keys = {"g"}}, {OnGroup(kDescribe)});
+    Row(proto::FindCoordinatorRequest{.key_type = 2, .coordinator_keys = {"g"}},
+        {OnCluster(kClusterAction)}, 6);
+    Row(proto::JoinGroupRequest{.group_id = "g"}, {OnGroup(kRead)});
+    Row(proto::SyncGroupRequest{.group_id = "g"}, {OnGroup(kRead)});
+    Row(proto::HeartbeatRequest{.group_id = "g"}, {OnGroup(kRead)});
+    Row(proto::LeaveGroupRequest{.group_id = "g"}, {OnGroup(kRead)});
+    Row(proto::OffsetCommitRequest{.group_id = "g", .topics = {{.name = "t", .partitions = {{0}}}}},
+        {OnGroup(kRead), OnTopic(kRead)});
+    proto::OffsetFetchRequest fetch{.group_id = "g", .groups = {{.group_id = "g"}}};
+    fetch.topics.emplace().push_back({.name = "t", .partition_indexes = {0}});
+    fetch.groups[0].topics.emplace().push_back({.name = "t", .partition_indexes = {0}});
+    Row(fetch, {OnGroup(kDescribe), OnTopic(kDescribe)});
+    Row(proto::OffsetDeleteRequest{"g", {{"t", {{0}}}}}, {OnGroup(kDelete), OnTopic(kRead)});
+    Row(proto::DescribeGroupsRequest{.groups = {"g"}}, {OnGroup(kDescribe)});
+    Row(proto::DeleteGroupsRequest{.groups_names = {"g"}}, {OnGroup(kDelete)});
+    Row(proto::ListGroupsRequest(), {});  // the list is filtered
+  }
+
+  template <typename Message>
+  void RowsOfConfigs(AclOperation operation) {
+    Row(Message{.resources = {{2, "t"}}}, {OnTopic(operation)});
+    Row(Message{.resources = {{32, "g"}}}, {OnGroup(operation)});
+    Row(Message{.resources = {{4, ""}, {8, "1"}, {16, "metrics"}, {99, ""}}},
+        {OnCluster(operation)});
+  }
+
+  void RowsOfTheCluster() {
+    Row(proto::ApiVersionsRequest(), {});
+    Row(proto::DescribeClusterRequest(), {});
+    Row(proto::DescribeLogDirsRequest(), {OnCluster(kDescribe)}, 3);
+    Row(proto::DescribeQuorumRequest(), {OnCluster(kDescribe)});
+    Row(proto::ListPartitionReassignmentsRequest(), {OnCluster(kDescribe)});
+    Row(proto::AlterPartitionReassignmentsRequest(), {OnCluster(kAlter)});
+    proto::ElectLeadersRequest election;
+    election.topic_partitions.emplace().push_back({"t", {0}});
+    Row(election, {OnCluster(kAlter)});
+    Row(proto::ListConfigResourcesRequest(), {OnCluster(kDescribeConfigs)});
+    Row(proto::DescribeClientQuotasRequest(), {OnCluster(kDescribeConfigs)});
+    Row(proto::AlterClientQuotasRequest{.entries = {{.entity = {{"user", "bob"}}}}},
+        {OnCluster(kAlterConfigs)});
+  }
+
+  void RowsOfSecurity() {
+    Row(proto::DescribeAclsRequest(), {OnCluster(kDescribe)});
+    Row(CreationOf({Allow(kRead, TopicResource("x"))}), {OnCluster(kAlter)});
+    Row(proto::DeleteAclsRequest{.filters = {FilterOf("x")}}, {OnCluster(kAlter)});
+    Row(proto::SaslHandshakeRequest(), {});
+    Row(proto::SaslAuthenticateRequest(), {});
+    Row(proto::DescribeUserScramCredentialsRequest{.users = std::nullopt}, {OnCluster(kDescribe)});
+    Row(proto::AlterUserScramCredentialsRequest{.deletions = {{"bob", 1}}}, {OnCluster(kAlter)});
+  }
+
+  // The last two rows run with "t" and without "t", and a refused client sees no difference.
+  void RowsOfTopics() {
+    proto::MetadataRequest metadata;
+    metadata.topics.emplace().push_back({.name = "t"});
+    Row(metadata, {OnTopic(kDescribe)});
+    Row(proto::DescribeTopicPartitionsRequest{.topics = {{"t"}}}, {OnTopic(kDescribe)});
+    Row(proto::CreatePartitionsRequest{.topics = {{"t", 2, std::nullopt}}}, {OnTopic(kAlter)});
+    Row(Request({"t"}), {OnTopic(kCreate)});
+    Row(Request({"t"}), {OnCluster(kCreate, ErrorCode::kTopicAuthorizationFailed)});
+    const proto::DeleteTopicsRequest deletion{.topics = {{.name = "t"}}, .topic_names = {"t"}};
+    Row(deletion, {OnTopic(kDescribe), OnTopic(kDelete)});
+    Row(deletion, {OnCluster(kDelete, ErrorCode::kTopicAuthorizationFailed)});
+  }
+
+  std::set<ApiKey> apis_with_row;
+
+ private:
+  // The new client has every operation on the needed resources but `lacking`; if `lacking` is
+  // null, the client has exactly the needs.
+  void BecomeNewClient(const std::vector<Need>& needs, const Need* lacking) {
+    const std::string principal = absl::StrCat("User:", ++client_count_);
+    std::vector<Acl> acls;
+    for (const Need& need : needs) {
+      acls.push_back(Allow(lacking == nullptr ? need.operation : kAll, need.resource, principal));
+      if (&need == lacking) acls.push_back(Deny(need.operation, need.resource, principal));
+    }
+    AddAcls(acls);
+    Become(principal);
+  }
+
+  void Check(ApiKey key, const std::vector<Need>& needs, int16_t first_version,
+             const std::function<Errors(int16_t)>& call) {
+    SCOPED_TRACE(ApiKeyName(key));
+    const ServedApi* api = FindServedApi(key);
+    ASSERT_NE(api, nullptr);
+    apis_with_row.insert(key);
+    const auto expect = [&](const ::testing::Matcher<Errors>& errors) {
+      for (int16_t v = std::max(first_version, api->min_version); v <= api->max_version; ++v) {
+        EXPECT_THAT(call(v), errors) << "version " << v;
+      }
+    };
+    const auto expect_refusal = [&](const Need& need) {
+      const int64_t offset = broker->metadata().Current()->offset();
+      expect(Errors{need.refusal});
+      EXPECT_EQ(broker->metadata().Current()->offset(), offset) << "a refusal changed the cluster";
+    };
+    Become("User:nobody");
+    if (!needs.empty()) expect_refusal(needs.front());
+    for (const Need& need : needs) {
+      BecomeNewClient(needs, &need);
+      expect_refusal(need);
+    }
+    BecomeNewClient(needs, nullptr);
+    expect(::testing::Not(::testing::Contains(
+        ::testing::AnyOf(ErrorCode::kTopicAuthorizationFailed, ErrorCode::kGroupAuthorizationFailed,
+                         ErrorCode::kClusterAuthorizationFailed))));
+  }
+
+  int client_count_ = 0;
+};
+
+TEST_F(EveryApiTest, EachServedApiHasARowAndNeedsExactlyItsRightsInEveryVersion) {
+  RowsOfRecords();
+  RowsOfGroups();
+  RowsOfConfigs<proto::DescribeConfigsRequest>(kDescribeConfigs);
+  RowsOfConfigs<proto::AlterConfigsRequest>(kAlterConfigs);
+  RowsOfConfigs<proto::IncrementalAlterConfigsRequest>(kAlterConfigs);
+  RowsOfTheCluster();
+  RowsOfSecurity();
+  RowsOfTopics();
+  for (const ServedApi& api : ServedApis()) {
+    EXPECT_TRUE(apis_with_row.contains(api.key))
+        << api.key << " has no row: check the client's Rights in its handler, and add a row";
+  }
+}
+
+}  // namespace
+}  // namespace gyre

@@ -1,0 +1,202 @@
+// The less obvious ways to a topic or a group: sessions, ids, lists and automatic creation.
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "engine/broker/security/acl/acl.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "proto/delete_topics.h"
+#include "proto/describe_cluster.h"
+#include "proto/describe_groups.h"
+#include "proto/describe_topic_partitions.h"
+#include "proto/fetch.h"
+#include "proto/find_coordinator.h"
+#include "proto/incremental_alter_configs.h"
+#include "proto/list_groups.h"
+#include "proto/metadata.h"
+#include "proto/offset_commit.h"
+#include "proto/offset_fetch.h"
+#include "proto/produce.h"
+#include "proto/wire/error_code.h"
+#include "tests/unit/broker/acl/acl_test_util.h"
+
+namespace gyre {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+using enum AclOperation;
+
+constexpr ErrorCode kRefused = ErrorCode::kTopicAuthorizationFailed;
+
+// Alice may read the topic "t" and the group "g", and nothing that is named "secret".
+class SideDoorsTest : public AclBrokerTest {
+ protected:
+  void SetUp() override {
+    AclBrokerTest::SetUp();
+    CreateTopic("secret");
+    Produce("t", MakeBatch("public"));
+    Produce("secret", MakeBatch("secret"));
+    AddAcls({Allow(kRead, TopicResource("t")), Allow(kRead, GroupResource("g"))});
+  }
+  template <typename Message>
+  std::string BytesOf(const Message& request, int16_t version) {
+    return Send(request, version)->bytes();
+  }
+  Errors CommitBothTopics(absl::string_view group, int64_t offset) {
+    Call(proto::FindCoordinatorRequest{.key = group}, 0);
+    proto::OffsetCommitRequest request{.group_id = group};
+    for (const char* topic : {"secret", "t"}) {
+      request.topics.push_back({.name = topic, .partitions = {{0, offset}}});
+    }
+    return ErrorsOf(Call(request, 8));
+  }
+};
+
+TEST_F(SideDoorsTest, NoKindOfProduceWritesOrLearnsAnythingWithoutTheRight) {
+  const std::string batch = MakeBatch("a");
+  const auto on_processor = StartOnProcessor(FrameOf(MakeProduce("t", batch, 1), 9));
+  EXPECT_EQ(ErrorsOf(on_processor->As<proto::ProduceResponse>(9)), Errors{kRefused});
+  EXPECT_EQ(Send(MakeProduce("t", batch, 0), 9)->kind(), ResponseKind::kCloseConnection);
+  EXPECT_EQ(Produce("missing", batch).error_code, kRefused);
+  EXPECT_EQ(Produce("t", "no batch", /*acks=*/7).error_code, kRefused);
+  EXPECT_EQ(broker->logs().Find({"t", 0})->log_end_offset(), 1);
+}
+
+TEST_F(SideDoorsTest, AReaderCannotPoseAsAReplica) {
+  EXPECT_EQ(ErrorsOf(Call(proto::FetchRequest{.replica_id = 1, .topics = {StartOf("t")}}, 12)),
+            Errors{kRefused});
+}
+
+TEST_F(SideDoorsTest, AFetchSessionFollowsEachChangeOfRights) {
+  proto::FetchRequest request{.session_epoch = 0, .topics = {StartOf("secret"), StartOf("t")}};
+  request = {.session_id = Call(request, 17).session_id, .session_epoch = 1};
+  EXPECT_THAT(BytesOf(request, 17), AllOf(HasSubstr("public"), Not(HasSubstr("secret"))));
+  AddAcls({Deny(kRead, TopicResource("t")), Allow(kRead, TopicResource("secret"))});
+  ++request.session_epoch;
+  EXPECT_THAT(BytesOf(request, 17), AllOf(HasSubstr("secret"), Not(HasSubstr("public"))));
+}
+
+TEST_F(SideDoorsTest, AnotherPrincipalCanNeitherUseNorCloseAFetchSession) {
+  proto::FetchRequest request{.session_epoch = 0, .topics = {StartOf("t")}};
+  request = {.session_id = Call(request, 12).session_id, .session_epoch = 1};
+  Become(kBob);
+  EXPECT_EQ(Call(request, 12).error_code, ErrorCode::kFetchSessionIdNotFound);
+  Call(proto::FetchRequest{.session_id = request.session_id, .session_epoch = -1}, 12);
+  Become(kAlice);
+  EXPECT_THAT(BytesOf(request, 12), HasSubstr("public"));
+}
+
+TEST_F(SideDoorsTest, ARefusalGivesNoIdForANameAndNoNameForAnId) {
+  proto::MetadataRequest request;
+  request.topics.emplace().push_back({.name = "secret"});
+  EXPECT_EQ(Call(request, 12).topics.at(0).topic_id, Uuid::kZero);
+  request.topics.emplace().push_back({IdOf("secret"), std::nullopt});
+  EXPECT_EQ(ErrorsOf(Call(request, 12)), Errors{kRefused});
+  EXPECT_THAT(BytesOf(request, 12), Not(HasSubstr("secret")));
+  const auto deleted = Call(
+      proto::DeleteTopicsRequest{.topics = {{.topic_id = IdOf("secret")}, {.topic_id = IdOf("t")}}},
+      6);
+  EXPECT_EQ(ErrorsOf(deleted), Errors{kRefused});
+  EXPECT_EQ(deleted.responses.at(0).name, std::nullopt);
+  EXPECT_EQ(deleted.responses.at(1).name, "t");
+}
+
+TEST_F(SideDoorsTest, AnAllowedNameDoesNotDeleteTheIdBesideIt) {
+  AddAcls({Allow(kDelete, TopicResource("t"))});
+  Call(proto::DeleteTopicsRequest{.topics = {{"t", IdOf("secret")}, {.topic_id = IdOf("t")}}}, 6);
+  EXPECT_TRUE(Exists("secret"));
+  EXPECT_FALSE(Exists("t"));
+}
+
+TEST_F(SideDoorsTest, ListsOfAllTopicsAndTheirCursorsOmitHiddenTopics) {
+  AddAcls({Allow(kCreate, TopicResource("z"))});
+  ASSERT_EQ(CreateTopic("z"), ErrorCode::kNone);
+  const auto all = Call(proto::MetadataRequest{.topics = std::nullopt}, 12);
+  ASSERT_EQ(all.topics.size(), 1u);
+  EXPECT_EQ(all.topics[0].name, "t");
+  const auto page = Call(proto::DescribeTopicPartitionsRequest{.response_partition_limit = 1}, 0);
+  EXPECT_EQ(page.topics.at(0).name, "t");
+  EXPECT_FALSE(page.next_cursor.has_value());
+}
+
+TEST_F(SideDoorsTest, AutomaticCreationNeedsCreate) {
+  AddAcls({Allow(kWrite, TopicResource("new"))});
+  proto::MetadataRequest request;
+  request.topics.emplace().push_back({.name = "new"});
+  EXPECT_EQ(ErrorsOf(Call(request, 12)), Errors{kRefused});
+  EXPECT_FALSE(Exists("new"));
+  AddAcls({Allow(kCreate, TopicResource("new"))});
+  EXPECT_NE(AutoCreate("new"), nullptr);
+}
+
+TEST_F(SideDoorsTest, ACreatorSeesConfigsOnlyWithDescribeConfigs) {
+  AddAcls({Allow(kCreate, kClusterResource), Allow(kDescribeConfigs, TopicResource("b"))});
+  EXPECT_THAT(BytesOf(Request({"a"}), 7), Not(HasSubstr("retention.ms")));
+  EXPECT_THAT(BytesOf(Request({"b"}), 7), HasSubstr("retention.ms"));
+  EXPECT_EQ(Call(Request({"c"}), 7).topics.at(0).topic_config_error_code, kRefused);
+}
+
+TEST_F(SideDoorsTest, OffsetsOfHiddenTopicsAreNeitherChangedNorShown) {
+  Become(kAdmin);
+  ASSERT_EQ(CommitBothTopics("g", 1), Errors());
+  Become(kAlice);
+  EXPECT_EQ(CommitBothTopics("g", 2), Errors{kRefused});
+  proto::OffsetFetchRequest request{.group_id = "g", .topics = std::nullopt};
+  const auto offset = [&] {
+    return Call(request, 7).topics.at(0).partitions.at(0).committed_offset;
+  };
+  EXPECT_THAT(BytesOf(request, 7), Not(HasSubstr("secret")));
+  EXPECT_EQ(offset(), 2);
+  request.topics.emplace().push_back({"secret", {0}});
+  EXPECT_EQ(offset(), -1);
+  Become(kAdmin);
+  EXPECT_EQ(offset(), 1);
+}
+
+TEST_F(SideDoorsTest, DescribeOnTheClusterListsAllGroupsButDescribesNone) {
+  Become(kAdmin);
+  CommitBothTopics("g", 1);
+  CommitBothTopics("secret", 1);
+  Become(kAlice);
+  const auto listed = Call(proto::ListGroupsRequest(), 5).groups;
+  ASSERT_EQ(listed.size(), 1u);
+  EXPECT_EQ(listed[0].group_id, "g");
+  AddAcls({Allow(kDescribe, kClusterResource)});
+  EXPECT_EQ(Call(proto::ListGroupsRequest(), 5).groups.size(), 2u);
+  EXPECT_EQ(Call(proto::DescribeGroupsRequest{.groups = {"secret"}}, 5).groups.at(0).group_state,
+            "");
+}
+
+TEST_F(SideDoorsTest, AConfigIsNotValidatedBeforeTheRightToChangeIt) {
+  const proto::IncrementalAlterConfigsRequest request{
+      .resources = {{4, "", {{"listener.name.ssl.ssl.keystore.location", 0, "no-such-file"}}}}};
+  EXPECT_EQ(Call(request, 1).responses.at(0).error_message, "Cluster authorization failed.");
+}
+
+TEST_F(SideDoorsTest, AuthorizedOperationsFieldsShowTheClientsOwnRights) {
+  constexpr int32_t kReading = OperationBits(kRead, kDescribe);
+  AddAcls({Allow(kCreate, kClusterResource)});
+  const auto metadata = Call(proto::MetadataRequest{.topics = std::nullopt,
+                                                    .include_cluster_authorized_operations = true,
+                                                    .include_topic_authorized_operations = true},
+                             10);
+  EXPECT_EQ(metadata.topics.at(0).topic_authorized_operations, kReading);
+  EXPECT_EQ(metadata.cluster_authorized_operations, 0);
+  const auto page = Call(proto::DescribeTopicPartitionsRequest(), 0);
+  EXPECT_EQ(page.topics.at(0).topic_authorized_operations, kReading);
+  CommitBothTopics("g", 1);
+  const auto groups =
+      Call(proto::DescribeGroupsRequest{.groups = {"g"}, .include_authorized_operations = true}, 5)
+          .groups;
+  EXPECT_EQ(groups.at(0).authorized_operations, kReading);
+  AddAcls({Allow(kDescribe, kClusterResource)});
+  const auto cluster =
+      Call(proto::DescribeClusterRequest{.include_cluster_authorized_operations = true}, 0);
+  EXPECT_EQ(cluster.cluster_authorized_operations, OperationBits(kCreate, kDescribe));
+}
+
+}  // namespace
+}  // namespace gyre
