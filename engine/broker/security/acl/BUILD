@@ -57,7 +57,6 @@ gyre_cc_library(
     hdrs = ["acl_settings.h"],
     deps = [
         ":acl",
-        "//engine/base:status_macros",
         "//engine/broker/config:security_settings",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

@@ -11,7 +11,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "engine/base/status_macros.h"
 #include "engine/broker/security/acl/acl.h"
 #include "glog/logging.h"
 
@@ -20,21 +19,6 @@ namespace {
 
 constexpr absl::string_view kAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 constexpr absl::string_view kShortAuthorizer = "StandardAuthorizer";
-constexpr absl::string_view kPrincipalBuilder =
-    "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder";
-
-// Another builder would give clients other names than the ACLs expect.
-absl::Status CheckPrincipalBuilders(const SecuritySettings& settings) {
-  for (const auto& [key, value] : settings.entries()) {
-    if (!absl::EndsWith(key, "principal.builder.class")) continue;
-    if (value.empty() || value == kPrincipalBuilder) continue;
-    return absl::InvalidArgumentError(
-        absl::StrCat(key, ": the broker cannot load ", value,
-                     "; remove the setting, and name the users of certificates with "
-                     "ssl.principal.mapping.rules"));
-  }
-  return absl::OkStatus();
-}
 
 const char* WhySuperUserIsInvalid(absl::string_view principal) {
   if (!absl::StrContains(principal, ':')) return "has no type; write User:<name>";
@@ -47,7 +31,6 @@ const char* WhySuperUserIsInvalid(absl::string_view principal) {
 }  // namespace
 
 absl::StatusOr<AclSettings> ReadAclSettings(const SecuritySettings& settings) {
-  GYRE_RETURN_IF_ERROR(CheckPrincipalBuilders(settings));
   AclSettings read;
   const std::string authorizer = settings.Text("authorizer.class.name");
   read.enabled = !authorizer.empty();
