@@ -51,6 +51,10 @@ std::optional<DeleteTopicResult> CheckRight(const Rights& rights, const Metadata
   const std::string& name = topic.name.has_value() ? *topic.name : of_id->name;
   if (!rights.Allows(AclOperation::kDescribe, TopicResource(name))) return refusal;
   if (rights.Allows(AclOperation::kDelete, TopicResource(name))) return std::nullopt;
+  if (image.FindTopic(name) == nullptr) {
+    return DeleteTopicResult{name, topic.id, ErrorCode::kUnknownTopicOrPartition,
+                             "This server does not host this topic-partition."};
+  }
   refusal.name = name;
   return refusal;
 }
