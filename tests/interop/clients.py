@@ -353,7 +353,8 @@ def advertises_what_clients_look_up(port, scale, scratch):
         check_equal(error, 0, "error")
         for key, version in ((0, 0), (0, 3), (0, 7), (1, 4), (1, 10), (1, 11), (2, 1), (3, 0), (3, 1),
                              (3, 4), (10, 0), (18, 0), (18, 3), (19, 2), (20, 1),
-                             (8, 2), (9, 1), (11, 0), (12, 0), (13, 0), (14, 0), (22, 0)):
+                             (8, 2), (9, 1), (11, 0), (12, 0), (13, 0), (14, 0), (22, 0),
+                             (17, 0), (17, 1), (36, 0), (29, 1), (30, 1), (31, 1), (50, 0), (51, 0)):
             low, high = ranges.get(key, (1, 0))
             check(low <= version <= high, "api %d is advertised as %d-%d, without %d" %
                   (key, low, high, version))

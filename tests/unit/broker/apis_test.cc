@@ -54,7 +54,7 @@ TEST_F(ApisTest, ARefusalNamesTheApiAndTheVersionsThatAreServed) {
 TEST_F(ApisTest, TheTableSaysLaneDispatchPipeliningAndKey) {
   const auto says = [this](absl::string_view frame) {
     ConnectionRequest request;
-    request.Fill(nullptr, nullptr, nullptr, 0, 0, Buffer::CopyOf(frame), 0, 0);
+    request.Fill(nullptr, nullptr, &session, 0, 0, Buffer::CopyOf(frame), 0, 0);
     const RequestHandler& handler = broker->request_handler();
     return std::make_tuple(DefaultLanes()[static_cast<size_t>(handler.LaneOf(request))].name,
                            handler.RunsInline(request), handler.RunsAlone(request),
@@ -67,6 +67,10 @@ TEST_F(ApisTest, TheTableSaysLaneDispatchPipeliningAndKey) {
   EXPECT_EQ(says(Header(3, 9)), Says("control", false, true, 3));
   EXPECT_EQ(says(Header(18, 3)), Says("control", true, true, 18));
   EXPECT_EQ(says(Header(19, 3)), Says("other", false, true, 19));
+  // No request may pass a login or a change of rights.
+  for (const int16_t key : {17, 30, 31, 36, 51}) {
+    EXPECT_EQ(says(Header(key, 0)), Says("other", false, true, key));
+  }
   // What is only closed on needs no handler, and nothing may pass it.
   EXPECT_EQ(says(Header(999, 3)), Says("other", true, true, -1));
   EXPECT_EQ(says("short"), Says("other", true, true, -1));
