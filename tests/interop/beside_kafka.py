@@ -5,13 +5,14 @@
 
 Both brokers get the conversations of answers/, good requests and bad ones. Their answers must be
 equal but for ids, times, wording and the list in answers/differences.py. Then data directories
-change hands (changing_hands.py). Skipped where Maven is not reached.
+change hands (changing_hands.py, handed_acls.py). Skipped where Maven is not reached.
 """
 import argparse
 import sys
 
 import calls
 import changing_hands
+import handed_acls
 from answers import configs, differences, groups, offsets, quotas, records, topics
 from answers.conversation import Conversation
 from brokers import ApacheKafka, as_flags
@@ -81,7 +82,7 @@ def main():
             compare_answers(runner, options.gyred, tools, scratch)
         except AssertionError as error:
             runner.broke(error)
-        for test in changing_hands.ALL:
+        for test in changing_hands.ALL + handed_acls.ALL:
             runner.run("changing_hands/" + test.__name__, test, options.gyred, tools, f"{scratch}/{test.__name__}")
     return runner.finish()
 

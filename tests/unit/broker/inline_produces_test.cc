@@ -24,7 +24,7 @@ class InlineProducesTest : public BrokerTest {
 
   bool RunsInline(absl::string_view frame) {
     ConnectionRequest request;
-    request.Fill(nullptr, nullptr, nullptr, 0, 0, Buffer::CopyOf(frame), 0, 0);
+    request.Fill(nullptr, nullptr, &session, 0, 0, Buffer::CopyOf(frame), 0, 0);
     return broker->request_handler().RunsInline(request);
   }
 };

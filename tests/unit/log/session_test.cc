@@ -6,11 +6,14 @@
 #include <string>
 
 #include "engine/base/manual_clock.h"
+#include "engine/broker/metadata/metadata_record.h"
 #include "engine/fs/fault_injecting_file_system.h"
 #include "engine/record/batch_builder.h"
 #include "engine/storage/segment/log_segment.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "proto/config_record.h"
+#include "proto/user_scram_credential_record.h"
 #include "tools/log/console.h"
 #include "tools/log/target.h"
 
@@ -68,6 +71,20 @@ class SessionTest : public ::testing::Test, public Directory {};
 TEST_F(SessionTest, SummaryCountsSoundDirectory) {
   EXPECT_EQ(Execute(Command::kVerify), ExitCode::kSound);
   EXPECT_EQ(said, "partitions: 1, segments: 2, batches: 5, records: 5, bytes: 360, faults: 0\n");
+}
+
+TEST_F(SessionTest, DumpHidesScramKeysAndSecretConfigs) {
+  const auto dump = [this](const auto& record) {
+    const std::string value = EncodeMetadataRecord(record, 0);
+    Write(Path(3), BatchBuilder({.base_offset = 3}).Add(7, "k", value).Build());
+    Execute(Command::kDump, Path(3));
+    return said;
+  };
+  const auto is_hidden = HasSubstr("payload: [hidden]\n");
+  EXPECT_THAT(dump(proto::UserScramCredentialRecord{.stored_key = "secret"}), is_hidden);
+  EXPECT_THAT(dump(proto::ConfigRecord{.name = "ssl.key.password", .value = "secret"}), is_hidden);
+  EXPECT_THAT(dump(proto::ConfigRecord{.name = "retention.ms", .value = "123"}),
+              HasSubstr("retention.ms"));
 }
 
 TEST_F(SessionTest, DumpAndVerifyReportDamageAndWriteNothing) {
