@@ -72,14 +72,15 @@ http {
   uwsgi_temp_path %(work)s/uwsgi;
   scgi_temp_path %(work)s/scgi;
   server {
-    listen 127.0.0.1:%(port)d;
+    listen 127.0.0.1:%(port)d%(tls)s;
     root %(files)s;
   }
 }
 """
+NGINX_TLS = " ssl; ssl_protocols TLSv1.3; ssl_certificate {0}; ssl_certificate_key {0}"
 
 
-def nginx(work, files):
+def nginx(work, files, key_store=""):
     """A master and one worker, whose process is measured. It takes over a listening socket, as it does
     when it is upgraded: so there is a free port, and the congestion control of the other servers."""
     program = installed("nginx", "nginx-light")
@@ -92,7 +93,8 @@ def nginx(work, files):
         config = os.path.join(work, "nginx.conf")
         with open(config, "w") as file:
             file.write(NGINX % {"work": work, "files": files, "port": port, "user": pwd.getpwuid(os.geteuid()).pw_name,
-                                "group": grp.getgrgid(os.getegid()).gr_name})
+                                "group": grp.getgrgid(os.getegid()).gr_name,
+                                "tls": key_store and NGINX_TLS.format(key_store)})
         server = DebianServer("nginx", [program, "-e", "stderr", "-p", work, "-c", config], port,
                               pass_fds=[listening.fileno()],
                               env=dict(os.environ, NGINX="%d;" % listening.fileno()))
@@ -113,10 +115,10 @@ def cpu_us(pid):
     return time.clock_gettime_ns((~pid << 3) | 2) / 1e3
 
 
-def wrk(suite, program, server, name, size):
+def wrk(suite, program, server, name, size, scheme="http"):
     """One run of wrk; what the load clients print."""
     command = [program, "-t1", "-c%d" % CONNECTIONS, "-d%ds" % max(1, round(suite.seconds(2.0))), "-s",
-               os.path.join(HERE, "macro/wrk.lua"), "http://127.0.0.1:%d/%s" % (server.port, name)]
+               os.path.join(HERE, "macro/wrk.lua"), "%s://127.0.0.1:%d/%s" % (scheme, server.port, name)]
     before = cpu_us(server.pid)
     result = subprocess.run(pinned(CLIENT_CORE, command), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                             stderr=subprocess.STDOUT, timeout=600)

@@ -21,6 +21,7 @@ import messaging_suite  # noqa: E402
 import micro_suite  # noqa: E402
 import network_suite  # noqa: E402
 import produce_suite  # noqa: E402
+import tls_suite  # noqa: E402
 from figures import TITLES  # noqa: E402
 from harness import PRIORITY, Suite, Unavailable, line, log, machine  # noqa: E402
 from report import page  # noqa: E402
@@ -29,7 +30,8 @@ from report import page  # noqa: E402
 BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS, **lifetime_suite.BENCHMARKS}
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,
-              **before_suite.BENCHMARKS, **messaging_suite.BENCHMARKS, **kernel_suite.BENCHMARKS, **BESIDE_KAFKA}
+              **before_suite.BENCHMARKS, **messaging_suite.BENCHMARKS, **kernel_suite.BENCHMARKS,
+              **tls_suite.BENCHMARKS, **BESIDE_KAFKA}
 
 
 def question(function):

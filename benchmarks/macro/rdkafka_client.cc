@@ -28,6 +28,7 @@
 
 DEFINE_string(mode, "produce", "produce, relay or consume");
 DEFINE_int32(port, 0, "the broker's port on 127.0.0.1");
+DEFINE_int32(tls_port, 0, "a TLS port to use instead; the certificate is not checked");
 DEFINE_int32(server_pid, 0, "the broker's process");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
 DEFINE_string(topic, "bench", "topic");
@@ -87,7 +88,12 @@ struct Arrivals {
 // A client that knows the topic's leader. The handles last until the process ends.
 struct Client {
   Client(rd_kafka_type_t type, std::map<std::string, std::string> settings, Arrivals& arrivals) {
-    settings["bootstrap.servers"] = "127.0.0.1:" + std::to_string(FLAGS_port);
+    const int port = FLAGS_tls_port != 0 ? FLAGS_tls_port : FLAGS_port;
+    settings["bootstrap.servers"] = "127.0.0.1:" + std::to_string(port);
+    if (FLAGS_tls_port != 0) {
+      settings["security.protocol"] = "ssl";
+      settings["enable.ssl.certificate.verification"] = "false";
+    }
     char error[512];
     rd_kafka_conf_t* conf = rd_kafka_conf_new();
     for (const auto& [name, value] : settings) {

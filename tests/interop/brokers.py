@@ -56,6 +56,10 @@ class ApacheKafka:
             "controller.listener.names": "CONTROLLER", "controller.quorum.voters": f"1@{controller}",
             "offsets.topic.replication.factor": 1,
         } | settings
+        if "ssl.keystore.location" in settings:
+            self.tls_port = fixed_port()
+            settings["listeners"] += f",SSL://127.0.0.1:{self.tls_port}"
+            settings["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL"
         self.properties.write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
 
     def __enter__(self):

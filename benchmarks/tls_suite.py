@@ -1,0 +1,173 @@
+"""The cost of TLS 1.3: records beside Apache Kafka, files beside nginx, handshakes and idle connections."""
+import contextlib
+import os
+import socket
+import ssl
+import struct
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from functools import cache, partial
+from pathlib import Path
+from typing import Any
+
+import group_suite
+from contenders import KAFKA_SETTINGS, Broker, fill, own_gyred, produce
+from debian_suite import installed, nginx, wrk
+from figures import P99, Figure, Result, Rounds, add_rows, median, size
+from file_suite import scratch
+from harness import CLIENT_CORE, Server, Suite, accounted
+from network_suite import many_connections
+from produce_suite import status_megabytes
+
+# The modules above have put tests/interop on the path.
+from brokers import as_flags, fixed_port
+
+CPU_PER_MB = Figure("server CPU us per MB", lambda r: r["server_cpu_us"] / r["bytes"] * 1e6)
+HANDSHAKES_A_SECOND = 1000
+API_VERSIONS_REQUEST = struct.pack(">ihhih", 10, 18, 0, 1, -1)
+
+
+@dataclass
+class SecuredBroker:
+    plain: Broker  # Topics are made and filled through a second listener, without TLS.
+    tls_port: int
+
+
+@cache
+def key_store(suite: Suite) -> str:
+    """A PEM file with a P-256 key and its self-signed certificate."""
+    path = f"{suite.until_the_end.enter_context(scratch(suite))}/server.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1", "-days", "90",
+                    "-keyout", path, "-out", path], check=True, capture_output=True)
+    return path
+
+
+def tls_settings(suite: Suite) -> dict[str, Any]:
+    return {"ssl.keystore.type": "PEM", "ssl.keystore.location": key_store(suite)}
+
+
+@contextlib.contextmanager
+def secured_gyred(suite: Suite) -> Iterator[SecuredBroker]:
+    port = fixed_port()
+    flags = [f"--listeners=PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:{port}", *as_flags(tls_settings(suite))]
+    with own_gyred(suite, "default", flags) as broker:
+        yield SecuredBroker(broker, port)
+
+
+def tls_records(suite: Suite) -> None:
+    """What do librdkafka's produces and fetches of 1 MB cost over TLS 1.3, beside Apache Kafka?"""
+    records = size(suite, 3000, 200_000, 1_000_000)
+
+    def write(broker: SecuredBroker) -> Result:
+        return produce(suite, broker.plain, tls_port=broker.tls_port, records=records)
+
+    def read(broker: SecuredBroker) -> Result:
+        with broker.plain.topic() as topic:
+            fill(suite, broker.plain, topic, records)
+            return suite.client("rdkafka_client", broker.plain, tls_port=broker.tls_port, mode="consume",
+                                topic=topic, records=records)
+
+    def take_turns(run: Callable[[SecuredBroker], Result]) -> Rounds:
+        warm_at = time.monotonic() + size(suite, 0, 25, 60)
+        while "kafka" in brokers and time.monotonic() < warm_at:
+            run(brokers["kafka"])
+        return suite.rounds({name: partial(run, broker) for name, broker in brokers.items()})
+
+    with scratch(suite) as directory, contextlib.ExitStack() as running:
+        brokers = {"default": running.enter_context(secured_gyred(suite))}
+        if kafka := group_suite.kafka(suite, directory, KAFKA_SETTINGS | tls_settings(suite)):
+            running.enter_context(kafka)
+            brokers["kafka"] = SecuredBroker(Broker(kafka.port, kafka.pid, Path(kafka.directory)), kafka.tls_port)
+        add_rows(suite, "TLS produce, 1 MB batches", CPU_PER_MB, take_turns(write), kafka=0.5)
+        add_rows(suite, "TLS consume, 1 MiB fetches", CPU_PER_MB, take_turns(read), kafka=0.5)
+
+
+def tls_files(suite: Suite) -> None:
+    """What does a cached file of 1 MiB cost over HTTPS on tools/examples/http_file_server, beside nginx?"""
+    program, store, file_bytes = installed("wrk", "wrk"), key_store(suite), 1 << 20
+    with scratch(suite) as work:
+        Path(work, "1m").write_bytes(os.urandom(file_bytes))
+        command = [suite.binary("../tools/examples/http_file_server"), f"--directory={work}",
+                   "--socket_congestion_control=reno", f"--tls_certificate={store}", f"--tls_key={store}"]
+        with Server("ours", command) as ours, nginx(work, work, store) as peer:
+            got = suite.rounds({
+                server.name: partial(accounted, partial(wrk, suite, program, server, "1m", file_bytes, "https"))
+                for server in (ours, peer)})
+    add_rows(suite, "HTTPS file, 1 MiB", CPU_PER_MB, got, nginx=1.1)
+
+
+@cache
+def trusting_context() -> ssl.SSLContext:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return context
+
+
+def connect(port: int) -> ssl.SSLSocket:
+    """A connection after a full handshake and one answered request."""
+    plain = socket.create_connection(("127.0.0.1", port), 30)
+    plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    connection = trusting_context().wrap_socket(plain)
+    connection.sendall(API_VERSIONS_REQUEST)
+    if not connection.recv(1 << 14):
+        raise RuntimeError("gyred closed a TLS connection without an answer")
+    return connection
+
+
+def shake_hands(port: int, rate: float, stop: threading.Event) -> float:
+    """Connects at `rate` until `stop`, in the idle time of the client's core. Returns the rate that was reached."""
+    os.sched_setaffinity(0, [CLIENT_CORE])
+    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+    began, count = time.monotonic(), 0
+    while not stop.wait(began + count / rate - time.monotonic()):
+        connect(port).close()
+        count += 1
+    return count / (time.monotonic() - began)
+
+
+def tls_handshakes(suite: Suite) -> None:
+    """How far do 1,000 full handshakes a second move the p99 of a producer on the same listener and core?"""
+    def alone() -> Result:
+        return suite.client("rdkafka_client", broker.plain, tls_port=broker.tls_port, topic=topic, rate=2000,
+                            linger_ms=0, seconds=size(suite, 0.05, 1, 3))
+
+    def beside_handshakes() -> Result:
+        stop, threads = threading.Event(), 4
+        with ThreadPoolExecutor(threads) as pool:
+            rates = [pool.submit(shake_hands, broker.tls_port, HANDSHAKES_A_SECOND / threads, stop)
+                     for _ in range(threads)]
+            try:
+                result = alone()
+            finally:
+                stop.set()
+        return {**result, "handshakes": sum(rate.result() for rate in rates)}
+
+    with secured_gyred(suite) as broker, broker.plain.topic() as topic:
+        got = suite.rounds({"beside": beside_handshakes, "alone": alone})
+    note = f"{median(got['beside'], 'handshakes'):.0f} handshakes/s"
+    add_rows(suite, "producer beside TLS handshakes", P99, got, note, alone=1.2)
+
+
+def tls_memory(suite: Suite) -> None:
+    """How much of gyred's memory does an idle TLS connection take after one request?"""
+    many_connections()
+    count = size(suite, 20, 2000, 4000)
+    with secured_gyred(suite) as broker, contextlib.ExitStack() as held:
+        def grow() -> float:
+            for _ in range(count):
+                held.enter_context(connect(broker.tls_port))
+            return status_megabytes(broker.plain.pid, "VmRSS") * 1e6
+
+        before = grow()  # The first connections also touch the buffers that all connections share.
+        each = max(grow() - before, 4096) / count
+    suite.add("user memory per idle TLS connection", "bytes resident", [each], [], None, True, "nothing",
+              f"from {count} to {2 * count} connections", bound=12 << 10)
+
+
+BENCHMARKS = {"tls_files": tls_files, "tls_handshakes": tls_handshakes, "tls_memory": tls_memory,
+              "tls_records": tls_records}
