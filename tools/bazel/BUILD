@@ -13,6 +13,15 @@ config_setting(
     values = {"define": "gyre_precompile=1"},
 )
 
+[config_setting(
+    name = "precompile_" + sanitizer,
+    define_values = {"gyre_sanitizer": sanitizer},
+    values = {"define": "gyre_precompile=1"},
+) for sanitizer in [
+    "asan",
+    "tsan",
+]]
+
 # Bazel does not watch system headers, and clang refuses a precompiled header once one of them changed.
 genrule(
     name = "header_versions",

@@ -38,6 +38,19 @@ COPTS = [
 # These tests run little and compile long, so they are not optimised.
 _UNOPTIMISED = ("tests/unit", "tests/integration", "tests/stress", "tests/crash", "tests/compat")
 
+# Optimising instrumented code takes longer than the tests spend in these folders.
+_UNOPTIMISED_UNDER_SANITIZERS = (
+    "engine/broker",
+    "engine/client",
+    "engine/process",
+    "engine/service",
+    "engine/tls",
+    "tools/examples",
+    "tools/gyred",
+    "tools/load/report",
+    "tools/log",
+)
+
 # Another project chooses the compiler, whose warnings about Gyre are not that project's concern.
 _DEPENDENCY_COPTS = ["-std=c++20", "-fno-exceptions", "-w"]
 
@@ -45,18 +58,29 @@ def _compile(rule, copts, deps, **kwargs):
     if native.repository_name() != "@":
         rule(copts = _DEPENDENCY_COPTS + copts, deps = deps, **kwargs)
         return
-    is_unoptimised = native.package_name().startswith(_UNOPTIMISED)
-    all_copts = COPTS + (["-O0"] if is_unoptimised else []) + copts
+    package = native.package_name()
+    usual = _options(package.startswith(_UNOPTIMISED), copts)
+    sanitized = _options(package.startswith(_UNOPTIMISED + _UNOPTIMISED_UNDER_SANITIZERS), copts)
+    precompiled = {
+        "//tools/bazel:precompile": usual,
+        "//tools/bazel:precompile_asan": sanitized,
+        "//tools/bazel:precompile_tsan": sanitized,
+    }
+    all_copts = {"//conditions:default": usual.copts}
+    headers = {"//conditions:default": []}
+    for condition, options in precompiled.items():
+        all_copts[condition] = options.copts + options.include
+        headers[condition] = options.headers
+    rule(copts = COPTS + select(all_copts), deps = deps + select(headers), **kwargs)
+
+def _options(is_unoptimised, own_copts):
+    copts = (["-O0"] if is_unoptimised else []) + own_copts
 
     # A precompiled header fits only sources that have no options of their own.
-    if not copts:
-        headers = "//tools/bazel:test_headers" if is_unoptimised else "//tools/bazel:headers"
-        all_copts += _if_precompiled(["-include-pch", "$(location %s)" % headers])
-        deps = deps + _if_precompiled([headers])
-    rule(copts = all_copts, deps = deps, **kwargs)
-
-def _if_precompiled(items):
-    return select({"//tools/bazel:precompile": items, "//conditions:default": []})
+    if own_copts:
+        return struct(copts = copts, include = [], headers = [])
+    header = "//tools/bazel:test_headers" if is_unoptimised else "//tools/bazel:headers"
+    return struct(copts = copts, include = ["-include-pch", "$(location %s)" % header], headers = [header])
 
 def gyre_cc_library(name, copts = [], deps = [], **kwargs):
     # Programs and tests are linked statically, so nobody needs a shared library. One for each
