@@ -9,9 +9,7 @@ gyre_cc_library(
     name = "units",
     srcs = ["units.cc"],
     hdrs = ["units.h"],
-    deps = [
-        "//tools/third_party:absl",
-    ],
+    deps = ["//tools/third_party:absl"],
 )
 
 gyre_cc_library(
@@ -32,6 +30,7 @@ gyre_cc_library(
     srcs = ["table.cc"],
     hdrs = ["table.h"],
     deps = [
+        ":phrases",
         ":units",
         "//tools/load:result",
         "//tools/third_party:absl",
@@ -69,9 +68,7 @@ gyre_cc_library(
     name = "chart",
     srcs = ["chart.cc"],
     hdrs = ["chart.h"],
-    deps = [
-        "//tools/third_party:absl",
-    ],
+    deps = ["//tools/third_party:absl"],
 )
 
 gyre_cc_library(
@@ -80,10 +77,34 @@ gyre_cc_library(
     hdrs = ["html.h"],
     deps = [
         ":chart",
-        ":metrics_page",
+        ":metrics_html",
+        ":phrases",
         ":table",
         ":units",
         "//tools/load:result",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "metrics_html",
+    srcs = ["metrics_html.cc"],
+    hdrs = ["metrics_html.h"],
+    deps = [
+        ":chart",
+        ":metrics_page",
+        ":units",
+        "//tools/load:result",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "phrases",
+    srcs = ["phrases.cc"],
+    hdrs = ["phrases.h"],
+    deps = [
+        ":chart",
         "//tools/third_party:absl",
     ],
 )

@@ -5,11 +5,10 @@
 #include <algorithm>
 #include <cmath>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "tools/load/report/chart.h"
-#include "tools/load/report/metrics_page.h"
+#include "tools/load/report/metrics_html.h"
+#include "tools/load/report/phrases.h"
 #include "tools/load/report/table.h"
 #include "tools/load/report/units.h"
 
@@ -25,14 +24,17 @@ constexpr char kHead[] = R"(<!doctype html>
 @media (prefers-color-scheme: dark) {
   :root { --ink: #e6e8eb; --soft: #9aa3ad; --paper: #14171b; --edge: #333a42; --a: #6cb0ff; --b: #ff9d5c; --c: #7fd37f; }
 }
-body { font: 15px/1.5 system-ui, sans-serif; color: var(--ink); background: var(--paper); max-width: 780px; margin: 2em auto; padding: 0 1em; }
+body { font: 15px/1.5 system-ui, sans-serif; color: var(--ink); background: var(--paper); max-width: 780px; margin: 2em auto; padding: 0 1em; overflow-wrap: anywhere }
 h1 { font-size: 1.4em } h2 { font-size: 1.15em; margin-top: 2em; border-bottom: 1px solid var(--edge) }
 table { border-collapse: collapse; font-variant-numeric: tabular-nums } td, th { padding: .15em .9em .15em 0; text-align: right } td:first-child, th:first-child { text-align: left }
 th { color: var(--soft); font-weight: 500 }
-svg { width: 100%; height: auto; margin: .8em 0 } svg .title { fill: var(--ink); font-size: 13px; font-weight: 600 } svg .label { fill: var(--soft); font-size: 11px }
+svg { width: 100%; height: auto; margin: .8em 0; overflow: visible } svg .title { fill: var(--ink); font-size: 13px; font-weight: 600 } svg .label { fill: var(--soft); font-size: 11px }
 svg line, svg polyline { fill: none; stroke-width: 1.8 } svg .grid { stroke: var(--edge); stroke-width: 1 } .s0 { stroke: var(--a) } .s1 { stroke: var(--b) } .s2 { stroke: var(--c) } .dashed { stroke-dasharray: 5 4 }
 .verdict { display: inline-block; padding: .2em .8em; border-radius: .4em; color: #fff; font-weight: 600 } .ok { background: #2c7a2c } .bad { background: #b3261e }
-.bar { background: var(--a); height: .8em; display: inline-block; vertical-align: middle } pre { overflow-x: auto } .soft { color: var(--soft) } code { font-size: .9em }
+.soft, dt { color: var(--soft) } code { font-size: .9em } .flag { display: inline-block } .whole, td + td, .percentiles td { white-space: nowrap }
+dl { display: grid; grid-template-columns: max-content 1fr; gap: .2em 1em } dd { margin: 0 } .note { border-left: 3px solid var(--b); padding-left: .7em }
+.wide { width: 100% } .wide th { color: var(--ink); font-weight: 600; padding-top: .9em } .track { width: 30%; padding-right: 0 } .bar { background: var(--a); height: .8em } details { margin: 1em 0 }
+@media (max-width: 520px) { body { font-size: 14px } dl { display: block } dd { margin-bottom: .4em } svg .label { font-size: 18px } svg .title { font-size: 22px; transform: translateY(-8px) } }
 </style></head><body>
 )";
 
@@ -114,7 +116,7 @@ std::string SeriesCharts(const PartResult& part) {
 std::string PercentileTable(const PartResult& part) {
   const Totals& totals = part.totals;
   const bool open_loop = part.rate_asked > 0;
-  std::string html = "<table><tr><th></th><th>latency</th>";
+  std::string html = "<table class='percentiles'><tr><th></th><th>latency</th>";
   if (open_loop) absl::StrAppend(&html, "<th>service time</th><th>late start</th>");
   absl::StrAppend(&html, "</tr>");
   const auto row = [&](const std::string& name, auto value) {
@@ -125,7 +127,9 @@ std::string PercentileTable(const PartResult& part) {
     }
     absl::StrAppend(&html, "</tr>");
   };
+  row("mean", [](const Histogram& h) { return static_cast<int64_t>(h.Mean()); });
   for (const double percent : kShownPercents) {
+    if (!HasPercentile(totals.latency.count(), percent)) break;
     row(absl::StrCat("p", percent),
         [percent](const Histogram& h) { return h.Percentile(percent); });
   }
@@ -133,63 +137,30 @@ std::string PercentileTable(const PartResult& part) {
   return absl::StrCat(html, "</table>");
 }
 
+std::string NotesHtml(const std::vector<std::string>& notes) {
+  std::string html;
+  for (const std::string& note : notes)
+    absl::StrAppend(&html, "<p class='note'>", ProseHtml(note), "</p>");
+  return html;
+}
+
 std::string PartHtml(const PartResult& part) {
   std::string options;
   for (const auto& [name, value] : part.options) {
-    absl::StrAppend(&options, " --", name, "=", value);
+    absl::StrAppend(&options, " <span class='flag'>--", Escape(name), "=", Escape(value),
+                    "</span>");
   }
-  std::string html = absl::StrCat("<h2>", Escape(part.name), "</h2><p><code>gyre_load",
-                                  Escape(options), "</code></p>");
+  std::string html = absl::StrCat("<h2>", Escape(part.name), "</h2><dl>");
+  for (const SummaryLine& line : SummaryLines(part)) {
+    absl::StrAppend(&html, "<dt>", line.label, "</dt><dd>", ProseHtml(line.text), "</dd>");
+  }
+  absl::StrAppend(&html, "</dl>", NotesHtml(part.notes), "<p class='soft'><code>gyre_load", options,
+                  "</code></p>");
   if (part.has_latency && part.totals.latency.count() > 0) {
     absl::StrAppend(&html, LatencyChart(part), PercentileTable(part));
   }
   absl::StrAppend(&html, SeriesCharts(part));
   return html;
-}
-
-// How long the broker says its phases took, on average, as bars beside the client's mean.
-std::string PhasesHtml(const RunResult& result) {
-  double client_ns = 0;
-  for (const PartResult& part : result.parts) {
-    client_ns = std::max(client_ns, part.totals.service.Mean());
-  }
-  std::vector<MetricMean> means;
-  double longest = client_ns;
-  for (MetricMean& mean : MetricMeans(result.metrics_before, result.metrics_after)) {
-    const size_t labels = std::min(mean.name.find('{'), mean.name.size());
-    const absl::string_view base = absl::string_view(mean.name).substr(0, labels);
-    if (absl::EndsWith(base, "_seconds")) mean.mean *= 1e9;
-    if (!absl::EndsWith(base, "_seconds") && !absl::EndsWith(base, "_ns")) continue;
-    longest = std::max(longest, mean.mean);
-    means.push_back(mean);
-  }
-  if (means.empty()) return "";
-  std::string html =
-      "<h3>Where the time went</h3><p class='soft'>Means over the run: the client's service time, "
-      "and the broker's phases by its own clock.</p><table>";
-  const auto bar = [&](const std::string& name, double ns, double count) {
-    absl::StrAppendFormat(&html,
-                          "<tr><td>%s</td><td>%s</td><td>%s</td><td style='text-align:left'>"
-                          "<span class='bar' style='width:%.0fpx'></span></td></tr>",
-                          Escape(name), TimeOfNs(ns), count > 0 ? Count(count) : "",
-                          200 * ns / std::max(longest, 1.0));
-  };
-  bar("client: service time", client_ns, 0);
-  for (const MetricMean& mean : means) bar(mean.name, mean.mean, mean.count);
-  return absl::StrCat(html, "</table>");
-}
-
-std::string MetricsHtml(const RunResult& result) {
-  if (result.metrics_before.empty() && result.metrics_after.empty()) return "";
-  std::string html = absl::StrCat("<h2>The broker's own metrics</h2>", PhasesHtml(result),
-                                  "<details><summary>Everything that changed</summary><table>"
-                                  "<tr><th></th><th>before</th><th>after</th><th>change</th></tr>");
-  for (const MetricChange& change : MetricChanges(result.metrics_before, result.metrics_after)) {
-    absl::StrAppendFormat(
-        &html, "<tr><td><code>%s</code></td><td>%g</td><td>%g</td><td>%g</td></tr>",
-        Escape(change.name), change.before, change.after, change.after - change.before);
-  }
-  return absl::StrCat(html, "</table></details>");
 }
 
 }  // namespace
@@ -204,9 +175,9 @@ std::string HtmlText(const RunResult& result) {
   std::string html =
       absl::StrCat(kHead, "<h1>gyre_load <span class='verdict ", valid ? "ok" : "bad", "'>",
                    valid ? "VALID" : "INVALID", "</span></h1>");
-  if (!valid) absl::StrAppend(&html, "<p>", Escape(VerdictText(result)), "</p>");
-  absl::StrAppend(&html, "<p class='soft'>", when, "; ", Escape(result.machine), "</p><pre>",
-                  Escape(TableText(result)), "</pre>");
+  if (!valid) absl::StrAppend(&html, "<p>", ProseHtml(VerdictText(result)), "</p>");
+  absl::StrAppend(&html, "<p class='soft'>", when, "; ", ProseHtml(result.machine), "</p>",
+                  NotesHtml(result.notes));
   for (const PartResult& part : result.parts) absl::StrAppend(&html, PartHtml(part));
   absl::StrAppend(&html, MetricsHtml(result), "</body></html>\n");
   return html;
