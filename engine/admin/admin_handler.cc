@@ -1,5 +1,6 @@
 #include "engine/admin/admin_handler.h"
 
+#include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -200,6 +201,9 @@ void AdminHandler::Start(RequestPtr request) {
 }
 
 HttpResponse AdminHandler::Answer(const HttpRequest& request, absl::string_view peer) {
+  if (IsRead(request)) {
+    if (std::optional<HttpResponse> page = source_.OwnPage(request)) return *std::move(page);
+  }
   const std::string& path = request.path;
   if (path == "/flags" || absl::StartsWith(path, kFlagsPrefix)) return Flags(request, peer);
   const bool known = path == "/" || path == "/metrics" || path == "/health" || path == "/ready" ||

@@ -1,5 +1,5 @@
 // The admin pages: /metrics, /health, /ready, /flags, /connections, /version, and / which
-// names them. GET and HEAD everywhere; POST and PUT on /flags alone.
+// names them. GET and HEAD everywhere; POST and PUT on /flags alone. The source may add pages.
 //
 //   GET  /flags            as text; ?format=json or Accept: application/json for JSON
 //   PUT  /flags/NAME       the body is the value

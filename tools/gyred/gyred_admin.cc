@@ -6,6 +6,7 @@
 #include "absl/strings/strip.h"
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/broker.h"
 #include "engine/uring/features.h"
 
 namespace gyre {
@@ -160,6 +161,11 @@ std::vector<ConnectionInfo> GyredAdmin::Connections(size_t max_count, int64_t* o
   *open_count = server ? server->network().connection_count() : 0;
   if (!server) return {};
   return server->network().ListConnections(max_count, kListTimeoutMs);
+}
+
+std::optional<HttpResponse> GyredAdmin::OwnPage(const HttpRequest& request) {
+  const InUse server(*this);
+  return pages_.Answer(request, server ? &server->broker().services() : nullptr);
 }
 
 }  // namespace gyre

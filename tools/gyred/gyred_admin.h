@@ -10,6 +10,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@
 #include "tools/gyred/broker_server.h"
 #include "tools/gyred/flags/flag_registry.h"
 #include "tools/gyred/listener_security.h"
+#include "tools/gyred/page/broker_pages.h"
 
 namespace gyre {
 
@@ -56,6 +58,7 @@ class GyredAdmin final : public AdminSource {
   std::vector<AdminFlag> Flags() override;
   absl::Status SetFlag(absl::string_view name, absl::string_view value) override;
   std::vector<ConnectionInfo> Connections(size_t max_count, int64_t* open_count) override;
+  std::optional<HttpResponse> OwnPage(const HttpRequest& request) override;
 
  private:
   FlagRegistry& flags_;
@@ -63,6 +66,7 @@ class GyredAdmin final : public AdminSource {
   AdminVersion version_;
   std::atomic<int64_t> broker_state_;
   ProcessCollector process_;
+  BrokerPages pages_{*this, metrics_};
   const char* scheme_ = "http";
   std::unique_ptr<ListenerSecurity> security_;
   std::unique_ptr<AdminServer> server_;

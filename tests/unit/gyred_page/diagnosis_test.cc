@@ -1,0 +1,71 @@
+// The findings that depend on time or size. tests/interop/pages/ stages the others on a real
+// broker.
+#include "tools/gyred/page/diagnosis.h"
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+
+namespace gyre {
+namespace {
+
+GroupFacts LaggingGroup() {
+  return {.state = GroupState::kStable,
+          .state_age_ms = kStaleCommitMs,
+          .knows_owners = true,
+          .members = {{.client_id = "a", .host = "h", .partition_count = 1}},
+          .partitions = {{.topic = "t",
+                          .owner = 0,
+                          .is_subscribed = true,
+                          .end_offset = 10,
+                          .committed_offset = 4,
+                          .commit_age_ms = kStaleCommitMs}}};
+}
+
+std::string Titles(const GroupFacts& group) {
+  std::string titles;
+  for (const GroupFinding& finding : DiagnoseGroup(group))
+    absl::StrAppend(&titles, titles.empty() ? "" : "; ", finding.title);
+  return titles;
+}
+
+TEST(DiagnosisTest, LagIsAProblemOnceTheCommitIsOld) {
+  GroupFacts group = LaggingGroup();
+  EXPECT_EQ(Titles(group), "No recent commit");
+  --group.partitions[0].commit_age_ms;
+  EXPECT_EQ(Titles(group), "Reading");
+}
+
+TEST(DiagnosisTest, NewOwnerGetsTimeToCommit) {
+  GroupFacts group = LaggingGroup();
+  --group.state_age_ms;
+  EXPECT_EQ(Titles(group), "Reading");
+}
+
+TEST(DiagnosisTest, OldCommitWithoutLagIsWell) {
+  GroupFacts group = LaggingGroup();
+  group.partitions[0].committed_offset = 10;
+  EXPECT_EQ(Titles(group), "Up to date");
+}
+
+TEST(DiagnosisTest, TopicThatTheGroupLeftIsOnlyANote) {
+  GroupFacts group = LaggingGroup();
+  group.partitions = {{.topic = "old", .start_offset = 5, .end_offset = 9, .committed_offset = 1}};
+  EXPECT_EQ(Titles(group), "Old offsets");
+  EXPECT_EQ(group.lag(), 4);
+}
+
+TEST(DiagnosisTest, ManyPartitionsAreCountedInsteadOfNamed) {
+  GroupFacts group = LaggingGroup();
+  group.partitions.assign(10'000, {.topic = "t", .is_subscribed = true});
+  EXPECT_EQ(DiagnoseGroup(group).front().fact, "No member owns t-0, t-0, t-0 and 9997 more.");
+}
+
+TEST(DiagnosisTest, NamesAreCutAndLoseControlCharacters) {
+  EXPECT_EQ(ShownName("größe\n\x1b"), "größe??");
+  EXPECT_EQ(ShownName(std::string(32'000, 'x')), std::string(255, 'x') + "...");
+}
+
+}  // namespace
+}  // namespace gyre

@@ -1,0 +1,109 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//tests:__subpackages__",
+    "//tools/gyred:__pkg__",
+])
+
+genrule(
+    name = "embed_assets",
+    srcs = [
+        "page.css",
+        "page.html",
+        "page.js",
+    ],
+    outs = ["assets.cc"],
+    cmd = """
+        embed() { printf 'const char gyre::%s[] = R"asset(%s\\n)asset";\\n' "$$1" "$$(cat "$$2")"; }
+        {
+          echo '#include "tools/gyred/page/assets.h"'
+          embed kPageCss $(location page.css)
+          embed kPageHtml $(location page.html)
+          embed kPageJs $(location page.js)
+        } >$@
+    """,
+)
+
+gyre_cc_library(
+    name = "assets",
+    srcs = [":embed_assets"],
+    hdrs = ["assets.h"],
+)
+
+gyre_cc_library(
+    name = "broker_pages",
+    srcs = ["broker_pages.cc"],
+    hdrs = ["broker_pages.h"],
+    deps = [
+        ":assets",
+        ":diagnosis",
+        ":group_survey",
+        ":views",
+        "//engine/admin:admin_source",
+        "//engine/admin:http_request",
+        "//engine/admin:http_response",
+        "//engine/base:clock",
+        "//engine/broker/api:broker_services",
+        "//engine/metrics:metric_registry",
+        "//tools/third_party:absl",
+        "//tools/third_party:nlohmann_json",
+    ],
+)
+
+gyre_cc_library(
+    name = "diagnosis",
+    srcs = ["diagnosis.cc"],
+    hdrs = ["diagnosis.h"],
+    deps = [
+        ":group_facts",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_facts",
+    hdrs = ["group_facts.h"],
+    deps = ["//engine/broker/groups:group_messages"],
+)
+
+gyre_cc_library(
+    name = "group_survey",
+    srcs = ["group_survey.cc"],
+    hdrs = ["group_survey.h"],
+    deps = [
+        ":diagnosis",
+        ":group_facts",
+        "//engine/base:clock",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/groups:group_coordinator",
+        "//engine/broker/groups:group_table",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:topic_name",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/concurrent:mutex",
+        "//proto:data_messages",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "views",
+    srcs = ["views.cc"],
+    hdrs = ["views.h"],
+    deps = [
+        ":diagnosis",
+        ":group_facts",
+        ":group_survey",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:topic_name",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/metrics:exposition",
+        "//engine/metrics:histogram",
+        "//engine/metrics:metric_registry",
+        "//engine/network/connection:connection_info",
+        "//tools/third_party:absl",
+        "//tools/third_party:nlohmann_json",
+    ],
+)

@@ -1,0 +1,219 @@
+#include "tools/gyred/page/diagnosis.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+
+namespace gyre {
+namespace {
+
+using Level = GroupFinding::Level;
+using Findings = std::vector<GroupFinding>;
+
+std::string Duration(int64_t ms) {
+  const int64_t seconds = std::max<int64_t>(ms, 0) / 1000;
+  if (seconds < 120) return absl::StrCat(seconds, " s");
+  if (seconds < 7200) return absl::StrCat(seconds / 60, " min");
+  return absl::StrCat(seconds / 3600, " h");
+}
+
+std::string Records(int64_t count) {
+  return absl::StrCat(count, count == 1 ? " record" : " records");
+}
+
+std::string NameOf(const std::string& name) { return absl::StrCat("\"", ShownName(name), "\""); }
+std::string NameOf(const MemberFacts& member) {
+  return absl::StrCat(NameOf(member.client_id), " at ", ShownName(member.host));
+}
+std::string NameOf(const PartitionFacts& partition) {
+  return absl::StrCat(ShownName(partition.topic), "-", partition.index);
+}
+
+// "a, b, c and 7 more"; empty if no item matches.
+template <typename Item, typename Predicate>
+std::string NamesOf(const std::vector<Item>& items, Predicate matches) {
+  constexpr size_t kMaxNames = 3;
+  std::string names;
+  size_t count = 0;
+  for (const Item& item : items) {
+    if (!matches(item) || ++count > kMaxNames) continue;
+    absl::StrAppend(&names, count > 1 ? ", " : "", NameOf(item));
+  }
+  if (count > kMaxNames) absl::StrAppend(&names, " and ", count - kMaxNames, " more");
+  return names;
+}
+
+// A finding about some items of a group. The items' names complete the sentence `lead`.
+template <typename Item>
+struct Rule {
+  Level level;
+  const char* title;
+  const char* lead;
+  const char* advice;
+  bool (*applies)(const GroupFacts&, const Item&);
+};
+
+// A new owner gets the time for its first commit.
+bool IsCommitDue(const GroupFacts& group, const PartitionFacts& partition) {
+  return partition.owner >= 0 && group.state_age_ms >= kStaleCommitMs;
+}
+
+constexpr Rule<PartitionFacts> kPartitionRules[] = {
+    {Level::kProblem, "Partitions offline", "The broker cannot read ",
+     "/health names the cause and the remedy.",
+     [](const GroupFacts&, const PartitionFacts& partition) { return partition.is_offline; }},
+    {Level::kProblem, "Records deleted unread", "The committed offset is below the log start in ",
+     "Retention or DeleteRecords overtook the group, so a consumer resumes where its "
+     "auto.offset.reset says. Raise the topic's retention, or read sooner.",
+     [](const GroupFacts& group, const PartitionFacts& partition) {
+       return (partition.is_subscribed || !group.knows_owners) && partition.has_commit() &&
+              partition.committed_offset < partition.start_offset;
+     }},
+    {Level::kProblem, "Offset beyond the end", "The committed offset is above the log end in ",
+     "A consumer may skip the next records. Stop the consumers and run kafka-consumer-groups.sh "
+     "--reset-offsets.",
+     [](const GroupFacts&, const PartitionFacts& partition) {
+       return !partition.is_offline && partition.committed_offset > partition.end_offset;
+     }},
+    {Level::kProblem, "Partitions unassigned", "No member owns ",
+     "The group's leader notices new partitions within its metadata.max.age.ms. Restart a consumer "
+     "to rebalance now, and check the assignor if the gap stays.",
+     [](const GroupFacts& group, const PartitionFacts& partition) {
+       return group.knows_owners && partition.is_subscribed && partition.owner < 0;
+     }},
+    {Level::kProblem, "No recent commit",
+     "Records wait, and the last commit is over a minute old, in ",
+     "Unless the records have only just arrived, the owner is stuck on a record, is paused, or "
+     "commits rarely. Read the owner's log.",
+     [](const GroupFacts& group, const PartitionFacts& partition) {
+       return IsCommitDue(group, partition) && partition.lag() > 0 &&
+              partition.commit_age_ms >= kStaleCommitMs;
+     }},
+    {Level::kNote, "Nothing committed", "The lag is unknown without a committed offset in ",
+     "The owner has just begun, began at the log end, or does not commit (enable.auto.commit).",
+     [](const GroupFacts&, const PartitionFacts& partition) {
+       return partition.owner >= 0 && !partition.has_commit() &&
+              partition.end_offset > partition.start_offset;
+     }},
+    {Level::kNote, "Old offsets", "The lag includes partitions to which no member subscribes: ",
+     "kafka-consumer-groups.sh --delete-offsets removes their offsets.",
+     [](const GroupFacts& group, const PartitionFacts& partition) {
+       return group.knows_owners && !partition.is_subscribed && partition.lag() > 0;
+     }},
+};
+
+constexpr Rule<MemberFacts> kMemberRules[] = {
+    {Level::kProblem, "Throttled by a quota",
+     "A quota holds back a connection with the client id of ",
+     "kafka-configs.sh shows and raises the quotas of that client id and of its user.",
+     [](const GroupFacts&, const MemberFacts& member) { return member.is_throttled; }},
+    {Level::kNote, "Idle members", "No partition is assigned to ",
+     "A partition has one reader in a group, so more members than partitions add no speed. Add "
+     "partitions, or keep these members as spares.",
+     [](const GroupFacts& group, const MemberFacts& member) {
+       return group.knows_owners && member.partition_count == 0 && !group.partitions.empty();
+     }},
+};
+
+constexpr Rule<std::string> kMissingTopicRule = {
+    Level::kProblem, "Topics missing", "Members subscribe to topics that do not exist: ",
+    "Create the topics, or correct their names in the consumers.",
+    [](const GroupFacts&, const std::string&) { return true; }};
+
+template <typename Item>
+void Apply(const Rule<Item>& rule, const GroupFacts& group, const std::vector<Item>& items,
+           Findings& findings) {
+  const std::string names =
+      NamesOf(items, [&](const Item& item) { return rule.applies(group, item); });
+  if (names.empty()) return;
+  findings.push_back({rule.level, rule.title, absl::StrCat(rule.lead, names, "."), rule.advice});
+}
+
+GroupFinding OfEmptyGroup(const GroupFacts& group) {
+  const bool is_committing = std::ranges::any_of(group.partitions, [&](const auto& partition) {
+    return partition.has_commit() &&
+           partition.commit_age_ms < std::min(kStaleCommitMs, group.state_age_ms);
+  });
+  const std::string lag = absl::StrCat(" The lag is ", Records(group.lag()), ".");
+  if (is_committing) {
+    return {
+        Level::kNote, "Commits without members",
+        "The group has no members, but got a commit within the last minute." + lag,
+        "Consumers that assign partitions themselves commit so, as do tools that reset offsets."};
+  }
+  return {group.lag() > 0 ? Level::kProblem : Level::kNote, "No members",
+          "No consumer is in the group." + lag,
+          "Start a consumer with this group.id. If a consumer runs, the broker's log says why it "
+          "left or was refused."};
+}
+
+GroupFinding OfRebalance(const GroupFacts& group) {
+  const std::string awaited =
+      NamesOf(group.members, [](const MemberFacts& member) { return member.is_awaited; });
+  if (awaited.empty()) {
+    return {Level::kNote, "Gathering members", "A rebalance waits for further members to arrive.",
+            "A new group waits for --group_initial_rebalance_delay_ms."};
+  }
+  const bool awaits_joins = group.state == GroupState::kPreparingRebalance;
+  return {Level::kProblem, "Rebalancing",
+          absl::StrCat("A rebalance has waited ", Duration(group.state_age_ms), " for ", awaited,
+                       awaits_joins ? " to join again" : " to assign the partitions",
+                       ". The wait times out in ", Duration(group.rebalance_time_left_ms), "."),
+          awaits_joins ? "A consumer joins when it next polls, so a late member is busy or has "
+                         "died. Lower its max.poll.records or its session.timeout.ms."
+                       : "That member leads the group and runs the assignor. Read its log."};
+}
+
+GroupFinding OfUnhinderedGroup(const GroupFacts& group) {
+  if (!group.knows_owners) {
+    return {Level::kWell, "Stable",
+            "The members share their work in a format that the broker does not read, as Kafka "
+            "Connect's workers do.",
+            ""};
+  }
+  if (group.lag() == 0) return {Level::kWell, "Up to date", "No record waits for this group.", ""};
+  return {Level::kWell, "Reading",
+          absl::StrCat("The broker sees no obstacle. The lag is ", Records(group.lag()), "."),
+          "If the lag keeps growing, the consumers are slower than the producers: add members, up "
+          "to one for each partition."};
+}
+
+}  // namespace
+
+std::vector<GroupFinding> DiagnoseGroup(const GroupFacts& group) {
+  Findings findings;
+  switch (group.state) {
+    case GroupState::kDead:
+      return {{Level::kProblem, "Unknown group",
+               absl::StrCat("This broker has no group ", NameOf(group.id), "."),
+               "Check the consumers' group.id and bootstrap.servers. A group begins with its first "
+               "member or commit, and ends when its offsets expire."}};
+    case GroupState::kEmpty:
+      findings.push_back(OfEmptyGroup(group));
+      break;
+    case GroupState::kPreparingRebalance:
+    case GroupState::kCompletingRebalance:
+      findings.push_back(OfRebalance(group));
+      break;
+    case GroupState::kStable:
+      break;
+  }
+  Apply(kMissingTopicRule, group, group.missing_topics, findings);
+  for (const auto& rule : kPartitionRules) Apply(rule, group, group.partitions, findings);
+  for (const auto& rule : kMemberRules) Apply(rule, group, group.members, findings);
+  if (findings.empty()) findings.push_back(OfUnhinderedGroup(group));
+  std::ranges::stable_sort(findings, {}, &GroupFinding::level);
+  return findings;
+}
+
+std::string ShownName(absl::string_view name) {
+  constexpr size_t kMaxBytes = 255;
+  std::string shown(name.substr(0, kMaxBytes));
+  std::ranges::replace_if(shown, absl::ascii_iscntrl, '?');
+  if (name.size() > kMaxBytes) shown += "...";
+  return shown;
+}
+
+}  // namespace gyre
