@@ -273,9 +273,9 @@ HttpResponse AdminHandler::SetFlag(const HttpRequest& request, absl::string_view
   if (!status.ok()) {
     return ErrorText(HttpStatusOf(status), status.message());
   }
-  return Text(200, absl::StrCat(name, "=", value,
-                                "\n# The change lasts until the restart. To keep it, give --", name,
-                                "=", value, " at the start, as in a flag file.\n"));
+  // Scripts compare the body, so the advice is a header.
+  return {.body = absl::StrCat(name, "=", value, "\n"),
+          .note = "The change lasts until the restart. To keep it, add the flag to the flag file."};
 }
 
 HttpResponse AdminHandler::Connections(const HttpRequest& request) {

@@ -97,14 +97,14 @@ def curl_reads_and_writes(server):
     run = lambda *arguments: subprocess.run(["curl", "-s", "-m", "20"] + list(arguments),
                                             stdout=subprocess.PIPE, check=True).stdout.decode()
     check("drain_timeout_ms" in run(url + "/flags"), "/flags by curl")
-    check_equal(run("-d", "drain_timeout_ms=12345", url + "/flags").split()[0], "drain_timeout_ms=12345", "POST")
-    check_equal(run("-X", "PUT", "-d", "30000", url + "/flags/drain%5Ftimeout_ms").split()[0],
-                "drain_timeout_ms=30000", "PUT")
+    check_equal(run("-d", "drain_timeout_ms=12345", url + "/flags"), "drain_timeout_ms=12345\n", "POST")
+    check_equal(run("-X", "PUT", "-d", "30000", url + "/flags/drain%5Ftimeout_ms"),
+                "drain_timeout_ms=30000\n", "PUT")
     # One connection for several, HTTP/1.0, and a body in chunks.
     check_equal(run(url + "/health", url + "/health"), "well\nwell\n", "keep-alive")
     check_equal(run("-0", url + "/health"), "well\n", "HTTP/1.0")
-    check_equal(run("-H", "Transfer-Encoding: chunked", "-d", "drain_timeout_ms=30000", url + "/flags").split()[0],
-                "drain_timeout_ms=30000", "chunks")
+    check_equal(run("-H", "Transfer-Encoding: chunked", "-d", "drain_timeout_ms=30000", url + "/flags"),
+                "drain_timeout_ms=30000\n", "chunks")
 
 
 def bad_writes_change_nothing(server):

@@ -153,7 +153,10 @@ absl::Status GyredAdmin::SetFlag(absl::string_view name, absl::string_view value
   if (!server) {
     return absl::UnavailableError("flags are set while clients are served, not now");
   }
-  return flags_.Set(name, value, *server);
+  const std::vector<AdminFlag> before = Flags();
+  absl::Status status = flags_.Set(name, value, *server);
+  if (status.ok()) pages_.live_changes().Record(name, before, Flags());
+  return status;
 }
 
 std::vector<ConnectionInfo> GyredAdmin::Connections(size_t max_count, int64_t* open_count) {

@@ -3,7 +3,7 @@ import re
 import shutil
 
 import calls
-from admin_pages import ask
+from admin_pages import ask, raw
 from brokers import fixed_port
 from harness import check, check_equal
 from messages import Codec
@@ -91,6 +91,18 @@ def ten_thousand_groups_make_a_small_page(site):
         check(len(ask(broker, "GET", "/overview")[1]) < 50000, "/overview grows with the groups")
 
 
+def live_changes_are_listed_until_they_are_undone(site):
+    with site.gyred([], flags=["--slow_request_log_ms=900"]) as broker:
+        answer = raw(broker, b"PUT /flags/drain_timeout_ms HTTP/1.0\r\nContent-Length: 4\r\n\r\n1234").decode()
+        check_in("\r\nGyre-Note: The change lasts until the restart", answer)
+        check_equal(answer.partition("\r\n\r\n")[2], "drain_timeout_ms=1234\n", "the body")
+        for value, status in ("500", 200), ("900", 200), ("soon", 400):
+            check_equal(ask(broker, "PUT", "/flags/slow_request_log_ms", value)[0], status, value)
+        with opened(f"http://127.0.0.1:{broker.admin_port}/") as tab:
+            tab.await_text(".note", "until the restart")
+            check_equal(tab.texts(".note p")[0], "--drain_timeout_ms=1234", "the changes")
+
+
 def scripts_get_the_list_of_pages_as_text(site):
     with site.gyred([]) as broker:
         for headers in {}, {"Accept": "*/*"}, {"Accept": "text/html, image/gif, image/jpeg, */*; q=0.2"}:
@@ -98,4 +110,5 @@ def scripts_get_the_list_of_pages_as_text(site):
 
 
 ALL = [the_page_follows_a_broker_behind_its_token, names_stay_text_and_link_to_their_group,
-       ten_thousand_groups_make_a_small_page, scripts_get_the_list_of_pages_as_text]
+       ten_thousand_groups_make_a_small_page, live_changes_are_listed_until_they_are_undone,
+       scripts_get_the_list_of_pages_as_text]

@@ -38,6 +38,7 @@ gyre_cc_library(
         ":assets",
         ":diagnosis",
         ":group_survey",
+        ":live_changes",
         ":views",
         "//engine/admin:admin_source",
         "//engine/admin:http_request",
@@ -105,5 +106,16 @@ gyre_cc_library(
         "//engine/network/connection:connection_info",
         "//tools/third_party:absl",
         "//tools/third_party:nlohmann_json",
+    ],
+)
+
+gyre_cc_library(
+    name = "live_changes",
+    srcs = ["live_changes.cc"],
+    hdrs = ["live_changes.h"],
+    deps = [
+        "//engine/admin:admin_source",
+        "//engine/concurrent:mutex",
+        "//tools/third_party:absl",
     ],
 )

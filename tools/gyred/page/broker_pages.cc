@@ -93,10 +93,13 @@ std::optional<HttpResponse> BrokerPages::Answer(const HttpRequest& request,
 HttpResponse BrokerPages::Overview(const HttpRequest& request, const BrokerServices& broker) {
   const std::string filter = request.Parameter("filter");
   const AdminVersion version = source_.Version();
-  Json view = {
-      {"version", version.version},           {"start_time_ms", version.start_time_unix_ms},
-      {"time_ms", broker.clock.WallTimeMs()}, {"topics", TopicsView(broker, filter)},
-      {"latencies", LatenciesView(metrics_)}, {"trouble", std::string(source_.Health().message())}};
+  Json view = {{"version", version.version},
+               {"start_time_ms", version.start_time_unix_ms},
+               {"time_ms", broker.clock.WallTimeMs()},
+               {"topics", TopicsView(broker, filter)},
+               {"latencies", LatenciesView(metrics_)},
+               {"live_changes", live_changes_.InForce(source_.Flags())},
+               {"trouble", std::string(source_.Health().message())}};
   int64_t open_count = 0;
   const auto connections = source_.Connections(kMaxListedConnections, &open_count);
   view["connections"] = open_count;

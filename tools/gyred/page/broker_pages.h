@@ -18,6 +18,7 @@
 #include "engine/broker/api/broker_services.h"
 #include "engine/metrics/metric_registry.h"
 #include "tools/gyred/page/group_survey.h"
+#include "tools/gyred/page/live_changes.h"
 
 namespace gyre {
 
@@ -27,6 +28,7 @@ class BrokerPages {
 
   // Nothing for another page. `broker` is null while the broker recovers or drains.
   std::optional<HttpResponse> Answer(const HttpRequest& request, const BrokerServices* broker);
+  LiveChanges& live_changes() { return live_changes_; }
 
  private:
   // A view may wait for a stuck broker, and /health needs one of the four handlers then.
@@ -38,6 +40,7 @@ class BrokerPages {
   AdminSource& source_;
   MetricRegistry& metrics_;
   GroupSurvey survey_;
+  LiveChanges live_changes_;
   std::atomic<int> views_under_way_{0};  // publishes nothing else
 };
 

@@ -122,6 +122,15 @@ function health({trouble, groups: {held_back}}) {
   };
 }
 
+function liveChanges({live_changes}) {
+  return live_changes.length > 0 && {
+    level: "note",
+    title: "These changes last until the restart",
+    fact: live_changes.join("\n"),
+    advice: "To keep the changes, add these lines to the flag file.",
+  };
+}
+
 function groupsTable({groups}) {
   const link = ({link, name}) => link ? element("a", {href: link}, name || "(no name)") : name;
   return table("Groups", groups, [
@@ -173,7 +182,7 @@ function drawOverview(samples) {
     samples.map((sample, index) => rate(samples[index - 1], sample, ({topics}) => topics.total[field]));
   byId("about").textContent = `${location.host} · ${now.version} · up ${age(now.time_ms - now.start_time_ms)}`;
   byId("filter").hidden = false;
-  update(byId("findings"), [finding(health(now))]);
+  update(byId("findings"), [health(now), liveChanges(now)].filter(Boolean).map(finding));
   update(byId("tiles"), [
     tile("Records in", countRate, rates("records_in")),
     tile("Bytes in", byteRate, rates("bytes_in")),
