@@ -42,6 +42,8 @@ gyre_cc_library(
     name = "admin_source",
     hdrs = ["admin_source.h"],
     deps = [
+        ":http_request",
+        ":http_response",
         "//engine/network/connection:connection_info",
         "//tools/third_party:absl",
     ],

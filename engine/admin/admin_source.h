@@ -6,11 +6,14 @@
 #define GYRE_ENGINE_ADMIN_ADMIN_SOURCE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "engine/admin/http_request.h"
+#include "engine/admin/http_response.h"
 #include "engine/network/connection/connection_info.h"
 
 namespace gyre {
@@ -52,6 +55,8 @@ class AdminSource {
   virtual absl::Status SetFlag(absl::string_view name, absl::string_view value) = 0;
   // At most `max_count` of the open connections, and how many there are.
   virtual std::vector<ConnectionInfo> Connections(size_t max_count, int64_t* open_count) = 0;
+  // Answers a GET or HEAD with a page of the program's own, or leaves it to the engine's pages.
+  virtual std::optional<HttpResponse> OwnPage(const HttpRequest&) { return std::nullopt; }
 };
 
 }  // namespace gyre

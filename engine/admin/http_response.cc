@@ -58,11 +58,9 @@ Buffer EncodeHttpResponse(const HttpResponse& response, bool head_only, bool kee
                           int64_t unix_seconds) {
   const std::string date = absl::FormatTime(
       "%a, %d %b %Y %H:%M:%S GMT", absl::FromUnixSeconds(unix_seconds), absl::UTCTimeZone());
-  const std::string allow =
-      response.allow.empty() ? "" : absl::StrCat("Allow: ", response.allow, "\r\n");
-  const std::string challenge =
-      response.challenge.empty() ? ""
-                                 : absl::StrCat("WWW-Authenticate: ", response.challenge, "\r\n");
+  const auto if_set = [](absl::string_view name, const std::string& value) {
+    return value.empty() ? "" : absl::StrCat(name, ": ", value, "\r\n");
+  };
   // A client would read a body of these statuses as the next answer. RFC 9112, 6.3.
   const bool has_content = response.status != 204 && response.status != 304;
   const std::string content_headers =
@@ -71,7 +69,10 @@ Buffer EncodeHttpResponse(const HttpResponse& response, bool head_only, bool kee
                   : "";
   const std::string head =
       absl::StrCat("HTTP/1.1 ", response.status, " ", HttpReason(response.status),
-                   "\r\nDate: ", date, "\r\n", content_headers, allow, challenge,
+                   "\r\nDate: ", date, "\r\n", content_headers, if_set("Allow", response.allow),
+                   if_set("WWW-Authenticate", response.challenge),
+                   if_set("Content-Security-Policy", response.security_policy),
+                   if_set("Gyre-Note", response.note),
                    "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nConnection: ",
                    keep_alive ? "keep-alive" : "close", "\r\n\r\n");
   return Buffer::CopyOf(absl::StrCat(head, head_only || !has_content ? "" : response.body));

@@ -16,8 +16,10 @@ struct HttpResponse {
   int status = 200;
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
-  std::string allow;      // of a 405
-  std::string challenge;  // of a 401: the header WWW-Authenticate
+  std::string allow;            // of a 405
+  std::string challenge;        // of a 401: the header WWW-Authenticate
+  std::string security_policy;  // of HTML: the header Content-Security-Policy
+  std::string note;             // one line for a person: the header Gyre-Note
 };
 
 // `unix_seconds` for the Date header. A HEAD request gets the head alone, with the

@@ -120,6 +120,7 @@ class Broker {
   void AddMetrics(MetricRegistry& metrics);
 
   const BrokerConfig& config() const { return config_; }
+  const BrokerServices& services() const { return services_; }
   MetadataCache& metadata() { return metadata_; }
   MetadataStore& metadata_store() { return *metadata_store_; }
   ReplicaManager& replicas() { return replicas_; }

@@ -21,9 +21,8 @@ def connect(server): return wire.Connection(server.port, timeout=PATIENCE_SECOND
 
 
 def put(server, flag, value):
-    status, text = ask(server, "PUT", "/flags/" + flag, str(value))
-    check_equal((status, text.splitlines()[0]), (200, "%s=%s" % (flag, value)), "PUT")
-    check("until the restart. To keep it, give --%s=%s " % (flag, value) in text, text)
+    check_equal(ask(server, "PUT", "/flags/" + flag, str(value)),
+                (200, "%s=%s\n" % (flag, value)), "PUT")
 
 
 def value_of(server, flag):

@@ -147,7 +147,7 @@ absl::StatusOr<int> Run(const std::vector<std::string>& arguments) {
   GYRE_ASSIGN_OR_RETURN(const RunResult result, RunAndTidy(parts, &search));
   const bool json_to_stdout = options.json == "-";
   if (!json_to_stdout) {
-    fputs(TableText(result).c_str(), stdout);
+    fputs(TableText(result, TerminalColumns()).c_str(), stdout);
     if (options.find_max) PrintSearch(search);
   }
   const Search* const searched = options.find_max ? &search : nullptr;

@@ -84,6 +84,9 @@ class ClassicGroup {
   const std::string& protocol_type() const { return protocol_type_; }
   bool is_of_consumers() const { return protocol_type_ == "consumer"; }
   bool expects_members() const { return !promised_ids_.empty(); }
+  const GroupMembers& members() const { return members_; }
+  // The time until a rebalance gives up on late members. Precondition: a rebalance runs.
+  int64_t phase_time_left_ms() const { return phase_deadline_ms_ - context_.host.now_ms(); }
   Subscription ReadSubscription() const;
   GroupDescription Describe() const;
 

@@ -90,6 +90,11 @@ std::vector<GroupDescription> GroupTable::List() const {
   return listed;
 }
 
+const ClassicGroup* GroupTable::FindMembership(absl::string_view group_id) const {
+  const Group* group = Find(group_id);
+  return group == nullptr ? nullptr : &group->membership;
+}
+
 GroupDescription GroupTable::Describe(absl::string_view group_id) const {
   const Group* group = Find(group_id);
   if (group == nullptr) return {.group_id = std::string(group_id)};

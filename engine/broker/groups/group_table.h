@@ -63,6 +63,8 @@ class GroupTable final : public StateMachine {
   std::vector<GroupDescription> List() const;
   // An unknown group is Dead.
   GroupDescription Describe(absl::string_view group_id) const;
+  // Null for an unknown group.
+  const ClassicGroup* FindMembership(absl::string_view group_id) const;
   ErrorCode Delete(absl::string_view group_id);
 
   // --- StateMachine.
