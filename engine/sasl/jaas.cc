@@ -13,6 +13,18 @@
 namespace gyre {
 namespace {
 
+constexpr absl::string_view kByteOrderMark = "\ufeff";
+// Web pages and word processors put these in. Java takes them for letters, and thus silently gets
+// another password, option or section.
+constexpr absl::string_view kLookAlikes[] = {
+    "\u00a0", "\u2007", "\u2009", "\u200b", "\u202f", "\u2060", "\u3000", "\ufeff",
+    "\u2018", "\u2019", "\u201a", "\u201c", "\u201d", "\u201e", "\u00ab", "\u00bb"};
+
+bool StartsWithLookAlike(absl::string_view text) {
+  return std::ranges::any_of(
+      kLookAlikes, [text](absl::string_view each) { return absl::StartsWith(text, each); });
+}
+
 bool StartsWord(unsigned char c) {
   return absl::ascii_isalpha(c) || c == '_' || c == '$' || c >= 0x80;
 }
@@ -80,7 +92,10 @@ class Parser {
       if (!TryReadQuoted(text)) return Expected("the closing quote on the same line");
     } else {
       if (!StartsWord(rest_.front())) return Expected(expected);
-      while (!rest_.empty() && ContinuesWord(rest_.front())) text += Take();
+      while (!rest_.empty() && ContinuesWord(rest_.front())) {
+        if (StartsWithLookAlike(rest_)) return Expected(expected);
+        text += Take();
+      }
     }
     SkipBlanks();
     return text;
@@ -127,7 +142,7 @@ class Parser {
     while (true) {
       rest_ = absl::StripLeadingAsciiWhitespace(rest_);
       if (absl::StartsWith(rest_, "//")) {
-        rest_.remove_prefix(std::min(rest_.find('\n'), rest_.size()));
+        rest_.remove_prefix(std::min(rest_.find_first_of("\r\n"), rest_.size()));
         continue;
       }
       if (!absl::StartsWith(rest_, "/*")) return;
@@ -143,7 +158,13 @@ class Parser {
     return c;
   }
 
+  // A well-known mistake at this place replaces `expected`.
   absl::Status Expected(absl::string_view expected) const {
+    if (StartsWithLookAlike(rest_)) {
+      expected = "a plain character instead of a no-break space or a curly quote";
+    } else if (absl::StartsWith(rest_, "#")) {
+      expected = "// before a comment, or quotes around a value with #";
+    }
     const absl::string_view read = text_.substr(0, text_.size() - rest_.size());
     const auto column = std::find(read.rbegin(), read.rend(), '\n') - read.rbegin() + 1;
     return absl::InvalidArgumentError(absl::StrCat("line ",
@@ -164,7 +185,12 @@ std::string JaasModule::Option(const std::string& key) const {
 
 absl::StatusOr<JaasModule> ParseJaasLine(absl::string_view text) { return Parser(text).ReadLine(); }
 
-absl::StatusOr<JaasFile> ParseJaasFile(absl::string_view text) { return Parser(text).ReadFile(); }
+absl::StatusOr<JaasFile> ParseJaasFile(absl::string_view text) {
+  absl::StatusOr<JaasFile> file = Parser(absl::StripPrefix(text, kByteOrderMark)).ReadFile();
+  if (file.ok() || !absl::StrContains(text, '\0')) return file;
+  return absl::InvalidArgumentError(
+      "the text has NUL bytes, as UTF-16 has; save the file as UTF-8");
+}
 
 absl::string_view JaasClassOf(SaslMechanism mechanism) {
   if (IsScram(mechanism)) return "org.apache.kafka.common.security.scram.ScramLoginModule";

@@ -94,6 +94,12 @@ absl::StatusOr<JaasModule> ReadModuleFromFile(const std::string& path, absl::str
     if (module.class_name == JaasClassOf(mechanism))
       merged.options.insert(module.options.begin(), module.options.end());
   }
+  // Taken literally, the name of the property would be a password that anybody can guess.
+  for (const auto& [key, value] : merged.options) {
+    if (!key.starts_with("user_") || value.find('}', value.find("${")) == value.npos) continue;
+    return Invalid(path, ": ", key,
+                   " refers to a Java system property with ${...}; write the password itself");
+  }
   return merged;
 }
 

@@ -49,9 +49,26 @@ TEST(JaasTest, ErrorsGiveThePlaceAndTheFix) {
            {"C required p=a", "';'"},
            {"C p=a;", "requisite"},
            {"C required p='a\n';", "closing quote"},
+           {"C required p=\u201ca\u201d;", "column 14: expected a plain character instead"},
+           {"C required \u00a0p='a';", "no-break space"},
+           {"C required p='a';\u00a0", "no-break space"},
+           {"C required # note\n;", "// before a comment"},
            {"C required; D required;", "exactly one"}}) {
     EXPECT_THAT(ParseJaasLine(text).status().ToString(), HasSubstr(wanted));
   }
+}
+
+TEST(JaasTest, AFileReadsAsItsEditorShowedTheText) {
+  const JaasFile file = ParseJaasFile("\ufeffA {\r// note\rC required p='\u201c';\r};").value();
+  EXPECT_EQ(file.at("A").at(0).Option("p"), "\u201c");
+  EXPECT_THAT(ParseJaasFile({"A\0{\0", 4}).status().ToString(), HasSubstr("UTF-16"));
+}
+
+TEST(SaslSettingsTest, AJavaPropertyInAJaasFileDoesNotBecomeThePassword) {
+  const std::string path = testing::TempDir() + "/property.conf";
+  std::ofstream(path) << "KafkaServer {" << PlainLine("user_a='}${' user_b='${secret}'") << "};";
+  EXPECT_THAT(Read({{kMechanisms, "PLAIN"}, {"sasl.jaas.file", path}}).status().ToString(),
+              HasSubstr("user_b refers to a Java system property"));
 }
 
 TEST(SaslSettingsTest, MechanismPrefixBeatsListenerPrefixBeatsTheBareKey) {
