@@ -1,6 +1,8 @@
 """gyre_load over TLS and SASL, and the topics that it leaves behind."""
 import contextlib
 import json
+import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -10,6 +12,7 @@ from harness import Gyred, check, check_equal, run_command
 from messages import Client
 
 from secured.harness import check_in
+from secured.logins import admin_page
 from secured.own_clients import MECHANISMS, PASSWORD, client_config, secured_broker, topics_of, write_token
 
 
@@ -64,22 +67,47 @@ def large_records_pass_with_a_client_certificate(site):
         check_equal(read["checks"]["checked"], 5, "records read")
 
 
+def with_short_sessions(site, attempt):
+    """Calls attempt(broker, lifetime_ms). A machine that stalls for half a lifetime rightly loses a session, so a
+    failure with an expired session is repeated with longer sessions. A client without renewals fails each time."""
+    lifetimes_ms = 1600, 8000, 40_000
+    for lifetime_ms in lifetimes_ms:
+        shutil.rmtree(site.home / "data", ignore_errors=True)
+        with secured_broker(site, {"connections.max.reauth.ms": lifetime_ms}) as broker:
+            try:
+                attempt(broker, lifetime_ms)
+                return
+            except AssertionError:
+                if lifetime_ms == lifetimes_ms[-1] or not has_counted(broker, "expired_sessions_total"):
+                    raise
+
+
+def has_counted(broker, pattern):
+    return re.search(rf"^gyre_sasl_{pattern}\S* [1-9]", admin_page(broker, "/metrics"), re.M)
+
+
 def a_group_outlives_its_sessions(site):
-    with secured_broker(site, {"connections.max.reauth.ms": 4000}) as broker:
-        part = measure(site, broker.ports["SASL_SSL"], "end-to-end", "--rate=100", "--duration=5s", "--group=g",
-                       "--connections=2", "--threads=2", client_config(site, "SASL_SSL", "SCRAM-SHA-512"))
-        check_equal((part["checks"]["checked"], part["connections_lost"]), (500, 0), "records and lost connections")
+    def attempt(broker, lifetime_ms):
+        duration_ms = lifetime_ms + 200
+        part = measure(site, broker.ports["SASL_SSL"], "end-to-end", "--rate=100", f"--duration={duration_ms}ms",
+                       "--group=g", "--connections=2", "--threads=2", client_config(site, "SASL_SSL", "SCRAM-SHA-512"))
+        check_equal((part["checks"]["checked"], part["connections_lost"]), (duration_ms // 10, 0),
+                    "records and lost connections")
+    with_short_sessions(site, attempt)
 
 
 def a_renewal_reads_the_token_again(site):
-    with secured_broker(site, {"connections.max.reauth.ms": 2000}) as broker:
+    def attempt(broker, _):
         arguments = command(site, broker.ports["SASL_SSL"], "produce", "--rate=50", "--duration=1h",
                             client_config(site, "SASL_SSL", "OAUTHBEARER"))
         with running(arguments) as load, Client(broker.port) as client:
             wait_until(lambda: load.poll() is not None or client.list_offset("gyre_load", 0, -1)[-1] > 0, "a record")
             check_equal(load.poll(), None, "exit code with the first token")
             write_token(site, seconds=-3600)
-            broker.await_log("expired")
+            refused = "reauthentications_total.*failure"
+            wait_until(lambda: has_counted(broker, f"({refused}|expired_sessions_total)"), "the end of a session")
+            check(has_counted(broker, refused), "no renewal sent the expired token")
+    with_short_sessions(site, attempt)
 
 
 def churning_and_idle_connections_log_in(site):

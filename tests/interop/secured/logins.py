@@ -11,11 +11,13 @@ PASSWORD = "S3CRET-xyz"
 LISTENER = "SASL_PLAINTEXT"
 PASSWORD_MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")
 SASL_AUTHENTICATION_FAILED = 58
+# A login outlasts a stalled machine, and a failed login costs no waiting.
+LOGIN_TIMES = {"authentication.timeout.ms": 120_000, "connection.failed.authentication.delay.ms": 1}
 
 
 def sasl_gyred(site, settings=None, flags=(), listener=LISTENER):
     """alice and bob have PASSWORD under each of PASSWORD_MECHANISMS. OAUTHBEARER takes unsigned tokens."""
-    return site.gyred([listener], {
+    return site.gyred([listener], LOGIN_TIMES | {
         "sasl.enabled.mechanisms": ",".join(PASSWORD_MECHANISMS) + ",OAUTHBEARER",
         "sasl.plain.allow.without.tls": "true",
         "sasl.oauthbearer.insecure.accept.unsigned.tokens": "true",

@@ -6,14 +6,14 @@ import time
 from messages import Client
 
 from secured.harness import write_secret
+from secured.logins import LOGIN_TIMES, PASSWORD
 
-PASSWORD = "S3CRET-xyz"
 MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"]
 
 
 def secured_broker(site, settings=None):
     """The listener SSL requires a client certificate. The user of both SASL listeners is alice."""
-    return site.gyred(["SSL", "SASL_SSL", "SASL_PLAINTEXT"], {
+    return site.gyred(["SSL", "SASL_SSL", "SASL_PLAINTEXT"], LOGIN_TIMES | {
         "listener.name.ssl.ssl.client.auth": "required",
         "listener.name.sasl_ssl.sasl.enabled.mechanisms": ",".join(MECHANISMS),
         "listener.name.sasl_plaintext.sasl.enabled.mechanisms": "SCRAM-SHA-256",
