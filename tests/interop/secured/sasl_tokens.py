@@ -1,6 +1,7 @@
 """OAUTHBEARER with tokens that the openssl program signs, and keys from a file or a local HTTPS server."""
 import base64
 import contextlib
+import functools
 import http.server
 import json
 import ssl
@@ -14,16 +15,22 @@ from calls import wait_until
 from harness import check, check_equal, run_command
 
 from secured.harness import check_in, write_secret
-from secured.logins import LISTENER, SaslClient, admin_page
+from secured.logins import LISTENER, LOGIN_TIMES, SaslClient, admin_page
 
 
 def encode(content):
     return base64.urlsafe_b64encode(content).rstrip(b"=").decode()
 
 
+@functools.cache
+def rsa_key(_key_id):
+    """The cases share their keys, because the search for primes is slow."""
+    return run_command(["openssl", "genrsa", "2048"])[1]
+
+
 class Issuer:
     def __init__(self, site, key_id):
-        self.key, self.key_id = site.ca.issue(rsa=True).key, key_id
+        self.key, self.key_id = write_secret(site.home / f"{key_id}.key", rsa_key(key_id)), key_id
         modulus = run_command(["openssl", "rsa", "-in", self.key, "-noout", "-modulus"])[1].split("=")[1]
         self.jwks = json.dumps({"keys": [dict(kty="RSA", kid=key_id, e="AQAB", n=encode(bytes.fromhex(modulus)))]})
 
@@ -71,7 +78,7 @@ def key_server(certificate, answer):
 
 def token_gyred(site, url, settings=None):
     own = {"jwks.endpoint.url": url, "expected.issuer": "idp", "expected.audience": "kafka"} | (settings or {})
-    return site.gyred([LISTENER], {"sasl.oauthbearer." + key: value for key, value in own.items()} | {
+    return site.gyred([LISTENER], {"sasl.oauthbearer." + key: value for key, value in own.items()} | LOGIN_TIMES | {
         "sasl.enabled.mechanisms": "OAUTHBEARER",
         "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config":
             "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
@@ -98,7 +105,7 @@ def keys_follow_their_file(site):
 
 
 def downloads_outlast_a_failing_provider(site):
-    issuer = Issuer(site, "k")
+    issuer = Issuer(site, "old")
     with key_server(site.server, (503, "")) as server, \
             token_gyred(site, server.url, {"jwks.endpoint.refresh.ms": 200}) as gyred:
         check_equal(issuer.outcome(gyred), "closed", "a login before any key has come")
@@ -106,6 +113,7 @@ def downloads_outlast_a_failing_provider(site):
         wait_until(lambda: issuer.outcome(gyred) == "accepted", "the first keys")
         server.answer = 200, "<html>"
         gyred.await_log("the previous keys stay in use")
+        check_in("not JSON in UTF-8", gyred.stderr())
         check_equal(issuer.outcome(gyred), "accepted", "a login while the provider fails")
         check_in("gyre_sasl_jwks_load_failures_total", admin_page(gyred, "/metrics"))
         check_equal(gyred.stop(), 0, "the exit code")
@@ -116,12 +124,14 @@ def an_unknown_key_causes_an_early_download(site):
     start = time.monotonic()
     with key_server(site.server, (200, old.jwks)) as server, token_gyred(site, server.url) as gyred:
         server.answer = 200, new.jwks
-        wait_until(lambda: new.outcome(gyred) == "accepted", "the new key", pause=0.5)
-        check(server.request_count <= 1 + (time.monotonic() - start) / 10, "tokens cause too many downloads")
+        wait_until(lambda: new.outcome(gyred) == "accepted", "the new key")
+        for _ in range(5):
+            check_equal(old.outcome(gyred), "invalid_token", "a token of the withdrawn key")
+        check(server.request_count <= 2 + (time.monotonic() - start) / 10, "tokens cause too many downloads")
 
 
 def keys_from_an_unproven_server_are_refused(site):
-    issuer = Issuer(site, "k")
+    issuer = Issuer(site, "old")
     for certificate in site.authority("Other CA").issue(), site.ca.issue("/CN=other", "DNS:other"):
         with key_server(certificate, (200, issuer.jwks)) as server, token_gyred(site, server.url) as gyred:
             check_equal(issuer.outcome(gyred), "closed", "a login")

@@ -70,6 +70,10 @@ bool HasSigned(const cjose_jwk_t* key, absl::string_view token, const std::strin
 
 absl::StatusOr<KeySet> KeySet::Parse(absl::string_view json) {
   const Json document = json_fields::Parse(json);
+  if (document.is_discarded()) {
+    return absl::InvalidArgumentError(
+        "the content is not JSON in UTF-8; use the unchanged answer of the provider's jwks_uri");
+  }
   const auto entries = document.find("keys");
   if (entries == document.end() || !entries->is_array()) {
     return absl::InvalidArgumentError(

@@ -82,15 +82,16 @@ bool KeySource::RunOnce(int64_t now_ns) {
 int64_t KeySource::NextDeadlineNs() const {
   int64_t interval_ms = options_.refresh_ms;
   if (IsFile(options_.url)) interval_ms = std::min(interval_ms, kFileIntervalMs);
-  if (has_failed_ || is_requested_.load(std::memory_order_relaxed)) {
-    interval_ms = std::min(interval_ms, kRetryIntervalMs);
-  }
-  return attempted_ns_ + interval_ms * 1'000'000;
+  if (has_failed_) interval_ms = std::min(interval_ms, kRetryIntervalMs);
+  const int64_t due_ns = attempted_ns_ + interval_ms * 1'000'000;
+  return is_requested_.load(std::memory_order_relaxed) ? std::min(due_ns, next_early_ns_) : due_ns;
 }
 
 void KeySource::Refresh(int64_t now_ns) {
   attempted_ns_ = now_ns;
-  is_requested_.store(false, std::memory_order_relaxed);
+  if (is_requested_.exchange(false, std::memory_order_relaxed)) {
+    next_early_ns_ = now_ns + kRetryIntervalMs * 1'000'000;
+  }
   const absl::Status loaded = Load();
   const bool had_failed = std::exchange(has_failed_, !loaded.ok());
   if (loaded.ok() || is_stopping_.load(std::memory_order_relaxed)) return;

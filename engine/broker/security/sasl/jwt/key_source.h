@@ -54,6 +54,7 @@ class KeySource : public ThreadBody {
 
   const KeySourceOptions options_;
   int64_t attempted_ns_ = 0;
+  int64_t next_early_ns_ = 0;              // when RequestRefresh may cause the next attempt
   bool has_failed_ = false;                // the last attempt
   std::string json_;                       // of keys_
   std::atomic<bool> is_requested_{false};  // published by wakeup_
