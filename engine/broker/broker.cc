@@ -153,7 +153,7 @@ absl::Status Broker::MakeAuthorizer() {
 
 absl::Status Broker::MakeAuthenticator() {
   if (options_.sasl == nullptr || options_.sasl->listeners.empty()) return absl::OkStatus();
-  GYRE_ASSIGN_OR_RETURN(std::string decoy_key, LoadDecoyKey(directory()));
+  GYRE_ASSIGN_OR_RETURN(std::string decoy_key, LoadDecoyKey(*options_.sasl, directory()));
   authenticator_ = std::make_unique<Authenticator>(std::move(decoy_key), *options_.clock,
                                                    *options_.timer, *options_.lane);
   services_.authenticator = authenticator_.get();

@@ -241,6 +241,7 @@ gyre_cc_library(
         ":metadata_controller",
         ":planned_batch",
         "//engine/broker/metadata:security_records",
+        "//engine/sasl:scram",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/broker/controller/acl_planner.h"
 #include "engine/broker/controller/config_planner.h"
@@ -20,6 +21,7 @@
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/broker/metadata/topic_defaults.h"
 #include "engine/broker/quotas/mutation_gate.h"
+#include "engine/fs/file_system.h"
 #include "engine/record/batch_builder.h"
 #include "glog/logging.h"
 #include "proto/producer_ids_record.h"
@@ -76,6 +78,13 @@ Planner MakePlanner(const MetadataStoreOptions& options, const MetadataImage& im
   }
 }
 
+void HideCredentials(FileSystem& file_system, const std::string& directory) {
+  const absl::Status hidden = file_system.HideFromOthers(directory);
+  LOG_IF(WARNING, !hidden.ok())
+      << hidden.message()
+      << "; the directory holds SCRAM credentials, so close it to other users with chmod o=";
+}
+
 }  // namespace
 
 MetadataStore::MetadataStore(const MetadataStoreOptions& options)
@@ -110,7 +119,12 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
   std::vector<MetadataImage::TopicPtr> removed = delta.removed_topics();
   std::vector<MetadataImage::TopicPtr> changed = delta.ChangedTopics();
   const TopicConfigDefaults old_defaults = TopicDefaults(*options_.config, *tentative_);
+  // Every start begins with a control batch, and may have found a directory that is open to others.
+  const bool may_be_open = is_control || tentative_->scram_credentials().empty();
   tentative_ = delta.Finish(journal_->next_offset() + builder.record_count() - 1, epoch_);
+  if (may_be_open && !tentative_->scram_credentials().empty()) {
+    HideCredentials(*options_.file_system, journal_->log().path());
+  }
   TopicConfigDefaults defaults = TopicDefaults(*options_.config, *tentative_);
   if (defaults != old_defaults) changed = tentative_->Topics();
   auto apply = [this, defaults = std::move(defaults), removed = std::move(removed),

@@ -192,10 +192,6 @@ absl::Status MetadataStore::Open(LogRef log) {
   journal_ = std::make_shared<Journal>(std::move(log), *options_.lane);
   if (journal_->log().is_offline())
     return Annotate(journal_->log().offline_reason(), "metadata log");
-  const absl::Status hidden = options_.file_system->HideFromOthers(journal_->log().path());
-  LOG_IF(WARNING, !hidden.ok())
-      << hidden.message()
-      << "; the directory may hold SCRAM credentials, so close it to other users with chmod o=";
   snapshots_ = std::make_unique<MetadataSnapshots>(
       options_.config->metadata_log, *options_.file_system, *options_.clock, journal_->log());
   GYRE_ASSIGN_OR_RETURN(const bool in_transaction, Replay(), "metadata log");

@@ -1,22 +1,19 @@
 #include "engine/broker/controller/scram_planner.h"
 
-#include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "engine/sasl/scram.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
 namespace {
 
-constexpr int8_t kSha256 = 1;
-constexpr int8_t kSha512 = 2;
-
 const char* WhyUnacceptable(const StoredScramCredential& credential) {
-  if (credential.iterations < 4096 || credential.iterations > 16384) {
+  if (credential.iterations < kMinScramIterations || credential.iterations > kMaxScramIterations) {
     return "The number of iterations must be from 4096 to 16384.";
   }
   // Every client that names the user is sent the salt, before any login.
@@ -33,7 +30,8 @@ const char* WhyUnacceptable(const StoredScramCredential& credential) {
 ScramChangeResult ScramPlanner::Alter(const ScramChange& change) {
   const ScramUser& user = change.user;
   if (user.name.empty()) return {"", ErrorCode::kUnacceptableCredential, "The user name is empty."};
-  if (user.mechanism != kSha256 && user.mechanism != kSha512) {
+  const auto hash = static_cast<ScramHash>(user.mechanism);
+  if (hash != ScramHash::kSha256 && hash != ScramHash::kSha512) {
     return {user.name, ErrorCode::kUnsupportedSaslMechanism,
             "The mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512."};
   }

@@ -1,6 +1,4 @@
 """Real clients under ACLs. Clients are known by their certificates, and the PLAINTEXT listener administers."""
-import stat
-
 from kafka.admin import (
     ACL,
     ACLOperation,
@@ -51,20 +49,10 @@ def kcat_works_as_far_as_the_acls_allow(site):
         check_in("Topic authorization failed", kcat("-P", "-t", "pay-1", stdin=b"again\n", ok=False)[2])
 
 
-def a_start_closes_the_metadata_directory_to_other_users(site):
-    directory = site.home / "data" / "__cluster_metadata-0"
-    with site.gyred():
-        check(not directory.stat().st_mode & stat.S_IRWXO, "other users can enter a new directory")
-    directory.chmod(0o755)
-    with site.gyred():
-        check_equal(oct(stat.S_IMODE(directory.stat().st_mode)), "0o750", "the mode of an existing directory")
-
-
 def check_config_refuses_super_users_with_commas(site):
     code, error = site.gyred(settings=SETTINGS | {"super.users": "User:a,User:b"}).check_config()
     check(code != 0, "the configuration was accepted")
     check_in("separate principals by ;", error)
 
 
-ALL = [kcat_works_as_far_as_the_acls_allow, a_start_closes_the_metadata_directory_to_other_users,
-       check_config_refuses_super_users_with_commas]
+ALL = [kcat_works_as_far_as_the_acls_allow, check_config_refuses_super_users_with_commas]

@@ -57,7 +57,8 @@ def clients_log_in_with_each_mechanism(site, listener=LISTENER):
             producer.send("t", mechanism.encode()).get(60)
             producer.close()
             gyred.kcat(listener, "-P", "-t", "t", settings=kcat_login(mechanism), stdin=b"kcat\n")
-        read = gyred.kcat(listener, "-C", "-e", "-t", "t", settings=kcat_login("OAUTHBEARER"))[1]
+        read = gyred.kcat(listener, "-C", "-e", "-m", "60", "-Xfetch.wait.max.ms=1", "-t", "t",
+                          settings=kcat_login("OAUTHBEARER"))[1]
         check_equal(read.split(), [word for name in PASSWORD_MECHANISMS for word in (name, "kcat")], "the records")
         check_in("accepts unsigned tokens", gyred.stderr())
         check_equal(gyred.stop(), 0, "the exit code")
@@ -88,11 +89,19 @@ def failures_are_explained_and_counted_without_secrets(site):
             check(PASSWORD.encode() not in log.read_bytes(), f"the password is in {log}")
 
 
+def a_password_in_place_of_the_name_is_not_logged(site):
+    with sasl_gyred(site) as gyred, SaslClient(gyred, "PLAIN") as client:
+        client.token(f"\0{PASSWORD}\0alice")
+        scram_login(gyred, PASSWORD, "alice")
+        check_equal(gyred.stderr().count("): unknown user"), 2, "the failures in the log")
+        check(PASSWORD not in gyred.stderr(), "the password is in the log")
+
+
 def strangers_neither_fill_nor_forge_the_log(site):
-    with sasl_gyred(site, {"connection.failed.authentication.delay.ms": 0}) as gyred:
+    with sasl_gyred(site) as gyred:
         for _ in range(100):
-            with SaslClient(gyred, "PLAIN") as client:
-                client.token("\0x\nforged" + "x" * 5000 + "\0pw")
+            with Client(gyred.ports[LISTENER]) as client:
+                client.call("SaslHandshake", 1, mechanism="x\nforged" + "x" * 5000)
         lines = [line for line in gyred.stderr().splitlines() if "forged" in line]
         check(0 < len(lines) < 100 and all("failed login" in line and len(line) < 1000 for line in lines), lines)
 
@@ -103,7 +112,6 @@ def unknown_users_look_like_wrong_passwords_over_a_restart(site):
             return [scram_login(gyred, user, "wrong") for user in ("alice", "nobody")]
     known, unknown = attempts()
     check_equal(attempts(), [known, unknown], "the answers after a restart")
-    check_equal((site.home / "data/scram-decoy.key").stat().st_mode & 0o7, 0, "other users' rights to the decoy key")
     for answer in known, unknown:
         check(re.fullmatch(rb"[0-9a-z]{20,26}", answer.pop("salt")), "the salt has the shape of Java's salts")
     check_equal(unknown, known, "the answer to an unknown user")
@@ -151,6 +159,27 @@ def changed_users_survive_a_start_with_the_initial_users(site):
         named = [dict(name=name) for name in ("bob", "bob", "al", "alice")]
         check_equal(errors_by_user(admin.call("DescribeUserScramCredentials", 0, users=named)),
                     dict(bob=92, al=91, alice=0), "named users")
+
+
+def only_secrets_close_files_to_other_users(site):
+    data = site.home / "data"
+    metadata, key = data / "__cluster_metadata-0", data / "scram-decoy.key"
+
+    def closed():
+        return {path for path in (metadata, key) if path.exists() and not path.stat().st_mode & 0o7}
+
+    without_scram = {"sasl.enabled.mechanisms": "PLAIN", "sasl.scram.initial.users": None}
+    with sasl_gyred(site, without_scram):
+        metadata.chmod(0o755)
+    with sasl_gyred(site, without_scram) as gyred, plain_client(gyred) as admin:
+        check_equal(closed(), set(), "closed without SCRAM")
+        admin.call("AlterUserScramCredentials", 0, upsertions=[upsertion("x")])
+        check_equal(closed(), {metadata}, "closed with the first credential")
+    for occasion in "with SCRAM enabled", "after a restore that lost the modes":
+        with sasl_gyred(site):
+            check_equal(closed(), {metadata, key}, "closed " + occasion)
+        metadata.chmod(0o755)
+        key.chmod(0o644)
 
 
 def produce_frame(client, value):
@@ -205,14 +234,15 @@ def quotas_follow_the_user(site):
 
 
 def strangers_get_little_memory_and_time(site):
-    with sasl_gyred(site, {"authentication.timeout.ms": 2000}) as gyred, contextlib.ExitStack() as stack:
-        with Client(gyred.ports[LISTENER]) as large:
-            large.send_raw(wire.int32(524_289))
-            gyred.await_log("may have 524288 bytes")
+    with sasl_gyred(site) as gyred, Client(gyred.ports[LISTENER]) as large:
+        large.send_raw(wire.int32(524_289))
+        gyred.await_log("may have 524288 bytes")
+    with sasl_gyred(site, {"authentication.timeout.ms": 1000}) as gyred, contextlib.ExitStack() as stack:
         sizes = [gyred.resident_bytes()]
         strangers = [stack.enter_context(Client(gyred.ports[LISTENER])) for _ in range(900)]
         for stranger in strangers:
-            stranger.send_raw(wire.int32(500_000) + bytes(10))
+            with contextlib.suppress(wire.Closed, ConnectionError):  # A stalled machine has passed the deadline.
+                stranger.send_raw(wire.int32(500_000) + bytes(10))
         wait_until(lambda: sizes.append(gyred.resident_bytes()) or strangers[-1].closed_within(0.1), "the deadline")
         check(all(stranger.closed_within(60) for stranger in strangers), "every stranger is disconnected")
         check(max(sizes) - sizes[0] < len(strangers) * 100_000, f"the memory grew: {sizes}")
@@ -241,4 +271,5 @@ ALL = [clients_log_in_with_each_mechanism, clients_log_in_over_tls, failures_are
        strangers_neither_fill_nor_forge_the_log, unknown_users_look_like_wrong_passwords_over_a_restart,
        a_replayed_proof_is_refused, changed_users_survive_a_start_with_the_initial_users,
        pipelined_records_stop_at_a_failed_login, an_expired_session_stores_nothing, quotas_follow_the_user,
-       strangers_get_little_memory_and_time, a_jaas_file_must_be_private, config_calls_cannot_change_logins]
+       strangers_get_little_memory_and_time, a_jaas_file_must_be_private, config_calls_cannot_change_logins,
+       a_password_in_place_of_the_name_is_not_logged, only_secrets_close_files_to_other_users]

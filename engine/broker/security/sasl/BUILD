@@ -22,6 +22,7 @@ gyre_cc_library(
         "//engine/concurrent:continuation",
         "//engine/metrics:exposition",
         "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/sasl:mechanism",
         "//engine/sasl:secrets",
         "//engine/storage/directory:data_directory",
         "//engine/timer",

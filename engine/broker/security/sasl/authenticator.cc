@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/status_macros.h"
+#include "engine/sasl/mechanism.h"
 #include "engine/sasl/secrets.h"
 #include "glog/logging.h"
 
@@ -12,6 +13,11 @@ namespace gyre {
 namespace {
 
 constexpr size_t kDecoyKeyBytes = 32;
+
+bool OffersScram(const SaslListenerSettings& listener) {
+  return absl::c_any_of(listener.mechanisms,
+                        [](const auto& each) { return IsScram(each.mechanism); });
+}
 
 bool CanAnybodyLogIn(const SaslListener& listener, const ScramTable& users) {
   return absl::c_any_of(listener.offers(), [&](const SaslOffer& offer) {
@@ -23,15 +29,17 @@ bool CanAnybodyLogIn(const SaslListener& listener, const ScramTable& users) {
 
 }  // namespace
 
-absl::StatusOr<std::string> LoadDecoyKey(const DataDirectory& directory) {
+absl::StatusOr<std::string> LoadDecoyKey(const SaslSettings& settings,
+                                         const DataDirectory& directory) {
+  if (absl::c_none_of(settings.listeners, OffersScram)) return std::string();
   const std::string path = directory.path() + "/scram-decoy.key";
-  absl::StatusOr<std::string> stored = directory.file_system().ReadFile(path);
-  const bool needs_new_key =
-      stored.ok() ? stored->size() != kDecoyKeyBytes : absl::IsNotFound(stored.status());
-  if (!needs_new_key) return stored;
-  std::string key = SecureRandomBytes(kDecoyKeyBytes);
-  GYRE_RETURN_IF_ERROR(directory.file_system().WriteFileAtomically(path, key));
-  // A file system without modes gets its warning when the metadata log opens.
+  absl::StatusOr<std::string> key = directory.file_system().ReadFile(path);
+  if (key.ok() ? key->size() != kDecoyKeyBytes : absl::IsNotFound(key.status())) {
+    key = SecureRandomBytes(kDecoyKeyBytes);
+    GYRE_RETURN_IF_ERROR(directory.file_system().WriteFileAtomically(path, *key));
+  }
+  // A crash or a restore may have left the file open to others. A file system without modes gets
+  // its warning from the metadata store.
   directory.file_system().HideFromOthers(path).IgnoreError();
   return key;
 }

@@ -28,7 +28,9 @@
 namespace gyre {
 
 // Reads the secret behind the decoys of ScramUsers, or makes and stores a new secret.
-absl::StatusOr<std::string> LoadDecoyKey(const DataDirectory& directory);
+// Returns "" and touches no file if no listener offers SCRAM.
+absl::StatusOr<std::string> LoadDecoyKey(const SaslSettings& settings,
+                                         const DataDirectory& directory);
 
 // Stores the initial users unless the cluster has SCRAM users already; blocks.
 absl::Status AddInitialUsers(const SaslSettings& settings, MetadataStore& store);

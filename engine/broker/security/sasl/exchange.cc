@@ -21,7 +21,8 @@ SaslStep SaslStep::Refused(std::string reason) {
 }
 
 SaslStep SaslStep::WrongPassword(absl::string_view user, bool user_exists) {
-  return Refused(absl::StrCat(user_exists ? "wrong password for user " : "unknown user ", user));
+  if (user_exists) return Refused(absl::StrCat("wrong password for user ", user));
+  return Refused("unknown user (the name may be a misplaced password, and is not shown)");
 }
 
 SaslStep SaslStep::Malformed(std::string reason) {
