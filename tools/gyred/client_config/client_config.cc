@@ -148,24 +148,14 @@ absl::Status ReadTokenSource(Settings& settings, SaslClientOptions& options) {
   return options.read_token().status();
 }
 
-// Web pages and word processors put characters in that look like the plain ones.
-absl::Status RefuseJaas(const Property& jaas, const absl::Status& error) {
-  for (const char* look_alike : {"\u00a0", "\u201c", "\u201d", "\u2018", "\u2019"}) {
-    if (!absl::StrContains(jaas.value, look_alike)) continue;
-    return Refuse(
-        jaas,
-        absl::StrCat("the value has a no-break space or a curly quote; type the plain character (",
-                     error.message(), ")"));
-  }
-  return Refuse(jaas, absl::StrCat("within the value, ", error.message()));
-}
-
 absl::Status ReadPassword(Settings& settings, SaslClientOptions& options) {
   options.user = settings.Value("sasl.username");
   options.password = settings.Value("sasl.password");
   if (const Property* const jaas = settings.Use(kJaas); jaas != nullptr) {
     const absl::StatusOr<JaasModule> login = ParseJaasLine(jaas->value);
-    if (!login.ok()) return RefuseJaas(*jaas, login.status());
+    if (!login.ok()) {
+      return Refuse(*jaas, absl::StrCat("within the value, ", login.status().message()));
+    }
     if (login->Option("tokenauth") == "true") {
       return Refuse(*jaas, "delegation tokens are not supported; log in as a user");
     }
