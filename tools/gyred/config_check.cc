@@ -65,7 +65,10 @@ absl::Status CheckWritable(const std::string& log_dir, const std::string& path) 
     if (faccessat(AT_FDCWD, file.c_str(), mode, AT_EACCESS) == 0 || errno == ENOENT) continue;
     return absl::PermissionDeniedError(absl::StrCat(
         "data directory ", log_dir, ": ", file, " is not writable (", std::strerror(errno),
-        "); give this user write access or another directory with --log_dirs"));
+        "); give this user write access or another directory with --log_dirs",
+        errno == EROFS
+            ? "; a systemd service needs a directory outside /tmp, named in ReadWritePaths="
+            : ""));
   }
   return absl::OkStatus();
 }

@@ -171,6 +171,8 @@ TEST_F(JudgementTest, UnsuitableDisksAreNamed) {
     machine_.mount.type = type;
     ExpectWarning(type);
   }
+  machine_.disk.path = "/tmp/kraft-combined-logs";
+  ExpectWarning("temporary files");
   machine_.mount.is_rotating = true;
   ExpectWarning("rotates");
   machine_.is_mounted = false;

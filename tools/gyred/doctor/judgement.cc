@@ -55,7 +55,8 @@ bool IsAnyOf(absl::string_view word, std::initializer_list<absl::string_view> wo
 }
 
 std::string InUnitOrShell(absl::string_view setting, absl::string_view ulimit) {
-  return StrCat("sudo systemctl edit gyred, and add ", setting, "; in a shell: ulimit ", ulimit);
+  return StrCat("sudo systemctl edit gyred, add ", setting,
+                " under [Service], and restart; in a shell: ulimit ", ulimit);
 }
 
 void JudgeFlags(const Facts& facts, Subject subject) {
@@ -188,7 +189,8 @@ void JudgeClock(const KernelFacts& kernel, Subject subject) {
   if (!kernel.clock_is_synchronised) {
     subject.Warn("no time service sets the clock",
                  "a wrong time deletes records early and refuses valid certificates and tokens",
-                 "sudo timedatectl set-ntp true");
+                 "sudo timedatectl set-ntp true; without a time service, install systemd-timesyncd "
+                 "or chrony");
   }
   if (IsAnyOf(kernel.clock_source, {"hpet", "acpi_pm", "jiffies"})) {
     subject.Warn(
@@ -281,6 +283,11 @@ void JudgeDisk(const DiskFacts& disk, const std::vector<DiskFacts>& all, Subject
   const MountFacts& mount = *disk.mount;
   JudgeFileSystem(mount, subject);
   JudgeMountOptions(mount, subject);
+  if (absl::StartsWith(disk.path, "/tmp/") || absl::StartsWith(disk.path, "/var/tmp/")) {
+    subject.Warn("the directory is among the temporary files",
+                 "the system deletes files there at a boot or by age",
+                 "stop the broker, move the directory to /var/lib, and change --log_dirs");
+  }
   const auto first = absl::c_find_if(all, [&](const DiskFacts& other) {
     return other.mount.has_value() && other.mount->device == mount.device;
   });

@@ -38,7 +38,7 @@ constexpr AbsentSettings kAbsent[] = {
      "gyred lets clients delete topics; to forbid that, remove the line and deny Delete with an "
      "ACL",
      "true"},
-    {"remote.log.storage.system.enable",
+    {"remote.log.storage.system.enable confluent.tier.enable confluent.tier.feature",
      "gyred has no tiered storage and cannot serve remote records; remove the line once no topic "
      "has such records",
      "false"},
@@ -65,7 +65,7 @@ constexpr AbsentSettings kAbsent[] = {
     {"sasl.kerberos.* delegation.token.*",
      "gyred has neither Kerberos nor delegation tokens; use SCRAM"},
     {"sasl.oauthbearer.scope.claim.name", "scopes grant no rights; use ACLs"},
-    {"sasl.oauthbearer.jwks.endpoint.retry.*", "gyred reads keys from a file; nothing to do"},
+    {"sasl.oauthbearer.jwks.endpoint.retry.*", "gyred paces its own retries; nothing to do"},
     {"config.providers config.providers.*",
      "the providers env, file and dir are built in; nothing to do"},
     {"transaction.* transactional.* add.partitions.to.txn.*",
@@ -95,6 +95,9 @@ constexpr AbsentSettings kAbsent[] = {
      "metadata.max.idle.interval.ms offsets.load.buffer.size offsets.topic.compression.codec "
      "producer.id.expiration.check.interval.ms server.max.startup.time.ms unstable.*",
      "the setting tunes Kafka's internals; nothing to do"},
+    {"ssl.keystore.filename ssl.truststore.filename ssl.*.credentials",
+     "only the start script of a Kafka image reads this line; gyred reads the stores' .location "
+     "and .password"},
     {"confluent.*", "gyred has no features of Confluent's broker; check that no client needs them"},
 };
 

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 #include "tools/gyred/flags/properties.h"
 #include "tools/gyred/flags/saved_text.h"
@@ -57,7 +58,9 @@ absl::StatusOr<std::string> Fetch(absl::string_view reference, int depth) {
   }
   const std::pair<std::string, std::string> parts =
       absl::StrSplit(reference, absl::MaxSplits(':', 1));
-  const auto& [provider, place] = parts;
+  // Strimzi registers the same three providers under its own name.
+  const absl::string_view provider = absl::StripPrefix(parts.first, "strimzi");
+  const std::string& place = parts.second;
   if (provider == "env") return FromEnvironment(place);
   if (const size_t colon = place.rfind(':'); colon != std::string::npos) {
     const std::string path = place.substr(0, colon);

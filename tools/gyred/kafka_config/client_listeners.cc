@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
+#include <sys/utsname.h>
 
 #include <cstring>
 #include <string>
@@ -14,6 +15,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "engine/broker/config/security_flags.h"
 #include "engine/network/endpoint.h"
@@ -33,6 +35,12 @@ absl::string_view PortOf(absl::string_view address) {
 
 void Append(absl::string_view item, Property& list) {
   absl::StrAppend(&list.value, list.value.empty() ? "" : ",", item);
+}
+
+bool IsAdvertised(absl::string_view listener, const ServerProperties& file) {
+  return absl::c_any_of(
+      ItemsOf(file.Get("advertised.listeners").value),
+      [&](const std::string& other) { return NameOf(other) == NameOf(listener); });
 }
 
 std::vector<std::string> ControllerNames(const ServerProperties& file) {
@@ -104,9 +112,7 @@ void ResolveHostNames(ServerProperties& file) {
   for (std::string& listener : listeners) {
     absl::StatusOr<Endpoint> endpoint = ParseAdvertisedEndpoint(listener);
     if (!endpoint.ok() || ToSocketAddress(*endpoint).ok()) continue;
-    if (absl::c_none_of(ItemsOf(advertised.value), [&](const std::string& other) {
-          return NameOf(other) == NameOf(listener);
-        })) {
+    if (!IsAdvertised(listener, file)) {
       Append(listener, advertised);
       file.Put(advertised);
     }
@@ -120,6 +126,17 @@ void ResolveHostNames(ServerProperties& file) {
   setting.value = absl::StrJoin(listeners, ",");
   const absl::Status status = ParseEndpoints(setting.value).status();
   if (!status.ok()) return file.Refuse(setting, status.message());
+  file.Put(setting);
+}
+
+// In Kafka, an advertised address without a host stands for the machine's name.
+void FillAdvertisedHosts(ServerProperties& file) {
+  Property setting = file.Get("advertised.listeners");
+  utsname machine = {};
+  if (!absl::StrContains(setting.value, "://:") || uname(&machine) != 0) return;
+  absl::StrReplaceAll({{"://:", absl::StrCat("://", machine.nodename, ":")}}, &setting.value);
+  file.Remark(setting,
+              absl::StrCat("an empty host becomes the machine's name, ", machine.nodename));
   file.Put(setting);
 }
 
@@ -146,6 +163,7 @@ void SortListenerSettings(ServerProperties& file) {
 void KeepClientListeners(const FlagValues& given, ServerProperties& file) {
   RemoveControllerAddresses("listeners", file);
   RemoveControllerAddresses("advertised.listeners", file);
+  if (!given.contains("advertised_listeners")) FillAdvertisedHosts(file);
   SortListenerSettings(file);
   if (given.contains("listeners")) return RefuseControllerAddresses(given.at("listeners"), file);
   const Property listeners = file.Get("listeners");
@@ -157,11 +175,14 @@ void KeepClientListeners(const FlagValues& given, ServerProperties& file) {
     return file.Refuse(listeners,
                        "no listener is meant for clients; add PLAINTEXT://127.0.0.1:9092");
   }
-  if (absl::StrContains(listeners.value, "://:") &&
-      file.Get("advertised.listeners").value.empty() && !given.contains("advertised_listeners")) {
-    file.Remark(
-        file.Get("advertised.listeners"),
-        "gyred sends clients to 127.0.0.1, Kafka to the machine's name; set that name here");
+  for (const std::string& listener : ItemsOf(listeners.value)) {
+    if (!absl::StrContains(listener, "://:") || IsAdvertised(listener, file) ||
+        given.contains("advertised_listeners")) {
+      continue;
+    }
+    file.Remark(file.Get("advertised.listeners"),
+                absl::StrCat("gyred sends the clients of ", NameOf(listener),
+                             " to 127.0.0.1, Kafka to the machine's name; set that name here"));
   }
   ResolveHostNames(file);
   RefuseControllerAddresses(listeners.value, file);

@@ -51,18 +51,28 @@ void CheckReplicas(const FlagValues& given, ServerProperties& file) {
   }
 }
 
+bool ShareDirectory(const std::string& list, const std::string& other_list) {
+  const auto normal = [](const std::string& path) {
+    return std::filesystem::path(path + "/").lexically_normal();
+  };
+  for (const std::string& directory : ItemsOf(list)) {
+    for (const std::string& other : ItemsOf(other_list)) {
+      if (normal(directory) == normal(other)) return true;
+    }
+  }
+  return false;
+}
+
 // Without its metadata log, the broker would not know the topics in log.dirs.
 void CheckMetadataDirectory(const FlagValues& given, ServerProperties& file) {
   const Property setting = file.Get("metadata.log.dir");
   const bool is_flag = given.contains("log_dirs");
   const std::string directories = is_flag ? given.at("log_dirs") : file.Get("log.dirs").value;
   if (setting.value.empty() || directories.empty()) return;
-  const auto normal = [](const std::string& path) {
-    return std::filesystem::path(path + "/").lexically_normal();
-  };
-  for (const std::string& directory : ItemsOf(directories)) {
-    if (normal(directory) == normal(setting.value)) return;
-  }
+  if (ShareDirectory(directories, setting.value)) return;
+  // A flag that replaces all of the file's directories also replaces the metadata log among them.
+  const std::string written = file.Get("log.dirs").value;
+  if (ShareDirectory(written, setting.value) && !ShareDirectory(written, directories)) return;
   file.Refuse(setting,
               absl::StrCat("gyred looks for the metadata log only in its data directories, which "
                            "all get partitions; write ",

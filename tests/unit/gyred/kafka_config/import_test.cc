@@ -116,6 +116,18 @@ TEST(ImportTest, AFlagWinsEvenWithItsDefaultAndBeforeTheFile) {
   EXPECT_TRUE(Has(result.printed, "--node_id=1 wins"));
 }
 
+TEST(ImportTest, AFlagMayReplaceAllDirectoriesButNotDropTheMetadataLog) {
+  constexpr char kText[] = "log.dirs=/a,/b\nmetadata.log.dir=/a";
+  EXPECT_EQ(FromProperties(kText, {"--log_dirs=/new"}).error, "");
+  EXPECT_TRUE(Has(FromProperties(kText, {"--log_dirs=/b"}).error, "write --log_dirs=/a,/b"));
+}
+
+TEST(ImportTest, AnAdvertisedAddressNeedsNoHost) {
+  const Configured result = FromProperties("advertised.listeners=PLAINTEXT://:9092");
+  ASSERT_EQ(result.error, "");
+  EXPECT_NE(result.options.network.listeners[0].advertised_host, "");
+}
+
 TEST(ImportTest, AnIgnoredSettingIsListedWithAdvice) {
   for (const auto& [text, advice] : {
            Case{"num.io.thraeds=4", "did you mean num.io.threads?"},
@@ -123,6 +135,9 @@ TEST(ImportTest, AnIgnoredSettingIsListedWithAdvice) {
            Case{"delete.topic.enable=TRUE", "nothing to do"},
            Case{"log.flush.interval.ms=9223372036854775807", "--log_flush=interval"},
            Case{"num.partitions=1\nnum.partitions=2", "line 2 wins"},
+           Case{"ssl.keystore.filename=a.p12\nssl.key.credentials=b", "start script"},
+           Case{"listeners=A://:1,B://:2\nadvertised.listeners=A://a:1", "of B to 127.0.0.1"},
+           Case{"advertised.listeners=PLAINTEXT://:9092", "an empty host becomes"},
            Case{"acme.plugin.colour=red", "no such setting"},
        }) {
     EXPECT_TRUE(Has(FromProperties(text).printed, advice));
@@ -149,6 +164,8 @@ TEST(ImportTest, AnUnsafeSettingIsRefusedWithItsLineAndTheFix) {
            Case{"log.dirs=/data # the disk", "a line of its own"},
            Case{"log.dirs=“/data”", "quotation marks"},
            Case{"log.dirs=${env:GYRE_UNSET}", "GYRE_UNSET is empty or not set"},
+           Case{"log.dirs=${strimzienv:GYRE_UNSET}", "GYRE_UNSET is empty or not set"},
+           Case{"confluent.tier.enable=true", "tiered storage"},
            Case{"num.io.threads=0", "from 1 to"},
        }) {
     const std::string error = FromProperties(absl::StrCat(kOneNode, line)).error;
