@@ -126,13 +126,18 @@ void RoundTrip::Run() {
   for (const Step& step : steps) {
     if (!Take(step)) break;
   }
-  if (has_topic_) Take({"remove topic", &RoundTrip::Remove, "kafka-topics.sh --delete"});
+  if (!has_topic_) return;
+  const std::string by_hand = absl::StrCat("kafka-topics.sh --delete --topic ", topic_.name,
+                                           " --bootstrap-server ", bootstrap_.ToString());
+  Take({"remove topic", &RoundTrip::Remove, by_hand.c_str()});
 }
 
 std::string FixFor(const absl::Status& failure, absl::string_view usual_fix) {
   if (absl::IsPermissionDenied(failure)) {
     return absl::StrCat("kafka-acls.sh --add --allow-principal User:NAME --operation All --topic ",
-                        kTopicPrefix, " --resource-pattern-type prefixed");
+                        kTopicPrefix,
+                        " --resource-pattern-type prefixed --bootstrap-server HOST:PORT "
+                        "--command-config ADMIN.properties");
   }
   // An error of TLS or SASL names its own fix, behind a semicolon.
   const bool needs_none = absl::IsCancelled(failure) || absl::StrContains(failure.message(), "; ");
