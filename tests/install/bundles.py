@@ -4,7 +4,10 @@ import re
 import shlex
 import tarfile
 
+from tests.install.installing import alert_rules_and_dashboard_are_installed
+from tests.install.instances import await_only
 from tests.install.machine import HOME
+from tests.install.securing import check_logins, secured_service
 from tests.install.steps import connecting_client, follow, taken_over, unit
 from tests.install.upgrading import old_broker_serves_again_when_its_successor_dies
 from tests.interop.harness import check_equal
@@ -18,8 +21,14 @@ def tarball_serves_and_upgrades_on_its_own_libraries(machine):
     follow(machine, "tarball")
     with taken_over(machine, "/opt/gyre/bin/gyred"):
         follow(machine, "tarball-upgrade")
-    maps = machine.sudo(f"cat /proc/{unit(machine, 'MainPID')}/maps")
+    alert_rules_and_dashboard_are_installed(machine, "/opt/gyre")
+    with secured_service(machine):
+        check_logins(machine, "/opt/gyre/bin/gyred")
+        maps = machine.sudo(f"cat /proc/{unit(machine, 'MainPID')}/maps")
     check_equal(set(re.findall(r" (/\S+)/\S+\.so\b", maps)), {"/opt/gyre/lib"}, "the libraries' directories")
+    for service in ("gyred@blue", "gyred"):
+        machine.sudo(f"systemctl start {service}")
+        await_only(machine, service)
     old_broker_serves_again_when_its_successor_dies(machine)
     machine.sudo("systemctl stop gyred")
 
@@ -48,6 +57,10 @@ def image_serves_without_a_distribution(machine):
         {start} --unit=gyre-image --service-type=notify {command}""")
     with connecting_client(machine):
         machine.sudo(f"{start} --pipe /opt/gyre/bin/gyre_load --help")
+    # The check of this URL loads libcurl.
+    machine.sudo(f"{start} --pipe {command} --check_config --listener_security_protocol_map=PLAINTEXT:SASL_PLAINTEXT "
+                 "--sasl_enabled_mechanisms=OAUTHBEARER --sasl_oauthbearer_jwks_endpoint_url=https://localhost/keys "
+                 "--sasl_oauthbearer_expected_issuer=idp --sasl_oauthbearer_expected_audience=kafka")
     machine.sudo(f"systemctl stop gyre-image; {start} --pipe /opt/gyre/bin/gyre_log verify {recipe['VOLUME']}")
 
 

@@ -1,16 +1,28 @@
 """A first install, and the first hour with the service."""
 import re
 import socket
+from pathlib import Path
 
 from tests.install.machine import await_true, run
+from tests.install.securing import recommended_packages_suffice_for_tls_scram_and_tokens
 from tests.install.steps import PORT, added_flags, check_says, check_switched_off, follow, taken_over, unit, values_of
 from tests.interop.harness import check, check_equal
+
+
+def await_log(machine, words):
+    await_true(lambda: words in machine.sudo("journalctl --identifier=gyred"), f"the journal says {words!r}")
 
 
 def install_starts_and_enables_the_service(machine):
     check_says(follow(machine, "install"), "active (running)")
     check_equal(unit(machine, "UnitFileState"), "enabled", "the unit at the next boot")
     check_equal(machine.sudo("dpkg --verify gyred gyre-tools"), "", "changed files")
+
+
+def alert_rules_and_dashboard_are_installed(machine, prefix="/usr"):
+    for name in ("prometheus-alerts.yml", "grafana-dashboard.json"):
+        check_equal(machine.shell(f"cat {prefix}/share/gyre/monitoring/{name}"),
+                    Path("engine/docs/examples", name).read_text(), name)
 
 
 def man_pages_and_completion_have_every_flag(machine):
@@ -38,8 +50,8 @@ def flag_file_shows_the_true_defaults(machine):
         check_says(usage, f"\n  {flag}\n")
 
 
-def unit_is_valid_and_confines_the_broker(machine):
-    check_equal(machine.sudo("systemd-analyze verify --man=no gyred.service"), "", "complaints")
+def units_are_valid_and_confine_the_broker(machine):
+    check_equal(machine.sudo("systemd-analyze verify --man=no gyred{,@blue}.service"), "", "complaints")
     pid = unit(machine, "MainPID")
     status = machine.sudo(f"cat /proc/{pid}/status")
     for line in ("CapBnd:\t0000000000000000", "NoNewPrivs:\t1", "Uid:\t" + machine.sudo("id -u gyre").strip()):
@@ -47,14 +59,15 @@ def unit_is_valid_and_confines_the_broker(machine):
     check_says(machine.sudo(f"touch /proc/{pid}/root/etc/gyre/new", ok=False), "Read-only file system")
     for directory in ("/etc/gyre", "/var/lib/gyre"):
         check_says(machine.shell(f"ls {directory}", ok=False), "Permission denied")
-    return "exposure " + re.findall(r": (\d\.\d)", machine.sudo("systemd-analyze security --threshold=16 gyred"))[-1]
+    reports = [machine.sudo(f"systemd-analyze security --threshold=16 {name}") for name in ("gyred", "gyred@blue")]
+    return "exposure " + " and ".join(re.findall(r": (\d\.\d)", report)[-1] for report in reports)
 
 
 def unit_hides_no_feature_of_the_kernel(machine):
     unconfined = machine.shell("""
         coproc gyred --log_dirs=unconfined --listeners=PLAINTEXT://127.0.0.1:0 2>unconfined.log
         read -r <&"$COPROC"; kill $!; wait; grep -o 'io_uring on kernel.*' unconfined.log""")
-    check_says(machine.sudo("journalctl --sync; journalctl --unit=gyred"), unconfined)
+    await_log(machine, unconfined)
 
 
 def install_beside_another_broker_switches_the_service_off(machine):
@@ -84,6 +97,14 @@ def service_reads_server_properties(machine):
     machine.sudo("rm /etc/gyre/server.properties")
 
 
+def service_stores_no_records_in_its_private_tmp(machine):
+    with added_flags(machine, "--log_dirs=/tmp/kraft-combined-logs"):
+        machine.sudo("systemctl restart gyred", ok=False)
+        machine.sudo("systemctl stop gyred")
+    await_log(machine, "/tmp is not writable")
+    follow(machine, "start")
+
+
 def reload_applies_a_setting(machine):
     with taken_over(machine):
         follow(machine, "change")
@@ -102,14 +123,17 @@ def successor_logs_to_the_journal_and_restarts_after_a_crash(machine):
 
 ALL = [
     install_starts_and_enables_the_service,
+    alert_rules_and_dashboard_are_installed,
     man_pages_and_completion_have_every_flag,
     flag_file_shows_the_true_defaults,
-    unit_is_valid_and_confines_the_broker,
+    units_are_valid_and_confine_the_broker,
     unit_hides_no_feature_of_the_kernel,
     install_beside_another_broker_switches_the_service_off,
+    recommended_packages_suffice_for_tls_scram_and_tokens,  # Before curl brings libcurl.
     first_record_comes_back,
     doctor_finds_no_problem,
     service_reads_server_properties,
+    service_stores_no_records_in_its_private_tmp,
     reload_applies_a_setting,
     successor_logs_to_the_journal_and_restarts_after_a_crash,
 ]

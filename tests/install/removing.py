@@ -25,8 +25,9 @@ def install_over_kept_records_waits_for_the_settings(machine):
     return check_released_records(machine)
 
 
-def erasing_leaves_nothing(machine):
-    machine.sudo("dpkg --purge gyred gyre-tools")
+def erasing_leaves_no_instance_and_no_file(machine):
+    machine.sudo("systemctl start gyred@blue; dpkg --purge gyred gyre-tools")
+    machine.sudo("pidof gyred", ok=False)
     follow(machine, "erase")
     check_equal(machine.sudo("find /etc /usr /var/lib -name '*gyre*'"), "", "files left behind")
     machine.sudo("grep gyre /etc/passwd /etc/group", ok=False)
@@ -36,5 +37,5 @@ ALL = [
     remove_stops_cleanly_and_keeps_the_settings,
     purge_keeps_the_user_and_added_files,
     install_over_kept_records_waits_for_the_settings,
-    erasing_leaves_nothing,
+    erasing_leaves_no_instance_and_no_file,
 ]

@@ -27,8 +27,8 @@ def check_says(output, words):
     check(words in output, f"no {words!r} in: {output[-600:]}")
 
 
-def unit(machine, name):
-    return machine.sudo(f"systemctl show --value --property={name} gyred").strip()
+def unit(machine, name, service="gyred"):
+    return machine.sudo(f"systemctl show --value --property={name} {service}").strip()
 
 
 def check_switched_off(machine):
@@ -37,7 +37,7 @@ def check_switched_off(machine):
 
 
 def values_of(machine, topic):
-    return machine.shell(f"kcat -b 127.0.0.1:{PORT} -t {topic} -C -e -q").split()
+    return machine.shell(f"kcat -b 127.0.0.1:{PORT} -t {topic} -C -e -q -m 120").split()
 
 
 @contextlib.contextmanager
@@ -66,7 +66,7 @@ def connecting_client(machine):
         count = len(acknowledged) + 3
         await_true(lambda: client.done() or len(acknowledged) >= count, "the client is served")
 
-    with kafka_wire.Connection(PORT) as connection:
+    with kafka_wire.Connection(PORT, timeout=120) as connection:
         check_equal(connection.create_topic(topic), 0, "the error code of a new topic")
     with concurrent.futures.ThreadPoolExecutor() as pool:
         client = pool.submit(produce)
@@ -81,11 +81,11 @@ def connecting_client(machine):
 
 
 @contextlib.contextmanager
-def taken_over(machine, program="/usr/bin/gyred"):
+def taken_over(machine, program="/usr/bin/gyred", service="gyred"):
     """Checks that the installed program replaces the main process, without a restart of the unit."""
-    old, invocation = unit(machine, "MainPID"), unit(machine, "InvocationID")
+    old, invocation = unit(machine, "MainPID", service), unit(machine, "InvocationID", service)
     with connecting_client(machine):
         yield
-    check_equal(unit(machine, "InvocationID"), invocation, "the unit's invocation")
-    check_equal(unit(machine, "SubState"), "running", "the unit's state")
-    machine.sudo(f"test ! -e /proc/{old}; test /proc/{unit(machine, 'MainPID')}/exe -ef {program}")
+    check_equal(unit(machine, "InvocationID", service), invocation, "the unit's invocation")
+    check_equal(unit(machine, "SubState", service), "running", "the unit's state")
+    machine.sudo(f"test ! -e /proc/{old}; test /proc/{unit(machine, 'MainPID', service)}/exe -ef {program}")

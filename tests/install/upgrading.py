@@ -13,7 +13,7 @@ def check_released_records(machine):
     check(wanted, "the fixture lists no record")
     found = set()
     for topic in {line.split("\t")[1] for line in wanted}:
-        found.update(machine.shell(rf"kcat -b 127.0.0.1:{PORT} -t {topic} -C -e -q -X fetch.wait.max.ms=10 "
+        found.update(machine.shell(rf"kcat -b 127.0.0.1:{PORT} -t {topic} -C -e -q -m 120 -X fetch.wait.max.ms=10 "
                                    r"-f 'record\t%t\t%p\t%o\t%T\t%K\t%k\t%S\t%s\n'").splitlines())
     check_equal(wanted - found, set(), "the missing records")
     return f"{len(wanted)} records of the release"

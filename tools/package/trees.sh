@@ -22,6 +22,14 @@ add_manual() {
     -exec install -m 644 -t "$1/usr/share/gyre/monitoring" {} +
 }
 
+# add_units DIRECTORY
+add_units() {
+  install -D -m 644 -t "$1" tools/package/gyred/gyred.service
+  sed -f tools/package/gyred/template.sed "$1/gyred.service" >"$1/gyred@.service"
+  # An instance without the operator's additions to the service could not write to further disks.
+  ln -s /etc/systemd/system/gyred.service.d "$1/gyred@.service.d"
+}
+
 lay_out_libgyre-dev() { cp -rL --no-preserve=mode "$2/tools/package/libgyre-dev" "$1"; }
 
 lay_out_gyred() {
@@ -29,7 +37,7 @@ lay_out_gyred() {
   add_program "$1" "$2/tools/gyred/gyred"
   add_manual "$1"
   install -D -t "$1/usr/libexec/gyre" $from/take-over
-  install -D -m 644 -t "$1/usr/lib/systemd/system" $from/gyred.service
+  add_units "$1/usr/lib/systemd/system"
   install -D -m 644 $from/sysusers.conf "$1/usr/lib/sysusers.d/gyre.conf"
   install -D -m 644 -t "$1/etc/gyre" $from/gyred.flags
   install -D -t "$1/DEBIAN" $from/{postinst,prerm,postrm}
@@ -45,8 +53,10 @@ lay_out_gyre-tools() {
 
 # bundle_libraries HOME: makes the programs of HOME/bin use only /opt/gyre/lib, even for the C library.
 bundle_libraries() {
-  local libraries package loader notices=$1/share/doc/libraries
-  mapfile -t libraries < <(ldd "$1"/bin/* | sed -nE 's,.*\s(/\S+) \(0x.*,\1,p' | sort -u)
+  local curl libraries package loader notices=$1/share/doc/libraries
+  # gyred loads libcurl on demand, and another distribution's libcurl may not fit this C library.
+  curl=$(dpkg-query --listfiles libcurl4 | grep '/libcurl\.so\.4$')
+  mapfile -t libraries < <(echo "$curl"; ldd "$curl" "$1"/bin/* | sed -nE 's,.*\s(/\S+) \(0x.*,\1,p' | sort -u)
   install -t "$1/lib" "${libraries[@]}"
   loader=$(patchelf --print-interpreter "$1/bin/gyred")
   # Unlike a RUNPATH, an RPATH also holds for the libraries' own libraries.
@@ -64,7 +74,7 @@ lay_out_tarball() {
   rm -r "$1/DEBIAN"
   mv "$1/usr" "$1/gyre"
   mv "$1/etc" "$1/gyre"
-  sed -i 's,/usr/,/opt/gyre/,g' "$1/gyre/lib/systemd/system/gyred.service"
+  sed -i 's,/usr/,/opt/gyre/,g' "$1"/gyre/lib/systemd/system/*.service
   bundle_libraries "$1/gyre"
 }
 
