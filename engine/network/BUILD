@@ -23,10 +23,14 @@ gyre_cc_library(
 
 gyre_cc_library(
     name = "connector",
-    srcs = ["connector.cc"],
+    srcs = [
+        "connector.cc",
+        "connector_output.cc",
+    ],
     hdrs = [
         "connector.h",
         "connector_layer.h",
+        "connector_output.h",
     ],
     visibility = USERS,
     deps = [

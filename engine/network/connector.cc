@@ -23,7 +23,6 @@ using uring::OpKind;
 using uring::Token;
 
 constexpr size_t kCompletionsPerTurn = 512;
-constexpr size_t kMaxParts = 64;
 // A frame's memory is kept for the next one up to this size.
 constexpr size_t kKeptFrameBytes = 4 << 20;
 
@@ -92,6 +91,11 @@ Token Connector::TokenFor(OpKind kind, const Slot& slot, uint32_t index) const {
   return Token{kind, index, slot.generation};
 }
 
+void Connector::Cancel(OpKind kind, Slot& slot, uint32_t index) {
+  ++slot.in_flight_count;
+  ring_.Cancel(TokenFor(OpKind::kCancel, slot, index), TokenFor(kind, slot, index));
+}
+
 absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer) {
   return Connect(peer, nullptr);
 }
@@ -146,14 +150,13 @@ bool Connector::Send(ConnectionHandle connection, std::string bytes) {
 
 void Connector::Enqueue(Slot& slot, uint32_t index, std::string bytes) {
   if (bytes.empty()) return;
-  slot.unsent_bytes += bytes.size();
-  slot.queue.push_back(std::move(bytes));
+  slot.output.Push(std::move(bytes));
   if (slot.state == State::kOpen && !slot.sending) StartSend(slot, index);
 }
 
 size_t Connector::unsent_bytes(ConnectionHandle connection) const {
   const Slot* const slot = Find(connection);
-  return slot == nullptr ? 0 : slot->unsent_bytes + HeldBytes(slot->layer.get());
+  return slot == nullptr ? 0 : slot->output.size_bytes() + HeldBytes(slot->layer.get());
 }
 
 void Connector::FinishSending(ConnectionHandle connection) {
@@ -163,34 +166,16 @@ void Connector::FinishSending(ConnectionHandle connection) {
 }
 
 void Connector::MaybeFinishSending(Slot& slot) {
-  if (!slot.finishes_sending || slot.state != State::kOpen || slot.unsent_bytes > 0) return;
+  if (!slot.finishes_sending || slot.state != State::kOpen || !slot.output.empty()) return;
   if (slot.awaits_layer || HeldBytes(slot.layer.get()) > 0) return;
   if (slot.layer != nullptr) FinishLayer(*slot.layer, slot.fd);
   ring_.Shutdown(slot.fd, /*write_side_only=*/true);
 }
 
 void Connector::StartSend(Slot& slot, uint32_t index) {
-  if (slot.batch.empty()) {
-    std::swap(slot.batch, slot.queue);
-    slot.batch_sent_bytes = 0;
-  }
-  slot.parts.clear();
-  size_t skip_bytes = slot.batch_sent_bytes;
-  for (std::string& bytes : slot.batch) {
-    if (skip_bytes >= bytes.size()) {
-      skip_bytes -= bytes.size();
-      continue;
-    }
-    if (slot.parts.size() == kMaxParts) break;
-    slot.parts.push_back({bytes.data() + skip_bytes, bytes.size() - skip_bytes});
-    skip_bytes = 0;
-  }
-  slot.message = {};
-  slot.message.msg_iov = slot.parts.data();
-  slot.message.msg_iovlen = slot.parts.size();
   slot.sending = true;
   ++slot.in_flight_count;
-  ring_.SendMessage(TokenFor(OpKind::kSend, slot, index), slot.fd, &slot.message,
+  ring_.SendMessage(TokenFor(OpKind::kSend, slot, index), slot.fd, slot.output.Gather(),
                     /*more_follows=*/false);
 }
 
@@ -202,7 +187,7 @@ void Connector::WaitWritable(Slot& slot, uint32_t index) {
 
 void Connector::OnWritable(Slot& slot, uint32_t index) {
   slot.sending = false;
-  if (slot.state == State::kOpen && slot.unsent_bytes > 0) StartSend(slot, index);
+  if (slot.state == State::kOpen && !slot.output.empty()) StartSend(slot, index);
 }
 
 void Connector::OnSend(Slot& slot, uint32_t index, IoResult result) {
@@ -214,12 +199,8 @@ void Connector::OnSend(Slot& slot, uint32_t index, IoResult result) {
     return Fail(index, PeerError(absl::StatusCode::kUnavailable, slot.peer,
                                  absl::StrCat("send: ", std::strerror(result.error()))));
   }
-  slot.batch_sent_bytes += static_cast<size_t>(result.bytes());
-  slot.unsent_bytes -= static_cast<size_t>(result.bytes());
-  size_t batch_bytes = 0;
-  for (const std::string& bytes : slot.batch) batch_bytes += bytes.size();
-  if (slot.batch_sent_bytes == batch_bytes) slot.batch.clear();
-  if (slot.unsent_bytes > 0) return StartSend(slot, index);
+  slot.output.OnSent(static_cast<size_t>(result.bytes()));
+  if (!slot.output.empty()) return StartSend(slot, index);
   MaybeFinishSending(slot);
   if (slot.awaits_layer || HeldBytes(slot.layer.get()) > 0) return;
   events_.OnFlushed({index, slot.generation});
@@ -232,9 +213,7 @@ void Connector::SetPaused(ConnectionHandle connection, bool paused) {
   if (slot == nullptr || std::exchange(slot->paused, paused) == paused) return;
   if (slot->state != State::kOpen) return;
   if (!paused) return ArmReceive(*slot, connection.slot);
-  ++slot->in_flight_count;
-  ring_.Cancel(TokenFor(OpKind::kCancel, *slot, connection.slot),
-               TokenFor(OpKind::kRecv, *slot, connection.slot));
+  Cancel(OpKind::kRecv, *slot, connection.slot);
 }
 
 void Connector::ArmReceive(Slot& slot, uint32_t index) {
@@ -398,7 +377,7 @@ void Connector::OnConnect(Slot& slot, uint32_t index, IoResult result) {
   }
   slot.state = State::kOpen;
   ArmReceive(slot, index);
-  if (slot.unsent_bytes > 0) StartSend(slot, index);
+  if (!slot.output.empty()) StartSend(slot, index);
   if (slot.layer != nullptr) {
     slot.layer->Start();
     FollowLayer(slot, index);
@@ -425,17 +404,12 @@ void Connector::Close(ConnectionHandle connection, bool reset) {
 
 void Connector::BeginClose(Slot& slot, uint32_t index) {
   if (slot.state == State::kConnecting) {
-    ring_.Cancel(Token{OpKind::kCancel, index, slot.generation},
-                 TokenFor(OpKind::kConnect, slot, index));
-    ++slot.in_flight_count;
+    Cancel(OpKind::kConnect, slot, index);
   } else if (slot.reset) {
     // A shutdown would say goodbye first.
-    for (const OpKind kind : {OpKind::kRecv, OpKind::kSend, OpKind::kPoll}) {
-      ring_.Cancel(Token{OpKind::kCancel, index, slot.generation}, TokenFor(kind, slot, index));
-      ++slot.in_flight_count;
-    }
+    for (OpKind kind : {OpKind::kRecv, OpKind::kSend, OpKind::kPoll}) Cancel(kind, slot, index);
   } else {
-    if (slot.layer != nullptr && slot.unsent_bytes == 0) FinishLayer(*slot.layer, slot.fd);
+    if (slot.layer != nullptr && slot.output.empty()) FinishLayer(*slot.layer, slot.fd);
     ring_.Shutdown(slot.fd, /*write_side_only=*/false);
   }
   slot.state = State::kClosing;
@@ -453,10 +427,7 @@ void Connector::FreeIfQuiet(Slot& slot, uint32_t index) {
   slot.partial = std::string();
   slot.remaining_body_bytes = 0;
   slot.frame_bytes = 0;
-  slot.queue.clear();
-  slot.batch.clear();
-  slot.batch_sent_bytes = 0;
-  slot.unsent_bytes = 0;
+  slot.output = {};
   free_slots_.push_back(index);
   --open_count_;
 }

@@ -28,6 +28,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
 #include "engine/network/connector_layer.h"
+#include "engine/network/connector_output.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/frame_decoder.h"
 #include "engine/uring/ring.h"
@@ -123,12 +124,7 @@ class Connector {
     std::string partial;        // the start of a frame
     size_t frame_bytes = 0;     // of the whole frame in `partial`; 0: not known yet
     int64_t remaining_body_bytes = 0;
-    std::vector<std::string> queue;  // to send after `batch`
-    std::vector<std::string> batch;  // what the send under way points to
-    size_t batch_sent_bytes = 0;
-    size_t unsent_bytes = 0;
-    std::vector<iovec> parts;
-    msghdr message = {};
+    ConnectorOutput output;
   };
   struct Deadline {
     ConnectionHandle connection;
@@ -138,6 +134,7 @@ class Connector {
   Slot* Find(ConnectionHandle connection);
   const Slot* Find(ConnectionHandle connection) const;
   uring::Token TokenFor(uring::OpKind kind, const Slot& slot, uint32_t index) const;
+  void Cancel(uring::OpKind kind, Slot& slot, uint32_t index);
   void ArmReceive(Slot& slot, uint32_t index);
   void StartConnect(Slot& slot, uint32_t index);
   void Enqueue(Slot& slot, uint32_t index, std::string bytes);
@@ -172,7 +169,7 @@ class Connector {
   const ConnectorOptions options_;
   std::unique_ptr<char[]> buffers_;
   std::vector<char> scratch_;                 // for layers
-  std::vector<std::unique_ptr<Slot>> slots_;  // stable: the kernel reads `message`
+  std::vector<std::unique_ptr<Slot>> slots_;  // stable: the kernel reads `output`
   std::vector<uint32_t> free_slots_;
   // In the order of their deadlines: the timeout is one for all.
   std::deque<Deadline> connect_deadlines_;
