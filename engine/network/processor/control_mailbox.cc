@@ -35,15 +35,14 @@ std::vector<ConnectionInfo> ConnectionList::Await(int64_t timeout_ms) {
   return std::move(connections_);
 }
 
-void ControlMailbox::PostOptions(const ConnectionOptions& options) {
+void ControlMailbox::Post(Posted orders) {
   MutexLock lock(mutex_);
-  posted_.options = options;
-  posted_flag_.store(true, std::memory_order_seq_cst);
-}
-
-void ControlMailbox::PostList(std::shared_ptr<ConnectionList> list) {
-  MutexLock lock(mutex_);
-  posted_.lists.push_back(std::move(list));
+  if (orders.options.has_value()) posted_.options = orders.options;
+  for (auto& list : orders.lists) posted_.lists.push_back(std::move(list));
+  posted_.drain |= orders.drain;
+  posted_.close_all |= orders.close_all;
+  if (orders.rebalance_to != nullptr) posted_.rebalance_to = orders.rebalance_to;
+  if (orders.retire_to != nullptr) posted_.retire_to = orders.retire_to;
   posted_flag_.store(true, std::memory_order_seq_cst);
 }
 

@@ -1,6 +1,5 @@
-// What other threads ask of a processor now and then, beside the traffic: to go on with
-// other options, and to list its connections. One flag on the processor's way; the rest
-// is behind a lock that it takes only when the flag is up.
+// Carries other threads' rare orders to a processor. Each turn reads one flag, and takes the lock
+// only when that flag is up.
 //
 // Threads: Post… any; Take the owner.
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_CONTROL_MAILBOX_H_
@@ -19,6 +18,8 @@
 #include "engine/network/server_options.h"
 
 namespace gyre {
+
+class ProcessorSet;
 
 // One look at the connections of several processors. Each adds its own, a few in every
 // turn, and says when it is through; whoever asked waits, but not for ever.
@@ -53,10 +54,16 @@ class ControlMailbox {
   struct Posted {
     std::optional<ConnectionOptions> options;  // the newest
     std::vector<std::shared_ptr<ConnectionList>> lists;
+    bool drain = false;
+    bool close_all = false;
+    ProcessorSet* rebalance_to = nullptr;
+    ProcessorSet* retire_to = nullptr;
   };
 
-  void PostOptions(const ConnectionOptions& options);
-  void PostList(std::shared_ptr<ConnectionList> list);
+  // Adds to the orders that were not taken yet.
+  void Post(Posted orders);
+  void PostOptions(const ConnectionOptions& options) { Post({.options = options}); }
+  void PostList(std::shared_ptr<ConnectionList> list) { Post({.lists = {std::move(list)}}); }
 
   // seq_cst, as the owner's other mailboxes: see processor.h.
   bool empty() const { return !posted_flag_.load(std::memory_order_seq_cst); }

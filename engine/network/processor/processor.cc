@@ -94,35 +94,8 @@ int64_t Processor::requests_awaiting_answer() const ABSL_NO_THREAD_SAFETY_ANALYS
   return responder_.requests_awaiting_answer();
 }
 
-// --- any thread ----------------------------------------------------------------
-
-void Processor::BeginDrain() {
-  drain_requested_.store(true, std::memory_order_seq_cst);
-  seat_.WakeIfParked();
-}
-
-void Processor::CloseAll() {
-  close_requested_.store(true, std::memory_order_seq_cst);
-  seat_.WakeIfParked();
-}
-
-void Processor::Retire(ProcessorSet* others) {
-  retire_to_.store(others, std::memory_order_seq_cst);
-  seat_.WakeIfParked();
-}
-
-void Processor::Rebalance(ProcessorSet* set) {
-  rebalance_to_.store(set, std::memory_order_seq_cst);
-  seat_.WakeIfParked();
-}
-
-void Processor::EnqueueOptions(const ConnectionOptions& options) {
-  control_.PostOptions(options);
-  seat_.WakeIfParked();
-}
-
-void Processor::EnqueueList(std::shared_ptr<ConnectionList> list) {
-  control_.PostList(std::move(list));
+void Processor::Order(ControlMailbox::Posted orders) {
+  control_.Post(std::move(orders));
   seat_.WakeIfParked();
 }
 
@@ -169,7 +142,9 @@ bool Processor::RunOnce(int64_t now_ns) {
   bool worked = TakeCompletions();
   worked |= intakes_.RunOnce(now_ns);
   worked |= DrainMailboxes();
-  worked |= HandleControl();
+  worked |= TakeOrders();
+  worked |= lister_.HasWork();
+  if (lister_.HasWork()) lister_.Continue();
   receiver_.RunOnce();
   ExpireDeadlines();
   request_memory_.RunOnce();
@@ -259,7 +234,7 @@ bool Processor::HoldsNothing() const {
 
 bool Processor::MailboxesEmpty() const {
   return control_.empty() && !lister_.HasWork() && !seat_.HasMail() && intakes_.AtRest() &&
-         !HasLetters() && !HasOrders() && !receiver_.HasWork() && !streams_.HasMail();
+         !HasLetters() && !receiver_.HasWork() && !streams_.HasMail();
 }
 
 bool Processor::TakeResponses() {
@@ -328,43 +303,25 @@ bool Processor::DrainMailboxes() {
     answer_memory_.MaybeCloseStalledReaders();
     any = true;
   }
-  return TakeOrders() || any;
-}
-
-bool Processor::HasOrders() const {
-  return drain_requested_.load(std::memory_order_seq_cst) != drain_.begun() ||
-         close_requested_.load(std::memory_order_seq_cst) != closer_.closing_all() ||
-         (retire_to_.load(std::memory_order_seq_cst) != nullptr) != migrator_.retiring() ||
-         rebalance_to_.load(std::memory_order_seq_cst) != nullptr;
+  return any;
 }
 
 bool Processor::TakeOrders() {
-  if (!HasOrders()) return false;
-  if (!drain_.begun() && drain_requested_.load(std::memory_order_seq_cst)) drain_.Begin();
-  if (!closer_.closing_all() && close_requested_.load(std::memory_order_seq_cst))
-    closer_.CloseAll();
-  ProcessorSet* const set = rebalance_to_.exchange(nullptr, std::memory_order_seq_cst);
-  if (set != nullptr && !migrator_.retiring() && !stopping()) {
-    intakes_.MoveSurplusTo(set);
-    migrator_.GiveSurplus(set);
+  if (control_.empty()) return false;
+  ControlMailbox::Posted orders = control_.Take();
+  if (orders.drain && !drain_.begun()) drain_.Begin();
+  if (orders.close_all && !closer_.closing_all()) closer_.CloseAll();
+  if (orders.rebalance_to != nullptr && !migrator_.retiring() && !stopping()) {
+    intakes_.MoveSurplusTo(orders.rebalance_to);
+    migrator_.GiveSurplus(orders.rebalance_to);
   }
-  ProcessorSet* const others = retire_to_.load(std::memory_order_seq_cst);
-  if (others != nullptr && !migrator_.retiring()) {
-    intakes_.MoveTo(others);
+  if (orders.retire_to != nullptr && !migrator_.retiring()) {
+    intakes_.MoveTo(orders.retire_to);
     receiver_.AwaitAllBuffers();
-    migrator_.Retire(others);
+    migrator_.Retire(orders.retire_to);
   }
-  return true;
-}
-
-bool Processor::HandleControl() {
-  if (control_.empty() && !lister_.HasWork()) return false;
-  if (!control_.empty()) {
-    ControlMailbox::Posted posted = control_.Take();
-    if (posted.options.has_value()) SetOptions(*posted.options);
-    for (std::shared_ptr<ConnectionList>& list : posted.lists) lister_.Add(std::move(list));
-  }
-  if (lister_.HasWork()) lister_.Continue();
+  if (orders.options.has_value()) SetOptions(*orders.options);
+  for (std::shared_ptr<ConnectionList>& list : orders.lists) lister_.Add(std::move(list));
   return true;
 }
 

@@ -20,6 +20,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -82,19 +83,19 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   void StopAccepting() { intakes_.StopAccepting(); }
   void Wake() override { ring_->Wake(); }
   // Each connection is closed once the requests that have arrived are answered.
-  void BeginDrain();
+  void BeginDrain() { Order({.drain = true}); }
   // Every connection is closed now.
-  void CloseAll();
+  void CloseAll() { Order({.close_all = true}); }
   // Connections go on with these.
-  void EnqueueOptions(const ConnectionOptions& options);
+  void EnqueueOptions(const ConnectionOptions& options) { Order({.options = options}); }
   // Adds the connections to `list`, a few in every turn.
-  void EnqueueList(std::shared_ptr<ConnectionList> list);
+  void EnqueueList(std::shared_ptr<ConnectionList> list) { Order({.lists = {std::move(list)}}); }
   // Moves every connection to `others`, a set without this processor's seat. Done when retired().
-  void Retire(ProcessorSet* others);
+  void Retire(ProcessorSet* others) { Order({.retire_to = others}); }
   // Nothing is left here, and no buffer of its ring is lent; the thread may end.
   bool retired() const { return retired_.load(std::memory_order_acquire); }
   // Moves idle connections above this processor's share of `set` to the other members.
-  void Rebalance(ProcessorSet* set);
+  void Rebalance(ProcessorSet* set) { Order({.rebalance_to = set}); }
   // Descriptors that are open, and those on their way here.
   int64_t open_connections() const { return seat_.open_connections(); }
   // Waits for OnThreadStart, and returns the result of attaching to the ring.
@@ -119,6 +120,8 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   void Wait(int64_t now_ns, int64_t deadline_ns) override;
 
  private:
+  // Any thread.
+  void Order(ControlMailbox::Posted orders);
   void Settle(ConnectionSlot& slot) override;
 
   // --- events --------------------------------------------------------------------
@@ -135,7 +138,6 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   bool TakeResponses() GYRE_REQUIRES_OWNER(owner_);
   bool TakeHandshakeSteps() GYRE_REQUIRES_OWNER(owner_);
   bool TakeOrders() GYRE_REQUIRES_OWNER(owner_);
-  bool HandleControl() GYRE_REQUIRES_OWNER(owner_);
   bool ServeLines() GYRE_REQUIRES_OWNER(owner_);
   void ExpireDeadlines() GYRE_REQUIRES_OWNER(owner_);
   void UpdateReceiveAhead() GYRE_REQUIRES_OWNER(owner_);
@@ -144,7 +146,6 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   bool HasLines() const GYRE_REQUIRES_OWNER(owner_) {
     return responder_.has_turns() || dispatcher_.has_yielded();
   }
-  bool HasOrders() const GYRE_REQUIRES_OWNER(owner_);
   bool MailboxesEmpty() const GYRE_REQUIRES_OWNER(owner_);
   bool HoldsNothing() const GYRE_REQUIRES_OWNER(owner_);
   bool stopping() const GYRE_REQUIRES_OWNER(owner_) {
@@ -194,12 +195,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   std::atomic<bool> started_{false};
   std::atomic<bool> retired_{false};
 
-  // Orders from other threads; each is followed by a wake.
   ControlMailbox control_;
-  std::atomic<bool> drain_requested_{false};
-  std::atomic<bool> close_requested_{false};
-  std::atomic<ProcessorSet*> retire_to_{nullptr};
-  std::atomic<ProcessorSet*> rebalance_to_{nullptr};
 };
 
 }  // namespace gyre
