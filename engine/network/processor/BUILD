@@ -166,6 +166,7 @@ gyre_cc_library(
     hdrs = ["answer_memory.h"],
     deps = [
         ":close_log",
+        ":login_limits",
         ":memory_shortage",
         ":memory_victims",
         ":response_budget",
@@ -471,6 +472,7 @@ gyre_cc_library(
         ":close_log",
         ":receive_buffers",
         ":request_memory",
+        ":response_budget",
         "//engine/base:limits",
         "//engine/concurrent:mpsc_queue",
         "//engine/memory:buffer",

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/network/processor/login_limits.h"
 #include "engine/network/processor/shared_pushes.h"
 #include "engine/network/processor/slot_steps.h"
 
@@ -15,6 +16,8 @@ namespace {
 constexpr int64_t kStallCheckNs = 100'000'000;
 // A tolerated excess is checked again after this time, or when the excess grows.
 constexpr int64_t kShedCheckNs = 20'000'000;
+// Handshakes and logins keep a quarter of the budget, so that slow readers cannot lock clients out.
+constexpr int64_t kLoginsPart = 4;
 
 }  // namespace
 
@@ -75,8 +78,10 @@ void AnswerMemory::ChangeAnswers(ConnectionSlot& slot, int64_t change) {
 }
 
 void AnswerMemory::CountAhead(ConnectionSlot& slot) {
-  const int64_t bytes =
-      slot.receive.unparsed_bytes() + (slot.stream != nullptr ? slot.stream->held_bytes : 0);
+  int64_t bytes = slot.receive.unparsed_bytes();
+  if (slot.stream != nullptr) {
+    bytes += slot.stream->held_bytes + slot.stream->direct_wire.size_bytes();
+  }
   const int64_t change = bytes - std::exchange(slot.counted_ahead_bytes, bytes);
   if (change == 0 || !budget_.bounded()) return;
   budget_.ChangeAhead(change, slot.closed_for_memory);
@@ -139,10 +144,38 @@ void AnswerMemory::MaybeCloseStalledReaders() {
   });
 }
 
+// Unknown peers must not push known clients out. The oldest logins are the likeliest to be stalled.
+void AnswerMemory::CloseOldestLogins() {
+  std::vector<ConnectionSlot*> logins;
+  int64_t held_bytes = 0;
+  table_.ForEach([&](ConnectionSlot& slot) {
+    if (slot.connection.shutdown_done() || slot.counted_ahead_bytes == 0 || !AwaitsLogin(slot)) {
+      return;
+    }
+    logins.push_back(&slot);
+    held_bytes += slot.counted_ahead_bytes;
+  });
+  std::ranges::sort(logins, {}, [](const ConnectionSlot* slot) { return slot->traffic.opened_ns; });
+  const int64_t kept_bytes = std::max(budget_.capacity_bytes() / kLoginsPart,
+                                      held_bytes - budget_.excess_bytes() - budget_.slack_bytes());
+  for (ConnectionSlot* const slot : logins) {
+    if (held_bytes <= kept_bytes) return;
+    held_bytes -= slot->counted_ahead_bytes;
+    metrics_.responses_shed.Increment();
+    Close(*slot,
+          "unfinished handshakes and logins take too much memory; raise memory_limit_bytes, or "
+          "lower max_connection_creation_rate");
+  }
+}
+
 void AnswerMemory::CloseForExcess(bool has_pushes) {
-  const int64_t excess_bytes = budget_.excess_bytes();
   const int64_t slack_bytes = budget_.slack_bytes();
-  if (excess_bytes <= tolerated_bytes_ + slack_bytes && turn_.now_ns < shed_check_ns_) return;
+  if (budget_.excess_bytes() <= tolerated_bytes_ + slack_bytes && turn_.now_ns < shed_check_ns_) {
+    return;
+  }
+  CloseOldestLogins();
+  const int64_t excess_bytes = budget_.excess_bytes();
+  if (excess_bytes == 0) return;
   reader_holders_.clear();
   table_.ForEach([this](ConnectionSlot& slot) {
     if (slot.connection.shutdown_done() || slot.closed_for_memory) return;

@@ -43,7 +43,7 @@ class AnswerMemory {
   void CountAnswer(ConnectionSlot& slot, ConnectionRequest* request);
   // The answer or parcel now holds `bytes`. The budget is bounded.
   void Hold(ConnectionSlot& slot, ConnectionRequest* request, int64_t bytes);
-  // Call after each change of slot.receive.
+  // Call after each change of slot.receive or of the stream's input.
   void CountAhead(ConnectionSlot& slot);
   // Call after each step of the sending side.
   void CountSent(ConnectionSlot& slot);
@@ -82,6 +82,7 @@ class AnswerMemory {
   void ChangeAnswers(ConnectionSlot& slot, int64_t change);
   void ServeWaiters();
   void CloseForExcess(bool has_pushes);
+  void CloseOldestLogins();
   // A null `reason` is not logged.
   void Close(ConnectionSlot& slot, const char* reason);
   void UpdateShare(int64_t lent_bytes);

@@ -39,6 +39,10 @@ void Drain::OnArrived(ConnectionSlot& slot) {
 }
 
 void Drain::DrainConnection(ConnectionSlot& slot) {
+  // The answer to a hello would come too late to bring a request, and thousands of hellos may wait.
+  if (slot.connection.in_handshake_step() && slot.traffic.sent_bytes == 0) {
+    slot.connection.Abort(CloseReason::kDrained);
+  }
   slot.connection.BeginDrain();
   deadlines_.ReportThrottled(slot);
   settler_.Settle(slot);

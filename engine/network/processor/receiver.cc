@@ -173,7 +173,10 @@ void Receiver::StartDirect(ConnectionSlot& slot) {
   request_memory_.ReturnGrant(slot);
   slot.receiving_direct = true;
   NetworkReceive::Target target = slot.receive.direct_target(static_cast<size_t>(charged_bytes));
-  if (slot.stream != nullptr) target = streams_.BeginDirect(slot, target.size_bytes);
+  if (slot.stream != nullptr) {
+    target = streams_.BeginDirect(slot, target.size_bytes, answer_memory_.budget());
+    answer_memory_.CountAhead(slot);
+  }
   slot.connection.OnOperationSubmitted();
   ring_.RecvInto(slot.TokenFor(OpKind::kRecv, Operation::kReceiveDirect), slot.fd, target.to,
                  target.size_bytes);
@@ -186,6 +189,7 @@ void Receiver::OnReceiveDirect(ConnectionSlot& slot, const Completion& completio
   slot.receiving_direct = false;
   if (slot.stream != nullptr) {
     streams_.OnDirectDone(slot, static_cast<size_t>(result.bytes()));
+    answer_memory_.CountAhead(slot);
   } else {
     RequestMemory::Account memory(request_memory_, slot);
     slot.receive.OnDirectDone(result.bytes(), memory);

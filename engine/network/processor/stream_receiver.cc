@@ -18,6 +18,9 @@ namespace {
 // get the frame's last record. It stays this much below the largest room, because an incomplete
 // record may wait already.
 constexpr size_t kRecordSlackBytes = size_t{20} * 1024;
+// Large receives stop while a quarter of the budget is used, so that they cause no excess.
+constexpr int64_t kLargeReceivesPart = 4;
+constexpr size_t kSmallReceiveBytes = size_t{16} * 1024;
 
 }  // namespace
 
@@ -68,9 +71,13 @@ void StreamReceiver::Report(ConnectionSlot& slot) {
 
 // --- large frames ------------------------------------------------------------------
 
-NetworkReceive::Target StreamReceiver::BeginDirect(ConnectionSlot& slot, size_t room_bytes) {
+NetworkReceive::Target StreamReceiver::BeginDirect(ConnectionSlot& slot, size_t room_bytes,
+                                                   const ResponseBudget& budget) {
+  const bool has_room =
+      budget.used_bytes() + kSlabMaxBytes <= budget.capacity_bytes() / kLargeReceivesPart;
   const size_t wire_bytes =
-      std::min(room_bytes + kRecordSlackBytes, kSlabMaxBytes - kRecordSlackBytes);
+      has_room ? std::min(room_bytes + kRecordSlackBytes, kSlabMaxBytes - kRecordSlackBytes)
+               : kSmallReceiveBytes;
   RequestMemory::Account memory(request_memory_, slot);
   slot.stream->direct_wire = memory.Allocate(static_cast<uint32_t>(wire_bytes));
   slot.stream->direct_room_bytes = room_bytes;

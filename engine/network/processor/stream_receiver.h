@@ -21,6 +21,7 @@
 #include "engine/network/processor/close_log.h"
 #include "engine/network/processor/receive_buffers.h"
 #include "engine/network/processor/request_memory.h"
+#include "engine/network/processor/response_budget.h"
 
 namespace gyre {
 
@@ -34,8 +35,10 @@ class StreamReceiver final : private SlotStream::StepSink {
   void OnWire(ConnectionSlot& slot, absl::string_view wire);
 
   // --- large frames ----------------------------------------------------------------
-  // The place for a direct receive, whose bytes may fill `room_bytes` of the frame.
-  NetworkReceive::Target BeginDirect(ConnectionSlot& slot, size_t room_bytes);
+  // The place for a direct receive, whose bytes may fill `room_bytes` of the frame. The place
+  // is small unless `budget` has plenty of room.
+  NetworkReceive::Target BeginDirect(ConnectionSlot& slot, size_t room_bytes,
+                                     const ResponseBudget& budget);
   // Decodes into the frame, and calls NetworkReceive::OnDirectDone.
   void OnDirectDone(ConnectionSlot& slot, size_t wire_bytes);
 

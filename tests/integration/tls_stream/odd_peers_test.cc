@@ -1,6 +1,11 @@
 // Handshakes that succeed in unusual ways, and peers that break the protocol.
 #include <openssl/ssl.h>
 
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -109,6 +114,63 @@ TEST_P(TlsPeerTest, UnfinishedHandshakeCountsInTheMemoryBudget) {
   EXPECT_TRUE(AwaitHandshakes("abandoned", 1));
 }
 
+TEST_P(TlsPeerTest, StalledHandshakesPushOutNeitherAKnownNorANewClient) {
+  Held held;
+  Start(
+      [&](RequestPtr request) {
+        if (request->frame() == "hold") return held.Add(std::move(request));
+        Echo(std::move(request));
+      },
+      [](SocketServerOptions& options) {
+        options.num_network_threads = 1;
+        options.processor.connection.max_in_flight_requests_per_connection = 1;
+        options.processor.connection.response_budget_bytes = int64_t{1} << 20;
+      });
+  // This client holds more than any handshake does.
+  const std::string ahead(60'000, 'x');
+  TlsClient known = Connect();
+  known.SendFrame("hold");
+  ASSERT_TRUE(held.Await(1));
+  known.SendFrame(ahead);
+  EXPECT_TRUE(AwaitTrue([&] { return HeldBytes() == 60'004; }));
+  std::deque<TlsClient> stalled;
+  for (int i = 0; i < 30; ++i) stalled.push_back(Connect());
+  EXPECT_TRUE(stalled.front().socket.AtEnd());
+  EXPECT_EQ(Connect().Ask("new"), "new");
+  held.TakeAll()[0].ReplyNothing();
+  EXPECT_TRUE(known.ReadFrame() == ahead);
+}
+
+TEST_P(TlsPeerTest, ReceiveOfALargeFrameCountsAndShrinksWithTheBudget) {
+  struct Watch {
+    TestServer* server = nullptr;
+    std::atomic<int64_t> peak_bytes{0};
+  };
+  const auto peak_with = [&](int64_t budget_bytes) {
+    Start([](RequestPtr request) { ReplyFramed(std::move(request), "taken"); },
+          [&](SocketServerOptions& options) {
+            options.num_network_threads = 1;
+            options.processor.connection.receive_ahead_bytes = 0;
+            options.processor.connection.response_budget_bytes = budget_bytes;
+          });
+    Watch watch = {.server = server_.get()};
+    // OpenSSL reports each record while the receive's buffer is held.
+    listener_->context->Customize([&](SSL_CTX* context) {
+      SSL_CTX_set_msg_callback_arg(context, &watch);
+      SSL_CTX_set_msg_callback(context, [](int, int, int, const void*, size_t, SSL*, void* to) {
+        Watch& own = *static_cast<Watch*>(to);
+        const int64_t bytes = own.server->Metric("network_response_memory_bytes");
+        if (bytes > own.peak_bytes) own.peak_bytes = bytes;
+      });
+    });
+    EXPECT_EQ(Connect().Ask(std::string(600'000, 'x')), "taken");
+    TearDown();
+    return watch.peak_bytes.load();
+  };
+  EXPECT_GT(peak_with(int64_t{256} << 20), 200'000);
+  EXPECT_LT(peak_with(int64_t{512} << 10), 100'000);
+}
+
 TEST_P(TlsPeerTest, OversizedRecordIsRefusedByItsHeader) {
   Start();
   Client early(server_->port());
@@ -145,6 +207,36 @@ TEST_P(TlsPeerTest, KeyUpdatesWithoutDataAreLimited) {
   EXPECT_EQ(client.Ask("served"), "served");
   for (int i = 0; i < 33; ++i) client.socket.Send(client.KeyUpdate());
   EXPECT_EQ(client.Ask("served"), "cut off");
+}
+
+TEST_P(TlsPeerTest, DrainDoesNotWaitForQueuedHellos) {
+  stream_options_.handshake_threads = 1;
+  Start();
+  std::atomic<bool> pool_is_held{false};
+  listener_->context->Customize([&](SSL_CTX* context) {
+    const auto hold = [](SSL*, int*, void* flag) {
+      auto& is_held = *static_cast<std::atomic<bool>*>(flag);
+      is_held = true;
+      is_held.wait(true);
+      return SSL_CLIENT_HELLO_SUCCESS;
+    };
+    SSL_CTX_set_client_hello_cb(context, hold, &pool_is_held);
+  });
+  TlsClient first(server_->port());
+  first.Feed("");
+  const std::string hello = first.TakeWire();
+  first.socket.Send(hello);
+  EXPECT_TRUE(AwaitTrue([&] { return pool_is_held.load(); }));
+  // This record waits for the pool like a hello, but would not reach the callback.
+  const std::string beginning = {22, 3, 1, 0, 4, 1, 0, 1, 0};
+  Client queued(server_->port());
+  queued.Send(beginning);
+  EXPECT_TRUE(server_->AwaitMetric("network_received_bytes_total", std::ssize(hello + beginning)));
+  server_->server().BeginDrain();
+  EXPECT_TRUE(AwaitHandshakes("abandoned", 1));
+  pool_is_held = false;
+  pool_is_held.notify_one();
+  server_.reset();
 }
 
 TEST_P(TlsPeerTest, ServerStopsAmidHandshakes) {
