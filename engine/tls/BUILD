@@ -68,6 +68,7 @@ gyre_cc_library(
         ":openssl_ptr",
         ":principal_mapper",
         ":stores",
+        ":ticket_keys",
         ":tls_options",
         ":tls_policy",
         "//engine/base:status_macros",
@@ -93,6 +94,7 @@ gyre_cc_library(
     hdrs = ["tls_policy.h"],
     deps = [
         ":openssl_ptr",
+        ":ticket_keys",
         ":tls_options",
         "//engine/base:status_macros",
         "//tools/third_party:absl",
@@ -107,6 +109,7 @@ gyre_cc_library(
     deps = [
         ":certificate",
         ":stores",
+        ":ticket_keys",
         ":tls_context",
         "//engine/concurrent:mutex",
         "//engine/metrics:counter",
@@ -114,5 +117,16 @@ gyre_cc_library(
         "//engine/metrics:metric_registry",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "ticket_keys",
+    srcs = ["ticket_keys.cc"],
+    hdrs = ["ticket_keys.h"],
+    deps = [
+        "//engine/concurrent:mutex",
+        "//tools/third_party:absl",
+        "//tools/third_party:openssl",
     ],
 )

@@ -6,6 +6,7 @@
 #include "engine/metrics/exposition.h"
 #include "engine/tls/certificate.h"
 #include "engine/tls/stores.h"
+#include "engine/tls/ticket_keys.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -91,6 +92,12 @@ void CertificateKeeper::WarnOfExpiry(absl::Time now) {
   LOG(WARNING) << "listener " << listener_name_ << ": the certificate of " << first.subject
                << " expires at " << CertificateTime(first.not_after)
                << " (days left: " << (first.not_after - now) / kDay << "); renew the certificate";
+}
+
+void CertificateKeeper::MaybeRotateTicketKeys(int64_t now_ns) {
+  MutexLock lock(mutex_);
+  if (now_ns < next_rotation_ns_ || !context_.TryRotateTicketKeys()) return;
+  next_rotation_ns_ = now_ns + tls::kTicketLifetimeSeconds * int64_t{1'000'000'000};
 }
 
 }  // namespace gyre

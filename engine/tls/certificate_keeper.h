@@ -1,11 +1,12 @@
-// Keeps one listener's certificate current: reloads the stores, counts and logs the outcomes, and
-// warns as the expiry comes near.
+// Keeps one listener's certificate current: reloads the stores, counts and logs the outcomes, warns
+// as the expiry comes near, and rotates the keys of session tickets.
 //
 // Threads: any; calls take turns, and read files.
 // Borrows: the context, which is a server's, and the registry.
 #ifndef GYRE_ENGINE_TLS_CERTIFICATE_KEEPER_H_
 #define GYRE_ENGINE_TLS_CERTIFICATE_KEEPER_H_
 
+#include <cstdint>
 #include <string>
 
 #include "absl/base/thread_annotations.h"
@@ -31,6 +32,8 @@ class CertificateKeeper {
   void ReloadIfChanged();
   // Logs a line a day during the last 30 days of the chain, and after them.
   void WarnOfExpiry(absl::Time now);
+  // Rotates once in a ticket's lifetime. `now_ns` is monotonic.
+  void MaybeRotateTicketKeys(int64_t now_ns);
 
  private:
   void LogCertificate() const;
@@ -44,6 +47,7 @@ class CertificateKeeper {
   Mutex mutex_;
   std::string refused_digest_ ABSL_GUARDED_BY(mutex_);
   absl::Time next_warning_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
+  int64_t next_rotation_ns_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace gyre

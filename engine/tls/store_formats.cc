@@ -3,10 +3,13 @@
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 
+#include <utility>
+
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 
 namespace gyre {
@@ -26,7 +29,11 @@ BioPtr Rewrap(absl::string_view label, absl::string_view body) {
     Write(bio.get(), absl::StripTrailingAsciiWhitespace(body));
   } else {
     size_t count = 0;
-    for (const char& letter : body) {
+    while (!body.empty()) {
+      // JSON and environment files spell their line breaks.
+      if (absl::ConsumePrefix(&body, "\\n") || absl::ConsumePrefix(&body, "\\r")) continue;
+      const char& letter = body.front();
+      body.remove_prefix(1);
       if (absl::ascii_isspace(letter)) continue;
       if (count++ % 64 == 0) Write(bio.get(), "\n");
       Write(bio.get(), {&letter, 1});
@@ -45,6 +52,10 @@ absl::Status AddBlock(absl::string_view label, absl::string_view body, const std
     if (content->certificates.emplace_back(certificate) != nullptr) return absl::OkStatus();
     return absl::InvalidArgumentError(absl::StrCat("certificate ", content->certificates.size(),
                                                    " is damaged (", TakeOpenSslError(), ")"));
+  }
+  if (label == "PKCS7") {
+    return absl::InvalidArgumentError(
+        "the store is a PKCS#7 bundle; convert it: openssl pkcs7 -print_certs -in FILE");
   }
   if (!absl::EndsWith(label, "PRIVATE KEY")) return absl::OkStatus();
   if (content->key != nullptr) {
@@ -117,6 +128,10 @@ absl::StatusOr<StoreContent> Decode(absl::string_view bytes, const StoreAccess& 
         "-srckeystore ",
         access.path, " -destkeystore ", access.path, ".p12 -deststoretype PKCS12"));
   }
+  if (absl::StartsWith(bytes, "\xff\xfe") || absl::StartsWith(bytes, "\xfe\xff")) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the file is UTF-16 text; convert it: iconv -f UTF-16 -t UTF-8 ", access.path));
+  }
   if (absl::StrContains(bytes, kBegin)) return DecodePem(bytes, access.key_password);
   const auto* const first = reinterpret_cast<const unsigned char*>(bytes.data());
   const unsigned char* cursor = first;
@@ -125,6 +140,9 @@ absl::StatusOr<StoreContent> Decode(absl::string_view bytes, const StoreAccess& 
   cursor = first;
   StoreContent content;
   if (content.certificates.emplace_back(d2i_X509(nullptr, &cursor, bytes.size()))) return content;
+  cursor = first;
+  KeyPtr key(d2i_AutoPrivateKey(nullptr, &cursor, bytes.size()));
+  if (key != nullptr) return StoreContent{.key = std::move(key)};
   return absl::InvalidArgumentError("the store is neither PEM (-----BEGIN ...) nor PKCS#12");
 }
 

@@ -16,6 +16,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/unique_fd.h"
 #include "engine/tls/certificate.h"
@@ -106,6 +107,30 @@ std::vector<X509Ptr> TakeChain(const EVP_PKEY* key, std::vector<X509Ptr>* pool) 
   return chain;
 }
 
+// Files that were joined by `cat` may repeat a certificate, or hold an old certificate beside its
+// renewal.
+void DropRedundant(std::vector<X509Ptr>* certificates) {
+  const auto rank = [now = absl::Now()](const X509Ptr& certificate) {
+    const CertificateInfo info = CertificateInfo::Of(*certificate);
+    return std::pair(info.not_before <= now, info.not_after);
+  };
+  std::vector<X509Ptr> kept;
+  for (X509Ptr& next : *certificates) {
+    const auto twin = std::find_if(kept.begin(), kept.end(), [&](const X509Ptr& other) {
+      return X509_subject_name_cmp(next.get(), other.get()) == 0 &&
+             X509_issuer_name_cmp(next.get(), other.get()) == 0 &&
+             X509_PUBKEY_eq(X509_get_X509_PUBKEY(next.get()), X509_get_X509_PUBKEY(other.get())) ==
+                 1;
+    });
+    if (twin == kept.end()) {
+      kept.push_back(std::move(next));
+    } else if (rank(next) > rank(*twin)) {
+      *twin = std::move(next);
+    }
+  }
+  *certificates = std::move(kept);
+}
+
 }  // namespace
 
 absl::StatusOr<Identity> LoadIdentity(const KeyStoreOptions& store) {
@@ -134,6 +159,7 @@ absl::StatusOr<Identity> LoadIdentity(const KeyStoreOptions& store) {
     return absl::InvalidArgumentError(
         absl::StrCat(chain.Name(), " holds no certificate; add the key's certificate chain"));
   }
+  DropRedundant(&content.certificates);
   Identity identity = {.key = std::move(content.key)};
   identity.chain = TakeChain(identity.key.get(), &content.certificates);
   if (identity.chain.empty()) {

@@ -13,6 +13,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/tls/principal_mapper.h"
 #include "engine/tls/stores.h"
+#include "engine/tls/ticket_keys.h"
 #include "engine/tls/tls_policy.h"
 
 namespace gyre {
@@ -225,6 +226,10 @@ absl::Status TlsContext::CheckReload() const { return Load().status(); }
 
 bool TlsContext::FilesChanged() const { return DigestOfFiles(options_) != current()->digest; }
 
+bool TlsContext::TryRotateTicketKeys() {
+  return tls::TryRotateTicketKeys(current()->context.get());
+}
+
 std::vector<CertificateInfo> TlsContext::chain() const { return current()->chain; }
 
 std::vector<std::string> TlsContext::Warnings(const std::string& host) const {
@@ -243,6 +248,12 @@ std::vector<std::string> TlsContext::Warnings(const std::string& host) const {
         absl::StrCat("clients that connect to ", host, " will refuse the certificate, which names ",
                      names.empty() ? chain[0].subject : absl::StrJoin(names, ", "),
                      "; add the host to the certificate, or advertise one of those names"));
+  }
+  if (is_server_ && X509_check_purpose(SSL_CTX_get0_certificate(context), X509_PURPOSE_SSL_SERVER,
+                                       /*ca=*/0) != 1) {
+    warnings.emplace_back(
+        "clients will refuse the certificate, whose key usage excludes servers; get a certificate "
+        "with the usages digitalSignature and serverAuth");
   }
   if (!options_.trust_store.empty() && !TrustsOwnChain(context)) {
     warnings.push_back(absl::StrCat(

@@ -49,6 +49,8 @@ class TlsContext {
   absl::Status CheckReload() const;
   // Whether the content of the files differs from the content in use, or cannot be read.
   bool FilesChanged() const;
+  // A server's ticket resumes its session until the second rotation.
+  bool TryRotateTicketKeys();
 
   const TlsOptions& options() const { return options_; }
   // The own certificate comes first.

@@ -11,11 +11,11 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/status_macros.h"
+#include "engine/tls/ticket_keys.h"
 
 namespace gyre {
 namespace {
 
-constexpr int kTicketLifetimeSeconds = 3600;
 // Java's limit for a handshake message.
 constexpr int kMaxClientChainBytes = 32 * 1024;
 
@@ -97,12 +97,12 @@ SSL_TICKET_RETURN JudgeTicket(SSL*, SSL_SESSION* session, const unsigned char*, 
   return status == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE : SSL_TICKET_RETURN_USE_RENEW;
 }
 
-// Tickets are stateless, and OpenSSL draws new ticket keys for each SSL_CTX.
+// Tickets are stateless, and each SSL_CTX has its own ticket keys.
 bool SetResumption(SSL_CTX* context) {
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_timeout(context, kTicketLifetimeSeconds);
+  SSL_CTX_set_timeout(context, tls::kTicketLifetimeSeconds);
   unsigned char id[16];
-  return RAND_bytes(id, sizeof id) == 1 &&
+  return tls::TryInstallTicketKeys(context) && RAND_bytes(id, sizeof id) == 1 &&
          SSL_CTX_set_session_id_context(context, id, sizeof id) == 1 &&
          SSL_CTX_set_num_tickets(context, 1) == 1 && SSL_CTX_set_max_early_data(context, 0) == 1 &&
          SSL_CTX_set_session_ticket_cb(context, nullptr, JudgeTicket, nullptr) == 1;

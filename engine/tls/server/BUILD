@@ -28,6 +28,7 @@ gyre_cc_library(
         "//engine/metrics:metric_registry",
         "//engine/network:server_options",
         "//engine/tls:certificate_keeper",
+        "//engine/tls:ticket_keys",
         "//engine/tls:tls_context",
         "//engine/tls:tls_options",
         "//engine/tls/stream:tls_stream_factory",

@@ -10,13 +10,14 @@
 #include "engine/base/status_macros.h"
 #include "engine/tls/certificate_keeper.h"
 #include "engine/tls/stream/tls_stream_factory.h"
+#include "engine/tls/ticket_keys.h"
 #include "engine/tls/tls_context.h"
 
 namespace gyre {
 namespace {
 
-// The warnings of expiry are daily.
-constexpr int64_t kMaxIntervalMs = 86'400'000;
+// The same rounds rotate the ticket keys.
+constexpr int64_t kMaxIntervalMs = tls::kTicketLifetimeSeconds * int64_t{1000};
 
 }  // namespace
 
@@ -68,6 +69,7 @@ bool TlsListeners::RunOnce(int64_t now_ns) {
   for (const std::unique_ptr<Secured>& listener : listeners_) {
     if (watches) listener->keeper->ReloadIfChanged();
     listener->keeper->WarnOfExpiry(absl::Now());
+    listener->keeper->MaybeRotateTicketKeys(now_ns);
   }
   return false;
 }

@@ -18,7 +18,7 @@ namespace {
 
 // OpenSSL's memory during a handshake, about.
 constexpr size_t kEngineBytes = 50'000;
-// Leaves room for the 100 KiB that OpenSSL allows a client's certificate chain.
+// Leaves room for two hellos and a client's certificate chain, of 32 KiB each.
 constexpr size_t kMaxHandshakeBytes = size_t{128} * 1024;
 // Leaves room for post-quantum key shares, and for a ticket that holds a certificate.
 constexpr uint32_t kMaxHelloBytes = 32 * 1024;

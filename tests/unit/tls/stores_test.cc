@@ -64,10 +64,34 @@ TEST_F(StoresTest, PemBlocksComeInAnyOrder) {
 }
 
 TEST_F(StoresTest, PemSurvivesEditorsAndPropertiesFiles) {
-  for (const char* line_end : {"\r\n", " ", "", "\n    "}) {
+  for (const char* line_end : {"\r\n", " ", "", "\n    ", R"(\r\n)"}) {
     EXPECT_EQ(Chain({.chain_pem = "\xef\xbb\xbf" + absl::StrReplaceAll(pem_, {{"\n", line_end}})}),
               "CN=own;");
   }
+}
+
+TEST_F(StoresTest, RepeatedCertificateIsServedOnce) {
+  EXPECT_EQ(Chain({.chain_pem = pem_ + own_.CertificatePem() + middle_.CertificatePem()}),
+            "CN=own;CN=middle;");
+}
+
+TEST_F(StoresTest, RenewalBesideItsPredecessorIsServed) {
+  const TestCertificate renewal = middle_.Issue({.common_name = "own", .last_day = 900});
+  X509_set_pubkey(renewal.certificate.get(), own_.key.get());
+  X509_sign(renewal.certificate.get(), middle_.key.get(), EVP_sha256());
+  for (const std::string& pem :
+       {pem_ + renewal.CertificatePem(), renewal.CertificatePem() + pem_}) {
+    const Identity identity = LoadIdentity({.chain_pem = pem}).value();
+    ASSERT_EQ(identity.chain.size(), 1u);
+    EXPECT_EQ(X509_cmp(identity.chain[0].get(), renewal.certificate.get()), 0);
+  }
+}
+
+TEST_F(StoresTest, KeyMayBeDer) {
+  std::string der(i2d_PrivateKey(own_.key.get(), nullptr), '\0');
+  auto* cursor = reinterpret_cast<unsigned char*>(der.data());
+  i2d_PrivateKey(own_.key.get(), &cursor);
+  EXPECT_EQ(Chain({.key_pem = der, .chain_pem = own_.CertificatePem()}), "CN=own;");
 }
 
 TEST_F(StoresTest, EncryptedKeyNeedsItsPassword) {
@@ -108,6 +132,9 @@ TEST_F(StoresTest, MistakesAreNamed) {
   EXPECT_THAT(Chain({.path = pem_}), HasSubstr("must name a file"));
   EXPECT_THAT(Chain({.path = ::testing::TempDir()}), HasSubstr("regular file"));
   EXPECT_THAT(Trusted({.pem = pem_}), HasSubstr("holds a private key"));
+  EXPECT_THAT(Trusted({.pem = "\xff\xfe-"}), HasSubstr("iconv"));
+  EXPECT_THAT(Trusted({.pem = "-----BEGIN PKCS7-----\n-----END PKCS7-----"}),
+              HasSubstr("openssl pkcs7"));
 }
 
 TEST_F(StoresTest, CertificateListsItsNamesAndAddresses) {

@@ -37,6 +37,9 @@ TestCertificate Make(const CertificateOrder& order, const TestCertificate* issue
   } else if (!order.alternative_names.empty()) {
     AddExtension(certificate, NID_subject_alt_name, order.alternative_names);
   }
+  if (!order.extended_key_usage.empty()) {
+    AddExtension(certificate, NID_ext_key_usage, order.extended_key_usage);
+  }
   CHECK(X509_sign(certificate, signer.key.get(), EVP_sha256()) > 0) << TakeOpenSslError();
   return made;
 }

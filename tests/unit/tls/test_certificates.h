@@ -15,6 +15,7 @@ struct CertificateOrder {
   int first_day = -1;                                            // counted from now
   int last_day = 365;
   bool is_authority = false;
+  std::string extended_key_usage;  // may be empty
 };
 
 struct TestCertificate {

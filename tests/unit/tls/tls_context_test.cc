@@ -122,6 +122,33 @@ TEST_F(TlsContextTest, SessionResumesOnlyWhereItBeganAndUntilAReload) {
   }
 }
 
+TEST_F(TlsContextTest, TicketSurvivesOneHourlyRotationButNotTwo) {
+  for (const char* protocol : {"TLSv1.2", "TLSv1.3"}) {
+    server_.protocols = protocol;
+    const auto server = Server(server_);
+    CertificateKeeper keeper("A", *server, nullptr);
+    Client client(nobody_);
+    absl::Duration now;
+    const auto connect_after = [&](int minutes) {
+      for (int i = 0; i < minutes; ++i) {
+        keeper.MaybeRotateTicketKeys(absl::ToInt64Nanoseconds(now += absl::Minutes(1)));
+      }
+      return client.Connect(*server);
+    };
+    EXPECT_EQ(connect_after(1), kAnonymous);
+    EXPECT_EQ(connect_after(60), "resumed User:ANONYMOUS");
+    EXPECT_EQ(connect_after(60), "resumed User:ANONYMOUS");
+    EXPECT_EQ(connect_after(120), kAnonymous);
+  }
+}
+
+TEST_F(TlsContextTest, ClientsCertificateOnAServerDrawsAWarning) {
+  const auto server = Server(ca_.Options({.extended_key_usage = "clientAuth"}));
+  EXPECT_EQ(Client(nobody_).Connect(*server), "certificate verify failed");
+  EXPECT_THAT(server->Warnings("localhost"), ElementsAre(HasSubstr("serverAuth")));
+  EXPECT_THAT(Server(server_)->Warnings("localhost"), IsEmpty());
+}
+
 TEST_F(TlsContextTest, SessionDoesNotOutliveTheClientsCertificate) {
   server_.client_auth = ClientAuth::kRequired;
   const auto server = Server(server_);
