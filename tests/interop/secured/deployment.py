@@ -18,7 +18,7 @@ class Deployment:
     """The user is alice. Clients of the PLAINTEXT listener are super users, which prepare and inspect."""
 
     def __init__(self, site):
-        self.site, self.issuer = site, Issuer(site, "key")
+        self.site, self.issuer = site, Issuer(site, "old")
         self.token = self.issuer.token()
 
     def gyred(self, settings=None, flags=(), signed=True):
@@ -28,11 +28,13 @@ class Deployment:
             **{"sasl.oauthbearer." + key: value for key, value in tokens.items() if signed},
             "authorizer.class.name": "StandardAuthorizer", "super.users": "User:ANONYMOUS",
             "offsets.topic.num.partitions": 1, "group.initial.rebalance.delay.ms": 0,
-            "authentication.timeout.ms": 120_000, **(settings or {})}, flags, LISTENER)
+            **(settings or {})}, flags, LISTENER)
 
     @functools.cached_property
     def forged_token(self):
-        return Issuer(self.site, self.issuer.key_id).token()
+        forger = Issuer(self.site, "new")
+        forger.key_id = self.issuer.key_id
+        return forger.token()
 
     def secret(self, mechanism, right=True):
         if mechanism == "OAUTHBEARER":

@@ -113,8 +113,7 @@ def everything_shown(gyred, deployment, mechanism, salted_password):
 def no_secret_reaches_a_log_a_page_an_answer_or_the_disk(site):
     deployment, salted_password = Deployment(site), b"S3CRET-salted".ljust(64, b"!")
     settings = {"admin.token": ADMIN_TOKEN, "ssl.keystore.location": tls_stores.export_pkcs12(site, "store.p12"),
-                "ssl.keystore.password": tls_stores.PASSWORD, "connection.failed.authentication.delay.ms": 0,
-                "connections.max.reauth.ms": 3_600_000}
+                "ssl.keystore.password": tls_stores.PASSWORD, "connections.max.reauth.ms": 3_600_000}
     # Every password begins with S3CRET. The log cuts long texts, so the search takes the starts of a token's parts.
     secrets = ["S3CRET", b"S3CRET".hex(), base64.b64encode(b"S3CRET").decode(), site.server.key_text.splitlines()[2],
                *(part[:16] for token in (deployment.token, deployment.forged_token) for part in token.split("."))]

@@ -73,6 +73,8 @@ public record Attempts(Map<String, Object> settings, String topic) {
   /** Passes records without a pause until both clients have logged in again on open connections. */
   List<String> renew() throws Exception {
     settings.put("batch.size", 150); // Small batches keep several requests in flight.
+    // A starved producer can overlook the answer to its SaslHandshake: see engine/docs/sasl.md.
+    settings.put("request.timeout.ms", 5000);
     var values = new ArrayList<String>();
     try (var producer = producer(); var consumer = consumer()) {
       do {
