@@ -4,7 +4,7 @@ import socket
 from pathlib import Path
 
 from tests.install.machine import await_true, run
-from tests.install.securing import recommended_packages_suffice_for_tls_scram_and_tokens
+from tests.install.securing import recommended_packages_suffice_for_tls_scram_and_tokens, tutorial_secures_the_service
 from tests.install.steps import PORT, added_flags, check_says, check_switched_off, follow, taken_over, unit, values_of
 from tests.interop.harness import check, check_equal
 
@@ -128,12 +128,14 @@ ALL = [
     flag_file_shows_the_true_defaults,
     units_are_valid_and_confine_the_broker,
     unit_hides_no_feature_of_the_kernel,
+    # No curl has brought libcurl yet, and the next case erases the SCRAM user with the data.
+    recommended_packages_suffice_for_tls_scram_and_tokens,
     install_beside_another_broker_switches_the_service_off,
-    recommended_packages_suffice_for_tls_scram_and_tokens,  # Before curl brings libcurl.
     first_record_comes_back,
     doctor_finds_no_problem,
     service_reads_server_properties,
     service_stores_no_records_in_its_private_tmp,
     reload_applies_a_setting,
     successor_logs_to_the_journal_and_restarts_after_a_crash,
+    tutorial_secures_the_service,
 ]

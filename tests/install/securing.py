@@ -6,8 +6,8 @@ from secured.harness import Site
 from secured.sasl_tokens import Issuer, key_server
 
 from tests.install.machine import HOME, await_true
-from tests.install.steps import PORT, added_flags, check_says
-from tests.interop.harness import TemporaryDirectory
+from tests.install.steps import PORT, added_flags, blocks_of, check_says, values_of
+from tests.interop.harness import TemporaryDirectory, check_equal
 
 SECURED_PORT = 9094
 LOGINS = (("sasl.mechanism=SCRAM-SHA-512", "sasl.username=alice", "sasl.password=secret"),
@@ -57,3 +57,13 @@ def recommended_packages_suffice_for_tls_scram_and_tokens(machine):
     machine.sudo("apt-get satisfy \"$(dpkg-deb --field gyred_*.deb Recommends)\"")
     with secured_service(machine):
         check_logins(machine, "gyred")
+
+
+def tutorial_secures_the_service(machine):
+    blocks = blocks_of("securing.md")
+    steps = "".join(blocks[name] for name in ("directory", "certificate", "settings", "service", "doctor"))
+    with added_flags(machine):
+        check_says(machine.shell(steps + "sudo systemctl reload gyred\n" + blocks["doctor"]), "SCRAM-SHA-512")
+        check_says(machine.shell(f": </dev/tcp/127.0.0.1/{PORT}", ok=False), "Connection refused")
+    machine.sudo("rm /etc/gyre/{secure.properties,broker.*}; systemctl restart gyred")
+    check_equal(values_of(machine, "greetings"), ["hello"], "the records")

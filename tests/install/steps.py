@@ -13,7 +13,13 @@ from tests.interop.harness import check, check_equal
 
 PORT = 9092
 FLAG_FILE = "/etc/gyre/gyred.flags"
-BLOCKS = dict(re.findall(r"^```sh (\S+)\n(.*?)^```", Path("engine/docs/install.md").read_text(), re.M | re.S))
+
+
+def blocks_of(page):
+    return dict(re.findall(r"^```sh (\S+)\n(.*?)^```", Path("engine/docs", page).read_text(), re.M | re.S))
+
+
+BLOCKS = blocks_of("install.md")
 followed = set()
 
 
