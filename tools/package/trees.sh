@@ -51,6 +51,9 @@ lay_out_gyre-tools() {
   install -D -m 644 tools/package/gyre-tools.control "$1/DEBIAN/control"
 }
 
+# packages_of FILE...: dpkg knows a file of /lib either with or without /usr, and complains of the other name.
+packages_of() { dpkg-query --search "$@" "${@/#//usr}" 2>/dev/null | sed -nE 's/^([^ :]+):.*/\1/p' | sort -u; }
+
 # bundle_libraries HOME: makes the programs of HOME/bin use only /opt/gyre/lib, even for the C library.
 bundle_libraries() {
   local curl libraries package loader notices=$1/share/doc/libraries
@@ -61,7 +64,7 @@ bundle_libraries() {
   loader=$(patchelf --print-interpreter "$1/bin/gyred")
   # Unlike a RUNPATH, an RPATH also holds for the libraries' own libraries.
   patchelf --set-interpreter "/opt/gyre/lib/${loader##*/}" --force-rpath --set-rpath /opt/gyre/lib "$1"/bin/*
-  for package in $(dpkg-query --search "${libraries[@]/#/*}" | sed -nE 's/^([^ :]+):.*/\1/p' | sort -u); do
+  for package in $(packages_of "${libraries[@]}"); do
     install -D -m 644 "/usr/share/doc/$package/copyright" "$notices/$package.copyright"
     dpkg-query --show "$package" >>"$notices/versions"
   done
