@@ -7,9 +7,10 @@ import signal
 import socket
 from pathlib import Path
 
+import calls
 import kafka_wire as wire
 from calls import create_topic, end_offsets, succeeded
-from harness import check, check_equal, run_command
+from harness import Gyred, check, check_equal, run_command
 from messages import Client
 
 from secured import tls_stores
@@ -66,6 +67,30 @@ def a_batch_that_grows_a_thousandfold_stops_at_the_limit(site):
         check_equal(end_offsets(client, "t", 1), {0: 0}, "the end of the log")
         create_topic(client, "wide")
         check_equal(client.produce("wide", 0, bomb)[0], 0, "the error below the limit")
+
+
+def a_refusal_tells_nothing_of_another_clients_group(site):
+    with Deployment(site).gyred() as gyred, Client(gyred.port) as other, gyred.tls_client(LISTENER) as alice:
+        def answers():
+            return [alice.call("DescribeGroups", 5, groups=["g"]), alice.call("ListGroups", 4),
+                    alice.call("JoinGroup", 5, **calls.join_fields("g", "t")),
+                    alice.call("OffsetFetch", 7, group_id="g", topics=None), alice.fetch("t", 0, 0)]
+
+        succeeded(log_in(alice, "PLAIN", PASSWORD))
+        before = answers()
+        check_equal(before[0]["groups"][0]["error_code"], 30, "the error of DescribeGroups")
+        create_topic(other, "t")
+        calls.await_coordinator(other)
+        calls.commit(other, "t", {0: 7}, **calls.join_alone(other, "g", "t"))
+        check_equal(answers(), before, "the refusals, once topic and group exist")
+
+
+def the_defaults_open_only_a_loopback_listener(site):
+    usage = run_command([site.binary, "--help"])[1]
+    check_in("\n  --listeners=PLAINTEXT://127.0.0.1:9092\n", usage)
+    check_in("\n  --admin_writes=loopback\n", usage)
+    with Gyred(site.binary, str(site.home / "data")) as gyred:
+        check(b"admin pages" not in gyred.said, "the admin pages are on")
 
 
 def all_pages(gyred):
@@ -126,4 +151,5 @@ def no_secret_reaches_a_log_a_page_an_answer_or_the_disk(site):
 
 ALL = [no_mechanism_lets_a_user_act_as_another, tokens_without_a_source_of_keys_refuse_the_start,
        a_config_call_fetches_no_url, a_batch_that_grows_a_thousandfold_stops_at_the_limit,
+       a_refusal_tells_nothing_of_another_clients_group, the_defaults_open_only_a_loopback_listener,
        no_secret_reaches_a_log_a_page_an_answer_or_the_disk]
