@@ -232,7 +232,7 @@ void Broker::WriteCheckpoints() {
 void Broker::DropDelayed() {
   produce_purgatory_.Shutdown();
   fetch_purgatory_.Shutdown();
-  if (authenticator_ != nullptr) authenticator_->failures().Shutdown();
+  if (authenticator_ != nullptr) authenticator_->delayed_answers().Shutdown();
   groups_->runtime().Stop();
   // The lane holds the operations that were ready to complete.
   options_.lane->DropAll();

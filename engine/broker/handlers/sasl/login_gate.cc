@@ -59,6 +59,24 @@ class DelayedFailure : public DelayedOperation {
   std::optional<Buffer> refusal_;
 };
 
+// Keeps the answer to a renewal's SaslHandshake apart from the answers before. If Java's client
+// decrypts them together, the client overlooks the last answer and sleeps until its timeout.
+class DelayedHandshake : public DelayedOperation {
+ public:
+  DelayedHandshake(RequestPtr request, Buffer answer)
+      : DelayedOperation(kDelayMs), request_(std::move(request)), answer_(std::move(answer)) {}
+
+ private:
+  static constexpr int64_t kDelayMs = 50;
+
+  bool TryComplete() override { return false; }
+  void OnComplete() override { request_.Reply(NetworkSend(std::move(answer_))); }
+  void OnDrop() override { OnComplete(); }
+
+  RequestPtr request_;
+  Buffer answer_;
+};
+
 // Translates one frame into an event of the SaslSession, and the session's answer into bytes.
 class Passage {
  public:
@@ -182,13 +200,23 @@ class Passage {
     listener_.Record(session_, answer, /*is_renewal=*/login.complete(), request_->session().peer);
     if (answer.kind == SaslAnswer::Kind::kLoggedIn && !login.complete())
       login.Complete("User:" + session_.user());
-    if (!answer.closes()) return request_.Reply(NetworkSend(std::move(frame)));
+    if (!answer.closes()) return Send(std::move(frame));
     std::optional<Buffer> refusal;
     if (answer.kind == SaslAnswer::Kind::kRefuse) refusal = std::move(frame);
-    services_.authenticator->failures().TryCompleteElseWatch(
+    services_.authenticator->delayed_answers().TryCompleteElseWatch(
         MakeRef<DelayedFailure>(listener_.failure_delay_ms(), std::move(request_),
                                 std::move(refusal)),
         {});
+  }
+
+  void Send(Buffer frame) {
+    const Session& connection = request_->session();
+    const bool begins_renewal = connection.login()->complete() &&
+                                static_cast<ApiKey>(request_->api) == ApiKey::kSaslHandshake;
+    if (!begins_renewal || connection.listener->streams == nullptr)
+      return request_.Reply(NetworkSend(std::move(frame)));
+    services_.authenticator->delayed_answers().TryCompleteElseWatch(
+        MakeRef<DelayedHandshake>(std::move(request_), std::move(frame)), {});
   }
 
   const BrokerServices& services_;

@@ -61,7 +61,7 @@ absl::Status AddInitialUsers(const SaslSettings& settings, MetadataStore& store)
 
 Authenticator::Authenticator(std::string decoy_key, const Clock& clock, Timer& timer,
                              ContinuationLane& lane)
-    : clock_(clock), scram_users_(std::move(decoy_key)), failures_(clock, timer, lane) {}
+    : clock_(clock), scram_users_(std::move(decoy_key)), delayed_answers_(clock, timer, lane) {}
 
 absl::Status Authenticator::Start(const SaslSettings& settings, const MetadataImage& image) {
   for (const std::string& warning : settings.warnings) LOG(WARNING) << warning;

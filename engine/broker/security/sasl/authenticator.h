@@ -45,7 +45,7 @@ class Authenticator final : public MetricCollector {
 
   // Null if the listener has no SASL.
   SaslListener* FindListener(absl::string_view name);
-  DelayedOperationPurgatory& failures() { return failures_; }
+  DelayedOperationPurgatory& delayed_answers() { return delayed_answers_; }
 
   void Collect(MetricSink& sink) override;
 
@@ -53,7 +53,7 @@ class Authenticator final : public MetricCollector {
   const Clock& clock_;
   ScramUsers scram_users_;
   std::list<SaslListener> listeners_;
-  DelayedOperationPurgatory failures_;
+  DelayedOperationPurgatory delayed_answers_;
 };
 
 }  // namespace gyre

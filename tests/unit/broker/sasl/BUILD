@@ -22,6 +22,7 @@ gyre_cc_test(
         "//engine/broker/security/sasl:scram_exchange",
         "//engine/broker/security/sasl/jwt:key_source",
         "//engine/broker/security/sasl/jwt:token_check",
+        "//engine/network/stream",
         "//engine/sasl:jaas",
         "//proto:admin_api",
         "//proto:api_versions",

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/security/sasl/sasl_settings.h"
+#include "engine/network/stream/stream.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "proto/api_versions.h"
@@ -123,6 +124,20 @@ TEST_F(LoginGateTest, ExpiredSessionIsRenewedButNotTwiceInASecond) {
   EXPECT_EQ(Handshake(), ErrorCode::kIllegalSaslState);
   EXPECT_EQ(Call(proto::SaslAuthenticateRequest(), 2).error_code, ErrorCode::kIllegalSaslState);
   EXPECT_TRUE(IsServed());
+}
+
+TEST_F(LoginGateTest, RenewalOverTlsBeginsAfterADelay) {
+  static struct : StreamFactory {
+    std::unique_ptr<Stream> NewStream(SlabPool* /*slab*/) override { return nullptr; }
+  } streams;
+  listener.streams = &streams;
+  LogIn();
+  const auto handshake = Send(proto::SaslHandshakeRequest{"PLAIN"}, 1);
+  AdvanceMs(49);
+  EXPECT_FALSE(handshake->answered());
+  AdvanceMs(2);
+  EXPECT_EQ(handshake->As<proto::SaslHandshakeResponse>(1).error_code, ErrorCode::kNone);
+  EXPECT_EQ(Call(proto::SaslAuthenticateRequest{"\0al\0pw"s}, 2).error_code, ErrorCode::kNone);
 }
 
 TEST_F(LoginGateTest, RenewalAsAnotherUserEndsTheSession) {
