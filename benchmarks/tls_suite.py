@@ -105,6 +105,7 @@ def tls_files(suite: Suite) -> None:
 def trusting_context() -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    context.set_ecdh_curve("prime256v1")  # The system's OpenSSL settings may prefer a far dearer group.
     return context
 
 
