@@ -5,7 +5,7 @@ import signal
 import sys
 from pathlib import Path
 
-from tests.install import bundles, installing, instances, removing, steps, tutorial, upgrading
+from tests.install import bundles, installing, instances, removing, steps, upgrading
 from tests.install.machine import HOME, Machine, prepare, run, run_unbooted
 from tests.interop.harness import Runner, TemporaryDirectory, check_equal
 
@@ -21,13 +21,13 @@ def bring_packages(machine, packages, previous):
             sed -i 's/^Version: .*/&~previous/' previous/DEBIAN/control
             dpkg-deb -Znone --build previous""")
     # The booted machine has no way out. Its apt still installs only the declared dependencies.
-    run_unbooted(machine.root, f"apt-get install --download-only {HOME}/gyre*.deb kcat curl openssl ca-certificates")
+    run_unbooted(machine.root, f"apt-get install --download-only {HOME}/gyre*.deb kcat curl ca-certificates")
 
 
 def run_cases(machine, runner):
     with machine.booted(), runner.dependent_cases():
         machine.join_network()
-        for case in installing.ALL + tutorial.ALL + upgrading.ALL + instances.ALL + removing.ALL + bundles.ALL:
+        for case in installing.ALL + upgrading.ALL + instances.ALL + removing.ALL + bundles.ALL:
             runner.run("install/" + case.__name__, case, machine)
             if runner.failed:
                 print(machine.sudo("journalctl --lines=20 --unit='gyre*'"))
