@@ -136,8 +136,8 @@ std::vector<Setting> TlsFlags() {
       ListSetting("ssl_cipher_suites").Text("Restricts the cipher suites to these IANA names."),
       IntSetting("ssl_reload_interval_ms", 60'000)
           .AtLeast(0)
-          .Text("The time between two checks for changed key and trust stores. 0 turns the checks "
-                "off."),
+          .Text("The time between two checks for changed key and trust stores; more than an hour "
+                "counts as an hour. 0 turns the checks off."),
       BoolSetting("ssl_allow_dn_changes", false)
           .Text("Accept a reloaded certificate that has another subject."),
       BoolSetting("ssl_allow_san_changes", false)
