@@ -1,14 +1,13 @@
 """The cost of TLS 1.3: records beside Apache Kafka, files beside nginx, handshakes and idle connections."""
 import contextlib
+import json
 import os
 import socket
 import ssl
 import struct
 import subprocess
-import threading
 import time
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import cache, partial
 from pathlib import Path
@@ -19,7 +18,7 @@ from contenders import KAFKA_SETTINGS, Broker, fill, own_gyred, produce
 from debian_suite import installed, nginx, wrk
 from figures import P99, Figure, Result, Rounds, add_rows, median, size
 from file_suite import scratch
-from harness import CLIENT_CORE, Server, Suite, accounted
+from harness import CLIENT_CORE, Server, Suite, accounted, pinned
 from network_suite import many_connections
 from produce_suite import status_megabytes
 
@@ -27,7 +26,6 @@ from produce_suite import status_megabytes
 from brokers import as_flags, fixed_port
 
 CPU_PER_MB = Figure("server CPU us per MB", lambda r: r["server_cpu_us"] / r["bytes"] * 1e6)
-HANDSHAKES_A_SECOND = 1000
 API_VERSIONS_REQUEST = struct.pack(">ihhih", 10, 18, 0, 1, -1)
 
 
@@ -63,8 +61,9 @@ def tls_records(suite: Suite) -> None:
     """What do librdkafka's produces and fetches of 1 MB cost over TLS 1.3, beside Apache Kafka?"""
     records = size(suite, 3000, 200_000, 1_000_000)
 
-    def write(broker: SecuredBroker) -> Result:
-        return produce(suite, broker.plain, tls_port=broker.tls_port, records=records)
+    def write(record_bytes: int, broker: SecuredBroker) -> Result:
+        return produce(suite, broker.plain, tls_port=broker.tls_port, record_bytes=record_bytes,
+                       records=records * 1024 // record_bytes)
 
     def read(broker: SecuredBroker) -> Result:
         with broker.plain.topic() as topic:
@@ -83,7 +82,8 @@ def tls_records(suite: Suite) -> None:
         if kafka := group_suite.kafka(suite, directory, KAFKA_SETTINGS | tls_settings(suite)):
             running.enter_context(kafka)
             brokers["kafka"] = SecuredBroker(Broker(kafka.port, kafka.pid, Path(kafka.directory)), kafka.tls_port)
-        add_rows(suite, "TLS produce, 1 MB batches", CPU_PER_MB, take_turns(write), kafka=0.5)
+        for title, record_bytes in (("1 MB records", 990_000), ("1 MB batches of 1 KiB", 1024)):
+            add_rows(suite, f"TLS produce, {title}", CPU_PER_MB, take_turns(partial(write, record_bytes)), kafka=0.5)
         add_rows(suite, "TLS consume, 1 MiB fetches", CPU_PER_MB, take_turns(read), kafka=0.5)
 
 
@@ -101,52 +101,36 @@ def tls_files(suite: Suite) -> None:
     add_rows(suite, "HTTPS file, 1 MiB", CPU_PER_MB, got, nginx=1.1)
 
 
-@cache
-def trusting_context() -> ssl.SSLContext:
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    context.set_ecdh_curve("prime256v1")  # The system's OpenSSL settings may prefer a far dearer group.
-    return context
-
-
-def connect(port: int) -> ssl.SSLSocket:
-    """A connection after a full handshake and one answered request."""
-    plain = socket.create_connection(("127.0.0.1", port), 30)
-    plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    connection = trusting_context().wrap_socket(plain)
-    connection.sendall(API_VERSIONS_REQUEST)
-    if not connection.recv(1 << 14):
-        raise RuntimeError("gyred closed a TLS connection without an answer")
-    return connection
-
-
-def shake_hands(port: int, rate: float, stop: threading.Event) -> float:
-    """Connects at `rate` until `stop`, in the idle time of the client's core. Returns the rate that was reached."""
-    os.sched_setaffinity(0, [CLIENT_CORE])
-    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
-    began, count = time.monotonic(), 0
-    while not stop.wait(began + count / rate - time.monotonic()):
-        connect(port).close()
-        count += 1
-    return count / (time.monotonic() - began)
+def storm_command(suite: Suite, port: int, seconds: float) -> list[str]:
+    """gyre_load, shaking hands in the idle time of the client's core."""
+    certificate, config = (Path(key_store(suite)).with_name(name) for name in ("ca.pem", "client.properties"))
+    subprocess.run(["openssl", "x509", "-in", key_store(suite), "-out", certificate], check=True)
+    config.write_text(f"security.protocol=SSL\nssl.ca.location={certificate}\n")
+    # A smoke run shares the machine with other work, which leaves no idle time.
+    priority = [] if suite.options.smoke else ["chrt", "--idle", "0"]
+    return pinned(CLIENT_CORE, [
+        *priority, suite.binary("../tools/load/gyre_load"), "--workload=connect", "--round_trip=false",
+        f"--brokers=127.0.0.1:{port}", f"--client_config={config}", f"--rate={size(suite, 20, 1000, 1000)}",
+        "--connections=8", "--warmup=0", f"--duration={seconds}", "--json=-"])
 
 
 def tls_handshakes(suite: Suite) -> None:
     """How far do 1,000 full handshakes a second move the p99 of a producer on the same listener and core?"""
+    seconds = size(suite, 0.05, 1, 3)
+
     def alone() -> Result:
         return suite.client("rdkafka_client", broker.plain, tls_port=broker.tls_port, topic=topic, rate=2000,
-                            linger_ms=0, seconds=size(suite, 0.05, 1, 3))
+                            linger_ms=0, seconds=seconds)
 
     def beside_handshakes() -> Result:
-        stop, threads = threading.Event(), 4
-        with ThreadPoolExecutor(threads) as pool:
-            rates = [pool.submit(shake_hands, broker.tls_port, HANDSHAKES_A_SECOND / threads, stop)
-                     for _ in range(threads)]
-            try:
-                result = alone()
-            finally:
-                stop.set()
-        return {**result, "handshakes": sum(rate.result() for rate in rates)}
+        # The storm outlasts the producer's start and run. A storm that falls behind still reports its rate.
+        with subprocess.Popen(storm_command(suite, broker.tls_port, seconds + 0.5), stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE, text=True) as storm:
+            result = alone()
+            report, errors = storm.communicate()
+        if not report:
+            raise RuntimeError(errors)
+        return {**result, "handshakes": json.loads(report)["parts"][0]["operations_per_s"]}
 
     with secured_gyred(suite) as broker, broker.plain.topic() as topic:
         got = suite.rounds({"beside": beside_handshakes, "alone": alone})
@@ -154,14 +138,27 @@ def tls_handshakes(suite: Suite) -> None:
     add_rows(suite, "producer beside TLS handshakes", P99, got, note, alone=1.2)
 
 
+def connect(context: ssl.SSLContext, port: int) -> ssl.SSLSocket:
+    """A connection after one answered request."""
+    plain = socket.create_connection(("127.0.0.1", port), 30)
+    plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    connection = context.wrap_socket(plain, server_hostname="127.0.0.1")
+    connection.sendall(API_VERSIONS_REQUEST)
+    if not connection.recv(1 << 14):
+        raise RuntimeError("gyred closed a TLS connection without an answer")
+    return connection
+
+
 def tls_memory(suite: Suite) -> None:
     """How much of gyred's memory does an idle TLS connection take after one request?"""
     many_connections()
     count = size(suite, 20, 2000, 4000)
+    context = ssl.create_default_context(cafile=key_store(suite))
+    context.set_ecdh_curve("prime256v1")  # The system's OpenSSL settings may prefer a far dearer group.
     with secured_gyred(suite) as broker, contextlib.ExitStack() as held:
         def grow() -> float:
             for _ in range(count):
-                held.enter_context(connect(broker.tls_port))
+                held.enter_context(connect(context, broker.tls_port))
             return status_megabytes(broker.plain.pid, "VmRSS") * 1e6
 
         before = grow()  # The first connections also touch the buffers that all connections share.
