@@ -162,7 +162,11 @@ def other_protocols_on_the_port(port, gyred):
     expect_closed(port, b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n", "HTTP GET")
     expect_closed(port, b"POST /topics HTTP/1.1\r\nContent-Length: 0\r\n\r\n", "HTTP POST")
     hello = bytes.fromhex("16030100c8010000c40303") + bytes(193)
-    expect_closed(port, hello, "TLS hello")
+    with wire.Connection(port) as connection, connection.socket.makefile("rb") as answer:
+        connection.send_raw(hello)
+        last_words = answer.read()
+    if gyred:
+        check_equal(last_words, b"This port speaks plaintext, not TLS.\n", "the answer to a TLS hello")
     expect_closed(port, b"SSH-2.0-OpenSSH_9.2\r\n", "SSH")
     # Kafka knows no PROXY header either: its first bytes are a length far beyond the limit.
     expect_closed(port, b"PROXY TCP4 10.1.2.3 10.1.2.4 40000 9092\r\n", "PROXY 1")
