@@ -129,7 +129,7 @@ absl::Status CheckSuccessor(const CertificateInfo& old, const CertificateInfo& n
 
 bool TrustsOwnChain(SSL_CTX* context) {
   STACK_OF(X509)* issuers = nullptr;
-  SSL_CTX_get0_chain_certs(context, &issuers);
+  SSL_CTX_get0_chain_certs(context, static_cast<void*>(&issuers));
   const OpenSslPtr<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
   if (check == nullptr || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context),
                                               SSL_CTX_get0_certificate(context), issuers) != 1) {

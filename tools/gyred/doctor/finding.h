@@ -20,8 +20,8 @@ struct Finding {
   Severity severity = Severity::kOk;
   std::string subject;
   std::string fact;
-  std::string why = {};  // empty if the fact speaks for itself
-  std::string fix = {};
+  std::string why;  // empty if the fact speaks for itself
+  std::string fix;
 };
 using Findings = std::vector<Finding>;
 
