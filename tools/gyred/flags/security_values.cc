@@ -36,6 +36,9 @@ absl::Status Add(const SecurityKey& key, const std::string& value, SecuritySetti
     return absl::InvalidArgumentError(
         "the value is empty; for admin pages without a token, remove the setting");
   }
+  if (value.empty() && key.FlagName() == "ssl_client_auth") {
+    return absl::InvalidArgumentError("the value is empty; use none, requested or required");
+  }
   // An empty value for one listener hides the value for all listeners.
   if (value.empty() && (key.listener.empty() || key.is_secret_file())) return absl::OkStatus();
   const std::string name = key.is_secret_file() ? key.Twin().ToString() : key.ToString();
@@ -63,6 +66,7 @@ absl::Status CheckListeners(const SecuritySettings& settings,
                         "--listener_security_protocol_map");
   const bool expects_protocols = !map.empty() ||
                                  settings.Find("ssl.keystore.location") != nullptr ||
+                                 settings.Find("ssl.keystore.certificate.chain") != nullptr ||
                                  settings.Find("sasl.enabled.mechanisms") != nullptr;
   std::set<std::string> names;
   for (const ListenerOptions& listener : listeners) {

@@ -44,6 +44,13 @@ TEST(SecurityFlagsTest, NoListenerFallsBackToPlainTextByMistake) {
   EXPECT_TRUE(Has(error("--listener.name.a.ssl.client.auth=required"), "A has no protocol"));
   EXPECT_TRUE(Has(error("--listener.name.b.ssl.client.auth=required"), "no listener B"));
   EXPECT_TRUE(Has(error("--ssl_keystore_location=a.pem"), "A has no protocol"));
+  EXPECT_TRUE(Has(error("--ssl_keystore_certificate_chain=PEM"), "A has no protocol"));
+}
+
+TEST(SecurityFlagsTest, AnEmptyValueDoesNotTurnClientCertificatesOff) {
+  const Configured result(
+      {"--listeners=SSL://:1", "--ssl_client_auth=required", "--ssl_client_auth="});
+  EXPECT_TRUE(Has(result.error, "--ssl_client_auth: the value is empty"));
 }
 
 TEST(SecurityFlagsTest, ASecretComesFromAFileOrTheEnvironment) {
