@@ -135,6 +135,16 @@ TEST_F(TokenTest, WeakKeysAndKeysForEncryptionAreSkipped) {
   EXPECT_FALSE(KeySet::Parse(signer_.Jwks(R"("use":"enc")")).ok());
 }
 
+TEST_F(TokenTest, DamagedBase64IsRefusedInKeysAndTokens) {
+  const std::string token = signer_.Sign();
+  const std::string signed_text = token.substr(0, token.rfind('.') + 1);
+  for (const std::string damaged : {"A=", "A===", "A=AA", "AAAAA=", "=", "A A", "A", ""}) {
+    EXPECT_FALSE(
+        KeySet::Parse(R"({"keys":[{"kty":"RSA","e":"AQAB","n":")" + damaged + "\"}]}").ok());
+    EXPECT_NE(Verdict(signed_text + damaged), "al 60000") << damaged;
+  }
+}
+
 TEST_F(TokenTest, KeysFollowTheirFileButSurviveItsDamage) {
   const std::string path = testing::TempDir() + "/jwks.json";
   std::ofstream(path) << jwks_;

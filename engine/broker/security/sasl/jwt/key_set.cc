@@ -3,9 +3,12 @@
 #include <cjose/cjose.h>
 #include <openssl/err.h>
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/broker/security/sasl/jwt/json_fields.h"
 
@@ -29,16 +32,25 @@ absl::string_view FamilyOf(absl::string_view algorithm) {
   return "";
 }
 
+// cjose aborts the process on a misplaced "=". CheckToken refuses any "=" in a token.
+bool IsBase64(absl::string_view text) {
+  const absl::string_view digits = text.substr(0, text.find_last_not_of('=') + 1);
+  return !digits.empty() && digits.size() % 4 != 1 && std::ranges::all_of(digits, [](char c) {
+    return absl::ascii_isalnum(c) || absl::StrContains("-_+/", c);
+  });
+}
+
 // Null if the entry is not a key for signatures. cjose sees only the public fields.
 std::shared_ptr<cjose_jwk_t> ImportKey(const Json& entry) {
   const std::string type = Text(entry, "kty");
   if (type != "RSA" && type != "EC") return nullptr;
   if (entry.contains("use") && Text(entry, "use") != "sig") return nullptr;
+  if (type == "EC" && Text(entry, "crv").empty()) return nullptr;
   using Names = std::vector<std::string>;
-  Json fields;
-  for (const std::string& name :
-       type == "RSA" ? Names{"kty", "n", "e"} : Names{"kty", "crv", "x", "y"}) {
-    if (Text(entry, name).empty()) return nullptr;
+  Json fields = {{"kty", type}};
+  if (type == "EC") fields["crv"] = Text(entry, "crv");
+  for (const std::string& name : type == "RSA" ? Names{"n", "e"} : Names{"x", "y"}) {
+    if (!IsBase64(Text(entry, name))) return nullptr;
     fields[name] = Text(entry, name);
   }
   const std::string text = fields.dump();
