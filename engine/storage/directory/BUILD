@@ -90,3 +90,15 @@ gyre_cc_library(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_library(
+    name = "partition_metadata",
+    srcs = ["partition_metadata.cc"],
+    hdrs = ["partition_metadata.h"],
+    deps = [
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//engine/fs:file_system",
+        "//tools/third_party:absl",
+    ],
+)

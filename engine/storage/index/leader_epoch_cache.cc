@@ -17,6 +17,10 @@ absl::Status Damaged(const std::string& path, absl::string_view why) {
 
 }  // namespace
 
+std::string LeaderEpochCache::PathIn(absl::string_view directory) {
+  return absl::StrCat(directory, "/leader-epoch-checkpoint");
+}
+
 absl::Status LeaderEpochCache::Load(FileSystem& file_system, const std::string& path) {
   {
     MutexLock lock(mutex_);

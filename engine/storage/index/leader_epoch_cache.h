@@ -40,6 +40,9 @@ class LeaderEpochCache {
   LeaderEpochCache(const LeaderEpochCache&) = delete;
   LeaderEpochCache& operator=(const LeaderEpochCache&) = delete;
 
+  // The checkpoint of the log in `directory`.
+  static std::string PathIn(absl::string_view directory);
+
   // NOT_FOUND when there is no file, DATA_LOSS when it is damaged; empty then.
   absl::Status Load(FileSystem& file_system, const std::string& path);
   // As Load, for a file that is known to hold `entries`.

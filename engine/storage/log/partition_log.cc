@@ -1,6 +1,5 @@
 #include "engine/storage/log/partition_log.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -20,8 +19,7 @@ PartitionLog::PartitionLog(std::string path, const TopicPartition& topic_partiti
       write_path_(options.write_path),
       lane_(options.lane),
       config_(options.config),
-      producers_(options.producer_budget),
-      snapshots_(file_system_, path),
+      producers_(file_system_, path, clock_, segments_, options.producer_budget),
       path_(std::move(path)) {
   continuation_.run = &PartitionLog::ContinueWriting;
   // The queued requests need their answers even when the lane shuts down.
@@ -36,26 +34,12 @@ std::string PartitionLog::path() const {
   return path_;
 }
 
-std::string PartitionLog::EpochPath() const {
-  return absl::StrCat(path(), "/leader-epoch-checkpoint");
-}
+std::string PartitionLog::EpochPath() const { return LeaderEpochCache::PathIn(path()); }
 
 absl::Status PartitionLog::SyncDirectory() { return file_system_.SyncDirectory(path()); }
 
 int64_t PartitionLog::settled_offset() const {
   return flusher_->mode() == FlushMode::kGroup ? durable_offset() : log_end_offset();
-}
-
-int64_t PartitionLog::size_bytes() const {
-  MutexLock lock(mutex_);
-  int64_t size_bytes = 0;
-  for (const LogSegmentRef& segment : segments_) size_bytes += segment->extent().size_bytes;
-  return size_bytes;
-}
-
-int PartitionLog::segment_count() const {
-  MutexLock lock(mutex_);
-  return static_cast<int>(segments_.size());
 }
 
 absl::Status PartitionLog::offline_reason() const {
@@ -94,29 +78,16 @@ void PartitionLog::CheckInvariants() const {
   // Only the log end moves without mutex_, and then only upwards.
   DCHECK_LE(log_start_offset(), durable_offset());
   DCHECK_LE(durable_offset(), log_end_offset());
-  DCHECK(std::is_sorted(segments_.begin(), segments_.end(), [](const auto& a, const auto& b) {
-    return a->base_offset() < b->base_offset();
-  }));
 }
 
-LogSegmentRef PartitionLog::ActiveSegment() const {
-  MutexLock lock(mutex_);
-  DCHECK(!segments_.empty());
-  return segments_.back();
+void PartitionLog::ExpireProducers(int64_t expiration_ms) {
+  MutexLock lock(write_mutex_);
+  producers_.state().Expire(clock_.WallTimeMs(), expiration_ms);
 }
 
-std::vector<LogSegmentRef> PartitionLog::Segments() const {
-  MutexLock lock(mutex_);
-  return segments_;
-}
-
-LogSegmentRef PartitionLog::SegmentFor(int64_t offset, LogSegmentRef* next) const {
-  MutexLock lock(mutex_);
-  auto after = std::upper_bound(
-      segments_.begin(), segments_.end(), offset,
-      [](int64_t value, const LogSegmentRef& segment) { return value < segment->base_offset(); });
-  *next = after == segments_.end() ? LogSegmentRef() : *after;
-  return after == segments_.begin() ? LogSegmentRef() : *std::prev(after);
+void PartitionLog::VisitProducers(absl::FunctionRef<void(const ProducerMap&)> visit) {
+  MutexLock lock(write_mutex_);
+  visit(producers_.state().producers());
 }
 
 void PartitionLog::GoOffline(const absl::Status& reason) {
@@ -150,7 +121,7 @@ absl::Status PartitionLog::DropLeaderEpochsAbove(int32_t epoch) {
   MutexLock write_lock(write_mutex_);
   LOG(WARNING) << EpochPath() << ": has epoch " << epochs_.latest_epoch()
                << ", above the latest that was given out, " << epoch << "; rebuilding it";
-  GYRE_RETURN_IF_ERROR(RebuildEpochs());
+  GYRE_RETURN_IF_ERROR(MakeLoader().RebuildEpochs());
   if (epochs_.latest_epoch() <= epoch) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat(path(), ": batches of leader epoch ",
                                           epochs_.latest_epoch(), ", above ", epoch));

@@ -1,9 +1,9 @@
 // One partition's records: a directory of segments, of which the last is written. Appends go
 // through one queue (append_queue.h): the caller that finds the queue idle writes everything queued
 // with one pwritev. Reads are file slices of whole batches and never touch the payload. Each
-// subject has a source file: partition_log_{open,append,roll,read,sync,truncate,producers}.cc.
+// subject has a source file: partition_log_{open,append,roll,read,sync,truncate,clean,summary}.cc.
 //
-// Threads: any. Appending, rolling and truncating hold write_mutex_; readers take mutex_ for a few
+// Threads: any. Appending, rolling and truncating hold write_mutex_; readers take locks for a few
 // loads, never over I/O.
 // Owns: its segments.  Borrows: FileSystem, Flusher, listeners, clock, lane.
 // Invariant: log_start_offset <= durable_offset <= log_end_offset. Bytes below a published size
@@ -41,12 +41,10 @@
 #include "engine/storage/log/log_listener.h"
 #include "engine/storage/log/roll_rule.h"
 #include "engine/storage/producers/producer_budget.h"
-#include "engine/storage/producers/producer_state.h"
-#include "engine/storage/producers/snapshot_files.h"
-#include "engine/storage/recovery/log_recovery.h"
+#include "engine/storage/producers/producer_state_manager.h"
+#include "engine/storage/recovery/log_loader.h"
 #include "engine/storage/recovery/log_summary.h"
-#include "engine/storage/recovery/segment_tail.h"
-#include "engine/storage/segment/log_segment.h"
+#include "engine/storage/segment/log_segments.h"
 #include "engine/storage/segment/spare_files.h"
 #include "proto/wire/error_code.h"
 
@@ -154,7 +152,9 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   EpochEndOffset EndOffsetForEpoch(int32_t epoch) const;
   int32_t latest_leader_epoch() const;
   // Empty unless Kafka wrote the log. Constant while the log is open.
-  const AbortedTransactions& aborted_transactions() const { return aborted_transactions_; }
+  const AbortedTransactions& aborted_transactions() const ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    return producers_.aborted_transactions();
+  }
 
   int64_t log_start_offset() const { return log_start_offset_.load(std::memory_order_acquire); }
   int64_t log_end_offset() const { return log_end_offset_.load(std::memory_order_acquire); }
@@ -162,8 +162,8 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // How far acks=all may be answered and readers may see, as far as this disk is
   // concerned: the durable offset in kGroup mode, else the log end.
   int64_t settled_offset() const;
-  int64_t size_bytes() const ABSL_LOCKS_EXCLUDED(mutex_);
-  int segment_count() const ABSL_LOCKS_EXCLUDED(mutex_);
+  int64_t size_bytes() const { return segments_.size_bytes(); }
+  int segment_count() const { return segments_.count(); }
 
   bool is_offline() const { return offline_.load(std::memory_order_acquire); }
   // Refuses appends and reads until the log is opened again. The first reason is kept.
@@ -173,11 +173,11 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // `within_ms` and none was accepted since: the log is online, readers notice nothing.
   absl::Status RecentRefusal(int64_t within_ms) const ABSL_LOCKS_EXCLUDED(mutex_);
   // True when Open truncated the tail or rebuilt an index.
-  bool was_recovered() const { return was_recovered_; }
+  bool was_recovered() const { return findings_.was_recovered; }
   // True when Open moved bytes that might be records to an ".aside" file.
-  bool has_set_aside() const { return has_set_aside_; }
+  bool has_set_aside() const { return findings_.has_set_aside; }
   // True when Open found no directory at all: the log is offline, and has no topic id.
-  bool is_missing() const { return is_missing_; }
+  bool is_missing() const { return findings_.is_missing; }
 
   LogConfig config() const ABSL_LOCKS_EXCLUDED(config_mutex_);
   void UpdateConfig(const LogConfig& config) ABSL_LOCKS_EXCLUDED(config_mutex_);
@@ -227,7 +227,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // steps add the ".deleted" files that they leave to `retired`, and give ABORTED for a log that is
   // deleted or offline.
 
-  std::vector<LogSegmentRef> Segments() const ABSL_LOCKS_EXCLUDED(mutex_);
+  std::vector<LogSegmentRef> Segments() const { return segments_.All(); }
   FileSystem& file_system() const { return file_system_; }
   bool is_deleted() const { return deleted_.load(std::memory_order_acquire); }
   // The records below this offset are compacted.
@@ -275,42 +275,11 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   PartitionLog(std::string path, const TopicPartition& topic_partition, const Uuid& topic_id,
                const PartitionLogOptions& options);
 
-  // Open's steps.
-  absl::Status LoadTopicId();
-  // A failure leaves the log as it was.
-  absl::Status Restore(const LogSummary& summary, int64_t recovery_point, int64_t log_start_offset);
-  void SetOffsets(int64_t log_start_offset);
-  absl::Status Load(bool clean, int64_t recovery_point, int64_t log_start_offset);
-  absl::StatusOr<std::vector<int64_t>> ListSegments();
-  // Loads the ".txnindex" files among `names` that belong to the segments `bases`.
-  void LoadAbortedTransactions(const std::vector<std::string>& names,
-                               const std::vector<int64_t>& bases);
-  // Cuts `segment` to `size_bytes`, and sets the cut bytes aside if they might be records.
-  absl::Status CutTail(const LogSegment& segment, int64_t size_bytes, absl::string_view why);
-  // Loads a synced segment whose successor begins at `next_base`. Rebuilds indexes that are damaged
-  // or do not cover the segment.
-  absl::Status LoadSealed(LogSegment& segment, int64_t next_base, IndexCheck check);
-  // Finds the end of the last segment of a log that was closed; DATA_LOSS when
-  // it does not end with a whole batch.
-  absl::Status LoadActive(LogSegment& segment);
-  absl::Status LoadClosed(const std::vector<int64_t>& bases);
-  absl::Status Recover(const std::vector<int64_t>& bases, int64_t recovery_point);
-  // Rebuilds the indexes from a batch below `recovery_point` on, or from the start.
-  absl::StatusOr<SegmentScan> Rescan(LogSegment& segment, int64_t recovery_point = 0);
-  absl::Status RebuildEpochs();
+  LogLoader MakeLoader();
+  // The steps of Open that may fail.
+  absl::Status Load(LogLoader& loader, bool clean, int64_t recovery_point, int64_t log_start_offset,
+                    const LogSummary* summary);
   absl::Status SyncDirectory();
-
-  // Rebuilds producers_ from the newest snapshot and the batches behind it. When that snapshot is
-  // empty or absent, no batch below `first_unsaved_offset` is read.
-  absl::Status LoadProducers(int64_t first_unsaved_offset)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  absl::Status ReplayProducers(const LogSegment& segment, int64_t from_offset)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  absl::Status MaybeSnapshotProducers(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  absl::Status SnapshotProducers(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  // A snapshot beyond the log end would later pass for a snapshot of the new records at the same
-  // offsets. A snapshot before the first segment cannot be brought up to date.
-  absl::Status RemoveSnapshotsOutsideLog() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
 
   // Validates and copies the header; false when `request` holds an error.
   bool Prepare(AppendRequest* request);
@@ -365,25 +334,14 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   absl::Status SyncEverything() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status ReplaceByPrefix(const LogSegmentRef& segment, const LogSegment::Batch& first_dropped)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  // The first batch that ends at or after `offset`, in whatever segment, and that segment;
-  // OUT_OF_RANGE when there is none up to the end of the log.
-  absl::StatusOr<LogSegment::Batch> FindBatchFrom(int64_t offset, LogSegmentRef* segment,
-                                                  LogSegment::Extent* extent) const;
-  // Looks inside a batch for the first record from `from_offset` on whose timestamp is at least
-  // `timestamp`. Leaves `result` alone when there is no such record.
-  static absl::Status FindRecord(const LogSegment& segment, const LogSegment::Batch& found,
-                                 int64_t timestamp, int64_t from_offset, TimestampResult* result);
   void RememberRefusal(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mutex_);
   // Asks for a sync or tells the listeners, as the flush mode requires.
   void AfterWrite(const Written& written);
   // Has the window keep the next direct writes, unless the reader is too far behind the log end.
   void NoteReader(int64_t behind_bytes) const;
 
-  // Asserts the order of the offsets and of the segments. Does nothing under NDEBUG.
+  // Asserts the order of the offsets. Does nothing under NDEBUG.
   void CheckInvariants() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  LogSegmentRef ActiveSegment() const ABSL_LOCKS_EXCLUDED(mutex_);
-  // The segment that would hold `offset`, and the one after it (null: none).
-  LogSegmentRef SegmentFor(int64_t offset, LogSegmentRef* next) const ABSL_LOCKS_EXCLUDED(mutex_);
   std::string EpochPath() const;
 
   const TopicPartition topic_partition_;
@@ -395,17 +353,13 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   WritePath* const write_path_;
   LogListeners listeners_;
   ContinuationLane* const lane_;
-  bool was_recovered_ = false;
-  bool has_set_aside_ = false;
-  bool is_missing_ = false;
-  // The first batch with a producer id among the batches that Open had to recover.
-  int64_t first_recovered_producer_offset_ = INT64_MAX;
+  LoadFindings findings_;  // set once, before the log is handed out
 
   mutable Mutex config_mutex_;
   LogConfig config_ ABSL_GUARDED_BY(config_mutex_);
 
+  LogSegments segments_;
   LeaderEpochCache epochs_;
-  AbortedTransactions aborted_transactions_;  // set once, before the log is handed out
 
   // Stored with release once the state that they announce is in place; loaded with acquire.
   std::atomic<int64_t> log_start_offset_{0};
@@ -443,12 +397,10 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   RefPtr<SpareFiles> spare_files_ ABSL_GUARDED_BY(write_mutex_);
   // The base offset of a segment that a failed roll may have left; -1: none.
   int64_t unfinished_roll_ ABSL_GUARDED_BY(write_mutex_) = -1;
-  ProducerState producers_ ABSL_GUARDED_BY(write_mutex_);
-  SnapshotFiles snapshots_ ABSL_GUARDED_BY(write_mutex_);
+  ProducerStateManager producers_ ABSL_GUARDED_BY(write_mutex_);
 
   mutable Mutex mutex_;
   std::string path_ ABSL_GUARDED_BY(mutex_);
-  std::vector<LogSegmentRef> segments_ ABSL_GUARDED_BY(mutex_);
   absl::Status offline_reason_ ABSL_GUARDED_BY(mutex_);
   absl::Status refusal_ ABSL_GUARDED_BY(mutex_);
   // Changed by every truncation, so that OnSynced ignores a sync of records that are gone.

@@ -207,7 +207,7 @@ bool PartitionLog::MightWaitForDisk(const AppendRequest& request) {
   if (request.leader_epoch != epochs_.latest_epoch() || epochs_changed_ || unfinished_roll_ >= 0) {
     return true;
   }
-  const LogSegmentRef segment = ActiveSegment();
+  const LogSegmentRef segment = segments_.Active();
   if (!segment->appender().was_last_run_buffered() ||
       request.received_at_ms - last_append_ms_ > kTailStaysCachedMs) {
     return true;
@@ -292,7 +292,7 @@ void PartitionLog::Account(const AppendRequest& request, LogSegment& segment, in
 
 AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
   const LogConfig config = this->config();
-  LogSegmentRef segment = ActiveSegment();
+  LogSegmentRef segment = segments_.Active();
   SegmentFill fill = FillOf(*segment, config);
   Run run;
   int64_t next_offset = segment->extent().end_offset;
@@ -300,7 +300,7 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
   for (; request != nullptr && run.has_room(); request = request->next) {
     if (!Place(request, next_offset)) continue;
     if (IsIdempotent(*request)) {
-      ProducerVerdict verdict = producers_.Check(RecordBatchView(request->header));
+      ProducerVerdict verdict = producers_.state().Check(RecordBatchView(request->header));
       if (!verdict.is_new_batch()) {
         // The verdict may rest on a batch of this run, whose write can still fail.
         if (run.count > 0) break;
@@ -316,10 +316,10 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
         Refuse(request, ErrorCode::kKafkaStorageError, std::string(status.message()));
         continue;
       }
-      segment = ActiveSegment();
+      segment = segments_.Active();
       fill = FillOf(*segment, config);
     }
-    StageBatches(*request, producers_);
+    StageBatches(*request, producers_.state());
     run.Add(request);
     fill.Add(batch);
     next_offset = request->last_offset + 1;
@@ -339,10 +339,10 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
     for (int i = 0; i < run.count; ++i) {
       Refuse(run.requests[i], ErrorCode::kKafkaStorageError, std::string(status.message()));
     }
-    producers_.RollBack();
+    producers_.state().RollBack();
     return OnWriteFailed(segment, status, extent.size_bytes);
   }
-  producers_.Commit();
+  producers_.state().Commit();
   for (int i = 0; i < run.count; ++i) {
     Account(*run.requests[i], segment, extent.size_bytes, config.index_interval_bytes, &extent);
   }

@@ -22,10 +22,10 @@ absl::Status PartitionLog::CheckCleanable() const {
 absl::Status PartitionLog::MaybeRollAt(int64_t end_offset) {
   if (log_end_offset() != end_offset) return absl::OkStatus();
   // The slow sync comes before the lock. The file remembers a failure for the sync below.
-  if (durable_offset() < end_offset) ActiveSegment()->file()->Sync().IgnoreError();
+  if (durable_offset() < end_offset) segments_.Active()->file()->Sync().IgnoreError();
   MutexLock write_lock(write_mutex_);
   GYRE_RETURN_IF_ERROR(CheckCleanable());
-  if (log_end_offset() != end_offset || ActiveSegment()->base_offset() == end_offset)
+  if (log_end_offset() != end_offset || segments_.Active()->base_offset() == end_offset)
     return absl::OkStatus();
   GYRE_RETURN_IF_ERROR(SyncUpTo(end_offset));
   return Roll(end_offset);
@@ -48,12 +48,12 @@ absl::Status PartitionLog::RetireSegmentsBefore(int64_t offset, std::vector<std:
   {
     MutexLock lock(mutex_);
     log_start_offset_.store(std::max(log_start_offset(), first_base), std::memory_order_release);
-    segments_.erase(segments_.begin(), segments_.begin() + static_cast<ptrdiff_t>(count));
+    segments_.RemoveOldest(count);
     CheckInvariants();
   }
   MutexLock write_lock(write_mutex_);
   epochs_.TruncateFromStart(log_start_offset());
-  return snapshots_.RemoveIf([&](int64_t at) { return at < first_base; }).status();
+  return producers_.RemoveSnapshots(0, first_base);
 }
 
 absl::Status PartitionLog::RetireFiles(absl::Span<const LogSegmentRef> segments,
@@ -93,16 +93,9 @@ absl::Status PartitionLog::SwapInCleaned(absl::Span<const LogSegmentRef> old,
         Annotate(cleaned.status(), "swapping in a compacted segment, which a restart finishes"));
     return offline_reason();
   }
-  {
-    MutexLock lock(mutex_);
-    const auto place = segments_.begin() + (first - segments.begin());
-    *place = *std::move(cleaned);
-    segments_.erase(place + 1, place + count);
-    CheckInvariants();
-  }
+  segments_.Replace(old.size(), *std::move(cleaned));
   MutexLock write_lock(write_mutex_);
-  return snapshots_.RemoveIf([&](int64_t at) { return at > base_offset && at < next_base; })
-      .status();
+  return producers_.RemoveSnapshots(base_offset + 1, next_base);
 }
 
 absl::StatusOr<LogSegmentRef> PartitionLog::SwapFiles(absl::Span<const LogSegmentRef> old,
@@ -118,7 +111,7 @@ absl::StatusOr<LogSegmentRef> PartitionLog::SwapFiles(absl::Span<const LogSegmen
   GYRE_RETURN_IF_ERROR(RenameSegmentFiles(file_system_, path, base_offset, kSwapSuffix, ""));
   GYRE_RETURN_IF_ERROR(SyncDirectory());
   GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Open(file_system_, path, base_offset));
-  GYRE_RETURN_IF_ERROR(LoadSealed(*segment, next_base, IndexCheck::kQuick));
+  GYRE_RETURN_IF_ERROR(MakeLoader().LoadSealed(*segment, next_base, IndexCheck::kQuick));
   return segment;
 }
 

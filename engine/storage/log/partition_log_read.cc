@@ -73,22 +73,49 @@ absl::StatusOr<int64_t> MaxTimestampInSegment(const LogSegment& segment, int64_t
   return ScanForMaxTimestamp(segment, from_offset, end_offset);
 }
 
-}  // namespace
-
-absl::StatusOr<LogSegment::Batch> PartitionLog::FindBatchFrom(int64_t offset,
-                                                              LogSegmentRef* segment,
-                                                              LogSegment::Extent* extent) const {
-  LogSegmentRef next;
-  *segment = SegmentFor(offset, &next);
-  while (*segment) {
-    *extent = (*segment)->extent();
-    absl::StatusOr<LogSegment::Batch> found = (*segment)->FindBatch(offset, extent->size_bytes);
-    // Compaction may have removed the rest of this segment; then the search goes on in the next.
-    if (!absl::IsOutOfRange(found.status()) || !next) return found;
-    *segment = SegmentFor(next->base_offset(), &next);
+// Looks inside a batch for the first record from `from_offset` on whose timestamp is at least
+// `timestamp`. Leaves `result` alone when there is no such record.
+absl::Status FindRecord(const LogSegment& segment, const LogSegment::Batch& found,
+                        int64_t timestamp, int64_t from_offset, TimestampResult* result) {
+  std::string bytes(static_cast<size_t>(found.end_position - found.position), '\0');
+  GYRE_RETURN_IF_ERROR(segment.file()->ReadExactly(found.position, bytes.data(), bytes.size()));
+  const RecordBatchView view(bytes);
+  if (IsLegacyMagic(view.magic())) {
+    GYRE_ASSIGN_OR_RETURN(const std::optional<OffsetAndTimestamp> record,
+                          FindInLegacyMessage(bytes, timestamp, from_offset));
+    if (record.has_value()) {
+      result->offset = record->offset;
+      result->timestamp = record->timestamp;
+    }
+    return absl::OkStatus();
   }
-  return absl::NotFoundError("the segment was removed");
+  if (view.codec_id() > static_cast<int>(Codec::kZstd)) {
+    return absl::DataLossError("unknown compression type");
+  }
+  Decompressor decompressor;
+  RecordScanner scanner(view, decompressor);
+  ScannedRecord record;
+  while (scanner.Next(&record)) {
+    const int64_t offset = view.base_offset() + record.offset_delta;
+    if (record.timestamp < timestamp || offset < from_offset) continue;
+    result->offset = offset;
+    result->timestamp = record.timestamp;
+    result->leader_epoch = view.leader_epoch();
+    return absl::OkStatus();
+  }
+  if (!scanner.status().ok()) {
+    // The records are unreadable, but the batch's largest timestamp matches. The client begins at
+    // this batch, because an error would block every lookup that leads here.
+    LOG_EVERY_N(WARNING, 100) << segment.file()->path() << ": offset " << view.base_offset() << ": "
+                              << scanner.status();
+    result->offset = std::max(view.base_offset(), from_offset);
+    result->timestamp = view.max_timestamp();
+    result->leader_epoch = view.leader_epoch();
+  }
+  return absl::OkStatus();
 }
+
+}  // namespace
 
 void PartitionLog::NoteReader(int64_t behind_bytes) const {
   if (write_path_ == nullptr) return;
@@ -137,7 +164,7 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
   };
   LogSegmentRef segment;
   LogSegment::Extent extent;
-  const absl::StatusOr<LogSegment::Batch> first = FindBatchFrom(offset, &segment, &extent);
+  const absl::StatusOr<LogSegment::Batch> first = segments_.FindBatch(offset, &segment, &extent);
   if (!segment) return out_of_range();
   if (absl::IsOutOfRange(first.status()) || (first.ok() && first->last_offset >= bound_offset)) {
     // Compaction removed every batch below the bound.
@@ -236,47 +263,6 @@ TimestampResult PartitionLog::OffsetOfMaxTimestamp(int64_t upper_bound_offset) c
     largest = std::max(largest, *timestamp);
   }
   return largest < 0 ? TimestampResult() : OffsetForTimestamp(largest, upper_bound_offset);
-}
-
-absl::Status PartitionLog::FindRecord(const LogSegment& segment, const LogSegment::Batch& found,
-                                      int64_t timestamp, int64_t from_offset,
-                                      TimestampResult* result) {
-  std::string bytes(static_cast<size_t>(found.end_position - found.position), '\0');
-  GYRE_RETURN_IF_ERROR(segment.file()->ReadExactly(found.position, bytes.data(), bytes.size()));
-  const RecordBatchView view(bytes);
-  if (IsLegacyMagic(view.magic())) {
-    GYRE_ASSIGN_OR_RETURN(const std::optional<OffsetAndTimestamp> record,
-                          FindInLegacyMessage(bytes, timestamp, from_offset));
-    if (record.has_value()) {
-      result->offset = record->offset;
-      result->timestamp = record->timestamp;
-    }
-    return absl::OkStatus();
-  }
-  if (view.codec_id() > static_cast<int>(Codec::kZstd)) {
-    return absl::DataLossError("unknown compression type");
-  }
-  Decompressor decompressor;
-  RecordScanner scanner(view, decompressor);
-  ScannedRecord record;
-  while (scanner.Next(&record)) {
-    const int64_t offset = view.base_offset() + record.offset_delta;
-    if (record.timestamp < timestamp || offset < from_offset) continue;
-    result->offset = offset;
-    result->timestamp = record.timestamp;
-    result->leader_epoch = view.leader_epoch();
-    return absl::OkStatus();
-  }
-  if (!scanner.status().ok()) {
-    // The records are unreadable, but the batch's largest timestamp matches. The client begins at
-    // this batch, because an error would block every lookup that leads here.
-    LOG_EVERY_N(WARNING, 100) << segment.file()->path() << ": offset " << view.base_offset() << ": "
-                              << scanner.status();
-    result->offset = std::max(view.base_offset(), from_offset);
-    result->timestamp = view.max_timestamp();
-    result->leader_epoch = view.leader_epoch();
-  }
-  return absl::OkStatus();
 }
 
 EpochEndOffset PartitionLog::EndOffsetForEpoch(int32_t epoch) const {

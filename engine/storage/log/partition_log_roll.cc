@@ -44,7 +44,7 @@ absl::Status PartitionLog::SyncBeforeNext(const LogSegment& segment) {
 }
 
 absl::Status PartitionLog::Roll(int64_t base_offset) {
-  const LogSegmentRef active = ActiveSegment();
+  const LogSegmentRef active = segments_.Active();
   // Kafka's recovery deletes every segment behind a padded one, so the cut has to be durable.
   const bool needs_sync = flusher_->mode() == FlushMode::kGroup || active->appender().is_padded();
   GYRE_RETURN_IF_ERROR(active->appender().CutPadding());
@@ -55,11 +55,11 @@ absl::Status PartitionLog::Roll(int64_t base_offset) {
   const std::string path = this->path();
   if (unfinished_roll_ >= 0 && unfinished_roll_ != base_offset) {
     GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path, unfinished_roll_));
-    GYRE_RETURN_IF_ERROR(RemoveSnapshotsOutsideLog());
+    GYRE_RETURN_IF_ERROR(producers_.RemoveSnapshotsOutsideLog());
   }
   unfinished_roll_ = base_offset;
   // The snapshot comes first: a start takes a segment without one to begin without producers.
-  GYRE_RETURN_IF_ERROR(MaybeSnapshotProducers(base_offset));
+  GYRE_RETURN_IF_ERROR(producers_.MaybeSnapshot(base_offset));
   if (spare_files_ && spare_files_->TryUse(base_offset)) spare_files_ = nullptr;
   GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Create(file_system_, path, base_offset));
   GYRE_RETURN_IF_ERROR(file_system_.SyncDirectory(path));
@@ -67,9 +67,7 @@ absl::Status PartitionLog::Roll(int64_t base_offset) {
   // A finished segment is synced in every mode, as in Kafka.
   roll_sync_offset_ = base_offset;
   active_since_ms_ = clock_.WallTimeMs();
-  MutexLock lock(mutex_);
-  segments_.push_back(std::move(segment));
-  CheckInvariants();
+  segments_.Append(std::move(segment));
   return absl::OkStatus();
 }
 

@@ -16,9 +16,6 @@
 namespace gyre {
 namespace {
 
-// A snapshot costs two syncs, during which appends wait. Fewer bytes are replayed sooner.
-constexpr int64_t kMinBytesBetweenSnapshots = 4 << 20;
-
 // True for the files that an ordinary start removes or renames.
 bool IsLeftover(absl::string_view name) {
   return absl::EndsWith(name, ".deleted") || absl::EndsWith(name, ".tmp") ||
@@ -67,52 +64,13 @@ absl::StatusOr<LogSummary> PartitionLog::Summarize() const {
   return summary;
 }
 
-absl::Status PartitionLog::Restore(const LogSummary& summary, int64_t recovery_point,
-                                   int64_t log_start_offset) {
-  const std::string path = this->path();
-  GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system_.List(path));
-  GYRE_ASSIGN_OR_RETURN(const uint64_t fingerprint, Fingerprint(file_system_, path, names));
-  if (fingerprint != summary.fingerprint || summary.segments.back().end_offset < recovery_point) {
-    return absl::AbortedError("the log has changed");
-  }
-  std::vector<int64_t> bases;
-  std::vector<LogSegmentRef> segments;
-  for (const LogSummary::Segment& saved : summary.segments) {
-    GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment,
-                          LogSegment::Open(file_system_, path, saved.base_offset));
-    GYRE_RETURN_IF_ERROR(segment->AdoptIndexes(file_system_, path, saved.size_bytes,
-                                               saved.offset_index, saved.time_index));
-    segment->Publish({saved.size_bytes, saved.end_offset, segment->largest_timestamp().timestamp});
-    bases.push_back(saved.base_offset);
-    segments.push_back(std::move(segment));
-  }
-  topic_id_ = summary.topic_id;
-  epochs_.Adopt(summary.epochs);
-  LoadAbortedTransactions(names, bases);
-  {
-    MutexLock write_lock(write_mutex_);
-    snapshots_.Discover(names);
-    MutexLock lock(mutex_);
-    segments_ = std::move(segments);
-  }
-  SetOffsets(log_start_offset);
-  return absl::OkStatus();
-}
-
 void PartitionLog::MaybeSaveResumePoint() {
   MutexLock lock(write_mutex_);
   if (closed_ || is_offline() || deleted_.load(std::memory_order_acquire) || unfinished_roll_ >= 0)
     return;
-  const LogSegmentRef active = ActiveSegment();
+  const LogSegmentRef active = segments_.Active();
   absl::Status saved = active->FlushIndexes();
-  const OffsetIndex& index = active->offset_index();
-  const int64_t last_position = index.Last().position;
-  if (last_position >= kMinBytesBetweenSnapshots && durable_offset() > active->base_offset() &&
-      last_position - index.Lookup(snapshots_.newest_offset()).position >=
-          kMinBytesBetweenSnapshots) {
-    // Even an empty snapshot helps: it proves that the batches before it need no replay.
-    saved.Update(SnapshotProducers(log_end_offset()));
-  }
+  if (durable_offset() > active->base_offset()) saved.Update(producers_.MaybeSnapshotAfterGrowth());
   LOG_IF(WARNING, !saved.ok()) << saved << "; a recovery would read more of the log";
 }
 

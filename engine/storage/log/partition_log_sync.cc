@@ -53,15 +53,11 @@ void PartitionLog::OnReaderAtEnd() {
 Flushable::Sync PartitionLog::NextSync(int64_t wanted_offset) {
   MutexLock lock(mutex_);
   const int64_t durable = durable_offset();
-  if (durable >= wanted_offset || !offline_reason_.ok() || segments_.empty()) return {};
-  size_t i = segments_.size() - 1;
-  while (i > 0 && segments_[i]->base_offset() > durable) --i;
-  for (; i < segments_.size(); ++i) {
-    // The writer publishes a segment's extent a moment before the log end.
-    const int64_t end_offset = std::min(segments_[i]->extent().end_offset, log_end_offset());
-    if (end_offset > durable) return {segments_[i]->file(), end_offset, generation_};
-  }
-  return {};
+  if (durable >= std::min(wanted_offset, log_end_offset()) || !offline_reason_.ok()) return {};
+  const LogSegmentRef segment = segments_.FirstEndingAfter(durable);
+  if (!segment) return {};
+  // The writer publishes a segment's extent a moment before the log end.
+  return {segment->file(), std::min(segment->extent().end_offset, log_end_offset()), generation_};
 }
 
 void PartitionLog::OnSynced(int64_t end_offset, uint64_t generation) {
@@ -91,17 +87,11 @@ absl::Status PartitionLog::SyncUpTo(int64_t offset) {
 }
 
 int64_t PartitionLog::MakeRecoveryPoint() {
-  std::vector<LogSegmentRef> unsynced;
-  int64_t durable = 0;
-  {
-    MutexLock lock(mutex_);
-    durable = durable_offset();
-    for (size_t i = 0; i + 1 < segments_.size(); ++i) {
-      if (segments_[i + 1]->base_offset() > durable) break;
-      if (segments_[i]->has_unsynced_indexes()) unsynced.push_back(segments_[i]);
-    }
-  }
-  for (const LogSegmentRef& segment : unsynced) {
+  const int64_t durable = durable_offset();
+  const std::vector<LogSegmentRef> segments = Segments();
+  for (size_t i = 1; i < segments.size() && segments[i]->base_offset() <= durable; ++i) {
+    const LogSegmentRef& segment = segments[i - 1];
+    if (!segment->has_unsynced_indexes()) continue;
     const absl::Status synced = segment->SyncIndexes();
     if (synced.ok()) continue;
     // The next start reads the segment and rebuilds its indexes.
@@ -128,7 +118,7 @@ absl::Status PartitionLog::Close() {
 }
 
 absl::Status PartitionLog::SyncEverything() {
-  const LogSegmentRef active = ActiveSegment();
+  const LogSegmentRef active = segments_.Active();
   GYRE_RETURN_IF_ERROR(active->Seal());
   if (spare_files_) spare_files_->Discard();
   // Kafka does not start on a last segment whose indexes are larger than the topic allows. That
@@ -138,7 +128,7 @@ absl::Status PartitionLog::SyncEverything() {
   }
   for (const LogSegmentRef& segment : Segments()) GYRE_RETURN_IF_ERROR(segment->SyncAll());
   if (!deleted_.load(std::memory_order_acquire)) {
-    GYRE_RETURN_IF_ERROR(MaybeSnapshotProducers(log_end_offset()));
+    GYRE_RETURN_IF_ERROR(producers_.MaybeSnapshot(log_end_offset()));
   }
   GYRE_RETURN_IF_ERROR(SyncDirectory());
   if (epochs_.latest_epoch() < 0) return absl::OkStatus();

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/log/partition_log.h"
+#include "engine/storage/recovery/log_recovery.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -40,8 +41,7 @@ absl::Status PartitionLog::ReplaceByPrefix(const LogSegmentRef& segment,
   if (!scan.damage.empty()) return absl::DataLossError(scan.damage);
   replacement->Publish(
       {scan.valid_bytes, first_dropped.base_offset, replacement->largest_timestamp().timestamp});
-  MutexLock lock(mutex_);
-  segments_.back() = std::move(replacement);
+  segments_.Replace(1, std::move(replacement));
   return absl::OkStatus();
 }
 
@@ -67,16 +67,13 @@ absl::Status PartitionLog::Truncate(int64_t offset) {
     MutexLock lock(mutex_);
     ++generation_;
     durable_offset_.store(std::min(durable_offset(), offset), std::memory_order_release);
-    while (segments_.size() > 1 && segments_.back()->base_offset() >= offset) {
-      dropped.push_back(segments_.back()->base_offset());
-      segments_.pop_back();
-    }
+    for (const int64_t base_offset : segments_.RemoveFrom(offset)) dropped.push_back(base_offset);
   }
   for (const int64_t base_offset : dropped) {
     GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path(), base_offset));
   }
   GYRE_RETURN_IF_ERROR(SyncDirectory());
-  const LogSegmentRef active = ActiveSegment();
+  const LogSegmentRef active = segments_.Active();
   const absl::StatusOr<LogSegment::Batch> first_dropped =
       active->FindBatch(offset, active->extent().size_bytes);
   if (first_dropped.ok()) {
@@ -84,7 +81,7 @@ absl::Status PartitionLog::Truncate(int64_t offset) {
   } else if (!absl::IsOutOfRange(first_dropped.status())) {
     return first_dropped.status();
   }
-  const int64_t end_offset = ActiveSegment()->extent().end_offset;
+  const int64_t end_offset = segments_.Active()->extent().end_offset;
   {
     MutexLock lock(mutex_);
     ++generation_;
@@ -95,7 +92,7 @@ absl::Status PartitionLog::Truncate(int64_t offset) {
     CheckInvariants();
   }
   set_cleaned_offset(std::min(cleaned_offset(), active->base_offset()));
-  GYRE_RETURN_IF_ERROR(LoadProducers(active->base_offset()));
+  GYRE_RETURN_IF_ERROR(producers_.Load(active->base_offset()));
   epochs_.TruncateFromEnd(end_offset);
   return epochs_.Persist(file_system_, EpochPath());
 }
@@ -121,7 +118,8 @@ absl::Status PartitionLog::DeleteRecordsBefore(int64_t offset) {
   }
   epochs_.TruncateFromStart(log_start_offset());
   absl::Status freed;
-  if (offset == log_end_offset() && ActiveSegment()->base_offset() < offset) freed = Roll(offset);
+  if (offset == log_end_offset() && segments_.Active()->base_offset() < offset)
+    freed = Roll(offset);
   freed.Update(RemoveSegmentsBelowStart(&removed));
   if (!freed.ok()) {
     LOG(WARNING) << freed << "; deleted records keep their disk space until retention runs";
@@ -136,12 +134,11 @@ absl::Status PartitionLog::RemoveSegmentsBelowStart(std::vector<LogSegmentRef>* 
     const LogSegmentRef& oldest = segments[i - 1];
     GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path(), oldest->base_offset()));
     removed->push_back(oldest);
-    MutexLock lock(mutex_);
-    segments_.erase(segments_.begin());
+    segments_.RemoveOldest(1);
   }
   if (removed->empty()) return absl::OkStatus();
   GYRE_RETURN_IF_ERROR(SyncDirectory());
-  return RemoveSnapshotsOutsideLog();
+  return producers_.RemoveSnapshotsOutsideLog();
 }
 
 }  // namespace gyre

@@ -65,3 +65,22 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "producer_state_manager",
+    srcs = ["producer_state_manager.cc"],
+    hdrs = ["producer_state_manager.h"],
+    deps = [
+        ":producer_budget",
+        ":producer_state",
+        ":snapshot_files",
+        "//engine/base:clock",
+        "//engine/base:status_macros",
+        "//engine/fs:file_system",
+        "//engine/storage/index:aborted_transactions",
+        "//engine/storage/segment:batch_cursor",
+        "//engine/storage/segment:log_segments",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)

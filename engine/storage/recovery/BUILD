@@ -111,3 +111,26 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "log_loader",
+    srcs = ["log_loader.cc"],
+    hdrs = ["log_loader.h"],
+    deps = [
+        ":interrupted_compaction",
+        ":log_recovery",
+        ":log_summary",
+        ":resume_point",
+        ":segment_tail",
+        ":set_aside",
+        ":unsynced_tail",
+        "//engine/base:status_macros",
+        "//engine/fs:file_system",
+        "//engine/storage/directory:topic_partition",
+        "//engine/storage/index:leader_epoch_cache",
+        "//engine/storage/segment:batch_cursor",
+        "//engine/storage/segment:log_segments",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)

@@ -67,3 +67,15 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "log_segments",
+    srcs = ["log_segments.cc"],
+    hdrs = ["log_segments.h"],
+    deps = [
+        ":log_segment",
+        "//engine/concurrent:mutex",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)

@@ -1,0 +1,67 @@
+// All that one log knows about its producers, kept across starts: their sequences, the snapshots of
+// those sequences, and the aborted transactions. Every roll and every clean stop leaves a snapshot
+// unless the log has no producers, so a start replays at most the last segment (decision 0017).
+//
+// Threads: one at a time; aborted_transactions() any, after Discover.
+// Borrows: the FileSystem, the clock and the log's segments.
+#ifndef GYRE_ENGINE_STORAGE_PRODUCERS_PRODUCER_STATE_MANAGER_H_
+#define GYRE_ENGINE_STORAGE_PRODUCERS_PRODUCER_STATE_MANAGER_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "engine/base/clock.h"
+#include "engine/fs/file_system.h"
+#include "engine/storage/index/aborted_transactions.h"
+#include "engine/storage/producers/producer_budget.h"
+#include "engine/storage/producers/producer_state.h"
+#include "engine/storage/producers/snapshot_files.h"
+#include "engine/storage/segment/log_segments.h"
+
+namespace gyre {
+
+class ProducerStateManager {
+ public:
+  ProducerStateManager(FileSystem& file_system, std::string directory, const Clock& clock,
+                       const LogSegments& segments, std::shared_ptr<ProducerBudget> budget);
+
+  ProducerState& state() { return state_; }
+  // Empty unless Kafka wrote the log.
+  const AbortedTransactions& aborted_transactions() const { return aborted_transactions_; }
+
+  // Notes the snapshots among the directory's entries `names`, and loads the ".txnindex" files.
+  void Discover(const std::vector<std::string>& names);
+  // Rebuilds the state from the newest snapshot and the batches behind it. When that snapshot is
+  // empty or absent, no batch below `first_unsaved_offset` is read.
+  absl::Status Load(int64_t first_unsaved_offset);
+
+  // Saves the state as that of the records below `offset`, if SnapshotFiles::IsDue.
+  absl::Status MaybeSnapshot(int64_t offset);
+  // Saves the state if the active segment has grown much since the newest snapshot.
+  absl::Status MaybeSnapshotAfterGrowth();
+  // A snapshot beyond the log end would later pass for a snapshot of the new records at the same
+  // offsets. A snapshot before the first segment cannot be brought up to date.
+  absl::Status RemoveSnapshotsOutsideLog();
+  // Removes the snapshots in [from_offset, end_offset), without a sync.
+  absl::Status RemoveSnapshots(int64_t from_offset, int64_t end_offset);
+
+ private:
+  int64_t LogEndOffset() const { return segments_.Active()->extent().end_offset; }
+  absl::Status Snapshot(int64_t offset);
+  absl::Status Replay(const LogSegment& segment, int64_t from_offset);
+
+  FileSystem& file_system_;
+  const std::string directory_;
+  const Clock& clock_;
+  const LogSegments& segments_;
+  ProducerState state_;
+  SnapshotFiles snapshots_;
+  AbortedTransactions aborted_transactions_;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_PRODUCERS_PRODUCER_STATE_MANAGER_H_
