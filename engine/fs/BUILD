@@ -33,11 +33,14 @@ gyre_cc_library(
 
 gyre_cc_library(
     name = "file_io",
+    srcs = ["file_io.cc"],
     hdrs = ["file_io.h"],
     deps = [
         ":file",
         "//engine/base:io_result",
         "//engine/concurrent:mpsc_queue",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

@@ -66,14 +66,11 @@ class PosixFileSystem final : public FileSystem {
   explicit PosixFileSystem(bool use_cachestat) : probe_(use_cachestat) {}
 
   absl::StatusOr<FileRef> Open(const std::string& path, OpenMode mode) override {
-    const int fd = OpenRetrying(path, OpenFlags(mode));
-    if (fd < 0) return FileError("open", path, errno);
-    struct stat info;
-    if (fstat(fd, &info) == 0 && S_ISDIR(info.st_mode)) {
-      close(fd);
-      return FileError("open", path, EISDIR);
-    }
-    return FileRef(new PosixFile(fd, path, &probe_, &direct_count_));
+    return OpenWithFlags(path, OpenFlags(mode));
+  }
+
+  absl::StatusOr<FileRef> OpenUncached(const std::string& path, bool is_direct) override {
+    return OpenWithFlags(path, OpenFlags(OpenMode::kCreate) | (is_direct ? O_DIRECT : 0));
   }
 
   absl::Status CreateDirectory(const std::string& path) override {
@@ -170,6 +167,17 @@ class PosixFileSystem final : public FileSystem {
   }
 
  private:
+  absl::StatusOr<FileRef> OpenWithFlags(const std::string& path, int flags) {
+    const int fd = OpenRetrying(path, flags);
+    if (fd < 0) return FileError("open", path, errno);
+    struct stat info;
+    if (fstat(fd, &info) == 0 && S_ISDIR(info.st_mode)) {
+      close(fd);
+      return FileError("open", path, EISDIR);
+    }
+    return FileRef(new PosixFile(fd, path, &probe_, &direct_count_));
+  }
+
   ResidencyProbe probe_;
   std::atomic<int> direct_count_{0};
 };

@@ -59,6 +59,12 @@ class FileSystem {
   virtual ~FileSystem() = default;
 
   virtual absl::StatusOr<FileRef> Open(const std::string& path, OpenMode mode) = 0;
+  // As Open with kCreate, for a file that a ring writes: its descriptor stays valid, whatever a
+  // cache of open files does. With `is_direct` all its I/O passes the page cache by, if the file
+  // system can do that, and must be aligned to File::kPageBytes.
+  virtual absl::StatusOr<FileRef> OpenUncached(const std::string& path, bool is_direct) {
+    return Open(path, OpenMode::kCreate);
+  }
   // One level; OK when it is already a directory.
   virtual absl::Status CreateDirectory(const std::string& path) = 0;
   // Names (not paths) of the entries, sorted, without "." and "..".

@@ -12,29 +12,6 @@ namespace {
 // How soon a sync that waits for its file's turn asks again.
 constexpr int64_t kTurnRetryNs = 1'000'000;
 
-// On this thread, which waits for the disk.
-IoResult CarryOut(const FileOperation& operation) {
-  switch (operation.kind) {
-    case FileOperation::Kind::kRead: {
-      // Of the first part that takes any: a read may be short.
-      const iovec* part = operation.parts;
-      const iovec* const end = part + operation.part_count;
-      while (part != end && part->iov_len == 0) ++part;
-      if (part == end) return IoResult::Bytes(0);
-      return operation.file->ReadAt(operation.position, part->iov_base, part->iov_len);
-    }
-    case FileOperation::Kind::kWrite:
-      return operation.file->WriteVAt(operation.position, operation.parts, operation.part_count);
-    case FileOperation::Kind::kSync: {
-      const absl::Status synced = operation.file->Sync();
-      if (synced.ok()) return IoResult::Bytes(0);
-      LOG(ERROR) << synced.message();
-      return IoResult::Error(absl::IsResourceExhausted(synced) ? ENOSPC : EIO);
-    }
-  }
-  return IoResult::Error(EINVAL);
-}
-
 }  // namespace
 
 FileRing::FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight)
@@ -119,6 +96,12 @@ void FileRing::Start(uint32_t slot) {
       ring_->WriteFile(token, *operation.file, operation.position, operation.parts,
                        operation.part_count);
       return;
+    case FileOperation::Kind::kWriteDurably:
+      if (!ring_->TryWriteFileDurably(token, *operation.file, operation.position, *operation.parts,
+                                      RegisteredIndexOf(operation.arena))) {
+        OnCompletion({.token = token, .result = IoResult::Error(EAGAIN)});
+      }
+      return;
     case FileOperation::Kind::kSync:
       if (operation.file->TryBeginSync()) {
         ring_->SyncFile(token, *operation.file);
@@ -127,6 +110,16 @@ void FileRing::Start(uint32_t slot) {
       }
       return;
   }
+}
+
+int FileRing::RegisteredIndexOf(const std::shared_ptr<const iovec>& arena) {
+  if (arena == nullptr) return -1;
+  if (arena_ == nullptr) {
+    arena_ = arena;
+    // A refusal only costs the pinning of pages at each write.
+    is_arena_registered_ = ring_->RegisterBuffers({arena.get(), 1}).ok();
+  }
+  return arena == arena_ && is_arena_registered_ ? 0 : -1;
 }
 
 size_t FileRing::Reap(int64_t wait_ns) {

@@ -51,10 +51,14 @@ class FileRing final : public FileIo, public ThreadBody, public ThreadWaiter {
   void Start(uint32_t slot);
   // Another thread syncs the file of each of these right now, which is rare.
   void StartDeferredSyncs();
+  // -1 when the arena is not the registered buffer.
+  int RegisteredIndexOf(const std::shared_ptr<const iovec>& arena);
   // Handles what came back; how many.
   size_t Reap(int64_t wait_ns);
   void OnCompletion(const Completion& completion);
 
+  std::shared_ptr<const iovec> arena_;  // outlives the ring
+  bool is_arena_registered_ = false;
   const std::unique_ptr<Ring> ring_;
   MpscQueue queue_;
   // True while the owner may sleep. Written before the queue is looked at for

@@ -105,6 +105,12 @@ class Ring {
                         int part_count) = 0;
   virtual void WriteFile(Token token, const File& file, int64_t position, const iovec* parts,
                          int part_count) = 0;
+  // One write with RWF_DSYNC. registered_index < 0: not from a registered buffer. False when this
+  // ring has no such write; nothing is submitted then.
+  virtual bool TryWriteFileDurably(Token token, const File& file, int64_t position,
+                                   const iovec& part, int registered_index) {
+    return false;
+  }
   // fdatasync.
   virtual void SyncFile(Token token, const File& file) = 0;
 

@@ -89,6 +89,8 @@ class UringRing final : public Ring {
                 int part_count) override;
   void WriteFile(Token token, const File& file, int64_t position, const iovec* parts,
                  int part_count) override;
+  bool TryWriteFileDurably(Token token, const File& file, int64_t position, const iovec& part,
+                           int registered_index) override;
   void SyncFile(Token token, const File& file) override;
   IoResult SendMessageNow(int socket_fd, const msghdr& message) override;
   IoResult SendFileNow(int socket_fd, const File& file, int64_t position, size_t size_bytes,
@@ -387,6 +389,20 @@ void UringRing::WriteFile(Token token, const File& file, int64_t position, const
                           int part_count) {
   io_uring_prep_writev(NextSqe(token), file.fd(), parts, static_cast<unsigned>(part_count),
                        static_cast<uint64_t>(position));
+}
+
+bool UringRing::TryWriteFileDurably(Token token, const File& file, int64_t position,
+                                    const iovec& part, int registered_index) {
+  io_uring_sqe* const sqe = NextSqe(token);
+  const auto size_bytes = static_cast<unsigned>(part.iov_len);
+  const auto at = static_cast<uint64_t>(position);
+  if (registered_index < 0) {
+    io_uring_prep_write(sqe, file.fd(), part.iov_base, size_bytes, at);
+  } else {
+    io_uring_prep_write_fixed(sqe, file.fd(), part.iov_base, size_bytes, at, registered_index);
+  }
+  sqe->rw_flags = RWF_DSYNC;
+  return true;
 }
 
 void UringRing::SyncFile(Token token, const File& file) {

@@ -31,6 +31,9 @@ class OpenFileCache : public FileSystem {
   OpenFileStats stats() const { return table_->stats(); }
 
   absl::StatusOr<FileRef> Open(const std::string& path, OpenMode mode) override;
+  absl::StatusOr<FileRef> OpenUncached(const std::string& path, bool is_direct) override {
+    return disk_.OpenUncached(path, is_direct);
+  }
   absl::Status Rename(const std::string& from, const std::string& to) override {
     return table_->Rename(from, to);
   }
