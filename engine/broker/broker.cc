@@ -181,6 +181,8 @@ absl::Status Broker::OpenLogs() {
   options.default_config = EffectiveTopicConfig({}, config_.topic_defaults);
   options.producer_limits = config_.producers;
   options.flush_mode = options_.flush_mode;
+  options.wal = options_.wal;
+  options.wal_seed = options_.wal_seed;
   options.file_io = options_.file_io;
   options.write_path = options_.write_path;
   options.clock = options_.clock;

@@ -60,9 +60,11 @@ struct BrokerOptions {
   int64_t min_free_bytes = DiskReserve::kAutomatic;
   std::optional<Uuid> cluster_id;  // An old directory must have this id; a new one gets it.
   FlushMode flush_mode = FlushMode::kGroup;
+  WalConfig wal;
   int recovery_thread_count = 2;
   uint64_t seed = 0;          // of topic ids, member ids, incarnations and a new directory's ids
   uint64_t cleaner_seed = 0;  // of key hashes; apart from `seed`, which those ids give away
+  uint64_t wal_seed = 0;      // of the write-ahead log's salt; likewise
 
   FileSystem* file_system = nullptr;
   FileIo* file_io = nullptr;
@@ -100,6 +102,7 @@ class Broker {
   // The server calls these periodically, on a thread that may block.
   void WriteCheckpoints();  // also forgets expired producers and snapshots the metadata
   void CheckDisks() { logs_->CheckDisks(); }
+  void MaintainWals() { logs_->MaintainWals(); }
   void RetryUnmadePartitions();
   void CheckDelayedFetches() { replicas_.CheckDelayedFetches(); }
   // Starts the periodic sync of FlushMode::kInterval; does not block.

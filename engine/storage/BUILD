@@ -27,6 +27,7 @@ gyre_cc_library(
         "//engine/storage/log:log_config",
         "//engine/storage/log:partition_log",
         "//engine/storage/producers:producer_budget",
+        "//engine/storage/wal:wal_config",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
@@ -41,6 +42,7 @@ gyre_cc_library(
     hdrs = ["log_directory.h"],
     deps = [
         ":parallel_for",
+        ":wal_replay",
         "//engine/base:status_macros",
         "//engine/base:uuid",
         "//engine/concurrent:mutex",
@@ -52,6 +54,7 @@ gyre_cc_library(
         "//engine/storage/log:log_config",
         "//engine/storage/log:partition_log",
         "//engine/storage/recovery:log_summary",
+        "//engine/storage/wal:write_ahead_log",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
@@ -62,4 +65,19 @@ gyre_cc_library(
     srcs = ["parallel_for.cc"],
     hdrs = ["parallel_for.h"],
     deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "wal_replay",
+    srcs = ["wal_replay.cc"],
+    hdrs = ["wal_replay.h"],
+    deps = [
+        ":parallel_for",
+        "//engine/base:status_macros",
+        "//engine/storage/directory:data_directory",
+        "//engine/storage/log:partition_log",
+        "//engine/storage/wal:wal_reader",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
 )

@@ -42,9 +42,13 @@ absl::Status RemoveEntries(FileSystem& file_system, const std::string& directory
 }  // namespace
 
 LogDirectory::LogDirectory(DataDirectory& directory, PartitionLogOptions log_options,
-                           int thread_count)
-    : directory_(directory), log_options_(std::move(log_options)), thread_count_(thread_count) {
+                           WalOptions wal_options, int thread_count)
+    : directory_(directory),
+      wal_(std::make_shared<WriteAheadLog>(directory, std::move(wal_options))),
+      log_options_(std::move(log_options)),
+      thread_count_(thread_count) {
   log_options_.file_system = &directory.file_system();
+  log_options_.wal = wal_.get();
   log_options_.reserve = directory.reserve();
 }
 
@@ -142,6 +146,12 @@ absl::Status LogDirectory::Delete(absl::Span<const LogRef> logs) {
     return absl::OkStatus();
   }
   GYRE_RETURN_IF_ERROR(Watch(Retire(logs, kDeletedSuffix)));
+  std::vector<wal::Client*> clients;
+  clients.reserve(logs.size());
+  for (const LogRef& log : logs) clients.push_back(log.get());
+  // After a failure, a start would set the deleted records aside instead of passing them over.
+  const absl::Status retired = wal_->Retire(clients);
+  LOG_IF(WARNING, !retired.ok()) << retired;
   // The last step reports the files that this step could not remove.
   ParallelFor(logs.size(), thread_count_, [&](size_t i) {
     RemoveEntries(directory_.file_system(), logs[i]->path()).IgnoreError();

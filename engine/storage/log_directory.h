@@ -1,5 +1,5 @@
-// The logs of one data directory, with their checkpoints. LogManager has one for each directory,
-// and documents the calls that it passes on.
+// The logs of one data directory, with their checkpoints and their write-ahead log. LogManager has
+// one for each directory, and documents the calls that it passes on.
 //
 // Threads: as LogManager.
 // Owns: the logs, shared with the holders of a LogRef.  Borrows: the directory.
@@ -28,6 +28,7 @@
 #include "engine/storage/log/log_config.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/recovery/log_summary.h"
+#include "engine/storage/wal/write_ahead_log.h"
 
 namespace gyre {
 
@@ -52,19 +53,24 @@ class LogDirectory {
     LogSummaries summaries;
   };
 
-  LogDirectory(DataDirectory& directory, PartitionLogOptions log_options, int thread_count);
+  LogDirectory(DataDirectory& directory, PartitionLogOptions log_options, WalOptions wal_options,
+               int thread_count);
 
-  // --- The start: Scan, then OpenLog for each partition on any thread, then FinishOpen.
+  // --- The start: Scan, then OpenLog for each partition on any thread, then ReplayWal and
+  // FinishOpen.
 
   // Also finishes interrupted deletions.
   absl::StatusOr<Contents> Scan();
   absl::Status OpenLog(const TopicPartition& topic_partition, const Contents& contents);
+  // Completes the logs, and starts the write-ahead log. `all` are the logs of every directory.
+  absl::Status ReplayWal(const std::vector<LogRef>& all);
   absl::Status FinishOpen(const Contents& contents);
 
   DataDirectory& data() const { return directory_; }
   LogRef Find(const TopicPartition& topic_partition) const;
   std::vector<LogRef> All() const;
   size_t log_count() const;
+  WriteAheadLog& wal() const { return *wal_; }
 
   // Precondition: the directory has no such log.
   absl::StatusOr<LogRef> Create(const TopicPartition& topic_partition, const Uuid& topic_id,
@@ -76,8 +82,8 @@ class LogDirectory {
   absl::Status WriteLogStarts();
   absl::Status Close(int64_t broker_epoch);
 
-  // Measures the free space. After an error in this directory, also probes the disk and calls Fail
-  // when the probe fails. One thread at a time.
+  // Measures the free space. After an error in this directory,
+  // also probes the disk and calls Fail when the probe fails. One thread at a time.
   void CheckDisk();
   // Takes every log offline until the next start.
   void Fail(const absl::Status& reason);
@@ -110,6 +116,7 @@ class LogDirectory {
   absl::Status Watch(absl::Status status);
 
   DataDirectory& directory_;
+  const std::shared_ptr<WriteAheadLog> wal_;
   PartitionLogOptions log_options_;
   const int thread_count_;
   int64_t probed_offline_count_ = 0;  // Only CheckDisk uses this count.

@@ -12,6 +12,7 @@
 #include "engine/storage/directory/retired_name.h"
 #include "engine/storage/log_directory.h"
 #include "engine/storage/parallel_for.h"
+#include "engine/storage/wal_replay.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -131,6 +132,21 @@ absl::Status LogDirectory::OpenLog(const TopicPartition& topic_partition,
   return absl::OkStatus();
 }
 
+absl::Status LogDirectory::ReplayWal(const std::vector<LogRef>& all) {
+  std::vector<LogRef> own_first = All();
+  own_first.insert(own_first.end(), all.begin(), all.end());
+  GYRE_ASSIGN_OR_RETURN(WalReplay replay, gyre::ReplayWal(directory_, own_first, thread_count_));
+  if (replay.is_complete.ok()) {
+    wal_->Start(std::move(replay.found));
+    return absl::OkStatus();
+  }
+  LOG(ERROR) << "data directory " << directory_.path()
+             << ": the write-ahead log is kept for the next start, and until then every partition "
+             << "syncs its own segment, which is slower: " << replay.is_complete.message();
+  wal_->Keep(std::move(replay.found));
+  return absl::OkStatus();
+}
+
 absl::Status LogDirectory::FinishOpen(const Contents& contents) {
   // A checkpointed start beyond a log's end would hide new records after the next crash.
   GYRE_RETURN_IF_ERROR(WriteLogStarts());
@@ -150,6 +166,7 @@ absl::Status LogDirectory::Close(int64_t broker_epoch) {
         << "closing " << logs[i]->topic_partition().ToString() << ": " << closed[i];
     first_error.Update(closed[i]);
   }
+  first_error.Update(wal_->Close());
   first_error.Update(WriteCheckpoints());
   WriteSummaries(logs);
   GYRE_RETURN_IF_ERROR(first_error, "no clean-stop marker written");

@@ -67,9 +67,14 @@ LogManager::LogManager(absl::Span<DataDirectory* const> directories,
   log_options.config = options.default_config;
   log_options.producer_budget =
       std::make_shared<ProducerBudget>(options.producer_limits.max_states);
-  for (DataDirectory* directory : directories) {
-    directories_.push_back(
-        std::make_unique<LogDirectory>(*directory, log_options, options.recovery_thread_count));
+  WalConfig wal = options.wal;
+  wal.is_enabled &= options.flush_mode == FlushMode::kGroup;
+  const wal::BufferArena arena(wal, directories.size());
+  for (size_t i = 0; i < directories.size(); ++i) {
+    WalOptions wal_options = {wal, options.file_io, options.clock, arena.ShareOf(i),
+                              options.wal_seed + i};
+    directories_.push_back(std::make_unique<LogDirectory>(
+        *directories[i], log_options, std::move(wal_options), options.recovery_thread_count));
   }
 }
 
@@ -102,13 +107,19 @@ absl::Status LogManager::OpenAll() {
     }
   }
   OpenLogs(contents);
+  const std::vector<LogRef> all = All();
+  for (const auto& directory : directories_) {
+    if (!directory->failure().ok()) continue;
+    const absl::Status replayed = directory->ReplayWal(all);
+    if (!replayed.ok()) directory->Fail(replayed);
+  }
   for (size_t i = 0; i < directories_.size(); ++i) {
     if (!directories_[i]->failure().ok()) continue;
     const absl::Status written = directories_[i]->FinishOpen(contents[i]);
     LOG_IF(WARNING, !written.ok()) << written;
     directories_[i]->data().reserve()->Check().IgnoreError();
   }
-  for (const LogRef& log : All()) recovered_log_count_ += log->was_recovered() ? 1 : 0;
+  for (const LogRef& log : all) recovered_log_count_ += log->was_recovered() ? 1 : 0;
   return directories_.front()->failure();
 }
 
@@ -175,7 +186,8 @@ std::vector<DirectoryState> LogManager::DirectoryStates() const {
   for (const auto& directory : directories_) {
     const DataDirectory& data = directory->data();
     const absl::Status failure = directory->failure();
-    states.push_back({data.path(), failure.ok() ? data.CheckStillThere() : failure, &data});
+    states.push_back({data.path(), failure.ok() ? data.CheckStillThere() : failure, &data,
+                      directory->wal().stats()});
   }
   for (const OfflineDirectory& offline : options_.offline_directories) {
     states.push_back({offline.path, offline.reason, nullptr});
@@ -317,6 +329,10 @@ void LogManager::ExpireProducers() {
 
 void LogManager::CheckDisks() {
   for (const auto& directory : directories_) directory->CheckDisk();
+}
+
+void LogManager::MaintainWals() {
+  for (const auto& directory : directories_) directory->wal().Maintain();
 }
 
 absl::Status LogManager::WriteEach(absl::Status (LogDirectory::*write)()) {

@@ -30,6 +30,7 @@
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/log_directory.h"
 #include "engine/storage/producers/producer_budget.h"
+#include "engine/storage/wal/wal_config.h"
 
 namespace gyre {
 
@@ -37,6 +38,8 @@ struct LogManagerOptions {
   LogConfig default_config;
   ProducerLimits producer_limits;
   FlushMode flush_mode = FlushMode::kGroup;
+  WalConfig wal;                     // FlushMode::kGroup alone uses a write-ahead log.
+  uint64_t wal_seed = 0;             // secret
   FileIo* file_io = nullptr;         // required: carries out the syncs
   const Clock* clock = nullptr;      // required
   ContinuationLane* lane = nullptr;  // may be null; see PartitionLogOptions
@@ -52,15 +55,16 @@ struct DirectoryState {
   std::string path;
   absl::Status status;                       // not OK: the directory is offline
   const DataDirectory* directory = nullptr;  // null when the directory could not be opened
+  WalStats wal;
 };
 
 class LogManager {
  public:
   // Opens every partition directory with default_config and finishes interrupted deletions. After
-  // an unclean stop each log is scanned from its recovery point and cut at its last whole batch. A
-  // log that cannot be opened is kept offline, as is a log with a recovery point but no directory
-  // (PartitionLog::is_missing). The call fails only for errors of the first directory itself;
-  // any other directory goes offline.
+  // an unclean stop each log is scanned from its recovery point and cut at its last whole batch,
+  // and completed from the write-ahead log. A log that cannot be opened is kept offline, as is a
+  // log with a recovery point but no directory (PartitionLog::is_missing). The call fails only for
+  // errors of the first directory itself; any other directory goes offline.
   static absl::StatusOr<std::unique_ptr<LogManager>> Open(
       absl::Span<DataDirectory* const> directories, const LogManagerOptions& options);
   static absl::StatusOr<std::unique_ptr<LogManager>> Open(DataDirectory& directory,
@@ -98,6 +102,8 @@ class LogManager {
   void RequestFlushAll();
   // See LogDirectory::CheckDisk. The broker calls this periodically.
   void CheckDisks();
+  // See WriteAheadLog::Maintain. The broker calls this periodically.
+  void MaintainWals();
   // Forgets the idempotent producers that have expired. The broker calls this periodically.
   void ExpireProducers();
   // Writes the recovery-point and log-start checkpoints: now and then, so that

@@ -25,6 +25,7 @@ TEST_F(StorageCrashTest, RandomLivesKeepTheirPromises) {
   int64_t acknowledged_count = 0;
   int64_t retry_count = 0;
   int64_t direct_bytes = 0;
+  int64_t wal_write_count = 0;
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     StorageWorld world(seed);
@@ -53,18 +54,20 @@ TEST_F(StorageCrashTest, RandomLivesKeepTheirPromises) {
     acknowledged_count += world.acknowledged_count();
     retry_count += world.retry_count();
     direct_bytes += world.direct_bytes();
+    wal_write_count += world.wal_write_count();
   }
   // The test is about something.
   EXPECT_GT(acknowledged_count, 15000);
   EXPECT_GT(retry_count, 3000);
   EXPECT_GT(direct_bytes, 500'000);
+  EXPECT_GT(wal_write_count, 3000);
 }
 
 // The same script, with the power going at each of its changing operations.
 TEST_F(StorageCrashTest, PowerLossAtEveryOperationKeepsThePromises) {
   constexpr int kSteps = 120;
   for (const PowerLossMode mode : kModes) {
-    for (uint64_t seed = 1; seed <= 3; ++seed) {
+    for (const uint64_t seed : {1, 2, 3, 5}) {
       uint64_t operation_count = 0;
       {
         StorageWorld world(seed);
@@ -188,7 +191,7 @@ int CountLossySeeds(Disable disable) {
     // The directory itself is made with an honest disk.
     if (!world.Start()) continue;
     disable(world.disk());
-    for (int step = 0; step < 150; ++step) world.Step();
+    for (int step = 0; step < 300; ++step) world.Step();
     world.disk().PowerLoss(PowerLossMode::kDropUnsynced);
     world.Kill();
     if (!world.Start()) continue;
@@ -207,6 +210,23 @@ TEST_F(StorageCrashTest, WithoutTheDirectorySyncsTheCheckerSeesTheLoss) {
   EXPECT_GE(
       CountLossySeeds([](FaultInjectingFileSystem& disk) { disk.SetSyncDirectoryDisabled(true); }),
       19);
+}
+
+TEST_F(StorageCrashTest, WithoutTheReplayTheCheckerSeesTheLoss) {
+  int lossy_count = 0;
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
+    StorageWorld world(seed);
+    ASSERT_TRUE(world.Start());
+    for (int step = 0; step < 150; ++step) world.Step();
+    world.disk().PowerLoss(PowerLossMode::kDropUnsynced);
+    world.Kill();
+    world.disk().Remove("/data/.gyre-wal").IgnoreError();
+    ASSERT_TRUE(world.Start());
+    world.Check();
+    if (!world.violations().empty()) ++lossy_count;
+  }
+  // Many lives end just after a sync of the segments.
+  EXPECT_GE(lossy_count, 10);
 }
 
 TEST_F(StorageCrashTest, WithoutGroupFlushAnAcknowledgementDoesNotSurvivePowerLoss) {

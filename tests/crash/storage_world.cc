@@ -1,9 +1,10 @@
 #include "tests/crash/storage_world.h"
 
-#include <cerrno>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "engine/record/batch_builder.h"
 #include "engine/record/compression.h"
 #include "engine/record/record.h"
@@ -19,6 +20,23 @@ WriteConfig WritesOf(uint64_t seed) {
           .prepared_segment_min_bytes = 0};
 }
 
+// A few blocks, so that a short life has laps, full files and runs that bypass the WAL.
+WalConfig WalOf(uint64_t seed, Random& random) {
+  return {.is_enabled = seed % 5 != 0,
+          .max_bytes = random.Between(6, 24) * wal::kBlockBytes,
+          .buffer_bytes = static_cast<int32_t>(random.Between(1, 2) * wal::kBlockBytes),
+          .bypass_bytes = static_cast<int32_t>(random.Between(300, 1500)),
+          .sync_bytes = random.Between(500, 5000),
+          .sync_ms = random.Between(20, 200)};
+}
+
+// The number that StepAppend gave the batch of `value`.
+uint64_t BatchNumberOf(absl::string_view value) {
+  const std::vector<absl::string_view> words = absl::StrSplit(value, '-');
+  uint64_t number = 0;
+  return words.size() > 1 && absl::SimpleAtoi(words[1], &number) ? number : 0;
+}
+
 }  // namespace
 
 void ScheduledFileIo::RunOne(Random& random) {
@@ -26,7 +44,7 @@ void ScheduledFileIo::RunOne(Random& random) {
   std::swap(pending_[random.Below(pending_.size())], pending_.back());
   FileOperation* operation = pending_.back();
   pending_.pop_back();
-  operation->result = operation->file->Sync().ok() ? IoResult::Bytes(0) : IoResult::Error(EIO);
+  operation->result = CarryOut(*operation);
   operation->on_done(operation);
 }
 
@@ -45,6 +63,7 @@ StorageWorld::StorageWorld(uint64_t seed, FlushMode mode)
   options_.default_config.segment_bytes = random_.Between(400, 3000);
   if (seed % 4 == 3) options_.default_config.segment_bytes += File::kPageBytes;
   options_.default_config.index_interval_bytes = static_cast<int32_t>(random_.Between(50, 500));
+  options_.wal = WalOf(seed, random_);
   partitions_ = {{"steady", 0}, {"steady", 1}, {"brief", 0}};
 }
 
@@ -67,6 +86,7 @@ bool StorageWorld::Start() {
 }
 
 void StorageWorld::Kill() {
+  if (manager_ != nullptr) wal_write_count_ += manager_->DirectoryStates()[0].wal.write_count;
   // The kernel finishes or fails what was submitted; nobody hears of it.
   pending_.clear();
   lane_.RunAll();
@@ -93,9 +113,13 @@ void StorageWorld::Step() {
   const uint64_t dice = random_.Below(100);
   if (dice < 55) {
     StepAppend(partitions_[random_.Below(partitions_.size())]);
-  } else if (dice < 90) {
+  } else if (dice < 87) {
     file_io_.RunOne(random_);
     lane_.RunAll();
+  } else if (dice < 88) {
+    StepTruncate({"steady", 1});
+  } else if (dice < 90) {
+    manager_->MaintainWals();
   } else if (dice < 92) {
     StepDeleteRecords(partitions_[random_.Below(partitions_.size())]);
   } else if (dice < 95) {
@@ -165,6 +189,24 @@ void StorageWorld::StepDeleteRecords(const TopicPartition& partition) {
   if (log->DeleteRecordsBefore(offset).ok() && manager_->WriteLogStarts().ok()) {
     promised.log_start_offset = offset;
   }
+}
+
+void StorageWorld::StepTruncate(const TopicPartition& partition) {
+  const LogRef log = manager_->Find(partition);
+  if (log == nullptr || log->is_offline()) return;
+  const int64_t inside = random_.Between(log->log_start_offset(), log->log_end_offset());
+  const ReadResult batch = log->Read(inside, 1, INT64_MAX, true);
+  const int64_t offset = batch.next_offset;
+  if (batch.error != ErrorCode::kNone || offset == log->log_end_offset()) return;
+  // A recovery point above the new end would make the next start miss records.
+  if (OffsetOr(directory_->ReadRecoveryPoints().value_or(OffsetMap()), partition, 0) > offset)
+    return;
+  // Until the answer, the records may stay or go.
+  Promised& promised = promised_[partition];
+  promised.records.erase(promised.records.lower_bound(offset), promised.records.end());
+  std::erase_if(pending_[partition],
+                [&](const auto& append) { return append->request.base_offset >= offset; });
+  if (log->TruncateTo(offset).ok()) promised.truncations.push_back({offset, next_value_});
 }
 
 void StorageWorld::StepCreateOrDelete() {
@@ -279,6 +321,11 @@ void StorageWorld::CheckLog(PartitionLog& log, Promised& promised) {
   }
   promised.records.clear();
   for (const auto& [at, value] : found) {
+    for (const Truncation& cut : promised.truncations) {
+      if (at >= cut.offset && BatchNumberOf(value) < cut.next_value) {
+        Violate(partition, absl::StrCat("the truncated offset ", at, " is back"));
+      }
+    }
     promised.records[at] = value.substr(0, value.find(':') + 1);
   }
 }

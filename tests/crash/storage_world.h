@@ -4,7 +4,7 @@
 // that a test can show that the checker sees a loss.
 //
 // Everything runs on one thread in an order drawn from a seed. Even seeds write through the page
-// cache alone; odd seeds mix both methods.
+// cache alone; odd seeds mix both methods. Every fifth seed runs without a write-ahead log.
 #ifndef GYRE_TESTS_CRASH_STORAGE_WORLD_H_
 #define GYRE_TESTS_CRASH_STORAGE_WORLD_H_
 
@@ -49,7 +49,7 @@ class StorageWorld {
   // Opens the directory; false when the disk refuses (power is off).
   bool Start();
   // One random thing: an append, a disk operation, a checkpoint, a deletion of records, a
-  // partition created or deleted.
+  // truncation, a partition created or deleted.
   void Step();
   // The process is gone; what was asked of the disk is lost with it.
   void Kill();
@@ -61,6 +61,7 @@ class StorageWorld {
   const std::vector<std::string>& violations() const { return violations_; }
   int64_t acknowledged_count() const { return acknowledged_count_; }
   int64_t retry_count() const { return retry_count_; }
+  int64_t wal_write_count() const { return wal_write_count_; }
   int64_t direct_bytes() { return write_path_.direct_io().direct_bytes; }
 
  private:
@@ -75,6 +76,11 @@ class StorageWorld {
     std::string records;
     int64_t base_offset = 0;
   };
+  // An answered truncation: no batch that was made before it may lie at or above `offset`.
+  struct Truncation {
+    int64_t offset = 0;
+    uint64_t next_value = 0;
+  };
   struct Promised {
     bool exists = false;   // Create was answered
     bool is_gone = false;  // Delete was answered
@@ -82,10 +88,12 @@ class StorageWorld {
     int64_t log_start_offset = 0;            // of the last deletion of records that was answered
     std::map<int64_t, std::string> records;  // offset -> value
     std::map<int64_t, std::vector<SentBatch>> sent;  // by producer id, oldest first
+    std::vector<Truncation> truncations;
   };
 
   void StepAppend(const TopicPartition& partition);
   void StepDeleteRecords(const TopicPartition& partition);
+  void StepTruncate(const TopicPartition& partition);
   void StepCreateOrDelete();
   void CollectAcknowledgements();
   void CheckLog(PartitionLog& log, Promised& promised);
@@ -111,6 +119,7 @@ class StorageWorld {
   uint64_t next_topic_id_ = 1;
   int64_t acknowledged_count_ = 0;
   int64_t retry_count_ = 0;
+  int64_t wal_write_count_ = 0;
   std::vector<std::string> violations_;
 };
 

@@ -244,3 +244,15 @@ gyre_cc_fuzz(
     srcs = ["framing_fuzz.cc"],
     deps = [":framing_check"],
 )
+
+gyre_cc_fuzz(
+    name = "wal_fuzz",
+    srcs = ["wal_fuzz.cc"],
+    deps = [
+        "//engine/fs:fault_injecting_file_system",
+        "//engine/record:batch_builder",
+        "//engine/record:record_batch",
+        "//engine/storage/wal:wal_reader",
+        "//tools/third_party:glog",
+    ],
+)

@@ -102,13 +102,14 @@ class AheadProducer {
 
 class World {
  public:
-  World(uint64_t seed, int32_t in_flight)
+  World(uint64_t seed, int32_t in_flight, std::optional<WalConfig> wal = std::nullopt)
       : random_(seed),
         network_(random_.Next(), {}),
         disk_(random_.Next()),
         scheduler_(random_.Next(), clock_),
         broker_(random_.Next(), kPort, 1 << 20, FlushMode::kGroup, clock_, network_, disk_,
                 scheduler_) {
+    if (wal.has_value()) broker_.set_wal(*wal);
     broker_.set_max_in_flight(in_flight);
     CHECK(broker_.Start().ok());
     scheduler_.Add("wire", [this] { return network_.RunOnce(); });
@@ -216,7 +217,8 @@ TEST(ProducePipeliningSimulationTest, SeveralInFlightShareTheirSyncs) {
   const auto syncs_of = [](int32_t in_flight) {
     uint64_t syncs = 0;
     for (uint64_t seed = 0; seed < 10; ++seed) {
-      World world(seed, in_flight);
+      // The zeros and headers of a write-ahead log would count too.
+      World world(seed, in_flight, WalConfig{.is_enabled = false});
       world.CreateTopic(1);
       const uint64_t before = world.sync_count();
       world.Produce(std::vector<int16_t>(kBatches, -1), 1);

@@ -1,6 +1,5 @@
 #include "tests/simulation/sim_broker.h"
 
-#include <cerrno>
 #include <utility>
 #include <vector>
 
@@ -8,20 +7,7 @@ namespace gyre::sim {
 
 void SimBroker::BlockingFileIo::Submit(FileOperation* operation) {
   if (!on_the_spot_) return behind_.Submit(operation);
-  File& file = *operation->file;
-  switch (operation->kind) {
-    case FileOperation::Kind::kRead:
-      operation->result = file.ReadAt(operation->position, operation->parts[0].iov_base,
-                                      operation->parts[0].iov_len);
-      break;
-    case FileOperation::Kind::kWrite:
-      operation->result =
-          file.WriteVAt(operation->position, operation->parts, operation->part_count);
-      break;
-    case FileOperation::Kind::kSync:
-      operation->result = file.Sync().ok() ? IoResult::Bytes(0) : IoResult::Error(EIO);
-      break;
-  }
+  operation->result = CarryOut(*operation);
   operation->on_done(operation);
 }
 
@@ -66,6 +52,11 @@ absl::Status SimBroker::Start() {
   broker.log_dir = kLogDir;
   broker.config.topic_defaults.segment_bytes = segment_bytes_;
   broker.flush_mode = flush_mode_;
+  broker.wal = {.is_enabled = !random_.OneIn(4),
+                .max_bytes = random_.Between(8, 64) * wal::kBlockBytes,
+                .buffer_bytes = 2 * wal::kBlockBytes,
+                .bypass_bytes = static_cast<int32_t>(random_.Between(100, 4000))};
+  if (wal_.has_value()) broker.wal = *wal_;
   broker.recovery_thread_count = 0;
   broker.seed = random_.Next();
   broker.file_system = &disk_;

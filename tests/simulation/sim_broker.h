@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -39,6 +40,7 @@ class SimBroker {
 
   // Of the incarnations to come; without it each draws its own.
   void set_max_in_flight(int32_t count) { max_in_flight_ = count; }
+  void set_wal(const WalConfig& config) { wal_ = config; }
   // Opens the log directory and adds its bodies to the scheduler, which holds
   // none of a former incarnation. The log-io thread is needed and stands aside
   // while this blocks.
@@ -81,6 +83,7 @@ class SimBroker {
   const int64_t segment_bytes_;
   const FlushMode flush_mode_;
   int32_t max_in_flight_ = 0;  // 0: drawn
+  std::optional<WalConfig> wal_;
   ManualClock& clock_;
   SimNetwork& network_;
   FaultInjectingFileSystem& disk_;

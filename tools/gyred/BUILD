@@ -42,6 +42,7 @@ gyre_cc_library(
         "//engine/storage/directory:disk_reserve",
         "//engine/storage/log:flusher",
         "//engine/storage/log:write_path",
+        "//engine/storage/wal:wal_config",
         "//engine/timer",
         "//engine/uring:features",
         "//engine/uring:file_ring",

@@ -45,6 +45,8 @@ constexpr uint32_t kLogIoWorkers = 16;
 constexpr int64_t kDrainSliceMs = 100;
 // The cleaner's map may take half of the eighth that the memory plan leaves to the program.
 constexpr int64_t kCleanerMemoryShare = 16;
+// The buffers of the write-ahead logs may take a quarter of that eighth.
+constexpr int64_t kWalMemoryShare = 32;
 // The room that a produce request needs beside the largest batch.
 constexpr int64_t kBesideRecordsBytes = 64 * 1024;
 
@@ -283,9 +285,15 @@ absl::Status BrokerServer::OpenNetwork() {
   if (network.memory_limit_bytes > 0) {
     int64_t& map_bytes = state.options.broker.cleaner.dedupe_buffer_bytes;
     map_bytes = std::min(map_bytes, network.memory_limit_bytes / kCleanerMemoryShare);
+    int32_t& buffer_bytes = state.options.wal.buffer_bytes;
+    const int64_t buffer_count =
+        WalConfig::kBufferCount * std::ssize(DirectorySet::SplitPaths(state.options.log_dir));
+    buffer_bytes = static_cast<int32_t>(std::min<int64_t>(
+        buffer_bytes,
+        wal::RoundUpToBlock(network.memory_limit_bytes / kWalMemoryShare / buffer_count)));
   }
   WriteConfig writes = state.options.writes;
-  if (writes.io == LogIo::kDirect) network.cache_bytes = writes.window_bytes;
+  if (writes.io != LogIo::kBuffered) network.cache_bytes = writes.window_bytes;
   state.server = std::make_unique<SocketServer>(network, state.handler);
   state.server->AdoptListenSockets(std::move(state.adopted));
   GYRE_RETURN_IF_ERROR(state.server->Open());
@@ -312,6 +320,8 @@ absl::Status BrokerServer::OpenBroker() {
   broker.recovery_thread_count = state.options.recovery_thread_count;
   broker.cluster_id = state.options.cluster_id;
   broker.flush_mode = state.options.flush_mode;
+  broker.wal = state.options.wal;
+  broker.wal_seed = state.options.wal_seed;
   broker.seed = state.options.seed;
   broker.cleaner_seed = state.options.cleaner_seed;
   broker.file_system = state.options.file_system;
@@ -351,6 +361,7 @@ absl::Status BrokerServer::StartNetwork() {
   state.upkeep.interval_ms = state.options.upkeep_interval_ms;
   state.upkeep.work = [](Broker& broker) {
     broker.CheckDisks();
+    broker.MaintainWals();
     broker.RetryUnmadePartitions();
     broker.CheckDelayedFetches();
     broker.write_path()->direct_io().window.MaybeRelease();

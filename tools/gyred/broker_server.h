@@ -28,6 +28,7 @@
 #include "engine/storage/direct/write_config.h"
 #include "engine/storage/directory/disk_reserve.h"
 #include "engine/storage/log/flusher.h"
+#include "engine/storage/wal/wal_config.h"
 #include "engine/uring/features.h"
 
 namespace gyre {
@@ -63,6 +64,7 @@ struct BrokerServerOptions {
   int32_t recovery_thread_count = kDefaultRecoveryThreadCount;
   std::optional<Uuid> cluster_id;
   WriteConfig writes;
+  WalConfig wal = {.is_enabled = true};
   FlushMode flush_mode = FlushMode::kGroup;
   int64_t flush_interval_ms = kDefaultLogFlushIntervalMs;  // FlushMode::kInterval
   // How often partitions that could not be made are tried again, and fetches of
@@ -72,6 +74,7 @@ struct BrokerServerOptions {
   int64_t drain_timeout_ms = kDefaultDrainTimeoutMs;
   uint64_t seed = 0;
   uint64_t cleaner_seed = 0;
+  uint64_t wal_seed = 0;
 
   AdminListenerOptions admin;
   TakeoverOptions takeover;

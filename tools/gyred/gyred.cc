@@ -180,6 +180,7 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   server_options.broker.server_flags = &live_flags;
   server_options.seed = Entropy();
   server_options.cleaner_seed = Entropy();
+  server_options.wal_seed = Entropy();
   server_options.metrics = &metrics;
   gyre::BrokerServer server(std::move(server_options));
   server.AdoptListenSockets(std::move(start->sockets.listeners));

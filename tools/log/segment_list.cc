@@ -101,11 +101,11 @@ absl::Status ListSegments(FileSystem& file_system, const PartitionDirectory& par
     return absl::OkStatus();
   }
   log.log_start_offset = std::max(partition.log_start_offset, log.segments.front().base_offset);
-  log.durable_offset = log.segments.back().end_offset;  // A start syncs the whole log.
+  log.synced_offset = log.segments.back().end_offset;  // A start syncs the whole log.
   log.cleaned_offset = partition.first_dirty_offset;
   const absl::StatusOr<TopicConfig> config = configs.Of(partition.name);
   console.Print(absl::StrCat(
-      partition.name, ": log start ", log.log_start_offset, ", log end ", log.durable_offset, "; ",
+      partition.name, ": log start ", log.log_start_offset, ", log end ", log.synced_offset, "; ",
       config.ok() ? ConfigText(*config) : std::string(config.status().message())));
   std::vector<std::string> reasons;
   if (config.ok()) reasons = Reasons(log, *config, now_ms, trusts_future_timestamps);

@@ -40,10 +40,14 @@ std::vector<Setting> StorageFlags() {
           .Text("The threads of each data directory that open, recover, create and close logs."),
       StringSetting("log_flush", "group")
           .OneOf({"group", "interval", "none"})
-          .Text("With group, acks=all is answered after an fdatasync that many appends share, and "
-                "consumers see only synced records. With interval, logs are synced every "
+          .Text("With group, acks=all is answered after a disk write that many appends share, and "
+                "consumers see only records on the disk. With interval, logs are synced every "
                 "log_flush_interval_ms. With none, syncing is left to the kernel, as Kafka does by "
                 "default."),
+      BoolSetting("log_wal", true)
+          .Text("With --log_flush=group, make the small appends to all partitions of a data "
+                "directory durable with one write to a write-ahead log. Otherwise each partition "
+                "syncs its own segment, which is much slower with many partitions."),
       LongSetting("log_flush_interval_ms", kDefaultLogFlushIntervalMs)
           .Between(1, INT32_MAX)
           .Text("The time between syncs with --log_flush=interval."),
@@ -54,14 +58,15 @@ std::vector<Setting> StorageFlags() {
       IntSetting("log_flush_gather_bytes", WriteConfig().gather_bytes)
           .AtLeast(0)
           .Text("The bytes of a partition that end the delay of log_flush_gather_ms early."),
-      StringSetting("log_io", "buffered")
-          .OneOf({"direct", "buffered"})
+      StringSetting("log_io", "auto")
+          .OneOf({"auto", "direct", "buffered"})
           .Text("With direct, large appends are written past the page cache (O_DIRECT), which "
                 "takes less CPU but makes acks=1 wait for the disk. With buffered, every append "
-                "goes through the page cache."),
+                "goes through the page cache. With auto, a large append is written direct if its "
+                "producer waits for the disk anyway."),
       IntSetting("log_direct_min_bytes", WriteConfig().direct_min_bytes)
           .AtLeast(1)
-          .Text("The smallest write to a partition that --log_io=direct makes direct."),
+          .Text("The smallest write to a partition that may be written direct."),
       IntSetting("log_direct_patience_ms", WriteConfig().direct_patience_ms)
           .Between(1, 60'000)
           .Text("When a direct write takes longer than this time for each MiB, the next appends go "

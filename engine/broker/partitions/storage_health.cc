@@ -61,6 +61,22 @@ void CollectUsage(const DataDirectory& directory, const std::string& label, Metr
                static_cast<double>(files.reopen_count));
 }
 
+void CollectWal(const WalStats& wal, const std::string& label, MetricSink& sink) {
+  sink.Gauge("gyre_log_wal_running", "1 while the write-ahead log takes appends.", label,
+             wal.is_running ? 1 : 0);
+  sink.Gauge("gyre_log_wal_file_bytes", "Size of the write-ahead log.", label,
+             static_cast<double>(wal.file_bytes));
+  sink.Gauge("gyre_log_wal_used_bytes", "Bytes of the write-ahead log that a start would read.",
+             label, static_cast<double>(wal.used_bytes));
+  sink.Counter("gyre_log_wal_writes_total", "Durable writes to the write-ahead log.", label,
+               static_cast<double>(wal.write_count));
+  sink.Counter("gyre_log_wal_written_bytes_total", "Bytes of those writes.", label,
+               static_cast<double>(wal.written_bytes));
+  sink.Counter("gyre_log_wal_overflows_total",
+               "Small appends that synced their segment because the write-ahead log had no room.",
+               label, static_cast<double>(wal.overflow_count));
+}
+
 }  // namespace
 
 absl::Status StorageHealth(const LogManager& logs, const ReplicaManager& replicas) {
@@ -87,7 +103,9 @@ void CollectDirectories(const LogManager& logs, bool is_metadata_log_offline, Me
     if (is_offline) ++offline_count;
     sink.Gauge("kafka_log_logmanager_logdirectoryoffline", "1 for an offline data directory.",
                label, is_offline ? 1 : 0);
-    if (state.status.ok()) CollectUsage(*state.directory, label, sink);
+    if (!state.status.ok()) continue;
+    CollectUsage(*state.directory, label, sink);
+    CollectWal(state.wal, label, sink);
   }
   sink.Gauge("kafka_log_logmanager_offlinelogdirectorycount",
              "Data directories that are missing, have failed, or failed to keep the metadata log.",

@@ -23,7 +23,7 @@ absl::StatusOr<BatchSieve::Kind> BatchSieve::Open(const SegmentReader& reader,
   if (header.is_transactional() && !header.is_control()) {
     if (!outcomes_.has_value()) {
       GYRE_ASSIGN_OR_RETURN(outcomes_,
-                            TransactionOutcomes::Read(log_.segments, log_.durable_offset, pace_));
+                            TransactionOutcomes::Read(log_.segments, log_.synced_offset, pace_));
     }
     outcome = outcomes_->Of(header);
   }
@@ -126,7 +126,7 @@ BatchSieve::Sifted BatchSieve::WithoutRecords(const RecordBatchView& header) {
 
 bool BatchSieve::IsHeaderNeeded(const RecordBatchView& header) const {
   // The last header leads consumers to the log end.
-  if (header.next_offset() >= log_.durable_offset) return true;
+  if (header.next_offset() >= log_.synced_offset) return true;
   // A producer's last header holds its sequence or its epoch, should the snapshots be lost.
   const auto found = log_.producers.find(header.producer_id());
   if (found == log_.producers.end()) return false;

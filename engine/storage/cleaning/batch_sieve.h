@@ -39,7 +39,7 @@ struct LogSnapshot {
 
   LogConfig config;
   int64_t now_ms = 0;
-  int64_t durable_offset = 0;
+  int64_t synced_offset = 0;
   std::vector<LogSegmentRef> segments;  // null once the second pass has finished a segment
   absl::flat_hash_map<int64_t, KnownProducer> producers;
   std::vector<AbortedTransaction> aborted;  // as consumers get them; last offsets rise

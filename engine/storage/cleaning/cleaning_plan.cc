@@ -31,7 +31,7 @@ SegmentFate FateByAge(const SegmentFacts& segment, const LogConfig& config, int6
 
 SegmentFate FateOfDirty(const SegmentFacts& segment, const LogFacts& log, const LogConfig& config,
                         int64_t now_ms) {
-  if (segment.end_offset > log.durable_offset) return SegmentFate::kNotDurable;
+  if (segment.end_offset > log.synced_offset) return SegmentFate::kNotSynced;
   const bool is_young = config.min_compaction_lag_ms > 0 &&
                         WrittenAtMs(segment, now_ms) > now_ms - config.min_compaction_lag_ms;
   return is_young ? SegmentFate::kWithinMinLag : SegmentFate::kTooLittleDirty;
@@ -87,7 +87,7 @@ absl::string_view DescribeFate(SegmentFate fate) {
       return "the share of new records does not exceed min.cleanable.dirty.ratio";
     case SegmentFate::kWithinMinLag:
       return "this or an earlier segment is younger than min.compaction.lag.ms";
-    case SegmentFate::kNotDurable:
+    case SegmentFate::kNotSynced:
       return "the segment is not synced yet";
     case SegmentFate::kActive:
       return "the active segment is never compacted";

@@ -34,7 +34,7 @@ struct SegmentFacts {
 struct LogFacts {
   std::vector<SegmentFacts> segments;  // oldest first, not empty; the last is the active segment
   int64_t log_start_offset = 0;
-  int64_t durable_offset = 0;
+  int64_t synced_offset = 0;
   int64_t cleaned_offset = 0;             // as in cleaner-offset-checkpoint
   int64_t delete_horizon_ms = INT64_MAX;  // the earliest time at which a tombstone may go
 };
@@ -59,7 +59,7 @@ enum class SegmentFate : uint8_t {
   kAlreadyCompacted,
   kTooLittleDirty,
   kWithinMinLag,
-  kNotDurable,
+  kNotSynced,
   kActive,
 };
 

@@ -25,7 +25,7 @@ constexpr int64_t kMinPayloadBytes = 16 << 20;
 LogSnapshot TakeSnapshot(PartitionLog& log, int64_t now_ms) {
   LogSnapshot snapshot{.config = log.config(),
                        .now_ms = now_ms,
-                       .durable_offset = log.durable_offset(),
+                       .synced_offset = log.synced_offset(),
                        .segments = log.Segments(),
                        .aborted = log.aborted_transactions().Overlapping(0, INT64_MAX)};
   log.VisitProducers([&](const ProducerMap& producers) {

@@ -15,7 +15,7 @@ SegmentFacts FactsOf(const LogSegment& segment) {
 
 LogFacts FactsOf(const PartitionLog& log, int64_t now_ms) {
   LogFacts facts{.log_start_offset = log.log_start_offset(),
-                 .durable_offset = log.durable_offset(),
+                 .synced_offset = log.synced_offset(),
                  .cleaned_offset = log.cleaned_offset()};
   const LogConfig config = log.config();
   const bool has_max_lag = config.is_compacted && config.max_compaction_lag_ms != INT64_MAX;

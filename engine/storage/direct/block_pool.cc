@@ -17,8 +17,8 @@ void* Map(size_t size_bytes) {
   void* const mapping = mmap(nullptr, size_bytes, PROT_READ | PROT_WRITE,
                              MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (mapping == MAP_FAILED) {
-    PLOG(WARNING) << "logs are written through the page cache, because a mapping of " << size_bytes
-                  << " bytes was refused; lower --log_window_bytes";
+    PLOG(WARNING) << "logs are written more slowly, because a mapping of " << size_bytes
+                  << " bytes for direct writes was refused; lower --log_window_bytes";
     return nullptr;
   }
   // open(2): a fork during a direct write from private memory may corrupt the data.

@@ -20,7 +20,8 @@ namespace {
 size_t TailBytes(int64_t end) { return static_cast<size_t>(end % File::kPageBytes); }
 size_t PaddingBytes(int64_t end) { return TailBytes(File::kPageBytes - end % File::kPageBytes); }
 
-absl::Status WriteParts(File& file, int64_t position, absl::Span<iovec> parts) {
+absl::Status WriteParts(File& file, int64_t position, absl::Span<const iovec> parts) {
+  std::vector<iovec> rest;  // after a short write
   while (!parts.empty()) {
     const IoResult result = file.WriteVAt(position, parts.data(), static_cast<int>(parts.size()));
     if (!result.ok()) return FileError("write", file.path(), result.error());
@@ -32,7 +33,9 @@ absl::Status WriteParts(File& file, int64_t position, absl::Span<iovec> parts) {
       written -= parts[0].iov_len;
     }
     if (parts.empty()) break;
-    parts[0] = {static_cast<char*>(parts[0].iov_base) + written, parts[0].iov_len - written};
+    rest = std::vector(parts.begin(), parts.end());
+    rest[0] = {static_cast<char*>(rest[0].iov_base) + written, rest[0].iov_len - written};
+    parts = rest;
   }
   return absl::OkStatus();
 }
@@ -57,7 +60,7 @@ void CopyInto(const Blocks& blocks, size_t used_bytes, absl::Span<const iovec> p
 
 }  // namespace
 
-absl::Status FileAppender::Append(int64_t position, absl::Span<iovec> parts,
+absl::Status FileAppender::Append(int64_t position, absl::Span<const iovec> parts,
                                   const AppendRoute& route) {
   DCHECK(tail_.empty() || position == end_);
   end_ = position;
@@ -73,10 +76,11 @@ absl::Status FileAppender::Append(int64_t position, absl::Span<iovec> parts,
   return absl::OkStatus();
 }
 
-absl::Status FileAppender::Write(absl::Span<iovec> parts, int64_t size_bytes,
+absl::Status FileAppender::Write(absl::Span<const iovec> parts, int64_t size_bytes,
                                  const AppendRoute& route) {
   DirectIo* const io = route.direct_io;
-  if (io == nullptr || size_bytes < io->min_bytes || is_direct_unsupported_) {
+  if (io == nullptr || size_bytes < io->min_bytes || is_direct_unsupported_ ||
+      (io->is_for_awaited_runs_only && !route.is_awaited)) {
     return WriteBuffered(parts, size_bytes);
   }
   if (const std::optional<DirectGate::Pass> pass =
@@ -141,7 +145,7 @@ absl::StatusOr<bool> FileAppender::TryWritePages(int64_t start, const Blocks& bl
   return false;
 }
 
-absl::Status FileAppender::WriteBuffered(absl::Span<iovec> parts, int64_t size_bytes) {
+absl::Status FileAppender::WriteBuffered(absl::Span<const iovec> parts, int64_t size_bytes) {
   if (tail_.empty()) {
     GYRE_RETURN_IF_ERROR(WriteParts(file_, end_, parts));
   } else {
@@ -152,7 +156,7 @@ absl::Status FileAppender::WriteBuffered(absl::Span<iovec> parts, int64_t size_b
     std::vector<iovec> page = {{tail_.data(), tail_.size()}};
     page.insert(page.end(), parts.begin(), parts.end());
     page.push_back({zeros.data(), zeros.size()});
-    GYRE_RETURN_IF_ERROR(WriteParts(file_, start, absl::MakeSpan(page)));
+    GYRE_RETURN_IF_ERROR(WriteParts(file_, start, page));
     std::string().swap(tail_);
   }
   was_last_run_buffered_ = true;

@@ -33,15 +33,17 @@ struct AppendRoute {
   DirectIo* direct_io = nullptr;  // null: through the page cache
   // A reader follows the end of the file, so the window keeps the bytes of a direct write.
   bool has_reader = false;
+  // The run's producers get no answer before the run is on the disk.
+  bool is_awaited = false;
 };
 
 class FileAppender {
  public:
   explicit FileAppender(File& file) : file_(file) {}
 
-  // Writes all of `parts` at `position`, where the appended bytes end. May change `parts`. After a
+  // Writes all of `parts` at `position`, where the appended bytes end. After a
   // failure the caller truncates the file to `position`.
-  absl::Status Append(int64_t position, absl::Span<iovec> parts, const AppendRoute& route);
+  absl::Status Append(int64_t position, absl::Span<const iovec> parts, const AppendRoute& route);
 
   bool is_padded() const { return padded_end_ > end_; }
   // Gives the file its exact size, without a sync, and frees the resources of direct writing.
@@ -52,13 +54,13 @@ class FileAppender {
   RecentBytes recent() const;
 
  private:
-  absl::Status Write(absl::Span<iovec> parts, int64_t size_bytes, const AppendRoute& route);
+  absl::Status Write(absl::Span<const iovec> parts, int64_t size_bytes, const AppendRoute& route);
   // False: the run has to go through the page cache.
   absl::StatusOr<bool> TryWriteDirect(absl::Span<const iovec> parts, int64_t size_bytes,
                                       const AppendRoute& route);
   // Writes the pages of `blocks` at `start`. False as above.
   absl::StatusOr<bool> TryWritePages(int64_t start, const Blocks& blocks, DirectIo& direct_io);
-  absl::Status WriteBuffered(absl::Span<iovec> parts, int64_t size_bytes);
+  absl::Status WriteBuffered(absl::Span<const iovec> parts, int64_t size_bytes);
 
   File& file_;
   int64_t end_ = 0;         // of the appended bytes

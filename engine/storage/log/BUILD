@@ -25,6 +25,7 @@ gyre_cc_library(
     deps = [
         ":append_queue",
         ":append_request",
+        ":durable_offsets",
         ":flusher",
         ":log_config",
         ":log_listener",
@@ -56,6 +57,9 @@ gyre_cc_library(
         "//engine/storage/segment:log_segments",
         "//engine/storage/segment:segment_renaming",
         "//engine/storage/segment:spare_files",
+        "//engine/storage/wal:wal_client",
+        "//engine/storage/wal:wal_format",
+        "//engine/storage/wal:write_ahead_log",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
@@ -145,5 +149,13 @@ gyre_cc_library(
         "//engine/storage/direct:write_config",
         "//engine/timer",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "durable_offsets",
+    hdrs = ["durable_offsets.h"],
+    deps = [
+        "//engine/storage/wal:wal_client",
     ],
 )

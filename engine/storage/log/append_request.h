@@ -33,6 +33,9 @@ struct AppendRequest {
   int32_t leader_epoch = 0;
   // Nobody waits for the sync of these records, so more appends may gather first.
   bool may_sync_later = false;
+  // The caller has more appends to make, and calls PartitionLog::StartWalWrite after on_done of the
+  // last. One write then makes them all durable.
+  bool is_one_of_many = false;
   // The caller must not wait for a lock or the disk. The caller then writes at most this request,
   // and leaves all other writing to the log's lane. Without a lane the field has no effect.
   bool must_not_block = false;

@@ -38,14 +38,14 @@ class Flushable {
  public:
   struct Sync {
     FileRef file;             // null: nothing to sync
-    int64_t end_offset = 0;   // durable once the file is synced
+    int64_t end_offset = 0;   // synced with the file
     uint64_t generation = 0;  // given back to OnSynced
   };
 
   virtual ~Flushable() = default;
 
-  // The oldest file with unsynced records, so that the durable offset never jumps over a gap. No
-  // file when the log is durable up to `wanted_offset`, or offline.
+  // The oldest file with unsynced records, so that the synced offset never jumps over a gap. No
+  // file when the log is synced up to `wanted_offset`, or offline.
   virtual Sync NextSync(int64_t wanted_offset) = 0;
   virtual void OnSynced(int64_t end_offset, uint64_t generation) = 0;
   virtual void OnSyncFailed(int error) = 0;
@@ -78,7 +78,7 @@ class Flusher {
 
   FlushMode mode() const { return mode_; }
 
-  // Starts making `log` durable up to `offset`, without waiting. OnSynced reports the progress.
+  // Starts syncing `log` up to `offset`, without waiting. OnSynced reports the progress.
   void RequestFlush(Flushable& log, int64_t offset);
 
   uint64_t sync_count() const { return sync_count_.load(std::memory_order_relaxed); }

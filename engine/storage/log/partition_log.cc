@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/storage/wal/write_ahead_log.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -16,6 +17,7 @@ PartitionLog::PartitionLog(std::string path, const TopicPartition& topic_partiti
       reserve_(options.reserve),
       clock_(*options.clock),
       flusher_(options.flusher),
+      wal_(options.wal),
       write_path_(options.write_path),
       lane_(options.lane),
       config_(options.config),
@@ -76,7 +78,8 @@ void PartitionLog::UpdateConfig(const LogConfig& config) {
 
 void PartitionLog::CheckInvariants() const {
   // Only the log end moves without mutex_, and then only upwards.
-  DCHECK_LE(log_start_offset(), durable_offset());
+  DCHECK_LE(log_start_offset(), synced_offset());
+  DCHECK_LE(synced_offset(), durable_offset());
   DCHECK_LE(durable_offset(), log_end_offset());
 }
 
@@ -98,6 +101,7 @@ void PartitionLog::GoOffline(const absl::Status& reason) {
   }
   offline_.store(true, std::memory_order_release);
   LOG(ERROR) << "partition " << topic_partition_.ToString() << " is offline: " << reason;
+  if (wal_ != nullptr) wal_->OnOffline(*this);
   listeners_.Tell(&LogListener::OnOffline, *this);
 }
 

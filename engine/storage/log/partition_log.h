@@ -5,9 +5,9 @@
 //
 // Threads: any. Appending, rolling and truncating hold write_mutex_; readers take locks for a few
 // loads, never over I/O.
-// Owns: its segments.  Borrows: FileSystem, Flusher, listeners, clock, lane.
-// Invariant: log_start_offset <= durable_offset <= log_end_offset. Bytes below a published size
-// never change while the log is open, so a slice may be sent without a lock.
+// Owns: its segments.  Borrows: FileSystem, Flusher, WriteAheadLog, listeners, clock, lane.
+// Invariant: log_start_offset <= synced_offset <= durable_offset <= log_end_offset. Bytes below a
+// published size never change while the log is open, so a slice may be sent without a lock.
 #ifndef GYRE_ENGINE_STORAGE_LOG_PARTITION_LOG_H_
 #define GYRE_ENGINE_STORAGE_LOG_PARTITION_LOG_H_
 
@@ -36,6 +36,7 @@
 #include "engine/storage/index/leader_epoch_cache.h"
 #include "engine/storage/log/append_queue.h"
 #include "engine/storage/log/append_request.h"
+#include "engine/storage/log/durable_offsets.h"
 #include "engine/storage/log/flusher.h"
 #include "engine/storage/log/log_config.h"
 #include "engine/storage/log/log_listener.h"
@@ -46,10 +47,13 @@
 #include "engine/storage/recovery/log_summary.h"
 #include "engine/storage/segment/log_segments.h"
 #include "engine/storage/segment/spare_files.h"
+#include "engine/storage/wal/wal_client.h"
+#include "engine/storage/wal/wal_format.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
 
+class WriteAheadLog;
 class WritePath;
 
 struct PartitionLogOptions {
@@ -57,6 +61,7 @@ struct PartitionLogOptions {
   std::shared_ptr<DiskReserve> reserve;  // null: producers may fill the disk
   const Clock* clock = nullptr;
   Flusher* flusher = nullptr;
+  WriteAheadLog* wal = nullptr;  // null: every run needs a sync of its segment
   // Null: every run goes through the page cache, and no sync is delayed.
   WritePath* write_path = nullptr;
   // A writer that has served other threads long enough leaves the rest of the queue on this lane.
@@ -90,7 +95,12 @@ struct TimestampResult {
   int32_t leader_epoch = -1;
 };
 
-class PartitionLog : public Flushable, public std::enable_shared_from_this<PartitionLog> {
+// What a log has made of an entry of the write-ahead log.
+enum class EntryFate : uint8_t { kPresent, kAppended, kUnmatched };
+
+class PartitionLog : public Flushable,
+                     public wal::Client,
+                     public std::enable_shared_from_this<PartitionLog> {
  public:
   // A fresh directory at `path`, durable, with partition.metadata.
   static absl::StatusOr<std::shared_ptr<PartitionLog>> Create(const std::string& path,
@@ -119,13 +129,19 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   void AddListener(LogListener* listener) { listeners_.Add(listener); }
   void RemoveListener(LogListener* listener) { listeners_.Remove(listener); }
   bool has_listener() const { return !listeners_.empty(); }
-  // Gives this log the flush mode of `flusher`. Precondition: no other thread uses the log yet.
-  void SetFlusher(Flusher& flusher) { flusher_ = &flusher; }
+  // Gives this log the flush mode of `flusher`, and syncs of its own instead of the write-ahead
+  // log. Precondition: no other thread uses the log yet.
+  void SetFlusher(Flusher& flusher) {
+    flusher_ = &flusher;
+    wal_ = nullptr;
+  }
 
   // Validates on this thread (config(), Kafka's rules), then queues. on_done
   // runs exactly once, before or after this returns; see AppendRequest.
   // An idempotent producer's retry is not stored again and gets the offsets of the original.
   void Append(AppendRequest* request);
+  // See AppendRequest::is_one_of_many. Does not block.
+  void StartWalWrite();
 
   // The batches from the one that holds `offset` on: at most `max_bytes` (one
   // batch even if larger when `min_one_batch`), only batches that lie wholly
@@ -158,14 +174,16 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
 
   int64_t log_start_offset() const { return log_start_offset_.load(std::memory_order_acquire); }
   int64_t log_end_offset() const { return log_end_offset_.load(std::memory_order_acquire); }
-  int64_t durable_offset() const { return durable_offset_.load(std::memory_order_acquire); }
+  // DurableOffsets explains these two.
+  int64_t synced_offset() const final { return on_disk_.synced(); }
+  int64_t durable_offset() const { return on_disk_.durable(); }
   // How far acks=all may be answered and readers may see, as far as this disk is
   // concerned: the durable offset in kGroup mode, else the log end.
   int64_t settled_offset() const;
   int64_t size_bytes() const { return segments_.size_bytes(); }
   int segment_count() const { return segments_.count(); }
 
-  bool is_offline() const { return offline_.load(std::memory_order_acquire); }
+  bool is_offline() const final { return offline_.load(std::memory_order_acquire); }
   // Refuses appends and reads until the log is opened again. The first reason is kept.
   void GoOffline(const absl::Status& reason) ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status offline_reason() const ABSL_LOCKS_EXCLUDED(mutex_);
@@ -201,6 +219,12 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // May run beside appends and reads; slices stay readable. The new start is durable after
   // LogManager::WriteLogStarts. OUT_OF_RANGE beyond the log end.
   absl::Status DeleteRecordsBefore(int64_t offset) ABSL_LOCKS_EXCLUDED(write_mutex_);
+
+  // Appends `entry` if it continues the log. An error when the log is offline or the write fails.
+  // Precondition: nobody else uses the log yet. SyncNow must follow the last entry.
+  absl::StatusOr<EntryFate> Replay(const wal::Entry& entry) ABSL_LOCKS_EXCLUDED(write_mutex_);
+  // Syncs all records on this thread. A failure takes the log offline.
+  absl::Status SyncNow() ABSL_LOCKS_EXCLUDED(write_mutex_);
 
   // See ProducerState::Expire. May run beside appends.
   void ExpireProducers(int64_t expiration_ms) ABSL_LOCKS_EXCLUDED(write_mutex_);
@@ -255,6 +279,11 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   void SyncGathered() override;
   std::shared_ptr<Flushable> KeepAlive() override { return shared_from_this(); }
 
+  // --- wal::Client.
+  wal::PartitionId wal_id() const override { return {topic_id_, topic_partition_.partition}; }
+  void RequestSync(int64_t offset) override { flusher_->RequestFlush(*this, offset); }
+  void OnEntryWritten(const wal::Coverage& coverage) override;
+
  private:
   // The requests of one pwritev.
   struct Run;
@@ -263,6 +292,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
     int64_t size_bytes = 0;
     bool is_awaited = false;
     bool has_early_answer = false;
+    bool is_wal_write_left_to_callers = true;
     int64_t roll_sync_offset = 0;
   };
 
@@ -299,6 +329,10 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // Writes and publishes `run`, or refuses all its requests.
   void Store(Run& run, LogSegment& segment, const LogConfig& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // Has the write-ahead log cover the stored `run`, or else leaves the run to a sync of its
+  // segment. `previous_crc` is absent for a run that bypasses the WAL.
+  void AddToWal(const Run& run, std::optional<uint32_t> previous_crc)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Gives `request` its offsets from `next_offset` on; false when it is refused.
   bool Place(AppendRequest* request, int64_t next_offset)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
@@ -329,7 +363,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   absl::StatusOr<LogSegmentRef> SwapFiles(absl::Span<const LogSegmentRef> old, int64_t next_base,
                                           std::vector<std::string>* retired)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(files_mutex_);
-  // Makes the log durable up to `offset` on this thread. A failure takes the log offline.
+  // Syncs the log up to `offset` on this thread. A failure takes the log offline.
   absl::Status SyncUpTo(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status SyncEverything() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status ReplaceByPrefix(const LogSegmentRef& segment, const LogSegment::Batch& first_dropped)
@@ -337,6 +371,12 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   void RememberRefusal(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mutex_);
   // Asks for a sync or tells the listeners, as the flush mode requires.
   void AfterWrite(const Written& written);
+  // Adds the written bytes to those that are not yet on their way to the disk. True when they
+  // should all start now.
+  bool Gather(const Written& written);
+  // Starts the sync of bypassed runs, and requests the write of the others.
+  void RequestDurability();
+  void TellIfSettled(bool has_durable_risen);
   // Has the window keep the next direct writes, unless the reader is too far behind the log end.
   void NoteReader(int64_t behind_bytes) const;
 
@@ -350,6 +390,7 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   const std::shared_ptr<DiskReserve> reserve_;
   const Clock& clock_;
   Flusher* flusher_;
+  WriteAheadLog* wal_;
   WritePath* const write_path_;
   LogListeners listeners_;
   ContinuationLane* const lane_;
@@ -364,13 +405,20 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   // Stored with release once the state that they announce is in place; loaded with acquire.
   std::atomic<int64_t> log_start_offset_{0};
   std::atomic<int64_t> log_end_offset_{0};
-  std::atomic<int64_t> durable_offset_{0};
   std::atomic<int64_t> cleaned_offset_{0};
   std::atomic<int64_t> answered_early_offset_{0};
   std::atomic<bool> offline_{false};
   std::atomic<bool> deleted_{false};
   // When refusal_ was set; -1 when an append was accepted since. Relaxed: mutex_ guards refusal_.
   std::atomic<int64_t> refused_at_ns_{-1};
+
+  // Changed under mutex_. A truncation holds write_mutex_ too, so the writer may read the
+  // generation.
+  DurableOffsets on_disk_;
+  // The end of the last run that needs a sync, and the number after the last entry in the WAL.
+  // Relaxed: the writer stores both before it raises gathered_bytes_.
+  std::atomic<int64_t> bypassed_offset_{0};
+  std::atomic<uint64_t> wal_end_entry_{0};
 
   // Relaxed hints. The log counts as read at its end until the first count reaches the second.
   std::atomic<int64_t> appended_bytes_{0};
@@ -403,8 +451,6 @@ class PartitionLog : public Flushable, public std::enable_shared_from_this<Parti
   std::string path_ ABSL_GUARDED_BY(mutex_);
   absl::Status offline_reason_ ABSL_GUARDED_BY(mutex_);
   absl::Status refusal_ ABSL_GUARDED_BY(mutex_);
-  // Changed by every truncation, so that OnSynced ignores a sync of records that are gone.
-  uint64_t generation_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace gyre

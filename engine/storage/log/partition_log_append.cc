@@ -3,14 +3,17 @@
 #include <cstdint>
 #include <cstring>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
+#include "engine/base/status_macros.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/log/roll_rule.h"
 #include "engine/storage/log/write_path.h"
+#include "engine/storage/wal/write_ahead_log.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -92,11 +95,13 @@ struct PartitionLog::Run {
     }
     requests[count++] = request;
     size_bytes += static_cast<int64_t>(request->records.size());
+    is_awaited &= !request->may_sync_later;
   }
 
   int count = 0;
   int part_count = 0;
   int64_t size_bytes = 0;
+  bool is_awaited = true;  // by every request
   AppendRequest* requests[kMaxRunRequests];
   iovec parts[2 * kMaxRunRequests];
 };
@@ -333,7 +338,14 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
   const int64_t appended_bytes = appended_bytes_.load(std::memory_order_relaxed);
   const AppendRoute route = {
       .direct_io = write_path_ != nullptr ? &write_path_->direct_io() : nullptr,
-      .has_reader = appended_bytes < reader_expires_at_bytes_.load(std::memory_order_relaxed)};
+      .has_reader = appended_bytes < reader_expires_at_bytes_.load(std::memory_order_relaxed),
+      .is_awaited = run.is_awaited && flusher_->mode() == FlushMode::kGroup};
+  std::optional<uint32_t> previous_crc;
+  // Runs that gather count together, because one sync would serve them all.
+  if (wal_ != nullptr &&
+      wal_->Takes(run.size_bytes + gathered_bytes_.load(std::memory_order_relaxed))) {
+    if (const absl::StatusOr<uint32_t> crc = segment.LastCrc(); crc.ok()) previous_crc = *crc;
+  }
   const absl::Status status = segment.Write(extent.size_bytes, run.parts, run.part_count, route);
   if (!status.ok()) {
     for (int i = 0; i < run.count; ++i) {
@@ -349,6 +361,7 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
   DCHECK_GT(extent.end_offset, log_end_offset());
   segment.PublishRun(extent);
   log_end_offset_.store(extent.end_offset, std::memory_order_release);
+  AddToWal(run, previous_crc);
   appended_bytes_.store(appended_bytes + run.size_bytes, std::memory_order_relaxed);
   last_append_ms_ = run.requests[0]->received_at_ms;
   MaybePrepareRoll(extent.size_bytes, config);
@@ -357,12 +370,77 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
   }
 }
 
+void PartitionLog::AddToWal(const Run& run, std::optional<uint32_t> previous_crc) {
+  const wal::Coverage coverage = {
+      .bypassed_offset = bypassed_offset_.load(std::memory_order_relaxed),
+      .end_offset = log_end_offset(),
+      .generation = on_disk_.generation()};
+  const std::optional<uint64_t> end_entry =
+      previous_crc.has_value()
+          ? wal_->TryAdd(shared_from_this(), {{run.parts, static_cast<size_t>(run.part_count)},
+                                              run.size_bytes,
+                                              *previous_crc,
+                                              coverage})
+          : std::nullopt;
+  if (end_entry.has_value()) {
+    wal_end_entry_.store(*end_entry, std::memory_order_relaxed);
+  } else {
+    bypassed_offset_.store(coverage.end_offset, std::memory_order_relaxed);
+  }
+}
+
+absl::StatusOr<EntryFate> PartitionLog::Replay(const wal::Entry& entry) {
+  MutexLock lock(write_mutex_);
+  GYRE_RETURN_IF_ERROR(offline_reason());
+  const int64_t end_offset = log_end_offset();
+  if (entry.end_offset <= end_offset) {
+    // Every broker that opens a log after a crash starts a new epoch, so the epoch tells whose
+    // records these offsets hold.
+    const bool is_ours = entry.base_offset < log_start_offset() ||
+                         epochs_.EpochOf(entry.base_offset) == entry.leader_epoch;
+    return is_ours ? EntryFate::kPresent : EntryFate::kUnmatched;
+  }
+  // A power cut may have left the first batches of the run.
+  absl::string_view missing = entry.batches;
+  uint32_t previous_crc = entry.previous_crc;
+  for (RecordBatchView batch(missing); batch.next_offset() <= end_offset;
+       batch = RecordBatchView(missing)) {
+    previous_crc = batch.crc();
+    missing.remove_prefix(static_cast<size_t>(batch.size_bytes()));
+  }
+  const RecordBatchView first(missing);
+  const LogSegmentRef segment = segments_.Active();
+  GYRE_ASSIGN_OR_RETURN(const uint32_t last_crc, segment->LastCrc());
+  if (first.base_offset() != end_offset || previous_crc != last_crc ||
+      first.leader_epoch() < epochs_.EpochOf(end_offset - 1) ||
+      entry.end_offset - segment->base_offset() > INT32_MAX || !ValidateReplicated(missing).ok()) {
+    return EntryFate::kUnmatched;
+  }
+  // A broker that did not replay may have begun an epoch at this offset.
+  epochs_changed_ |= epochs_.TruncateFromEnd(end_offset);
+  // The run goes into the segment that held it, so no rule for rolling or for free space applies.
+  AppendRequest request;
+  request.origin = AppendOrigin::kReplication;
+  request.records = missing;
+  request.last_offset = entry.end_offset - 1;
+  request.may_sync_later = true;
+  request.received_at_ms = clock_.WallTimeMs();
+  Run run;
+  run.Add(&request);
+  StageBatches(request, producers_.state());
+  Store(run, *segment, config());
+  if (request.error != ErrorCode::kNone) GoOffline(absl::UnavailableError(request.message));
+  GYRE_RETURN_IF_ERROR(offline_reason());
+  return EntryFate::kAppended;
+}
+
 PartitionLog::Written PartitionLog::WriteAll(AppendRequest* list) {
   const int64_t bytes_before = appended_bytes_.load(std::memory_order_relaxed);
   Written written;
   for (const AppendRequest* request = list; request != nullptr; request = request->next) {
     written.is_awaited |= !request->may_sync_later;
     written.has_early_answer |= request->may_sync_later;
+    written.is_wal_write_left_to_callers &= request->is_one_of_many;
   }
   const bool is_deleted = deleted_.load(std::memory_order_acquire);
   while (list != nullptr && !is_deleted && !closed_ && !is_offline()) list = WriteRun(list);

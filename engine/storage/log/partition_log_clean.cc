@@ -22,7 +22,7 @@ absl::Status PartitionLog::CheckCleanable() const {
 absl::Status PartitionLog::MaybeRollAt(int64_t end_offset) {
   if (log_end_offset() != end_offset) return absl::OkStatus();
   // The slow sync comes before the lock. The file remembers a failure for the sync below.
-  if (durable_offset() < end_offset) segments_.Active()->file()->Sync().IgnoreError();
+  if (synced_offset() < end_offset) segments_.Active()->file()->Sync().IgnoreError();
   MutexLock write_lock(write_mutex_);
   GYRE_RETURN_IF_ERROR(CheckCleanable());
   if (log_end_offset() != end_offset || segments_.Active()->base_offset() == end_offset)
@@ -38,7 +38,7 @@ absl::Status PartitionLog::RetireSegmentsBefore(int64_t offset, std::vector<std:
     GYRE_RETURN_IF_ERROR(CheckCleanable());
   }
   const std::vector<LogSegmentRef> segments = Segments();
-  const int64_t limit = std::min(offset, durable_offset());
+  const int64_t limit = std::min(offset, synced_offset());
   size_t count = 0;
   while (count + 1 < segments.size() && segments[count + 1]->base_offset() <= limit) ++count;
   if (count == 0) return absl::OkStatus();

@@ -53,7 +53,7 @@ absl::Status PartitionLog::Load(LogLoader& loader, bool clean, int64_t recovery_
       std::min(std::max(log_start_offset, segments_.Oldest()->base_offset()), end_offset);
   log_start_offset_.store(start_offset, std::memory_order_release);
   log_end_offset_.store(end_offset, std::memory_order_release);
-  durable_offset_.store(end_offset, std::memory_order_release);
+  on_disk_.OnSynced(end_offset, on_disk_.generation());
   epochs_.TruncateFromStart(start_offset);
   MutexLock lock(write_mutex_);
   producers_.Discover(loader.names());

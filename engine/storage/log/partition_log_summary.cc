@@ -70,7 +70,7 @@ void PartitionLog::MaybeSaveResumePoint() {
     return;
   const LogSegmentRef active = segments_.Active();
   absl::Status saved = active->FlushIndexes();
-  if (durable_offset() > active->base_offset()) saved.Update(producers_.MaybeSnapshotAfterGrowth());
+  if (synced_offset() > active->base_offset()) saved.Update(producers_.MaybeSnapshotAfterGrowth());
   LOG_IF(WARNING, !saved.ok()) << saved << "; a recovery would read more of the log";
 }
 

@@ -8,6 +8,7 @@
 #include "engine/fs/file_error.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/log/write_path.h"
+#include "engine/storage/wal/write_ahead_log.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -19,28 +20,42 @@ void PartitionLog::AfterWrite(const Written& written) {
     return;
   }
   // A retry writes nothing, but waits for the sync of its original.
-  if (written.size_bytes == 0) {
-    if (written.is_awaited) SyncGathered();
-    return;
-  }
-  if (write_path_ == nullptr) return flusher_->RequestFlush(*this, log_end_offset());
-  if (written.has_early_answer)
-    answered_early_offset_.store(log_end_offset(), std::memory_order_release);
+  const bool is_due = written.size_bytes > 0 ? Gather(written) : written.is_awaited;
+  if (!is_due) return;
+  RequestDurability();
+  if (!written.is_wal_write_left_to_callers) StartWalWrite();
+}
+
+bool PartitionLog::Gather(const Written& written) {
   const int64_t bytes_before =
       gathered_bytes_.fetch_add(written.size_bytes, std::memory_order_seq_cst);
+  if (write_path_ == nullptr) return true;
+  if (written.has_early_answer)
+    answered_early_offset_.store(log_end_offset(), std::memory_order_release);
   const bool reader_waits = reader_waits_.exchange(false, std::memory_order_seq_cst);
   const WriteConfig& config = write_path_->config();
   if (written.is_awaited || reader_waits || config.gather_ms == 0 ||
       bytes_before + written.size_bytes >= config.gather_bytes) {
-    return SyncGathered();
+    return true;
   }
   if (bytes_before == 0) write_path_->gatherer().Add(weak_from_this());
+  return false;
+}
+
+void PartitionLog::RequestDurability() {
+  if (gathered_bytes_.exchange(0, std::memory_order_seq_cst) == 0) return;
+  const int64_t bypassed_offset = bypassed_offset_.load(std::memory_order_relaxed);
+  if (bypassed_offset > synced_offset()) flusher_->RequestFlush(*this, bypassed_offset);
+  if (wal_ != nullptr) wal_->RequestWrite(wal_end_entry_.load(std::memory_order_relaxed));
+}
+
+void PartitionLog::StartWalWrite() {
+  if (wal_ != nullptr) wal_->StartWrite();
 }
 
 void PartitionLog::SyncGathered() {
-  if (gathered_bytes_.exchange(0, std::memory_order_seq_cst) > 0) {
-    flusher_->RequestFlush(*this, log_end_offset());
-  }
+  RequestDurability();
+  StartWalWrite();
 }
 
 void PartitionLog::OnReaderAtEnd() {
@@ -52,25 +67,43 @@ void PartitionLog::OnReaderAtEnd() {
 
 Flushable::Sync PartitionLog::NextSync(int64_t wanted_offset) {
   MutexLock lock(mutex_);
-  const int64_t durable = durable_offset();
-  if (durable >= std::min(wanted_offset, log_end_offset()) || !offline_reason_.ok()) return {};
-  const LogSegmentRef segment = segments_.FirstEndingAfter(durable);
+  const int64_t synced_end = synced_offset();
+  if (synced_end >= std::min(wanted_offset, log_end_offset()) || !offline_reason_.ok()) return {};
+  const LogSegmentRef segment = segments_.FirstEndingAfter(synced_end);
   if (!segment) return {};
   // The writer publishes a segment's extent a moment before the log end.
-  return {segment->file(), std::min(segment->extent().end_offset, log_end_offset()), generation_};
+  return {segment->file(), std::min(segment->extent().end_offset, log_end_offset()),
+          on_disk_.generation()};
 }
 
 void PartitionLog::OnSynced(int64_t end_offset, uint64_t generation) {
+  bool has_risen = false;
   {
     MutexLock lock(mutex_);
     // A log that went offline meanwhile may have lost records below the end of this sync.
-    if (!offline_reason_.ok() || generation != generation_ || end_offset <= durable_offset()) {
-      return;
-    }
-    durable_offset_.store(end_offset, std::memory_order_release);
+    if (!offline_reason_.ok()) return;
+    has_risen = on_disk_.OnSynced(end_offset, generation);
     CheckInvariants();
   }
-  if (flusher_->mode() == FlushMode::kGroup) listeners_.Tell(&LogListener::OnSettled, *this);
+  TellIfSettled(has_risen);
+  if (wal_ != nullptr) wal_->OnSynced(*this);
+}
+
+void PartitionLog::OnEntryWritten(const wal::Coverage& coverage) {
+  bool has_risen = false;
+  {
+    MutexLock lock(mutex_);
+    if (!offline_reason_.ok()) return;
+    has_risen = on_disk_.OnEntryWritten(coverage);
+    CheckInvariants();
+  }
+  TellIfSettled(has_risen);
+}
+
+void PartitionLog::TellIfSettled(bool has_durable_risen) {
+  if (has_durable_risen && flusher_->mode() == FlushMode::kGroup) {
+    listeners_.Tell(&LogListener::OnSettled, *this);
+  }
 }
 
 void PartitionLog::OnSyncFailed(int error) { GoOffline(FileError("fdatasync", path(), error)); }
@@ -86,10 +119,15 @@ absl::Status PartitionLog::SyncUpTo(int64_t offset) {
   return offline_reason();
 }
 
+absl::Status PartitionLog::SyncNow() {
+  MutexLock lock(write_mutex_);
+  return SyncUpTo(log_end_offset());
+}
+
 int64_t PartitionLog::MakeRecoveryPoint() {
-  const int64_t durable = durable_offset();
+  const int64_t synced_end = synced_offset();
   const std::vector<LogSegmentRef> segments = Segments();
-  for (size_t i = 1; i < segments.size() && segments[i]->base_offset() <= durable; ++i) {
+  for (size_t i = 1; i < segments.size() && segments[i]->base_offset() <= synced_end; ++i) {
     const LogSegmentRef& segment = segments[i - 1];
     if (!segment->has_unsynced_indexes()) continue;
     const absl::Status synced = segment->SyncIndexes();
@@ -98,7 +136,7 @@ int64_t PartitionLog::MakeRecoveryPoint() {
     LOG(WARNING) << topic_partition_.ToString() << ": " << synced;
     return segment->base_offset();
   }
-  return durable;
+  return synced_end;
 }
 
 absl::Status PartitionLog::Close() {
@@ -106,15 +144,9 @@ absl::Status PartitionLog::Close() {
   if (std::exchange(closed_, true) || is_offline()) return offline_reason();
   const absl::Status synced = SyncEverything();
   if (!synced.ok()) GoOffline(synced);
-  {
-    MutexLock lock(mutex_);
-    // A group commit may have failed meanwhile, too.
-    if (!offline_reason_.ok()) return offline_reason_;
-    durable_offset_.store(log_end_offset(), std::memory_order_release);
-    CheckInvariants();
-  }
-  if (flusher_->mode() == FlushMode::kGroup) listeners_.Tell(&LogListener::OnSettled, *this);
-  return absl::OkStatus();
+  OnSynced(log_end_offset(), on_disk_.generation());
+  // A group commit may have failed meanwhile, too.
+  return offline_reason();
 }
 
 absl::Status PartitionLog::SyncEverything() {

@@ -10,6 +10,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/recovery/log_recovery.h"
+#include "engine/storage/wal/write_ahead_log.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -61,12 +62,14 @@ absl::Status PartitionLog::TruncateTo(int64_t offset) {
 }
 
 absl::Status PartitionLog::Truncate(int64_t offset) {
+  // No start may replay the dropped records, and the kept records must then do without the WAL.
+  GYRE_RETURN_IF_ERROR(SyncUpTo(offset));
+  if (wal_ != nullptr) GYRE_RETURN_IF_ERROR(wal_->Retire({this}));
   std::vector<int64_t> dropped;
   if (unfinished_roll_ >= 0) dropped.push_back(std::exchange(unfinished_roll_, -1));
   {
     MutexLock lock(mutex_);
-    ++generation_;
-    durable_offset_.store(std::min(durable_offset(), offset), std::memory_order_release);
+    on_disk_.TruncateTo(offset);
     for (const int64_t base_offset : segments_.RemoveFrom(offset)) dropped.push_back(base_offset);
   }
   for (const int64_t base_offset : dropped) {
@@ -84,10 +87,10 @@ absl::Status PartitionLog::Truncate(int64_t offset) {
   const int64_t end_offset = segments_.Active()->extent().end_offset;
   {
     MutexLock lock(mutex_);
-    ++generation_;
     // A whole batch goes even when the log starts inside that batch.
     log_start_offset_.store(std::min(log_start_offset(), end_offset), std::memory_order_release);
-    durable_offset_.store(std::min(durable_offset(), end_offset), std::memory_order_release);
+    on_disk_.TruncateTo(end_offset);
+    bypassed_offset_.store(end_offset, std::memory_order_relaxed);
     log_end_offset_.store(end_offset, std::memory_order_release);
     CheckInvariants();
   }

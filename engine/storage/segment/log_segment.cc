@@ -174,7 +174,7 @@ std::optional<int64_t> LogSegment::FindRemembered(int64_t offset) const {
   return std::nullopt;
 }
 
-absl::Status LogSegment::Write(int64_t position, iovec* parts, int part_count,
+absl::Status LogSegment::Write(int64_t position, const iovec* parts, int part_count,
                                const AppendRoute& route) {
   DCHECK_GE(position, extent().size_bytes) << "published bytes never change";
   is_dirty_ = true;
@@ -189,9 +189,21 @@ int64_t LogSegment::FirstTimestamp() {
   return *first_timestamp_;
 }
 
+absl::StatusOr<uint32_t> LogSegment::LastCrc() {
+  if (!last_crc_.has_value()) {
+    uint32_t crc = 0;
+    BatchCursor cursor(*file_, offset_index_.Last().position, extent().size_bytes);
+    while (cursor.Next()) crc = cursor.header().crc();
+    GYRE_RETURN_IF_ERROR(cursor.status());
+    last_crc_ = crc;
+  }
+  return *last_crc_;
+}
+
 void LogSegment::IndexBatch(int64_t position, const RecordBatchView& batch,
                             int32_t index_interval_bytes) {
   if (position == 0) first_timestamp_ = batch.max_timestamp();
+  last_crc_ = batch.crc();
   if (batch.max_timestamp() > largest_.timestamp) {
     largest_ = {batch.max_timestamp(), batch.last_offset()};
   }

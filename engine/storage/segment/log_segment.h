@@ -97,7 +97,8 @@ class LogSegment : public RefCounted {
   // --- For the log's writer.
 
   // See FileAppender::Append.
-  absl::Status Write(int64_t position, iovec* parts, int part_count, const AppendRoute& route = {});
+  absl::Status Write(int64_t position, const iovec* parts, int part_count,
+                     const AppendRoute& route = {});
   FileAppender& appender() { return appender_; }
   // Remembers where a read ended, so that the consumer's next FindBatch needs no index.
   void NoteReadEnd(const OffsetPosition& end) ABSL_LOCKS_EXCLUDED(mutex_);
@@ -106,6 +107,8 @@ class LogSegment : public RefCounted {
   // The largest timestamp of the first batch; -1 when there is none. The first call may read the
   // file.
   int64_t FirstTimestamp();
+  // The checksum of the last batch; 0 when there is none. The first call may read the file.
+  absl::StatusOr<uint32_t> LastCrc();
   // Accounts for a batch that was written: an index entry when
   // `index_interval_bytes` went by since the last.
   void IndexBatch(int64_t position, const RecordBatchView& batch, int32_t index_interval_bytes);
@@ -172,6 +175,7 @@ class LogSegment : public RefCounted {
   // Only the log's writer uses these.
   int64_t bytes_since_index_entry_ = 0;
   std::optional<int64_t> first_timestamp_;
+  std::optional<uint32_t> last_crc_;
   bool is_dirty_ = false;
   // Relaxed: the log's mutex orders it after what Seal wrote.
   std::atomic<bool> has_unsynced_indexes_{false};

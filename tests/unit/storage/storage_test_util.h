@@ -3,7 +3,6 @@
 #ifndef GYRE_TESTS_UNIT_STORAGE_STORAGE_TEST_UTIL_H_
 #define GYRE_TESTS_UNIT_STORAGE_STORAGE_TEST_UTIL_H_
 
-#include <cerrno>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -46,7 +45,7 @@ class ManualFileIo final : public FileIo {
   void CarryOutOne() {
     if (queue_.empty() || std::exchange(carried_out_, true)) return;
     FileOperation* operation = queue_.front();
-    operation->result = operation->file->Sync().ok() ? IoResult::Bytes(0) : IoResult::Error(EIO);
+    operation->result = CarryOut(*operation);
   }
   void RunAll() {
     while (RunOne()) {

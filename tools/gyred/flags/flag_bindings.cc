@@ -46,8 +46,8 @@ bool Parse(const std::string& text, FlushMode* to) {
 }
 
 bool Parse(const std::string& text, LogIo* to) {
-  *to = text == "direct" ? LogIo::kDirect : LogIo::kBuffered;
-  return text == "direct" || text == "buffered";
+  *to = text == "direct" ? LogIo::kDirect : text == "auto" ? LogIo::kAuto : LogIo::kBuffered;
+  return *to != LogIo::kBuffered || text == "buffered";
 }
 
 bool Parse(const std::string& text, CleanerCpu* to) {
@@ -144,6 +144,7 @@ std::vector<FlagBinding> ListedBindings() {
       {"log_max_open_files", INTO(max_open_files)},
       {"num_recovery_threads_per_data_dir", INTO(recovery_thread_count)},
       {"log_flush", INTO(flush_mode)},
+      {"log_wal", INTO(wal.is_enabled)},
       {"log_flush_interval_ms", INTO(flush_interval_ms)},
       {"log_flush_gather_ms", INTO(writes.gather_ms)},
       {"log_flush_gather_bytes", INTO(writes.gather_bytes)},

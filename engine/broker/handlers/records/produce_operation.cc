@@ -71,6 +71,7 @@ void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode r
       state.append.records = from.partition_data[p].records.bytes();
       state.append.leader_epoch = state.partition->leader_epoch();
       state.append.may_sync_later = acks_ != kAcksAll;
+      state.append.is_one_of_many = true;
       state.append.must_not_block = context_.starts_on_processor();
       state.append.on_done = &OnAppended;
       state.append.context = this;
@@ -106,7 +107,10 @@ void ProduceOperation::AfterAppends() {
   // The client's bytes are in the log; nothing needs them any more.
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
-      if (state.error == ErrorCode::kNone) state.error = state.append.error;
+      if (state.error == ErrorCode::kNone) {
+        state.error = state.append.error;
+        state.partition->log().StartWalWrite();
+      }
       CountAppend(state);
       state.append.records = absl::string_view();
     }

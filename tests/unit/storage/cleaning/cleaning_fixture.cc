@@ -78,7 +78,7 @@ void CleaningFixture::WriteSegment(int64_t base_offset, absl::string_view batche
 
 void CleaningFixture::Restart() {
   const int64_t cleaned_offset = log->cleaned_offset();
-  Open(/*clean=*/false, log->durable_offset());
+  Open(/*clean=*/false, log->synced_offset());
   log->set_cleaned_offset(cleaned_offset);
   cleaner = std::make_unique<LogCleaner>(
       LogCleanerOptions{cleaner_config, &clock, 7, [this] { return std::vector{log}; }});

@@ -30,8 +30,8 @@ using enum SegmentFate;
 LogFacts LogOf(const std::vector<int64_t>& timestamps) {
   LogFacts log;
   for (const int64_t timestamp : timestamps) {
-    log.segments.push_back({log.durable_offset, log.durable_offset + 10, 216, timestamp});
-    log.durable_offset += 10;
+    log.segments.push_back({log.synced_offset, log.synced_offset + 10, 216, timestamp});
+    log.synced_offset += 10;
   }
   return log;
 }
@@ -83,7 +83,7 @@ TEST(CompactionPlanTest, YoungAndUnsyncedSegmentsEndTheRange) {
   LogFacts log = LogOf({1, 950, 1, 1});
   EXPECT_EQ(PlanCompaction(log, {.is_compacted = true, .min_compaction_lag_ms = 100}, 1000).fates,
             (std::vector{kCompactionDue, kWithinMinLag, kWithinMinLag, kActive}));
-  log.durable_offset = 29;
+  log.synced_offset = 29;
   EXPECT_EQ(PlanCompaction(log, {.is_compacted = true}, 1000).cleanable_count, 2);
 }
 

@@ -1,0 +1,109 @@
+#include "engine/storage/wal/lazy_syncs.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "glog/logging.h"
+
+namespace gyre::wal {
+namespace {
+
+// Multiples of the golden ratio spread evenly over a circle, whatever their number.
+double PhaseOf(const PartitionId& id) {
+  const uint64_t turn = (id.topic_id.lo + static_cast<uint64_t>(id.partition)) * 0x9e3779b97f4a7c15;
+  return static_cast<double>(turn >> 11) * 0x1.0p-53;
+}
+
+// True when a period that is shifted by `phase` has ended in (since, now].
+bool HasPeriodEnded(int64_t since, int64_t now, int64_t period, double phase) {
+  const auto shift = static_cast<int64_t>(phase * static_cast<double>(period));
+  return (since + shift) / period != (now + shift) / period;
+}
+
+}  // namespace
+
+void LazySyncs::Add(const std::shared_ptr<Client>& log, const Mark& mark, int64_t end_offset,
+                    int64_t size_bytes) {
+  if (!Contains(*log)) {
+    log->list_index_ = logs_.size();
+    logs_.push_back(
+        {.log = log, .phase = PhaseOf(log->wal_id()), .oldest = mark, .since_ns = reviewed_at_ns_});
+  }
+  Listed& listed = logs_[log->list_index_];
+  DCHECK_GT(end_offset, listed.end_offset);
+  listed.end_offset = end_offset;
+  listed.own_bytes += size_bytes;
+}
+
+void LazySyncs::OnSynced(Client& log) {
+  if (!Contains(log)) return;
+  Listed& listed = logs_[log.list_index_];
+  const int64_t synced_offset = log.synced_offset();
+  if (synced_offset >= listed.end_offset) return Remove(log);
+  if (listed.state != State::kSyncing || synced_offset < listed.sync_offset) return;
+  listed.state = State::kWaiting;
+  listed.oldest = listed.after_sync;
+  --running_count_;
+}
+
+void LazySyncs::Remove(Client& log) {
+  if (!Contains(log)) return;
+  const size_t index = log.list_index_;
+  if (logs_[index].state == State::kSyncing) --running_count_;
+  DCHECK_GE(running_count_, 0);
+  std::swap(logs_[index], logs_.back());
+  logs_[index].log->list_index_ = index;
+  log.list_index_ = Client::kNotListed;
+  logs_.pop_back();
+}
+
+bool LazySyncs::AreAllSynced() const {
+  return std::ranges::all_of(
+      logs_, [](const Listed& listed) { return listed.log->synced_offset() >= listed.end_offset; });
+}
+
+Mark LazySyncs::Review(const Periods& periods, const Mark& head, int64_t now_ns) {
+  reviewed_at_ns_ = now_ns;
+  Mark oldest = head;
+  for (Listed& listed : logs_) {
+    if (listed.oldest.progress_bytes < oldest.progress_bytes) oldest = listed.oldest;
+    if (listed.state != State::kWaiting) continue;
+    if (HasPeriodEnded(listed.oldest.progress_bytes, head.progress_bytes, periods.progress_bytes,
+                       listed.phase) ||
+        HasPeriodEnded(listed.since_ns, now_ns, periods.time_ns, listed.phase) ||
+        HasPeriodEnded(listed.since_bytes, listed.own_bytes, periods.own_bytes, listed.phase)) {
+      listed.state = State::kQueued;
+      queue_.push_back(listed.log);
+    }
+  }
+  return oldest;
+}
+
+void LazySyncs::TakeDue(const Mark& head, std::vector<Sync>& syncs) {
+  for (; running_count_ < kMaxRunning && !queue_.empty(); queue_.pop_front()) {
+    const std::shared_ptr<Client>& log = queue_.front();
+    // A sync may have overtaken the log's last Add.
+    OnSynced(*log);
+    if (!Contains(*log) || logs_[log->list_index_].state != State::kQueued) continue;
+    Listed& listed = logs_[log->list_index_];
+    listed.state = State::kSyncing;
+    listed.sync_offset = listed.end_offset;
+    listed.after_sync = head;
+    listed.since_ns = reviewed_at_ns_;
+    listed.since_bytes = listed.own_bytes;
+    ++running_count_;
+    syncs.push_back({log, listed.sync_offset});
+  }
+}
+
+void LazySyncs::TakeAll(std::vector<Sync>& syncs) {
+  for (Listed& listed : logs_) {
+    listed.log->list_index_ = Client::kNotListed;
+    syncs.push_back({std::move(listed.log), listed.end_offset});
+  }
+  logs_.clear();
+  queue_.clear();
+  running_count_ = 0;
+}
+
+}  // namespace gyre::wal

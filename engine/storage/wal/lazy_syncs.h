@@ -1,0 +1,83 @@
+// The logs that have records in the write-ahead log alone, and the schedule of their syncs.
+//
+// A log is synced once in each period of three clocks: the WAL's progress, the time, and the log's
+// own bytes. Each log has its own phase within the periods, so the syncs of many logs that began
+// together spread evenly.
+//
+// Threads: one at a time.
+// Owns: a reference to each listed log.
+// Invariant: every entry that a listed log still needs lies at or after that log's `oldest` mark.
+#ifndef GYRE_ENGINE_STORAGE_WAL_LAZY_SYNCS_H_
+#define GYRE_ENGINE_STORAGE_WAL_LAZY_SYNCS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <vector>
+
+#include "engine/storage/wal/wal_client.h"
+#include "engine/storage/wal/wal_space.h"
+
+namespace gyre::wal {
+
+class LazySyncs {
+ public:
+  // More syncs at once would take the disk and the kernel's workers from the WAL's own writes.
+  static constexpr int kMaxRunning = 4;
+
+  struct Periods {
+    int64_t progress_bytes = 1;
+    int64_t time_ns = 1;
+    int64_t own_bytes = 1;
+  };
+  struct Sync {
+    std::shared_ptr<Client> log;
+    int64_t offset = 0;
+  };
+
+  // Notes an entry of `size_bytes` in the frame at `mark`.
+  void Add(const std::shared_ptr<Client>& log, const Mark& mark, int64_t end_offset,
+           int64_t size_bytes);
+  // The log's synced offset has risen.
+  void OnSynced(Client& log);
+  // The caller keeps `log` alive.
+  void Remove(Client& log);
+  bool Contains(const Client& log) const { return log.list_index_ != Client::kNotListed; }
+  bool AreAllSynced() const;
+
+  // Queues the logs whose period has ended, and returns the oldest mark that a log needs, or
+  // `head`.
+  Mark Review(const Periods& periods, const Mark& head, int64_t now_ns);
+  // Moves queued logs to `syncs`, while fewer than kMaxRunning syncs run. Later entries go to
+  // frames from `head` on.
+  void TakeDue(const Mark& head, std::vector<Sync>& syncs);
+  // Moves every log to `syncs`, and empties the list.
+  void TakeAll(std::vector<Sync>& syncs);
+
+ private:
+  enum class State : uint8_t { kWaiting, kQueued, kSyncing };
+  struct Listed {
+    std::shared_ptr<Client> log;
+    double phase = 0;  // in [0, 1)
+    State state = State::kWaiting;
+    int64_t end_offset = 0;  // of the newest entry
+    // The three clocks at the log's last sync, or at its first entry since.
+    Mark oldest;
+    int64_t since_ns = 0;
+    int64_t since_bytes = 0;
+    int64_t own_bytes = 0;
+    // While kSyncing: the sync's goal, and `oldest` afterwards.
+    int64_t sync_offset = 0;
+    Mark after_sync;
+  };
+
+  std::vector<Listed> logs_;
+  std::deque<std::shared_ptr<Client>> queue_;  // may hold logs that are no longer kQueued
+  int running_count_ = 0;
+  int64_t reviewed_at_ns_ = 0;  // spares Add a reading of the clock
+};
+
+}  // namespace gyre::wal
+
+#endif  // GYRE_ENGINE_STORAGE_WAL_LAZY_SYNCS_H_

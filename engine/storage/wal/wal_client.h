@@ -1,0 +1,43 @@
+// A partition's log as the write-ahead log sees it.
+//
+// Threads: any. No call may block. The WAL holds its lock only over the three getters.
+#ifndef GYRE_ENGINE_STORAGE_WAL_WAL_CLIENT_H_
+#define GYRE_ENGINE_STORAGE_WAL_WAL_CLIENT_H_
+
+#include <cstddef>
+#include <cstdint>
+
+#include "engine/storage/wal/wal_format.h"
+
+namespace gyre::wal {
+
+// What an entry makes durable. The client gets the value back when the entry is on the disk.
+struct Coverage {
+  // The records below this offset are not in the WAL, and need a sync of their segment.
+  int64_t bypassed_offset = 0;
+  int64_t end_offset = 0;
+  uint64_t generation = 0;
+};
+
+class Client {
+ public:
+  virtual ~Client() = default;
+
+  virtual PartitionId wal_id() const = 0;
+  // Every record below this offset is on the disk in its segment.
+  virtual int64_t synced_offset() const = 0;
+  virtual bool is_offline() const = 0;
+
+  // Starts syncing the segments up to `offset`. WriteAheadLog::OnSynced or OnOffline follows.
+  virtual void RequestSync(int64_t offset) = 0;
+  virtual void OnEntryWritten(const Coverage& coverage) = 0;
+
+ private:
+  friend class LazySyncs;
+  static constexpr size_t kNotListed = SIZE_MAX;
+  size_t list_index_ = kNotListed;
+};
+
+}  // namespace gyre::wal
+
+#endif  // GYRE_ENGINE_STORAGE_WAL_WAL_CLIENT_H_

@@ -1,0 +1,300 @@
+// The write-ahead log at work: entries, frames and writes. write_ahead_log_open.cc has the calls
+// that block.
+#include "engine/storage/wal/write_ahead_log.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include "engine/fs/file_error.h"
+#include "glog/logging.h"
+
+namespace gyre {
+namespace {
+
+// Shares of a lap. A log is synced within three quarters, the tail follows within a sixteenth, and
+// the rest of the lap gives the syncs time.
+constexpr double kSyncPeriodShare = 0.75;
+constexpr int64_t kTailMovesPerLap = 16;
+constexpr int64_t kReviewsPerLap = 512;
+
+// Never written, so the pages take no memory.
+alignas(wal::kBlockBytes) char zeros[wal::kMaxFrameBytes];
+
+char* FirstWholeBlock(std::vector<char>& memory) {
+  void* block = memory.data();
+  size_t room_bytes = memory.size();
+  return static_cast<char*>(std::align(wal::kBlockBytes, wal::kBlockBytes, block, room_bytes));
+}
+
+void RequestAll(const std::vector<wal::LazySyncs::Sync>& syncs) {
+  for (const auto& [log, offset] : syncs) log->RequestSync(offset);
+}
+
+}  // namespace
+
+WriteAheadLog::WriteAheadLog(DataDirectory& directory, WalOptions options)
+    : options_(std::move(options)),
+      reserve_(*directory.reserve()),
+      file_(directory, options_.config.max_bytes),
+      header_memory_(2 * wal::kBlockBytes) {
+  DCHECK_LE(options_.config.buffer_bytes, wal::kMaxFrameBytes);
+  operation_.kind = FileOperation::Kind::kWriteDurably;
+  operation_.parts = &unwritten_;
+  operation_.part_count = 1;
+  operation_.context = this;
+  operation_.on_done = [](FileOperation* done) {
+    static_cast<WriteAheadLog*>(done->context)->OnWritten();
+  };
+}
+
+std::optional<uint64_t> WriteAheadLog::TryAdd(const std::shared_ptr<wal::Client>& log,
+                                              const Run& run) {
+  const int64_t entry_bytes = wal::kEntryHeaderBytes + run.size_bytes;
+  std::optional<uint64_t> end_entry;
+  bool has_work = false;
+  {
+    MutexLock lock(mutex_);
+    // OnOffline may have come first, and would not come again.
+    if (!Takes(run.size_bytes) || log->is_offline()) return std::nullopt;
+    if (Frame* const frame = FrameFor(entry_bytes)) {
+      char* to = frame->bytes + frame->size_bytes;
+      wal::EncodeEntryHeader(log->wal_id(), run.previous_crc, run.size_bytes, to);
+      to += wal::kEntryHeaderBytes;
+      for (const iovec& part : run.parts) {
+        to = std::copy_n(static_cast<const char*>(part.iov_base), part.iov_len, to);
+      }
+      frame->size_bytes += entry_bytes;
+      ++frame->entry_count;
+      if (frame->members.empty() || frame->members.back().log != log)
+        frame->members.push_back({log});
+      frame->members.back().coverage = run.coverage;
+      lazy_syncs_.Add(log, frame->mark, run.coverage.end_offset, run.size_bytes);
+      end_entry = ++end_entry_;
+    } else {
+      ++stats_.overflow_count;
+    }
+    has_work = outstanding_ == Write::kNone && (sealed_count_ > 0 || is_full_);
+  }
+  if (has_work) Advance();
+  return end_entry;
+}
+
+WriteAheadLog::Frame* WriteAheadLog::FrameFor(int64_t entry_bytes) {
+  const int64_t alone_bytes = wal::RoundUpToBlock(wal::kFrameHeaderBytes + entry_bytes);
+  if (alone_bytes > options_.config.buffer_bytes) return nullptr;
+  if (has_open_frame_) {
+    Frame& open = FrameAt(sealed_count_);
+    if (open.size_bytes + entry_bytes <= open.room_bytes) return &open;
+    SealOpenFrame();
+  }
+  if (sealed_count_ == frames_.size()) return nullptr;
+  const int64_t room_bytes = space_.FindRoom(alone_bytes);
+  const bool was_full = std::exchange(is_full_, room_bytes == 0);
+  if (is_full_) {
+    if (!was_full) Review();
+    return nullptr;
+  }
+  // The first buffer is the one that is warm in the processor's cache.
+  if (sealed_count_ == 0) first_frame_ = 0;
+  Frame& frame = FrameAt(sealed_count_);
+  frame.mark = space_.head();
+  frame.size_bytes = wal::kFrameHeaderBytes;
+  frame.room_bytes = std::min<int64_t>(room_bytes, options_.config.buffer_bytes);
+  frame.entry_count = 0;
+  has_open_frame_ = true;
+  return &frame;
+}
+
+void WriteAheadLog::SealOpenFrame() {
+  const Frame& frame = FrameAt(sealed_count_++);
+  has_open_frame_ = false;
+  space_.MoveHead(frame.size_bytes, frame.entry_count);
+  DCHECK_EQ(space_.head().entry, end_entry_);
+  if (space_.head().progress_bytes - reviewed_at_bytes_ >= space_.lap_bytes() / kReviewsPerLap) {
+    Review();
+  }
+}
+
+void WriteAheadLog::Review() {
+  const auto period_bytes =
+      static_cast<int64_t>(kSyncPeriodShare * static_cast<double>(space_.lap_bytes()));
+  next_tail_ = lazy_syncs_.Review({.progress_bytes = std::max<int64_t>(period_bytes, 1),
+                                   .time_ns = options_.config.sync_ms * 1'000'000,
+                                   .own_bytes = options_.config.sync_bytes},
+                                  space_.head(), options_.clock->NowNs());
+  // A reader could not follow the frames from a tail whose frame is not written yet.
+  if (sealed_count_ > 0 && FrameAt(0).mark.progress_bytes < next_tail_.progress_bytes) {
+    next_tail_ = FrameAt(0).mark;
+  }
+  reviewed_at_bytes_ = space_.head().progress_bytes;
+}
+
+void WriteAheadLog::RequestWrite(uint64_t end_entry) {
+  uint64_t requested = requested_end_entry_.load(std::memory_order_relaxed);
+  while (requested < end_entry && !requested_end_entry_.compare_exchange_weak(
+                                      requested, end_entry, std::memory_order_relaxed)) {
+  }
+  is_write_requested_.exchange(true, std::memory_order_acq_rel);
+}
+
+void WriteAheadLog::StartWrite() {
+  if (is_write_requested_.exchange(false, std::memory_order_acq_rel)) Advance();
+}
+
+void WriteAheadLog::Advance() {
+  std::vector<wal::LazySyncs::Sync> syncs;
+  Write write = Write::kNone;
+  uint64_t salt = 0;
+  {
+    MutexLock lock(mutex_);
+    if (!is_running_.load(std::memory_order_relaxed)) return;
+    if (outstanding_ == Write::kNone) outstanding_ = write = PrepareWrite();
+    lazy_syncs_.TakeDue(space_.head(), syncs);
+    salt = header_.salt;
+  }
+  if (write == Write::kFrame) {
+    const Frame& frame = *written_frame_;
+    wal::FinishFrame({frame.size_bytes, salt, frame.mark.entry}, frame.bytes);
+  }
+  if (write != Write::kNone) {
+    operation_.arena = write == Write::kFrame ? options_.buffers.arena : nullptr;
+    keep_alive_ = shared_from_this();
+    options_.file_io->Submit(&operation_);
+  }
+  RequestAll(syncs);
+}
+
+WriteAheadLog::Write WriteAheadLog::PrepareWrite() {
+  const int64_t freed_bytes = next_tail_.progress_bytes - space_.tail().progress_bytes;
+  const bool is_urgent = std::exchange(is_tail_urgent_, false) || is_full_;
+  if (freed_bytes > 0 && (is_urgent || freed_bytes >= space_.lap_bytes() / kTailMovesPerLap)) {
+    written_tail_ = next_tail_;
+    const uint64_t sequence = header_.sequence + 1;
+    char* const block = FirstWholeBlock(header_memory_);
+    wal::EncodeHeader({sequence, header_.salt, written_tail_.position, written_tail_.entry}, block);
+    // The headers take turns, so a torn write leaves the other header.
+    SetBytes(static_cast<int64_t>(sequence % 2) * wal::kBlockBytes, block, wal::kBlockBytes);
+    return Write::kHeader;
+  }
+  const bool is_frame_due =
+      sealed_count_ > 0 ||
+      (has_open_frame_ &&
+       requested_end_entry_.load(std::memory_order_relaxed) > space_.head().entry);
+  const int64_t growth_bytes =
+      reserve_.is_full() ? 0 : space_.WantedGrowth(options_.config.buffer_bytes);
+  // Growth takes at most every second write from waiting frames.
+  if (growth_bytes > 0 && (!is_frame_due || previous_ == Write::kFrame)) {
+    SetBytes(space_.file_bytes(), zeros, growth_bytes);
+    return Write::kZeros;
+  }
+  if (!is_frame_due) return Write::kNone;
+  if (sealed_count_ == 0) SealOpenFrame();
+  written_frame_ = &FrameAt(0);
+  SetBytes(written_frame_->mark.position, written_frame_->bytes,
+           wal::RoundUpToBlock(written_frame_->size_bytes));
+  return Write::kFrame;
+}
+
+void WriteAheadLog::SetBytes(int64_t position, char* bytes, int64_t size_bytes) {
+  operation_.position = position;
+  unwritten_ = {bytes, static_cast<size_t>(size_bytes)};
+  write_bytes_ = size_bytes;
+}
+
+void WriteAheadLog::OnWritten() {
+  const IoResult result = operation_.result;
+  const auto written_bytes = static_cast<size_t>(result.ok() ? result.bytes() : 0);
+  if (written_bytes > 0 && written_bytes < unwritten_.iov_len) {
+    operation_.position += result.bytes();
+    unwritten_ = {static_cast<char*>(unwritten_.iov_base) + written_bytes,
+                  unwritten_.iov_len - written_bytes};
+    return options_.file_io->Submit(&operation_);
+  }
+  const std::shared_ptr<WriteAheadLog> keep_alive = std::move(keep_alive_);
+  const absl::Status status = written_bytes > 0 ? absl::OkStatus()
+                                                : FileError("write", operation_.file->path(),
+                                                            result.ok() ? EIO : result.error());
+  if (Frame* const frame = std::exchange(written_frame_, nullptr)) {
+    if (status.ok()) {
+      for (const auto& [log, coverage] : frame->members) log->OnEntryWritten(coverage);
+    }
+    frame->members.clear();
+  }
+  // Zeros that fail have damaged no entry.
+  if (!status.ok() && operation_.position < stats().file_bytes) return Fail(status);
+  {
+    MutexLock lock(mutex_);
+    FinishWrite(status);
+  }
+  Advance();
+}
+
+void WriteAheadLog::FinishWrite(const absl::Status& status) {
+  previous_ = std::exchange(outstanding_, Write::kNone);
+  if (!status.ok()) {
+    LOG_IF(WARNING, !std::exchange(has_growth_failed_, true))
+        << status.message() << "; the write-ahead log stays at " << space_.file_bytes() << " bytes";
+    return space_.set_max_file_bytes(0);
+  }
+  ++stats_.write_count;
+  stats_.written_bytes += write_bytes_;
+  switch (previous_) {
+    case Write::kFrame:
+      first_frame_ = (first_frame_ + 1) % frames_.size();
+      --sealed_count_;
+      return;
+    case Write::kZeros:
+      return space_.Grow(write_bytes_);
+    case Write::kHeader:
+      header_ = {header_.sequence + 1, header_.salt, written_tail_.position, written_tail_.entry};
+      return space_.MoveTail(written_tail_);
+    case Write::kNone:
+      return;
+  }
+}
+
+void WriteAheadLog::OnSynced(wal::Client& log) {
+  {
+    MutexLock lock(mutex_);
+    if (!lazy_syncs_.Contains(log)) return;
+    lazy_syncs_.OnSynced(log);
+    // The head stands still, so no other event would move the tail.
+    if (is_full_) Review();
+  }
+  Advance();
+}
+
+void WriteAheadLog::OnOffline(wal::Client& log) {
+  {
+    MutexLock lock(mutex_);
+    lazy_syncs_.OnSynced(log);
+    if (!lazy_syncs_.Contains(log)) return;
+  }
+  Fail(absl::UnavailableError("a partition went offline before its segment was synced"));
+}
+
+void WriteAheadLog::Fail(const absl::Status& reason) {
+  std::vector<wal::LazySyncs::Sync> syncs;
+  {
+    MutexLock lock(mutex_);
+    if (!is_running_.exchange(false, std::memory_order_relaxed)) return;
+    lazy_syncs_.TakeAll(syncs);
+  }
+  LOG(ERROR) << "the write-ahead log " << operation_.file->path()
+             << " stops and stays as it is: " << reason.message()
+             << "; until the next start every partition syncs its own segment, which is slower";
+  RequestAll(syncs);
+}
+
+WalStats WriteAheadLog::stats() const {
+  MutexLock lock(mutex_);
+  WalStats stats = stats_;
+  stats.is_running = is_running_.load(std::memory_order_relaxed);
+  stats.file_bytes = operation_.file ? space_.file_bytes() : 0;
+  stats.used_bytes = space_.head().progress_bytes - space_.tail().progress_bytes;
+  return stats;
+}
+
+}  // namespace gyre

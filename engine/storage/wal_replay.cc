@@ -1,0 +1,140 @@
+#include "engine/storage/wal_replay.h"
+
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "engine/base/status_macros.h"
+#include "engine/storage/parallel_for.h"
+#include "glog/logging.h"
+
+namespace gyre {
+namespace {
+
+// The batches of one partition that continue no log, in a file that reads like a segment.
+class AsideFile {
+ public:
+  absl::Status Append(DataDirectory& directory, const wal::Entry& entry) {
+    if (!file_) {
+      // The checksum tells the entries of different crashes apart, and a repeated replay finds the
+      // same name.
+      const std::string path = absl::StrFormat(
+          "%s/wal.%s.%d.%d.%08x.aside", directory.path(), entry.id.topic_id.ToString(),
+          entry.id.partition, entry.base_offset, RecordBatchView(entry.batches).crc());
+      GYRE_ASSIGN_OR_RETURN(file_, directory.file_system().Open(path, OpenMode::kCreate));
+      base_offset_ = entry.base_offset;
+    }
+    GYRE_RETURN_IF_ERROR(file_->WriteAll(size_bytes_, entry.batches.data(), entry.batches.size()));
+    size_bytes_ += std::ssize(entry.batches);
+    end_offset_ = entry.end_offset;
+    return absl::OkStatus();
+  }
+
+  absl::Status Finish(absl::string_view why) {
+    if (!file_) return absl::OkStatus();
+    GYRE_RETURN_IF_ERROR(file_->Sync());
+    LOG(WARNING) << "the write-ahead log has records between offsets " << base_offset_ << " and "
+                 << end_offset_ - 1 << " " << why << "; they are kept in " << file_->path();
+    return absl::OkStatus();
+  }
+
+ private:
+  FileRef file_;
+  int64_t size_bytes_ = 0;
+  int64_t base_offset_ = 0;
+  int64_t end_offset_ = 0;
+};
+
+class Replayer {
+ public:
+  Replayer(DataDirectory& directory, absl::Span<const std::shared_ptr<PartitionLog>> logs)
+      : directory_(directory) {
+    for (const std::shared_ptr<PartitionLog>& log : logs) {
+      // A log that failed before it knew its topic id may be any topic's.
+      if (log->is_offline() || !log->topic_id().is_zero()) logs_.emplace(log->wal_id(), log.get());
+    }
+  }
+
+  void Visit(const wal::Entry& entry) {
+    PartitionLog* log = Find(entry.id);
+    if (log == nullptr) log = Find({Uuid(), entry.id.partition});
+    const absl::StatusOr<EntryFate> fate =
+        log == nullptr ? EntryFate::kUnmatched : log->Replay(entry);
+    if (!fate.ok()) {
+      return status_.Update(Annotate(fate.status(), log->topic_partition().ToString()));
+    }
+    switch (*fate) {
+      case EntryFate::kPresent:
+        return;
+      case EntryFate::kAppended:
+        appended_bytes_ += std::ssize(entry.batches);
+        appended_.insert(entry.id);
+        return;
+      case EntryFate::kUnmatched:
+        return status_.Update(aside_[entry.id].Append(directory_, entry));
+    }
+  }
+
+  absl::Status Finish(int thread_count) {
+    std::vector<PartitionLog*> logs;
+    logs.reserve(appended_.size());
+    for (const wal::PartitionId& id : appended_) logs.push_back(Find(id));
+    std::vector<absl::Status> synced(logs.size());
+    ParallelFor(logs.size(), thread_count, [&](size_t i) { synced[i] = logs[i]->SyncNow(); });
+    for (const absl::Status& status : synced) status_.Update(status);
+    LOG_IF(INFO, !logs.empty()) << "data directory " << directory_.path() << ": replayed "
+                                << appended_bytes_ << " bytes from the write-ahead log into "
+                                << logs.size() << " logs";
+    for (auto& [id, file] : aside_) {
+      const PartitionLog* const log = Find(id);
+      status_.Update(file.Finish(
+          log == nullptr
+              ? absl::StrCat("of partition ", id.partition, " of topic id ", id.topic_id.ToString(),
+                             ", which no data directory has")
+              : absl::StrCat("that do not continue ", log->topic_partition().ToString(),
+                             ": they were never acknowledged with acks=all, or the log was changed "
+                             "before this replay")));
+    }
+    if (!aside_.empty()) status_.Update(directory_.file_system().SyncDirectory(directory_.path()));
+    return status_;
+  }
+
+ private:
+  PartitionLog* Find(const wal::PartitionId& id) const {
+    const auto found = logs_.find(id);
+    return found == logs_.end() ? nullptr : found->second;
+  }
+
+  DataDirectory& directory_;
+  std::map<wal::PartitionId, PartitionLog*> logs_;
+  std::set<wal::PartitionId> appended_;
+  int64_t appended_bytes_ = 0;
+  std::map<wal::PartitionId, AsideFile> aside_;
+  absl::Status status_;
+};
+
+}  // namespace
+
+absl::StatusOr<WalReplay> ReplayWal(DataDirectory& directory,
+                                    absl::Span<const std::shared_ptr<PartitionLog>> logs,
+                                    int thread_count) {
+  Replayer replayer(directory, logs);
+  GYRE_ASSIGN_OR_RETURN(
+      wal::Contents found,
+      wal::ReadEntries(directory.file_system(), directory.path(),
+                       [&](const wal::Entry& entry, int64_t) { replayer.Visit(entry); }),
+      absl::StrCat(
+          "the write-ahead log may hold acknowledged records; to start without them, move ",
+          wal::kFileName, " out of the directory"));
+  for (const std::string& damage : found.damage) {
+    LOG(ERROR) << damage << "; acknowledged records may be lost if the machine lost power";
+  }
+  return WalReplay{std::move(found), replayer.Finish(thread_count)};
+}
+
+}  // namespace gyre

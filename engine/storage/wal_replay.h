@@ -1,0 +1,35 @@
+// Completes the opened logs from a data directory's write-ahead log. The replay only appends: an
+// entry lands if it continues its log. Entries that the log already has are passed over, and all
+// others go to ".aside" files. FORMAT.md has the rules.
+//
+// Threads: one at a time, before any other use of the logs.
+#ifndef GYRE_ENGINE_STORAGE_WAL_REPLAY_H_
+#define GYRE_ENGINE_STORAGE_WAL_REPLAY_H_
+
+#include <cstdint>
+#include <memory>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "engine/storage/directory/data_directory.h"
+#include "engine/storage/log/partition_log.h"
+#include "engine/storage/wal/wal_reader.h"
+
+namespace gyre {
+
+struct WalReplay {
+  wal::Contents found;
+  // Not OK: some entries are neither in a synced segment nor set aside, so the file must stay.
+  absl::Status is_complete;
+};
+
+// `logs` are those of all directories, because an operator may have moved a partition. Of two logs
+// with one id the first counts. `thread_count` threads sync the logs. Fails as wal::ReadEntries.
+absl::StatusOr<WalReplay> ReplayWal(DataDirectory& directory,
+                                    absl::Span<const std::shared_ptr<PartitionLog>> logs,
+                                    int thread_count);
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_WAL_REPLAY_H_

@@ -1,0 +1,239 @@
+// What a start makes of the write-ahead log.
+#include <cerrno>
+#include <string>
+#include <vector>
+
+#include "engine/base/crc32c.h"
+#include "gtest/gtest.h"
+#include "tests/unit/storage/wal/wal_fixture.h"
+
+namespace gyre {
+namespace {
+
+class WalReplayTest : public WalFixture {
+ protected:
+  // Leaves three records of partition 0 in three frames, and nowhere else. Returns their bytes.
+  std::string LoseThreeRecords() {
+    StartWith(2);
+    for (int i = 0; i < 3; ++i) AddDurably(0);
+    std::string records = SegmentBytes(0);
+    CutPower();
+    EXPECT_EQ(Bytes(kSegmentPath), "");
+    return records;
+  }
+
+  static constexpr const char* kSegmentPath = "/data/t-0/00000000000000000000.log";
+};
+
+TEST_F(WalReplayTest, AStartRestoresTheSegmentAndSyncsIt) {
+  const std::string records = LoseThreeRecords();
+  Start();
+  EXPECT_EQ(Log(0).synced_offset(), 3);
+  EXPECT_EQ(EntryCount(), 0);
+  CutPower();
+  EXPECT_EQ(Bytes(kSegmentPath), records);
+}
+
+TEST_F(WalReplayTest, AStartWithoutAWalReplaysTheFileAndRemovesIt) {
+  const std::string records = LoseThreeRecords();
+  options_.wal.is_enabled = false;
+  Start();
+  EXPECT_EQ(SegmentBytes(0), records);
+  EXPECT_FALSE(*disk_.Exists(kWalPath));
+}
+
+TEST_F(WalReplayTest, AfterAKillNothingIsAppendedOrSetAside) {
+  StartWith(1);
+  for (int i = 0; i < 3; ++i) AddDurably(0);
+  const std::string records = SegmentBytes(0);
+  Kill();
+  Start();
+  EXPECT_EQ(SegmentBytes(0), records);
+  EXPECT_TRUE(Aside().empty());
+}
+
+TEST_F(WalReplayTest, TheFirstEntryAfterARestartContinuesTheOldSegment) {
+  StartWith(1);
+  AddDurably(0);
+  ASSERT_TRUE(manager_->Close(1).ok());
+  Kill();
+  Start();
+  AddDurably(0);
+  EXPECT_EQ(Log(0).synced_offset(), 1);
+  CutPower();
+  Start();
+  EXPECT_EQ(Log(0).log_end_offset(), 2);
+}
+
+TEST_F(WalReplayTest, ARunIsCompletedBehindItsSurvivingBatches) {
+  StartWith(1);
+  std::string first = MakeBatch("a");
+  std::string second = MakeBatch("b");
+  StoreBigEndian<int64_t>(second.data(), 1);
+  for (std::string* batch : {&first, &second}) {
+    StoreBigEndian<int32_t>(batch->data() + batch::kLeaderEpochAt, 0);
+  }
+  Append run(first + second);
+  run.request.origin = AppendOrigin::kReplication;
+  Log(0).Append(&run.request);
+  file_io_.RunAll();
+  CutPower();
+  Overwrite(kSegmentPath, 0, first);
+  Start();
+  EXPECT_EQ(SegmentBytes(0), first + second);
+}
+
+TEST_F(WalReplayTest, ARetryOfAReplayedBatchIsNotStoredAgain) {
+  StartWith(1);
+  const std::string batch =
+      MakeBatch("a", 1, 20, kTestNow, {.producer_id = 4, .producer_epoch = 0, .base_sequence = 0});
+  AddBatch(0, batch);
+  file_io_.RunAll();
+  CutPower();
+  Start();
+  ASSERT_EQ(Log(0).log_end_offset(), 1);
+  AddBatch(0, batch);
+  EXPECT_EQ(Log(0).log_end_offset(), 1);
+}
+
+TEST_F(WalReplayTest, NoEntryLandsBehindAnotherBrokersRecord) {
+  const std::string records = LoseThreeRecords();
+  RunAnotherBroker([&] { AddDurably(0); });
+  Start();
+  EXPECT_EQ(Log(0).log_end_offset(), 1);
+  EXPECT_EQ(Aside(), std::vector{records});
+}
+
+TEST_F(WalReplayTest, ThePreviousChecksumAloneKeepsAnEntryOut) {
+  LoseThreeRecords();
+  std::string other = MakeBatch("other");
+  StoreBigEndian<int32_t>(other.data() + batch::kLeaderEpochAt, 0);
+  Overwrite(kSegmentPath, 0, other);
+  Start();
+  EXPECT_EQ(SegmentBytes(0), other);
+  EXPECT_EQ(Aside().size(), 1u);
+}
+
+TEST_F(WalReplayTest, EntriesLandIfAnotherBrokerWroteNothing) {
+  const std::string records = LoseThreeRecords();
+  RunAnotherBroker([] {});
+  Start();
+  EXPECT_EQ(SegmentBytes(0), records);
+  EXPECT_EQ(Log(0).LeaderEpochAt(2), 0);
+}
+
+TEST_F(WalReplayTest, NoEntryLandsInATopicThatAnotherBrokerMadeAgain) {
+  const std::string records = LoseThreeRecords();
+  RunAnotherBroker([&] {
+    ASSERT_TRUE(manager_->Delete({"t", 0}).ok());
+    Create(0, Uuid{9, 9});
+  });
+  Start();
+  EXPECT_EQ(Log(0).log_end_offset(), 0);
+  EXPECT_EQ(Aside(), std::vector{records});
+}
+
+TEST_F(WalReplayTest, TheEntriesOfADeletedPartitionAreNotSetAside) {
+  StartWith(2);
+  AddDurably(0);
+  AddDurably(1);
+  ASSERT_TRUE(manager_->Delete({"t", 0}).ok());
+  CutPower();
+  Start();
+  EXPECT_EQ(Log(1).log_end_offset(), 1);
+  EXPECT_TRUE(Aside().empty());
+}
+
+TEST_F(WalReplayTest, TruncatedRecordsStayAwayAndLaterRecordsLand) {
+  for (const int later_count : {0, 1}) {
+    Start();
+    Create(later_count);
+    for (int i = 0; i < 3; ++i) AddDurably(later_count);
+    ASSERT_TRUE(Log(later_count).TruncateTo(1).ok());
+    for (int i = 0; i < later_count; ++i) AddDurably(later_count);
+    const std::string records = SegmentBytes(later_count);
+    CutPower();
+    Start();
+    EXPECT_EQ(SegmentBytes(later_count), records);
+    EXPECT_TRUE(Aside().empty());
+    Kill();
+  }
+}
+
+TEST_F(WalReplayTest, TheFileIsKeptUntilAnOfflinePartitionHasItsRecords) {
+  const std::string records = LoseThreeRecords();
+  for (const char* broken : {"t-0/partition.metadata", "t-0/00000000000000000000.log"}) {
+    disk_.InjectFault({Fault::Operation::kOpen, 1, EIO, true, broken});
+    Start();
+    disk_.ClearFaults();
+    EXPECT_TRUE(Log(0).is_offline());
+    EXPECT_FALSE(Stats().is_running);
+    AddDurably(1);
+    EXPECT_FALSE(manager_->Close(1).ok());
+    Kill();
+  }
+  Start();
+  EXPECT_EQ(SegmentBytes(0), records);
+  EXPECT_TRUE(Stats().is_running);
+}
+
+TEST_F(WalReplayTest, AReplayOntoAFullDiskServesNoShortLog) {
+  const std::string records = LoseThreeRecords();
+  disk_.InjectFault({Fault::Operation::kWrite, 2, ENOSPC, true, "t-0/00000000000000000000.log"});
+  Start();
+  EXPECT_TRUE(Log(0).is_offline());
+  disk_.ClearFaults();
+  Kill();
+  Start();
+  EXPECT_EQ(SegmentBytes(0), records);
+}
+
+TEST_F(WalReplayTest, ATornLastFrameIsNoDamage) {
+  LoseThreeRecords();
+  Overwrite(kWalPath, wal::kFirstPosition + 2 * wal::kBlockBytes + 60, "torn");
+  EXPECT_TRUE(wal::ReadEntries(disk_, "/data", [](auto&, int64_t) {})->damage.empty());
+  Start();
+  EXPECT_EQ(Log(0).log_end_offset(), 2);
+}
+
+TEST_F(WalReplayTest, FramesBehindADamagedFrameAreStillRead) {
+  StartWith(2);
+  for (const int partition : {0, 0, 1, 0}) AddDurably(partition);
+  CutPower();
+  Overwrite(kWalPath, wal::kFirstPosition + wal::kBlockBytes + 60, "rot");
+  EXPECT_EQ(wal::ReadEntries(disk_, "/data", [](auto&, int64_t) {})->damage.size(), 1u);
+  Start();
+  EXPECT_EQ(Log(0).log_end_offset(), 1);
+  EXPECT_EQ(Log(1).log_end_offset(), 1);
+  EXPECT_EQ(Aside().size(), 1u);
+}
+
+TEST_F(WalReplayTest, EitherHeaderAloneLeadsToTheEntries) {
+  StartWith(1);
+  for (const int64_t position : {int64_t{0}, wal::kBlockBytes}) {
+    for (int i = 0; i < 150; ++i) AddDurably(0);
+    const std::string records = SegmentBytes(0);
+    CutPower();
+    Overwrite(kWalPath, position, "rot");
+    Start();
+    EXPECT_TRUE(SegmentBytes(0) == records);
+  }
+}
+
+TEST_F(WalReplayTest, AFileOfALaterReleaseIsRefused) {
+  LoseThreeRecords();
+  std::string sector = Bytes(kWalPath).substr(0, 512);
+  StoreBigEndian<int32_t>(sector.data() + 12, 2);
+  StoreBigEndian(sector.data(), Crc32c(sector.substr(4)));
+  Overwrite(kWalPath, 0, sector);
+  EXPECT_TRUE(absl::StrContains(TryStart().message(), "a later release"));
+}
+
+TEST_F(WalReplayTest, AnUnreadableFileStopsTheStartAndNamesTheWayOut) {
+  LoseThreeRecords();
+  disk_.InjectFault({Fault::Operation::kRead, 2, EIO, true, ".gyre-wal"});
+  EXPECT_TRUE(absl::StrContains(TryStart().message(), "move .gyre-wal out of the directory"));
+}
+
+}  // namespace
+}  // namespace gyre

@@ -1,0 +1,204 @@
+// The write-ahead log while a broker runs.
+#include <algorithm>
+#include <cerrno>
+#include <string>
+
+#include "gtest/gtest.h"
+#include "tests/unit/storage/wal/wal_fixture.h"
+
+namespace gyre {
+namespace {
+
+using WalWritingTest = WalFixture;
+
+TEST_F(WalWritingTest, OneWriteMakesTheAppendsOfARequestDurable) {
+  StartWith(30);
+  for (int i = 0; i < 30; ++i) Add(i, 20, /*is_one_of_many=*/true);
+  EXPECT_TRUE(file_io_.idle());
+  Log(0).StartWalWrite();
+  EXPECT_EQ(Log(29).settled_offset(), 0);
+  ASSERT_TRUE(file_io_.RunOne());
+  for (int i = 0; i < 30; ++i) {
+    EXPECT_EQ(Log(i).settled_offset(), 1);
+    EXPECT_EQ(Log(i).synced_offset(), 0);
+  }
+}
+
+TEST_F(WalWritingTest, AppendsDuringAWriteShareTheNextWrite) {
+  StartWith(3);
+  for (int i = 0; i < 3; ++i) Add(i);
+  ASSERT_TRUE(file_io_.RunOne());
+  EXPECT_EQ(Log(0).durable_offset(), 1);
+  EXPECT_EQ(Log(1).durable_offset(), 0);
+  while (Log(1).durable_offset() == 0) ASSERT_TRUE(file_io_.RunOne());
+  EXPECT_EQ(Log(2).durable_offset(), 1);
+}
+
+TEST_F(WalWritingTest, ALargeRunSyncsItsSegmentInstead) {
+  StartWith(1);
+  AddDurably(0, 6000);
+  EXPECT_EQ(Log(0).synced_offset(), 1);
+  EXPECT_EQ(EntryCount(), 0);
+}
+
+TEST(DurableOffsetsTest, AnEntryWaitsForTheSyncOfTheRunThatBypassedBeforeIt) {
+  DurableOffsets offsets;
+  EXPECT_FALSE(offsets.OnEntryWritten({.bypassed_offset = 5, .end_offset = 8}));
+  EXPECT_TRUE(offsets.OnSynced(4, 0));
+  EXPECT_EQ(offsets.durable(), 4);
+  EXPECT_TRUE(offsets.OnSynced(5, 0));
+  EXPECT_EQ(offsets.durable(), 8);
+  EXPECT_EQ(offsets.synced(), 5);
+}
+
+TEST(DurableOffsetsTest, AnEntryFromBeforeATruncationCoversNothing) {
+  DurableOffsets offsets;
+  offsets.OnSynced(3, 0);
+  offsets.TruncateTo(2);
+  EXPECT_FALSE(offsets.OnEntryWritten({.end_offset = 8, .generation = 0}));
+  EXPECT_EQ(offsets.durable(), 2);
+}
+
+TEST_F(WalWritingTest, TheRecoveryPointStaysAtTheSyncedOffset) {
+  StartWith(1);
+  AddDurably(0);
+  ASSERT_TRUE(manager_->WriteCheckpoints().ok());
+  EXPECT_EQ(directory_->ReadRecoveryPoints()->at({"t", 0}), 0);
+}
+
+TEST_F(WalWritingTest, DeletingRecordsSyncsTheSegmentFirst) {
+  StartWith(1);
+  AddDurably(0);
+  AddDurably(0);
+  ASSERT_TRUE(Log(0).DeleteRecordsBefore(1).ok());
+  EXPECT_GE(Log(0).synced_offset(), 1);
+}
+
+TEST_F(WalWritingTest, ManyLapsSpreadTheSyncsAndNeverFillTheFile) {
+  options_.wal.max_bytes = 256 * wal::kBlockBytes;
+  constexpr int kPartitions = 20;
+  constexpr int kRounds = 1024;  // a block each: four laps
+  StartWith(kPartitions);
+  uint64_t most_syncs_in_a_round = 0;
+  for (int round = 0; round < kRounds; ++round) {
+    const uint64_t syncs_before = manager_->flusher().sync_count();
+    for (int i = 0; i < kPartitions; ++i) Add(i, 20, /*is_one_of_many=*/true);
+    Log(0).StartWalWrite();
+    file_io_.RunAll();
+    most_syncs_in_a_round =
+        std::max(most_syncs_in_a_round, manager_->flusher().sync_count() - syncs_before);
+  }
+  EXPECT_EQ(Stats().overflow_count, 0);
+  EXPECT_EQ(Stats().file_bytes, options_.wal.max_bytes);
+  EXPECT_LE(manager_->flusher().sync_count(), 6u * kPartitions);
+  EXPECT_LE(most_syncs_in_a_round, 2u);
+  CutPower();
+  Start();
+  for (int i = 0; i < kPartitions; ++i) EXPECT_EQ(Log(i).log_end_offset(), kRounds);
+}
+
+TEST_F(WalWritingTest, AnIdleBrokerSyncsItsSegmentsAndEmptiesTheFile) {
+  StartWith(10);
+  for (int i = 0; i < 10; ++i) AddDurably(i);
+  clock_.AdvanceMs(options_.wal.sync_ms);
+  for (int upkeep = 0; upkeep < 2; ++upkeep) {
+    manager_->MaintainWals();
+    file_io_.RunAll();
+  }
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(Log(i).synced_offset(), 1);
+  EXPECT_EQ(Stats().used_bytes, 0);
+  EXPECT_EQ(EntryCount(), 0);
+}
+
+TEST_F(WalWritingTest, ASegmentIsSyncedWithinItsOwnBytes) {
+  options_.wal.sync_bytes = 3000;
+  StartWith(1);
+  for (int i = 0; i < 5; ++i) AddDurably(0, 1000);
+  EXPECT_GT(Log(0).synced_offset(), 0);
+}
+
+TEST_F(WalWritingTest, AppendsThatFindTheBuffersFullSyncTheirSegments) {
+  StartWith(1);
+  for (int i = 0; i < 40; ++i) Add(0, 4000);
+  EXPECT_GT(Stats().overflow_count, 0);
+  file_io_.RunAll();
+  EXPECT_EQ(Log(0).durable_offset(), 40);
+}
+
+TEST_F(WalWritingTest, TheFileGrowsOnlyWithTheTraffic) {
+  StartWith(1);
+  AddDurably(0);
+  EXPECT_LT(Stats().file_bytes, options_.wal.max_bytes / 2);
+}
+
+TEST_F(WalWritingTest, ACleanStopLeavesNoEntries) {
+  StartWith(1);
+  AddDurably(0);
+  ASSERT_EQ(EntryCount(), 1);
+  ASSERT_TRUE(manager_->Close(1).ok());
+  CutPower();
+  EXPECT_EQ(EntryCount(), 0);
+}
+
+TEST_F(WalWritingTest, WithoutRoomForTheFileSegmentsAreSynced) {
+  disk_.InjectFault({Fault::Operation::kWrite, 1, ENOSPC, true, ".gyre-wal"});
+  StartWith(1);
+  EXPECT_FALSE(Stats().is_running);
+  AddDurably(0);
+  EXPECT_EQ(Log(0).synced_offset(), 1);
+}
+
+TEST_F(WalWritingTest, AFileThatCannotGrowIsUsedAsItIs) {
+  StartWith(1);
+  const int64_t file_bytes = Stats().file_bytes;
+  Add(0);
+  ASSERT_TRUE(file_io_.RunOne());
+  disk_.InjectFault({Fault::Operation::kWrite, 1, ENOSPC, false, ".gyre-wal"});
+  for (int i = 0; i < 50; ++i) AddDurably(0);
+  EXPECT_TRUE(Stats().is_running);
+  EXPECT_EQ(Stats().file_bytes, file_bytes);
+  EXPECT_LT(manager_->flusher().sync_count(), 25u);
+}
+
+TEST_F(WalWritingTest, OtherFlushModesHaveNoFile) {
+  options_.flush_mode = FlushMode::kNone;
+  StartWith(1);
+  Add(0);
+  EXPECT_FALSE(*disk_.Exists(kWalPath));
+}
+
+TEST_F(WalWritingTest, AfterAFailedWriteTheFileStaysUntouchedAndSegmentsAreSynced) {
+  StartWith(2);
+  AddDurably(0);
+  disk_.InjectFault({Fault::Operation::kWrite, 1, EIO, false, ".gyre-wal"});
+  AddDurably(1);
+  EXPECT_FALSE(Stats().is_running);
+  EXPECT_EQ(Log(0).synced_offset(), 1);
+  const std::string before = Bytes(kWalPath);
+  AddDurably(0);
+  manager_->MaintainWals();
+  EXPECT_TRUE(manager_->Close(1).ok());
+  Kill();
+  EXPECT_TRUE(Bytes(kWalPath) == before);
+}
+
+TEST_F(WalWritingTest, RecordsOfASegmentWhoseSyncFailedComeBackFromTheFile) {
+  StartWith(2);
+  AddDurably(0);
+  AddDurably(1);
+  const std::string records = SegmentBytes(0);
+  disk_.InjectFault({Fault::Operation::kSync, 1, EIO, false, "t-0/"});
+  EXPECT_FALSE(Log(0).SyncNow().ok());
+  const std::string before = Bytes(kWalPath);
+  for (int i = 0; i < 100; ++i) AddDurably(1);
+  EXPECT_FALSE(manager_->Close(1).ok());
+  CutPower();
+  EXPECT_TRUE(Bytes(kWalPath) == before);
+  Start();
+  EXPECT_EQ(SegmentBytes(0), records);
+  EXPECT_EQ(Log(1).log_end_offset(), 101);
+  EXPECT_TRUE(Aside().empty());
+}
+
+}  // namespace
+}  // namespace gyre
