@@ -1,4 +1,4 @@
-"""The brokers that take turns under one load: gyred with each write path, an earlier build and Apache
+"""The brokers that take turns under one load: gyred in several settings, an earlier build and Apache
 Kafka. Each is started once for all benchmarks of a run, because a JVM takes long to warm up."""
 import contextlib
 import itertools
@@ -19,9 +19,13 @@ from harness import CLIENT_CORE, Server, Suite, Unavailable, accounted
 
 # The modules above have put tests/interop on the path.
 import calls
+from brokers import as_flags
 from messages import Client
 
 KAFKA_SETTINGS = {"log.segment.delete.delay.ms": 100, "log.initial.task.delay.ms": 100, "log.cleaner.backoff.ms": 1000}
+GYRED_FLAGS = {"default": [], "direct": ["--log_io=direct"], "buffered": ["--log_io=buffered"],
+               "unsynced": ["--log_flush=none"]}
+PROMPT_GROUPS = as_flags(group_suite.SETTINGS)  # A turn's new consumer would else wait 3 s before the turn begins.
 _topic_numbers = itertools.count()
 
 
@@ -32,10 +36,10 @@ class Broker:
     directory: Path | None  # None: another program started the broker.
     warmed_seconds: dict[str, float] = field(default_factory=dict)
 
-    def segments(self, topic: str) -> list[Path]:
-        """The record files of partition 0, also those that are being cleaned or deleted."""
+    def segments(self, topic: str, partition: str = "0") -> list[Path]:
+        """The record files of a partition ("": of all), also those that are being cleaned or deleted."""
         with contextlib.suppress(FileNotFoundError):
-            return sorted(self.directory.glob(f"{topic}-0*/*.log*")) if self.directory else []
+            return sorted(self.directory.glob(f"{topic}-{partition}*/*.log*")) if self.directory else []
         return []
 
     @contextlib.contextmanager
@@ -48,8 +52,8 @@ class Broker:
                 yield name
             finally:
                 client.delete_topic(name)
-        deadline = time.monotonic() + 1
-        while self.segments(name) and time.monotonic() < deadline:
+        deadline = time.monotonic() + 1 + partitions / 100
+        while self.segments(name, "") and time.monotonic() < deadline:
             time.sleep(0.01)
         await_quiet(self.pid)
 
@@ -72,7 +76,7 @@ def gyred(suite: Suite, name: str, directory: str, flags: Sequence[str] = ()) ->
     if name == "before":
         command = [earlier(suite, "tools/gyred/gyred")]
     else:
-        command = [suite.options.gyred, *([] if name == "default" else [f"--log_io={name}"]), *suite.options.flag]
+        command = [suite.options.gyred, *GYRED_FLAGS[name], *suite.options.flag]
     return Server(name, [*command, "--listeners=PLAINTEXT://127.0.0.1:0", f"--log_dirs={directory}", *flags])
 
 
@@ -87,23 +91,25 @@ def shared(suite: Suite, name: str) -> Broker | None:
     """The run's broker of that name, or None after the report was told the reason."""
     if name != "kafka":
         try:
-            return suite.until_the_end.enter_context(own_gyred(suite, name))
+            return suite.until_the_end.enter_context(own_gyred(suite, name, PROMPT_GROUPS))
         except Unavailable as reason:
             suite.skip(f"rows beside {TITLES[name]}", str(reason))
             return None
     if suite.options.kafka:
         port, pid = map(int, suite.options.kafka.split(":"))
         return Broker(port, pid, None)
-    if peer := group_suite.kafka(suite, suite.until_the_end.enter_context(scratch(suite)), KAFKA_SETTINGS):
+    directory = suite.until_the_end.enter_context(scratch(suite))
+    if peer := group_suite.kafka(suite, directory, KAFKA_SETTINGS | group_suite.SETTINGS):
         suite.until_the_end.enter_context(peer)
         return Broker(peer.port, peer.pid, Path(peer.directory))
     return None
 
 
-def brokers(suite: Suite) -> dict[str, Broker]:
+def brokers(suite: Suite, names: Sequence[str] = ()) -> dict[str, Broker]:
+    """The brokers of those names, or of --brokers, that can run here."""
     if not shared(suite, ours(suite)):
         raise Unavailable(f"{TITLES[ours(suite)]} is missing")
-    return {name: broker for name in suite.options.brokers if (broker := shared(suite, name))}
+    return {name: broker for name in names or suite.options.brokers if (broker := shared(suite, name))}
 
 
 def warm_kafka(suite: Suite, run: Callable[[Broker], Result], work: str, warming_seconds: float) -> None:

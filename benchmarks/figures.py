@@ -9,7 +9,7 @@ from harness import Suite
 Result = dict[str, float]
 Rounds = dict[str, list[Result]]
 TITLES = {"default": "gyred", "direct": "--log_io=direct", "buffered": "--log_io=buffered",
-          "before": "the earlier build", "kafka": "Apache Kafka"}
+          "unsynced": "--log_flush=none", "before": "the earlier build", "kafka": "Apache Kafka"}
 
 
 def size(suite: Suite, smoke: float, quick: float, full: float) -> Any:

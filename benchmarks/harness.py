@@ -129,9 +129,13 @@ class Suite:
         """{name: [result of each round]} of {name: function}. Every round runs each candidate once,
         the order rotates, and the first round, which warms up, is dropped."""
         count = max(1 if self.options.smoke else 3, self.options.rounds // divide)
+        return self.warm_rounds(candidates, count, first=0 if self.options.smoke else -1)
+
+    def warm_rounds(self, candidates, count, first=0):
+        """`rounds` for candidates that are warm already. Only rounds with a number below 0 are dropped."""
         results = {name: [] for name in candidates}
         names = list(candidates)
-        for number in range(0 if self.options.smoke else -1, count):
+        for number in range(first, count):
             shift = number % len(names)
             for name in names[shift:] + names[:shift]:
                 result = candidates[name]()

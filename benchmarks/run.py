@@ -5,6 +5,7 @@ import argparse
 import json
 import os
 import re
+import signal
 import sys
 import time
 
@@ -13,6 +14,7 @@ import before_suite  # noqa: E402
 import broker_suite  # noqa: E402
 import consume_suite  # noqa: E402
 import debian_suite  # noqa: E402
+import everyday_suite  # noqa: E402
 import file_suite  # noqa: E402
 import group_suite  # noqa: E402
 import kernel_suite  # noqa: E402
@@ -27,7 +29,8 @@ from harness import PRIORITY, Suite, Unavailable, line, log, machine  # noqa: E4
 from report import page  # noqa: E402
 
 # These come last, because their brokers stay until the run ends.
-BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS, **lifetime_suite.BENCHMARKS}
+BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS, **lifetime_suite.BENCHMARKS,
+                **everyday_suite.BENCHMARKS}
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,
               **before_suite.BENCHMARKS, **messaging_suite.BENCHMARKS, **kernel_suite.BENCHMARKS,
@@ -47,18 +50,21 @@ def parse(arguments):
     parser.add_argument("--realtime", action="store_true",
                         help="run servers and clients before all other work of the machine (SCHED_FIFO; root)")
     parser.add_argument("--rounds", type=int, help="rounds of each benchmark (default 10; 3 with --quick)")
+    parser.add_argument("--seconds", type=float, help="the length of an everyday turn (default 20; 4 with --quick)")
     parser.add_argument("--out", metavar="DIR", help="where the report goes (default benchmarks/results)")
     parser.add_argument("--scratch", metavar="DIR", help="a directory on a real disk for files (default /var/tmp)",
                         default="/var/tmp")
     parser.add_argument("--kafka", metavar="PORT:PID", nargs="?", const="",
                         help="alone: the benchmarks of the log, which start Apache Kafka; else a Kafka that runs")
     parser.add_argument("--brokers", type=lambda text: text.split(","), metavar="A,B",
-                        help="the brokers of those benchmarks, ours first (default direct,buffered,before,kafka)")
+                        help="the brokers of those benchmarks, ours first (default default,buffered,before,kafka)")
     parser.add_argument("--flag", action="append", default=[], help="a flag for their gyred: --flag=--log_flush=none")
     parser.add_argument("--before", metavar="DIR", help="bazel-bin of an earlier build of Gyre, to compare with")
     parser.add_argument("--binaries", required="--list" not in arguments, help=argparse.SUPPRESS)
     parser.add_argument("--gyred", help=argparse.SUPPRESS)
     options = parser.parse_args(arguments)
+    options.names = [each for name in options.names
+                     for each in (everyday_suite.EVERYDAY if name == "everyday" else [name])]
     unknown = [name for name in options.names if name not in BENCHMARKS]
     if unknown:
         parser.error("no benchmark %s; there are %s" % (", ".join(unknown), ", ".join(BENCHMARKS)))
@@ -66,10 +72,15 @@ def parse(arguments):
         parser.error("--kafka takes PORT:PID or nothing; put the names of benchmarks before it")
     if options.kafka == "" and not options.names:
         options.names = list(BESIDE_KAFKA)
-    options.brokers = options.brokers or ["direct", "buffered"] + ([] if options.smoke else ["before", "kafka"])
+    if options.seconds is not None and not 0 < options.seconds <= 600:
+        parser.error("--seconds takes a time above 0 and up to 600")
+    peers = [] if options.smoke else ["before", "kafka"]
+    options.everyday_brokers = options.brokers or ["default", "unsynced", *peers]
+    options.brokers = options.brokers or ["default", "buffered", *peers]
     if not set(options.brokers) <= set(TITLES) or options.brokers[0] == "kafka":
         parser.error("--brokers takes some of %s, and a gyred first" % ", ".join(TITLES))
     options.quick = options.quick or options.smoke
+    options.rounds_given = bool(options.rounds)
     options.rounds = options.rounds or (1 if options.smoke else 3 if options.quick else 10)
     return options
 
@@ -97,10 +108,13 @@ def main(arguments):
     options = parse(arguments)
     if options.list:
         for name, function in BENCHMARKS.items():
-            print("%-18s %s" % (name, question(function)))
+            print("%-20s %s" % (name, question(function)))
+        print("%-20s %s" % ("everyday", "All of " + ", ".join(everyday_suite.EVERYDAY) + "."))
         return 0
     if options.realtime:
         PRIORITY[:] = ["chrt", "-f", "10"]
+    for number in (signal.SIGTERM, signal.SIGHUP):  # Servers, mounts and cgroups go as they do after Ctrl-C.
+        signal.signal(number, signal.default_int_handler)
     suite, about = Suite(options), machine()
     about.append(["rounds", "%d%s" % (options.rounds, ", short: the figures are rough" if options.quick else "") + (
         ", under SCHED_FIFO" if options.realtime else "")])

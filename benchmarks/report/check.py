@@ -21,6 +21,8 @@ def problems(directory):
             if field not in row or not isinstance(row[field], kind):
                 yield "%s: %s is missing or of another kind" % (name, field)
         figures = [row.get("ours"), row.get("peer"), row.get("ratio")]
+        if row.get("target") == 0 and row.get("ours") == 0:  # A count of faults.
+            figures = figures[1:]
         if any(value is not None and (not math.isfinite(value) or value <= 0) for value in figures):
             yield "%s: a figure that is none: %s" % (name, figures)
         if (row.get("target") is None) != (row.get("met") is None):

@@ -1,0 +1,197 @@
+"""The load that users have: Java's clients at their defaults, and keyed records over many partitions."""
+import contextlib
+import json
+import random
+import time
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+
+import disks
+from contenders import PROMPT_GROUPS, Broker, await_quiet, brokers, gyred, ours
+from figures import TITLES, Figure, Result, Rounds, add_rows, cpu_per, median, size
+from file_suite import scratch
+from group_load import cpu_seconds
+from harness import Suite, accounted, significant
+from java_clients import java_clients
+
+# The modules above have put tests/interop on the path.
+import calls
+from messages import Client
+
+CPU_TARGETS = {4: 1 / 3, 32: 1 / 3, 200: 1 / 2, 2000: 1 / 2}  # By partitions, as a share of Kafka's CPU.
+LOAD_BYTES_PER_SECOND = 10_000 * 1024
+LIMITED_WRITES_PER_SECOND = 3000
+BEHIND_US = 150_000  # A fetch that waits for TCP's probe timer takes 200 ms.
+CPU_PER_RECORD = cpu_per("record")
+ACK_P50 = Figure("ms", lambda r: r["ack_p50_us"] / 1e3)
+LATENCIES = {"ack p50": (ACK_P50, 1.1),
+             "ack p99": (Figure("ms", lambda r: r["ack_p99_us"] / 1e3), 1),
+             "end-to-end p50": (Figure("ms", lambda r: r["end_to_end_p50_us"] / 1e3), 1.1),
+             "end-to-end p99": (Figure("ms", lambda r: r["end_to_end_p99_us"] / 1e3), 1)}
+
+
+def turn_seconds(suite: Suite) -> float:
+    return suite.options.seconds or size(suite, 0.1, 4, 20)
+
+
+def round_count(suite: Suite) -> int:
+    return suite.options.rounds if suite.options.rounds_given else size(suite, 1, 3, 6)
+
+
+def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float) -> Result:
+    """One run of new clients. The turn begins and ends without dirty pages, so the device's counts hold
+    all writes that the broker caused or put off, and no write that another broker put off."""
+    clients, directory = java_clients(suite), broker.directory or Path(suite.options.scratch)
+    clients.open(broker.port, topic, size(suite, 0.01, 0.3, 1))
+    disks.sync_file_system(directory)
+    (writes, written_bytes), cpu = disks.written(directory), cpu_seconds(broker.pid)
+    result = clients.run(seconds)
+    await_quiet(broker.pid)
+    cpu = cpu_seconds(broker.pid) - cpu
+    writes_before_sync, _ = disks.written(directory)
+    disks.sync_file_system(directory)
+    writes_after, written_bytes_after = disks.written(directory)
+    return {**result, "server_cpu_us": cpu * 1e6,
+            "writes_per_second": (writes_after - writes) / seconds,
+            "put_off_per_second": (writes_after - writes_before_sync) / seconds,
+            "bytes_per_byte": (written_bytes_after - written_bytes) / result["bytes"]}
+
+
+def warm(suite: Suite, broker: Broker, seconds: float) -> None:
+    """Gives the broker that much of the load once in its life, and more while the clients' JVM is cold."""
+    def is_cold() -> bool:
+        return broker.warmed_seconds.setdefault("everyday", 0) < seconds or java_clients(suite).loaded_seconds < 20
+
+    if not suite.options.smoke and is_cold():
+        with broker.topic(32) as topic:
+            while is_cold():
+                broker.warmed_seconds["everyday"] += take_turn(suite, broker, topic, 10)["seconds"]
+
+
+def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int) -> Rounds:
+    """The rounds of all contenders, each on one topic that a dropped turn has written to."""
+    for name in sorted(contenders, key=lambda name: name != "kafka"):  # Kafka's long warming serves the clients too.
+        warm(suite, contenders[name], size(suite, 0, 50, 150) if name == "kafka" else 10)
+    with contextlib.ExitStack() as topics:
+        turns = {}
+        for name, broker in contenders.items():
+            topic = topics.enter_context(broker.topic(size(suite, min(partitions, 40), partitions, partitions)))
+            if not suite.options.smoke:
+                take_turn(suite, broker, topic, size(suite, 0, 2, 10))
+            turns[name] = partial(accounted, partial(take_turn, suite, broker, topic, turn_seconds(suite)))
+        return suite.warm_rounds(turns, round_count(suite))
+
+
+def of_the_others(got: Rounds, describe: Callable[[list[Result]], str]) -> list[str]:
+    return [f"{TITLES.get(name, name)}: {describe(got[name])}" for name in list(got)[1:]]
+
+
+def add_disk_rows(suite: Suite, title: str, got: Rounds) -> None:
+    first = next(iter(got.values()))
+    if not all(result["writes_per_second"] for result in first):
+        suite.skip(f"{title}, disk", "the brokers' directory is on no block device that counts its writes")
+        return
+
+    def add(name: str, unit: str, key: str, bound: float, *notes: str) -> None:
+        others = of_the_others(got, lambda results: f"{significant(median(results, key)):g}")
+        suite.add(f"{title}, {name}", unit, [result[key] for result in first], None, None, True, "nothing",
+                  "; ".join([*notes, *others]), bound=bound)
+
+    add("disk writes", "writes a second", "writes_per_second", 1000,
+        f"{median(first, 'put_off_per_second'):.0f} of them in the sync after the turn")
+    add("bytes written", "bytes a byte of the values", "bytes_per_byte", 2.3)
+
+
+def add_behind_row(suite: Suite, title: str, got: Rounds) -> None:
+    def behind(results: list[Result]) -> int:
+        return sum(result["final_lag_us"] > BEHIND_US for result in results)
+
+    first = next(iter(got.values()))
+    suite.add(f"{title}, consumers that stayed behind", f"of {len(first)} runs", [behind(first)], None, None, True,
+              "nothing", "; ".join(of_the_others(got, lambda results: str(behind(results)))), bound=0)
+
+
+def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
+    title = f"{partitions:,} partitions"
+    add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=CPU_TARGETS[partitions], unsynced=1.25)
+    for name, (figure, target) in LATENCIES.items():
+        add_rows(suite, f"{title}, {name}", figure, got, kafka=target)
+    add_disk_rows(suite, title, got)
+    add_behind_row(suite, title, got)
+
+
+def shape(partitions: int) -> Callable[[Suite], None]:
+    def benchmark(suite: Suite) -> None:
+        java_clients(suite)  # Without the clients no broker needs to start.
+        add_shape_rows(suite, partitions, take_turns(suite, brokers(suite, suite.options.everyday_brokers), partitions))
+
+    benchmark.__doc__ = f"""What do 10,000 keyed records a second over {partitions:,} partitions cost, and how long do
+    they take, with Java's producer and consumer at their defaults?"""
+    return benchmark
+
+
+def everyday_limited(suite: Suite) -> None:
+    """How much later are the records of 200 partitions acknowledged on a disk of 3,000 writes a second?"""
+    java_clients(suite)
+    # gyred sizes its write-ahead log by the volume, so the volume is no smaller than a real one.
+    size_bytes = (8 << 30) + int(2 * LOAD_BYTES_PER_SECOND * turn_seconds(suite) * round_count(suite))
+    with (scratch(suite) as directory, disks.loop_disk(Path(directory), size_bytes) as disk,
+          disks.write_limit(disk, LIMITED_WRITES_PER_SECOND) as limited_processes,
+          gyred(suite, ours(suite), str(disk / "data"), PROMPT_GROUPS) as server):
+        limited_processes.write_text(str(server.pid))
+        got = take_turns(suite, {"limited": Broker(server.port, server.pid, disk / "data"),
+                                 "the free disk": brokers(suite, [ours(suite)])[ours(suite)]}, 200)
+    title = "limited disk"
+    add_rows(suite, f"{title}, ack p50", ACK_P50, got,
+             f"{median(got['limited'], 'writes_per_second'):.0f} writes a second", **{"the free disk": 1.5})
+    add_rows(suite, f"{title}, ack p99", LATENCIES["ack p99"][0], got)
+    add_behind_row(suite, title, got)
+
+
+def write_events(path: Path) -> None:
+    """Lines of JSON of about 1 KiB, whose names repeat and whose values differ, as an application's events do."""
+    chance = random.Random(1)
+    with path.open("w") as file:
+        for _ in range(5000):
+            items = [{"sku": f"SKU-{chance.randrange(10**5):05}", "quantity": chance.randrange(1, 9),
+                      "price_cents": chance.randrange(10**4), "currency": "EUR",
+                      "state": chance.choice(["reserved", "packed", "shipped"])} for _ in range(9)]
+            print(json.dumps({"order": f"{chance.getrandbits(128):032x}", "customer": chance.randrange(10**6),
+                              "time_ms": 1_700_000_000_000 + chance.randrange(10**9), "items": items}), file=file)
+
+
+def run_producer_performance(suite: Suite, records: int, arguments: list[str], broker: Broker) -> Result:
+    with broker.topic(32) as topic, Client(broker.port) as client:
+        began, cpu = time.monotonic(), cpu_seconds(broker.pid)
+        java_clients(suite).producer_performance(broker.port, topic, records, arguments)
+        seconds = time.monotonic() - began
+        await_quiet(broker.pid)
+        cpu = cpu_seconds(broker.pid) - cpu
+        # The tool only prints the sends that failed.
+        if (stored := sum(calls.end_offsets(client, topic, 32).values())) != records:
+            raise RuntimeError(f"the broker has {stored} of ProducerPerformance's {records} records")
+    return {"operations": records, "bytes": 0, "seconds": seconds, "server_cpu_us": cpu * 1e6}
+
+
+def producer_performance(suite: Suite) -> None:
+    """What does Kafka's ProducerPerformance cost, unthrottled and at its defaults, over 32 partitions?"""
+    java_clients(suite)
+    contenders = brokers(suite, suite.options.everyday_brokers)
+    with scratch(suite) as directory:
+        write_events(events := Path(directory, "events.json"))
+        for title, arguments in (("plain", ["--record-size", "1024"]),
+                                 ("zstd", ["--payload-file", str(events), "--command-property",
+                                           "compression.type=zstd"])):
+            run = partial(run_producer_performance, suite, size(suite, 1000, 150_000, 500_000), arguments)
+            warm_at = time.monotonic() + size(suite, 0, 25, 60)
+            while "kafka" in contenders and time.monotonic() < warm_at:
+                run(contenders["kafka"])
+            got = suite.rounds({name: partial(accounted, partial(run, broker)) for name, broker in contenders.items()})
+            add_rows(suite, f"ProducerPerformance, {title}", CPU_PER_RECORD, got, kafka=1 / 2)
+
+
+# The largest shape comes last, because a broker may go on removing its partitions for a while.
+EVERYDAY = {**{f"everyday_{partitions}": shape(partitions) for partitions in (4, 32, 200)},
+            "everyday_limited": everyday_limited, "everyday_2000": shape(2000)}
+BENCHMARKS = {"producer_performance": producer_performance, **EVERYDAY}

@@ -1,0 +1,72 @@
+"""The JVM that runs Java's clients for all brokers of a run (macro/JavaClients.java)."""
+import contextlib
+import json
+import select
+import subprocess
+import tempfile
+from functools import cache
+from pathlib import Path
+
+from figures import Result
+from harness import CLIENT_CORE, Suite, Unavailable, pinned
+
+BENCHMARKS_DIRECTORY = Path(__file__).resolve().parent
+# A heap that grows, or that is touched for the first time, would show in the latencies.
+HEAP = ["-Xms512m", "-Xmx512m", "-XX:+AlwaysPreTouch"]
+PATIENCE_SECONDS = 900
+
+
+class JavaClients(contextlib.ExitStack):
+    """The JVM starts with the first command, and again after a command that failed."""
+
+    def __init__(self, libraries: Path) -> None:
+        super().__init__()
+        self.libraries = libraries
+        self.process: subprocess.Popen[str] | None = None
+        self.loaded_seconds = 0.0  # How long this JVM has run the everyday load.
+
+    def _start(self) -> subprocess.Popen[str]:
+        self.errors = self.enter_context(tempfile.TemporaryFile("w+"))
+        command = ["java", *HEAP, "-cp", f"{self.libraries}/*", f"{BENCHMARKS_DIRECTORY}/macro/JavaClients.java"]
+        process = self.enter_context(subprocess.Popen(pinned(CLIENT_CORE, command), stdin=subprocess.PIPE,
+                                                      stdout=subprocess.PIPE, stderr=self.errors, text=True))
+        self.callback(process.kill)
+        return process
+
+    def _ask(self, *words: object) -> Result:
+        self.process = self.process or self._start()
+        assert self.process.stdin and self.process.stdout
+        print(*words, sep="\t", file=self.process.stdin, flush=True)
+        if select.select([self.process.stdout], [], [], PATIENCE_SECONDS)[0]:
+            if answer := self.process.stdout.readline():
+                return json.loads(answer)
+        self.errors.seek(0)
+        said = " | ".join(line.strip() for line in self.errors if not line.startswith("\t"))
+        self.close()
+        self.process, self.loaded_seconds = None, 0
+        raise RuntimeError(f"Java's clients did not answer `{words[0]}`: {said[-700:]}")
+
+    def open(self, port: int, topic: str, lead_in_seconds: float) -> None:
+        self._ask("open", f"127.0.0.1:{port}", topic, lead_in_seconds)
+
+    def run(self, seconds: float) -> Result:
+        """Loads the clients that `open` made, and closes them."""
+        self.loaded_seconds += seconds
+        return self._ask("run", seconds)
+
+    def producer_performance(self, port: int, topic: str, records: int, arguments: list[str]) -> None:
+        self._ask("performance", "--bootstrap-server", f"127.0.0.1:{port}", "--topic", topic,
+                  "--num-records", records, "--throughput", -1, *arguments)
+
+
+@cache
+def find_kafka() -> subprocess.CompletedProcess[str]:
+    """Asks once, because a Maven that reaches no repository takes long to fail."""
+    return subprocess.run([BENCHMARKS_DIRECTORY.parent / "tools/dev/kafka_tools"], capture_output=True, text=True)
+
+
+@cache
+def java_clients(suite: Suite) -> JavaClients:
+    if (found := find_kafka()).returncode != 0:
+        raise Unavailable(f"Java's clients are missing: {found.stderr.strip()}")
+    return suite.until_the_end.enter_context(JavaClients(Path(found.stdout.strip()).parent / "libs"))
