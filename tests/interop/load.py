@@ -19,6 +19,7 @@ import sys
 import threading
 import time
 
+from brokers import fixed_port
 from harness import Gyred, Runner, Skip, TemporaryDirectory, check, check_equal
 
 SHORT = ["--duration=1s", "--warmup=200ms", "--progress=off"]
@@ -83,6 +84,43 @@ def each_codec_end_to_end(load, server):
                                  "--duration=500ms", "--record_size=uniform:40:900")
         no_loss(result["parts"][0])
         check_equal(result["verdict"], "VALID", codec)
+
+
+def the_everyday_load_has_both_latencies(load, server):
+    flags = ["--workload=end-to-end", "--rate=2000", "--min_rate_percent=0", "--partitions=40", "--keys=1000000",
+             "--linger=5ms", "--batch_records=15", "--request_bytes=1048576"]
+    _, result = load.measure(server.port, *flags)
+    part = result["parts"][0]
+    no_loss(part)
+    check_equal(result["verdict"], "VALID", "verdict")
+    check(part["checks"]["idempotent"], "the producer was not idempotent")
+    check_equal(part["ack_latency_ns"]["count"], part["latency_ns"]["count"], "records acknowledged and consumed")
+    check("ack latency" in load.run(server.port, *SHORT, *flags)[1], "the table lacks the acknowledgements")
+
+
+def a_request_carries_the_batches_that_fit(load, server):
+    """No batch fills or ends its linger, so each of the 20 partitions has one batch when the run ends."""
+    admin = f"127.0.0.1:{fixed_port()}"
+
+    def request_count(port, request_bytes):
+        _, result = load.measure(port, "--workload=produce", "--rate=2000", "--duration=300ms", "--min_rate_percent=0",
+                                 "--partitions=20", "--keys=1000", "--record_size=100", "--linger=1h",
+                                 f"--request_bytes={request_bytes}", f"--metrics_url=http://{admin}/metrics")
+        no_loss(result["parts"][0])
+        return sum(change["after"] - change["before"] for change in result["server_metrics"]["changes"]
+                   if "requests_total" in change["name"] and '"Produce"' in change["name"])
+
+    with Gyred(server.binary, os.path.join(load.scratch, "counted"), ["--admin_listener=" + admin]) as counted:
+        check_equal([request_count(counted.port, size) for size in (0, 1, 1 << 20)], [20, 20, 1], "requests")
+        check(1 < request_count(counted.port, 40_000) < 20, "130 kB of batches did not take a few requests of 40 kB")
+
+
+def shared_requests_lose_nothing_in_a_closed_loop(load, server):
+    for flag in ("--acks=all", "--acks=0", "--compression=zstd", "--keys=0"):
+        _, result = load.measure(server.port, "--workload=produce", "--topic=shared", "--partitions=20", "--keys=1000",
+                                 "--request_bytes=100000", "--duration=100ms", "--warmup=0", "--nokeep_topic", flag)
+        no_loss(result["parts"][0])
+        check_equal(result["verdict"], "VALID", flag)
 
 
 def consumes_what_was_produced(load, server):
@@ -203,13 +241,13 @@ def results_are_compared(load, server):
     load.refuses("is no result", "--compare", paths[0], __file__)
 
 
-def a_killed_broker_that_returns_loses_nothing(load, server):
+def a_killed_broker_that_returns_loses_nothing(load, server, *flags):
     """The kill and the restart fall into the measured time; the port stays."""
     path = os.path.join(load.scratch, "killed.json")
     process = subprocess.Popen(
         load.command(server.port, "--workload=produce", "--topic=killed", "--rate=2000", "--acks=all", "--warmup=200ms",
                      "--duration=3s", "--connections=3", "--record_size=300", "--allow_reconnects", "--progress=off",
-                     "--min_rate_percent=0", "--json=" + path),
+                     "--min_rate_percent=0", "--json=" + path, *flags),
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     try:
         time.sleep(1.2)
@@ -229,6 +267,11 @@ def a_killed_broker_that_returns_loses_nothing(load, server):
     check("lost" in out, "the lost connections are not in the table")
     check_equal(part["checks"]["duplicated_by_retry"], 0, "records that an idempotent retry stored twice")
     return "%d records, %d sent again" % (part["checks"]["checked"], part["checks"]["sent_again"])
+
+
+def shared_requests_are_sent_again_after_a_kill(load, server):
+    return a_killed_broker_that_returns_loses_nothing(load, server, "--topic=killed-shared", "--partitions=20",
+                                                      "--keys=1000", "--linger=5ms", "--request_bytes=1048576")
 
 
 def a_broker_that_stays_away_is_not_waited_for(load, server):
@@ -296,10 +339,11 @@ def help_teaches(load, _):
         check(words in out, "the help lacks %r" % words)
 
 
-ALL = [produces, each_codec_end_to_end, consumes_what_was_produced,
+ALL = [produces, each_codec_end_to_end, the_everyday_load_has_both_latencies, a_request_carries_the_batches_that_fit,
+       shared_requests_lose_nothing_in_a_closed_loop, consumes_what_was_produced,
        the_lines_of_a_file_are_read_as_they_are, acks_zero_and_one,
        a_scenario_runs_its_parts_at_once, the_highest_rate_is_found, the_report_shows_the_brokers_metrics,
-       results_are_compared, a_killed_broker_that_returns_loses_nothing,
+       results_are_compared, a_killed_broker_that_returns_loses_nothing, shared_requests_are_sent_again_after_a_kill,
        a_broker_that_stays_away_is_not_waited_for, an_interrupted_run_prints_what_it_has,
        what_cannot_run_ends_with_two, help_teaches]
 

@@ -21,6 +21,10 @@ Examples
   gyre_load --workload=end-to-end --brokers=127.0.0.1:9092 --rate=5000 \
             --report=out.html --metrics_url=http://127.0.0.1:9404/metrics
 
+  # The load of Java's clients at their defaults: keyed records over many partitions
+  gyre_load --workload=end-to-end --brokers=127.0.0.1:9092 --rate=10000 --partitions=200 \
+            --keys=1000000 --linger=5ms --batch_records=15 --request_bytes=1048576 --group=load
+
   # The highest rate that keeps 99 % below 10 ms
   gyre_load --workload=produce --brokers=127.0.0.1:9092 --find_max --p99_ms=10
 
@@ -92,6 +96,9 @@ Producing
   --batch_bytes         a batch leaves when it has these (16384)
   --batch_records       or these; 0: by bytes alone (0)
   --linger              or when its first record has waited so long (0)
+  --request_bytes       a batch that leaves takes the next batch of each other partition of
+                        its broker along, full or not, while the batches fit into these
+                        bytes, as in Java's producer; 0: one batch a request (0)
   --buffer_bytes        records that wait, per producer; then the schedule is held up (32 MiB)
 
 Consuming

@@ -223,6 +223,7 @@ constexpr Entry kEntries[] = {
     {"batch_bytes", Int<&Options::batch_bytes, 1, 64 << 20>},
     {"batch_records", Int<&Options::batch_records, 0, 1'000'000>},
     {"linger", Duration<&Options::linger_ns>},
+    {"request_bytes", Int<&Options::request_bytes, 0, 64 << 20>},
     {"buffer_bytes", Int<&Options::buffer_bytes, 1 << 10, int64_t{1} << 40>},
     {"from", Word<SetFrom>},
     {"at_end", Word<SetAtEnd>},

@@ -72,6 +72,7 @@ struct Options {
   int64_t batch_bytes = 16384;
   int32_t batch_records = 0;  // 0: by bytes alone
   int64_t linger_ns = 0;
+  int64_t request_bytes = 0;  // 0: one batch a request
   int64_t buffer_bytes = 32 << 20;
 
   bool from_earliest = true;

@@ -16,6 +16,7 @@ void Totals::Merge(const Totals& other) {
   service.Merge(other.service);
   delay.Merge(other.delay);
   own_delay.Merge(other.own_delay);
+  ack_latency.Merge(other.ack_latency);
   operations += other.operations;
   bytes += other.bytes;
   operations_in_window += other.operations_in_window;
@@ -105,6 +106,10 @@ void Recorder::Done(int64_t intended_ns, int64_t started_ns, int64_t now_ns, int
   totals_.bytes += bytes;
   totals_.latency.Record(now_ns - intended_ns);
   totals_.service.Record(now_ns - started_ns);
+}
+
+void Recorder::Acknowledged(int64_t intended_ns, int64_t now_ns) {
+  if (Measured(intended_ns)) totals_.ack_latency.Record(now_ns - intended_ns);
 }
 
 void Recorder::Error(absl::string_view what, int64_t now_ns, int64_t count) {

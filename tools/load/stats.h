@@ -18,10 +18,11 @@ namespace gyre::load {
 
 // Over the measured window: operations whose intended start lies in it.
 struct Totals {
-  Histogram latency;    // from the intended start to the end
-  Histogram service;    // from the real start to the end
-  Histogram delay;      // from the intended to the real start (open loop)
-  Histogram own_delay;  // the part of it that was the generator's own
+  Histogram latency;      // from the intended start to the end
+  Histogram service;      // from the real start to the end
+  Histogram delay;        // from the intended to the real start (open loop)
+  Histogram own_delay;    // the part of it that was the generator's own
+  Histogram ack_latency;  // end-to-end: from the intended start to the acknowledgement
   int64_t operations = 0;
   int64_t bytes = 0;
   // Operations that ended within the window, whenever they began: the throughput.
@@ -80,6 +81,8 @@ class Recorder {
   // `operations` above 1: they shared one latency (the records of a Fetch).
   void Done(int64_t intended_ns, int64_t started_ns, int64_t now_ns, int64_t bytes,
             int64_t operations = 1);
+  // For a record whose operation ends only when the record is consumed.
+  void Acknowledged(int64_t intended_ns, int64_t now_ns);
   void Error(absl::string_view what, int64_t now_ns, int64_t count = 1);
   // Publishes seconds that are over; often.
   void Turn(int64_t now_ns) {

@@ -75,10 +75,10 @@ void Consumer::SendFetch(Channel& channel, const std::vector<size_t>& indices) {
 }
 
 Consumer::Position* Consumer::PositionOf(int32_t partition) {
-  for (Position& position : positions_) {
-    if (position.partition == partition) return &position;
-  }
-  return nullptr;
+  const auto found = std::partition_point(
+      positions_.begin(), positions_.end(),
+      [partition](const Position& position) { return position.partition < partition; });
+  return found != positions_.end() && found->partition == partition ? &*found : nullptr;
 }
 
 void Consumer::OnRecord(const PayloadHeader& header, int64_t bytes) {

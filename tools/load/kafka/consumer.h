@@ -27,6 +27,7 @@ class Consumer final : public ChannelEvents, private RecordSink {
   using OnAdvance = std::function<void(int32_t partition, int64_t offset)>;
 
   // Reads `partitions` from the part's start offsets.
+  // `partitions` must be in ascending order.
   Consumer(KafkaClient& client, const std::vector<int32_t>& partitions, ConsumerMode mode);
 
   // Replaces the partitions and their offsets. Answers to earlier Fetches are then ignored.
@@ -75,8 +76,8 @@ class Consumer final : public ChannelEvents, private RecordSink {
   const ConsumerMode mode_;
   ChannelSet channels_;
   Recorder* recorder_ = nullptr;
-  std::vector<Position> positions_;
-  uint64_t assignment_count_ = 0;  // the tag of Fetches for the present partitions
+  std::vector<Position> positions_;  // sorted by partition
+  uint64_t assignment_count_ = 0;    // the tag of Fetches for the present partitions
   OnAdvance on_advance_;
   std::map<Channel*, Under> under_way_;
   size_t rotation_ = 0;

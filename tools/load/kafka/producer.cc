@@ -1,6 +1,7 @@
 #include "tools/load/kafka/producer.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -85,7 +86,7 @@ void Producer::Start(Recorder& recorder, bool open_loop) {
 
 bool Producer::HasRoom() const {
   if (buffered_bytes_ >= options_.buffer_bytes) return false;
-  return open_loop_ || sealed_batch_count_ < options_.depth();
+  return open_loop_ || ready_batch_count_ + std::ssize(under_way_) < options_.depth();
 }
 
 // --- making batches --------------------------------------------------------------------
@@ -133,6 +134,7 @@ void Producer::Add(int64_t intended_ns, int64_t now_ns) {
   const auto count = static_cast<int32_t>(stream.open->records.size());
   if (stream.builder->size_bytes() >= options_.batch_bytes || count == options_.batch_records) {
     Seal(partition);
+    List(partition);
   }
 }
 
@@ -143,13 +145,12 @@ void Producer::Seal(int32_t partition) {
       (static_cast<uint32_t>(stream.next_sequence) + stream.open->records.size()) & 0x7fffffff);
   stream.open->bytes = stream.builder->Build();
   stream.ready.push_back(std::move(stream.open));
-  ++sealed_batch_count_;
+  ++ready_batch_count_;
   opened_.erase(std::find(opened_.begin(), opened_.end(), partition));
   // Records without keys fill one batch after another, each for the next partition.
   if (options_.keys == 0) {
     sticky_partition_ = (sticky_partition_ + 1) % static_cast<int32_t>(streams_.size());
   }
-  List(partition);
 }
 
 void Producer::List(int32_t partition) {
@@ -171,6 +172,7 @@ int64_t Producer::SealLingering(int64_t now_ns) {
                       channel->in_flight_count() < static_cast<size_t>(options_.depth());
     if (flushing_ || (open_loop_ && now_ns >= due_ns && room)) {
       Seal(partition);
+      List(partition);
       continue;
     }
     // A batch that waits for room needs no deadline: the next answer causes a turn.
@@ -197,50 +199,84 @@ int64_t Producer::Turn(int64_t now_ns) {
   return next_ns;
 }
 
+bool Producer::MaySend(const Stream& stream) const {
+  if (stream.recovering && stream.under_way_count > 0) return false;
+  const bool relies_on_retries = identity_.id != kNoProducerId && options_.allow_reconnects;
+  return !relies_on_retries || stream.under_way_count < kRememberedBatches;
+}
+
+std::unique_ptr<Producer::Batch> Producer::TakeReady(Stream& stream) {
+  stream.recovering = false;
+  std::unique_ptr<Batch> batch = std::move(stream.ready.front());
+  stream.ready.pop_front();
+  --ready_batch_count_;
+  return batch;
+}
+
+void Producer::TakeAlong(const Channel& channel, Batches* batches) {
+  const auto partition_count = static_cast<int32_t>(streams_.size());
+  const int32_t first = batches->front()->partition;
+  int64_t room_bytes = options_.request_bytes - std::ssize(batches->front()->bytes);
+  for (int32_t step = 1; step < partition_count; ++step) {
+    const int32_t partition = (first + step) % partition_count;
+    Stream& stream = StreamOf(partition);
+    if (stream.ready.empty() && stream.open == nullptr) continue;
+    if (channels_.ToLeader(partition) != &channel || !MaySend(stream)) continue;
+    room_bytes -= stream.ready.empty() ? stream.builder->size_bytes()
+                                       : std::ssize(stream.ready.front()->bytes);
+    if (room_bytes < 0) return;
+    if (stream.ready.empty()) Seal(partition);
+    batches->push_back(TakeReady(stream));
+  }
+}
+
 bool Producer::SendOne(int32_t partition) {
   Stream& stream = StreamOf(partition);
   Channel* const channel = channels_.ToLeader(partition);
   if (channel == nullptr || !channel->up() || stream.ready.empty()) return false;
-  if (stream.recovering && stream.under_way_count > 0) return false;
-  const bool relies_on_retries = identity_.id != kNoProducerId && options_.allow_reconnects;
-  if (relies_on_retries && stream.under_way_count >= kRememberedBatches) return false;
+  if (!MaySend(stream)) return false;
   if (channel->in_flight_count() >= static_cast<size_t>(options_.depth())) return false;
   if (options_.acks == 0 && channel->unsent_bytes() > kMaxUnsentBytes) return false;
-  stream.recovering = false;
-  std::unique_ptr<Batch> batch = std::move(stream.ready.front());
-  stream.ready.pop_front();
+  Batches batches;
+  batches.push_back(TakeReady(stream));
+  if (options_.request_bytes > 0) TakeAlong(*channel, &batches);
+  Send(*channel, std::move(batches));
+  return true;
+}
 
+void Producer::Send(Channel& channel, Batches batches) {
   proto::ProduceRequest request;
   request.acks = options_.acks;
   request.timeout_ms = static_cast<int32_t>(options_.timeout_ns / 1'000'000);
   auto& topic = request.topic_data.emplace_back();
   topic.name = options_.topic;
-  auto& data = topic.partition_data.emplace_back();
-  data.index = partition;
-  data.records = absl::string_view(batch->bytes);
-  const uint64_t tag = next_tag_++;
-  channel->Send(request, client_.cluster().VersionOf(ApiKey::kProduce), tag, options_.acks != 0);
-  if (++batch->times_sent > 1) {
-    stream.sent.retried.Add(batch->first_number, batch->end_number());
-    sent_again_count_ += static_cast<int64_t>(batch->records.size());
+  for (const auto& batch : batches) {
+    auto& data = topic.partition_data.emplace_back();
+    data.index = batch->partition;
+    data.records = absl::string_view(batch->bytes);
+    if (++batch->times_sent > 1) {
+      StreamOf(batch->partition).sent.retried.Add(batch->first_number, batch->end_number());
+      sent_again_count_ += static_cast<int64_t>(batch->records.size());
+    }
   }
+  const uint64_t tag = next_tag_++;
+  channel.Send(request, client_.cluster().VersionOf(ApiKey::kProduce), tag, options_.acks != 0);
   if (options_.acks == 0) {
     const int64_t now_ns = client_.NowNs();
-    Acknowledge(*batch, -1, now_ns);
-    return true;
+    for (const auto& batch : batches) Acknowledge(*batch, -1, now_ns);
+    return;
   }
-  ++stream.under_way_count;
-  under_way_.emplace(tag, std::move(batch));
-  return true;
+  for (const auto& batch : batches) ++StreamOf(batch->partition).under_way_count;
+  under_way_.emplace(tag, std::move(batches));
 }
 
-std::unique_ptr<Producer::Batch> Producer::TakeUnderWay(uint64_t tag) {
+Producer::Batches Producer::TakeUnderWay(uint64_t tag) {
   const auto found = under_way_.find(tag);
-  if (found == under_way_.end()) return nullptr;
-  std::unique_ptr<Batch> batch = std::move(found->second);
+  if (found == under_way_.end()) return {};
+  Batches batches = std::move(found->second);
   under_way_.erase(found);
-  --StreamOf(batch->partition).under_way_count;
-  return batch;
+  for (const auto& batch : batches) --StreamOf(batch->partition).under_way_count;
+  return batches;
 }
 
 void Producer::TakeBack(std::unique_ptr<Batch> batch) {
@@ -251,6 +287,7 @@ void Producer::TakeBack(std::unique_ptr<Batch> batch) {
     return other->first_number > batch->first_number;
   });
   stream.ready.insert(after, std::move(batch));
+  ++ready_batch_count_;
   List(partition);
 }
 
@@ -270,43 +307,54 @@ void Producer::Acknowledge(const Batch& batch, int64_t base_offset, int64_t now_
     for (const Made& made : batch.records) {
       recorder_->Done(made.intended_ns, made.made_ns, now_ns, made.bytes);
     }
+  } else if (options_.acks != 0) {
+    for (const Made& made : batch.records) recorder_->Acknowledged(made.intended_ns, now_ns);
   }
   buffered_bytes_ -= batch.value_bytes;
   buffered_count_ -= static_cast<int64_t>(batch.records.size());
-  --sealed_batch_count_;
 }
 
 void Producer::Drop(const Batch& batch, absl::string_view why, int64_t now_ns) {
   recorder_->Error(why, now_ns, static_cast<int64_t>(batch.records.size()));
   buffered_bytes_ -= batch.value_bytes;
   buffered_count_ -= static_cast<int64_t>(batch.records.size());
-  --sealed_batch_count_;
+}
+
+void Producer::OnAnswer(std::unique_ptr<Batch> batch, ErrorCode error, int64_t base_offset,
+                        int64_t now_ns) {
+  // DUPLICATE_SEQUENCE_NUMBER means that an earlier attempt was appended.
+  if (error == ErrorCode::kNone || error == ErrorCode::kDuplicateSequenceNumber) {
+    Acknowledge(*batch, std::max<int64_t>(base_offset, 0), now_ns);
+  } else if (IsRetriable(error) ||
+             (batch->times_sent < 3 && error == ErrorCode::kOutOfOrderSequenceNumber)) {
+    client_.AskForMetadata();
+    TakeBack(std::move(batch));
+  } else {
+    Drop(*batch, absl::StrCat("produce: ", ErrorCodeName(error)), now_ns);
+  }
 }
 
 bool Producer::OnResponse(Channel&, uint64_t tag, wire::Reader& reader) {
   proto::ProduceResponse response;
   if (!response.Decode(reader, client_.cluster().VersionOf(ApiKey::kProduce))) return false;
-  if (response.responses.size() != 1 || response.responses[0].partition_responses.size() != 1) {
-    return false;
-  }
-  const auto& answer = response.responses[0].partition_responses[0];
-  std::unique_ptr<Batch> batch = TakeUnderWay(tag);
-  if (batch == nullptr) return true;
-  if (answer.index != batch->partition) {
-    TakeBack(std::move(batch));
+  if (response.responses.size() != 1) return false;
+  Batches batches = TakeUnderWay(tag);
+  if (batches.empty()) return true;
+  // A broker may answer the partitions in another order than the request's.
+  auto& answers = response.responses[0].partition_responses;
+  std::sort(answers.begin(), answers.end(),
+            [](const auto& a, const auto& b) { return a.index < b.index; });
+  std::sort(batches.begin(), batches.end(),
+            [](const auto& a, const auto& b) { return a->partition < b->partition; });
+  if (!std::equal(
+          answers.begin(), answers.end(), batches.begin(), batches.end(),
+          [](const auto& answer, const auto& batch) { return answer.index == batch->partition; })) {
+    for (auto& batch : batches) TakeBack(std::move(batch));
     return false;
   }
   const int64_t now_ns = client_.NowNs();
-  // DUPLICATE_SEQUENCE_NUMBER means that an earlier attempt was appended.
-  if (answer.error_code == ErrorCode::kNone ||
-      answer.error_code == ErrorCode::kDuplicateSequenceNumber) {
-    Acknowledge(*batch, std::max<int64_t>(answer.base_offset, 0), now_ns);
-  } else if (IsRetriable(answer.error_code) ||
-             (batch->times_sent < 3 && answer.error_code == ErrorCode::kOutOfOrderSequenceNumber)) {
-    client_.AskForMetadata();
-    TakeBack(std::move(batch));
-  } else {
-    Drop(*batch, absl::StrCat("produce: ", ErrorCodeName(answer.error_code)), now_ns);
+  for (size_t i = 0; i < batches.size(); ++i) {
+    OnAnswer(std::move(batches[i]), answers[i].error_code, answers[i].base_offset, now_ns);
   }
   return true;
 }
@@ -314,7 +362,7 @@ bool Producer::OnResponse(Channel&, uint64_t tag, wire::Reader& reader) {
 void Producer::OnBroken(Channel&, const absl::Status&, const std::vector<uint64_t>& tags) {
   client_.AskForMetadata();
   for (const uint64_t tag : tags) {
-    if (std::unique_ptr<Batch> batch = TakeUnderWay(tag)) TakeBack(std::move(batch));
+    for (auto& batch : TakeUnderWay(tag)) TakeBack(std::move(batch));
   }
 }
 

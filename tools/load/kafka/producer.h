@@ -1,6 +1,7 @@
 // A producer, which collects records into batches by partition and sends each stream's batches in
 // order. Failed batches are sent again, in order, once their stream has no request in flight. With
-// a producer id, the retries make no duplicates.
+// a producer id, the retries make no duplicates. A request carries one batch, or with
+// --request_bytes one batch of each partition that has records for the request's broker.
 //
 // Threads: its client's.
 // Invariant: every record added is in exactly one of: the open batch, ready, under way,
@@ -16,6 +17,7 @@
 
 #include "engine/base/random.h"
 #include "engine/record/batch_builder.h"
+#include "proto/wire/error_code.h"
 #include "tools/load/checks.h"
 #include "tools/load/kafka/client.h"
 #include "tools/load/payload.h"
@@ -72,6 +74,8 @@ class Producer final : public ChannelEvents {
 
     int64_t end_number() const { return first_number + static_cast<int64_t>(records.size()); }
   };
+  // The batches of one request, each of another partition.
+  using Batches = std::vector<std::unique_ptr<Batch>>;
   struct Stream {
     uint32_t id = 0;
     int64_t next_number = 0;
@@ -92,12 +96,18 @@ class Producer final : public ChannelEvents {
   void Seal(int32_t partition);
   void List(int32_t partition);
   int64_t SealLingering(int64_t now_ns);
+  bool MaySend(const Stream& stream) const;
+  std::unique_ptr<Batch> TakeReady(Stream& stream);
+  // Adds batches of the other partitions that `channel` leads to the one batch in `batches`.
+  void TakeAlong(const Channel& channel, Batches* batches);
   // Returns whether a batch of the partition was sent.
   bool SendOne(int32_t partition);
+  void Send(Channel& channel, Batches batches);
+  void OnAnswer(std::unique_ptr<Batch> batch, ErrorCode error, int64_t base_offset, int64_t now_ns);
   void TakeBack(std::unique_ptr<Batch> batch);
   void Acknowledge(const Batch& batch, int64_t base_offset, int64_t now_ns);
   void Drop(const Batch& batch, absl::string_view why, int64_t now_ns);
-  std::unique_ptr<Batch> TakeUnderWay(uint64_t tag);
+  Batches TakeUnderWay(uint64_t tag);
 
   KafkaClient& client_;
   const Options& options_;
@@ -109,15 +119,15 @@ class Producer final : public ChannelEvents {
   bool flushing_ = false;
   PayloadSource source_;
   Random random_;
-  std::vector<Stream> streams_;                           // by partition
-  std::vector<int32_t> opened_;                           // partitions with an open batch
-  std::deque<int32_t> sendable_;                          // partitions with ready batches
-  std::map<uint64_t, std::unique_ptr<Batch>> under_way_;  // by tag
+  std::vector<Stream> streams_;            // by partition
+  std::vector<int32_t> opened_;            // partitions with an open batch
+  std::deque<int32_t> sendable_;           // partitions with ready batches
+  std::map<uint64_t, Batches> under_way_;  // by tag
   uint64_t next_tag_ = 1;
   int32_t sticky_partition_;
   int64_t buffered_bytes_ = 0;
-  int64_t buffered_count_ = 0;      // records that are not settled
-  int64_t sealed_batch_count_ = 0;  // ready or under way
+  int64_t buffered_count_ = 0;  // records that are not settled
+  int64_t ready_batch_count_ = 0;
   int64_t sent_again_count_ = 0;
   int64_t bad_offset_count_ = 0;
   std::string value_, key_;

@@ -93,6 +93,7 @@ Json PartJson(const PartResult& part) {
       {"client_cpu_s", part.client_cpu_s},
       {"latency_ns", HistogramJson(totals.latency)},
       {"service_ns", HistogramJson(totals.service)},
+      {"ack_latency_ns", HistogramJson(totals.ack_latency)},
       {"late_start_ns", HistogramJson(totals.delay)},
       {"own_late_start_ns", HistogramJson(totals.own_delay)},
       {"checks", ChecksJson(part)},

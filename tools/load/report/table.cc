@@ -116,6 +116,13 @@ void AppendMemory(const PartResult& part, Lines* out) {
 // The lines below the percentiles.
 void AppendDetails(const PartResult& part, Lines* out) {
   const Totals& totals = part.totals;
+  if (const Histogram& acks = totals.ack_latency; acks.count() > 0) {
+    out->push_back({"ack latency", absl::StrCat("p50 ", Time(acks.Percentile(50)))});
+    if (HasPercentile(acks.count(), 99)) {
+      absl::StrAppend(&out->back().text, ", p99 ", Time(acks.Percentile(99)));
+    }
+    absl::StrAppend(&out->back().text, ", max ", Time(acks.max()));
+  }
   if (part.rate_asked > 0 && part.has_latency && totals.latency.count() > 0) {
     out->push_back(
         {"schedule",
