@@ -71,6 +71,10 @@ def end_to_end(suite: Suite) -> None:
     add_rows(suite, "producer to consumer, p50", P50, got)
     add_rows(suite, "producer and consumer, CPU", MB_PER_CPU_SECOND, got, before=NOT_WORSE)
 
+    got = take_turns(suite, partial(run, acks="all"), "relay", 4)
+    add_rows(suite, "producer to consumer, acks=all, p99", P99, got, kafka=1)
+    add_rows(suite, "producer and consumer, acks=all, CPU", MB_PER_CPU_SECOND, got)
+
 
 def bytes_from_disk(pid: int) -> int:
     return int(re.findall(r"read_bytes: (\d+)", Path(f"/proc/{pid}/io").read_text())[0])

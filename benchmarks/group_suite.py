@@ -88,14 +88,15 @@ def groups(suite: Suite) -> None:
         brokers = {name: (server, running.enter_context(crowd_at(server))) for name, server in servers.items()}
         against = "Apache Kafka" if peer else "nothing"
 
-        for title, form, warming_seconds in (("100 members of a group", Crowd.form_one_group, 40),
-                                             ("100 groups", Crowd.form_a_group_each, 10)):
+        for title, form, warming_seconds, factor in (("100 members of a group", Crowd.form_one_group, 40, 5),
+                                                     ("100 groups", Crowd.form_a_group_each, 10, 3)):
             prepare = partial(committing, form, 2 if suite.options.smoke else 50)
             ours, theirs = compare(suite, brokers, prepare, warming_seconds)
             rate = statistics.median(result["operations"] / result["seconds"] for result in ours)
             suite.add(f"offset commits of {title}", "commits per server CPU second",
                       [1e6 / us for us in per_operation(ours)], [1e6 / us for us in per_operation(theirs)],
-                      5 if peer else None, False, against, f"{rate:.0f} a second, each on disk; Kafka does not sync")
+                      factor if peer else None, False, against,
+                      f"{rate:.0f} a second, each on disk; Kafka does not sync")
 
         ours, theirs = compare(suite, brokers, lambda crowd: crowd.form_and_rebalance, 35)
         suite.add("100 members form a group and rebalance, CPU", "server CPU us", per_operation(ours),

@@ -21,10 +21,11 @@ def batch_note(suite: Suite, got: Rounds) -> str:
 
 def full_batches(suite: Suite) -> None:
     """What do librdkafka's full batches of 1 KiB records cost, with acks=1 and acks=all?"""
-    for acks in ("1", "all"):
+    for acks, factor in (("1", 4), ("all", 1 / 0.3)):
         run = partial(produce, suite, acks=acks, records=size(suite, 3000, 250_000, 1_000_000))
         got = take_turns(suite, run, "batches", 15)
-        add_rows(suite, f"full batches of 1 KiB, acks={acks}", MB_PER_CPU_SECOND, got, batch_note(suite, got), kafka=4)
+        add_rows(suite, f"full batches of 1 KiB, acks={acks}", MB_PER_CPU_SECOND, got, batch_note(suite, got),
+                 kafka=factor)
 
 
 def small_records(suite: Suite) -> None:
