@@ -80,7 +80,8 @@ def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int) -> 
             if not suite.options.smoke:
                 take_turn(suite, broker, topic, size(suite, 0, 2, 10))
             turns[name] = partial(accounted, partial(take_turn, suite, broker, topic, turn_seconds(suite)))
-        return suite.warm_rounds(turns, round_count(suite))
+        got = suite.warm_rounds(turns, round_count(suite))
+    return got
 
 
 def of_the_others(got: Rounds, describe: Callable[[list[Result]], str]) -> list[str]:
