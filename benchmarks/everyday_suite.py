@@ -1,6 +1,7 @@
 """The load that users have: Java's clients at their defaults, and keyed records over many partitions."""
 import contextlib
 import json
+import os
 import random
 import time
 from collections.abc import Callable
@@ -39,16 +40,27 @@ def round_count(suite: Suite) -> int:
     return suite.options.rounds if suite.options.rounds_given else size(suite, 1, 3, 6)
 
 
+def serving_cpu_seconds(pid: int) -> float:
+    """A broker's CPU time without a JVM's compilers, which a Kafka that has run for days no longer needs."""
+    compiler_ticks = 0
+    for path in Path(f"/proc/{pid}/task").glob("*/stat"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The thread has ended.
+            name, _, fields = path.read_text().rpartition(")")
+            if "CompilerThre" in name:
+                compiler_ticks += sum(map(int, fields.split()[11:13]))
+    return cpu_seconds(pid) - compiler_ticks / os.sysconf("SC_CLK_TCK")
+
+
 def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float) -> Result:
     """One run of new clients. The turn begins and ends without dirty pages, so the device's counts hold
     all writes that the broker caused or put off, and no write that another broker put off."""
     clients, directory = java_clients(suite), broker.directory or Path(suite.options.scratch)
     clients.open(broker.port, topic, size(suite, 0.01, 0.3, 1))
     disks.sync_file_system(directory)
-    (writes, written_bytes), cpu = disks.written(directory), cpu_seconds(broker.pid)
+    (writes, written_bytes), cpu = disks.written(directory), serving_cpu_seconds(broker.pid)
     result = clients.run(seconds)
     await_quiet(broker.pid)
-    cpu = cpu_seconds(broker.pid) - cpu
+    cpu = serving_cpu_seconds(broker.pid) - cpu
     writes_before_sync, _ = disks.written(directory)
     disks.sync_file_system(directory)
     writes_after, written_bytes_after = disks.written(directory)
@@ -116,8 +128,9 @@ def add_behind_row(suite: Suite, title: str, got: Rounds) -> None:
 def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
     title = f"{partitions:,} partitions"
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=CPU_TARGETS[partitions], unsynced=1.25)
+    busy = f"the clients use {median(next(iter(got.values())), 'client_busy'):.0%} of their core"
     for name, (figure, target) in LATENCIES.items():
-        add_rows(suite, f"{title}, {name}", figure, got, kafka=target)
+        add_rows(suite, f"{title}, {name}", figure, got, busy, kafka=target)
     add_disk_rows(suite, title, got)
     add_behind_row(suite, title, got)
 
@@ -164,11 +177,11 @@ def write_events(path: Path) -> None:
 
 def run_producer_performance(suite: Suite, records: int, arguments: list[str], broker: Broker) -> Result:
     with broker.topic(32) as topic, Client(broker.port) as client:
-        began, cpu = time.monotonic(), cpu_seconds(broker.pid)
+        began, cpu = time.monotonic(), serving_cpu_seconds(broker.pid)
         java_clients(suite).producer_performance(broker.port, topic, records, arguments)
         seconds = time.monotonic() - began
         await_quiet(broker.pid)
-        cpu = cpu_seconds(broker.pid) - cpu
+        cpu = serving_cpu_seconds(broker.pid) - cpu
         # The tool only prints the sends that failed.
         if (stored := sum(calls.end_offsets(client, topic, 32).values())) != records:
             raise RuntimeError(f"the broker has {stored} of ProducerPerformance's {records} records")

@@ -17,7 +17,7 @@ from harness import Suite, Unavailable
 def turn(**changed: float) -> Result:
     return {"operations": 1000, "bytes": 1_024_000, "seconds": 0.1, "server_cpu_us": 10_000, "ack_p50_us": 4000,
             "ack_p99_us": 9000, "end_to_end_p50_us": 5000, "end_to_end_p99_us": 11_000, "final_lag_us": 1000,
-            "writes_per_second": 300, "put_off_per_second": 10, "bytes_per_byte": 2.1, **changed}
+            "writes_per_second": 300, "put_off_per_second": 10, "bytes_per_byte": 2.1, "client_busy": 0.5, **changed}
 
 
 def rows(partitions: int, *ours: Result) -> dict[str, Any]:

@@ -4,10 +4,12 @@ import json
 import select
 import subprocess
 import tempfile
+import time
 from functools import cache
 from pathlib import Path
 
 from figures import Result
+from group_load import cpu_seconds
 from harness import CLIENT_CORE, Suite, Unavailable, pinned
 
 BENCHMARKS_DIRECTORY = Path(__file__).resolve().parent
@@ -52,7 +54,10 @@ class JavaClients(contextlib.ExitStack):
     def run(self, seconds: float) -> Result:
         """Loads the clients that `open` made, and closes them."""
         self.loaded_seconds += seconds
-        return self._ask("run", seconds)
+        assert self.process
+        began, cpu = time.monotonic(), cpu_seconds(self.process.pid)
+        result = self._ask("run", seconds)
+        return {**result, "client_busy": (cpu_seconds(self.process.pid) - cpu) / (time.monotonic() - began)}
 
     def producer_performance(self, port: int, topic: str, records: int, arguments: list[str]) -> None:
         self._ask("performance", "--bootstrap-server", f"127.0.0.1:{port}", "--topic", topic,
