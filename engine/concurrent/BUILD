@@ -21,6 +21,13 @@ package(default_visibility = [
 ])
 
 gyre_cc_library(
+    name = "blocking",
+    srcs = ["blocking.cc"],
+    hdrs = ["blocking.h"],
+    deps = ["//tools/third_party:glog"],
+)
+
+gyre_cc_library(
     name = "continuation",
     hdrs = ["continuation.h"],
     deps = [":mpsc_queue"],

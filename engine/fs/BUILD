@@ -73,6 +73,7 @@ gyre_cc_library(
         ":file_error",
         ":page_cache",
         ":sync_gate",
+        "//engine/concurrent:blocking",
         "//tools/third_party:absl",
     ],
 )
@@ -85,6 +86,7 @@ gyre_cc_library(
         ":file",
         ":file_error",
         ":posix_file",
+        "//engine/concurrent:blocking",
         "//tools/third_party:absl",
     ],
 )
@@ -102,6 +104,7 @@ gyre_cc_library(
         ":file_system",
         ":simulated_bytes",
         "//engine/base:random",
+        "//engine/concurrent:blocking",
         "//engine/concurrent:mutex",
         "//tools/third_party:absl",
     ],
@@ -114,6 +117,7 @@ gyre_cc_library(
     deps = [
         "//engine/base:io_result",
         "//engine/base:unique_fd",
+        "//engine/concurrent:blocking",
         "//tools/third_party:absl",
     ],
 )

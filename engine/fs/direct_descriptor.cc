@@ -6,11 +6,13 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "engine/concurrent/blocking.h"
 
 namespace gyre {
 
 IoResult DirectDescriptor::Write(int first_fd, int64_t position, const iovec* parts,
                                  int part_count) {
+  AssertMayBlock("writes direct");
   bool may_keep = true;
   if (!fd_) {
     // The file's own path may name another file by now.

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/fs/file_error.h"
 
 namespace gyre {
@@ -93,6 +94,7 @@ class FaultInjectingFileSystem::MemoryFile final : public File {
     return disk_->WriteVAt(*this, position, parts, part_count, /*is_direct=*/false);
   }
   IoResult WriteDirect(int64_t position, const iovec* parts, int part_count) override {
+    AssertMayBlock("writes direct");
     if (!IsAligned(position, parts, part_count)) return IoResult::Error(EINVAL);
     return disk_->WriteVAt(*this, position, parts, part_count, /*is_direct=*/true);
   }
@@ -338,6 +340,7 @@ absl::Status FaultInjectingFileSystem::Remove(const std::string& path) {
 }
 
 absl::Status FaultInjectingFileSystem::SyncDirectory(const std::string& path) {
+  AssertMayBlock("syncs a directory");
   MutexLock lock(mutex_);
   int error = 0;
   const NodePtr directory = Find(path, &error);
@@ -442,6 +445,7 @@ absl::Status FaultInjectingFileSystem::Truncate(const MemoryFile& file, int64_t 
 }
 
 absl::Status FaultInjectingFileSystem::Sync(const MemoryFile& file) {
+  AssertMayBlock("syncs a file");
   MutexLock lock(mutex_);
   if (!file.Alive(epoch_)) return FileError("fdatasync", file.path(), ESTALE);
   Node& node = file.node();

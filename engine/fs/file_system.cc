@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/fs/file_error.h"
 #include "engine/fs/posix_file.h"
 
@@ -120,6 +121,7 @@ class PosixFileSystem final : public FileSystem {
   }
 
   absl::Status SyncDirectory(const std::string& path) override {
+    AssertMayBlock("syncs a directory");
     const int fd = OpenRetrying(path, O_RDONLY | O_DIRECTORY);
     if (fd < 0) return FileError("open directory", path, errno);
     const int error = fsync(fd) == 0 ? 0 : errno;

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <vector>
 
+#include "engine/concurrent/blocking.h"
 #include "engine/fs/file_error.h"
 #include "engine/fs/page_cache.h"
 
@@ -118,6 +119,7 @@ absl::Status PosixFile::Truncate(int64_t size_bytes) {
 }
 
 absl::Status PosixFile::Sync() {
+  AssertMayBlock("syncs a file");
   sync_gate_.Begin();
   // Not repeated on EINTR-like failures: after one failed fdatasync the kernel
   // may have dropped the dirty pages, and a second one would claim success.

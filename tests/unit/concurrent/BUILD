@@ -8,6 +8,11 @@ gyre_cc_library(
 )
 
 gyre_cc_test(
+    name = "blocking_test",
+    deps = ["//engine/concurrent:blocking"],
+)
+
+gyre_cc_test(
     name = "event_count_test",
     deps = [
         "//engine/base:clock",

@@ -38,3 +38,12 @@ gyre_cc_test(
     name = "sync_gate_test",
     deps = ["//engine/fs:sync_gate"],
 )
+
+gyre_cc_test(
+    name = "must_not_block_test",
+    deps = [
+        "//engine/concurrent:blocking",
+        "//engine/fs:fault_injecting_file_system",
+        "//engine/fs:file_system",
+    ],
+)
