@@ -19,6 +19,17 @@ int64_t DiskReserve::ReservedOf(int64_t total_bytes) const {
                                        : min_free_bytes_;
 }
 
+bool DiskReserve::TryAdmit(int64_t size_bytes) {
+  int64_t left_bytes = allowance_bytes_.load(std::memory_order_relaxed);
+  while (left_bytes >= size_bytes) {
+    if (allowance_bytes_.compare_exchange_weak(left_bytes, left_bytes - size_bytes,
+                                               std::memory_order_relaxed)) {
+      return true;
+    }
+  }
+  return false;
+}
+
 absl::Status DiskReserve::Admit(int64_t size_bytes) {
   if (allowance_bytes_.fetch_sub(size_bytes, std::memory_order_relaxed) >= size_bytes) {
     return absl::OkStatus();

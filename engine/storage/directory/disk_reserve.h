@@ -2,7 +2,7 @@
 // changes still find room. Appends draw on an allowance, and the free space is measured whenever
 // the allowance is used up. A timer alone would be too slow for a fast producer.
 //
-// Threads: any; Admit takes no lock within the allowance.
+// Threads: any; TryAdmit takes no lock, nor does Admit within the allowance.
 // Borrows: the FileSystem.
 #ifndef GYRE_ENGINE_STORAGE_DIRECTORY_DISK_RESERVE_H_
 #define GYRE_ENGINE_STORAGE_DIRECTORY_DISK_RESERVE_H_
@@ -30,6 +30,9 @@ class DiskReserve {
   // RESOURCE_EXHAUSTED, with advice, when `size_bytes` more would reach into the reserve. A file
   // system that cannot be measured admits everything.
   absl::Status Admit(int64_t size_bytes) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Admit for a thread that must not block: draws on the allowance, but never measures. After a
+  // refusal, which draws nothing, a thread that may block has to ask Admit.
+  bool TryAdmit(int64_t size_bytes);
   // Measures now, since other programs use the disk too. Fails until the last refused append fits.
   absl::Status Check() ABSL_LOCKS_EXCLUDED(mutex_);
 

@@ -29,6 +29,7 @@ gyre_cc_library(
     hdrs = ["open_file_table.h"],
     deps = [
         "//engine/base:status_macros",
+        "//engine/concurrent:blocking",
         "//engine/concurrent:mutex",
         "//engine/fs:file",
         "//engine/fs:file_error",

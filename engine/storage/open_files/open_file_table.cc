@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "engine/base/status_macros.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/fs/file_error.h"
 
 namespace gyre {
@@ -144,6 +145,8 @@ bool OpenFileTable::TryShrinkBelow(size_t count) {
       closing = TryClose(idle);
     }
     if (closing) continue;
+    // The next caller that may block closes the surplus.
+    if (!MayBlock()) return false;
     // The kernel may forget the failed write-back of a closed file. The entry keeps the error for
     // the owner's next sync.
     if (const FileRef file = idle->Use()) idle->Sync(*file).IgnoreError();

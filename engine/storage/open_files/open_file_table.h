@@ -72,7 +72,8 @@ class OpenFileTable {
   absl::StatusOr<EntryRef> Open(const File& handle, OpenMode mode) ABSL_LOCKS_EXCLUDED(mutex_);
   void Forget(const EntryRef& entry) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // The open file, for one call. Exceeds the capacity when every open file is in use.
+  // The open file, for one call. Exceeds the capacity when every open file is in use, or when
+  // making room takes a sync and the thread must not block.
   absl::StatusOr<FileRef> Acquire(const EntryRef& entry) ABSL_LOCKS_EXCLUDED(mutex_);
   // The open file, for any length of time. Null when half of the capacity is pinned. The table
   // does not see writes to a pinned file, so a writer syncs before it lets go.

@@ -3,6 +3,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_test")
 gyre_cc_test(
     name = "disks_test",
     srcs = [
+        "disk_reserve_test.cc",
         "open_file_cache_test.cc",
         "quick_start_test.cc",
         "read_beside_deletion_test.cc",
@@ -10,9 +11,11 @@ gyre_cc_test(
     deps = [
         "//engine/base:crc32c",
         "//engine/base:random",
+        "//engine/concurrent:blocking",
         "//engine/fs:fault_injecting_file_system",
         "//engine/storage:log_manager",
         "//engine/storage:parallel_for",
+        "//engine/storage/directory:disk_reserve",
         "//engine/storage/open_files:open_file_cache",
         "//engine/storage/recovery:log_summary",
         "//tests/unit/storage:storage_test_util",

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/fs/fault_injecting_file_system.h"
 #include "engine/storage/parallel_for.h"
 #include "gtest/gtest.h"
@@ -40,6 +41,18 @@ class OpenFileCacheTest : public testing::Test {
   FaultInjectingFileSystem disk_{1};
   OpenFileCache cache_{disk_, kCapacity};
 };
+
+TEST_F(OpenFileCacheTest, AThreadThatMustNotBlockExceedsTheCapacityInsteadOfSyncing) {
+  const std::vector<FileRef> files = MakeMany("/f");
+  ASSERT_EQ(cache_.stats().open_count, kCapacity);
+  {
+    const BlockingScope scope(Blocking::kForbidden);
+    EXPECT_TRUE(files[0]->WriteAll(0, "x", 1).ok());
+  }
+  EXPECT_EQ(cache_.stats().open_count, kCapacity + 1);
+  EXPECT_TRUE(files[1]->WriteAll(0, "x", 1).ok());
+  EXPECT_EQ(cache_.stats().open_count, kCapacity);
+}
 
 TEST_F(OpenFileCacheTest, RandomRenamesRemovalsAndWritesKeepEachFileItsContent) {
   Random random(7);
