@@ -17,6 +17,7 @@ import alert_rules
 import bad_input
 import clients
 import data_health
+import hanging_disk
 import listening
 import live_flags
 import server_properties
@@ -80,6 +81,8 @@ def main():
             runner.run("stopping/" + test.__name__, test, options.gyred, scratch)
         for test in data_health.ALL:
             runner.run("data_health/" + test.__name__, test, options.gyred, scratch)
+        for test in hanging_disk.ALL:
+            runner.run("hanging_disk/" + test.__name__, test, options.gyred, scratch)
         for test in topic_settings.ALL:
             runner.run("topic_settings/" + test.__name__, test, options.gyred, scratch)
         for test in alert_rules.ALL:

@@ -21,6 +21,7 @@ gyre_cc_library(
         "//engine/broker/config:broker_config",
         "//engine/broker/config:security_protocol",
         "//engine/broker/config:server_defaults",
+        "//engine/broker/handlers:apis",
         "//engine/broker/handlers:served_apis",
         "//engine/broker/metadata:topic_name",
         "//engine/broker/quotas:quota_rules",

@@ -11,6 +11,7 @@
 #include "engine/broker/api/broker_lanes.h"
 #include "engine/broker/broker.h"
 #include "engine/broker/config/security_protocol.h"
+#include "engine/broker/handlers/apis.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/quotas/quota_rules.h"
@@ -59,21 +60,6 @@ size_t MaxOpenFiles(size_t wanted) {
       << ", half of ulimit -n; raise that limit to keep more files open";
   return std::min(wanted, limit / 2);
 }
-
-// Stands in for the broker's handler while the server, whose lane the broker
-// needs, is built first.
-class LateHandler final : public RequestHandler {
- public:
-  void Set(RequestHandler* handler) { handler_ = handler; }
-  void Start(RequestPtr request) override { handler_->Start(std::move(request)); }
-  bool RunsInline(const Request& request) const override { return handler_->RunsInline(request); }
-  int LaneOf(const Request& request) const override { return handler_->LaneOf(request); }
-  int16_t ApiOf(const Request& request) const override { return handler_->ApiOf(request); }
-  bool RunsAlone(const Request& request) const override { return handler_->RunsAlone(request); }
-
- private:
-  RequestHandler* handler_ = nullptr;
-};
 
 // The ring of the log-io thread, and the workers of every ring.
 class LogIoCollector final : public MetricCollector {
@@ -172,7 +158,7 @@ struct BrokerServer::State {
   const Clock& clock = Clock::Real();
   uring::Features features;
   std::unique_ptr<FileSystem> own_file_system;
-  LateHandler handler;
+  ApiRequestHandler handler;  // attached once the broker is open
 
   // These parts are made in this order and taken down in the reverse.
   std::unique_ptr<Timer> timer;
@@ -339,7 +325,7 @@ absl::Status BrokerServer::OpenBroker() {
     CHECK(assigned.ok()) << "the broker hands over only valid rates: " << assigned;
   };
   GYRE_ASSIGN_OR_RETURN(state.broker, Broker::Open(broker));
-  state.handler.Set(&state.broker->request_handler());
+  state.handler.Attach(state.broker->services(), *broker.response_allocator);
   state.broker->AddMetrics(*state.metrics);
   return absl::OkStatus();
 }

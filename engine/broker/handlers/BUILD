@@ -21,6 +21,7 @@ gyre_cc_library(
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/quotas:client_quotas",
         "//engine/broker/quotas:quota_ticket",
+        "//engine/concurrent:blocking",
         "//engine/network/request:request_handler",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

@@ -13,6 +13,7 @@
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/quotas/client_quotas.h"
 #include "engine/broker/quotas/quota_ticket.h"
+#include "engine/concurrent/blocking.h"
 
 namespace gyre {
 
@@ -75,7 +76,7 @@ bool ApiRequestHandler::RunsInline(const Request& request) const {
   const ServedApi* api = ServedApiOf(request);
   if (api == nullptr || api->runs_inline) return true;
   return api->key == ApiKey::kProduce &&
-         inline_produces_.Admits(request.frame(), services_.clock.NowNs());
+         inline_produces_.Admits(request.frame(), services_->clock.NowNs());
 }
 
 int ApiRequestHandler::LaneOf(const Request& request) const {
@@ -98,13 +99,15 @@ void ApiRequestHandler::Start(RequestPtr request) {
 }
 
 void ApiRequestHandler::StartInline(RequestPtr request) {
+  const BlockingScope scope(Blocking::kForbidden);
   const int64_t start_ns = request->times().dequeued_ns;
   Serve(std::move(request), /*on_processor=*/true);
-  inline_produces_.OnServed(start_ns, services_.clock.NowNs());
+  inline_produces_.OnServed(start_ns, services_->clock.NowNs());
 }
 
 void ApiRequestHandler::Serve(RequestPtr request, bool on_processor) {
-  if (HasLoginGate(request->session()) && !TryPassLoginGate(services_, allocator_, request)) return;
+  if (HasLoginGate(request->session()) && !TryPassLoginGate(*services_, *allocator_, request))
+    return;
   const absl::string_view frame = request->frame();
   if (frame.size() < kFixedHeaderBytes) {
     return request.CloseConnection("frame is shorter than a request header");
@@ -124,7 +127,7 @@ void ApiRequestHandler::Serve(RequestPtr request, bool on_processor) {
   }
   if (!is_served) {
     return ReplyUnsupportedApiVersions(
-        *api, RequestContext(std::move(request), &allocator_, &services_.metrics.errors, api->key,
+        *api, RequestContext(std::move(request), allocator_, &services_->metrics.errors, api->key,
                              version, correlation_id, "", ""));
   }
   wire::Reader reader(frame);
@@ -133,12 +136,13 @@ void ApiRequestHandler::Serve(RequestPtr request, bool on_processor) {
     return request.CloseConnection("malformed request header");
   }
   request->client_id.Set(header.client_id.value_or(""));
-  RequestContext context(std::move(request), &allocator_, &services_.metrics.errors, api->key,
+  RequestContext context(std::move(request), allocator_, &services_->metrics.errors, api->key,
                          version, correlation_id, header.client_id.value_or(""),
                          reader.ReadRaw(reader.remaining()));
   context.set_starts_on_processor(on_processor);
-  if (services_.quotas->has_rules()) return HandleUnderQuotas(*api, services_, std::move(context));
-  api->handle(services_, std::move(context));
+  if (services_->quotas->has_rules())
+    return HandleUnderQuotas(*api, *services_, std::move(context));
+  api->handle(*services_, std::move(context));
 }
 
 }  // namespace gyre

@@ -5,7 +5,7 @@
 // read the answer with the wrong schema. The connection is closed, with one
 // exception that is the protocol's own: ApiVersions of an unknown version.
 //
-// Threads: any.
+// Threads: any, after Attach.
 // Borrows: the services and the allocator; they outlive every request.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_APIS_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_APIS_H_
@@ -19,10 +19,19 @@ namespace gyre {
 
 class ApiRequestHandler : public RequestHandler {
  public:
-  ApiRequestHandler(const BrokerServices& services, BufferAllocator& allocator)
-      : services_(services), allocator_(allocator) {}
+  // A server needs its handler first, and a broker needs the server's lane and allocator. Attach
+  // must follow before the first request.
+  ApiRequestHandler() = default;
+  ApiRequestHandler(const BrokerServices& services, BufferAllocator& allocator) {
+    Attach(services, allocator);
+  }
+  void Attach(const BrokerServices& services, BufferAllocator& allocator) {
+    services_ = &services;
+    allocator_ = &allocator;
+  }
 
   void Start(RequestPtr request) override;
+  // Forbids blocking (concurrent/blocking.h) while it serves the request.
   void StartInline(RequestPtr request) override;
   // The next four answer from the API's row (served_apis.h). A frame of no served API runs inline,
   // because Start only closes its connection. InlineProduces decides for a Produce.
@@ -34,8 +43,8 @@ class ApiRequestHandler : public RequestHandler {
  private:
   void Serve(RequestPtr request, bool on_processor);
 
-  const BrokerServices& services_;
-  BufferAllocator& allocator_;
+  const BrokerServices* services_ = nullptr;
+  BufferAllocator* allocator_ = nullptr;
   InlineProduces inline_produces_;
 };
 

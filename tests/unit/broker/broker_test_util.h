@@ -147,9 +147,14 @@ class TestBroker : public ResponseSink {
     return exchange;
   }
   // Starts a request as inline dispatch does. No handler runs until the next Pump.
+  // Precondition: file_io is immediate.
   std::shared_ptr<Exchange> StartOnProcessor(absl::string_view frame) {
     auto exchange = MakeExchange(frame);
+    // Syncs are the work of log-io, so they wait until the processor's part is over.
+    file_io.set_immediate(false);
     broker->request_handler().StartInline(RequestPtr(&exchange->request_));
+    file_io.set_immediate(true);
+    file_io.RunAll();
     if (exchange->request_.MarkStarted(clock.NowNs())) EnqueueResponse(&exchange->request_);
     return exchange;
   }

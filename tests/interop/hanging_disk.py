@@ -1,0 +1,47 @@
+"""A disk that hangs stops the clients that write to it, and no other client."""
+import contextlib
+import os
+
+import kafka_wire as wire
+from harness import Gyred, check, check_equal
+from held_calls import HeldCalls
+
+SEGMENT_BYTES = 1 << 20
+SMALL_BATCH = wire.batch([(None, b"x" * 8000)])
+
+
+@contextlib.contextmanager
+def watched_gyred(binary, directory, *calls):
+    """A gyred whose clients all share one network thread, and the watch over its `calls`."""
+    server = Gyred(binary, directory, ["--num_network_threads=1"])
+    with HeldCalls(*calls) as held, contextlib.ExitStack() as stack:
+        held.spawn(lambda: stack.enter_context(server))
+        yield server, held
+        check_equal([name for name in held.callers if name.startswith("processor")], [],
+                    "network threads that called " + " or ".join(calls))
+        check_equal(server.stop(), 0, "exit code")
+
+
+def a_small_produce_that_rolls_a_segment_holds_up_no_other_client(binary, scratch):
+    with watched_gyred(binary, os.path.join(scratch, "held-syncs"), "fsync", "fdatasync") as (server, syncs):
+        with wire.Connection(server.port) as producer, wire.Connection(server.port) as other:
+            check_equal(producer.create_topic("t", configs={"segment.bytes": str(SEGMENT_BYTES)}), 0,
+                        "CreateTopics")
+            batches_per_segment = SEGMENT_BYTES // len(SMALL_BATCH)
+            check_equal(producer.produce("t", 0, SMALL_BATCH), (0, 0), "the first produce")
+            for roll in range(1, 4):
+                for _ in range(batches_per_segment - 1):
+                    check_equal(producer.produce("t", 0, SMALL_BATCH, acks=1)[0], 0, "produce")
+                syncs.hold()
+                producer.send(wire.PRODUCE, 7, producer.produce_body("t", 0, SMALL_BATCH))
+                thread = syncs.await_held()
+                check(not thread.startswith("processor"), thread + " syncs")
+                check_equal(other.api_versions()[0], 0, "ApiVersions while the sync hangs")
+                syncs.release()
+                check_equal(producer.produce_result(producer.receive()[1], 7),
+                            (0, roll * batches_per_segment), "the produce that rolled")
+
+
+ALL = [
+    a_small_produce_that_rolls_a_segment_holds_up_no_other_client,
+]

@@ -1,0 +1,114 @@
+"""Holds a process's system calls until the test releases them, as a disk that hangs would.
+
+A seccomp filter reports the calls (seccomp_unotify(2)), which needs no privilege and no change of
+the program. Operations of io_uring are no system calls, and pass.
+"""
+import concurrent.futures
+import ctypes
+import fcntl
+import os
+import platform
+import queue
+import select
+import struct
+import threading
+
+from harness import Skip
+
+NUMBERS = {
+    "x86_64": {"seccomp": 317, "fsync": 74, "fdatasync": 75, "statfs": 137},
+    "aarch64": {"seccomp": 277, "fsync": 82, "fdatasync": 83, "statfs": 43},
+}
+LOAD_NUMBER, JUMP_IF_EQUAL, RETURN = 0x20, 0x15, 0x06
+ALLOW, NOTIFY = 0x7FFF0000, 0x7FC00000
+PR_SET_NO_NEW_PRIVS, SET_MODE_FILTER, FLAG_NEW_LISTENER, FLAG_CONTINUE = 38, 1, 8, 1
+IOCTL_RECEIVE, IOCTL_SEND = 0xC0502100, 0xC0182101
+NOTIFICATION_BYTES = 80
+
+
+def filter_this_thread(names):
+    """Returns the descriptor that reports the calls of this thread and of its children."""
+    numbers = NUMBERS.get(platform.machine())
+    if numbers is None:
+        raise Skip("the numbers of system calls on %s are unknown" % platform.machine())
+    steps = [(LOAD_NUMBER, 0, 0, 0)]
+    for name in names:
+        steps += [(JUMP_IF_EQUAL, 0, 1, numbers[name]), (RETURN, 0, 0, NOTIFY)]
+    steps.append((RETURN, 0, 0, ALLOW))
+    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
+    program = struct.pack("HP", len(steps), ctypes.addressof(code))
+    libc = ctypes.CDLL(None, use_errno=True)
+    libc.prctl(PR_SET_NO_NEW_PRIVS, *map(ctypes.c_ulong, (1, 0, 0, 0)))
+    listener = libc.syscall(numbers["seccomp"], SET_MODE_FILTER, FLAG_NEW_LISTENER, program)
+    if listener < 0:
+        raise Skip("seccomp refuses a listener: " + os.strerror(ctypes.get_errno()))
+    return listener
+
+
+class HeldCalls:
+    """Watches the named calls of the processes that `spawn` starts. Use with `with`."""
+
+    def __init__(self, *names):
+        self.callers = []  # the thread's name for every call so far
+        self._held = queue.Queue()  # (id of the notification, the thread's name)
+        self._holding = self._ended = False
+        self._lock = threading.Lock()
+        self._spawner = concurrent.futures.ThreadPoolExecutor(1)
+        self._listener = self._spawner.submit(filter_this_thread, names).result()
+        self._watcher = threading.Thread(target=self._watch)
+        self._watcher.start()
+
+    def __enter__(self): return self
+
+    def __exit__(self, *_):
+        self._ended = True
+        self._watcher.join()
+        self._spawner.shutdown()
+        os.close(self._listener)
+
+    def spawn(self, start):
+        """Calls `start` on the thread that has the filter."""
+        self._spawner.submit(start).result()
+
+    def hold(self):
+        with self._lock:
+            self._holding = True
+
+    def await_held(self):
+        """Waits until a call is held; returns the name of its thread."""
+        call = self._held.get(timeout=20)
+        self._held.put(call)
+        return call[1]
+
+    def release(self):
+        with self._lock:
+            self._holding = False
+            while not self._held.empty():
+                self._resume(self._held.get()[0])
+
+    def _resume(self, call_id):
+        try:
+            fcntl.ioctl(self._listener, IOCTL_SEND, struct.pack("QqiI", call_id, 0, 0, FLAG_CONTINUE))
+        except FileNotFoundError:
+            pass  # A signal has interrupted the call.
+
+    def _watch(self):
+        poller = select.poll()
+        poller.register(self._listener, select.POLLIN)
+        while not self._ended:
+            if not poller.poll(50):
+                continue
+            notification = bytearray(NOTIFICATION_BYTES)
+            try:
+                fcntl.ioctl(self._listener, IOCTL_RECEIVE, notification)
+                call_id, thread_id = struct.unpack_from("QI", notification)
+                with open("/proc/%d/comm" % thread_id) as file:
+                    caller = file.read().strip()
+            except (FileNotFoundError, ProcessLookupError):
+                continue  # The caller was killed meanwhile.
+            with self._lock:
+                self.callers.append(caller)
+                if self._holding:
+                    self._held.put((call_id, caller))
+                else:
+                    self._resume(call_id)
