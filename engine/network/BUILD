@@ -37,12 +37,18 @@ gyre_cc_library(
         ":checked_verdict",
         ":endpoint",
         ":frame_decoder",
+        ":lead_segment",
         "//engine/base:clock",
         "//engine/base:status_macros",
         "//engine/uring:ring",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
+)
+
+gyre_cc_library(
+    name = "lead_segment",
+    hdrs = ["lead_segment.h"],
 )
 
 gyre_cc_library(

@@ -12,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "engine/network/lead_segment.h"
+
 namespace gyre {
 
 class ConnectorOutput {
@@ -32,6 +34,7 @@ class ConnectorOutput {
   size_t size_bytes_ = 0;
   std::vector<iovec> parts_;
   msghdr message_ = {};
+  LeadSegment lead_;
 };
 
 }  // namespace gyre

@@ -439,3 +439,18 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "small_window_test",
+    size = "medium",
+    deps = [
+        ":network_harness",
+        "//engine/base:clock",
+        "//engine/network:connector",
+        "//engine/network:endpoint",
+        "//engine/network/accept:listen_socket",
+        "//engine/uring:features",
+        "//engine/uring:uring_ring",
+        "//tools/third_party:absl",
+    ],
+)

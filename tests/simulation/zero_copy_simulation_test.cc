@@ -170,7 +170,8 @@ void RunSeed(uint64_t seed, Totals* totals) {
   options.port = kPort;
   options.ring.zero_copy = true;
   options.ring.zero_copy_copied_one_in = random.Below(4);
-  options.processor.connection.zero_copy_min_bytes = random.Between(1, 600);
+  // Most answers have small parts, which leave by zero copy only under a low threshold.
+  options.processor.connection.zero_copy_min_bytes = random.Between(1, random.OneIn(2) ? 600 : 10);
   options.processor.connection.zero_copy_max_pinned_bytes = int64_t{8'192} << random.Below(6);
   // Longer than any run: peers that read get every byte.
   options.processor.zero_copy_close_timeout_ms = 3'600'000;

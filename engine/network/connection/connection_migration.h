@@ -16,6 +16,7 @@
 #include "engine/network/connection/connection.h"
 #include "engine/network/connection/network_receive.h"
 #include "engine/network/connection/slot_stream.h"
+#include "engine/network/lead_segment.h"
 #include "engine/network/request/session.h"
 
 namespace gyre {
@@ -40,6 +41,7 @@ struct ConnectionMigration {
   Session session;
   int64_t last_progress_ns = 0;
   ConnectionTraffic traffic;
+  LeadSegment lead;
   bool frame_late = false;
   int64_t frame_started_ns = 0;
   int64_t throttle_end_ns = 0;  // of a throttling with an end of its own; 0: none

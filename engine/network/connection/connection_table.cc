@@ -49,6 +49,7 @@ void ConnectionTable::Release(ConnectionSlot* slot) {
   slot->large_responses = false;
   slot->zero_copy_off = false;
   slot->zero_copy_copied = 0;
+  slot->lead = LeadSegment();
   slot->turn_bytes = 0;
   slot->throttle_end_ns = 0;
   slot->answer_bytes = 0;

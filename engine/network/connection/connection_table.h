@@ -25,6 +25,7 @@
 #include "engine/network/connection/pace.h"
 #include "engine/network/connection/slot_stream.h"
 #include "engine/network/frame_decoder.h"
+#include "engine/network/lead_segment.h"
 #include "engine/network/request/session.h"
 #include "engine/timer/timing_wheel.h"
 #include "engine/uring/completion.h"
@@ -118,6 +119,7 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   bool frame_late : 1 = false;            // its time is over: take what came of it
   bool counted_as_throttled : 1 = false;  // in the gauge
   bool closed_for_memory : 1 = false;     // what it holds in the budget is on its way out
+  LeadSegment lead;
   uint32_t dispatch_turn = 0;
   Connection connection;
   std::unique_ptr<SlotStream> stream;  // null: plain text

@@ -127,8 +127,9 @@ bool ResponseSender::FlushStream(ConnectionSlot& slot) {
   gatherer_.CountInFlight(stream.unsent.size_bytes());
   SetBusy(slot, SendOperation::kSend);
   connection.OnOperationSubmitted();
+  const int64_t bytes = slot.lead.Limit(stream.unsent.size_bytes());
   ring_.Send(slot.TokenFor(uring::OpKind::kSend, Operation::kSend), slot.fd, stream.unsent.data(),
-             stream.unsent.size_bytes(), /*more_follows=*/false);
+             static_cast<size_t>(bytes), slot.lead.OnSend(bytes, /*more_follows=*/false));
   return false;
 }
 
@@ -155,10 +156,11 @@ bool ResponseSender::SendBuffers(ConnectionSlot& slot) {
   iovec parts[kGatherParts];
   int64_t bytes = 0;
   bool more_follows = false;
-  const int count = slot.output.Gather(parts, kGatherParts, kSendMaxBytes, &bytes, &more_follows);
+  const int count = slot.output.Gather(parts, kGatherParts, slot.lead.Limit(kSendMaxBytes), &bytes,
+                                       &more_follows);
   // Kernel TLS refuses zero copy and the MSG_WAITALL of the ring's sends.
   if (slot.stream != nullptr) return SendNow(slot, parts, count);
-  StartSend(slot, parts, count, bytes, more_follows);
+  StartSend(slot, parts, count, bytes, slot.lead.OnSend(bytes, more_follows));
   return false;
 }
 
@@ -172,6 +174,7 @@ bool ResponseSender::SendNow(ConnectionSlot& slot, iovec* parts, int count) {
     Fail(slot, IsPeerGone(sent.error()) ? nullptr : kSendFailed);
     return false;
   }
+  slot.lead.OnSend(sent.bytes(), /*more_follows=*/false);
   // After a short send, the next call finds the socket full.
   OnSentInline(slot, sent.bytes());
   if (sent.would_block()) WaitWritable(slot);
@@ -197,7 +200,7 @@ void ResponseSender::StartSend(ConnectionSlot& slot, iovec* parts, int count, in
     message = &transfer.message;
   }
   slot.connection.OnOperationSubmitted();
-  if (zero_copy_.ShouldUse(slot, bytes)) {
+  if (zero_copy_.ShouldUse(slot, parts, count, bytes)) {
     SetBusy(slot, SendOperation::kZeroCopy);
     return zero_copy_.Start(slot, parts, count, bytes, message, more_follows);
   }
@@ -227,7 +230,7 @@ bool ResponseSender::ContinueSlice(ConnectionSlot& slot) {
       StartRead(slot, std::get<FileSlice>(slot.output.front_part()), position, chunk_bytes);
       return false;
     case Method::kSendfile:
-      return Sendfile(slot, slice, position, chunk_bytes);
+      return Sendfile(slot, slice, position, slot.lead.Limit(chunk_bytes));
     case Method::kSplice:
       return StartSplice(slot, slice, position, left_bytes);
     case Method::kRead:
@@ -259,7 +262,8 @@ ResponseSender::Method ResponseSender::Choose(const ConnectionSlot& slot, const 
 bool ResponseSender::Sendfile(ConnectionSlot& slot, const FileSlice& slice, int64_t position,
                               int64_t chunk_bytes) {
   const int64_t left_bytes = slice.size_bytes - slot.output.part_offset();
-  const bool more_follows = chunk_bytes < left_bytes || slot.output.more_after_part();
+  const bool more_follows =
+      slot.lead.OnSend(chunk_bytes, chunk_bytes < left_bytes || slot.output.more_after_part());
   const IoResult sent = ring_.SendFileNow(slot.fd, *slice.file, position,
                                           static_cast<size_t>(chunk_bytes), more_follows);
   if (sent.bytes() == 0) return OnNothingSent(slot, sent, kFileEnded);
@@ -321,19 +325,20 @@ bool ResponseSender::StartSplice(ConnectionSlot& slot, const FileSlice& slice, i
 bool ResponseSender::DrainPipe(ConnectionSlot& slot) {
   Transfer& transfer = *slot.transfer;
   const FileSlice& slice = std::get<FileSlice>(slot.output.front_part());
-  const bool more_follows = slot.output.part_offset() + transfer.pipe_bytes < slice.size_bytes ||
-                            slot.output.more_after_part();
+  const int64_t bytes = slot.lead.Limit(transfer.pipe_bytes);
+  const bool more_follows = slot.lead.OnSend(
+      bytes, slot.output.part_offset() + bytes < slice.size_bytes || slot.output.more_after_part());
   const IoResult sent =
-      ring_.SplicePipeToSocketNow(transfer.pipe, slot.fd, transfer.pipe_bytes, more_follows);
+      ring_.SplicePipeToSocketNow(transfer.pipe, slot.fd, static_cast<size_t>(bytes), more_follows);
   if (sent.bytes() == 0) return OnNothingSent(slot, sent, kFileFailed);
   metrics_.file_bytes_spliced.Add(sent.bytes());
   transfer.pipe_bytes -= static_cast<uint32_t>(sent.bytes());
   OnSentInline(slot, sent.bytes());
-  if (transfer.pipe_bytes > 0) {
+  if (sent.bytes() < bytes) {
     OnShortSend(slot);
     return false;
   }
-  ReleasePipe(transfer);
+  if (transfer.pipe_bytes == 0) ReleasePipe(transfer);
   return true;
 }
 

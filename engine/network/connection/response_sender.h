@@ -14,6 +14,8 @@
 //                 slices are read through the ring. Once the kernel encodes, slices go as
 //                 above and buffers by an inline sendmsg.
 //
+// Every write to the socket passes the slot's LeadSegment, which may shorten the write.
+//
 // Threads: owner (the processor).
 // Owns: transfers (leased while a send needs more than a pointer) and the pipes.
 // Borrows: ring, slab, options, metrics.

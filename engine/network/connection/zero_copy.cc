@@ -1,5 +1,6 @@
 #include "engine/network/connection/zero_copy.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -11,6 +12,20 @@ using uring::Completion;
 using uring::OpKind;
 using uring::Token;
 
+namespace {
+
+// The kernel charges a whole page for each small part. A receiver on this machine sees that charge
+// and shrinks its window below one segment, which stalls the connection (decision 0038). A single
+// header between large parts does no harm.
+bool IsScattered(const iovec* parts, int count, int64_t min_bytes) {
+  const auto are_small = [min_bytes](const iovec& first, const iovec& second) {
+    return std::cmp_less(std::max(first.iov_len, second.iov_len), min_bytes);
+  };
+  return std::adjacent_find(parts, parts + count, are_small) != parts + count;
+}
+
+}  // namespace
+
 ZeroCopySends::ZeroCopySends(uring::Ring& ring, const SlabPool& slab,
                              const ProcessorOptions& options, NetworkMetrics& metrics)
     : ring_(ring),
@@ -19,14 +34,15 @@ ZeroCopySends::ZeroCopySends(uring::Ring& ring, const SlabPool& slab,
       metrics_(metrics),
       available_(ring.send_zero_copy_available() && ring.zero_copy_is_reported()) {}
 
-bool ZeroCopySends::ShouldUse(const ConnectionSlot& slot, int64_t bytes) const {
+bool ZeroCopySends::ShouldUse(const ConnectionSlot& slot, const iovec* parts, int count,
+                              int64_t bytes) const {
   // A migration waits for pinned bytes, and pushes could pin new bytes for ever.
   if (slot.connection.linked() && slot.connection.migrating()) return false;
   const int64_t min_bytes = options_.zero_copy_min_bytes;
   const int64_t max_bytes = options_.zero_copy_max_pinned_bytes;
   return available_ && min_bytes >= 0 && bytes >= min_bytes && bytes > 0 && !slot.zero_copy_off &&
          bytes <= max_bytes / kConnectionShare - slot.zero_copy_pinned_bytes &&
-         bytes <= max_bytes - pinned_bytes_;
+         bytes <= max_bytes - pinned_bytes_ && !IsScattered(parts, count, min_bytes);
 }
 
 void ZeroCopySends::Start(ConnectionSlot& slot, const iovec* parts, int count, int64_t bytes,

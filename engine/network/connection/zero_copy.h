@@ -51,8 +51,9 @@ class ZeroCopySends {
   // The ring has the slab as fixed buffers. Once, before the first send.
   void OnSlabRegistered() { slab_registered_ = true; }
 
-  // Shall `bytes`, gathered from the front of slot.output, go by zero copy?
-  bool ShouldUse(const ConnectionSlot& slot, int64_t bytes) const;
+  // Shall the `count` parts of `bytes` in all, gathered from the front of slot.output, go by zero
+  // copy? Of any two neighbouring parts, one must reach zero_copy_min_bytes.
+  bool ShouldUse(const ConnectionSlot& slot, const iovec* parts, int count, int64_t bytes) const;
   // Submits them: the `count` parts, in `message` where they are more than one.
   void Start(ConnectionSlot& slot, const iovec* parts, int count, int64_t bytes,
              const msghdr* message, bool more_follows);

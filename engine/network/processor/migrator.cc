@@ -80,6 +80,7 @@ void Migrator::Migrate(ConnectionSlot& slot) {
   migration.session = std::move(slot.session);
   migration.last_progress_ns = slot.last_progress_ns;
   migration.traffic = slot.traffic;
+  migration.lead = slot.lead;
   migration.frame_late = slot.frame_late;
   migration.frame_started_ns = slot.frame_started_ns;
   migration.throttle_end_ns = slot.throttle_end_ns;
@@ -117,6 +118,7 @@ void Migrator::Arrive(ConnectionSlot& slot, ConnectionMigration& migration) {
     slot.next_request = dispatcher_.MakeRequest(slot, migration.next_frame);
   }
   slot.traffic = migration.traffic;
+  slot.lead = migration.lead;
   slot.frame_late = migration.frame_late;
   slot.frame_started_ns = migration.frame_started_ns;
   slot.receive_pace.Begin(turn_.now_ns);

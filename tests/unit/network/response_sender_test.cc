@@ -192,6 +192,39 @@ TEST_F(ResponseSenderTest, SeveralPartsAreGathered) {
   EXPECT_EQ(LentSlots(), 0);
 }
 
+TEST_F(ResponseSenderTest, TwoSmallPartsInARowAreCopied) {
+  Respond({2000, 999, 999});
+  const Submission send = ring_.Take();
+  EXPECT_EQ(send.bytes.size(), 3998u);
+  EXPECT_EQ(registry_.Value("network_zero_copy_sends_total"), 0);
+  PlainSent(send);
+}
+
+TEST_F(ResponseSenderTest, OnlyABurstAfterASmallAnswerBeginsWithALeadSegment) {
+  options_.connection.zero_copy_min_bytes = -1;
+  const auto sends_of = [this](const std::vector<uint32_t>& sizes) {
+    Respond(sizes);
+    std::vector<size_t> sends;
+    while (!ring_.submissions.empty()) {
+      const Submission send = ring_.Take();
+      sends.push_back(send.bytes.size());
+      PlainSent(send);
+    }
+    return sends;
+  };
+  const std::vector<uint32_t> burst = {10'000, 10'000, 10'000};
+  const std::vector<size_t> whole = {30'000};
+  sends_of({100});
+  EXPECT_EQ(sends_of(burst), whole);
+  sends_of({600});
+  sends_of({100});
+  EXPECT_EQ(sends_of(burst), (std::vector<size_t>{16'384, 13'616}));
+  EXPECT_EQ(sends_of(burst), whole);
+  sends_of({600});
+  sends_of({2000});
+  EXPECT_EQ(sends_of(burst), whole);
+}
+
 TEST_F(ResponseSenderTest, OfThousandsOfSmallSlicesFewAreInMemoryAtATime) {
   constexpr int kSlices = 3'000;
   constexpr int kSliceBytes = 2'000;
