@@ -81,3 +81,12 @@ gyre_cc_library(
     hdrs = ["wait_meter.h"],
     deps = ["//engine/base:time_share"],
 )
+
+gyre_cc_library(
+    name = "notify_batch",
+    srcs = ["notify_batch.cc"],
+    hdrs = ["notify_batch.h"],
+    deps = [
+        ":event_count",
+    ],
+)

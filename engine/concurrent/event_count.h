@@ -9,7 +9,8 @@
 // A producer publishes first and notifies after: `queue.TryPush(x);
 // event.NotifyOne();`. With nobody waiting a notify is a fence and a load.
 // A waiter that was notified but did not run yet is not notified again, so a
-// busy producer pays one system call per sleeper, not per element.
+// busy producer pays one system call per sleeper, not per element. NotifyOne
+// prefers the same few threads, so a light load keeps their caches warm.
 //
 // Threads: any; lock-free but for the futex itself.
 // Invariant: 0 <= signals <= waiters; a notify after a PrepareWait ends that
@@ -84,6 +85,8 @@ class EventCount {
   void Leave();
 
   alignas(kCacheLineBytes) std::atomic<uint64_t> state_{0};
+  // A bit for each thread that sleeps. Relaxed: only chooses whom NotifyOne wakes.
+  std::atomic<uint32_t> sleepers_{0};
 };
 
 }  // namespace gyre

@@ -86,6 +86,7 @@ gyre_cc_library(
         "//engine/concurrent:mpmc_queue",
         "//engine/concurrent:mpsc_queue",
         "//engine/concurrent:mutex",
+        "//engine/concurrent:notify_batch",
         "//engine/memory:buffer",
         "//engine/memory:memory_pool",
         "//engine/network:request_lane",

@@ -1,5 +1,6 @@
 #include "engine/network/request/request_channel.h"
 
+#include "engine/concurrent/notify_batch.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -76,7 +77,7 @@ void RequestChannel::ForgetWaiter(ResponseSink* sink) {
 void RequestChannel::Post(Continuation* continuation) {
   continuation_count_.fetch_add(1, std::memory_order_seq_cst);
   continuations_.Push(continuation);
-  idle_handlers_.NotifyOne();
+  NotifyBatch::NotifyOne(idle_handlers_);
 }
 
 void RequestChannel::DropAll() {

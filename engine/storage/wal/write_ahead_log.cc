@@ -7,6 +7,7 @@
 #include <cstring>
 #include <utility>
 
+#include "engine/concurrent/notify_batch.h"
 #include "engine/fs/file_error.h"
 #include "glog/logging.h"
 
@@ -218,6 +219,8 @@ void WriteAheadLog::OnWritten() {
                                                             result.ok() ? EIO : result.error());
   if (Frame* const frame = std::exchange(written_frame_, nullptr)) {
     if (status.ok()) {
+      // A handler that woke at the first log would find the request's other partitions unsettled.
+      const NotifyBatch batch;
       for (const auto& [log, coverage] : frame->members) log->OnEntryWritten(coverage);
     }
     frame->members.clear();

@@ -17,6 +17,7 @@ gyre_cc_test(
     deps = [
         "//engine/base:clock",
         "//engine/concurrent:event_count",
+        "//engine/concurrent:notify_batch",
     ],
 )
 

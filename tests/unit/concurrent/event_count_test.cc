@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "engine/base/clock.h"
+#include "engine/concurrent/notify_batch.h"
 #include "gtest/gtest.h"
 
 namespace gyre {
@@ -29,6 +30,23 @@ TEST(EventCountTest, ANotifyBeforePrepareDoesNotCount) {
   const int64_t start_ns = Clock::Real().NowNs();
   event.CommitWait(event.PrepareWait(), 20'000'000);
   EXPECT_GE(Clock::Real().NowNs() - start_ns, 19'000'000);
+}
+
+TEST(NotifyBatchTest, ANotifyArrivesAtTheEndOfItsBatch) {
+  EventCount event;
+  const auto epoch = [&] {
+    const EventCount::Key key = event.PrepareWait();
+    event.CancelWait();
+    return key;
+  };
+  const EventCount::Key key = event.PrepareWait();
+  {
+    const NotifyBatch batch;
+    NotifyBatch::NotifyOne(event);
+    EXPECT_EQ(epoch(), key);
+  }
+  EXPECT_NE(epoch(), key);
+  event.CancelWait();
 }
 
 TEST(EventCountTest, ACancelledWaitLeavesNoTrace) {
