@@ -170,7 +170,10 @@ class PosixFileSystem final : public FileSystem {
 
  private:
   absl::StatusOr<FileRef> OpenWithFlags(const std::string& path, int flags) {
-    const int fd = OpenRetrying(path, flags);
+    // A read behind a write would otherwise update the inode, which doubles the cost of a small
+    // read. Only the file's owner may use the flag.
+    int fd = OpenRetrying(path, flags | O_NOATIME);
+    if (fd < 0 && errno == EPERM) fd = OpenRetrying(path, flags);
     if (fd < 0) return FileError("open", path, errno);
     struct stat info;
     if (fstat(fd, &info) == 0 && S_ISDIR(info.st_mode)) {

@@ -1,7 +1,9 @@
 #include "engine/uring/file_ring.h"
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <memory>
 #include <string>
 #include <thread>
 #include <vector>
@@ -81,6 +83,33 @@ TEST_P(FileRingTest, WritesSyncsAndReads) {
   ring_.Submit(&operation);
   EXPECT_EQ(operation.Await(), IoResult::Bytes(7)) << "a short result is reported";
   EXPECT_EQ(back.substr(0, 7), "durable");
+}
+
+TEST_P(FileRingTest, WritesDurablyFromTheRegisteredArenaAndFromOtherMemory) {
+  struct alignas(File::kPageBytes) Arena {
+    char page[File::kPageBytes];
+    iovec range = {page, sizeof page};
+  };
+  ASSERT_TRUE(runner_.Start().ok());
+  const std::string path = directory_.path() + "/direct";
+  Awaited operation;
+  operation.file = *FileSystem::Real().OpenUncached(path, /*is_direct=*/false);
+  operation.kind = FileOperation::Kind::kWriteDurably;
+  operation.part_count = 1;
+  std::string expected;
+  // The second arena may lie at the address of the first, unless the ring keeps the first alive.
+  for (const char letter : {'a', 'b'}) {
+    const auto arena = std::make_shared<Arena>();
+    std::fill_n(arena->page, File::kPageBytes, letter);
+    operation.arena = {arena, &arena->range};
+    operation.parts = &arena->range;
+    operation.position = std::ssize(expected);
+    ring_.Submit(&operation);
+    EXPECT_EQ(operation.Await(), IoResult::Bytes(File::kPageBytes));
+    operation.arena = nullptr;
+    expected.append(File::kPageBytes, letter);
+  }
+  EXPECT_EQ(*FileSystem::Real().ReadFile(path), expected);
 }
 
 TEST_P(FileRingTest, ReportsTheErrorOfTheKernel) {
