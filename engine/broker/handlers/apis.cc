@@ -101,8 +101,9 @@ void ApiRequestHandler::Start(RequestPtr request) {
 void ApiRequestHandler::StartInline(RequestPtr request) {
   const BlockingScope scope(Blocking::kForbidden);
   const int64_t start_ns = request->times().dequeued_ns;
+  const size_t frame_bytes = request->frame().size();
   Serve(std::move(request), /*on_processor=*/true);
-  inline_produces_.OnServed(start_ns, services_->clock.NowNs());
+  inline_produces_.OnServed(frame_bytes, start_ns, services_->clock.NowNs());
 }
 
 void ApiRequestHandler::Serve(RequestPtr request, bool on_processor) {

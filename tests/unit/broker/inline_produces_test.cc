@@ -29,11 +29,13 @@ class InlineProducesTest : public BrokerTest {
   }
 };
 
-TEST_F(InlineProducesTest, OnlyOneSmallUncompressedBatchRunsInline) {
+TEST_F(InlineProducesTest, OnlyAFewSmallUncompressedBatchesRunInline) {
   EXPECT_TRUE(RunsInline(ProduceFrame(16'000)));
   EXPECT_FALSE(RunsInline(ProduceFrame(20'000)));
   EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kZstd)));
-  EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kNone, 2)));
+  EXPECT_TRUE(RunsInline(ProduceFrame(1000, Codec::kNone, 64)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kNone, 65)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(16'000, Codec::kNone, 7)));
   EXPECT_FALSE(RunsInline(ProduceFrame(100).substr(0, 80)));
 }
 
@@ -53,11 +55,22 @@ TEST_F(InlineProducesTest, AStallSendsProducesToTheHandlersForAWhile) {
   constexpr int64_t kStall = InlineProduces::kStallNs;
   const std::string frame = ProduceFrame(100);
   InlineProduces produces;
-  produces.OnServed(0, kStall - 1);
+  produces.OnServed(frame.size(), 0, kStall - 1);
   EXPECT_TRUE(produces.Admits(frame, kStall));
-  produces.OnServed(0, kStall);
+  produces.OnServed(frame.size(), 0, kStall);
   EXPECT_FALSE(produces.Admits(frame, InlineProduces::kPausePerStall * kStall));
   EXPECT_TRUE(produces.Admits(frame, (InlineProduces::kPausePerStall + 1) * kStall));
+}
+
+TEST_F(InlineProducesTest, LargeRequestsGetABoundedShareOfTheProcessorsTime) {
+  constexpr int64_t kTakenNs = 1000;
+  constexpr int64_t kPauseEndNs = (InlineProduces::kPausePerLargeRequest + 1) * kTakenNs;
+  const std::string large = ProduceFrame(1000, Codec::kNone, 50);
+  InlineProduces produces;
+  produces.OnServed(large.size(), 0, kTakenNs);
+  EXPECT_FALSE(produces.Admits(large, kPauseEndNs - 1));
+  EXPECT_TRUE(produces.Admits(ProduceFrame(1000), kPauseEndNs - 1));
+  EXPECT_TRUE(produces.Admits(large, kPauseEndNs));
 }
 
 }  // namespace

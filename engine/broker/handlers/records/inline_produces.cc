@@ -12,32 +12,54 @@ namespace gyre {
 namespace {
 
 // Holds a full batch of the Java producer's default size, 16 KiB.
-constexpr size_t kMaxFrameBytes = size_t{17} << 10;
+constexpr size_t kMaxSmallFrameBytes = size_t{17} << 10;
+// The appends of a larger request would hold up the processor's other connections for too long.
+constexpr size_t kMaxFrameBytes = size_t{96} << 10;
+constexpr size_t kMaxBatchCount = 64;
 
-bool HasOnePlainBatch(absl::string_view frame) {
+// The number of batches; 0 unless each batch is small and uncompressed.
+size_t CountPlainBatches(absl::string_view frame) {
   wire::Reader reader(frame);
-  reader.set_allocation_limit(kMaxFrameBytes);
+  reader.set_allocation_limit(kMaxSmallFrameBytes);
   proto::RequestHeader header;
   proto::ProduceRequest request;
   if (!proto::DecodeRequestHeader(reader, header) ||
-      !request.Decode(reader, header.request_api_version) || request.topic_data.size() != 1 ||
-      request.topic_data[0].partition_data.size() != 1) {
-    return false;
+      !request.Decode(reader, header.request_api_version)) {
+    return 0;
   }
-  const absl::string_view records = request.topic_data[0].partition_data[0].records.bytes();
-  // A small compressed batch may take any time to expand.
-  return records.size() >= batch::kHeaderBytes && RecordBatchView(records).codec() == Codec::kNone;
+  size_t count = 0;
+  for (const auto& topic : request.topic_data) {
+    for (const auto& partition : topic.partition_data) {
+      const absl::string_view records = partition.records.bytes();
+      // A small compressed batch may take any time to expand.
+      if (records.size() < batch::kHeaderBytes || records.size() > kMaxSmallFrameBytes ||
+          RecordBatchView(records).codec() != Codec::kNone) {
+        return 0;
+      }
+      ++count;
+    }
+  }
+  return count;
 }
 
 }  // namespace
 
 bool InlineProduces::Admits(absl::string_view frame, int64_t now_ns) const {
-  return frame.size() <= kMaxFrameBytes &&
-         now_ns >= paused_until_ns_.load(std::memory_order_relaxed) && HasOnePlainBatch(frame);
+  const bool may_be_large = now_ns >= large_paused_until_ns_.load(std::memory_order_relaxed);
+  if (frame.size() > (may_be_large ? kMaxFrameBytes : kMaxSmallFrameBytes) ||
+      now_ns < paused_until_ns_.load(std::memory_order_relaxed)) {
+    return false;
+  }
+  const size_t count = CountPlainBatches(frame);
+  return count > 0 && count <= kMaxBatchCount;
 }
 
-void InlineProduces::OnServed(int64_t start_ns, int64_t end_ns) {
+void InlineProduces::OnServed(size_t frame_bytes, int64_t start_ns, int64_t end_ns) {
   const int64_t taken_ns = end_ns - start_ns;
+  if (frame_bytes > kMaxSmallFrameBytes) {
+    large_paused_until_ns_.store(end_ns + kPausePerLargeRequest * taken_ns,
+                                 std::memory_order_relaxed);
+  }
   if (taken_ns < kStallNs) return;
   paused_until_ns_.store(end_ns + kPausePerStall * taken_ns, std::memory_order_relaxed);
 }
