@@ -56,12 +56,17 @@ class Replayer {
       : directory_(directory) {
     for (const std::shared_ptr<PartitionLog>& log : logs) {
       // A log that failed before it knew its topic id may be any topic's.
-      if (log->is_offline() || !log->topic_id().is_zero()) logs_.emplace(log->wal_id(), log.get());
+      if (log->is_offline() || !log->topic_id().is_zero()) {
+        logs_.emplace(log->wal_id(), log.get());
+      } else {
+        without_id_.push_back(log.get());
+      }
     }
   }
 
   void Visit(const wal::Entry& entry) {
     PartitionLog* log = Find(entry.id);
+    if (log == nullptr) log = Recognize(entry);
     if (log == nullptr) log = Find({Uuid(), entry.id.partition});
     const absl::StatusOr<EntryFate> fate =
         log == nullptr ? EntryFate::kUnmatched : log->Replay(entry);
@@ -110,8 +115,22 @@ class Replayer {
     return found == logs_.end() ? nullptr : found->second;
   }
 
+  // Finds the entry's log among the logs that have lost their partition.metadata, by the checksum
+  // of the log's last batch.
+  PartitionLog* Recognize(const wal::Entry& entry) {
+    for (PartitionLog* log : without_id_) {
+      if (log->topic_partition().partition == entry.id.partition && entry.previous_crc != 0 &&
+          log->log_end_offset() == entry.base_offset &&
+          log->Segments().back()->LastCrc().value_or(0) == entry.previous_crc) {
+        return logs_[entry.id] = log;
+      }
+    }
+    return nullptr;
+  }
+
   DataDirectory& directory_;
   std::map<wal::PartitionId, PartitionLog*> logs_;
+  std::vector<PartitionLog*> without_id_;
   std::set<wal::PartitionId> appended_;
   int64_t appended_bytes_ = 0;
   std::map<wal::PartitionId, AsideFile> aside_;

@@ -34,8 +34,8 @@ class WalFile {
   absl::Status Remove();
   absl::Status WriteRetired(const RetiredEntries& retired);
 
-  // The size up to which a file of `file_bytes` may grow now. Growth leaves the directory's reserve
-  // alone, and half of the other free space.
+  // The size up to which a file of `file_bytes` may grow now. The growth takes at most half of the
+  // free space beyond the directory's reserve, since producers draw on that space too.
   int64_t MaxBytes(int64_t file_bytes) const;
 
  private:

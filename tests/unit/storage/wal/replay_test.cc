@@ -177,6 +177,14 @@ TEST_F(WalReplayTest, TheFileIsKeptUntilAnOfflinePartitionHasItsRecords) {
   EXPECT_TRUE(Stats().is_running);
 }
 
+TEST_F(WalReplayTest, ALogWithoutItsTopicIdIsKnownByItsLastBatch) {
+  const std::string records = LoseThreeRecords();
+  Overwrite(kSegmentPath, 0, records.substr(0, records.size() / 3));
+  ASSERT_TRUE(disk_.Remove("/data/t-0/partition.metadata").ok());
+  Start();
+  EXPECT_EQ(SegmentBytes(0), records);
+}
+
 TEST_F(WalReplayTest, AReplayOntoAFullDiskServesNoShortLog) {
   const std::string records = LoseThreeRecords();
   disk_.InjectFault({Fault::Operation::kWrite, 2, ENOSPC, true, "t-0/00000000000000000000.log"});
