@@ -148,7 +148,7 @@ struct ConnectionOptions {
   int64_t send_quantum_bytes = 256 * 1024;  // [1, INT64_MAX]
   // Responses gathered to at least this many bytes are sent without a copy; < 0:
   // none. Below about 16 KiB pinning pages costs more than copying them, on cards
-  // that send them as they are.
+  // that send them as they are. A send with two smaller parts in a row is copied.
   int64_t zero_copy_min_bytes = 16 * 1024;
   // Bytes one processor may have lent to the kernel by zero copy, of which one
   // connection may have an eighth; beyond that they are copied. SocketServer lowers it to

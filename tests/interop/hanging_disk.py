@@ -42,6 +42,16 @@ def a_small_produce_that_rolls_a_segment_holds_up_no_other_client(binary, scratc
                             (0, roll * batches_per_segment), "the produce that rolled")
 
 
+def no_network_thread_measures_the_disk_for_a_small_produce(binary, scratch):
+    with watched_gyred(binary, os.path.join(scratch, "watched-statfs"), "statfs") as (server, _):
+        with wire.Connection(server.port) as producer:
+            check_equal(producer.create_topic("t"), 0, "CreateTopics")
+            # One measurement admits 16 MiB.
+            for _ in range((40 << 20) // len(SMALL_BATCH)):
+                check_equal(producer.produce("t", 0, SMALL_BATCH, acks=1)[0], 0, "produce")
+
+
 ALL = [
+    no_network_thread_measures_the_disk_for_a_small_produce,
     a_small_produce_that_rolls_a_segment_holds_up_no_other_client,
 ]

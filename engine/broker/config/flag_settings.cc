@@ -289,7 +289,8 @@ std::vector<Setting> TransferFlags() {
       LongSetting("zero_copy_min_bytes", connection.zero_copy_min_bytes)
           .Between(-1, kGiB)
           .Live()
-          .Text("Answers of at least this size are sent without a copy. -1 turns zero-copy sends "
+          .Text("Answers of at least this size are sent without a copy, unless two smaller parts "
+                "follow each other. -1 turns zero-copy sends "
                 "off. A connection stops using them if the kernel copies anyway."),
       LongSetting("zero_copy_max_pinned_bytes", connection.zero_copy_max_pinned_bytes)
           .Between(0, kGiB)

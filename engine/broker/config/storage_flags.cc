@@ -63,7 +63,7 @@ std::vector<Setting> StorageFlags() {
           .Text("With direct, large appends are written past the page cache (O_DIRECT), which "
                 "takes less CPU but makes acks=1 wait for the disk. With buffered, every append "
                 "goes through the page cache. With auto, a large append is written direct if its "
-                "producer waits for the disk anyway."),
+                "producer waits for the disk anyway and no consumer is at the end of the log."),
       IntSetting("log_direct_min_bytes", WriteConfig().direct_min_bytes)
           .AtLeast(1)
           .Text("The smallest write to a partition that may be written direct."),

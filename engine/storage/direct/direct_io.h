@@ -17,13 +17,13 @@ namespace gyre {
 struct DirectIo {
   DirectIo(const WriteConfig& config, const Clock& clock)
       : min_bytes(config.io == LogIo::kBuffered ? INT64_MAX : config.direct_min_bytes),
-        is_for_awaited_runs_only(config.io == LogIo::kAuto),
+        is_automatic(config.io == LogIo::kAuto),
         gate(clock, config.direct_patience_ms),
         window(config.io == LogIo::kBuffered ? 0 : config.window_bytes, config.window_block_bytes) {
   }
 
   const int64_t min_bytes;  // of a run that is written direct
-  const bool is_for_awaited_runs_only;
+  const bool is_automatic;  // LogIo::kAuto
   DirectGate gate;
   TailWindow window;
 

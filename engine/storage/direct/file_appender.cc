@@ -80,7 +80,8 @@ absl::Status FileAppender::Write(absl::Span<const iovec> parts, int64_t size_byt
                                  const AppendRoute& route) {
   DirectIo* const io = route.direct_io;
   if (io == nullptr || size_bytes < io->min_bytes || is_direct_unsupported_ ||
-      (io->is_for_awaited_runs_only && !route.is_awaited)) {
+      // A consumer at the log's end would feel every slow direct write.
+      (io->is_automatic && (!route.is_awaited || route.has_reader))) {
     return WriteBuffered(parts, size_bytes);
   }
   if (const std::optional<DirectGate::Pass> pass =

@@ -12,7 +12,7 @@ namespace gyre {
 enum class LogIo : uint8_t {
   kDirect,    // large runs pass the page cache by
   kBuffered,  // every run goes through the page cache
-  kAuto,      // a large run passes the page cache by when its producer waits for the disk anyway
+  kAuto,      // as kDirect where producers wait for the disk anyway and no consumer is near
 };
 
 struct WriteConfig {

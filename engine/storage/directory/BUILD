@@ -84,6 +84,7 @@ gyre_cc_library(
     srcs = ["disk_reserve.cc"],
     hdrs = ["disk_reserve.h"],
     deps = [
+        "//engine/concurrent:blocking",
         "//engine/concurrent:mutex",
         "//engine/fs:file_system",
         "//tools/third_party:absl",

@@ -4,6 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "engine/concurrent/blocking.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -31,9 +32,8 @@ bool DiskReserve::TryAdmit(int64_t size_bytes) {
 }
 
 absl::Status DiskReserve::Admit(int64_t size_bytes) {
-  if (allowance_bytes_.fetch_sub(size_bytes, std::memory_order_relaxed) >= size_bytes) {
-    return absl::OkStatus();
-  }
+  if (TryAdmit(size_bytes)) return absl::OkStatus();
+  AssertMayBlock("measures a disk");
   MutexLock lock(mutex_);
   // Small batches wait for the refused batch, or the state would change with every request.
   absl::Status status = Measure(std::max(size_bytes, refused_bytes_));

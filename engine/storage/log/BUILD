@@ -35,6 +35,7 @@ gyre_cc_library(
         "//engine/base:endian",
         "//engine/base:status_macros",
         "//engine/base:uuid",
+        "//engine/concurrent:blocking",
         "//engine/concurrent:continuation",
         "//engine/concurrent:mutex",
         "//engine/fs:file_error",

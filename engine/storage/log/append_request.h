@@ -57,6 +57,7 @@ struct AppendRequest {
   // --- Used by the log, from Append to on_done.
   AppendRequest* next = nullptr;
   int64_t received_at_ms = 0;
+  bool awaits_room = false;  // The directory's reserve has yet to admit the records.
   std::string rewritten;
   char header[batch::kHeaderBytes];
 };

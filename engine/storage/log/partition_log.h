@@ -333,6 +333,8 @@ class PartitionLog : public Flushable,
   // segment. `previous_crc` is absent for a run that bypasses the WAL.
   void AddToWal(const Run& run, std::optional<uint32_t> previous_crc)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // Measures the disk if `request` awaits room; false when the request is refused.
+  bool Admit(AppendRequest* request);
   // Gives `request` its offsets from `next_offset` on; false when it is refused.
   bool Place(AppendRequest* request, int64_t next_offset)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);

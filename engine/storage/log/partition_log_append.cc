@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
 #include "engine/base/status_macros.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/log/roll_rule.h"
 #include "engine/storage/log/write_path.h"
@@ -146,18 +147,14 @@ bool PartitionLog::Prepare(AppendRequest* request) {
     request->record_errors = std::move(result.record_errors);
     return false;
   }
-  // The reserve is kept for the coordinators: offset commits and metadata changes.
-  if (reserve_ != nullptr && request->origin != AppendOrigin::kCoordinator) {
-    const int64_t stored_bytes =
-        result.rewritten.empty() ? std::ssize(request->records) : std::ssize(result.rewritten);
-    if (const absl::Status room = reserve_->Admit(stored_bytes); !room.ok()) {
-      Refuse(request, ErrorCode::kKafkaStorageError, std::string(room.message()));
-      return false;
-    }
+  if (!is_replication) {
+    request->rewritten = std::move(result.rewritten);
+    if (!request->rewritten.empty()) request->records = request->rewritten;
   }
+  // The reserve is kept for the coordinators: offset commits and metadata changes.
+  request->awaits_room = reserve_ != nullptr && request->origin != AppendOrigin::kCoordinator &&
+                         !reserve_->TryAdmit(std::ssize(request->records));
   if (is_replication) return true;
-  request->rewritten = std::move(result.rewritten);
-  if (!request->rewritten.empty()) request->records = request->rewritten;
   const RecordBatchView view(request->records);
   request->records = request->records.substr(0, static_cast<size_t>(view.size_bytes()));
   std::memcpy(request->header, request->records.data(), batch::kHeaderBytes);
@@ -204,7 +201,8 @@ bool PartitionLog::TryWriteAtOnce(AppendRequest* request) {
 
 bool PartitionLog::MightWaitForDisk(const AppendRequest& request) {
   NextBatch batch = AsNextBatch(request);
-  if (request.origin == AppendOrigin::kReplication || batch.size_bytes > kMaxUnblockedBytes ||
+  if (request.origin == AppendOrigin::kReplication || request.awaits_room ||
+      batch.size_bytes > kMaxUnblockedBytes ||
       (write_path_ != nullptr && batch.size_bytes >= write_path_->direct_io().min_bytes)) {
     return true;
   }
@@ -213,13 +211,13 @@ bool PartitionLog::MightWaitForDisk(const AppendRequest& request) {
     return true;
   }
   const LogSegmentRef segment = segments_.Active();
-  if (!segment->appender().was_last_run_buffered() ||
-      request.received_at_ms - last_append_ms_ > kTailStaysCachedMs) {
-    return true;
-  }
+  if (!segment->appender().was_last_run_buffered()) return true;
   // A file that the cache of open files has closed has not even an empty range at hand.
-  if (!segment->file()->IsResident(0, 0)) return true;
+  const size_t tail_bytes = request.received_at_ms - last_append_ms_ > kTailStaysCachedMs ? 1 : 0;
+  if (!segment->file()->IsResident(segment->extent().size_bytes - 1, tail_bytes)) return true;
   const LogConfig config = this->config();
+  // A full block of an index is written to a file that may have to be opened again.
+  if (segment->MightWriteIndexes(config.index_interval_bytes)) return true;
   batch.last_offset = log_end_offset() + RecordBatchView(request.header).last_offset_delta();
   return IsRollDue(config, FillOf(*segment, config), batch);
 }
@@ -236,6 +234,7 @@ void PartitionLog::ContinueWriting(Continuation* continuation) {
 }
 
 void PartitionLog::RunWriter() {
+  AssertMayBlock("waits for a log's writer");
   // on_done may drop the caller's last reference to the log.
   const std::shared_ptr<PartitionLog> keep_alive = shared_from_this();
   for (int pass = 0;; ++pass) {
@@ -254,6 +253,13 @@ void PartitionLog::RunWriter() {
       request->on_done(request);
     }
   }
+}
+
+bool PartitionLog::Admit(AppendRequest* request) {
+  if (!std::exchange(request->awaits_room, false)) return true;
+  const absl::Status room = reserve_->Admit(std::ssize(request->records));
+  if (!room.ok()) Refuse(request, ErrorCode::kKafkaStorageError, std::string(room.message()));
+  return room.ok();
 }
 
 bool PartitionLog::Place(AppendRequest* request, int64_t next_offset) {
@@ -303,7 +309,7 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
   int64_t next_offset = segment->extent().end_offset;
   AppendRequest* request = first;
   for (; request != nullptr && run.has_room(); request = request->next) {
-    if (!Place(request, next_offset)) continue;
+    if (!Admit(request) || !Place(request, next_offset)) continue;
     if (IsIdempotent(*request)) {
       ProducerVerdict verdict = producers_.state().Check(RecordBatchView(request->header));
       if (!verdict.is_new_batch()) {
@@ -463,6 +469,8 @@ PartitionLog::Written PartitionLog::WriteAll(AppendRequest* list) {
 
 void PartitionLog::OnWriteFailed(LogSegment& segment, const absl::Status& status,
                                  int64_t good_bytes) {
+  // A failing disk is rare enough to hold up a network thread.
+  const BlockingScope scope(Blocking::kAllowed);
   absl::Status cut = segment.file()->Truncate(good_bytes);
   // Synced, because the segment may be rolled without another sync: a crash must
   // not bring the cut bytes back below the next segment.

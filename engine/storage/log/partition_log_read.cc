@@ -1,6 +1,8 @@
 // Reading a log: batches from an offset on, and offsets by timestamp or epoch.
 #include <algorithm>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "engine/base/status_macros.h"
@@ -115,6 +117,65 @@ absl::Status FindRecord(const LogSegment& segment, const LogSegment::Batch& foun
   return absl::OkStatus();
 }
 
+// Whole batches of one segment. An empty range still tells the offset at which to go on.
+struct Range {
+  LogSegmentRef segment;  // null: none was found
+  LogSegment::Extent extent;
+  int64_t position = 0;
+  OffsetPosition end;
+};
+
+// Serves a reader that follows the log's end without reading a header: the active segment
+// remembers both ends of the range.
+Range FindRecentRange(const LogSegments& segments, int64_t offset, int64_t bound_offset,
+                      int64_t max_bytes) {
+  LogSegmentRef active = segments.Active();
+  if (offset <= active->base_offset()) return {};
+  const LogSegment::Extent extent = active->extent();
+  const std::optional<int64_t> position = active->FindRemembered(offset);
+  const std::optional<int64_t> end_position =
+      bound_offset == extent.end_offset ? extent.size_bytes : active->FindRemembered(bound_offset);
+  if (!position.has_value() || !end_position.has_value() || *end_position - *position > max_bytes) {
+    return {};
+  }
+  return {std::move(active), extent, *position, {bound_offset, *end_position}};
+}
+
+// The arguments are those of PartitionLog::Read.
+absl::StatusOr<Range> FindRange(const LogSegments& segments, int64_t offset, int64_t bound_offset,
+                                int64_t max_bytes, bool min_one_batch) {
+  Range range;
+  auto& [segment, extent, position, end] = range;
+  const absl::StatusOr<LogSegment::Batch> first = segments.FindBatch(offset, &segment, &extent);
+  if (!segment) return range;
+  if (absl::IsOutOfRange(first.status()) || (first.ok() && first->last_offset >= bound_offset)) {
+    // Compaction removed every batch below the bound.
+    end = {bound_offset, position};
+    return range;
+  }
+  GYRE_RETURN_IF_ERROR(first.status());
+  position = first->position;
+  end = {extent.end_offset, extent.size_bytes};
+  // The extent may be ahead of the log end, which the writer publishes later.
+  if (bound_offset < extent.end_offset) {
+    const absl::StatusOr<LogSegment::Batch> bound =
+        segment->FindBatch(bound_offset, extent.size_bytes);
+    if (!bound.ok() && !absl::IsOutOfRange(bound.status())) return bound.status();
+    if (bound.ok()) end = {bound->base_offset, bound->position};
+  }
+  const int64_t limit = position + std::max<int64_t>(max_bytes, 0);
+  if (limit >= end.position) return range;
+  if (first->end_position > limit) {
+    end = min_one_batch ? OffsetPosition{first->last_offset + 1, first->end_position}
+                        : OffsetPosition{offset, position};
+    return range;
+  }
+  end.offset = first->last_offset + 1;
+  GYRE_ASSIGN_OR_RETURN(end.position, segment->EndOfBatchesBefore(first->end_position, limit,
+                                                                  end.position, &end.offset));
+  return range;
+}
+
 }  // namespace
 
 void PartitionLog::NoteReader(int64_t behind_bytes) const {
@@ -153,6 +214,7 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
     result.log_start_offset = log_start_offset();
     result.error = ErrorCode::kOffsetOutOfRange;
     result.slice = {};
+    result.next_offset = offset;
     return result;
   };
   const auto failed = [&](const absl::Status& status) {
@@ -162,52 +224,20 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
     result.error = ErrorCode::kKafkaStorageError;
     return result;
   };
-  LogSegmentRef segment;
-  LogSegment::Extent extent;
-  const absl::StatusOr<LogSegment::Batch> first = segments_.FindBatch(offset, &segment, &extent);
+  absl::StatusOr<Range> found = FindRecentRange(segments_, offset, bound_offset, max_bytes);
+  if (!found->segment) found = FindRange(segments_, offset, bound_offset, max_bytes, min_one_batch);
+  if (!found.ok()) return failed(found.status());
+  const auto& [segment, extent, position, end] = *found;
   if (!segment) return out_of_range();
-  if (absl::IsOutOfRange(first.status()) || (first.ok() && first->last_offset >= bound_offset)) {
-    // Compaction removed every batch below the bound.
-    result.next_offset = bound_offset;
-    return result;
-  }
-  if (!first.ok()) return failed(first.status());
-
-  int64_t end_position = extent.size_bytes;
-  int64_t end_offset = extent.end_offset;
-  // The extent may be ahead of the log end, which the writer publishes later.
-  if (bound_offset < extent.end_offset) {
-    const absl::StatusOr<LogSegment::Batch> bound =
-        segment->FindBatch(bound_offset, extent.size_bytes);
-    if (bound.ok()) {
-      end_position = bound->position;
-      end_offset = bound->base_offset;
-    } else if (!absl::IsOutOfRange(bound.status())) {
-      return failed(bound.status());
-    }
-  }
-  const int64_t limit = first->position + std::max<int64_t>(max_bytes, 0);
-  if (limit < end_position) {
-    if (first->end_position > limit) {
-      if (!min_one_batch) return result;
-      end_position = first->end_position;
-      end_offset = first->last_offset + 1;
-    } else {
-      end_offset = first->last_offset + 1;
-      const absl::StatusOr<int64_t> end =
-          segment->EndOfBatchesBefore(first->end_position, limit, end_position, &end_offset);
-      if (!end.ok()) return failed(end.status());
-      end_position = *end;
-    }
-  }
-  segment->NoteReadEnd({end_offset, end_position});
-  result.slice = {segment->file(), first->position, end_position - first->position};
+  result.next_offset = end.offset;
+  if (end.position == position) return result;
+  segment->NoteReadEnd(end);
+  result.slice = {segment->file(), position, end.position - position};
   // The slice keeps its file readable only through a deletion that comes later.
   if (offset < log_start_offset()) return out_of_range();
   result.recent = segment->recent_bytes();
-  result.next_offset = end_offset;
-  if (extent.end_offset >= result.log_end_offset) NoteReader(extent.size_bytes - end_position);
-  result.reached_segment_end = end_position == extent.size_bytes;
+  if (extent.end_offset >= result.log_end_offset) NoteReader(extent.size_bytes - end.position);
+  result.reached_segment_end = end.position == extent.size_bytes;
   return result;
 }
 

@@ -215,6 +215,12 @@ void LogSegment::IndexBatch(int64_t position, const RecordBatchView& batch,
   bytes_since_index_entry_ += batch.size_bytes();
 }
 
+bool LogSegment::MightWriteIndexes(int32_t index_interval_bytes) const {
+  const auto lacks_one = [](int64_t count) { return (count + 1) % IndexFile::kBlockEntries == 0; };
+  return bytes_since_index_entry_ > index_interval_bytes &&
+         (lacks_one(offset_index_.entry_count()) || lacks_one(time_index_.entry_count()));
+}
+
 int64_t LogSegment::IndexRoom(int32_t segment_index_bytes) const {
   const int64_t max_bytes = segment_index_bytes;
   return std::min(max_bytes / int64_t{OffsetIndex::kEntryBytes} - offset_index_.entry_count(),

@@ -112,6 +112,8 @@ class LogSegment : public RefCounted {
   // Accounts for a batch that was written: an index entry when
   // `index_interval_bytes` went by since the last.
   void IndexBatch(int64_t position, const RecordBatchView& batch, int32_t index_interval_bytes);
+  // True when the next IndexBatch might fill a block of an index, and so write to its file.
+  bool MightWriteIndexes(int32_t index_interval_bytes) const;
   // Largest timestamp that IndexBatch has seen, and the batch that has it.
   TimestampOffset largest_timestamp() const { return largest_; }
   // The number of further entries that fit into indexes of `segment_index_bytes`. The time index
@@ -134,6 +136,8 @@ class LogSegment : public RefCounted {
 
   // --- Lookups, below `end_position` (at most the published size).
 
+  // The position of `offset`, if a recent run began or a recent read ended there. Reads no file.
+  std::optional<int64_t> FindRemembered(int64_t offset) const ABSL_LOCKS_EXCLUDED(mutex_);
   // The first batch whose last offset is at or after `offset`; OUT_OF_RANGE when
   // there is none.
   absl::StatusOr<Batch> FindBatch(int64_t offset, int64_t end_position) const;
@@ -155,8 +159,6 @@ class LogSegment : public RefCounted {
         time_index_(base_offset),
         largest_{-1, base_offset} {}
 
-  // The position of `offset`, if a recent run began or a recent read ended there.
-  std::optional<int64_t> FindRemembered(int64_t offset) const ABSL_LOCKS_EXCLUDED(mutex_);
   // FindBatch, beginning at position `start`. Sets `misled` when `start` holds no batch, or a batch
   // beyond `offset`.
   absl::StatusOr<Batch> FindBatchFrom(int64_t start, int64_t offset, int64_t end_position,

@@ -1,4 +1,5 @@
 // Syncs that nobody waits for, and appends whose caller must not wait.
+#include <cerrno>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -30,6 +31,36 @@ TEST(GatheringTest, AppendsShareOneSyncAtTheTimeBound) {
   }
   EXPECT_EQ(f.flusher.sync_count(), 3u);
   EXPECT_EQ(f.timer.size(), 0u);
+}
+
+TEST(AutomaticIoTest, OnlyALargeAwaitedRunWithoutAReaderIsWrittenDirect) {
+  WriteConfig writes = kSmallWrites;
+  writes.io = LogIo::kAuto;
+  WriteFixture f({}, writes);
+  const std::string large = MakeBatch("r", 1, 3000);
+  DurableAfter(f, large);
+  f.AddRecord(100);
+  EXPECT_EQ(f.io.direct_bytes, 0);
+  f.Add(large);
+  EXPECT_EQ(f.io.direct_bytes, std::ssize(large));
+  f.Read(f.log->log_end_offset());
+  f.Add(large);
+  EXPECT_EQ(f.io.direct_bytes, std::ssize(large));
+
+  WriteFixture unsynced({}, writes, FlushMode::kNone);
+  unsynced.Add(large);
+  EXPECT_EQ(unsynced.io.direct_bytes, 0);
+}
+
+TEST(RecentReadTest, AReaderThatFollowsTheEndReadsNoHeader) {
+  WriteFixture f;
+  for (int i = 0; i < 4; ++i) f.AddRecord(100);
+  const std::string file = f.FirstFile();
+  f.disk.InjectFault({Fault::Operation::kRead, 1, EIO, /*permanent=*/true, ".log"});
+  const ReadResult read = f.Read(1, INT32_MAX, /*bound=*/3);
+  f.disk.ClearFaults();
+  EXPECT_EQ(read.next_offset, 3);
+  EXPECT_EQ(f.BytesOf(read.slice), file.substr(file.size() / 4, file.size() / 2));
 }
 
 TEST(GatheringTest, TheByteBoundStartsTheSync) {
