@@ -125,6 +125,22 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "replay",
+    srcs = ["replay.cc"],
+    hdrs = ["replay.h"],
+    deps = [
+        "//engine/base:clock",
+        "//engine/base:status_macros",
+        "//engine/fs:file_io",
+        "//engine/fs:file_system",
+        "//engine/storage:log_manager",
+        "//engine/storage/directory:data_directory",
+        "//tools/gyred/flags:properties",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "salvage",
     srcs = ["salvage.cc"],
     hdrs = ["salvage.h"],
@@ -160,21 +176,29 @@ gyre_cc_library(
 
 gyre_cc_library(
     name = "session",
-    srcs = ["session.cc"],
+    srcs = [
+        "session.cc",
+        "session_wal.cc",
+    ],
     hdrs = ["session.h"],
     deps = [
         ":console",
         ":examination",
         ":file_dump",
         ":repair",
+        ":replay",
         ":segment_list",
         ":target",
         ":topic_configs",
+        ":wal_dump",
+        ":wal_survey",
         "//engine/base:status_macros",
         "//engine/broker/config:topic_config",
         "//engine/fs:file_system",
         "//engine/storage/directory:data_directory",
         "//engine/storage/recovery:interrupted_compaction",
+        "//engine/storage/recovery:set_aside",
+        "//engine/storage/wal:wal_format",
         "//tools/third_party:absl",
     ],
 )
@@ -191,6 +215,7 @@ gyre_cc_library(
         "//engine/storage/directory:retired_name",
         "//engine/storage/directory:topic_partition",
         "//engine/storage/segment:log_segment",
+        "//engine/storage/wal:wal_format",
         "//tools/third_party:absl",
     ],
 )
@@ -213,6 +238,43 @@ gyre_cc_library(
         "//engine/storage/directory:topic_partition",
         "//engine/storage/segment:batch_cursor",
         "//engine/storage/segment:log_segment",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "wal_dump",
+    srcs = ["wal_dump.cc"],
+    hdrs = ["wal_dump.h"],
+    deps = [
+        ":console",
+        ":file_dump",
+        ":file_window",
+        ":target",
+        ":wal_survey",
+        "//engine/base:status_macros",
+        "//engine/fs:file_system",
+        "//engine/storage/wal:wal_format",
+        "//engine/storage/wal:wal_reader",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "wal_survey",
+    srcs = ["wal_survey.cc"],
+    hdrs = ["wal_survey.h"],
+    deps = [
+        ":salvage",
+        ":target",
+        "//engine/base:status_macros",
+        "//engine/fs:file_system",
+        "//engine/storage/directory:partition_metadata",
+        "//engine/storage/directory:topic_partition",
+        "//engine/storage/index:leader_epoch_cache",
+        "//engine/storage/segment:log_segment",
+        "//engine/storage/wal:wal_format",
+        "//engine/storage/wal:wal_reader",
         "//tools/third_party:absl",
     ],
 )

@@ -1,6 +1,7 @@
 #include "tools/log/file_dump.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <optional>
 #include <vector>
 
@@ -225,6 +226,20 @@ absl::Status DumpProducers(FileSystem& file_system, const std::string& path, int
 }
 
 }  // namespace
+
+bool PrintBatches(absl::string_view batches, Detail detail, Console& console) {
+  bool is_sound = true;
+  for (size_t position = 0; position < batches.size();) {
+    const RecordBatchView header(batches.substr(position));
+    const auto bytes = batches.substr(position, static_cast<size_t>(header.size_bytes()));
+    const bool is_valid = header.crc() == ComputeBatchCrc(bytes);
+    console.Print(BatchLine(header, static_cast<int64_t>(position), is_valid));
+    is_sound &= is_valid;
+    if (detail >= Detail::kRecords) is_sound &= PrintRecords(bytes, detail, console);
+    position += bytes.size();
+  }
+  return is_sound;
+}
 
 absl::Status DumpFile(FileSystem& file_system, const std::string& path, const FileName& name,
                       Detail detail, Console& console) {

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "engine/fs/file_system.h"
 #include "tools/log/console.h"
 #include "tools/log/target.h"
@@ -21,6 +22,10 @@ enum class Detail : uint8_t { kSegments, kBatches, kRecords, kData };
 // Prints everything readable, also behind damage. The result is DATA_LOSS if there was damage.
 absl::Status DumpFile(FileSystem& file_system, const std::string& path, const FileName& name,
                       Detail detail, Console& console);
+
+// Prints batches that lie in memory, as DumpFile does; positions count from the start of `batches`.
+// False when a batch is damaged. Precondition: the batches have valid shapes.
+bool PrintBatches(absl::string_view batches, Detail detail, Console& console);
 
 }  // namespace gyre::log_tool
 

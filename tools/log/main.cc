@@ -38,12 +38,15 @@ namespace {
 
 constexpr char kUsage[] = R"(Usage: gyre_log dump|verify|repair [FLAG]... PATH...
 
-A PATH is a data directory of gyred or Apache Kafka, a partition, or a file of a partition.
+A PATH is a data directory of gyred or Apache Kafka, a partition, a file of a partition, or
+a write-ahead log (.gyre-wal).
 
   dump     For a directory, list the segments and say why each segment is still there.
            For a file, print the lines of kafka-dump-log.sh. Writes nothing.
-  verify   Check all batches, indexes and snapshots. Writes nothing.
-  repair   Keep all whole batches, and move damaged bytes to *.aside files.
+  verify   Check all batches, indexes and snapshots, and that the segments hold all entries
+           of the write-ahead log. Writes nothing.
+  repair   Replay the write-ahead log. Then keep all whole batches, and move damaged bytes
+           to *.aside files. Name all data directories of the broker.
            The broker must be stopped. A repair may be interrupted and run again.
 
 Flags of dump:
@@ -56,8 +59,10 @@ Examples:
   gyre_log dump data/orders-0
   gyre_log dump --print_data_log data/orders-0/00000000000000000000.log
   gyre_log verify data
+  gyre_log repair disk1/data disk2/data
 
-Exit codes: 0 no damage is left, 1 damage is left, 2 the command could not do all its work.
+Exit codes: 0 no damage is left, 1 damage or pending entries are left, 2 the command could not
+do all its work.
 )";
 
 void PrintHelp() {
@@ -141,20 +146,25 @@ absl::StatusOr<Target> Resolve(const std::string& path) {
   return FindTarget(FileSystem::Real(), real);
 }
 
-absl::Status CheckOwner(const PartitionDirectory& partition) {
+absl::Status CheckOwner(const std::string& path) {
   struct stat info;
-  if (stat(partition.path.c_str(), &info) != 0 || info.st_uid == geteuid()) return absl::OkStatus();
+  if (stat(path.c_str(), &info) != 0 || info.st_uid == geteuid()) return absl::OkStatus();
   return absl::PermissionDeniedError(
-      absl::StrCat(partition.path, " belongs to user ", info.st_uid,
+      absl::StrCat(path, " belongs to user ", info.st_uid,
                    ", who could not write the repaired files; run the repair as that user"));
 }
 
-absl::Status RunOn(const std::string& path, Command command, Session& session) {
-  GYRE_ASSIGN_OR_RETURN(const Target target, Resolve(path));
+absl::Status AddTarget(const std::string& path, Command command, std::vector<Target>& targets) {
+  GYRE_ASSIGN_OR_RETURN(Target target, Resolve(path));
   if (command == Command::kRepair) {
-    for (const PartitionDirectory& each : target.partitions) GYRE_RETURN_IF_ERROR(CheckOwner(each));
+    for (const PartitionDirectory& each : target.partitions) {
+      GYRE_RETURN_IF_ERROR(CheckOwner(each.path));
+    }
+    if (!target.data_directory.empty()) {
+      GYRE_RETURN_IF_ERROR(CheckOwner(WalPathOf(target.data_directory)));
+    }
   }
-  session.Run(target);
+  targets.push_back(std::move(target));
   return absl::OkStatus();
 }
 
@@ -173,7 +183,9 @@ ExitCode Main(const std::vector<std::string>& arguments) {
   // The lines about lost offsets must reach a file even when the repair is killed.
   if (options->command == Command::kRepair) std::cout << std::unitbuf;
   Session session(FileSystem::Real(), console, *options);
-  for (const std::string& path : paths) session.Report(RunOn(path, options->command, session));
+  std::vector<Target> targets;
+  for (const std::string& path : paths) session.Report(AddTarget(path, options->command, targets));
+  session.Run(targets);
   const ExitCode code = session.Finish();
   if (std::cout.flush()) return code;
   console.Complain("the standard output could not be written, and is incomplete");

@@ -4,41 +4,77 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/directory/data_directory.h"
 #include "engine/storage/recovery/interrupted_compaction.h"
 #include "tools/log/repair.h"
+#include "tools/log/replay.h"
 #include "tools/log/segment_list.h"
 #include "tools/log/topic_configs.h"
+#include "tools/log/wal_dump.h"
 
 namespace gyre::log_tool {
-namespace {
-
-absl::StatusOr<std::unique_ptr<FileLock>> Lock(FileSystem& file_system, const Target& target) {
-  // Without the data directory there is neither a lock nor a recovery point.
-  if (target.data_directory.empty()) {
-    return absl::FailedPreconditionError(target.partitions.front().path +
-                                         " lies in no data directory; copy meta.properties and "
-                                         "recovery-point-offset-checkpoint beside the partition");
-  }
-  auto lock = file_system.Lock(DataDirectory::LockPathOf(target.data_directory));
-  if (!absl::IsFailedPrecondition(lock.status())) return lock;
-  return absl::FailedPreconditionError(
-      target.data_directory + " is in use by another process; stop the broker, or repair a copy");
-}
-
-}  // namespace
 
 Session::Session(FileSystem& file_system, Console& console, Options options)
     : file_system_(file_system), console_(console), options_(std::move(options)) {}
 
-void Session::Run(const Target& target) {
-  if (options_.command == Command::kDump) {
-    Dump(target);
-  } else {
-    Report(Check(target));
+void Session::Run(const std::vector<Target>& targets) {
+  are_targets_complete_ = error_count_ == 0;
+  for (const Target& target : targets) {
+    const std::string& directory = target.data_directory;
+    if (directory.empty() || absl::c_linear_search(data_directories_, directory)) continue;
+    data_directories_.push_back(directory);
   }
+  for (const Target& target : targets) {
+    if (options_.command == Command::kDump) {
+      Dump(target);
+    } else if (options_.command == Command::kVerify) {
+      Report(VerifyWal(target));
+      Report(Check(target));
+      if (target.scope == Scope::kDataDirectory) NoteAsideFiles(target.path);
+    } else if (target.data_directory.empty()) {
+      // Without the data directory there is neither a lock nor a recovery point.
+      Report(absl::FailedPreconditionError(
+          target.scope == Scope::kWal
+              ? target.path + " lies in no data directory"
+              : target.partitions.front().path +
+                    " lies in no data directory; copy meta.properties and "
+                    "recovery-point-offset-checkpoint beside the partition"));
+    }
+  }
+  if (options_.command != Command::kRepair) return;
+  for (const std::vector<std::string>& group : GroupByBroker(file_system_, data_directories_)) {
+    Report(RepairBroker(group, targets));
+  }
+}
+
+absl::StatusOr<std::unique_ptr<FileLock>> Session::Lock(const std::string& data_directory) {
+  auto lock = file_system_.Lock(DataDirectory::LockPathOf(data_directory));
+  if (!absl::IsFailedPrecondition(lock.status())) return lock;
+  return absl::FailedPreconditionError(
+      data_directory + " is in use by another process; stop the broker, or repair a copy");
+}
+
+absl::Status Session::RepairBroker(const std::vector<std::string>& directories,
+                                   const std::vector<Target>& targets) {
+  // The replay comes first: a repair would keep the batches behind a hole that the replay can fill.
+  std::vector<UnreplayedWal> wals;
+  GYRE_RETURN_IF_ERROR(ReplayFirst(directories, wals));
+  const int64_t repaired_before = repaired_count_;
+  for (const Target& target : targets) {
+    if (target.scope == Scope::kWal) continue;
+    if (!absl::c_linear_search(directories, target.data_directory)) continue;
+    // The replay may have changed checkpoints and removed directories.
+    const absl::StatusOr<Target> current = FindTarget(file_system_, target.path);
+    Report(current.ok() ? Check(*current) : current.status());
+  }
+  // A repaired partition can take its entries now.
+  if (repaired_count_ > repaired_before) GYRE_RETURN_IF_ERROR(ReplayAgain(directories, wals));
+  for (const UnreplayedWal& wal : wals) ReportKept(wal);
+  for (const std::string& directory : directories) NoteAsideFiles(directory);
+  return absl::OkStatus();
 }
 
 void Session::Report(const absl::Status& status) {
@@ -48,7 +84,12 @@ void Session::Report(const absl::Status& status) {
 }
 
 void Session::Dump(const Target& target) {
-  if (!target.file_name.empty()) {
+  if (target.scope == Scope::kWal) {
+    const PartitionsById partitions = IdentifyPartitions(file_system_, data_directories_);
+    Report(DumpWal(file_system_, target.WalDirectory(), partitions, options_.detail, console_));
+    return;
+  }
+  if (target.scope == Scope::kFile) {
     Report(DumpFiles(target.partitions.front(), target.file_name));
     return;
   }
@@ -77,7 +118,7 @@ absl::Status Session::DumpFiles(const PartitionDirectory& partition, const std::
 absl::Status Session::Check(const Target& target) {
   std::unique_ptr<FileLock> lock;
   if (options_.command == Command::kRepair) {
-    GYRE_ASSIGN_OR_RETURN(lock, Lock(file_system_, target));
+    GYRE_ASSIGN_OR_RETURN(lock, Lock(target.data_directory));
   }
   for (const std::string& line : target.damage) {
     ++fault_count_;

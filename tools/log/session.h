@@ -7,15 +7,19 @@
 #define GYRE_TOOLS_LOG_SESSION_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "engine/broker/config/topic_config.h"
 #include "engine/fs/file_system.h"
 #include "tools/log/console.h"
 #include "tools/log/examination.h"
 #include "tools/log/file_dump.h"
 #include "tools/log/target.h"
+#include "tools/log/wal_survey.h"
 
 namespace gyre::log_tool {
 
@@ -36,13 +40,24 @@ class Session {
  public:
   Session(FileSystem& file_system, Console& console, Options options);
 
-  void Run(const Target& target);
+  // Call this once, with all targets: a replay needs every directory of a broker. An error that was
+  // reported before stands for a missing target, and prevents a replay.
+  void Run(const std::vector<Target>& targets);
   // Reports and counts an error. DATA_LOSS counts as damage, and OK is ignored.
   void Report(const absl::Status& status);
   // Prints the summary.
   ExitCode Finish();
 
  private:
+  struct UnreplayedWal {
+    std::string directory;
+    int64_t fault_count = 0;
+  };
+
+  absl::StatusOr<std::unique_ptr<FileLock>> Lock(const std::string& data_directory);
+  // Repairs the targets that lie in one broker's `directories`.
+  absl::Status RepairBroker(const std::vector<std::string>& directories,
+                            const std::vector<Target>& targets);
   void Dump(const Target& target);
   absl::Status DumpFiles(const PartitionDirectory& partition, const std::string& only_file);
   absl::Status Check(const Target& target);
@@ -50,9 +65,23 @@ class Session {
                               const std::string& progress);
   absl::Status Handle(const PartitionDirectory& partition, const Finding& finding);
 
+  // --- session_wal.cc
+  // Returns the number of faults.
+  int64_t PrintFaults(const WalSurvey& survey);
+  absl::Status VerifyWal(const Target& target);
+  // Both calls leave in `wals` the write-ahead logs that an offline partition keeps.
+  absl::Status ReplayFirst(const std::vector<std::string>& directories,
+                           std::vector<UnreplayedWal>& wals);
+  absl::Status ReplayAgain(const std::vector<std::string>& directories,
+                           std::vector<UnreplayedWal>& wals);
+  void ReportKept(const UnreplayedWal& wal);
+  void NoteAsideFiles(const std::string& directory);
+
   FileSystem& file_system_;
   Console& console_;
   const Options options_;
+  std::vector<std::string> data_directories_;  // of all targets
+  bool are_targets_complete_ = true;
   Counts counts_;
   int64_t partition_count_ = 0;
   int64_t fault_count_ = 0;

@@ -5,7 +5,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/directory/foreign_entry.h"
@@ -13,6 +15,7 @@
 #include "engine/storage/directory/retired_name.h"
 #include "engine/storage/directory/topic_partition.h"
 #include "engine/storage/segment/log_segment.h"
+#include "engine/storage/wal/wal_format.h"
 
 namespace gyre::log_tool {
 namespace {
@@ -77,7 +80,7 @@ class Checkpoints {
 Target WholeDirectory(FileSystem& file_system, const std::string& path,
                       const std::vector<std::string>& names) {
   const Checkpoints checkpoints(file_system, path);
-  Target target = {.data_directory = path, .damage = checkpoints.damage()};
+  Target target = {.path = path, .data_directory = path, .damage = checkpoints.damage()};
   for (const std::string& name : names) {
     const std::string entry = absl::StrCat(path, "/", name);
     if (!TopicPartition::Parse(name).has_value() || IsForeignEntry(file_system, entry)) continue;
@@ -101,15 +104,35 @@ Target WholeDirectory(FileSystem& file_system, const std::string& path,
 Target OnePartition(FileSystem& file_system, const std::string& path,
                     const std::string& file_name) {
   const std::string parent = ParentOf(path);
-  if (!IsDataDirectory(file_system, parent)) {
-    return {.partitions = {PartitionDirectory{path, NameOf(path)}}, .file_name = file_name};
-  }
-  return {parent, {Checkpoints(file_system, parent).Describe(path)}, file_name};
+  Target target = {.path = file_name.empty() ? path : absl::StrCat(path, "/", file_name),
+                   .scope = file_name.empty() ? Scope::kPartition : Scope::kFile,
+                   .partitions = {PartitionDirectory{path, NameOf(path)}},
+                   .file_name = file_name};
+  if (!IsDataDirectory(file_system, parent)) return target;
+  target.data_directory = parent;
+  target.partitions = {Checkpoints(file_system, parent).Describe(path)};
+  return target;
+}
+
+Target OneWal(FileSystem& file_system, const std::string& path) {
+  const std::string parent = ParentOf(path);
+  return {.path = path,
+          .scope = Scope::kWal,
+          .data_directory = IsDataDirectory(file_system, parent) ? parent : ""};
+}
+
+// The name is "wal.<topic id>.<partition>.<base offset>.<checksum>.aside".
+FileName ParseWalAside(absl::string_view name) {
+  const std::vector<absl::string_view> words = absl::StrSplit(name, '.');
+  int64_t offset = 0;
+  if (words.size() != 6 || words[5] != "aside" || !absl::SimpleAtoi(words[3], &offset)) return {};
+  return {FileKind::kLog, offset, false};
 }
 
 }  // namespace
 
 FileName FileName::Parse(absl::string_view name) {
+  if (absl::StartsWith(name, "wal.")) return ParseWalAside(name);
   const auto offset = LogSegment::ParseFileName(name.substr(0, kOffsetDigits), "");
   if (!offset.has_value()) return {};
   name.remove_prefix(kOffsetDigits);
@@ -124,17 +147,26 @@ std::string PartitionDirectory::PathOf(absl::string_view file_name) const {
   return absl::StrCat(path, "/", file_name);
 }
 
+std::string Target::WalDirectory() const {
+  return scope == Scope::kWal ? ParentOf(path) : data_directory;
+}
+
+std::string WalPathOf(absl::string_view directory) {
+  return absl::StrCat(directory, "/", wal::kFileName);
+}
+
 absl::StatusOr<Target> FindTarget(FileSystem& file_system, const std::string& path) {
   const absl::StatusOr<std::vector<std::string>> names = file_system.List(path);
   if (!names.ok()) {
     GYRE_RETURN_IF_ERROR(file_system.Open(path, OpenMode::kRead).status());
+    if (NameOf(path) == wal::kFileName) return OneWal(file_system, path);
     if (FileName::Parse(NameOf(path)).kind != FileKind::kOther) {
       return OnePartition(file_system, ParentOf(path), NameOf(path));
     }
     return absl::InvalidArgumentError(
         path +
         " is no file of a log; such a name has 20 digits and ends in .log, .index, .timeindex, "
-        ".txnindex, .snapshot or .checkpoint");
+        ".txnindex, .snapshot or .checkpoint, or is .gyre-wal or wal.*.aside");
   }
   if (IsDataDirectory(file_system, path)) return WholeDirectory(file_system, path, *names);
   const bool is_partition = IsDataDirectory(file_system, ParentOf(path)) &&

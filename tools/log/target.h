@@ -28,6 +28,7 @@ enum class FileKind : uint8_t {
 };
 
 struct FileName {
+  // A "wal.*.aside" file counts as a log file that is not live.
   static FileName Parse(absl::string_view name);
 
   FileKind kind = FileKind::kOther;
@@ -48,16 +49,25 @@ struct PartitionDirectory {
   int64_t first_dirty_offset = 0;
 };
 
+enum class Scope : uint8_t { kDataDirectory, kPartition, kFile, kWal };
+
 struct Target {
+  // The directory whose write-ahead log concerns this target; may be empty.
+  std::string WalDirectory() const;
+
+  std::string path;
+  Scope scope = Scope::kDataDirectory;
   std::string data_directory;  // empty when the path lies in none
   std::vector<PartitionDirectory> partitions;
-  std::string file_name;  // set when the path names a single file
+  std::string file_name;  // set for Scope::kFile
   // Damaged checkpoints and missing partitions, when the path names a whole data directory.
   std::vector<std::string> damage;
 };
 
 // `path` is absolute, and has no slash at its end.
 absl::StatusOr<Target> FindTarget(FileSystem& file_system, const std::string& path);
+
+std::string WalPathOf(absl::string_view directory);
 
 // The base offsets of the segments among the sorted `names`.
 std::vector<int64_t> SegmentBases(const std::vector<std::string>& names);

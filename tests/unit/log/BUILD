@@ -5,6 +5,7 @@ gyre_cc_test(
     srcs = [
         "salvage_test.cc",
         "session_test.cc",
+        "wal_session_test.cc",
     ],
     deps = [
         "//engine/base:endian",
@@ -14,9 +15,11 @@ gyre_cc_test(
         "//engine/fs:fault_injecting_file_system",
         "//engine/record:batch_builder",
         "//engine/record:record_batch",
+        "//engine/storage:log_manager",
         "//engine/storage/segment:log_segment",
         "//proto:metadata_records",
         "//tests/fuzz:salvage_check",
+        "//tests/unit/storage:storage_test_util",
         "//tools/log:console",
         "//tools/log:session",
         "//tools/log:target",

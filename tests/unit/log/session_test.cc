@@ -55,7 +55,7 @@ struct Directory {
     const ManualClock clock;
     Console console(stream, stream, clock, true);
     Session session(disk, console, {.command = command, .detail = Detail::kData});
-    session.Run(FindTarget(disk, path).value());
+    session.Run({FindTarget(disk, path).value()});
     const ExitCode code = session.Finish();
     said = stream.str();
     return code;
