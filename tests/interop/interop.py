@@ -28,6 +28,7 @@ import startup
 import stopping
 import takeover
 import topic_settings
+import write_ahead_log
 from harness import Gyred, Runner, TemporaryDirectory, check_equal
 
 
@@ -91,6 +92,7 @@ def main():
             runner.run("takeover/" + test.__name__, test, options.gyred, scratch)
         for test in standby.ALL:
             runner.run("standby/" + test.__name__, test, options.gyred, scratch)
+        write_ahead_log.run_all(runner, options.gyred, scratch)
         try:
             with runner.dependent_cases():
                 admin_pages.run_all(runner, options.gyred, scratch, flags)

@@ -232,14 +232,19 @@ def request_lane_weights(server):
     check_equal(weights(), before, "weights afterwards")
 
 
+def sync_count(server):
+    """A write to the write-ahead log is durable, and takes the place of a segment's sync."""
+    return metric(server, "gyre_log_syncs") + metric(server, "gyre_log_wal_writes_total")
+
+
 def syncs_of_produces(server, count=48):
-    """Log syncs while as many acks=all produces are sent at once on one connection."""
+    """Syncs while as many acks=all produces are sent at once on one connection."""
     topic = "live-pipelined"
     content = wire.batch([(None, b"x")])
     with connect(server) as connection:
         check(connection.create_topic(topic) in (wire.NONE, wire.TOPIC_ALREADY_EXISTS), "CreateTopics")
         check_equal(connection.produce(topic, 0, content)[0], 0, "produce")
-        before = metric(server, "gyre_log_syncs")
+        before = sync_count(server)
         stream = b""
         for _ in range(count):
             frame = connection.header(wire.PRODUCE, 7) + connection.produce_body(topic, 0, content)
@@ -247,7 +252,7 @@ def syncs_of_produces(server, count=48):
         connection.send_raw(stream)
         for _ in range(count):
             check_equal(connection.produce_result(connection.receive()[1], 7)[0], 0, "produce")
-        return metric(server, "gyre_log_syncs") - before
+        return sync_count(server) - before
 
 
 def max_in_flight_requests_per_connection(server):

@@ -1,0 +1,41 @@
+"""A file system of a test's own. The mount lies in a private namespace, and so cannot outlive the test."""
+import os
+import shlex
+import subprocess
+from pathlib import Path
+
+from harness import Skip
+
+
+class Volume:
+    """Use with `with`. `arguments` are those of mount(8), without the mount point."""
+
+    def __init__(self, path, *arguments):
+        self.path, self.arguments = Path(path), [str(each) for each in arguments]
+
+    def __enter__(self):
+        self.path.mkdir()
+        # The namespace lasts until the holder's input ends.
+        self.holder = subprocess.Popen(
+            ["unshare", "--mount", "sh", "-c", 'mount "$@" && echo mounted && exec cat', "sh", *self.arguments,
+             self.path], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        said = self.holder.stdout.readline().strip()
+        if said != "mounted":
+            self.__exit__()
+            raise Skip(f"mounting a file system needs a privileged user: {said}")
+        return self
+
+    def __exit__(self, *_):
+        self.holder.communicate(timeout=120)
+
+    def outside(self, name):
+        """The path by which this process reaches a file of the volume."""
+        return Path(f"/proc/{self.holder.pid}/root{self.path}", name)
+
+    def enter(self, binary):
+        """Returns a program that runs `binary` where the volume is mounted."""
+        script = self.path.with_name(self.path.name + ".sh")
+        command = shlex.join(["nsenter", f"--mount=/proc/{self.holder.pid}/ns/mnt", os.path.abspath(binary)])
+        script.write_text(f'#!/bin/sh\nexec {command} "$@"\n')
+        script.chmod(0o755)
+        return str(script)

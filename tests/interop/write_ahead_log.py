@@ -1,0 +1,207 @@
+"""The write-ahead log of a real gyred: its cost, what survives through it, and volumes that hinder it."""
+import os
+import re
+import shutil
+from pathlib import Path
+
+import calls
+import kafka_wire as wire
+from admin_pages import ask
+from harness import Skip, check, check_equal, run_command
+from live_flags import metric
+from messages import Client
+from power_cut import (
+    PARTITIONS,
+    WAL,
+    Orders,
+    aside_files,
+    await_room,
+    broker,
+    is_closed,
+    prepare,
+    work_until_power_cut,
+)
+from volumes import Volume
+
+KAFKA_STORAGE_ERROR = 56
+
+
+def cost_of_a_request(server, orders):
+    """Writes to the write-ahead log, and syncs of segments."""
+    names = ("gyre_log_wal_writes_total", "gyre_log_syncs")
+    with Client(server.port) as client:
+        before = [metric(server, name) for name in names]
+        orders.produce(client)
+        return tuple(metric(server, name) - old for name, old in zip(names, before, strict=True))
+
+
+def a_request_over_many_partitions_costs_one_write_and_no_sync(binary, home):
+    with broker(binary, [home / "data"]) as server:
+        orders = Orders(server)
+        await_room(server)
+        # The file's growth and the lazy syncs may fall into some of the requests.
+        costs = [cost_of_a_request(server, orders) for _ in range(9)]
+        check(costs.count((1, 0)) > len(costs) / 2, f"writes and syncs of each request: {costs}")
+
+
+def a_power_cut_loses_acknowledged_work_only_without_the_file(binary, home):
+    orders = prepare(binary, home / "data")
+    shutil.copytree(home / "data", home / "bare", ignore=shutil.ignore_patterns(WAL, ".takeover*", "*.sock"))
+    with broker(binary, [home / "data"]) as server:
+        orders.check_kept(server)
+        check(f"into {PARTITIONS + 1} logs" in server.stderr(), "the log does not tell of the replay")
+        check_equal(aside_files(home / "data"), [], "records set aside")
+    with broker(binary, [home / "bare"]) as server:
+        check_equal(orders.stored(server), ([orders.values[:3]] * PARTITIONS, {0: 3}), "the work without the file")
+
+
+def a_snapshot_of_the_volume_holds_all_acknowledged_work(binary, home):
+    """A copy of the device lacks the page cache, so this case shows that the writes are durable."""
+    if not shutil.which("mkfs.ext4"):
+        raise Skip("mkfs.ext4 is missing")
+    run_command(["mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init=0,lazy_journal_init=0",
+                 home / "image", "96M"])
+    with (Volume(home / "live", "-o", "loop,commit=600", home / "image") as volume,
+          broker(volume.enter(binary), [volume.path / "data"]) as server):
+        orders = Orders(server)
+        await_room(server)
+        orders.work(server)
+        check(metric(server, "gyre_log_wal_used_bytes") > 0, "the write-ahead log has no entries")
+        server.kill()
+        run_command(["cp", "--sparse=always", home / "image", home / "snapshot"])
+    with (Volume(home / "restored", "-o", "loop", home / "snapshot") as volume,
+          broker(volume.enter(binary), [volume.path / "data"]) as server):
+        orders.check_kept(server)
+        # The kernel may have written the segments by itself.
+        return (re.findall(r"replayed .*", server.stderr()) or ["the segments were whole"])[0]
+
+
+def a_clean_stop_leaves_a_file_without_entries(binary, home):
+    with broker(binary, [home / "data"]) as server:
+        orders = Orders(server)
+        orders.work(server)
+        check(not is_closed(home / "data"), "the file of a running broker is closed")
+        check_equal(server.stop(), 0, "exit code")
+        check(is_closed(home / "data"), "the file has entries after a clean stop")
+        (home / "data" / WAL).unlink()
+        server.start()
+        orders.check_kept(server)
+
+
+def a_disabled_log_is_replayed_and_removed_and_each_segment_is_synced(binary, home):
+    orders = prepare(binary, home / "data")
+    with broker(binary, [home / "data"], "--log_wal=false") as server:
+        orders.check_kept(server)
+        writes, syncs = cost_of_a_request(server, orders)
+        check(writes == 0 and syncs >= PARTITIONS, f"a request took {writes} writes and {syncs} syncs")
+        check_equal(metric(server, "gyre_log_wal_running"), 0, "gyre_log_wal_running")
+        check_equal(list((home / "data").glob(WAL + "*")), [], "files of the write-ahead log")
+
+
+def the_file_takes_a_twentieth_of_a_small_volume_and_is_used_again(binary, home):
+    with (Volume(home / "small", "-t", "tmpfs", "-o", "size=20m", "none") as volume,
+          broker(volume.enter(binary), [volume.path / "data"]) as server):
+        orders = Orders(server, 4)
+        for _ in range(20):
+            orders.work(server, rounds=100)
+            if metric(server, "gyre_log_wal_written_bytes_total") > 3 << 20:
+                break
+        else:
+            raise AssertionError("the write-ahead log has not begun a second lap")
+        server.kill()
+        check_equal(volume.outside("data/" + WAL).stat().st_size, 1 << 20, "the size of the file")
+        server.start()
+        orders.check_kept(server)
+
+
+def a_volume_without_room_takes_commits_and_leaves_its_reserve_alone(binary, home):
+    with Volume(home / "full", "-t", "tmpfs", "-o", "size=20m", "none") as volume:
+        volume.outside("filler").write_bytes(bytes((19 << 20) + 4096))
+        with broker(volume.enter(binary), [volume.path / "data"]) as server, Client(server.port) as client:
+            Orders(server, 1)
+            calls.commit(client, "orders", {0: 7}, group_id="billing")
+            check_equal(client.produce("orders", 0, wire.batch([(None, b"x")]))[0], KAFKA_STORAGE_ERROR, "produce")
+            check(metric(server, "gyre_log_wal_overflows_total") > 0, "the commit found room in the file")
+            check(metric(server, "gyre_log_syncs") > 0, "the commit was not synced in its segment")
+            check_equal(volume.outside("data/" + WAL).stat().st_size, 8192, "the size of the file")
+
+
+def a_file_system_without_direct_io_has_a_working_log(binary, home):
+    with (Volume(home / "ram", "-t", "ramfs", "none") as volume,
+          broker(volume.enter(binary), [volume.path / "data"]) as server):
+        if takes_direct_io(volume.outside("probe")):
+            raise Skip("this kernel's ramfs has direct I/O")
+        orders = Orders(server)
+        work_until_power_cut(server, [volume.outside("data")], orders)
+        server.start()
+        orders.check_kept(server)
+
+
+def a_moved_partition_gets_its_entries_from_the_old_directory(binary, home):
+    directories = [home / "a", home / "b"]
+    orders = prepare(binary, *directories)
+    moved = next(directories[1].glob("orders-*"))
+    moved.rename(directories[0] / moved.name)
+    with broker(binary, directories) as server:
+        orders.check_kept(server)
+        check_equal(ask(server, "GET", "/health"), (200, "well\n"), "/health")
+        check_equal(metric(server, "gyre_log_wal_running"), 2, "running write-ahead logs")
+
+
+def a_topic_that_was_made_again_gets_no_old_record(binary, home):
+    with broker(binary, [home / "data"]) as server:
+        await_room(server)
+        Orders(server).work(server, rounds=5, padding=b"deleted")
+        with Client(server.port) as client:
+            check_equal(client.delete_topic("orders"), 0, "DeleteTopics")
+        orders = Orders(server)
+        work_until_power_cut(server, [home / "data"], orders)
+        check(b"deleted" in (home / "data" / WAL).read_bytes(), "the file has no record of the deleted topic")
+        server.start()
+        orders.check_kept(server)
+        check_equal(aside_files(home / "data"), [], "records set aside")
+
+
+def takes_direct_io(path):
+    try:
+        os.close(os.open(path, os.O_CREAT | os.O_WRONLY | os.O_DIRECT))
+    except OSError:
+        return False
+    return True
+
+
+def by_default_only_awaited_large_runs_are_written_direct(binary, home):
+    if not takes_direct_io(home / "probe"):
+        raise Skip("the file system has no direct I/O")
+    batch = wire.batch([(None, b"x" * 200_000)])
+    # A busy disk must not send the batches through the page cache.
+    with broker(binary, [home / "data"], "--log_direct_patience_ms=60000") as server, Client(server.port) as client:
+        calls.create_topic(client, "large")
+        for acks, direct_bytes in ((1, 0), (-1, 4 * len(batch))):
+            for _ in range(4):
+                check_equal(client.produce("large", 0, batch, acks=acks)[0], 0, "produce")
+            metrics = ask(server, "GET", "/metrics")[1]
+            found = re.search(r'gyre_log_written_bytes_total\{method="direct"\} (\S+)', metrics)
+            check_equal(float(found[1]), direct_bytes, f"direct bytes after acks={acks}")
+
+
+ALL = [
+    a_request_over_many_partitions_costs_one_write_and_no_sync,
+    a_power_cut_loses_acknowledged_work_only_without_the_file,
+    a_snapshot_of_the_volume_holds_all_acknowledged_work,
+    a_clean_stop_leaves_a_file_without_entries,
+    a_disabled_log_is_replayed_and_removed_and_each_segment_is_synced,
+    the_file_takes_a_twentieth_of_a_small_volume_and_is_used_again,
+    a_volume_without_room_takes_commits_and_leaves_its_reserve_alone,
+    a_file_system_without_direct_io_has_a_working_log,
+    a_moved_partition_gets_its_entries_from_the_old_directory,
+    a_topic_that_was_made_again_gets_no_old_record,
+    by_default_only_awaited_large_runs_are_written_direct,
+]
+
+
+def run_all(runner, binary, scratch):
+    for test in ALL:
+        home = Path(scratch, test.__name__[:40]).resolve()
+        home.mkdir()
+        runner.run("write_ahead_log/" + test.__name__, test, binary, home)
