@@ -16,22 +16,16 @@ from pathlib import Path
 import backup
 import calls
 import kafka_wire as wire
+import log_tool_wal
 from clients import CODECS, kcat
 from harness import Gyred, Runner, TemporaryDirectory, check, check_equal, run_command
 from installed import kafka_tools
+from log_tool_calls import run
 from messages import Client
 
 FIRST = "0" * 20
 # Each batch of fill() has 70 bytes, so that a segment holds three.
 SMALL_SEGMENTS = {"internal.segment.bytes": "250", "index.interval.bytes": "1"}
-
-
-def run(programs, *arguments, code=0, says=()):
-    ended, out, err = run_command([programs.gyre_log, *arguments], ok=False)
-    check(ended == code, f"gyre_log {arguments} ended with {ended}: {err} {out}")
-    for text in says:
-        check(text in out + err, f"gyre_log does not say '{text}': {err} {out}")
-    return out
 
 
 def fill(client, topic, configs, ages_ms=(0,) * 9):
@@ -183,7 +177,7 @@ def main():
     runner = Runner("log_tool")
     runner.only = programs.only
     with TemporaryDirectory() as scratch:
-        for test in ALL + backup.ALL:
+        for test in ALL + log_tool_wal.ALL + backup.ALL:
             home = Path(scratch, test.__name__).resolve()
             home.mkdir()
             runner.run("log_tool/" + test.__name__, test, programs, home)
