@@ -17,6 +17,7 @@ import threading
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
 import kafka_wire as wire  # pylint: disable=wrong-import-position
+import released_state  # pylint: disable=wrong-import-position
 from harness import Gyred, TemporaryDirectory, check, check_equal, run_command  # pylint: disable=wrong-import-position
 
 # Tab-separated. A size of -1 is a null. A partition that is `open` may hold more than is listed.
@@ -26,6 +27,7 @@ EXPECTED = {
     "partition": "topic, number, end offset, closed or open",
     "batch": "topic, partition, first offset, last offset, leader epoch, codec",
     "record": "topic, partition, offset, timestamp, key size, key, value size, value",
+    "state": "a group, a producer, a user and an ACL, for tests/interop/released_state.py",
 }
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 SMALL_SEGMENTS = {"internal.segment.bytes": "6000", "index.interval.bytes": "500"}
@@ -114,7 +116,7 @@ class BusyWriters:
 def write(binary: str, directory: str, killed: bool) -> list[str]:
     """Fills `directory` over two lives of a server; returns the lines of expected.txt."""
     lines: list[str] = []
-    with Gyred(binary, directory) as server:
+    with Gyred(binary, directory, released_state.FLAGS) as server:
         with wire.Connection(server.port) as connection:
             for topic, (partitions, configs) in TOPICS.items():
                 check_equal(connection.create_topic(topic, partitions, 1, configs), 0, "CreateTopics")
@@ -125,6 +127,7 @@ def write(binary: str, directory: str, killed: bool) -> list[str]:
             check_equal(server.stop(), 0, "exit code")
         server.start()
         fill(server.port, 2)
+        lines.append(released_state.write(server.port))
         for topic, (partitions, configs) in TOPICS.items():
             lines += expect_topic(directory, topic, partitions, configs)
             if topic == "busy":

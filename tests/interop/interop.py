@@ -20,6 +20,7 @@ import data_health
 import hanging_disk
 import listening
 import live_flags
+import released_state
 import server_properties
 import short_memory
 import standby
@@ -92,6 +93,8 @@ def main():
             runner.run("takeover/" + test.__name__, test, options.gyred, scratch)
         for test in standby.ALL:
             runner.run("standby/" + test.__name__, test, options.gyred, scratch)
+        for test in released_state.ALL:
+            runner.run("released_state/" + test.__name__, test, options.gyred, scratch)
         write_ahead_log.run_all(runner, options.gyred, scratch)
         try:
             with runner.dependent_cases():

@@ -127,7 +127,8 @@ def directories_of_kafka_and_earlier_releases_are_sound(programs, home):
         run_command(["tar", "-xf", archive, "-C", home / archive.name])
         run(programs, "verify", home / archive.name / "data")
         out = run(programs, "dump", "--deep_iteration", home / archive.name / "data", says=["cleanup.policy="])
-        check_equal("retention.ms=604800000" in out, archive.name.startswith("kafka"), f"seven days in {archive.name}")
+        check_equal("retention.ms=604800000" in out, not archive.name.startswith("gyre-1-"),
+                    f"seven days in {archive.name}")
 
 
 def old_messages_are_found_behind_damage(programs, home):
