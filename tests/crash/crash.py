@@ -13,8 +13,9 @@ from the seed. Rounds take turns at the methods of writing in METHODS. After the
   - what a consumer was shown is still there;
   - the leader epoch of later batches is higher.
 Then, with the process stopped, the tail of a log is torn and indexes are cut or removed: all
-whole batches must be readable at every offset. A power cut is not this test's subject (a killed
-process leaves its page cache): the fault-injecting file system is, in the unit tests.
+whole batches must be readable at every offset, and the write-ahead log brings back a torn batch.
+A killed process leaves its page cache, so one case cuts the segments back itself, and then kills
+the starts that replay. The unit tests simulate power cuts on a fault-injecting file system.
 """
 import argparse
 import glob
@@ -26,7 +27,9 @@ import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "interop"))
+import calls  # noqa: E402
 import kafka_wire as wire  # noqa: E402
+import power_cut  # noqa: E402
 from harness import Gyred, Runner, TemporaryDirectory, check, check_equal  # noqa: E402
 
 IN_FLIGHT = 5
@@ -229,6 +232,31 @@ def starts_again_after_every_kill(binary, directory, flags):
         return "40 starts, the slowest %.2f s" % slowest
 
 
+def kills_during_the_replay_lose_nothing(binary, directory, flags, seed):
+    """Each start is killed when a segment, drawn from the seed, gets its first entry."""
+    orders = power_cut.prepare(binary, directory, rounds=40)
+    source = random.Random(seed)
+    segments = glob.glob(os.path.join(directory, "orders-*", "*.log"))
+    cut_bytes = os.path.getsize(segments[0])
+    server = power_cut.broker(binary, [directory], *flags)
+    left = []
+    for _ in range(3):
+        watched = source.choice(segments)
+        before = os.path.getsize(watched)
+        if before > cut_bytes + 2000:
+            break  # Little is left to replay.
+        server.launch()
+        try:
+            calls.wait_until(lambda: os.path.getsize(watched) > before, "the replay", seconds=60, pause=0)  # noqa: B023
+        finally:
+            server.kill()
+        left.append(sum(map(os.path.getsize, segments)))
+    with server:
+        orders.check_kept(server)
+        check_equal(power_cut.aside_files(directory), [], "records set aside")
+    return "the kills left %s of %d bytes, seed %d" % (left, sum(map(os.path.getsize, segments)), seed)
+
+
 # ---- damage with the process stopped --------------------------------------------------------
 
 
@@ -239,8 +267,6 @@ class Damage:
         # Damage is placed from the end of the file, so no padding may follow the last batch.
         self.server = Gyred(binary, os.path.join(scratch, name), [*flags, "--log_io=buffered"])
         self.topic = os.path.join(self.server.directory, "torn-0")
-
-    def segments(self, suffix): return sorted(glob.glob(os.path.join(self.topic, "*" + suffix)))
 
     def fill(self):
         with wire.Connection(self.server.port) as connection:
@@ -279,7 +305,7 @@ class Damage:
                 check_equal(server.stop(), 0, "exit code")
             else:
                 server.kill()
-            damage(self)
+            damage(self.topic)
             server.start()
             self.verify(before, len(before) - lost)
             check_equal(server.stop(), 0, "exit code")
@@ -288,22 +314,37 @@ class Damage:
                 check_equal(len(connection.read_all("torn", 0)), len(before) - lost + 1, "after a clean restart")
 
 
+def a_damaged_batch_is_replayed(binary, directory, damage):
+    with power_cut.broker(binary, [directory]) as server:
+        orders = power_cut.Orders(server)
+        power_cut.await_room(server)
+        orders.work(server, padding=b"p" * 8000)
+        server.kill()
+        damage(os.path.join(directory, "orders-0"))
+        server.start()
+        orders.check_kept(server)
+        check("from the write-ahead log into 1 logs" in server.stderr(), "the start replayed nothing")
+
+
+def files_of(partition, suffix): return sorted(glob.glob(os.path.join(partition, "*" + suffix)))
+
+
 def append(content):
-    def damage(target):
-        with open(target.segments(".log")[-1], "ab") as file:
+    def damage(partition):
+        with open(files_of(partition, ".log")[-1], "ab") as file:
             file.write(content)
     return damage
 
 
 def cut(count):
-    def damage(target):
-        path = target.segments(".log")[-1]
+    def damage(partition):
+        path = files_of(partition, ".log")[-1]
         os.truncate(path, os.path.getsize(path) - count)
     return damage
 
 
-def flip_in_the_last_batch(target):
-    path = target.segments(".log")[-1]
+def flip_in_the_last_batch(partition):
+    path = files_of(partition, ".log")[-1]
     with open(path, "r+b") as file:
         file.seek(-100, os.SEEK_END)
         byte = file.read(1)[0]
@@ -312,8 +353,8 @@ def flip_in_the_last_batch(target):
 
 
 def each_index(change):
-    def damage(target):
-        indexes = target.segments(".index")
+    def damage(partition):
+        indexes = files_of(partition, ".index")
         check(len(indexes) > 1, "the log has one index only: %r" % indexes)
         for path in indexes:
             change(path)
@@ -369,8 +410,16 @@ def main():
             runner.broke(error)
         runner.run("crash/starts_again_after_every_kill", starts_again_after_every_kill, options.gyred,
                    os.path.join(scratch, "again"), flags)
+        runner.run("crash/kills_during_the_replay_lose_nothing", kills_during_the_replay_lose_nothing, options.gyred,
+                   os.path.join(scratch, "replay"), flags, options.seed)
         for name, damage, lost, clean in DAMAGES:
-            runner.run("crash/" + name, Damage(options.gyred, scratch, name, flags).run, damage, lost, clean)
+            # Only a broker without a write-ahead log loses the damaged batch.
+            own_flags = [*flags, "--log_wal=false"] if lost else flags
+            runner.run("crash/" + name, Damage(options.gyred, scratch, name, own_flags).run, damage, lost, clean)
+        for name, damage, lost, _ in DAMAGES:
+            if lost:
+                runner.run("crash/%s_is_replayed" % name, a_damaged_batch_is_replayed, options.gyred,
+                           os.path.join(scratch, name + "-replayed"), damage)
         return runner.finish()
 
 

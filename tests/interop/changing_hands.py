@@ -10,6 +10,7 @@ from handed_logs import CompactedLog, LargeBatches
 from harness import Gyred, check, check_equal
 from log_dump import dump
 from messages import Client
+from power_cut import aside_files, is_closed
 
 SETTINGS = {"offsets.topic.num.partitions": 3, "group.initial.rebalance.delay.ms": 0}
 CLEANING = SETTINGS | {"log.cleaner.backoff.ms": 200}
@@ -63,7 +64,12 @@ def end_turn(broker, large, is_killed):
         broker.kill()
     else:
         check_equal(broker.stop(), 0, "exit code")
-    *finished, last = large.padding_bytes(with_second_disk(broker.directory)["log.dirs"].split(","))
+    directories = with_second_disk(broker.directory)["log.dirs"].split(",")
+    if isinstance(broker, Gyred):
+        # The next broker finds the write-ahead log: closed after a stop, and with entries after a kill.
+        check_equal(is_closed(broker.directory), not is_killed, "the write-ahead log is closed")
+        check_equal([path for each in directories for path in aside_files(each)], [], "records set aside")
+    *finished, last = large.padding_bytes(directories)
     # Kafka would take padding in a finished segment for the end of the log.
     check(not any(finished), f"finished segments have {finished} bytes of padding")
     check(last < (4096 if is_killed else 1), f"the last segment has {last} bytes of padding")
@@ -108,7 +114,8 @@ def a_directory_of_kafka_goes_to_gyred_and_back_after_a_kill(binary, tools, dire
     settings = with_second_disk(directory)
     kafka = ApacheKafka(tools, directory, settings)
     gyred = Gyred(binary, directory, as_flags(settings | DIRECT))
-    take_turns(kafka, gyred, kafka, killed=gyred)
+    # The last broker meets the entries of the killed broker, in logs that Kafka has continued and compacted.
+    take_turns(kafka, gyred, kafka, Gyred(binary, directory, gyred.flags), killed=gyred)
 
 
 def kafka_dump_log_reads_offsets_and_groups(binary, tools, directory):
