@@ -3,6 +3,7 @@ import contextlib
 import json
 import os
 import random
+import subprocess
 import time
 from collections.abc import Callable
 from functools import partial
@@ -13,7 +14,7 @@ from contenders import PROMPT_GROUPS, Broker, await_quiet, brokers, gyred, ours
 from figures import TITLES, Figure, Result, Rounds, add_rows, cpu_per, median, size
 from file_suite import scratch
 from group_load import cpu_seconds
-from harness import Suite, accounted, significant
+from harness import CLIENT_CORE, SERVER_CORE, Suite, accounted, pinned, significant
 from java_clients import java_clients
 
 # The modules above have put tests/interop on the path.
@@ -24,6 +25,7 @@ CPU_TARGETS = {4: 1 / 3, 32: 1 / 3, 200: 1 / 2, 2000: 1 / 2}  # By partitions, a
 LOAD_BYTES_PER_SECOND = 10_000 * 1024
 LIMITED_WRITES_PER_SECOND = 3000
 BEHIND_US = 150_000  # A fetch that waits for TCP's probe timer takes 200 ms.
+BARE_LOOP = "the bare loop"
 CPU_PER_RECORD = cpu_per("record")
 ACK_P50 = Figure("ms", lambda r: r["ack_p50_us"] / 1e3)
 LATENCIES = {"ack p50": (ACK_P50, 1.1),
@@ -70,6 +72,14 @@ def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float) -> Resul
             "bytes_per_byte": (written_bytes_after - written_bytes) / result["bytes"]}
 
 
+def run_bare_loop(suite: Suite, partitions: int) -> Result:
+    command = [suite.binary("peers/everyday_loop"), f"--directory={suite.options.scratch}", f"--partitions={partitions}",
+               f"--client_core={CLIENT_CORE}", f"--seconds={turn_seconds(suite)}"]
+    output = subprocess.run(pinned(SERVER_CORE, command), check=True, stdout=subprocess.PIPE, text=True).stdout
+    result: Result = json.loads(output.splitlines()[-1])
+    return result
+
+
 def warm(suite: Suite, broker: Broker, seconds: float) -> None:
     """Gives the broker that much of the load once in its life, and more while the clients' JVM is cold."""
     def is_cold() -> bool:
@@ -81,8 +91,9 @@ def warm(suite: Suite, broker: Broker, seconds: float) -> None:
                 broker.warmed_seconds["everyday"] += take_turn(suite, broker, topic, 10)["seconds"]
 
 
-def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int) -> Rounds:
-    """The rounds of all contenders, each on one topic that a dropped turn has written to."""
+def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int,
+               others: dict[str, Callable[[], Result]] | None = None) -> Rounds:
+    """The rounds of all contenders, each on one topic that a dropped turn has written to, and of `others`."""
     for name in sorted(contenders, key=lambda name: name != "kafka"):  # Kafka's long warming serves the clients too.
         warm(suite, contenders[name], size(suite, 0, 50, 150) if name == "kafka" else 10)
     with contextlib.ExitStack() as topics:
@@ -92,7 +103,7 @@ def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int) -> 
             if not suite.options.smoke:
                 take_turn(suite, broker, topic, size(suite, 0, 2, 10))
             turns[name] = partial(accounted, partial(take_turn, suite, broker, topic, turn_seconds(suite)))
-        got = suite.warm_rounds(turns, round_count(suite))
+        got = suite.warm_rounds({**turns, **(others or {})}, round_count(suite))
     return got
 
 
@@ -128,6 +139,7 @@ def add_behind_row(suite: Suite, title: str, got: Rounds) -> None:
 def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
     title = f"{partitions:,} partitions"
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=CPU_TARGETS[partitions], unsynced=1.25)
+    got = {name: results for name, results in got.items() if name != BARE_LOOP}
     busy = f"the clients use {median(next(iter(got.values())), 'client_busy'):.0%} of their core"
     for name, (figure, target) in LATENCIES.items():
         add_rows(suite, f"{title}, {name}", figure, got, busy, kafka=target)
@@ -138,7 +150,9 @@ def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
 def shape(partitions: int) -> Callable[[Suite], None]:
     def benchmark(suite: Suite) -> None:
         java_clients(suite)  # Without the clients no broker needs to start.
-        add_shape_rows(suite, partitions, take_turns(suite, brokers(suite, suite.options.everyday_brokers), partitions))
+        bare = {BARE_LOOP: partial(run_bare_loop, suite, size(suite, min(partitions, 40), partitions, partitions))}
+        contenders = brokers(suite, suite.options.everyday_brokers)
+        add_shape_rows(suite, partitions, take_turns(suite, contenders, partitions, bare))
 
     benchmark.__doc__ = f"""What do 10,000 keyed records a second over {partitions:,} partitions cost, and how long do
     they take, with Java's producer and consumer at their defaults?"""

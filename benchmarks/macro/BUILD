@@ -3,6 +3,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_binary", "gyre_cc_library")
 gyre_cc_library(
     name = "measurement",
     hdrs = ["measurement.h"],
+    visibility = ["//benchmarks/peers:__pkg__"],
     deps = ["//benchmarks:sockets"],
 )
 

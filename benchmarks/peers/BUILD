@@ -22,6 +22,10 @@ gyre_cc_library(
     ] + more,
 ) for name, more in {
     "epoll_echo": [],
+    "everyday_loop": [
+        "//benchmarks/macro:measurement",
+        "//engine/base:crc32c",
+    ],
     "log_writer": [],
     "sendfile_server": [],
     "uring_echo": [
