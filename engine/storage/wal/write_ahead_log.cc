@@ -225,7 +225,7 @@ void WriteAheadLog::OnWritten() {
     }
     frame->members.clear();
   }
-  // Zeros that fail have damaged no entry.
+  // Only zeros lie beyond the end, and their failure damages no entry.
   if (!status.ok() && operation_.position < stats().file_bytes) return Fail(status);
   {
     MutexLock lock(mutex_);
@@ -284,6 +284,10 @@ void WriteAheadLog::Fail(const absl::Status& reason) {
     MutexLock lock(mutex_);
     if (!is_running_.exchange(false, std::memory_order_relaxed)) return;
     lazy_syncs_.TakeAll(syncs);
+    // A log that is deleted later must be able to close its files.
+    for (size_t rank = outstanding_ == Write::kFrame ? 1 : 0; rank < frames_.size(); ++rank) {
+      FrameAt(rank).members.clear();
+    }
   }
   LOG(ERROR) << "the write-ahead log " << operation_.file->path()
              << " stops and stays as it is: " << reason.message()
