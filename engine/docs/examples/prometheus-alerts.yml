@@ -60,6 +60,14 @@ groups:
           summary: A data directory has failed or is missing.
           description: The page /health names the cause and the remedy.
 
+      - alert: GyreWalStopped
+        expr: gyre_log_wal_running{job="gyre"} == 0 and gyre_log_wal_file_bytes{job="gyre"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A write-ahead log has stopped, so producers are slower.
+          description: The broker's log names the cause. Repair the disk and restart.
+
       - alert: GyreMetadataUnwritable
         expr: kafka_controller_kafkacontroller_activecontrollercount{job="gyre"} == 0
         for: 1m

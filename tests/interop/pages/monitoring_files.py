@@ -24,6 +24,7 @@ TROUBLES = {
     "GroupCoordinatorFailed": ('state="failed"', "1+0"),
     "PartitionsOffline": ("offlinepartitions", "1+0"),
     "DirectoryOffline": ("offlinelogdirectory", "1+0"),
+    "WalStopped": ("wal_running", "0+0"),
     "MetadataUnwritable": ("activecontroller", "0+0"),
     "DiskFilling": ("free_bytes", "100000000000-1000000000"),
     "DiskFull": ("refused_batches", "0+1"),

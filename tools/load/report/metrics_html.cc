@@ -39,6 +39,7 @@ constexpr NamedCounter kCounters[] = {
     {"kafka_server_brokertopicmetrics_failedproducerequests_total", "failed appends", Count},
     {"kafka_server_brokertopicmetrics_failedfetchrequests_total", "failed fetches", Count},
     {"gyre_log_syncs", "syncs of the disk", Count},
+    {"gyre_log_wal_writes_total", "writes to the write-ahead log", Count},
     {"network_frames_received_total", "requests received", Count},
     {"network_connections_accepted_total", "connections accepted", Count},
     {"network_memory_waits_total", "waits for memory", Count},
