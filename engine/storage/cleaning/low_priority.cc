@@ -1,6 +1,5 @@
 #include "engine/storage/cleaning/low_priority.h"
 
-#include <linux/ioprio.h>
 #include <pthread.h>
 #include <sched.h>
 #include <sys/resource.h>
@@ -14,7 +13,9 @@ namespace {
 
 // A tenth of a busy core.
 constexpr int kNiceIncrement = 10;
-constexpr int kLowestIoLevel = 7;
+// From ioprio_set(2). Some versions of <linux/ioprio.h> name a parameter `class`, and are no C++.
+constexpr int kIoPriorityOfThread = 1;              // IOPRIO_WHO_PROCESS
+constexpr int kLowestBestEffortIo = (2 << 13) | 7;  // IOPRIO_CLASS_BE, level 7
 
 // Since Linux 6.12 a waking thread displaces at once a thread that has a longer time slice.
 constexpr uint64_t kSliceNs = 20'000'000;
@@ -46,8 +47,7 @@ void* RunJob(void* context) {
     attributes.runtime_ns = 0;  // Every other class displaces this one anyway.
   }
   syscall(SYS_sched_setattr, 0, &attributes, 0);
-  syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0,
-          IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, kLowestIoLevel));
+  syscall(SYS_ioprio_set, kIoPriorityOfThread, 0, kLowestBestEffortIo);
   job.result = job.work();
   return nullptr;
 }
