@@ -55,6 +55,7 @@ class LogDirectory {
 
   LogDirectory(DataDirectory& directory, PartitionLogOptions log_options, WalOptions wal_options,
                int thread_count);
+  ~LogDirectory() { wal_->Abandon(); }
 
   // --- The start: Scan, then OpenLog for each partition on any thread, then ReplayWal and
   // FinishOpen.
@@ -63,7 +64,7 @@ class LogDirectory {
   absl::StatusOr<Contents> Scan();
   absl::Status OpenLog(const TopicPartition& topic_partition, const Contents& contents);
   // Completes the logs, and starts the write-ahead log. `all` are the logs of every directory.
-  absl::Status ReplayWal(const std::vector<LogRef>& all);
+  absl::Status ReplayWal(const std::vector<LogRef>& all, bool accepts_damage);
   absl::Status FinishOpen(const Contents& contents);
 
   DataDirectory& data() const { return directory_; }

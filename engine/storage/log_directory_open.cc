@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/directory/foreign_entry.h"
 #include "engine/storage/directory/retired_name.h"
@@ -132,10 +133,17 @@ absl::Status LogDirectory::OpenLog(const TopicPartition& topic_partition,
   return absl::OkStatus();
 }
 
-absl::Status LogDirectory::ReplayWal(const std::vector<LogRef>& all) {
+absl::Status LogDirectory::ReplayWal(const std::vector<LogRef>& all, bool accepts_damage) {
   std::vector<LogRef> own_first = All();
   own_first.insert(own_first.end(), all.begin(), all.end());
   GYRE_ASSIGN_OR_RETURN(WalReplay replay, gyre::ReplayWal(directory_, own_first, thread_count_));
+  // Going on could give the offsets of acknowledged records to new records.
+  if (!replay.found.damage.empty() && !accepts_damage) {
+    return absl::DataLossError(absl::StrCat(
+        replay.found.damage.front(),
+        ": after a power cut, acknowledged records are lost; restore the directory, or serve what "
+        "is left after `gyre_log repair` on all data directories"));
+  }
   if (replay.is_complete.ok()) {
     wal_->Start(std::move(replay.found));
     return absl::OkStatus();

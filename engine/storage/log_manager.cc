@@ -110,7 +110,7 @@ absl::Status LogManager::OpenAll() {
   const std::vector<LogRef> all = All();
   for (const auto& directory : directories_) {
     if (!directory->failure().ok()) continue;
-    const absl::Status replayed = directory->ReplayWal(all);
+    const absl::Status replayed = directory->ReplayWal(all, options_.accepts_damaged_wal);
     if (!replayed.ok()) directory->Fail(replayed);
   }
   for (size_t i = 0; i < directories_.size(); ++i) {

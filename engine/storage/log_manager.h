@@ -38,8 +38,10 @@ struct LogManagerOptions {
   LogConfig default_config;
   ProducerLimits producer_limits;
   FlushMode flush_mode = FlushMode::kGroup;
-  WalConfig wal;                     // FlushMode::kGroup alone uses a write-ahead log.
-  uint64_t wal_seed = 0;             // secret
+  WalConfig wal;          // FlushMode::kGroup alone uses a write-ahead log.
+  uint64_t wal_seed = 0;  // secret
+  // For a repair. Otherwise a directory whose write-ahead log is damaged fails.
+  bool accepts_damaged_wal = false;
   FileIo* file_io = nullptr;         // required: carries out the syncs
   const Clock* clock = nullptr;      // required
   ContinuationLane* lane = nullptr;  // may be null; see PartitionLogOptions

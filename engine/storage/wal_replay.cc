@@ -98,12 +98,12 @@ class Replayer {
     for (auto& [id, file] : aside_) {
       const PartitionLog* const log = Find(id);
       status_.Update(file.Finish(
-          log == nullptr
-              ? absl::StrCat("of partition ", id.partition, " of topic id ", id.topic_id.ToString(),
-                             ", which no data directory has")
-              : absl::StrCat("that do not continue ", log->topic_partition().ToString(),
-                             ": they were never acknowledged with acks=all, or the log was changed "
-                             "before this replay")));
+          log == nullptr ? absl::StrCat("of partition ", id.partition, " of topic id ",
+                                        id.topic_id.ToString(), ", which no data directory has")
+                         : absl::StrCat("that do not continue ", log->topic_partition().ToString(),
+                                        ": they were never acknowledged with acks=all, or the log "
+                                        "was changed or lost records "
+                                        "before this replay")));
     }
     if (!aside_.empty()) status_.Update(directory_.file_system().SyncDirectory(directory_.path()));
     return status_;
@@ -150,9 +150,6 @@ absl::StatusOr<WalReplay> ReplayWal(DataDirectory& directory,
       absl::StrCat(
           "the write-ahead log may hold acknowledged records; to start without them, move ",
           wal::kFileName, " out of the directory"));
-  for (const std::string& damage : found.damage) {
-    LOG(ERROR) << damage << "; acknowledged records may be lost if the machine lost power";
-  }
   return WalReplay{std::move(found), replayer.Finish(thread_count)};
 }
 

@@ -116,8 +116,10 @@ int FileRing::RegisteredIndexOf(const std::shared_ptr<const iovec>& arena) {
   if (arena == nullptr) return -1;
   if (arena_ == nullptr) {
     arena_ = arena;
-    // A refusal only costs the pinning of pages at each write.
-    is_arena_registered_ = ring_->RegisterBuffers({arena.get(), 1}).ok();
+    const absl::Status registered = ring_->RegisterBuffers({arena.get(), 1});
+    is_arena_registered_ = registered.ok();
+    LOG_IF(INFO, !registered.ok() && !absl::IsUnimplemented(registered))
+        << "each durable write pins its pages, which costs a little CPU: " << registered.message();
   }
   return arena == arena_ && is_arena_registered_ ? 0 : -1;
 }

@@ -37,6 +37,21 @@ def a_repair_replays_the_entries_that_verify_calls_pending(programs, home):
         check(new.leader_epoch > replayed.leader_epoch, "the start after the repair began no new leader epoch")
 
 
+def a_damaged_file_stops_the_start_until_its_repair(programs, home):
+    prepare(programs.gyred, home / "data")
+    overwrite(home / "data" / WAL, 8192 + 100)
+    refused = broker(programs.gyred, [home / "data"])
+    refused.launch()
+    try:
+        check_equal(refused.process.wait(timeout=60), 1, "exit code of the start")
+    finally:
+        refused.process.kill()
+    check("gyre_log repair" in refused.stderr(), "the refusal names no way out: " + refused.stderr())
+    run(programs, "repair", home / "data", says=["damaged: ", "replayed: "])
+    with broker(programs.gyred, [home / "data"]) as server:
+        check_equal(server.stop(), 0, "exit code")
+
+
 def entries_that_the_segments_hold_are_no_fault(programs, home):
     with broker(programs.gyred, [home / "data"]) as server:
         orders = Orders(server)
@@ -91,4 +106,5 @@ def entries_that_came_too_late_are_set_aside_and_dumped(programs, home):
 
 
 ALL = [a_repair_replays_the_entries_that_verify_calls_pending, entries_that_the_segments_hold_are_no_fault,
+       a_damaged_file_stops_the_start_until_its_repair,
        a_damaged_partition_keeps_the_file_until_its_repair, entries_that_came_too_late_are_set_aside_and_dumped]

@@ -76,6 +76,7 @@ absl::Status Replay(FileSystem& file_system, const std::vector<std::string>& dir
   }
   BlockingFileIo file_io;
   LogManagerOptions options;
+  options.accepts_damaged_wal = true;
   options.file_io = &file_io;
   options.clock = &Clock::Real();
   options.wal.is_enabled = false;

@@ -18,7 +18,8 @@ void* Map(size_t size_bytes) {
                              MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (mapping == MAP_FAILED) {
     PLOG(WARNING) << "logs are written more slowly, because a mapping of " << size_bytes
-                  << " bytes for direct writes was refused; lower --log_window_bytes";
+                  << " bytes for direct writes was refused; allow more memory (ulimit -v), or "
+                     "lower --log_window_bytes";
     return nullptr;
   }
   // open(2): a fork during a direct write from private memory may corrupt the data.

@@ -416,8 +416,11 @@ absl::StatusOr<EntryFate> PartitionLog::Replay(const wal::Entry& entry) {
   }
   const RecordBatchView first(missing);
   const LogSegmentRef segment = segments_.Active();
-  GYRE_ASSIGN_OR_RETURN(const uint32_t last_crc, segment->LastCrc());
-  if (first.base_offset() != end_offset || previous_crc != last_crc ||
+  const absl::StatusOr<uint32_t> last_crc = segment->LastCrc();
+  // An online log would give the entry's offsets to new records.
+  if (!last_crc.ok()) GoOffline(last_crc.status());
+  GYRE_RETURN_IF_ERROR(last_crc.status());
+  if (first.base_offset() != end_offset || previous_crc != *last_crc ||
       first.leader_epoch() < epochs_.EpochOf(end_offset - 1) ||
       entry.end_offset - segment->base_offset() > INT32_MAX || !ValidateReplicated(missing).ok()) {
     return EntryFate::kUnmatched;

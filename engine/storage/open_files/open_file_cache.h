@@ -28,6 +28,7 @@ class OpenFileCache : public FileSystem {
   OpenFileCache(FileSystem& disk, size_t capacity)
       : disk_(disk), table_(std::make_shared<OpenFileTable>(disk, capacity)) {}
 
+  size_t capacity() const { return table_->capacity(); }
   OpenFileStats stats() const { return table_->stats(); }
 
   absl::StatusOr<FileRef> Open(const std::string& path, OpenMode mode) override;

@@ -113,14 +113,20 @@ absl::Status OpenFileTable::Sync(const EntryRef& entry) {
 }
 
 OpenFileTable::EntryRef OpenFileTable::FindIdle() {
-  for (size_t steps = 2 * closable_.size(); steps > 0; --steps) {
+  // Closing a dirty file takes a sync, so a clean file goes first if one is near.
+  constexpr int kMaxDirtyPassed = 32;
+  EntryRef first_dirty;
+  int dirty_count = 0;
+  for (size_t steps = 2 * closable_.size(); steps > 0 && dirty_count < kMaxDirtyPassed; --steps) {
     const EntryRef& entry = closable_.front();
     MoveTo(entry, &closable_);
     MutexLock lock(entry->mutex_);
     const bool was_used = std::exchange(entry->was_used_, false);
-    if (!was_used && entry->file_->reference_count() == 1) return entry;
+    if (was_used || entry->file_->reference_count() > 1) continue;
+    if (!entry->is_dirty_) return entry;
+    if (dirty_count++ == 0) first_dirty = entry;
   }
-  return nullptr;
+  return first_dirty;
 }
 
 FileRef OpenFileTable::TryClose(const EntryRef& entry) {

@@ -68,6 +68,8 @@ class OpenFileTable {
 
   OpenFileTable(FileSystem& disk, size_t capacity) : disk_(disk), capacity_(capacity) {}
 
+  size_t capacity() const { return capacity_; }
+
   // Opens the file at the path of `handle`. Forget must follow before `handle` is destroyed.
   absl::StatusOr<EntryRef> Open(const File& handle, OpenMode mode) ABSL_LOCKS_EXCLUDED(mutex_);
   void Forget(const EntryRef& entry) ABSL_LOCKS_EXCLUDED(mutex_);

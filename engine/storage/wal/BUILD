@@ -79,6 +79,7 @@ gyre_cc_library(
     deps = [
         ":wal_client",
         ":wal_space",
+        "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
 )

@@ -57,6 +57,11 @@ void LazySyncs::Remove(Client& log) {
   logs_.pop_back();
 }
 
+void LazySyncs::Forget(absl::Span<Client* const> logs) {
+  for (Client* log : logs) Remove(*log);
+  std::erase_if(queue_, [this](const std::shared_ptr<Client>& log) { return !Contains(*log); });
+}
+
 bool LazySyncs::AreAllSynced() const {
   return std::ranges::all_of(
       logs_, [](const Listed& listed) { return listed.log->synced_offset() >= listed.end_offset; });

@@ -16,6 +16,7 @@
 #include <memory>
 #include <vector>
 
+#include "absl/types/span.h"
 #include "engine/storage/wal/wal_client.h"
 #include "engine/storage/wal/wal_space.h"
 
@@ -41,8 +42,9 @@ class LazySyncs {
            int64_t size_bytes);
   // The log's synced offset has risen.
   void OnSynced(Client& log);
-  // The caller keeps `log` alive.
-  void Remove(Client& log);
+  // Drops every reference to `logs`, which the caller keeps alive.
+  void Forget(absl::Span<Client* const> logs);
+  size_t size() const { return logs_.size(); }
   bool Contains(const Client& log) const { return log.list_index_ != Client::kNotListed; }
   bool AreAllSynced() const;
 
@@ -71,6 +73,8 @@ class LazySyncs {
     int64_t sync_offset = 0;
     Mark after_sync;
   };
+
+  void Remove(Client& log);
 
   std::vector<Listed> logs_;
   std::deque<std::shared_ptr<Client>> queue_;  // may hold logs that are no longer kQueued

@@ -37,7 +37,8 @@ void RequestAll(const std::vector<wal::LazySyncs::Sync>& syncs) {
 
 WriteAheadLog::WriteAheadLog(DataDirectory& directory, WalOptions options)
     : options_(std::move(options)),
-      reserve_(*directory.reserve()),
+      reserve_(directory.reserve()),
+      max_unsynced_logs_(directory.file_system().capacity() / 4 * 3),
       file_(directory, options_.config.max_bytes),
       header_memory_(2 * wal::kBlockBytes) {
   DCHECK_LE(options_.config.buffer_bytes, wal::kMaxFrameBytes);
@@ -59,7 +60,8 @@ std::optional<uint64_t> WriteAheadLog::TryAdd(const std::shared_ptr<wal::Client>
     MutexLock lock(mutex_);
     // OnOffline may have come first, and would not come again.
     if (!Takes(run.size_bytes) || log->is_offline()) return std::nullopt;
-    if (Frame* const frame = FrameFor(entry_bytes)) {
+    const bool may_list = lazy_syncs_.Contains(*log) || lazy_syncs_.size() < max_unsynced_logs_;
+    if (Frame* const frame = may_list ? FrameFor(entry_bytes) : nullptr) {
       char* to = frame->bytes + frame->size_bytes;
       wal::EncodeEntryHeader(log->wal_id(), run.previous_crc, run.size_bytes, to);
       to += wal::kEntryHeaderBytes;
@@ -184,7 +186,7 @@ WriteAheadLog::Write WriteAheadLog::PrepareWrite() {
       (has_open_frame_ &&
        requested_end_entry_.load(std::memory_order_relaxed) > space_.head().entry);
   const int64_t growth_bytes =
-      reserve_.is_full() ? 0 : space_.WantedGrowth(options_.config.buffer_bytes);
+      reserve_->is_full() ? 0 : space_.WantedGrowth(options_.config.buffer_bytes);
   // Growth takes at most every second write from waiting frames.
   if (growth_bytes > 0 && (!is_frame_due || previous_ == Write::kFrame)) {
     SetBytes(space_.file_bytes(), zeros, growth_bytes);

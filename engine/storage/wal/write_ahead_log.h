@@ -3,8 +3,8 @@
 // frame until somebody waits for them. Segments are synced lazily (lazy_syncs.h), and only then
 // does the tail pass their entries.
 //
-// The WAL may refuse any run: while it is off, full, behind or has failed. The log then syncs its
-// own segment.
+// The WAL may refuse any run: while it is off, full, behind or has failed, or serves too many logs.
+// The log then syncs its own segment.
 //
 // Threads: any; completions run on the thread of the FileIo. The lock covers the copy of a run, but
 // no I/O and no call that a client acts on.
@@ -104,6 +104,10 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
   // Marks the file as empty, unless the WAL has failed. Precondition: every log is closed.
   absl::Status Close();
 
+  // Starts no further write, and leaves the file as it is. An outstanding write keeps the WAL
+  // alive, but no longer needs the directory.
+  void Abandon();
+
   WalStats stats() const;
 
  private:
@@ -142,7 +146,9 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
   void Fail(const absl::Status& reason) ABSL_LOCKS_EXCLUDED(mutex_);
 
   const WalOptions options_;
-  const DiskReserve& reserve_;
+  const std::shared_ptr<const DiskReserve> reserve_;
+  // A segment with unsynced records must keep its descriptor, or pay for a sync when it is closed.
+  const size_t max_unsynced_logs_;
 
   // Held over the I/O of the blocking calls; before mutex_.
   Mutex file_mutex_;

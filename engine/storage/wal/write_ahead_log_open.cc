@@ -75,7 +75,7 @@ absl::Status WriteAheadLog::Retire(absl::Span<wal::Client* const> logs) {
     MutexLock file_lock(file_mutex_);
     {
       MutexLock lock(mutex_);
-      for (wal::Client* log : logs) lazy_syncs_.Remove(*log);
+      lazy_syncs_.Forget(logs);
       if (header_.tail_entry == end_entry_) return absl::OkStatus();
       retired_.DropBelow(header_.tail_entry);
       for (const wal::Client* log : logs) retired_.Add(log->wal_id(), end_entry_);
@@ -85,6 +85,11 @@ absl::Status WriteAheadLog::Retire(absl::Span<wal::Client* const> logs) {
   // A log whose sync was running has made way for the next log.
   Advance();
   return absl::OkStatus();
+}
+
+void WriteAheadLog::Abandon() {
+  MutexLock lock(mutex_);
+  is_running_.store(false, std::memory_order_relaxed);
 }
 
 absl::Status WriteAheadLog::Close() {

@@ -1,6 +1,7 @@
 // What a start makes of the write-ahead log.
 #include <cerrno>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "engine/base/crc32c.h"
@@ -204,7 +205,42 @@ TEST_F(WalReplayTest, ATornLastFrameIsNoDamage) {
   EXPECT_EQ(Log(0).log_end_offset(), 2);
 }
 
-TEST_F(WalReplayTest, FramesBehindADamagedFrameAreStillRead) {
+TEST_F(WalReplayTest, ADamagedFileStopsTheStartAndStaysAsItIs) {
+  LoseThreeRecords();
+  const std::string whole = Bytes(kWalPath);
+  for (const auto& [position, size_bytes] : {std::pair{wal::kFirstPosition + 60, int64_t{4}},
+                                             std::pair{int64_t{0}, wal::kFirstPosition}}) {
+    Overwrite(kWalPath, 0, whole);
+    Overwrite(kWalPath, position, std::string(size_bytes, 'x'));
+    const std::string damaged = Bytes(kWalPath);
+    EXPECT_TRUE(absl::StrContains(TryStart().message(), "gyre_log repair"));
+    Kill();
+    EXPECT_TRUE(Bytes(kWalPath) == damaged);
+  }
+}
+
+TEST_F(WalReplayTest, NoFailedReadOfTheSegmentLeavesAShortLogOnline) {
+  const std::string records = LoseThreeRecords();
+  const std::string file = Bytes(kWalPath);
+  for (uint64_t nth = 1; nth <= 12; ++nth) {
+    // A stop of a broker that did not replay, so that the replay has to read the last batch.
+    ASSERT_TRUE(disk_.Remove(kWalPath).ok());
+    ASSERT_TRUE((*disk_.Open(kSegmentPath, OpenMode::kReadWrite))->Truncate(0).ok());
+    Overwrite(kSegmentPath, 0, records.substr(0, records.size() / 3));
+    Start();
+    ASSERT_TRUE(manager_->Close(1).ok());
+    Kill();
+    Overwrite(kWalPath, 0, file);
+    disk_.InjectFault({Fault::Operation::kRead, nth, EIO, false, kSegmentPath});
+    Start();
+    disk_.ClearFaults();
+    EXPECT_TRUE(Log(0).is_offline() || Log(0).log_end_offset() == 3) << nth;
+    Kill();
+  }
+}
+
+TEST_F(WalReplayTest, ARepairReadsTheFramesBehindADamagedFrame) {
+  options_.accepts_damaged_wal = true;
   StartWith(2);
   for (const int partition : {0, 0, 1, 0}) AddDurably(partition);
   CutPower();
@@ -217,6 +253,7 @@ TEST_F(WalReplayTest, FramesBehindADamagedFrameAreStillRead) {
 }
 
 TEST_F(WalReplayTest, EitherHeaderAloneLeadsToTheEntries) {
+  options_.accepts_damaged_wal = true;
   StartWith(1);
   for (const int64_t position : {int64_t{0}, wal::kBlockBytes}) {
     for (int i = 0; i < 150; ++i) AddDurably(0);

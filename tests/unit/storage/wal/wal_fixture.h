@@ -32,8 +32,10 @@ class WalFixture : public testing::Test {
   ~WalFixture() override { Kill(); }
 
   absl::Status TryStart() {
-    directory_ = *DataDirectory::Open(
-        disk_, "/data", {.fresh_cluster_id = Uuid{1, 1}, .fresh_directory_id = Uuid{2, 2}});
+    directory_ = *DataDirectory::Open(disk_, "/data",
+                                      {.fresh_cluster_id = Uuid{1, 1},
+                                       .fresh_directory_id = Uuid{2, 2},
+                                       .max_open_files = max_open_files_});
     auto manager = LogManager::Open(*directory_, options_);
     if (!manager.ok()) return manager.status();
     manager_ = *std::move(manager);
@@ -119,6 +121,7 @@ class WalFixture : public testing::Test {
   LogManagerOptions options_;
   std::unique_ptr<DataDirectory> directory_;
   std::unique_ptr<LogManager> manager_;
+  size_t max_open_files_ = 1024;
   int32_t epoch_ = 0;
   int batch_count_ = 0;
 };

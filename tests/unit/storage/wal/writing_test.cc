@@ -125,6 +125,26 @@ TEST_F(WalWritingTest, AppendsThatFindTheBuffersFullSyncTheirSegments) {
   EXPECT_EQ(Log(0).durable_offset(), 40);
 }
 
+TEST_F(WalWritingTest, WithFewOpenFilesNoAppendWaitsForTheSyncOfAnotherSegment) {
+  max_open_files_ = 16;
+  StartWith(40);
+  for (int i = 0; i < 200; ++i) {
+    const uint64_t syncs_before = disk_.sync_count();
+    Add(i % 40);
+    ASSERT_EQ(disk_.sync_count(), syncs_before) << i;
+    file_io_.RunAll();
+    ASSERT_EQ(Log(i % 40).durable_offset(), i / 40 + 1);
+  }
+}
+
+TEST_F(WalWritingTest, NoWriteBeginsAfterTheLogsAreGone) {
+  directory_ = *DataDirectory::Open(disk_, "/data", {.fresh_cluster_id = Uuid{1, 1}});
+  ASSERT_TRUE(LogManager::Open(*directory_, options_).ok());
+  directory_.reset();
+  EXPECT_TRUE(file_io_.RunOne());
+  EXPECT_TRUE(file_io_.idle());
+}
+
 TEST_F(WalWritingTest, TheFileGrowsOnlyWithTheTraffic) {
   StartWith(1);
   AddDurably(0);

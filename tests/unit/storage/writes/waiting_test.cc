@@ -128,7 +128,8 @@ TEST(MustNotBlockTest, TheCallerWritesOnlyIntoAPageThatIsKnownToBeCached) {
   EXPECT_FALSE(CallerWrites(f));
   EXPECT_TRUE(CallerWrites(f));
   f.AdvanceMs(60'000);
-  EXPECT_FALSE(CallerWrites(f));
+  EXPECT_TRUE(CallerWrites(f)) << "the file says that its last page is still cached";
+  f.AdvanceMs(60'000);
   f.disk.SetResident(false);
   EXPECT_FALSE(CallerWrites(f));
 }
