@@ -1,6 +1,7 @@
 """The write-ahead log of a real gyred: its cost, what survives through it, and volumes that hinder it."""
 import os
 import re
+import resource
 import shutil
 from pathlib import Path
 
@@ -126,6 +127,25 @@ def a_volume_without_room_takes_commits_and_leaves_its_reserve_alone(binary, hom
             check_equal(volume.outside("data/" + WAL).stat().st_size, 8192, "the size of the file")
 
 
+def after_a_failed_write_the_file_stays_untouched_and_nothing_is_lost(binary, home):
+    with broker(binary, [home / "data"]) as server:
+        orders = Orders(server, 2)
+        await_room(server)
+        orders.work(server, rounds=50)
+        # The next frame lies beyond this limit, and the end of every segment below.
+        resource.prlimit(server.process.pid, resource.RLIMIT_FSIZE, (200_000, resource.RLIM_INFINITY))
+        orders.work(server)
+        check_equal(metric(server, "gyre_log_wal_running"), 0, "gyre_log_wal_running")
+        check("stops and stays as it is" in server.stderr(), "the log does not tell of the failure")
+        failed = (home / "data" / WAL).read_bytes()
+        orders.work(server)
+        check_equal(server.stop(), 0, "exit code")
+        check((home / "data" / WAL).read_bytes() == failed, "the file was written after its failure")
+        server.start()
+        orders.check_kept(server)
+        check_equal(metric(server, "gyre_log_wal_running"), 1, "gyre_log_wal_running after a restart")
+
+
 def a_file_system_without_direct_io_has_a_working_log(binary, home):
     with (Volume(home / "ram", "-t", "ramfs", "none") as volume,
           broker(volume.enter(binary), [volume.path / "data"]) as server):
@@ -193,6 +213,7 @@ ALL = [
     a_disabled_log_is_replayed_and_removed_and_each_segment_is_synced,
     the_file_takes_a_twentieth_of_a_small_volume_and_is_used_again,
     a_volume_without_room_takes_commits_and_leaves_its_reserve_alone,
+    after_a_failed_write_the_file_stays_untouched_and_nothing_is_lost,
     a_file_system_without_direct_io_has_a_working_log,
     a_moved_partition_gets_its_entries_from_the_old_directory,
     a_topic_that_was_made_again_gets_no_old_record,
