@@ -256,3 +256,13 @@ gyre_cc_fuzz(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_fuzz(
+    name = "inline_produces_fuzz",
+    srcs = ["inline_produces_fuzz.cc"],
+    deps = [
+        "//engine/broker/handlers/records:inline_produces",
+        "//engine/record:record_batch",
+        "//tools/third_party:glog",
+    ],
+)

@@ -164,6 +164,7 @@ gyre_cc_test(
     name = "inline_produces_test",
     deps = [
         ":broker_test_util",
+        "//engine/broker/handlers:served_apis",
         "//engine/broker/handlers/records:inline_produces",
         "//engine/record:batch_builder",
     ],

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "engine/broker/handlers/served_apis.h"
 #include "engine/record/batch_builder.h"
 #include "gtest/gtest.h"
 #include "tests/unit/broker/broker_test_util.h"
@@ -13,13 +14,14 @@ namespace {
 
 class InlineProducesTest : public BrokerTest {
  protected:
-  std::string ProduceFrame(size_t value_bytes, Codec codec = Codec::kNone, int partitions = 1) {
+  std::string ProduceFrame(size_t value_bytes, Codec codec = Codec::kNone, int partitions = 1,
+                           int16_t version = 9) {
     const std::string records =
         BatchBuilder({.codec = codec}).Add(-1, "key", std::string(value_bytes, 'v')).Build();
     proto::ProduceRequest request = MakeProduce("t", records, /*acks=*/1);
     request.topic_data[0].partition_data.resize(partitions,
                                                 {.records = absl::string_view(records)});
-    return FrameOf(request, 9);
+    return FrameOf(request, version);
   }
 
   bool RunsInline(absl::string_view frame) {
@@ -37,6 +39,14 @@ TEST_F(InlineProducesTest, OnlyAFewSmallUncompressedBatchesRunInline) {
   EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kNone, 65)));
   EXPECT_FALSE(RunsInline(ProduceFrame(16'000, Codec::kNone, 7)));
   EXPECT_FALSE(RunsInline(ProduceFrame(100).substr(0, 80)));
+}
+
+TEST_F(InlineProducesTest, TheBatchesOfEveryServedVersionAreCounted) {
+  const ServedApi& produce = *FindServedApi(ApiKey::kProduce);
+  for (int16_t version = produce.min_version; version <= produce.max_version; ++version) {
+    EXPECT_TRUE(RunsInline(ProduceFrame(100, Codec::kNone, 64, version))) << version;
+    EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kNone, 65, version))) << version;
+  }
 }
 
 TEST_F(InlineProducesTest, AProcessorAppendsToAWarmLogAndLeavesAColdLogToAHandler) {

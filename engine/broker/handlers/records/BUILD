@@ -103,7 +103,6 @@ gyre_cc_library(
     deps = [
         "//engine/record:record_batch",
         "//proto:frame",
-        "//proto:produce",
         "//proto/wire:codec",
         "//tools/third_party:absl",
     ],

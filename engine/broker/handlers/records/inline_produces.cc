@@ -4,7 +4,6 @@
 
 #include "engine/record/record_batch.h"
 #include "proto/frame.h"
-#include "proto/produce.h"
 #include "proto/wire/reader.h"
 
 namespace gyre {
@@ -16,30 +15,42 @@ constexpr size_t kMaxSmallFrameBytes = size_t{17} << 10;
 // The appends of a larger request would hold up the processor's other connections for too long.
 constexpr size_t kMaxFrameBytes = size_t{96} << 10;
 constexpr size_t kMaxBatchCount = 64;
+constexpr int16_t kFirstFlexibleVersion = 9;
 
-// The number of batches; 0 unless each batch is small and uncompressed.
+void SkipTaggedFields(wire::Reader& reader, bool is_flexible) {
+  if (!is_flexible) return;
+  for (wire::TagReader tags(reader); tags.Next();) tags.TakeValue();
+}
+
+// The number of batches; 0 unless each batch is small and uncompressed. Decoding the request would
+// allocate on the processor, also for the requests that then go to a handler.
 size_t CountPlainBatches(absl::string_view frame) {
   wire::Reader reader(frame);
-  reader.set_allocation_limit(kMaxSmallFrameBytes);
   proto::RequestHeader header;
-  proto::ProduceRequest request;
-  if (!proto::DecodeRequestHeader(reader, header) ||
-      !request.Decode(reader, header.request_api_version)) {
-    return 0;
-  }
+  if (!proto::DecodeRequestHeader(reader, header)) return 0;
+  const bool is_flexible = header.request_api_version >= kFirstFlexibleVersion;
+  const auto read_count = [&] {
+    return reader.ReadCount(is_flexible, /*min_wire_size=*/1, /*memory_size=*/1);
+  };
+  reader.ReadNullableString(is_flexible);  // transactional_id
+  reader.ReadInt16();                      // acks
+  reader.ReadInt32();                      // timeout_ms
   size_t count = 0;
-  for (const auto& topic : request.topic_data) {
-    for (const auto& partition : topic.partition_data) {
-      const absl::string_view records = partition.records.bytes();
+  for (size_t topics = read_count(); topics > 0 && reader.ok(); --topics) {
+    reader.ReadString(is_flexible);
+    for (size_t partitions = read_count(); partitions > 0; --partitions, ++count) {
+      reader.ReadInt32();  // index
+      const absl::string_view records = reader.ReadNullableBytes(is_flexible).value_or("");
       // A small compressed batch may take any time to expand.
       if (records.size() < batch::kHeaderBytes || records.size() > kMaxSmallFrameBytes ||
           RecordBatchView(records).codec() != Codec::kNone) {
         return 0;
       }
-      ++count;
+      SkipTaggedFields(reader, is_flexible);
     }
+    SkipTaggedFields(reader, is_flexible);
   }
-  return count;
+  return reader.ok() ? count : 0;
 }
 
 }  // namespace
