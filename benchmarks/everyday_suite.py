@@ -5,7 +5,7 @@ import os
 import random
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
 
@@ -73,8 +73,8 @@ def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float) -> Resul
 
 
 def run_bare_loop(suite: Suite, partitions: int) -> Result:
-    command = [suite.binary("peers/everyday_loop"), f"--directory={suite.options.scratch}", f"--partitions={partitions}",
-               f"--client_core={CLIENT_CORE}", f"--seconds={turn_seconds(suite)}"]
+    command = [suite.binary("peers/everyday_loop"), f"--directory={suite.options.scratch}",
+               f"--partitions={partitions}", f"--client_core={CLIENT_CORE}", f"--seconds={turn_seconds(suite)}"]
     output = subprocess.run(pinned(SERVER_CORE, command), check=True, stdout=subprocess.PIPE, text=True).stdout
     result: Result = json.loads(output.splitlines()[-1])
     return result
@@ -92,7 +92,7 @@ def warm(suite: Suite, broker: Broker, seconds: float) -> None:
 
 
 def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int,
-               others: dict[str, Callable[[], Result]] | None = None) -> Rounds:
+               others: Mapping[str, Callable[[], Result]] | None = None) -> Rounds:
     """The rounds of all contenders, each on one topic that a dropped turn has written to, and of `others`."""
     for name in sorted(contenders, key=lambda name: name != "kafka"):  # Kafka's long warming serves the clients too.
         warm(suite, contenders[name], size(suite, 0, 50, 150) if name == "kafka" else 10)

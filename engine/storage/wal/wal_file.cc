@@ -43,7 +43,7 @@ absl::Status WalFile::WriteHeaders(File& file, const Header& header) {
 }
 
 absl::StatusOr<bool> WalFile::RemoveIfThere(absl::string_view name) {
-  const absl::Status removed = directory_.file_system().Remove(PathOf(name));
+  absl::Status removed = directory_.file_system().Remove(PathOf(name));
   if (removed.ok() || absl::IsNotFound(removed)) return removed.ok();
   return removed;
 }

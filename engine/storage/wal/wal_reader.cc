@@ -65,16 +65,18 @@ class Reader {
   // True when bytes_ holds the intact frame at `position`, and that frame begins with `entry`.
   absl::StatusOr<bool> TryLoadFrame(int64_t position, uint64_t entry) {
     GYRE_RETURN_IF_ERROR(Read(position, kFrameHeaderBytes));
-    const std::optional<FrameHeader> header = DecodeFrameHeader(bytes_);
-    if (!IsOurs(header) || header->first_entry != entry) return false;
+    const std::optional<FrameHeader> header = DecodeOwnFrame(bytes_);
+    if (!header.has_value() || header->first_entry != entry) return false;
     GYRE_RETURN_IF_ERROR(Read(position, header->size_bytes));
     return std::ssize(bytes_) == header->size_bytes && IsIntact(bytes_);
   }
 
-  bool IsOurs(const std::optional<FrameHeader>& header) const {
+  // None unless `bytes` begin like a frame with the header's salt.
+  std::optional<FrameHeader> DecodeOwnFrame(absl::string_view bytes) const {
+    const std::optional<FrameHeader> header = DecodeFrameHeader(bytes);
+    if (!header.has_value() || header->salt != contents_.header.salt) return std::nullopt;
     // The bound keeps the numbers of a frame's entries from wrapping around.
-    return header.has_value() && header->salt == contents_.header.salt &&
-           header->first_entry < UINT64_MAX / 2;
+    return header->first_entry < UINT64_MAX / 2 ? header : std::nullopt;
   }
 
   // Loads the frame that follows the entries read so far, and returns its position.
@@ -115,8 +117,8 @@ class Reader {
     for (const int64_t end = position + size_bytes; position < end; position += kMaxFrameBytes) {
       GYRE_RETURN_IF_ERROR(Read(position, kMaxFrameBytes));
       for (size_t at = 0; at < bytes_.size(); at += kBlockBytes) {
-        const auto header = DecodeFrameHeader(absl::string_view(bytes_).substr(at));
-        if (IsOurs(header)) noted_[header->first_entry] = position + static_cast<int64_t>(at);
+        const auto header = DecodeOwnFrame(absl::string_view(bytes_).substr(at));
+        if (header.has_value()) noted_[header->first_entry] = position + static_cast<int64_t>(at);
       }
     }
     return absl::OkStatus();
