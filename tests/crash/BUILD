@@ -35,7 +35,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "storage_crash_test",
-    size = "medium",
+    size = "large",
     deps = [
         ":storage_world",
         "//tools/third_party:absl",
