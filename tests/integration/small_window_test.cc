@@ -123,7 +123,7 @@ class SmallWindowTest : public ::testing::TestWithParam<Mode> {
       if (GetParam().from_file) {
         send.Append(FileSlice{file_.file(), 0, size_bytes});
       } else {
-        Buffer part = server_->server().response_buffers().Allocate(size_bytes);
+        Buffer part = Buffer::Allocate(size_bytes);
         std::fill_n(part.data(), size_bytes, 'x');
         send.Append(std::move(part));
       }
