@@ -95,7 +95,7 @@ struct TimestampResult {
   int32_t leader_epoch = -1;
 };
 
-// What a log has made of an entry of the write-ahead log.
+// The outcome of replaying one entry of the write-ahead log into a log.
 enum class EntryFate : uint8_t { kPresent, kAppended, kUnmatched };
 
 class PartitionLog : public Flushable,

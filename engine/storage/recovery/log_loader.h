@@ -23,7 +23,7 @@
 
 namespace gyre {
 
-// What a load has met, whether or not the load succeeded.
+// The findings of a load, whether or not the load succeeded.
 struct LoadFindings {
   bool was_recovered = false;  // the tail was truncated, or an index was rebuilt
   bool has_set_aside = false;  // bytes that might be records went to an ".aside" file

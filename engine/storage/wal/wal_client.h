@@ -11,7 +11,7 @@
 
 namespace gyre::wal {
 
-// What an entry makes durable. The client gets the value back when the entry is on the disk.
+// The records that an entry makes durable. The client gets the value back after the write.
 struct Coverage {
   // The records below this offset are not in the WAL, and need a sync of their segment.
   int64_t bypassed_offset = 0;

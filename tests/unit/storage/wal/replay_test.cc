@@ -1,4 +1,4 @@
-// What a start makes of the write-ahead log.
+// The replay of the write-ahead log at a start.
 #include <cerrno>
 #include <string>
 #include <utility>
