@@ -20,6 +20,10 @@
 namespace gyre {
 
 struct AppendRequest {
+  // The most that a caller with must_not_block writes itself. Clients whose batch size is 16 KiB
+  // may add their headers on top.
+  static constexpr int64_t kMaxUnblockedBytes = 17 << 10;
+
   // --- Filled by the caller.
   AppendOrigin origin = AppendOrigin::kClient;
   // Of the Produce request; decides which codecs are allowed.

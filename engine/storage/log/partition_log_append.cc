@@ -26,8 +26,6 @@ constexpr int kMaxRunRequests = 128;
 constexpr int64_t kMaxRunBytes = 4 << 20;
 // How often a writer may find the queue filled again before it hands over.
 constexpr int kMaxWriterPasses = 8;
-// The most that a caller with must_not_block writes itself.
-constexpr int64_t kMaxUnblockedBytes = 16 << 10;
 // After a longer pause the file's last page may be evicted.
 constexpr int64_t kTailStaysCachedMs = 1000;
 
@@ -147,10 +145,8 @@ bool PartitionLog::Prepare(AppendRequest* request) {
     request->record_errors = std::move(result.record_errors);
     return false;
   }
-  if (!is_replication) {
-    request->rewritten = std::move(result.rewritten);
-    if (!request->rewritten.empty()) request->records = request->rewritten;
-  }
+  request->rewritten = std::move(result.rewritten);
+  if (!request->rewritten.empty()) request->records = request->rewritten;
   // The reserve is kept for the coordinators: offset commits and metadata changes.
   request->awaits_room = reserve_ != nullptr && request->origin != AppendOrigin::kCoordinator &&
                          !reserve_->TryAdmit(std::ssize(request->records));
@@ -202,7 +198,7 @@ bool PartitionLog::TryWriteAtOnce(AppendRequest* request) {
 bool PartitionLog::MightWaitForDisk(const AppendRequest& request) {
   NextBatch batch = AsNextBatch(request);
   if (request.origin == AppendOrigin::kReplication || request.awaits_room ||
-      batch.size_bytes > kMaxUnblockedBytes ||
+      batch.size_bytes > AppendRequest::kMaxUnblockedBytes ||
       (write_path_ != nullptr && batch.size_bytes >= write_path_->direct_io().min_bytes)) {
     return true;
   }

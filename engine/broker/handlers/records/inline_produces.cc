@@ -3,6 +3,7 @@
 #include <cstddef>
 
 #include "engine/record/record_batch.h"
+#include "engine/storage/log/append_request.h"
 #include "proto/frame.h"
 #include "proto/wire/reader.h"
 
@@ -10,8 +11,8 @@ namespace gyre {
 
 namespace {
 
-// Holds a full batch of the Java producer's default size, 16 KiB.
-constexpr size_t kMaxSmallFrameBytes = size_t{17} << 10;
+// The log would pass a larger batch on to a handler.
+constexpr size_t kMaxSmallFrameBytes = AppendRequest::kMaxUnblockedBytes;
 // The appends of a larger request would hold up the processor's other connections for too long.
 constexpr size_t kMaxFrameBytes = size_t{96} << 10;
 constexpr size_t kMaxBatchCount = 64;
