@@ -163,19 +163,34 @@ void DelayedOperationPurgatory::Drop(DelayedOperation* operation) {
   operation->OnDrop();
 }
 
-void DelayedOperationPurgatory::Shutdown() {
+std::vector<RefPtr<DelayedOperation>> DelayedOperationPurgatory::Waiting() {
   std::vector<RefPtr<DelayedOperation>> waiting;
   for (size_t i = 0; i < kShardCount; ++i) {
     Shard& shard = shards_[i];
     MutexLock lock(shard.mutex);
-    shard.closed = true;
     for (const auto& [key, list] : shard.lists) {
       for (WatchLink* link = list->front(); link != nullptr; link = list->Next(link)) {
         waiting.emplace_back(link->operation);
       }
     }
   }
-  for (const RefPtr<DelayedOperation>& operation : waiting) Drop(operation.get());
+  return waiting;
+}
+
+void DelayedOperationPurgatory::CheckEveryOperation() {
+  for (const RefPtr<DelayedOperation>& operation : Waiting()) operation->RequestCheck();
+}
+
+void DelayedOperationPurgatory::CompleteEveryOperation() {
+  for (const RefPtr<DelayedOperation>& operation : Waiting()) operation->RequestComplete();
+}
+
+void DelayedOperationPurgatory::Shutdown() {
+  for (size_t i = 0; i < kShardCount; ++i) {
+    MutexLock lock(shards_[i].mutex);
+    shards_[i].closed = true;
+  }
+  for (const RefPtr<DelayedOperation>& operation : Waiting()) Drop(operation.get());
 }
 
 int64_t DelayedOperationPurgatory::watched_count() const {

@@ -54,6 +54,9 @@ class DelayedOperationPurgatory {
   size_t CheckAndComplete(WatchKey key);
   // Has every operation that watches `key` complete, whatever its condition.
   size_t CompleteAll(WatchKey key);
+  // The same two for all keys.
+  void CheckEveryOperation();
+  void CompleteEveryOperation();
 
   // Drops every operation (OnDrop) and, from now on, those that would wait.
   void Shutdown();
@@ -93,6 +96,8 @@ class DelayedOperationPurgatory {
   bool Watch(DelayedOperation* operation, absl::Span<const WatchKey> keys);
   void StartDeadline(DelayedOperation* operation);
   size_t RequestForKey(const WatchKey& key, uint32_t flag);
+  // Lists an operation once for each of its keys.
+  std::vector<RefPtr<DelayedOperation>> Waiting();
   // Takes a completed operation out of its lists and the timer. Idempotent.
   void Retire(DelayedOperation* operation);
   void Drop(DelayedOperation* operation);

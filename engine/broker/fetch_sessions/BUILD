@@ -13,6 +13,7 @@ gyre_cc_library(
     hdrs = ["fetch_session.h"],
     deps = [
         "//engine/base:uuid",
+        "//engine/broker/partitions:partition_watch",
         "//proto:fetch",
         "//proto/wire:error_code",
         "//tools/third_party:absl",

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <ranges>
+#include <utility>
 
-#include "absl/container/flat_hash_map.h"
-#include "absl/container/flat_hash_set.h"
 #include "glog/logging.h"
 #include "proto/wire/error_code.h"
 
@@ -29,77 +29,98 @@ To CopyWanted(const From& from) {
 int64_t FetchSession::BytesAddedBy(const FetchRequest& request) {
   size_t bytes = 0;
   for (const FetchRequest::Topic& topic : request.topics) {
-    bytes += topic.partitions.size() * (sizeof(Entry) + topic.topic.size());
+    bytes += topic.partitions.size() * (kEntryBytes + topic.topic.size());
   }
   return static_cast<int64_t>(bytes);
 }
 
 int64_t FetchSession::size_bytes() const {
-  size_t bytes = entries_.size() * sizeof(Entry);
-  for (const Entry& entry : entries_) bytes += entry.topic.size();
-  return static_cast<int64_t>(bytes);
+  return static_cast<int64_t>(entries_.size() * kEntryBytes + name_bytes_);
 }
 
-FetchSession::TopicKey FetchSession::KeyOf(const Entry& entry) const {
-  return {uses_topic_ids_ ? absl::string_view() : entry.topic, entry.topic_id};
+FetchSession::Key FetchSession::ByKey::Of(const std::unique_ptr<Entry>& entry) {
+  const absl::string_view name = entry->topic;
+  return {entry->topic_id.is_zero() ? name : "", entry->topic_id, entry->wanted.partition};
+}
+
+void FetchSession::Wake(Entry& entry) {
+  if (!std::exchange(entry.is_awake, true)) awake_.push_back(&entry);
+}
+
+bool FetchSession::WakeFired() {
+  return watcher_.TakeFired([this](PartitionWatch& watch) { Wake(static_cast<Entry&>(watch)); });
 }
 
 void FetchSession::Update(const std::vector<FetchRequest::Topic>& topics) {
-  absl::flat_hash_map<std::pair<TopicKey, int32_t>, const FetchRequest::Partition*> changes;
   for (const FetchRequest::Topic& topic : topics) {
     for (const FetchRequest::Partition& wanted : topic.partitions) {
-      changes[{{topic.topic, topic.topic_id}, wanted.partition}] = &wanted;
-    }
-  }
-  const auto take_change = [&changes](const TopicKey& topic, int32_t partition) {
-    const auto node = changes.extract(std::pair(topic, partition));
-    return node.empty() ? nullptr : node.mapped();
-  };
-  // The search starts at the end, where the partitions that just had records are.
-  for (auto entry = entries_.rbegin(); entry != entries_.rend() && !changes.empty(); ++entry) {
-    if (const auto* change = take_change(KeyOf(*entry), entry->wanted.partition)) {
-      entry->wanted = CopyWanted<Wanted>(*change);
-    }
-  }
-  if (changes.empty()) return;
-  entries_.reserve(entries_.size() + changes.size());
-  for (const FetchRequest::Topic& topic : topics) {
-    for (const FetchRequest::Partition& wanted : topic.partitions) {
-      if (const auto* added = take_change({topic.topic, topic.topic_id}, wanted.partition)) {
-        entries_.push_back({std::string(topic.topic), topic.topic_id, CopyWanted<Wanted>(*added)});
+      auto found = entries_.find(Key(topic.topic, topic.topic_id, wanted.partition));
+      if (found == entries_.end()) {
+        auto entry = std::make_unique<Entry>(watcher_);
+        entry->topic = std::string(topic.topic);
+        entry->topic_id = topic.topic_id;
+        entry->wanted.partition = wanted.partition;
+        entry->turn = ++last_turn_;
+        name_bytes_ += topic.topic.size();
+        found = entries_.insert(std::move(entry)).first;
       }
+      (*found)->wanted = CopyWanted<Wanted>(wanted);
+      Wake(**found);
     }
   }
 }
 
 void FetchSession::Forget(const std::vector<FetchRequest::ForgottenTopic>& topics) {
-  if (topics.empty()) return;
-  absl::flat_hash_map<TopicKey, absl::flat_hash_set<int32_t>> forgotten;
+  std::vector<std::unique_ptr<Entry>> forgotten;
   for (const FetchRequest::ForgottenTopic& topic : topics) {
-    forgotten[{topic.topic, topic.topic_id}].insert(topic.partitions.begin(),
-                                                    topic.partitions.end());
+    for (const int32_t partition : topic.partitions) {
+      auto node = entries_.extract(Key(topic.topic, topic.topic_id, partition));
+      if (node.empty()) continue;
+      node.value()->is_awake = false;
+      name_bytes_ -= node.value()->topic.size();
+      forgotten.push_back(std::move(node.value()));
+    }
   }
-  std::erase_if(entries_, [&](const Entry& entry) {
-    const auto topic = forgotten.find(KeyOf(entry));
-    return topic != forgotten.end() && topic->second.contains(entry.wanted.partition);
-  });
-  // The copy has no spare capacity, which size_bytes() would miss. Without exceptions,
-  // shrink_to_fit does nothing.
-  entries_ = std::vector<Entry>(entries_);
+  if (forgotten.empty()) return;
+  std::erase_if(awake_, [](const Entry* entry) { return !entry->is_awake; });
+  // size_bytes() would miss spare capacity. Without exceptions, shrink_to_fit does nothing.
+  awake_ = std::vector<Entry*>(awake_);
+  entries_.rehash(0);
+}
+
+void FetchSession::List(size_t first, std::vector<FetchRequest::Topic>& topics) {
+  const auto listed = std::ranges::subrange(awake_).next(static_cast<ptrdiff_t>(first));
+  std::ranges::sort(listed, {}, &Entry::turn);
+  for (const Entry* entry : listed) {
+    if (topics.empty() || topics.back().topic_id != entry->topic_id ||
+        topics.back().topic != entry->topic) {
+      topics.push_back({.topic = entry->topic, .topic_id = entry->topic_id});
+    }
+    topics.back().partitions.push_back(CopyWanted<FetchRequest::Partition>(entry->wanted));
+  }
 }
 
 void FetchSession::Expand(FetchRequest& request) {
   Update(request.topics);
   if (id_ != kNoFetchSession) Forget(request.forgotten_topics_data);
-  std::vector<FetchRequest::Topic>& topics = request.topics;
-  topics.clear();
-  for (const Entry& entry : entries_) {
-    if (topics.empty() || topics.back().topic_id != entry.topic_id ||
-        topics.back().topic != entry.topic) {
-      topics.push_back({.topic = entry.topic, .topic_id = entry.topic_id});
-    }
-    topics.back().partitions.push_back(CopyWanted<FetchRequest::Partition>(entry.wanted));
-  }
+  WakeFired();
+  request.topics.clear();
+  List(0, request.topics);
+}
+
+bool FetchSession::ExpandByFired(std::vector<FetchRequest::Topic>& topics) {
+  const size_t listed_count = awake_.size();
+  const bool has_fired = WakeFired();
+  List(listed_count, topics);
+  return has_fired;
+}
+
+void FetchSession::ExpandAfterAclChange(uint64_t acls_version,
+                                        std::vector<FetchRequest::Topic>& topics) {
+  if (std::exchange(acls_version_, acls_version) == acls_version) return;
+  const size_t listed_count = awake_.size();
+  for (const std::unique_ptr<Entry>& entry : entries_) Wake(*entry);
+  List(listed_count, topics);
 }
 
 bool FetchSession::Entry::NoteSent(const FetchResponse::Partition& answer) {
@@ -107,31 +128,36 @@ bool FetchSession::Entry::NoteSent(const FetchResponse::Partition& answer) {
   const bool failed = answer.error_code != ErrorCode::kNone;
   const bool moved = answer.high_watermark != sent_high_watermark ||
                      answer.log_start_offset != sent_log_start_offset;
+  const bool would_repeat =
+      failed || !answer.records.empty() || answer.diverging_epoch.end_offset >= 0;
   // The -1 makes the first good answer after an error count as news.
   sent_high_watermark = failed ? -1 : answer.high_watermark;
   sent_log_start_offset = answer.log_start_offset;
-  sent_records = !answer.records.empty();
-  return failed || moved || sent_records || answer.diverging_epoch.end_offset >= 0;
+  is_awake = would_repeat || wanted.fetch_offset != answer.high_watermark || !was_ever_armed();
+  return would_repeat || moved;
 }
 
 void FetchSession::Trim(FetchResponse& response) {
   const bool is_first = id_ == kNoFetchSession;
   size_t next = 0;
   for (FetchResponse::Topic& topic : response.responses) {
-    CHECK_LE(next + topic.partitions.size(), entries_.size());
+    CHECK_LE(next + topic.partitions.size(), awake_.size());
     size_t kept_count = 0;
     for (FetchResponse::Partition& answer : topic.partitions) {
-      Entry& entry = entries_[next++];
-      if (entry.topic.empty()) entry.topic = std::string(topic.topic);
+      Entry& entry = *awake_[next++];
+      if (entry.topic.empty() && !entry.topic_id.is_zero()) {
+        entry.topic = std::string(topic.topic);
+        name_bytes_ += entry.topic.size();
+      }
+      if (!is_first && !answer.records.empty()) entry.turn = ++last_turn_;
       if (entry.NoteSent(answer) || is_first) std::swap(topic.partitions[kept_count++], answer);
     }
     topic.partitions.resize(kept_count);
   }
-  DCHECK_EQ(next, entries_.size());
+  DCHECK_EQ(next, awake_.size());
+  std::erase_if(awake_, [](const Entry* entry) { return !entry->is_awake; });
   if (is_first) return;
   std::erase_if(response.responses, [](const auto& topic) { return topic.partitions.empty(); });
-  std::stable_partition(entries_.begin(), entries_.end(),
-                        [](const Entry& entry) { return !entry.sent_records; });
 }
 
 }  // namespace gyre

@@ -1,19 +1,27 @@
 // One fetch session (KIP-227): the partitions that a client reads, in reading order, each with its
-// position and with the offsets last sent. The session expands an incremental request to a full
-// one and trims the full response to its news, so the reading code treats all fetches alike.
+// position and with the offsets last sent. The session expands an incremental request to the
+// partitions that may have news, and trims the response to the news, so the reading code treats all
+// fetches alike.
+//
+// A partition that was read to its end rests: requests leave it out until the client names it or
+// its watch fires. A request therefore costs time only for the partitions that are awake.
 //
 // Threads: handoff, between the cache and one request at a time.
-// Invariant: no partition is listed twice.
+// Invariants: no partition is listed twice; the watch of a resting partition is armed or has fired.
 #ifndef GYRE_ENGINE_BROKER_FETCH_SESSIONS_FETCH_SESSION_H_
 #define GYRE_ENGINE_BROKER_FETCH_SESSIONS_FETCH_SESSION_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
-#include <utility>
+#include <tuple>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
+#include "absl/hash/hash.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/uuid.h"
+#include "engine/broker/partitions/partition_watch.h"
 #include "proto/fetch.h"
 
 namespace gyre {
@@ -30,8 +38,19 @@ class FetchSession {
   static int64_t BytesAddedBy(const proto::FetchRequest& request);
 
   // Applies the changed, added and forgotten partitions of `request`, then replaces its topics by
-  // all partitions of the session. The new topic names point into the session until Trim.
+  // the partitions that are awake. The new topic names point into the session until Trim.
   void Expand(proto::FetchRequest& request);
+  // Adds the resting partitions whose watches have fired to the expanded request, and appends them
+  // to `topics`. Returns whether the watch of any partition has fired, of an awake one too.
+  bool ExpandByFired(std::vector<proto::FetchRequest::Topic>& topics);
+  // Adds all resting partitions in the same way, if `acls_version` differs from the last call's.
+  void ExpandAfterAclChange(uint64_t acls_version, std::vector<proto::FetchRequest::Topic>& topics);
+
+  // The watch of the expanded request's partition at `index`. A partition whose watch was never
+  // armed does not rest; any other watch must be armed before each read.
+  PartitionWatch& watch(size_t index) { return *awake_[index]; }
+  WatchKey watch_key() const { return watcher_.watch_key(); }
+  bool has_resting() const { return awake_.size() < entries_.size(); }
 
   // Notes the offsets of `response`. Except in the session's first response, removes partitions
   // without news, and moves partitions with records to the end of the reading order.
@@ -44,12 +63,12 @@ class FetchSession {
   bool uses_topic_ids() const { return uses_topic_ids_; }
   const std::string& principal() const { return principal_; }
   int64_t partition_count() const { return static_cast<int64_t>(entries_.size()); }
-  // The memory of the partitions. Takes time in proportion to their number.
+  // The memory of the partitions.
   int64_t size_bytes() const;
 
  private:
-  // A topic as requests name it: either the name is empty or the id is zero.
-  using TopicKey = std::pair<absl::string_view, Uuid>;
+  // A partition as requests name it: either the topic's name is empty or its id is zero.
+  using Key = std::tuple<absl::string_view, Uuid, int32_t>;
 
   // The fields of a request's partition that reading needs, in a third of the memory.
   struct Wanted {
@@ -59,27 +78,50 @@ class FetchSession {
     int32_t last_fetched_epoch;
     int32_t partition_max_bytes;
   };
-  struct Entry {
-    // With topic ids, the name is empty until a response has resolved the id.
-    std::string topic;
-    Uuid topic_id;
-    Wanted wanted;
-    int64_t sent_high_watermark = -1;
-    int64_t sent_log_start_offset = -1;
-    bool sent_records = false;
+  struct Entry : PartitionWatch {
+    using PartitionWatch::PartitionWatch;
 
     // Returns whether `answer` has news for the client.
     bool NoteSent(const proto::FetchResponse::Partition& answer);
+
+    // With topic ids, the name is empty until a response has resolved the id.
+    std::string topic;
+    Uuid topic_id;
+    Wanted wanted = {};
+    int64_t sent_high_watermark = -1;
+    int64_t sent_log_start_offset = -1;
+    uint64_t turn = 0;  // The reading order is that of ascending turns.
+    bool is_awake = false;
+  };
+  // Hashes and compares entries by their keys.
+  struct ByKey {
+    using is_transparent = void;
+
+    static Key Of(const Key& key) { return key; }
+    static Key Of(const std::unique_ptr<Entry>& entry);
+    size_t operator()(const auto& value) const { return absl::Hash<Key>()(Of(value)); }
+    bool operator()(const auto& a, const auto& b) const { return Of(a) == Of(b); }
   };
 
-  TopicKey KeyOf(const Entry& entry) const;
+  // With the allocator's header and the places in the table and in awake_.
+  static constexpr size_t kEntryBytes = sizeof(Entry) + 48;
+
   void Update(const std::vector<proto::FetchRequest::Topic>& topics);
   void Forget(const std::vector<proto::FetchRequest::ForgottenTopic>& topics);
+  void Wake(Entry& entry);
+  bool WakeFired();
+  // Sorts awake_ from `first` on, and appends those entries to `topics`.
+  void List(size_t first, std::vector<proto::FetchRequest::Topic>& topics);
 
   const bool uses_topic_ids_;
   const std::string principal_;
   int32_t id_ = kNoFetchSession;
-  std::vector<Entry> entries_;
+  PartitionWatcher watcher_;  // outlives the entries
+  absl::flat_hash_set<std::unique_ptr<Entry>, ByKey, ByKey> entries_;
+  std::vector<Entry*> awake_;  // between Expand and Trim, in the order of the expanded request
+  size_t name_bytes_ = 0;
+  uint64_t last_turn_ = 0;
+  uint64_t acls_version_ = 0;
 };
 
 }  // namespace gyre

@@ -13,6 +13,7 @@ gyre_cc_library(
     hdrs = ["partition.h"],
     deps = [
         ":partition_counts",
+        ":partition_watch",
         "//engine/base:ref_ptr",
         "//engine/base:uuid",
         "//engine/purgatory:delayed_operation_purgatory",
@@ -59,6 +60,19 @@ gyre_cc_library(
         ":replica_manager",
         "//engine/metrics:exposition",
         "//engine/storage:log_manager",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "partition_watch",
+    srcs = ["partition_watch.cc"],
+    hdrs = ["partition_watch.h"],
+    deps = [
+        "//engine/base:intrusive_list",
+        "//engine/base:ref_ptr",
+        "//engine/concurrent:mutex",
+        "//engine/purgatory:delayed_operation_purgatory",
         "//tools/third_party:absl",
     ],
 )

@@ -15,6 +15,7 @@
 #include "engine/base/ref_ptr.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/partitions/partition_counts.h"
+#include "engine/broker/partitions/partition_watch.h"
 #include "engine/purgatory/delayed_operation.h"
 #include "engine/storage/directory/topic_partition.h"
 #include "engine/storage/log/partition_log.h"
@@ -32,6 +33,8 @@ class Partition final : public RefCounted {
   PartitionLog& log() const { return *log_; }
   // The purgatory key of requests that wait for this partition.
   WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
+  // Fired by each change that a Fetch reports.
+  PartitionWatchList& watches() const { return *watches_; }
 
   int32_t leader_epoch() const { return leader_epoch_.load(std::memory_order_acquire); }
   // Precondition: the log has started `epoch` (PartitionLog::StartLeaderEpoch).
@@ -71,6 +74,7 @@ class Partition final : public RefCounted {
 
   const Uuid topic_id_;
   const LogRef log_;
+  const RefPtr<PartitionWatchList> watches_ = MakeRef<PartitionWatchList>();
   std::atomic<int32_t> leader_epoch_;
   std::atomic<int64_t> high_watermark_;
   std::atomic<bool> deleted_{false};

@@ -238,7 +238,10 @@ absl::Status ReplicaManager::ChangePartition(const TopicImage& topic, int32_t in
     const absl::Status started = log.StartLeaderEpoch(leader_epoch);
     if (!started.ok()) return started;
   }
-  partition->SetLeaderEpoch(leader_epoch);
+  if (partition->leader_epoch() != leader_epoch) {
+    partition->SetLeaderEpoch(leader_epoch);
+    WakeWaiters(*partition);
+  }
   Shard& shard = ShardOf(topic.name);
   MutexLock lock(shard.mutex);
   Partitions& partitions = shard.topics[topic.name];
@@ -302,7 +305,11 @@ void ReplicaManager::OnSettled(PartitionLog& log) {
   }
 }
 
-void ReplicaManager::OnOffline(PartitionLog& log) {
+void ReplicaManager::OnOffline(PartitionLog& log) { WakeWaiters(log); }
+
+void ReplicaManager::OnStartMoved(PartitionLog& log) { WakeWaiters(log); }
+
+void ReplicaManager::WakeWaiters(const PartitionLog& log) {
   const TopicPartition& topic_partition = log.topic_partition();
   if (const PartitionRef partition = Find(topic_partition.topic, topic_partition.partition)) {
     WakeWaiters(*partition);
@@ -312,6 +319,7 @@ void ReplicaManager::OnOffline(PartitionLog& log) {
 void ReplicaManager::WakeWaiters(const Partition& partition) {
   produce_purgatory_.CheckAndComplete(partition.watch_key());
   fetch_purgatory_.CheckAndComplete(partition.watch_key());
+  partition.watches().Fire(fetch_purgatory_);
 }
 
 std::vector<PartitionRef> ReplicaManager::All() const {
@@ -327,17 +335,8 @@ std::vector<PartitionRef> ReplicaManager::All() const {
   return all;
 }
 
-void ReplicaManager::CheckDelayedFetches() {
-  if (fetch_purgatory_.pending_count() == 0) return;
-  for (const PartitionRef& partition : All()) {
-    fetch_purgatory_.CheckAndComplete(partition->watch_key());
-  }
-}
+void ReplicaManager::CheckDelayedFetches() { fetch_purgatory_.CheckEveryOperation(); }
 
-void ReplicaManager::CompleteDelayedFetches() {
-  for (const PartitionRef& partition : All()) {
-    fetch_purgatory_.CompleteAll(partition->watch_key());
-  }
-}
+void ReplicaManager::CompleteDelayedFetches() { fetch_purgatory_.CompleteEveryOperation(); }
 
 }  // namespace gyre

@@ -95,6 +95,7 @@ class ReplicaManager : public LogListener {
   // --- LogListener.
   void OnSettled(PartitionLog& log) override;
   void OnOffline(PartitionLog& log) override;
+  void OnStartMoved(PartitionLog& log) override;
 
  private:
   static constexpr size_t kShardCount = 64;
@@ -126,6 +127,7 @@ class ReplicaManager : public LogListener {
   absl::StatusOr<LogRef> OpenLog(const TopicPartition& topic_partition, const Uuid& topic_id,
                                  const LogConfig& config, const Uuid& directory_id);
   void WakeWaiters(const Partition& partition);
+  void WakeWaiters(const PartitionLog& log);
 
   const BrokerConfig& config_;
   DelayedOperationPurgatory& produce_purgatory_;

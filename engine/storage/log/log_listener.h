@@ -21,6 +21,8 @@ class LogListener {
   virtual void OnSettled(PartitionLog& log) = 0;
   // The log went offline: its unsettled records will never be settled.
   virtual void OnOffline(PartitionLog& log) = 0;
+  // log_start_offset() has risen.
+  virtual void OnStartMoved(PartitionLog& /*log*/) {}
 };
 
 // Threads: any. The lock is held over the calls, so no call reaches a listener after Remove.

@@ -51,6 +51,7 @@ absl::Status PartitionLog::RetireSegmentsBefore(int64_t offset, std::vector<std:
     segments_.RemoveOldest(count);
     CheckInvariants();
   }
+  listeners_.Tell(&LogListener::OnStartMoved, *this);
   MutexLock write_lock(write_mutex_);
   epochs_.TruncateFromStart(log_start_offset());
   return producers_.RemoveSnapshots(0, first_base);

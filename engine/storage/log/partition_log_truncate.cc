@@ -119,6 +119,7 @@ absl::Status PartitionLog::DeleteRecordsBefore(int64_t offset) {
     log_start_offset_.store(std::max(log_start_offset(), offset), std::memory_order_release);
     CheckInvariants();
   }
+  listeners_.Tell(&LogListener::OnStartMoved, *this);
   epochs_.TruncateFromStart(log_start_offset());
   absl::Status freed;
   if (offset == log_end_offset() && segments_.Active()->base_offset() < offset)

@@ -20,6 +20,7 @@ gyre_cc_library(
         "//engine/broker/fetch_sessions:fetch_session_cache",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/quotas:quota_ticket",
+        "//engine/broker/security/acl:authorizer",
         "//proto:fetch",
     ],
 )
@@ -38,6 +39,7 @@ gyre_cc_library(
         "//engine/broker/fetch_sessions:fetch_session_cache",
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/partitions:partition",
+        "//engine/broker/partitions:partition_watch",
         "//engine/broker/partitions:replica_manager",
         "//engine/broker/security/acl",
         "//engine/fs:file_slice",
@@ -102,6 +104,7 @@ gyre_cc_library(
     hdrs = ["inline_produces.h"],
     deps = [
         "//engine/record:record_batch",
+        "//engine/storage/log:append_request",
         "//proto:frame",
         "//proto/wire:codec",
         "//tools/third_party:absl",

@@ -9,6 +9,7 @@
 #include "engine/broker/handlers/records/fetch_operation.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/quotas/quota_ticket.h"
+#include "engine/broker/security/acl/authorizer.h"
 #include "proto/fetch.h"
 
 namespace gyre {
@@ -38,6 +39,9 @@ void HandleFetch(const BrokerServices& services, RequestContext context) {
   const ErrorCode error = services.fetch_sessions->Begin(request, uses_topic_ids, session,
                                                          context.session().principal());
   if (error != ErrorCode::kNone) return context.Reply(proto::FetchResponse{.error_code = error});
+  if (session != nullptr && services.authorizer != nullptr) {
+    session->ExpandAfterAclChange(services.authorizer->acls_version(), request.topics);
+  }
   const auto owner_of_names =
       uses_topic_ids ? ResolveTopicIds(services.metadata, request) : nullptr;
   MakeRef<FetchOperation>(services, std::move(context), request, std::move(session))->Start();

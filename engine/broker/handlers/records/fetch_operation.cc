@@ -39,27 +39,31 @@ FetchOperation::FetchOperation(const BrokerServices& services, RequestContext co
       max_wait_ms_(request.max_wait_ms),
       max_bytes_(std::clamp(request.max_bytes, 0, services.config.fetch_max_bytes)),
       min_bytes_(std::min<int64_t>(request.min_bytes, max_bytes_)) {
-  topics_.resize(request.topics.size());
-  for (size_t t = 0; t < topics_.size(); ++t) {
-    const auto& from = request.topics[t];
-    TopicState& topic = topics_[t];
+  AddPartitions(request.topics);
+}
+
+void FetchOperation::AddPartitions(const std::vector<proto::FetchRequest::Topic>& topics) {
+  if (topics_.empty()) topics_.reserve(topics.size());
+  for (const proto::FetchRequest::Topic& from : topics) {
+    TopicState& topic = topics_.emplace_back();
     topic.name = std::string(from.topic);
     topic.id = from.topic_id;
     topic.partitions.resize(from.partitions.size());
-    partition_count_ += topic.partitions.size();
     const bool is_allowed = MayRead(topic);
-    for (size_t p = 0; p < topic.partitions.size(); ++p) {
+    for (size_t p = 0; p < topic.partitions.size(); ++p, ++partition_count_) {
       PartitionState& state = topic.partitions[p];
       state.index = from.partitions[p].partition;
       state.current_leader_epoch = from.partitions[p].current_leader_epoch;
       state.last_fetched_epoch = from.partitions[p].last_fetched_epoch;
       state.fetch_offset = from.partitions[p].fetch_offset;
       state.max_bytes = std::max(from.partitions[p].partition_max_bytes, 0);
+      if (session_ != nullptr) state.watch = &session_->watch(partition_count_);
       if (is_allowed) {
         FindPartition(topic, state);
       } else {
         state.why_missing = ErrorCode::kTopicAuthorizationFailed;
       }
+      if (state.partition) ++found_count_;
     }
   }
 }
@@ -92,15 +96,22 @@ void FetchOperation::FindPartition(const TopicState& topic, PartitionState& stat
 void FetchOperation::Start() {
   context_.ReleaseFrame();
   ReadAll();
+  const bool can_get_records = found_count_ > 0 || (session_ != nullptr && session_->has_resting());
+  if (MustAnswer() || max_wait_ms_ <= 0 || !can_get_records) return Answer();
+  services_.replicas.fetch_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this),
+                                                            WatchKeys());
+}
+
+std::vector<WatchKey> FetchOperation::WatchKeys() const {
+  if (session_ != nullptr) return {session_->watch_key()};
   std::vector<WatchKey> keys;
-  keys.reserve(partition_count_);
+  keys.reserve(found_count_);
   for (const TopicState& topic : topics_) {
     for (const PartitionState& state : topic.partitions) {
       if (state.partition) keys.push_back(state.partition->watch_key());
     }
   }
-  if (MustAnswer() || max_wait_ms_ <= 0 || keys.empty()) return Answer();
-  services_.replicas.fetch_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this), keys);
+  return keys;
 }
 
 bool FetchOperation::MustAnswer() const { return must_tell_ || ready_bytes_ >= min_bytes_; }
@@ -108,7 +119,7 @@ bool FetchOperation::MustAnswer() const { return must_tell_ || ready_bytes_ >= m
 void FetchOperation::ReadAll() {
   read_bytes_ = 0;
   ready_bytes_ = 0;
-  must_tell_ = false;
+  must_tell_ = has_lost_partition_;
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
       // The first batch of the answer is given whole, whatever its size, so that
@@ -135,6 +146,7 @@ void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one
     return;
   }
   const Partition& partition = *state.partition;
+  if (state.watch != nullptr) state.watch->Arm(partition.watches());
   state.error = partition.CheckUsable();
   if (state.error != ErrorCode::kNone) return;
   // In Fetch alone, Kafka takes every negative epoch for none.
@@ -193,17 +205,29 @@ bool FetchOperation::HasNewData() const {
   return false;
 }
 
+bool FetchOperation::TakeSessionChanges() {
+  std::vector<proto::FetchRequest::Topic> woken;
+  if (!session_->ExpandByFired(woken)) return false;
+  const size_t missing_count = partition_count_ - found_count_;
+  AddPartitions(woken);
+  has_lost_partition_ |= partition_count_ - found_count_ > missing_count;
+  return true;
+}
+
 bool FetchOperation::TryComplete() {
   if (context_.abandoned()) return ForceComplete();
   // Most wake-ups are for one of many partitions; the reads are not free.
-  if (!HasNewData()) return false;
+  if (!(session_ != nullptr ? TakeSessionChanges() : HasNewData())) return false;
   ReadAll();
   return MustAnswer() && ForceComplete();
 }
 
 void FetchOperation::OnComplete() {
   // At the deadline there may be some bytes, if not enough of them.
-  if (!MustAnswer()) ReadAll();
+  if (!MustAnswer()) {
+    if (session_ != nullptr) TakeSessionChanges();
+    ReadAll();
+  }
   Answer();
 }
 

@@ -20,6 +20,7 @@
 #include "engine/broker/api/request_context.h"
 #include "engine/broker/fetch_sessions/fetch_session.h"
 #include "engine/broker/partitions/partition.h"
+#include "engine/broker/partitions/partition_watch.h"
 #include "engine/fs/file_slice.h"
 #include "engine/memory/buffer.h"
 #include "engine/purgatory/delayed_operation.h"
@@ -33,8 +34,8 @@ class FetchOperation final : public DelayedOperation {
  public:
   static constexpr int16_t kFirstVersionWithTopicIds = 13;
 
-  // `request` names every partition to read, and has a name for each known topic id. `session` is
-  // null, or borrowed from the broker's cache.
+  // `request` names the partitions to read, and has a name for each known topic id. `session` is
+  // null, or borrowed from the broker's cache; the session adds partitions that change later.
   FetchOperation(const BrokerServices& services, RequestContext context,
                  const proto::FetchRequest& request, std::unique_ptr<FetchSession> session);
 
@@ -51,6 +52,7 @@ class FetchOperation final : public DelayedOperation {
     int64_t max_bytes = 0;
     PartitionRef partition;                                       // null: not here
     ErrorCode why_missing = ErrorCode::kUnknownTopicOrPartition;  // without partition
+    PartitionWatch* watch = nullptr;                              // null without a session
     // Results of the latest read.
     ErrorCode error = ErrorCode::kNone;
     int64_t high_watermark = -1;
@@ -87,13 +89,17 @@ class FetchOperation final : public DelayedOperation {
   void OnComplete() override;
   void OnDrop() override { context_.Close("the broker stops"); }
 
-  // Asked at every request for every topic of the session, so a lost right ends the reading.
+  void AddPartitions(const std::vector<proto::FetchRequest::Topic>& topics);
+  // Asked at every request for every topic that is read, so a lost right ends the reading.
   bool MayRead(const TopicState& topic) const;
   // Sets `state.partition`, or else `state.why_missing`.
   void FindPartition(const TopicState& topic, PartitionState& state) const;
   void ReadAll();
   void Read(PartitionState& state, int64_t max_bytes, bool min_one_batch);
+  std::vector<WatchKey> WatchKeys() const;
   bool HasNewData() const;
+  // HasNewData for a fetch with a session. Adds the resting partitions that have changed.
+  bool TakeSessionChanges();
   bool MustAnswer() const;
   void Answer();
   // Gives the slice a descriptor for the send. Without a spare descriptor the records are copied.
@@ -116,6 +122,9 @@ class FetchOperation final : public DelayedOperation {
   const int64_t min_bytes_;
   std::vector<TopicState> topics_;
   size_t partition_count_ = 0;
+  size_t found_count_ = 0;  // of the partitions, those that are here
+  // A partition that vanishes during the wait is urgent, also one that was resting.
+  bool has_lost_partition_ = false;
   // Sums of the latest read.
   int64_t read_bytes_ = 0;
   int64_t ready_bytes_ = 0;

@@ -55,6 +55,7 @@ void Authorizer::SetAcls(std::shared_ptr<const AclTable> table) {
   MutexLock lock(mutex_);
   index_.swap(index);
   newest_.store(index_.get(), std::memory_order_release);
+  acls_version_.fetch_add(1, std::memory_order_release);
 }
 
 void Authorizer::WarnAboutNewAcl(const Acl& acl, const AclIndex& before) {

@@ -34,6 +34,8 @@ class Authorizer {
 
   // Replaces all ACLs, and warns of doubtful new ones. Cheap when `table` is the present table.
   void SetAcls(std::shared_ptr<const AclTable> table) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Rises after each replacement.
+  uint64_t acls_version() const { return acls_version_.load(std::memory_order_acquire); }
 
   // These two count the decision and write its audit line.
   bool Authorize(const AclClient& client, ApiKey api, AclOperation operation,
@@ -72,6 +74,7 @@ class Authorizer {
   std::shared_ptr<const AclIndex> index_ ABSL_GUARDED_BY(mutex_);
   // Equals index_.get(). Released by SetAcls; CurrentIndex acquires and only compares the address.
   std::atomic<const AclIndex*> newest_;
+  std::atomic<uint64_t> acls_version_{0};
   bool has_loaded_ = false;
 
   // Chosen by principal, so that one noisy client rarely hides the refusals of another.

@@ -79,6 +79,16 @@ TEST_F(SideDoorsTest, AFetchSessionFollowsEachChangeOfRights) {
   EXPECT_THAT(BytesOf(request, 17), AllOf(HasSubstr("secret"), Not(HasSubstr("public"))));
 }
 
+TEST_F(SideDoorsTest, ASessionAtTheEndOfATopicIsToldOfALostRight) {
+  proto::FetchRequest request{.session_epoch = 0, .topics = {StartOf("t")}};
+  request.topics[0].partitions[0].fetch_offset = 1;
+  request = {.session_id = Call(request, 17).session_id, .session_epoch = 1};
+  EXPECT_TRUE(Call(request, 17).responses.empty());
+  AddAcls({Deny(kRead, TopicResource("t"))});
+  ++request.session_epoch;
+  EXPECT_EQ(Call(request, 17).responses.at(0).partitions.at(0).error_code, kRefused);
+}
+
 TEST_F(SideDoorsTest, AnotherPrincipalCanNeitherUseNorCloseAFetchSession) {
   proto::FetchRequest request{.session_epoch = 0, .topics = {StartOf("t")}};
   request = {.session_id = Call(request, 12).session_id, .session_epoch = 1};

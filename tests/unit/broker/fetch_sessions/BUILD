@@ -14,6 +14,8 @@ gyre_cc_test(
 gyre_cc_test(
     name = "incremental_fetch_test",
     deps = [
+        "//engine/base:random",
+        "//proto:admin_api",
         "//proto:delete_topics",
         "//proto:fetch",
         "//tests/unit/broker:broker_test_util",

@@ -1,11 +1,15 @@
 // Fetch sessions and topic ids, as a client of the whole broker sees them.
+#include <array>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/random.h"
 #include "gtest/gtest.h"
+#include "proto/delete_records.h"
 #include "proto/delete_topics.h"
 #include "proto/fetch.h"
 #include "tests/unit/broker/broker_test_util.h"
@@ -28,11 +32,17 @@ class IncrementalFetchTest : public BrokerTest {
   proto::FetchRequest Next(const std::vector<int32_t>& partitions = {}, int64_t offset = 0) {
     proto::FetchRequest request{
         .min_bytes = 1, .session_id = session_id_, .session_epoch = epoch_++};
-    for (const int32_t partition : partitions) {
-      request.topics.push_back({.topic = "t", .topic_id = topic_id_});
-      request.topics.back().partitions.push_back(
-          {.partition = partition, .fetch_offset = offset, .partition_max_bytes = 1 << 20});
-    }
+    for (const int32_t partition : partitions) request.topics.push_back(Wanting(partition, offset));
+    return request;
+  }
+  proto::FetchRequest::Topic Wanting(int32_t partition, int64_t offset) const {
+    return {.topic = "t",
+            .topic_id = topic_id_,
+            .partitions = {
+                {.partition = partition, .fetch_offset = offset, .partition_max_bytes = 1 << 20}}};
+  }
+  static proto::FetchRequest Waiting(proto::FetchRequest request) {
+    request.max_wait_ms = 500;
     return request;
   }
   // The partitions of the answer, each with "+" for records, or with its error.
@@ -86,6 +96,89 @@ TEST_F(IncrementalFetchTest, ARequestWithoutChangesWaitsForRecords) {
   EXPECT_FALSE(waiting->answered());
   Append(1);
   EXPECT_EQ(Text(waiting->As<proto::FetchResponse>(kById)), "1+");
+}
+
+TEST_F(IncrementalFetchTest, APartitionThatWasReadToItsEndIsNotReadAgain) {
+  Fetch(Next({0, 1, 2}));
+  const PartitionRef idle = broker->replicas().Find("t", 2);
+  const int64_t read_count = idle->counts().fetch_requests;
+  Append(1);
+  EXPECT_EQ(Fetch(Next()), "1+");
+  const auto waiting = Send(Waiting(Next({1}, 1)), kById);
+  EXPECT_EQ(broker->replicas().fetch_purgatory().watched_count(), 1);
+  Append(0);
+  EXPECT_EQ(Text(waiting->As<proto::FetchResponse>(kById)), "0+");
+  EXPECT_EQ(idle->counts().fetch_requests, read_count);
+}
+
+TEST_F(IncrementalFetchTest, AWokenPartitionGoesOnCountingTowardsMinBytes) {
+  Fetch(Next({0, 1}));
+  proto::FetchRequest request = Waiting(Next());
+  request.min_bytes = static_cast<int32_t>(3 * MakeBatch("x").size());
+  const auto waiting = Send(request, kById);
+  Append(1);
+  Append(1);
+  EXPECT_FALSE(waiting->answered());
+  Append(1);
+  EXPECT_EQ(Text(waiting->As<proto::FetchResponse>(kById)), "1+");
+}
+
+TEST_F(IncrementalFetchTest, TheNewStartOfARestingPartitionIsNews) {
+  Append(0);
+  Fetch(Next({0}, 1));
+  Call(proto::DeleteRecordsRequest{.topics = {{.name = "t", .partitions = {{.offset = 1}}}}}, 2);
+  EXPECT_EQ(Call(Next(), kById).responses.at(0).partitions.at(0).log_start_offset, 1);
+  EXPECT_EQ(Fetch(Next()), "");
+}
+
+TEST_F(IncrementalFetchTest, TheDeletionOfRestingPartitionsEndsTheWait) {
+  Fetch(Next({0}));
+  const auto waiting = Send(Waiting(Next()), kById);
+  Call(proto::DeleteTopicsRequest{.topic_names = {"t"}}, 5);
+  EXPECT_EQ(Text(waiting->As<proto::FetchResponse>(kById)), "0 UNKNOWN_TOPIC_OR_PARTITION");
+}
+
+TEST_F(IncrementalFetchTest, AnIdleSessionKeepsNoDeletedLogAlive) {
+  Fetch(Next({0}));
+  const std::weak_ptr<PartitionLog> log = broker->replicas().Find("t", 0)->log().weak_from_this();
+  Call(proto::DeleteTopicsRequest{.topic_names = {"t"}}, 5);
+  EXPECT_TRUE(log.expired());
+}
+
+TEST_F(IncrementalFetchTest, ASessionThatWaitsIsAnsweredBeforeADrain) {
+  Fetch(Next({0}));
+  const auto waiting = Send(Waiting(Next()), kById);
+  broker->CompleteDelayedFetches();
+  Pump();
+  EXPECT_TRUE(waiting->answered());
+}
+
+TEST_F(IncrementalFetchTest, RandomAppendsAreAllDeliveredByTheNextAnswer) {
+  Random random(1);
+  std::array<int64_t, 3> ends = {};
+  const auto append_somewhere = [&] {
+    const auto partition = static_cast<int32_t>(random.Below(ends.size()));
+    Append(partition);
+    ++ends.at(partition);
+  };
+  Fetch(Next({0, 1, 2}));
+  std::array<int64_t, 3> positions = {};
+  proto::FetchRequest request = Next();
+  for (int step = 0; step < 200; ++step) {
+    for (uint64_t left = random.Below(3); left > 0; --left) append_somewhere();
+    const auto exchange = Send(Waiting(request), kById);
+    ASSERT_EQ(exchange->answered(), positions != ends);
+    if (!exchange->answered()) append_somewhere();
+    request = Next();
+    for (const auto& topic : exchange->As<proto::FetchResponse>(kById).responses) {
+      for (const auto& each : topic.partitions) {
+        if (each.records.empty()) continue;
+        positions.at(each.partition_index) = each.high_watermark;
+        request.topics.push_back(Wanting(each.partition_index, each.high_watermark));
+      }
+    }
+    ASSERT_EQ(positions, ends) << "step " << step;
+  }
 }
 
 TEST_F(IncrementalFetchTest, ADivergedLogIsNews) {

@@ -1,0 +1,53 @@
+#include "engine/broker/partitions/partition_watch.h"
+
+#include "engine/purgatory/delayed_operation_purgatory.h"
+
+namespace gyre {
+
+PartitionWatch::PartitionWatch(PartitionWatcher& watcher) : watcher_(watcher) {}
+
+PartitionWatch::~PartitionWatch() {
+  Disarm();
+  MutexLock lock(watcher_.mutex_);
+  IntrusiveListNode<PartitionWatcher>::Unlink();
+}
+
+void PartitionWatch::Arm(PartitionWatchList& list) {
+  if (list_.get() != &list) {
+    Disarm();
+    list_ = RefPtr<PartitionWatchList>(&list);
+  }
+  MutexLock lock(list.mutex_);
+  if (!IntrusiveListNode<PartitionWatchList>::linked()) list.armed_.PushBack(this);
+}
+
+void PartitionWatch::Disarm() {
+  if (!list_) return;
+  MutexLock lock(list_->mutex_);
+  IntrusiveListNode<PartitionWatchList>::Unlink();
+}
+
+bool PartitionWatcher::AddFired(PartitionWatch& watch) {
+  MutexLock lock(mutex_);
+  const bool is_first = fired_.empty();
+  if (!watch.IntrusiveListNode<PartitionWatcher>::linked()) fired_.PushBack(&watch);
+  return is_first;
+}
+
+bool PartitionWatcher::TakeFired(absl::FunctionRef<void(PartitionWatch&)> visit) {
+  MutexLock lock(mutex_);
+  const bool has_fired = !fired_.empty();
+  while (PartitionWatch* watch = fired_.PopFront()) visit(*watch);
+  return has_fired;
+}
+
+void PartitionWatchList::Fire(DelayedOperationPurgatory& purgatory) {
+  // The lock keeps each watch and its watcher alive.
+  MutexLock lock(mutex_);
+  while (PartitionWatch* watch = armed_.PopFront()) {
+    PartitionWatcher& watcher = watch->watcher_;
+    if (watcher.AddFired(*watch)) purgatory.CheckAndComplete(watcher.watch_key());
+  }
+}
+
+}  // namespace gyre

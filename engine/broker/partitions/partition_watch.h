@@ -1,0 +1,89 @@
+// Tells a reader of many partitions which of them have changed, so that the reader need not look at
+// the others. A watch fires once and must then be armed again. A reader that has gone away
+// therefore costs each partition one notice.
+//
+// Lock order: a PartitionWatchList, then a PartitionWatcher or the purgatory.
+#ifndef GYRE_ENGINE_BROKER_PARTITIONS_PARTITION_WATCH_H_
+#define GYRE_ENGINE_BROKER_PARTITIONS_PARTITION_WATCH_H_
+
+#include <cstdint>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
+#include "engine/base/intrusive_list.h"
+#include "engine/base/ref_ptr.h"
+#include "engine/concurrent/mutex.h"
+#include "engine/purgatory/delayed_operation.h"
+
+namespace gyre {
+
+class PartitionWatcher;
+class PartitionWatchList;
+
+// One reader's interest in one partition.
+//
+// Threads: those of the reader, one at a time.
+// Borrows: the watcher.
+class PartitionWatch : public IntrusiveListNode<PartitionWatchList>,
+                       public IntrusiveListNode<PartitionWatcher> {
+ public:
+  explicit PartitionWatch(PartitionWatcher& watcher);
+  ~PartitionWatch();
+
+  // The next change of the list's partition fires the watch. Arm before reading the partition.
+  void Arm(PartitionWatchList& list);
+  bool was_ever_armed() const { return static_cast<bool>(list_); }
+
+ private:
+  friend class PartitionWatchList;
+
+  void Disarm();
+
+  PartitionWatcher& watcher_;
+  RefPtr<PartitionWatchList> list_;
+};
+
+// The fired watches of one reader.
+//
+// Threads: any.
+class PartitionWatcher {
+ public:
+  // The purgatory key that is checked when a watch fires and no fired watch waits to be taken.
+  WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
+  // Returns whether any watch had fired. `visit` runs under the watcher's lock.
+  bool TakeFired(absl::FunctionRef<void(PartitionWatch&)> visit);
+
+ private:
+  friend class PartitionWatch;
+  friend class PartitionWatchList;
+
+  static constexpr uint32_t kWatchKind = 2;
+
+  // True for the first watch since TakeFired.
+  bool AddFired(PartitionWatch& watch);
+
+  Mutex mutex_;
+  IntrusiveList<PartitionWatch, PartitionWatcher> fired_ ABSL_GUARDED_BY(mutex_);
+};
+
+// The armed watches of one partition. Watches hold this list instead of the partition, so that an
+// idle reader keeps no file of a deleted topic open.
+//
+// Threads: any.
+class PartitionWatchList final : public RefCounted {
+ public:
+  // Call after the change is visible. The readers' operations wait in `purgatory`.
+  void Fire(DelayedOperationPurgatory& purgatory);
+
+ private:
+  friend class PartitionWatch;
+
+  ~PartitionWatchList() override = default;
+
+  Mutex mutex_;
+  IntrusiveList<PartitionWatch, PartitionWatchList> armed_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_PARTITIONS_PARTITION_WATCH_H_
