@@ -90,3 +90,16 @@ gyre_cc_library(
         ":event_count",
     ],
 )
+
+gyre_cc_library(
+    name = "inline_lane",
+    srcs = ["inline_lane.cc"],
+    hdrs = ["inline_lane.h"],
+    deps = [
+        ":blocking",
+        ":continuation",
+        ":mpsc_queue",
+        ":mutex",
+        "//tools/third_party:absl",
+    ],
+)

@@ -1,5 +1,9 @@
 #include "engine/purgatory/delayed_operation.h"
 
+#include <utility>
+
+#include "engine/concurrent/blocking.h"
+#include "engine/concurrent/inline_lane.h"
 #include "engine/purgatory/delayed_operation_purgatory.h"
 
 namespace gyre {
@@ -33,7 +37,17 @@ void DelayedOperation::RequestTurn(uint32_t flag) {
   PostAdopted();
 }
 
-void DelayedOperation::PostAdopted() { purgatory_->lane_.Post(this); }
+void DelayedOperation::PostAdopted() {
+  const bool may_be_inline = !std::exchange(needs_handler_, false) && inline_lane_ != nullptr &&
+                             (state_.load(std::memory_order_relaxed) & (kExpired | kForced)) == 0;
+  if (!may_be_inline || !inline_lane_->TryPost(this)) purgatory_->lane_.Post(this);
+}
+
+bool DelayedOperation::RetryOnHandler() {
+  state_.fetch_or(kCheck, std::memory_order_relaxed);
+  needs_handler_ = true;
+  return false;
+}
 
 bool DelayedOperation::RunTurns() {
   for (;;) {
@@ -44,6 +58,12 @@ bool DelayedOperation::RunTurns() {
         return (state & kCompleted) != 0;
       }
     }
+    if (needs_handler_) {
+      // The turn goes along with the operation.
+      AddReference();
+      PostAdopted();
+      return false;
+    }
     RunTurn();
   }
 }
@@ -52,6 +72,8 @@ void DelayedOperation::RunTurn() {
   const uint32_t wanted = state_.fetch_and(~kCheck, std::memory_order_acq_rel);
   if ((wanted & (kExpired | kForced)) == 0) {
     TryComplete();
+  } else if (!MayBlock()) {
+    RetryOnHandler();
   } else if (ForceComplete() && (wanted & kForced) == 0) {
     OnExpiration();
   }

@@ -4,7 +4,7 @@
 //
 // Subclasses say what to wait for (TryComplete), what then (OnComplete) and
 // what more at the deadline (OnExpiration). These run on handler threads, one
-// at a time for one operation, under none of the purgatory's locks.
+// at a time for one operation, under none of the purgatory's locks. CheckInline is the exception.
 //
 // The state is one word. Whoever raises kRunning owns the next turn: it posts
 // the operation to the continuation lane. A request that finds kRunning up only
@@ -32,6 +32,7 @@ namespace gyre {
 
 class DelayedOperation;
 class DelayedOperationPurgatory;
+class InlineLane;
 
 // What an operation waits on: a partition, a group. `kind` keeps apart the id
 // spaces that share a purgatory; an id may be a hash, since a collision only
@@ -81,6 +82,14 @@ class DelayedOperation : public RefCounted, private Continuation, private TimerE
   // Called from TryComplete. True for the caller that completed it.
   bool ForceComplete();
 
+  // Has events run TryComplete on `lane` while that is open. TryComplete, and the OnComplete that
+  // it causes, must then not block unless MayBlock(). Deadlines and RequestComplete still complete
+  // on a handler. Call before TryCompleteElseWatch; null changes nothing.
+  void CheckInline(InlineLane* lane) { inline_lane_ = lane; }
+  // Called from a TryComplete that would have to block: has it run again on a handler. Returns
+  // false.
+  bool RetryOnHandler();
+
  private:
   friend class DelayedOperationPurgatory;
 
@@ -118,6 +127,8 @@ class DelayedOperation : public RefCounted, private Continuation, private TimerE
   std::atomic<bool> watch_reference_{false};
   DelayedOperationPurgatory* purgatory_ = nullptr;  // set by who has the turn
   DelayedOperation* next_to_post_ = nullptr;        // of who has the turn
+  InlineLane* inline_lane_ = nullptr;
+  bool needs_handler_ = false;  // of who has the turn
   size_t link_count_ = 0;
   WatchLink inline_links_[kInlineLinkCount];
   std::unique_ptr<WatchLink[]> more_links_;

@@ -1,16 +1,22 @@
-// The processor's look into a Produce frame, on arbitrary bytes: the look stays inside the frame.
+// The processor's look into a Produce or Fetch frame, on arbitrary bytes: the look stays inside the
+// frame.
 //
 //   tools/dev/fuzz 60 //tests/fuzz:inline_produces_fuzz
 #include <cstddef>
 #include <cstdint>
 
+#include "engine/base/manual_clock.h"
+#include "engine/broker/handlers/records/inline_fetches.h"
 #include "engine/broker/handlers/records/inline_produces.h"
 #include "engine/record/record_batch.h"
 #include "glog/logging.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  const bool is_admitted =
-      gyre::InlineProduces().Admits({reinterpret_cast<const char*>(data), size}, /*now_ns=*/0);
+  const absl::string_view frame(reinterpret_cast<const char*>(data), size);
+  const gyre::ManualClock clock;
+  gyre::FetchSessionCache no_sessions(0, 0, clock, 0);
+  CHECK(!gyre::IsTailFetch(frame, no_sessions));
+  const bool is_admitted = gyre::InlineProduces().Admits(frame, /*now_ns=*/0);
   CHECK(!is_admitted || size > gyre::batch::kHeaderBytes);
   return 0;
 }

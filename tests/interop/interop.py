@@ -27,10 +27,14 @@ import standby
 import starting
 import startup
 import stopping
+import tail_consumers
 import takeover
 import topic_settings
 import write_ahead_log
 from harness import Gyred, Runner, TemporaryDirectory, check_equal
+
+WITH_THEIR_OWN_SERVERS = (startup, server_properties, starting, listening, short_memory, stopping, data_health,
+                          hanging_disk, tail_consumers, topic_settings, alert_rules, takeover, standby, released_state)
 
 
 def run_clients(runner, port, scale, scratch):
@@ -69,32 +73,9 @@ def main():
             return runner.finish()
         if not options.gyred:
             parser.error("name the gyred to test")
-        for test in startup.ALL:
-            runner.run("startup/" + test.__name__, test, options.gyred, scratch)
-        for test in server_properties.ALL:
-            runner.run("server_properties/" + test.__name__, test, options.gyred, scratch)
-        for test in starting.ALL:
-            runner.run("starting/" + test.__name__, test, options.gyred, scratch)
-        for test in listening.ALL:
-            runner.run("listening/" + test.__name__, test, options.gyred, scratch)
-        for test in short_memory.ALL:
-            runner.run("short_memory/" + test.__name__, test, options.gyred, scratch)
-        for test in stopping.ALL:
-            runner.run("stopping/" + test.__name__, test, options.gyred, scratch)
-        for test in data_health.ALL:
-            runner.run("data_health/" + test.__name__, test, options.gyred, scratch)
-        for test in hanging_disk.ALL:
-            runner.run("hanging_disk/" + test.__name__, test, options.gyred, scratch)
-        for test in topic_settings.ALL:
-            runner.run("topic_settings/" + test.__name__, test, options.gyred, scratch)
-        for test in alert_rules.ALL:
-            runner.run("alert_rules/" + test.__name__, test, options.gyred, scratch)
-        for test in takeover.ALL:
-            runner.run("takeover/" + test.__name__, test, options.gyred, scratch)
-        for test in standby.ALL:
-            runner.run("standby/" + test.__name__, test, options.gyred, scratch)
-        for test in released_state.ALL:
-            runner.run("released_state/" + test.__name__, test, options.gyred, scratch)
+        for module in WITH_THEIR_OWN_SERVERS:
+            for test in module.ALL:
+                runner.run(module.__name__ + "/" + test.__name__, test, options.gyred, scratch)
         write_ahead_log.run_all(runner, options.gyred, scratch)
         try:
             with runner.dependent_cases():

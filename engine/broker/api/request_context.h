@@ -30,6 +30,9 @@ namespace gyre {
 
 class QuotaTicket;
 
+// A processor completes no answer with more partitions, since its other connections wait meanwhile.
+inline constexpr size_t kMaxInlinePartitionCount = 512;
+
 class RequestContext {
  public:
   // The most memory that the arrays of one decoded request may take.

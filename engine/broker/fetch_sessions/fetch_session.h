@@ -60,6 +60,9 @@ class FetchSession {
   // kNoFetchSession until the cache has admitted the session.
   int32_t id() const { return id_; }
   void set_id(int32_t id) { id_ = id; }
+  // Whether the last answer reached the end of every partition that it read.
+  bool is_at_tail() const { return is_at_tail_; }
+  void set_at_tail(bool value) { is_at_tail_ = value; }
   bool uses_topic_ids() const { return uses_topic_ids_; }
   const std::string& principal() const { return principal_; }
   int64_t partition_count() const { return static_cast<int64_t>(entries_.size()); }
@@ -116,6 +119,7 @@ class FetchSession {
   const bool uses_topic_ids_;
   const std::string principal_;
   int32_t id_ = kNoFetchSession;
+  bool is_at_tail_ = false;
   PartitionWatcher watcher_;  // outlives the entries
   absl::flat_hash_set<std::unique_ptr<Entry>, ByKey, ByKey> entries_;
   std::vector<Entry*> awake_;  // between Expand and Trim, in the order of the expanded request

@@ -64,6 +64,12 @@ void FetchSessionCache::Finish(std::unique_ptr<FetchSession> session,
   Touch(*slot, now_ms);
 }
 
+bool FetchSessionCache::IsAtTail(int32_t id) {
+  MutexLock lock(mutex_);
+  const Slot* const slot = Find(id);
+  return slot != nullptr && slot->session != nullptr && slot->session->is_at_tail();
+}
+
 void FetchSessionCache::Close(int32_t id, absl::string_view principal) {
   if (id == kNoFetchSession) return;
   MutexLock lock(mutex_);

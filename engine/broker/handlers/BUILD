@@ -16,6 +16,7 @@ gyre_cc_library(
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/handlers/cluster:api_versions",
+        "//engine/broker/handlers/records:inline_fetches",
         "//engine/broker/handlers/records:inline_produces",
         "//engine/broker/handlers/sasl:login_gate",
         "//engine/broker/metrics:broker_metrics",

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/broker/handlers/cluster/api_versions.h"
+#include "engine/broker/handlers/records/inline_fetches.h"
 #include "engine/broker/handlers/sasl/login_gate.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metrics/broker_metrics.h"
@@ -75,6 +76,7 @@ bool ApiRequestHandler::RunsInline(const Request& request) const {
   if (AwaitsLogin(request.session())) return false;
   const ServedApi* api = ServedApiOf(request);
   if (api == nullptr || api->runs_inline) return true;
+  if (api->key == ApiKey::kFetch) return IsTailFetch(request.frame(), *services_->fetch_sessions);
   return api->key == ApiKey::kProduce &&
          inline_produces_.Admits(request.frame(), services_->clock.NowNs());
 }
@@ -100,9 +102,11 @@ void ApiRequestHandler::Start(RequestPtr request) {
 
 void ApiRequestHandler::StartInline(RequestPtr request) {
   const BlockingScope scope(Blocking::kForbidden);
+  const ServedApi* api = ServedApiOf(*request);
   const int64_t start_ns = request->times().dequeued_ns;
   const size_t frame_bytes = request->frame().size();
   Serve(std::move(request), /*on_processor=*/true);
+  if (api == nullptr || api->key != ApiKey::kProduce) return;
   inline_produces_.OnServed(frame_bytes, start_ns, services_->clock.NowNs());
 }
 

@@ -66,6 +66,7 @@ gyre_cc_library(
     deps = [
         ":receive_buffers",
         "//engine/base:limits",
+        "//engine/concurrent:inline_lane",
         "//engine/concurrent:mpsc_queue",
         "//engine/metrics:counter",
         "//engine/network:network_metrics",

@@ -111,12 +111,14 @@ void Processor::OnThreadStart() {
     registered_buffers_ = ring_->RegisterBuffers(slab_.RegisteredBuffers());
     if (registered_buffers_.ok()) responder_.OnSlabRegistered();
   }
+  UpdateInlineLane();
   started_.store(true, std::memory_order_release);
   started_.notify_all();
 }
 
 void Processor::OnThreadStop() {
   owner_.Assert();
+  seat_.inline_lane()->Close();
   handover_.Stop();
   streams_.Stop();
   intakes_.Abandon();
@@ -224,6 +226,11 @@ void Processor::UpdateReceiveAhead() {
       answer_memory_.budget().HasRoomAhead() ? options_.connection.receive_ahead_bytes : 0;
 }
 
+void Processor::UpdateInlineLane() {
+  if (options_.connection.dispatch == Dispatch::kInline) return seat_.inline_lane()->Open();
+  seat_.inline_lane()->Close();
+}
+
 bool Processor::HoldsNothing() const {
   return open_connections() == 0 && table_.size() == 0 &&
          seat_.receive_buffers().lent_count() == 0 && !seat_.HasMail() &&
@@ -270,7 +277,8 @@ bool Processor::TakeHandshakeSteps() {
 }
 
 bool Processor::DrainMailboxes() {
-  bool any = TakeResponses();
+  bool any = seat_.inline_lane()->RunPosted();
+  any |= TakeResponses();
   any |= TakeHandshakeSteps();
   while (RequestRun* run = seat_.PopRunStarted()) {
     ConnectionRequest* const first = run->first;
@@ -335,6 +343,7 @@ void Processor::SetOptions(const ConnectionOptions& options) {
   limits_.max_in_flight_bytes = options.max_in_flight_bytes_per_connection;
   limits_.complete_ahead_bytes = ahead_bytes;
   UpdateReceiveAhead();
+  UpdateInlineLane();
   table_.ForEach([this, ahead_bytes, new_limits](ConnectionSlot& slot) {
     owner_.Assert();
     if (Closer::IsEnding(slot)) return;

@@ -141,6 +141,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   bool ServeLines() GYRE_REQUIRES_OWNER(owner_);
   void ExpireDeadlines() GYRE_REQUIRES_OWNER(owner_);
   void UpdateReceiveAhead() GYRE_REQUIRES_OWNER(owner_);
+  void UpdateInlineLane() GYRE_REQUIRES_OWNER(owner_);
 
   bool HasLetters() const { return courier_ != nullptr && courier_->HasMail(); }
   bool HasLines() const GYRE_REQUIRES_OWNER(owner_) {

@@ -135,7 +135,7 @@ void ProcessorSeat::Leave(uint32_t generation) {
 
 bool ProcessorSeat::HasMail() const {
   return !responses_.Empty() || !started_runs_.Empty() || !new_connections_.Empty() ||
-         !granted_.Empty() || !listen_sockets_.Empty() ||
+         !granted_.Empty() || !listen_sockets_.Empty() || !inline_lane_.empty() ||
          room_.load(std::memory_order_seq_cst) != 0 || shed_.load(std::memory_order_seq_cst) ||
          stall_check_.load(std::memory_order_seq_cst);
 }

@@ -17,6 +17,7 @@
 #include <memory>
 
 #include "engine/base/limits.h"
+#include "engine/concurrent/inline_lane.h"
 #include "engine/concurrent/mpsc_queue.h"
 #include "engine/metrics/counter.h"
 #include "engine/network/accept/listen_socket_handover.h"
@@ -45,6 +46,7 @@ class ProcessorSeat final : public ResponseSink, public ConnectionTarget, public
   void EnqueueThrottle(ThrottleSignal* signal) override;
   void EnqueueRunStarted(RequestRun* run) override;
   void EnqueueRoom(int lane) override;
+  InlineLane* inline_lane() override { return &inline_lane_; }
   void EnqueueShed() override;
   void EnqueueStallCheck() override;
   void EnqueueListenSocket(std::unique_ptr<ListenSocketHandover> socket) override;
@@ -106,6 +108,7 @@ class ProcessorSeat final : public ResponseSink, public ConnectionTarget, public
   MpscQueue responses_;
   MpscQueue started_runs_;
   MpscQueue granted_;
+  InlineLane inline_lane_{[this] { WakeIfParked(); }};
   std::atomic<uint32_t> room_{0};
   std::atomic<bool> shed_{false};
   std::atomic<bool> stall_check_{false};

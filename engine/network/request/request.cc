@@ -15,6 +15,10 @@ void Request::ReleaseFrame() {
   charged_bytes_ = 0;
 }
 
+InlineLane* Request::inline_lane() const {
+  return static_cast<const ConnectionRequest*>(this)->sink()->inline_lane();
+}
+
 bool Request::SendThrottleStart(int64_t assigned_ns, int64_t end_ns) {
   DCHECK(!throttled_) << "the larger of several throttle times applies, once";
   if (throttled_) return false;

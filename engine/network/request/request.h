@@ -24,6 +24,7 @@
 
 namespace gyre {
 
+class InlineLane;
 class RequestChannel;
 
 // Nanoseconds of the engine's clock; 0 = not reached.
@@ -60,6 +61,9 @@ class Request : public ResponseNode {
   Session& session() { return *session_; }
   const Session& session() const { return *session_; }
   RequestTimes& times() { return times_; }
+  // The lane of the connection's processor, for DelayedOperation::CheckInline. The lane is open
+  // only with inline dispatch, and lives as long as the server.
+  InlineLane* inline_lane() const;
   // Which API, for metrics; set by the handler. -1 = unknown.
   int16_t api = -1;
   int16_t api_version = -1;

@@ -25,6 +25,7 @@
 namespace gyre {
 
 class ConnectionRequest;
+class InlineLane;
 struct RequestRun;
 
 // The way back: implemented by the processor that owns the connection.
@@ -41,6 +42,8 @@ class ResponseSink {
   virtual void EnqueueRunStarted(RequestRun* run) = 0;
   // The lane of the channel that was full has room again.
   virtual void EnqueueRoom(int lane) = 0;
+  // See Request::inline_lane.
+  virtual InlineLane* inline_lane() { return nullptr; }
 
   // Tokens that will yet send an end; any thread.
   std::atomic<int64_t> throttle_tokens{0};

@@ -150,6 +150,10 @@ class PartitionLog : public Flushable,
   // kOffsetOutOfRange.
   ReadResult Read(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
                   bool min_one_batch) const;
+  // The same for a caller that must not block unless `may_block`. None where the read would then
+  // have to open a file or to search in one; a reader that follows the log's end needs neither.
+  std::optional<ReadResult> TryRead(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
+                                    bool min_one_batch, bool may_block) const;
   // A reader has all settled records, so gathered appends and the next append are synced at once.
   void OnReaderAtEnd();
   // The end of the records that were answered ahead of a sync that could be delayed.

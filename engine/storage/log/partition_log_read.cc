@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "engine/base/status_macros.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/record/compression.h"
 #include "engine/record/legacy_message.h"
 #include "engine/record/record_scanner.h"
@@ -141,9 +142,13 @@ Range FindRecentRange(const LogSegments& segments, int64_t offset, int64_t bound
   return {std::move(active), extent, *position, {bound_offset, *end_position}};
 }
 
+// A file that the cache of open files has closed has not even an empty range at hand.
+bool CanPinAtOnce(File& file) { return file.IsResident(0, 0) && file.Pin(); }
+
 // The arguments are those of PartitionLog::Read.
 absl::StatusOr<Range> FindRange(const LogSegments& segments, int64_t offset, int64_t bound_offset,
                                 int64_t max_bytes, bool min_one_batch) {
+  AssertMayBlock("searches in a segment");
   Range range;
   auto& [segment, extent, position, end] = range;
   const absl::StatusOr<LogSegment::Batch> first = segments.FindBatch(offset, &segment, &extent);
@@ -188,6 +193,13 @@ void PartitionLog::NoteReader(int64_t behind_bytes) const {
 
 ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
                               bool min_one_batch) const {
+  return TryRead(offset, max_bytes, upper_bound_offset, min_one_batch, /*may_block=*/true)
+      .value_or(ReadResult());
+}
+
+std::optional<ReadResult> PartitionLog::TryRead(int64_t offset, int64_t max_bytes,
+                                                int64_t upper_bound_offset, bool min_one_batch,
+                                                bool may_block) const {
   ReadResult result;
   result.next_offset = offset;
   if (deleted_.load(std::memory_order_acquire)) {
@@ -225,6 +237,7 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
     return result;
   };
   absl::StatusOr<Range> found = FindRecentRange(segments_, offset, bound_offset, max_bytes);
+  if (!may_block && !(found->segment && CanPinAtOnce(*found->segment->file()))) return std::nullopt;
   if (!found->segment) found = FindRange(segments_, offset, bound_offset, max_bytes, min_one_batch);
   if (!found.ok()) return failed(found.status());
   const auto& [segment, extent, position, end] = *found;

@@ -8,6 +8,7 @@ gyre_cc_library(
     deps = [
         "//engine/base:manual_clock",
         "//engine/broker",
+        "//engine/concurrent:inline_lane",
         "//engine/fs:fault_injecting_file_system",
         "//engine/memory:memory_pool",
         "//engine/network/request",

@@ -13,6 +13,7 @@
 
 #include "engine/base/manual_clock.h"
 #include "engine/broker/broker.h"
+#include "engine/concurrent/inline_lane.h"
 #include "engine/fs/fault_injecting_file_system.h"
 #include "engine/memory/memory_pool.h"
 #include "engine/network/request/request_channel.h"
@@ -230,7 +231,9 @@ class TestBroker : public ResponseSink {
   void EnqueueThrottle(ThrottleSignal*) override {}
   void EnqueueRunStarted(RequestRun*) override {}
   void EnqueueRoom(int) override {}
+  InlineLane* inline_lane() override { return &processor_lane; }
 
+  InlineLane processor_lane{[] {}};  // closed unless a test opens it
   FaultInjectingFileSystem disk{1};
   ManualFileIo file_io;
   ManualClock clock{0, kTestNow};

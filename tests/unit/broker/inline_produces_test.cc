@@ -61,6 +61,18 @@ TEST_F(InlineProducesTest, AProcessorAppendsToAWarmLogAndLeavesAColdLogToAHandle
   EXPECT_EQ(warm->As<proto::ProduceResponse>(9).responses[0].partition_responses[0].base_offset, 1);
 }
 
+TEST_F(InlineProducesTest, TheProcessorAnswersAProduceWhoseBatchHasBecomeDurable) {
+  ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
+  processor_lane.Open();
+  file_io.set_immediate(false);
+  const auto waiting = Send(MakeProduce("t", MakeBatch("x"), /*acks=*/-1), 9);
+  file_io.set_immediate(true);
+  file_io.RunAll();
+  EXPECT_FALSE(waiting->answered());
+  processor_lane.RunPosted();
+  EXPECT_TRUE(waiting->answered());
+}
+
 TEST_F(InlineProducesTest, AStallSendsProducesToTheHandlersForAWhile) {
   constexpr int64_t kStall = InlineProduces::kStallNs;
   const std::string frame = ProduceFrame(100);

@@ -4,6 +4,8 @@ gyre_cc_test(
     name = "delayed_operation_purgatory_test",
     deps = [
         "//engine/base:manual_clock",
+        "//engine/concurrent:blocking",
+        "//engine/concurrent:inline_lane",
         "//engine/purgatory:delayed_operation_purgatory",
     ],
 )

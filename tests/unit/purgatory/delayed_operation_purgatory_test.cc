@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "engine/base/manual_clock.h"
+#include "engine/concurrent/blocking.h"
+#include "engine/concurrent/inline_lane.h"
 #include "gtest/gtest.h"
 
 namespace gyre {
@@ -51,7 +53,10 @@ class TestOperation : public DelayedOperation {
     ++trace_->alive;
   }
 
+  using DelayedOperation::CheckInline;
+
   bool satisfied = false;
+  bool blocks = false;
   int tries = 0;
   std::function<void()> during_try;
 
@@ -60,6 +65,7 @@ class TestOperation : public DelayedOperation {
   bool TryComplete() override {
     ++tries;
     if (during_try) during_try();
+    if (satisfied && blocks && !MayBlock()) return RetryOnHandler();
     return satisfied && ForceComplete();
   }
   void OnComplete() override { trace_->events.push_back(name_ + " complete"); }
@@ -96,6 +102,60 @@ class PurgatoryTest : public testing::Test {
   ManualLane lane_;
   DelayedOperationPurgatory purgatory_{clock_, timer_, lane_};
 };
+
+class InlineCheckTest : public PurgatoryTest {
+ protected:
+  InlineCheckTest() {
+    inline_lane_.Open();
+    operation_->CheckInline(&inline_lane_);
+    purgatory_.TryCompleteElseWatch(operation_, {kKeyA});
+  }
+  void Satisfy() {
+    operation_->satisfied = true;
+    purgatory_.CheckAndComplete(kKeyA);
+  }
+
+  int wake_count_ = 0;
+  InlineLane inline_lane_{[this] { ++wake_count_; }};
+  const RefPtr<TestOperation> operation_ = Make("op");
+};
+
+TEST_F(InlineCheckTest, AnEventCompletesTheOperationWithoutAHandler) {
+  Satisfy();
+  EXPECT_EQ(wake_count_, 1);
+  EXPECT_TRUE(inline_lane_.RunPosted());
+  EXPECT_EQ(trace_.events, Events{"op complete"});
+  EXPECT_EQ(lane_.posted, 0);
+}
+
+TEST_F(InlineCheckTest, ACheckThatWouldBlockGoesOnOnAHandler) {
+  operation_->blocks = true;
+  Satisfy();
+  inline_lane_.RunPosted();
+  EXPECT_EQ(trace_.events, Events{});
+  EXPECT_EQ(lane_.Drain(), 1);
+  EXPECT_EQ(trace_.events, Events{"op complete"});
+}
+
+TEST_F(InlineCheckTest, ADeadlineThatOvertakesAnInlineCheckCompletesOnAHandler) {
+  purgatory_.CheckAndComplete(kKeyA);
+  PassMs(2000);
+  inline_lane_.RunPosted();
+  EXPECT_EQ(trace_.events, Events{});
+  lane_.Drain();
+  EXPECT_EQ(trace_.events, (Events{"op complete", "op expired"}));
+}
+
+TEST_F(InlineCheckTest, ALaneThatClosesRunsItsChecksAndLeavesLaterOnesToTheHandlers) {
+  const int tries = operation_->tries;
+  purgatory_.CheckAndComplete(kKeyA);
+  inline_lane_.Close();
+  EXPECT_EQ(operation_->tries, tries + 1);
+  Satisfy();
+  EXPECT_TRUE(inline_lane_.empty());
+  lane_.Drain();
+  EXPECT_EQ(trace_.events, Events{"op complete"});
+}
 
 TEST_F(PurgatoryTest, AnOperationWaitsOnce) {
   auto operation = Make("op");

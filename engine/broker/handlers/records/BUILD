@@ -42,6 +42,7 @@ gyre_cc_library(
         "//engine/broker/partitions:partition_watch",
         "//engine/broker/partitions:replica_manager",
         "//engine/broker/security/acl",
+        "//engine/concurrent:blocking",
         "//engine/fs:file_slice",
         "//engine/memory:buffer",
         "//engine/network/request:network_send",
@@ -105,6 +106,19 @@ gyre_cc_library(
     deps = [
         "//engine/record:record_batch",
         "//engine/storage/log:append_request",
+        "//proto:frame",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "inline_fetches",
+    srcs = ["inline_fetches.cc"],
+    hdrs = ["inline_fetches.h"],
+    deps = [
+        ":fetch_operation",
+        "//engine/broker/fetch_sessions:fetch_session_cache",
         "//proto:frame",
         "//proto/wire:codec",
         "//tools/third_party:absl",

@@ -1,6 +1,7 @@
 #include "engine/broker/handlers/records/fetch_operation.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "engine/broker/api/rights.h"
@@ -9,6 +10,7 @@
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/network/request/network_send.h"
 #include "engine/storage/index/aborted_transactions.h"
 #include "glog/logging.h"
@@ -19,7 +21,6 @@ namespace {
 
 constexpr int8_t kReadCommitted = 1;
 constexpr int16_t kFirstVersionWithStorageError = 6;
-constexpr int16_t kFirstVersionWithReplicaState = 15;
 constexpr int16_t kFirstVersionWithLeaderHints = 16;
 constexpr int32_t kNoReplica = -1;
 
@@ -97,7 +98,11 @@ void FetchOperation::Start() {
   context_.ReleaseFrame();
   ReadAll();
   const bool can_get_records = found_count_ > 0 || (session_ != nullptr && session_->has_resting());
-  if (MustAnswer() || max_wait_ms_ <= 0 || !can_get_records) return Answer();
+  if (!needs_read_ && (MustAnswer() || max_wait_ms_ <= 0 || !can_get_records)) return Answer();
+  // A fetch that wants more than the next batch may be checked thousands of times.
+  if (min_bytes_ <= 1 && partition_count_ <= kMaxInlinePartitionCount) {
+    CheckInline(context_.request()->inline_lane());
+  }
   services_.replicas.fetch_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this),
                                                             WatchKeys());
 }
@@ -117,24 +122,30 @@ std::vector<WatchKey> FetchOperation::WatchKeys() const {
 bool FetchOperation::MustAnswer() const { return must_tell_ || ready_bytes_ >= min_bytes_; }
 
 void FetchOperation::ReadAll() {
+  const bool may_block = MayBlock();
+  needs_read_ = !may_block && partition_count_ > kMaxInlinePartitionCount;
+  is_at_tail_ = true;
   read_bytes_ = 0;
   ready_bytes_ = 0;
   must_tell_ = has_lost_partition_;
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
+      if (needs_read_) return;
       // The first batch of the answer is given whole, whatever its size, so that
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;
       const int64_t max_bytes = std::min(state.max_bytes, max_bytes_ - read_bytes_);
-      Read(state, std::max<int64_t>(max_bytes, 0), first_data);
+      Read(state, std::max<int64_t>(max_bytes, 0), first_data, may_block);
       read_bytes_ += state.slice.size_bytes;
       ready_bytes_ += state.ready_bytes;
       must_tell_ |= state.is_urgent_error() || state.has_diverged || state.cannot_grow;
+      is_at_tail_ &= state.error == ErrorCode::kNone && state.next_offset >= state.high_watermark;
     }
   }
 }
 
-void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one_batch) {
+void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one_batch,
+                          bool may_block) {
   state.error = ErrorCode::kNone;
   state.high_watermark = state.log_start_offset = -1;
   state.has_diverged = false;
@@ -177,7 +188,11 @@ void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one
       return;
     }
   }
-  ReadResult result = log.Read(state.fetch_offset, max_bytes, high_watermark, min_one_batch);
+  std::optional<ReadResult> read =
+      log.TryRead(state.fetch_offset, max_bytes, high_watermark, min_one_batch, may_block);
+  needs_read_ = !read.has_value();
+  if (!read.has_value()) return;
+  ReadResult& result = *read;
   state.error = result.error;
   if (state.error != ErrorCode::kNone) return;
   state.high_watermark = high_watermark;
@@ -215,16 +230,18 @@ bool FetchOperation::TakeSessionChanges() {
 }
 
 bool FetchOperation::TryComplete() {
-  if (context_.abandoned()) return ForceComplete();
+  // OnComplete may read.
+  if (context_.abandoned()) return MayBlock() ? ForceComplete() : RetryOnHandler();
   // Most wake-ups are for one of many partitions; the reads are not free.
-  if (!(session_ != nullptr ? TakeSessionChanges() : HasNewData())) return false;
-  ReadAll();
+  const bool has_changed = session_ != nullptr ? TakeSessionChanges() : HasNewData();
+  if (has_changed || (needs_read_ && MayBlock())) ReadAll();
+  if (needs_read_) return RetryOnHandler();
   return MustAnswer() && ForceComplete();
 }
 
 void FetchOperation::OnComplete() {
   // At the deadline there may be some bytes, if not enough of them.
-  if (!MustAnswer()) {
+  if (needs_read_ || !MustAnswer()) {
     if (session_ != nullptr) TakeSessionChanges();
     ReadAll();
   }
@@ -326,7 +343,10 @@ void FetchOperation::Answer() {
     }
   }
   // The session must be back in the cache before the client can send its next request.
-  if (session_ != nullptr) services_.fetch_sessions->Finish(std::move(session_), response);
+  if (session_ != nullptr) {
+    session_->set_at_tail(is_at_tail_);
+    services_.fetch_sessions->Finish(std::move(session_), response);
+  }
   context_.Reply(response, absl::MakeSpan(records));
 }
 

@@ -5,7 +5,8 @@
 // Records are ranges of segment files or blocks of the window, and are copied here only while
 // descriptors are short. Readers see whole batches below the high watermark only.
 //
-// Threads: handoff between handlers.
+// Threads: handoff between handlers and the connection's processor. The processor reads only what
+// needs no disk, and leaves every other read to a handler.
 // Owns: decoded values and the session, until the answer; the request's bytes are released at once.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_OPERATION_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_OPERATION_H_
@@ -33,6 +34,7 @@ namespace gyre {
 class FetchOperation final : public DelayedOperation {
  public:
   static constexpr int16_t kFirstVersionWithTopicIds = 13;
+  static constexpr int16_t kFirstVersionWithReplicaState = 15;
 
   // `request` names the partitions to read, and has a name for each known topic id. `session` is
   // null, or borrowed from the broker's cache; the session adds partitions that change later.
@@ -94,8 +96,9 @@ class FetchOperation final : public DelayedOperation {
   bool MayRead(const TopicState& topic) const;
   // Sets `state.partition`, or else `state.why_missing`.
   void FindPartition(const TopicState& topic, PartitionState& state) const;
+  // Sets needs_read_ to whether the thread must not block and the read would have to.
   void ReadAll();
-  void Read(PartitionState& state, int64_t max_bytes, bool min_one_batch);
+  void Read(PartitionState& state, int64_t max_bytes, bool min_one_batch, bool may_block);
   std::vector<WatchKey> WatchKeys() const;
   bool HasNewData() const;
   // HasNewData for a fetch with a session. Adds the resting partitions that have changed.
@@ -125,11 +128,13 @@ class FetchOperation final : public DelayedOperation {
   size_t found_count_ = 0;  // of the partitions, those that are here
   // A partition that vanishes during the wait is urgent, also one that was resting.
   bool has_lost_partition_ = false;
+  bool needs_read_ = true;  // The results of the latest read are incomplete.
   // Sums of the latest read.
   int64_t read_bytes_ = 0;
   int64_t ready_bytes_ = 0;
   // True after an urgent error, a diverged log, or a slice that waiting cannot lengthen.
   bool must_tell_ = false;
+  bool is_at_tail_ = false;  // The slices reach the end of every partition.
 };
 
 }  // namespace gyre

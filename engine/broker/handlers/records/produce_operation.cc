@@ -136,6 +136,7 @@ void ProduceOperation::AwaitSettled() {
     }
   }
   if (keys.empty()) return Answer();
+  if (keys.size() <= kMaxInlinePartitionCount) CheckInline(context_.request()->inline_lane());
   services_.replicas.produce_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this), keys);
 }
 

@@ -8,7 +8,7 @@
 // like the original until those offsets are settled.
 //
 // Threads: handoff between handlers: the starter, then the writer of the last batch, then the
-// handler that completes the operation.
+// handler or processor that completes the operation.
 // Owns: decoded values; the request's bytes only until the last append is done.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_OPERATION_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_PRODUCE_OPERATION_H_

@@ -15,6 +15,7 @@ gyre_cc_test(
     name = "incremental_fetch_test",
     deps = [
         "//engine/base:random",
+        "//engine/broker/handlers/records:inline_fetches",
         "//proto:admin_api",
         "//proto:delete_topics",
         "//proto:fetch",

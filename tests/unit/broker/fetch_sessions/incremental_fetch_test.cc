@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/random.h"
+#include "engine/broker/handlers/records/inline_fetches.h"
 #include "gtest/gtest.h"
 #include "proto/delete_records.h"
 #include "proto/delete_topics.h"
@@ -178,6 +179,50 @@ TEST_F(IncrementalFetchTest, RandomAppendsAreAllDeliveredByTheNextAnswer) {
       }
     }
     ASSERT_EQ(positions, ends) << "step " << step;
+  }
+}
+
+TEST_F(IncrementalFetchTest, OnlyASessionThatHasReadToTheEndStartsOnTheProcessor) {
+  Append(0);
+  Append(0);
+  const auto is_next_inline = [this](int16_t version) {
+    const proto::FetchRequest next{.session_id = session_id_, .session_epoch = epoch_};
+    return IsTailFetch(FrameOf(next, version), *broker->services().fetch_sessions);
+  };
+  for (int16_t version = 7; version <= kById; ++version) {
+    epoch_ = 0;
+    EXPECT_FALSE(is_next_inline(version)) << version;
+    proto::FetchRequest one_batch = Next({0});
+    one_batch.max_bytes = 1;
+    Fetch(one_batch, version);
+    EXPECT_FALSE(is_next_inline(version)) << version;
+    Fetch(Next({0}, 1), version);
+    EXPECT_TRUE(is_next_inline(version)) << version;
+  }
+}
+
+TEST_F(IncrementalFetchTest, TheProcessorServesAConsumerAtTheTailWithoutAHandler) {
+  Append(0);
+  Fetch(Next({0}));
+  processor_lane.Open();
+  const auto waiting = StartOnProcessor(FrameOf(Waiting(Next({0}, 1)), kById));
+  Call(MakeProduce("t", MakeBatch("x"), /*acks=*/-1), 9);
+  EXPECT_FALSE(waiting->answered());
+  processor_lane.RunPosted();
+  EXPECT_EQ(Text(waiting->As<proto::FetchResponse>(kById)), "0+");
+}
+
+TEST_F(IncrementalFetchTest, TheProcessorLeavesASearchInASegmentToAHandler) {
+  for (int i = 0; i < 100; ++i) Append(0);
+  Fetch(Next({0}, 100));
+  processor_lane.Open();
+  for (const int32_t max_wait_ms : {0, 500}) {
+    proto::FetchRequest request = Next({0}, 3);
+    request.max_wait_ms = max_wait_ms;
+    const auto exchange = StartOnProcessor(FrameOf(request, kById));
+    EXPECT_FALSE(exchange->answered());
+    Pump();
+    EXPECT_EQ(Text(exchange->As<proto::FetchResponse>(kById)), "0+");
   }
 }
 

@@ -1,0 +1,37 @@
+#include "engine/broker/handlers/records/inline_fetches.h"
+
+#include <cstddef>
+#include <cstdint>
+
+#include "engine/broker/handlers/records/fetch_operation.h"
+#include "proto/frame.h"
+#include "proto/wire/reader.h"
+
+namespace gyre {
+
+namespace {
+
+// Holds the new positions of about 250 partitions.
+constexpr size_t kMaxFrameBytes = size_t{8} << 10;
+constexpr int16_t kFirstVersionWithSessions = 7;
+
+}  // namespace
+
+bool IsTailFetch(absl::string_view frame, FetchSessionCache& sessions) {
+  if (frame.size() > kMaxFrameBytes) return false;
+  wire::Reader reader(frame);
+  proto::RequestHeader header;
+  if (!proto::DecodeRequestHeader(reader, header)) return false;
+  const int16_t version = header.request_api_version;
+  if (version < kFirstVersionWithSessions) return false;
+  if (version < FetchOperation::kFirstVersionWithReplicaState) reader.ReadInt32();  // replica_id
+  reader.ReadInt32();                                                               // max_wait_ms
+  reader.ReadInt32();                                                               // min_bytes
+  reader.ReadInt32();                                                               // max_bytes
+  reader.ReadInt8();  // isolation_level
+  const int32_t session_id = reader.ReadInt32();
+  const int32_t session_epoch = reader.ReadInt32();
+  return reader.ok() && session_epoch > 0 && sessions.IsAtTail(session_id);
+}
+
+}  // namespace gyre

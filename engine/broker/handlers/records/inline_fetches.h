@@ -1,0 +1,18 @@
+// Chooses the Fetch requests that a processor starts in its own turn. A consumer at the end of its
+// partitions usually has to wait, so a handler would only put the request into the purgatory.
+//
+// Every other Fetch may read a disk, and must take its turn in the fetch lane.
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_INLINE_FETCHES_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_INLINE_FETCHES_H_
+
+#include "absl/strings/string_view.h"
+#include "engine/broker/fetch_sessions/fetch_session_cache.h"
+
+namespace gyre {
+
+// True for a small incremental Fetch whose session's last answer reached the end of each partition.
+bool IsTailFetch(absl::string_view frame, FetchSessionCache& sessions);
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_RECORDS_INLINE_FETCHES_H_

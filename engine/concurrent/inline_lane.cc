@@ -1,0 +1,40 @@
+#include "engine/concurrent/inline_lane.h"
+
+#include "engine/concurrent/blocking.h"
+
+namespace gyre {
+
+bool InlineLane::TryPost(Continuation* continuation) {
+  {
+    MutexLock lock(mutex_);
+    if (!is_open_) return false;
+    queue_.Push(continuation);
+  }
+  wake_owner_();
+  return true;
+}
+
+void InlineLane::Open() {
+  MutexLock lock(mutex_);
+  is_open_ = true;
+}
+
+void InlineLane::Close() {
+  {
+    MutexLock lock(mutex_);
+    is_open_ = false;
+  }
+  RunPosted();
+}
+
+bool InlineLane::RunPosted() {
+  if (empty()) return false;
+  const BlockingScope scope(Blocking::kForbidden);
+  while (MpscNode* node = queue_.Pop()) {
+    auto* const continuation = static_cast<Continuation*>(node);
+    continuation->run(continuation);
+  }
+  return true;
+}
+
+}  // namespace gyre

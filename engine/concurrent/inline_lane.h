@@ -1,0 +1,44 @@
+// Continuations that a thread runs between its other work, which must therefore not block. A
+// processor has such a lane: the processor must wake for a delayed answer anyway, so a handler that
+// only completes the answer is one wake-up too many.
+//
+// Threads: TryPost any; the rest the owner.
+// Invariant: the owner runs every continuation that TryPost accepted.
+#ifndef GYRE_ENGINE_CONCURRENT_INLINE_LANE_H_
+#define GYRE_ENGINE_CONCURRENT_INLINE_LANE_H_
+
+#include <functional>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "engine/concurrent/continuation.h"
+#include "engine/concurrent/mpsc_queue.h"
+#include "engine/concurrent/mutex.h"
+
+namespace gyre {
+
+class InlineLane {
+ public:
+  // The lane starts closed. `wake_owner` is called after each post.
+  explicit InlineLane(std::function<void()> wake_owner) : wake_owner_(std::move(wake_owner)) {}
+
+  // False while the lane is closed.
+  bool TryPost(Continuation* continuation);
+
+  void Open();
+  // Also runs what was posted before.
+  void Close();
+  // Runs the continuations with blocking forbidden. Returns whether there were any.
+  bool RunPosted();
+  bool empty() const { return queue_.Empty(); }
+
+ private:
+  const std::function<void()> wake_owner_;
+  Mutex mutex_;
+  bool is_open_ ABSL_GUARDED_BY(mutex_) = false;
+  MpscQueue queue_;  // pushed under the lock, so that Close finds every post whole
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_CONCURRENT_INLINE_LANE_H_
