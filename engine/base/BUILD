@@ -80,6 +80,12 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "problem_list",
+    hdrs = ["problem_list.h"],
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
     name = "status_macros",
     hdrs = ["status_macros.h"],
     deps = ["//tools/third_party:absl"],
