@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -54,6 +55,7 @@ class Reader {
     for (size_t i = 0; i < arguments.size(); ++i) {
       absl::string_view name = arguments[i];
       if (name == "--" && i + 1 == arguments.size()) break;
+      GYRE_RETURN_IF_ERROR(CheckIsNoStraySecret(name), absl::StrCat("argument ", i + 1));
       if (!ConsumeDashes(&name) || arguments[i] == "-") {
         return Wrong(arguments[i], access(arguments[i].c_str(), R_OK) == 0
                                        ? "is not a flag; give a file of flags as --flagfile=FILE, "
@@ -91,7 +93,26 @@ class Reader {
     return absl::OkStatus();
   }
 
+  // A stray space or line break parts a secret from its flag, and the usual errors would quote the
+  // secret as an unknown flag. After a flag that has its value, a word with dashes is a
+  // misspelling.
+  absl::Status CheckIsNoStraySecret(absl::string_view text) const {
+    if (secret_flag_.empty()) return absl::OkStatus();
+    const std::string plain = WithPlainSpaces(text);
+    absl::string_view rest = absl::StripAsciiWhitespace(plain);
+    if (rest.empty() || (depth_ > 0 && rest.front() == '#')) return absl::OkStatus();
+    if (ConsumeDashes(&rest) && secret_has_value_) return absl::OkStatus();
+    const absl::string_view name = rest.substr(0, rest.find_first_of("=: \t"));
+    if (!registry_.MeantBy(name).empty() || IsSwitch(absl::StripPrefix(name, "no")))
+      return absl::OkStatus();
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the text after --", secret_flag_,
+        " is not a flag, and is not shown because it may be a secret; nothing may stand between = "
+        "and a value, and a secret belongs in a file or in ${env:NAME}"));
+  }
+
   absl::Status ReadLine(absl::string_view line) {
+    GYRE_RETURN_IF_ERROR(CheckIsNoStraySecret(line));
     GYRE_ASSIGN_OR_RETURN(const FlagLine flag, ParseFlagLine(line, IsKnown));
     if (flag.is_blank) return absl::OkStatus();
     if (flag.is_dashed && !flag.is_spaced) {
@@ -138,6 +159,10 @@ class Reader {
   }
 
   absl::Status Set(absl::string_view name, absl::string_view value) {
+    const std::optional<SecurityKey> key = ParseSecurityKey(name);
+    secret_flag_ =
+        key.has_value() && (key->is_secret() || key->is_secret_file()) ? key->FlagName() : "";
+    secret_has_value_ = !value.empty();
     if (name == "flagfile") {
       for (absl::string_view path : absl::StrSplit(value, ',', absl::SkipEmpty())) {
         GYRE_RETURN_IF_ERROR(ReadFile(std::string(path)));
@@ -167,6 +192,8 @@ class Reader {
 
   FlagRegistry& registry_;
   int depth_ = 0;
+  std::string secret_flag_;  // the last flag, if that flag is about a secret
+  bool secret_has_value_ = false;
 };
 
 }  // namespace
