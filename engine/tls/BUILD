@@ -33,13 +33,22 @@ gyre_cc_library(
 
 gyre_cc_library(
     name = "store_formats",
-    srcs = ["store_formats.cc"],
-    hdrs = ["store_formats.h"],
+    srcs = [
+        "jks.cc",
+        "pem.cc",
+        "store_formats.cc",
+    ],
+    hdrs = [
+        "jks.h",
+        "pem.h",
+        "store_formats.h",
+    ],
     deps = [
         ":openssl_ptr",
         "//engine/base:status_macros",
         "//tools/third_party:absl",
         "//tools/third_party:openssl",
+        "//tools/third_party:re2",
     ],
 )
 
@@ -71,6 +80,7 @@ gyre_cc_library(
         ":ticket_keys",
         ":tls_options",
         ":tls_policy",
+        "//engine/base:problem_list",
         "//engine/base:status_macros",
         "//engine/concurrent:mutex",
         "//tools/third_party:absl",
@@ -83,6 +93,7 @@ gyre_cc_library(
     srcs = ["tls_options.cc"],
     hdrs = ["tls_options.h"],
     deps = [
+        "//engine/base:problem_list",
         "//engine/base:status_macros",
         "//tools/third_party:absl",
     ],
@@ -96,6 +107,7 @@ gyre_cc_library(
         ":openssl_ptr",
         ":ticket_keys",
         ":tls_options",
+        "//engine/base:problem_list",
         "//engine/base:status_macros",
         "//tools/third_party:absl",
         "//tools/third_party:openssl",

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "engine/metrics/exposition.h"
 #include "engine/tls/certificate.h"
 #include "engine/tls/stores.h"
@@ -92,6 +94,21 @@ void CertificateKeeper::WarnOfExpiry(absl::Time now) {
   LOG(WARNING) << "listener " << listener_name_ << ": the certificate of " << first.subject
                << " expires at " << CertificateTime(first.not_after)
                << " (days left: " << (first.not_after - now) / kDay << "); renew the certificate";
+}
+
+absl::Status CertificateKeeper::Health(absl::Time now) const {
+  const std::vector<CertificateInfo> chain = context_.chain();
+  for (size_t i = 0; i < chain.size(); ++i) {
+    // A store may end in further certificates, which clients can do without.
+    if (i > 0 &&
+        (chain[i].subject != chain[i - 1].issuer || chain[i - 1].subject == chain[i - 1].issuer))
+      break;
+    if (const absl::Status valid = chain[i].CheckValidAt(now); !valid.ok()) {
+      return absl::UnavailableError(
+          absl::StrCat("clients refuse listener ", listener_name_, ": ", valid.message()));
+    }
+  }
+  return absl::OkStatus();
 }
 
 void CertificateKeeper::MaybeRotateTicketKeys(int64_t now_ns) {

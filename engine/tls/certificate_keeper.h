@@ -32,6 +32,8 @@ class CertificateKeeper {
   void ReloadIfChanged();
   // Logs a line a day during the last 30 days of the chain, and after them.
   void WarnOfExpiry(absl::Time now);
+  // Fails if the certificate or one of its issuers is not valid at `now`. Waits for no reload.
+  absl::Status Health(absl::Time now) const;
   // Rotates once in a ticket's lifetime. `now_ns` is monotonic.
   void MaybeRotateTicketKeys(int64_t now_ns);
 

@@ -1,6 +1,5 @@
-// Decodes the bytes of a key store or a trust store: PEM, PKCS#12, or one certificate in DER.
-// PEM blocks may come in any order, between other text, and with any white space, because a
-// properties file joins their lines. A JKS store is refused with the command that converts it.
+// Decodes the bytes of a key store or a trust store: PEM, PKCS#12, JKS, or one certificate or key
+// in DER. The content decides the format.
 #ifndef GYRE_ENGINE_TLS_STORE_FORMATS_H_
 #define GYRE_ENGINE_TLS_STORE_FORMATS_H_
 
@@ -22,8 +21,9 @@ struct StoreContent {
 struct StoreAccess {
   absl::string_view path;           // for the commands in messages
   absl::string_view password_name;  // the setting that holds `password`
-  std::string password;             // of a PKCS#12 store
-  std::string key_password;         // of a PEM key
+  std::string password;             // of a PKCS#12 or JKS store
+  std::string key_password;         // of a PEM or JKS key
+  bool wants_key = true;            // false: the keys of a JKS store stay encrypted
 };
 
 // No error quotes the bytes or a password.

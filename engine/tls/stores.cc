@@ -13,13 +13,13 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/unique_fd.h"
 #include "engine/tls/certificate.h"
+#include "engine/tls/pem.h"
 #include "engine/tls/store_formats.h"
 
 namespace gyre {
@@ -77,7 +77,7 @@ struct Source {
           absl::StrCat(path_name, " and ", text_name, " are both set; keep only one"));
     }
     // Messages quote a path, and this one would be a key.
-    if (absl::StrContains(path, "-----BEGIN")) {
+    if (tls::LooksLikePem(path)) {
       return absl::InvalidArgumentError(
           absl::StrCat(path_name, " must name a file; PEM text belongs in ", text_name));
     }
@@ -179,8 +179,8 @@ absl::StatusOr<std::vector<X509Ptr>> LoadTrusted(const TrustStoreOptions& store)
   if (store.empty()) return std::vector<X509Ptr>();
   const Source source{"ssl.truststore.location", store.path, "ssl.truststore.certificates",
                       store.pem};
-  const StoreAccess access = {.password_name = "ssl.truststore.password",
-                              .password = store.password};
+  const StoreAccess access = {
+      .password_name = "ssl.truststore.password", .password = store.password, .wants_key = false};
   GYRE_ASSIGN_OR_RETURN(StoreContent content, source.Load(access));
   if (content.key != nullptr && !content.is_pkcs12) {
     return absl::InvalidArgumentError(absl::StrCat(

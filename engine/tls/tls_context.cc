@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "engine/base/problem_list.h"
 #include "engine/base/status_macros.h"
 #include "engine/tls/principal_mapper.h"
 #include "engine/tls/stores.h"
@@ -48,17 +49,17 @@ bool ExpectHost(SSL* ssl, const std::string& host) {
          X509_VERIFY_PARAM_set1_host(SSL_get0_param(ssl), host.data(), host.size()) == 1;
 }
 
-absl::Status CheckServerHasStores(const TlsOptions& options) {
+void CheckServerHasStores(const TlsOptions& options, ProblemList& problems) {
   if (options.key_store.empty()) {
-    return absl::InvalidArgumentError(
-        "TLS needs a certificate and its key; name a PEM or PKCS#12 file in ssl.keystore.location");
+    problems.Add(
+        absl::InvalidArgumentError("TLS needs a certificate and its key; name a PEM, PKCS#12 or "
+                                   "JKS file in ssl.keystore.location"));
   }
   if (options.client_auth != ClientAuth::kNone && options.trust_store.empty()) {
-    return absl::InvalidArgumentError(
+    problems.Add(absl::InvalidArgumentError(
         "ssl.client.auth asks for client certificates, but no authority is trusted; name the "
-        "authorities' certificates in ssl.truststore.location");
+        "authorities' certificates in ssl.truststore.location"));
   }
-  return absl::OkStatus();
 }
 
 absl::Status UseIdentity(SSL_CTX* context, const Identity& identity) {
@@ -156,24 +157,33 @@ absl::StatusOr<std::unique_ptr<TlsContext>> TlsContext::ForClient(const TlsOptio
 absl::StatusOr<std::unique_ptr<TlsContext>> TlsContext::Create(bool is_server,
                                                                const TlsOptions& options) {
   std::unique_ptr<TlsContext> context(new TlsContext(is_server, options));
-  GYRE_ASSIGN_OR_RETURN(context->mapper_, PrincipalMapper::Parse(options.principal_mapping_rules),
-                        "ssl.principal.mapping.rules");
-  GYRE_RETURN_IF_ERROR(context->Reload());
+  ProblemList problems;
+  problems.Add(context->Reload());
+  auto mapper = PrincipalMapper::Parse(options.principal_mapping_rules);
+  problems.Add(mapper.status(), "ssl.principal.mapping.rules");
+  GYRE_RETURN_IF_ERROR(problems.status());
+  context->mapper_ = *std::move(mapper);
   return context;
 }
 
 absl::StatusOr<TlsContext::GenerationPtr> TlsContext::Load() const {
-  if (is_server_) GYRE_RETURN_IF_ERROR(CheckServerHasStores(options_));
+  ProblemList problems;
+  if (is_server_) CheckServerHasStores(options_, problems);
   ERR_clear_error();
   auto next = std::make_shared<Generation>();
   // The digest comes first, so that a file that changes during this call still counts as changed.
   next->digest = DigestOfFiles(options_);
-  GYRE_ASSIGN_OR_RETURN(next->context, NewSslContext(is_server_, options_));
-  GYRE_ASSIGN_OR_RETURN(const Identity identity, LoadIdentity(options_.key_store));
-  GYRE_RETURN_IF_ERROR(UseIdentity(next->context.get(), identity));
-  GYRE_RETURN_IF_ERROR(UseTrustStore(next->context.get(), is_server_, options_.trust_store));
+  absl::StatusOr<SslContextPtr> context = NewSslContext(is_server_, options_);
+  problems.Add(context.status());
+  // Beside wrong protocols or suites, the stores are tried with the default ones.
+  if (!context.ok()) context = NewSslContext(is_server_, TlsOptions());
+  GYRE_ASSIGN_OR_RETURN(next->context, std::move(context));
+  const absl::StatusOr<Identity> identity = LoadIdentity(options_.key_store);
+  problems.Add(identity.ok() ? UseIdentity(next->context.get(), *identity) : identity.status());
+  problems.Add(UseTrustStore(next->context.get(), is_server_, options_.trust_store));
+  GYRE_RETURN_IF_ERROR(problems.status());
   if (is_server_) GYRE_RETURN_IF_ERROR(CheckAnswersHello(next->context.get(), options_));
-  for (const X509Ptr& link : identity.chain) next->chain.push_back(CertificateInfo::Of(*link));
+  for (const X509Ptr& link : identity->chain) next->chain.push_back(CertificateInfo::Of(*link));
   if (const GenerationPtr old = current(); old != nullptr && !old->chain.empty()) {
     GYRE_RETURN_IF_ERROR(CheckSuccessor(old->chain[0], next->chain[0], options_));
   }

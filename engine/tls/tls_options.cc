@@ -15,20 +15,22 @@ namespace {
 
 using Find = absl::FunctionRef<std::optional<std::string>(absl::string_view name)>;
 
-// The index of the setting's value in `choices`. The first choice is the default.
-absl::StatusOr<size_t> Choose(Find find, absl::string_view name,
-                              absl::Span<const absl::string_view> choices) {
+// The index of the setting's value in `choices`. The first choice is the default, and stands in for
+// a wrong value.
+size_t Choose(Find find, absl::string_view name, absl::Span<const absl::string_view> choices,
+              ProblemList& problems) {
   const std::string value = find(name).value_or(std::string(choices[0]));
   for (size_t i = 0; i < choices.size(); ++i) {
     if (absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(value), choices[i])) return i;
   }
-  return absl::InvalidArgumentError(absl::StrCat(name, ": '", value, "' is not supported; use '",
-                                                 absl::StrJoin(choices, "' or '"), "'"));
+  problems.Add(absl::InvalidArgumentError(absl::StrCat(
+      name, ": '", value, "' is not supported; use '", absl::StrJoin(choices, "' or '"), "'")));
+  return 0;
 }
 
 }  // namespace
 
-absl::StatusOr<TlsOptions> TlsOptionsFromProperties(Find find) {
+TlsOptions TlsOptionsFromProperties(Find find, ProblemList& problems) {
   TlsOptions options;
   const std::pair<absl::string_view, std::string*> texts[] = {
       {"ssl.keystore.location", &options.key_store.path},
@@ -47,21 +49,24 @@ absl::StatusOr<TlsOptions> TlsOptionsFromProperties(Find find) {
   for (const auto& [name, field] : texts) {
     if (std::string value = find(name).value_or(""); !value.empty()) *field = std::move(value);
   }
-  // The type JKS passes because it is Kafka's default, under which Java also opens PKCS#12 files.
   for (const absl::string_view name : {"ssl.keystore.type", "ssl.truststore.type"}) {
-    GYRE_RETURN_IF_ERROR(Choose(find, name, {"PEM", "PKCS12", "JKS"}).status());
+    Choose(find, name, {"PEM", "PKCS12", "JKS"}, problems);
   }
-  GYRE_RETURN_IF_ERROR(Choose(find, "ssl.protocol", {"TLSv1.3", "TLSv1.2", "TLS"}).status());
-  GYRE_ASSIGN_OR_RETURN(size_t choice,
-                        Choose(find, "ssl.client.auth", {"none", "requested", "required"}));
-  options.client_auth = static_cast<ClientAuth>(choice);
-  GYRE_ASSIGN_OR_RETURN(choice, Choose(find, "ssl.allow.dn.changes", {"false", "true"}));
-  options.allow_dn_changes = choice == 1;
-  GYRE_ASSIGN_OR_RETURN(choice, Choose(find, "ssl.allow.san.changes", {"false", "true"}));
-  options.allow_san_changes = choice == 1;
-  GYRE_ASSIGN_OR_RETURN(
-      choice, Choose(find, "ssl.endpoint.identification.algorithm", {"https", "", "none"}));
-  options.check_host_name = choice == 0;
+  Choose(find, "ssl.protocol", {"TLSv1.3", "TLSv1.2", "TLS"}, problems);
+  options.client_auth = static_cast<ClientAuth>(
+      Choose(find, "ssl.client.auth", {"none", "requested", "required"}, problems));
+  options.allow_dn_changes = Choose(find, "ssl.allow.dn.changes", {"false", "true"}, problems) == 1;
+  options.allow_san_changes =
+      Choose(find, "ssl.allow.san.changes", {"false", "true"}, problems) == 1;
+  options.check_host_name =
+      Choose(find, "ssl.endpoint.identification.algorithm", {"https", "", "none"}, problems) == 0;
+  return options;
+}
+
+absl::StatusOr<TlsOptions> TlsOptionsFromProperties(Find find) {
+  ProblemList problems;
+  TlsOptions options = TlsOptionsFromProperties(find, problems);
+  GYRE_RETURN_IF_ERROR(problems.status());
   return options;
 }
 

@@ -1,5 +1,5 @@
 // The settings of one TLS listener or client. The comments give Kafka's names, which error
-// messages use too. The content of a store decides its format, PEM or PKCS#12.
+// messages use too. The content of a store decides its format, PEM, PKCS#12 or JKS.
 //
 // Threads: a value type.
 #ifndef GYRE_ENGINE_TLS_TLS_OPTIONS_H_
@@ -11,6 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/problem_list.h"
 
 namespace gyre {
 
@@ -59,9 +60,14 @@ struct TlsOptions {
   bool check_host_name = true;  // ssl.endpoint.identification.algorithm: https, or empty
 };
 
-// Reads the options under Kafka's names. `find` returns the value of a name that is set.
+// Reads the options under Kafka's names. `find` returns the value of a name that is set. An error
+// has a line for each wrong value.
 absl::StatusOr<TlsOptions> TlsOptionsFromProperties(
     absl::FunctionRef<std::optional<std::string>(absl::string_view name)> find);
+// The same, with the default in place of each wrong value, so that the caller can check on.
+TlsOptions TlsOptionsFromProperties(
+    absl::FunctionRef<std::optional<std::string>(absl::string_view name)> find,
+    ProblemList& problems);
 
 }  // namespace gyre
 

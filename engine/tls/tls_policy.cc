@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/problem_list.h"
 #include "engine/base/status_macros.h"
 #include "engine/tls/ticket_keys.h"
 
@@ -29,7 +30,7 @@ std::vector<std::string> SplitList(absl::string_view list) {
   return absl::StrSplit(list, absl::ByAnyChar(", \t"), absl::SkipEmpty());
 }
 
-absl::StatusOr<Suites> TranslateSuites(absl::string_view names) {
+Suites TranslateSuites(absl::string_view names, ProblemList& problems) {
   if (names.empty()) {
     return Suites{"ECDHE+AESGCM:ECDHE+CHACHA20",
                   "TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256"};
@@ -39,13 +40,15 @@ absl::StatusOr<Suites> TranslateSuites(absl::string_view names) {
     // Java lists this signal among its suites.
     if (name == "TLS_EMPTY_RENEGOTIATION_INFO_SCSV") continue;
     const absl::string_view translated = OPENSSL_cipher_name(name.c_str());
+    const char* fault = nullptr;
     if (translated == "(NONE)") {
-      return absl::InvalidArgumentError(absl::StrCat(
-          name, " is unknown; use the IANA names that `openssl ciphers -stdname` lists first"));
+      fault = " is unknown; use the IANA names that `openssl ciphers -stdname` lists first";
+    } else if (absl::StrContains(name, "_NULL_") || absl::StrContains(name, "_anon_")) {
+      fault = " lacks encryption or authentication; remove that suite";
     }
-    if (absl::StrContains(name, "_NULL_") || absl::StrContains(name, "_anon_")) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(name, " lacks encryption or authentication; remove that suite"));
+    if (fault != nullptr) {
+      problems.Add(absl::InvalidArgumentError(name + fault), "ssl.cipher.suites");
+      continue;
     }
     std::string& list = absl::StrContains(name, "_WITH_") ? suites.tls12 : suites.tls13;
     absl::StrAppend(&list, list.empty() ? "" : ":", translated);
@@ -54,8 +57,8 @@ absl::StatusOr<Suites> TranslateSuites(absl::string_view names) {
 }
 
 absl::StatusOr<Suites> EnabledSuites(const TlsOptions& options) {
-  GYRE_ASSIGN_OR_RETURN(const Suites named, TranslateSuites(options.cipher_suites),
-                        "ssl.cipher.suites");
+  ProblemList problems;
+  const Suites named = TranslateSuites(options.cipher_suites, problems);
   Suites enabled;
   for (const std::string& protocol : SplitList(options.protocols)) {
     if (protocol == "TLSv1.2") {
@@ -63,10 +66,12 @@ absl::StatusOr<Suites> EnabledSuites(const TlsOptions& options) {
     } else if (protocol == "TLSv1.3") {
       enabled.tls13 = named.tls13;
     } else {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "ssl.enabled.protocols: ", protocol, " is not supported; list TLSv1.2, TLSv1.3 or both"));
+      problems.Add(
+          absl::InvalidArgumentError(protocol + " is not supported; list TLSv1.2, TLSv1.3 or both"),
+          "ssl.enabled.protocols");
     }
   }
+  GYRE_RETURN_IF_ERROR(problems.status());
   if (!enabled.tls12.empty() || !enabled.tls13.empty()) return enabled;
   return absl::InvalidArgumentError(
       absl::StrCat("ssl.cipher.suites has no suite for ssl.enabled.protocols=", options.protocols,

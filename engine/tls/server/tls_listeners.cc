@@ -53,20 +53,33 @@ absl::Status TlsListeners::Secure(ListenerOptions& listener, const TlsOptions& o
 }
 
 absl::Status TlsListeners::Reload(absl::string_view listener_name, bool validate_only) {
-  MutexLock lock(mutex_);
-  for (const std::unique_ptr<Secured>& listener : listeners_) {
+  for (const Secured* listener : Listeners()) {
     if (!absl::EqualsIgnoreCase(listener->name, listener_name)) continue;
     return validate_only ? listener->context->CheckReload() : listener->keeper->Reload();
   }
   return absl::NotFoundError("no TLS listener has that name");
 }
 
+absl::Status TlsListeners::Health() const {
+  for (const Secured* listener : Listeners()) {
+    GYRE_RETURN_IF_ERROR(listener->keeper->Health(absl::Now()));
+  }
+  return absl::OkStatus();
+}
+
+std::vector<const TlsListeners::Secured*> TlsListeners::Listeners() const {
+  MutexLock lock(mutex_);
+  std::vector<const Secured*> listeners;
+  listeners.reserve(listeners_.size());
+  for (const std::unique_ptr<Secured>& listener : listeners_) listeners.push_back(listener.get());
+  return listeners;
+}
+
 bool TlsListeners::RunOnce(int64_t now_ns) {
   if (now_ns < next_round_ns_) return false;
   const bool watches = reload_interval_ms_ > 0;
   next_round_ns_ = now_ns + (watches ? reload_interval_ms_ : kDefaultReloadIntervalMs) * 1'000'000;
-  MutexLock lock(mutex_);
-  for (const std::unique_ptr<Secured>& listener : listeners_) {
+  for (const Secured* listener : Listeners()) {
     if (watches) listener->keeper->ReloadIfChanged();
     listener->keeper->WarnOfExpiry(absl::Now());
     listener->keeper->MaybeRotateTicketKeys(now_ns);

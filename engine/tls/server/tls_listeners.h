@@ -4,7 +4,7 @@
 //   GYRE_RETURN_IF_ERROR(tls.Secure(options.listeners[0], {.key_store = {.path = "server.pem"}}));
 //   gyre::SocketServer server(options, handler);
 //
-// Threads: Secure on one thread, before the server starts; Reload any, afterwards. The thread
+// Threads: Secure on one thread, before the server starts; the rest any, afterwards. The thread
 // "tls-reload" starts with the first listener, so block the stop signals before that.
 // Owns: contexts and streams' factories, so this object outlives the server.
 // Borrows: the registry.
@@ -41,16 +41,20 @@ class TlsListeners final : private ThreadBody {
                       bool kernel_offload = false);
   // Reads a listener's stores now. After a failure the old certificate still serves.
   absl::Status Reload(absl::string_view listener_name, bool validate_only = false);
+  // Names the first listener whose certificate has expired or is not yet valid. Reads no file.
+  absl::Status Health() const;
 
  private:
   struct Secured;
 
+  // A copy, so that no file is read under the lock. A listener lives as long as this object.
+  std::vector<const Secured*> Listeners() const;
   bool RunOnce(int64_t now_ns) override;
   int64_t NextDeadlineNs() const override { return next_round_ns_; }
 
   MetricRegistry* const metrics_;
   const int64_t reload_interval_ms_;
-  Mutex mutex_;
+  mutable Mutex mutex_;
   std::vector<std::unique_ptr<Secured>> listeners_ ABSL_GUARDED_BY(mutex_);
   int64_t next_round_ns_ = 0;  // the thread's
   EventCount wakeup_;

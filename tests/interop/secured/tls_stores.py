@@ -1,9 +1,8 @@
 """The stores that operators bring, and the messages for mistakes in the settings."""
 import os
-import re
-import shutil
+from unittest import mock
 
-from harness import Skip, check, check_equal, run_command
+from harness import check, check_equal, run_command
 from secured.harness import check_in, write_secret
 from secured.tls_clients import served_certificate
 
@@ -31,26 +30,41 @@ def every_form_of_a_key_store_serves(site):
             check_equal(served_certificate(broker), server.text, "certificate")
 
 
-def the_command_in_the_refusal_converts_a_jks_store(site):
-    if not shutil.which("keytool"):
-        raise Skip("keytool is not installed")
-    jks = site.home / "trust.jks"
-    run_command(["keytool", "-importcert", "-noprompt", "-file", site.ca.certificate, "-keystore", jks,
-                 "-storetype", "JKS", "-storepass", PASSWORD])
-    settings = {"ssl.truststore.location": jks, "ssl.truststore.password": PASSWORD, "ssl.client.auth": "required"}
-    command = re.search("keytool .*", site.gyred(settings=settings).check_config()[1])[0]
-    run_command([*command.split(), "-srcstorepass", PASSWORD, "-deststorepass", PASSWORD])
-    with site.gyred(settings=settings | {"ssl.truststore.location": f"{jks}.p12"}) as broker:
-        served_certificate(broker, certificate=site.ca.issue("/CN=alice"))
+def a_block_with_a_dash_too_few_is_read(site):
+    other = site.authority("Other")
+    trust = write_secret(site.home / "trust.pem", site.ca.text + other.text[1:])
+    keys = write_secret(site.home / "keys.pem", site.server.key_text[1:] + site.server.text)
+    settings = {LOCATION: keys, "ssl.truststore.location": trust, "ssl.client.auth": "required"}
+    with site.gyred(settings=settings) as broker:
+        served_certificate(broker, certificate=other.issue("/CN=bob"))
+    write_secret(trust, site.ca.text + other.text[5:])
+    check_in("mend the block's -----BEGIN line", site.gyred(settings=settings).check_config()[1])
+
+
+def a_key_under_des_is_read_or_its_encryption_is_named(site):
+    def settings(command, *options, password=PASSWORD):
+        key = run_command(["openssl", command, "-provider", "legacy", "-provider", "default", "-in", site.server.key,
+                           "-passout", "pass:" + PASSWORD, *options])[1]
+        return {LOCATION: write_secret(site.home / "des.pem", key + site.server.text), "ssl.key.password": password}
+
+    for scheme in "PBE-MD5-DES", "PBE-SHA1-RC2-40", "PBE-SHA1-3DES":
+        with site.gyred(settings=settings("pkcs8", "-topk8", "-v1", scheme)) as broker:
+            check_equal(served_certificate(broker), site.server.text, "certificate")
+        wrong = site.gyred(settings=settings("pkcs8", "-topk8", "-v1", scheme, password="wrong"))
+        check_in("ssl.key.password does not decrypt", wrong.check_config()[1])
+    check_in("outdated or unknown encryption", site.gyred(settings=settings("ec", "-des")).check_config()[1])
+    broker = site.gyred(settings=settings("pkcs8", "-topk8", "-v1", "PBE-MD5-DES"))
+    with mock.patch.dict(os.environ, OPENSSL_MODULES=str(site.home)):  # as on a machine without the legacy provider
+        check_in("outdated or unknown encryption", broker.check_config()[1])
 
 
 def mistakes_are_refused_with_the_remedy(site):
     os.mkfifo(site.home / "pipe")
     for settings, remedy in [
-            ({LOCATION: None}, "name a PEM or PKCS#12 file"),
+            ({LOCATION: None}, "name a PEM, PKCS#12 or JKS file"),
             ({LOCATION: site.home / "missing"}, "No such file"),
             ({LOCATION: site.home / "pipe"}, "regular file"),
-            ({LOCATION: write_secret(site.home / "a.jks", b"\xfe\xed\xfe\xed")}, "keytool -importkeystore"),
+            ({LOCATION: write_secret(site.home / "a.jks", b"\xfe\xed\xfe\xed")}, "cut short"),
             ({LOCATION: export_pkcs12(site, "old.p12", "-legacy"), "ssl.keystore.password": PASSWORD}, "-legacy"),
             ({LOCATION: export_pkcs12(site, "a.p12"), "ssl.keystore.password": PASSWORD + "!"}, "password is wrong"),
             ({"ssl.key.location": site.ca.key}, f"{site.ca.key} does not belong to the certificate of CN=localhost"),
@@ -81,5 +95,6 @@ def certificates_that_clients_may_refuse_get_a_warning(site):
     check("listener SSL:" not in site.gyred().check_config()[1], "a good certificate got a warning")
 
 
-ALL = [every_form_of_a_key_store_serves, the_command_in_the_refusal_converts_a_jks_store,
-       mistakes_are_refused_with_the_remedy, certificates_that_clients_may_refuse_get_a_warning]
+ALL = [every_form_of_a_key_store_serves, a_block_with_a_dash_too_few_is_read,
+       a_key_under_des_is_read_or_its_encryption_is_named, mistakes_are_refused_with_the_remedy,
+       certificates_that_clients_may_refuse_get_a_warning]

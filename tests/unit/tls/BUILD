@@ -18,6 +18,17 @@ gyre_cc_library(
     ],
 )
 
+gyre_cc_library(
+    name = "test_jks",
+    testonly = True,
+    srcs = ["test_jks.cc"],
+    hdrs = ["test_jks.h"],
+    deps = [
+        ":test_certificates",
+        "//tools/third_party:openssl",
+    ],
+)
+
 gyre_cc_test(
     name = "tls_test",
     srcs = [
@@ -27,6 +38,7 @@ gyre_cc_test(
     ],
     deps = [
         ":test_certificates",
+        ":test_jks",
         "//engine/metrics:metric_registry",
         "//engine/tls:certificate",
         "//engine/tls:certificate_keeper",

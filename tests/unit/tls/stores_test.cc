@@ -1,9 +1,11 @@
 #include "engine/tls/stores.h"
 
+#include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 
 #include <initializer_list>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_replace.h"
@@ -11,6 +13,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/unit/tls/test_certificates.h"
+#include "tests/unit/tls/test_jks.h"
 
 namespace gyre {
 namespace {
@@ -67,6 +70,101 @@ TEST_F(StoresTest, PemSurvivesEditorsAndPropertiesFiles) {
   for (const char* line_end : {"\r\n", " ", "", "\n    ", R"(\r\n)"}) {
     EXPECT_EQ(Chain({.chain_pem = "\xef\xbb\xbf" + absl::StrReplaceAll(pem_, {{"\n", line_end}})}),
               "CN=own;");
+  }
+}
+
+TEST_F(StoresTest, HeadersOfATraditionalKeySurviveEveryLineEnd) {
+  const BioPtr bio(BIO_new(BIO_s_mem()));
+  PEM_write_bio_PrivateKey_traditional(bio.get(), own_.key.get(), EVP_aes_128_cbc(), nullptr, 0,
+                                       nullptr, const_cast<char*>("secret"));
+  std::string key(BIO_pending(bio.get()), '\0');
+  BIO_read(bio.get(), key.data(), key.size());
+  for (const char* line_end : {"\n", "\r", " ", "", "\n    ", R"(\r\n)"}) {
+    EXPECT_EQ(Chain({.key_password = "secret",
+                     .key_pem = absl::StrReplaceAll(key, {{"\n", line_end}}),
+                     .chain_pem = own_.CertificatePem()}),
+              "CN=own;");
+  }
+}
+
+TEST_F(StoresTest, DashesAndCaseOfPemLinesDoNotMatter) {
+  const std::string pem = pem_ + middle_.CertificatePem();
+  for (const auto& [right, typed] : std::vector<std::pair<std::string, std::string>>{
+           {"-----BEGIN", "----BEGIN"},
+           {"-----END", "-END"},
+           {"-----\n", "----\n"},
+           {"-----\n", "\n"},
+           {"-----", "------"},
+           {"-----", "—–"},
+           {"-----", " ----- "},
+           {" ", "\u00a0"},
+           {" ", "  "},
+           {"BEGIN CERTIFICATE", "Begin Certificate"}}) {
+    EXPECT_EQ(Chain({.chain_pem = absl::StrReplaceAll(pem, {{right, typed}})}), "CN=own;CN=middle;")
+        << typed;
+  }
+  EXPECT_EQ(Trusted({.pem = root_.CertificatePem() + middle_.CertificatePem().substr(1)}),
+            "CN=root;CN=middle;");
+}
+
+TEST_F(StoresTest, BlockWithADamagedLineIsNeverDropped) {
+  for (const auto& [right, typed] :
+       std::vector<std::pair<std::string, std::string>>{{"-----BEGIN", "BEGIN"},
+                                                        {"BEGIN", "BEGN"},
+                                                        {"BEGIN CERTIFICATE", "BEGIN CERTIFICAT"},
+                                                        {"-----BEGIN CERTIFICATE-----", ""},
+                                                        {"-----END CERTIFICATE-----", ""}}) {
+    const std::string damaged = absl::StrReplaceAll(middle_.CertificatePem(), {{right, typed}});
+    EXPECT_THAT(Trusted({.pem = root_.CertificatePem() + damaged}), HasSubstr("a PEM block"));
+    EXPECT_THAT(Trusted({.pem = damaged + root_.CertificatePem()}), HasSubstr("a PEM block"));
+  }
+}
+
+TEST_F(StoresTest, CommentsAndOtherBlocksAreSkipped) {
+  EXPECT_EQ(Chain({.chain_pem = "# --- BEGIN OUR CERTIFICATE ---\n# BEGIN CERTIFICATE\n"
+                                "-----BEGIN EC PARAMETERS-----\nAA==\n-----END EC PARAMETERS-----\n"
+                                "-----BEGIN CERTIFICATE REQUEST-----\nAA==\n"
+                                "-----END CERTIFICATE REQUEST-----\n" +
+                                pem_}),
+            "CN=own;");
+}
+
+TEST_F(StoresTest, JksYieldsTheChainOfItsKey) {
+  for (const int version : {1, 2}) {
+    const std::string jks = JksOf({{{&root_}}, {{&own_, &middle_}, "secret"}}, "secret", version);
+    EXPECT_EQ(Chain({.password = "secret", .chain_pem = jks}), "CN=own;CN=middle;");
+    EXPECT_EQ(Chain({.password = "secret", .chain_pem = jks + "\n"}), "CN=own;CN=middle;");
+  }
+}
+
+TEST_F(StoresTest, JksNamesThePasswordThatIsWrong) {
+  KeyStoreOptions store = {.chain_pem = JksOf({{{&own_}, "of the key"}}, "of the store")};
+  EXPECT_THAT(Chain(store), HasSubstr("set ssl.keystore.password"));
+  store.password = "wrong";
+  EXPECT_THAT(Chain(store), HasSubstr("ssl.keystore.password is wrong"));
+  store.password = "of the store";
+  EXPECT_THAT(Chain(store), HasSubstr("set ssl.key.password"));
+  store.key_password = "wrong";
+  EXPECT_THAT(Chain(store), HasSubstr("ssl.key.password does not decrypt"));
+  store.key_password = "of the key";
+  EXPECT_EQ(Chain(store), "CN=own;");
+}
+
+TEST_F(StoresTest, JksTrustsItsEntriesButNotTheIssuersOfAKey) {
+  const std::string jks = JksOf({{{&own_, &middle_}, "of the key"}, {{&root_}}}, "secret");
+  EXPECT_EQ(Trusted({.password = "secret", .pem = jks}), "CN=own;CN=root;");
+  EXPECT_EQ(Trusted({.pem = jks}), "CN=own;CN=root;");
+  EXPECT_THAT(Trusted({.password = "wrong", .pem = jks}),
+              HasSubstr("ssl.truststore.password is wrong"));
+}
+
+TEST_F(StoresTest, EveryCutAndEveryChangedByteOfAJksStoreIsRefused) {
+  const std::string jks = JksOf({{{&own_}, "secret"}, {{&root_}}}, "secret");
+  for (size_t i = 4; i < jks.size(); ++i) {
+    EXPECT_THAT(Trusted({.pem = jks.substr(0, i)}), HasSubstr("cut short")) << i;
+    std::string changed = jks;
+    changed[i] ^= 0x40;
+    EXPECT_THAT(Chain({.password = "secret", .chain_pem = changed}), HasSubstr("damaged")) << i;
   }
 }
 

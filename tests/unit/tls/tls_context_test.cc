@@ -188,6 +188,24 @@ class CertificateKeeperTest : public TlsContextTest, google::LogSink {
   std::vector<std::string> warnings_;
 };
 
+TEST_F(CertificateKeeperTest, HealthFollowsTheDatesOfTheCertificateAndItsIssuers) {
+  const TestCertificate middle =
+      ca_.Issue({.common_name = "middle", .last_day = 20, .is_authority = true});
+  const TestCertificate own = middle.Issue({.last_day = 40});
+  const TestCertificate spare = ca_.Issue({.common_name = "spare", .last_day = 5});
+  const auto server =
+      Server({.key_store = {.chain_pem = own.KeyPem() + own.CertificatePem() +
+                                         middle.CertificatePem() + spare.CertificatePem()}});
+  const CertificateKeeper keeper("A", *server, nullptr);
+  const auto health_in = [&](int days) {
+    return keeper.Health(absl::Now() + absl::Hours(24 * days)).ToString();
+  };
+  EXPECT_THAT(health_in(-2), HasSubstr("not yet valid"));
+  EXPECT_EQ(health_in(10), "OK");
+  EXPECT_THAT(health_in(30), HasSubstr("CN=middle has expired"));
+  EXPECT_THAT(health_in(50), HasSubstr("CN=localhost has expired"));
+}
+
 TEST_F(CertificateKeeperTest, WarningsBeginThirtyDaysAheadAndComeDaily) {
   const auto server = Server(server_);
   CertificateKeeper keeper("A", *server, nullptr);

@@ -18,6 +18,7 @@ gyre_cc_library(
     srcs = ["tls_settings.cc"],
     hdrs = ["tls_settings.h"],
     deps = [
+        "//engine/base:problem_list",
         "//engine/base:status_macros",
         "//engine/broker/config:security_protocol",
         "//engine/broker/config:security_settings",
