@@ -104,6 +104,7 @@ gyre_cc_library(
     hdrs = ["admin_gate.h"],
     deps = [
         ":admin_source",
+        ":host_names",
         ":http_request",
         ":http_response",
         "//engine/base:clock",
@@ -116,5 +117,14 @@ gyre_cc_library(
         "//engine/network/request:session",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "host_names",
+    srcs = ["host_names.cc"],
+    hdrs = ["host_names.h"],
+    deps = [
+        "//tools/third_party:absl",
     ],
 )

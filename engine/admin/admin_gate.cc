@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
+#include "engine/admin/host_names.h"
 #include "engine/network/request/login.h"
 #include "engine/network/request/request.h"
 #include "glog/logging.h"
@@ -33,21 +34,28 @@ std::string TokenOf(const HttpRequest& http) {
 AdminGate::AdminGate(AdminAccess access, RequestHandler& pages, AdminSource& source,
                      const HttpLimits& limits, const Clock& clock, MetricRegistry* metrics)
     : access_(std::move(access)), pages_(pages), source_(source), limits_(limits), clock_(clock) {
-  if (metrics == nullptr || access_.is_open()) return;
-  denied_ = metrics->AddCounter("gyre_admin_denied_total",
-                                "HTTP requests that lacked the token or a client certificate.");
+  if (metrics == nullptr || (access_.is_open() && !access_.checks_host)) return;
+  denied_ = metrics->AddCounter(
+      "gyre_admin_denied_total",
+      "HTTP requests that lacked the token, a client certificate or a known Host.");
 }
 
 void AdminGate::Start(RequestPtr request) {
-  if (access_.is_open()) return pages_.Start(std::move(request));
+  if (access_.is_open() && !access_.checks_host) return pages_.Start(std::move(request));
   const HttpRequest http = ParseHttpRequest(request->frame(), limits_);
   // The pages answer a malformed request with its error alone.
   if (http.state != HttpRequest::State::kComplete) return pages_.Start(std::move(request));
+  if (access_.is_open() && !IsKnownHost(http.Header("host"), access_.host_names)) {
+    denied_.Increment();
+    return Refuse(std::move(request), http,
+                  {.status = 403,
+                   .body = "403 Forbidden: the Host header has an unknown name; use an address or "
+                           "localhost, or add the name to --admin_host_names\n"});
+  }
   const Session& session = request->session();
   if (LacksCertificate(session) || (access_.is_token && !access_.is_token(TokenOf(http)))) {
-    Buffer answer = EncodeHttpResponse(AnswerStranger(http, session), http.method == "HEAD",
-                                       /*keep_alive=*/false, clock_.WallTimeMs() / 1000);
-    return request.ReplyThenClose(NetworkSend(std::move(answer)));
+    const HttpResponse answer = AnswerStranger(http, session);
+    return Refuse(std::move(request), http, answer);
   }
   // The login only lifts the engine's limits. Each later request needs the token again, because a
   // proxy may send the requests of several users over one connection.
@@ -55,6 +63,11 @@ void AdminGate::Start(RequestPtr request) {
     login->Complete(std::string(Login::kAnonymous));
   }
   pages_.Start(std::move(request));
+}
+
+void AdminGate::Refuse(RequestPtr request, const HttpRequest& http, const HttpResponse& response) {
+  request.ReplyThenClose(NetworkSend(EncodeHttpResponse(
+      response, http.method == "HEAD", /*keep_alive=*/false, clock_.WallTimeMs() / 1000)));
 }
 
 bool AdminGate::LacksCertificate(const Session& session) const {

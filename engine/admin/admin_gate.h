@@ -1,6 +1,7 @@
 // Lets only requests with the demanded credentials through to the admin pages. A token comes as
 // `Authorization: Bearer`, or as the password of `Basic`, for which a browser asks. Probes seldom
 // have credentials, so /health and /ready give anybody their status, but not the reason.
+// Pages without credentials can be limited to known hosts instead (host_names.h).
 //
 // Threads: Start on the admin server's handlers.
 // Borrows: the pages, the source and the clock.
@@ -8,6 +9,8 @@
 #define GYRE_ENGINE_ADMIN_ADMIN_GATE_H_
 
 #include <functional>
+#include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "engine/admin/admin_source.h"
@@ -30,6 +33,10 @@ struct AdminAccess {
   bool needs_certificate = false;
   // Compares in constant time. A function, so that the pages need no library for cryptography.
   std::function<bool(absl::string_view)> is_token;
+  // Open pages refuse a Host that is no address, not localhost and not in `host_names`.
+  // AdminServer turns the check on for a loopback address.
+  bool checks_host = false;
+  std::vector<std::string> host_names;
 
   bool is_open() const { return !needs_certificate && !is_token; }
 };
@@ -43,6 +50,7 @@ class AdminGate final : public RequestHandler {
   void Start(RequestPtr request) override;
 
  private:
+  void Refuse(RequestPtr request, const HttpRequest& http, const HttpResponse& response);
   bool LacksCertificate(const Session& session) const;
   HttpResponse AnswerStranger(const HttpRequest& http, const Session& session);
 

@@ -23,6 +23,14 @@ const Clock& ClockOf(const AdminServerOptions& options) {
   return options.clock != nullptr ? *options.clock : Clock::Real();
 }
 
+// Beyond loopback the pages have names that the server cannot know, such as a proxy's.
+AdminAccess AccessOf(const AdminServerOptions& options) {
+  AdminAccess access = options.access;
+  const absl::StatusOr<SocketAddress> address = ToSocketAddress(options.endpoint);
+  if (address.ok() && address->is_loopback()) access.checks_host = true;
+  return access;
+}
+
 }  // namespace
 
 SocketServerOptions AdminServer::ServerOptions(const AdminServerOptions& options,
@@ -70,7 +78,7 @@ AdminServer::AdminServer(AdminServerOptions options, AdminSource& source)
     : options_(std::move(options)),
       decoder_(options_.limits),
       handler_(source, options_.limits, options_.writes, ClockOf(options_), options_.metrics),
-      gate_(options_.access, handler_, source, options_.limits, ClockOf(options_),
+      gate_(AccessOf(options_), handler_, source, options_.limits, ClockOf(options_),
             options_.metrics),
       server_(ServerOptions(options_, decoder_), gate_) {}
 

@@ -31,6 +31,7 @@ gyre_cc_library(
         ":service_pages",
         ":succession",
         "//engine/admin:admin_server",
+        "//engine/admin:host_names",
         "//engine/base:status_macros",
         "//engine/memory:memory_limit",
         "//engine/metrics:metric_registry",

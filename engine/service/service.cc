@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/admin/admin_server.h"
+#include "engine/admin/host_names.h"
 #include "engine/base/status_macros.h"
 #include "engine/memory/memory_limit.h"
 #include "engine/service/service_pages.h"
@@ -19,6 +20,8 @@
 
 DEFINE_string(listen, "127.0.0.1:0", "HOST:PORT to serve; with port 0 the kernel chooses");
 DEFINE_string(admin_listen, "", "HOST:PORT of the admin pages; empty: no pages");
+DEFINE_string(admin_host_names, "",
+              "names of the admin pages beside addresses and localhost, with commas between them");
 DEFINE_string(takeover_socket, "",
               "path of a Unix socket; a later process with the same path replaces this process");
 DEFINE_int32(network_threads, 2, "threads that own connections");
@@ -100,12 +103,16 @@ absl::Status Service::RunServer(RequestHandler& handler, const FrameDecoder& dec
 }
 
 absl::Status Service::Serve(SocketServer& server, const ServiceHooks& hooks) {
-  ServicePages pages(program_, server, options_, metrics_);
+  ServicePages pages(program_, server, options_, metrics_, hooks.health);
   AdminServerOptions admin_options;
   std::unique_ptr<AdminServer> admin;
   if (!FLAGS_admin_listen.empty()) {
     GYRE_ASSIGN_OR_RETURN(admin_options.endpoint,
                           EndpointOfFlag("--admin_listen", FLAGS_admin_listen, "ADMIN"));
+    AdminAccess& access = admin_options.access;
+    GYRE_ASSIGN_OR_RETURN(access.host_names, ParseAdminHostNames(FLAGS_admin_host_names),
+                          "--admin_host_names");
+    access.checks_host = !access.host_names.empty();
     admin = std::make_unique<AdminServer>(admin_options, pages);
   }
   Succession succession(FLAGS_takeover_socket, server, admin.get());

@@ -35,6 +35,8 @@ struct ServiceHooks {
   // No handler runs any more, and the server is about to be destroyed: join the threads that
   // answer, and drop requests and the server's buffers. Follows every successful on_start.
   std::function<void()> on_stop;
+  // An error makes /health fail with its message. This hook alone runs on the admin pages' threads.
+  std::function<absl::Status()> health;
 };
 
 class Service {

@@ -30,13 +30,20 @@ AdminFlag LiveCount(const char* name, int32_t count) {
 }  // namespace
 
 ServicePages::ServicePages(std::string program, SocketServer& server,
-                           const SocketServerOptions& options, const MetricRegistry& metrics)
+                           const SocketServerOptions& options, const MetricRegistry& metrics,
+                           std::function<absl::Status()> health)
     : version_{.program = std::move(program),
                .version = gflags::VersionString(),
                .start_time_unix_ms = Clock::Real().WallTimeMs()},
       server_(server),
       options_(options),
-      metrics_(metrics) {}
+      metrics_(metrics),
+      health_(std::move(health)) {}
+
+absl::Status ServicePages::Health() {
+  GYRE_RETURN_IF_ERROR(server_.Health());
+  return health_ ? health_() : absl::OkStatus();
+}
 
 absl::Status ServicePages::Ready() {
   if (is_draining_.load(std::memory_order_relaxed)) return absl::UnavailableError("draining");

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -24,12 +25,12 @@ namespace gyre {
 class ServicePages final : public AdminSource {
  public:
   ServicePages(std::string program, SocketServer& server, const SocketServerOptions& options,
-               const MetricRegistry& metrics);
+               const MetricRegistry& metrics, std::function<absl::Status()> health = {});
 
   void OnDraining() { is_draining_.store(true, std::memory_order_relaxed); }
 
   std::string Metrics() override { return metrics_.Exposition(); }
-  absl::Status Health() override { return server_.Health(); }
+  absl::Status Health() override;
   absl::Status Ready() override;
   AdminVersion Version() override { return version_; }
   std::vector<AdminFlag> Flags() override;
@@ -43,6 +44,7 @@ class ServicePages final : public AdminSource {
   SocketServer& server_;
   const SocketServerOptions& options_;
   const MetricRegistry& metrics_;
+  const std::function<absl::Status()> health_;  // the program's own check; may be empty
   std::atomic<bool> is_draining_{false};
   Mutex orders_mutex_;  // the server takes orders from one thread at a time
 };

@@ -46,6 +46,18 @@ class ServiceTest(unittest.TestCase):
         with Program("tests/examples/two_listeners") as server:
             server.connect(listener=1).ask(b"hello\n", b"hello")
 
+    def test_the_program_can_fail_the_health_page(self):
+        with Program("tests/examples/two_listeners", ADMIN) as server:
+            self.assertEqual(server.admin("GET", "/health"), (503, "the program is unwell\n"))
+
+    def test_the_pages_answer_only_known_hosts(self):
+        for flags, status in ([], b"403"), (["--admin_host_names=pages.example"], b"200"):
+            with Program(API, ADMIN, *flags) as api:
+                with socket.create_connection(("127.0.0.1", api.admin_port), TIMEOUT_S) as client:
+                    client.sendall(b"GET /flags HTTP/1.1\r\nHost: pages.example\r\n\r\n")
+                    with client.makefile("rb") as answer:
+                        self.assertEqual(answer.readline().split()[1], status)
+
     def test_only_a_successor_that_serves_takes_over(self):
         with tempfile.TemporaryDirectory(dir="/tmp") as directory:
             path = f"--takeover_socket={directory}/socket"

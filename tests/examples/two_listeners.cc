@@ -1,4 +1,4 @@
-// An echo server on a Service with a second, privileged listener.
+// An echo server on a Service with a second, privileged listener, and a health check that fails.
 #include "absl/status/status.h"
 #include "engine/service/service.h"
 
@@ -21,5 +21,6 @@ int main(int argc, char** argv) {
     if (server.bound_endpoints().size() == 2) return absl::OkStatus();
     return absl::InternalError("on_start ran before the server had its addresses");
   };
-  return service.Run(echo, gyre::LineDelimited(), {.on_start = expect_open});
+  const auto health = [] { return absl::UnavailableError("the program is unwell"); };
+  return service.Run(echo, gyre::LineDelimited(), {.on_start = expect_open, .health = health});
 }

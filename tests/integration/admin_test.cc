@@ -111,6 +111,7 @@ class AdminTest : public ::testing::Test {
   void StartServer(const std::function<void(AdminServerOptions&)>& change = {}) {
     AdminServerOptions options;
     options.endpoint = {"ADMIN", "127.0.0.1", 0};
+    options.access.host_names = {"a"};
     if (change) change(options);
     server_ = std::make_unique<AdminServer>(std::move(options), source_);
     const absl::Status status = server_->Start();
@@ -374,6 +375,22 @@ TEST_F(AdminTest, ASlowRequestGets408WhileOthersAreServed) {
   EXPECT_EQ(Get("/health").status, 200);
   EXPECT_EQ(ReadAnswer(slow).status, 408);
   drip.join();
+}
+
+TEST_F(AdminTest, ALoopbackPortAnswersOnlyKnownHosts) {
+  StartServer();
+  const auto status_for = [&](const char* host) {
+    return Ask(absl::StrCat("GET /flags HTTP/1.1\r\nHost: ", host, "\r\n\r\n")).status;
+  };
+  for (const char* host : {"127.0.0.1:9644", "10.1.2.3", "[::1]:9644", "[fe80::1%25eth0]", "::1",
+                           "LocalHost:1", "localhost.", "A:80"}) {
+    EXPECT_EQ(status_for(host), 200) << host;
+  }
+  for (const char* host : {"other.example", "other.example:9644", "127.0.0.1.other.example",
+                           "localhost.other.example", "a.example", "[other.example]", ":80"}) {
+    EXPECT_EQ(status_for(host), 403) << host;
+  }
+  EXPECT_EQ(Ask("GET /flags HTTP/1.0\r\n\r\n").status, 200);
 }
 
 TEST_F(AdminTest, AnIdleConnectionIsClosed) {
