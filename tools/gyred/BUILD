@@ -75,6 +75,8 @@ gyre_cc_library(
     deps = [
         ":broker_server",
         ":exposure",
+        "//engine/admin:host_names",
+        "//engine/base:problem_list",
         "//engine/base:status_macros",
         "//engine/broker/security/acl:acl_settings",
         "//engine/broker/security/sasl:sasl_settings",
@@ -195,7 +197,10 @@ gyre_cc_binary(
         ":gyred_flags",
         ":gyred_takeover",
         ":live_flags",
+        ":stored_security",
+        "//engine/base:problem_list",
         "//engine/base:status_macros",
+        "//engine/broker",
         "//engine/metrics:metric_registry",
         "//engine/process:reexecution",
         "//engine/process:service_notifier",
@@ -270,6 +275,7 @@ gyre_cc_library(
     hdrs = ["listener_security.h"],
     deps = [
         "//engine/admin:admin_gate",
+        "//engine/admin:host_names",
         "//engine/base:status_macros",
         "//engine/broker/config:security_protocol",
         "//engine/broker/config:security_settings",
@@ -302,5 +308,26 @@ gyre_cc_library(
         "//engine/network:endpoint",
         "//engine/network:server_options",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "stored_security",
+    srcs = ["stored_security.cc"],
+    hdrs = ["stored_security.h"],
+    deps = [
+        "//engine/broker/config:broker_config",
+        "//engine/broker/config:security_flags",
+        "//engine/broker/config:security_protocol",
+        "//engine/broker/config:security_settings",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:stored_configs",
+        "//engine/network:server_options",
+        "//tools/gyred/flags:flag_text",
+        "//tools/gyred/flags:kafka_names",
+        "//tools/gyred/kafka_config:other_settings",
+        "//tools/gyred/kafka_config:server_properties",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )

@@ -10,6 +10,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/admin/host_names.h"
+#include "engine/base/problem_list.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/security/acl/acl_settings.h"
 #include "engine/broker/security/sasl/sasl_settings.h"
@@ -121,16 +123,18 @@ absl::Status CheckAddressLimits(const SocketServerOptions& network) {
 }
 
 absl::Status CheckConfig(const BrokerServerOptions& options) {
-  GYRE_RETURN_IF_ERROR(CheckAuthenticationRequired(options));
-  GYRE_RETURN_IF_ERROR(CheckAclSettings(options.broker.security));
-  GYRE_RETURN_IF_ERROR(CheckNetwork(options));
-  GYRE_RETURN_IF_ERROR(CheckAdmin(options));
-  GYRE_RETURN_IF_ERROR(CheckSasl(options));
-  GYRE_RETURN_IF_ERROR(CheckTls(options.broker.security, options.network.listeners));
-  if (!options.takeover.socket.empty()) {
-    GYRE_RETURN_IF_ERROR(CheckTakeoverSocket(options.takeover.socket));
-  }
-  return CheckData(options);
+  ProblemList problems;
+  problems.Add(CheckAuthenticationRequired(options));
+  problems.Add(CheckAclSettings(options.broker.security));
+  problems.Add(CheckNetwork(options));
+  problems.Add(CheckAdmin(options));
+  problems.Add(ParseAdminHostNames(options.broker.security.Text("admin.host.names")).status(),
+               "--admin_host_names");
+  problems.Add(CheckSasl(options));
+  problems.Add(CheckTls(options.broker.security, options.network.listeners));
+  if (!options.takeover.socket.empty()) problems.Add(CheckTakeoverSocket(options.takeover.socket));
+  problems.Add(CheckData(options));
+  return problems.status();
 }
 
 }  // namespace gyre

@@ -18,7 +18,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/problem_list.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/broker.h"
 #include "engine/metrics/metric_registry.h"
 #include "engine/process/reexecution.h"
 #include "engine/process/service_notifier.h"
@@ -37,6 +39,7 @@
 #include "tools/gyred/gyred_takeover.h"
 #include "tools/gyred/kafka_config/import.h"
 #include "tools/gyred/live_flags.h"
+#include "tools/gyred/stored_security.h"
 
 namespace {
 
@@ -81,6 +84,17 @@ void WriteToStandardError(absl::string_view text) {
 int Refuse(const absl::Status& status) {
   std::fprintf(stderr, "gyred: %s\n", std::string(status.message()).c_str());
   return 1;
+}
+
+// Adds the problems of the settings that were not refused, so that one round of editing mends the
+// file. The noun is a caution: a refused line may be the cause of such a problem.
+absl::Status WithProblemsOfTheRest(const absl::Status& refusals, const gyre::FlagRegistry& flags) {
+  gyre::ProblemList problems;
+  problems.Add(refusals);
+  const absl::StatusOr<gyre::BrokerServerOptions> options = gyre::OptionsFromFlags(flags);
+  problems.Add(options.ok() ? gyre::CheckConfig(*options) : options.status(),
+               "without the refused lines");
+  return problems.status();
 }
 
 int PrintChecked(const std::string& text, const gyre::BrokerServerOptions& options) {
@@ -187,7 +201,7 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   absl::Status status = server.Prepare();
   if (status.ok()) {
     status = admin.Start(options.admin, options.uring_hidden, std::move(start->sockets.admin),
-                         options.broker.security);
+                         options.broker.security, options.network.listeners);
   }
   if (!status.ok()) return Refuse(gyre::WithHolder(options, std::move(status)));
   if (admin.listening()) {
@@ -203,6 +217,13 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
     status = server.Recover();
   }
   if (!status.ok()) return Refuse(status);
+  status = gyre::CheckStoredSecurity(
+      server.broker().config(), *server.broker().metadata().Current(), options.network.listeners);
+  if (!status.ok()) {
+    // A clean stop spares the next start its recovery.
+    LogIfFailed(server.Stop());
+    return Refuse(status);
+  }
   live_flags.OnRecovered(server);
   // Who is served from here on has a right to the drain.
   watch.Stop();
@@ -266,7 +287,10 @@ int main(int argc, char** argv) {
     return 0;
   }
   google::InitGoogleLogging(argv[0]);
-  const absl::StatusOr<std::vector<std::string>> remarks = gyre::ImportKafkaConfig(flags);
+  bool is_partial = false;
+  const absl::StatusOr<std::vector<std::string>> remarks =
+      gyre::ImportKafkaConfig(flags, &is_partial);
+  if (is_partial) return Refuse(WithProblemsOfTheRest(remarks.status(), flags));
   if (!remarks.ok()) return Refuse(remarks.status());
   if (gyre::doctor::Wanted()) {
     const absl::StatusOr<int> code = gyre::doctor::Run(flags);

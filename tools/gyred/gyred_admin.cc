@@ -47,8 +47,8 @@ GyredAdmin::~GyredAdmin() {
 }
 
 absl::Status GyredAdmin::Start(const AdminListenerOptions& options, uring::FeatureSet hidden,
-                               std::vector<ListenSocket> adopted,
-                               const SecuritySettings& security) {
+                               std::vector<ListenSocket> adopted, const SecuritySettings& security,
+                               const std::vector<ListenerOptions>& listeners) {
   if (!options.enabled) return absl::OkStatus();
   GYRE_ASSIGN_OR_RETURN(const uring::Features features, uring::ProbeFeatures(hidden));
   version_.kernel = features.kernel_release;
@@ -61,7 +61,7 @@ absl::Status GyredAdmin::Start(const AdminListenerOptions& options, uring::Featu
   server.max_connections = options.max_connections;
   server.connections_max_idle_ms = options.connections_max_idle_ms;
   security_ = std::make_unique<ListenerSecurity>(security, metrics_);
-  GYRE_ASSIGN_OR_RETURN(server.access, security_->SecureAdminPages(options.endpoint));
+  GYRE_ASSIGN_OR_RETURN(server.access, security_->SecureAdminPages(options.endpoint, listeners));
   if (server.access.streams != nullptr) scheme_ = "https";
   server_ = std::make_unique<AdminServer>(std::move(server), *this);
   server_->AdoptListenSockets(std::move(adopted));
@@ -122,7 +122,8 @@ std::string GyredAdmin::Metrics() { return metrics_.Exposition(); }
 
 absl::Status GyredAdmin::Health() {
   const InUse server(*this);
-  return server ? server->Health() : absl::OkStatus();
+  if (server) GYRE_RETURN_IF_ERROR(server->Health());
+  return security_ != nullptr ? security_->Health() : absl::OkStatus();
 }
 
 absl::Status GyredAdmin::Ready() {

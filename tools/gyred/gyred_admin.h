@@ -36,7 +36,8 @@ class GyredAdmin final : public AdminSource {
   // Opens the listener that `options` ask for, or takes `adopted`, the socket of a process
   // that is taken over. An error is one actionable line.
   absl::Status Start(const AdminListenerOptions& options, uring::FeatureSet hidden,
-                     std::vector<ListenSocket> adopted = {}, const SecuritySettings& security = {});
+                     std::vector<ListenSocket> adopted = {}, const SecuritySettings& security = {},
+                     const std::vector<ListenerOptions>& listeners = {});
   // To hand over; none without a listener.
   absl::StatusOr<std::vector<ListenSocket>> DuplicateListenSockets();
   // "127.0.0.1:9644", as bound; only after a Start that was asked for one.

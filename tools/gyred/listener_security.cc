@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "engine/admin/host_names.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/security_protocol.h"
 #include "engine/broker/security/tls/tls_settings.h"
@@ -54,8 +55,15 @@ absl::Status ListenerSecurity::Secure(ListenerOptions& listener) {
   return Annotate(tls_.Secure(listener, options, kernel_offload), "listener " + name);
 }
 
-absl::StatusOr<AdminAccess> ListenerSecurity::SecureAdminPages(const Endpoint& endpoint) {
+absl::StatusOr<AdminAccess> ListenerSecurity::SecureAdminPages(
+    const Endpoint& endpoint, const std::vector<ListenerOptions>& listeners) {
   AdminAccess access;
+  GYRE_ASSIGN_OR_RETURN(access.host_names, ParseAdminHostNames(settings_.Text("admin.host.names")),
+                        "--admin_host_names");
+  access.checks_host = !access.host_names.empty();
+  for (const ListenerOptions& listener : listeners) {
+    if (!listener.advertised_host.empty()) access.host_names.push_back(listener.advertised_host);
+  }
   if (const SecuritySettings::Entry* token = settings_.Find("admin.token")) {
     access.is_token = [token](absl::string_view given) {
       return !given.empty() && SecretsAreEqual(given, token->second);

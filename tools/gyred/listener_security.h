@@ -1,9 +1,11 @@
 // Gives gyred's listeners the TLS and the login that their security settings ask for.
 //
-// Threads: Secure and SecureAdminPages on one thread, before the server starts; Reload any.
+// Threads: Secure and SecureAdminPages on one thread, before the server starts; the rest any.
 // Owns: the listeners' TLS, so this object outlives the server.  Borrows: the registry.
 #ifndef GYRE_TOOLS_GYRED_LISTENER_SECURITY_H_
 #define GYRE_TOOLS_GYRED_LISTENER_SECURITY_H_
+
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -24,7 +26,12 @@ class ListenerSecurity final : public CertificateReloader {
 
   // Sets the listener's `login` and `streams` by its security protocol.
   absl::Status Secure(ListenerOptions& listener);
-  absl::StatusOr<AdminAccess> SecureAdminPages(const Endpoint& endpoint);
+  // The pages accept the advertised hosts of `listeners` as their own names.
+  absl::StatusOr<AdminAccess> SecureAdminPages(const Endpoint& endpoint,
+                                               const std::vector<ListenerOptions>& listeners);
+
+  // Names the listeners whose certificate is not valid now.
+  absl::Status Health() const { return tls_.Health(); }
 
   absl::Status Reload(absl::string_view listener, bool validate_only) override {
     return tls_.Reload(listener, validate_only);

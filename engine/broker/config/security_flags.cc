@@ -86,6 +86,13 @@ std::vector<Setting> AccessFlags() {
                 "User:admin;User:backup."),
       BoolSetting("allow_everyone_if_no_acl_found", false)
           .Text("Open a resource that has no ACL to every client."),
+      BoolSetting("ignore_stored_security_configs", false)
+          .Text("Start although the metadata log holds other security settings, which Kafka took "
+                "from config calls. gyred never applies those settings."),
+      ListSetting("admin_host_names")
+          .Text("The names under which admin pages without a token may be asked for, beside "
+                "addresses, localhost and the advertised hosts. Beyond loopback, an empty list "
+                "allows every name."),
       BoolSetting("admin_ssl", false)
           .Text("Serve the admin pages over TLS. Their own TLS settings have the prefix "
                 "listener.name.admin_pages."),
@@ -98,13 +105,14 @@ std::vector<Setting> AccessFlags() {
 std::vector<Setting> TlsFlags() {
   return {
       StringSetting("ssl_keystore_location")
-          .Text("A PEM or PKCS#12 file with the broker's certificate chain and private key."),
+          .Text("A PEM, PKCS#12 or JKS file with the broker's certificate chain and private key."),
       StringSetting("ssl_key_location")
           .Text("A PEM file with the private key, if the key store holds only certificates."),
       StringSetting("ssl_keystore_type")
-          .Text("PEM or PKCS12. gyred recognises the format of the key store without this flag."),
+          .Text("PEM, PKCS12 or JKS. gyred recognises the format of the key store without this "
+                "flag."),
       StringSetting("ssl_keystore_password_file")
-          .Text("A file with the password of a PKCS#12 key store."),
+          .Text("A file with the password of a PKCS#12 or JKS key store."),
       Secret("ssl_keystore_password"),
       StringSetting("ssl_key_password_file")
           .Text("A file with the password of an encrypted private key."),
@@ -115,12 +123,13 @@ std::vector<Setting> TlsFlags() {
           .Text("A PEM file with the private key for ssl_keystore_certificate_chain."),
       Secret("ssl_keystore_key"),
       StringSetting("ssl_truststore_location")
-          .Text(
-              "A PEM or PKCS#12 file with the authorities that sign the certificates of clients."),
+          .Text("A PEM, PKCS#12 or JKS file with the authorities that sign the certificates of "
+                "clients."),
       StringSetting("ssl_truststore_type")
-          .Text("PEM or PKCS12. gyred recognises the format of the trust store without this flag."),
+          .Text("PEM, PKCS12 or JKS. gyred recognises the format of the trust store without this "
+                "flag."),
       StringSetting("ssl_truststore_password_file")
-          .Text("A file with the password of a PKCS#12 trust store."),
+          .Text("A file with the password of a PKCS#12 or JKS trust store."),
       Secret("ssl_truststore_password"),
       StringSetting("ssl_truststore_certificates")
           .Text("The authorities as PEM text, in place of a trust store."),

@@ -75,5 +75,24 @@ def pages_can_demand_a_certificate_and_the_token_too(site):
         check_equal(request(broker.admin_port, "/flags", alice, headers=BEARER).status, 200, "status with both")
 
 
-ALL = [every_page_but_the_probes_needs_the_token, each_request_of_a_connection_needs_the_token,
+def pages_without_a_token_answer_only_known_hosts(site):
+    def status(broker, host, path="/flags", **headers):
+        return request(broker.admin_port, path, headers={"Host": host, **headers}).status
+
+    advertised = "--advertised_listeners=PLAINTEXT://broker.example:9092"
+    with site.gyred([], {"admin.host.names": "pages.example, b"}, [advertised]) as broker:
+        for host in "127.0.0.1:1", "[::1]:1", "localhost:1", "Pages.Example:1", "b", "broker.example":
+            check_equal(status(broker, host), 200, host)
+        check_equal(status(broker, "other.example"), 403, "status")
+    with site.gyred([]) as broker:
+        for path in *PAGES, "/overview", "/health":
+            check_equal(status(broker, "other.example:9644", path), 403, path)
+        check_in("--admin_host_names", request(broker.admin_port, "/", headers={"Host": "other.example"}).text)
+    with site.gyred([], {"admin.token": TOKEN}) as broker:
+        check_equal(status(broker, "other.example", **BEARER), 200, "status with the token")
+    check_in("without a scheme or a port", site.gyred([], {"admin.host.names": "http://a:1"}).check_config()[1])
+
+
+ALL = [pages_without_a_token_answer_only_known_hosts,
+       every_page_but_the_probes_needs_the_token, each_request_of_a_connection_needs_the_token,
        a_probe_without_credentials_learns_no_reason, pages_can_demand_a_certificate_and_the_token_too]

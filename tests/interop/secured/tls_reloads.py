@@ -1,5 +1,6 @@
 """Certificates change while the broker serves, but only to usable ones."""
 import os
+import ssl
 from pathlib import Path
 
 from calls import wait_until
@@ -116,6 +117,23 @@ def a_new_trust_store_ends_the_tickets_of_the_old_one(site):
         served_certificate(broker, certificate=other.issue("/CN=bob"))
 
 
-ALL = [a_changed_file_serves_new_connections_and_spares_old_ones, a_config_call_reloads_and_stores_nothing,
+def health_fails_until_an_expired_certificate_is_renewed(site):
+    for listeners, name, context in (["SSL"], "SSL", None), ([], "ADMIN_PAGES", site.tls_context()):
+        site.server = site.ca.issue(days=(-2, -1))
+        if context:
+            context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        with site.gyred(listeners, {"ssl.reload.interval.ms": 100, "admin.ssl": "true" if context else None}) as broker:
+            def health(port=broker.admin_port, context=context):
+                return request(port, "/health", context)
+
+            check_equal(health().status, 503, "status")
+            check_in(f"listener {name}: the certificate of CN=localhost has expired", health().text)
+            check_equal(request(broker.admin_port, "/ready", context).status, 200, "readiness")
+            install(site, site.ca.issue())
+            wait_until(lambda: health().status == 200, "health after the renewal")
+
+
+ALL = [health_fails_until_an_expired_certificate_is_renewed,
+       a_changed_file_serves_new_connections_and_spares_old_ones, a_config_call_reloads_and_stores_nothing,
        unusable_stores_get_42_and_the_old_certificate_serves, a_config_call_changes_no_other_setting,
        a_call_without_the_right_reads_no_file, a_new_trust_store_ends_the_tickets_of_the_old_one]

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 
 namespace gyre::doctor {
@@ -60,7 +61,10 @@ std::string InUnitOrShell(absl::string_view setting, absl::string_view ulimit) {
 }
 
 void JudgeFlags(const Facts& facts, Subject subject) {
-  if (!facts.config.ok()) subject.Problem(facts.config.message(), "gyred refuses to start");
+  for (const absl::string_view line :
+       absl::StrSplit(facts.config.message(), "\n  ", absl::SkipEmpty())) {
+    subject.Problem(line, "gyred refuses to start");
+  }
   for (const std::string& exposure : facts.exposures) subject.Warn(exposure, "", "");
   subject.OtherwiseOk("a start accepts them");
 }

@@ -188,6 +188,7 @@ gyre_cc_library(
         ":flag_text",
         ":saved_text",
         ":secret_source",
+        "//engine/base:problem_list",
         "//engine/base:status_macros",
         "//engine/broker/config:security_flags",
         "//engine/broker/config:security_protocol",

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/problem_list.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/security_flags.h"
 #include "engine/broker/config/security_protocol.h"
@@ -94,11 +95,13 @@ absl::Status CheckListeners(const SecuritySettings& settings,
 absl::StatusOr<SecuritySettings> SecurityFromFlags(const FlagRegistry& flags,
                                                    const std::vector<ListenerOptions>& listeners) {
   SecuritySettings settings;
+  ProblemList problems;
   for (const auto& [flag, value] : flags.Given()) {
     const std::optional<SecurityKey> key = ParseSecurityKey(flag);
     if (!key.has_value()) continue;
-    GYRE_RETURN_IF_ERROR(Add(*key, value, settings), absl::StrCat("--", flag));
+    problems.Add(Add(*key, value, settings), absl::StrCat("--", flag));
   }
+  GYRE_RETURN_IF_ERROR(problems.status());
   GYRE_RETURN_IF_ERROR(CheckListeners(settings, listeners));
   return settings;
 }

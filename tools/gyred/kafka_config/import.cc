@@ -171,7 +171,7 @@ void SetFlag(const Property& setting, const FlagValues& given, ServerProperties&
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> ImportKafkaConfig(FlagRegistry& flags) {
+absl::StatusOr<std::vector<std::string>> ImportKafkaConfig(FlagRegistry& flags, bool* is_partial) {
   const FlagValues given = flags.Given();
   const std::string path = given.contains("config") ? given.at("config") : "";
   if (path.empty()) return std::vector<std::string>();
@@ -189,6 +189,7 @@ absl::StatusOr<std::vector<std::string>> ImportKafkaConfig(FlagRegistry& flags) 
   KeepClientListeners(given, file);
   RefuseClusters(given, file);
   for (const Property& setting : file.All()) SetFlag(setting, given, file, flags);
+  if (is_partial != nullptr) *is_partial = !file.Verdict().ok();
   GYRE_RETURN_IF_ERROR(file.Verdict());
   return file.Remarks();
 }

@@ -14,8 +14,10 @@ namespace gyre {
 
 // Sets the flags that were not given from the file that --config names, if any. Returns the lines
 // of a table of the settings that gyred does not take as written. INVALID_ARGUMENT has one line
-// "PATH:LINE: KEY: …" for each refused setting.
-absl::StatusOr<std::vector<std::string>> ImportKafkaConfig(FlagRegistry& flags);
+// "PATH:LINE: KEY: …" for each refused setting. The other settings have then become flags, which
+// `is_partial` reports.
+absl::StatusOr<std::vector<std::string>> ImportKafkaConfig(FlagRegistry& flags,
+                                                           bool* is_partial = nullptr);
 
 }  // namespace gyre
 

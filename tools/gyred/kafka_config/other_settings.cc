@@ -22,13 +22,6 @@
 namespace gyre {
 namespace {
 
-// `key` without the prefix of a listener and of a mechanism.
-absl::string_view BareKey(absl::string_view key) {
-  if (!absl::ConsumePrefix(&key, kListenerKeyPrefix)) return key;
-  const size_t sasl = key.find(".sasl.");
-  return key.substr((sasl == absl::string_view::npos ? key.find('.') : sasl) + 1);
-}
-
 std::string NearestKey(absl::string_view key) {
   const Setting* const of_topics = FindTopicSetting(key);
   if (of_topics != nullptr && of_topics->broker_name != nullptr) return of_topics->broker_name;
@@ -71,6 +64,12 @@ void JudgeUnknown(const Property& setting, ServerProperties& file) {
 }
 
 }  // namespace
+
+absl::string_view BareKey(absl::string_view key) {
+  if (!absl::ConsumePrefix(&key, kListenerKeyPrefix)) return key;
+  const size_t sasl = key.find(".sasl.");
+  return key.substr((sasl == absl::string_view::npos ? key.find('.') : sasl) + 1);
+}
 
 bool LooksLikeSetting(const Property& line) {
   const auto fits_key = [](char c) {

@@ -4,10 +4,14 @@
 #ifndef GYRE_TOOLS_GYRED_KAFKA_CONFIG_OTHER_SETTINGS_H_
 #define GYRE_TOOLS_GYRED_KAFKA_CONFIG_OTHER_SETTINGS_H_
 
+#include "absl/strings/string_view.h"
 #include "tools/gyred/flags/properties.h"
 #include "tools/gyred/kafka_config/server_properties.h"
 
 namespace gyre {
+
+// `key` without the prefix of a listener and of a mechanism.
+absl::string_view BareKey(absl::string_view key);
 
 // A line that is no setting may be the rest of a password or of a private key. Not even its key
 // may be quoted.
