@@ -52,7 +52,7 @@ def a_member_in_every_version(talk):
         leave(talk, member, version % 6)
         leave(talk, member, version % 6)
         describe(talk, group, version=version % 7)
-        talk.ask("DeleteGroups", version % 3, groups_names=[group])
+        talk.ask("DeleteGroups", version % 4, groups_names=[group])
         describe(talk, group, version=version % 7)
 
 
@@ -170,7 +170,7 @@ def list_and_delete_groups(talk):
     for types in (["classic"], ["Classic"], ["consumer"], ["nonsense"]):
         talk.ask_for_own("ListGroups", 5, "groups", "group_id", types_filter=types)
     describe(talk, simple, simple)
-    talk.ask("DeleteGroups", 2, groups_names=[stable, simple, simple, "absent", ""])
+    talk.ask("DeleteGroups", 3, groups_names=[stable, simple, simple, "absent", ""])
     talk.ask("OffsetFetch", 7, group_id=simple, topics=None)
     talk.ask_for_own("ListGroups", 5, "groups", "group_id")
 

@@ -2,6 +2,8 @@
 import calls
 from calls import commit_fields
 
+from answers.records import UNKNOWN_ID
+
 
 def fetch_offsets(talk, version, group, partitions=None):
     """`partitions` is {topic: [partition]}, or None for all."""
@@ -27,6 +29,31 @@ def offsets_in_every_version(talk):
         fetch_offsets(talk, version, talk.name, {})
     talk.ask("OffsetFetch", 9, groups=[dict(group_id=group, topics=None) for group in (talk.name, "absent", "")],
              require_stable=True)
+
+
+def offsets_by_topic_id(talk):
+    def commit(topic_ids, **fields):
+        partitions = [dict(partition_index=n, committed_offset=5, committed_metadata="é") for n in (0, 9)]
+        talk.ask("OffsetCommit", 10, topics=[dict(topic_id=each, partitions=partitions) for each in topic_ids],
+                 **dict(group_id=talk.name) | fields)
+
+    def fetch(topic_ids):
+        topics = topic_ids and [dict(topic_id=each, partition_indexes=[0, 1, 9]) for each in topic_ids]
+        talk.ask("OffsetFetch", 10, groups=[dict(group_id=group, topics=topics) for group in (talk.name, "absent")])
+
+    (topic, topic_id), (other, other_id) = talk.topic(partitions=2), talk.topic("-other")
+    mixed = [UNKNOWN_ID, topic_id, bytes(16)]
+    commit(mixed)
+    commit([UNKNOWN_ID])
+    commit(mixed, group_id="absent", generation_id_or_member_epoch=3)
+    calls.commit(talk.client, other, {0: 2}, group_id=talk.name)
+    for topic_ids in (mixed, [other_id], [], None):
+        fetch(topic_ids)
+    fetch_offsets(talk, 9, talk.name)
+    talk.change("DeleteTopics", 5, topic_names=[topic], timeout_ms=60000)
+    _, new_id = talk.topic()
+    commit([topic_id])
+    fetch([topic_id, new_id])
 
 
 def odd_commits(talk):
@@ -72,5 +99,5 @@ def a_deleted_topic_loses_its_offsets(talk):
     fetch_offsets(talk, 9, talk.name, {topic: [0]})
 
 
-ALL = [offsets_in_every_version, odd_commits, commits_of_wrong_members, offset_delete,
+ALL = [offsets_in_every_version, offsets_by_topic_id, odd_commits, commits_of_wrong_members, offset_delete,
        a_deleted_topic_loses_its_offsets]

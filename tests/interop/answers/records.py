@@ -83,7 +83,7 @@ def unknown_producers_and_wrapping_sequences(talk):
 
 def list_offsets(talk):
     topic, _ = filled_topic(talk)
-    for version in range(1, 11):
+    for version in range(1, 12):
         for timestamp in (-1, -2, -3, -4, -5, -6, -100, 0, TIME_MS + 1, TIME_MS + 2001):
             list_offset(talk, version, topic, timestamp)
             list_offset(talk, version, topic, timestamp, partition=1)
@@ -123,7 +123,7 @@ def delete_records(talk):
 
 def fetch_in_every_version(talk):
     topic = filled_topic(talk)
-    for version in range(4, 18):
+    for version in range(4, 19):
         fetch(talk, version, topic, {0: 3, 1: 0, 2: 0})
         fetch(talk, version, topic, {0: 7, 1: -1})
         fetch(talk, version, topic, {0: 0}, max_bytes=1, isolation_level=1)
@@ -131,6 +131,9 @@ def fetch_in_every_version(talk):
         fetch(talk, version, topic, {0: 0}, each=dict(current_leader_epoch=-2))
         fetch(talk, version, topic, {0: 7}, each=dict(last_fetched_epoch=0))
         fetch(talk, version, ("absent", UNKNOWN_ID), {0: 0})
+    for high_watermark in (-1, 0, 6):  # Only the replicas of the metadata log give the field a meaning.
+        fetch(talk, 18, topic, {0: 6}, each=dict(high_watermark=high_watermark))
+    fetch(talk, 18, topic, {0: 0}, replica_state=dict(replica_id=-2))  # as ReplicaVerificationTool asks
 
 
 def fetch_sessions(talk):

@@ -38,7 +38,7 @@ def ask_about_topics(talk, ids):
     talk.ask("DeleteTopics", 6, timeout_ms=60000, topics=each([*ids.values(), UNKNOWN_ID], "topic_id"))
 
 
-def ask_about_groups(talk):
+def ask_about_groups(talk, ids):
     talk.ask("FindCoordinator", 3, key="hidden")
     for key_type in range(3):
         talk.ask("FindCoordinator", 6, key_type=key_type, coordinator_keys=["open", "hidden"])
@@ -49,10 +49,14 @@ def ask_about_groups(talk):
         talk.ask("OffsetCommit", 8, group_id=group, topics=each(["open", *FORBIDDEN], partitions=[{}]))
         talk.ask("OffsetFetch", 1, group_id=group, topics=each(["open", *FORBIDDEN], partition_indexes=[0]))
         talk.ask("OffsetFetch", 8, groups=[dict(group_id=group, topics=None)])
+        by_id = [*ids.values(), UNKNOWN_ID]
+        talk.ask("OffsetCommit", 10, group_id=group, topics=each(by_id, "topic_id", partitions=[{}]))
+        for topics in (each(by_id, "topic_id", partition_indexes=[0]), None):
+            talk.ask("OffsetFetch", 10, groups=[dict(group_id=group, topics=topics)])
     talk.ask("OffsetDelete", 0, group_id="open", topics=each(["open"], partitions=[{}]))
     talk.ask("ListGroups", 5)
     talk.ask("DescribeGroups", 5, groups=["open", *FORBIDDEN], include_authorized_operations=True)
-    talk.ask("DeleteGroups", 2, groups_names=["open", *FORBIDDEN])
+    talk.ask("DeleteGroups", 3, groups_names=["open", *FORBIDDEN])
 
 
 def ask_about_the_cluster(talk, acl_filter):
@@ -74,5 +78,5 @@ def ask_about_the_cluster(talk, acl_filter):
 def ask_beyond_rights(talk, ids, acl_filter):
     ask_about_records(talk, ids)
     ask_about_topics(talk, ids)
-    ask_about_groups(talk)
+    ask_about_groups(talk, ids)
     ask_about_the_cluster(talk, acl_filter)

@@ -15,6 +15,13 @@ def metadata(talk):
     talk.ask_for_own("Metadata", 13, "topics", "name", topics=None)
 
 
+def api_versions_for_another_broker(talk):
+    own = talk.client.call("Metadata", 2)["cluster_id"]
+    for cluster_id, node_id in ((own, 2), ("other", 1), ("", 1), (own, -2), (own, -1), (None, 1)):
+        talk.ask("ApiVersions", 5, client_software_name="test", client_software_version="1", cluster_id=cluster_id,
+                 node_id=node_id)
+
+
 def create_partitions(talk):
     topic, _ = talk.topic()
 
@@ -82,4 +89,4 @@ def describe_quorum(talk):
 
 
 ALL = [metadata, create_partitions, describe_topic_partitions, describe_log_dirs, elect_leaders, reassignments,
-       describe_quorum]
+       describe_quorum, api_versions_for_another_broker]

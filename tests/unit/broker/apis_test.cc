@@ -33,7 +33,7 @@ std::string Header(int16_t key, int16_t version) {
 TEST_F(ApisTest, UnknownApisAndVersionsAndShortFramesClose) {
   for (const std::string& frame :
        {Header(999, 0), Header(-1, 0), Header(26, 0), Header(0, 2), Header(0, 12), Header(1, 3),
-        Header(1, 18), Header(3, -1), Header(3, 14), Header(22, 5), std::string(),
+        Header(1, 19), Header(3, -1), Header(3, 14), Header(22, 5), std::string(),
         Header(3, 1).substr(0, 7), Header(3, 9).substr(0, 8)}) {
     const auto exchange = SendFrame(frame);
     ASSERT_TRUE(exchange->answered()) << absl::BytesToHexString(frame);
@@ -44,7 +44,7 @@ TEST_F(ApisTest, UnknownApisAndVersionsAndShortFramesClose) {
 TEST_F(ApisTest, ARefusalNamesTheApiAndTheVersionsThatAreServed) {
   const std::pair<std::string, const char*> cases[] = {
       {Header(26, 3), "a request of an api that is not served: EndTxn"},
-      {Header(1, 18), "a version of Fetch that is not served; versions 4 to 17 are"},
+      {Header(1, 19), "a version of Fetch that is not served; versions 4 to 18 are"},
       {Header(999, 0), "a request of an api that Kafka does not have"},
       {Header(-1, 0), "a request of an api that Kafka does not have"},
   };
@@ -86,16 +86,16 @@ TEST_F(ApisTest, ABodyThatEndsEarlyCloses) {
 }
 
 TEST_F(ApisTest, AnUnknownApiVersionsVersionIsAnsweredInVersionZero) {
-  for (int16_t version : {5, 6, 32767, -1}) {
+  for (int16_t version : {6, 7, 32767, -1}) {
     const auto exchange = SendFrame(Header(18, version) + "whatever follows");
     ASSERT_TRUE(exchange->answered());
     EXPECT_EQ(absl::BytesToHexString(exchange->bytes()),
-              "000000100000004d002300000001001200000004");
+              "000000100000004d002300000001001200000005");
   }
 }
 
 TEST_F(ApisTest, ApiVersionsListsWhatIsServed) {
-  for (int16_t version = 0; version <= 4; ++version) {
+  for (int16_t version = 0; version <= 5; ++version) {
     proto::ApiVersionsRequest request;
     request.client_software_name = "librdkafka";
     request.client_software_version = "2.0.2";

@@ -15,9 +15,11 @@ gyre_cc_library(
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/api:served_api",
+        "//engine/broker/config:broker_config",
         "//engine/broker/metadata:features",
         "//engine/broker/metadata:metadata_cache",
         "//proto:api_versions",
+        "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],
 )

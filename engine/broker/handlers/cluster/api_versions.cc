@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "engine/broker/api/served_api.h"
+#include "engine/broker/config/broker_config.h"
 #include "engine/broker/metadata/features.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "proto/api_versions.h"
@@ -32,6 +33,20 @@ bool IsValidClientSoftware(absl::string_view text) {
                      [](char c) { return IsWordCharacter(c) || c == '.' || c == '-'; });
 }
 
+ErrorCode CheckApiVersionsRequest(const proto::ApiVersionsRequest& request, int16_t version,
+                                  const BrokerConfig& config) {
+  if (version < proto::ApiVersionsRequest::kFirstFlexibleVersion) return ErrorCode::kNone;
+  const bool names_node = request.node_id != -1;
+  if (!IsValidClientSoftware(request.client_software_name) ||
+      !IsValidClientSoftware(request.client_software_version) ||
+      request.cluster_id.has_value() != names_node) {
+    return ErrorCode::kInvalidRequest;
+  }
+  const bool is_misrouted =
+      names_node && (request.cluster_id != config.cluster_id || request.node_id != config.node_id);
+  return is_misrouted ? ErrorCode::kRebootstrapRequired : ErrorCode::kNone;
+}
+
 void ReplyUnsupportedApiVersions(const ServedApi& api_versions, RequestContext context) {
   proto::ApiVersionsResponse response;
   response.error_code = ErrorCode::kUnsupportedVersion;
@@ -43,12 +58,9 @@ void HandleApiVersions(const BrokerServices& services, RequestContext context) {
   proto::ApiVersionsRequest request;
   if (!context.Decode(request)) return;
   proto::ApiVersionsResponse response;
+  response.error_code = CheckApiVersionsRequest(request, context.version(), services.config);
+  if (response.error_code != ErrorCode::kNone) return context.Reply(response);
   if (context.version() >= proto::ApiVersionsRequest::kFirstFlexibleVersion) {
-    if (!IsValidClientSoftware(request.client_software_name) ||
-        !IsValidClientSoftware(request.client_software_version)) {
-      response.error_code = ErrorCode::kInvalidRequest;
-      return context.Reply(response);
-    }
     context.request()->SetClientSoftware(
         {std::string(request.client_software_name.substr(0, kKeptSoftwareBytes)),
          std::string(request.client_software_version.substr(0, kKeptSoftwareBytes))});

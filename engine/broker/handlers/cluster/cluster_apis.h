@@ -14,7 +14,7 @@
 namespace gyre {
 
 inline constexpr ServedApi kClusterApis[] = {
-    {ApiKey::kApiVersions, HandleApiVersions, 0, 0, 4, BrokerLane::kControl, Pipelining::kAlone,
+    {ApiKey::kApiVersions, HandleApiVersions, 0, 0, 5, BrokerLane::kControl, Pipelining::kAlone,
      true},
     {ApiKey::kMetadata, HandleMetadata, 0, 0, 13, BrokerLane::kControl},
     {ApiKey::kDescribeCluster, HandleDescribeCluster, 0, 0, 2, BrokerLane::kControl,

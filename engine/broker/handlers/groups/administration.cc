@@ -110,10 +110,18 @@ proto::DescribeGroupsResponse MakeDescribeResponse(const DescribeCall& call) {
   return response;
 }
 
+std::optional<absl::string_view> WhyNotDeleted(ErrorCode error) {
+  if (error == ErrorCode::kGroupAuthorizationFailed) return kGroupRefusal;
+  if (error == ErrorCode::kGroupIdNotFound) return "The group does not exist.";
+  if (error == ErrorCode::kNonEmptyGroup) return "The group has members. Stop them first.";
+  return std::nullopt;
+}
+
 proto::DeleteGroupsResponse MakeDeleteResponse(const DeleteCall& call) {
   proto::DeleteGroupsResponse response;
   for (size_t i = 0; i < call.result.size(); ++i) {
-    response.results.push_back({call.request.groups_names[i], call.result[i]});
+    response.results.push_back(
+        {call.request.groups_names[i], call.result[i], WhyNotDeleted(call.result[i])});
   }
   return response;
 }

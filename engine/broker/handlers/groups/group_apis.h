@@ -18,13 +18,13 @@ inline constexpr ServedApi kGroupApis[] = {
     {ApiKey::kLeaveGroup, HandleLeaveGroup, 0, 0, 5, BrokerLane::kControl},
     // A consumer that commits without waiting would otherwise get one commit through for each sync,
     // and its heartbeats would queue behind the rest. A shard keeps the order of the commits.
-    {ApiKey::kOffsetCommit, HandleOffsetCommit, 2, 2, 9, BrokerLane::kOther,
+    {ApiKey::kOffsetCommit, HandleOffsetCommit, 2, 2, 10, BrokerLane::kOther,
      Pipelining::kBesideOthers},
-    {ApiKey::kOffsetFetch, HandleOffsetFetch, 1, 1, 9},
+    {ApiKey::kOffsetFetch, HandleOffsetFetch, 1, 1, 10},
     {ApiKey::kOffsetDelete, HandleOffsetDelete, 0, 0, 0},
     {ApiKey::kListGroups, HandleListGroups, 0, 0, 5},
     {ApiKey::kDescribeGroups, HandleDescribeGroups, 0, 0, 6},
-    {ApiKey::kDeleteGroups, HandleDeleteGroups, 0, 0, 2},
+    {ApiKey::kDeleteGroups, HandleDeleteGroups, 0, 0, 3},
 };
 
 }  // namespace gyre

@@ -2,16 +2,21 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "absl/strings/string_view.h"
+#include "engine/base/uuid.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/groups/group_offsets.h"
 #include "engine/broker/handlers/groups/group_call.h"
+#include "engine/broker/metadata/metadata_cache.h"
+#include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/security/acl/acl.h"
 #include "proto/offset_commit.h"
 #include "proto/offset_delete.h"
@@ -25,6 +30,13 @@ namespace {
 constexpr int16_t kFirstCommitWithGroupIdNotFound = 9;
 constexpr int16_t kFirstFetchWithGroupError = 2;
 constexpr int16_t kFirstFetchWithGroupList = 8;
+constexpr int16_t kFirstVersionWithTopicIds = 10;  // of OffsetCommit and of OffsetFetch
+
+// Points into `image`; empty for an unknown id.
+absl::string_view NameOf(const Uuid& topic_id, const MetadataImage& image) {
+  const auto topic = image.FindTopic(topic_id);
+  return topic == nullptr ? absl::string_view() : absl::string_view(topic->name);
+}
 
 // --- Committing and deleting.
 
@@ -33,23 +45,33 @@ struct ChangeResult {
   GroupTable::PartitionErrors errors;
   // Taken out of the request before the group sees the request.
   std::vector<typename Request::Topic> refused_topics;
+  std::vector<typename Request::Topic> topics_with_unknown_ids;
+  std::shared_ptr<const MetadataImage> owner_of_names;
 };
 template <typename Request>
 using ChangeCall = GroupCall<Request, ChangeResult<Request>>;
 using CommitCall = ChangeCall<proto::OffsetCommitRequest>;
 using DeleteCall = ChangeCall<proto::OffsetDeleteRequest>;
 
-// False when the group is refused. Otherwise sets aside the topics that the client may not read.
+// Fills in the topics' names, and sets aside the topics that have none.
+void ResolveTopicIds(const MetadataCache& metadata, CommitCall& call) {
+  call.result.owner_of_names = metadata.Current();
+  for (auto& topic : call.request.topics)
+    topic.name = NameOf(topic.topic_id, *call.result.owner_of_names);
+  std::erase_if(call.request.topics, [&](const auto& topic) {
+    if (!topic.name.empty()) return false;
+    call.result.topics_with_unknown_ids.push_back(topic);
+    return true;
+  });
+}
+
 template <typename Request>
-bool CheckRights(const BrokerServices& services, AclOperation on_group, ChangeCall<Request>& call) {
-  const Rights rights(services, call.context());
-  if (!CheckGroupRight(rights, on_group, call.request.group_id, call.result.errors)) return false;
+void SetAsideUnreadableTopics(const Rights& rights, ChangeCall<Request>& call) {
   std::erase_if(call.request.topics, [&](const auto& topic) {
     if (rights.Allows(AclOperation::kRead, TopicResource(topic.name))) return false;
     call.result.refused_topics.push_back(topic);
     return true;
   });
-  return true;
 }
 
 template <typename Request>
@@ -67,6 +89,7 @@ void AnswerTopics(const Topics& topics, Response& response, ErrorOf error_of) {
     if (topic.partitions.empty()) continue;
     auto& answered = response.topics.emplace_back();
     answered.name = topic.name;
+    if constexpr (requires { topic.topic_id; }) answered.topic_id = topic.topic_id;
     answered.partitions.reserve(topic.partitions.size());
     for (const auto& partition : topic.partitions) {
       answered.partitions.push_back({partition.partition_index, error_of(index++)});
@@ -80,6 +103,8 @@ typename Request::Response AnswerEachPartition(const ChangeCall<Request>& call, 
   AnswerTopics(call.request.topics, response, error_of);
   AnswerTopics(call.result.refused_topics, response,
                [](size_t) { return ErrorCode::kTopicAuthorizationFailed; });
+  AnswerTopics(call.result.topics_with_unknown_ids, response,
+               [](size_t) { return ErrorCode::kUnknownTopicId; });
   return response;
 }
 
@@ -103,6 +128,7 @@ proto::OffsetDeleteResponse MakeDeleteResponse(const DeleteCall& call) {
 
 struct FetchedTopic {
   std::string name;
+  Uuid id;
   std::vector<std::pair<int32_t, CommittedOffset>> partitions;
   ErrorCode error = ErrorCode::kNone;
 };
@@ -134,30 +160,51 @@ size_t ItemCount(const std::vector<WantedGroup>& groups) {
   return count;
 }
 
-std::vector<FetchedTopic> FetchAll(const GroupOffsets* offsets, const Rights& rights) {
+// The offsets of a deleted topic stay until its shard hears of the deletion, and must not pass for
+// those of a new topic with the same name. An id of zero is unknown, and matches any.
+bool IsOfTopic(const CommittedOffset& committed, const Uuid& topic_id) {
+  return topic_id.is_zero() || committed.topic_id.is_zero() || committed.topic_id == topic_id;
+}
+
+std::vector<FetchedTopic> FetchAll(const GroupOffsets* offsets, const Rights& rights,
+                                   const MetadataImage* image) {
   std::vector<FetchedTopic> topics;
   if (offsets == nullptr) return topics;
   for (const auto& [name, partitions] : offsets->by_topic()) {
     if (!rights.WouldAllow(AclOperation::kDescribe, TopicResource(name))) continue;
-    topics.push_back({name, {partitions.begin(), partitions.end()}});
+    FetchedTopic topic{name};
+    if (image != nullptr) {
+      const auto current = image->FindTopic(name);
+      if (current == nullptr) continue;
+      topic.id = current->id;
+    }
+    for (const auto& [index, committed] : partitions) {
+      if (IsOfTopic(committed, topic.id)) topic.partitions.emplace_back(index, committed);
+    }
+    if (!topic.partitions.empty()) topics.push_back(std::move(topic));
   }
   return topics;
 }
 
-// `offsets` is null for an unknown group.
+// `offsets` is null for an unknown group. `image` is null unless the request has topic ids.
 std::vector<FetchedTopic> Fetch(const GroupOffsets* offsets, const WantedGroup& wanted,
-                                const Rights& rights) {
-  if (!wanted.topics.has_value()) return FetchAll(offsets, rights);
+                                const Rights& rights, const MetadataImage* image) {
+  if (!wanted.topics.has_value()) return FetchAll(offsets, rights, image);
   std::vector<FetchedTopic> topics;
   // Metadata is told once, however often the request repeats its partition.
   absl::flat_hash_set<const CommittedOffset*> told;
   for (const auto& topic : *wanted.topics) {
-    topics.push_back({std::string(topic.name)});
-    const bool is_allowed = rights.Allows(AclOperation::kDescribe, TopicResource(topic.name));
-    if (!is_allowed) topics.back().error = ErrorCode::kTopicAuthorizationFailed;
+    topics.push_back({std::string(topic.name), topic.topic_id});
+    const absl::string_view name = image == nullptr ? topic.name : NameOf(topic.topic_id, *image);
+    if (image != nullptr && name.empty()) {
+      topics.back().error = ErrorCode::kUnknownTopicId;
+    } else if (!rights.Allows(AclOperation::kDescribe, TopicResource(name))) {
+      topics.back().error = ErrorCode::kTopicAuthorizationFailed;
+    }
+    const bool may_have_offsets = offsets != nullptr && topics.back().error == ErrorCode::kNone;
     for (const int32_t index : topic.partition_indexes) {
-      const CommittedOffset* found =
-          offsets == nullptr || !is_allowed ? nullptr : offsets->Find(topic.name, index);
+      const CommittedOffset* found = may_have_offsets ? offsets->Find(name, index) : nullptr;
+      if (found != nullptr && !IsOfTopic(*found, topic.topic_id)) found = nullptr;
       if (found != nullptr && !found->metadata.empty() && !told.insert(found).second) continue;
       topics.back().partitions.emplace_back(index, found == nullptr ? CommittedOffset() : *found);
     }
@@ -172,6 +219,7 @@ void Tell(const FetchedGroup& group, Answer& answer) {
   for (const FetchedTopic& topic : group.topics) {
     auto& told = answer.topics.emplace_back();
     told.name = topic.name;
+    if constexpr (requires { told.topic_id; }) told.topic_id = topic.id;
     for (const auto& [index, committed] : topic.partitions) {
       told.partitions.push_back(
           {index, committed.offset, committed.leader_epoch, committed.metadata, topic.error});
@@ -213,7 +261,11 @@ proto::OffsetFetchResponse MakeFetchResponse(const FetchCall& call) {
 void HandleOffsetCommit(const BrokerServices& services, RequestContext context) {
   const auto call = CommitCall::Decode(std::move(context), MakeCommitResponse);
   if (call == nullptr || !call->CheckItemCount(TopicAndPartitionCount(call->request))) return;
-  if (!CheckRights(services, AclOperation::kRead, *call)) return;
+  const Rights rights(services, call->context());
+  if (!CheckGroupRight(rights, AclOperation::kRead, call->request.group_id, call->result.errors))
+    return;
+  if (call->version() >= kFirstVersionWithTopicIds) ResolveTopicIds(services.metadata, *call);
+  SetAsideUnreadableTopics(rights, *call);
   services.groups->Run(
       call->request.group_id,
       [call](GroupTable& table) { call->result.errors = table.CommitOffsets(call->request); },
@@ -223,7 +275,10 @@ void HandleOffsetCommit(const BrokerServices& services, RequestContext context) 
 void HandleOffsetDelete(const BrokerServices& services, RequestContext context) {
   const auto call = DeleteCall::Decode(std::move(context), MakeDeleteResponse);
   if (call == nullptr || !call->CheckItemCount(TopicAndPartitionCount(call->request))) return;
-  if (!CheckRights(services, AclOperation::kDelete, *call)) return;
+  const Rights rights(services, call->context());
+  if (!CheckGroupRight(rights, AclOperation::kDelete, call->request.group_id, call->result.errors))
+    return;
+  SetAsideUnreadableTopics(rights, *call);
   if (call->request.group_id.empty()) {
     call->result.errors.of_group = ErrorCode::kInvalidGroupId;
     return;
@@ -243,13 +298,16 @@ void HandleOffsetFetch(const BrokerServices& services, RequestContext context) {
   DropRepeated(groups, [](const WantedGroup& group) { return group.group_id; });
   call->result.resize(groups.size());
   const Rights rights(services, call->context());
+  const std::shared_ptr<const MetadataImage> image =
+      call->version() >= kFirstVersionWithTopicIds ? services.metadata.Current() : nullptr;
   for (size_t i = 0; i < groups.size(); ++i) {
     if (!CheckGroupRight(rights, AclOperation::kDescribe, groups[i].group_id, call->result[i])) {
       continue;
     }
-    auto fetch = [call, i, rights](GroupTable& table) {
+    auto fetch = [call, i, rights, image](GroupTable& table) {
       const WantedGroup& wanted = call->request.groups[i];
-      call->result[i].topics = Fetch(table.FindOffsets(wanted.group_id), wanted, rights);
+      call->result[i].topics =
+          Fetch(table.FindOffsets(wanted.group_id), wanted, rights, image.get());
     };
     services.groups->Run(groups[i].group_id, std::move(fetch),
                          ReplaceOnError(call, call->result[i]));

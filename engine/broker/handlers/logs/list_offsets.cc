@@ -21,9 +21,11 @@ constexpr int64_t kEarliest = -2;
 constexpr int64_t kMaxTimestamp = -3;
 constexpr int64_t kEarliestLocal = -4;
 constexpr int64_t kLatestTiered = -5;
+constexpr int64_t kEarliestPendingUpload = -6;
 
-// Versions 7, 8 and 9 each added one special timestamp.
+// Versions 7, 8, 9 and 11 each added one special timestamp.
 int64_t LowestTimestamp(int16_t version) {
+  if (version >= 11) return kEarliestPendingUpload;
   if (version >= 9) return kLatestTiered;
   if (version == 8) return kEarliestLocal;
   return version == 7 ? kMaxTimestamp : kEarliest;
@@ -43,7 +45,8 @@ TimestampResult Resolve(const Partition& partition, int64_t timestamp) {
     }
     case kMaxTimestamp:
       return log.OffsetOfMaxTimestamp(end);
-    case kLatestTiered:  // Every record is local.
+    case kLatestTiered:  // Every record is local, and stays so.
+    case kEarliestPendingUpload:
       return {};
     default:
       return log.OffsetForTimestamp(timestamp, end);

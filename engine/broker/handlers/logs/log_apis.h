@@ -11,7 +11,7 @@
 namespace gyre {
 
 inline constexpr ServedApi kLogApis[] = {
-    {ApiKey::kListOffsets, HandleListOffsets, 1, 1, 10},
+    {ApiKey::kListOffsets, HandleListOffsets, 1, 1, 11},
     {ApiKey::kDeleteRecords, HandleDeleteRecords, 0, 0, 2},
     {ApiKey::kOffsetForLeaderEpoch, HandleOffsetForLeaderEpoch, 2, 2, 4},
     {ApiKey::kDescribeLogDirs, HandleDescribeLogDirs, 1, 1, 5},

@@ -128,9 +128,8 @@ class Passage {
   bool IsValidGreeting() {
     proto::ApiVersionsRequest greeting;
     if (!Decode(greeting)) return false;
-    return request_->api_version < proto::ApiVersionsRequest::kFirstFlexibleVersion ||
-           (IsValidClientSoftware(greeting.client_software_name) &&
-            IsValidClientSoftware(greeting.client_software_version));
+    return CheckApiVersionsRequest(greeting, request_->api_version, services_.config) ==
+           ErrorCode::kNone;
   }
 
   void OnHandshake() {

@@ -110,11 +110,14 @@ class EveryApiTest : public AclBrokerTest {
     Row(proto::SyncGroupRequest{.group_id = "g"}, {OnGroup(kRead)});
     Row(proto::HeartbeatRequest{.group_id = "g"}, {OnGroup(kRead)});
     Row(proto::LeaveGroupRequest{.group_id = "g"}, {OnGroup(kRead)});
-    Row(proto::OffsetCommitRequest{.group_id = "g", .topics = {{.name = "t", .partitions = {{0}}}}},
+    const Uuid id = IdOf("t");
+    Row(proto::OffsetCommitRequest{.group_id = "g",
+                                   .topics = {{.name = "t", .topic_id = id, .partitions = {{0}}}}},
         {OnGroup(kRead), OnTopic(kRead)});
     proto::OffsetFetchRequest fetch{.group_id = "g", .groups = {{.group_id = "g"}}};
     fetch.topics.emplace().push_back({.name = "t", .partition_indexes = {0}});
-    fetch.groups[0].topics.emplace().push_back({.name = "t", .partition_indexes = {0}});
+    fetch.groups[0].topics.emplace().push_back(
+        {.name = "t", .topic_id = id, .partition_indexes = {0}});
     Row(fetch, {OnGroup(kDescribe), OnTopic(kDescribe)});
     Row(proto::OffsetDeleteRequest{"g", {{"t", {{0}}}}}, {OnGroup(kDelete), OnTopic(kRead)});
     Row(proto::DescribeGroupsRequest{.groups = {"g"}}, {OnGroup(kDescribe)});
