@@ -2,6 +2,8 @@
 import json
 import re
 import shutil
+import subprocess
+from pathlib import Path
 
 import calls
 import kafka_wire as wire
@@ -15,11 +17,18 @@ class Scripts:
     def __init__(self, tools, broker):
         self.tools, self.broker = tools, broker
 
+    def command(self, program):
+        """A script, or the class of a tool that has no script here."""
+        if program.endswith(".sh"):
+            return [self.tools / program]
+        return ["java", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+                "-cp", self.tools.parent / "libs" / "*", "org.apache.kafka.tools." + program]
+
     def expect(self, command, *patterns, refused=False):
         """Runs a script whose output must hold every pattern, where a space stands for any white space."""
         script, *arguments = command.split()
         bootstrap = ["--bootstrap-server", f"127.0.0.1:{self.broker.port}"]
-        _, out, err = run_command([self.tools / script, *bootstrap, *arguments], ok=not refused)
+        _, out, err = run_command([*self.command(script), *bootstrap, *arguments], ok=not refused)
         text = " ".join((err + out).split())
         # Some scripts end with 0 after an error.
         check(refused or not re.search("Exception|Error", text), f"{command} complains: {text[-600:]}")
@@ -125,6 +134,37 @@ def offsets_and_log_dirs_are_shown(scripts, client):
                 {"orders-0": size_bytes, "orders-1": 0}, "sizes of the partitions")
 
 
+def a_reassignment_sets_and_clears_its_throttle(scripts, client):
+    def throttles():
+        resource = dict(resource_type=4, resource_name="1", configuration_keys=None)
+        configs = client.call("DescribeConfigs", 4, resources=[resource])["results"][0]["configs"]
+        return [each["name"] for each in configs if each["name"].endswith(".replication.throttled.rate")]
+
+    fill(client)
+    plan = Path(f"{scripts.broker.directory}.json")
+    plan.write_text(json.dumps(dict(version=1, partitions=[dict(topic="orders", partition=0, replicas=[1])])))
+    tool = f"reassign.ReassignPartitionsCommand --reassignment-json-file {plan}"
+    scripts.expect(f"{tool} --execute --throttle 50000", "throttle limit was set to 50000", "Successfully started")
+    check_equal(len(throttles()), 2, "throttles during the reassignment")
+    scripts.expect(f"{tool} --verify", "orders-0 is completed", "Clearing broker-level throttles")
+    calls.wait_until(lambda: not throttles(), "the throttles to go")
+
+
+def replicas_are_verified(scripts, client):
+    fill(client)
+    command = [*scripts.command("ReplicaVerificationTool"), "--broker-list", f"127.0.0.1:{scripts.broker.port}",
+               "--time", "-2", "--report-interval-ms", "100", "--max-wait-ms", "50"]
+    output = Path(f"{scripts.broker.directory}.out")
+    with output.open("w") as file, subprocess.Popen(command, stdout=file, stderr=file) as tool:
+        try:
+            calls.wait_until(lambda: re.search("max lag is|Exception", output.read_text()), "the tool's report")
+        finally:
+            tool.kill()
+    text = output.read_text()
+    check("max lag is 0" in text and "Exception" not in text, text[:600])
+
+
 ALL = [topics_are_created_grown_described_and_deleted, configs_of_a_topic_are_changed_and_act,
        configs_of_the_broker_are_changed, groups_are_listed_described_reset_and_deleted,
-       offsets_and_log_dirs_are_shown, quotas_are_set_and_throttle_kcat, a_quota_limits_the_connections_of_an_address]
+       offsets_and_log_dirs_are_shown, quotas_are_set_and_throttle_kcat, a_quota_limits_the_connections_of_an_address,
+       a_reassignment_sets_and_clears_its_throttle, replicas_are_verified]

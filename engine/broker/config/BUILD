@@ -102,6 +102,17 @@ gyre_cc_library(
         ":security_flags",
         ":setting",
         ":topic_settings",
+        ":unused_settings",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "unused_settings",
+    srcs = ["unused_settings.cc"],
+    hdrs = ["unused_settings.h"],
+    deps = [
+        ":setting",
         "//tools/third_party:absl",
     ],
 )

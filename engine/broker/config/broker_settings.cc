@@ -5,6 +5,7 @@
 #include "engine/broker/config/flag_settings.h"
 #include "engine/broker/config/security_flags.h"
 #include "engine/broker/config/topic_settings.h"
+#include "engine/broker/config/unused_settings.h"
 
 namespace gyre {
 
@@ -30,6 +31,8 @@ BrokerSettingsByName CollectSettings() {
     if (row.only_stored && settings.contains(row.broker_name)) continue;
     settings[row.broker_name] = {.row = &row, .read_only = IsOfTieredStorage(row)};
   }
+  for (const Setting& row : UnusedBrokerSettings())
+    settings.try_emplace(row.name, BrokerSetting{.row = &row, .is_unused = true});
   return settings;
 }
 

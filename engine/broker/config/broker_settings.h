@@ -1,5 +1,6 @@
-// The table of settings as Kafka clients see a broker: every flag under its name with dots, and
-// every broker config that a topic config follows. No row is written here.
+// The table of settings as Kafka clients see a broker: every flag under its name with dots,
+// every broker config that a topic config follows, and Kafka's configs that are only stored. No row
+// is written here.
 //
 // Threads: any; immutable.
 #ifndef GYRE_ENGINE_BROKER_CONFIG_BROKER_SETTINGS_H_
@@ -16,8 +17,9 @@ namespace gyre {
 
 struct BrokerSetting {
   const Setting* row = nullptr;
-  bool is_flag = false;  // otherwise `row` is a topic config
+  bool is_flag = false;  // otherwise `row` is a topic config, or unused
   bool read_only = false;
+  bool is_unused = false;  // `row` is one of UnusedBrokerSettings
 };
 
 using BrokerSettingsByName = std::map<std::string, BrokerSetting, std::less<>>;

@@ -131,16 +131,6 @@ absl::Status ValidateStored(const Setting& key, absl::string_view raw_value) {
   return Validate(key, value);
 }
 
-absl::Status ValidateNew(const Setting& key, absl::string_view value) {
-  absl::Status status = ValidateStored(key, value);
-  if (!status.ok()) return status;
-  if (key.type == SettingType::kList && !key.valid.choices.empty() && HasEmptyItem(value)) {
-    return Refuse(key, value,
-                  absl::StrCat("some of ", Choices(key), " with nothing empty among them"));
-  }
-  return absl::OkStatus();
-}
-
 absl::Status UnknownKey(absl::string_view name) {
   return absl::InvalidArgumentError(absl::StrCat("Unknown topic config name: ", name));
 }
@@ -183,6 +173,16 @@ std::vector<absl::string_view> SplitConfigList(absl::string_view value) {
   return items;
 }
 
+absl::Status ValidateConfigValue(const Setting& row, absl::string_view value) {
+  absl::Status status = ValidateStored(row, value);
+  if (!status.ok()) return status;
+  if (row.type == SettingType::kList && !row.valid.choices.empty() && HasEmptyItem(value)) {
+    return Refuse(row, value,
+                  absl::StrCat("some of ", Choices(row), " with nothing empty among them"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ValidateStoredTopicConfig(absl::string_view name, absl::string_view value) {
   const Setting* key = FindTopicSetting(name);
   return key == nullptr ? UnknownKey(name) : ValidateStored(*key, value);
@@ -190,7 +190,7 @@ absl::Status ValidateStoredTopicConfig(absl::string_view name, absl::string_view
 
 absl::Status ValidateTopicConfig(absl::string_view name, absl::string_view value) {
   const Setting* key = FindTopicSetting(name);
-  return key == nullptr ? UnknownKey(name) : ValidateNew(*key, value);
+  return key == nullptr ? UnknownKey(name) : ValidateConfigValue(*key, value);
 }
 
 absl::Status ValidateTopicDefault(const Setting& row, absl::string_view value) {
@@ -198,7 +198,7 @@ absl::Status ValidateTopicDefault(const Setting& row, absl::string_view value) {
   key.name = row.broker_name;
   // Unlike the topic config, the broker config takes every negative time.
   if (absl::string_view(key.name) == "log.retention.ms") key.valid = {};
-  return ValidateNew(key, value);
+  return ValidateConfigValue(key, value);
 }
 
 std::string NormalizeConfigValue(SettingType type, absl::string_view value) {

@@ -24,6 +24,9 @@ absl::Status ValidateStoredTopicConfig(absl::string_view name, absl::string_view
 // broker config.
 absl::Status ValidateTopicDefault(const Setting& row, absl::string_view value);
 
+// Checks `value` for any row, under the row's own name.
+absl::Status ValidateConfigValue(const Setting& row, absl::string_view value);
+
 // Writes a value as Kafka shows it: "7" for " +7", "a,b" for "a, b,a". Text that is no value of the
 // type is only trimmed.
 std::string NormalizeConfigValue(SettingType type, absl::string_view value);

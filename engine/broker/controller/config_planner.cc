@@ -45,6 +45,12 @@ const Setting* FindRow(const ConfigResource& resource, absl::string_view key) {
   return setting == nullptr ? nullptr : setting->row;
 }
 
+// Kafka keeps the configs of logins for each broker, and takes no default for them.
+bool IsOfOneBroker(absl::string_view key) {
+  const BrokerSetting* setting = FindBrokerSetting(key);
+  return setting != nullptr && setting->is_unused && absl::StartsWith(key, "sasl.");
+}
+
 // Finds the faults that need neither the table nor the image.
 std::optional<ConfigRefusal> CheckForm(const ConfigChange& change) {
   constexpr ErrorCode kError = ErrorCode::kInvalidRequest;
@@ -200,6 +206,10 @@ ConfigPlanner::Refusal ConfigPlanner::CheckValue(const ConfigResource& resource,
   if (resource.type == ConfigResourceType::kTopic) {
     return RefuseIfFailed(ErrorCode::kInvalidConfig, ValidateTopicConfig(key, value));
   }
+  if (resource == AllBrokersResource() && IsOfOneBroker(key)) {
+    return Refuse(ErrorCode::kInvalidRequest, "Cannot set ", key, " for all brokers: name broker ",
+                  config_.node_id, ".");
+  }
   if (resource.type == ConfigResourceType::kBroker) return CheckBrokerValue(key, value);
   return Refuse(ErrorCode::kInvalidConfig, "Cannot set ", key, " to ", value,
                 ": only topics and brokers have configs on this broker.");
@@ -226,6 +236,7 @@ ConfigPlanner::Refusal ConfigPlanner::CheckBrokerValue(const std::string& key,
                   ": write IPv6 addresses without brackets.");
   }
   if (setting->is_flag) return std::nullopt;
+  if (setting->is_unused) return RefuseIfFailed(kError, ValidateConfigValue(*setting->row, value));
   return RefuseIfFailed(kError, ValidateTopicDefault(*setting->row, value));
 }
 

@@ -79,7 +79,11 @@ std::vector<DescribedConfig> ConfigDescriber::DescribeTopic(const TopicConfigOve
 std::vector<DescribedConfig> ConfigDescriber::DescribeThisBroker() const {
   std::vector<DescribedConfig> configs;
   for (const auto& [name, setting] : BrokerSettings()) {
-    if (!setting.is_flag) {
+    if (setting.is_unused) {
+      // A listed default would suggest that the broker has the feature.
+      std::vector<ConfigValue> values = StoredValues(name, setting.row->type);
+      if (!values.empty()) configs.push_back(DescribeBrokerConfig(name, std::move(values)));
+    } else if (!setting.is_flag) {
       configs.push_back(DescribeBrokerConfig(name, TopicConfigValues(*setting.row, {}, defaults_)));
     } else if (config_.server_flags != nullptr) {
       configs.push_back(DescribeBrokerConfig(name, FlagValues(name, *setting.row)));

@@ -86,6 +86,20 @@ def broker_configs(talk):
     alter(talk, node, (SET, "node.id", "2"))
 
 
+def broker_configs_without_an_effect(talk):
+    for name, value in (("sasl.kerberos.min.time.before.relogin", "58000"), ("background.threads", "11"),
+                        ("follower.replication.throttled.rate", "1000"), ("follower.replication.throttled.rate", "-1"),
+                        ("group.consumer.assignment.interval.ms", "15000"),
+                        ("group.consumer.assignment.interval.ms", "15001"), ("remote.fetch.max.wait.ms", "0"),
+                        ("transaction.partition.verification.enable", "maybe")):
+        for broker in ("1", ""):
+            alter(talk, resource(BROKER, broker), (SET, name, value), validate_only=True)
+    node = resource(BROKER, "1")
+    alter(talk, node, (SET, "sasl.kerberos.min.time.before.relogin", "58000"))
+    describe(talk, node, ["sasl.kerberos.min.time.before.relogin"])
+    alter(talk, node, (DELETE, "sasl.kerberos.min.time.before.relogin", None))
+
+
 def an_unknown_broker_config(talk):
     alter(talk, resource(BROKER, "1"), (SET, "no.such.key", "1"), validate_only=True)
 
@@ -100,4 +114,4 @@ def list_config_resources(talk):
 
 
 ALL = [describe_configs, incremental_alter_configs, alter_configs, broker_configs, an_unknown_broker_config,
-       list_config_resources]
+       broker_configs_without_an_effect, list_config_resources]
