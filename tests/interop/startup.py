@@ -75,7 +75,7 @@ def flag_files_are_checked_line_by_line(binary, scratch):
     for line, mention in (("--memory_limit=1000000000", r":3: .*--memory_limit;.* --memory_limit_bytes\?"),
                           ("--num_io_threads 4", r":3: .*--num_io_threads=4"),
                           ("num_io_threads=4", r":3: .*--num_io_threads=4"),
-                          ("--memory_limit_bytes=10G", r":3: .*10G.*whole number, at least -1"),
+                          ("--memory_limit_bytes=10G", r":3: .*10G.*whole number, from -1 to \d+"),
                           ("--num_io_threads=0", r":3: .*num_io_threads=0 .*from 1 to 1024"),
                           ("--flagfile=/nonexistent/file", r":3: .*/nonexistent/file.*No such file"),
                           ("--flagfile=" + inner, r"gyred.flags:3: .*inner.flags:1: .*--log_flush\?")):
@@ -87,7 +87,7 @@ def flag_files_are_checked_line_by_line(binary, scratch):
     run_command([binary, "--check_config", place, "--flagfile=" + path], timeout=20)
     for flag, mention in (("--flagfile=/nonexistent", r"flagfile=/nonexistent.*No such file"),
                           ("--memory_limit=5", r"gyred: there is no flag --memory_limit; .*--memory_limit_bytes\?"),
-                          ("--memory_limit_bytes=10G", r"gyred: --memory_limit_bytes=10G .*at least -1")):
+                          ("--memory_limit_bytes=10G", r"gyred: --memory_limit_bytes=10G .*from -1 to")):
         line = refused(binary, [listen_flag(), place, flag], mention)
     return line
 
@@ -231,7 +231,7 @@ def a_refused_request_is_named_in_the_log(binary, scratch):
         hello = kafka_wire.compact_string("curious-client") + kafka_wire.compact_string("3.1") + b"\0"
         for key, version, body, mention in (
                 (52, 0, b"", r"api that is not served: Vote \(version 0, .*software curious-client 3\.1\)"),
-                (kafka_wire.FETCH, 18, b"", r"versions 4 to 17 are \(Fetch version 18, "),
+                (kafka_wire.FETCH, 19, b"", r"versions 4 to 18 are \(Fetch version 19, "),
                 (999, 1, b"", r"an api that Kafka does not have \(version 1, "),
                 (kafka_wire.FETCH, 4, b"x", r"malformed request body \(Fetch version 4, ")):
             with kafka_wire.Connection(server.port) as connection:

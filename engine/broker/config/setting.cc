@@ -13,7 +13,6 @@ std::string ValidValues::ToString() const {
     return absl::StrCat(all_but_last, all_but_last.empty() ? "" : " or ", choices.back());
   }
   if (!has_range()) return "";
-  if (max == INT32_MAX || max == INT64_MAX) return absl::StrCat("at least ", min);
   return absl::StrCat("from ", min, " to ", max);
 }
 
@@ -29,8 +28,7 @@ Setting& Setting::Between(int64_t min, int64_t max) {
 }
 
 Setting& Setting::AtLeast(int64_t min) {
-  valid.min = min;
-  return *this;
+  return Between(min, type == SettingType::kInt ? INT32_MAX : INT64_MAX);
 }
 
 Setting& Setting::OneOf(std::vector<std::string> choices) {

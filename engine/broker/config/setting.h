@@ -31,7 +31,7 @@ struct ValidValues {
   std::vector<std::string> choices;
 
   bool has_range() const { return min != std::numeric_limits<int64_t>::min(); }
-  // "from 1 to 256", "at least 0" or "pool or inline". Empty if every value is valid.
+  // "from 1 to 256" or "pool or inline". Empty if every value is valid.
   std::string ToString() const;
 };
 
@@ -62,7 +62,7 @@ struct Setting {
 
   // A row is written as a chain: IntSetting("name", 3).Between(1, 256).Live().Text("…").
   Setting& Between(int64_t min, int64_t max);
-  Setting& AtLeast(int64_t min);
+  Setting& AtLeast(int64_t min);  // up to the largest value of the type
   Setting& OneOf(std::vector<std::string> choices);
   Setting& Text(const char* sentences);
   Setting& Live();

@@ -100,9 +100,11 @@ TEST_F(CommandLineTest, AWrongArgumentIsOneLineThatSaysWhatIsRight) {
        "there is no flag --test.limit.byte; --config=FILE reads settings under Kafka's names"},
       {{"--=5"}, "there is no flag --"},
       {{"--test_limit_bytes=10G"},
-       "--test_limit_bytes=10G is not valid; it must be a whole number, at least -1"},
+       "--test_limit_bytes=10G is not valid; it must be a whole number, from -1 to "
+       "9223372036854775807"},
       {{"--test_limit_bytes", "10G"},
-       "--test_limit_bytes=10G is not valid; it must be a whole number, at least -1"},
+       "--test_limit_bytes=10G is not valid; it must be a whole number, from -1 to "
+       "9223372036854775807"},
       {{"--test_thread_count=257"},
        "--test_thread_count=257 is not valid; it must be a whole number, from 1 to 256"},
       {{"--test_thread_count="},

@@ -239,7 +239,7 @@ TEST(GyredFlagGroups, ABudgetBelowTheLargestRequestIsRefused) {
   gflags::SetCommandLineOption("log_dirs", "somewhere");
   gflags::SetCommandLineOption("queued_max_request_bytes", "1000");
   const absl::Status status = OptionsFromFlags(FlagRegistry(AllFlagGroups())).status();
-  EXPECT_TRUE(absl::StrContains(status.message(), "at least 104857604")) << status;
+  EXPECT_TRUE(absl::StrContains(status.message(), "from 104857604")) << status;
 }
 
 TEST(GyredFlagGroups, ALiveValueThatAStartWouldRefuseBesideAnotherFlagIsRefused) {
@@ -248,7 +248,7 @@ TEST(GyredFlagGroups, ALiveValueThatAStartWouldRefuseBesideAnotherFlagIsRefused)
   FlagRegistry registry(AllFlagGroups());
   BrokerServer server{BrokerServerOptions()};  // never started, so nothing may get there
   const absl::Status status = registry.Set("socket_request_max_bytes", "300000000", server);
-  EXPECT_TRUE(absl::StrContains(status.message(), "at least 300000004")) << status;
+  EXPECT_TRUE(absl::StrContains(status.message(), "from 300000004")) << status;
   EXPECT_EQ(gflags::GetCommandLineFlagInfoOrDie("socket_request_max_bytes").current_value,
             "104857600");
   const absl::Status all = registry.Set("max_connections_per_ip", "0", server);

@@ -209,15 +209,15 @@ absl::Status CheckFlagsTogether(const BrokerServerOptions& options) {
   const auto& groups = options.broker.groups;
   if (groups.max_session_timeout_ms < groups.min_session_timeout_ms) {
     return BadFlagValue("group_max_session_timeout_ms", absl::StrCat(groups.max_session_timeout_ms),
-                        absl::StrCat("at least ", groups.min_session_timeout_ms,
-                                     " (group_min_session_timeout_ms)"));
+                        absl::StrCat("from ", groups.min_session_timeout_ms,
+                                     " (group_min_session_timeout_ms) to ", INT32_MAX));
   }
   // The budget must hold the largest request and its length.
   const int64_t least_bytes = network.processor.connection.socket_request_max_bytes + kLengthBytes;
   if (network.queued_max_request_bytes > 0 && network.queued_max_request_bytes < least_bytes) {
     return BadFlagValue("queued_max_request_bytes", absl::StrCat(network.queued_max_request_bytes),
-                        absl::StrCat("-1, 0 or at least ", least_bytes,
-                                     " (socket_request_max_bytes and its length)"));
+                        absl::StrCat("-1, 0 or from ", least_bytes,
+                                     " (socket_request_max_bytes and its length) to ", INT64_MAX));
   }
   return absl::OkStatus();
 }
