@@ -20,7 +20,7 @@ const char* WhyUnacceptable(const StoredScramCredential& credential) {
   if (credential.salt.empty() || credential.salt.size() > 1024)
     return "The salt must have 1 to 1024 bytes.";
   if (credential.stored_key.empty() || credential.server_key.empty()) {
-    return "The salted password must be as long as the mechanism's hash.";
+    return "The salted password is empty.";
   }
   return nullptr;
 }

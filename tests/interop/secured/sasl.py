@@ -135,6 +135,26 @@ def errors_by_user(answer):
     return {result["user"]: result["error_code"] for result in answer["results"]}
 
 
+def a_salted_password_of_any_length_is_stored(site):
+    with sasl_gyred(site) as gyred, plain_client(gyred) as admin:
+        users = [upsertion("short", salted_password=b"x"), upsertion("long", salted_password=bytes(200))]
+        check_equal(errors_by_user(admin.call("AlterUserScramCredentials", 0, upsertions=users)), dict(short=0, long=0),
+                    "the changes")
+        check_equal(scram_login(gyred, "short", "x")["error_code"], SASL_AUTHENTICATION_FAILED, "a login")
+
+
+def changes_of_users_are_audited(site):
+    with sasl_gyred(site) as gyred, plain_client(gyred) as admin:
+        admin.call("AlterUserScramCredentials", 0, deletions=[dict(name="bob", mechanism=1)],
+                   upsertions=[upsertion("refused", iterations=1), upsertion("two\nlines")])
+        admin.call("AlterUserScramCredentials", 0, upsertions=[upsertion("refused", iterations=1)])
+        admin.call("AlterUserScramCredentials", 0, upsertions=[upsertion(f"user{n}") for n in range(12)])
+        wait_until(lambda: "(set SCRAM-SHA-512 of User:user9) and 2 more" in gyred.stderr(), "an audit line")
+        check_equal(re.findall("audit: .*", gyred.stderr())[:-1],
+                    [f"audit: User:alice from 127.0.0.1:{admin.local_port()} changed credentials (deleted "
+                     "SCRAM-SHA-256 of User:bob) (set SCRAM-SHA-512 of User:two\\nlines)"], "the earlier audit lines")
+
+
 def changed_users_survive_a_start_with_the_initial_users(site):
     settings = {"authorizer.class.name": "StandardAuthorizer", "super.users": "User:alice"}
     with sasl_gyred(site, settings) as gyred, plain_client(gyred) as admin, plain_client(gyred, "bob") as bob:
@@ -145,8 +165,8 @@ def changed_users_survive_a_start_with_the_initial_users(site):
         answer = admin.call(
             "AlterUserScramCredentials", 0, deletions=[dict(name=name, mechanism=2) for name in ("bob", "gone")],
             upsertions=[upsertion("alice"), upsertion("zoë"), upsertion("few", iterations=1), upsertion("twice"),
-                        upsertion("twice"), upsertion("md5", mechanism=9), upsertion("short", salted_password=b"x")])
-        check_equal(errors_by_user(answer), dict(bob=0, gone=91, alice=0, zoë=0, few=93, twice=92, md5=33, short=93),
+                        upsertion("twice"), upsertion("md5", mechanism=9), upsertion("empty", salted_password=b"")])
+        check_equal(errors_by_user(answer), dict(bob=0, gone=91, alice=0, zoë=0, few=93, twice=92, md5=33, empty=93),
                     "the changes")
         succeeded(scram_login(gyred, "zoë", "new"))
     with sasl_gyred(site, settings) as gyred, plain_client(gyred) as admin:
@@ -270,6 +290,7 @@ def config_calls_cannot_change_logins(site):
 ALL = [clients_log_in_with_each_mechanism, clients_log_in_over_tls, failures_are_explained_and_counted_without_secrets,
        strangers_neither_fill_nor_forge_the_log, unknown_users_look_like_wrong_passwords_over_a_restart,
        a_replayed_proof_is_refused, changed_users_survive_a_start_with_the_initial_users,
+       a_salted_password_of_any_length_is_stored, changes_of_users_are_audited,
        pipelined_records_stop_at_a_failed_login, an_expired_session_stores_nothing, quotas_follow_the_user,
        strangers_get_little_memory_and_time, a_jaas_file_must_be_private, config_calls_cannot_change_logins,
        a_password_in_place_of_the_name_is_not_logged, only_secrets_close_files_to_other_users]

@@ -51,10 +51,12 @@ gyre_cc_library(
         "//engine/broker/controller:metadata_controller",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:security_records",
+        "//engine/broker/security/acl:acl_text",
         "//engine/sasl:scram",
         "//proto:admin_api",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

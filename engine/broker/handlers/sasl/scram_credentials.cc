@@ -9,12 +9,15 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/controller/metadata_controller.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/security_records.h"
+#include "engine/broker/security/acl/acl_text.h"
 #include "engine/sasl/scram.h"
+#include "glog/logging.h"
 #include "proto/alter_user_scram_credentials.h"
 #include "proto/describe_user_scram_credentials.h"
 #include "proto/wire/error_code.h"
@@ -43,8 +46,7 @@ Description Describe(const ScramTable& table, absl::string_view name, int mentio
 StoredScramCredential CredentialOf(const AlterRequest::Upsertion& upsertion) {
   ScramKeys keys;
   for (const ScramHash hash : {ScramHash::kSha256, ScramHash::kSha512}) {
-    if (upsertion.mechanism == static_cast<int8_t>(hash) &&
-        upsertion.salted_password.size() == ScramKeyBytes(hash)) {
+    if (upsertion.mechanism == static_cast<int8_t>(hash) && !upsertion.salted_password.empty()) {
       keys = DeriveScramKeys(hash, upsertion.salted_password);
     }
   }
@@ -61,6 +63,33 @@ AlterResponse RefusalOf(const AlterRequest& request) {
     response.results.push_back({name, ErrorCode::kClusterAuthorizationFailed, kClusterRefusal});
   }
   return response;
+}
+
+// The part of a change that the log may show.
+struct AuditedChange {
+  bool is_deletion = false;
+  ScramHash hash = ScramHash::kSha256;
+};
+using AuditedChanges = std::map<std::string, AuditedChange>;  // by the user's name
+
+// The metadata log holds every change, but not its author. A user who is named twice is refused,
+// so each success has exactly one change.
+void Audit(const Session& session, const AuditedChanges& changes,
+           const std::vector<ScramChangeResult>& results) {
+  constexpr size_t kMaxListed = 10;
+  std::string listed;
+  size_t count = 0;
+  for (const ScramChangeResult& result : results) {
+    if (result.error != ErrorCode::kNone || ++count > kMaxListed) continue;
+    const AuditedChange& change = changes.at(result.name);
+    absl::StrAppend(&listed, change.is_deletion ? " (deleted " : " (set ",
+                    change.hash == ScramHash::kSha256 ? "SCRAM-SHA-256" : "SCRAM-SHA-512",
+                    " of User:", AclNameText(result.name), ")");
+  }
+  if (count == 0) return;
+  if (count > kMaxListed) absl::StrAppend(&listed, " and ", count - kMaxListed, " more");
+  LOG(INFO) << "audit: " << AclNameText(session.principal()) << " from " << session.peer.ToString()
+            << " changed credentials" << listed;
 }
 
 }  // namespace
@@ -102,8 +131,14 @@ void HandleAlterUserScramCredentials(const BrokerServices& services, RequestCont
         {{std::string(upsertion.name), upsertion.mechanism}, CredentialOf(upsertion)});
   }
   context.ReleaseFrame();
-  auto reply = [context =
-                    std::move(context)](const std::vector<ScramChangeResult>& results) mutable {
+  AuditedChanges audited;
+  for (const ScramChange& change : changes) {
+    audited[change.user.name] = {!change.credential.has_value(),
+                                 static_cast<ScramHash>(change.user.mechanism)};
+  }
+  auto reply = [context = std::move(context), audited = std::move(audited)](
+                   const std::vector<ScramChangeResult>& results) mutable {
+    Audit(context.session(), audited, results);
     AlterResponse response;
     for (const ScramChangeResult& result : results) {
       response.results.push_back({result.name, result.error, std::nullopt});
