@@ -92,7 +92,7 @@ class Life : public CleaningFixture {
     Check();
     std::map<std::string, int> counts;
     for (const SeenRecord& record : Consume()) {
-      ASSERT_TRUE(!options.config.cleanup_delete && record.value.has_value() &&
+      ASSERT_TRUE(!options.config.cleanup_delete && (record.value.has_value() || IsLast(record)) &&
                   ++counts[record.key] == 1)
           << record.offset;
     }
@@ -104,10 +104,13 @@ class Life : public CleaningFixture {
     return options.config.is_compacted ? record.key : absl::StrCat(record.offset);
   }
 
+  bool IsLast(const SeenRecord& record) const { return record.offset + 1 == log->log_end_offset(); }
+
   bool MayBeGone(const SeenRecord& record) const {
     const LogConfig& config = options.config;
     const int64_t age_ms = clock.WallTimeMs() - record.timestamp;
-    if (config.is_compacted && !record.value.has_value() && age_ms >= config.delete_retention_ms)
+    if (config.is_compacted && !record.value.has_value() && !IsLast(record) &&
+        age_ms >= config.delete_retention_ms)
       return true;
     return config.cleanup_delete && record.offset < log->log_start_offset() &&
            age_ms > config.retention_ms;

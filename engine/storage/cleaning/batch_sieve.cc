@@ -84,19 +84,21 @@ BatchSieve::Sifted BatchSieve::SiftRecords(absl::string_view batch) {
   const RecordBatchView header(batch);
   const bool has_expired = HasExpired(header);
   int32_t kept_count = 0;
-  bool keeps_tombstone = false;
+  int64_t first_tombstone_offset = -1;  // among the kept records
   is_kept_.clear();
   filter_.ForEach([&](const KeyedRecord& record) {
-    const bool is_kept = record.key.has_value() && !(record.is_tombstone && has_expired) &&
-                         !keys_.IsSuperseded(*record.key, record.offset);
+    const bool is_kept = IsLastRecord(record.offset) ||
+                         (record.key.has_value() && !(record.is_tombstone && has_expired) &&
+                          !keys_.IsSuperseded(*record.key, record.offset));
     is_kept_.push_back(is_kept);
     if (!is_kept) return;
     ++kept_count;
-    keeps_tombstone = keeps_tombstone || record.is_tombstone;
+    if (record.is_tombstone && first_tombstone_offset < 0) first_tombstone_offset = record.offset;
   });
   if (kept_count == 0) return WithoutRecords(header);
   const std::optional<int64_t> horizon_ms =
-      keeps_tombstone ? KeepHorizon(header) : DeleteHorizonOf(header);
+      first_tombstone_offset >= 0 ? KeepHorizon(header, IsLastRecord(first_tombstone_offset))
+                                  : DeleteHorizonOf(header);
   if (kept_count == header.record_count() && horizon_ms == DeleteHorizonOf(header))
     return {batch, false};
   size_t index = 0;
@@ -113,8 +115,10 @@ BatchSieve::Sifted BatchSieve::SiftMarker(absl::string_view batch, Transactions&
   const bool is_listed = std::ranges::binary_search(log_.aborted, header.base_offset(), {},
                                                     &AbortedTransaction::last_offset);
   if (is_listed) transactions.spent_aborts.insert(header.base_offset());
-  if (HasExpired(header)) return is_listed ? Sifted{batch, false} : WithoutRecords(header);
-  const std::optional<int64_t> horizon_ms = KeepHorizon(header);
+  const bool is_last = IsLastRecord(header.last_offset());
+  if (HasExpired(header) && !is_last)
+    return is_listed ? Sifted{batch, false} : WithoutRecords(header);
+  const std::optional<int64_t> horizon_ms = KeepHorizon(header, is_last);
   if (horizon_ms == DeleteHorizonOf(header)) return {batch, false};
   return {filter_.Rewrite([](const KeyedRecord&) { return true; }, horizon_ms, {})};
 }
@@ -126,7 +130,7 @@ BatchSieve::Sifted BatchSieve::WithoutRecords(const RecordBatchView& header) {
 
 bool BatchSieve::IsHeaderNeeded(const RecordBatchView& header) const {
   // The last header leads consumers to the log end.
-  if (header.next_offset() >= log_.synced_offset) return true;
+  if (IsLastRecord(header.last_offset())) return true;
   // A producer's last header holds its sequence or its epoch, should the snapshots be lost.
   const auto found = log_.producers.find(header.producer_id());
   if (found == log_.producers.end()) return false;
@@ -143,11 +147,17 @@ bool BatchSieve::HasExpired(const RecordBatchView& header) const {
   return MayExpire(header) && DeleteHorizonOf(header).value_or(INT64_MAX) <= log_.now_ms;
 }
 
-std::optional<int64_t> BatchSieve::KeepHorizon(const RecordBatchView& header) {
+std::optional<int64_t> BatchSieve::KeepHorizon(const RecordBatchView& header,
+                                               bool is_for_last_record) {
   if (!MayExpire(header)) return DeleteHorizonOf(header);
   const int64_t horizon_ms =
       DeleteHorizonOf(header).value_or(TimeAfter(log_.now_ms, log_.config.delete_retention_ms));
-  findings_.delete_horizon_ms = std::min(findings_.delete_horizon_ms, horizon_ms);
+  if (is_for_last_record) {
+    findings_.last_record_horizon_ms = horizon_ms;
+    findings_.last_offset = header.last_offset();
+  } else {
+    findings_.delete_horizon_ms = std::min(findings_.delete_horizon_ms, horizon_ms);
+  }
   return horizon_ms;
 }
 

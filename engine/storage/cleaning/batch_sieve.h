@@ -5,6 +5,9 @@
 // format, or part of an open transaction. An opaque batch stays and supersedes nothing. The
 // tombstones and markers behind it stay too, because they may apply to its records.
 //
+// The log's last record always stays, as in Kafka, where it lies in the active segment. Clients
+// that read up to the log end wait for that record, and commit the offset behind it.
+//
 // Threads: one at a time. Takes no lock of the log.
 // Borrows: the objects that the constructor gets.
 #ifndef GYRE_ENGINE_STORAGE_CLEANING_BATCH_SIEVE_H_
@@ -49,6 +52,9 @@ struct SieveFindings {
   int64_t first_opaque_offset = INT64_MAX;
   int64_t delete_horizon_ms = INT64_MAX;  // the earliest that was kept and can still take effect
   absl::Status unreadable;                // names the first unreadable batch
+  // The horizon of the log's last record, which takes effect once `last_offset` has a successor.
+  int64_t last_record_horizon_ms = INT64_MAX;
+  int64_t last_offset = -1;
 };
 
 class BatchSieve {
@@ -87,11 +93,14 @@ class BatchSieve {
   Sifted SiftMarker(absl::string_view batch, Transactions& transactions);
   Sifted WithoutRecords(const RecordBatchView& header);
   bool IsHeaderNeeded(const RecordBatchView& header) const;
+  // Records behind the synced offset do not count, because a crash may take them.
+  bool IsLastRecord(int64_t offset) const { return offset + 1 >= log_.synced_offset; }
   // True when this compaction removes every record that the batch's tombstones delete.
   bool MayExpire(const RecordBatchView& header) const;
   bool HasExpired(const RecordBatchView& header) const;
-  // The horizon for a batch that keeps a tombstone or a marker.
-  std::optional<int64_t> KeepHorizon(const RecordBatchView& header);
+  // The horizon for a batch that keeps a tombstone or a marker. `is_for_last_record`: the batch
+  // keeps no other tombstone than the log's last record.
+  std::optional<int64_t> KeepHorizon(const RecordBatchView& header, bool is_for_last_record);
 
   const LogSnapshot& log_;
   KeyMap& keys_;

@@ -97,7 +97,10 @@ LogFacts LogCleaner::FactsWithProgress(const Log& log) {
   const Progress& progress = ProgressOf(log);
   LogFacts facts = FactsOf(*log, clock_.WallTimeMs());
   facts.cleaned_offset = progress.dirty_offset;
-  const int64_t horizon_ms = progress.findings.delete_horizon_ms;
+  const SieveFindings& findings = progress.findings;
+  int64_t horizon_ms = findings.delete_horizon_ms;
+  if (facts.synced_offset > findings.last_offset + 1)
+    horizon_ms = std::min(horizon_ms, findings.last_record_horizon_ms);
   if (config().compacts_idle_logs) facts.delete_horizon_ms = horizon_ms;
   return facts;
 }
@@ -208,8 +211,10 @@ void LogCleaner::FinishRound(const Log& log, const CompactionResult& result, int
   progress.findings = result.findings;
   // Every round stamps its own horizon. Without a pause each would cost a round over the whole log.
   const int64_t pause_ms = log->config().delete_retention_ms / 4;
-  progress.findings.delete_horizon_ms =
-      std::max(result.findings.delete_horizon_ms, TimeAfter(clock_.WallTimeMs(), pause_ms));
+  for (int64_t* horizon_ms :
+       {&progress.findings.delete_horizon_ms, &progress.findings.last_record_horizon_ms}) {
+    *horizon_ms = std::max(*horizon_ms, TimeAfter(clock_.WallTimeMs(), pause_ms));
+  }
   // After a restart the opaque batch may be readable, and its keys must be learned then.
   log->set_cleaned_offset(std::min(result.cleaned_offset, opaque_offset));
   MutexLock lock(mutex_);

@@ -106,15 +106,38 @@ TEST_F(LogCleanerTest, DeadBatchesAreReadOnlyOnce) {
   EXPECT_LT(io_bytes, size_bytes * 11 / 10);
 }
 
-TEST_F(LogCleanerTest, TombstoneOfAnIdleLogGoesAtItsHorizonAndLeavesTheLastHeader) {
-  AddSegment(KeyedBatch("a=1 a"));
+TEST_F(LogCleanerTest, TombstoneOfAnIdleLogGoesAtItsHorizonUnlessItIsTheLastRecord) {
+  AddSegment(KeyedBatch("a=1 a b"));
   EXPECT_TRUE(Compact());
   EXPECT_FALSE(CompactAfter(999));
-  EXPECT_EQ(Text(), "1:a");
+  EXPECT_EQ(Text(), "1:a 2:b");
   EXPECT_TRUE(CompactAfter(1));
-  EXPECT_EQ(Text(), "");
-  EXPECT_EQ(log->size_bytes(), batch::kHeaderBytes);
+  EXPECT_EQ(Text(), "2:b");
   EXPECT_FALSE(CompactAfter(5000));
+}
+
+TEST_F(LogCleanerTest, LastTombstoneSurvivesARestartAndGoesOnceARecordFollows) {
+  AddSegment(KeyedBatch("a=1 b=2 a"));
+  EXPECT_TRUE(Compact());
+  EXPECT_FALSE(CompactAfter(5000));
+  Restart();
+  for (int look = 0; look < 3; ++look) CompactAfter(5000);
+  EXPECT_EQ(Text(), "1:b=2 2:a");
+  Add(KeyedBatch("c=3"));
+  EXPECT_TRUE(CompactAfter(1));
+  EXPECT_EQ(Text(), "1:b=2 3:c=3");
+}
+
+TEST_F(LogCleanerTest, MarkerAtTheEndOfTheLogStays) {
+  WriteSegment(0, KeyedBatch("a=1", InTransaction(7, 0)) + Marker(7, 1, false));
+  Restart();
+  Roll();
+  for (int look = 0; look < 4; ++look) {
+    Restart();
+    Compact();
+    CompactAfter(5000);
+  }
+  EXPECT_EQ(RecordBatchView(BytesOf(Read(1).slice)).record_count(), 1);
 }
 
 TEST_F(LogCleanerTest, IdleLogRollsAtItsMaximumLagOnlyWhereTheSettingAllows) {
