@@ -18,6 +18,9 @@ from clients import create
 from harness import Gyred, Skip, check, check_equal
 
 PATIENCE_SECONDS = 20
+# Alerts for Kafka's cleaner need these names, although their endings break the conventions of Prometheus.
+ODD_NAMES_OF_KAFKA = (r"kafka_log_logcleaner\w+(_secs|_last_run_ms|_partitions_count) "
+                      r'.*(abbreviated units|"_count" suffix)')
 
 
 class AdminGyred(Gyred):
@@ -238,7 +241,9 @@ def promtool_finds_no_fault(server):
         raise Skip("no promtool (tools/dev/setup --optional)")
     run = subprocess.run([promtool, "check", "metrics"], input=ask(server, "GET", "/metrics")[1].encode(),
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60)
-    check_equal((run.returncode, run.stdout.decode()), (0, ""), "promtool check metrics")
+    findings = run.stdout.decode().splitlines()
+    check(run.returncode == 0 or findings, "promtool fails without a word")
+    check_equal([line for line in findings if not re.fullmatch(ODD_NAMES_OF_KAFKA, line)], [], "promtool check metrics")
 
 
 def scrapes_do_not_stop_the_traffic(server):

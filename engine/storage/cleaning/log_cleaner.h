@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -35,6 +36,8 @@ struct LogCleanerOptions {
   std::function<std::vector<std::shared_ptr<PartitionLog>>()> logs;
   // Called after log starts or cleaned offsets have moved.
   std::function<void()> write_checkpoints = [] {};
+  // The paths of the data directories, which have metrics even while all their logs are cleanable.
+  std::vector<std::string> directories;
 };
 
 class LogCleaner final : public MetricCollector {
@@ -87,6 +90,7 @@ class LogCleaner final : public MetricCollector {
   std::vector<Log> FindDueLogs(const Pace& pace);
   bool TryCompact(const Log& log, const Pace& pace);
   void FinishRound(const Log& log, const CompactionResult& result, int64_t took_ms);
+  void CollectUncleanable(MetricSink& sink) const ABSL_LOCKS_EXCLUDED(mutex_);
   // Sets or clears the problem of `log`, and logs a new problem.
   void Report(ByLog<absl::Status>& problems, const Log& log, const absl::Status& status)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
