@@ -88,6 +88,7 @@ std::unique_ptr<LogCleaner> Broker::MakeCleaner() {
     const absl::Status written = logs_->WriteCheckpoints();
     if (!written.ok()) LOG(WARNING) << "checkpoints after cleaning: " << written.message();
   };
+  for (const auto& each : directories_.online) options.directories.push_back(each->path());
   return std::make_unique<LogCleaner>(std::move(options));
 }
 

@@ -16,12 +16,15 @@ import admin_pages
 import alert_rules
 import bad_input
 import clients
+import compacted_topics
 import data_health
 import hanging_disk
 import listening
 import live_flags
+import newest_versions
 import released_state
 import server_properties
+import setting_checks
 import short_memory
 import standby
 import starting
@@ -34,7 +37,8 @@ import write_ahead_log
 from harness import Gyred, Runner, TemporaryDirectory, check_equal
 
 WITH_THEIR_OWN_SERVERS = (startup, server_properties, starting, listening, short_memory, stopping, data_health,
-                          hanging_disk, tail_consumers, topic_settings, alert_rules, takeover, standby, released_state)
+                          hanging_disk, tail_consumers, topic_settings, alert_rules, takeover, standby, released_state,
+                          compacted_topics, newest_versions, setting_checks)
 
 
 def run_clients(runner, port, scale, scratch):

@@ -211,7 +211,8 @@ int64_t BrokerServer::drain_timeout_ms() const {
 
 absl::Status BrokerServer::Health() {
   GYRE_RETURN_IF_ERROR(state_->server->Health());
-  return state_->broker->Health();
+  GYRE_RETURN_IF_ERROR(state_->broker->Health());
+  return state_->security->Health();
 }
 
 const std::vector<Endpoint>& BrokerServer::bound_endpoints() const {

@@ -57,6 +57,9 @@ GroupTable::PartitionErrors GroupTable::CommitOffsets(const proto::OffsetCommitR
     for (const auto& partition : topic.partitions) {
       ErrorCode error = errors.of_group;
       if (!known.Has(partition.partition_index)) error = ErrorCode::kUnknownTopicOrPartition;
+      // The topic may have been deleted, and created again, since its id was resolved.
+      if (!topic.topic_id.is_zero() && topic.topic_id != known.id)
+        error = ErrorCode::kUnknownTopicId;
       if (error == ErrorCode::kNone) error = CommitOffset(request, topic.name, known.id, partition);
       errors.of_partitions.push_back(error);
     }
