@@ -88,6 +88,7 @@ gyre_cc_library(
     hdrs = ["notify_batch.h"],
     deps = [
         ":event_count",
+        "//tools/third_party:absl",
     ],
 )
 
@@ -100,6 +101,7 @@ gyre_cc_library(
         ":continuation",
         ":mpsc_queue",
         ":mutex",
+        ":notify_batch",
         "//tools/third_party:absl",
     ],
 )

@@ -1,6 +1,7 @@
 #include "engine/concurrent/inline_lane.h"
 
 #include "engine/concurrent/blocking.h"
+#include "engine/concurrent/notify_batch.h"
 
 namespace gyre {
 
@@ -10,7 +11,7 @@ bool InlineLane::TryPost(Continuation* continuation) {
     if (!is_open_) return false;
     queue_.Push(continuation);
   }
-  wake_owner_();
+  NotifyBatch::Wake(wake_owner_);
   return true;
 }
 

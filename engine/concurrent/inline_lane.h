@@ -19,7 +19,7 @@ namespace gyre {
 
 class InlineLane {
  public:
-  // The lane starts closed. `wake_owner` is called after each post.
+  // The lane starts closed. `wake_owner` is called after each post, or after a NotifyBatch.
   explicit InlineLane(std::function<void()> wake_owner) : wake_owner_(std::move(wake_owner)) {}
 
   // False while the lane is closed.

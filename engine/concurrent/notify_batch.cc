@@ -1,5 +1,6 @@
 #include "engine/concurrent/notify_batch.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace gyre {
@@ -16,6 +17,7 @@ NotifyBatch::NotifyBatch() : outer_(std::exchange(current, this)) {}
 
 NotifyBatch::~NotifyBatch() {
   current = outer_;
+  for (const std::function<void()>* wake : wakes_) (*wake)();
   if (event_ != nullptr) event_->Notify((count_ + kNotifiesPerWake - 1) / kNotifiesPerWake);
 }
 
@@ -25,6 +27,11 @@ void NotifyBatch::NotifyOne(EventCount& event) {
   }
   current->event_ = &event;
   ++current->count_;
+}
+
+void NotifyBatch::Wake(const std::function<void()>& wake) {
+  if (current == nullptr) return wake();
+  if (std::ranges::count(current->wakes_, &wake) == 0) current->wakes_.push_back(&wake);
 }
 
 }  // namespace gyre

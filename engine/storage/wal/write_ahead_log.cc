@@ -221,7 +221,7 @@ void WriteAheadLog::OnWritten() {
                                                             result.ok() ? EIO : result.error());
   if (Frame* const frame = std::exchange(written_frame_, nullptr)) {
     if (status.ok()) {
-      // A handler that woke at the first log would find the request's other partitions unsettled.
+      // A thread that woke at the first log would find the request's other partitions unsettled.
       const NotifyBatch batch;
       for (const auto& [log, coverage] : frame->members) log->OnEntryWritten(coverage);
     }

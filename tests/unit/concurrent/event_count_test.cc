@@ -49,6 +49,20 @@ TEST(NotifyBatchTest, ANotifyArrivesAtTheEndOfItsBatch) {
   event.CancelWait();
 }
 
+TEST(NotifyBatchTest, ABatchCallsEachWakeOnceAtItsEnd) {
+  int count = 0;
+  const std::function<void()> wake = [&count] { ++count; };
+  {
+    const NotifyBatch batch;
+    NotifyBatch::Wake(wake);
+    NotifyBatch::Wake(wake);
+    EXPECT_EQ(count, 0);
+  }
+  EXPECT_EQ(count, 1);
+  NotifyBatch::Wake(wake);
+  EXPECT_EQ(count, 2);
+}
+
 TEST(EventCountTest, ACancelledWaitLeavesNoTrace) {
   EventCount event;
   event.PrepareWait();
