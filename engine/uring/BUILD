@@ -67,12 +67,23 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "inline_calls",
+    srcs = ["inline_calls.cc"],
+    hdrs = ["inline_calls.h"],
+    deps = [
+        ":ring",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "uring_ring",
     srcs = ["uring_ring.cc"],
     hdrs = ["uring_ring.h"],
     deps = [
         ":completion",
         ":features",
+        ":inline_calls",
         ":kernel_abi",
         ":ring",
         ":setup_error",

@@ -2,15 +2,10 @@
 
 #include <fcntl.h>
 #include <liburing.h>
-#include <linux/sockios.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/eventfd.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
-#include <sys/sendfile.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -23,6 +18,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/uring/inline_calls.h"
 #include "engine/uring/kernel_abi.h"
 #include "engine/uring/setup_error.h"
 #include "glog/logging.h"
@@ -32,8 +28,6 @@ namespace {
 
 constexpr uint16_t kBufferGroup = 0;
 constexpr uint32_t kMaxProvidedBuffers = 32768;
-// The most one sendfile or splice moves (MAX_RW_COUNT).
-constexpr size_t kMaxTransferBytes = 0x7ffff000;
 constexpr Token kWakeToken = {OpKind::kWake, 0, 0};
 // Batch averages are kept as 28.4 fixed point.
 constexpr uint32_t kBatchUnit = 16;
@@ -58,7 +52,7 @@ absl::Status StartBusyPolling(int ring_fd, int32_t busy_poll_us) {
                    "), which needs Linux 6.9 with CONFIG_NET_RX_BUSY_POLL; set busy_poll_us to 0"));
 }
 
-class UringRing final : public Ring {
+class UringRing final : public InlineCalls {
  public:
   UringRing(const Features& features, const RingOptions& options)
       : features_(features), options_(options) {}
@@ -92,20 +86,6 @@ class UringRing final : public Ring {
   bool TryWriteFileDurably(Token token, const File& file, int64_t position, const iovec& part,
                            int registered_index) override;
   void SyncFile(Token token, const File& file) override;
-  IoResult SendMessageNow(int socket_fd, const msghdr& message) override;
-  IoResult SendFileNow(int socket_fd, const File& file, int64_t position, size_t size_bytes,
-                       bool more_follows) override;
-  IoResult SplicePipeToSocketNow(const PipeFds& pipe, int socket_fd, size_t size_bytes,
-                                 bool more_follows) override;
-  absl::StatusOr<PipeFds> OpenPipe(size_t capacity_bytes) override;
-  void ClosePipe(const PipeFds& pipe) override;
-  void Shutdown(int socket_fd, bool write_side_only) override;
-  void Close(int fd) override;
-  int64_t UnacknowledgedBytes(int socket_fd) override;
-  void SetResetOnClose(int socket_fd) override;
-  IoResult SetSocketOption(int socket_fd, int level, int option, const void* value,
-                           socklen_t value_size) override;
-  IoResult PeerName(int socket_fd, sockaddr_storage* address, socklen_t* address_size) override;
   absl::Status ProvideBuffers(char* base, uint32_t size_bytes, uint32_t count) override;
   void ReturnBuffer(uint32_t id) override;
   absl::Status RegisterBuffers(absl::Span<const iovec> buffers) override;
@@ -408,82 +388,6 @@ bool UringRing::TryWriteFileDurably(Token token, const File& file, int64_t posit
 void UringRing::SyncFile(Token token, const File& file) {
   ++stats_.worker_operations;
   io_uring_prep_fsync(NextSqe(token), file.fd(), IORING_FSYNC_DATASYNC);
-}
-
-// --- inline calls ---------------------------------------------------------------
-
-IoResult UringRing::SendMessageNow(int socket_fd, const msghdr& message) {
-  const ssize_t ret = sendmsg(socket_fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
-  return IoResult::FromSyscall(ret, errno);
-}
-
-IoResult UringRing::SendFileNow(int socket_fd, const File& file, int64_t position,
-                                size_t size_bytes, bool more_follows) {
-  // sendfile(2) has no MORE flag: what follows starts a segment of its own.
-  (void)more_follows;
-  off_t offset = position;
-  ssize_t ret;
-  do {
-    ret = sendfile(socket_fd, file.fd(), &offset, std::min(size_bytes, kMaxTransferBytes));
-  } while (ret < 0 && errno == EINTR);
-  return IoResult::FromSyscall(ret, errno);
-}
-
-IoResult UringRing::SplicePipeToSocketNow(const PipeFds& pipe, int socket_fd, size_t size_bytes,
-                                          bool more_follows) {
-  const unsigned flags = SPLICE_F_NONBLOCK | SPLICE_F_MOVE | (more_follows ? SPLICE_F_MORE : 0u);
-  ssize_t ret;
-  do {
-    ret = splice(pipe.read_fd, nullptr, socket_fd, nullptr, std::min(size_bytes, kMaxTransferBytes),
-                 flags);
-  } while (ret < 0 && errno == EINTR);
-  return IoResult::FromSyscall(ret, errno);
-}
-
-absl::StatusOr<PipeFds> UringRing::OpenPipe(size_t capacity_bytes) {
-  int fds[2];
-  // Non-blocking: a splice into a full pipe then ends instead of holding a
-  // kernel worker.
-  if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) != 0) {
-    return absl::ResourceExhaustedError(absl::StrCat("pipe: ", std::strerror(errno)));
-  }
-  PipeFds pipe = {fds[0], fds[1], 0};
-  // Refused once the user's pages are used up: the pipe then stays smaller.
-  fcntl(pipe.write_fd, F_SETPIPE_SZ, static_cast<int>(capacity_bytes));
-  const int granted = fcntl(pipe.write_fd, F_GETPIPE_SZ);
-  pipe.capacity_bytes = granted > 0 ? static_cast<size_t>(granted) : 4096;
-  return pipe;
-}
-
-void UringRing::ClosePipe(const PipeFds& pipe) {
-  close(pipe.read_fd);
-  close(pipe.write_fd);
-}
-
-void UringRing::Shutdown(int socket_fd, bool write_side_only) {
-  shutdown(socket_fd, write_side_only ? SHUT_WR : SHUT_RDWR);
-}
-
-void UringRing::Close(int fd) { close(fd); }
-
-int64_t UringRing::UnacknowledgedBytes(int socket_fd) {
-  int bytes = 0;
-  return ioctl(socket_fd, SIOCOUTQ, &bytes) == 0 ? bytes : 0;
-}
-
-void UringRing::SetResetOnClose(int socket_fd) {
-  const linger reset = {1, 0};
-  setsockopt(socket_fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
-}
-
-IoResult UringRing::SetSocketOption(int socket_fd, int level, int option, const void* value,
-                                    socklen_t value_size) {
-  return IoResult::FromSyscall(setsockopt(socket_fd, level, option, value, value_size), errno);
-}
-
-IoResult UringRing::PeerName(int socket_fd, sockaddr_storage* address, socklen_t* address_size) {
-  return IoResult::FromSyscall(
-      getpeername(socket_fd, reinterpret_cast<sockaddr*>(address), address_size), errno);
 }
 
 // --- buffers --------------------------------------------------------------------
