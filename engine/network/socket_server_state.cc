@@ -71,8 +71,8 @@ ConnectionQuotaOptions QuotaOptionsOf(const SocketServerOptions& options,
   return quotas;
 }
 
-// What is opened beside connections: a ring for each thread; for each listener a socket for
-// each who accepts and its duplicate, and what a burst makes it accept before it notices
+// What is opened beside connections: a ring and an epoll set for each thread; for each listener a
+// socket for each who accepts and its duplicate, and what a burst makes it accept before it notices
 // that there is no room; log files. (Pipes do without when there is none left.)
 uint64_t DescriptorsBeside(const SocketServerOptions& options) {
   constexpr uint64_t kLogFiles = 16;
@@ -81,7 +81,7 @@ uint64_t DescriptorsBeside(const SocketServerOptions& options) {
   const uint64_t listeners = options.listeners.size();
   const uint64_t listening =
       options.accept_mode == AcceptMode::kReusePort ? 2 * processors : 3 * listeners;
-  return processors + listening + kBurst * listeners + kLogFiles;
+  return 2 * processors + listening + kBurst * listeners + kLogFiles;
 }
 
 }  // namespace

@@ -77,6 +77,17 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "writable_waits",
+    srcs = ["writable_waits.cc"],
+    hdrs = ["writable_waits.h"],
+    deps = [
+        ":completion",
+        "//engine/base:unique_fd",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "uring_ring",
     srcs = ["uring_ring.cc"],
     hdrs = ["uring_ring.h"],
@@ -87,6 +98,7 @@ gyre_cc_library(
         ":kernel_abi",
         ":ring",
         ":setup_error",
+        ":writable_waits",
         "//engine/base:io_result",
         "//engine/fs:file",
         "//tools/third_party:absl",

@@ -14,6 +14,7 @@
 #ifndef GYRE_ENGINE_URING_RING_H_
 #define GYRE_ENGINE_URING_RING_H_
 
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -39,6 +40,9 @@ struct PipeFds {
   size_t capacity_bytes = 0;
 };
 
+// Whether a Poll ended only because the peer has finished sending. Every later Poll would too.
+constexpr bool OnlyPeerFinished(IoResult polled) { return polled.bytes() == POLLRDHUP; }
+
 // What a ring did so far. Only grows; counted by the owner, read by anyone.
 struct RingStats {
   OwnerCounter enters;                // io_uring_enter calls
@@ -62,6 +66,11 @@ class Ring {
   // Makes the calling thread the owner (enables the ring). Once, before all else.
   virtual absl::Status Attach() = 0;
 
+  // From now on a send takes the bytes that fit into the socket and completes; with no room it
+  // gives EAGAIN. The caller then waits by Poll and PollWritable. A send that waits in the kernel
+  // shows no progress, and blocks a worker thread once its peer has sent a FIN.
+  virtual absl::Status MakeSendsNonBlocking() { return absl::OkStatus(); }
+
   // --- sockets, through the ring -------------------------------------------
   // Multishot; result is the new socket (non-blocking, close-on-exec).
   virtual void AcceptMultishot(Token token, int listen_fd) = 0;
@@ -72,10 +81,14 @@ class Ring {
   virtual void RecvProvided(Token token, int socket_fd) = 0;
   // One buffer, and no more.
   virtual void RecvProvidedOnce(Token token, int socket_fd) = 0;
+  // The same with a bound on the bytes, which is at least 1.
+  virtual void RecvProvidedAtMost(Token token, int socket_fd, size_t size_bytes) {
+    RecvProvidedOnce(token, socket_fd);
+  }
   // One shot straight into [to, to + size_bytes).
   virtual void RecvInto(Token token, int socket_fd, char* to, size_t size_bytes) = 0;
-  // One send; asks the kernel to finish short sends (MSG_WAITALL), but short
-  // results still happen. `message` and what it points to must outlive it.
+  // One send; unless MakeSendsNonBlocking was called, asks the kernel to finish short sends
+  // (MSG_WAITALL), but short results still happen. `message` and its bytes must outlive the send.
   // `more_follows`: MSG_MORE, a file part comes right after.
   virtual void SendMessage(Token token, int socket_fd, const msghdr* message,
                            bool more_follows) = 0;
@@ -89,8 +102,11 @@ class Ring {
   // notification. Only where zero_copy_is_reported().
   virtual void SendMessageZeroCopy(Token token, int socket_fd, const msghdr* message,
                                    bool more_follows) = 0;
-  // One shot; poll(2) event mask.
+  // One shot; poll(2) event mask. The kernel adds POLLERR, POLLHUP and POLLRDHUP to every mask.
   virtual void Poll(Token token, int fd, uint32_t poll_mask) = 0;
+  // A Poll for POLLOUT that the peer's FIN does not end. It costs three system calls, so it is for
+  // a socket whose Poll gave OnlyPeerFinished. One for each socket, after MakeSendsNonBlocking.
+  virtual void PollWritable(Token token, int socket_fd) { Poll(token, socket_fd, POLLOUT); }
   virtual void Connect(Token token, int socket_fd, const sockaddr* address,
                        socklen_t address_size) = 0;
   // Cancels the operation submitted with `target`; its own completion comes

@@ -21,6 +21,7 @@
 #include "engine/uring/inline_calls.h"
 #include "engine/uring/kernel_abi.h"
 #include "engine/uring/setup_error.h"
+#include "engine/uring/writable_waits.h"
 #include "glog/logging.h"
 
 namespace gyre::uring {
@@ -29,6 +30,7 @@ namespace {
 constexpr uint16_t kBufferGroup = 0;
 constexpr uint32_t kMaxProvidedBuffers = 32768;
 constexpr Token kWakeToken = {OpKind::kWake, 0, 0};
+constexpr Token kWritableWaitsToken = {OpKind::kInternal, 1, 0};
 // Batch averages are kept as 28.4 fixed point.
 constexpr uint32_t kBatchUnit = 16;
 
@@ -61,10 +63,12 @@ class UringRing final : public InlineCalls {
   absl::Status Init();
 
   absl::Status Attach() override;
+  absl::Status MakeSendsNonBlocking() override;
   void AcceptMultishot(Token token, int listen_fd) override;
   void AcceptOnce(Token token, int listen_fd) override;
   void RecvProvided(Token token, int socket_fd) override;
   void RecvProvidedOnce(Token token, int socket_fd) override;
+  void RecvProvidedAtMost(Token token, int socket_fd, size_t size_bytes) override;
   void RecvInto(Token token, int socket_fd, char* to, size_t size_bytes) override;
   void SendMessage(Token token, int socket_fd, const msghdr* message, bool more_follows) override;
   void Send(Token token, int socket_fd, const char* from, size_t size_bytes,
@@ -74,6 +78,7 @@ class UringRing final : public InlineCalls {
   void SendMessageZeroCopy(Token token, int socket_fd, const msghdr* message,
                            bool more_follows) override;
   void Poll(Token token, int fd, uint32_t poll_mask) override;
+  void PollWritable(Token token, int socket_fd) override;
   void Connect(Token token, int socket_fd, const sockaddr* address,
                socklen_t address_size) override;
   void Cancel(Token token, Token target) override;
@@ -101,6 +106,7 @@ class UringRing final : public InlineCalls {
  private:
   io_uring_sqe* NextSqe(Token token);
   io_uring_sqe* PrepareRecv(Token token, int socket_fd, size_t size_bytes);
+  int SendFlags(bool more_follows) const { return send_flags_ | (more_follows ? MSG_MORE : 0); }
   // The number of queued sqes, made visible to the kernel.
   unsigned PublishSubmissions();
   void PublishBuffers();
@@ -129,6 +135,10 @@ class UringRing final : public InlineCalls {
   std::thread::id owner_;
   RingStats stats_;
 
+  int send_flags_ = MSG_NOSIGNAL | MSG_WAITALL;
+  WritableWaits writable_waits_;
+  bool polls_writable_waits_ = false;
+
   // Wake-up. Without message wakes, an eventfd with a read that is always
   // armed. pending_wake_ covers a Wake() before Attach().
   int event_fd_ = -1;
@@ -146,7 +156,8 @@ class UringRing final : public InlineCalls {
   uint32_t buffer_count_ = 0;
   uint32_t unpublished_buffers_ = 0;
 
-  // Completions that had to leave the kernel's queue before the owner asked.
+  // Completions that had to leave the kernel's queue before the owner asked, and those of
+  // writable_waits_.
   std::vector<Completion> stash_;
   size_t stash_begin_ = 0;
 
@@ -190,6 +201,11 @@ absl::Status UringRing::Attach() {
   if (ret != 0) return SetupError(-ret, ReadSetupEnvironment());
   if (event_fd_ >= 0) ArmWakeRead();
   return absl::OkStatus();
+}
+
+absl::Status UringRing::MakeSendsNonBlocking() {
+  send_flags_ = MSG_NOSIGNAL | MSG_DONTWAIT;
+  return writable_waits_.Open();
 }
 
 // --- submission ---------------------------------------------------------------
@@ -292,6 +308,11 @@ void UringRing::RecvProvidedOnce(Token token, int socket_fd) {
   PrepareRecv(token, socket_fd, buffer_size_bytes_);
 }
 
+void UringRing::RecvProvidedAtMost(Token token, int socket_fd, size_t size_bytes) {
+  DCHECK_GT(size_bytes, 0u);
+  PrepareRecv(token, socket_fd, std::min<size_t>(size_bytes, buffer_size_bytes_));
+}
+
 io_uring_sqe* UringRing::PrepareRecv(Token token, int socket_fd, size_t size_bytes) {
   ++stats_.receive_arms;
   io_uring_sqe* sqe = NextSqe(token);
@@ -306,14 +327,13 @@ void UringRing::RecvInto(Token token, int socket_fd, char* to, size_t size_bytes
 }
 
 void UringRing::SendMessage(Token token, int socket_fd, const msghdr* message, bool more_follows) {
-  io_uring_prep_sendmsg(NextSqe(token), socket_fd, message,
-                        MSG_NOSIGNAL | MSG_WAITALL | (more_follows ? MSG_MORE : 0));
+  io_uring_prep_sendmsg(NextSqe(token), socket_fd, message, SendFlags(more_follows));
 }
 
 void UringRing::Send(Token token, int socket_fd, const char* from, size_t size_bytes,
                      bool more_follows) {
   io_uring_prep_send(NextSqe(token), socket_fd, from, std::min(size_bytes, kMaxTransferBytes),
-                     MSG_NOSIGNAL | MSG_WAITALL | (more_follows ? MSG_MORE : 0));
+                     SendFlags(more_follows));
 }
 
 void UringRing::SendZeroCopy(Token token, int socket_fd, const char* from, size_t size_bytes,
@@ -321,7 +341,7 @@ void UringRing::SendZeroCopy(Token token, int socket_fd, const char* from, size_
   DCHECK(send_zero_copy_available());
   io_uring_sqe* sqe = NextSqe(token);
   io_uring_prep_send_zc(sqe, socket_fd, from, std::min(size_bytes, kMaxTransferBytes),
-                        MSG_NOSIGNAL | MSG_WAITALL | (more_follows ? MSG_MORE : 0), 0);
+                        SendFlags(more_follows), 0);
   if (features_.Has(Feature::kSendZeroCopyReport)) sqe->ioprio |= abi::kSendZeroCopyReportUsage;
   if (registered_index >= 0) {
     sqe->ioprio |= IORING_RECVSEND_FIXED_BUF;
@@ -333,13 +353,16 @@ void UringRing::SendMessageZeroCopy(Token token, int socket_fd, const msghdr* me
                                     bool more_follows) {
   DCHECK(zero_copy_is_reported());
   io_uring_sqe* sqe = NextSqe(token);
-  io_uring_prep_sendmsg_zc(sqe, socket_fd, message,
-                           MSG_NOSIGNAL | MSG_WAITALL | (more_follows ? MSG_MORE : 0));
+  io_uring_prep_sendmsg_zc(sqe, socket_fd, message, SendFlags(more_follows));
   sqe->ioprio |= abi::kSendZeroCopyReportUsage;
 }
 
 void UringRing::Poll(Token token, int fd, uint32_t poll_mask) {
   io_uring_prep_poll_add(NextSqe(token), fd, poll_mask);
+}
+
+void UringRing::PollWritable(Token token, int socket_fd) {
+  writable_waits_.Add(token, socket_fd, &stash_);
 }
 
 void UringRing::Connect(Token token, int socket_fd, const sockaddr* address,
@@ -348,6 +371,7 @@ void UringRing::Connect(Token token, int socket_fd, const sockaddr* address,
 }
 
 void UringRing::Cancel(Token token, Token target) {
+  if (writable_waits_.TryCancel(token, target, &stash_)) return;
   io_uring_prep_cancel64(NextSqe(token), target.Pack(), 0);
 }
 
@@ -455,6 +479,10 @@ bool UringRing::Translate(const io_uring_cqe& cqe, Completion* out) {
     wake_read_armed_ = false;
     return false;
   }
+  if (token == kWritableWaitsToken) {
+    polls_writable_waits_ = false;
+    return false;
+  }
   if (token.kind == OpKind::kInternal) return false;
   *out = Completion{};
   out->token = token;
@@ -536,6 +564,9 @@ void UringRing::NoteBatch(size_t completions) {
 
 size_t UringRing::SubmitAndReap(absl::Span<Completion> out, int64_t wait_ns) {
   if (event_fd_ >= 0 && !wake_read_armed_) ArmWakeRead();
+  if (!writable_waits_.empty() && !std::exchange(polls_writable_waits_, true)) {
+    Poll(kWritableWaitsToken, writable_waits_.fd(), POLLIN);
+  }
   PublishBuffers();
   const bool wait = wait_ns != 0 && !TakeWake() && stash_.empty() && io_uring_cq_ready(&ring_) == 0;
   const unsigned to_submit = PublishSubmissions();
@@ -546,6 +577,10 @@ size_t UringRing::SubmitAndReap(absl::Span<Completion> out, int64_t wait_ns) {
   }
   size_t count = TakeStashed(out);
   count += CopyCompletions(out.subspan(count));
+  if (!writable_waits_.empty() && !polls_writable_waits_) {
+    writable_waits_.TakeReady(&stash_);
+    count += TakeStashed(out.subspan(count));
+  }
   if (wait || count > 0) NoteBatch(count);
   if (wait_ns != 0) woken_ = false;
   return count;

@@ -167,7 +167,6 @@ IoResult SimNetwork::Receive(int fd, char* to, size_t size_bytes) {
   const auto found = sockets_.find(fd);
   if (found == sockets_.end()) return IoResult::Error(EBADF);
   Socket& socket = *found->second;
-  if (socket.read_shut) return IoResult::Bytes(0);
   if (!socket.incoming.empty()) {
     const size_t count = MaybeShorten(std::min(size_bytes, socket.incoming.size()));
     std::memcpy(to, socket.incoming.data(), count);
@@ -175,7 +174,7 @@ IoResult SimNetwork::Receive(int fd, char* to, size_t size_bytes) {
     return IoResult::Bytes(static_cast<int32_t>(count));
   }
   if (socket.reset) return IoResult::Error(ECONNRESET);
-  return socket.end_received ? IoResult::Bytes(0) : IoResult::Error(EAGAIN);
+  return socket.end_received || socket.read_shut ? IoResult::Bytes(0) : IoResult::Error(EAGAIN);
 }
 
 IoResult SimNetwork::Send(int fd, absl::string_view bytes) {
@@ -204,6 +203,7 @@ uint32_t SimNetwork::PollEvents(int fd) const {
   if (socket.reset || socket.end_queued || socket.outgoing.size() < options_.socket_buffer_bytes) {
     events |= POLLOUT;
   }
+  if (socket.end_received || socket.read_shut || socket.reset) events |= POLLRDHUP;
   if (socket.reset) events |= POLLERR | POLLHUP;
   if ((socket.end_received || socket.read_shut) && socket.end_queued) events |= POLLHUP;
   return events;

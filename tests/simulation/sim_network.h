@@ -61,7 +61,7 @@ class SimNetwork {
   IoResult Accept(int listen_fd);
   IoResult Receive(int fd, char* to, size_t size_bytes);
   IoResult Send(int fd, absl::string_view bytes);
-  // POLLIN, POLLOUT, POLLHUP, POLLERR as poll(2) would answer.
+  // POLLIN, POLLOUT, POLLRDHUP, POLLHUP, POLLERR as poll(2) would answer.
   uint32_t PollEvents(int fd) const;
   // What was sent and is not at the peer.
   int64_t UnacknowledgedBytes(int fd) const;

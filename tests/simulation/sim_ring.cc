@@ -71,6 +71,12 @@ void SimRing::RecvProvidedOnce(Token token, int socket_fd) {
   Queue(Kind::kReceiveProvided, token, socket_fd);
 }
 
+void SimRing::RecvProvidedAtMost(Token token, int socket_fd, size_t size_bytes) {
+  CHECK_GT(size_bytes, 0u);
+  RecvProvidedOnce(token, socket_fd);
+  operations_.back().size_bytes = size_bytes;
+}
+
 void SimRing::RecvInto(Token token, int socket_fd, char* to, size_t size_bytes) {
   Operation& operation = Queue(Kind::kReceiveInto, token, socket_fd);
   operation.to = to;
@@ -106,7 +112,12 @@ void SimRing::SendMessageZeroCopy(Token token, int socket_fd, const msghdr* mess
 }
 
 void SimRing::Poll(Token token, int fd, uint32_t poll_mask) {
-  Queue(Kind::kPoll, token, fd).poll_mask = poll_mask;
+  Queue(Kind::kPoll, token, fd).poll_mask = poll_mask | POLLRDHUP;
+}
+
+void SimRing::PollWritable(Token token, int socket_fd) {
+  CHECK(!sends_wait_) << "PollWritable without MakeSendsNonBlocking";
+  Queue(Kind::kPoll, token, socket_fd).poll_mask = POLLOUT;
 }
 
 void SimRing::Connect(Token token, int socket_fd, const sockaddr* address, socklen_t address_size) {
@@ -232,6 +243,8 @@ void SimRing::Complete(const Operation& operation, IoResult result, bool more, u
   completion.result = result;
   completion.more = more;
   completion.buffer_id = buffer_id;
+  completion.socket_nonempty = operation.kind == Kind::kReceiveProvided && result.bytes() > 0 &&
+                               (network_.PollEvents(operation.fd) & POLLIN) != 0;
   completion.notification = operation.kind == Kind::kNotification;
   completion.zero_copy_copied = completion.notification && options_.zero_copy_copied_one_in != 0 &&
                                 random_.OneIn(options_.zero_copy_copied_one_in);
@@ -258,7 +271,9 @@ bool SimRing::AttemptReceiveProvided(Operation& operation) {
     }
     const uint32_t id = buffers_.front();
     char* const to = buffer_base_ + static_cast<size_t>(id) * buffer_size_bytes_;
-    const IoResult received = network_.Receive(operation.fd, to, buffer_size_bytes_);
+    const size_t most_bytes = operation.size_bytes > 0 ? operation.size_bytes : SIZE_MAX;
+    const IoResult received =
+        network_.Receive(operation.fd, to, std::min<size_t>(buffer_size_bytes_, most_bytes));
     if (received.bytes() == 0) {
       Complete(operation, received);
       return true;
@@ -281,10 +296,13 @@ bool SimRing::AttemptSend(Operation& operation) {
         << "zero-copy bytes changed before they were sent";
   }
   const IoResult sent = network_.Send(operation.fd, left);
-  if (sent.would_block()) return false;
   operation.done_bytes += static_cast<size_t>(sent.bytes());
   const bool all = sent.ok() && static_cast<size_t>(sent.bytes()) == left.size();
-  if (sent.ok() && !all && !Mischief()) return false;
+  if (sends_wait_ && (sent.would_block() || (sent.ok() && !all && !Mischief()))) {
+    if ((network_.PollEvents(operation.fd) & POLLRDHUP) != 0) operation.blocks_worker = true;
+    return false;
+  }
+  operation.blocks_worker = false;
   const IoResult result =
       operation.done_bytes > 0 ? IoResult::Bytes(static_cast<int32_t>(operation.done_bytes)) : sent;
   if (!operation.zero_copy || !result.ok()) {
@@ -318,6 +336,11 @@ bool SimRing::AttemptCancel(const Operation& operation) {
   }
   Complete(operation, IoResult::Error(ENOENT));
   return true;
+}
+
+bool SimRing::HasFreeWorker() const {
+  return std::cmp_less(std::ranges::count_if(operations_, &Operation::blocks_worker),
+                       options_.worker_count);
 }
 
 IoResult SimRing::Splice(const Operation& operation) {
@@ -407,6 +430,7 @@ bool SimRing::Attempt(Operation& operation) {
     case Kind::kCancel:
       return AttemptCancel(operation);
     case Kind::kSplice:
+      if (!HasFreeWorker()) return false;
       Complete(operation, Splice(operation));
       return true;
     case Kind::kRead:

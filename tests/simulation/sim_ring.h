@@ -4,6 +4,9 @@
 // short, multishots lose their F_MORE, and some operations are not begun at all. It never
 // waits.
 //
+// As in the kernel, the peer's FIN ends every poll, and a send that waits on such a socket blocks
+// one of the workers that splices need.
+//
 // A zero-copy send is notified once its peer has taken the bytes or is reset, and
 // some time after.
 //
@@ -50,6 +53,7 @@ class SimRing final : public uring::Ring {
     uint64_t unstarted_one_in = 16;
     // Pipes that can be open at once; opening another fails.
     size_t max_pipes = 1024;
+    size_t worker_count = 4;
   };
 
   SimRing(uint64_t seed, const Options& options, SimNetwork& network)
@@ -57,10 +61,15 @@ class SimRing final : public uring::Ring {
   ~SimRing() override = default;
 
   absl::Status Attach() override { return absl::OkStatus(); }
+  absl::Status MakeSendsNonBlocking() override {
+    sends_wait_ = false;
+    return absl::OkStatus();
+  }
   void AcceptMultishot(uring::Token token, int listen_fd) override;
   void AcceptOnce(uring::Token token, int listen_fd) override;
   void RecvProvided(uring::Token token, int socket_fd) override;
   void RecvProvidedOnce(uring::Token token, int socket_fd) override;
+  void RecvProvidedAtMost(uring::Token token, int socket_fd, size_t size_bytes) override;
   void RecvInto(uring::Token token, int socket_fd, char* to, size_t size_bytes) override;
   void SendMessage(uring::Token token, int socket_fd, const msghdr* message,
                    bool more_follows) override;
@@ -71,6 +80,7 @@ class SimRing final : public uring::Ring {
   void SendMessageZeroCopy(uring::Token token, int socket_fd, const msghdr* message,
                            bool more_follows) override;
   void Poll(uring::Token token, int fd, uint32_t poll_mask) override;
+  void PollWritable(uring::Token token, int socket_fd) override;
   // Refuses: the simulated peers connect by SimNetwork::Connect.
   void Connect(uring::Token token, int socket_fd, const sockaddr* address,
                socklen_t address_size) override;
@@ -131,6 +141,7 @@ class SimRing final : public uring::Ring {
     bool multishot = false;
     bool misses_reset = false;
     bool zero_copy = false;
+    bool blocks_worker = false;
     char* to = nullptr;
     size_t size_bytes = 0;
     std::vector<absl::string_view> parts;  // of a send: views of the caller's memory
@@ -156,6 +167,7 @@ class SimRing final : public uring::Ring {
   bool AttemptCancel(const Operation& operation);
   // Whether the kernel gives it back instead of beginning it.
   bool IsGivenBack(const Operation& operation);
+  bool HasFreeWorker() const;
   IoResult Splice(const Operation& operation);
   IoResult ReadOrWrite(const Operation& operation);
   void Complete(const Operation& operation, IoResult result, bool more = false,
@@ -172,6 +184,7 @@ class SimRing final : public uring::Ring {
   std::vector<Operations::iterator> cancelled_;  // by the cancel being attempted
   uring::RingStats stats_;
   size_t open_pipes_ = 0;
+  bool sends_wait_ = true;
 
   char* buffer_base_ = nullptr;
   uint32_t buffer_size_bytes_ = 0;

@@ -197,6 +197,46 @@ TEST(SimRingDeathTest, ZeroCopyBytesThatChangeTooEarlyAreNoticed) {
   EXPECT_DEATH(world.Next(), "before the notification");
 }
 
+TEST(SimRingTest, ThePeersFinEndsAPollButNotPollWritable) {
+  World world(3);
+  ASSERT_TRUE(world.ring.MakeSendsNonBlocking().ok());
+  world.network.Shutdown(world.client, /*write_side_only=*/true);
+  const std::string bytes(1000, 'x');
+  do {
+    while (world.network.RunOnce()) {
+    }
+    world.ring.Send(kSend, world.server, bytes.data(), bytes.size(), false);
+  } while (!world.Next().result.would_block());
+  constexpr Token kPoll = {OpKind::kPoll, 1, 1};
+  world.ring.Poll(kPoll, world.server, POLLOUT);
+  EXPECT_TRUE(uring::OnlyPeerFinished(world.Next().result));
+  world.ring.PollWritable(kPoll, world.server);
+  char taken[64];
+  world.network.Receive(world.client, taken, sizeof(taken));
+  EXPECT_EQ(world.Next().result.bytes(), POLLOUT);
+}
+
+TEST(SimRingTest, AWaitingSendToAHalfClosedPeerHoldsUpSplices) {
+  World world(3, {.mischief_one_in = 0, .worker_count = 1});
+  world.network.Shutdown(world.client, /*write_side_only=*/true);
+  const std::string bytes(1000, 'x');
+  world.ring.Send(kSend, world.server, bytes.data(), bytes.size(), false);
+  const auto expect_no_completion = [&] {
+    for (int i = 0; i < 100; ++i) {
+      world.network.RunOnce();
+      Completion completion;
+      ASSERT_EQ(world.ring.SubmitAndReap(absl::MakeSpan(&completion, 1), 0), 0u);
+    }
+  };
+  expect_no_completion();
+  const FileRef file = world.NewFile("cold");
+  world.ring.SpliceFileToPipe({OpKind::kSplice, 2, 1}, *file, 0, *world.ring.OpenPipe(64), 4);
+  expect_no_completion();
+  world.network.Close(world.client);
+  EXPECT_EQ(world.Next().token, kSend);
+  EXPECT_EQ(world.Next().token.kind, OpKind::kSplice);
+}
+
 TEST(SimRingDeathTest, ADescriptorClosedUnderAnOperationIsNoticed) {
   World world(3);
   world.ring.Poll(Token{OpKind::kPoll, 1, 1}, world.server, POLLIN);

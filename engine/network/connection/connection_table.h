@@ -147,6 +147,8 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   uint32_t zero_copy_pinned_bytes = 0;
   union {
     uint32_t zero_copy_record = 0;  // of the send in flight (SendOperation::kZeroCopy)
+    int32_t send_bytes;             // of the send in flight (SendOperation::kSend)
+    int32_t unacknowledged_bytes;   // in the socket at the last look (SendOperation::kWritable)
     uint32_t next_free;             // the table's, while the slot is not open
   };
 };

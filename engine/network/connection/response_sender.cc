@@ -14,7 +14,7 @@ namespace {
 
 using SendOperation = ConnectionSlot::SendOperation;
 
-// One send's bound: a slow but living reader is seen to make progress.
+// One send's bound, after which other connections get their turn.
 constexpr int64_t kSendMaxBytes = 1 << 20;
 // One read through the ring, where a file is copied.
 constexpr int64_t kReadMaxBytes = 64 * 1024;
@@ -25,6 +25,12 @@ constexpr char kFileFailed[] = "a file that was to be sent could not be read";
 
 bool IsPeerGone(int error) {
   return error == EPIPE || error == ECONNRESET || error == ETIMEDOUT || error == ENOTCONN;
+}
+
+void SetIdle(ConnectionSlot& slot) {
+  slot.sending = SendOperation::kNone;
+  slot.connection.OnSendIdle();
+  slot.turn_bytes = 0;
 }
 
 }  // namespace
@@ -128,6 +134,7 @@ bool ResponseSender::FlushStream(ConnectionSlot& slot) {
   SetBusy(slot, SendOperation::kSend);
   connection.OnOperationSubmitted();
   const int64_t bytes = slot.lead.Limit(stream.unsent.size_bytes());
+  slot.send_bytes = static_cast<int32_t>(bytes);
   ring_.Send(slot.TokenFor(uring::OpKind::kSend, Operation::kSend), slot.fd, stream.unsent.data(),
              static_cast<size_t>(bytes), slot.lead.OnSend(bytes, /*more_follows=*/false));
   return false;
@@ -158,7 +165,7 @@ bool ResponseSender::SendBuffers(ConnectionSlot& slot) {
   bool more_follows = false;
   const int count = slot.output.Gather(parts, kGatherParts, slot.lead.Limit(kSendMaxBytes), &bytes,
                                        &more_follows);
-  // Kernel TLS refuses zero copy and the MSG_WAITALL of the ring's sends.
+  // Kernel TLS refuses zero copy and some flags of the ring's sends.
   if (slot.stream != nullptr) return SendNow(slot, parts, count);
   StartSend(slot, parts, count, bytes, slot.lead.OnSend(bytes, more_follows));
   return false;
@@ -205,6 +212,7 @@ void ResponseSender::StartSend(ConnectionSlot& slot, iovec* parts, int count, in
     return zero_copy_.Start(slot, parts, count, bytes, message, more_follows);
   }
   SetBusy(slot, SendOperation::kSend);
+  slot.send_bytes = static_cast<int32_t>(bytes);
   const uring::Token token = slot.TokenFor(uring::OpKind::kSend, Operation::kSend);
   if (message != nullptr) return ring_.SendMessage(token, slot.fd, message, more_follows);
   ring_.Send(token, slot.fd, static_cast<const char*>(parts[0].iov_base), parts[0].iov_len,
@@ -369,23 +377,13 @@ IoResult ResponseSender::ReadHere(ConnectionSlot& slot) {
 
 void ResponseSender::OnCompletion(ConnectionSlot& slot, Operation operation,
                                   const uring::Completion& completion) {
-  slot.sending = SendOperation::kNone;
-  slot.connection.OnSendIdle();
-  slot.turn_bytes = 0;
+  SetIdle(slot);
   const IoResult result = completion.result;
   switch (operation) {
     case Operation::kSend:
-      OnSendDone(slot, result.bytes());
-      if (slot.connection.shutdown_done()) return;
-      // Once the socket has room the kernel sends without a worker.
-      if (uring::NotBegun(result)) return WaitWritable(slot);
-      if (!result.ok() && result.error() != EINTR) {
-        return Fail(slot, IsPeerGone(result.error()) ? nullptr : kSendFailed);
-      }
-      return Continue(slot);
+      return OnSendCompletion(slot, result, result.bytes() < slot.send_bytes);
     case Operation::kWritable:
-      if (slot.connection.shutdown_done()) return;
-      return Continue(slot);
+      return OnWritable(slot, result);
     case Operation::kSplice:
       if (result.bytes() > 0) slot.transfer->pipe_bytes = static_cast<uint32_t>(result.bytes());
       if (slot.connection.shutdown_done()) return;
@@ -426,10 +424,32 @@ ConnectionSlot* ResponseSender::OnZeroCopy(const uring::Completion& completion) 
     return slot;
   }
   slot->connection.OnOperationRetired();
-  uring::Completion sent = completion;
-  if (zero_copy_.OnSent(completion)) sent.result = IoResult::Error(EINTR);
-  OnCompletion(*slot, Operation::kSend, sent);
+  const bool is_short = zero_copy_.IsShort(completion);
+  const bool is_refused = zero_copy_.OnSent(completion);
+  SetIdle(*slot);
+  OnSendCompletion(*slot, is_refused ? IoResult::Error(EINTR) : completion.result, is_short);
   return slot;
+}
+
+void ResponseSender::OnSendCompletion(ConnectionSlot& slot, IoResult result, bool is_short) {
+  OnSendDone(slot, result.bytes());
+  if (slot.connection.shutdown_done()) return;
+  if (uring::NotBegun(result) || (result.ok() && is_short)) return WaitWritable(slot);
+  if (!result.ok() && result.error() != EINTR) {
+    return Fail(slot, IsPeerGone(result.error()) ? nullptr : kSendFailed);
+  }
+  Continue(slot);
+}
+
+void ResponseSender::OnWritable(ConnectionSlot& slot, IoResult polled) {
+  if (slot.connection.shutdown_done()) return;
+  if (uring::OnlyPeerFinished(polled)) {
+    if (!slot.connection.detached()) ring_.PollWritable(BeginWait(slot), slot.fd);
+  } else if (polled.ok() || uring::NotBegun(polled)) {
+    Continue(slot);
+  } else {
+    Fail(slot, "the kernel has no memory to wait for room in the socket");
+  }
 }
 
 void ResponseSender::OnShortSend(ConnectionSlot& slot) {
@@ -439,9 +459,20 @@ void ResponseSender::OnShortSend(ConnectionSlot& slot) {
 
 void ResponseSender::WaitWritable(ConnectionSlot& slot) {
   if (slot.connection.detached()) return;
+  slot.unacknowledged_bytes = static_cast<int32_t>(ring_.UnacknowledgedBytes(slot.fd));
+  ring_.Poll(BeginWait(slot), slot.fd, POLLOUT);
+}
+
+uring::Token ResponseSender::BeginWait(ConnectionSlot& slot) {
   SetBusy(slot, SendOperation::kWritable);
   slot.connection.OnOperationSubmitted();
-  ring_.Poll(slot.TokenFor(uring::OpKind::kPoll, Operation::kWritable), slot.fd, POLLOUT);
+  return slot.TokenFor(uring::OpKind::kPoll, Operation::kWritable);
+}
+
+int64_t ResponseSender::MeasureTakenBytes(ConnectionSlot& slot) {
+  if (slot.sending != SendOperation::kWritable) return 0;
+  const auto left_bytes = static_cast<int32_t>(ring_.UnacknowledgedBytes(slot.fd));
+  return std::max(0, std::exchange(slot.unacknowledged_bytes, left_bytes) - left_bytes);
 }
 
 void ResponseSender::SetBusy(ConnectionSlot& slot, SendOperation operation) {

@@ -1,6 +1,7 @@
 // Puts responses on the wire: buffers gathered into one send through the ring,
 // file slices by the cheapest way that does not stall the processor. One operation
 // per connection at a time; short sends and short splices go on where they ended.
+// No send waits in the kernel: after a short one the connection polls for room (decision 0039).
 //
 //   buffers       one sendmsg of up to kGatherParts pieces, over several responses
 //                 (from zero_copy_min_bytes on without a copy, zero_copy.h)
@@ -85,6 +86,9 @@ class ResponseSender {
   // A completion of OpKind::kSendZeroCopy: whose connection it moved on; null when
   // it names none.
   ConnectionSlot* OnZeroCopy(const uring::Completion& completion);
+  // The bytes that the peer has taken out of the full socket since the wait for room began, or
+  // since the last call. The wait itself ends only when a third of the socket's buffer is free.
+  int64_t MeasureTakenBytes(ConnectionSlot& slot);
   // Cancels the send in flight (SendOperation::kZeroCopy).
   void CancelZeroCopy(ConnectionSlot& slot) { zero_copy_.Cancel(slot); }
   // As ZeroCopySends'.
@@ -131,7 +135,11 @@ class ResponseSender {
   static IoResult ReadHere(ConnectionSlot& slot);
   bool CopyParts() const;
   void OnShortSend(ConnectionSlot& slot);
+  // `is_short`: the send has left some of its bytes behind.
+  void OnSendCompletion(ConnectionSlot& slot, IoResult result, bool is_short);
+  void OnWritable(ConnectionSlot& slot, IoResult polled);
   void WaitWritable(ConnectionSlot& slot);
+  uring::Token BeginWait(ConnectionSlot& slot);
   void SetBusy(ConnectionSlot& slot, ConnectionSlot::SendOperation operation);
   void Fail(ConnectionSlot& slot, const char* reason);
   Transfer& TransferOf(ConnectionSlot& slot);

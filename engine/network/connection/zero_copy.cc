@@ -90,9 +90,15 @@ ConnectionSlot* ZeroCopySends::SlotOf(const Completion& completion) {
   return record == nullptr ? nullptr : record->slot;
 }
 
+bool ZeroCopySends::IsShort(const Completion& completion) {
+  return completion.result.bytes() < Find(completion.token)->bytes;
+}
+
 bool ZeroCopySends::OnSent(const Completion& completion) {
   Record& record = *Find(completion.token);
   ConnectionSlot& slot = *record.slot;
+  // The next send pins the rest again.
+  Unpin(record, record.bytes - completion.result.bytes());
   // No notification follows: nothing was pinned in the end.
   if (!completion.more) Free(record);
   const int error = completion.result.error();
@@ -109,17 +115,23 @@ void ZeroCopySends::OnNotification(const Completion& completion) {
   if (completion.zero_copy_copied) {
     metrics_.zero_copy_copied.Increment();
     if (++slot.zero_copy_copied >= kMaxCopied) slot.zero_copy_off = true;
-  } else {
+  } else if (record.bytes > 0) {
     slot.zero_copy_copied = 0;
   }
   Free(record);
 }
 
+void ZeroCopySends::Unpin(Record& record, int64_t bytes) {
+  if (bytes == 0) return;
+  record.bytes -= bytes;
+  record.slot->zero_copy_pinned_bytes -= static_cast<uint32_t>(bytes);
+  pinned_bytes_ -= bytes;
+  metrics_.zero_copy_pinned_bytes.Add(-bytes);
+}
+
 void ZeroCopySends::Free(Record& record) {
+  Unpin(record, record.bytes);
   ConnectionSlot& slot = *std::exchange(record.slot, nullptr);
-  slot.zero_copy_pinned_bytes -= static_cast<uint32_t>(record.bytes);
-  pinned_bytes_ -= record.bytes;
-  metrics_.zero_copy_pinned_bytes.Add(-record.bytes);
   slot.connection.OnZeroCopyReleased();
   record.buffers.clear();
   free_.push_back(record.index);

@@ -60,6 +60,8 @@ class ZeroCopySends {
 
   // Whose the completion is; null when it names a record that is not in use.
   ConnectionSlot* SlotOf(const uring::Completion& completion);
+  // Whether a first completion reports fewer bytes than were submitted. Ask before OnSent.
+  bool IsShort(const uring::Completion& completion);
   // The first completion. True: the bytes that did not leave are to be sent again
   // without zero copy, which was refused.
   bool OnSent(const uring::Completion& completion);
@@ -88,6 +90,7 @@ class ZeroCopySends {
   };
 
   Record* Find(const uring::Token& token);
+  void Unpin(Record& record, int64_t bytes);
   void Free(Record& record);
 
   uring::Ring& ring_;

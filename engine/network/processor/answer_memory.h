@@ -63,6 +63,8 @@ class AnswerMemory {
   }
   // Closes readers that hardly take their answers, unless the last check was recent.
   void MaybeCloseStalledReaders();
+  // Whether readers may be closed in this turn.
+  bool is_short() const { return has_waiters() || budget_.excess_bytes() > 0; }
   bool CanServeWaiters() const {
     return (!small_waiters_.empty() && !budget_.IsOverdrawn()) ||
            (!large_waiters_.empty() && !budget_.IsExhausted());

@@ -18,6 +18,9 @@ constexpr int64_t kTimedAheadNs = 3'600'000'000'000;
 // After this time without traffic, a watch for a reset is armed beside the receive. With a shorter
 // time, busy connections would pay for the watch.
 constexpr int64_t kQuietNs = 1'000'000'000;
+// A slow reader's progress is seen only when its entry expires, and counts as having happened then.
+// So many looks within the idle limit bound the error.
+constexpr int64_t kLooksPerIdleLimit = 4;
 
 }  // namespace
 
@@ -36,7 +39,9 @@ Deadlines::Deadlines(Settler& settler, const Turn& turn, ConnectionTable& table,
 }
 
 void Deadlines::Arm(ConnectionSlot& slot, int64_t idle_deadline_ns) {
-  int64_t deadline_ns = IdleNs() >= 0 ? idle_deadline_ns : ThreadBody::kNever;
+  int64_t deadline_ns = ThreadBody::kNever;
+  if (IdleNs() >= 0)
+    deadline_ns = std::min(idle_deadline_ns, turn_.now_ns + IdleNs() / kLooksPerIdleLimit);
   if (slot.throttle_end_ns != 0) deadline_ns = std::min(deadline_ns, slot.throttle_end_ns);
   deadline_ns = std::min({deadline_ns, FrameDeadlineNs(slot), LoginDeadlineNs(slot)});
   if (slot.connection.may_miss_reset()) {

@@ -106,6 +106,7 @@ void Processor::OnThreadStart() {
   owner_.Assert();
   if (courier_ != nullptr) courier_->Start([this] { seat_.WakeIfParked(); });
   start_status_ = ring_->Attach();
+  if (start_status_.ok()) start_status_ = ring_->MakeSendsNonBlocking();
   if (start_status_.ok()) start_status_ = seat_.receive_buffers().Provide(*ring_);
   if (start_status_.ok()) {
     registered_buffers_ = ring_->RegisterBuffers(slab_.RegisteredBuffers());
@@ -151,6 +152,7 @@ bool Processor::RunOnce(int64_t now_ns) {
   ExpireDeadlines();
   request_memory_.RunOnce();
   shortage_.RunOnce();
+  if (answer_memory_.is_short()) responder_.MaybeMeasureReaders();
   answer_memory_.RunOnce(responder_.zero_copy_excess_bytes());
   worked |= ServeLines();
   answer_memory_.Enforce(/*has_pushes=*/courier_ != nullptr);
@@ -214,6 +216,7 @@ void Processor::ExpireDeadlines() {
     if (Closer::IsEnding(slot)) {
       closer_.OnDeadline(slot);
     } else {
+      responder_.MeasureReader(slot);
       deadlines_.OnDeadline(slot);
     }
     Settle(slot);
@@ -308,6 +311,7 @@ bool Processor::DrainMailboxes() {
     any = true;
   }
   if (seat_.TakeStallCheck()) {
+    responder_.MaybeMeasureReaders();
     answer_memory_.MaybeCloseStalledReaders();
     any = true;
   }

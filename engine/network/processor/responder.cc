@@ -139,6 +139,24 @@ ConnectionSlot* Responder::OnZeroCopy(const uring::Completion& completion) {
   return slot;
 }
 
+void Responder::MeasureReader(ConnectionSlot& slot) {
+  const int64_t taken_bytes = sender_.MeasureTakenBytes(slot);
+  if (taken_bytes == 0) return;
+  slot.last_progress_ns = turn_.now_ns;
+  slot.send_pace.Move(turn_.now_ns, taken_bytes);
+  // The send that fills the socket again must not count a second time.
+  slot.paced_sent_bytes += taken_bytes;
+}
+
+void Responder::MaybeMeasureReaders() {
+  constexpr int64_t kMeasureNs = 100'000'000;
+  if (turn_.now_ns < next_measure_ns_) return;
+  next_measure_ns_ = turn_.now_ns + kMeasureNs;
+  table_.ForEach([this](ConnectionSlot& slot) {
+    if (slot.held_answer_bytes > 0 && !slot.connection.shutdown_done()) MeasureReader(slot);
+  });
+}
+
 void Responder::ServeTurns() {
   const ConnectionSlot* const last = turns_.back();
   while (ConnectionSlot* const slot = turns_.PopFront()) {

@@ -54,14 +54,20 @@ class Responder final : private ResponseSender::Host, private Courier::Host {
 
   // --- sending -------------------------------------------------------------------
   void Send(ConnectionSlot& slot) {
+    const int64_t sent_bytes = slot.traffic.sent_bytes;
     sender_.Continue(slot);
-    answer_memory_.CountSent(slot);
+    AfterStep(slot, sent_bytes);
   }
   void OnCompletion(ConnectionSlot& slot, const uring::Completion& completion) {
-    if (completion.result.bytes() > 0) slot.last_progress_ns = turn_.now_ns;
+    const int64_t sent_bytes = slot.traffic.sent_bytes;
     sender_.OnCompletion(slot, ConnectionTable::OperationOf(completion.token), completion);
-    answer_memory_.CountSent(slot);
+    AfterStep(slot, sent_bytes);
   }
+  // Counts the bytes that a peer has taken out of a full socket as progress. Call before judging
+  // the connection as idle or slow.
+  void MeasureReader(ConnectionSlot& slot);
+  // The same for all connections that hold answers, unless the last look was recent.
+  void MaybeMeasureReaders();
   // Returns the connection to settle, or null.
   ConnectionSlot* OnZeroCopy(const uring::Completion& completion);
   // Sends a short text to a plain connection that is being refused and has no other output.
@@ -91,6 +97,11 @@ class Responder final : private ResponseSender::Host, private Courier::Host {
   void OnDelivered(ConnectionSlot& slot) override;
 
   void Finish(ConnectionSlot& slot, ConnectionRequest* request, bool sent);
+  // `sent_bytes`: the connection's count before the step.
+  void AfterStep(ConnectionSlot& slot, int64_t sent_bytes) {
+    if (slot.traffic.sent_bytes != sent_bytes) slot.last_progress_ns = turn_.now_ns;
+    answer_memory_.CountSent(slot);
+  }
 
   Settler& settler_;
   const Turn& turn_;
@@ -108,6 +119,7 @@ class Responder final : private ResponseSender::Host, private Courier::Host {
   ObjectPool<ConnectionRequest, 32> requests_;
   IntrusiveList<ConnectionSlot, TurnTag> turns_;
   SlowRequestLog slow_log_;
+  int64_t next_measure_ns_ = 0;
 };
 
 }  // namespace gyre

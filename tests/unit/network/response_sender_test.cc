@@ -100,6 +100,13 @@ class ResponseSenderTest : public ::testing::Test, public ResponseSender::Host {
     completion.result = IoResult::Bytes(static_cast<int32_t>(send.bytes.size()));
     Sender().OnCompletion(*slot_, Operation::kSend, completion);
   }
+  // Completes the poll for room.
+  void Polled(int32_t events) {
+    const Submission poll = ring_.Take();
+    ASSERT_EQ(poll.kind, Kind::kPoll);
+    slot_->connection.OnOperationRetired();
+    Sender().OnCompletion(*slot_, Operation::kWritable, {poll.token, IoResult::Bytes(events)});
+  }
   // The kernel gives `submission` back, not begun.
   void GiveBack(const Submission& submission, Operation operation) {
     slot_->connection.OnOperationRetired();
@@ -322,6 +329,8 @@ TEST_F(ResponseSenderTest, AShortSendGoesOnWhereItEndedAndKeepsTheBytesUntilBoth
   Respond({4000});
   const Submission first = ring_.Take();
   Sent(first, 1500);
+  EXPECT_EQ(slot_->zero_copy_pinned_bytes, 1500u);
+  Polled(POLLOUT);
   const Submission rest = ring_.Take();
   EXPECT_EQ(rest.kind, Kind::kSendZeroCopy);
   EXPECT_EQ(rest.bytes.size(), 2500u);
@@ -332,6 +341,17 @@ TEST_F(ResponseSenderTest, AShortSendGoesOnWhereItEndedAndKeepsTheBytesUntilBoth
   EXPECT_EQ(LentSlots(), 1);
   Notify(rest);
   EXPECT_EQ(LentSlots(), 0);
+}
+
+TEST_F(ResponseSenderTest, ThePeersFinIsNotTakenForRoomInTheSocket) {
+  Respond({4000});
+  Sent(ring_.Take(), -EAGAIN, /*more=*/false);
+  Polled(POLLRDHUP);
+  Polled(POLLOUT);
+  const Submission send = ring_.Take();
+  Sent(send, 4000);
+  Notify(send);
+  EXPECT_EQ(responses_sent_, 1);
 }
 
 TEST_F(ResponseSenderTest, AConnectionOverItsShareOfPinnedBytesCopies) {

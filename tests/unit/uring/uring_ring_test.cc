@@ -275,6 +275,48 @@ TEST_P(UringRingTest, PollTellsWhenASocketIsReadable) {
   EXPECT_NE(completion.result.bytes() & POLLIN, 0);
 }
 
+TEST_P(UringRingTest, PollWritableOutlastsThePeersFin) {
+  ASSERT_TRUE(ring_->MakeSendsNonBlocking().ok());
+  const TcpPair pair;
+  const int fd = pair.server.get();
+  shutdown(pair.client.get(), SHUT_WR);
+  const std::string bytes(1 << 20, 'w');
+  size_t sent_bytes = 0;
+  for (IoResult polled; !OnlyPeerFinished(polled);) {
+    ASSERT_LT(sent_bytes, size_t{1} << 30);
+    ring_->Send(kSend, fd, bytes.data(), bytes.size(), false);
+    const IoResult sent = Next().result;
+    ASSERT_TRUE(sent.ok() || sent.would_block());
+    sent_bytes += static_cast<size_t>(sent.bytes());
+    if (sent.ok()) continue;
+    ring_->Poll(kPoll, fd, POLLOUT);
+    polled = Next().result;
+  }
+
+  ring_->PollWritable(kPoll, fd);
+  EXPECT_EQ(CountWithin(10 * kMs), 0u);
+  ring_->Cancel(kCancel, kPoll);
+  EXPECT_TRUE(Next().result.cancelled());
+  EXPECT_EQ(Next().token, kCancel);
+
+  ring_->PollWritable(kPoll, fd);
+  // On another thread, because a completion may interrupt the owner's system calls.
+  std::thread([&] { pair.ClientReads(sent_bytes); }).join();
+  const Completion writable = Next();
+  EXPECT_EQ(writable.token, kPoll);
+  EXPECT_EQ(writable.result.bytes(), POLLOUT);
+}
+
+TEST_P(UringRingTest, ABoundedReceiveTellsOfTheRest) {
+  const TcpPair pair;
+  Provide(2);
+  pair.ClientSends("headbody");
+  ring_->RecvProvidedAtMost(kRecv, pair.server.get(), 4);
+  const Completion completion = Next();
+  EXPECT_EQ(BytesOf(completion), "head");
+  EXPECT_TRUE(completion.socket_nonempty);
+}
+
 TEST_P(UringRingTest, ZeroCopySendFreesItsBytesAtTheNotification) {
   if (!ring_->send_zero_copy_available()) GTEST_SKIP();
   const TcpPair pair;

@@ -1,0 +1,152 @@
+"""Clients that half-close, close during a request, or read slowly."""
+import contextlib
+import os
+import socket
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import kafka_wire as wire
+from admin_pages import AdminGyred
+from calls import wait_until
+from harness import Gyred, check, check_equal
+from live_flags import metric
+from short_memory import least_memory
+
+ONE_THREAD = ["--num_network_threads=1", "--log_flush=none"]
+WATCHED = ONE_THREAD + ["--admin_listener=127.0.0.1:0"]
+WAITS = "network_memory_waits_total"
+BATCHES = 16
+
+
+def fill(server: Gyred) -> None:
+    """Gives the topic "full" 16 MB."""
+    batch = wire.batch([(None, bytes(1_000_000))])
+    with wire.Connection(server.port) as client:
+        check_equal(client.create_topic("full"), 0, "CreateTopics")
+        wait_until(lambda: client.produce("full", 0, batch)[0] == 0, "the topic")
+        for _ in range(BATCHES - 1):
+            check_equal(client.produce("full", 0, batch)[0], 0, "Produce")
+
+
+def send_fetch(client: wire.Connection, offset: int = 0, max_wait_ms: int = 0) -> None:
+    partition = wire.int32(0) + wire.int64(offset) + wire.int32(32 << 20)
+    client.send(wire.FETCH, 4, wire.int32(-1) + wire.int32(max_wait_ms) + wire.int32(1) + wire.int32(32 << 20) +
+                wire.int8(0) + wire.array([wire.string("full") + wire.array([partition])]))
+
+
+def send_large_question(client: wire.Connection, answer_bytes: int) -> None:
+    """Metadata repeats invalid names, so the answer lies in memory."""
+    names = [wire.string("%06d" % number + "?" * 29_994) for number in range(answer_bytes // 30_000)]
+    client.send(wire.METADATA, 1, wire.array(names))
+
+
+def read_slowly(client: wire.Connection, bytes_per_second: int, hurry: threading.Event) -> None:
+    """Reads an answer at that rate, and after `hurry` at full speed."""
+    left = wire.Reader(client.read_exactly(4)).int32()
+    while left > 0:
+        left -= len(client.read_exactly(left if hurry.wait(0.1) else min(left, bytes_per_second // 10)))
+
+
+def half_closed_reader_costs_nothing_and_gets_its_answer(binary: str, scratch: str) -> None:
+    with AdminGyred(binary, os.path.join(scratch, "half-closed"), WATCHED) as server:
+        fill(server)
+        with wire.Connection(server.port) as client:
+            send_fetch(client)
+            client.socket.shutdown(socket.SHUT_WR)
+            wait_until(lambda: metric(server, "network_file_short_sends_total") > 0, "a full socket")
+            time.sleep(0.5)
+            check(metric(server, "network_file_short_sends_total") < 100, "the broker tries the full socket again and again")
+            check(client.receive()[1].rest() > BATCHES * 1_000_000, "the answer is incomplete")
+            check(client.closed_within(20), "the connection stays open")
+
+
+def half_closed_client_that_never_reads_is_idle(binary: str, scratch: str) -> None:
+    flags = WATCHED + ["--connections_max_idle_ms=2000"]
+    with AdminGyred(binary, os.path.join(scratch, "never-reads"), flags) as server:
+        fill(server)
+        with wire.Connection(server.port) as client:
+            send_fetch(client)
+            client.socket.shutdown(socket.SHUT_WR)
+            client.read_exactly(4)
+            wait_until(lambda: metric(server, "network_connections") == 0, "the idle limit", seconds=30)
+
+
+def half_closed_clients_leave_the_kernels_workers_to_others(binary: str, scratch: str) -> None:
+    flags = ONE_THREAD + ["--file_transfer=splice"]
+    with Gyred(binary, os.path.join(scratch, "workers"), flags) as server, contextlib.ExitStack() as stack:
+        fill(server)
+        for _ in range(5):
+            client = stack.enter_context(wire.Connection(server.port))
+            send_large_question(client, 8_000_000)
+            client.socket.shutdown(socket.SHUT_WR)
+            client.read_exactly(4)
+        with wire.Connection(server.port) as client:
+            check_equal(len(client.read_all("full", 0)), BATCHES, "the batches of an ordinary client")
+
+
+def slow_reader_is_not_idle(binary: str, scratch: str) -> None:
+    flags = ONE_THREAD + ["--connections_max_idle_ms=2000"]
+    hurry = threading.Event()
+    with Gyred(binary, os.path.join(scratch, "slow-reader"), flags) as server, ThreadPoolExecutor() as pool:
+        fill(server)
+        with wire.Connection(server.port) as from_memory:
+            send_large_question(from_memory, 8_000_000)
+            first = pool.submit(read_slowly, from_memory, 200_000, hurry)
+            with wire.Connection(server.port) as from_file:
+                send_fetch(from_file)
+                threading.Timer(4, hurry.set).start()
+                read_slowly(from_file, 200_000, hurry)
+            first.result()
+
+
+def slow_readers_stay_while_others_wait_for_memory(binary: str, scratch: str) -> None:
+    flags = WATCHED + ["--socket_request_max_bytes=40000000"]
+    flags.append("--memory_limit_bytes=%d" % least_memory(binary, scratch, flags))
+    hurry = threading.Event()
+    with AdminGyred(binary, os.path.join(scratch, "slow-readers"), flags) as server, contextlib.ExitStack() as stack:
+        pool = stack.enter_context(ThreadPoolExecutor(16))
+        readers = []
+
+        def ask_and_read(client: wire.Connection, answered: threading.Event) -> None:
+            send_large_question(client, 8_000_000)
+            client.socket.recv(1, socket.MSG_PEEK)
+            answered.set()
+            read_slowly(client, 400_000, hurry)
+
+        while metric(server, WAITS) == 0:
+            check(len(readers) < 16, "nobody had to wait for memory")
+            client, answered = stack.enter_context(wire.Connection(server.port, timeout=120)), threading.Event()
+            send_large_question(client, 30_000)  # Only clients with large answers have to wait.
+            client.receive()
+            readers.append(pool.submit(ask_and_read, client, answered))
+            wait_until(lambda answered=answered: answered.is_set() or metric(server, WAITS) > 0, "an answer or a wait")
+        time.sleep(2.5)
+        hurry.set()
+        for reader in readers:
+            reader.result()
+
+
+def client_that_closes_during_a_fetch_frees_its_place(binary: str, scratch: str) -> None:
+    with AdminGyred(binary, os.path.join(scratch, "closes"), WATCHED) as server:
+        fill(server)
+        with wire.Connection(server.port) as client:  # The FIN comes with the requests.
+            for _ in range(3):
+                send_fetch(client, offset=BATCHES, max_wait_ms=600_000)
+            client.socket.shutdown(socket.SHUT_WR)
+            check_equal([client.receive()[0] for _ in range(3)], [1, 2, 3], "the answers")
+            check(client.closed_within(20), "the connection stays open")
+        with wire.Connection(server.port) as client:  # The FIN comes while the fetch waits.
+            send_fetch(client, offset=BATCHES, max_wait_ms=600_000)
+            check(not client.closed_within(0.3), "the fetch did not wait")
+        wait_until(lambda: metric(server, "network_connections") == 0, "the connection's end", seconds=20)
+
+
+ALL = [
+    half_closed_reader_costs_nothing_and_gets_its_answer,
+    half_closed_client_that_never_reads_is_idle,
+    half_closed_clients_leave_the_kernels_workers_to_others,
+    slow_reader_is_not_idle,
+    slow_readers_stay_while_others_wait_for_memory,
+    client_that_closes_during_a_fetch_frees_its_place,
+]
