@@ -39,6 +39,7 @@ gyre_cc_library(
         ":frame_decoder",
         ":lead_segment",
         "//engine/base:clock",
+        "//engine/base:fifo",
         "//engine/base:status_macros",
         "//engine/uring:ring",
         "//tools/third_party:absl",

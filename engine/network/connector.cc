@@ -25,9 +25,18 @@ using uring::Token;
 constexpr size_t kCompletionsPerTurn = 512;
 // A frame's memory is kept for the next one up to this size.
 constexpr size_t kKeptFrameBytes = 4 << 20;
+// With a shorter time before the watch for a reset, busy connections would pay for the watch.
+constexpr int64_t kQuietNs = 1'000'000'000;
+// In a token's slot: tells the watch from the poll for room.
+constexpr uint32_t kWatchBit = 1 << 23;
 
 absl::Status PeerError(absl::StatusCode code, const SocketAddress& peer, absl::string_view what) {
   return absl::Status(code, absl::StrCat(peer.ToString(), ": ", what));
+}
+
+absl::Status SystemError(const SocketAddress& peer, absl::string_view call, IoResult result) {
+  return PeerError(absl::StatusCode::kUnavailable, peer,
+                   absl::StrCat(call, ": ", std::strerror(result.error())));
 }
 
 size_t HeldBytes(const ConnectorLayer* layer) { return layer == nullptr ? 0 : layer->held_bytes(); }
@@ -72,6 +81,7 @@ Connector::~Connector() {
 absl::Status Connector::Attach() {
   GYRE_RETURN_IF_ERROR(ring_.Attach());
   attached_ = true;
+  GYRE_RETURN_IF_ERROR(ring_.MakeSendsNonBlocking());
   return ring_.ProvideBuffers(buffers_.get(), options_.receive_buffer_bytes,
                               options_.receive_buffer_count);
 }
@@ -124,6 +134,8 @@ absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer,
   slot.reset = false;
   slot.paused = false;
   slot.finishes_sending = false;
+  slot.watch = Watch::kNone;
+  slot.send_failure = absl::OkStatus();
   slot.peer = peer;
   slot.awaits_layer = layer != nullptr;
   slot.layer = std::move(layer);
@@ -175,8 +187,10 @@ void Connector::MaybeFinishSending(Slot& slot) {
 void Connector::StartSend(Slot& slot, uint32_t index) {
   slot.sending = true;
   ++slot.in_flight_count;
-  ring_.SendMessage(TokenFor(OpKind::kSend, slot, index), slot.fd, slot.output.Gather(),
-                    /*more_follows=*/false);
+  const msghdr* const message = slot.output.Gather();
+  slot.send_bytes = 0;
+  for (size_t i = 0; i < message->msg_iovlen; ++i) slot.send_bytes += message->msg_iov[i].iov_len;
+  ring_.SendMessage(TokenFor(OpKind::kSend, slot, index), slot.fd, message, /*more_follows=*/false);
 }
 
 void Connector::WaitWritable(Slot& slot, uint32_t index) {
@@ -185,21 +199,32 @@ void Connector::WaitWritable(Slot& slot, uint32_t index) {
   ring_.Poll(TokenFor(OpKind::kPoll, slot, index), slot.fd, POLLOUT);
 }
 
-void Connector::OnWritable(Slot& slot, uint32_t index) {
-  slot.sending = false;
-  if (slot.state == State::kOpen && !slot.output.empty()) StartSend(slot, index);
+void Connector::OnWritable(Slot& slot, uint32_t index, IoResult polled) {
+  if (slot.state != State::kOpen) return;
+  if (uring::OnlyPeerFinished(polled)) {
+    ++slot.in_flight_count;
+    return ring_.PollWritable(TokenFor(OpKind::kPoll, slot, index), slot.fd);
+  }
+  if (polled.ok() || uring::NotBegun(polled)) return StartSend(slot, index);
+  OnSendFailed(slot, index, SystemError(slot.peer, "poll", polled));
+}
+
+void Connector::OnSendFailed(Slot& slot, uint32_t index, absl::Status why) {
+  // No further send starts, and the unsent bytes go on holding the caller back.
+  slot.sending = true;
+  slot.send_failure = std::move(why);
+  // The receives now end behind the bytes that have come, whatever the failure was.
+  ring_.Shutdown(slot.fd, /*write_side_only=*/false);
+  ReceiveToTheEnd(slot, index);
 }
 
 void Connector::OnSend(Slot& slot, uint32_t index, IoResult result) {
   slot.sending = false;
   if (slot.state != State::kOpen) return;
-  // Once the socket has room the kernel sends without a worker.
   if (uring::NotBegun(result)) return WaitWritable(slot, index);
-  if (!result.ok()) {
-    return Fail(index, PeerError(absl::StatusCode::kUnavailable, slot.peer,
-                                 absl::StrCat("send: ", std::strerror(result.error()))));
-  }
+  if (!result.ok()) return OnSendFailed(slot, index, SystemError(slot.peer, "send", result));
   slot.output.OnSent(static_cast<size_t>(result.bytes()));
+  if (std::cmp_less(result.bytes(), slot.send_bytes)) return WaitWritable(slot, index);
   if (!slot.output.empty()) return StartSend(slot, index);
   MaybeFinishSending(slot);
   if (slot.awaits_layer || HeldBytes(slot.layer.get()) > 0) return;
@@ -219,7 +244,9 @@ void Connector::SetPaused(ConnectionHandle connection, bool paused) {
 void Connector::ArmReceive(Slot& slot, uint32_t index) {
   if (slot.paused || std::exchange(slot.receiving, true)) return;
   ++slot.in_flight_count;
-  ring_.RecvProvided(TokenFor(OpKind::kRecv, slot, index), slot.fd);
+  const Token token = TokenFor(OpKind::kRecv, slot, index);
+  if (slot.watch == Watch::kOver) return ring_.RecvProvidedOnce(token, slot.fd);
+  ring_.RecvProvided(token, slot.fd);
 }
 
 void Connector::OnReceive(Slot& slot, uint32_t index, const Completion& completion) {
@@ -237,19 +264,53 @@ void Connector::OnReceive(Slot& slot, uint32_t index, const Completion& completi
   }
   if (completion.buffer_id != uring::kNoBuffer) ring_.ReturnBuffer(completion.buffer_id);
   if (slot.state != State::kOpen) return;
-  if (result.ok() && result.bytes() == 0) {
-    return Fail(index, PeerError(absl::StatusCode::kUnavailable, slot.peer,
-                                 slot.partial.empty() && slot.remaining_body_bytes == 0
-                                     ? "closed by the peer"
-                                     : "closed by the peer within a frame"));
-  }
   // Without a free buffer the receive ended; this turn gives all of them back.
-  if (!result.ok() && result.error() != ENOBUFS && !result.cancelled() &&
-      !uring::NotBegun(result)) {
-    return Fail(index, PeerError(absl::StatusCode::kUnavailable, slot.peer,
-                                 absl::StrCat("receive: ", std::strerror(result.error()))));
+  if (result.bytes() > 0 || result.error() == ENOBUFS || uring::NotBegun(result)) {
+    if (!completion.more) return ArmReceive(slot, index);
+    slot.received_lately = true;
+    if (slot.watch == Watch::kNone) TimeWatch(slot, index);
+    return;
   }
-  if (!completion.more) ArmReceive(slot, index);
+  if (!slot.send_failure.ok()) return Fail(index, std::exchange(slot.send_failure, {}));
+  if (!result.ok()) return Fail(index, SystemError(slot.peer, "receive", result));
+  const bool is_between_frames = slot.partial.empty() && slot.remaining_body_bytes == 0;
+  Fail(index,
+       PeerError(absl::StatusCode::kUnavailable, slot.peer,
+                 is_between_frames ? "closed by the peer" : "closed by the peer within a frame"));
+}
+
+void Connector::TimeWatch(Slot& slot, uint32_t index) {
+  slot.watch = Watch::kTimed;
+  slot.received_lately = false;
+  quiet_deadlines_.PushBack({{index, slot.generation}, clock_.NowNs() + kQuietNs});
+}
+
+void Connector::ArmWatches(int64_t now_ns) {
+  while (!quiet_deadlines_.empty() && quiet_deadlines_.front().at_ns <= now_ns) {
+    const ConnectionHandle connection = quiet_deadlines_.front().connection;
+    quiet_deadlines_.PopFront();
+    Slot* const slot = Find(connection);
+    if (slot == nullptr || slot->watch != Watch::kTimed) continue;
+    if (slot->received_lately) {
+      TimeWatch(*slot, connection.slot);
+      continue;
+    }
+    slot->watch = Watch::kArmed;
+    ++slot->in_flight_count;
+    // The mask is empty because the kernel always reports the peer's end.
+    ring_.Poll(TokenFor(OpKind::kPoll, *slot, connection.slot | kWatchBit), slot->fd, 0);
+  }
+}
+
+void Connector::OnWatch(Slot& slot, uint32_t index, IoResult polled) {
+  if (slot.state != State::kOpen || slot.watch != Watch::kArmed) return;
+  if (!polled.ok()) return TimeWatch(slot, index);
+  ReceiveToTheEnd(slot, index);
+}
+
+void Connector::ReceiveToTheEnd(Slot& slot, uint32_t index) {
+  slot.watch = Watch::kOver;
+  if (slot.receiving) Cancel(OpKind::kRecv, slot, index);
 }
 
 void Connector::DeliverThroughLayer(Slot& slot, uint32_t index, absl::string_view wire) {
@@ -371,13 +432,13 @@ void Connector::OnConnect(Slot& slot, uint32_t index, IoResult result) {
   if (slot.state != State::kConnecting) return;
   // The connect's deadline bounds how often.
   if (uring::NotBegun(result)) return StartConnect(slot, index);
-  if (!result.ok()) {
-    return Fail(index, PeerError(absl::StatusCode::kUnavailable, slot.peer,
-                                 absl::StrCat("connect: ", std::strerror(result.error()))));
-  }
+  // A peer may accept, write and reset before this completion is made.
+  const bool was_accepted = result.ok() || result.error() == ECONNRESET || result.error() == EPIPE;
+  if (!was_accepted) return Fail(index, SystemError(slot.peer, "connect", result));
   slot.state = State::kOpen;
+  if (!result.ok()) OnSendFailed(slot, index, SystemError(slot.peer, "connect", result));
   ArmReceive(slot, index);
-  if (!slot.output.empty()) StartSend(slot, index);
+  if (!slot.output.empty() && !slot.sending) StartSend(slot, index);
   if (slot.layer != nullptr) {
     slot.layer->Start();
     FollowLayer(slot, index);
@@ -408,6 +469,7 @@ void Connector::BeginClose(Slot& slot, uint32_t index) {
   } else if (slot.reset) {
     // A shutdown would say goodbye first.
     for (OpKind kind : {OpKind::kRecv, OpKind::kSend, OpKind::kPoll}) Cancel(kind, slot, index);
+    if (slot.watch == Watch::kArmed) Cancel(OpKind::kPoll, slot, index | kWatchBit);
   } else {
     if (slot.layer != nullptr && slot.output.empty()) FinishLayer(*slot.layer, slot.fd);
     ring_.Shutdown(slot.fd, /*write_side_only=*/false);
@@ -450,7 +512,7 @@ void Connector::ExpireConnects(int64_t now_ns) {
 }
 
 void Connector::Dispatch(const Completion& completion) {
-  const uint32_t index = completion.token.slot;
+  const uint32_t index = completion.token.slot & ~kWatchBit;
   DCHECK_LT(index, slots_.size());
   Slot& slot = *slots_[index];
   // A slot is not used again before the kernel holds nothing of it.
@@ -467,7 +529,11 @@ void Connector::Dispatch(const Completion& completion) {
       OnSend(slot, index, completion.result);
       break;
     case OpKind::kPoll:
-      OnWritable(slot, index);
+      if (completion.token.slot == index) {
+        OnWritable(slot, index, completion.result);
+      } else {
+        OnWatch(slot, index, completion.result);
+      }
       break;
     case OpKind::kCancel:
     case OpKind::kInternal:
@@ -483,13 +549,16 @@ void Connector::Dispatch(const Completion& completion) {
 }
 
 size_t Connector::RunOnce(int64_t wait_ns) {
-  if (!connect_deadlines_.empty()) {
+  if (!connect_deadlines_.empty() || !quiet_deadlines_.empty()) {
     const int64_t now_ns = clock_.NowNs();
     ExpireConnects(now_ns);
-    if (!connect_deadlines_.empty() && wait_ns != 0) {
-      const int64_t left_ns = std::max<int64_t>(connect_deadlines_.front().at_ns - now_ns, 1);
+    ArmWatches(now_ns);
+    const auto wake_for = [&](const Deadline& deadline) {
+      const int64_t left_ns = std::max<int64_t>(deadline.at_ns - now_ns, 1);
       wait_ns = wait_ns < 0 ? left_ns : std::min(wait_ns, left_ns);
-    }
+    };
+    if (!connect_deadlines_.empty()) wake_for(connect_deadlines_.front());
+    if (!quiet_deadlines_.empty()) wake_for(quiet_deadlines_.front());
   }
   const size_t count = ring_.SubmitAndReap(absl::MakeSpan(completions_), wait_ns);
   for (size_t i = 0; i < count; ++i) Dispatch(completions_[i]);

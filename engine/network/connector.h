@@ -4,7 +4,8 @@
 // Bytes arrive by (multishot) receives into provided buffers; a frame that lies whole in
 // one is handed over in place, others are put together first, and memory grows with the
 // bytes that came, not with the size a peer announced. What is sent is queued and leaves
-// gathered, one send under way per connection.
+// gathered, one send under way per connection. A failed send is reported after the bytes that
+// the peer had sent, which often tell the reason.
 //
 // Threads: the one that called Attach(), except through ring().Wake().
 // Owns: its sockets and receive buffers.  Borrows: ring, clock, decoder, events.
@@ -27,6 +28,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
+#include "engine/base/fifo.h"
 #include "engine/network/connector_layer.h"
 #include "engine/network/connector_output.h"
 #include "engine/network/endpoint.h"
@@ -77,7 +79,8 @@ class Connector {
   Connector(const Connector&) = delete;
   Connector& operator=(const Connector&) = delete;
 
-  // Attaches the ring to this thread and provides the receive buffers.
+  // Attaches the ring to this thread, makes its sends non-blocking and provides the receive
+  // buffers.
   absl::Status Attach();
 
   // Starts connecting. RESOURCE_EXHAUSTED: no descriptor left; nothing was started.
@@ -108,6 +111,13 @@ class Connector {
 
  private:
   enum class State : uint8_t { kFree, kConnecting, kOpen, kClosing };
+  // A multishot receive may miss a reset (decision 0013), so a quiet connection gets a poll.
+  enum class Watch : uint8_t {
+    kNone,
+    kTimed,  // has an entry in quiet_deadlines_
+    kArmed,
+    kOver,  // the peer's end is in the socket, and one-shot receives lead up to it
+  };
   struct Slot {
     uint32_t generation = 0;
     int fd = -1;
@@ -116,7 +126,11 @@ class Connector {
     bool paused = false;
     bool receiving = false;  // a receive is armed
     bool finishes_sending = false;
-    bool sending = false;          // a send is under way, or waits for room in the socket
+    bool sending = false;  // a send is under way, or waits for room in the socket
+    Watch watch = Watch::kNone;
+    bool received_lately = false;  // since the entry in quiet_deadlines_ was made
+    size_t send_bytes = 0;         // of the send under way
+    absl::Status send_failure;     // waits for the end of the received bytes
     uint32_t in_flight_count = 0;  // operations that the kernel holds
     SocketAddress peer;
     std::unique_ptr<ConnectorLayer> layer;
@@ -140,9 +154,13 @@ class Connector {
   void Enqueue(Slot& slot, uint32_t index, std::string bytes);
   void StartSend(Slot& slot, uint32_t index);
   void MaybeFinishSending(Slot& slot);
-  // For a send that the kernel did not begin.
   void WaitWritable(Slot& slot, uint32_t index);
-  void OnWritable(Slot& slot, uint32_t index);
+  void OnWritable(Slot& slot, uint32_t index, IoResult polled);
+  void OnSendFailed(Slot& slot, uint32_t index, absl::Status why);
+  void TimeWatch(Slot& slot, uint32_t index);
+  void ArmWatches(int64_t now_ns);
+  void OnWatch(Slot& slot, uint32_t index, IoResult polled);
+  void ReceiveToTheEnd(Slot& slot, uint32_t index);
   void Dispatch(const uring::Completion& completion);
   void OnConnect(Slot& slot, uint32_t index, IoResult result);
   void OnReceive(Slot& slot, uint32_t index, const uring::Completion& completion);
@@ -173,6 +191,7 @@ class Connector {
   std::vector<uint32_t> free_slots_;
   // In the order of their deadlines: the timeout is one for all.
   std::deque<Deadline> connect_deadlines_;
+  Fifo<Deadline> quiet_deadlines_;  // likewise
   std::vector<uring::Completion> completions_;
   size_t open_count_ = 0;  // slots that are not free
   bool attached_ = false;
