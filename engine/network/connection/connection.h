@@ -275,6 +275,8 @@ class Connection {
   bool send_busy() const { return send_busy_; }
   bool output_dead() const { return output_dead_ || aborting_; }
   bool peer_finished() const { return peer_finished_; }
+  // Also true while the peer's last bytes lie unread in the socket, and after the shutdown.
+  bool peer_sends_no_more() const { return peer_finished_ || hangup_told_ || shutdown_done_; }
   // As of the last OnInput.
   bool mid_frame() const { return mid_frame_; }
   bool closing() const { return closing_ || aborting_ || lingering_ || shutdown_done_; }

@@ -27,6 +27,12 @@ void OutputQueue::Push(ConnectionRequest* request) {
   if (first_unready_ == nullptr) first_unready_ = request;
 }
 
+void OutputQueue::TellPeerFinished() {
+  for (ConnectionRequest* next = first_unready_; next != nullptr; next = next->next_in_order) {
+    if (!next->ready) next->OnPeerFinished();
+  }
+}
+
 ConnectionRequest* OutputQueue::LastBeforeLetter(uint64_t number) const {
   ConnectionRequest* next = first_unready_;
   while (next != nullptr && (next->is_parcel || next->RepliedBeforeLetter(number))) {

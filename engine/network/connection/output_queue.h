@@ -37,6 +37,9 @@ class OutputQueue {
   // Its response is here. How many more requests may leave now.
   int32_t MarkReady(ConnectionRequest* request);
 
+  // Tells the unanswered requests that their peer sends no more.
+  void TellPeerFinished();
+
   // The oldest request, if it may leave; null otherwise.
   ConnectionRequest* front() const { return first_ == first_unready_ ? nullptr : first_; }
   // Every byte of the front response was sent (or it has none).

@@ -402,6 +402,7 @@ void Processor::Settle(ConnectionSlot& slot) {
   for (;;) {
     switch (slot.connection.Decide()) {
       case ConnectionStep::kNone:
+        if (slot.connection.peer_sends_no_more()) slot.output.TellPeerFinished();
         return;
       case ConnectionStep::kReceive:
         receiver_.Receive(slot);

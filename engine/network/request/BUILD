@@ -81,6 +81,7 @@ gyre_cc_library(
         "//engine/base:clock",
         "//engine/base:fifo",
         "//engine/base:intrusive_list",
+        "//engine/base:ref_ptr",
         "//engine/concurrent:continuation",
         "//engine/concurrent:event_count",
         "//engine/concurrent:mpmc_queue",

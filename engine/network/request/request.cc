@@ -50,7 +50,31 @@ ThrottleToken Request::StartThrottling(int64_t assigned_ns) {
   return ThrottleToken(self->sink(), self->slot(), self->generation());
 }
 
+void Request::WatchPeer(RefPtr<RefCounted> watcher, void (*on_finished)(RefCounted&)) {
+  DCHECK(!is_replied() && peer_state_.load(std::memory_order_relaxed) != PeerState::kWatched);
+  peer_watcher_ = std::move(watcher);
+  on_peer_finished_ = on_finished;
+  PeerState expected = PeerState::kUnwatched;
+  // Releases the two fields to OnPeerFinished.
+  if (peer_state_.compare_exchange_strong(expected, PeerState::kWatched, std::memory_order_acq_rel))
+    return;
+  on_finished(*std::exchange(peer_watcher_, nullptr));
+}
+
+void ConnectionRequest::OnPeerFinished() {
+  if (peer_state_.exchange(PeerState::kFinished, std::memory_order_acq_rel) != PeerState::kWatched)
+    return;
+  on_peer_finished_(*std::exchange(peer_watcher_, nullptr));
+}
+
 void Request::Respond(ResponseKind response_kind, NetworkSend send, Ending ending) {
+  // The watcher usually owns this request's RequestPtr, and so goes last.
+  RefPtr<RefCounted> watcher;
+  if (peer_state_.load(std::memory_order_relaxed) == PeerState::kWatched &&
+      peer_state_.exchange(PeerState::kFinished, std::memory_order_acq_rel) ==
+          PeerState::kWatched) {
+    watcher = std::move(peer_watcher_);
+  }
   if (!send.valid()) [[unlikely]] {
     response_kind = ResponseKind::kCloseConnection;
     send = NetworkSend();

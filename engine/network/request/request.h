@@ -16,6 +16,7 @@
 #include <memory>
 #include <utility>
 
+#include "engine/base/ref_ptr.h"
 #include "engine/memory/buffer.h"
 #include "engine/network/request/network_send.h"
 #include "engine/network/request/response.h"
@@ -86,6 +87,12 @@ class Request : public ResponseNode {
   ThrottleToken StartThrottling(int64_t assigned_ns);
   bool throttled() const { return throttled_; }
 
+  // For a request that waits long: a peer that has closed keeps its socket until the answer. Calls
+  // `on_finished(*watcher)` once if the peer finishes sending, or the connection ends, before the
+  // answer. The call comes on the processor, or from here if the peer has finished already. It must
+  // not block, and may overlap the answer. At most once, before the answer.
+  void WatchPeer(RefPtr<RefCounted> watcher, void (*on_finished)(RefCounted& watcher));
+
  protected:
   friend class RequestPtr;
 
@@ -114,6 +121,11 @@ class Request : public ResponseNode {
   std::atomic<uint8_t> marks_{0};
   bool throttled_ = false;
   bool is_body_piece_ = false;
+  // The side that moves the state away from kWatched takes the reference in peer_watcher_.
+  enum class PeerState : uint8_t { kUnwatched, kWatched, kFinished };
+  std::atomic<PeerState> peer_state_{PeerState::kUnwatched};
+  RefPtr<RefCounted> peer_watcher_;
+  void (*on_peer_finished_)(RefCounted&) = nullptr;
   // On its way before the response, and taken before it.
   ThrottleSignal throttle_start_;
   NetworkSend response_;

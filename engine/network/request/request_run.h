@@ -101,6 +101,7 @@ class ConnectionRequest final : public Request {
     slot_ = slot;
     generation_ = generation;
     marks_.store(0, std::memory_order_relaxed);
+    peer_state_.store(PeerState::kUnwatched, std::memory_order_relaxed);
     letters_before_ = 0;
     lane = 0;
     alone = false;
@@ -116,6 +117,9 @@ class ConnectionRequest final : public Request {
 
   // Processor: what it is charged in the budget is the caller's to give back.
   int64_t TakeCharge() { return std::exchange(charged_bytes_, 0); }
+
+  // Processor, also while a handler has the request: the other end of Request::WatchPeer.
+  void OnPeerFinished();
 
   // The handler side: Start returned. True: the reply came before, and the caller
   // must take it to the sink. `this` is the sink's business from then on; on
