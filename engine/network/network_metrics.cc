@@ -17,7 +17,8 @@ NetworkMetrics::NetworkMetrics(MetricRegistry* registry, MetricNames names)
       r.AddCounter("network_connections_throttled_per_ip_total",
                    "Connections held and then closed because their address made too many.");
   connections_shed = r.AddCounter("network_connections_shed_total",
-                                  "Connections closed because max_connections was exceeded.");
+                                  "Connections closed because max_connections, or the memory for "
+                                  "TLS connections, was exceeded.");
   connections_expired =
       r.AddCounter("network_connections_expired_total", "Connections closed as idle.");
   accept_pauses = r.AddCounter("network_accept_pauses_total",

@@ -64,6 +64,9 @@ class NetworkThreads {
   // Lock-free.
   int64_t processor_count() const { return processor_count_.load(std::memory_order_relaxed); }
 
+  // The state of all processors' streams (Stream::state_bytes). Only a sum; it orders nothing.
+  std::atomic<int64_t> stream_state_bytes{0};
+
  private:
   void CountProcessors() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     processor_count_.store(std::count_if(threads_.begin(), threads_.end(),

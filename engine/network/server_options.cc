@@ -43,4 +43,11 @@ int32_t NetworkThreadsOf(const SocketServerOptions& options, const ListenerOptio
   return NetworkThreadsOf(options.num_network_threads, listener);
 }
 
+int64_t AddedProcessorsBytes(const ProcessorOptions& options, int64_t processor_count) {
+  if (processor_count <= options.response_budget_processors) return 0;
+  return (processor_count - options.response_budget_processors) *
+         (int64_t{options.receive_buffer_bytes} * options.receive_buffer_count +
+          options.connection.zero_copy_max_pinned_bytes);
+}
+
 }  // namespace gyre

@@ -269,6 +269,9 @@ absl::Status CheckLiveOptions(const SocketServerOptions& options,
 // Whether a lane may weigh that much; INVALID_ARGUMENT names the lane and the range.
 absl::Status CheckLaneWeight(const RequestLaneOptions& lane);
 
+// The receive buffers and the pinned bytes of the processors beyond response_budget_processors.
+int64_t AddedProcessorsBytes(const ProcessorOptions& options, int64_t processor_count);
+
 // How many processors the listener gets: its own number, or one if it is privileged, or
 // the server's.
 int32_t NetworkThreadsOf(int32_t num_network_threads, const ListenerOptions& listener);

@@ -49,7 +49,7 @@ enum class Operation : uint8_t {
 inline constexpr int kOperationBits = 3;
 
 // Lists a slot can be in, by tag.
-struct StarvedTag;  // waits for provided buffers
+struct StarvedTag;  // waits for provided buffers, or at the ReceiveGate
 struct RangeTag;    // waits for a large range, or for room for its answers
 struct TurnTag;     // used up its send quantum
 struct YieldTag;    // used up its share of a turn's requests
@@ -119,6 +119,8 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   bool frame_late : 1 = false;            // its time is over: take what came of it
   bool counted_as_throttled : 1 = false;  // in the gauge
   bool closed_for_memory : 1 = false;     // what it holds in the budget is on its way out
+  bool has_unread_bytes : 1 = false;      // the last receive left bytes in the socket
+  bool reserves_buffer : 1 = false;       // the armed receive counts as received ahead
   LeadSegment lead;
   uint32_t dispatch_turn = 0;
   Connection connection;

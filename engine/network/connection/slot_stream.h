@@ -35,6 +35,10 @@ struct SlotStream final : MpscNode, Stream::StepListener {
   // Copies of the protocol's answers, because nobody may ask during a step.
   bool mid_record = false;
   int64_t held_bytes = 0;
+  int64_t state_bytes = 0;
+  int64_t counted_state_bytes = 0;  // in NetworkThreads
+  // Promised by the ReceiveGate, and counted as received ahead until the stream reports again.
+  int64_t reserved_bytes = 0;
 
   // A direct receive lands here, and is decoded into so many bytes of the large frame.
   Buffer direct_wire;

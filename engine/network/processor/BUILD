@@ -162,6 +162,18 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "stream_states",
+    srcs = ["stream_states.cc"],
+    hdrs = ["stream_states.h"],
+    deps = [
+        ":login_limits",
+        "//engine/network:network_metrics",
+        "//engine/network/connection:connection_table",
+        "//engine/network/connection:slot_stream",
+    ],
+)
+
+gyre_cc_library(
     name = "answer_memory",
     srcs = ["answer_memory.cc"],
     hdrs = ["answer_memory.h"],
@@ -174,6 +186,7 @@ gyre_cc_library(
         ":settler",
         ":shared_pushes",
         ":slot_steps",
+        ":stream_states",
         ":turn",
         "//engine/base:intrusive_list",
         "//engine/concurrent:thread_runner",
@@ -350,6 +363,25 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "receive_gate",
+    srcs = ["receive_gate.cc"],
+    hdrs = ["receive_gate.h"],
+    deps = [
+        ":answer_memory",
+        ":request_memory",
+        ":settler",
+        ":slot_steps",
+        ":turn",
+        "//engine/base:intrusive_list",
+        "//engine/concurrent:thread_runner",
+        "//engine/network:network_metrics",
+        "//engine/network:server_options",
+        "//engine/network/connection:connection_table",
+        "//engine/network/stream",
+    ],
+)
+
+gyre_cc_library(
     name = "receiver",
     srcs = ["receiver.cc"],
     hdrs = ["receiver.h"],
@@ -357,6 +389,7 @@ gyre_cc_library(
         ":answer_memory",
         ":login_limits",
         ":receive_buffers",
+        ":receive_gate",
         ":request_memory",
         ":response_budget",
         ":settler",

@@ -31,7 +31,8 @@ AnswerMemory::AnswerMemory(Settler& settler, const Turn& turn, ConnectionTable& 
       shortage_(shortage),
       close_log_(close_log),
       metrics_(metrics),
-      budget_(options.connection.response_budget_bytes) {}
+      budget_(options.connection.response_budget_bytes),
+      stream_states_(metrics.threads) {}
 
 bool AnswerMemory::TryAdmit(ConnectionSlot& slot) {
   // A connection with large answers would immediately take the memory that it has just released,
@@ -79,8 +80,11 @@ void AnswerMemory::ChangeAnswers(ConnectionSlot& slot, int64_t change) {
 
 void AnswerMemory::CountAhead(ConnectionSlot& slot) {
   int64_t bytes = slot.receive.unparsed_bytes();
+  if (slot.reserves_buffer) bytes += options_.receive_buffer_bytes;
   if (slot.stream != nullptr) {
-    bytes += slot.stream->held_bytes + slot.stream->direct_wire.size_bytes();
+    SlotStream& stream = *slot.stream;
+    bytes += stream.held_bytes + stream.reserved_bytes + stream.direct_wire.size_bytes();
+    stream_states_.Count(stream, stream.state_bytes);
   }
   const int64_t change = bytes - std::exchange(slot.counted_ahead_bytes, bytes);
   if (change == 0 || !budget_.bounded()) return;
@@ -107,6 +111,7 @@ void AnswerMemory::CountSent(ConnectionSlot& slot) {
 std::unique_ptr<SlotStream> AnswerMemory::TakeStream(ConnectionSlot& slot) {
   if (slot.stream == nullptr) return nullptr;
   ChangeAnswers(slot, -std::exchange(slot.stream->counted_unsent_bytes, 0));
+  stream_states_.Count(*slot.stream, 0);
   return std::move(slot.stream);
 }
 
@@ -217,20 +222,40 @@ void AnswerMemory::Close(ConnectionSlot& slot, const char* reason) {
   settler_.Settle(slot);
 }
 
-// The number of processors changes. The receive buffers of processors that were added after the
-// limit was divided come out of the answers' memory.
+// The memory of processors that were added after the limit was divided comes out of the answers'
+// part, and so does the state of many streams.
 void AnswerMemory::UpdateShare(int64_t lent_bytes) {
+  const int64_t sharers = std::max<int64_t>(1, metrics_.threads.processor_count());
   const Share share = {
-      .total_bytes = options_.connection.response_budget_bytes,
-      .sharers = std::max<int64_t>(1, metrics_.threads.processor_count()),
+      .total_bytes = std::max<int64_t>(
+          0, options_.connection.response_budget_bytes - AddedProcessorsBytes(options_, sharers)),
+      .sharers = sharers,
       .lent_bytes = lent_bytes,
+      .stream_bytes = stream_states_.taken_bytes(),
   };
   if (share == share_) return;
   share_ = share;
-  const int64_t more = std::max<int64_t>(0, share.sharers - options_.response_budget_processors);
-  const int64_t ring_bytes = int64_t{options_.receive_buffer_bytes} * options_.receive_buffer_count;
-  const int64_t whole_bytes = std::max<int64_t>(0, share.total_bytes - more * ring_bytes);
-  budget_.SetCapacity(std::max<int64_t>(0, whole_bytes / share.sharers - share.lent_bytes));
+  // The streams' excess is closed for, and must not close other connections too.
+  const int64_t left_bytes =
+      share.total_bytes - std::min(share.stream_bytes, share.total_bytes / 2);
+  budget_.SetCapacity(std::max<int64_t>(0, left_bytes / sharers - lent_bytes));
+  CloseForStreamStates();
+}
+
+void AnswerMemory::CloseForStreamStates() {
+  const std::vector<ConnectionSlot*> victims =
+      stream_states_.TakeVictims(share_.total_bytes, table_);
+  if (victims.empty()) return;
+  for (ConnectionSlot* const slot : victims) {
+    metrics_.connections_shed.Increment();
+    slot->connection.Abort(CloseReason::kShed);
+    settler_.Settle(*slot);
+  }
+  shortage_.Note();
+  close_log_.LogSweep(absl::StrCat("closed the ", victims.size(),
+                                   " least recently used connections, because memory_limit_bytes "
+                                   "has no room for the state of more TLS connections; raise that "
+                                   "limit, or set max_connections"));
 }
 
 }  // namespace gyre

@@ -3,7 +3,7 @@
 // requests wait, and closes slow readers.
 //
 // Threads: owner (the processor).
-// Owns: the budget and its two lines.
+// Owns: the budget, its two lines, and the count of the streams' state.
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_ANSWER_MEMORY_H_
 #define GYRE_ENGINE_NETWORK_PROCESSOR_ANSWER_MEMORY_H_
 
@@ -21,6 +21,7 @@
 #include "engine/network/processor/memory_victims.h"
 #include "engine/network/processor/response_budget.h"
 #include "engine/network/processor/settler.h"
+#include "engine/network/processor/stream_states.h"
 #include "engine/network/processor/turn.h"
 #include "engine/network/request/request_run.h"
 #include "engine/network/server_options.h"
@@ -34,6 +35,7 @@ class AnswerMemory {
                NetworkMetrics& metrics);
 
   const ResponseBudget& budget() const { return budget_; }
+  int64_t connection_count() const { return table_.size(); }
 
   // Whether the connection may start requests. False: the connection now waits in line.
   bool TryAdmit(ConnectionSlot& slot);
@@ -77,6 +79,7 @@ class AnswerMemory {
     int64_t total_bytes = 0;
     int64_t sharers = 0;
     int64_t lent_bytes = 0;
+    int64_t stream_bytes = 0;
     bool operator==(const Share&) const = default;
   };
 
@@ -88,6 +91,7 @@ class AnswerMemory {
   // A null `reason` is not logged.
   void Close(ConnectionSlot& slot, const char* reason);
   void UpdateShare(int64_t lent_bytes);
+  void CloseForStreamStates();
 
   Settler& settler_;
   const Turn& turn_;
@@ -99,6 +103,7 @@ class AnswerMemory {
 
   ResponseBudget budget_;
   Share share_;
+  StreamStates stream_states_;
   // The size of a connection's last answer chooses the line.
   IntrusiveList<ConnectionSlot, RangeTag> large_waiters_;
   IntrusiveList<ConnectionSlot, RangeTag> small_waiters_;

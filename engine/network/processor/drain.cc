@@ -57,7 +57,7 @@ void Drain::EndGrace() {
 void Drain::EndStalledFrames() {
   stalled_check_ns_ = table_.size() > 0 ? turn_.now_ns + kStallCheckNs : ThreadBody::kNever;
   table_.ForEach([this](ConnectionSlot& slot) {
-    if (!AwaitsRestOfFrame(slot) || slot.connection.starved()) return;
+    if (!AwaitsRestOfFrame(slot)) return;
     if (turn_.now_ns - slot.last_progress_ns < kStallNs) return;
     metrics_.connections_expired.Increment();
     slot.connection.CloseAfterFlush(CloseReason::kDrained);

@@ -156,14 +156,16 @@ bool Processor::RunOnce(int64_t now_ns) {
   answer_memory_.RunOnce(responder_.zero_copy_excess_bytes());
   worked |= ServeLines();
   answer_memory_.Enforce(/*has_pushes=*/courier_ != nullptr);
+  receiver_.gate().RunOnce();
   if (migrator_.retiring() && HoldsNothing()) retired_.store(true, std::memory_order_release);
   drain_.RunOnce();
   handover_.WakeHandlers();
 
   UpdateReceiveAhead();
-  next_deadline_ns_ = std::min({deadlines_.NextDeadlineNs(), intakes_.NextDeadlineNs(),
-                                drain_.NextDeadlineNs(), shortage_.NextDeadlineNs(),
-                                request_memory_.NextDeadlineNs(), answer_memory_.NextDeadlineNs()});
+  next_deadline_ns_ =
+      std::min({deadlines_.NextDeadlineNs(), intakes_.NextDeadlineNs(), drain_.NextDeadlineNs(),
+                shortage_.NextDeadlineNs(), request_memory_.NextDeadlineNs(),
+                answer_memory_.NextDeadlineNs(), receiver_.gate().NextDeadlineNs()});
   if (options_.reap_every_turn) return worked;
   return HasLines() || !MailboxesEmpty() || answer_memory_.CanServeWaiters();
 }

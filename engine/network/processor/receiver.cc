@@ -41,12 +41,10 @@ Receiver::Receiver(Settler& settler, const Turn& turn, uring::Ring& ring,
       request_memory_(request_memory),
       answer_memory_(answer_memory),
       streams_(streams),
-      metrics_(metrics) {}
+      metrics_(metrics),
+      gate_(settler, turn, options, request_memory, answer_memory, metrics) {}
 
 void Receiver::Receive(ConnectionSlot& slot) {
-  slot.connection.OnReceiveArmed(Connection::Receiving::kProvided);
-  slot.connection.OnOperationSubmitted();
-  const uring::Token token = slot.TokenFor(OpKind::kRecv, Operation::kReceive);
   // A multishot receive empties the socket before a cancel can stop it, and may fill every buffer.
   // If the budget cannot hold that much, the connection would be closed for the excess.
   const int64_t buffers_bytes =
@@ -54,6 +52,13 @@ void Receiver::Receive(ConnectionSlot& slot) {
   const ResponseBudget& budget = answer_memory_.budget();
   const bool memory_is_short = limits_.receive_ahead_bytes == 0 || request_memory_.has_waiters() ||
                                budget.capacity_bytes() - budget.used_bytes() < buffers_bytes;
+  const bool is_crowded = gate_.IsCrowded(memory_is_short);
+  const size_t admitted_bytes = is_crowded ? gate_.Admit(slot) : 0;
+  if (is_crowded && admitted_bytes == 0) return;
+  slot.connection.OnReceiveArmed(Connection::Receiving::kProvided);
+  slot.connection.OnOperationSubmitted();
+  const uring::Token token = slot.TokenFor(OpKind::kRecv, Operation::kReceive);
+  if (is_crowded) return ring_.RecvProvidedAtMost(token, slot.fd, admitted_bytes);
   // A multishot receive may also miss a reset, which matters once the hang-up watch is used up.
   if (memory_is_short || slot.connection.hangup_told() || TakesSingleBuffers(slot)) {
     return ring_.RecvProvidedOnce(token, slot.fd);
@@ -71,6 +76,11 @@ void Receiver::OnReceive(ConnectionSlot& slot, const Completion& completion) {
   Connection& connection = slot.connection;
   if (!completion.more) connection.OnReceiveRetired();
   const IoResult result = completion.result;
+  slot.has_unread_bytes = completion.socket_nonempty;
+  if (slot.reserves_buffer) {
+    slot.reserves_buffer = false;
+    answer_memory_.CountAhead(slot);
+  }
   Buffer bytes;
   if (completion.buffer_id != uring::kNoBuffer) {
     bytes = receive_buffers_.Take(completion.buffer_id, static_cast<uint32_t>(result.bytes()));
@@ -164,7 +174,8 @@ void Receiver::StartDirect(ConnectionSlot& slot) {
   }
   RequestMemory::Account memory(request_memory_, slot);
   const int64_t charged_bytes = slot.receive.TryChargeDirect(kDirectMaxBytes, memory);
-  if (charged_bytes == 0) {
+  // The rest of a charged page is too small for a record, which would then be held ahead.
+  if (charged_bytes == 0 || (slot.stream != nullptr && memory.refused_bytes > 0)) {
     slot.connection.OnReceiveRetired();
     slot.socket_readable = true;
     request_memory_.Wait(slot, memory);
@@ -187,6 +198,7 @@ void Receiver::OnReceiveDirect(ConnectionSlot& slot, const Completion& completio
   connection.OnReceiveRetired();
   const IoResult result = completion.result;
   slot.receiving_direct = false;
+  slot.has_unread_bytes = completion.socket_nonempty;
   if (slot.stream != nullptr) {
     streams_.OnDirectDone(slot, static_cast<size_t>(result.bytes()));
     answer_memory_.CountAhead(slot);

@@ -2,7 +2,7 @@
 // buffers, or straight into the range of a large frame. Also notices the peer's end.
 //
 // Threads: owner (the processor).
-// Owns: the line of connections that found no provided buffer.
+// Owns: the line of connections that found no provided buffer, and the gate.
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_RECEIVER_H_
 #define GYRE_ENGINE_NETWORK_PROCESSOR_RECEIVER_H_
 
@@ -14,6 +14,7 @@
 #include "engine/network/network_metrics.h"
 #include "engine/network/processor/answer_memory.h"
 #include "engine/network/processor/receive_buffers.h"
+#include "engine/network/processor/receive_gate.h"
 #include "engine/network/processor/request_memory.h"
 #include "engine/network/processor/settler.h"
 #include "engine/network/processor/stream_receiver.h"
@@ -53,6 +54,7 @@ class Receiver {
   void RunOnce() {
     if (receive_buffers_.ReturnReleased() > 0 || !starved_.empty()) RearmStarved();
   }
+  ReceiveGate& gate() { return gate_; }
   bool HasWork() const { return wants_buffers() && receive_buffers_.has_released(); }
   // From now on each released buffer wakes the processor, which cannot retire while any is lent.
   void AwaitAllBuffers();
@@ -77,6 +79,7 @@ class Receiver {
   StreamReceiver& streams_;
   NetworkMetrics& metrics_;
 
+  ReceiveGate gate_;
   IntrusiveList<ConnectionSlot, StarvedTag> starved_;
   bool awaits_all_buffers_ = false;
 };

@@ -34,7 +34,8 @@ inline void RestartFrameClock(ConnectionSlot& slot, int64_t now_ns) {
 
 // A frame is under way, and only the peer holds the frame up.
 inline bool AwaitsRestOfFrame(const ConnectionSlot& slot) {
-  return slot.mid_frame() && slot.connection.idle() && !slot.connection.waiting_for_memory();
+  return slot.mid_frame() && slot.connection.idle() && !slot.connection.waiting_for_memory() &&
+         !slot.connection.starved();
 }
 
 }  // namespace gyre

@@ -20,7 +20,9 @@ namespace {
 constexpr size_t kRecordSlackBytes = size_t{20} * 1024;
 // Large receives stop while a quarter of the budget is used, so that they cause no excess.
 constexpr int64_t kLargeReceivesPart = 4;
-constexpr size_t kSmallReceiveBytes = size_t{16} * 1024;
+// Other receives end behind the next record's header, because an incomplete record would be held
+// while the frame waits for memory. They take at least this much, for peers with tiny records.
+constexpr size_t kSmallReceiveBytes = 512;
 
 }  // namespace
 
@@ -60,6 +62,7 @@ void StreamReceiver::Decode(ConnectionSlot& slot, absl::string_view wire) {
 void StreamReceiver::Report(ConnectionSlot& slot) {
   const Stream& protocol = *slot.stream->protocol;
   slot.stream->held_bytes = protocol.held_bytes();
+  slot.stream->reserved_bytes = 0;
   slot.stream->mid_record = protocol.undecoded_bytes() > 0;
   if (protocol.has_output()) slot.connection.SetStreamOutput(true);
   if (protocol.state() == Stream::State::kPeerFinished) slot.connection.OnPeerFinished();
@@ -73,11 +76,12 @@ void StreamReceiver::Report(ConnectionSlot& slot) {
 
 NetworkReceive::Target StreamReceiver::BeginDirect(ConnectionSlot& slot, size_t room_bytes,
                                                    const ResponseBudget& budget) {
+  const Stream& protocol = *slot.stream->protocol;
   const bool has_room =
       budget.used_bytes() + kSlabMaxBytes <= budget.capacity_bytes() / kLargeReceivesPart;
   const size_t wire_bytes =
       has_room ? std::min(room_bytes + kRecordSlackBytes, kSlabMaxBytes - kRecordSlackBytes)
-               : kSmallReceiveBytes;
+               : std::max(protocol.need().wire_bytes + protocol.header_bytes(), kSmallReceiveBytes);
   RequestMemory::Account memory(request_memory_, slot);
   slot.stream->direct_wire = memory.Allocate(static_cast<uint32_t>(wire_bytes));
   slot.stream->direct_room_bytes = room_bytes;
@@ -127,6 +131,7 @@ bool StreamReceiver::OnStepDone(ConnectionSlot& slot) {
   Stream& protocol = *slot.stream->protocol;
   const bool complete = protocol.state() == Stream::State::kOpen;
   if (complete) {
+    slot.stream->state_bytes = protocol.state_bytes();
     Stream::Established established = protocol.TakeEstablished();
     if (!slot.session.listener->login.required) {
       slot.session.login()->Complete(std::move(established.principal));

@@ -48,6 +48,12 @@ class Stream {
     std::string early_wire;  // came behind the handshake, and belongs to Decode
   };
 
+  // The stream's next step in receiving, for a processor that is short of memory.
+  struct Need {
+    size_t wire_bytes = 0;     // complete the record under way; 0: no record's size is known
+    int64_t memory_bytes = 0;  // are held beyond held_bytes() once those bytes have come
+  };
+
   virtual ~Stream() = default;
 
   virtual State state() const = 0;
@@ -55,6 +61,11 @@ class Stream {
   virtual const char* failure() const = 0;
   // The memory of the handshake or of an incomplete record.
   virtual int64_t held_bytes() const = 0;
+  // The memory that the stream keeps from its handshake's end on, even while idle.
+  virtual int64_t state_bytes() const { return 0; }
+  virtual Need need() const { return {}; }
+  // The bytes at a record's beginning that tell its size.
+  virtual size_t header_bytes() const { return 0; }
 
   // --- the handshake ---------------------------------------------------------------
   // Copies `wire`. True: a step has gone to another thread, which will tell `listener`.

@@ -3,6 +3,7 @@
 #include <openssl/ssl.h>
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -18,6 +19,11 @@ namespace {
 
 // OpenSSL's memory during a handshake, about.
 constexpr size_t kEngineBytes = 50'000;
+// OpenSSL 3.0's memory afterwards, and its parsed form of each byte of a client's certificates.
+constexpr size_t kIdleBytes = size_t{14} * 1024;
+constexpr size_t kParsedPerCertificateByte = 8;
+// The least buffer for an incomplete record.
+constexpr size_t kLeastPartialBytes = 256;
 // Leaves room for two hellos and a client's certificate chain, of 32 KiB each.
 constexpr size_t kMaxHandshakeBytes = size_t{128} * 1024;
 // Leaves room for post-quantum key shares, and for a ticket that holds a certificate.
@@ -53,6 +59,29 @@ int64_t TlsStream::held_bytes() const {
   if (state_ != State::kHandshaking) return partial_.size_bytes();
   return static_cast<int64_t>(handshake_bytes_ + (engine_ != nullptr ? kEngineBytes : 0));
 }
+
+int64_t TlsStream::state_bytes() const {
+  if (engine_ == nullptr) return 0;
+  const bool has_certificate = SSL_get0_peer_certificate(engine_->ssl()) != nullptr;
+  return static_cast<int64_t>(kIdleBytes +
+                              (has_certificate ? kParsedPerCertificateByte * handshake_bytes_ : 0));
+}
+
+Stream::Need TlsStream::need() const {
+  const absl::string_view begun = state_ == State::kHandshaking ? input_ : partial();
+  const size_t record_bytes = RecordBytes(begun);
+  if (begun.size() < kHeaderBytes || begun.size() >= record_bytes) return {};
+  Need need = {.wire_bytes = record_bytes - begun.size()};
+  if (state_ != State::kHandshaking) {
+    need.memory_bytes = static_cast<int64_t>(record_bytes) - partial_.size_bytes();
+  } else if (engine_ == nullptr) {
+    // The handshake's later records need nothing: they lead to the release of this memory.
+    need.memory_bytes = static_cast<int64_t>(need.wire_bytes + kEngineBytes);
+  }
+  return need;
+}
+
+size_t TlsStream::header_bytes() const { return kHeaderBytes; }
 
 // --- the handshake -----------------------------------------------------------------
 
@@ -165,9 +194,10 @@ absl::string_view TlsStream::NextRecord(absl::string_view* wire) {
 void TlsStream::AppendToPartial(absl::string_view bytes, size_t record_bytes) {
   const size_t needed_bytes = partial_bytes_ + bytes.size();
   if (needed_bytes > partial_.size_bytes()) {
-    // A length that was only announced takes at most a page.
+    // A length that was only announced takes little.
+    const size_t modest_bytes = std::max(std::bit_ceil(needed_bytes), kLeastPartialBytes);
     const size_t capacity_bytes =
-        needed_bytes > kPageBytes ? record_bytes : std::min<size_t>(record_bytes, kPageBytes);
+        needed_bytes > kPageBytes ? record_bytes : std::min(record_bytes, modest_bytes);
     Buffer larger = buffers_.Allocate(static_cast<uint32_t>(capacity_bytes));
     partial().copy(larger.data(), partial_bytes_);
     partial_ = std::move(larger);

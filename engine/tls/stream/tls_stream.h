@@ -41,6 +41,9 @@ class TlsStream final : public Stream, private HandshakePool::Job {
   State state() const override { return state_; }
   const char* failure() const override { return failure_.c_str(); }
   int64_t held_bytes() const override;
+  int64_t state_bytes() const override;
+  Need need() const override;
+  size_t header_bytes() const override;
 
   bool Handshake(absl::string_view wire, StepListener& listener) override;
   bool TryCancelStep() override { return shared_.pool.TryCancel(this); }

@@ -1,0 +1,107 @@
+"""Hundreds of honest clients under a memory limit of 100 MB, in plain text and through TLS."""
+import contextlib
+import os
+import tempfile
+import threading
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import kafka_wire as wire
+from admin_pages import AdminGyred, ask
+from calls import wait_until
+from harness import Gyred, check, check_equal
+from live_flags import metric
+from secured.harness import SecuredGyred, Site
+
+LIMIT_BYTES = 100 << 20
+FLAGS = ["--memory_limit_bytes=%d" % LIMIT_BYTES, "--socket_request_max_bytes=2000000", "--log_flush=none"]
+PRODUCERS = 600
+PATIENCE_SECONDS = 240
+
+
+def tls_broker(binary: str, scratch: str) -> tuple[SecuredGyred, Callable[[], wire.Connection]]:
+    """The broker, and a function that connects to its TLS listener."""
+    site = Site(Path(binary), Path(tempfile.mkdtemp(dir=scratch)))
+    server = site.gyred(settings={"listener.name.plaintext.num.network.threads": 1},
+                        flags=FLAGS + ["--num_network_threads=2", "--authentication_timeout_ms=600000"])
+    context = site.tls_context()
+
+    def connect() -> wire.Connection:
+        client = wire.Connection(server.ports["SSL"], timeout=PATIENCE_SECONDS)
+        client.socket = context.wrap_socket(client.socket, server_hostname="localhost")
+        return client
+
+    return server, connect
+
+
+def produce_at_once(server: Gyred, connect: Callable[[], wire.Connection]) -> None:
+    """All producers connect at the same time, and then send requests of three sizes at the same time."""
+    with wire.Connection(server.port) as client:
+        client.create_topic("crowd")
+        wait_until(lambda: client.produce("crowd", 0, wire.batch([(None, b"")]))[0] == 0, "the topic")
+        bodies = [client.produce_body("crowd", 0, wire.batch([(None, bytes(size))]), acks=1)
+                  for size in (50_000, 150_000, 900_000)]
+        frames = [wire.data(client.header(wire.PRODUCE, 7) + body) for body in bodies]
+    together = threading.Barrier(PRODUCERS, timeout=PATIENCE_SECONDS)
+
+    def produce(_: int) -> None:
+        try:
+            together.wait()
+            with connect() as producer:
+                for frame in frames:
+                    together.wait()
+                    producer.send_raw(frame)
+                    check_equal(producer.produce_result(producer.receive()[1], 7)[0], 0, "Produce")
+        except (OSError, wire.Closed, AssertionError):
+            together.abort()
+            raise
+
+    with ThreadPoolExecutor(PRODUCERS) as pool:
+        errors = [done.exception() for done in [pool.submit(produce, number) for number in range(PRODUCERS)]]
+    failed = [error for error in errors if error and not isinstance(error, threading.BrokenBarrierError)]
+    check(not any(errors), "%d producers failed, with %r: %s" % (len(failed), failed[:1], server.stderr()[-300:]))
+
+
+def many_producers_are_slowed_not_closed(binary: str, scratch: str) -> None:
+    with Gyred(binary, os.path.join(scratch, "crowd"), FLAGS + ["--num_network_threads=3"]) as server:
+        produce_at_once(server, lambda: wire.Connection(server.port, timeout=PATIENCE_SECONDS))
+
+
+def many_tls_producers_are_slowed_not_closed(binary: str, scratch: str) -> None:
+    server, connect = tls_broker(binary, scratch)
+    with server:
+        produce_at_once(server, connect)
+
+
+def idle_tls_connections_stay_within_the_limit(binary: str, scratch: str) -> None:
+    server, connect = tls_broker(binary, scratch)
+    with server, contextlib.ExitStack() as stack:
+        active = stack.enter_context(connect())
+        idle = []
+        for _ in range(900):
+            idle.append(stack.enter_context(connect()))
+            check_equal(idle[-1].api_versions()[0], 0, "a newcomer's ApiVersions")
+            check_equal(active.api_versions()[0], 0, "the active client's ApiVersions")
+        check(idle[0].closed_within(20), "the oldest idle connection stays")
+        check(PRODUCERS < metric(server, "network_connections") < 850, "the count of connections")
+        server.await_log("no room for the state of more TLS connections")
+
+
+def added_network_threads_must_fit_the_limit(binary: str, scratch: str) -> None:
+    flags = FLAGS + ["--num_network_threads=2", "--admin_listener=127.0.0.1:0"]
+    with AdminGyred(binary, os.path.join(scratch, "added-threads"), flags) as server:
+        # A start with four threads would fit, by giving less to the requests.
+        status, text = ask(server, "PUT", "/flags/num_network_threads", "4")
+        check(status == 400 and "has room for 2 while the server runs" in text, "%d %s" % (status, text))
+    flags.append("--memory_limit_bytes=%d" % (2 * LIMIT_BYTES))
+    with AdminGyred(binary, os.path.join(scratch, "added-threads"), flags) as server:
+        check_equal(ask(server, "PUT", "/flags/num_network_threads", "3")[0], 200, "one more thread")
+
+
+ALL = [
+    many_producers_are_slowed_not_closed,
+    many_tls_producers_are_slowed_not_closed,
+    idle_tls_connections_stay_within_the_limit,
+    added_network_threads_must_fit_the_limit,
+]
