@@ -20,7 +20,7 @@ namespace gyre {
 
 class StreamStates {
  public:
-  static constexpr int64_t kFreeBytes = 8 << 20;
+  static constexpr int64_t kFreeBytes = 12 << 20;
 
   explicit StreamStates(NetworkThreads& threads) : threads_(threads) {}
 

@@ -19,8 +19,8 @@ namespace {
 
 // OpenSSL's memory during a handshake, about.
 constexpr size_t kEngineBytes = 50'000;
-// OpenSSL 3.0's memory afterwards, and its parsed form of each byte of a client's certificates.
-constexpr size_t kIdleBytes = size_t{14} * 1024;
+// The resident memory afterwards with OpenSSL 3.0, and for each byte of a client's certificates.
+constexpr size_t kIdleBytes = 20'000;
 constexpr size_t kParsedPerCertificateByte = 8;
 // The least buffer for an incomplete record.
 constexpr size_t kLeastPartialBytes = 256;
