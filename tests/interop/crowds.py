@@ -1,6 +1,7 @@
 """Hundreds of honest clients under a memory limit of 100 MB, in plain text and through TLS."""
 import contextlib
 import os
+import ssl
 import tempfile
 import threading
 from collections.abc import Callable
@@ -74,6 +75,30 @@ def many_tls_producers_are_slowed_not_closed(binary: str, scratch: str) -> None:
         produce_at_once(server, connect)
 
 
+def silent_peers_do_not_keep_a_tls_producer_waiting(binary: str, scratch: str) -> None:
+    server, connect = tls_broker(binary, scratch)
+    hello = ssl.MemoryBIO()
+    with contextlib.suppress(ssl.SSLWantReadError):
+        server.site.tls_context().wrap_bio(ssl.MemoryBIO(), hello, server_hostname="localhost").do_handshake()
+    hello_bytes = hello.read()
+    with server, contextlib.ExitStack() as stack:
+        for _ in range(200):  # Each stops in the middle of a full record.
+            peer = stack.enter_context(connect())
+            os.write(peer.socket.fileno(), b"\x17\x03\x03\x40\x00" + bytes(8000))
+        for _ in range(200):  # Each stops after its hello.
+            stack.enter_context(wire.Connection(server.ports["SSL"])).send_raw(hello_bytes)
+        wait_until(lambda: metric(server, "network_responses_shed_total") > 0, "the end of silent peers")
+        batch = wire.batch([(None, bytes(100_000))])
+
+        def produces() -> bool:
+            with contextlib.suppress(OSError, wire.Closed), connect() as producer:
+                producer.create_topic("honest")
+                return producer.produce("honest", 0, batch)[0] == 0
+            return False
+
+        wait_until(produces, "a record of the honest producer")
+
+
 def idle_tls_connections_stay_within_the_limit(binary: str, scratch: str) -> None:
     server, connect = tls_broker(binary, scratch)
     with server, contextlib.ExitStack() as stack:
@@ -102,6 +127,7 @@ def added_network_threads_must_fit_the_limit(binary: str, scratch: str) -> None:
 ALL = [
     many_producers_are_slowed_not_closed,
     many_tls_producers_are_slowed_not_closed,
+    silent_peers_do_not_keep_a_tls_producer_waiting,
     idle_tls_connections_stay_within_the_limit,
     added_network_threads_must_fit_the_limit,
 ]

@@ -56,7 +56,7 @@ def half_closed_reader_costs_nothing_and_gets_its_answer(binary: str, scratch: s
             client.socket.shutdown(socket.SHUT_WR)
             wait_until(lambda: metric(server, "network_file_short_sends_total") > 0, "a full socket")
             time.sleep(0.5)
-            check(metric(server, "network_file_short_sends_total") < 100, "the broker tries the full socket again and again")
+            check(metric(server, "network_file_short_sends_total") < 100, "the broker spins on the full socket")
             check(client.receive()[1].rest() > BATCHES * 1_000_000, "the answer is incomplete")
             check(client.closed_within(20), "the connection stays open")
 
