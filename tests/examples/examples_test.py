@@ -168,6 +168,18 @@ class ProxyTest(unittest.TestCase):
         upstream.close()
         self.assertEqual(client.input.read(), b"answer")
 
+    def test_an_upstream_that_refuses_an_upload_is_heard(self):
+        for _ in range(100):
+            client, upstream = self.open_tunnel()
+            client.socket.sendall(b"upload")
+            upstream.socket.recv(1)
+            with ThreadPoolExecutor() as pool:
+                pool.submit(client.socket.sendall, bytes(4 << 20))
+                upstream.socket.recv(1 << 16)
+                upstream.socket.sendall(b"busy")
+                upstream.close()
+                client.expect(b"busy")
+
     def test_a_slow_reader_holds_the_writer_back_and_loses_nothing(self):
         block = random.Random(1).randbytes(1_000_003)
         data = memoryview(block * 100)

@@ -17,6 +17,7 @@ import alert_rules
 import bad_input
 import clients
 import compacted_topics
+import crowds
 import data_health
 import hanging_disk
 import listening
@@ -26,6 +27,7 @@ import released_state
 import server_properties
 import setting_checks
 import short_memory
+import slow_peers
 import standby
 import starting
 import startup
@@ -38,7 +40,7 @@ from harness import Gyred, Runner, TemporaryDirectory, check_equal
 
 WITH_THEIR_OWN_SERVERS = (startup, server_properties, starting, listening, short_memory, stopping, data_health,
                           hanging_disk, tail_consumers, topic_settings, alert_rules, takeover, standby, released_state,
-                          compacted_topics, newest_versions, setting_checks)
+                          compacted_topics, newest_versions, setting_checks, slow_peers, crowds)
 
 
 def run_clients(runner, port, scale, scratch):

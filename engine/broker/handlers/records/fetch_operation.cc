@@ -103,6 +103,10 @@ void FetchOperation::Start() {
   if (min_bytes_ <= 1 && partition_count_ <= kMaxInlinePartitionCount) {
     CheckInline(context_.request()->inline_lane());
   }
+  // A client that has closed would keep its connection until max_wait_ms.
+  context_.request()->WatchPeer(RefPtr<RefCounted>(this), [](RefCounted& self) {
+    static_cast<FetchOperation&>(self).RequestComplete();
+  });
   services_.replicas.fetch_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this),
                                                             WatchKeys());
 }
