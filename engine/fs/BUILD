@@ -132,3 +132,27 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "ballast",
+    srcs = ["ballast.cc"],
+    hdrs = ["ballast.h"],
+    deps = [
+        ":file",
+        ":file_system",
+        "//engine/base:status_macros",
+        "//engine/concurrent:blocking",
+        "//engine/concurrent:mutex",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "disk_watch",
+    hdrs = ["disk_watch.h"],
+    deps = [
+        "//engine/concurrent:mutex",
+        "//tools/third_party:absl",
+    ],
+)

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace gyre {
@@ -25,6 +26,8 @@ absl::StatusCode CodeOf(int error) {
     case EMFILE:
     case ENFILE:
       return absl::StatusCode::kResourceExhausted;
+    case EXDEV:
+      return absl::StatusCode::kUnimplemented;
     default:
       return absl::StatusCode::kInternal;
   }
@@ -45,6 +48,13 @@ std::string Describe(int error) {
 
 absl::Status FileError(absl::string_view action, absl::string_view path, int error) {
   return absl::Status(CodeOf(error), absl::StrCat(action, " ", path, ": ", Describe(error)));
+}
+
+bool IsOutOfSpace(int error) { return error == ENOSPC || error == EDQUOT; }
+
+bool IsOutOfSpace(const absl::Status& status) {
+  return absl::IsResourceExhausted(status) && (absl::EndsWith(status.message(), Describe(ENOSPC)) ||
+                                               absl::EndsWith(status.message(), Describe(EDQUOT)));
 }
 
 }  // namespace gyre

@@ -12,8 +12,13 @@ namespace gyre {
 
 // "open /data/t-0/0.log: No such file or directory (ENOENT)" as NOT_FOUND.
 // NOT_FOUND, ALREADY_EXISTS, PERMISSION_DENIED (EACCES, EPERM, EROFS),
-// RESOURCE_EXHAUSTED (ENOSPC, EDQUOT, EFBIG, EMFILE, ENFILE), else INTERNAL.
+// RESOURCE_EXHAUSTED (ENOSPC, EDQUOT, EFBIG, EMFILE, ENFILE), UNIMPLEMENTED (EXDEV), else INTERNAL.
 absl::Status FileError(absl::string_view action, absl::string_view path, int error);
+
+// True when the file system, or the user's quota, lacks blocks or inodes.
+bool IsOutOfSpace(int error);
+// The same for a result of FileError, with any nouns before its message.
+bool IsOutOfSpace(const absl::Status& status);
 
 }  // namespace gyre
 

@@ -150,7 +150,18 @@ class PosixFileSystem final : public FileSystem {
     struct statvfs info;
     if (statvfs(path.c_str(), &info) != 0) return FileError("statvfs", path, errno);
     return DiskSpace{static_cast<int64_t>(info.f_blocks * info.f_frsize),
-                     static_cast<int64_t>(info.f_bavail * info.f_frsize)};
+                     static_cast<int64_t>(info.f_bavail * info.f_frsize),
+                     info.f_files > 0 ? static_cast<int64_t>(info.f_favail) : -1};
+  }
+
+  absl::Status Allocate(const std::string& path, int64_t size_bytes) override {
+    const absl::StatusOr<FileRef> file = Open(path, OpenMode::kCreate);
+    if (!file.ok()) return file.status();
+    int error;
+    do {
+      error = posix_fallocate((*file)->fd(), 0, size_bytes);
+    } while (error == EINTR);
+    return error == 0 ? absl::OkStatus() : FileError("allocate", path, error);
   }
 
   absl::Status HideFromOthers(const std::string& path) override {
@@ -198,6 +209,10 @@ std::string ParentOf(absl::string_view path) {
 
 absl::StatusOr<DiskSpace> FileSystem::Space(const std::string& path) {
   return absl::UnimplementedError(absl::StrCat(path, ": the file system has no known size"));
+}
+
+absl::Status FileSystem::Allocate(const std::string& path, int64_t) {
+  return absl::UnimplementedError(absl::StrCat(path, ": the file system has no blocks"));
 }
 
 absl::Status FileSystem::HideFromOthers(const std::string&) { return absl::OkStatus(); }

@@ -38,7 +38,8 @@ class FileLock {
 
 struct DiskSpace {
   int64_t total_bytes = 0;
-  int64_t usable_bytes = 0;  // free for an unprivileged process
+  int64_t usable_bytes = 0;    // free for an unprivileged process
+  int64_t usable_inodes = -1;  // -1: the file system does not count inodes
 };
 
 // Tells the versions of a file apart without reading the file.
@@ -53,7 +54,7 @@ struct RealFileSystemOptions {
 };
 
 // Errors carry the path and the reason: NOT_FOUND, ALREADY_EXISTS,
-// PERMISSION_DENIED, RESOURCE_EXHAUSTED (ENOSPC, EMFILE), else INTERNAL.
+// PERMISSION_DENIED, RESOURCE_EXHAUSTED (ENOSPC, EMFILE), UNIMPLEMENTED (EXDEV), else INTERNAL.
 class FileSystem {
  public:
   virtual ~FileSystem() = default;
@@ -80,6 +81,9 @@ class FileSystem {
   virtual absl::StatusOr<std::unique_ptr<FileLock>> Lock(const std::string& path) = 0;
   // The size of the file system that holds `path`; UNIMPLEMENTED where there is no such size.
   virtual absl::StatusOr<DiskSpace> Space(const std::string& path);
+  // Creates the file if it is missing, and takes blocks for its first `size_bytes` without writing
+  // them. A failure may leave some of the blocks taken. UNIMPLEMENTED where there are no blocks.
+  virtual absl::Status Allocate(const std::string& path, int64_t size_bytes);
   // UNIMPLEMENTED where files have no times.
   virtual absl::StatusOr<FileStamp> Stamp(const std::string& path);
   // Takes every permission on `path` from users who are neither its owner nor in its group. Does

@@ -47,3 +47,16 @@ gyre_cc_test(
         "//engine/fs:file_system",
     ],
 )
+
+gyre_cc_test(
+    name = "ballast_test",
+    deps = [
+        "//engine/fs:ballast",
+        "//engine/fs:file_system",
+    ],
+)
+
+gyre_cc_test(
+    name = "disk_watch_test",
+    deps = ["//engine/fs:disk_watch"],
+)
