@@ -95,7 +95,9 @@ absl::Status PartitionLog::Truncate(int64_t offset) {
     CheckInvariants();
   }
   set_cleaned_offset(std::min(cleaned_offset(), active->base_offset()));
-  GYRE_RETURN_IF_ERROR(producers_.Load(active->base_offset()));
+  // The snapshot at the segment's base may have been removed for its size.
+  const bool has_producers = !producers_.state().producers().empty();
+  GYRE_RETURN_IF_ERROR(producers_.Load(has_producers ? 0 : active->base_offset()));
   epochs_.TruncateFromEnd(end_offset);
   return epochs_.Persist(file_system_, EpochPath());
 }

@@ -14,6 +14,8 @@ namespace {
 
 // A snapshot costs two syncs, during which appends wait. Fewer bytes are replayed sooner.
 constexpr int64_t kMinBytesBetweenSnapshots = 4 << 20;
+// The snapshots of finished segments may take this part of the log's size.
+constexpr int64_t kLogBytesPerSnapshotByte = 20;
 
 }  // namespace
 
@@ -65,8 +67,16 @@ absl::Status ProducerStateManager::MaybeSnapshotAfterGrowth() {
 
 absl::Status ProducerStateManager::Snapshot(int64_t offset) {
   GYRE_RETURN_IF_ERROR(snapshots_.Write(offset, state_.producers()));
-  // The snapshot at a segment's base stays, for a truncation into that segment.
+  // The snapshot at a segment's base shortens the replay after a truncation into that segment. But
+  // each snapshot repeats all producers, so with many producers only the last segment keeps its
+  // own.
+  const int64_t size_bytes = snapshots_.written_bytes();
+  const bool are_too_large =
+      size_bytes > File::kPageBytes &&
+      size_bytes * snapshots_.count() > segments_.size_bytes() / kLogBytesPerSnapshotByte;
+  const int64_t first_kept = are_too_large ? segments_.Active()->base_offset() : 0;
   const auto is_superseded = [&](int64_t older) {
+    if (older < first_kept) return true;
     LogSegmentRef next;
     const LogSegmentRef segment = segments_.SegmentFor(older, &next);
     return older < offset && (!segment || segment->base_offset() != older);

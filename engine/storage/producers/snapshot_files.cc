@@ -60,8 +60,9 @@ absl::Status SnapshotFiles::Write(int64_t offset, const ProducerMap& producers) 
   // The file may exist even when the write fails.
   offsets_.insert(offset);
   may_hold_producers_ = true;
-  GYRE_RETURN_IF_ERROR(
-      file_system_.WriteFileAtomically(PathOf(offset), EncodeProducerSnapshot(producers)));
+  const std::string bytes = EncodeProducerSnapshot(producers);
+  GYRE_RETURN_IF_ERROR(file_system_.WriteFileAtomically(PathOf(offset), bytes));
+  written_bytes_ = std::ssize(bytes);
   newest_intact_offset_ = offset;
   may_hold_producers_ = !producers.empty();
   return absl::OkStatus();

@@ -46,6 +46,9 @@ class SnapshotFiles {
 
   // -1 when there is no intact snapshot.
   int64_t newest_offset() const { return newest_intact_offset_; }
+  // The size of the snapshot that was written last, and the number of all snapshots.
+  int64_t written_bytes() const { return written_bytes_; }
+  int64_t count() const { return static_cast<int64_t>(offsets_.size()); }
 
  private:
   std::string PathOf(int64_t offset) const;
@@ -54,6 +57,7 @@ class SnapshotFiles {
   const std::string directory_;
   std::set<int64_t> offsets_;
   int64_t newest_intact_offset_ = -1;
+  int64_t written_bytes_ = 0;
   bool may_hold_producers_ = false;  // about the newest file
 };
 

@@ -107,6 +107,15 @@ TEST_F(IdempotentLogTest, ALogWithoutProducersWritesNoSnapshot) {
   EXPECT_EQ(Snapshots(), Offsets{});
 }
 
+TEST_F(IdempotentLogTest, LargeSnapshotsOfOldSegmentsGoAndATruncationReplaysTheirProducers) {
+  for (int64_t id = 0; id < 200; ++id) ASSERT_EQ(Add(IdempotentBatch(id, 0, 0)), id);
+  EXPECT_EQ(Snapshots().size(), 2u);
+  ASSERT_TRUE(log->TruncateTo(150).ok());
+  EXPECT_EQ(Add(IdempotentBatch(3, 0, 0)), 3);
+  Restart(/*clean=*/false);
+  EXPECT_EQ(Add(IdempotentBatch(3, 0, 0)), 3);
+}
+
 TEST_F(IdempotentLogTest, AClosedLogWithoutSnapshotsIsNotReplayed) {
   SendFive();
   ASSERT_TRUE(log->Close().ok());
