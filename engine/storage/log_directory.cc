@@ -6,6 +6,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/fs/ballast.h"
+#include "engine/fs/disk_watch.h"
 #include "engine/storage/directory/retired_name.h"
 #include "engine/storage/parallel_for.h"
 #include "glog/logging.h"
@@ -121,7 +123,10 @@ absl::Status LogDirectory::RemoveFromCheckpoints(absl::Span<const TopicPartition
 
 void LogDirectory::Forget(absl::Span<const LogRef> logs) {
   MutexLock lock(mutex_);
-  for (const LogRef& log : logs) logs_.erase(log->topic_partition());
+  for (const LogRef& log : logs) {
+    logs_.erase(log->topic_partition());
+    waiting_for_room_.erase(log->topic_partition());
+  }
 }
 
 absl::Status LogDirectory::Retire(absl::Span<const LogRef> logs, absl::string_view suffix) {
@@ -145,6 +150,7 @@ absl::Status LogDirectory::Delete(absl::Span<const LogRef> logs) {
     Forget(logs);
     return absl::OkStatus();
   }
+  const Ballast::Permit permit = directory_.reserve()->AllowBallast(Ballast::Share::kAll);
   GYRE_RETURN_IF_ERROR(Watch(Retire(logs, kDeletedSuffix)));
   std::vector<wal::Client*> clients;
   clients.reserve(logs.size());
@@ -181,6 +187,8 @@ absl::Status LogDirectory::ReplaceRecoveryPoints(OffsetMap recovery_points) {
 
 absl::Status LogDirectory::ReplaceLogStarts(OffsetMap log_starts) {
   if (log_starts == log_starts_ && !are_log_starts_uncertain_) return absl::OkStatus();
+  // DeleteRecords is answered only after this write.
+  const Ballast::Permit permit = directory_.reserve()->AllowBallast(Ballast::Share::kHalf);
   are_log_starts_uncertain_ = true;
   GYRE_RETURN_IF_ERROR(Watch(directory_.WriteLogStartOffsets(log_starts)));
   are_log_starts_uncertain_ = false;
@@ -243,12 +251,39 @@ void LogDirectory::CheckDisk() {
   is_there_.store(there.ok(), std::memory_order_relaxed);
   // A directory that was moved away may be moved back.
   if (absl::IsDataLoss(there)) return;
+  RefillBallast();
   const int64_t offline_count =
       absl::c_count_if(All(), [](const LogRef& log) { return log->is_offline(); });
   const bool has_new_offline = std::exchange(probed_offline_count_, offline_count) < offline_count;
   if (!needs_probe_.exchange(false, std::memory_order_relaxed) && !has_new_offline) return;
   const absl::Status probed = directory_.Probe();
   if (!probed.ok() && !absl::IsResourceExhausted(probed)) Fail(probed);
+}
+
+void LogDirectory::RefillBallast() {
+  if (!failure().ok()) return;
+  const DiskWatch::Call call = directory_.file_system().watch()->Begin();
+  const absl::Status refilled =
+      directory_.reserve()->RefillBallast(static_cast<int64_t>(log_count()));
+  const bool had_failed = has_refill_failed_.exchange(!refilled.ok(), std::memory_order_relaxed);
+  LOG_IF(WARNING, !refilled.ok() && !had_failed)
+      << refilled.message() << "; until the ballast is refilled, a start needs free space";
+}
+
+absl::Status LogDirectory::CheckForHang() {
+  constexpr int64_t kHangMs = 10'000;
+  const int64_t waited_ms = directory_.file_system().watch()->Check(log_options_.clock->NowMs());
+  const bool hangs = waited_ms >= kHangMs;
+  const bool has_changed = hangs_.exchange(hangs, std::memory_order_relaxed) != hangs;
+  if (!hangs) {
+    LOG_IF(INFO, has_changed) << "data directory " << directory_.path() << " answers again";
+    return absl::OkStatus();
+  }
+  const std::string message = absl::StrCat(
+      "data directory ", directory_.path(), " hangs: a call to its disk has not returned for ",
+      waited_ms / 1000, " s; check the device, its mount and the kernel's log");
+  LOG_IF(ERROR, has_changed) << message;
+  return absl::UnavailableError(message);
 }
 
 void LogDirectory::Fail(const absl::Status& reason) {

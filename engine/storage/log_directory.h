@@ -67,6 +67,16 @@ class LogDirectory {
   absl::Status ReplayWal(const std::vector<LogRef>& all, bool accepts_damage);
   absl::Status FinishOpen(const Contents& contents);
 
+  // --- A second start for the logs that lacked room at the first: OpenWaitingLogs, then
+  // ReplayKeptWal of every directory, then AdoptReopened. Not beside Create or Delete.
+
+  // True while `log` is offline only because its recovery or its replay found no room.
+  bool IsWaitingForRoom(const PartitionLog& log) const;
+  // Opens those logs anew, if the disk has room. Nobody else knows the new logs yet.
+  std::vector<LogRef> OpenWaitingLogs();
+  absl::Status ReplayKeptWal(const std::vector<LogRef>& reopened);
+  void AdoptReopened(const std::vector<LogRef>& reopened);
+
   DataDirectory& data() const { return directory_; }
   LogRef Find(const TopicPartition& topic_partition) const;
   std::vector<LogRef> All() const;
@@ -86,6 +96,10 @@ class LogDirectory {
   // Measures the free space. After an error in this directory,
   // also probes the disk and calls Fail when the probe fails. One thread at a time.
   void CheckDisk();
+  void RefillBallast();
+  // Not OK while a call to the disk has lasted for ten seconds, which is also logged. Touches no
+  // disk. A call is timed from the first check that meets it.
+  absl::Status CheckForHang();
   // Takes every log offline until the next start.
   void Fail(const absl::Status& reason);
   absl::Status failure() const;
@@ -120,10 +134,13 @@ class LogDirectory {
   const std::shared_ptr<WriteAheadLog> wal_;
   PartitionLogOptions log_options_;
   const int thread_count_;
+  bool is_wal_kept_ = false;          // set by the start
   int64_t probed_offline_count_ = 0;  // Only CheckDisk uses this count.
   // Relaxed: no other data depends on these values.
   std::atomic<bool> needs_probe_{false};
   std::atomic<bool> is_there_{true};
+  std::atomic<bool> hangs_{false};
+  std::atomic<bool> has_refill_failed_{false};
   std::atomic<uint64_t> deletion_count_{0};
 
   // Held over the checkpoint files' I/O; before mutex_.
@@ -136,6 +153,7 @@ class LogDirectory {
 
   mutable Mutex mutex_;
   std::map<TopicPartition, LogRef> logs_ ABSL_GUARDED_BY(mutex_);
+  std::set<TopicPartition> waiting_for_room_ ABSL_GUARDED_BY(mutex_);
   absl::Status failure_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -9,6 +9,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/fs/ballast.h"
+#include "engine/fs/file_error.h"
 #include "engine/storage/directory/foreign_entry.h"
 #include "engine/storage/directory/retired_name.h"
 #include "engine/storage/log_directory.h"
@@ -24,6 +26,13 @@ OffsetMap TakeOrWarn(absl::StatusOr<OffsetMap> offsets) {
   if (offsets.ok()) return *std::move(offsets);
   LOG(WARNING) << offsets.status() << "; doing without it";
   return {};
+}
+
+// Precondition: the log has not been used since its opening and replay.
+bool HasLackedRoom(const PartitionLog& log) {
+  constexpr int64_t kAnyTimeMs = INT32_MAX;
+  return log.is_offline() &&
+         (absl::IsResourceExhausted(log.offline_reason()) || !log.RecentRefusal(kAnyTimeMs).ok());
 }
 
 }  // namespace
@@ -96,6 +105,7 @@ absl::Status LogDirectory::FinishDeletions(const std::vector<std::string>& names
   });
   // The checkpoint is written first: only the "-delete" directory tells a deletion from a loss.
   if (erased_count > 0) {
+    const Ballast::Permit permit = directory_.reserve()->AllowBallast(Ballast::Share::kAll);
     const absl::Status written = directory_.WriteRecoveryPoints(*recovery_points);
     if (!written.ok()) {
       LOG(WARNING) << written << "; deleted partitions are removed at the next start";
@@ -116,10 +126,19 @@ absl::Status LogDirectory::OpenLog(const TopicPartition& topic_partition,
   const auto summary = contents.summaries.find(name);
   const bool was_closed =
       directory_.was_clean_stop() && !contents.moved_here.contains(topic_partition);
-  LogRef log = PartitionLog::Open(PathOf(name), topic_partition, was_closed,
-                                  OffsetOr(contents.recovery_points, topic_partition, -1),
-                                  OffsetOr(contents.log_starts, topic_partition, 0), log_options_,
-                                  summary == contents.summaries.end() ? nullptr : &summary->second);
+  const auto open = [&] {
+    return PartitionLog::Open(PathOf(name), topic_partition, was_closed,
+                              OffsetOr(contents.recovery_points, topic_partition, -1),
+                              OffsetOr(contents.log_starts, topic_partition, 0), log_options_,
+                              summary == contents.summaries.end() ? nullptr : &summary->second);
+  };
+  // Most logs open without room, and their indexes must not use up the ballast.
+  LogRef log = open();
+  if (IsOutOfSpace(log->offline_reason())) {
+    const Ballast::Permit permit = directory_.reserve()->AllowBallast(Ballast::Share::kHalf);
+    log = open();
+    LOG_IF(INFO, !log->is_offline()) << "partition " << name << " has found room and is online";
+  }
   // A crash in the middle of Create: nobody was told that this partition exists.
   if (!log->is_offline() && log->topic_id().is_zero() && log->log_end_offset() == 0 &&
       !log->has_set_aside()) {
@@ -151,11 +170,17 @@ absl::Status LogDirectory::ReplayWal(const std::vector<LogRef>& all, bool accept
   LOG(ERROR) << "data directory " << directory_.path()
              << ": the write-ahead log is kept for the next start, and until then every partition "
              << "syncs its own segment, which is slower: " << replay.is_complete.message();
+  is_wal_kept_ = true;
   wal_->Keep(std::move(replay.found));
   return absl::OkStatus();
 }
 
 absl::Status LogDirectory::FinishOpen(const Contents& contents) {
+  for (const LogRef& log : All()) {
+    if (!HasLackedRoom(*log)) continue;
+    MutexLock lock(mutex_);
+    waiting_for_room_.insert(log->topic_partition());
+  }
   // A checkpointed start beyond a log's end would hide new records after the next crash.
   GYRE_RETURN_IF_ERROR(WriteLogStarts());
   MutexLock lock(checkpoint_mutex_);
@@ -163,9 +188,60 @@ absl::Status LogDirectory::FinishOpen(const Contents& contents) {
   return WriteCleanedOffsets();
 }
 
+bool LogDirectory::IsWaitingForRoom(const PartitionLog& log) const {
+  MutexLock lock(mutex_);
+  return failure_.ok() && waiting_for_room_.contains(log.topic_partition()) &&
+         logs_.at(log.topic_partition()).get() == &log;
+}
+
+std::vector<LogRef> LogDirectory::OpenWaitingLogs() {
+  std::vector<TopicPartition> waiting;
+  {
+    MutexLock lock(mutex_);
+    if (failure_.ok()) waiting.assign(waiting_for_room_.begin(), waiting_for_room_.end());
+  }
+  if (waiting.empty() || !directory_.reserve()->AdmitChange(1).ok()) return {};
+  std::vector<LogRef> reopened(waiting.size());
+  ParallelFor(waiting.size(), thread_count_, [&](size_t i) {
+    int64_t recovery_point = 0;
+    int64_t log_start = 0;
+    {
+      MutexLock lock(checkpoint_mutex_);
+      recovery_point = OffsetOr(recovery_points_, waiting[i], -1);
+      log_start = OffsetOr(log_starts_, waiting[i], 0);
+    }
+    reopened[i] = PartitionLog::Open(PathOf(waiting[i].ToString()), waiting[i], /*clean=*/false,
+                                     recovery_point, log_start, log_options_);
+  });
+  return reopened;
+}
+
+absl::Status LogDirectory::ReplayKeptWal(const std::vector<LogRef>& reopened) {
+  if (!is_wal_kept_) return absl::OkStatus();
+  // A log that misses an entry has gone offline, and the file stays for the next start anyway.
+  GYRE_ASSIGN_OR_RETURN(const WalReplay replay, gyre::ReplayWal(directory_, reopened, thread_count_,
+                                                                ReplayScope::kSomeLogs));
+  const std::vector<std::string>& damage = replay.found.damage;
+  return damage.empty() ? absl::OkStatus() : absl::DataLossError(damage.front());
+}
+
+void LogDirectory::AdoptReopened(const std::vector<LogRef>& reopened) {
+  for (const LogRef& log : reopened) {
+    if (HasLackedRoom(*log)) continue;
+    LOG_IF(INFO, !log->is_offline())
+        << "partition " << log->topic_partition().ToString() << " has found room and is online";
+    LogRef old;  // closes its files outside the lock
+    MutexLock lock(mutex_);
+    if (!failure_.ok()) return;
+    waiting_for_room_.erase(log->topic_partition());
+    old = std::exchange(logs_[log->topic_partition()], log);
+  }
+}
+
 absl::Status LogDirectory::Close(int64_t broker_epoch) {
   GYRE_RETURN_IF_ERROR(failure());
   const std::vector<LogRef> logs = All();
+  const Ballast::Permit permit = directory_.reserve()->AllowBallastForClose(std::ssize(logs));
   std::vector<absl::Status> closed(logs.size());
   ParallelFor(logs.size(), thread_count_, [&](size_t i) { closed[i] = logs[i]->Close(); });
   absl::Status first_error;

@@ -7,8 +7,10 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/fs/ballast.h"
 #include "engine/storage/parallel_for.h"
 #include "glog/logging.h"
 
@@ -108,6 +110,12 @@ absl::Status LogManager::OpenAll() {
   }
   OpenLogs(contents);
   const std::vector<LogRef> all = All();
+  // The other half of each ballast is left for the records of the start and for deletions.
+  std::vector<Ballast::Permit> permits;
+  permits.reserve(directories_.size());
+  for (const auto& directory : directories_) {
+    permits.push_back(directory->data().reserve()->AllowBallast(Ballast::Share::kHalf));
+  }
   for (const auto& directory : directories_) {
     if (!directory->failure().ok()) continue;
     const absl::Status replayed = directory->ReplayWal(all, options_.accepts_damaged_wal);
@@ -280,6 +288,12 @@ absl::StatusOr<LogRef> LogManager::Create(const TopicPartition& topic_partition,
         << topic_partition.ToString() << ": begins anew, empty, because of --log_dirs_lost";
     return directory->Create(topic_partition, topic_id, config);
   }
+  const bool is_ours = existing->topic_id() == topic_id || existing->topic_id().is_zero();
+  for (const auto& directory : directories_) {
+    if (!is_ours || !directory->IsWaitingForRoom(*existing)) continue;
+    return absl::UnavailableError(absl::StrCat(existing->offline_reason().message(),
+                                               "; the partition opens when its disk has room"));
+  }
   // An outdated copy must not pass for a moved partition while the current copy is out of sight.
   if (!existing->is_offline() && MayBeOffline(directory_id)) return RecordsAreAbsent(directory_id);
   if (existing->topic_id() == topic_id) return existing;
@@ -329,6 +343,31 @@ void LogManager::ExpireProducers() {
 
 void LogManager::CheckDisks() {
   for (const auto& directory : directories_) directory->CheckDisk();
+}
+
+absl::Status LogManager::CheckForHangs() const {
+  std::vector<std::string> hangs;
+  for (const auto& directory : directories_) {
+    const absl::Status hang = directory->CheckForHang();
+    if (!hang.ok()) hangs.emplace_back(hang.message());
+  }
+  return hangs.empty() ? absl::OkStatus() : absl::UnavailableError(absl::StrJoin(hangs, "; "));
+}
+
+void LogManager::RefillBallasts() {
+  for (const auto& directory : directories_) directory->RefillBallast();
+}
+
+void LogManager::ReopenLogsThatLackedRoom() {
+  for (const auto& directory : directories_) {
+    const std::vector<LogRef> reopened = directory->OpenWaitingLogs();
+    if (reopened.empty()) continue;
+    // A partition that an operator has moved has its entries in another directory.
+    absl::Status replayed;
+    for (const auto& any : directories_) replayed.Update(any->ReplayKeptWal(reopened));
+    LOG_IF(ERROR, !replayed.ok()) << replayed.message();
+    if (replayed.ok()) directory->AdoptReopened(reopened);
+  }
 }
 
 void LogManager::MaintainWals() {

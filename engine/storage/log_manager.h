@@ -83,7 +83,8 @@ class LogManager {
   // Makes an empty, durable partition directory with partition.metadata. An existing log with the
   // same topic id is returned, a log without an id adopts `topic_id`, and a log with another id
   // gives ALREADY_EXISTS. `directory_id` is the partition's directory according to the metadata
-  // (zero: any). UNAVAILABLE when that directory is absent, since it may hold the records.
+  // (zero: any). UNAVAILABLE when that directory is absent, since it may hold the records, and
+  // while the log waits for ReopenLogsThatLackedRoom.
   absl::StatusOr<LogRef> Create(const TopicPartition& topic_partition, const Uuid& topic_id,
                                 const LogConfig& config, const Uuid& directory_id = Uuid());
   // The result names the directory for one new partition per call: the directory with the fewest
@@ -104,6 +105,14 @@ class LogManager {
   void RequestFlushAll();
   // See LogDirectory::CheckDisk. The broker calls this periodically.
   void CheckDisks();
+  // Names the directories whose disk hangs; see LogDirectory::CheckForHang. Never waits. The broker
+  // calls this every second, on a thread that no disk can hold up.
+  absl::Status CheckForHangs() const;
+  // CheckDisks includes this work.
+  void RefillBallasts();
+  // Replaces the logs that a full disk kept from opening, if the disk has room now. Must not run at
+  // the same time as Create or Delete.
+  void ReopenLogsThatLackedRoom();
   // See WriteAheadLog::Maintain. The broker calls this periodically.
   void MaintainWals();
   // Forgets the idempotent producers that have expired. The broker calls this periodically.

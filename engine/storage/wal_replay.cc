@@ -52,8 +52,9 @@ class AsideFile {
 
 class Replayer {
  public:
-  Replayer(DataDirectory& directory, absl::Span<const std::shared_ptr<PartitionLog>> logs)
-      : directory_(directory) {
+  Replayer(DataDirectory& directory, absl::Span<const std::shared_ptr<PartitionLog>> logs,
+           ReplayScope scope)
+      : directory_(directory), scope_(scope) {
     for (const std::shared_ptr<PartitionLog>& log : logs) {
       // A log that failed before it knew its topic id may be any topic's.
       if (log->is_offline() || !log->topic_id().is_zero()) {
@@ -68,6 +69,7 @@ class Replayer {
     PartitionLog* log = Find(entry.id);
     if (log == nullptr) log = Recognize(entry);
     if (log == nullptr) log = Find({Uuid(), entry.id.partition});
+    if (log == nullptr && scope_ == ReplayScope::kSomeLogs) return;
     const absl::StatusOr<EntryFate> fate =
         log == nullptr ? EntryFate::kUnmatched : log->Replay(entry);
     if (!fate.ok()) {
@@ -129,6 +131,7 @@ class Replayer {
   }
 
   DataDirectory& directory_;
+  const ReplayScope scope_;
   std::map<wal::PartitionId, PartitionLog*> logs_;
   std::vector<PartitionLog*> without_id_;
   std::set<wal::PartitionId> appended_;
@@ -141,8 +144,8 @@ class Replayer {
 
 absl::StatusOr<WalReplay> ReplayWal(DataDirectory& directory,
                                     absl::Span<const std::shared_ptr<PartitionLog>> logs,
-                                    int thread_count) {
-  Replayer replayer(directory, logs);
+                                    int thread_count, ReplayScope scope) {
+  Replayer replayer(directory, logs, scope);
   GYRE_ASSIGN_OR_RETURN(
       wal::Contents found,
       wal::ReadEntries(directory.file_system(), directory.path(),

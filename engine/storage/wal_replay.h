@@ -24,11 +24,16 @@ struct WalReplay {
   absl::Status is_complete;
 };
 
+enum class ReplayScope : uint8_t {
+  kAllLogs,
+  kSomeLogs,  // An earlier replay has dealt with the entries of all other logs.
+};
+
 // `logs` are those of all directories, because an operator may have moved a partition. Of two logs
 // with one id the first counts. `thread_count` threads sync the logs. Fails as wal::ReadEntries.
 absl::StatusOr<WalReplay> ReplayWal(DataDirectory& directory,
                                     absl::Span<const std::shared_ptr<PartitionLog>> logs,
-                                    int thread_count);
+                                    int thread_count, ReplayScope scope = ReplayScope::kAllLogs);
 
 }  // namespace gyre
 

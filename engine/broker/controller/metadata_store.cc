@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/broker/config/topic_config.h"
 #include "engine/broker/controller/acl_planner.h"
 #include "engine/broker/controller/config_planner.h"
 #include "engine/broker/controller/metadata_snapshots.h"
@@ -42,11 +43,14 @@ bool DependsOnImage(ErrorCode error) {
 }
 
 template <typename Result>
-void FailAll(std::vector<Result>& results) {
+void FailAll(const PartitionLog& log, std::vector<Result>& results) {
+  const absl::Status room = log.AdmitChange(File::kPageBytes);
   for (Result& result : results) {
     if (!DependsOnImage(result.error)) continue;
     result.error = ErrorCode::kKafkaStorageError;
-    result.message = "The metadata log is not writable.";
+    result.message = room.ok()
+                         ? "The metadata log is not writable."
+                         : absl::StrCat("The metadata log is not writable: ", room.message(), ".");
   }
 }
 
@@ -78,6 +82,27 @@ Planner MakePlanner(const MetadataStoreOptions& options, const MetadataImage& im
   }
 }
 
+// True when retention or compaction may free space sooner under `next`.
+bool FreesSooner(const LogConfig& old, const LogConfig& next) {
+  const auto is_lower = [](int64_t old_limit, int64_t limit) {
+    return limit >= 0 && (old_limit < 0 || limit < old_limit);
+  };
+  return is_lower(old.retention_ms, next.retention_ms) ||
+         is_lower(old.retention_bytes, next.retention_bytes) ||
+         next.file_delete_delay_ms < old.file_delete_delay_ms || next.segment_ms < old.segment_ms ||
+         (next.cleanup_delete && !old.cleanup_delete);
+}
+
+bool AnyFreesSooner(const MetadataImage& old_image, const TopicConfigDefaults& old_defaults,
+                    const std::vector<MetadataImage::TopicPtr>& changed,
+                    const TopicConfigDefaults& defaults) {
+  return std::ranges::any_of(changed, [&](const MetadataImage::TopicPtr& topic) {
+    const MetadataImage::TopicPtr old = old_image.FindTopic(topic->id);
+    return old != nullptr && FreesSooner(EffectiveTopicConfig(old->configs, old_defaults),
+                                         EffectiveTopicConfig(topic->configs, defaults));
+  });
+}
+
 void HideCredentials(FileSystem& file_system, const std::string& directory) {
   const absl::Status hidden = file_system.HideFromOthers(directory);
   LOG_IF(WARNING, !hidden.ok())
@@ -98,7 +123,7 @@ std::shared_ptr<const MetadataImage> MetadataStore::TentativeImage() const {
 }
 
 void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_control,
-                            Journal::Done done) {
+                            Journal::Priority priority, Journal::Done done) {
   BatchOptions batch_options;
   batch_options.base_offset = 0;
   batch_options.leader_epoch = epoch_;
@@ -121,12 +146,24 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
   const TopicConfigDefaults old_defaults = TopicDefaults(*options_.config, *tentative_);
   // Every start begins with a control batch, and may have found a directory that is open to others.
   const bool may_be_open = is_control || tentative_->scram_credentials().empty();
+  std::shared_ptr<const MetadataImage> old_image = tentative_;
   tentative_ = delta.Finish(journal_->next_offset() + builder.record_count() - 1, epoch_);
   if (may_be_open && !tentative_->scram_credentials().empty()) {
     HideCredentials(*options_.file_system, journal_->log().path());
   }
   TopicConfigDefaults defaults = TopicDefaults(*options_.config, *tentative_);
   if (defaults != old_defaults) changed = tentative_->Topics();
+  if (!removed.empty()) priority = Journal::Priority::kEssential;
+  if (priority == Journal::Priority::kOrdinary &&
+      AnyFreesSooner(*old_image, old_defaults, changed, defaults)) {
+    priority = Journal::Priority::kHigh;
+  }
+  // A refusal by the journal would also fail a deletion that waits behind this batch.
+  if (priority == Journal::Priority::kOrdinary &&
+      !journal_->log().AdmitChange(builder.size_bytes()).ok()) {
+    tentative_ = std::move(old_image);
+    return journal_->AddWaiter([done = std::move(done)](bool) mutable { done(false); });
+  }
   auto apply = [this, defaults = std::move(defaults), removed = std::move(removed),
                 changed = std::move(changed), image = tentative_,
                 done = std::move(done)](bool settled) mutable {
@@ -138,7 +175,7 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
     }
     done(settled);
   };
-  journal_->Add(builder.Build(), std::move(apply));
+  journal_->Add(builder.Build(), std::move(apply), priority);
 }
 
 bool MetadataStore::PrepareForChange() {
@@ -154,8 +191,8 @@ void MetadataStore::Change(Plan plan, bool validate_only, Done done) {
     MutexLock lock(mutex_);
     const bool is_possible = PrepareForChange();
     auto planner = MakePlanner<Planner>(options_, *tentative_);
-    auto answer = [results = plan(planner), done = std::move(done)](bool settled) mutable {
-      if (!settled) FailAll(results);
+    auto answer = [this, results = plan(planner), done = std::move(done)](bool settled) mutable {
+      if (!settled) FailAll(journal_->log(), results);
       done(std::move(results));
     };
     if (!is_possible) {
@@ -164,7 +201,7 @@ void MetadataStore::Change(Plan plan, bool validate_only, Done done) {
       // A topic that "exists already" must not be gone after a crash.
       journal_->AddWaiter(std::move(answer));
     } else {
-      Enqueue(planner.records(), false, std::move(answer));
+      Enqueue(planner.records(), false, Journal::Priority::kOrdinary, std::move(answer));
     }
   }
   if (refusal) return refusal(false);
@@ -235,7 +272,8 @@ bool MetadataStore::MaybeReserveProducerIds() {
   record.broker_id = options_.config->node_id;
   record.broker_epoch = broker_epoch_;
   record.next_producer_id = end_id + kProducerIdBlockSize;
-  Enqueue({EncodeMetadataRecord(record, 0)}, false, [](bool) {});
+  // The producers of the other disks need ids too.
+  Enqueue({EncodeMetadataRecord(record, 0)}, false, Journal::Priority::kHigh, [](bool) {});
   return true;
 }
 
@@ -266,7 +304,7 @@ bool MetadataStore::AcceptsChanges() const {
 }
 
 void MetadataStore::RetryUnmadePartitions() {
-  if (options_.replicas->unmade_count() == 0 || !journal_->idle()) return;
+  if (!options_.replicas->needs_retry() || !journal_->idle()) return;
   // As a callback of the journal, the retry never runs beside the application of a batch.
   journal_->AddWaiter([this](bool) { options_.replicas->RetryUnmade(); });
   journal_->AppendQueued();

@@ -99,7 +99,7 @@ class MetadataStore : public MetadataController {
   // Valid after Open.
   const LeadershipChanges& leadership_changes() const { return leadership_changes_; }
 
-  // Gives partitions that could not be made another chance; blocks on the disk.
+  // Gives partitions that could not be made or deleted another chance; blocks on the disk.
   void RetryUnmadePartitions();
 
   // Writes a snapshot if one is due, and removes old history. Blocks on the disk while changes go
@@ -124,9 +124,9 @@ class MetadataStore : public MetadataController {
 
  private:
   // Adds one batch of records (frames) to the journal. Precondition: the records are valid against
-  // tentative_.
-  void Enqueue(const std::vector<std::string>& records, bool is_control, Journal::Done done)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // tentative_. A batch that frees space gets a higher priority than the caller's.
+  void Enqueue(const std::vector<std::string>& records, bool is_control, Journal::Priority priority,
+               Journal::Done done) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Runs `plan` on a Planner, writes the planner's records unless `validate_only`, and gives
   // the plan's results to `done`.
   template <typename Planner, typename Plan, typename Done>

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/config_resource.h"
@@ -18,6 +19,7 @@
 #include "engine/broker/metadata/features.h"
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/broker/metadata/metadata_replayer.h"
+#include "engine/fs/file_error.h"
 #include "glog/logging.h"
 #include "proto/abort_transaction_record.h"
 #include "proto/begin_transaction_record.h"
@@ -40,8 +42,15 @@ constexpr int16_t kPartitionChangeWithDirectoriesVersion = 1;
 constexpr int16_t kPartitionChangeWithElrVersion = 2;
 constexpr int16_t kPlaintext = 0;
 
-absl::Status Refused() {
-  return absl::UnavailableError("the metadata log is not writable; see earlier errors");
+absl::Status Refused(const PartitionLog& log) {
+  constexpr int64_t kRecentMs = 60'000;
+  const absl::Status refusal = log.RecentRefusal(kRecentMs);
+  return absl::UnavailableError(absl::StrCat(
+      "the metadata log is not writable",
+      IsOutOfSpace(refusal)
+          ? absl::StrCat(" (", refusal.message(),
+                         "), and no ballast is left; free a megabyte of its file system")
+          : "; see earlier errors"));
 }
 
 }  // namespace
@@ -50,11 +59,12 @@ absl::Status MetadataStore::Write(const std::vector<std::string>& records, bool 
   bool is_settled = false;
   {
     MutexLock lock(mutex_);
-    if (!PrepareForChange()) return Refused();
-    Enqueue(records, is_control, [&is_settled](bool settled) { is_settled = settled; });
+    if (!PrepareForChange()) return Refused(journal_->log());
+    Enqueue(records, is_control, Journal::Priority::kEssential,
+            [&is_settled](bool settled) { is_settled = settled; });
   }
   journal_->AwaitAll();
-  return is_settled ? absl::OkStatus() : Refused();
+  return is_settled ? absl::OkStatus() : Refused(journal_->log());
 }
 
 absl::StatusOr<bool> MetadataStore::Replay() {
@@ -269,17 +279,21 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
   GYRE_RETURN_IF_ERROR(Write({EncodeMetadataRecord(controller, 0)}, false));
   {
     MutexLock lock(mutex_);
-    if (!PrepareForChange()) return Refused();
+    if (!PrepareForChange()) return Refused(journal_->log());
     // The broker's epoch is the offset of the record that registers it.
     broker_epoch_ = journal_->next_offset();
     broker.broker_epoch = broker_epoch_;
-    Enqueue({EncodeMetadataRecord(broker, kRegisterBrokerVersion)}, false, [](bool) {});
+    Enqueue({EncodeMetadataRecord(broker, kRegisterBrokerVersion)}, false,
+            Journal::Priority::kEssential, [](bool) {});
   }
   proto::BrokerRegistrationChangeRecord unfence;
   unfence.broker_id = node_id;
   unfence.broker_epoch = broker_epoch_;
   unfence.fenced = -1;
-  return Write({EncodeMetadataRecord(unfence, 0)}, false);
+  GYRE_RETURN_IF_ERROR(Write({EncodeMetadataRecord(unfence, 0)}, false));
+  // The start has taken all the space that it needs.
+  options_.replicas->logs().RefillBallasts();
+  return absl::OkStatus();
 }
 
 void MetadataStore::MaintainSnapshots() {

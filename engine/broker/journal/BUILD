@@ -14,6 +14,7 @@ gyre_cc_library(
     deps = [
         "//engine/concurrent:continuation",
         "//engine/concurrent:mutex",
+        "//engine/fs:ballast",
         "//engine/record:record_batch",
         "//engine/storage/log:append_request",
         "//engine/storage/log:partition_log",

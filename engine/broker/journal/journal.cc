@@ -38,13 +38,13 @@ bool Journal::failed() const {
   return refused_ || log_->is_offline();
 }
 
-void Journal::Add(std::string batch, Done done) {
+void Journal::Add(std::string batch, Done done, Priority priority) {
   MutexLock lock(mutex_);
   if (!batch.empty()) {
     const RecordBatchView view(batch);
     next_offset_ += view.next_offset() - view.base_offset();
   }
-  entries_.push_back({std::move(batch), std::move(done), next_offset_});
+  entries_.push_back({std::move(batch), std::move(done), next_offset_, priority});
 }
 
 bool Journal::TryResume() {
@@ -73,19 +73,40 @@ bool Journal::TryBeginAppend() {
     entry.state = Entry::State::kAppending;
     append_.records = entry.batch;
     append_.leader_epoch = RecordBatchView(entry.batch).leader_epoch();
+    append_priority_ = entry.priority;
     held_by_log_ = shared_from_this();
     return true;
   }
   return false;
 }
 
+bool Journal::TryClaimSpace() {
+  if (append_priority_ != Priority::kOrdinary) {
+    append_permit_ = log_->AllowBallast(
+        append_priority_ == Priority::kEssential ? Ballast::Share::kAll : Ballast::Share::kHalf);
+    return true;
+  }
+  const absl::Status admitted = log_->AdmitChange(std::ssize(append_.records));
+  if (admitted.ok()) return true;
+  append_.error = ErrorCode::kKafkaStorageError;
+  append_.message = std::string(admitted.message());
+  return false;
+}
+
 void Journal::AppendQueued() {
-  while (TryBeginAppend()) log_->Append(&append_);
+  while (TryBeginAppend()) {
+    if (TryClaimSpace()) {
+      log_->Append(&append_);
+    } else {
+      OnAppended(&append_);
+    }
+  }
   MaybePostTurn();
 }
 
 void Journal::OnAppended(AppendRequest* append) {
   Journal& journal = *static_cast<Journal*>(append->context);
+  journal.append_permit_.reset();
   const bool is_written = append->error == ErrorCode::kNone;
   if (!is_written) {
     LOG_EVERY_N(ERROR, 100) << journal.log_->topic_partition().ToString()

@@ -22,6 +22,7 @@
 #include "absl/functional/any_invocable.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/fs/ballast.h"
 #include "engine/storage/log/append_request.h"
 #include "engine/storage/log/partition_log.h"
 
@@ -32,6 +33,13 @@ class Journal final : public std::enable_shared_from_this<Journal>, private LogL
  public:
   // Not `settled`: the entry failed, and its records may or may not be on the disk.
   using Done = absl::AnyInvocable<void(bool settled)>;
+
+  // The space that a batch may take on a full disk (decision 0040).
+  enum class Priority : uint8_t {
+    kOrdinary,   // half of the reserve
+    kHigh,       // the reserve and half of the ballast
+    kEssential,  // the reserve and the ballast
+  };
 
   // The log's flush mode decides what "settled" means (PartitionLog::settled_offset).
   Journal(std::shared_ptr<PartitionLog> log, ContinuationLane& lane);
@@ -47,7 +55,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private LogL
 
   // Queues one whole batch, which names its leader epoch. Touches no file and runs no callback, so
   // the owner may hold the lock that orders its changes. AppendQueued or AwaitAll must follow.
-  void Add(std::string batch, Done done);
+  void Add(std::string batch, Done done, Priority priority = Priority::kOrdinary);
   // As Add, without records: for an answer that only read what earlier batches changed.
   void AddWaiter(Done done) { Add({}, std::move(done)); }
 
@@ -69,6 +77,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private LogL
     std::string batch;
     Done done;
     int64_t end_offset = 0;
+    Priority priority = Priority::kOrdinary;
     State state = State::kQueued;
   };
   struct Turn : Continuation {
@@ -82,6 +91,8 @@ class Journal final : public std::enable_shared_from_this<Journal>, private LogL
 
   // Fills append_ from the next queued batch; false when there is none to write now.
   bool TryBeginAppend();
+  // False when append_ holds a refusal instead.
+  bool TryClaimSpace();
   void MaybePostTurn();
   bool IsSettled(const Entry& entry) const;
   bool CanAppend() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -91,6 +102,8 @@ class Journal final : public std::enable_shared_from_this<Journal>, private LogL
   ContinuationLane& lane_;
   // The log gets one batch at a time: of two, it could refuse the first and write the second.
   AppendRequest append_;
+  Priority append_priority_ = Priority::kOrdinary;
+  Ballast::Permit append_permit_;
   Turn turn_;
 
   // Never held over I/O or a callback, since log-io takes this lock.

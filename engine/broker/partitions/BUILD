@@ -37,6 +37,7 @@ gyre_cc_library(
     hdrs = ["replica_manager.h"],
     deps = [
         ":partition",
+        "//engine/base:status_macros",
         "//engine/broker/config:broker_config",
         "//engine/broker/config:topic_config",
         "//engine/broker/metadata:metadata_image",

@@ -8,6 +8,7 @@
 #include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/status_macros.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/storage/parallel_for.h"
 #include "glog/logging.h"
@@ -96,7 +97,29 @@ void ReplicaManager::Apply(absl::Span<const MetadataImage::TopicPtr> removed,
   Change(changed);
 }
 
+absl::Status ReplicaManager::Undeleted() const {
+  MutexLock lock(unmade_mutex_);
+  return undeleted_;
+}
+
+void ReplicaManager::SetUndeleted(const absl::Status& failure) {
+  MutexLock lock(unmade_mutex_);
+  undeleted_ = Annotate(failure, "the files of a deleted topic are left, and are tried again");
+}
+
+void ReplicaManager::RetryUndeleted() {
+  if (undeleted_topic_ids_.empty()) return;
+  std::vector<LogRef> logs = logs_->All();
+  std::erase_if(logs,
+                [&](const LogRef& log) { return !undeleted_topic_ids_.contains(log->topic_id()); });
+  const absl::Status deleted = logs_->DeleteLogs(logs);
+  if (deleted.ok()) undeleted_topic_ids_.clear();
+  SetUndeleted(deleted);
+}
+
 void ReplicaManager::RetryUnmade() {
+  RetryUndeleted();
+  logs_->ReopenLogsThatLackedRoom();
   std::vector<MetadataImage::TopicPtr> topics;
   {
     MutexLock lock(unmade_mutex_);
@@ -139,12 +162,19 @@ void ReplicaManager::Remove(const TopicImage& topic) {
     Shard& shard = ShardOf(topic.name);
     MutexLock lock(shard.mutex);
     const auto it = shard.topics.find(topic.name);
-    if (it == shard.topics.end()) return;
-    partitions = std::move(it->second);
-    shard.topics.erase(it);
+    if (it != shard.topics.end()) {
+      partitions = std::move(it->second);
+      shard.topics.erase(it);
+    }
+  }
+  std::vector<LogRef> logs;
+  // A partition that could not be made may have a log all the same.
+  for (size_t i = 0; i < topic.partitions.size(); ++i) {
+    if (i < partitions.size() && partitions[i]) continue;
+    LogRef log = logs_->Find({topic.name, static_cast<int32_t>(i)});
+    if (log != nullptr && log->topic_id() == topic.id) logs.push_back(std::move(log));
   }
   std::erase_if(partitions, [](const PartitionRef& partition) { return !partition; });
-  std::vector<LogRef> logs;
   for (const PartitionRef& partition : partitions) {
     partition->MarkDeleted();
     logs.push_back(partition->log().shared_from_this());
@@ -152,6 +182,7 @@ void ReplicaManager::Remove(const TopicImage& topic) {
   if (const absl::Status deleted = logs_->DeleteLogs(logs); !deleted.ok()) {
     LOG(ERROR) << "deleting topic " << topic.name << ": " << deleted.message();
     undeleted_topic_ids_.insert(topic.id);
+    SetUndeleted(deleted);
   }
   for (const PartitionRef& partition : partitions) WakeWaiters(*partition);
 }
@@ -293,6 +324,7 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
     if (!deleted.ok()) {
       LOG(ERROR) << deleted.message();
       undeleted_topic_ids_.insert(log->topic_id());
+      SetUndeleted(deleted);
     }
   }
 }

@@ -64,7 +64,7 @@ class ReplicaManager : public LogListener {
   void Apply(absl::Span<const MetadataImage::TopicPtr> removed,
              absl::Span<const MetadataImage::TopicPtr> changed);
 
-  // Tries again to make the partitions that failed, for example for lack of space.
+  // Tries again to make or delete the partitions that failed, for example for lack of space.
   // Must not run at the same time as Apply.
   void RetryUnmade();
 
@@ -72,6 +72,9 @@ class ReplicaManager : public LogListener {
   absl::Status UnmadeOf(absl::string_view topic) const;
   absl::Status Unmade() const;
   int64_t unmade_count() const;
+  // An error while the files of a deleted topic are left.
+  absl::Status Undeleted() const;
+  bool needs_retry() const { return unmade_count() > 0 || !Undeleted().ok(); }
 
   // Deletes the logs of removed topics that a crash left behind. Reports but keeps logs that the
   // metadata does not explain. Forgets missing logs that no topic needs.
@@ -117,6 +120,8 @@ class ReplicaManager : public LogListener {
 
   Shard& ShardOf(absl::string_view topic) const;
   void Remove(const TopicImage& topic);
+  void RetryUndeleted();
+  void SetUndeleted(const absl::Status& failure);
   // Precondition: the names of the topics differ.
   void Change(absl::Span<const MetadataImage::TopicPtr> topics);
   // `results` has an element for each partition.
@@ -134,12 +139,13 @@ class ReplicaManager : public LogListener {
   DelayedOperationPurgatory& fetch_purgatory_;
   LogManager* logs_ = nullptr;
   TopicConfigDefaults topic_defaults_;
-  // Removed topics whose files could not be deleted. Only Apply and RemoveStrayLogs use this set,
-  // and they never run at the same time.
+  // Removed topics whose files could not be deleted. Only Apply, RetryUnmade and RemoveStrayLogs
+  // use this set, and they never run at the same time.
   absl::flat_hash_set<Uuid> undeleted_topic_ids_;
   // Topics with partitions that could not be made, by name.
   mutable Mutex unmade_mutex_;
   std::map<std::string, UnmadePartitions, std::less<>> unmade_ ABSL_GUARDED_BY(unmade_mutex_);
+  absl::Status undeleted_ ABSL_GUARDED_BY(unmade_mutex_);
   mutable std::array<Shard, kShardCount> shards_;
 };
 

@@ -80,6 +80,8 @@ void CollectWal(const WalStats& wal, const std::string& label, MetricSink& sink)
 }  // namespace
 
 absl::Status StorageHealth(const LogManager& logs, const ReplicaManager& replicas) {
+  // The checks below would wait for such a disk.
+  if (absl::Status hangs = logs.CheckForHangs(); !hangs.ok()) return hangs;
   const std::vector<LogRef> all = logs.All();
   std::vector<std::string> wrong;
   for (const DirectoryState& state : logs.DirectoryStates()) {
@@ -87,7 +89,8 @@ absl::Status StorageHealth(const LogManager& logs, const ReplicaManager& replica
         state.status.ok() ? state.directory->reserve()->Check() : state.status;
     if (!status.ok()) wrong.emplace_back(status.message());
   }
-  for (const absl::Status& status : {OfflineLogs(all), RefusedAppends(all), replicas.Unmade()}) {
+  for (const absl::Status& status :
+       {OfflineLogs(all), RefusedAppends(all), replicas.Unmade(), replicas.Undeleted()}) {
     if (!status.ok()) wrong.emplace_back(status.message());
   }
   if (wrong.empty()) return absl::OkStatus();

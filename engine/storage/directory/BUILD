@@ -17,6 +17,8 @@ gyre_cc_library(
         ":offset_checkpoint",
         "//engine/base:status_macros",
         "//engine/base:uuid",
+        "//engine/fs:ballast",
+        "//engine/fs:disk_watch",
         "//engine/fs:file_system",
         "//engine/storage/open_files:open_file_cache",
         "//tools/third_party:absl",
@@ -86,6 +88,7 @@ gyre_cc_library(
     deps = [
         "//engine/concurrent:blocking",
         "//engine/concurrent:mutex",
+        "//engine/fs:ballast",
         "//engine/fs:file_system",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

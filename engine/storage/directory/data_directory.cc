@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
+#include "engine/fs/disk_watch.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -91,9 +92,11 @@ std::string Get(const Properties& properties, const std::string& key) {
 
 DataDirectory::DataDirectory(FileSystem& file_system, std::string path,
                              const DataDirectoryOptions& options)
-    : file_system_(file_system, options.max_open_files),
+    : ballast_(std::make_shared<Ballast>(file_system, path)),
+      file_system_(file_system, options.max_open_files, ballast_),
       path_(std::move(path)),
-      reserve_(std::make_shared<DiskReserve>(file_system, path_, options.min_free_bytes)) {}
+      reserve_(
+          std::make_shared<DiskReserve>(file_system_, path_, options.min_free_bytes, ballast_)) {}
 
 absl::StatusOr<bool> DataDirectory::IsFormatted(FileSystem& file_system, const std::string& path) {
   return file_system.Exists(absl::StrCat(path, "/", kMetaName));
@@ -150,6 +153,7 @@ absl::Status DataDirectory::Lock() {
 }
 
 absl::Status DataDirectory::CheckStillThere() const {
+  const DiskWatch::Call call = file_system_.watch()->Begin();
   const absl::Status there = lock_->CheckStillThere();
   if (there.ok()) return there;
   if (!absl::IsNotFound(there)) return Annotate(there, absl::StrCat("data directory ", path_));

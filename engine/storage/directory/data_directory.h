@@ -3,7 +3,7 @@
 // FORMAT.md.
 //
 // Threads: one at a time, except the const accessors.
-// Owns: the lock, the cache of open files and the reserve.  Borrows: the FileSystem.
+// Owns: the lock, the cache of open files, the reserve and the ballast.  Borrows: the FileSystem.
 #ifndef GYRE_ENGINE_STORAGE_DIRECTORY_DATA_DIRECTORY_H_
 #define GYRE_ENGINE_STORAGE_DIRECTORY_DATA_DIRECTORY_H_
 
@@ -18,6 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "engine/base/uuid.h"
+#include "engine/fs/ballast.h"
 #include "engine/fs/file_system.h"
 #include "engine/storage/directory/disk_reserve.h"
 #include "engine/storage/directory/offset_checkpoint.h"
@@ -109,6 +110,7 @@ class DataDirectory {
   absl::Status TakeCleanStopMarker();
   std::string PathOf(absl::string_view name) const;
 
+  const std::shared_ptr<Ballast> ballast_;
   mutable OpenFileCache file_system_;
   const std::string path_;
   const std::shared_ptr<DiskReserve> reserve_;

@@ -16,6 +16,7 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/concurrent:mutex",
         "//engine/fs:file",
+        "//engine/fs:file_error",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

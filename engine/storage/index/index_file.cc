@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/fs/file_error.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -81,7 +82,8 @@ void IndexFile::Append(const char* entry) {
     std::memcpy(summary_.last.bytes, entry, entry_bytes_);
     if (++summary_.entry_count % kBlockEntries != 0) return;
   }
-  if (const absl::Status status = WriteWaiting(); !status.ok()) {
+  // On a full disk the entries go on waiting, since the segment may still grow by a gigabyte.
+  if (const absl::Status status = WriteWaiting(); !status.ok() && !IsOutOfSpace(status)) {
     LOG(ERROR) << "index " << file_->path() << " ends here, reads will scan more: " << status;
     broken_ = true;
   }
@@ -89,20 +91,21 @@ void IndexFile::Append(const char* entry) {
 
 absl::Status IndexFile::WriteWaiting() {
   char block[kBlockEntries * kMaxEntryBytes];
-  int64_t first = 0;
-  size_t size_bytes = 0;
-  {
+  for (size_t size_bytes = sizeof block; size_bytes == sizeof block;) {
+    int64_t first = 0;
+    {
+      MutexLock lock(mutex_);
+      first = written_count_;
+      size_bytes = waiting_.copy(block, sizeof block);
+    }
+    if (size_bytes == 0) break;
+    GYRE_RETURN_IF_ERROR(file_->WriteAll(PositionOf(first), block, size_bytes));
+    const int64_t end = first + static_cast<int64_t>(size_bytes / entry_bytes_);
     MutexLock lock(mutex_);
-    first = written_count_;
-    size_bytes = waiting_.copy(block, sizeof block);
+    if (end <= written_count_) continue;  // Another thread wrote the same entries.
+    waiting_.erase(0, static_cast<size_t>(PositionOf(end - written_count_)));
+    written_count_ = end;
   }
-  if (size_bytes == 0) return absl::OkStatus();
-  GYRE_RETURN_IF_ERROR(file_->WriteAll(PositionOf(first), block, size_bytes));
-  const int64_t end = first + static_cast<int64_t>(size_bytes / entry_bytes_);
-  MutexLock lock(mutex_);
-  if (end <= written_count_) return absl::OkStatus();  // Another thread wrote the same entries.
-  waiting_.erase(0, static_cast<size_t>(PositionOf(end - written_count_)));
-  written_count_ = end;
   return absl::OkStatus();
 }
 

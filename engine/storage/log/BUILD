@@ -38,6 +38,7 @@ gyre_cc_library(
         "//engine/concurrent:blocking",
         "//engine/concurrent:continuation",
         "//engine/concurrent:mutex",
+        "//engine/fs:ballast",
         "//engine/fs:file_error",
         "//engine/fs:file_slice",
         "//engine/fs:file_system",

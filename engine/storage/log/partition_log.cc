@@ -1,13 +1,41 @@
 #include "engine/storage/log/partition_log.h"
 
+#include <functional>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/fs/file_error.h"
 #include "engine/storage/wal/write_ahead_log.h"
 #include "glog/logging.h"
 
 namespace gyre {
+namespace {
+
+// An overlay renames the files of its lower layer, but not the directories.
+absl::Status MoveFileByFile(FileSystem& file_system, const std::string& from,
+                            const std::string& to) {
+  GYRE_ASSIGN_OR_RETURN(std::vector<std::string> names, file_system.List(from));
+  GYRE_RETURN_IF_ERROR(file_system.CreateDirectory(to));
+  GYRE_RETURN_IF_ERROR(file_system.SyncDirectory(to.substr(0, to.rfind('/'))));
+  // The topic id goes last, or after a crash a new topic of this name would adopt the old records.
+  const auto is_id = [](const std::string& name) { return name == "partition.metadata"; };
+  absl::c_stable_partition(names, std::not_fn(is_id));
+  for (const std::string& name : names) {
+    if (is_id(name)) GYRE_RETURN_IF_ERROR(file_system.SyncDirectory(from));
+    const absl::Status moved =
+        file_system.Rename(absl::StrCat(from, "/", name), absl::StrCat(to, "/", name));
+    // The cleaner removes the files of deleted segments at any time.
+    if (!absl::IsNotFound(moved)) GYRE_RETURN_IF_ERROR(moved);
+  }
+  GYRE_RETURN_IF_ERROR(file_system.SyncDirectory(to));
+  return file_system.RemoveRecursively(from);
+}
+
+}  // namespace
 
 PartitionLog::PartitionLog(std::string path, const TopicPartition& topic_partition,
                            const Uuid& topic_id, const PartitionLogOptions& options)
@@ -66,6 +94,14 @@ void PartitionLog::RememberRefusal(const absl::Status& status) {
   refused_at_ns_.store(clock_.NowNs(), std::memory_order_relaxed);
 }
 
+absl::Status PartitionLog::AdmitChange(int64_t size_bytes) const {
+  return reserve_ == nullptr ? absl::OkStatus() : reserve_->AdmitChange(size_bytes);
+}
+
+Ballast::Permit PartitionLog::AllowBallast(Ballast::Share share) const {
+  return reserve_ == nullptr ? Ballast::Permit() : reserve_->AllowBallast(share);
+}
+
 LogConfig PartitionLog::config() const {
   MutexLock lock(config_mutex_);
   return config_;
@@ -116,9 +152,9 @@ absl::Status PartitionLog::StartLeaderEpoch(int32_t epoch) {
   }
   epochs_.Assign(epoch, log_end_offset());
   epochs_changed_ = true;
-  GYRE_RETURN_IF_ERROR(epochs_.Persist(file_system_, EpochPath()));
-  epochs_changed_ = false;
-  return absl::OkStatus();
+  const absl::Status written = epochs_.Persist(file_system_, EpochPath());
+  epochs_changed_ = !written.ok();
+  return IsOutOfSpace(written) ? absl::OkStatus() : written;
 }
 
 absl::Status PartitionLog::DropLeaderEpochsAbove(int32_t epoch) {
@@ -135,6 +171,7 @@ absl::Status PartitionLog::MarkDeleted(const std::string& new_path) {
   MutexLock files_lock(files_mutex_);
   MutexLock write_lock(write_mutex_);
   absl::Status renamed = file_system_.Rename(path(), new_path);
+  if (absl::IsUnimplemented(renamed)) renamed = MoveFileByFile(file_system_, path(), new_path);
   if (!renamed.ok() && !absl::IsNotFound(renamed)) return renamed;
   deleted_.store(true, std::memory_order_release);
   MutexLock lock(mutex_);

@@ -28,6 +28,7 @@
 #include "engine/base/uuid.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/fs/ballast.h"
 #include "engine/fs/file_slice.h"
 #include "engine/fs/file_system.h"
 #include "engine/storage/directory/disk_reserve.h"
@@ -194,6 +195,9 @@ class PartitionLog : public Flushable,
   // Not OK when an append was refused for want of space (or of descriptors) in the last
   // `within_ms` and none was accepted since: the log is online, readers notice nothing.
   absl::Status RecentRefusal(int64_t within_ms) const ABSL_LOCKS_EXCLUDED(mutex_);
+  // For the writer of a coordinator's records, which Append does not admit itself. See DiskReserve.
+  absl::Status AdmitChange(int64_t size_bytes) const;
+  [[nodiscard]] Ballast::Permit AllowBallast(Ballast::Share share) const;
   // True when Open truncated the tail or rebuilt an index.
   bool was_recovered() const { return findings_.was_recovered; }
   // True when Open moved bytes that might be records to an ".aside" file.
@@ -208,7 +212,7 @@ class PartitionLog : public Flushable,
 
   // Starts leadership `epoch` at the log end, durably, before a leader's first append. Repeating
   // the latest epoch does nothing; a lower epoch is FAILED_PRECONDITION. Precondition: no append is
-  // running.
+  // running. On a full disk the epoch is written with the next append, whose batch names it too.
   absl::Status StartLeaderEpoch(int32_t epoch);
   // Rebuilds, from the batches, an epoch checkpoint that names an epoch which was never assigned.
   // DATA_LOSS when the batches have an epoch above `epoch` too.

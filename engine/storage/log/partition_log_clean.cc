@@ -28,6 +28,7 @@ absl::Status PartitionLog::MaybeRollAt(int64_t end_offset) {
   if (log_end_offset() != end_offset || segments_.Active()->base_offset() == end_offset)
     return absl::OkStatus();
   GYRE_RETURN_IF_ERROR(SyncUpTo(end_offset));
+  const Ballast::Permit permit = AllowBallast(Ballast::Share::kHalf);
   return Roll(end_offset);
 }
 
@@ -42,6 +43,7 @@ absl::Status PartitionLog::RetireSegmentsBefore(int64_t offset, std::vector<std:
   size_t count = 0;
   while (count + 1 < segments.size() && segments[count + 1]->base_offset() <= limit) ++count;
   if (count == 0) return absl::OkStatus();
+  const Ballast::Permit permit = AllowBallast(Ballast::Share::kHalf);
   // The names go first, so that no client sees a log start that a crash could take back.
   GYRE_RETURN_IF_ERROR(RetireFiles({segments.data(), count}, retired));
   const int64_t first_base = segments[count]->base_offset();

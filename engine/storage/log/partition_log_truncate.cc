@@ -123,6 +123,7 @@ absl::Status PartitionLog::DeleteRecordsBefore(int64_t offset) {
   }
   listeners_.Tell(&LogListener::OnStartMoved, *this);
   epochs_.TruncateFromStart(log_start_offset());
+  const Ballast::Permit permit = AllowBallast(Ballast::Share::kHalf);
   absl::Status freed;
   if (offset == log_end_offset() && segments_.Active()->base_offset() < offset)
     freed = Roll(offset);

@@ -16,6 +16,8 @@ gyre_cc_library(
         ":open_file_table",
         "//engine/base:io_result",
         "//engine/base:status_macros",
+        "//engine/fs:ballast",
+        "//engine/fs:disk_watch",
         "//engine/fs:file",
         "//engine/fs:file_error",
         "//engine/fs:file_system",

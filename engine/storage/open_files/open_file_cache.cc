@@ -19,25 +19,34 @@ IoResult FailedOpen(const absl::Status& status) {
   return IoResult::Error(absl::IsResourceExhausted(status) ? EMFILE : EIO);
 }
 
-class CachedFile final : public File {
+int64_t SizeOf(const iovec* parts, int part_count) {
+  int64_t size_bytes = 0;
+  for (int i = 0; i < part_count; ++i) size_bytes += static_cast<int64_t>(parts[i].iov_len);
+  return size_bytes;
+}
+
+}  // namespace
+
+class OpenFileCache::CachedFile final : public File {
  public:
-  CachedFile(std::shared_ptr<OpenFileTable> table, std::string path)
-      : table_(std::move(table)), path_(std::move(path)) {}
+  CachedFile(std::shared_ptr<Shared> shared, std::string path)
+      : shared_(std::move(shared)), path_(std::move(path)) {}
   ~CachedFile() override {
-    if (entry_ != nullptr) table_->Forget(entry_);
+    if (entry_ != nullptr) shared_->table.Forget(entry_);
   }
 
   absl::Status Open(OpenMode mode) {
-    GYRE_ASSIGN_OR_RETURN(entry_, table_->Open(*this, mode));
+    GYRE_ASSIGN_OR_RETURN(entry_, shared_->table.Open(*this, mode));
     return absl::OkStatus();
   }
 
   // Outside a sync the descriptor could be closed, and its number reused, at any time.
   int fd() const override { return syncing_ ? syncing_->fd() : -1; }
   const std::string& path() const override { return path_; }
-  FileRef Pin() override { return table_->Pin(entry_); }
+  FileRef Pin() override { return shared_->table.Pin(entry_); }
 
   IoResult ReadAt(int64_t position, void* to, size_t size_bytes) const override {
+    const DiskWatch::Call call = shared_->watch.Begin();
     const absl::StatusOr<FileRef> file = Acquire();
     return file.ok() ? (*file)->ReadAt(position, to, size_bytes) : FailedOpen(file.status());
   }
@@ -53,11 +62,13 @@ class CachedFile final : public File {
   }
 
   IoResult WriteVAt(int64_t position, const iovec* parts, int part_count) override {
-    return Write([&](File& file) { return file.WriteVAt(position, parts, part_count); });
+    return Write(parts, part_count,
+                 [&](File& file) { return file.WriteVAt(position, parts, part_count); });
   }
 
   IoResult WriteDirect(int64_t position, const iovec* parts, int part_count) override {
-    return Write([&](File& file) { return file.WriteDirect(position, parts, part_count); });
+    return Write(parts, part_count,
+                 [&](File& file) { return file.WriteDirect(position, parts, part_count); });
   }
 
   void EndDirectWrites() override {
@@ -65,25 +76,31 @@ class CachedFile final : public File {
   }
 
   absl::Status Truncate(int64_t size_bytes) override {
+    const DiskWatch::Call call = shared_->watch.Begin();
     GYRE_ASSIGN_OR_RETURN(const FileRef file, Acquire());
     return file->Truncate(size_bytes);
   }
 
-  absl::Status Sync() override { return table_->Sync(entry_); }
+  absl::Status Sync() override {
+    const DiskWatch::Call call = shared_->watch.Begin();
+    return shared_->table.Sync(entry_);
+  }
 
   bool TryBeginSync() override {
     // A ring may have more syncs waiting than the cache has descriptors.
-    if (!entry_->Use() && !table_->TryMakeRoom()) return false;
+    if (!entry_->Use() && !shared_->table.TryMakeRoom()) return false;
     absl::StatusOr<FileRef> file = Acquire();
     if (absl::IsResourceExhausted(file.status())) return false;
     if (!file.ok()) return true;  // The sync fails for lack of a descriptor.
     if (!(*file)->TryBeginSync()) return false;
     syncing_ = *std::move(file);
+    sync_call_ = shared_->watch.Begin();
     entry_->OnSyncBegun();
     return true;
   }
 
   int EndSync(int error) override {
+    sync_call_.reset();
     const FileRef file = std::exchange(syncing_, FileRef());
     error = file ? file->EndSync(error) : EIO;
     if (error == 0) return entry_->OnSyncEnded(absl::OkStatus()).ok() ? 0 : EIO;
@@ -102,29 +119,77 @@ class CachedFile final : public File {
   }
 
  private:
-  absl::StatusOr<FileRef> Acquire() const { return table_->Acquire(entry_); }
+  absl::StatusOr<FileRef> Acquire() const { return shared_->table.Acquire(entry_); }
 
-  template <typename Call>
-  IoResult Write(Call call) {
+  template <typename WriteOnce>
+  IoResult Write(const iovec* parts, int part_count, WriteOnce write) {
+    const DiskWatch::Call call = shared_->watch.Begin();
     const absl::StatusOr<FileRef> file = Acquire();
     if (!file.ok()) return FailedOpen(file.status());
-    const IoResult result = call(**file);
+    IoResult result = write(**file);
+    while (!result.ok() && IsOutOfSpace(result.error()) && shared_->ballast != nullptr &&
+           shared_->ballast->TryRelease(SizeOf(parts, part_count))) {
+      result = write(**file);
+    }
     entry_->OnWritten();
     return result;
   }
 
-  const std::shared_ptr<OpenFileTable> table_;
+  const std::shared_ptr<Shared> shared_;
   const std::string path_;
   OpenFileTable::EntryRef entry_;
-  FileRef syncing_;  // from TryBeginSync to EndSync, on the ring's thread
+  // These two last from TryBeginSync to EndSync, on the ring's thread.
+  FileRef syncing_;
+  DiskWatch::Call sync_call_;
 };
 
-}  // namespace
+absl::Status OpenFileCache::AddName(absl::FunctionRef<absl::Status()> add) {
+  const DiskWatch::Call call = shared_->watch.Begin();
+  absl::Status status = add();
+  while (IsOutOfSpace(status) && shared_->ballast != nullptr &&
+         shared_->ballast->TryReleaseForName()) {
+    status = add();
+  }
+  return status;
+}
 
 absl::StatusOr<FileRef> OpenFileCache::Open(const std::string& path, OpenMode mode) {
-  auto file = std::make_unique<CachedFile>(table_, path);
-  GYRE_RETURN_IF_ERROR(file->Open(mode));
+  auto file = std::make_unique<CachedFile>(shared_, path);
+  GYRE_RETURN_IF_ERROR(AddName([&] { return file->Open(mode); }));
   return FileRef(file.release());
+}
+
+absl::StatusOr<FileRef> OpenFileCache::OpenUncached(const std::string& path, bool is_direct) {
+  const DiskWatch::Call call = shared_->watch.Begin();
+  return disk_.OpenUncached(path, is_direct);
+}
+
+absl::Status OpenFileCache::Rename(const std::string& from, const std::string& to) {
+  return AddName([&] { return shared_->table.Rename(from, to); });
+}
+
+absl::Status OpenFileCache::Remove(const std::string& path) {
+  // An overlay needs a new name to hide a file of its lower layer.
+  return AddName([&] { return shared_->table.Remove(path); });
+}
+
+absl::Status OpenFileCache::CreateDirectory(const std::string& path) {
+  return AddName([&] { return disk_.CreateDirectory(path); });
+}
+
+absl::StatusOr<std::vector<std::string>> OpenFileCache::List(const std::string& path) {
+  const DiskWatch::Call call = shared_->watch.Begin();
+  return disk_.List(path);
+}
+
+absl::Status OpenFileCache::SyncDirectory(const std::string& path) {
+  const DiskWatch::Call call = shared_->watch.Begin();
+  return disk_.SyncDirectory(path);
+}
+
+absl::StatusOr<DiskSpace> OpenFileCache::Space(const std::string& path) {
+  const DiskWatch::Call call = shared_->watch.Begin();
+  return disk_.Space(path);
 }
 
 }  // namespace gyre

@@ -125,6 +125,7 @@ gyre_cc_library(
         ":set_aside",
         ":unsynced_tail",
         "//engine/base:status_macros",
+        "//engine/fs:file_error",
         "//engine/fs:file_system",
         "//engine/storage/directory:topic_partition",
         "//engine/storage/index:leader_epoch_cache",

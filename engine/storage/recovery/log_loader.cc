@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/fs/file_error.h"
 #include "engine/storage/recovery/interrupted_compaction.h"
 #include "engine/storage/recovery/resume_point.h"
 #include "engine/storage/recovery/set_aside.h"
@@ -28,6 +29,13 @@ bool ShowsDeliberateDeletion(FileSystem& file_system, const std::string& directo
   return names.ok() && absl::c_any_of(*names, [](absl::string_view name) {
            return absl::EndsWith(name, ".log.deleted") || absl::EndsWith(name, ".checkpoint");
          });
+}
+
+// Indexes and epochs follow from the batches, so a log on a full disk keeps them in memory.
+absl::Status OkIfOutOfSpace(const absl::Status& written) {
+  if (!IsOutOfSpace(written)) return written;
+  LOG(WARNING) << written.message() << "; the log opens, and writes the file when there is room";
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -125,7 +133,7 @@ absl::Status LogLoader::Load(bool clean, int64_t recovery_point, int64_t log_sta
   }
   if (!epochs.ok() && end.end_offset > 0) return RebuildEpochs();
   if (epochs_.TruncateFromEnd(end.end_offset + 1) || findings_.was_recovered) {
-    return epochs_.Persist(file_system_, LeaderEpochCache::PathIn(path_));
+    return OkIfOutOfSpace(epochs_.Persist(file_system_, LeaderEpochCache::PathIn(path_)));
   }
   return absl::OkStatus();
 }
@@ -174,7 +182,7 @@ absl::Status LogLoader::LoadSealed(LogSegment& segment, int64_t next_base, Index
     LOG(WARNING) << partition_name_ << ": indexes of " << segment.file()->path() << ": "
                  << indexes.message() << "; rebuilding them";
     GYRE_ASSIGN_OR_RETURN(const SegmentScan scan, Rescan(segment));
-    GYRE_RETURN_IF_ERROR(segment.Seal());
+    GYRE_RETURN_IF_ERROR(OkIfOutOfSpace(segment.Seal()));
     tail.end_offset = scan.end_offset;
     tail.end_position = scan.valid_bytes;
     if (!has_end()) {
@@ -245,8 +253,9 @@ absl::Status LogLoader::Recover(const std::vector<int64_t>& bases, int64_t recov
       GYRE_RETURN_IF_ERROR(scan.is_padding ? segment->file()->Truncate(scan.valid_bytes)
                                            : CutTail(*segment, scan.valid_bytes, scan.damage));
     }
-    GYRE_RETURN_IF_ERROR(segment->Seal());
-    GYRE_RETURN_IF_ERROR(segment->SyncAll());
+    const absl::Status sealed = segment->Seal();
+    GYRE_RETURN_IF_ERROR(OkIfOutOfSpace(sealed));
+    GYRE_RETURN_IF_ERROR(sealed.ok() ? segment->SyncAll() : segment->file()->Sync());
     if (scan.end_offset > next_base) {
       return absl::FailedPreconditionError(
           absl::StrCat(segment->file()->path(), ": ends at offset ", scan.end_offset,
@@ -278,7 +287,7 @@ absl::Status LogLoader::RebuildEpochs() {
     }
     GYRE_RETURN_IF_ERROR(cursor.status());
   }
-  return epochs_.Persist(file_system_, LeaderEpochCache::PathIn(path_));
+  return OkIfOutOfSpace(epochs_.Persist(file_system_, LeaderEpochCache::PathIn(path_)));
 }
 
 }  // namespace gyre

@@ -59,7 +59,10 @@ absl::StatusOr<std::string> CopyAside(FileSystem& file_system, const File& file,
   const std::string unfinished = absl::StrCat(path, ".tmp");
   GYRE_ASSIGN_OR_RETURN(const FileRef copy, file_system.Open(unfinished, OpenMode::kCreate));
   GYRE_RETURN_IF_ERROR(copy->Truncate(0));
-  GYRE_RETURN_IF_ERROR(Copy(file, position, end, *copy), "keeping what is cut off");
+  const absl::Status copied = Copy(file, position, end, *copy);
+  // Half a copy would keep the last blocks of a full disk from the other logs.
+  if (!copied.ok()) file_system.Remove(unfinished).IgnoreError();
+  GYRE_RETURN_IF_ERROR(copied, "keeping what is cut off");
   GYRE_RETURN_IF_ERROR(file_system.Rename(unfinished, path));
   GYRE_RETURN_IF_ERROR(file_system.SyncDirectory(path.substr(0, path.rfind('/'))));
   return path;

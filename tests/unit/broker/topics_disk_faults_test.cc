@@ -120,6 +120,27 @@ TEST_F(TopicsTest, ATopicWithPartitionsThatCannotBeMadeIsAnsweredWithAnErrorAndN
   EXPECT_EQ(broker->replicas().unmade_count(), 0);
 }
 
+TEST_F(TopicsTest, FilesThatADeletionLeavesAreNamedAndRemovedLater) {
+  ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
+  disk.InjectFault({Fault::Operation::kRename, 1, ENOSPC, true, "t-0"});
+  EXPECT_EQ(Delete("t"), ErrorCode::kNone);
+  broker->RetryUnmadePartitions();
+  EXPECT_TRUE(absl::StrContains(broker->Health().message(), "files of a deleted topic are left"))
+      << broker->Health();
+  disk.ClearFaults();
+  broker->RetryUnmadePartitions();
+  EXPECT_TRUE(broker->Health().ok()) << broker->Health();
+  EXPECT_FALSE(*disk.Exists("/data/t-0"));
+}
+
+TEST_F(TopicsTest, ADeletionRemovesTheLogOfAPartitionThatWasNeverServed) {
+  disk.InjectFault({Fault::Operation::kWrite, 1, EIO, true, "t-0/leader-epoch"});
+  ASSERT_EQ(CreateTopic("t"), ErrorCode::kKafkaStorageError);
+  ASSERT_TRUE(*disk.Exists("/data/t-0"));
+  EXPECT_EQ(Delete("t"), ErrorCode::kNone);
+  EXPECT_FALSE(*disk.Exists("/data/t-0"));
+}
+
 TEST_F(TopicsTest, APartitionWhoseDirectoryIsGoneIsRefusedUntilItsTopicIsDeleted) {
   ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
   ASSERT_EQ(CreateTopic("u"), ErrorCode::kNone);

@@ -99,6 +99,20 @@ TEST_F(IndexTest, AFailedWriteEndsTheIndexButNotTheLookups) {
   EXPECT_GE(index.Lookup(1999).offset, 600);
 }
 
+TEST_F(IndexTest, EntriesWaitInMemoryWhileTheDiskIsFull) {
+  OffsetIndex index(0);
+  ASSERT_TRUE(index.Reset(Open()).ok());
+  disk_.SetCapacityBytes(100);
+  for (int i = 1; i <= 2000; ++i) index.Append(i, i);
+  EXPECT_EQ(index.Lookup(1999).offset, 1999);
+  disk_.SetCapacityBytes(-1);
+  ASSERT_TRUE(index.Flush().ok());
+  OffsetIndex loaded(0);
+  ASSERT_TRUE(loaded.Load(Open(), 3000).ok());
+  EXPECT_EQ(loaded.entry_count(), 2000);
+  EXPECT_TRUE(loaded.CheckOrder().ok());
+}
+
 TEST_F(IndexTest, TimeIndexTakesOnlyRisingTimestamps) {
   TimeIndex index(10);
   ASSERT_TRUE(index.Reset(Open()).ok());
