@@ -1,9 +1,12 @@
 """A disk that hangs stops the clients that write to it, and no other client."""
+import concurrent.futures
 import contextlib
 import os
 
 import kafka_wire as wire
-from harness import Gyred, check, check_equal
+from admin_pages import AdminGyred, ask
+from calls import wait_until
+from harness import check, check_equal
 from held_calls import HeldCalls
 
 SEGMENT_BYTES = 1 << 20
@@ -13,7 +16,7 @@ SMALL_BATCH = wire.batch([(None, b"x" * 8000)])
 @contextlib.contextmanager
 def watched_gyred(binary, directory, *calls):
     """A gyred whose clients all share one network thread, and the watch over its `calls`."""
-    server = Gyred(binary, directory, ["--num_network_threads=1"])
+    server = AdminGyred(binary, directory, ["--num_network_threads=1", "--admin_listener=127.0.0.1:0"])
     with HeldCalls(*calls) as held, contextlib.ExitStack() as stack:
         held.spawn(lambda: stack.enter_context(server))
         yield server, held
@@ -51,7 +54,27 @@ def no_network_thread_measures_the_disk_for_a_small_produce(binary, scratch):
                 check_equal(producer.produce("t", 0, SMALL_BATCH, acks=1)[0], 0, "produce")
 
 
+def a_disk_that_hangs_is_named_by_the_log_and_by_health(binary, scratch):
+    with watched_gyred(binary, os.path.join(scratch, "hanging"), "fsync", "fdatasync") as (server, syncs):
+        hang = f"data directory {server.directory} hangs"
+        with wire.Connection(server.port) as client, concurrent.futures.ThreadPoolExecutor(1) as pool:
+            client.socket.settimeout(120)
+            syncs.hold()
+            created = pool.submit(client.create_topic, "t")
+            try:
+                # Nobody asks for /health meanwhile.
+                wait_until(lambda: hang in server.stderr(), "the log to name the disk", seconds=60)
+                status, text = ask(server, "GET", "/health")
+            finally:
+                syncs.release()
+            check(status == 503 and hang in text, "/health: " + text)
+            check_equal(created.result(), 0, "CreateTopics")
+        wait_until(lambda: ask(server, "GET", "/health")[0] == 200, "/health to say well", seconds=60)
+        check("answers again" in server.stderr(), "the log does not tell of the end")
+
+
 ALL = [
+    a_disk_that_hangs_is_named_by_the_log_and_by_health,
     no_network_thread_measures_the_disk_for_a_small_produce,
     a_small_produce_that_rolls_a_segment_holds_up_no_other_client,
 ]

@@ -197,6 +197,41 @@ TEST_F(WalReplayTest, AReplayOntoAFullDiskServesNoShortLog) {
   EXPECT_EQ(SegmentBytes(0), records);
 }
 
+TEST_F(WalReplayTest, AReplayThatFoundNoRoomIsFinishedWithoutARestart) {
+  const std::string records = LoseThreeRecords();
+  disk_.InjectFault({Fault::Operation::kWrite, 2, ENOSPC, true, "t-0/00000000000000000000.log"});
+  Start();
+  manager_->ReopenLogsThatLackedRoom();
+  EXPECT_FALSE(manager_->Create({"t", 0}, kTopicId, options_.default_config).ok());
+  disk_.ClearFaults();
+  manager_->ReopenLogsThatLackedRoom();
+  ASSERT_TRUE(manager_->Create({"t", 0}, kTopicId, options_.default_config).ok());
+  EXPECT_EQ(SegmentBytes(0), records);
+  AddDurably(0);
+  CutPower();
+  Start();
+  EXPECT_EQ(Log(0).log_end_offset(), 4);
+  EXPECT_TRUE(Aside().empty());
+}
+
+TEST_F(WalReplayTest, AWriteThatFailsForAnotherReasonIsNotRepeatedBeforeARestart) {
+  LoseThreeRecords();
+  disk_.InjectFault({Fault::Operation::kWrite, 1, EIO, false, "t-0/00000000000000000000.log"});
+  Start();
+  manager_->ReopenLogsThatLackedRoom();
+  EXPECT_TRUE(Log(0).is_offline());
+}
+
+TEST_F(WalReplayTest, AWriteThatHangsNamesItsDirectory) {
+  StartWith(1);
+  Add(0);
+  EXPECT_TRUE(manager_->CheckForHangs().ok());
+  clock_.AdvanceMs(10'000);
+  EXPECT_TRUE(absl::StrContains(manager_->CheckForHangs().message(), "/data hangs"));
+  file_io_.RunAll();
+  EXPECT_TRUE(manager_->CheckForHangs().ok());
+}
+
 TEST_F(WalReplayTest, ATornLastFrameIsNoDamage) {
   LoseThreeRecords();
   Overwrite(kWalPath, wal::kFirstPosition + 2 * wal::kBlockBytes + 60, "torn");
