@@ -151,7 +151,10 @@ absl::Status PartitionLog::Close() {
 
 absl::Status PartitionLog::SyncEverything() {
   const LogSegmentRef active = segments_.Active();
-  GYRE_RETURN_IF_ERROR(active->Seal());
+  const absl::Status sealed = active->Seal();
+  // A full disk refuses the indexes, but the records have their blocks.
+  if (IsOutOfSpace(sealed)) GYRE_RETURN_IF_ERROR(SyncUpTo(log_end_offset()));
+  GYRE_RETURN_IF_ERROR(sealed);
   if (spare_files_) spare_files_->Discard();
   // Kafka does not start on a last segment whose indexes are larger than the topic allows. That
   // happens when the limit was lowered, or was not yet known while the indexes were rebuilt.

@@ -130,6 +130,17 @@ TEST(PartitionLogTest, AFullDiskRefusesAppendsAndServesReads) {
   EXPECT_EQ(f.BaseOffsets(), (Offsets{0, 1}));
 }
 
+TEST(PartitionLogTest, ACloseOnAFullDiskSyncsTheRecords) {
+  LogFixture f(FlushMode::kNone);
+  f.Create();
+  f.Add(MakeBatch("a"));
+  f.disk.SetCapacityBytes(0);
+  EXPECT_FALSE(f.log->Close().ok());
+  f.disk.PowerLoss(PowerLossMode::kDropUnsynced);
+  f.Open(/*clean=*/false, /*recovery_point=*/0);
+  EXPECT_EQ(f.BaseOffsets(), (Offsets{0}));
+}
+
 TEST(PartitionLogTest, AFailedWriteTakesTheLogOffline) {
   LogFixture f;
   f.Create();
