@@ -19,6 +19,7 @@ import clients
 import compacted_topics
 import crowds
 import data_health
+import full_disks
 import hanging_disk
 import listening
 import live_flags
@@ -40,7 +41,7 @@ from harness import Gyred, Runner, TemporaryDirectory, check_equal
 
 WITH_THEIR_OWN_SERVERS = (startup, server_properties, starting, listening, short_memory, stopping, data_health,
                           hanging_disk, tail_consumers, topic_settings, alert_rules, takeover, standby, released_state,
-                          compacted_topics, newest_versions, setting_checks, slow_peers, crowds)
+                          compacted_topics, newest_versions, setting_checks, slow_peers, crowds, full_disks)
 
 
 def run_clients(runner, port, scale, scratch):

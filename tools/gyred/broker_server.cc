@@ -100,6 +100,17 @@ void StartPeriodicWork(PeriodicWork* work) {
   work->Schedule();
 }
 
+// Runs on the timer's thread, because a disk that hangs may hold up every handler.
+void StartHangWatch(PeriodicWork* watch) {
+  watch->interval_ms = 1000;
+  watch->on_expire = [](TimerEntry* entry) {
+    PeriodicWork* self = static_cast<PeriodicWork*>(entry);
+    self->broker->logs().CheckForHangs().IgnoreError();
+    self->Schedule();
+  };
+  watch->Schedule();
+}
+
 // Tells the network the names of the APIs, for metrics and log lines, and their newest versions.
 void NameApis(SocketServerOptions& options) {
   options.api_names.resize(kApiKeyCount);
@@ -171,6 +182,7 @@ struct BrokerServer::State {
   PeriodicWork flush;
   PeriodicWork checkpoint;
   PeriodicWork upkeep;
+  PeriodicWork hang_watch;
   std::unique_ptr<ThreadRunner> timer_thread;
   std::unique_ptr<ThreadRunner> log_io_thread;
   std::unique_ptr<CleanerThreads> cleaner_threads;
@@ -210,6 +222,8 @@ int64_t BrokerServer::drain_timeout_ms() const {
 }
 
 absl::Status BrokerServer::Health() {
+  // A disk that hangs explains the threads that are stuck.
+  GYRE_RETURN_IF_ERROR(state_->broker->logs().CheckForHangs());
   GYRE_RETURN_IF_ERROR(state_->server->Health());
   GYRE_RETURN_IF_ERROR(state_->broker->Health());
   return state_->security->Health();
@@ -336,7 +350,7 @@ absl::Status BrokerServer::StartNetwork() {
   state.cleaner_threads = std::make_unique<CleanerThreads>(state.broker->cleaner(), state.clock);
   GYRE_RETURN_IF_ERROR(state.cleaner_threads->Start());
   GYRE_RETURN_IF_ERROR(state.server->Start());
-  for (PeriodicWork* work : {&state.flush, &state.checkpoint, &state.upkeep}) {
+  for (PeriodicWork* work : {&state.flush, &state.checkpoint, &state.upkeep, &state.hang_watch}) {
     work->timer = state.timer.get();
     work->lane = &state.server->continuations();
     work->clock = &state.clock;
@@ -354,6 +368,7 @@ absl::Status BrokerServer::StartNetwork() {
     broker.write_path()->direct_io().window.MaybeRelease();
   };
   StartPeriodicWork(&state.upkeep);
+  StartHangWatch(&state.hang_watch);
   if (state.options.flush_mode == FlushMode::kInterval) {
     state.flush.interval_ms = state.options.flush_interval_ms;
     state.flush.work = [](Broker& broker) { broker.RequestFlushAll(); };
@@ -441,6 +456,7 @@ void BrokerServer::StopThreads() {
     state.timer->Cancel(&state.flush);
     state.timer->Cancel(&state.checkpoint);
     state.timer->Cancel(&state.upkeep);
+    state.timer->Cancel(&state.hang_watch);
   }
 }
 

@@ -29,8 +29,9 @@ std::vector<Setting> StorageFlags() {
       LongSetting("log_min_free_bytes", -1)
           .AtLeast(-1)
           .Text("Producers are refused when a data directory would have less free space than this. "
+                "Offset commits and config changes may use half of this space. "
                 "-1 means a twentieth of the file system, but at most 256 MiB. 0 lets producers "
-                "fill the disk."),
+                "fill the disk, and turns the ballast off."),
       IntSetting("log_max_open_files", 0)
           .AtLeast(0)
           .Text("The number of log and index files that stay open, shared equally by the data "

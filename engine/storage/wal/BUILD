@@ -130,6 +130,7 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/concurrent:mutex",
         "//engine/concurrent:notify_batch",
+        "//engine/fs:disk_watch",
         "//engine/fs:file_error",
         "//engine/fs:file_io",
         "//engine/storage/directory:data_directory",

@@ -38,6 +38,7 @@ void RequestAll(const std::vector<wal::LazySyncs::Sync>& syncs) {
 WriteAheadLog::WriteAheadLog(DataDirectory& directory, WalOptions options)
     : options_(std::move(options)),
       reserve_(directory.reserve()),
+      watch_(directory.file_system().watch()),
       max_unsynced_logs_(directory.file_system().capacity() / 4 * 3),
       file_(directory, options_.config.max_bytes),
       header_memory_(2 * wal::kBlockBytes) {
@@ -164,6 +165,7 @@ void WriteAheadLog::Advance() {
   if (write != Write::kNone) {
     operation_.arena = write == Write::kFrame ? options_.buffers.arena : nullptr;
     keep_alive_ = shared_from_this();
+    call_ = watch_->Begin();
     options_.file_io->Submit(&operation_);
   }
   RequestAll(syncs);
@@ -215,6 +217,7 @@ void WriteAheadLog::OnWritten() {
                   unwritten_.iov_len - written_bytes};
     return options_.file_io->Submit(&operation_);
   }
+  call_.reset();
   const std::shared_ptr<WriteAheadLog> keep_alive = std::move(keep_alive_);
   const absl::Status status = written_bytes > 0 ? absl::OkStatus()
                                                 : FileError("write", operation_.file->path(),

@@ -29,6 +29,7 @@
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/fs/disk_watch.h"
 #include "engine/fs/file_io.h"
 #include "engine/storage/directory/data_directory.h"
 #include "engine/storage/wal/lazy_syncs.h"
@@ -147,6 +148,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
 
   const WalOptions options_;
   const std::shared_ptr<const DiskReserve> reserve_;
+  const std::shared_ptr<DiskWatch> watch_;
   // A segment with unsynced records must keep its descriptor, or pay for a sync when it is closed.
   const size_t max_unsynced_logs_;
 
@@ -182,6 +184,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
 
   // Only the thread that set outstanding_ uses these, and then the write's completion.
   FileOperation operation_;
+  DiskWatch::Call call_;
   iovec unwritten_ = {};
   int64_t write_bytes_ = 0;
   Frame* written_frame_ = nullptr;
