@@ -45,6 +45,7 @@ gyre_cc_library(
     srcs = ["compression.cc"],
     hdrs = ["compression.h"],
     deps = [
+        ":codec_memory",
         ":compression_choice",
         ":lz4_frame",
         ":record_batch",
@@ -119,6 +120,7 @@ gyre_cc_library(
     hdrs = ["validator.h"],
     deps = [
         ":batch_rewriter",
+        ":codec_memory",
         ":compression",
         ":compression_choice",
         ":default_limits",
@@ -150,6 +152,18 @@ gyre_cc_library(
     deps = [
         ":record_batch",
         "//proto/wire:varint",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "codec_memory",
+    srcs = ["codec_memory.cc"],
+    hdrs = ["codec_memory.h"],
+    deps = [
+        ":compression_choice",
+        "//engine/concurrent:blocking",
+        "//engine/concurrent:mutex",
         "//tools/third_party:absl",
     ],
 )

@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
+#include "engine/record/codec_memory.h"
 #include "engine/record/lz4_frame.h"
 
 namespace gyre {
@@ -45,6 +46,25 @@ absl::Status BeyondLimit(Codec codec) {
   return absl::ResourceExhaustedError(absl::StrCat(CodecName(codec), ": expands beyond the limit"));
 }
 
+absl::Status BeyondMemory(Codec codec) {
+  return absl::ResourceExhaustedError(
+      absl::StrCat(CodecName(codec), ": expands to more than the ", CodecScope::MaxLeasedBytes(),
+                   " bytes that memory_limit_bytes has for one window"));
+}
+
+absl::Status BeyondWork(Codec codec) {
+  return absl::ResourceExhaustedError(absl::StrCat(
+      CodecName(codec), ": the batches of the request expand too far for the request's size"));
+}
+
+// The most that liblz4 holds of a measured frame: one block.
+int64_t Lz4BlockBytes(absl::string_view frame) {
+  constexpr size_t kBlockSizeAt = 5;
+  constexpr int64_t kMaxExpansion = 255;
+  const int size_id = (static_cast<uint8_t>(frame[kBlockSizeAt]) >> 4) & 7;
+  return std::min(int64_t{1} << (8 + 2 * size_id), std::ssize(frame) * kMaxExpansion);
+}
+
 }  // namespace
 
 absl::string_view CodecName(Codec codec) {
@@ -69,6 +89,24 @@ struct Decompressor::Contexts {
   LZ4F_dctx* lz4 = nullptr;
   bool lz4_is_clean = false;
   ZSTD_DCtx* zstd = nullptr;
+  // A context allocates the window that a frame announces, and touches as much as the frame yields.
+  int64_t expanded_bytes = 0;
+  int64_t lz4_block_bytes = 0;
+  CodecLease lease;
+
+  // Frees the contexts that the payload has made large.
+  void EndPayload() {
+    const int64_t kept_bytes = CodecScope::UnleasedBytes();
+    if (std::exchange(expanded_bytes, 0) > kept_bytes) {
+      if (std::cmp_greater(ZSTD_sizeof_DCtx(zstd), kept_bytes)) {
+        ZSTD_freeDCtx(std::exchange(zstd, nullptr));
+      }
+      if (lz4_block_bytes > kept_bytes) lz4_is_clean = false;
+    }
+    if (!lz4_is_clean) LZ4F_freeDecompressionContext(std::exchange(lz4, nullptr));
+    lz4_block_bytes = 0;
+    lease.Release();
+  }
 
   ~Contexts() {
     if (gzip_ready) inflateEnd(&gzip);
@@ -98,15 +136,17 @@ void Decompressor::Start(Codec codec, absl::string_view payload, int64_t limit_b
   snappy_is_xerial_ = false;
   is_read_by_all_ = true;
   status_ = absl::OkStatus();
-  // One huge snappy block must not be kept for the life of a handler.
-  if (window_bytes_ > 16 * kWindowBytes) {
+  if (std::cmp_greater(window_bytes_, CodecScope::UnleasedBytes())) {
     window_.reset();
     window_bytes_ = 0;
   }
+  contexts_->EndPayload();
 }
 
 absl::StatusOr<absl::string_view> Decompressor::NextChunk() {
   if (!status_.ok()) return status_;
+  const bool is_compressed = codec_ != Codec::kNone;
+  if (is_compressed && !CodecScope::TryExpand(0)) return status_ = BeyondWork(codec_);
   absl::StatusOr<absl::string_view> chunk = absl::string_view();
   switch (codec_) {
     case Codec::kNone:
@@ -135,6 +175,9 @@ absl::StatusOr<absl::string_view> Decompressor::NextChunk() {
     status_ = BeyondLimit(codec_);
     return status_;
   }
+  if (!is_compressed) return chunk;
+  contexts_->expanded_bytes += std::ssize(*chunk);
+  if (!CodecScope::TryExpand(std::ssize(*chunk))) return status_ = BeyondWork(codec_);
   return chunk;
 }
 
@@ -190,6 +233,11 @@ absl::StatusOr<absl::string_view> Decompressor::UncompressSnappyBlock(absl::stri
     return Damaged(codec_, "block claims more than it can hold");
   }
   if (static_cast<int64_t>(size_bytes) > left_bytes_) return BeyondLimit(codec_);
+  if (size_bytes > window_bytes_) {
+    window_.reset();
+    window_bytes_ = 0;
+    if (!contexts_->lease.TryCover(static_cast<int64_t>(size_bytes))) return BeyondMemory(codec_);
+  }
   char* window = Window(std::max(size_bytes, kWindowBytes));
   if (!snappy::RawUncompress(block.data(), block.size(), window)) {
     return Damaged(codec_, "damaged block");
@@ -238,6 +286,8 @@ absl::StatusOr<absl::string_view> Decompressor::NextLz4() {
     // Java's reader ignores what follows the frame; librdkafka refuses it.
     if (*frame_bytes < input_.size()) is_read_by_all_ = false;
     input_ = input_.substr(0, *frame_bytes);
+    contexts_->lz4_block_bytes = Lz4BlockBytes(input_);
+    if (!contexts_->lease.TryCover(contexts_->lz4_block_bytes)) return BeyondMemory(codec_);
     // liblz4's reset keeps the content size that an unfinished frame had promised,
     // and then refuses the next frame for it.
     if (!std::exchange(contexts_->lz4_is_clean, false)) {
@@ -284,6 +334,15 @@ absl::StatusOr<absl::string_view> Decompressor::NextZstd() {
     const size_t result = ZSTD_decompressStream(contexts_->zstd, &out, &in);
     if (ZSTD_isError(result)) return Damaged(codec_, ZSTD_getErrorName(result));
     input_.remove_prefix(in.pos);
+    // Java announces 128 MiB at level 22 for every batch, so only the touched part can count.
+    if (contexts_->expanded_bytes > CodecScope::UnleasedBytes()) {
+      const auto context_bytes = static_cast<int64_t>(ZSTD_sizeof_DCtx(contexts_->zstd));
+      const int64_t max_bytes = CodecScope::MaxLeasedBytes();
+      if (std::min(context_bytes, contexts_->expanded_bytes) > max_bytes) {
+        return BeyondMemory(codec_);
+      }
+      contexts_->lease.TryCover(std::min(context_bytes, max_bytes));
+    }
     if (result == 0) frame_open_ = false;
     if (out.pos > 0) return absl::string_view(window, out.pos);
     if (frame_open_ && in.pos == 0) return Damaged(codec_, "cut short");
@@ -351,7 +410,11 @@ std::string CompressLz4(absl::string_view bytes, int level) {
 
 std::string CompressZstd(absl::string_view bytes, int level) {
   std::string out(ZSTD_compressBound(bytes.size()), '\0');
-  out.resize(ZSTD_compress(out.data(), out.size(), bytes.data(), bytes.size(), level));
+  const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> context(ZSTD_createCCtx(),
+                                                                     &ZSTD_freeCCtx);
+  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_compressionLevel, level);
+  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_windowLog, ZstdWindowLog(level, std::ssize(bytes)));
+  out.resize(ZSTD_compress2(context.get(), out.data(), out.size(), bytes.data(), bytes.size()));
   return out;
 }
 

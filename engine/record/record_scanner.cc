@@ -108,6 +108,7 @@ bool RecordScanner::ScanBody(ScannedRecord* record) {
   int32_t header_count = 0;
   if (!ReadVarint(&header_count) || header_count < 0) return false;
   if (header_count > (record_end_ - Position()) / 2) return false;
+  record->header_count = header_count;
   for (int32_t i = 0; i < header_count; ++i) {
     int32_t size_bytes = 0;
     if (!SkipBytes(&size_bytes, false) || !SkipBytes(&size_bytes, true)) return false;

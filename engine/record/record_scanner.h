@@ -22,6 +22,7 @@ struct ScannedRecord {
   int64_t timestamp = kNoTimestamp;
   int32_t offset_delta = 0;
   int32_t key_bytes = -1;  // -1: null
+  int32_t header_count = 0;
 };
 
 class RecordScanner {
@@ -30,6 +31,8 @@ class RecordScanner {
   // of more than `max_record_bytes` ends the scan.
   RecordScanner(const RecordBatchView& batch, Decompressor& decompressor,
                 int32_t max_record_bytes = std::numeric_limits<int32_t>::max());
+  // Has the decompressor give its large memory back.
+  ~RecordScanner() { decompressor_.Start(Codec::kNone, ""); }
 
   // False after the last record, or at the first malformed one.
   bool Next(ScannedRecord* record);

@@ -8,6 +8,7 @@
 #include "engine/base/crc32c.h"
 #include "engine/base/endian.h"
 #include "engine/record/batch_rewriter.h"
+#include "engine/record/codec_memory.h"
 #include "engine/record/compression.h"
 #include "engine/record/ordinary_records.h"
 #include "engine/record/record_scanner.h"
@@ -123,6 +124,10 @@ class RecordErrors {
         Refuse(has_timestamp_ ? ErrorCode::kInvalidTimestamp : ErrorCode::kInvalidRecord,
                absl::StrCat("One or more records have been rejected: ", count_,
                             " in total, first: ", errors_.front().message));
+    // A short batch has room for many faults, and each fault is a sentence in the answer.
+    if (!CodecScope::TryNameFaults(std::ssize(errors_))) {
+      errors_ = std::vector<RecordError>{errors_.front()};
+    }
     result.record_errors = std::move(errors_);
     return result;
   }
@@ -207,7 +212,36 @@ class RunningCrc {
   uint32_t crc_ = 0;
 };
 
-ValidationResult Rewrite(const RecordBatchView& view) {
+// The findings of a scan that decide whether the batch is rewritten, and with how much memory.
+struct Expansion {
+  int64_t size_bytes = 0;
+  bool is_odd = false;
+};
+
+ValidationResult RefuseRewrite() {
+  return Refuse(ErrorCode::kMessageTooLarge,
+                "The record batch must be rewritten, and is too large for that under the broker's "
+                "memory_limit_bytes. Send smaller batches, in the topic's compression.type");
+}
+
+// The validator's own scan passes ordinary records without counting their headers.
+int32_t MaxHeaderCount(const RecordBatchView& view) {
+  Decompressor decompressor;
+  RecordScanner scanner(view, decompressor);
+  int32_t count = 0;
+  for (ScannedRecord record; scanner.Next(&record);) count = std::max(count, record.header_count);
+  return count;
+}
+
+ValidationResult Rewrite(const RecordBatchView& view, const Expansion& expansion) {
+  // The records are expanded, copied singly and together, compressed, and put behind a header.
+  constexpr int64_t kCopies = 5;
+  constexpr int64_t kBytesPerHeader = 128;
+  CodecLease lease;
+  if (!lease.TryCover(kCopies * expansion.size_bytes + kBytesPerHeader * MaxHeaderCount(view) +
+                      CompressorBytes(view.codec(), {}, expansion.size_bytes))) {
+    return RefuseRewrite();
+  }
   absl::StatusOr<std::string> rewritten = RewriteBatch(view);
   if (!rewritten.ok()) {
     return InvalidRecord(absl::StrCat("The record batch is not in the form that consumers read: ",
@@ -220,7 +254,7 @@ ValidationResult Rewrite(const RecordBatchView& view) {
 }
 
 ValidationResult CheckRecords(const RecordBatchView& view, const ValidationRules& rules,
-                              RunningCrc& crc) {
+                              RunningCrc& crc, Expansion& expansion) {
   // A codec's context costs more to make than a small batch to check.
   thread_local Decompressor decompressor;
   const bool is_plain = view.codec() == Codec::kNone;
@@ -246,22 +280,28 @@ ValidationResult CheckRecords(const RecordBatchView& view, const ValidationRules
     result.max_timestamp = std::max(result.max_timestamp, run.max_timestamp);
     index += run.count;
   }
+  if (absl::IsResourceExhausted(scanner.status())) {
+    return Refuse(ErrorCode::kMessageTooLarge,
+                  absl::StrCat("The record batch cannot be checked: ", scanner.status().message(),
+                               ". Send smaller batches"));
+  }
   if (!scanner.status().ok()) {
     return InvalidRecord(
         absl::StrCat("The record batch is malformed: ", scanner.status().message()));
   }
   if (!errors.empty()) return errors.Take();
-  if (!has_right_offsets || !scanner.is_read_by_all()) return Rewrite(view);
+  expansion = {scanner.Position(), !has_right_offsets || !scanner.is_read_by_all()};
   return result;
 }
 
 // A wrong CRC outranks every other finding.
-ValidationResult CheckContent(const RecordBatchView& view, const ValidationRules& rules) {
+ValidationResult CheckContent(const RecordBatchView& view, const ValidationRules& rules,
+                              Expansion& expansion) {
   RunningCrc crc(view);
   ValidationResult result = CheckHeader(view, rules);
   // Damaged bytes are not worth decompressing.
   if (result.ok() && (view.codec() == Codec::kNone || crc.FinishAndMatch())) {
-    result = CheckRecords(view, rules, crc);
+    result = CheckRecords(view, rules, crc, expansion);
   }
   if (crc.FinishAndMatch()) return result;
   return Refuse(ErrorCode::kCorruptMessage, "The record batch's CRC does not match its bytes");
@@ -269,9 +309,17 @@ ValidationResult CheckContent(const RecordBatchView& view, const ValidationRules
 
 // Puts a valid batch into the topic's codec.
 void ApplyCompression(const RecordBatchView& sent, const CompressionChoice& choice,
-                      ValidationResult& result) {
+                      const Expansion& expansion, ValidationResult& result) {
   const Codec codec = choice.codec.value_or(sent.codec());
   if (codec == sent.codec()) return;
+  // The records are expanded, compressed, and put behind a header.
+  const int64_t copies = sent.codec() == Codec::kNone ? 2 : 3;
+  CodecLease lease;
+  if (!lease.TryCover(copies * expansion.size_bytes +
+                      CompressorBytes(codec, choice.levels, expansion.size_bytes))) {
+    result = RefuseRewrite();
+    return;
+  }
   absl::StatusOr<std::string> bytes = RecompressBatch(
       result.rewritten.empty() ? sent : RecordBatchView(result.rewritten), codec, choice.levels);
   if (bytes.ok()) {
@@ -307,13 +355,17 @@ ValidationResult ValidateBatch(absl::string_view records, const ValidationRules&
   const RecordBatchView view(records);
   if (ValidationResult result = CheckCodec(view, rules); !result.ok()) return result;
   if (ValidationResult result = CheckSize(view, rules); !result.ok()) return result;
-  ValidationResult result = CheckContent(view, rules);
+  Expansion expansion;
+  ValidationResult result = CheckContent(view, rules, expansion);
+  if (result.ok() && expansion.is_odd) result = Rewrite(view, expansion);
   if (result.ok() && rules.origin == AppendOrigin::kClient) {
-    ApplyCompression(view, rules.compression, result);
+    ApplyCompression(view, rules.compression, expansion, result);
   }
   if (!result.rewritten.empty()) {
     ValidationResult size = CheckSize(RecordBatchView(result.rewritten), rules);
     if (!size.ok()) return size;
+    const int64_t added_bytes = std::ssize(result.rewritten) - view.size_bytes();
+    if (added_bytes > 0 && !CodecScope::TryKeep(added_bytes)) return RefuseRewrite();
   }
   return result;
 }

@@ -65,3 +65,12 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "codec_memory_test",
+    deps = [
+        "//engine/record:batch_builder",
+        "//engine/record:codec_memory",
+        "//engine/record:validator",
+    ],
+)
