@@ -124,7 +124,9 @@ std::optional<absl::string_view> Reader::ReadNullableBytes(bool flexible, bool n
 
 RecordsView Reader::ReadRecords(bool flexible, bool null_allowed) {
   const std::optional<absl::string_view> bytes = ReadSpan(ReadLength(flexible), null_allowed);
-  return bytes.has_value() ? RecordsView(*bytes) : RecordsView::Null();
+  if (!bytes.has_value()) return RecordsView::Null();
+  records_bytes_ += bytes->size();
+  return RecordsView(*bytes);
 }
 
 size_t Reader::ReadCount(bool flexible, size_t min_wire_size, size_t memory_size) {
@@ -144,11 +146,12 @@ std::optional<size_t> Reader::ReadNullableCount(bool flexible, size_t min_wire_s
     Fail(ReadError::kTruncated);
     return std::nullopt;
   }
-  if (count > allocation_left_ / memory_size) {
+  if (count > allocation_left_ / memory_size || count > items_left_) {
     Fail(ReadError::kTooLarge);
     return std::nullopt;
   }
   allocation_left_ -= count * memory_size;
+  items_left_ -= count;
   return count;
 }
 
@@ -167,7 +170,10 @@ TagReader::TagReader(Reader& reader)
   const uint32_t count = reader.ReadUvarint();
   if (count > reader.remaining() / 2) {
     reader.Fail(ReadError::kTruncated);
+  } else if (count > kMaxFields || count > reader.items_left_) {
+    reader.Fail(ReadError::kTooLarge);
   } else {
+    reader.items_left_ -= count;
     left_ = count;
   }
 }

@@ -35,7 +35,7 @@ enum class ReadError : uint8_t {
   kBadLength,       // negative, or longer than the type allows
   kUnexpectedNull,  // null where this version has none
   kBadTag,          // tags not ascending, or a value that does not fill its size
-  kTooLarge,        // the decoded arrays would pass the allocation limit
+  kTooLarge,        // the decoded arrays would pass the allocation or item limit
 };
 
 absl::string_view ReadErrorName(ReadError error);
@@ -55,6 +55,12 @@ class Reader {
   // Bounds the memory of all arrays decoded from now on; unlimited otherwise. A byte on
   // the wire can become dozens in memory: untrusted peers deserve a limit.
   void set_allocation_limit(size_t bytes) { allocation_left_ = bytes; }
+
+  // Bounds the array elements and tagged fields decoded from now on; unlimited otherwise.
+  void set_item_limit(size_t count) { items_left_ = count; }
+  size_t items_left() const { return items_left_; }
+  // The bytes of all `records` fields that were read.
+  size_t records_bytes() const { return records_bytes_; }
 
   // Fails the reader; of several failures the first is kept.
   void Fail(ReadError error);
@@ -126,6 +132,8 @@ class Reader {
   const char* position_;
   const char* end_;
   size_t allocation_left_ = SIZE_MAX;
+  size_t items_left_ = SIZE_MAX;
+  size_t records_bytes_ = 0;
   ReadError error_ = ReadError::kNone;
 };
 
@@ -141,6 +149,9 @@ class Reader {
 // unread is malformed, as is a tag that is not above the one before.
 class TagReader {
  public:
+  // No schema comes near this count. The bound also protects readers that set no limits.
+  static constexpr uint32_t kMaxFields = 1024;
+
   // Reads the count of fields.
   explicit TagReader(Reader& reader);
   TagReader(const TagReader&) = delete;

@@ -166,6 +166,16 @@ TEST(ReaderTest, AllocationLimitCountsAllArrays) {
   EXPECT_EQ(in.reader.error(), ReadError::kTooLarge);
 }
 
+TEST(ReaderTest, ItemLimitCountsElementsAndTaggedFields) {
+  Given in("00000002 0000000000000000 02 0000 0100");
+  in.reader.set_item_limit(3);
+  std::vector<int32_t> numbers;
+  EXPECT_TRUE(DecodeArray(in.reader, numbers, kClassic));
+  TaggedFields fields;
+  in.reader.ReadTaggedFields(fields);
+  EXPECT_EQ(in.reader.error(), ReadError::kTooLarge);
+}
+
 TEST(ReaderTest, NullArrays) {
   Given in("ffffffff 00 00000000 01");
   std::optional<std::vector<int32_t>> numbers;
