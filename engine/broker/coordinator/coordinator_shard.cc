@@ -17,6 +17,7 @@ constexpr size_t kMaxOperationsPerTurn = 256;
 // A full disk fails every write, and every failed write costs a load.
 constexpr int64_t kPauseAfterFailedWriteMs = 1'000;
 constexpr int64_t kPauseAfterFailedLoadMs = 60'000;
+constexpr int64_t kPauseWithoutMemoryMs = 5'000;
 
 // Handlers take the lane before requests, so long loads could keep every client waiting. All shards
 // therefore rest in the same part of each period, which leaves the lane empty.
@@ -198,12 +199,19 @@ absl::Status CoordinatorShard::LoadSlice() {
   if (partition_->log().is_offline()) return absl::UnavailableError("is offline");
   if (load_->reader.done()) return absl::OkStatus();
   GYRE_ASSIGN_OR_RETURN(const absl::string_view batches, load_->reader.NextSlice());
-  return load_->replayer.Replay(batches);
+  absl::Status replayed = load_->replayer.Replay(batches, options_.has_room_to_load);
+  load_->reader.ReleaseSlice();  // All shards load at the same time.
+  return replayed;
 }
 
 void CoordinatorShard::ContinueLoad() {
   const absl::Status loaded = LoadSlice();
-  if (!loaded.ok()) {
+  if (absl::IsResourceExhausted(loaded)) {
+    SetHealth(absl::ResourceExhaustedError(absl::StrCat(
+        name(), " has no coordinator, because ", loaded.message(),
+        "; delete unused groups of the other partitions, or give the broker more memory")));
+    Unload(Phase::kBroken, writer_.now_ms() + kPauseWithoutMemoryMs);
+  } else if (!loaded.ok()) {
     SetHealth(absl::UnavailableError(absl::StrCat(name(), " has no coordinator, because its log ",
                                                   loaded.message(),
                                                   "; repair or restore the partition and restart, "

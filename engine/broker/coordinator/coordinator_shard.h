@@ -45,6 +45,8 @@ struct ShardOptions {
   std::function<std::unique_ptr<StateMachine>(StateMachineHost& host, int32_t partition,
                                               int32_t partition_count)>
       make_state_machine;
+  // False makes a loading shard give its memory back and try again later. May be empty.
+  std::function<bool()> has_room_to_load;
 };
 
 struct ShardOperation {

@@ -18,8 +18,10 @@ constexpr int64_t kMaxPayloadBytes = 128 << 20;
 
 }  // namespace
 
-absl::Status Replayer::Replay(absl::string_view batches) {
+absl::Status Replayer::Replay(absl::string_view batches, const std::function<bool()>& has_room) {
   while (!batches.empty()) {
+    if (has_room && !has_room())
+      return absl::ResourceExhaustedError("its state does not fit into memory");
     const BatchShape shape = CheckBatchShape(batches);
     if (shape != BatchShape::kOk) {
       return absl::DataLossError(absl::StrCat("has a damaged batch: ", BatchShapeName(shape)));

@@ -11,6 +11,7 @@
 #define GYRE_ENGINE_BROKER_COORDINATOR_REPLAYER_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -31,7 +32,8 @@ class Replayer {
       : machine_(machine), start_offset_(start_offset) {}
 
   // DATA_LOSS for a damaged batch. Unreadable records in a sound batch are skipped and counted.
-  absl::Status Replay(absl::string_view batches);
+  // RESOURCE_EXHAUSTED when `has_room`, which is asked before each batch, says no.
+  absl::Status Replay(absl::string_view batches, const std::function<bool()>& has_room = nullptr);
 
   int64_t unreadable_count() const { return unreadable_count_; }
   bool has_open_transactions() const { return !uncommitted_.empty(); }

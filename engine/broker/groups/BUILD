@@ -72,6 +72,7 @@ gyre_cc_library(
     srcs = ["group_counts.cc"],
     hdrs = ["group_counts.h"],
     deps = [
+        ":group_memory",
         ":group_messages",
         "//engine/metrics:exposition",
         "//tools/third_party:absl",
@@ -85,6 +86,18 @@ gyre_cc_library(
     deps = [
         ":group_messages",
         "//engine/broker/coordinator:state_machine",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_memory",
+    srcs = ["group_memory.cc"],
+    hdrs = ["group_memory.h"],
+    deps = [
+        ":log_words",
+        "//engine/metrics:exposition",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
@@ -133,6 +146,7 @@ gyre_cc_library(
     deps = [
         ":classic_group",
         ":group_context",
+        ":group_memory",
         ":group_messages",
         ":group_offsets",
         ":group_records",

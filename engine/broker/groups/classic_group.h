@@ -87,6 +87,8 @@ class ClassicGroup {
   const GroupMembers& members() const { return members_; }
   // The time until a rebalance gives up on late members. Precondition: a rebalance runs.
   int64_t phase_time_left_ms() const { return phase_deadline_ms_ - context_.host.now_ms(); }
+  // The memory outside the object. Takes constant time.
+  int64_t size_bytes() const;
   Subscription ReadSubscription() const;
   GroupDescription Describe() const;
 
@@ -145,6 +147,7 @@ class ClassicGroup {
   std::string protocol_name_;
   GroupMembers members_;
   size_t waiting_join_count_ = 0;
+  int64_t assigned_bytes_ = 0;  // of the latest assignment, of which some members may be gone
   // Ids that were sent with MEMBER_ID_REQUIRED and have not joined yet, with their deadlines.
   std::map<std::string, int64_t> promised_ids_;
   InitialDelay initial_delay_;

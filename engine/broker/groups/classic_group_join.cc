@@ -95,6 +95,11 @@ void ClassicGroup::Join(JoinRequest request, JoinAnswer answer) {
                             members_.FirstCommon(request.profile.protocols) == nullptr)) {
     return answer({.error = ErrorCode::kInconsistentGroupProtocol, .member_id = member_id});
   }
+  const int64_t added_bytes = GroupMembers::BytesOf(request.profile) -
+                              (member == nullptr ? 0 : GroupMembers::BytesOf(member->profile));
+  if (!context_.counts.memory.AdmitsGrowth(id_, added_bytes)) {
+    return answer({.error = ErrorCode::kGroupMaxSizeReached, .member_id = member_id});
+  }
 
   if (!member_id.empty()) {
     if (member != nullptr) return Rejoin(*member, std::move(request), std::move(answer));

@@ -75,6 +75,7 @@ void ClassicGroup::BeginGeneration() {
   protocol_name_ = members_.ElectProtocol();
   if (members_.empty()) {
     SetState(GroupState::kEmpty);
+    assigned_bytes_ = 0;
     phase_deadline_ms_ = kNoDeadline;
     TryStore();  // Without the record, a restart brings the members back for one session.
     return;
@@ -109,13 +110,18 @@ void ClassicGroup::Sync(SyncRequest request, SyncAnswer answer) {
 }
 
 void ClassicGroup::Assign(std::map<std::string, std::string> assignments) {
-  for (auto& [id, member] : members_) member.assignment = std::move(assignments[id]);
-  if (!TryStore()) {
+  int64_t size_bytes = 0;
+  for (auto& [id, member] : members_) {
+    member.assignment.swap(assignments[id]);
+    size_bytes += std::ssize(member.assignment);
+  }
+  if (!context_.counts.memory.AdmitsGrowth(id_, size_bytes - assigned_bytes_) || !TryStore()) {
     for (auto& [id, member] : members_) {
       RefuseWaiting(member, ErrorCode::kUnknownServerError);  // Kafka's code for this case
     }
     return Rebalance("the assignment was too large to store");
   }
+  assigned_bytes_ = size_bytes;
   SetState(GroupState::kStable);
   context_.counts.completed_rebalances.Add(1);
   LOG(INFO) << "group " << QuotedForLog(id_) << " is stable in generation " << generation_

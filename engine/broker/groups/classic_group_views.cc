@@ -73,6 +73,7 @@ void ClassicGroup::Restore(const proto::GroupMetadataValue& value) {
   protocol_type_ = std::string(value.protocol_type);
   protocol_name_ = std::string(value.protocol.value_or(""));
   members_ = GroupMembers();
+  assigned_bytes_ = 0;
   for (const auto& stored : value.members) {
     const bool is_repeated = members_.Find(stored.member_id) != nullptr ||
                              members_.FindInstance(stored.group_instance_id) != nullptr;
@@ -80,6 +81,7 @@ void ClassicGroup::Restore(const proto::GroupMetadataValue& value) {
     GroupMember& member =
         members_.Add(std::string(stored.member_id), ProfileOf(stored, protocol_name_));
     member.assignment = std::string(stored.assignment);
+    assigned_bytes_ += std::ssize(member.assignment);
     if (value.leader == stored.member_id) members_.SetLeader(member);
   }
   SetState(members_.empty() ? GroupState::kEmpty : GroupState::kStable);
@@ -91,6 +93,12 @@ void ClassicGroup::OnLoaded() {
   if (members_.size() > static_cast<size_t>(context_.config.max_size)) {
     Rebalance(absl::StrCat("the group is larger than group_max_size=", context_.config.max_size));
   }
+}
+
+int64_t ClassicGroup::size_bytes() const {
+  constexpr int64_t kPromisedIdBytes = 400;
+  return static_cast<int64_t>(protocol_type_.capacity() + protocol_name_.capacity()) +
+         members_.size_bytes() + assigned_bytes_ + kPromisedIdBytes * std::ssize(promised_ids_);
 }
 
 ClassicGroup::Subscription ClassicGroup::ReadSubscription() const {

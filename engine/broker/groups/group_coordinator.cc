@@ -12,7 +12,9 @@ using Phase = CoordinatorShard::Phase;
 
 GroupCoordinator::GroupCoordinator(const GroupCoordinatorOptions& options)
     : options_(options),
-      runtime_(kOffsetsTopicName, MakeShardOptions(), options.metadata, options.replicas) {}
+      runtime_(kOffsetsTopicName, MakeShardOptions(), options.metadata, options.replicas) {
+  counts_.memory.SetLimits(options.memory);
+}
 
 ShardOptions GroupCoordinator::MakeShardOptions() {
   const auto make_table = [this](StateMachineHost& host, int32_t partition, int32_t count) {
@@ -29,7 +31,8 @@ ShardOptions GroupCoordinator::MakeShardOptions() {
           .timer = &options_.timer,
           .lane = &options_.lane,
           .write_timeout_ms = options_.config.offsets_commit_timeout_ms,
-          .make_state_machine = make_table};
+          .make_state_machine = make_table,
+          .has_room_to_load = [this] { return counts_.memory.HasRoomToLoad(); }};
 }
 
 GroupContext::Topic GroupCoordinator::FindTopic(absl::string_view name) const {

@@ -33,6 +33,7 @@ struct GroupCoordinatorOptions {
   Timer& timer;
   ContinuationLane& lane;
   uint64_t seed;  // of member ids
+  GroupMemoryLimits memory = {};
 };
 
 class GroupCoordinator final : public MetricCollector {

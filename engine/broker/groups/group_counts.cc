@@ -30,6 +30,7 @@ void GroupCounts::Collect(MetricSink& sink) const {
   sink.Counter(coordinator + "offset_deletion_total",
                "Offsets that were deleted: alone, with their group or with their topic.", "",
                offset_deletions.value());
+  memory.Collect(sink);
 }
 
 }  // namespace gyre

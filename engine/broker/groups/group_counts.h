@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "engine/broker/groups/group_memory.h"
 #include "engine/broker/groups/group_messages.h"
 #include "engine/metrics/exposition.h"
 
@@ -34,6 +35,7 @@ struct GroupCounts {
   Count offset_commits;
   Count offset_expirations;
   Count offset_deletions;
+  GroupMemory memory;
 };
 
 }  // namespace gyre

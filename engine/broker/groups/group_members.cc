@@ -40,6 +40,8 @@ GroupMember& GroupMembers::Add(const std::string& member_id, MemberProfile profi
 void GroupMembers::Update(GroupMember& member, MemberProfile profile) {
   CountOffers(member, -1);
   profile.instance_id = member.profile.instance_id;
+  // An assignment would keep the capacity of a longer client id.
+  std::string().swap(member.profile.client_id);
   member.profile = std::move(profile);
   CountOffers(member, 1);
 }
@@ -61,7 +63,18 @@ void GroupMembers::Remove(GroupMember& member) {
   if (was_leader) leader_ = empty() ? nullptr : &begin()->second;
 }
 
+int64_t GroupMembers::BytesOf(const MemberProfile& profile) {
+  // The fixed part covers the nodes of the maps, both copies of the id and a waiting request.
+  size_t bytes = 2048 + profile.client_id.size() + profile.client_host.size();
+  if (profile.instance_id.has_value()) bytes += 2 * profile.instance_id->size();
+  for (const GroupProtocol& protocol : profile.protocols) {
+    bytes += 192 + 2 * protocol.name.size() + protocol.metadata.size();
+  }
+  return static_cast<int64_t>(bytes);
+}
+
 void GroupMembers::CountOffers(const GroupMember& member, int64_t delta) {
+  size_bytes_ += delta * BytesOf(member.profile);
   absl::flat_hash_set<absl::string_view> counted;
   for (const GroupProtocol& protocol : member.profile.protocols) {
     if (!counted.insert(protocol.name).second) continue;

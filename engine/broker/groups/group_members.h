@@ -46,6 +46,9 @@ class GroupMembers {
   auto end() const { return by_id_.end(); }
   size_t size() const { return by_id_.size(); }
   bool empty() const { return by_id_.empty(); }
+  // The memory of all members, without their assignments.
+  int64_t size_bytes() const { return size_bytes_; }
+  static int64_t BytesOf(const MemberProfile& profile);
 
   // Null when there is no such member.
   GroupMember* Find(absl::string_view member_id);
@@ -68,12 +71,14 @@ class GroupMembers {
   int64_t LongestRebalanceTimeoutMs() const;
 
  private:
+  // Also counts the member's memory.
   void CountOffers(const GroupMember& member, int64_t delta);
 
   std::map<std::string, GroupMember, std::less<>> by_id_;
   std::map<std::string, GroupMember*, std::less<>> by_instance_id_;
   std::map<std::string, int64_t> offer_counts_;  // members, by protocol name
   const GroupMember* leader_ = nullptr;
+  int64_t size_bytes_ = 0;
 };
 
 }  // namespace gyre

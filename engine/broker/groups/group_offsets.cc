@@ -1,13 +1,37 @@
 #include "engine/broker/groups/group_offsets.h"
 
 #include <optional>
+#include <utility>
 
 namespace gyre {
+namespace {
+
+// The fixed parts are nodes of std::map, with the heap's overhead.
+int64_t TopicBytes(absl::string_view topic) { return 160 + std::ssize(topic); }
+int64_t OffsetBytes(absl::string_view metadata) {
+  return 144 + (metadata.empty() ? 0 : 24 + std::ssize(metadata));
+}
+
+}  // namespace
 
 GroupOffsets::~GroupOffsets() {
   for (const auto& [topic, offsets] : by_topic_) {
     context_.counts.offsets.Add(-static_cast<int64_t>(offsets.size()));
+    int64_t bytes = TopicBytes(topic);
+    for (const auto& [partition, committed] : offsets) bytes += OffsetBytes(committed.metadata);
+    context_.counts.memory.Add(-bytes);
   }
+}
+
+int64_t GroupOffsets::BytesOfFirst(absl::string_view topic, absl::string_view metadata) {
+  return TopicBytes(topic) + OffsetBytes(metadata);
+}
+
+int64_t GroupOffsets::BytesAddedBy(absl::string_view topic, int32_t partition,
+                                   absl::string_view metadata) const {
+  if (!by_topic_.contains(topic)) return BytesOfFirst(topic, metadata);
+  const CommittedOffset* const old = Find(topic, partition);
+  return OffsetBytes(metadata) - (old == nullptr ? 0 : OffsetBytes(old->metadata));
 }
 
 const CommittedOffset* GroupOffsets::Find(absl::string_view topic, int32_t partition) const {
@@ -20,22 +44,35 @@ const CommittedOffset* GroupOffsets::Find(absl::string_view topic, int32_t parti
 void GroupOffsets::Apply(absl::string_view topic, int32_t partition,
                          const proto::OffsetCommitValue& value) {
   auto offsets = by_topic_.find(topic);
-  if (offsets == by_topic_.end()) offsets = by_topic_.try_emplace(std::string(topic)).first;
+  if (offsets == by_topic_.end()) {
+    offsets = by_topic_.try_emplace(std::string(topic)).first;
+    context_.counts.memory.Add(TopicBytes(topic));
+  }
   CommittedOffset committed{.offset = value.offset,
                             .leader_epoch = value.leader_epoch,
                             .metadata = std::string(value.metadata),
                             .commit_time_ms = value.commit_timestamp,
                             .expire_time_ms = value.expire_timestamp,
                             .topic_id = value.topic_id};
-  const bool is_new = offsets->second.insert_or_assign(partition, std::move(committed)).second;
+  const auto [entry, is_new] = offsets->second.try_emplace(partition);
+  context_.counts.memory.Add(OffsetBytes(value.metadata) -
+                             (is_new ? 0 : OffsetBytes(entry->second.metadata)));
+  // An assignment alone would keep the capacity of longer metadata.
+  std::string().swap(entry->second.metadata);
+  entry->second = std::move(committed);
   if (is_new) context_.counts.offsets.Add(1);
 }
 
 void GroupOffsets::ApplyTombstone(absl::string_view topic, int32_t partition) {
   const auto offsets = by_topic_.find(topic);
-  if (offsets == by_topic_.end() || offsets->second.erase(partition) == 0) return;
+  if (offsets == by_topic_.end()) return;
+  const auto node = offsets->second.extract(partition);
+  if (node.empty()) return;
   context_.counts.offsets.Add(-1);
-  if (offsets->second.empty()) by_topic_.erase(offsets);
+  context_.counts.memory.Add(-OffsetBytes(node.mapped().metadata));
+  if (!offsets->second.empty()) return;
+  context_.counts.memory.Add(-TopicBytes(topic));
+  by_topic_.erase(offsets);
 }
 
 void GroupOffsets::Commit(absl::string_view topic, int32_t partition,

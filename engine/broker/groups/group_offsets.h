@@ -48,6 +48,11 @@ class GroupOffsets {
   bool empty() const { return by_topic_.empty(); }
   // Null when nothing is committed.
   const CommittedOffset* Find(absl::string_view topic, int32_t partition) const;
+  // The memory that a commit would add; negative when the metadata shrinks.
+  int64_t BytesAddedBy(absl::string_view topic, int32_t partition,
+                       absl::string_view metadata) const;
+  // The same for a group without offsets, which is the most for any group.
+  static int64_t BytesOfFirst(absl::string_view topic, absl::string_view metadata);
 
   void Apply(absl::string_view topic, int32_t partition, const proto::OffsetCommitValue& value);
   void ApplyTombstone(absl::string_view topic, int32_t partition);

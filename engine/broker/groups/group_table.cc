@@ -20,6 +20,13 @@ constexpr int16_t kMaxPlausibleRecordType = 255;
 
 }  // namespace
 
+void GroupTable::Group::CountMemory() {
+  constexpr int64_t kNodeBytes = 192;  // in groups_ and deadlines_
+  const int64_t bytes =
+      int64_t{sizeof(Group)} + kNodeBytes + std::ssize(id) + membership.size_bytes();
+  memory.Add(bytes - std::exchange(counted_bytes, bytes));
+}
+
 GroupTable::Group* GroupTable::Find(absl::string_view group_id) const {
   const auto found = groups_.find(group_id);
   return found == groups_.end() ? nullptr : found->second.get();
@@ -40,6 +47,9 @@ void GroupTable::Join(absl::string_view group_id, JoinRequest request, JoinAnswe
   // Kafka checks the session timeout first, then the member id, then the protocols.
   if (error != ErrorCode::kInvalidSessionTimeout && is_new && !request.member_id.empty()) {
     error = ErrorCode::kUnknownMemberId;
+  }
+  if (error == ErrorCode::kNone && is_new && !context_.counts.memory.AdmitsNewGroup(group_id)) {
+    error = ErrorCode::kGroupMaxSizeReached;
   }
   if (error != ErrorCode::kNone) return answer({.error = error, .member_id = request.member_id});
   Group& group = FindOrAdd(group_id);
@@ -146,7 +156,9 @@ bool GroupTable::TryReplayGroup(wire::Reader& key_reader, std::optional<absl::st
   if (bytes.has_value()) {
     proto::GroupMetadataValue value;
     if (!DecodeRecordValue(*bytes, value)) return false;
-    FindOrAdd(key.group).membership.Restore(value);
+    Group& group = FindOrAdd(key.group);
+    group.membership.Restore(value);
+    group.CountMemory();
   } else {
     ApplyGroupTombstone(key.group);
   }
@@ -158,7 +170,10 @@ void GroupTable::ApplyGroupTombstone(absl::string_view group_id) {
   if (found == groups_.end()) return;
   Group& group = *found->second;
   // Kafka also writes this tombstone when a group moves to KIP-848 and takes its offsets along.
-  if (!group.offsets.empty()) return group.membership.Restore({});
+  if (!group.offsets.empty()) {
+    group.membership.Restore({});
+    return group.CountMemory();
+  }
   deadlines_.erase({group.scheduled_ms, group.id});
   groups_.erase(found);
 }
@@ -177,12 +192,14 @@ void GroupTable::OnLoaded() {
   }
   // A crash may have come between the deletion of a topic and the tombstones of its offsets.
   DeleteOffsetsOfDeletedTopics();
+  context_.counts.memory.OnLoaded();
   next_expiry_ms_ = context_.host.now_ms() + context_.config.offsets_retention_check_interval_ms;
 }
 
 // --- Time.
 
 void GroupTable::Reschedule(Group& group) {
+  group.CountMemory();
   const int64_t deadline_ms = group.membership.next_deadline_ms();
   if (deadline_ms == group.scheduled_ms) return;
   deadlines_.erase({group.scheduled_ms, group.id});

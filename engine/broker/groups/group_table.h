@@ -77,8 +77,19 @@ class GroupTable final : public StateMachine {
  private:
   struct Group {
     Group(GroupContext& context, absl::string_view group_id)
-        : id(group_id), membership(context, id), offsets(context, id) {}
+        : memory(context.counts.memory),
+          id(group_id),
+          membership(context, id),
+          offsets(context, id) {
+      CountMemory();
+    }
+    ~Group() { memory.Add(-counted_bytes); }
 
+    // The offsets count their own memory.
+    void CountMemory();
+
+    GroupMemory& memory;
+    int64_t counted_bytes = 0;
     const std::string id;
     ClassicGroup membership;
     GroupOffsets offsets;
@@ -87,7 +98,7 @@ class GroupTable final : public StateMachine {
 
   Group* Find(absl::string_view group_id) const;
   Group& FindOrAdd(absl::string_view group_id);
-  // Follows every call that may have moved the deadline of the membership.
+  // Follows every call that may have changed the deadline or the size of the membership.
   void Reschedule(Group& group);
 
   bool TryReplayOffset(wire::Reader& key_reader, std::optional<absl::string_view> bytes);

@@ -20,12 +20,16 @@ namespace gyre {
 namespace {
 
 // Every record repeats the group's id, so a small request can ask for a large write.
-constexpr size_t kMaxCommitBytes = 64 << 20;
+size_t MaxCommitBytes(const GroupMemory& memory) {
+  return static_cast<size_t>(std::clamp<int64_t>(memory.share_bytes(), 8 << 20, 64 << 20));
+}
+
 // The most that the numbers and lengths of an offset's record take.
 constexpr size_t kFixedRecordBytes = 56;
 constexpr int64_t kDefaultRetention = -1;
 
-bool FitsInLog(const proto::OffsetCommitRequest& request, size_t max_record_bytes) {
+bool FitsInLog(const proto::OffsetCommitRequest& request, size_t max_record_bytes,
+               size_t max_bytes) {
   size_t total_bytes = 0;
   for (const auto& topic : request.topics) {
     for (const auto& partition : topic.partitions) {
@@ -35,7 +39,7 @@ bool FitsInLog(const proto::OffsetCommitRequest& request, size_t max_record_byte
       total_bytes += size_bytes;
     }
   }
-  return total_bytes <= kMaxCommitBytes;
+  return total_bytes <= max_bytes;
 }
 
 int64_t ExpireTimeMs(int64_t now_ms, int64_t retention_ms) {
@@ -69,16 +73,22 @@ GroupTable::PartitionErrors GroupTable::CommitOffsets(const proto::OffsetCommitR
 }
 
 ErrorCode GroupTable::AdmitCommit(const proto::OffsetCommitRequest& request) {
-  if (!FitsInLog(request, context_.host.max_record_bytes())) {
+  const size_t max_bytes = MaxCommitBytes(context_.counts.memory);
+  if (!FitsInLog(request, context_.host.max_record_bytes(), max_bytes)) {
     LOG_EVERY_N(WARNING, 100) << "group " << QuotedForLog(request.group_id)
-                              << " refuses a commit of more than " << kMaxCommitBytes
+                              << " refuses a commit of more than " << max_bytes
                               << " bytes, or more than " << context_.host.max_record_bytes()
                               << " for one partition; commit less at a time";
     return ErrorCode::kInvalidCommitOffsetSize;
   }
   const int32_t generation = request.generation_id_or_member_epoch;
   Group* group = Find(request.group_id);
-  if (group == nullptr) return generation < 0 ? ErrorCode::kNone : ErrorCode::kGroupIdNotFound;
+  if (group == nullptr) {
+    if (generation >= 0) return ErrorCode::kGroupIdNotFound;
+    return context_.counts.memory.AdmitsNewGroup(request.group_id)
+               ? ErrorCode::kNone
+               : ErrorCode::kInvalidCommitOffsetSize;
+  }
   const ErrorCode error =
       group->membership.AdmitCommit({request.member_id, request.group_instance_id, generation});
   Reschedule(*group);
@@ -97,6 +107,14 @@ ErrorCode GroupTable::CommitOffset(const proto::OffsetCommitRequest& request,
                                << max_length;
     return ErrorCode::kOffsetMetadataTooLarge;
   }
+  GroupOffsets& offsets = FindOrAdd(request.group_id).offsets;
+  GroupMemory& memory = context_.counts.memory;
+  // The first question spares a commit the search while there is room.
+  if (!memory.HasRoomFor(GroupOffsets::BytesOfFirst(topic, metadata)) &&
+      !memory.AdmitsGrowth(request.group_id,
+                           offsets.BytesAddedBy(topic, partition.partition_index, metadata))) {
+    return ErrorCode::kInvalidCommitOffsetSize;
+  }
   const int64_t now_ms = context_.host.wall_time_ms();
   const proto::OffsetCommitValue value{
       .offset = partition.committed_offset,
@@ -105,7 +123,7 @@ ErrorCode GroupTable::CommitOffset(const proto::OffsetCommitRequest& request,
       .commit_timestamp = now_ms,
       .expire_timestamp = ExpireTimeMs(now_ms, request.retention_time_ms),
       .topic_id = topic_id};
-  FindOrAdd(request.group_id).offsets.Commit(topic, partition.partition_index, value);
+  offsets.Commit(topic, partition.partition_index, value);
   return ErrorCode::kNone;
 }
 

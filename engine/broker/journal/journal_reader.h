@@ -24,6 +24,8 @@ class JournalReader {
   bool done() const { return offset_ >= end_offset_; }
   // Whole batches, valid until the next call; none where compaction removed the rest of the log.
   absl::StatusOr<absl::string_view> NextSlice();
+  // Frees the bytes of the latest slice.
+  void ReleaseSlice() { std::string().swap(bytes_); }
 
  private:
   const PartitionLog& log_;

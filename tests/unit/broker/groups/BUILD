@@ -95,3 +95,12 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "group_memory_test",
+    deps = [
+        ":table_host",
+        "//engine/broker/groups:group_memory",
+        "//proto:group_api",
+    ],
+)

@@ -1,0 +1,84 @@
+// The memory of groups: its count, and the refusals at its bounds.
+#include "engine/broker/groups/group_memory.h"
+
+#include <string>
+#include <utility>
+
+#include "gtest/gtest.h"
+#include "proto/offset_commit.h"
+#include "tests/unit/broker/groups/table_host.h"
+
+namespace gyre {
+namespace {
+
+using enum ErrorCode;
+
+ErrorCode Commit(TableHost& host, absl::string_view group, absl::string_view metadata = "") {
+  proto::OffsetCommitRequest request{.group_id = group};
+  request.topics.push_back({.name = "t", .partitions = {{.committed_metadata = metadata}}});
+  return host.table.CommitOffsets(request).of_partitions.at(0);
+}
+
+JoinResult Join(TableHost& host, absl::string_view group, size_t subscription_bytes) {
+  JoinRequest request{.protocol_type = "consumer",
+                      .profile = {.session_timeout_ms = 10'000,
+                                  .protocols = {{"range", std::string(subscription_bytes, 's')}}}};
+  JoinResult joined{.error = kRequestTimedOut};
+  host.table.Join(group, std::move(request),
+                  [&](JoinResult result) { joined = std::move(result); });
+  host.AdvanceMs(host.config.initial_rebalance_delay_ms);
+  return joined;
+}
+
+ErrorCode Assign(TableHost& host, absl::string_view group, const JoinResult& joined, size_t bytes) {
+  ErrorCode error = kRequestTimedOut;
+  host.table.Sync(group,
+                  {.member_id = joined.member_id,
+                   .generation = joined.generation,
+                   .assignments = {{joined.member_id, std::string(bytes, 'a')}}},
+                  [&](const SyncResult& result) { error = result.error; });
+  return error;
+}
+
+TEST(GroupMemoryTest, TheCountFollowsOffsetsMembersAndAssignmentsBackToZero) {
+  TableHost host;
+  const GroupMemory& memory = host.counts.memory;
+  ASSERT_EQ(Commit(host, "g"), kNone);
+  const int64_t small_bytes = memory.used_bytes();
+  ASSERT_EQ(Commit(host, "g", std::string(4000, 'm')), kNone);
+  EXPECT_GE(memory.used_bytes(), small_bytes + 4000);
+  ASSERT_EQ(Commit(host, "g"), kNone);
+  EXPECT_EQ(memory.used_bytes(), small_bytes);
+  ASSERT_EQ(Assign(host, "g", Join(host, "g", 100'000), 200'000), kNone);
+  EXPECT_GE(memory.used_bytes(), 300'000);
+  host.AdvanceMs(20'000);
+  EXPECT_EQ(memory.used_bytes(), small_bytes);
+  ASSERT_EQ(host.table.Delete("g"), kNone);
+  EXPECT_EQ(memory.used_bytes(), 0);
+}
+
+TEST(GroupMemoryTest, SubscriptionsAndAssignmentsStayWithinTheShare) {
+  TableHost host;
+  host.counts.memory.SetLimits({.share_bytes = 100'000});
+  EXPECT_EQ(Join(host, "g", 200'000).error, kGroupMaxSizeReached);
+  const JoinResult joined = Join(host, "g", 1000);
+  ASSERT_EQ(joined.error, kNone);
+  EXPECT_EQ(Assign(host, "g", joined, 200'000), kUnknownServerError);
+  EXPECT_LT(host.counts.memory.used_bytes(), 100'000);
+}
+
+TEST(GroupMemoryTest, GroupsThatWereStoredAboveTheShareGoOn) {
+  TableHost writer;
+  for (int i = 0; i < 500; ++i) ASSERT_EQ(Commit(writer, std::to_string(i)), kNone);
+  TableHost host;
+  host.counts.memory.SetLimits({.share_bytes = 100'000});
+  for (const auto& [key, value] : writer.log) ASSERT_TRUE(host.table.TryReplay(key, value));
+  host.table.OnLoaded();
+  EXPECT_EQ(host.counts.memory.used_bytes(), writer.counts.memory.used_bytes());
+  EXPECT_EQ(Commit(host, "new"), kInvalidCommitOffsetSize);
+  EXPECT_EQ(Commit(host, "7", "more metadata"), kNone);
+  EXPECT_EQ(Join(host, "7", 1000).error, kNone);
+}
+
+}  // namespace
+}  // namespace gyre
