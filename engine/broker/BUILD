@@ -12,6 +12,7 @@ gyre_cc_library(
     srcs = ["broker.cc"],
     hdrs = ["broker.h"],
     deps = [
+        ":broker_memory",
         "//engine/base:clock",
         "//engine/base:random",
         "//engine/base:status_macros",
@@ -43,6 +44,7 @@ gyre_cc_library(
         "//engine/metrics:metric_registry",
         "//engine/network/request:request_handler",
         "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/record:codec_memory",
         "//engine/storage:log_manager",
         "//engine/storage/cleaning:log_cleaner",
         "//engine/storage/directory:data_directory",
@@ -51,5 +53,15 @@ gyre_cc_library(
         "//engine/timer",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "broker_memory",
+    srcs = ["broker_memory.cc"],
+    hdrs = ["broker_memory.h"],
+    deps = [
+        "//engine/broker/api:request_context",
+        "//engine/broker/groups:group_memory",
     ],
 )

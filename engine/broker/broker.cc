@@ -33,13 +33,23 @@ LogConfig MetadataLogConfig(const MetadataLogSettings& settings) {
   return config;
 }
 
+BrokerConfig FitToMemory(BrokerConfig config, const BrokerMemory& memory) {
+  config.producers.max_states = std::min(config.producers.max_states, memory.max_producer_states);
+  config.fetch_session_cache_bytes =
+      std::min(config.fetch_session_cache_bytes, memory.fetch_session_cache_bytes);
+  return config;
+}
+
 }  // namespace
 
 Broker::Broker(const BrokerOptions& options, DirectorySet directories)
     : options_(options),
-      config_(options.config),
+      config_(FitToMemory(options.config, options.memory)),
       random_(options.seed),
       directories_(std::move(directories)),
+      item_memory_(options.memory.items, *options.lane,
+                   [this](RequestContext context) { request_handler_.Resume(std::move(context)); }),
+      codec_memory_(options.memory.codec_bytes),
       quotas_(config_.quota_windows, *options.clock, options.assign_address_rates),
       produce_purgatory_(*options.clock, *options.timer, *options.lane),
       fetch_purgatory_(*options.clock, *options.timer, *options.lane),
@@ -51,7 +61,7 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
   config_.cluster_id = directory().cluster_id();
   groups_ = std::make_unique<GroupCoordinator>(
       GroupCoordinatorOptions{config_.groups, metadata_, replicas_, *options.clock, *options.timer,
-                              *options.lane, options.seed});
+                              *options.lane, options.seed, options.memory.groups});
   services_.groups = groups_.get();
   cleaner_ = MakeCleaner();
   MetadataStoreOptions store;
@@ -71,6 +81,8 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
   };
   metadata_store_ = std::make_unique<MetadataStore>(store);
   services_.quotas = &quotas_;
+  services_.item_memory = &item_memory_;
+  services_.codec_memory = &codec_memory_;
   services_.fetch_sessions = &fetch_sessions_;
   services_.controller = metadata_store_.get();
 }
@@ -98,6 +110,7 @@ Broker::~Broker() {
   if (metrics_ == nullptr) return;
   metrics_->RemoveCallbackGauges(this);
   metrics_->RemoveCollector(&quotas_);
+  metrics_->RemoveCollector(&item_memory_);
   metrics_->RemoveCollector(&fetch_sessions_);
   metrics_->RemoveCollector(collector_.get());
   metrics_->RemoveCollector(cleaner_.get());
@@ -233,6 +246,7 @@ void Broker::WriteCheckpoints() {
 }
 
 void Broker::DropDelayed() {
+  item_memory_.Shutdown();
   produce_purgatory_.Shutdown();
   fetch_purgatory_.Shutdown();
   if (authenticator_ != nullptr) authenticator_->delayed_answers().Shutdown();
@@ -259,6 +273,7 @@ void Broker::AddMetrics(MetricRegistry& metrics) {
   counts_.Register(metrics);
   collector_ = std::make_unique<BrokerCollector>(config_, metadata_, *metadata_store_, replicas_);
   metrics.AddCollector(&quotas_);
+  metrics.AddCollector(&item_memory_);
   metrics.AddCollector(&fetch_sessions_);
   metrics.AddCollector(collector_.get());
   metrics.AddCollector(cleaner_.get());

@@ -21,6 +21,7 @@
 #include "engine/base/uuid.h"
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
+#include "engine/broker/broker_memory.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/metadata_store.h"
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
@@ -37,6 +38,7 @@
 #include "engine/fs/file_system.h"
 #include "engine/network/request/request_handler.h"
 #include "engine/purgatory/delayed_operation_purgatory.h"
+#include "engine/record/codec_memory.h"
 #include "engine/storage/directory/data_directory.h"
 #include "engine/storage/directory/directory_set.h"
 #include "engine/storage/log/flusher.h"
@@ -75,6 +77,7 @@ struct BrokerOptions {
   BufferAllocator* response_allocator = nullptr;
   // Hands the quotas of `ip` entities to the server's network. May be empty.
   ClientQuotas::AssignAddressRates assign_address_rates;
+  BrokerMemory memory;
 };
 
 class Broker {
@@ -149,6 +152,8 @@ class Broker {
   BrokerConfig config_;
   Random random_;
   DirectorySet directories_;
+  ItemMemory item_memory_;  // outlives every part that holds a request
+  CodecMemory codec_memory_;
   ClientQuotas quotas_;
   AclSettings acl_settings_;
   std::unique_ptr<Authorizer> authorizer_;        // null: everything is allowed

@@ -1,5 +1,7 @@
 #include "tools/gyred/broker_server.h"
 
+#include <malloc.h>
+
 #include <algorithm>
 #include <atomic>
 #include <utility>
@@ -48,6 +50,9 @@ constexpr int64_t kDrainSliceMs = 100;
 constexpr int64_t kCleanerMemoryShare = 16;
 // The buffers of the write-ahead logs may take a quarter of that eighth.
 constexpr int64_t kWalMemoryShare = 32;
+// The broker's items, codecs and state get half of the answers' part, since records stay in their
+// files, and this much of the fixed part that the memory plan leaves to the program.
+constexpr int64_t kBrokerFixedBytes = 16 << 20;
 // The room that a produce request needs beside the largest batch.
 constexpr int64_t kBesideRecordsBytes = 64 * 1024;
 
@@ -140,6 +145,25 @@ absl::Status SetMemoryLimit(const BrokerServerOptions& options, SocketServerOpti
   return absl::OkStatus();
 }
 
+// By default glibc raises both thresholds to the largest block that was freed, after which the
+// heap of every thread keeps up to 64 MiB.
+void LimitIdleHeap(int64_t limit_bytes) {
+  const auto block_bytes =
+      static_cast<int>(std::clamp<int64_t>(limit_bytes / 128, 1 << 20, 4 << 20));
+  mallopt(M_MMAP_THRESHOLD, block_bytes);
+  mallopt(M_TRIM_THRESHOLD, 2 * block_bytes);
+}
+
+BrokerMemory MemoryOfBroker(const MemoryPlan& plan, int64_t limit_bytes) {
+  const BrokerMemory memory = PlanBrokerMemory(kBrokerFixedBytes + plan.response_bytes / 2,
+                                               DefaultMemoryLimit().total_bytes - limit_bytes);
+  LOG(INFO) << "the memory limit has room for " << memory.groups.share_bytes
+            << " bytes of groups, fetch_session_cache_bytes up to "
+            << memory.fetch_session_cache_bytes << " and max_producer_states up to "
+            << memory.max_producer_states;
+  return memory;
+}
+
 }  // namespace
 
 absl::Status SetDefaultMemoryLimit(const BrokerServerOptions& options,
@@ -168,6 +192,7 @@ struct BrokerServer::State {
   MetricRegistry* metrics = nullptr;
   const Clock& clock = Clock::Real();
   uring::Features features;
+  BrokerMemory broker_memory;
   std::unique_ptr<FileSystem> own_file_system;
   ApiRequestHandler handler;  // attached once the broker is open
 
@@ -300,6 +325,10 @@ absl::Status BrokerServer::OpenNetwork() {
   GYRE_RETURN_IF_ERROR(state.server->Open());
   GYRE_ASSIGN_OR_RETURN(const MemoryPlan plan, PlanMemory(network));
   writes.window_bytes = plan.cache_bytes;
+  if (network.memory_limit_bytes > 0) {
+    LimitIdleHeap(network.memory_limit_bytes);
+    state.broker_memory = MemoryOfBroker(plan, network.memory_limit_bytes);
+  }
   state.write_path = std::make_unique<WritePath>(writes, *state.timer, state.clock);
   state.write_path->direct_io().gate.SetHandlerCount(network.num_io_threads);
   state.metrics->AddCollector(state.write_path.get());
@@ -314,6 +343,7 @@ absl::Status BrokerServer::OpenBroker() {
                         ReadSaslSettings(broker.config.security, state.options.network.listeners));
   broker.sasl = std::make_shared<const SaslSettings>(std::move(sasl));
   broker.config.certificates = state.security.get();
+  broker.memory = state.broker_memory;
   broker.log_dir = state.options.log_dir;
   broker.lost_directory_ids = state.options.lost_directory_ids;
   broker.min_free_bytes = state.options.min_free_bytes;

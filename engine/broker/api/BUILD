@@ -9,14 +9,23 @@ package(default_visibility = [
 
 gyre_cc_library(
     name = "request_context",
-    srcs = ["request_context.cc"],
-    hdrs = ["request_context.h"],
+    srcs = [
+        "item_memory.cc",
+        "request_context.cc",
+    ],
+    hdrs = [
+        "item_memory.h",
+        "request_context.h",
+    ],
     deps = [
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/quotas:mutation_gate",
         "//engine/broker/quotas:quota_ticket",
+        "//engine/concurrent:continuation",
+        "//engine/concurrent:mutex",
         "//engine/memory:buffer",
         "//engine/memory:buffer_allocator",
+        "//engine/metrics:exposition",
         "//engine/network/request",
         "//engine/network/request:network_send",
         "//proto:frame",

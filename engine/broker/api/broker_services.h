@@ -13,8 +13,10 @@ class Authenticator;
 class Authorizer;
 class ClientQuotas;
 class Clock;
+class CodecMemory;
 class FetchSessionCache;
 class GroupCoordinator;
+class ItemMemory;
 class MetadataCache;
 class MetadataController;
 class ReplicaManager;
@@ -34,6 +36,8 @@ struct BrokerServices {
   GroupCoordinator* groups = nullptr;           // never null while requests are served
   Authenticator* authenticator = nullptr;       // null: no listener has SASL
   Authorizer* authorizer = nullptr;             // null: everything is allowed
+  ItemMemory* item_memory = nullptr;            // null: each request is bounded on its own
+  CodecMemory* codec_memory = nullptr;          // null: no bound
 };
 
 }  // namespace gyre

@@ -28,15 +28,43 @@
 
 namespace gyre {
 
+class ItemMemory;
 class QuotaTicket;
 
 // A processor completes no answer with more partitions, since its other connections wait meanwhile.
 inline constexpr size_t kMaxInlinePartitionCount = 512;
 
+// A request's part of the ItemMemory, which the destructor gives back.
+class ItemLease {
+ public:
+  ItemLease() = default;
+  ItemLease(ItemLease&& other) noexcept { *this = std::move(other); }
+  ItemLease& operator=(ItemLease&& other) noexcept {
+    std::swap(memory_, other.memory_);
+    std::swap(running_bytes_, other.running_bytes_);
+    std::swap(waiting_bytes_, other.waiting_bytes_);
+    return *this;
+  }
+  ~ItemLease() {
+    if (memory_ != nullptr) Release();
+  }
+
+ private:
+  friend class ItemMemory;
+
+  void Release();
+
+  ItemMemory* memory_ = nullptr;
+  int64_t running_bytes_ = 0;
+  int64_t waiting_bytes_ = 0;
+};
+
 class RequestContext {
  public:
   // The most memory that the arrays of one decoded request may take.
   static constexpr size_t kMaxDecodedBytes = size_t{64} << 20;
+  // The most that one request may take by the estimate of Decode, under any memory limit.
+  static constexpr int64_t kMaxItemBytes = int64_t{512} << 20;
 
   RequestContext(RequestPtr request, BufferAllocator* allocator, ErrorMetrics* errors, ApiKey api,
                  int16_t version, int32_t correlation_id, absl::string_view client_id,
@@ -70,16 +98,24 @@ class RequestContext {
   // For MetadataController. See QuotaTicket::TryChargeMutations.
   MutationGate MakeMutationGate(bool may_refuse) const;
 
-  // False when the body is malformed: the connection is then being closed and
-  // the context is spent. Bytes after the body are ignored, as Kafka does.
+  // Null, the initial value, bounds each request on its own.
+  void set_item_memory(ItemMemory* memory) { item_memory_ = memory; }
+
+  // False spends the context: the body is malformed or too large and the connection is being
+  // closed, or the request is deferred (item_memory.h) and the handler will be called anew. So a
+  // handler does nothing before this call. Bytes after the body are ignored, as Kafka does.
   template <typename Message>
   bool Decode(Message& message) {
     wire::Reader reader(body_);
-    reader.set_allocation_limit(kMaxDecodedBytes);
-    if (message.Decode(reader, version_)) return true;
-    Close("malformed request body");
-    return false;
+    const size_t item_limit = SetLimits(reader);
+    message.Decode(reader, version_);
+    return TryAdmit(reader, item_limit, ConfigListCount(message));
   }
+  // Precedes a wait for a time that the client chooses, during which the request keeps `item_count`
+  // items. False: there is no room, so the handler answers now, and the connection pauses briefly.
+  bool TryWait(size_t item_count, int64_t wait_ms);
+  // The decoded request is gone, and the answer does not depend on its size.
+  void ReleaseItems() { lease_ = ItemLease(); }
 
   // `slices` fill the response's external records, in order. Buffers are the window's blocks.
   template <typename Response>
@@ -91,7 +127,7 @@ class RequestContext {
   void ReplyAs(const Response& response, int16_t version,
                absl::Span<NetworkSend::Part> slices = {}) {
     const size_t size_bytes = proto::ResponseSize(response, version);
-    if (size_bytes > INT32_MAX) return Close("the answer is larger than a frame's 2 GiB");
+    if (!CheckAnswerSize(size_bytes)) return;
     Buffer buffer = allocator_->Allocate(static_cast<uint32_t>(size_bytes));
     wire::Writer writer(buffer.data(), size_bytes);
     const int32_t throttle_time_ms = quota_ == nullptr ? 0 : SettleQuota(size_bytes, slices);
@@ -120,6 +156,21 @@ class RequestContext {
   }
 
  private:
+  friend class ItemMemory;
+
+  // The items of the request that are each answered with all configs of a resource.
+  template <typename Message>
+  static size_t ConfigListCount([[maybe_unused]] const Message& message) {
+    if constexpr (Message::kApiKey == ApiKey::kDescribeConfigs) return message.resources.size();
+    if constexpr (Message::kApiKey == ApiKey::kCreateTopics) return message.topics.size();
+    return 0;
+  }
+  // Returns the reader's item limit.
+  size_t SetLimits(wire::Reader& reader) const;
+  bool TryAdmit(const wire::Reader& reader, size_t item_limit, size_t config_list_count);
+  // False: the connection is being closed.
+  bool CheckAnswerSize(size_t size_bytes);
+
   template <typename Response>
   static Response Throttled(Response response, [[maybe_unused]] int32_t time_ms) {
     if constexpr (requires { response.throttle_time_ms; }) response.throttle_time_ms = time_ms;
@@ -136,6 +187,11 @@ class RequestContext {
   int16_t version_;
   int32_t correlation_id_;
   bool starts_on_processor_ = false;
+  bool has_turn_ = false;  // The request was deferred, and lease_ is granted.
+  int32_t pause_ms_ = 0;
+  int64_t text_bytes_ = 0;  // of the body, without its records
+  ItemMemory* item_memory_ = nullptr;
+  ItemLease lease_;
   absl::string_view client_id_;
   absl::string_view body_;
   std::shared_ptr<QuotaTicket> quota_;

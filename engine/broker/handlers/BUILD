@@ -24,6 +24,7 @@ gyre_cc_library(
         "//engine/broker/quotas:quota_ticket",
         "//engine/concurrent:blocking",
         "//engine/network/request:request_handler",
+        "//engine/record:codec_memory",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

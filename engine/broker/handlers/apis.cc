@@ -15,6 +15,7 @@
 #include "engine/broker/quotas/client_quotas.h"
 #include "engine/broker/quotas/quota_ticket.h"
 #include "engine/concurrent/blocking.h"
+#include "engine/record/codec_memory.h"
 
 namespace gyre {
 
@@ -55,17 +56,26 @@ const ServedApi* ServedApiOf(const Request& request) {
   return FindServedApi(static_cast<ApiKey>(wire::Reader(frame).ReadInt16()));
 }
 
+void Handle(const ServedApi& api, const BrokerServices& services, RequestContext context) {
+  // Other APIs expand only stored batches, which their own Produce has paid for.
+  const CodecScope codecs(services.codec_memory,
+                          api.key == ApiKey::kProduce
+                              ? CodecScope::ExpansionOf(std::ssize(context.request()->frame()))
+                              : CodecScope::kUnbounded);
+  api.handle(services, std::move(context));
+}
+
 void HandleUnderQuotas(const ServedApi& api, const BrokerServices& services,
                        RequestContext context) {
   // A stranger has no user yet, and must not spend the budget of a client id.
-  if (AwaitsLogin(context.session())) return api.handle(services, std::move(context));
+  if (AwaitsLogin(context.session())) return Handle(api, services, std::move(context));
   const std::shared_ptr<QuotaTicket> ticket =
       services.quotas->TicketFor(api.key, context.session().principal(), context.client_id());
-  if (ticket == nullptr) return api.handle(services, std::move(context));
+  if (ticket == nullptr) return Handle(api, services, std::move(context));
   const int64_t start_ns = services.clock.NowNs();
   ticket->ChargeRequest(context.request()->frame().size());
   context.set_quota(ticket);
-  api.handle(services, std::move(context));
+  Handle(api, services, std::move(context));
   ticket->ChargeHandlerTime(services.clock.NowNs() - start_ns);
 }
 
@@ -145,9 +155,18 @@ void ApiRequestHandler::Serve(RequestPtr request, bool on_processor) {
                          version, correlation_id, header.client_id.value_or(""),
                          reader.ReadRaw(reader.remaining()));
   context.set_starts_on_processor(on_processor);
+  context.set_item_memory(services_->item_memory);
   if (services_->quotas->has_rules())
     return HandleUnderQuotas(*api, *services_, std::move(context));
-  api->handle(*services_, std::move(context));
+  Handle(*api, *services_, std::move(context));
+}
+
+void ApiRequestHandler::Resume(RequestContext context) const {
+  const ServedApi& api = *FindServedApi(context.api());
+  const std::shared_ptr<QuotaTicket> ticket = context.quota();
+  const int64_t start_ns = services_->clock.NowNs();
+  Handle(api, *services_, std::move(context));
+  if (ticket != nullptr) ticket->ChargeHandlerTime(services_->clock.NowNs() - start_ns);
 }
 
 }  // namespace gyre

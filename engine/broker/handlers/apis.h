@@ -41,6 +41,9 @@ class ApiRequestHandler : public RequestHandler {
   int16_t ApiOf(const Request& request) const override;
   bool RunsAlone(const Request& request) const override;
 
+  // Calls the handler of a request that ItemMemory has deferred.
+  void Resume(RequestContext context) const;
+
  private:
   void Serve(RequestPtr request, bool on_processor);
 

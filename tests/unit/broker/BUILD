@@ -170,3 +170,13 @@ gyre_cc_test(
         "//engine/record:batch_builder",
     ],
 )
+
+gyre_cc_test(
+    name = "item_memory_test",
+    deps = [
+        ":broker_test_util",
+        "//engine/broker/api:request_context",
+        "//proto:fetch",
+        "//proto:metadata",
+    ],
+)

@@ -28,7 +28,7 @@ class GroupCall {
  public:
   using MakeResponse = typename Request::Response (*)(const GroupCall& call);
 
-  // Null when the request is malformed; its connection is then being closed.
+  // Null when RequestContext::Decode has spent the context.
   static std::shared_ptr<GroupCall> Decode(RequestContext context, MakeResponse make_response) {
     auto call = std::make_shared<GroupCall>(std::move(context));
     if (!call->context_.Decode(call->request)) return nullptr;
@@ -48,6 +48,7 @@ class GroupCall {
   void ReleaseRequest() {
     request = Request();
     context_.ReleaseFrame();
+    context_.ReleaseItems();
   }
 
   // An item takes far more memory in the answer than in the request, and time in a shard that other

@@ -94,5 +94,6 @@ gyre_cc_library(
         "//engine/broker/partitions:replica_manager",
         "//engine/broker/security/acl",
         "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/record:codec_memory",
     ],
 )

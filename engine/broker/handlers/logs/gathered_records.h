@@ -20,6 +20,7 @@
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
 #include "engine/purgatory/delayed_operation.h"
+#include "engine/record/codec_memory.h"
 
 namespace gyre {
 
@@ -83,7 +84,11 @@ class GatheredRecordsWait final : public DelayedOperation {
     };
     return std::all_of(ends_.begin(), ends_.end(), is_decided) && ForceComplete();
   }
-  void OnComplete() override { answer_(services_, std::move(context_), request_); }
+  void OnComplete() override {
+    // After a wait, the scope of the request's start is over.
+    const CodecScope codecs(services_.codec_memory, CodecScope::kUnbounded);
+    answer_(services_, std::move(context_), request_);
+  }
   void OnDrop() override { context_.Close("the broker stops"); }
 
   const BrokerServices& services_;

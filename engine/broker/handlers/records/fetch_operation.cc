@@ -99,6 +99,10 @@ void FetchOperation::Start() {
   ReadAll();
   const bool can_get_records = found_count_ > 0 || (session_ != nullptr && session_->has_resting());
   if (!needs_read_ && (MustAnswer() || max_wait_ms_ <= 0 || !can_get_records)) return Answer();
+  if (!context_.TryWait(topics_.size() + partition_count_, max_wait_ms_)) {
+    if (!needs_read_) return Answer();
+    RequestComplete();  // A handler reads and answers.
+  }
   // A fetch that wants more than the next batch may be checked thousands of times.
   if (min_bytes_ <= 1 && partition_count_ <= kMaxInlinePartitionCount) {
     CheckInline(context_.request()->inline_lane());

@@ -113,6 +113,7 @@ void ProduceOperation::AfterAppends() {
       }
       CountAppend(state);
       state.append.records = absl::string_view();
+      std::string().swap(state.append.rewritten);
     }
   }
   context_.ReleaseFrame();

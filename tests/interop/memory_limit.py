@@ -1,0 +1,274 @@
+"""memory_limit_bytes holds against requests that are small on the wire and large in the broker."""
+import concurrent.futures
+import contextlib
+import os
+import select
+import struct
+
+import calls
+import kafka_wire as wire
+from harness import Gyred, Skip, check, check_equal
+from limited import MIB, LimitedGyred
+from messages import Client, Codec, schemas
+
+TOPIC = "t"
+FRAME_BYTES = 8_000_000
+MOST_ITEMS = 49_000  # that the smallest limit admits
+INVALID_COMMIT_OFFSET_SIZE, GROUP_MAX_SIZE_REACHED = 28, 81
+ZSTD = 4
+CONFIG_LISTS = {("CreateTopicsRequest", "topics"), ("DescribeConfigsRequest", "resources")}
+
+
+def at_once(count, function):
+    with concurrent.futures.ThreadPoolExecutor(count) as pool:
+        return list(pool.map(function, range(count)))
+
+
+# --- Items.
+
+class Many:
+    """An array of `count` items; as many as fill a frame without a count. Counted items differ if they can."""
+
+    def __init__(self, count=None, **values):
+        self.count, self.values = count, values
+
+
+class ManyCodec(Codec):
+    MARK = b"~~~~"
+
+    def _write_field(self, field, value):
+        if not isinstance(value, Many):
+            return super()._write_field(field, value)
+        marks = {"string": self.MARK, "int32": wire.Reader(self.MARK).int32()} if value.count else {}
+        if layout := self.message.structs.get(field.base):
+            key = next((f for f in self._fields(layout)[0] if f.base in marks and not f.array), None)
+            item = self._write(field.base, ({key.name: marks[key.base]} if key else {}) | value.values)
+        else:
+            item = self._write(field.base, marks.get(field.base, b"" if field.base in ("string", "uuid") else 0))
+        count = value.count or FRAME_BYTES // len(item)
+        items = item * count
+        if self.MARK in item:
+            items = b"".join(item.replace(self.MARK, b"%04x" % n) for n in range(count))
+        return self._write_length(range(count), wire.int32) + items
+
+    def arrays(self, layout, many):
+        """For each array at any depth: its path, and values in which that array is `many`."""
+        fields = self._fields(layout)[0]
+        around = {f.name: TOPIC for f in fields if f.base == "string" and not f.array}
+        around |= {f.name: 1 for f in fields if f.name == "acks"}
+        for field in (f for f in fields if f.array):
+            yield field.name, around | {field.name: many}
+            if inner := self.message.structs.get(field.base):
+                for path, values in self.arrays(inner, many):
+                    yield f"{field.name}.{path}", around | {field.name: [values]}
+
+
+def send(client, codec, values):
+    client.send(codec.message.number, codec.version, codec.encode(values), codec.flexible)
+
+
+def is_answered(port, codec, values):
+    with Client(port) as client:
+        try:
+            send(client, codec, values)
+            client.receive()
+            return True
+        except wire.Closed:
+            return False
+
+
+def served_arrays(port):
+    """The codec of the newest version that has each array of each served API."""
+    with Client(port) as client:
+        served = client.api_versions()[1]
+    names = {message.number: name for name, message in schemas().items() if name.endswith("Request")}
+    codecs = {}
+    for key, (low, high) in served.items():
+        for version in range(low, high + 1):
+            codec = ManyCodec(names[key], version)
+            codecs |= {(names[key], path): codec for path, _ in codec.arrays(codec.message.root, None)}
+    return codecs
+
+
+def every_array_of_every_api_is_bounded(binary, scratch):
+    with LimitedGyred(binary, os.path.join(scratch, "items"), ["--auto_create_topics_enable=false"]) as server:
+        with Client(server.port) as client:
+            calls.create_topic(client, TOPIC)
+            calls.await_coordinator(client)
+        codecs = served_arrays(server.port)
+        check(len(codecs) > 50, f"only {len(codecs)} arrays were found")
+        for (name, path), codec in codecs.items():
+            def answers(many, codec=codec, path=path):
+                return is_answered(server.port, codec, dict(codec.arrays(codec.message.root, many))[path])
+            answered_full_frame = answers(Many())
+            server.check_peak(f"a full frame of {name} {path}")
+            check(not answered_full_frame, f"a full frame of {name} {path} was answered")
+            # A resource that is answered with all its configs counts as nine items.
+            count = MOST_ITEMS // (10 if (name, path) in CONFIG_LISTS else 1)
+            check(answers(Many(count)), f"{count} of {name} {path} were refused: {server.stderr()[-200:]}")
+            note = server.check_peak(f"{count} of {name} {path}")
+        check_equal(server.stop(), 0, "exit code")
+    return f"{len(codecs)} arrays, {note}"
+
+
+def large_requests_take_turns_and_keep_their_order(binary, scratch):
+    def produce(_):
+        large = dict(acks=1, topic_data=[dict(name=TOPIC, partition_data=[dict(index=0, records=batch)]),
+                                         dict(name="absent", partition_data=Many(40_000))])
+        with Client(server.port) as client:
+            send(client, ManyCodec("ProduceRequest", 7), large)
+            client.send(wire.PRODUCE, 7, client.produce_body(TOPIC, 0, batch))
+            return [client.produce_result(client.receive()[1], 7) for _ in range(2)]
+
+    batch = wire.batch([(None, b"v")])
+    with LimitedGyred(binary, os.path.join(scratch, "turns")) as server:
+        with Client(server.port) as client:
+            calls.create_topic(client, TOPIC)
+        for first, second in at_once(12, produce):
+            check(first[0] == second[0] == 0 and first[1] < second[1], f"errors and offsets: {first}, {second}")
+        return server.check_peak("twelve large requests at once")
+
+
+def waiting_fetches_are_bounded(binary, scratch):
+    def fetch(count):
+        client = stack.enter_context(Client(server.port))
+        partitions = Many(count, partition=0, partition_max_bytes=MIB)
+        send(client, ManyCodec("FetchRequest", 4),
+             dict(max_wait_ms=600_000, min_bytes=1, topics=[dict(topic=TOPIC, partitions=partitions)]))
+        return client
+
+    with LimitedGyred(binary, os.path.join(scratch, "fetches")) as server, contextlib.ExitStack() as stack:
+        producer = stack.enter_context(Client(server.port))
+        calls.create_topic(producer, TOPIC)
+        waiting = [fetch(2_000).socket for _ in range(40)]
+        calls.wait_until(lambda: len(select.select(waiting, [], [], 0)[0]) >= 35, "early answers", seconds=60)
+        for client in [fetch(40_000) for _ in range(6)]:
+            client.receive()
+        small = fetch(1)
+        check(not select.select([small.socket], [], [], 0.5)[0], "a small fetch did not wait beside the large ones")
+        check_equal(producer.produce(TOPIC, 0, wire.batch([(None, b"v")]))[0], 0, "the produce")
+        check(Client.decode("Fetch", 4, small.receive()[1])["responses"][0]["partitions"][0]["records"], "no records")
+        check("raise memory_limit_bytes" in server.stderr(), "the log does not name the limit")
+        return server.check_peak("waiting fetches")
+
+
+# --- Codecs.
+
+def zstd_batch(value_bytes, window_log=27):
+    """One record of zeros, in a frame like Java's at level 22: no content size, and a window of 128 MiB."""
+    def block(kind, size, content, is_last=False):
+        return struct.pack("<I", size << 3 | kind << 1 | is_last)[:3] + content
+    head = b"\0\0\0" + wire.varint(-1) + wire.varint(value_bytes)
+    head = wire.varint(len(head) + value_bytes + 1) + head
+    runs = [block(1, min(value_bytes - at, 1 << 17), b"\0") for at in range(0, value_bytes, 1 << 17)]
+    frame = b"\x28\xb5\x2f\xfd\0" + bytes([window_log - 10 << 3]) + block(0, len(head), head)
+    return wire.batch(frame + b"".join(runs) + block(0, 1, b"\0", True), count=1, attributes=ZSTD)
+
+
+def produce_errors(port, batches, topic=TOPIC):
+    with Client(port) as client:
+        data = [dict(name=topic, partition_data=[dict(index=0, records=batch) for batch in batches])]
+        answer = client.call("Produce", 9, acks=1, topic_data=data)
+        return [partition["error_code"] for partition in answer["responses"][0]["partition_responses"]]
+
+
+def decompression_is_bounded(binary, scratch):
+    with LimitedGyred(binary, os.path.join(scratch, "windows")) as server:
+        with Client(server.port) as client:
+            calls.create_topic(client, TOPIC)
+        idle_bytes = server.status_bytes("RssAnon")
+        bomb, honest = zstd_batch(127 * MIB), zstd_batch(20 * MIB)
+        errors = at_once(24, lambda n: produce_errors(server.port, [bomb if n % 2 else honest])[0])
+        note = server.check_peak("frames that announce 128 MiB")
+        check_equal(errors, [0, wire.MESSAGE_TOO_LARGE] * 12, "the errors")
+        check(server.status_bytes("RssAnon") < idle_bytes + 16 * MIB, "the idle broker keeps windows")
+        errors = produce_errors(server.port, [zstd_batch(100 * MIB, window_log=17)] * 20)
+        check_equal(errors, [0] + [wire.MESSAGE_TOO_LARGE] * 19, "the errors of one request that expands to 2 GB")
+        return note
+
+
+def recompression_and_record_errors_are_bounded(binary, scratch):
+    with LimitedGyred(binary, os.path.join(scratch, "rewrites")) as server:
+        with Client(server.port) as client:
+            calls.create_topic(client, TOPIC, configs={"compression.type": "gzip"})
+            calls.create_topic(client, "plain", configs={"compression.type": "uncompressed"})
+            calls.create_topic(client, "tight", configs={"compression.type": "zstd", "compression.zstd.level": "22",
+                                                         "max.message.bytes": str(4 * MIB)})
+            calls.create_topic(client, "keyed", configs={"cleanup.policy": "compact"})
+        errors = at_once(8, lambda n: produce_errors(server.port, [zstd_batch((60 if n % 2 else 6) * MIB, 17)])[0])
+        server.check_peak("recompression")
+        check_equal(errors, [0, wire.MESSAGE_TOO_LARGE] * 4, "the errors")
+        plain = wire.batch([(None, bytes(1_100_000))])
+        check_equal(at_once(6, lambda _: produce_errors(server.port, [plain], "tight")), [[0]] * 6, "level 22")
+        server.check_peak("recompression at level 22")
+        errors = produce_errors(server.port, [zstd_batch(1_000_000, 17)] * 200, "plain")
+        check_equal((errors[0], errors[-1]), (0, wire.MESSAGE_TOO_LARGE), "the errors of batches that grow")
+        faulty = dict(name="keyed", partition_data=Many(6_000, index=0, records=wire.batch([(None, b"")] * 100)))
+        check(is_answered(server.port, ManyCodec("ProduceRequest", 9), dict(acks=1, topic_data=[faulty])), "closed")
+        return server.check_peak("batches that grow, and faulty records")
+
+
+# --- Groups.
+
+PARTITIONS = 50
+
+
+def commit_errors(client, group, metadata=""):
+    fields = calls.commit_fields(TOPIC, dict.fromkeys(range(PARTITIONS), 7), group, metadata=metadata)
+    return {partition["error_code"] for partition in client.call("OffsetCommit", 8, **fields)["topics"][0]["partitions"]}
+
+
+def prepare_groups(client):
+    calls.create_topic(client, TOPIC, PARTITIONS)
+    calls.await_coordinator(client)
+
+
+def new_groups_are_refused_while_old_groups_go_on(binary, scratch):
+    flags = ["--group_initial_rebalance_delay_ms=0", "--log_flush=none"]
+    with LimitedGyred(binary, os.path.join(scratch, "groups"), flags) as server, Client(server.port) as client:
+        prepare_groups(client)
+        count = next((n for n in range(2_000) if commit_errors(client, f"g{n}") != {0}), None)
+        check(count, "2,000 groups were not refused")
+        check_equal(commit_errors(client, "new"), {INVALID_COMMIT_OFFSET_SIZE}, "a new group's commit")
+        check_equal(client.call("JoinGroup", 5, **calls.join_fields("new", TOPIC))["error_code"],
+                    GROUP_MAX_SIZE_REACHED, "a new group's join")
+        log = server.stderr()
+        check(0 < log.find("new groups are refused from") < log.find("is refused, because"), "the log: " + log[-400:])
+        calls.commit(client, TOPIC, {0: 8}, **calls.join_alone(client, "g0", TOPIC))
+        grown = next((n for n in range(1, count) if commit_errors(client, f"g{n}", "m" * 4000) != {0}), None)
+        check(grown, "old groups grew without a bound")
+        check_equal(commit_errors(client, f"g{count - 1}"), {0}, "a commit that replaces offsets")
+        client.call("DeleteGroups", 2, groups_names=[f"g{n}" for n in range(1, count)])
+        check_equal(commit_errors(client, "new"), {0}, "a new group's commit after the deletion")
+        return f"{count} groups, " + server.check_peak("groups")
+
+
+def a_directory_with_more_groups_than_memory_starts(binary, scratch):
+    def delete_listed():
+        listed = [group["group_id"] for group in client.call("ListGroups", 4)["groups"]]
+        results = client.call("DeleteGroups", 2, groups_names=listed)["results"]
+        left.difference_update(result["group_id"] for result in results if result["error_code"] == 0)
+        return not left
+
+    directory, left = os.path.join(scratch, "many-groups"), {f"g{n}" for n in range(1_400)}
+    with LimitedGyred(binary, directory) as server:
+        if not server.cgroup:
+            raise Skip("the machine allows no memory cgroup")
+    with Gyred(binary, directory, ["--memory_limit_bytes=-1", "--log_flush=none"]) as server:
+        with Client(server.port) as client:
+            prepare_groups(client)
+            check_equal(set().union(*(commit_errors(client, group, "m" * 4000) for group in left)), {0}, "commits")
+        check_equal(server.stop(120), 0, "exit code")
+    with LimitedGyred(binary, directory) as server, Client(server.port) as client:
+        calls.wait_until(lambda: "does not fit into memory" in server.stderr() or not server.alive(), "the load")
+        check(server.alive(), "gyred was killed while it loaded the groups")
+        check_equal(client.produce(TOPIC, 0, wire.batch([(None, b"v")]))[0], 0, "a produce")
+        calls.wait_until(delete_listed, "the deletion of all groups", pause=0.5)
+        calls.await_coordinator(client)
+        check_equal(commit_errors(client, "new"), {0}, "a new group's commit")
+        return f"{server.status_bytes('VmHWM') // MIB} MiB at most"
+
+
+ALL = [every_array_of_every_api_is_bounded, large_requests_take_turns_and_keep_their_order,
+       waiting_fetches_are_bounded, decompression_is_bounded, recompression_and_record_errors_are_bounded,
+       new_groups_are_refused_while_old_groups_go_on, a_directory_with_more_groups_than_memory_starts]
