@@ -22,6 +22,7 @@ ErrorCode Commit(TableHost& host, absl::string_view group, absl::string_view met
 JoinResult Join(TableHost& host, absl::string_view group, size_t subscription_bytes) {
   JoinRequest request{.protocol_type = "consumer",
                       .profile = {.session_timeout_ms = 10'000,
+                                  .rebalance_timeout_ms = 10'000,
                                   .protocols = {{"range", std::string(subscription_bytes, 's')}}}};
   JoinResult joined{.error = kRequestTimedOut};
   host.table.Join(group, std::move(request),
