@@ -143,7 +143,10 @@ void CoordinatorShard::RunTaken() {
         break;
       case Phase::kWaiting:
       case Phase::kLoading:
-        operation.done(ErrorCode::kCoordinatorLoadInProgress);
+        // Attempts that lack memory repeat, and must not keep clients from listing the other
+        // shards.
+        operation.done(absl::IsResourceExhausted(Health()) ? ErrorCode::kNotCoordinator
+                                                           : ErrorCode::kCoordinatorLoadInProgress);
         break;
       case Phase::kBroken:
       case Phase::kStopped:
