@@ -103,8 +103,8 @@ def every_array_of_every_api_is_bounded(binary, scratch):
             answered_full_frame = answers(Many())
             server.check_peak(f"a full frame of {name} {path}")
             check(not answered_full_frame, f"a full frame of {name} {path} was answered")
-            # A resource that is answered with all its configs counts as nine items.
-            count = MOST_ITEMS // (10 if (name, path) in CONFIG_LISTS else 1)
+            # A resource that is answered with all its configs counts as eleven items.
+            count = MOST_ITEMS // (12 if (name, path) in CONFIG_LISTS else 1)
             check(answers(Many(count)), f"{count} of {name} {path} were refused: {server.stderr()[-200:]}")
             note = server.check_peak(f"{count} of {name} {path}")
         check_equal(server.stop(), 0, "exit code")
@@ -215,7 +215,8 @@ PARTITIONS = 50
 
 def commit_errors(client, group, metadata=""):
     fields = calls.commit_fields(TOPIC, dict.fromkeys(range(PARTITIONS), 7), group, metadata=metadata)
-    return {partition["error_code"] for partition in client.call("OffsetCommit", 8, **fields)["topics"][0]["partitions"]}
+    answer = client.call("OffsetCommit", 8, **fields)
+    return {partition["error_code"] for partition in answer["topics"][0]["partitions"]}
 
 
 def prepare_groups(client):
@@ -245,10 +246,11 @@ def new_groups_are_refused_while_old_groups_go_on(binary, scratch):
 
 def a_directory_with_more_groups_than_memory_starts(binary, scratch):
     def delete_listed():
-        listed = [group["group_id"] for group in client.call("ListGroups", 4)["groups"]]
-        results = client.call("DeleteGroups", 2, groups_names=listed)["results"]
-        left.difference_update(result["group_id"] for result in results if result["error_code"] == 0)
-        return not left
+        answer = client.call("ListGroups", 4)
+        listed = [group["group_id"] for group in answer["groups"]]
+        client.call("DeleteGroups", 2, groups_names=listed)
+        left.difference_update(listed)
+        return not (left or listed or answer["error_code"])
 
     directory, left = os.path.join(scratch, "many-groups"), {f"g{n}" for n in range(1_400)}
     with LimitedGyred(binary, directory) as server:

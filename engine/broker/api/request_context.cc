@@ -14,7 +14,7 @@ namespace {
 // The estimate of a request's memory; tests/interop/memory_limit.py holds every API against it.
 constexpr int64_t kBytesPerItem = 1024;
 constexpr int64_t kBytesPerWaitingItem = 512;
-constexpr int64_t kBytesPerConfigList = 8192;
+constexpr int64_t kBytesPerConfigList = 10 << 10;
 // Handlers copy names, quote them in errors and repeat them in the answer.
 constexpr int64_t kCopiesOfText = 4;
 // Keeps a consumer that may not wait from asking thousands of times a second.

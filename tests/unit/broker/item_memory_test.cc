@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <string>
 
 #include "gtest/gtest.h"
 #include "proto/fetch.h"
