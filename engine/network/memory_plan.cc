@@ -97,6 +97,8 @@ absl::StatusOr<MemoryPlan> PlanMemory(const SocketServerOptions& options) {
   const int64_t processors = std::max<int64_t>(1, ProcessorCount(options));
   plan.pinned_bytes = std::min(plan.pinned_bytes, plan.response_bytes / kPinnedShare / processors);
   plan.response_bytes -= plan.pinned_bytes * processors;
+  if (options.has_application_part) plan.application_bytes = plan.response_bytes / 2;
+  plan.response_bytes -= plan.application_bytes;
   return plan;
 }
 

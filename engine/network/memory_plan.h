@@ -23,6 +23,8 @@ struct MemoryPlan {
   int64_t response_bytes = 0;  // of all processors; ResponseBudget::kUnbounded: no limit
   int64_t pinned_bytes = 0;    // of each processor, lent to the kernel by zero copy
   int64_t cache_bytes = 0;     // of the application, from the answers' half
+  // With has_application_part, half of what the answers' half has left after the others.
+  int64_t application_bytes = 0;
 };
 
 // INVALID_ARGUMENT when the limit has no room for one request of the largest size.

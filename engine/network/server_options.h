@@ -228,6 +228,8 @@ struct SocketServerOptions {
   // The memory that the application wants for a cache of its own, within that limit.
   // MemoryPlan::cache_bytes is the amount that the application may use.
   int64_t cache_bytes = 0;
+  // The application takes MemoryPlan::application_bytes, within that limit, for its own state.
+  bool has_application_part = false;
   // Slab memory for responses, for requests that straddle receive buffers and for
   // copied file ranges; what does not fit comes from the heap.
   int64_t slab_bytes = 64 * 1024 * 1024;  // [0, 512 GiB]

@@ -23,6 +23,7 @@ import full_disks
 import hanging_disk
 import listening
 import live_flags
+import memory_limit
 import newest_versions
 import released_state
 import server_properties
@@ -41,7 +42,8 @@ from harness import Gyred, Runner, TemporaryDirectory, check_equal
 
 WITH_THEIR_OWN_SERVERS = (startup, server_properties, starting, listening, short_memory, stopping, data_health,
                           hanging_disk, tail_consumers, topic_settings, alert_rules, takeover, standby, released_state,
-                          compacted_topics, newest_versions, setting_checks, slow_peers, crowds, full_disks)
+                          compacted_topics, newest_versions, setting_checks, slow_peers, crowds, full_disks,
+                          memory_limit)
 
 
 def run_clients(runner, port, scale, scratch):

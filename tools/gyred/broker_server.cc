@@ -155,7 +155,7 @@ void LimitIdleHeap(int64_t limit_bytes) {
 }
 
 BrokerMemory MemoryOfBroker(const MemoryPlan& plan, int64_t limit_bytes) {
-  const BrokerMemory memory = PlanBrokerMemory(kBrokerFixedBytes + plan.response_bytes / 2,
+  const BrokerMemory memory = PlanBrokerMemory(kBrokerFixedBytes + plan.application_bytes,
                                                DefaultMemoryLimit().total_bytes - limit_bytes);
   LOG(INFO) << "the memory limit has room for " << memory.groups.share_bytes
             << " bytes of groups, fetch_session_cache_bytes up to "
@@ -318,6 +318,7 @@ absl::Status BrokerServer::OpenNetwork() {
         buffer_bytes,
         wal::RoundUpToBlock(network.memory_limit_bytes / kWalMemoryShare / buffer_count)));
   }
+  network.has_application_part = true;
   WriteConfig writes = state.options.writes;
   if (writes.io != LogIo::kBuffered) network.cache_bytes = writes.window_bytes;
   state.server = std::make_unique<SocketServer>(network, state.handler);

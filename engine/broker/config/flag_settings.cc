@@ -242,7 +242,7 @@ std::vector<Setting> MemoryFlags() {
   return {
       LongSetting("memory_limit_bytes", network.memory_limit_bytes)
           .AtLeast(-1)
-          .Text("The most memory for requests, answers and buffers together. 0 means half of the "
+          .Text("The most memory for requests, answers, buffers and groups. 0 means half of the "
                 "cgroup's or the machine's memory, and -1 means no limit. At the limit requests "
                 "wait, and gyred disconnects slow readers of large answers and slow senders of "
                 "large requests."),

@@ -109,14 +109,16 @@ std::vector<Setting> StorageFlags() {
           .Between(1, INT32_MAX)
           .Text("The number of pairs of idempotent producer and partition to remember, at about "
                 "200 bytes each. Beyond that number, partitions with more than an equal share (at "
-                "least 64) forget their idlest producers, whose retries are then stored twice."),
+                "least 64) forget their idlest producers, whose retries are then stored twice. A "
+                "small memory_limit_bytes lowers the number."),
       IntSetting("max_incremental_fetch_session_cache_slots", broker.fetch_session_cache_slots)
           .Between(0, 1'000'000)
           .Text("The most fetch sessions that the broker keeps; 0 turns sessions off. A consumer "
                 "without a session names all its partitions in every fetch."),
       IntSetting("fetch_session_cache_bytes", broker.fetch_session_cache_bytes)
           .Between(1024, kGiB)
-          .Text("The most memory for the partitions of all fetch sessions."),
+          .Text("The most memory for the partitions of all fetch sessions. A small "
+                "memory_limit_bytes lowers the value."),
       IntSetting("fetch_max_bytes", broker.fetch_max_bytes)
           .Between(1024, kGiB)
           .Text("The most bytes of records in one fetch response. The first batch may exceed the "
