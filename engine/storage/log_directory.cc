@@ -133,7 +133,8 @@ absl::Status LogDirectory::Retire(absl::Span<const LogRef> logs, absl::string_vi
   for (const LogRef& log : logs) {
     const uint64_t number = deletion_count_.fetch_add(1, std::memory_order_relaxed) + 1;
     GYRE_RETURN_IF_ERROR(log->MarkDeleted(
-        PathOf(RetiredName(log->topic_partition(), log->topic_id(), number, suffix))));
+        PathOf(RetiredName(log->topic_partition(), log->topic_id(), number, suffix)),
+        /*keeps_files=*/suffix != kDeletedSuffix));
   }
   // Until the new names are durable the logs stay known, so that the caller can repeat this.
   GYRE_RETURN_IF_ERROR(directory_.file_system().SyncDirectory(directory_.path()));
@@ -150,7 +151,7 @@ absl::Status LogDirectory::Delete(absl::Span<const LogRef> logs) {
     Forget(logs);
     return absl::OkStatus();
   }
-  const Ballast::Permit permit = directory_.reserve()->AllowBallast(Ballast::Share::kAll);
+  Ballast::Permit permit = directory_.reserve()->AllowBallast(Ballast::Share::kAll);
   GYRE_RETURN_IF_ERROR(Watch(Retire(logs, kDeletedSuffix)));
   std::vector<wal::Client*> clients;
   clients.reserve(logs.size());
@@ -168,6 +169,9 @@ absl::Status LogDirectory::Delete(absl::Span<const LogRef> logs) {
   std::vector<absl::Status> removed(logs.size());
   ParallelFor(logs.size(), thread_count_, [&](size_t i) { removed[i] = logs[i]->RemoveFiles(); });
   for (const absl::Status& status : removed) GYRE_RETURN_IF_ERROR(Watch(status));
+  // The program that filled the disk may take the freed space before the next check.
+  permit.reset();
+  RefillBallast();
   return absl::OkStatus();
 }
 

@@ -90,6 +90,7 @@ bool FreesSooner(const LogConfig& old, const LogConfig& next) {
   return is_lower(old.retention_ms, next.retention_ms) ||
          is_lower(old.retention_bytes, next.retention_bytes) ||
          next.file_delete_delay_ms < old.file_delete_delay_ms || next.segment_ms < old.segment_ms ||
+         next.max_compaction_lag_ms < old.max_compaction_lag_ms ||
          (next.cleanup_delete && !old.cleanup_delete);
 }
 

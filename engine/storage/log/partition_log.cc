@@ -15,9 +15,9 @@
 namespace gyre {
 namespace {
 
-// An overlay renames the files of its lower layer, but not the directories.
-absl::Status MoveFileByFile(FileSystem& file_system, const std::string& from,
-                            const std::string& to) {
+// An overlay does not rename the directories of its lower layer, and renames a file by copying it.
+absl::Status MoveFileByFile(FileSystem& file_system, const std::string& from, const std::string& to,
+                            bool keeps_files) {
   GYRE_ASSIGN_OR_RETURN(std::vector<std::string> names, file_system.List(from));
   GYRE_RETURN_IF_ERROR(file_system.CreateDirectory(to));
   GYRE_RETURN_IF_ERROR(file_system.SyncDirectory(to.substr(0, to.rfind('/'))));
@@ -26,8 +26,9 @@ absl::Status MoveFileByFile(FileSystem& file_system, const std::string& from,
   absl::c_stable_partition(names, std::not_fn(is_id));
   for (const std::string& name : names) {
     if (is_id(name)) GYRE_RETURN_IF_ERROR(file_system.SyncDirectory(from));
-    const absl::Status moved =
-        file_system.Rename(absl::StrCat(from, "/", name), absl::StrCat(to, "/", name));
+    const std::string path = absl::StrCat(from, "/", name);
+    const absl::Status moved = keeps_files ? file_system.Rename(path, absl::StrCat(to, "/", name))
+                                           : file_system.Remove(path);
     // The cleaner removes the files of deleted segments at any time.
     if (!absl::IsNotFound(moved)) GYRE_RETURN_IF_ERROR(moved);
   }
@@ -167,11 +168,12 @@ absl::Status PartitionLog::DropLeaderEpochsAbove(int32_t epoch) {
                                           epochs_.latest_epoch(), ", above ", epoch));
 }
 
-absl::Status PartitionLog::MarkDeleted(const std::string& new_path) {
+absl::Status PartitionLog::MarkDeleted(const std::string& new_path, bool keeps_files) {
   MutexLock files_lock(files_mutex_);
   MutexLock write_lock(write_mutex_);
   absl::Status renamed = file_system_.Rename(path(), new_path);
-  if (absl::IsUnimplemented(renamed)) renamed = MoveFileByFile(file_system_, path(), new_path);
+  if (absl::IsUnimplemented(renamed))
+    renamed = MoveFileByFile(file_system_, path(), new_path, keeps_files);
   if (!renamed.ok() && !absl::IsNotFound(renamed)) return renamed;
   deleted_.store(true, std::memory_order_release);
   MutexLock lock(mutex_);

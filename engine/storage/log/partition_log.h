@@ -152,7 +152,8 @@ class PartitionLog : public Flushable,
   ReadResult Read(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
                   bool min_one_batch) const;
   // The same for a caller that must not block unless `may_block`. None where the read would then
-  // have to open a file or to search in one; a reader that follows the log's end needs neither.
+  // have to open a file or to search in one; a reader that follows the log's end needs neither. The
+  // slice's file is then pinned.
   std::optional<ReadResult> TryRead(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
                                     bool min_one_batch, bool may_block) const;
   // A reader has all settled records, so gathered appends and the next append are synced at once.
@@ -251,8 +252,9 @@ class PartitionLog : public Flushable,
   int64_t MakeRecoveryPoint() ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Renames the directory, if it is still there, to `new_path`, and refuses appends and reads
-  // with kUnknownTopicOrPartition from then on. Files stay until RemoveFiles.
-  absl::Status MarkDeleted(const std::string& new_path);
+  // with kUnknownTopicOrPartition from then on. Files stay until RemoveFiles, unless keeping them
+  // would take a copy and `keeps_files` is false.
+  absl::Status MarkDeleted(const std::string& new_path, bool keeps_files = true);
   absl::Status RemoveFiles();
 
   // --- For storage/cleaning, beside appends and reads but not beside TruncateTo or Close. The
