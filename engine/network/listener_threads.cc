@@ -5,24 +5,6 @@
 #include "engine/network/memory_plan.h"
 
 namespace gyre {
-namespace {
-
-// The limit was divided at the start, and only the answers' part can shrink. A quarter of it stays.
-absl::Status CheckRoomFor(const SocketServerOptions& options, int64_t processor_count) {
-  if (options.memory_limit_bytes <= 0) return absl::OkStatus();
-  const ProcessorOptions& processor = options.processor;
-  const int64_t room_bytes = processor.connection.response_budget_bytes / 4 * 3;
-  if (AddedProcessorsBytes(processor, processor_count) <= room_bytes) return absl::OkStatus();
-  const int64_t started_count = processor.response_budget_processors;
-  return absl::InvalidArgumentError(absl::StrCat(
-      processor_count, " network threads: memory_limit_bytes=", options.memory_limit_bytes,
-      " has room for ",
-      started_count + room_bytes / AddedProcessorsBytes(processor, started_count + 1),
-      " while the server runs; start it with more threads, or with a higher limit"));
-}
-
-}  // namespace
-
 ListenerThreads::ListenerThreads(const SocketServerOptions& options,
                                  const std::vector<std::unique_ptr<ListenerRuntime>>& listeners)
     : server_options_(options),
@@ -51,7 +33,7 @@ absl::Status ListenerThreads::Resize(int32_t num_network_threads,
   resized.listeners = options;
   GYRE_RETURN_IF_ERROR(PlanMemory(resized).status(),
                        absl::StrCat(ProcessorCount(resized), " network threads"));
-  GYRE_RETURN_IF_ERROR(CheckRoomFor(server_options_, ProcessorCount(resized)));
+  GYRE_RETURN_IF_ERROR(CheckRoomForProcessors(server_options_, ProcessorCount(resized)));
   for (size_t i = 0; i < listeners_.size(); ++i) {
     const int32_t count = NetworkThreadsOf(num_network_threads, options[i]);
     GYRE_RETURN_IF_ERROR(listeners_[i]->CheckNetworkThreads(count));

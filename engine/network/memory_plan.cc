@@ -116,4 +116,17 @@ int64_t LeastMemoryLimit(const SocketServerOptions& options) {
   return limit;
 }
 
+absl::Status CheckRoomForProcessors(const SocketServerOptions& options, int64_t processor_count) {
+  if (options.memory_limit_bytes <= 0) return absl::OkStatus();
+  const ProcessorOptions& processor = options.processor;
+  const int64_t room_bytes = processor.connection.response_budget_bytes / 4 * 3;
+  if (AddedProcessorsBytes(processor, processor_count) <= room_bytes) return absl::OkStatus();
+  const int64_t started_count = processor.response_budget_processors;
+  return absl::InvalidArgumentError(absl::StrCat(
+      processor_count, " network threads: memory_limit_bytes=", options.memory_limit_bytes,
+      " has room for ",
+      started_count + room_bytes / AddedProcessorsBytes(processor, started_count + 1),
+      " while the server runs; start it with more threads, or with a higher limit"));
+}
+
 }  // namespace gyre

@@ -37,6 +37,10 @@ int64_t LargestRequest(const SocketServerOptions& options);
 // Over all listeners, as they start.
 int64_t ProcessorCount(const SocketServerOptions& options);
 
+// Whether a running server with the planned `options` has memory for so many processors. The limit
+// was divided at the start, and only the answers' part can shrink. A quarter of that part stays.
+absl::Status CheckRoomForProcessors(const SocketServerOptions& options, int64_t processor_count);
+
 }  // namespace gyre
 
 #endif  // GYRE_ENGINE_NETWORK_MEMORY_PLAN_H_

@@ -151,6 +151,10 @@ const ConnectionOptions& SocketServer::connection_options() const {
   return state_->connection_options;
 }
 
+absl::Status SocketServer::CheckRoomForNetworkThreads(int64_t count) const {
+  return CheckRoomForProcessors(state_->options, count);
+}
+
 absl::Status SocketServer::CheckConnectionOptions(const ConnectionOptions& options) const {
   GYRE_RETURN_IF_ERROR(CheckLiveOptions(state_->options, options));
   return state_->CheckRequestFits(options.socket_request_max_bytes);

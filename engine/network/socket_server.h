@@ -121,6 +121,9 @@ class SocketServer {
   int64_t connection_count() const;
   // Its setters change the limits of connections at run time.
   ConnectionQuotas& connection_quotas();
+  // An error if the memory limit has no room for so many network threads in all listeners. Any
+  // thread, after Open.
+  absl::Status CheckRoomForNetworkThreads(int64_t count) const;
   // The error that SetConnectionOptions would return for `options`. Any thread, after Open.
   absl::Status CheckConnectionOptions(const ConnectionOptions& options) const;
 

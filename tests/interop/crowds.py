@@ -1,6 +1,7 @@
 """Hundreds of honest clients under a memory limit of 100 MB, in plain text and through TLS."""
 import contextlib
 import os
+import socket
 import ssl
 import tempfile
 import threading
@@ -13,6 +14,7 @@ from admin_pages import AdminGyred, ask
 from calls import wait_until
 from harness import Gyred, check, check_equal
 from live_flags import metric
+from messages import Client
 from secured.harness import SecuredGyred, Site
 
 LIMIT_BYTES = 100 << 20
@@ -69,6 +71,28 @@ def many_producers_are_slowed_not_closed(binary: str, scratch: str) -> None:
         produce_at_once(server, lambda: wire.Connection(server.port, timeout=PATIENCE_SECONDS))
 
 
+def a_reader_of_a_large_answer_costs_no_producer_its_connection(binary: str, scratch: str) -> None:
+    def read_late() -> None:
+        resources = [dict(resource_type=2, resource_name="t", configuration_keys=None)] * 1_000
+        while not is_over.is_set():
+            with contextlib.suppress(OSError, wire.Closed), Client(server.port) as reader:
+                reader.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+                reader.begin("DescribeConfigs", 3, include_documentation=True, resources=resources)
+                is_over.wait(0.2)
+
+    is_over = threading.Event()
+    flags = FLAGS + ["--num_network_threads=3", "--socket_send_buffer_bytes=65536"]
+    with Gyred(binary, os.path.join(scratch, "crowd-and-reader"), flags) as server, ThreadPoolExecutor() as pool:
+        with Client(server.port) as client:
+            check_equal(client.create_topic("t"), 0, "CreateTopics")
+        reading = pool.submit(read_late)
+        try:
+            produce_at_once(server, lambda: wire.Connection(server.port, timeout=PATIENCE_SECONDS))
+        finally:
+            is_over.set()
+        reading.result()
+
+
 def many_tls_producers_are_slowed_not_closed(binary: str, scratch: str) -> None:
     server, connect = tls_broker(binary, scratch)
     with server:
@@ -119,13 +143,18 @@ def added_network_threads_must_fit_the_limit(binary: str, scratch: str) -> None:
         # A start with four threads would fit, by giving less to the requests.
         status, text = ask(server, "PUT", "/flags/num_network_threads", "4")
         check(status == 400 and "has room for 2 while the server runs" in text, "%d %s" % (status, text))
-    flags.append("--memory_limit_bytes=%d" % (2 * LIMIT_BYTES))
+        with Client(server.port) as client:
+            change = dict(resource_type=4, resource_name="", configs=[dict(name="num.network.threads", value="4")])
+            answer = client.call("IncrementalAlterConfigs", 0, resources=[change], validate_only=True)["responses"][0]
+            check("has room for 2" in (answer["error_message"] or ""), "the config call: %r" % answer)
+    flags.append("--memory_limit_bytes=%d" % (3 * LIMIT_BYTES))
     with AdminGyred(binary, os.path.join(scratch, "added-threads"), flags) as server:
         check_equal(ask(server, "PUT", "/flags/num_network_threads", "3")[0], 200, "one more thread")
 
 
 ALL = [
     many_producers_are_slowed_not_closed,
+    a_reader_of_a_large_answer_costs_no_producer_its_connection,
     many_tls_producers_are_slowed_not_closed,
     silent_peers_do_not_keep_a_tls_producer_waiting,
     idle_tls_connections_stay_within_the_limit,

@@ -138,6 +138,7 @@ absl::Status LiveFlags::CheckFits(const SocketServerOptions& from, SocketServerO
   GYRE_RETURN_IF_ERROR(server_->network().CheckConnectionOptions(to.processor.connection));
   to.memory_limit_bytes = memory_limit_bytes_;
   GYRE_RETURN_IF_ERROR(PlanMemory(to).status());
+  GYRE_RETURN_IF_ERROR(server_->network().CheckRoomForNetworkThreads(ProcessorCount(to)));
   // A host name that no longer resolves must not block changes of other flags.
   for (const auto hosts : {&SocketServerOptions::max_connections_per_ip_overrides,
                            &SocketServerOptions::max_connection_creation_rate_per_ip_overrides}) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/network/processor/login_limits.h"
@@ -18,6 +19,17 @@ constexpr int64_t kStallCheckNs = 100'000'000;
 constexpr int64_t kShedCheckNs = 20'000'000;
 // Handshakes and logins keep a quarter of the budget, so that slow readers cannot lock clients out.
 constexpr int64_t kLoginsPart = 4;
+
+// One large answer may exceed the budget on its own. Closing the senders would not help then, as
+// long as their bytes alone fit.
+void MaybeSpareSenders(const ResponseBudget& budget, std::vector<ReaderHolder>& holders) {
+  const auto is_large = [&budget](const ReaderHolder& holder) {
+    return holder.answer_bytes > budget.capacity_bytes() / 4;
+  };
+  const int64_t ahead_bytes = budget.used_bytes() - budget.answer_bytes();
+  if (ahead_bytes > budget.capacity_bytes() || std::ranges::none_of(holders, is_large)) return;
+  std::erase_if(holders, [](const ReaderHolder& holder) { return holder.answer_bytes == 0; });
+}
 
 }  // namespace
 
@@ -137,6 +149,12 @@ void AnswerMemory::MaybeCloseStalledReaders() {
   stall_check_ns_ = turn_.now_ns + kStallCheckNs;
   const int64_t stall_ns = options_.response_stall_ms * 1'000'000;
   table_.ForEach([this, stall_ns](ConnectionSlot& slot) {
+    // A long poll may last for minutes, and must not keep room for its answer from the others.
+    ConnectionRequest* const oldest = slot.output.front();
+    if (oldest != nullptr && oldest->waits_long() &&
+        std::exchange(oldest->counts_in_budget, false)) {
+      budget_.OnAnswered();
+    }
     const bool waits_for_peer = slot.sending == ConnectionSlot::SendOperation::kSend ||
                                 slot.sending == ConnectionSlot::SendOperation::kZeroCopy ||
                                 slot.sending == ConnectionSlot::SendOperation::kWritable;
@@ -188,6 +206,7 @@ void AnswerMemory::CloseForExcess(bool has_pushes) {
     reader_holders_.push_back({&slot, slot.held_answer_bytes, slot.counted_ahead_bytes,
                                slot.send_pace.BehindNs(turn_.now_ns)});
   });
+  MaybeSpareSenders(budget_, reader_holders_);
   int64_t wanted_bytes = excess_bytes;
   if (has_pushes) {
     wanted_bytes -=

@@ -120,6 +120,10 @@ class ConnectionRequest final : public Request {
 
   // Processor, also while a handler has the request: the other end of Request::WatchPeer.
   void OnPeerFinished();
+  // Processor: whether the handler has called WatchPeer. May be stale.
+  bool waits_long() const {
+    return peer_state_.load(std::memory_order_relaxed) == PeerState::kWatched;
+  }
 
   // The handler side: Start returned. True: the reply came before, and the caller
   // must take it to the sink. `this` is the sink's business from then on; on
