@@ -19,13 +19,13 @@ BrokerMemory PlanBrokerMemory(int64_t part_bytes, int64_t spare_bytes) {
   ItemLimits& items = memory.items;
   items.running_bytes = 12 * unit_bytes;
   items.waiting_bytes = 3 * unit_bytes;
-  items.max_request_bytes =
-      std::clamp(items.running_bytes, kMinRequestBytes, RequestContext::kMaxItemBytes);
+  // Kafka's tools describe all topics in one request, and cannot ask in parts.
+  items.max_request_bytes = std::clamp(part_bytes, kMinRequestBytes, RequestContext::kMaxItemBytes);
   items.max_answer_bytes = std::clamp<int64_t>(items.running_bytes, kMinRequestBytes, INT32_MAX);
   memory.codec_bytes = std::max(7 * unit_bytes, kMinCodecBytes);
   memory.groups.share_bytes = 6 * unit_bytes;
   memory.groups.loaded_bytes =
-      memory.groups.share_bytes + std::max<int64_t>(spare_bytes, 0) / 4 * 3;
+      memory.groups.share_bytes / 4 * 5 + std::max<int64_t>(spare_bytes, 0) / 4 * 3;
   memory.max_producer_states = 3 * unit_bytes / kProducerStateBytes;
   memory.fetch_session_cache_bytes = static_cast<int32_t>(std::min<int64_t>(unit_bytes, INT32_MAX));
   return memory;

@@ -152,6 +152,26 @@ def waiting_fetches_are_bounded(binary, scratch):
         return server.check_peak("waiting fetches")
 
 
+def idle_long_polls_do_not_hold_up_a_busy_consumer(binary, scratch):
+    def wanted(topic):
+        return [dict(topic=topic, partitions=[dict(partition=n, partition_max_bytes=MIB) for n in range(2_000)])]
+
+    flags = ["--num_network_threads=1", "--log_flush=none"]
+    with LimitedGyred(binary, os.path.join(scratch, "polls"), flags) as server, contextlib.ExitStack() as stack:
+        busy = stack.enter_context(Client(server.port))
+        calls.create_topic(busy, TOPIC)
+        check_equal(busy.produce(TOPIC, 0, wire.batch([(None, b"v")]))[0], 0, "the produce")
+        calls.create_topic(busy, "idle")
+        for _ in range(300):
+            # The large answer makes the connection's next request reserve room for another.
+            idle = stack.enter_context(Client(server.port))
+            idle.call("Fetch", 4, topics=wanted("idle"))
+            idle.begin("Fetch", 4, max_wait_ms=600_000, min_bytes=1,
+                       topics=[dict(topic="idle", partitions=[dict(partition_max_bytes=MIB)])])
+        for _ in range(2):
+            check(busy.call("Fetch", 4, topics=wanted(TOPIC))["responses"][0]["partitions"][0]["records"], "no records")
+
+
 # --- Codecs.
 
 def zstd_batch(value_bytes, window_log=27):
@@ -271,6 +291,22 @@ def a_directory_with_more_groups_than_memory_starts(binary, scratch):
         return f"{server.status_bytes('VmHWM') // MIB} MiB at most"
 
 
+def groups_do_not_grow_with_each_restart(binary, scratch):
+    flags = ["--group_initial_rebalance_delay_ms=0", "--log_flush=none"]
+    with LimitedGyred(binary, os.path.join(scratch, "regrown"), flags) as server:
+        with Client(server.port) as client:
+            prepare_groups(client)
+            groups = [f"g{n}" for n in range(100)]
+            check_equal(set().union(*(commit_errors(client, group) for group in groups)), {0}, "commits")
+            full = next(n for n, group in enumerate(groups) if commit_errors(client, group, "m" * 4000) != {0})
+        check_equal(server.stop(), 0, "exit code")
+        server.start()
+        with Client(server.port) as client:
+            calls.await_coordinator(client)
+            check(INVALID_COMMIT_OFFSET_SIZE in commit_errors(client, groups[full + 1], "m" * 4000), "the groups grew")
+
+
 ALL = [every_array_of_every_api_is_bounded, large_requests_take_turns_and_keep_their_order,
        waiting_fetches_are_bounded, decompression_is_bounded, recompression_and_record_errors_are_bounded,
-       new_groups_are_refused_while_old_groups_go_on, a_directory_with_more_groups_than_memory_starts]
+       new_groups_are_refused_while_old_groups_go_on, a_directory_with_more_groups_than_memory_starts,
+       groups_do_not_grow_with_each_restart, idle_long_polls_do_not_hold_up_a_busy_consumer]

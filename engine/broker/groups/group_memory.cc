@@ -14,7 +14,13 @@ constexpr char kRemedy[] = "; delete unused groups, or raise memory_limit_bytes"
 }  // namespace
 
 int64_t GroupMemory::MaxBytes() const {
-  return std::max(limits_.share_bytes, stored_bytes_.load(kRelaxed) + limits_.share_bytes / 4);
+  const int64_t share_bytes = limits_.share_bytes;
+  const int64_t stored_bytes = stored_bytes_.load(kRelaxed);
+  // Concurrent changes pass a bound a little, and the next start must still load every group.
+  const int64_t slack_bytes = share_bytes / 8;
+  if (stored_bytes <= share_bytes + slack_bytes) return share_bytes;
+  return std::max(share_bytes,
+                  std::min(stored_bytes + share_bytes / 4, limits_.loaded_bytes - slack_bytes));
 }
 
 void GroupMemory::MaybeWarn() const {
