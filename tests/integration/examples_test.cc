@@ -231,8 +231,9 @@ class KvServerTest : public ExampleTest {
   // The whole answer to one HTTP request.
   std::string Http(absl::string_view what, absl::string_view body = "") {
     Client client(admin_port_);
-    client.Send(absl::StrCat(what, " HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ",
-                             body.size(), "\r\n\r\n", body));
+    client.Send(absl::StrCat(
+        what, " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: ", body.size(),
+        "\r\n\r\n", body));
     return client.Read(10'000'000);
   }
   bool AwaitInMetrics(absl::string_view text) {
