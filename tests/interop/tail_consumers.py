@@ -41,4 +41,19 @@ def a_consumer_at_the_tail_is_served_while_the_only_handler_hangs(binary, scratc
             check_equal(fetch(consumer, session, 2, {1: 2}), (session, []), "the fetch that times out")
 
 
-ALL = [a_consumer_at_the_tail_is_served_while_the_only_handler_hangs]
+def no_network_thread_reads_a_file_while_descriptors_are_short(binary, scratch):
+    server = Gyred(binary, os.path.join(scratch, "tail-files"), ["--log_max_open_files=64"])
+    with HeldCalls("pread64") as reads, contextlib.ExitStack() as stack:
+        reads.spawn(lambda: stack.enter_context(server))
+        client, indexes, session = stack.enter_context(messages.Client(server.port)), list(range(45)), 0
+        check_equal(client.create_topic("t", partitions=len(indexes)), 0, "CreateTopics")
+        for epoch in range(5):
+            client.call("Produce", 8, acks=-1, timeout_ms=60_000, topic_data=[
+                {"name": "t", "partition_data": [{"index": index, "records": BATCH} for index in indexes]}])
+            session, filled = fetch(client, session, epoch, dict.fromkeys(indexes, epoch))
+            check_equal(sorted(filled), indexes, "the partitions with records")
+        check_equal([name for name in reads.callers if name.startswith("processor")], [], "network threads that read")
+
+
+ALL = [a_consumer_at_the_tail_is_served_while_the_only_handler_hangs,
+       no_network_thread_reads_a_file_while_descriptors_are_short]

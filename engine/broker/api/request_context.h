@@ -31,9 +31,6 @@ namespace gyre {
 class ItemMemory;
 class QuotaTicket;
 
-// A processor completes no answer with more partitions, since its other connections wait meanwhile.
-inline constexpr size_t kMaxInlinePartitionCount = 512;
-
 // A request's part of the ItemMemory, which the destructor gives back.
 class ItemLease {
  public:

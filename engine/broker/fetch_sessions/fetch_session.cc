@@ -83,7 +83,8 @@ void FetchSession::Forget(const std::vector<FetchRequest::ForgottenTopic>& topic
   }
   if (forgotten.empty()) return;
   std::erase_if(awake_, [](const Entry* entry) { return !entry->is_awake; });
-  // size_bytes() would miss spare capacity. Without exceptions, shrink_to_fit does nothing.
+  if (entries_.size() >= entries_.capacity() / 3) return;
+  // size_bytes() would miss much spare capacity. Without exceptions, shrink_to_fit does nothing.
   awake_ = std::vector<Entry*>(awake_);
   entries_.rehash(0);
 }

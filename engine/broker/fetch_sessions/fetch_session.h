@@ -60,7 +60,7 @@ class FetchSession {
   // kNoFetchSession until the cache has admitted the session.
   int32_t id() const { return id_; }
   void set_id(int32_t id) { id_ = id; }
-  // Whether the last answer reached the end of every partition that it read.
+  // Whether the last fetch wanted any byte at all, and reached the end of each partition.
   bool is_at_tail() const { return is_at_tail_; }
   void set_at_tail(bool value) { is_at_tail_ = value; }
   bool uses_topic_ids() const { return uses_topic_ids_; }

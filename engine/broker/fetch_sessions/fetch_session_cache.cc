@@ -51,10 +51,13 @@ void FetchSessionCache::Finish(std::unique_ptr<FetchSession> session,
                                proto::FetchResponse& response) {
   session->Trim(response);
   const Size size = {session->partition_count(), session->size_bytes()};
+  std::vector<std::unique_ptr<FetchSession>> removed;
   MutexLock lock(mutex_);
   const int64_t now_ms = clock_.NowMs();
   Slot* const slot =
       session->id() == kNoFetchSession ? Admit(size, now_ms) : Readmit(session->id(), size);
+  Uncount(session->id());
+  removed.swap(removed_);
   response.session_id = slot == nullptr ? kNoFetchSession : slot->id;
   if (slot == nullptr) return;
   if (session->id() == kNoFetchSession) slot->principal = session->principal();
@@ -72,9 +75,11 @@ bool FetchSessionCache::IsAtTail(int32_t id) {
 
 void FetchSessionCache::Close(int32_t id, absl::string_view principal) {
   if (id == kNoFetchSession) return;
+  std::vector<std::unique_ptr<FetchSession>> removed;
   MutexLock lock(mutex_);
   Slot* const slot = Find(id);
   if (slot != nullptr && slot->principal == principal) Remove(*slot);
+  removed.swap(removed_);
 }
 
 ErrorCode FetchSessionCache::Borrow(const proto::FetchRequest& request, bool uses_topic_ids,
@@ -104,7 +109,7 @@ FetchSessionCache::Slot* FetchSessionCache::Admit(Size size, int64_t now_ms) {
     ++eviction_count_;
   }
   int32_t id = kNoFetchSession;
-  while (id == kNoFetchSession || slots_.contains(id))
+  while (id == kNoFetchSession || slots_.contains(id) || ended_bytes_.contains(id))
     id = static_cast<int32_t>(random_.Below(INT32_MAX));
   Slot& slot = slots_[id];
   slot.id = id;
@@ -153,9 +158,19 @@ void FetchSessionCache::Resize(Slot& slot, Size size) {
 
 void FetchSessionCache::Remove(Slot& slot) {
   old_by_size_.erase({slot.size.partitions, slot.id});
-  Resize(slot, {});
+  if (slot.session == nullptr) {
+    ended_bytes_[slot.id] = slot.size.bytes;
+    Resize(slot, {.bytes = slot.size.bytes});
+  } else {
+    removed_.push_back(std::move(slot.session));
+    Resize(slot, {});
+  }
   slot.Unlink();
   slots_.erase(slots_.find(slot.id));
+}
+
+void FetchSessionCache::Uncount(int32_t id) {
+  if (const auto node = ended_bytes_.extract(id)) total_.bytes -= node.mapped();
 }
 
 void FetchSessionCache::Collect(MetricSink& sink) {

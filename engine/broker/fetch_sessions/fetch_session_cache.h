@@ -15,8 +15,10 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/node_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
@@ -87,7 +89,9 @@ class FetchSessionCache final : public MetricCollector {
   Slot* Find(int32_t id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Touch(Slot& slot, int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Resize(Slot& slot, Size size) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Leaves the session in removed_. A borrowed session counts until its Finish.
   void Remove(Slot& slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Uncount(int32_t id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const int32_t max_sessions_;
   const int64_t max_bytes_;
@@ -100,6 +104,10 @@ class FetchSessionCache final : public MetricCollector {
   // Partition count and id of each session that was older than kEvictionAgeMs at its last use.
   std::set<std::pair<int64_t, int32_t>> old_by_size_ ABSL_GUARDED_BY(mutex_);
   Size total_ ABSL_GUARDED_BY(mutex_);
+  // The bytes of each session that has ended while a request holds it. They are part of total_.
+  absl::flat_hash_map<int32_t, int64_t> ended_bytes_ ABSL_GUARDED_BY(mutex_);
+  // Taken by the caller of Remove, and destroyed outside the lock, which processors take too.
+  std::vector<std::unique_ptr<FetchSession>> removed_ ABSL_GUARDED_BY(mutex_);
   int64_t eviction_count_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 

@@ -142,9 +142,6 @@ Range FindRecentRange(const LogSegments& segments, int64_t offset, int64_t bound
   return {std::move(active), extent, *position, {bound_offset, *end_position}};
 }
 
-// A file that the cache of open files has closed has not even an empty range at hand.
-bool CanPinAtOnce(File& file) { return file.IsResident(0, 0) && file.Pin(); }
-
 // The arguments are those of PartitionLog::Read.
 absl::StatusOr<Range> FindRange(const LogSegments& segments, int64_t offset, int64_t bound_offset,
                                 int64_t max_bytes, bool min_one_batch) {
@@ -237,7 +234,7 @@ std::optional<ReadResult> PartitionLog::TryRead(int64_t offset, int64_t max_byte
     return result;
   };
   absl::StatusOr<Range> found = FindRecentRange(segments_, offset, bound_offset, max_bytes);
-  if (!may_block && !(found->segment && CanPinAtOnce(*found->segment->file()))) return std::nullopt;
+  if (!found->segment && !may_block) return std::nullopt;
   if (!found->segment) found = FindRange(segments_, offset, bound_offset, max_bytes, min_one_batch);
   if (!found.ok()) return failed(found.status());
   const auto& [segment, extent, position, end] = *found;
@@ -245,7 +242,9 @@ std::optional<ReadResult> PartitionLog::TryRead(int64_t offset, int64_t max_byte
   result.next_offset = end.offset;
   if (end.position == position) return result;
   segment->NoteReadEnd(end);
-  result.slice = {segment->file(), position, end.position - position};
+  result.slice = {may_block ? segment->file() : segment->file()->Pin(), position,
+                  end.position - position};
+  if (!result.slice.file) return std::nullopt;
   // The slice keeps its file readable only through a deletion that comes later.
   if (offset < log_start_offset()) return out_of_range();
   result.recent = segment->recent_bytes();

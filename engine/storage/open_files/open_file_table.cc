@@ -180,8 +180,19 @@ FileRef OpenFileTable::Pin(const EntryRef& entry) {
     MutexLock lock(entry->mutex_);
     if (entry->may_be_pinned_) return entry->file_;
   }
-  FileRef file = Acquire(entry).value_or(FileRef());
-  MutexLock lock(mutex_);
+  if (MayBlock()) {
+    FileRef file = Acquire(entry).value_or(FileRef());
+    MutexLock lock(mutex_);
+    return KeepPinned(entry, std::move(file));
+  }
+  // The lock is held over opening, renaming and removing.
+  if (!mutex_.TryLock()) return FileRef();
+  FileRef file = KeepPinned(entry, entry->Use());
+  mutex_.Unlock();
+  return file;
+}
+
+FileRef OpenFileTable::KeepPinned(const EntryRef& entry, FileRef file) {
   if (!file || entry->list_ != &closable_) return file;
   if (!TryMakeRoomForPin()) return FileRef();
   MoveTo(entry, &pinned_);

@@ -98,6 +98,8 @@ class OpenFileTable {
   // Returns the last reference to the file, or null when the file must stay open.
   FileRef TryClose(const EntryRef& entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool TryMakeRoomForPin() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns `file`, or null without room for its pin.
+  FileRef KeepPinned(const EntryRef& entry, FileRef file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::StatusOr<FileRef> Reopen(const EntryRef& entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Install(const EntryRef& entry, const FileRef& file) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Puts `entry` at the end of `list`, which may be null.

@@ -64,10 +64,10 @@ TEST_F(InlineProducesTest, AProcessorAppendsToAWarmLogAndLeavesAColdLogToAHandle
 TEST_F(InlineProducesTest, TheProcessorAnswersAProduceWhoseBatchHasBecomeDurable) {
   ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
   processor_lane.Open();
-  file_io.set_immediate(false);
-  const auto waiting = Send(MakeProduce("t", MakeBatch("x"), /*acks=*/-1), 9);
-  file_io.set_immediate(true);
-  file_io.RunAll();
+  const std::string batch = MakeBatch("x");
+  const proto::ProduceRequest request = MakeProduce("t", batch, /*acks=*/-1);
+  Call(request, 9);
+  const auto waiting = StartOnProcessor(FrameOf(request, 9));
   EXPECT_FALSE(waiting->answered());
   processor_lane.RunPosted();
   EXPECT_TRUE(waiting->answered());

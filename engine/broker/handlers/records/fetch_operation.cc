@@ -23,6 +23,8 @@ constexpr int8_t kReadCommitted = 1;
 constexpr int16_t kFirstVersionWithStorageError = 6;
 constexpr int16_t kFirstVersionWithLeaderHints = 16;
 constexpr int32_t kNoReplica = -1;
+// Reading more would hold up the processor's other connections for too long.
+constexpr size_t kMaxInlinePartitionCount = 512;
 
 }  // namespace
 
@@ -98,21 +100,22 @@ void FetchOperation::Start() {
   context_.ReleaseFrame();
   ReadAll();
   const bool can_get_records = found_count_ > 0 || (session_ != nullptr && session_->has_resting());
-  if (!needs_read_ && (MustAnswer() || max_wait_ms_ <= 0 || !can_get_records)) return Answer();
-  if (!context_.TryWait(topics_.size() + partition_count_, max_wait_ms_)) {
-    if (!needs_read_) return Answer();
-    RequestComplete();  // A handler reads and answers.
-  }
+  if (!needs_read_ && (MustAnswer() || max_wait_ms_ <= 0 || !can_get_records || !TryWait()))
+    return Answer();
   // A fetch that wants more than the next batch may be checked thousands of times.
-  if (min_bytes_ <= 1 && partition_count_ <= kMaxInlinePartitionCount) {
+  if (context_.starts_on_processor() && min_bytes_ <= 1)
     CheckInline(context_.request()->inline_lane());
-  }
   // A client that has closed would keep its connection until max_wait_ms.
   context_.request()->WatchPeer(RefPtr<RefCounted>(this), [](RefCounted& self) {
     static_cast<FetchOperation&>(self).RequestComplete();
   });
   services_.replicas.fetch_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this),
                                                             WatchKeys());
+}
+
+bool FetchOperation::TryWait() {
+  if (!may_wait_) may_wait_ = context_.TryWait(topics_.size() + partition_count_, max_wait_ms_);
+  return may_wait_;
 }
 
 std::vector<WatchKey> FetchOperation::WatchKeys() const {
@@ -244,7 +247,8 @@ bool FetchOperation::TryComplete() {
   const bool has_changed = session_ != nullptr ? TakeSessionChanges() : HasNewData();
   if (has_changed || (needs_read_ && MayBlock())) ReadAll();
   if (needs_read_) return RetryOnHandler();
-  return MustAnswer() && ForceComplete();
+  // A fetch whose first read needed a handler learns only now that it must wait.
+  return (MustAnswer() || (MayBlock() && !TryWait())) && ForceComplete();
 }
 
 void FetchOperation::OnComplete() {
@@ -299,6 +303,7 @@ void FetchOperation::PinOrCopy(PartitionState& state) {
   FileSlice& slice = state.slice;
   const FileRef file = std::exchange(slice.file, slice.file->Pin());
   if (slice.file) return;
+  AssertMayBlock("copies records from a file");
   state.copy = Buffer::Allocate(static_cast<uint32_t>(slice.size_bytes));
   const absl::Status read =
       file->ReadExactly(slice.position, state.copy.data(), state.copy.size_bytes());
@@ -352,7 +357,7 @@ void FetchOperation::Answer() {
   }
   // The session must be back in the cache before the client can send its next request.
   if (session_ != nullptr) {
-    session_->set_at_tail(is_at_tail_);
+    session_->set_at_tail(is_at_tail_ && min_bytes_ <= 1);
     services_.fetch_sessions->Finish(std::move(session_), response);
   }
   context_.Reply(response, absl::MakeSpan(records));

@@ -99,6 +99,8 @@ class FetchOperation final : public DelayedOperation {
   // Sets needs_read_ to whether the thread must not block and the read would have to.
   void ReadAll();
   void Read(PartitionState& state, int64_t max_bytes, bool min_one_batch, bool may_block);
+  // False: the memory limit has no room for the wait.
+  bool TryWait();
   std::vector<WatchKey> WatchKeys() const;
   bool HasNewData() const;
   // HasNewData for a fetch with a session. Adds the resting partitions that have changed.
@@ -128,6 +130,7 @@ class FetchOperation final : public DelayedOperation {
   size_t found_count_ = 0;  // of the partitions, those that are here
   // A partition that vanishes during the wait is urgent, also one that was resting.
   bool has_lost_partition_ = false;
+  bool may_wait_ = false;
   bool needs_read_ = true;  // The results of the latest read are incomplete.
   // Sums of the latest read.
   int64_t read_bytes_ = 0;

@@ -137,7 +137,7 @@ void ProduceOperation::AwaitSettled() {
     }
   }
   if (keys.empty()) return Answer();
-  if (keys.size() <= kMaxInlinePartitionCount) CheckInline(context_.request()->inline_lane());
+  if (context_.starts_on_processor()) CheckInline(context_.request()->inline_lane());
   services_.replicas.produce_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this), keys);
 }
 

@@ -137,6 +137,18 @@ TEST_F(FetchSessionCacheTest, ABorrowedSessionServesNoOtherRequestAndCanBeClosed
   EXPECT_EQ(Metric(cache_, "numincrementalfetchsessions"), 0);
 }
 
+TEST_F(FetchSessionCacheTest, AClosedSessionCountsForAsLongAsARequestHoldsIt) {
+  const int32_t id = Create(8);
+  FetchRequest waiting = MakeRequest(id, 1, 0);
+  std::unique_ptr<FetchSession> session;
+  ASSERT_EQ(cache_.Begin(waiting, false, session), ErrorCode::kNone);
+  Fetch(MakeRequest(id, -1, 0));
+  EXPECT_EQ(Create(8), 0);
+  FetchResponse response = BlankAnswerTo(waiting);
+  cache_.Finish(std::move(session), response);
+  EXPECT_NE(Create(8), 0);
+}
+
 constexpr int32_t kPartitions = 8;
 
 struct ModelLog {

@@ -206,7 +206,7 @@ TEST_F(IncrementalFetchTest, TheProcessorServesAConsumerAtTheTailWithoutAHandler
   Fetch(Next({0}));
   processor_lane.Open();
   const auto waiting = StartOnProcessor(FrameOf(Waiting(Next({0}, 1)), kById));
-  Call(MakeProduce("t", MakeBatch("x"), /*acks=*/-1), 9);
+  Append(0);
   EXPECT_FALSE(waiting->answered());
   processor_lane.RunPosted();
   EXPECT_EQ(Text(waiting->As<proto::FetchResponse>(kById)), "0+");
