@@ -172,6 +172,13 @@ def idle_long_polls_do_not_hold_up_a_busy_consumer(binary, scratch):
             check(busy.call("Fetch", 4, topics=wanted(TOPIC))["responses"][0]["partitions"][0]["records"], "no records")
 
 
+def a_small_limit_lowers_the_bound_of_fetch_sessions(binary, scratch):
+    topics = [dict(topic=TOPIC, partitions=[dict(partition=n) for n in range(1_000)])]
+    with LimitedGyred(binary, os.path.join(scratch, "sessions")) as server, Client(server.port) as client:
+        ids = [client.call("Fetch", 11, session_epoch=0, topics=topics)["session_id"] for _ in range(20)]
+        check(ids[0] != 0 and ids[-1] == 0, f"the ids of 20 sessions, which the flag's default admits: {ids}")
+
+
 # --- Codecs.
 
 def zstd_batch(value_bytes, window_log=27):
@@ -309,4 +316,5 @@ def groups_do_not_grow_with_each_restart(binary, scratch):
 ALL = [every_array_of_every_api_is_bounded, large_requests_take_turns_and_keep_their_order,
        waiting_fetches_are_bounded, decompression_is_bounded, recompression_and_record_errors_are_bounded,
        new_groups_are_refused_while_old_groups_go_on, a_directory_with_more_groups_than_memory_starts,
-       groups_do_not_grow_with_each_restart, idle_long_polls_do_not_hold_up_a_busy_consumer]
+       groups_do_not_grow_with_each_restart, idle_long_polls_do_not_hold_up_a_busy_consumer,
+       a_small_limit_lowers_the_bound_of_fetch_sessions]

@@ -175,6 +175,14 @@ groups:
           summary: Groups have been rebalancing for 15 minutes.
           description: The broker's page lists the groups, and /why names the late members.
 
+      - alert: GyreGroupMemoryShort
+        expr: gyre_group_memory_bytes{job="gyre"} / gyre_group_memory_max_bytes{job="gyre"} > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Groups and offsets take over 80 % of the memory from which new groups are refused.
+          description: Delete unused groups, or raise --memory_limit_bytes.
+
   - name: gyre-security
     rules:
       - alert: GyreCertificateExpiresSoon

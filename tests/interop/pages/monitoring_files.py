@@ -38,6 +38,7 @@ TROUBLES = {
     "DescriptorsShort": ("process_(open|max)_fds", "1024+0"),
     "ConnectionsRefused": ("refused_per_ip", "0+1"),
     "GroupsRebalancing": ("preparingrebalance", "1+0"),
+    "GroupMemoryShort": ("group_memory_(max_)?bytes", "1024+0"),
     "CertificateExpiresSoon": ("certificate_expiry", "86400+0"),
     "CertificateExpiring": ("certificate_expiry", "86400+0"),
     "CertificateRefused": ('reloads.*"refused"', "0+1"),
