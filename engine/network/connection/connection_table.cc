@@ -45,6 +45,8 @@ void ConnectionTable::Release(ConnectionSlot* slot) {
   slot->open = false;
   slot->fd = -1;
   slot->socket_readable = false;
+  slot->has_unread_bytes = false;
+  DCHECK(!slot->reserves_buffer);
   slot->sending = ConnectionSlot::SendOperation::kNone;
   slot->large_responses = false;
   slot->zero_copy_off = false;

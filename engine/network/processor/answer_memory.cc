@@ -20,14 +20,15 @@ constexpr int64_t kShedCheckNs = 20'000'000;
 // Handshakes and logins keep a quarter of the budget, so that slow readers cannot lock clients out.
 constexpr int64_t kLoginsPart = 4;
 
-// One large answer may exceed the budget on its own. Closing the senders would not help then, as
-// long as their bytes alone fit.
+// Senders within the half of the budget that is meant for them have not caused the excess. Nor does
+// closing them help against one large answer, as long as their bytes alone fit.
 void MaybeSpareSenders(const ResponseBudget& budget, std::vector<ReaderHolder>& holders) {
   const auto is_large = [&budget](const ReaderHolder& holder) {
     return holder.answer_bytes > budget.capacity_bytes() / 4;
   };
   const int64_t ahead_bytes = budget.used_bytes() - budget.answer_bytes();
-  if (ahead_bytes > budget.capacity_bytes() || std::ranges::none_of(holders, is_large)) return;
+  const int64_t part = std::ranges::any_of(holders, is_large) ? 1 : ResponseBudget::kAheadPart;
+  if (ahead_bytes > budget.capacity_bytes() / part) return;
   std::erase_if(holders, [](const ReaderHolder& holder) { return holder.answer_bytes == 0; });
 }
 
