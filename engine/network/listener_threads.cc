@@ -33,11 +33,11 @@ absl::Status ListenerThreads::Resize(int32_t num_network_threads,
   resized.listeners = options;
   GYRE_RETURN_IF_ERROR(PlanMemory(resized).status(),
                        absl::StrCat(ProcessorCount(resized), " network threads"));
-  GYRE_RETURN_IF_ERROR(CheckRoomForProcessors(server_options_, ProcessorCount(resized)));
   for (size_t i = 0; i < listeners_.size(); ++i) {
     const int32_t count = NetworkThreadsOf(num_network_threads, options[i]);
     GYRE_RETURN_IF_ERROR(listeners_[i]->CheckNetworkThreads(count));
   }
+  GYRE_RETURN_IF_ERROR(CheckRoomForProcessors(server_options_, ProcessorCount(resized)));
   // Those that grow first, for they may fail; to shrink again does not.
   for (size_t i = 0; i < listeners_.size(); ++i) {
     const int32_t count = NetworkThreadsOf(num_network_threads, options[i]);

@@ -300,13 +300,17 @@ def a_live_write_is_no_laxer_than_a_start(binary, scratch, flags):
         most = int(match.group(1))
         check_equal(ask(server, "PUT", "/flags/socket_request_max_bytes", str(most))[0], 200, "the most")
         check_equal(ask(server, "PUT", "/flags/socket_request_max_bytes", str(most + 1))[0], 400, "one more")
+        check_equal(server.stop(), 0, "exit code")
+    # Added threads take their buffers from the answers' part of the limit.
+    limits = ["--memory_limit_bytes=2000000000", "--socket_request_max_bytes=1000000"]
+    with AdminGyred(binary, os.path.join(scratch, "lax"), list(flags) + limits) as server:
         for threads in (6, 12):
             check_equal(ask(server, "PUT", "/flags/num_network_threads", str(threads))[0], 200, "%d threads" % threads)
         for flag, value in (("num_network_threads", "24"),
                             ("listener_overrides", "PLAINTEXT.num_network_threads=24")):
             status, text = ask(server, "PUT", "/flags/" + flag, value)
             check_equal(status, 400, "more threads than there is memory for: " + text)
-            check("memory_limit_bytes=200000000" in text, "it does not say why: " + text)
+            check("memory_limit_bytes=2000000000" in text, "it does not say why: " + text)
         check("num_network_threads=12" in ask(server, "GET", "/flags/num_network_threads")[1], "it changed")
         check_equal(server.stop(), 0, "exit code")
 

@@ -107,8 +107,9 @@ def silent_peers_do_not_keep_a_tls_producer_waiting(binary: str, scratch: str) -
     hello_bytes = hello.read()
     with server, contextlib.ExitStack() as stack:
         for _ in range(200):  # Each stops in the middle of a full record.
-            peer = stack.enter_context(connect())
-            os.write(peer.socket.fileno(), b"\x17\x03\x03\x40\x00" + bytes(8000))
+            with contextlib.suppress(OSError):  # The broker may be closing such peers already.
+                peer = stack.enter_context(connect())
+                os.write(peer.socket.fileno(), b"\x17\x03\x03\x40\x00" + bytes(8000))
         for _ in range(200):  # Each stops after its hello.
             stack.enter_context(wire.Connection(server.ports["SSL"])).send_raw(hello_bytes)
         wait_until(lambda: metric(server, "network_responses_shed_total") > 0, "the end of silent peers")

@@ -42,6 +42,8 @@ class OutputQueue {
 
   // The oldest request, if it may leave; null otherwise.
   ConnectionRequest* front() const { return first_ == first_unready_ ? nullptr : first_; }
+  // Null when every request is answered.
+  ConnectionRequest* oldest_unanswered() const { return first_unready_; }
   // Every byte of the front response was sent (or it has none).
   bool front_done() const { return part_ == first_->response().parts().size(); }
   // The part of the front response that comes next. Only when !front_done().

@@ -151,7 +151,7 @@ void AnswerMemory::MaybeCloseStalledReaders() {
   const int64_t stall_ns = options_.response_stall_ms * 1'000'000;
   table_.ForEach([this, stall_ns](ConnectionSlot& slot) {
     // A long poll may last for minutes, and must not keep room for its answer from the others.
-    ConnectionRequest* const oldest = slot.output.front();
+    ConnectionRequest* const oldest = slot.output.oldest_unanswered();
     if (oldest != nullptr && oldest->waits_long() &&
         std::exchange(oldest->counts_in_budget, false)) {
       budget_.OnAnswered();
