@@ -77,7 +77,8 @@ bool RequestContext::TryAdmit(const wire::Reader& reader, size_t item_limit,
   }
   const int64_t max_bytes =
       item_memory_ == nullptr ? kMaxItemBytes : item_memory_->limits().max_request_bytes;
-  if (!reader.ok() && static_cast<int64_t>(item_limit) < max_bytes / kBytesPerItem) {
+  if (!reader.ok() && item_memory_ != nullptr &&
+      static_cast<int64_t>(item_limit) < max_bytes / kBytesPerItem) {
     item_memory_->Defer(std::move(*this), max_bytes);  // The size is not known yet.
     return false;
   }

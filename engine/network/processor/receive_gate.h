@@ -52,8 +52,10 @@ class ReceiveGate {
   static constexpr int64_t kAmpleBytes = 64 << 20;
 
   struct Line {
+    explicit Line(int64_t its_quarters) : quarters(its_quarters) {}
+
     const int64_t quarters;  // of the share, which bytes received ahead may fill for this line
-    IntrusiveList<ConnectionSlot, StarvedTag> waiters = {};
+    IntrusiveList<ConnectionSlot, StarvedTag> waiters;
     int64_t moved_ns = 0;
     // The room's holders seem hostile. Nobody waits, and the excess closes them (AnswerMemory).
     bool is_bypassed = false;
@@ -76,8 +78,8 @@ class ReceiveGate {
   NetworkMetrics& metrics_;
 
   // Records leave room for handshakes, so that a newcomer does not wait for large requests.
-  Line records_{.quarters = 2};
-  Line handshakes_{.quarters = 3};
+  Line records_{/*its_quarters=*/2};
+  Line handshakes_{/*its_quarters=*/3};
   const ConnectionSlot* served_ = nullptr;  // has left its line, and may pass
 };
 
