@@ -76,7 +76,8 @@ class History:
         if "retention.ms" in self.configs:
             return sorted(self.records)
         return sorted(offset for offset, record in self.records.items()
-                      if self.is_compacted and (record.checksum is None or offset < self.newest[record.key]))
+                      if self.is_compacted and offset < self.end - 1
+                      and (record.checksum is None or offset < self.newest[record.key]))
 
     def _may_delete(self, offset, reading):
         age_ms = reading.now_ms - self.records[offset].timestamp_ms
@@ -87,6 +88,8 @@ class History:
         record = self.records[offset]
         age_ms = reading.now_ms - record.timestamp_ms
         if not self.is_compacted or age_ms < self.configs.get("min.compaction.lag.ms", 0):
+            return False
+        if offset == self.end - 1:  # Consumers wait for the last record.
             return False
         is_old_tombstone = record.checksum is None and age_ms >= self.configs["delete.retention.ms"]
         return offset < self.newest[record.key] or is_old_tombstone
