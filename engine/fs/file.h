@@ -35,7 +35,8 @@ class File {
   virtual const std::string& path() const = 0;
   // This file with a descriptor that stays valid for as long as the result is held. A file of a
   // cache of open files needs this call before a ring reads, writes or sends it. Null when the
-  // cache has no descriptor to spare; the calls below work even then. May block.
+  // cache has no descriptor to spare; the calls below work even then. May block; where blocking is
+  // forbidden, the result is null instead.
   virtual FileRef Pin();
 
   // Up to `size_bytes` at `position`; fewer only at the end of the file or on

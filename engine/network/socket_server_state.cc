@@ -71,9 +71,10 @@ ConnectionQuotaOptions QuotaOptionsOf(const SocketServerOptions& options,
   return quotas;
 }
 
-// What is opened beside connections: a ring and an epoll set for each thread; for each listener a
-// socket for each who accepts and its duplicate, and what a burst makes it accept before it notices
-// that there is no room; log files. (Pipes do without when there is none left.)
+// Counts the descriptors beside connections. Each thread has a ring and an epoll set. Each listener
+// has a socket and its duplicate for each acceptor, and accepts a burst before it notices that
+// there is no room. Log files come on top. Pipes are not counted, because transfers can do without
+// them.
 uint64_t DescriptorsBeside(const SocketServerOptions& options) {
   constexpr uint64_t kLogFiles = 16;
   constexpr uint64_t kBurst = 16;

@@ -87,7 +87,7 @@ class Request : public ResponseNode {
   ThrottleToken StartThrottling(int64_t assigned_ns);
   bool throttled() const { return throttled_; }
 
-  // For a request that waits long, and then reserves no memory for its answer. A peer that has
+  // Marks a request that waits long, which then reserves no memory for its answer. A peer that has
   // closed keeps its socket until the answer. Calls `on_finished(*watcher)` once if the peer
   // finishes sending, or the connection ends, before the answer. The call comes on the processor,
   // or from here if the peer has finished already. It must not block, and may overlap the answer.

@@ -1,4 +1,4 @@
-// What a connector makes of operations that the kernel gives back without having begun them, and of
+// A connector copes with operations that the kernel gives back without having begun them, and with
 // a peer's end.
 #include "engine/network/connector.h"
 
