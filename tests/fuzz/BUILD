@@ -183,7 +183,7 @@ gyre_cc_fuzz(
     name = "properties_fuzz",
     srcs = ["properties_fuzz.cc"],
     deps = [
-        "//tools/gyred/flags:properties",
+        "//engine/config:properties",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

@@ -8,8 +8,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "engine/config/properties.h"
 #include "glog/logging.h"
-#include "tools/gyred/flags/properties.h"
 
 namespace {
 

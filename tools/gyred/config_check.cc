@@ -16,6 +16,7 @@
 #include "engine/broker/security/acl/acl_settings.h"
 #include "engine/broker/security/sasl/sasl_settings.h"
 #include "engine/broker/security/tls/tls_settings.h"
+#include "engine/config/secret_source.h"
 #include "engine/network/accept/listen_socket.h"
 #include "engine/network/connection/ip_limits.h"
 #include "engine/network/endpoint.h"
@@ -26,7 +27,6 @@
 #include "engine/storage/directory/directory_set.h"
 #include "glog/logging.h"
 #include "tools/gyred/exposure.h"
-#include "tools/gyred/flags/secret_source.h"
 
 namespace gyre {
 namespace {

@@ -2,8 +2,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
+#include "engine/config/flag_text.h"
 #include "gflags/gflags.h"
-#include "tools/gyred/flags/flag_text.h"
 #include "tools/gyred/flags/security_values.h"
 
 namespace gyre {

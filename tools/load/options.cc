@@ -10,9 +10,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
+#include "engine/config/flag_text.h"
+#include "engine/config/nearest_name.h"
 #include "engine/record/compression.h"
-#include "tools/gyred/flags/flag_text.h"
-#include "tools/gyred/flags/nearest_name.h"
 #include "tools/load/help.h"
 
 namespace gyre::load {

@@ -6,8 +6,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
-#include "tools/gyred/flags/flag_text.h"
-#include "tools/gyred/flags/saved_text.h"
+#include "engine/config/flag_text.h"
+#include "engine/config/saved_text.h"
 
 namespace gyre::load {
 namespace {

@@ -131,11 +131,11 @@ gyre_cc_library(
     deps = [
         "//engine/base:clock",
         "//engine/base:status_macros",
+        "//engine/config:properties",
         "//engine/fs:file_io",
         "//engine/fs:file_system",
         "//engine/storage:log_manager",
         "//engine/storage/directory:data_directory",
-        "//tools/gyred/flags:properties",
         "//tools/third_party:absl",
     ],
 )

@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
+#include "engine/config/properties.h"
 #include "engine/fs/file_io.h"
 #include "engine/storage/directory/data_directory.h"
 #include "engine/storage/log_manager.h"
-#include "tools/gyred/flags/properties.h"
 
 namespace gyre::log_tool {
 namespace {

@@ -8,6 +8,24 @@ package(default_visibility = [
 ])
 
 gyre_cc_library(
+    name = "client_config",
+    srcs = ["client_config.cc"],
+    hdrs = ["client_config.h"],
+    deps = [
+        ":client_security",
+        "//engine/base:clock",
+        "//engine/base:status_macros",
+        "//engine/config:properties",
+        "//engine/config:saved_text",
+        "//engine/config:secret_source",
+        "//engine/sasl:jaas",
+        "//engine/sasl:mechanism",
+        "//engine/tls:tls_options",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "client_security",
     srcs = ["client_security.cc"],
     hdrs = ["client_security.h"],

@@ -14,27 +14,11 @@ gyre_cc_test(
 gyre_cc_test(
     name = "command_line_test",
     deps = [
+        "//engine/config:nearest_name",
         "//tools/gyred/flags:command_line",
         "//tools/gyred/flags:flag_registry",
-        "//tools/gyred/flags:nearest_name",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
-    ],
-)
-
-gyre_cc_test(
-    name = "saved_text_test",
-    deps = [
-        "//tools/gyred/flags:saved_text",
-        "//tools/third_party:absl",
-    ],
-)
-
-gyre_cc_test(
-    name = "flag_text_test",
-    deps = [
-        "//tools/gyred/flags:flag_text",
-        "//tools/third_party:absl",
     ],
 )
 

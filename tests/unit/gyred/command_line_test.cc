@@ -9,10 +9,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/config/nearest_name.h"
 #include "gflags/gflags.h"
 #include "gtest/gtest.h"
 #include "tools/gyred/flags/flag_registry.h"
-#include "tools/gyred/flags/nearest_name.h"
 
 DEFINE_int64(test_limit_bytes, 5, "A number.");
 DEFINE_int32(test_thread_count, 3, "A number with bounds.");

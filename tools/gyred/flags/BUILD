@@ -2,52 +2,19 @@ load("//tools/bazel:defs.bzl", "gyre_cc_library")
 
 package(default_visibility = [
     "//tests:__subpackages__",
-    "//tools:__subpackages__",
+    "//tools/gyred:__subpackages__",
 ])
-
-gyre_cc_library(
-    name = "nearest_name",
-    srcs = ["nearest_name.cc"],
-    hdrs = ["nearest_name.h"],
-    deps = ["//tools/third_party:absl"],
-)
-
-gyre_cc_library(
-    name = "saved_text",
-    srcs = ["saved_text.cc"],
-    hdrs = ["saved_text.h"],
-    deps = [
-        "//engine/base:status_macros",
-        "//engine/fs:file_error",
-        "//tools/third_party:absl",
-    ],
-)
-
-gyre_cc_library(
-    name = "flag_text",
-    srcs = ["flag_text.cc"],
-    hdrs = ["flag_text.h"],
-    deps = [
-        ":saved_text",
-        "//engine/base:status_macros",
-        "//tools/third_party:absl",
-    ],
-)
 
 gyre_cc_library(
     name = "command_line",
     srcs = ["command_line.cc"],
     hdrs = ["command_line.h"],
-    visibility = [
-        "//tests:__subpackages__",
-        "//tools/gyred:__subpackages__",
-    ],
     deps = [
         ":flag_registry",
-        ":flag_text",
-        ":saved_text",
         "//engine/base:status_macros",
         "//engine/broker/config:security_flags",
+        "//engine/config:flag_text",
+        "//engine/config:saved_text",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
     ],
@@ -57,20 +24,16 @@ gyre_cc_library(
     name = "flag_registry",
     srcs = ["flag_registry.cc"],
     hdrs = ["flag_registry.h"],
-    visibility = [
-        "//tests:__subpackages__",
-        "//tools/gyred:__subpackages__",
-    ],
     deps = [
-        ":flag_text",
         ":kafka_names",
-        ":nearest_name",
-        ":secret_source",
         "//engine/base:status_macros",
         "//engine/broker/config:broker_settings",
         "//engine/broker/config:security_flags",
         "//engine/broker/config:setting",
         "//engine/concurrent:mutex",
+        "//engine/config:flag_text",
+        "//engine/config:nearest_name",
+        "//engine/config:secret_source",
         "//tools/gyred:broker_server",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
@@ -105,10 +68,6 @@ gyre_cc_library(
     name = "flag_bindings",
     srcs = ["flag_bindings.cc"],
     hdrs = ["flag_bindings.h"],
-    visibility = [
-        "//tests:__subpackages__",
-        "//tools/gyred:__subpackages__",
-    ],
     deps = [
         ":flag_rules",
         "//engine/admin:admin_handler",
@@ -132,10 +91,6 @@ gyre_cc_library(
     name = "flag_groups",
     srcs = ["flag_groups.cc"],
     hdrs = ["flag_groups.h"],
-    visibility = [
-        "//tests:__subpackages__",
-        "//tools/gyred:__subpackages__",
-    ],
     deps = [
         ":flag_bindings",
         ":flag_registry",
@@ -146,29 +101,6 @@ gyre_cc_library(
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
         "//tools/third_party:glog",
-    ],
-)
-
-gyre_cc_library(
-    name = "properties",
-    srcs = ["properties.cc"],
-    hdrs = ["properties.h"],
-    deps = [
-        ":saved_text",
-        "//engine/base:status_macros",
-        "//tools/third_party:absl",
-    ],
-)
-
-gyre_cc_library(
-    name = "secret_source",
-    srcs = ["secret_source.cc"],
-    hdrs = ["secret_source.h"],
-    deps = [
-        ":properties",
-        ":saved_text",
-        "//engine/base:status_macros",
-        "//tools/third_party:absl",
     ],
 )
 
@@ -185,14 +117,14 @@ gyre_cc_library(
     hdrs = ["security_values.h"],
     deps = [
         ":flag_registry",
-        ":flag_text",
-        ":saved_text",
-        ":secret_source",
         "//engine/base:problem_list",
         "//engine/base:status_macros",
         "//engine/broker/config:security_flags",
         "//engine/broker/config:security_protocol",
         "//engine/broker/config:security_settings",
+        "//engine/config:flag_text",
+        "//engine/config:saved_text",
+        "//engine/config:secret_source",
         "//engine/network:server_options",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

@@ -14,9 +14,9 @@
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/security_flags.h"
+#include "engine/config/flag_text.h"
+#include "engine/config/saved_text.h"
 #include "gflags/gflags.h"
-#include "tools/gyred/flags/flag_text.h"
-#include "tools/gyred/flags/saved_text.h"
 
 DECLARE_string(flagfile);
 

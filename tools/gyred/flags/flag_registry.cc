@@ -14,13 +14,13 @@
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/broker_settings.h"
 #include "engine/broker/config/security_flags.h"
+#include "engine/config/flag_text.h"
+#include "engine/config/nearest_name.h"
+#include "engine/config/secret_source.h"
 #include "gflags/gflags.h"
 #include "glog/logging.h"
 #include "tools/gyred/broker_server.h"
-#include "tools/gyred/flags/flag_text.h"
 #include "tools/gyred/flags/kafka_names.h"
-#include "tools/gyred/flags/nearest_name.h"
-#include "tools/gyred/flags/secret_source.h"
 
 namespace gyre {
 

@@ -14,10 +14,10 @@
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/security_flags.h"
 #include "engine/broker/config/security_protocol.h"
+#include "engine/config/flag_text.h"
+#include "engine/config/saved_text.h"
+#include "engine/config/secret_source.h"
 #include "glog/logging.h"
-#include "tools/gyred/flags/flag_text.h"
-#include "tools/gyred/flags/saved_text.h"
-#include "tools/gyred/flags/secret_source.h"
 
 namespace gyre {
 namespace {

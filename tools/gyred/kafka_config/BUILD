@@ -12,10 +12,10 @@ gyre_cc_library(
     deps = [
         ":server_properties",
         "//engine/broker/config:security_flags",
+        "//engine/config:properties",
         "//engine/network:endpoint",
         "//engine/network:listener_overrides",
         "//tools/gyred/flags:flag_registry",
-        "//tools/gyred/flags:properties",
         "//tools/third_party:absl",
     ],
 )
@@ -34,12 +34,12 @@ gyre_cc_library(
         "//engine/broker/config:flag_settings",
         "//engine/broker/config:security_flags",
         "//engine/broker/config:setting",
+        "//engine/config:flag_text",
+        "//engine/config:properties",
+        "//engine/config:saved_text",
+        "//engine/config:secret_source",
         "//tools/gyred/flags:flag_registry",
-        "//tools/gyred/flags:flag_text",
         "//tools/gyred/flags:kafka_names",
-        "//tools/gyred/flags:properties",
-        "//tools/gyred/flags:saved_text",
-        "//tools/gyred/flags:secret_source",
         "//tools/third_party:absl",
     ],
 )
@@ -51,8 +51,8 @@ gyre_cc_library(
     deps = [
         ":server_properties",
         "//engine/broker/config:broker_settings",
+        "//engine/config:properties",
         "//tools/gyred/flags:flag_registry",
-        "//tools/gyred/flags:properties",
         "//tools/third_party:absl",
     ],
 )
@@ -68,9 +68,9 @@ gyre_cc_library(
         "//engine/broker/config:security_flags",
         "//engine/broker/config:setting",
         "//engine/broker/config:topic_settings",
+        "//engine/config:nearest_name",
+        "//engine/config:properties",
         "//tools/gyred/flags:kafka_names",
-        "//tools/gyred/flags:nearest_name",
-        "//tools/gyred/flags:properties",
         "//tools/third_party:absl",
     ],
 )
@@ -80,7 +80,7 @@ gyre_cc_library(
     srcs = ["server_properties.cc"],
     hdrs = ["server_properties.h"],
     deps = [
-        "//tools/gyred/flags:properties",
+        "//engine/config:properties",
         "//tools/third_party:absl",
     ],
 )

@@ -18,9 +18,9 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "engine/broker/config/security_flags.h"
+#include "engine/config/properties.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/listener_overrides.h"
-#include "tools/gyred/flags/properties.h"
 
 namespace gyre {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/broker/config/broker_settings.h"
-#include "tools/gyred/flags/properties.h"
+#include "engine/config/properties.h"
 
 namespace gyre {
 namespace {

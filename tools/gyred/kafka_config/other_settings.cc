@@ -16,8 +16,8 @@
 #include "engine/broker/config/security_flags.h"
 #include "engine/broker/config/setting.h"
 #include "engine/broker/config/topic_settings.h"
+#include "engine/config/nearest_name.h"
 #include "tools/gyred/flags/kafka_names.h"
-#include "tools/gyred/flags/nearest_name.h"
 
 namespace gyre {
 namespace {

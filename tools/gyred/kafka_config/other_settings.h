@@ -5,7 +5,7 @@
 #define GYRE_TOOLS_GYRED_KAFKA_CONFIG_OTHER_SETTINGS_H_
 
 #include "absl/strings/string_view.h"
-#include "tools/gyred/flags/properties.h"
+#include "engine/config/properties.h"
 #include "tools/gyred/kafka_config/server_properties.h"
 
 namespace gyre {

@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "tools/gyred/flags/properties.h"
+#include "engine/config/properties.h"
 
 namespace gyre {
 

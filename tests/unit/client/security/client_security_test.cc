@@ -13,17 +13,17 @@
 #include "engine/base/endian.h"
 #include "engine/base/manual_clock.h"
 #include "engine/base/random.h"
+#include "engine/client/security/client_config.h"
 #include "engine/client/security/client_security.h"
 #include "engine/client/security/sasl_exchange.h"
 #include "engine/client/security/sasl_session.h"
+#include "engine/config/properties.h"
 #include "engine/tls/tls_context.h"
 #include "gtest/gtest.h"
 #include "proto/sasl_authenticate.h"
 #include "proto/sasl_handshake.h"
 #include "proto/wire/writer.h"
 #include "tests/unit/tls/test_certificates.h"
-#include "tools/gyred/client_config/client_config.h"
-#include "tools/gyred/flags/properties.h"
 
 namespace gyre {
 namespace {

@@ -5,7 +5,6 @@ gyre_cc_test(
     srcs = [
         "configuring.h",
         "import_test.cc",
-        "properties_test.cc",
         "security_flags_test.cc",
     ],
     deps = [
@@ -19,7 +18,6 @@ gyre_cc_test(
         "//tools/gyred/flags:command_line",
         "//tools/gyred/flags:flag_groups",
         "//tools/gyred/flags:flag_registry",
-        "//tools/gyred/flags:properties",
         "//tools/gyred/kafka_config:import",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",

@@ -1,8 +1,8 @@
 // What somebody who mistyped a flag probably meant.
 //
 // Threads: any.
-#ifndef GYRE_TOOLS_GYRED_FLAGS_NEAREST_NAME_H_
-#define GYRE_TOOLS_GYRED_FLAGS_NEAREST_NAME_H_
+#ifndef GYRE_ENGINE_CONFIG_NEAREST_NAME_H_
+#define GYRE_ENGINE_CONFIG_NEAREST_NAME_H_
 
 #include <string>
 #include <vector>
@@ -20,4 +20,4 @@ std::string DidYouMean(absl::string_view name, const std::vector<std::string>& n
 
 }  // namespace gyre
 
-#endif  // GYRE_TOOLS_GYRED_FLAGS_NEAREST_NAME_H_
+#endif  // GYRE_ENGINE_CONFIG_NEAREST_NAME_H_

@@ -1,4 +1,4 @@
-#include "tools/gyred/flags/properties.h"
+#include "engine/config/properties.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -13,7 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
-#include "tools/gyred/flags/saved_text.h"
+#include "engine/config/saved_text.h"
 
 namespace gyre {
 namespace {

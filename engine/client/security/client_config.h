@@ -2,8 +2,8 @@
 // properties under Java's or librdkafka's names. Errors and notes quote no secret.
 //
 // Threads: any.
-#ifndef GYRE_TOOLS_GYRED_CLIENT_CONFIG_CLIENT_CONFIG_H_
-#define GYRE_TOOLS_GYRED_CLIENT_CONFIG_CLIENT_CONFIG_H_
+#ifndef GYRE_ENGINE_CLIENT_SECURITY_CLIENT_CONFIG_H_
+#define GYRE_ENGINE_CLIENT_SECURITY_CLIENT_CONFIG_H_
 
 #include <cstddef>
 #include <memory>
@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/client/security/client_security.h"
-#include "tools/gyred/flags/properties.h"
+#include "engine/config/properties.h"
 
 namespace gyre {
 
@@ -33,4 +33,4 @@ absl::StatusOr<ClientConfig> ReadClientConfig(const std::string& path);
 
 }  // namespace gyre
 
-#endif  // GYRE_TOOLS_GYRED_CLIENT_CONFIG_CLIENT_CONFIG_H_
+#endif  // GYRE_ENGINE_CLIENT_SECURITY_CLIENT_CONFIG_H_

@@ -1,6 +1,6 @@
 // A flag as people type it: what an editor changed about it is undone, and what would be one odd
 // value is refused.
-#include "tools/gyred/flags/flag_text.h"
+#include "engine/config/flag_text.h"
 
 #include <string>
 

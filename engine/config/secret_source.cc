@@ -1,4 +1,4 @@
-#include "tools/gyred/flags/secret_source.h"
+#include "engine/config/secret_source.h"
 
 #include <sys/stat.h>
 
@@ -14,8 +14,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
-#include "tools/gyred/flags/properties.h"
-#include "tools/gyred/flags/saved_text.h"
+#include "engine/config/properties.h"
+#include "engine/config/saved_text.h"
 
 namespace gyre {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/gyred/client_config/client_config.h"
+#include "engine/client/security/client_config.h"
 
 #include <algorithm>
 #include <map>
@@ -15,11 +15,11 @@
 #include "absl/strings/strip.h"
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
+#include "engine/config/saved_text.h"
+#include "engine/config/secret_source.h"
 #include "engine/sasl/jaas.h"
 #include "engine/sasl/mechanism.h"
 #include "engine/tls/tls_options.h"
-#include "tools/gyred/flags/saved_text.h"
-#include "tools/gyred/flags/secret_source.h"
 
 namespace gyre {
 namespace {

@@ -3,8 +3,8 @@
 // UTF-32 are refused by name, with the command that converts them.
 //
 // Threads: any.
-#ifndef GYRE_TOOLS_GYRED_FLAGS_SAVED_TEXT_H_
-#define GYRE_TOOLS_GYRED_FLAGS_SAVED_TEXT_H_
+#ifndef GYRE_ENGINE_CONFIG_SAVED_TEXT_H_
+#define GYRE_ENGINE_CONFIG_SAVED_TEXT_H_
 
 #include <string>
 #include <vector>
@@ -33,4 +33,4 @@ absl::string_view WithoutLeadingSpaces(absl::string_view text);
 
 }  // namespace gyre
 
-#endif  // GYRE_TOOLS_GYRED_FLAGS_SAVED_TEXT_H_
+#endif  // GYRE_ENGINE_CONFIG_SAVED_TEXT_H_

@@ -2,8 +2,8 @@
 // quotes a secret.
 //
 // Threads: any, while no thread changes the environment.
-#ifndef GYRE_TOOLS_GYRED_FLAGS_SECRET_SOURCE_H_
-#define GYRE_TOOLS_GYRED_FLAGS_SECRET_SOURCE_H_
+#ifndef GYRE_ENGINE_CONFIG_SECRET_SOURCE_H_
+#define GYRE_ENGINE_CONFIG_SECRET_SOURCE_H_
 
 #include <string>
 
@@ -31,4 +31,4 @@ bool IsReference(absl::string_view value);
 
 }  // namespace gyre
 
-#endif  // GYRE_TOOLS_GYRED_FLAGS_SECRET_SOURCE_H_
+#endif  // GYRE_ENGINE_CONFIG_SECRET_SOURCE_H_

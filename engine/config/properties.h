@@ -4,8 +4,8 @@
 // read as Latin-1, as in Java. Values may be secret, so no error quotes the text.
 //
 // Threads: any; no state.
-#ifndef GYRE_TOOLS_GYRED_FLAGS_PROPERTIES_H_
-#define GYRE_TOOLS_GYRED_FLAGS_PROPERTIES_H_
+#ifndef GYRE_ENGINE_CONFIG_PROPERTIES_H_
+#define GYRE_ENGINE_CONFIG_PROPERTIES_H_
 
 #include <cstddef>
 #include <string>
@@ -29,4 +29,4 @@ absl::StatusOr<std::vector<Property>> ReadProperties(const std::string& path);
 
 }  // namespace gyre
 
-#endif  // GYRE_TOOLS_GYRED_FLAGS_PROPERTIES_H_
+#endif  // GYRE_ENGINE_CONFIG_PROPERTIES_H_

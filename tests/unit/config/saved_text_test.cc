@@ -1,5 +1,5 @@
 // Text files come as editors of all systems save them; their lines are the same.
-#include "tools/gyred/flags/saved_text.h"
+#include "engine/config/saved_text.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -3,8 +3,8 @@
 // that holds more than one flag is refused: it would be taken as one odd value.
 //
 // Threads: any.
-#ifndef GYRE_TOOLS_GYRED_FLAGS_FLAG_TEXT_H_
-#define GYRE_TOOLS_GYRED_FLAGS_FLAG_TEXT_H_
+#ifndef GYRE_ENGINE_CONFIG_FLAG_TEXT_H_
+#define GYRE_ENGINE_CONFIG_FLAG_TEXT_H_
 
 #include <optional>
 #include <string>
@@ -50,4 +50,4 @@ std::string WithoutSecret(absl::string_view text);
 
 }  // namespace gyre
 
-#endif  // GYRE_TOOLS_GYRED_FLAGS_FLAG_TEXT_H_
+#endif  // GYRE_ENGINE_CONFIG_FLAG_TEXT_H_

@@ -1,5 +1,5 @@
 // Properties files are read as Java reads them, however an editor saved them.
-#include "tools/gyred/flags/properties.h"
+#include "engine/config/properties.h"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "tools/gyred/flags/saved_text.h"
+#include "engine/config/saved_text.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "tools/gyred/flags/nearest_name.h"
+#include "engine/config/nearest_name.h"
 
 #include <algorithm>
 #include <numeric>
