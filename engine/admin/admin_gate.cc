@@ -90,8 +90,8 @@ HttpResponse AdminGate::AnswerStranger(const HttpRequest& http, const Session& s
   // A browser's first request has no token, which is not worth a line.
   if (uint64_t suppressed = 0;
       !http.Header("authorization").empty() && denied_log_.TryTake(clock_.NowNs(), &suppressed)) {
-    LOG(WARNING) << "the admin pages refused a wrong token from " << session.peer.ToString() << " ("
-                 << suppressed << " similar lines held back)";
+    LOG(WARNING) << "the admin pages refused a wrong token from " << session.peer.ToString()
+                 << HeldBackSuffix(suppressed);
   }
   return {.status = 401,
           .body =

@@ -2,7 +2,7 @@
 // the next line that passes says how many were held back.
 //
 //   if (uint64_t suppressed; refused_log_.TryTake(now_ns, &suppressed)) {
-//     LOG(WARNING) << "…" << " (" << suppressed << " similar lines held back)";
+//     LOG(WARNING) << "…" << HeldBackSuffix(suppressed);
 //   }
 //
 // Threads: any; lock-free. Under contention at the edge of an interval a few
@@ -12,6 +12,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string>
 
 namespace gyre {
 
@@ -46,6 +47,11 @@ class LogEvery {
   std::atomic<int64_t> taken_{0};
   std::atomic<uint64_t> suppressed_{0};
 };
+
+// The end of a line that follows `suppressed` refusals; empty if there were none.
+inline std::string HeldBackSuffix(uint64_t suppressed) {
+  return suppressed == 0 ? "" : " (" + std::to_string(suppressed) + " similar lines held back)";
+}
 
 }  // namespace gyre
 

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -16,10 +15,6 @@ using uring::OpKind;
 using uring::Token;
 
 namespace {
-
-std::string HeldBack(uint64_t suppressed) {
-  return suppressed == 0 ? "" : absl::StrCat(" (", suppressed, " similar lines held back)");
-}
 
 // What accept(2) tells of the connection that was next, and not of the listening socket.
 bool IsOfOneConnection(int error) {
@@ -228,7 +223,7 @@ void Intake::Refuse(int fd, const SocketAddress& peer, const char* reason) {
   uint64_t suppressed = 0;
   if (refuse_log_.TryTake(now_ns_, &suppressed)) {
     LOG(WARNING) << "closing connection from " << peer.ToString() << " on "
-                 << listener_.bound.listener_name << ": " << reason;
+                 << listener_.bound.listener_name << ": " << reason << HeldBackSuffix(suppressed);
   }
   ring_.Close(fd);
 }
@@ -270,11 +265,11 @@ void Intake::OnError(int error) {
                  << ": no file descriptor for a new connection (" << std::strerror(error)
                  << "); accepting pauses for " << kErrorPauseNs / 1'000'000
                  << " ms. Raise the limit (ulimit -n, LimitNOFILE=) or lower max_connections"
-                 << HeldBack(suppressed);
+                 << HeldBackSuffix(suppressed);
   } else {
     LOG(WARNING) << "listener " << listener_.bound.ToString()
                  << ": accept: " << std::strerror(error) << "; accepting pauses for "
-                 << kErrorPauseNs / 1'000'000 << " ms" << HeldBack(suppressed);
+                 << kErrorPauseNs / 1'000'000 << " ms" << HeldBackSuffix(suppressed);
   }
 }
 
@@ -289,7 +284,7 @@ void Intake::Pause(PauseReason reason, int64_t until_ns) {
   if (reason == PauseReason::kRate) {
     LOG(WARNING) << "listener " << listener_.bound.ToString()
                  << ": max_connection_creation_rate reached; accepting pauses"
-                 << HeldBack(suppressed);
+                 << HeldBackSuffix(suppressed);
   } else {
     LOG(WARNING) << "listener " << listener_.bound.ToString() << ": "
                  << listener_.max_connections_name << " reached with " << quotas_.total()
@@ -297,7 +292,7 @@ void Intake::Pause(PauseReason reason, int64_t until_ns) {
                  << (listener_.sheds_when_full
                          ? "the least recently used is closed for each new one"
                          : "accepting pauses until one is closed")
-                 << HeldBack(suppressed);
+                 << HeldBackSuffix(suppressed);
   }
 }
 

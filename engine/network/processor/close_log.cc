@@ -3,19 +3,10 @@
 #include <cstdint>
 #include <string>
 
-#include "absl/strings/str_cat.h"
 #include "engine/network/request/requester_text.h"
 #include "glog/logging.h"
 
 namespace gyre {
-
-namespace {
-
-std::string HeldBackText(uint64_t count) {
-  return count > 0 ? absl::StrCat(" (", count, " similar lines held back)") : std::string();
-}
-
-}  // namespace
 
 CloseLog::CloseLog(const Turn& turn, RequestMetrics& request_metrics)
     : turn_(turn), request_metrics_(request_metrics) {}
@@ -29,13 +20,13 @@ void CloseLog::Log(const ConnectionSlot& slot, absl::string_view reason,
                << (request == nullptr ? std::string()
                                       : RequesterText(request_metrics_.NameOf(request->api),
                                                       *request, slot.session))
-               << HeldBackText(suppressed);
+               << HeldBackSuffix(suppressed);
 }
 
 void CloseLog::LogSweep(absl::string_view text) {
   uint64_t suppressed = 0;
   if (!sweep_limit_.TryTake(turn_.now_ns, &suppressed)) return;
-  LOG(WARNING) << text << HeldBackText(suppressed);
+  LOG(WARNING) << text << HeldBackSuffix(suppressed);
 }
 
 }  // namespace gyre

@@ -1,7 +1,6 @@
 #include "engine/network/request/slow_request_log.h"
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "glog/logging.h"
 
@@ -27,8 +26,7 @@ void SlowRequestLog::Log(absl::string_view api_name, const ConnectionRequest& re
   uint64_t suppressed = 0;
   if (!limit_.TryTake(now_ns, &suppressed)) return;
   LOG(WARNING) << "slow request: " << SlowRequestText(api_name, request, spans, session)
-               << (suppressed > 0 ? absl::StrCat(" (", suppressed, " similar lines held back)")
-                                  : std::string());
+               << HeldBackSuffix(suppressed);
 }
 
 }  // namespace gyre

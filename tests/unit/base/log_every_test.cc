@@ -27,5 +27,10 @@ TEST(LogEveryTest, TheNextIntervalSaysHowManyWereHeldBack) {
   EXPECT_EQ(suppressed, 1u);
 }
 
+TEST(LogEveryTest, OnlyALineThatFollowsRefusalsHasASuffix) {
+  EXPECT_EQ(HeldBackSuffix(0), "");
+  EXPECT_EQ(HeldBackSuffix(7), " (7 similar lines held back)");
+}
+
 }  // namespace
 }  // namespace gyre

@@ -18,13 +18,6 @@
 #include "glog/logging.h"
 
 namespace gyre {
-namespace {
-
-std::string HeldBack(uint64_t count) {
-  return count == 0 ? "" : absl::StrCat(" (", count, " similar lines held back)");
-}
-
-}  // namespace
 
 Authorizer::Authorizer(AclSettings settings, const Clock& clock)
     : settings_(std::move(settings)),
@@ -61,7 +54,7 @@ void Authorizer::SetAcls(std::shared_ptr<const AclTable> table) {
 void Authorizer::WarnAboutNewAcl(const Acl& acl, const AclIndex& before) {
   const auto warn = [&](absl::string_view effect, absl::string_view why) {
     if (uint64_t held_back = 0; warning_log_.TryTake(clock_.NowNs(), &held_back)) {
-      LOG(WARNING) << "the ACL " << AclText(acl) << effect << why << HeldBack(held_back);
+      LOG(WARNING) << "the ACL " << AclText(acl) << effect << why << HeldBackSuffix(held_back);
     }
   };
   if (const char* why = WhyAclIsUseless(acl)) warn(" is probably a mistake. ", why);
@@ -101,7 +94,7 @@ void Authorizer::Audit(const Decision& decision, const AclClient& client, ApiKey
   denied_.Increment();
   const size_t log = absl::Hash<absl::string_view>()(client.principal) % refusal_logs_.size();
   if (uint64_t held_back = 0; refusal_logs_[log].TryTake(clock_.NowNs(), &held_back)) {
-    LOG(INFO) << line() << HeldBack(held_back);
+    LOG(INFO) << line() << HeldBackSuffix(held_back);
   }
 }
 

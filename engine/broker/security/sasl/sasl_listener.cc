@@ -78,8 +78,7 @@ void SaslListener::Record(const SaslSession& session, const SaslAnswer& answer, 
   if (answer.reason.empty()) return;
   results.failures.fetch_add(1, std::memory_order_relaxed);
   if (uint64_t held = 0; failure_log_.TryTake(clock_.NowNs(), &held)) {
-    LOG(INFO) << "failed " << attempt() << ": " << ForLog(answer.reason)
-              << (held == 0 ? "" : absl::StrCat(" (", held, " similar lines held back)"));
+    LOG(INFO) << "failed " << attempt() << ": " << ForLog(answer.reason) << HeldBackSuffix(held);
   }
 }
 
