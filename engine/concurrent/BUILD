@@ -105,3 +105,9 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "thread_priority",
+    srcs = ["thread_priority.cc"],
+    hdrs = ["thread_priority.h"],
+)

@@ -2,11 +2,12 @@
 
 #include <pthread.h>
 #include <sched.h>
-#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cstdint>
+
+#include "engine/concurrent/thread_priority.h"
 
 namespace gyre {
 namespace {
@@ -17,20 +18,8 @@ constexpr int kNiceIncrement = 10;
 constexpr int kIoPriorityOfThread = 1;              // IOPRIO_WHO_PROCESS
 constexpr int kLowestBestEffortIo = (2 << 13) | 7;  // IOPRIO_CLASS_BE, level 7
 
-// Since Linux 6.12 a waking thread displaces at once a thread that has a longer time slice.
+// Waking threads displace the cleaner at once. Under SCHED_IDLE they do so with any slice.
 constexpr uint64_t kSliceNs = 20'000'000;
-
-// The argument of sched_setattr(2), which the C library does not declare.
-struct SchedulingAttributes {
-  uint32_t size = sizeof(SchedulingAttributes);
-  uint32_t policy = SCHED_BATCH;
-  uint64_t flags = 0;
-  int32_t nice = 0;
-  uint32_t priority = 0;
-  uint64_t runtime_ns = kSliceNs;
-  uint64_t deadline_ns = 0;
-  uint64_t period_ns = 0;
-};
 
 struct Job {
   CleanerCpu cpu;
@@ -41,12 +30,9 @@ struct Job {
 void* RunJob(void* context) {
   Job& job = *static_cast<Job*>(context);
   // On Linux these calls change only the calling thread. A refusal costs only latency.
-  SchedulingAttributes attributes = {.nice = getpriority(PRIO_PROCESS, 0) + kNiceIncrement};
-  if (job.cpu == CleanerCpu::kIdle) {
-    attributes.policy = SCHED_IDLE;
-    attributes.runtime_ns = 0;  // Every other class displaces this one anyway.
-  }
-  syscall(SYS_sched_setattr, 0, &attributes, 0);
+  const bool is_idle = job.cpu == CleanerCpu::kIdle;
+  TryLowerThreadPriority(is_idle ? SCHED_IDLE : SCHED_BATCH, kNiceIncrement,
+                         is_idle ? 0 : kSliceNs);
   syscall(SYS_ioprio_set, kIoPriorityOfThread, 0, kLowestBestEffortIo);
   job.result = job.work();
   return nullptr;

@@ -12,6 +12,7 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/concurrent:event_count",
         "//engine/concurrent:mutex",
+        "//engine/concurrent:thread_priority",
         "//engine/concurrent:thread_runner",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

@@ -1,34 +1,19 @@
 #include "engine/tls/stream/handshake_pool.h"
 
 #include <sched.h>
-#include <sys/resource.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
+#include "engine/concurrent/thread_priority.h"
 #include "glog/logging.h"
 
 namespace gyre::tls {
 namespace {
 
-// The argument of sched_setattr(2), which the C library does not declare.
-struct SchedulingAttributes {
-  uint32_t size = sizeof(SchedulingAttributes);
-  uint32_t policy = 0;
-  uint64_t flags = 0;
-  int32_t nice = 0;
-  uint32_t priority = 0;
-  uint64_t slice_ns = 0;
-  uint64_t deadline_ns = 0;
-  uint64_t period_ns = 0;
-};
-
 // A third of a processor's weight. Under SCHED_IDLE a busy server would let no client in.
 constexpr int kNiceIncrement = 5;
-// Since Linux 6.12 a waking thread preempts a thread with a longer slice. The default slice is at
-// most 3 ms. Older kernels ignore the value.
+// Longer than a processor's slice, so that a waking processor preempts a handshake.
 constexpr uint64_t kSliceNs = 4'000'000;
 
 }  // namespace
@@ -45,10 +30,7 @@ absl::Status HandshakePool::Start(int thread_count) {
 
 void HandshakePool::OnThreadStart() {
   // A batch thread does not preempt the processor that wakes it.
-  SchedulingAttributes attributes = {.policy = SCHED_BATCH,
-                                     .nice = getpriority(PRIO_PROCESS, 0) + kNiceIncrement,
-                                     .slice_ns = kSliceNs};
-  if (syscall(SYS_sched_setattr, 0, &attributes, 0) == 0) return;
+  if (TryLowerThreadPriority(SCHED_BATCH, kNiceIncrement, kSliceNs)) return;
   PLOG(WARNING) << "TLS handshakes may delay other clients, because sched_setattr could not lower "
                    "their priority";
 }
