@@ -6,11 +6,10 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/uuid.h"
 #include "engine/broker/controller/snapshot_format.h"
+#include "engine/storage/directory/partition_metadata.h"
 #include "engine/storage/index/aborted_transactions.h"
 #include "engine/storage/index/leader_epoch_cache.h"
 #include "engine/storage/producers/snapshot_format.h"
@@ -43,16 +42,6 @@ std::vector<std::string> DescribeDamage(const std::string& path,
     absl::StrAppend(&lines.back(), "; offsets ", reached, " to ", resumed - 1, " are missing");
   }
   return lines;
-}
-
-absl::Status CheckTopicId(absl::string_view text) {
-  if (text.empty()) return absl::OkStatus();
-  for (absl::string_view line : absl::StrSplit(text, '\n')) {
-    if (absl::ConsumePrefix(&line, "topic_id: ") && Uuid::Parse(line).has_value()) {
-      return absl::OkStatus();
-    }
-  }
-  return absl::DataLossError("the file holds no topic id");
 }
 
 class Examiner {
@@ -95,8 +84,7 @@ class Examiner {
       return Judge(LeaderEpochCache().Load(file_system_, path), Remedy::kRemoveFile, name);
     }
     if (name == "partition.metadata") {
-      GYRE_ASSIGN_OR_RETURN(const std::string text, file_system_.ReadFile(path));
-      return Judge(CheckTopicId(text), Remedy::kRemoveFile, name);
+      return Judge(ReadTopicId(file_system_, partition_.path).status(), Remedy::kRemoveFile, name);
     }
     if (absl::EndsWith(name, ".log.swap")) {
       Add(Remedy::kNotNeeded, name, "the next start ends an interrupted compaction");

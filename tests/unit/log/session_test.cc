@@ -134,6 +134,14 @@ TEST_F(SessionTest, RepairRemovesDamagedFilesThatTheBrokerRebuilds) {
   }
 }
 
+TEST_F(SessionTest, VerifyRefusesATopicIdThatTheBrokerRefuses) {
+  const std::string good_line = "topic_id: AAECAwQFBgcICQoLDA0ODw\n";
+  Write(partition + "/partition.metadata", "version: 0\n" + good_line);
+  EXPECT_EQ(Execute(Command::kVerify), ExitCode::kSound) << said;
+  Write(partition + "/partition.metadata", "version: 0\ntopic_id: broken\n" + good_line);
+  EXPECT_EQ(Execute(Command::kVerify), ExitCode::kDamaged) << said;
+}
+
 TEST_F(SessionTest, RepairLeavesDamagedFilesThatNobodyCanRebuild) {
   for (const std::string& path :
        {Path(0, ".txnindex"), Path(0, ".log.swap"), Path(3, "-0000000001.checkpoint"),
