@@ -128,3 +128,15 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "http_download",
+    srcs = ["http_download.cc"],
+    hdrs = ["http_download.h"],
+    visibility = [
+        "//engine/broker:__subpackages__",
+        "//tests:__subpackages__",
+        "//tools:__subpackages__",
+    ],
+    deps = ["//tools/third_party:absl"],
+)

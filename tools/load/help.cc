@@ -138,7 +138,8 @@ Output
   --progress            the line that moves: auto (on a terminal), on or off (auto)
   --json                write everything to this file; - is standard output
   --report              write one self-contained HTML page
-  --metrics_url         the broker's metrics, fetched before and after: http://HOST:PORT/PATH
+  --metrics_url         the broker's metrics, fetched before and after: http[s]://HOST:PORT/PATH;
+                        SSL_CERT_FILE may name a PEM file with the page's authority
   --compare A B         ratios of two JSON files (each may be a comma-separated list of
                         rounds) with their spread; runs nothing
 

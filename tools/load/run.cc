@@ -238,7 +238,7 @@ absl::StatusOr<RunResult> Conductor::Run() {
   GYRE_RETURN_IF_ERROR(RaiseDescriptorLimit(connections));
   const std::string& metrics_url = parts_.front()->part.options.metrics_url;
   if (!metrics_url.empty()) {
-    GYRE_ASSIGN_OR_RETURN(result.metrics_before, FetchMetrics(metrics_url, hosts_, interrupted_),
+    GYRE_ASSIGN_OR_RETURN(result.metrics_before, FetchMetrics(metrics_url, interrupted_),
                           "--metrics_url");
   }
 
@@ -256,7 +256,7 @@ absl::StatusOr<RunResult> Conductor::Run() {
   }
   if (!opened.ok() && !absl::IsCancelled(opened)) return opened;
   if (!metrics_url.empty()) {
-    absl::StatusOr<MetricValues> after = FetchMetrics(metrics_url, hosts_, interrupted_);
+    absl::StatusOr<MetricValues> after = FetchMetrics(metrics_url, interrupted_);
     if (after.ok()) {
       result.metrics_after = *std::move(after);
     } else {

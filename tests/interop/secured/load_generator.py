@@ -14,6 +14,7 @@ from messages import Client
 from secured.harness import check_in
 from secured.logins import admin_page
 from secured.own_clients import MECHANISMS, PASSWORD, client_config, secured_broker, topics_of, write_token
+from secured.sasl_tokens import key_server
 
 
 def command(site, port, workload, *flags):
@@ -131,6 +132,21 @@ def echoes_pass_over_tls(site):
         check_refused("has no SASL", command(site, port, "echo", client_config(site, "SASL_SSL", "PLAIN")))
 
 
+def a_metrics_page_is_read_over_https(site):
+    with Gyred(str(site.binary), str(site.home / "data"), site.flags) as broker, \
+            key_server(site.server, (200, "up 1\n")) as page:
+        arguments = command(site, broker.port, "connect", "--rate=50", "--metrics_url=" + page.url)
+        check_refused("certificate", arguments)
+        # The page is no proxy, so a run that heeded this variable would fail.
+        trusting = ["env", "SSL_CERT_FILE=" + site.ca.certificate, "no_proxy=", "https_proxy=" + page.url, *arguments]
+        check(json.loads(run_command([*trusting, "--json=-"])[1]).get("server_metrics"), "the result has no metrics")
+        check_equal(page.request_count, 2, "requests for the page")
+        page.answer = (404, "")
+        check_refused("HTTP status 404", trusting)
+        with_password = "--metrics_url=" + page.url.replace("//", "//me:secret@")
+        check_refused("may not hold a password", [*trusting, with_password])
+
+
 def a_silent_handshake_ends_at_the_timeout(site):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         check_refused("within 300 ms in the TLS handshake",
@@ -161,5 +177,5 @@ def an_interrupted_or_failed_run_removes_its_topic(site):
 
 ALL = [every_mechanism_carries_records, large_records_pass_with_a_client_certificate, a_group_outlives_its_sessions,
        a_renewal_reads_the_token_again, churning_and_idle_connections_log_in, echoes_pass_over_tls,
-       a_silent_handshake_ends_at_the_timeout, only_a_topic_of_the_run_is_removed,
+       a_metrics_page_is_read_over_https, a_silent_handshake_ends_at_the_timeout, only_a_topic_of_the_run_is_removed,
        an_interrupted_or_failed_run_removes_its_topic]

@@ -17,9 +17,8 @@ gyre_cc_library(
     srcs = ["metrics_page.cc"],
     hdrs = ["metrics_page.h"],
     deps = [
+        "//engine/admin:http_download",
         "//engine/base:status_macros",
-        "//engine/base:unique_fd",
-        "//engine/client:host_names",
         "//tools/load:result",
         "//tools/third_party:absl",
     ],

@@ -8,13 +8,13 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "engine/client/host_names.h"
 #include "tools/load/result.h"
 
 namespace gyre::load {
 
-// "http://HOST:PORT/PATH". Never waits longer than a few seconds.
-absl::StatusOr<MetricValues> FetchMetrics(const std::string& url, HostNames& hosts,
+// "http[s]://HOST:PORT/PATH"; the default path is /metrics. Trusts the system's authorities and
+// those in $SSL_CERT_FILE. Gives up after a few seconds.
+absl::StatusOr<MetricValues> FetchMetrics(const std::string& url,
                                           const std::atomic<bool>& interrupted);
 // Lines that are none are left out.
 MetricValues ParseMetrics(absl::string_view text);

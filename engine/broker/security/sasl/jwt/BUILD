@@ -9,9 +9,8 @@ package(default_visibility = [
 
 gyre_cc_library(
     name = "download",
-    srcs = ["download.cc"],
     hdrs = ["download.h"],
-    deps = ["//tools/third_party:absl"],
+    deps = ["//engine/admin:http_download"],
 )
 
 gyre_cc_library(
@@ -40,8 +39,8 @@ gyre_cc_library(
     srcs = ["key_source.cc"],
     hdrs = ["key_source.h"],
     deps = [
-        ":download",
         ":key_set",
+        "//engine/admin:http_download",
         "//engine/base:clock",
         "//engine/base:status_macros",
         "//engine/concurrent:event_count",

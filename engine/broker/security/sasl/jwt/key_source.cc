@@ -9,8 +9,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "engine/admin/http_download.h"
 #include "engine/base/status_macros.h"
-#include "engine/broker/security/sasl/jwt/download.h"
 #include "engine/fs/file_system.h"
 #include "glog/logging.h"
 

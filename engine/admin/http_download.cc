@@ -1,7 +1,8 @@
-#include "engine/broker/security/sasl/jwt/download.h"
+#include "engine/admin/http_download.h"
 
 #include <dlfcn.h>
 
+#include <cerrno>
 #include <cstdint>
 #include <memory>
 #include <utility>
@@ -21,6 +22,7 @@ enum CurlKey : int {
   kNoSignal = 99,
   kWriteData = 10001,
   kUrl = 10002,
+  kProxy = 10004,
   kErrorBuffer = 10010,
   kUserAgent = 10018,
   kXferInfoData = 10057,
@@ -81,7 +83,8 @@ int OnProgress(void* context, int64_t, int64_t, int64_t, int64_t) {
 bool CanDownload() { return LoadCurl().is_loaded; }
 
 absl::StatusOr<std::string> Download(const std::string& url, const std::string& ca_path,
-                                     size_t max_bytes, const std::atomic<bool>& cancelled) {
+                                     size_t max_bytes, const std::atomic<bool>& cancelled,
+                                     HttpProxy proxy) {
   const Curl& curl = LoadCurl();
   Transfer transfer{max_bytes, cancelled};
   char error[kCurlErrorBytes] = "";
@@ -90,7 +93,7 @@ absl::StatusOr<std::string> Download(const std::string& url, const std::string& 
   if (handle == nullptr) return absl::UnavailableError("libcurl.so.4 cannot be used");
   const auto set = [&](CurlKey key, auto value) { curl.set(handle.get(), key, value); };
   set(kUrl, url.c_str());
-  set(kUserAgent, "gyred");
+  set(kUserAgent, program_invocation_short_name);
   set(kTimeout, kTimeoutSeconds);
   set(kNoSignal, 1L);
   set(kErrorBuffer, error);
@@ -99,6 +102,7 @@ absl::StatusOr<std::string> Download(const std::string& url, const std::string& 
   set(kNoProgress, 0L);
   set(kXferInfoFunction, OnProgress);
   set(kXferInfoData, &transfer);
+  if (proxy == HttpProxy::kNone) set(kProxy, "");
   if (!ca_path.empty()) set(kCaInfo, ca_path.c_str());
   const int result = curl.perform(handle.get());
   if (transfer.body.size() > max_bytes) {
