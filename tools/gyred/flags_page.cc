@@ -33,7 +33,7 @@ constexpr char kTopicsIntroduction[] = R"(
 A client sets these configs when it creates a topic, or [later](configs.md).
 A topic without a value of its own follows
 the *broker config*, if the metadata log holds that config for this broker or else for the cluster.
-Otherwise `--message_max_bytes`, `--log_segment_bytes` and the defaults below apply.
+Otherwise the topic follows the *flag*, where the table names one, or else the default.
 
 ### Configs that the broker acts on
 )";
@@ -87,11 +87,27 @@ void PrintFlags(const FlagSubject& subject) {
   }
 }
 
+// The flag that sets the default of a topic config has the broker config's name.
+std::string FlagOf(const Setting& topic_config) {
+  if (topic_config.only_stored) return "";
+  const std::string name =
+      absl::StrReplaceAll(absl::NullSafeStringView(topic_config.broker_name), {{".", "_"}});
+  for (const FlagSubject& subject : FlagSettings()) {
+    for (const Setting& flag : subject.flags) {
+      if (flag.name == name) return "--" + name;
+    }
+  }
+  return "";
+}
+
 void PrintTopicConfigs(bool only_stored) {
-  PrintHeader("broker config");
+  PrintHeader(only_stored ? "broker config" : "broker config, flag");
   for (const Setting& row : TopicSettings()) {
     if (row.hidden || row.only_stored != only_stored) continue;
-    PrintRow(row.name, row, Code(absl::NullSafeStringView(row.broker_name)));
+    std::string sources = Code(absl::NullSafeStringView(row.broker_name));
+    if (const std::string flag = FlagOf(row); !flag.empty())
+      absl::StrAppend(&sources, ", ", Code(flag));
+    PrintRow(row.name, row, sources);
   }
 }
 
