@@ -39,21 +39,23 @@ constexpr int64_t kMaxRequestBytes = int64_t{16} << 20;
 constexpr char kListenerName[] = "MAIN";
 
 absl::StatusOr<Endpoint> EndpointOfFlag(const char* flag, const std::string& text,
-                                        const char* listener_name) {
+                                        const std::string& listener_name) {
   absl::StatusOr<Endpoint> endpoint = ParseHostPort(text);
   if (!endpoint.ok()) return Annotate(endpoint.status(), flag);
   endpoint->listener_name = listener_name;
   return endpoint;
 }
 
-void Announce(const std::string& program, const SocketServer& server, const AdminServer* admin) {
+std::string AddressesOf(const SocketServer& server, const AdminServer* admin,
+                        const ServiceHooks& hooks) {
+  if (hooks.addresses)
+    return hooks.addresses(server, admin != nullptr ? admin->endpoint().port : 0);
   const auto address = [](const Endpoint& bound) { return ToSocketAddress(bound)->ToString(); };
   std::vector<std::string> addresses;
   std::ranges::transform(server.bound_endpoints(), std::back_inserter(addresses), address);
-  std::string line = absl::StrCat(program, ": listening on ", absl::StrJoin(addresses, " and "));
-  if (admin != nullptr) absl::StrAppend(&line, ", admin pages on ", address(admin->endpoint()));
-  std::puts(line.c_str());
-  std::fflush(stdout);
+  std::string text = absl::StrJoin(addresses, " and ");
+  if (admin != nullptr) absl::StrAppend(&text, ", admin pages on ", address(admin->endpoint()));
+  return text;
 }
 
 }  // namespace
@@ -66,19 +68,33 @@ Service::Service(int argc, char** argv) {
   program_ = gflags::ProgramInvocationShortName();
   options_.listeners.resize(1);
   options_.listeners[0].endpoint.listener_name = kListenerName;
+  options_.processor.connection.socket_request_max_bytes = kMaxRequestBytes;
+  options_.processor.connection.dispatch = Dispatch::kInline;
+  options_.metric_names = MetricNames::kPlain;
+  ReadFlags();
+}
+
+void Service::ReadFlags() {
   options_.num_network_threads = FLAGS_network_threads;
   options_.num_io_threads = FLAGS_handler_threads;
   options_.memory_limit_bytes =
       FLAGS_memory_limit_bytes != 0 ? FLAGS_memory_limit_bytes : DefaultMemoryLimit().bytes;
-  options_.processor.connection.socket_request_max_bytes = kMaxRequestBytes;
-  options_.processor.connection.dispatch = Dispatch::kInline;
-  options_.metric_names = MetricNames::kPlain;
   if (!FLAGS_admin_listen.empty()) options_.metrics = &metrics_;
+}
+
+void Service::SetFlagDefault(const char* name, const std::string& value) {
+  const std::string result =
+      gflags::SetCommandLineOptionWithMode(name, value.c_str(), gflags::SET_FLAGS_DEFAULT);
+  CHECK(!result.empty()) << "there is no flag --" << name << " that takes " << value;
+  ReadFlags();
 }
 
 int Service::Run(RequestHandler& handler, const FrameDecoder& decoder, const ServiceHooks& hooks) {
   const absl::Status status = RunServer(handler, decoder, hooks);
-  if (status.ok()) return EXIT_SUCCESS;
+  return status.ok() ? EXIT_SUCCESS : Fail(status);
+}
+
+int Service::Fail(const absl::Status& status) const {
   std::fputs(absl::StrCat(program_, ": ", status.message(), "\n").c_str(), stderr);
   return EXIT_FAILURE;
 }
@@ -86,8 +102,9 @@ int Service::Run(RequestHandler& handler, const FrameDecoder& decoder, const Ser
 absl::Status Service::RunServer(RequestHandler& handler, const FrameDecoder& decoder,
                                 const ServiceHooks& hooks) {
   CHECK(!options_.listeners.empty()) << "a Service needs the first listener of its options";
-  GYRE_ASSIGN_OR_RETURN(options_.listeners[0].endpoint,
-                        EndpointOfFlag("--listen", FLAGS_listen, kListenerName));
+  Endpoint& first = options_.listeners[0].endpoint;
+  if (first.listener_name.empty()) first.listener_name = kListenerName;
+  GYRE_ASSIGN_OR_RETURN(first, EndpointOfFlag("--listen", FLAGS_listen, first.listener_name));
   for (ListenerOptions& listener : options_.listeners) {
     if (listener.frame_decoder == nullptr) listener.frame_decoder = &decoder;
     // The server would otherwise warn about an address that only Kafka's clients are told.
@@ -103,7 +120,7 @@ absl::Status Service::RunServer(RequestHandler& handler, const FrameDecoder& dec
 }
 
 absl::Status Service::Serve(SocketServer& server, const ServiceHooks& hooks) {
-  ServicePages pages(program_, server, options_, metrics_, hooks.health);
+  ServicePages pages(program_, server, options_, metrics_, hooks.health, hooks.live_flags);
   AdminServerOptions admin_options;
   std::unique_ptr<AdminServer> admin;
   if (!FLAGS_admin_listen.empty()) {
@@ -126,7 +143,9 @@ absl::Status Service::Serve(SocketServer& server, const ServiceHooks& hooks) {
   absl::Status status = admin != nullptr ? admin->Start() : absl::OkStatus();
   if (status.ok()) status = succession.TakeOver();
   if (status.ok()) {
-    Announce(program_, server, admin.get());
+    std::printf("%s: listening on %s\n", program_.c_str(),
+                AddressesOf(server, admin.get(), hooks).c_str());
+    std::fflush(stdout);
     signals_.Wait();
   }
 

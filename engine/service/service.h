@@ -12,8 +12,10 @@
 #ifndef GYRE_ENGINE_SERVICE_SERVICE_H_
 #define GYRE_ENGINE_SERVICE_SERVICE_H_
 
+#include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/metrics/metric_registry.h"
@@ -22,6 +24,7 @@
 #include "engine/network/server_options.h"
 #include "engine/network/socket_server.h"
 #include "engine/process/stop_signals.h"
+#include "engine/service/service_pages.h"
 
 namespace gyre {
 
@@ -35,14 +38,22 @@ struct ServiceHooks {
   // No handler runs any more, and the server is about to be destroyed: join the threads that
   // answer, and drop requests and the server's buffers. Follows every successful on_start.
   std::function<void()> on_stop;
-  // An error makes /health fail with its message. This hook alone runs on the admin pages' threads.
+  // An error makes /health fail with its message. This hook runs on the admin pages' threads.
   std::function<absl::Status()> health;
+  // The program's own live flags, which /flags lists beside the thread counts.
+  std::vector<ServiceFlag> live_flags = {};
+  // Replaces the text after "listening on" in the printed line. Without pages the port is 0.
+  std::function<std::string(const SocketServer&, uint16_t admin_port)> addresses = {};
 };
 
 class Service {
  public:
   // Parses the command line, the program's own gflags included. A wrong flag ends the process.
   Service(int argc, char** argv);
+
+  // Gives a flag of the service another default, which the command line still overrides. Call this
+  // before changing options(), because the options that have flags are filled again.
+  void SetFlagDefault(const char* name, const std::string& value);
 
   // Filled from the flags; change them before Run. Run gives the first listener its address, and
   // gives its decoder to every listener that has none.
@@ -53,8 +64,11 @@ class Service {
   // Prints the address, serves until a stop signal or a successor comes, and drains. Returns the
   // exit code: 0, or 1 after a line on standard error.
   int Run(RequestHandler& handler, const FrameDecoder& decoder, const ServiceHooks& hooks = {});
+  // For an error before Run: prints that line, and returns 1.
+  int Fail(const absl::Status& status) const;
 
  private:
+  void ReadFlags();
   absl::Status RunServer(RequestHandler& handler, const FrameDecoder& decoder,
                          const ServiceHooks& hooks);
   absl::Status Serve(SocketServer& server, const ServiceHooks& hooks);

@@ -31,14 +31,15 @@ AdminFlag LiveCount(const char* name, int32_t count) {
 
 ServicePages::ServicePages(std::string program, SocketServer& server,
                            const SocketServerOptions& options, const MetricRegistry& metrics,
-                           std::function<absl::Status()> health)
+                           std::function<absl::Status()> health, std::vector<ServiceFlag> own_flags)
     : version_{.program = std::move(program),
                .version = gflags::VersionString(),
                .start_time_unix_ms = Clock::Real().WallTimeMs()},
       server_(server),
       options_(options),
       metrics_(metrics),
-      health_(std::move(health)) {}
+      health_(std::move(health)),
+      own_flags_(std::move(own_flags)) {}
 
 absl::Status ServicePages::Health() {
   GYRE_RETURN_IF_ERROR(server_.Health());
@@ -52,21 +53,32 @@ absl::Status ServicePages::Ready() {
 
 std::vector<AdminFlag> ServicePages::Flags() {
   const std::string& listener = server_.bound_endpoints()[0].listener_name;
-  return {LiveCount(kNetworkThreads, server_.network_threads(listener)),
-          LiveCount(kHandlerThreads, server_.handler_threads())};
+  std::vector<AdminFlag> flags = {LiveCount(kNetworkThreads, server_.network_threads(listener)),
+                                  LiveCount(kHandlerThreads, server_.handler_threads())};
+  if (own_flags_.empty()) return flags;  // A resize may hold the lock for long.
+  MutexLock lock(orders_mutex_);
+  for (const ServiceFlag& own : own_flags_) {
+    flags.push_back({.name = own.name, .value = own.get(server_), .unit = own.unit, .live = true});
+  }
+  return flags;
 }
 
 absl::Status ServicePages::SetFlag(absl::string_view name, absl::string_view value) {
+  MutexLock lock(orders_mutex_);
+  GYRE_RETURN_IF_ERROR(Ready());
+  std::string own_names;
+  for (const ServiceFlag& own : own_flags_) {
+    if (own.name == name) return own.set(server_, value);
+    absl::StrAppend(&own_names, own.name, ", ");
+  }
   if (name != kNetworkThreads && name != kHandlerThreads) {
     return absl::NotFoundError(
-        absl::StrCat("the live flags are ", kNetworkThreads, " and ", kHandlerThreads));
+        absl::StrCat("the live flags are ", own_names, kNetworkThreads, " and ", kHandlerThreads));
   }
   int32_t count = 0;
   if (!absl::SimpleAtoi(value, &count)) {
     return absl::InvalidArgumentError(absl::StrCat(name, " takes a number"));
   }
-  MutexLock lock(orders_mutex_);
-  GYRE_RETURN_IF_ERROR(Ready());
   return name == kNetworkThreads ? ResizeNetworkThreads(count)
                                  : server_.ResizeHandlerThreads(count);
 }

@@ -1,4 +1,4 @@
-// The content of a Service's admin pages. The thread counts are the live flags.
+// The content of a Service's admin pages. The live flags are the thread counts and the program's.
 //
 // Threads: any, after the server's Start.
 // Borrows: the server, its options and the metrics.
@@ -22,10 +22,20 @@
 
 namespace gyre {
 
+// A live flag of the program. The admin pages' threads make one call at a time, so `set` may give
+// orders to the server.
+struct ServiceFlag {
+  std::string name;
+  std::string unit;  // "ms", "bytes" or ""
+  std::function<std::string(const SocketServer&)> get;
+  std::function<absl::Status(SocketServer&, absl::string_view value)> set;
+};
+
 class ServicePages final : public AdminSource {
  public:
   ServicePages(std::string program, SocketServer& server, const SocketServerOptions& options,
-               const MetricRegistry& metrics, std::function<absl::Status()> health = {});
+               const MetricRegistry& metrics, std::function<absl::Status()> health = {},
+               std::vector<ServiceFlag> own_flags = {});
 
   void OnDraining() { is_draining_.store(true, std::memory_order_relaxed); }
 
@@ -45,6 +55,7 @@ class ServicePages final : public AdminSource {
   const SocketServerOptions& options_;
   const MetricRegistry& metrics_;
   const std::function<absl::Status()> health_;  // the program's own check; may be empty
+  const std::vector<ServiceFlag> own_flags_;
   std::atomic<bool> is_draining_{false};
   Mutex orders_mutex_;  // the server takes orders from one thread at a time
 };

@@ -92,6 +92,14 @@ TEST_F(EchoServerTest, AWrongFlagIsAnErrorAndNotAServer) {
   }
 }
 
+TEST_F(EchoServerTest, AFlagOfTheServiceOverridesTheProgramsDefault) {
+  EXPECT_EQ(Start({"--num_network_threads=0"}), "");
+  EXPECT_EQ(AwaitExit(), 1);
+  ASSERT_NE(Start({"--num_network_threads=0", "--network_threads=1"}), "");
+  kill(pid_, SIGTERM);
+  EXPECT_EQ(AwaitExit(), 0);
+}
+
 class HttpFileServerTest : public ExampleTest {
  protected:
   HttpFileServerTest() : ExampleTest("tools/examples/http_file_server") {
@@ -315,6 +323,9 @@ TEST_F(KvServerTest, ThePagesShowItAndChangeOneOption) {
     EXPECT_TRUE(absl::StrContains(Http("GET /connections"), "KV"));
     EXPECT_TRUE(absl::StrContains(Http("PUT /flags/slow_request_log_ms", "250"), "200 OK"));
     EXPECT_TRUE(absl::StrContains(Http("GET /flags"), "250"));
+    EXPECT_TRUE(absl::StrContains(Http("PUT /flags/handler_threads", "3"), "200 OK"));
+    EXPECT_TRUE(
+        absl::StrContains(Http("PUT /flags/nonesuch", "3"), "slow_request_log_ms, network"));
     const std::string refused = Http("PUT /flags/slow_request_log_ms", "9223372036854775807");
     EXPECT_TRUE(absl::StrContains(refused, "400 Bad Request")) << refused;
     EXPECT_TRUE(absl::StrContains(refused, "out of range")) << refused;

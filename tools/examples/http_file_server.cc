@@ -2,7 +2,6 @@
 // it started. An answer is a head in memory and a slice of the file, which the engine sends from
 // the page cache; a handler never reads. HTTP itself is engine/admin's. A path is looked up
 // among the names that were there, so there is nothing to climb out of the directory with.
-#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <string>
@@ -18,12 +17,10 @@
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
 #include "engine/fs/file_system.h"
-#include "engine/network/socket_server.h"
-#include "engine/process/stop_signals.h"
+#include "engine/service/service.h"
 #include "engine/tls/server/tls_flags.h"
 #include "engine/tls/server/tls_listeners.h"
 #include "gflags/gflags.h"
-#include "glog/logging.h"
 
 DEFINE_int32(port, 0, "TCP port on 127.0.0.1; 0 = the kernel chooses");
 DEFINE_string(directory, "", "whose files are served; those in directories below it are not");
@@ -65,8 +62,10 @@ absl::string_view StatusAndDate(int64_t unix_seconds) {
 
 class FileHandler final : public gyre::RequestHandler {
  public:
-  // Before the server starts.
-  void SetBuffers(gyre::BufferAllocator* buffers) { buffers_ = buffers; }
+  absl::Status OnStart(gyre::SocketServer& server) {
+    buffers_ = &server.response_buffers();
+    return absl::OkStatus();
+  }
   absl::Status Open(const std::string& directory) {
     gyre::FileSystem& files = gyre::FileSystem::Real();
     absl::StatusOr<std::vector<std::string>> names = files.List(directory);
@@ -131,48 +130,31 @@ class FileHandler final : public gyre::RequestHandler {
   absl::flat_hash_map<std::string, ServedFile> files_;  // by path; constant once serving
 };
 
-absl::Status Run(const gyre::StopSignals& signals) {
+absl::Status Configure(gyre::Service& service, gyre::TlsListeners& tls, FileHandler& handler) {
   if (FLAGS_port < 0 || FLAGS_port > 65535) {
     return absl::InvalidArgumentError("--port is a number from 0 to 65535");
   }
   if (FLAGS_directory.empty()) return absl::InvalidArgumentError("--directory is missing");
-  FileHandler handler;
-  if (absl::Status status = handler.Open(FLAGS_directory); !status.ok()) return status;
-  const gyre::HttpDecoder decoder(kLimits);
-  gyre::SocketServerOptions options;
-  options.listeners.resize(1);
-  options.listeners[0].endpoint = {"HTTP", "127.0.0.1", static_cast<uint16_t>(FLAGS_port)};
-  options.listeners[0].frame_decoder = &decoder;
-  options.num_network_threads = FLAGS_num_network_threads;
+  GYRE_RETURN_IF_ERROR(handler.Open(FLAGS_directory));
+  service.SetFlagDefault("listen", absl::StrCat("127.0.0.1:", FLAGS_port));
+  service.SetFlagDefault("network_threads", absl::StrCat(FLAGS_num_network_threads));
+  gyre::SocketServerOptions& options = service.options();
   options.sockets.congestion_control = FLAGS_socket_congestion_control;
   options.sockets.listen_backlog_size = 1024;
-  options.processor.connection.dispatch = gyre::Dispatch::kInline;
   options.processor.connection.frame_timeout_ms = 10'000;
   options.processor.connection.socket_request_max_bytes = kLimits.max_request_bytes();
-  gyre::TlsListeners tls;
-  GYRE_RETURN_IF_ERROR(gyre::SecureByFlags(tls, options.listeners[0]));
-
-  gyre::SocketServer server(std::move(options), handler);
-  handler.SetBuffers(&server.response_buffers());
-  if (absl::Status status = server.Start(); !status.ok()) return status;
-  std::printf("http_file_server: listening on 127.0.0.1:%d\n", server.bound_endpoints()[0].port);
-  std::fflush(stdout);
-
-  signals.Wait();
-  server.Drain(/*deadline_ms=*/5'000);
-  return absl::OkStatus();
+  return gyre::SecureByFlags(tls, options.listeners[0]);
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  gflags::ParseCommandLineFlags(&argc, &argv, true);
-  google::InitGoogleLogging(argv[0]);
-  FLAGS_logtostderr = true;
-  const gyre::StopSignals signals;  // before any thread
-  const absl::Status status = Run(signals);
-  if (!status.ok()) {
-    std::fprintf(stderr, "http_file_server: %s\n", std::string(status.message()).c_str());
-  }
-  return status.ok() ? 0 : 1;
+  gyre::Service service(argc, argv);
+  gyre::TlsListeners tls;
+  FileHandler handler;
+  const absl::Status status = Configure(service, tls, handler);
+  if (!status.ok()) return service.Fail(status);
+  return service.Run(
+      handler, gyre::HttpDecoder(kLimits),
+      {.on_start = [&](gyre::SocketServer& server) { return handler.OnStart(server); }});
 }

@@ -10,9 +10,8 @@
 //
 // and on the control listener, which answers while the other is busy, count.
 #include <algorithm>
-#include <atomic>
-#include <cstdio>
 #include <cstring>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -24,19 +23,15 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "engine/admin/admin_server.h"
 #include "engine/base/endian.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/base/status_macros.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/concurrent/thread_runner.h"
-#include "engine/metrics/metric_registry.h"
-#include "engine/network/socket_server.h"
-#include "engine/process/stop_signals.h"
 #include "engine/purgatory/delayed_operation_purgatory.h"
+#include "engine/service/service.h"
 #include "engine/timer/timer.h"
 #include "gflags/gflags.h"
-#include "glog/logging.h"
 
 DEFINE_int32(port, 0, "TCP port on 127.0.0.1, as the two below; 0 = the kernel chooses");
 DEFINE_int32(control_port, 0, "of the control listener");
@@ -45,6 +40,7 @@ DEFINE_int32(admin_port, 0, "of the admin pages");
 namespace {
 
 constexpr uint32_t kLengthBytes = sizeof(int32_t);
+constexpr int64_t kMaxFrameBytes = 1 << 20;
 enum Api : int16_t { kSet, kGet, kWait, kKeys, kUnknown = -1 };  // in metrics, by api_names
 enum Lane { kWrites, kReads };                                   // by options.lanes
 
@@ -127,10 +123,21 @@ gyre::WatchKey WatchKeyOf(absl::string_view key) {
 class KvHandler final : public gyre::RequestHandler {
  public:
   explicit KvHandler(Store& store) : store_(store) {}
-  // Before the server starts.
-  void SetServer(gyre::SocketServer& server, gyre::DelayedOperationPurgatory& purgatory) {
-    buffers_ = &server.response_buffers();
-    purgatory_ = &purgatory;
+
+  absl::Status OnStart(gyre::SocketServer& server) {
+    GYRE_RETURN_IF_ERROR(timer_thread_.Start());
+    server_ = &server;
+    purgatory_ =
+        std::make_unique<gyre::DelayedOperationPurgatory>(clock_, timer_, server.continuations());
+    return absl::OkStatus();
+  }
+  // Answers the requests that wait, or the drain would wait for them.
+  void OnDrain() { purgatory_->Shutdown(); }
+  // No handler runs any more, but the timer may still post. The purgatory goes before the server.
+  void OnStop() {
+    timer_thread_.Stop();
+    server_->continuations().DropAll();
+    purgatory_.reset();
   }
 
   int LaneOf(const gyre::Request& request) const override {
@@ -158,7 +165,7 @@ class KvHandler final : public gyre::RequestHandler {
           gyre::MakeRef<Wait>(store_, key, timeout_ms, std::move(request)), {WatchKeyOf(key)});
     } else if (words[0] == "keys" && words.size() == 1) {
       request->api = kKeys;
-      std::optional<gyre::Buffer> keys = store_.ListKeys(*buffers_);
+      std::optional<gyre::Buffer> keys = store_.ListKeys(server_->response_buffers());
       request.Reply(keys.has_value() ? gyre::NetworkSend(*std::move(keys)) : Answer("!busy"));
     } else {
       request.CloseConnection("not a request of kv_server");
@@ -167,8 +174,11 @@ class KvHandler final : public gyre::RequestHandler {
 
  private:
   Store& store_;
-  gyre::BufferAllocator* buffers_ = nullptr;
-  gyre::DelayedOperationPurgatory* purgatory_ = nullptr;
+  const gyre::Clock& clock_ = gyre::Clock::Real();
+  gyre::Timer timer_{clock_};
+  gyre::ThreadRunner timer_thread_{"timer", timer_, timer_.wakeup(), clock_};
+  gyre::SocketServer* server_ = nullptr;
+  std::unique_ptr<gyre::DelayedOperationPurgatory> purgatory_;
 };
 
 class ControlHandler final : public gyre::RequestHandler {
@@ -183,119 +193,61 @@ class ControlHandler final : public gyre::RequestHandler {
   Store& store_;
 };
 
-// What the admin pages show, and the one flag they change.
-class KvAdmin final : public gyre::AdminSource {
- public:
-  KvAdmin(gyre::SocketServer& server, const gyre::MetricRegistry& metrics)
-      : server_(server), metrics_(metrics) {}
-  void OnDraining() { draining_.store(true, std::memory_order_relaxed); }
+std::string GetSlowLog(const gyre::SocketServer& server) {
+  return absl::StrCat(server.connection_options().slow_request_log_ms);
+}
 
-  std::string Metrics() override { return metrics_.Exposition(); }
-  absl::Status Health() override { return server_.Health(); }
-  absl::Status Ready() override {
-    if (draining_.load(std::memory_order_relaxed)) return absl::UnavailableError("draining");
-    return absl::OkStatus();
+absl::Status SetSlowLog(gyre::SocketServer& server, absl::string_view value) {
+  gyre::ConnectionOptions options = server.connection_options();
+  if (!absl::SimpleAtoi(value, &options.slow_request_log_ms)) {
+    return absl::InvalidArgumentError("slow_request_log_ms is a number");
   }
-  gyre::AdminVersion Version() override { return {.program = "kv_server", .version = "1"}; }
-  std::vector<gyre::AdminFlag> Flags() override {
-    gyre::MutexLock lock(mutex_);
-    const int64_t value = server_.connection_options().slow_request_log_ms;
-    return {{.name = kSlowLog, .value = absl::StrCat(value), .unit = "ms", .live = true}};
-  }
-  absl::Status SetFlag(absl::string_view name, absl::string_view value) override {
-    if (name != kSlowLog) return absl::NotFoundError(absl::StrCat("there is no flag ", name));
-    gyre::MutexLock lock(mutex_);  // two admin handlers, and one may set options at a time
-    gyre::ConnectionOptions options = server_.connection_options();
-    if (!absl::SimpleAtoi(value, &options.slow_request_log_ms)) {
-      return absl::InvalidArgumentError(absl::StrCat(kSlowLog, " is a number"));
-    }
-    return server_.SetConnectionOptions(options);
-  }
-  std::vector<gyre::ConnectionInfo> Connections(size_t max_count, int64_t* open_count) override {
-    gyre::MutexLock lock(mutex_);
-    *open_count = server_.connection_count();
-    return server_.ListConnections(max_count, /*timeout_ms=*/2'000);
-  }
+  return server.SetConnectionOptions(options);
+}
 
- private:
-  static constexpr char kSlowLog[] = "slow_request_log_ms";
-  gyre::SocketServer& server_;
-  const gyre::MetricRegistry& metrics_;
-  std::atomic<bool> draining_{false};
-  gyre::Mutex mutex_;
-};
+std::string Addresses(const gyre::SocketServer& server, uint16_t admin_port) {
+  const auto& bound = server.bound_endpoints();
+  return absl::StrCat(bound[0].host, ":", bound[0].port, ", control on ", bound[1].port,
+                      ", admin pages on ", admin_port);
+}
 
-gyre::SocketServerOptions Options(gyre::RequestHandler& control, gyre::MetricRegistry& metrics) {
-  gyre::SocketServerOptions options;
+void Configure(gyre::Service& service, gyre::RequestHandler& control) {
+  service.SetFlagDefault("listen", absl::StrCat("127.0.0.1:", FLAGS_port));
+  service.SetFlagDefault("admin_listen", absl::StrCat("127.0.0.1:", FLAGS_admin_port));
+  service.SetFlagDefault("network_threads", "1");
+  service.SetFlagDefault("memory_limit_bytes", absl::StrCat(256 << 20));
+  gyre::SocketServerOptions& options = service.options();
   options.listeners.resize(2);
-  options.listeners[0].endpoint = {"KV", "127.0.0.1", static_cast<uint16_t>(FLAGS_port)};
+  options.listeners[0].endpoint.listener_name = "KV";
   options.listeners[1].endpoint = {"CONTROL", "127.0.0.1",
                                    static_cast<uint16_t>(FLAGS_control_port)};
   options.listeners[1].handler = &control;
   options.listeners[1].privileged = true;
-  options.num_network_threads = 1;
-  options.num_io_threads = 2;
   options.lanes = {{"writes", 2}, {"reads", 1}};
-  options.memory_limit_bytes = 256 << 20;
-  options.processor.connection.socket_request_max_bytes = 1 << 20;
-  options.metrics = &metrics;
+  options.processor.connection.socket_request_max_bytes = kMaxFrameBytes;
+  options.metric_names = gyre::MetricNames::kKafka;
   options.api_names = {"Set", "Get", "Wait", "Keys"};
-  return options;
-}
-
-absl::Status Run(const gyre::StopSignals& signals) {
-  for (const int32_t port : {FLAGS_port, FLAGS_control_port, FLAGS_admin_port}) {
-    if (port < 0 || port > 65535) {
-      return absl::InvalidArgumentError("a port is a number from 0 to 65535");
-    }
-  }
-  // In the order in which they must outlive each other.
-  const gyre::Clock& clock = gyre::Clock::Real();
-  gyre::MetricRegistry metrics;
-  Store store;
-  KvHandler handler(store);
-  ControlHandler control(store);
-  gyre::Timer timer(clock);
-  gyre::SocketServer server(Options(control, metrics), handler);
-  gyre::DelayedOperationPurgatory purgatory(clock, timer, server.continuations());
-  gyre::ThreadRunner timer_thread("timer", timer, timer.wakeup(), clock);
-  KvAdmin pages(server, metrics);
-  gyre::AdminServer admin(
-      {.endpoint = {"ADMIN", "127.0.0.1", static_cast<uint16_t>(FLAGS_admin_port)}}, pages);
-
-  handler.SetServer(server, purgatory);
-  GYRE_RETURN_IF_ERROR(timer_thread.Start());
-  GYRE_RETURN_IF_ERROR(server.Start());
-  const absl::Status status = admin.Start();
-  if (status.ok()) {
-    std::printf("kv_server: listening on 127.0.0.1:%d, control on %d, admin pages on %d\n",
-                server.bound_endpoints()[0].port, server.bound_endpoints()[1].port,
-                admin.endpoint().port);
-    std::fflush(stdout);
-    signals.Wait();
-  }
-
-  pages.OnDraining();
-  server.BeginDrain();               // no request is taken from here on but what has come
-  purgatory.Shutdown();              // answers what waits, or the drain would wait for it
-  server.Drain(5'000);               // the last answers leave
-  admin.Stop();                      // nobody asks the server anything more
-  server.Stop();                     // no handler runs any more
-  timer_thread.Stop();               // nor does anybody else who answers or posts
-  server.continuations().DropAll();  // what was posted and no handler ran
-  return status;                     // and so the purgatory may go, and the server after it
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  gflags::ParseCommandLineFlags(&argc, &argv, true);
-  google::InitGoogleLogging(argv[0]);
-  FLAGS_logtostderr = true;
-  const gyre::StopSignals signals;  // before any thread
-  const absl::Status status = Run(signals);
-  if (!status.ok()) {
-    std::fprintf(stderr, "kv_server: %s\n", std::string(status.message()).c_str());
+  gflags::SetVersionString("1");
+  gyre::Service service(argc, argv);
+  for (const int32_t port : {FLAGS_port, FLAGS_control_port, FLAGS_admin_port}) {
+    if (port < 0 || port > 65535) {
+      return service.Fail(absl::InvalidArgumentError("a port is a number from 0 to 65535"));
+    }
   }
-  return status.ok() ? 0 : 1;
+  Store store;
+  KvHandler handler(store);
+  ControlHandler control(store);
+  Configure(service, control);
+  return service.Run(
+      handler, gyre::Int32LengthPrefixed(kMaxFrameBytes),
+      {.on_start = [&](gyre::SocketServer& server) { return handler.OnStart(server); },
+       .on_drain = [&] { handler.OnDrain(); },
+       .on_stop = [&] { handler.OnStop(); },
+       .live_flags = {{"slow_request_log_ms", "ms", GetSlowLog, SetSlowLog}},
+       .addresses = Addresses});
 }
