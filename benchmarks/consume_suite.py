@@ -13,6 +13,8 @@ from file_suite import make_file, scratch
 from harness import CLIENT_CORE, Suite
 
 NOT_WORSE = round(1 / AT_MOST, 2)
+BARE_SENDFILE = "header + sendfile"
+TAIL_BYTES = 4 << 20
 STEADY_PRODUCER = {"rate": 2000, "linger_ms": 0}
 
 
@@ -35,7 +37,7 @@ def fetch_sizes(suite: Suite) -> None:
             flags = {"fetch_bytes": fetch_bytes, "megabytes": total, "warmup_megabytes": total // 16}
             bare = partial(suite.client, "broker_client", peer, mode="ranges", file_bytes=megabytes << 20,
                            **flags | {"megabytes": max(total * 4, 32)})  # CPU time shows in ticks: many are needed.
-            got = take_turns(suite, partial(fetch, flags), title, warming_seconds, {"header + sendfile": bare})
+            got = take_turns(suite, partial(fetch, flags), title, warming_seconds, {BARE_SENDFILE: bare})
             add_rows(suite, f"fetches of {title}", MB_PER_CPU_SECOND, got, before=NOT_WORSE)
 
 
@@ -52,14 +54,19 @@ def consume_start(suite: Suite) -> None:
 
 
 def consume_tail(suite: Suite) -> None:
-    """What does it cost to read the 4 MB that were just written, without the cost of writing them?"""
+    """What does it cost to read the 4 MB that were just written, without writing them, beside bare sendfile?"""
     def run(broker: Broker) -> Result:
         with broker.topic() as topic:
             return suite.client("broker_client", broker, mode="tail", topic=topic, records=1000,
                                 acks=-1, warmup_megabytes=size(suite, 0, 8, 16), megabytes=size(suite, 3, 96, 512))
 
-    add_rows(suite, "consume at the tail", MB_PER_CPU_SECOND, take_turns(suite, run, "reads", 8), kafka=4,
-             before=NOT_WORSE)
+    with scratch(suite) as directory, suite.peer("sendfile_server", file=make_file(directory, TAIL_BYTES),
+                                                 congestion="") as peer:
+        bare = partial(suite.client, "broker_client", peer, mode="ranges", connections=1, file_bytes=TAIL_BYTES,
+                       megabytes=size(suite, 32, 384, 2048))
+        got = take_turns(suite, run, "reads", 8, {BARE_SENDFILE: bare})
+    add_rows(suite, "consume at the tail", MB_PER_CPU_SECOND, got, "",
+             **{BARE_SENDFILE: round(1 / 1.1, 3), "before": NOT_WORSE})
 
 
 def end_to_end(suite: Suite) -> None:

@@ -30,7 +30,7 @@ def started(suite: Suite, title: str, starts: dict[str, Callable[[], Any]]) -> I
 
 
 def pipelined(suite: Suite) -> None:
-    """What does an echo cost with 16 requests in flight on each of 64 connections, beside Redis and Asio?"""
+    """What does an echo cost with 16 requests in flight on each of 64 connections, beside bare loops and Redis?"""
     def run(name: str, server: Any) -> Result:
         return suite.client("echo_client", server, pipeline=16, protocol="redis" if name == "Redis" else "frame",
                             congestion="", seconds=size(suite, 0.03, 0.4, 1.5), warmup_seconds=suite.seconds(0.4))
@@ -45,7 +45,7 @@ def pipelined(suite: Suite) -> None:
         "minimal io_uring": partial(peer, "uring_echo"),
     }) as servers:
         got = suite.rounds({name: partial(run, name, server) for name, server in servers.items()})
-    add_rows(suite, "pipelined echo", CPU_PER_MESSAGE, got, Redis=0.5, Asio=0.5)
+    add_rows(suite, "pipelined echo", CPU_PER_MESSAGE, got, "", **{"Redis": 0.5, "minimal io_uring": 1.25})
 
 
 def broadcasters(suite: Suite) -> dict[str, Callable[[], Any]]:

@@ -37,12 +37,12 @@ def echo(suite):
     cost = {name: per_operation(results) for name, results in got.items()}
     rate = lambda name: "%.0f and %.0f echoes/s" % tuple(
         sorted(r["operations"] / r["seconds"] for r in got[n])[len(got[n]) // 2] for n in ("ours", name))
-    suite.add("echo vs minimal io_uring", ECHO_UNIT, cost["ours"], cost["uring_echo"], 1.15, True,
+    suite.add("echo vs minimal io_uring", ECHO_UNIT, cost["ours"], cost["uring_echo"], 1.1, True,
               "peers/uring_echo", rate("uring_echo"))
     suite.add("echo vs minimal epoll", ECHO_UNIT, cost["ours"], cost["epoll_echo"], 0.95, True, "peers/epoll_echo",
               rate("epoll_echo"))
     if "asio_echo" in cost:
-        suite.add("echo vs Asio", ECHO_UNIT, cost["ours"], cost["asio_echo"], 0.8, True, "peers/asio_echo",
+        suite.add("echo vs Asio", ECHO_UNIT, cost["ours"], cost["asio_echo"], None, True, "peers/asio_echo",
                   rate("asio_echo"))
         suite.add("echo: minimal io_uring vs Asio", ECHO_UNIT, cost["uring_echo"], cost["asio_echo"], None, True,
                   "peers/asio_echo", "what io_uring alone makes of the row above; `ours` is peers/uring_echo")

@@ -145,26 +145,32 @@ def connect(context: ssl.SSLContext, port: int) -> ssl.SSLSocket:
     connection = context.wrap_socket(plain, server_hostname="127.0.0.1")
     connection.sendall(API_VERSIONS_REQUEST)
     if not connection.recv(1 << 14):
-        raise RuntimeError("gyred closed a TLS connection without an answer")
+        raise RuntimeError("the server closed a TLS connection without an answer")
     return connection
 
 
 def tls_memory(suite: Suite) -> None:
-    """How much of gyred's memory does an idle TLS connection take after one request?"""
+    """How much of gyred's memory does an idle TLS connection take after one request, beside OpenSSL alone?"""
     many_connections()
     count = size(suite, 20, 2000, 4000)
     context = ssl.create_default_context(cafile=key_store(suite))
     context.set_ecdh_curve("prime256v1")  # The system's OpenSSL settings may prefer a far dearer group.
-    with secured_gyred(suite) as broker, contextlib.ExitStack() as held:
-        def grow() -> float:
-            for _ in range(count):
-                held.enter_context(connect(context, broker.tls_port))
-            return status_megabytes(broker.plain.pid, "VmRSS") * 1e6
 
-        before = grow()  # The first connections also touch the buffers that all connections share.
-        each = max(grow() - before, 4096) / count
-    suite.add("user memory per idle TLS connection", "bytes resident", [each], [], None, True, "nothing",
-              f"from {count} to {2 * count} connections", bound=12 << 10)
+    def bytes_each(port: int, pid: int) -> float:
+        resident = []
+        with contextlib.ExitStack() as held:
+            for _ in range(2):  # The first connections also touch the buffers that all connections share.
+                for _ in range(count):
+                    held.enter_context(connect(context, port))
+                resident.append(status_megabytes(pid, "VmRSS") * 1e6)
+        return max(resident[1] - resident[0], 4096) / count
+
+    with suite.peer("tls_holder", key_store=key_store(suite)) as peer:
+        bare = bytes_each(peer.port, peer.pid)
+    with secured_gyred(suite) as broker:
+        ours = bytes_each(broker.tls_port, broker.plain.pid)
+    suite.add("user memory per idle TLS connection", "bytes resident", [ours], [bare], 1.25, True, "peers/tls_holder",
+              f"from {count} to {2 * count} connections")
 
 
 BENCHMARKS = {"tls_files": tls_files, "tls_handshakes": tls_handshakes, "tls_memory": tls_memory,

@@ -28,6 +28,7 @@ gyre_cc_library(
     ],
     "log_writer": [],
     "sendfile_server": [],
+    "tls_holder": ["//tools/third_party:openssl"],
     "uring_echo": [
         ":ring_parts",
         "//engine/uring:kernel_abi",
