@@ -20,6 +20,7 @@ enum CurlKey : int {
   kTimeout = 13,
   kNoProgress = 43,
   kNoSignal = 99,
+  kQuickExit = 322,
   kWriteData = 10001,
   kUrl = 10002,
   kProxy = 10004,
@@ -96,6 +97,7 @@ absl::StatusOr<std::string> Download(const std::string& url, const std::string& 
   set(kUserAgent, program_invocation_short_name);
   set(kTimeout, kTimeoutSeconds);
   set(kNoSignal, 1L);
+  set(kQuickExit, 1L);  // Otherwise curl waits for a name lookup that hangs.
   set(kErrorBuffer, error);
   set(kWriteFunction, OnBytes);
   set(kWriteData, &transfer);
