@@ -9,15 +9,7 @@ int64_t HistogramSnapshot::Percentile(double fraction) const {
   if (count == 0) return 0;
   const auto wanted = std::clamp<int64_t>(
       static_cast<int64_t>(std::ceil(fraction * static_cast<double>(count))), 1, count);
-  int64_t seen = 0;
-  for (uint32_t index = 0; index < buckets.size(); ++index) {
-    seen += buckets[index];
-    if (seen < wanted) continue;
-    const int64_t low = HistogramBuckets::LowerBound(index);
-    const int64_t high = HistogramBuckets::LowerBound(index + 1) - 1;
-    return low + (high - low) / 2;
-  }
-  return HistogramBuckets::LowerBound(HistogramBuckets::kCount - 1);
+  return HistogramBuckets::ValueOfRank(buckets, wanted);
 }
 
 HistogramSnapshot Histogram::Snapshot() const {

@@ -15,9 +15,11 @@
 
 namespace gyre {
 
-struct HistogramBuckets {
-  static constexpr int kLinearBits = 4;
-  static constexpr int kMaxBits = 42;
+// Has 2^LinearBits buckets for every power of two below 2^MaxBits.
+template <int LinearBits, int MaxBits>
+struct LogLinearBuckets {
+  static constexpr int kLinearBits = LinearBits;
+  static constexpr int kMaxBits = MaxBits;
   static constexpr uint32_t kCount = (kMaxBits - kLinearBits + 1) << kLinearBits;
 
   static constexpr uint32_t IndexOf(int64_t value) {
@@ -27,7 +29,7 @@ struct HistogramBuckets {
     if (bits <= kLinearBits) return static_cast<uint32_t>(magnitude);
     if (bits > kMaxBits) return kCount - 1;
     const int shift = bits - kLinearBits - 1;
-    // The top bit picks the power of two, the four below it the bucket.
+    // The top bit picks the power of two, the bits below it the bucket.
     return (static_cast<uint32_t>(shift) << kLinearBits) +
            static_cast<uint32_t>(magnitude >> shift);
   }
@@ -35,9 +37,23 @@ struct HistogramBuckets {
   static constexpr int64_t LowerBound(uint32_t index) {
     if (index < (2u << kLinearBits)) return index;
     const int shift = static_cast<int>(index >> kLinearBits) - 1;
-    return static_cast<int64_t>((index & 15) | 16) << shift;
+    constexpr uint32_t kPerPower = 1u << kLinearBits;
+    return static_cast<int64_t>(index % kPerPower + kPerPower) << shift;
+  }
+  // The middle of the bucket that holds the value of `rank`, counted from 1.
+  static int64_t ValueOfRank(const std::vector<int64_t>& counts, int64_t rank) {
+    for (uint32_t index = 0; index < counts.size(); ++index) {
+      rank -= counts[index];
+      if (rank > 0) continue;
+      // An even bucket and the next have the same width, and the last bucket has no next.
+      const int64_t width = LowerBound(index | 1) - LowerBound(index & ~1u);
+      return LowerBound(index) + (width - 1) / 2;
+    }
+    return LowerBound(kCount - 1);
   }
 };
+
+struct HistogramBuckets : LogLinearBuckets<4, 42> {};
 
 static_assert(HistogramBuckets::IndexOf(15) == 15);
 static_assert(HistogramBuckets::IndexOf(16) == 16);

@@ -9,6 +9,7 @@ gyre_cc_library(
     name = "histogram",
     srcs = ["histogram.cc"],
     hdrs = ["histogram.h"],
+    deps = ["//engine/metrics:histogram"],
 )
 
 gyre_cc_library(
