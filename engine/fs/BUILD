@@ -95,6 +95,7 @@ gyre_cc_library(
     name = "fault_injecting_file_system",
     srcs = ["fault_injecting_file_system.cc"],
     hdrs = ["fault_injecting_file_system.h"],
+    joined = False,  # No program uses it.
     visibility = [
         "//benchmarks:__subpackages__",
         "//tests:__subpackages__",
@@ -126,6 +127,7 @@ gyre_cc_library(
     name = "simulated_bytes",
     srcs = ["simulated_bytes.cc"],
     hdrs = ["simulated_bytes.h"],
+    joined = False,  # No program uses it.
     deps = [
         ":file",
         "//engine/base:random",

@@ -27,6 +27,7 @@ gyre_cc_library(
     name = "service",
     srcs = ["service.cc"],
     hdrs = ["service.h"],
+    joined = False,  # It defines flags.
     deps = [
         ":service_pages",
         ":succession",

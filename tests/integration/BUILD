@@ -192,6 +192,7 @@ gyre_cc_test(
 gyre_cc_test(
     name = "allocation_test",
     size = "medium",
+    joined = False,  # It replaces the allocator.
     deps = [
         ":counting_allocator",
         ":network_harness",
@@ -205,6 +206,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "append_allocation_test",
+    joined = False,  # It replaces the allocator.
     deps = [
         ":counting_allocator",
         "//engine/fs:file_system",
@@ -217,6 +219,7 @@ gyre_cc_test(
 gyre_cc_test(
     name = "broker_allocation_test",
     size = "medium",
+    joined = False,  # It replaces the allocator.
     deps = [
         ":counting_allocator",
         ":broker_harness",

@@ -9,6 +9,11 @@ config_setting(
 )
 
 config_setting(
+    name = "join",
+    values = {"define": "gyre_join=1"},
+)
+
+config_setting(
     name = "precompile",
     values = {"define": "gyre_precompile=1"},
 )

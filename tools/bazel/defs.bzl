@@ -3,10 +3,14 @@
 gyre_cc_library: one unit (a header, a source, its dependencies), private by default.
 gyre_cc_test:    tests/unit/<module>/<unit>_test.cc with GoogleTest's main.
 gyre_cc_binary:  programs.
-gyre_cc_fuzz:    a libFuzzer target under --config=fuzz; elsewhere a test that replays seeds.
+gyre_cc_fuzz:    a libFuzzer target, for --config=fuzz.
+
+The configs opt, asan and tsan compile sources in joined units (joined.bzl). `joined = False` keeps
+a library or a test out of those: one that defines flags or replaces the allocator needs that.
 """
 
-load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library", "cc_test")
+load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
+load(":joined.bzl", "joined_library", "joined_tests", "program_test", "test_part")
 
 COPTS = [
     "-std=c++20",
@@ -47,7 +51,6 @@ _UNOPTIMISED_UNDER_SANITIZERS = (
     "engine/tls",
     "tools/examples",
     "tools/gyred",
-    "tools/load/report",
     "tools/log",
 )
 
@@ -82,26 +85,73 @@ def _options(is_unoptimised, own_copts):
     header = "//tools/bazel:test_headers" if is_unoptimised else "//tools/bazel:headers"
     return struct(copts = copts, include = ["-include-pch", "$(location %s)" % header], headers = [header])
 
-def gyre_cc_library(name, copts = [], deps = [], **kwargs):
+def _if_joined(joined, otherwise):
+    if native.repository_name() != "@":
+        return otherwise
+    return select({"//tools/bazel:join": joined, "//conditions:default": otherwise})
+
+def gyre_cc_library(name, srcs = [], copts = [], deps = [], joined = True, **kwargs):
+    if joined and not copts and not kwargs.get("testonly") and native.package_name().startswith(("engine/", "tools/")):
+        kwargs["textual_hdrs"] = _if_joined(srcs, [])
+        srcs = _if_joined([], srcs)
+
     # Programs and tests are linked statically, so nobody needs a shared library. One for each
     # unit would also lose what --as-needed finds unneeded in a test itself.
-    _compile(cc_library, copts, deps, name = name, linkstatic = True, **kwargs)
+    _compile(cc_library, copts, deps, name = name, srcs = srcs, linkstatic = True, **kwargs)
 
-def gyre_cc_binary(name, copts = [], deps = [], **kwargs):
-    _compile(cc_binary, copts, deps, name = name, **kwargs)
-
-def gyre_cc_test(name, srcs = None, deps = [], copts = [], size = "small", **kwargs):
-    deps = deps + ["//tools/third_party:gtest_main"]
-    _compile(cc_test, copts, deps, name = name, srcs = srcs or [name + ".cc"], size = size, **kwargs)
-
-def gyre_cc_fuzz(name, srcs, deps = [], **kwargs):
-    cc_binary(
+def gyre_joined_library(name, **kwargs):
+    joined_library(
         name = name,
-        srcs = srcs,
         copts = COPTS,
-        linkopts = ["-fsanitize=fuzzer"],
-        deps = deps,
-        testonly = True,
         tags = ["manual"],
+        unoptimised = select({
+            "//tools/bazel:precompile_asan": list(_UNOPTIMISED_UNDER_SANITIZERS),
+            "//tools/bazel:precompile_tsan": list(_UNOPTIMISED_UNDER_SANITIZERS),
+            "//conditions:default": [],
+        }),
         **kwargs
     )
+
+def _program(name, copts, deps, **kwargs):
+    joined = ["//tools/bazel/joined:" + each for each in ("programs", "tls", "gyre")]
+    _compile(cc_binary, copts, deps + _if_joined(joined, []), name = name, **kwargs)
+
+def gyre_cc_binary(name, copts = [], deps = [], **kwargs):
+    # Through this target //tools/bazel/joined reaches the program's private libraries.
+    cc_library(
+        name = name + ".deps",
+        deps = deps,
+        tags = ["manual"],
+        testonly = kwargs.get("testonly"),
+        visibility = ["//tools/bazel/joined:__pkg__"],
+    )
+    _program(name, copts, deps, **kwargs)
+
+def gyre_cc_fuzz(name, deps = [], **kwargs):
+    _program(name, [], deps, linkopts = ["-fsanitize=fuzzer"], testonly = True, tags = ["manual"], **kwargs)
+
+_ONLY_FOR_TESTS = {"tags": ["manual"], "testonly": True}
+
+def _folder_program():
+    """Declares, once, the program with every *_test.cc of the folder."""
+    if not native.existing_rule("joined_tests"):
+        parts = [source + ".part" for source in native.glob(["*_test.cc"])]
+        joined_tests(name = "joined_source", out = "joined_tests.cc", parts = parts, **_ONLY_FOR_TESTS)
+        deps = parts + ["//tests/program:run_target"]
+        _program("joined_tests", [], deps, srcs = ["joined_tests.cc"], **_ONLY_FOR_TESTS)
+    return ":joined_tests"
+
+def gyre_cc_test(name, srcs = None, deps = [], size = "small", joined = True, **kwargs):
+    srcs = srcs or [name + ".cc"]
+    deps = deps + ["//tools/third_party:gtest_main"]
+    own = name + ".program"
+    _program(own, [], deps, srcs = srcs, **_ONLY_FOR_TESTS)
+
+    tests = [each for each in srcs if each.endswith("_test.cc")]
+    support = name + ".deps"
+    gyre_cc_library(support, srcs = [each for each in srcs if each not in tests], deps = deps, **_ONLY_FOR_TESTS)
+    for source in tests:
+        share = {"deps": [support], "srcs": [source]} if joined else {}
+        test_part(name = source + ".part", test = name, **dict(share, **_ONLY_FOR_TESTS))
+    program = _if_joined(_folder_program(), own) if joined else own
+    program_test(name = name, program = program, size = size, **kwargs)

@@ -6,6 +6,7 @@ gyre_cc_library(
     name = "tls_flags",
     srcs = ["tls_flags.cc"],
     hdrs = ["tls_flags.h"],
+    joined = False,  # It defines flags.
     deps = [
         ":tls_listeners",
         "//engine/network:server_options",

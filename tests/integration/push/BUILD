@@ -8,6 +8,7 @@ gyre_cc_test(
         "notices_test.cc",
         "push_test.cc",
     ],
+    joined = False,  # It replaces the allocator.
     deps = [
         ":push_harness",
         "//engine/base:ref_ptr",

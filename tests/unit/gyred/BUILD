@@ -2,6 +2,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_test")
 
 gyre_cc_test(
     name = "gyred_flags_test",
+    joined = False,  # It defines flags.
     deps = [
         "//tools/gyred:broker_server",
         "//tools/gyred:gyred_flags",
@@ -13,6 +14,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "command_line_test",
+    joined = False,  # It defines flags.
     deps = [
         "//engine/config:nearest_name",
         "//tools/gyred/flags:command_line",

@@ -91,6 +91,7 @@ gyre_cc_library(
     name = "flag_groups",
     srcs = ["flag_groups.cc"],
     hdrs = ["flag_groups.h"],
+    joined = False,  # It defines flags.
     deps = [
         ":flag_bindings",
         ":flag_registry",

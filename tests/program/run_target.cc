@@ -1,0 +1,51 @@
+#include "tests/program/run_target.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <cstring>
+
+#include "gtest/gtest.h"
+
+namespace gyre {
+
+int RunTestsOfTarget(const std::map<std::string, std::string>& target_of_file, int argc,
+                     char** argv) {
+  const std::string target = basename(argv[0]);
+  testing::InitGoogleTest(&argc, argv);
+  if (std::ranges::none_of(target_of_file, [&](auto& each) { return each.second == target; })) {
+    return RUN_ALL_TESTS();
+  }
+
+  // The other targets' tests are excluded by name, so that a --gtest_filter still applies.
+  std::string filter = GTEST_FLAG_GET(filter);
+  filter += filter.find('-') == std::string::npos ? '-' : ':';
+  bool has_tests = false;
+  const testing::UnitTest& all = *testing::UnitTest::GetInstance();
+  for (int s = 0; s < all.total_test_suite_count(); ++s) {
+    const testing::TestSuite& suite = *all.GetTestSuite(s);
+    for (int t = 0; t < suite.total_test_count(); ++t) {
+      const testing::TestInfo& test = *suite.GetTestInfo(t);
+      const auto owner = target_of_file.find(test.file());
+      if (owner == target_of_file.end() || owner->second == target) {
+        has_tests = true;
+      } else {
+        filter.append(suite.name()).append(".").append(test.name()).append(":");
+      }
+    }
+  }
+  if (!has_tests) {
+    std::fprintf(stderr, "%s has no test in this program\n", target.c_str());
+    return 1;
+  }
+
+  // GoogleTest prints the filter, which would fill a screen, after it has chosen the tests.
+  struct RestoreFilter : testing::EmptyTestEventListener {
+    void OnTestProgramStart(const testing::UnitTest&) override { GTEST_FLAG_SET(filter, given); }
+    const std::string given = GTEST_FLAG_GET(filter);
+  };
+  testing::UnitTest::GetInstance()->listeners().Append(new RestoreFilter);
+  GTEST_FLAG_SET(filter, filter);
+  return RUN_ALL_TESTS();
+}
+
+}  // namespace gyre
