@@ -1,6 +1,7 @@
 # Runs the stages of .ci/run, gives failed tests a second run and writes the summary. In Bash, since
 # a fresh Debian has no Python. `source` this file after lib.sh, then call begin_stages, stage for
-# each stage, rerun_failed_tests and summarize.
+# each stage (in a lane, for stages that run beside others), await_lanes, rerun_failed_tests and
+# summarize.
 #
 # A test is a line of a stage's output: a target in Bazel's summary, or `PASS name` or `FAIL name`
 # as tests/interop/harness.py prints them. A stage without such lines counts as one test.
@@ -12,8 +13,8 @@ readonly passed_line="^(PASS |${target_line}PASSED)"
 readonly failed_line="^(FAIL |${target_line}(FAILED|TIMEOUT|FLAKY|NO STATUS|INCOMPLETE|REMOTE FAILURE))"
 readonly exit_bazel_tests_failed=3 exit_timed_out=124
 
-stages=() omissions=() unsteady=()
-declare -A kind_of command_of exit_code_of seconds_of passed_in failures_in
+stages=() lanes=() unsteady=()
+declare -A kind_of command_of exit_code_of start_of seconds_of passed_in failures_in
 
 # begin_stages SECONDS: the time after which every command is stopped.
 begin_stages() {
@@ -36,7 +37,7 @@ stage() {
   kind_of[$name]=$kind command_of[$name]=${*@Q}
   run_logged "$name" "$log" "$@"
   exit_code_of[$name]=$?
-  seconds_of[$name]=$((SECONDS - start))
+  start_of[$name]=$start seconds_of[$name]=$((SECONDS - start))
   passed_in[$name]=$(grep -acE "$passed_line" "$log")
   failures_in[$name]=$(grep -aE "$failed_line" "$log")
   if [ "${exit_code_of[$name]}" != 0 ] && [ -z "${failures_in[$name]}" ]; then
@@ -46,22 +47,35 @@ stage() {
   fi
 }
 
-# start_beside NAME COMMAND...: starts the command at the lowest priority, to use the cores while the
-# next stages wait for clients. `stage once NAME await_beside NAME` counts the command's result.
-start_beside() {
-  { run_logged "beside the stages above" /dev/null nice -n 19 "${@:2}"; echo $? >"$logs/$1.code"; } \
-    >"$logs/$1.output" 2>&1 &
+# start_lane FUNCTION: runs the function's stages in the background. await_lanes prints their output
+# and counts their tests.
+start_lane() {
+  lanes+=("$1")
+  (stages=(); "$1"; print_results >"$logs/$1.results") >"$logs/$1.output" 2>&1 &
 }
 
-# A stage runs in a subshell, which cannot `wait` for a child of this shell.
-await_beside() {
-  until [ -s "$logs/$1.code" ] || [ $SECONDS -gt $((last_second + 60)) ]; do sleep 0.2; done
-  cat "$logs/$1.output"
-  return "$(cat "$logs/$1.code" || echo 1)"
+# A lane is a subshell, so its results reach this shell as assignments.
+print_results() {
+  local name table value
+  for name in "${stages[@]}"; do
+    printf 'stages+=(%q)\n' "$name"
+    for table in kind_of command_of exit_code_of start_of seconds_of passed_in failures_in; do
+      value="${table}[$name]"
+      printf '%s=%q\n' "$value" "${!value}"
+    done
+  done
 }
 
-# leave_out NAME REASON: tells the summary of a stage that did not run.
-leave_out() { omissions+=("$(printf '%-14s left out: %s' "$1" "$2")"); }
+await_lanes() {
+  local lane
+  wait
+  for lane in "${lanes[@]}"; do
+    cat "$logs/$lane.output"
+    # shellcheck source=/dev/null
+    if [ -e "$logs/$lane.results" ]; then source "$logs/$lane.results"; else stage once "$lane-died" false; fi
+  done
+  lanes=()
+}
 
 # run_logged TITLE LOG COMMAND...: runs the command within the time that is left.
 run_logged() {
@@ -173,10 +187,10 @@ summarize() {
   printf '\n######## summary, %d s\n' "$SECONDS"
   for name in "${stages[@]}"; do
     count=$(failure_count "$name")
-    printf '%-14s %4d passed %4d failed %6d s\n' "$name" "${passed_in[$name]}" "$count" "${seconds_of[$name]}"
+    printf '%-14s %4d passed %4d failed %6d s, from second %d\n' "$name" "${passed_in[$name]}" "$count" \
+      "${seconds_of[$name]}" "${start_of[$name]}"
     passed=$((passed + ${passed_in[$name]})) failed=$((failed + count))
   done
-  if [ ${#omissions[@]} != 0 ]; then printf '%s\n' "${omissions[@]}"; fi
   if [ ${#unsteady[@]} != 0 ]; then printf '\nunsteady:\n'; printf '  %s\n' "${unsteady[@]}"; fi
   if [ $failed != 0 ]; then print_failures; fi
   echo "$passed passed, $failed failed"

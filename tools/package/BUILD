@@ -3,6 +3,10 @@ load(":library_tree.bzl", "library_tree")
 
 library_tree(
     name = "libgyre-dev",
+    code = select({
+        "//tools/bazel:join": "//tools/bazel/joined:gyre",
+        "//conditions:default": "//:gyre",
+    }),
     library = "//:gyre",
     tags = ["manual"],
     templates = {
@@ -11,5 +15,9 @@ library_tree(
         "gyre.pc": "usr/lib/pkgconfig/gyre.pc",
         "gyre-tls.pc": "usr/lib/pkgconfig/gyre-tls.pc",
     },
+    tls_code = select({
+        "//tools/bazel:join": "//tools/bazel/joined:tls",
+        "//conditions:default": "//:tls",
+    }),
     tls_library = "//:tls",
 )

@@ -10,8 +10,8 @@ def _library_tree(ctx):
     library = ctx.attr.library[CcInfo]
     tls = ctx.attr.tls_library[CcInfo]
     links = library.linking_context.linker_inputs.to_list()
-    archives = _archives_of(library)
-    tls_archives = [archive for archive in _archives_of(tls) if archive not in archives]
+    archives = _archives_of(ctx.attr.code[CcInfo])
+    tls_archives = [archive for archive in _archives_of(ctx.attr.tls_code[CcInfo]) if archive not in archives]
     flags = depset([flag for link in links for flag in link.user_link_flags]).to_list()
     places = {
         header: "usr/include/gyre/" + header.short_path
@@ -45,7 +45,9 @@ def _library_tree(ctx):
 library_tree = rule(
     implementation = _library_tree,
     attrs = {
+        "code": attr.label(providers = [CcInfo], doc = "The target with the archives of `library`."),
         "library": attr.label(providers = [CcInfo]),
+        "tls_code": attr.label(providers = [CcInfo]),
         "tls_library": attr.label(providers = [CcInfo]),
         "templates": attr.label_keyed_string_dict(
             allow_files = True,

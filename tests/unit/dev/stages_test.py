@@ -53,15 +53,21 @@ class StagesTest(unittest.TestCase):
     def run_cases(self, names, passed, failed):
         return self.run_ci("stage script s $PYTHON -B cases.py " + names, passed, failed)
 
-    def test_command_beside_other_stages_keeps_its_output_and_exit_code(self):
-        stages = "start_beside b sh fake; stage once a touch go; stage once b await_beside b"
+    def test_lane_runs_beside_other_stages_and_keeps_its_output_and_verdict(self):
+        stages = "l() { stage once b sh fake; }; start_lane l; stage once a touch go; await_lanes"
         waits = "until [ -e go ]; do sleep 0.1; done; echo finding; exit "
         self.run_ci(stages, 2, 0, first=waits + "0")
         self.assertIn("finding", self.run_ci(stages, 1, 1, first=waits + "1"))
 
+    def test_failed_target_of_a_lane_runs_again(self):
+        stages = "l() { stage bazel a-b sh fake; }; start_lane l; await_lanes"
+        self.assertIn("unsteady:\n  a-b: //t:b", self.run_ci(stages, 2, 0, BAZEL_FAILS, BAZEL_PASSES))
+
+    def test_lane_that_dies_fails_ci(self):
+        self.run_ci("l() { stage once a true; exit; }; start_lane l; await_lanes", 0, 1)
+
     def test_stage_without_tests_counts_once_unless_skipped(self):
-        output = self.run_ci("stage once a true; stage script b echo SKIP b; leave_out c late", 1, 0)
-        self.assertIn("left out: late", output)
+        output = self.run_ci("stage once a true; stage script b echo SKIP b", 1, 0)
         self.assertNotIn("unsteady:", output)
 
     def test_failed_case_runs_alone_and_is_named(self):
