@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstring>
+#include <set>
 
 #include "gtest/gtest.h"
 
@@ -19,23 +20,27 @@ int RunTestsOfTarget(const std::map<std::string, std::string>& target_of_file, i
   // The other targets' tests are excluded by name, so that a --gtest_filter still applies.
   std::string filter = GTEST_FLAG_GET(filter);
   filter += filter.find('-') == std::string::npos ? '-' : ':';
-  bool has_tests = false;
+  std::set<std::string> own, others;
   const testing::UnitTest& all = *testing::UnitTest::GetInstance();
   for (int s = 0; s < all.total_test_suite_count(); ++s) {
     const testing::TestSuite& suite = *all.GetTestSuite(s);
     for (int t = 0; t < suite.total_test_count(); ++t) {
       const testing::TestInfo& test = *suite.GetTestInfo(t);
       const auto owner = target_of_file.find(test.file());
-      if (owner == target_of_file.end() || owner->second == target) {
-        has_tests = true;
-      } else {
-        filter.append(suite.name()).append(".").append(test.name()).append(":");
-      }
+      const bool is_own = owner == target_of_file.end() || owner->second == target;
+      (is_own ? own : others).insert(std::string(suite.name()) + "." + test.name());
     }
   }
-  if (!has_tests) {
+  if (own.empty()) {
     std::fprintf(stderr, "%s has no test in this program\n", target.c_str());
     return 1;
+  }
+  for (const std::string& name : others) {
+    if (own.contains(name)) {
+      std::fprintf(stderr, "two files of this folder have a test %s: rename one\n", name.c_str());
+      return 1;
+    }
+    filter.append(name).append(":");
   }
 
   // GoogleTest prints the filter, which would fill a screen, after it has chosen the tests.
