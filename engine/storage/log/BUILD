@@ -161,3 +161,8 @@ gyre_cc_library(
         "//engine/storage/wal:wal_client",
     ],
 )
+
+gyre_cc_library(
+    name = "offset",
+    hdrs = ["offset.h"],
+)
