@@ -23,16 +23,17 @@ void Flusher::RequestFlush(Flushable& log, int64_t offset) {
   while (wanted < offset &&
          !log.wanted_offset_.compare_exchange_weak(wanted, offset, std::memory_order_seq_cst)) {
   }
-  if (log.in_flight_.exchange(true, std::memory_order_seq_cst)) return;
-  Continue(log);
+  using Turn = Flushable::Turn;
+  if (log.turn_.exchange(Turn::kRequested, std::memory_order_seq_cst) == Turn::kIdle) Continue(log);
 }
 
 void Flusher::Continue(Flushable& log) {
-  DCHECK(log.in_flight_.load(std::memory_order_relaxed));
+  using Turn = Flushable::Turn;
   DCHECK(log.keep_alive_ == nullptr) << "a log has at most one sync outstanding";
   while (true) {
-    const int64_t wanted = log.wanted_offset_.load(std::memory_order_seq_cst);
-    Flushable::Sync sync = log.NextSync(wanted);
+    const Turn before = log.turn_.exchange(Turn::kTaken, std::memory_order_seq_cst);
+    DCHECK(before != Turn::kIdle);
+    Flushable::Sync sync = log.NextSync(log.wanted_offset_.load(std::memory_order_seq_cst));
     if (sync.file) {
       log.end_offset_ = sync.end_offset;
       log.generation_ = sync.generation;
@@ -47,10 +48,9 @@ void Flusher::Continue(Flushable& log) {
       file_io_.Submit(&log.operation_);
       return;
     }
-    log.in_flight_.store(false, std::memory_order_seq_cst);
-    // A request that arrived meanwhile saw in_flight_ and left its sync to this thread.
-    if (log.wanted_offset_.load(std::memory_order_seq_cst) == wanted) return;
-    if (log.in_flight_.exchange(true, std::memory_order_seq_cst)) return;
+    // A request that arrived meanwhile has left its sync to this thread.
+    Turn taken = Turn::kTaken;
+    if (log.turn_.compare_exchange_strong(taken, Turn::kIdle, std::memory_order_seq_cst)) return;
   }
 }
 

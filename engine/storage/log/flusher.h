@@ -57,12 +57,17 @@ class Flushable {
  private:
   friend class Flusher;
 
-  // seq_cst on both: RequestFlush stores wanted_offset_ and then tries to take
-  // in_flight_; a completion clears in_flight_ and then reads wanted_offset_.
-  std::atomic<int64_t> wanted_offset_{0};
-  std::atomic<bool> in_flight_{false};
+  // The thread that takes the log out of kIdle has the turn. A request during the turn leaves
+  // kRequested. wanted_offset_ could not show that request: it never falls, so after a truncation a
+  // request does not change it.
+  enum class Turn : uint8_t { kIdle, kTaken, kRequested };
 
-  // Only the thread that holds in_flight_ uses these.
+  // seq_cst on both: RequestFlush stores wanted_offset_ and then turn_; the thread with the turn
+  // stores turn_ and then reads wanted_offset_.
+  std::atomic<int64_t> wanted_offset_{0};
+  std::atomic<Turn> turn_{Turn::kIdle};
+
+  // Only the thread with the turn uses these.
   FileOperation operation_;
   int64_t end_offset_ = 0;
   uint64_t generation_ = 0;
@@ -85,8 +90,8 @@ class Flusher {
   uint64_t sync_error_count() const { return sync_error_count_.load(std::memory_order_relaxed); }
 
  private:
-  // Precondition: the caller holds log.in_flight_. Submits the next sync, or
-  // gives in_flight_ back when there is nothing to do.
+  // Precondition: the caller has the log's turn. Submits the next sync, or ends the turn when there
+  // is nothing to do.
   void Continue(Flushable& log);
   static void OnDone(FileOperation* operation);
 
