@@ -224,7 +224,7 @@ void WriteAheadLog::OnWritten() {
                                                             result.ok() ? EIO : result.error());
   if (Frame* const frame = std::exchange(written_frame_, nullptr)) {
     if (status.ok()) {
-      // A thread that woke at the first log would find the request's other partitions unsettled.
+      // A thread that woke at the first log would find the request's other partitions uncommitted.
       const NotifyBatch batch;
       for (const auto& [log, coverage] : frame->members) log->OnEntryWritten(coverage);
     }
@@ -264,6 +264,8 @@ void WriteAheadLog::FinishWrite(const absl::Status& status) {
 }
 
 void WriteAheadLog::OnSynced(wal::Client& log) {
+  // A WAL that is off or has stopped waits for no sync.
+  if (!is_running_.load(std::memory_order_relaxed)) return;
   {
     MutexLock lock(mutex_);
     if (!lazy_syncs_.Contains(log)) return;
