@@ -68,10 +68,14 @@ std::vector<Setting> StorageFlags() {
       IntSetting("log_direct_min_bytes", WriteConfig().direct_min_bytes)
           .AtLeast(1)
           .Text("The smallest write to a partition that may be written direct."),
-      IntSetting("log_direct_patience_ms", WriteConfig().direct_patience_ms)
+      IntSetting("log_direct_stall_ms", WriteConfig().direct_stall_ms)
           .Between(1, 60'000)
           .Text("When a direct write takes longer than this time for each MiB, the next appends go "
                 "through the page cache for a while."),
+      IntSetting("log_direct_patience_ms", WriteConfig().direct_stall_ms)
+          .Between(1, 60'000)
+          .Text("The former name of log_direct_stall_ms. It counts while log_direct_stall_ms has "
+                "its default."),
       LongSetting("log_window_bytes", WriteConfig().window_bytes)
           .Between(2 << 20, 1 << 30)
           .Text("The memory from which direct writes leave, and from which consumers at the end of "

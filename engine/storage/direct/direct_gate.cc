@@ -17,7 +17,7 @@ std::optional<DirectGate::Pass> DirectGate::TryEnter(int64_t size_bytes, bool ha
       std::any_of(due_ns_.begin(), due_ns_.end(), is_overdue)) {
     return std::nullopt;
   }
-  due_ns_.push_back(now_ns + patience_ns_ * (1 + ((size_bytes - 1) >> 20)));
+  due_ns_.push_back(now_ns + stall_ns_ * (1 + ((size_bytes - 1) >> 20)));
   return Pass{now_ns, due_ns_.back()};
 }
 
@@ -26,7 +26,7 @@ void DirectGate::Leave(const Pass& pass) {
   MutexLock lock(mutex_);
   due_ns_.erase(std::find(due_ns_.begin(), due_ns_.end(), pass.due_ns));
   if (now_ns <= pass.due_ns) return;
-  ++hesitation_count_;
+  ++stall_count_;
   const auto end_of_pause = [&](int64_t factor) {
     return now_ns + std::min((now_ns - pass.start_ns) * factor, kMaxPauseNs);
   };
@@ -34,9 +34,9 @@ void DirectGate::Leave(const Pass& pass) {
   opens_with_reader_ns_ = std::max(opens_with_reader_ns_, end_of_pause(kPauseFactorWithReader));
 }
 
-int64_t DirectGate::hesitation_count() const {
+int64_t DirectGate::stall_count() const {
   MutexLock lock(mutex_);
-  return hesitation_count_;
+  return stall_count_;
 }
 
 }  // namespace gyre

@@ -1,6 +1,6 @@
 // Admits runs to direct writing. A direct write holds its handler until the disk answers, so the
 // gate closes while half of the handlers write, while a write is overdue, and for a while after
-// such a hesitation. A refused run goes through the page cache.
+// such a stall. A refused run goes through the page cache.
 //
 // Threads: any.
 // Borrows: the clock.
@@ -20,7 +20,7 @@ namespace gyre {
 
 class DirectGate {
  public:
-  // The pause after a hesitation, as a multiple of the slow write's time. The short pause lets the
+  // The pause after a stall, as a multiple of the slow write's time. The short pause lets the
   // page cache take the backlog. Stalls come in bursts and consumers feel each of them, so logs
   // with a reader at their end stay away for longer.
   static constexpr int64_t kPauseFactor = 1;
@@ -32,9 +32,9 @@ class DirectGate {
     int64_t due_ns = 0;
   };
 
-  // See WriteConfig::direct_patience_ms.
-  DirectGate(const Clock& clock, int64_t patience_ms)
-      : clock_(clock), patience_ns_(patience_ms * 1'000'000) {}
+  // See WriteConfig::direct_stall_ms.
+  DirectGate(const Clock& clock, int64_t stall_ms)
+      : clock_(clock), stall_ns_(stall_ms * 1'000'000) {}
 
   // A single handler may write direct too.
   void SetHandlerCount(int count) ABSL_LOCKS_EXCLUDED(mutex_);
@@ -43,18 +43,18 @@ class DirectGate {
   std::optional<Pass> TryEnter(int64_t size_bytes, bool has_reader) ABSL_LOCKS_EXCLUDED(mutex_);
   void Leave(const Pass& pass) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  int64_t hesitation_count() const ABSL_LOCKS_EXCLUDED(mutex_);
+  int64_t stall_count() const ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   const Clock& clock_;
-  const int64_t patience_ns_;
+  const int64_t stall_ns_;
 
   mutable Mutex mutex_;
   size_t max_passes_ ABSL_GUARDED_BY(mutex_) = 1;
   std::vector<int64_t> due_ns_ ABSL_GUARDED_BY(mutex_);  // of the passes that are out
   int64_t opens_ns_ ABSL_GUARDED_BY(mutex_) = INT64_MIN;
   int64_t opens_with_reader_ns_ ABSL_GUARDED_BY(mutex_) = INT64_MIN;
-  int64_t hesitation_count_ ABSL_GUARDED_BY(mutex_) = 0;
+  int64_t stall_count_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace gyre

@@ -18,7 +18,7 @@ struct DirectIo {
   DirectIo(const WriteConfig& config, const Clock& clock)
       : min_bytes(config.io == LogIo::kBuffered ? INT64_MAX : config.direct_min_bytes),
         is_automatic(config.io == LogIo::kAuto),
-        gate(clock, config.direct_patience_ms),
+        gate(clock, config.direct_stall_ms),
         window(config.io == LogIo::kBuffered ? 0 : config.window_bytes, config.window_block_bytes) {
   }
 

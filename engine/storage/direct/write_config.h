@@ -18,8 +18,8 @@ enum class LogIo : uint8_t {
 struct WriteConfig {
   LogIo io = LogIo::kDirect;
   int32_t direct_min_bytes = 128 << 10;
-  // A direct write hesitates when it takes longer than this time for each MiB that it begins.
-  int32_t direct_patience_ms = 20;
+  // A direct write stalls when it takes longer than this time for each MiB that it begins.
+  int32_t direct_stall_ms = 20;
   int64_t window_bytes = 16 << 20;
   int32_t window_block_bytes = 256 << 10;  // whole pages
   // The bounds for appends whose sync nobody waits for. 0: appends do not gather.

@@ -18,8 +18,8 @@ void WritePath::Collect(MetricSink& sink) {
   sink.Counter("gyre_log_copied_bytes_total", "Bytes that were copied for direct writes.", "",
                static_cast<double>(direct_io_.copied_bytes.load(std::memory_order_relaxed)));
   sink.Counter("gyre_log_direct_hesitations_total",
-               "Direct writes that exceeded log_direct_patience_ms.", "",
-               static_cast<double>(direct_io_.gate.hesitation_count()));
+               "Direct writes that exceeded log_direct_stall_ms.", "",
+               static_cast<double>(direct_io_.gate.stall_count()));
   sink.Counter("gyre_log_window_read_bytes_total", "Bytes that fetches got from the window.", "",
                static_cast<double>(direct_io_.window.served_bytes()));
   sink.Gauge("gyre_log_window_bytes", "Memory of the window of recent bytes.", "",

@@ -67,6 +67,11 @@ absl::Status Store(const std::string& value, T& option) {
 #define INTO(field) \
   [](const std::string& value, BrokerServerOptions& options) { return Store(value, options.field); }
 
+absl::Status ApplyFormerStallFlag(const std::string& value, BrokerServerOptions& options) {
+  int32_t& stall_ms = options.writes.direct_stall_ms;
+  return stall_ms == WriteConfig().direct_stall_ms ? Store(value, stall_ms) : absl::OkStatus();
+}
+
 absl::Status Call(BrokerServer& server, void (BrokerServer::*setter)(int64_t), int64_t number) {
   (server.*setter)(number);
   return absl::OkStatus();
@@ -150,7 +155,8 @@ std::vector<FlagBinding> ListedBindings() {
       {"log_flush_gather_bytes", INTO(writes.gather_bytes)},
       {"log_io", INTO(writes.io)},
       {"log_direct_min_bytes", INTO(writes.direct_min_bytes)},
-      {"log_direct_patience_ms", INTO(writes.direct_patience_ms)},
+      {"log_direct_stall_ms", INTO(writes.direct_stall_ms)},
+      {"log_direct_patience_ms", ApplyFormerStallFlag},
       {"log_window_bytes", INTO(writes.window_bytes)},
       {"log_segment_bytes", INTO(broker.topic_defaults.segment_bytes)},
       {"message_max_bytes", INTO(broker.topic_defaults.max_message_bytes)},

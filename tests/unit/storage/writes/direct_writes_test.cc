@@ -207,7 +207,7 @@ class DirectGateTest : public testing::Test {
   }
 
   ManualClock clock_;
-  DirectGate gate_{clock_, /*patience_ms=*/10};
+  DirectGate gate_{clock_, /*stall_ms=*/10};
 };
 
 TEST_F(DirectGateTest, AtMostHalfOfTheHandlersEnter) {
@@ -226,7 +226,7 @@ TEST_F(DirectGateTest, AnOverdueWriteClosesTheGate) {
   EXPECT_FALSE(IsOpen());
 }
 
-TEST_F(DirectGateTest, ThePauseAfterAHesitationIsLongerForALogWithAReader) {
+TEST_F(DirectGateTest, ThePauseAfterAStallIsLongerForALogWithAReader) {
   const DirectGate::Pass pass = Enter();
   clock_.AdvanceMs(50);
   gate_.Leave(pass);
@@ -236,7 +236,7 @@ TEST_F(DirectGateTest, ThePauseAfterAHesitationIsLongerForALogWithAReader) {
   EXPECT_FALSE(IsOpen(/*has_reader=*/true));
   clock_.AdvanceMs(50 * DirectGate::kPauseFactorWithReader);
   EXPECT_TRUE(IsOpen(/*has_reader=*/true));
-  EXPECT_EQ(gate_.hesitation_count(), 1);
+  EXPECT_EQ(gate_.stall_count(), 1);
 }
 
 }  // namespace
