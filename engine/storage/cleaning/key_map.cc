@@ -64,8 +64,6 @@ void KeyMap::GrowBuckets() {
   for (uint32_t i = 0; i < count_; ++i) Link(i);
 }
 
-bool KeyMap::TryPut(absl::string_view key, int64_t offset) { return PutSome({{key, offset}}) == 1; }
-
 size_t KeyMap::PutSome(absl::Span<const KeyAt> keys) {
   CHECK_LE(keys.size(), kMaxPutsAtOnce);
   KeyHash hashes[kMaxPutsAtOnce];

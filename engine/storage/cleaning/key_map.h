@@ -30,15 +30,13 @@ class KeyMap {
   KeyMap(const KeyMap&) = delete;
   KeyMap& operator=(const KeyMap&) = delete;
 
-  // Offsets must rise. False when the map is full, or `offset` lies 2^32 beyond the first offset.
-  bool TryPut(absl::string_view key, int64_t offset);
-
   struct KeyAt {
     absl::string_view key;
     int64_t offset = 0;
   };
   static constexpr size_t kMaxPutsAtOnce = 32;
-  // TryPut for up to kMaxPutsAtOnce keys, whose cache misses overlap. Returns how many were put.
+  // Puts up to kMaxPutsAtOnce keys, whose cache misses overlap. Offsets must rise. Returns how many
+  // were put: fewer when the map is full, or an offset lies 2^32 beyond the first offset.
   size_t PutSome(absl::Span<const KeyAt> keys);
 
   // True when the key was put with a higher offset. If `offset` lies between offsets that were put,

@@ -106,14 +106,14 @@ TEST(KeyMapTest, MapAgreesWithAnOrderedMapWithinAndBeyondItsBitmap) {
   std::map<std::string, int64_t> newest;
   for (int64_t offset = 50; offset < 3000; ++offset) {
     const std::string& key = key_at[offset] = absl::StrCat(random.Below(offset < 700 ? 100 : 50));
-    ASSERT_TRUE(keys->TryPut(key, offset));
+    ASSERT_EQ(keys->PutSome({{key, offset}}), 1u);
     newest[key] = offset;
   }
   for (const auto& [offset, key] : key_at)
     ASSERT_EQ(keys->IsSuperseded(key, offset), newest[key] > offset) << offset;
   EXPECT_TRUE(keys->IsSuperseded("1", 0));
   EXPECT_FALSE(keys->IsSuperseded("absent", 0));
-  EXPECT_FALSE(keys->TryPut("1", int64_t{1} << 33));
+  EXPECT_EQ(keys->PutSome({{"1", int64_t{1} << 33}}), 0u);
 }
 
 TEST(BatchFilterTest, StampedAndEmptiedBatchesHaveTheBytesThatKafkaWrites) {
