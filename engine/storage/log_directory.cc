@@ -1,6 +1,7 @@
 #include "engine/storage/log_directory.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -118,6 +119,9 @@ absl::Status LogDirectory::RemoveFromCheckpoints(absl::Span<const TopicPartition
   if (are_log_starts_uncertain_ || HasAny(log_starts_, partitions)) {
     GYRE_RETURN_IF_ERROR(ReplaceLogStarts(Without(log_starts_, partitions)));
   }
+  if (HasAny(high_watermarks_, partitions)) {
+    GYRE_RETURN_IF_ERROR(ReplaceHighWatermarks(Without(high_watermarks_, partitions)));
+  }
   return directory_.ForgetCompactionOf(partitions);
 }
 
@@ -200,6 +204,22 @@ absl::Status LogDirectory::ReplaceLogStarts(OffsetMap log_starts) {
   return absl::OkStatus();
 }
 
+absl::Status LogDirectory::ReplaceHighWatermarks(OffsetMap high_watermarks) {
+  if (high_watermarks == high_watermarks_) return absl::OkStatus();
+  GYRE_RETURN_IF_ERROR(Watch(directory_.WriteHighWatermarks(high_watermarks)));
+  high_watermarks_ = std::move(high_watermarks);
+  return absl::OkStatus();
+}
+
+absl::Status LogDirectory::WriteHighWatermarks() {
+  OffsetMap high_watermarks;
+  for (const LogRef& log : All()) {
+    const std::optional<int64_t> offset = log->high_watermark();
+    if (offset.has_value()) high_watermarks[log->topic_partition()] = *offset;
+  }
+  return ReplaceHighWatermarks(std::move(high_watermarks));
+}
+
 absl::Status LogDirectory::WriteLogStarts() {
   MutexLock lock(checkpoint_mutex_);
   OffsetMap log_starts;
@@ -229,6 +249,7 @@ absl::Status LogDirectory::WriteCheckpoints() {
     recovery_points[partition] = log->MakeRecoveryPoint();
   }
   GYRE_RETURN_IF_ERROR(ReplaceRecoveryPoints(std::move(recovery_points)));
+  GYRE_RETURN_IF_ERROR(WriteHighWatermarks());
   return WriteCleanedOffsets();
 }
 

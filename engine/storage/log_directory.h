@@ -50,6 +50,7 @@ class LogDirectory {
     OffsetMap recovery_points;
     OffsetMap log_starts;
     OffsetMap cleaned_offsets;
+    OffsetMap high_watermarks;
     LogSummaries summaries;
   };
 
@@ -125,6 +126,9 @@ class LogDirectory {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   absl::Status ReplaceLogStarts(OffsetMap log_starts)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  absl::Status ReplaceHighWatermarks(OffsetMap high_watermarks)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  absl::Status WriteHighWatermarks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   absl::Status WriteCleanedOffsets() ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   void WriteSummaries(const std::vector<LogRef>& logs);
   // Returns `status`. An error makes the next CheckDisk probe the disk.
@@ -147,6 +151,7 @@ class LogDirectory {
   Mutex checkpoint_mutex_;
   OffsetMap recovery_points_ ABSL_GUARDED_BY(checkpoint_mutex_);  // as last written
   OffsetMap cleaned_offsets_ ABSL_GUARDED_BY(checkpoint_mutex_);
+  OffsetMap high_watermarks_ ABSL_GUARDED_BY(checkpoint_mutex_);
   OffsetMap log_starts_ ABSL_GUARDED_BY(checkpoint_mutex_);
   // After a failed write the file may hold either the old or the new offsets.
   bool are_log_starts_uncertain_ ABSL_GUARDED_BY(checkpoint_mutex_) = false;

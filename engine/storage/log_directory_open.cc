@@ -63,6 +63,7 @@ absl::StatusOr<LogDirectory::Contents> LogDirectory::Scan() {
   contents.recovery_points = TakeOrWarn(directory_.ReadRecoveryPoints());
   contents.log_starts = TakeOrWarn(directory_.ReadLogStartOffsets());
   contents.cleaned_offsets = TakeOrWarn(directory_.ReadCleanedOffsets());
+  contents.high_watermarks = TakeOrWarn(directory_.ReadHighWatermarks());
   contents.summaries =
       DecodeLogSummaries(file_system.ReadFile(PathOf(kSummariesName)).value_or(""));
   {
@@ -70,6 +71,7 @@ absl::StatusOr<LogDirectory::Contents> LogDirectory::Scan() {
     recovery_points_ = contents.recovery_points;
     log_starts_ = contents.log_starts;
     cleaned_offsets_ = contents.cleaned_offsets;
+    high_watermarks_ = contents.high_watermarks;
   }
   std::vector<std::string> deleted;
   for (const std::string& name : names) {
@@ -147,6 +149,10 @@ absl::Status LogDirectory::OpenLog(const TopicPartition& topic_partition,
   // An offset beyond the end belongs to other records, so the log is compacted from its start.
   const int64_t cleaned_offset = OffsetOr(contents.cleaned_offsets, topic_partition, 0);
   if (cleaned_offset <= log->log_end_offset()) log->set_cleaned_offset(cleaned_offset);
+  if (const auto committed = contents.high_watermarks.find(topic_partition);
+      committed != contents.high_watermarks.end()) {
+    log->set_high_watermark(committed->second);
+  }
   MutexLock lock(mutex_);
   logs_.emplace(topic_partition, std::move(log));
   return absl::OkStatus();

@@ -117,8 +117,7 @@ class LogManager {
   void MaintainWals();
   // Forgets the idempotent producers that have expired. The broker calls this periodically.
   void ExpireProducers();
-  // Writes the recovery-point and log-start checkpoints: now and then, so that
-  // less is scanned after a crash.
+  // Writes the checkpoints: now and then, so that less is scanned after a crash.
   absl::Status WriteCheckpoints();
   // Makes the start offsets of all logs durable. Writes nothing when they already are.
   absl::Status WriteLogStarts();
@@ -140,6 +139,7 @@ class LogManager {
   int thread_count() const {
     return options_.recovery_thread_count * static_cast<int>(directories_.size());
   }
+  const Clock& clock() const { return *options_.clock; }
   Flusher& flusher() { return flusher_; }
   // For a log that needs FlushMode::kGroup whatever flush_mode says (PartitionLog::SetFlusher).
   Flusher& always_durable_flusher() { return always_durable_flusher_; }

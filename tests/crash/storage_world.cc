@@ -180,9 +180,9 @@ void StorageWorld::StepAppend(const TopicPartition& partition) {
 void StorageWorld::StepDeleteRecords(const TopicPartition& partition) {
   const LogRef log = manager_->Find(partition);
   if (log == nullptr) return;
-  const int64_t settled = log->settled_offset();
+  const int64_t committable = log->committable_offset();
   const int64_t offset =
-      random_.OneIn(4) ? settled : random_.Between(log->log_start_offset(), settled);
+      random_.OneIn(4) ? committable : random_.Between(log->log_start_offset(), committable);
   // Until the answer, the records may stay or go.
   Promised& promised = promised_[partition];
   promised.records.erase(promised.records.begin(), promised.records.lower_bound(offset));
@@ -231,7 +231,7 @@ void StorageWorld::CollectAcknowledgements() {
   for (auto& [partition, appends] : pending_) {
     const LogRef log = manager_->Find(partition);
     if (log == nullptr) continue;
-    while (!appends.empty() && appends.front()->request.last_offset < log->settled_offset()) {
+    while (!appends.empty() && appends.front()->request.last_offset < log->committable_offset()) {
       const PendingAppend& append = *appends.front();
       Promised& promised = promised_[partition];
       for (int64_t offset = append.request.base_offset; offset <= append.request.last_offset;

@@ -12,11 +12,13 @@ gyre_cc_library(
     srcs = ["journal.cc"],
     hdrs = ["journal.h"],
     deps = [
+        "//engine/broker/partitions:partition",
         "//engine/concurrent:continuation",
         "//engine/concurrent:mutex",
         "//engine/fs:ballast",
         "//engine/record:record_batch",
         "//engine/storage/log:append_request",
+        "//engine/storage/log:offset",
         "//engine/storage/log:partition_log",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

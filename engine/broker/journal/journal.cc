@@ -7,8 +7,8 @@
 
 namespace gyre {
 
-Journal::Journal(std::shared_ptr<PartitionLog> log, ContinuationLane& lane)
-    : log_(std::move(log)), lane_(lane), next_offset_(log_->log_end_offset()) {
+Journal::Journal(PartitionRef partition, ContinuationLane& lane)
+    : partition_(std::move(partition)), lane_(lane), next_offset_(log().log_end_offset()) {
   append_.origin = AppendOrigin::kCoordinator;
   append_.on_done = &OnAppended;
   append_.context = this;
@@ -18,12 +18,12 @@ Journal::Journal(std::shared_ptr<PartitionLog> log, ContinuationLane& lane)
     journal->AppendQueued();
   };
   turn_.drop = [](Continuation* turn) { TakeTurn(turn); };
-  log_->AddListener(this);
+  partition_->AddListener(this);
 }
 
-Journal::~Journal() { log_->RemoveListener(this); }
+Journal::~Journal() { partition_->RemoveListener(this); }
 
-int64_t Journal::next_offset() const {
+Offset Journal::next_offset() const {
   MutexLock lock(mutex_);
   return next_offset_;
 }
@@ -35,23 +35,26 @@ bool Journal::idle() const {
 
 bool Journal::failed() const {
   MutexLock lock(mutex_);
-  return refused_ || log_->is_offline();
+  return refused_ || has_ended_ || log().is_offline();
 }
 
 void Journal::Add(std::string batch, Done done, Priority priority) {
   MutexLock lock(mutex_);
   if (!batch.empty()) {
     const RecordBatchView view(batch);
-    next_offset_ += view.next_offset() - view.base_offset();
+    next_offset_ = next_offset_ + (view.next_offset() - view.base_offset());
+    leader_epoch_ = view.leader_epoch();
   }
-  entries_.push_back({std::move(batch), std::move(done), next_offset_, priority});
+  const int32_t epoch = leader_epoch_.value_or(partition_->leader_epoch());
+  leader_epoch_ = epoch;
+  entries_.push_back({std::move(batch), std::move(done), epoch, next_offset_, priority});
 }
 
 bool Journal::TryResume() {
   MutexLock lock(mutex_);
-  if (!refused_ || !entries_.empty() || log_->is_offline()) return false;
+  if (!refused_ || has_ended_ || !entries_.empty() || log().is_offline()) return false;
   refused_ = false;
-  next_offset_ = log_->log_end_offset();
+  next_offset_ = Offset(log().log_end_offset());
   return true;
 }
 
@@ -66,13 +69,14 @@ bool Journal::TryBeginAppend() {
   MutexLock lock(mutex_);
   while (CanAppend()) {
     Entry& entry = entries_[begun_count_++];
-    if (refused_ || entry.batch.empty()) {
-      entry.state = refused_ ? Entry::State::kFailed : Entry::State::kWritten;
+    const bool has_failed = refused_ || has_ended_;
+    if (has_failed || entry.batch.empty()) {
+      entry.state = has_failed ? Entry::State::kFailed : Entry::State::kWritten;
       continue;
     }
     entry.state = Entry::State::kAppending;
     append_.records = entry.batch;
-    append_.leader_epoch = RecordBatchView(entry.batch).leader_epoch();
+    append_.leader_epoch = entry.leader_epoch;
     append_priority_ = entry.priority;
     held_by_log_ = shared_from_this();
     return true;
@@ -82,11 +86,11 @@ bool Journal::TryBeginAppend() {
 
 bool Journal::TryClaimSpace() {
   if (append_priority_ != Priority::kOrdinary) {
-    append_permit_ = log_->AllowBallast(
+    append_permit_ = log().AllowBallast(
         append_priority_ == Priority::kEssential ? Ballast::Share::kAll : Ballast::Share::kHalf);
     return true;
   }
-  const absl::Status admitted = log_->AdmitChange(std::ssize(append_.records));
+  const absl::Status admitted = log().AdmitChange(std::ssize(append_.records));
   if (admitted.ok()) return true;
   append_.error = ErrorCode::kKafkaStorageError;
   append_.message = std::string(admitted.message());
@@ -96,7 +100,7 @@ bool Journal::TryClaimSpace() {
 void Journal::AppendQueued() {
   while (TryBeginAppend()) {
     if (TryClaimSpace()) {
-      log_->Append(&append_);
+      partition_->AppendAsLeader(&append_);
     } else {
       OnAppended(&append_);
     }
@@ -109,7 +113,7 @@ void Journal::OnAppended(AppendRequest* append) {
   journal.append_permit_.reset();
   const bool is_written = append->error == ErrorCode::kNone;
   if (!is_written) {
-    LOG_EVERY_N(ERROR, 100) << journal.log_->topic_partition().ToString()
+    LOG_EVERY_N(ERROR, 100) << journal.log().topic_partition().ToString()
                             << " refuses a change: " << append->message;
   }
   std::shared_ptr<Journal> keep_alive;
@@ -118,7 +122,7 @@ void Journal::OnAppended(AppendRequest* append) {
     keep_alive.swap(journal.held_by_log_);
     Entry& entry = journal.entries_[journal.begun_count_ - 1];
     DCHECK(entry.state == Entry::State::kAppending);
-    journal.refused_ = !is_written || append->last_offset + 1 != entry.end_offset;
+    journal.refused_ = !is_written || Offset(append->last_offset + 1) != entry.end_offset;
     entry.state = journal.refused_ ? Entry::State::kFailed : Entry::State::kWritten;
   }
   journal.MaybePostTurn();
@@ -126,15 +130,16 @@ void Journal::OnAppended(AppendRequest* append) {
 
 // --- Telling the owner.
 
-bool Journal::IsSettled(const Entry& entry) const {
-  return entry.state == Entry::State::kWritten && entry.end_offset <= log_->settled_offset();
-}
-
-bool Journal::CanRunFirst() const {
-  if (runs_callback_ || entries_.empty()) return false;
+std::optional<bool> Journal::FirstOutcome() const {
+  if (runs_callback_ || entries_.empty()) return std::nullopt;
   const Entry& first = entries_.front();
-  return first.state == Entry::State::kFailed || IsSettled(first) ||
-         (first.state == Entry::State::kWritten && log_->is_offline());
+  if (first.state == Entry::State::kFailed) return false;
+  if (first.state != Entry::State::kWritten) return std::nullopt;
+  if (has_ended_) return false;
+  const std::optional<ErrorCode> answer =
+      partition_->CheckCommitted(first.leader_epoch, first.end_offset);
+  if (!answer.has_value()) return std::nullopt;
+  return *answer == ErrorCode::kNone;
 }
 
 void Journal::MaybePostTurn() {
@@ -158,15 +163,17 @@ std::shared_ptr<Journal> Journal::TakeTurn(Continuation* turn) {
 void Journal::RunDue() {
   for (;;) {
     Done done;
-    bool settled = false;
+    bool committed = false;
     {
       MutexLock lock(mutex_);
-      if (!CanRunFirst()) return;
+      const std::optional<bool> outcome = FirstOutcome();
+      if (!outcome.has_value()) return;
       runs_callback_ = true;
       done = std::move(entries_.front().done);
-      settled = IsSettled(entries_.front());
+      committed = *outcome;
+      has_ended_ |= !committed && entries_.front().state == Entry::State::kWritten;
     }
-    done(settled);
+    done(committed);
     MutexLock lock(mutex_);
     runs_callback_ = false;
     entries_.pop_front();
@@ -190,6 +197,27 @@ void Journal::AwaitAll() {
     }
     if (!CanRunFirst() && !CanAppend()) progress_.Wait(mutex_);
   }
+}
+
+void Journal::CheckInvariants() const {
+  MutexLock lock(mutex_);
+  CHECK_LE(begun_count_, entries_.size());
+  CHECK(!runs_callback_ || begun_count_ > 0);
+  Offset end_offset;
+  bool has_failed = false;
+  for (size_t i = 0; i < entries_.size(); ++i) {
+    const Entry& entry = entries_[i];
+    CHECK_EQ(entry.state == Entry::State::kQueued, i >= begun_count_);
+    CHECK_EQ(entry.state == Entry::State::kAppending,
+             held_by_log_ != nullptr && i + 1 == begun_count_);
+    CHECK(!has_failed || i >= begun_count_ || entry.state == Entry::State::kFailed)
+        << "a batch was written behind a refused batch";
+    has_failed |= entry.state == Entry::State::kFailed;
+    CHECK_LE(end_offset, entry.end_offset);
+    end_offset = entry.end_offset;
+  }
+  CHECK(!has_failed || refused_ || has_ended_);
+  if (!entries_.empty()) CHECK_EQ(end_offset, next_offset_);
 }
 
 }  // namespace gyre

@@ -1,13 +1,16 @@
-// The way in which the broker's own state changes: an owner adds batches of records to a log, and
-// hears in log order when each batch is settled. Only then may the owner show the change.
+// The way in which the broker's own state changes: an owner adds batches of records to a
+// partition, and hears in log order when each batch is committed. Only then may the owner show the
+// change.
 //
-//   Add (under the owner's lock) -> AppendQueued -> settled in the log -> `done` on a handler
+//   Add (under the owner's lock) -> AppendQueued -> committed -> `done` on a handler
 //
 // A batch may rest on the batches before it. So when the log refuses a batch, every later entry
-// fails too, until the owner has gone back to its settled state and calls TryResume.
+// fails too, until the owner has gone back to its committed state and calls TryResume. A
+// batch that was written but is not known to be committed ends the journal: the owner must replay
+// the log to learn the outcome.
 //
 // Threads: any. Only AwaitAll waits. Callbacks run one at a time, with no lock held.
-// Owns: the entries on their way, and a reference to the log.  Borrows: the lane.
+// Owns: the entries on their way, and a reference to the partition.  Borrows: the lane.
 // Invariant: the log holds the batches in the order of Add, and none behind a refused batch.
 #ifndef GYRE_ENGINE_BROKER_JOURNAL_JOURNAL_H_
 #define GYRE_ENGINE_BROKER_JOURNAL_JOURNAL_H_
@@ -15,24 +18,27 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
+#include "engine/broker/partitions/partition.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/ballast.h"
 #include "engine/storage/log/append_request.h"
+#include "engine/storage/log/offset.h"
 #include "engine/storage/log/partition_log.h"
 
 namespace gyre {
 
 // Made by std::make_shared: work in the lane or in the log keeps the journal alive.
-class Journal final : public std::enable_shared_from_this<Journal>, private LogListener {
+class Journal final : public std::enable_shared_from_this<Journal>, private PartitionListener {
  public:
-  // Not `settled`: the entry failed, and its records may or may not be on the disk.
-  using Done = absl::AnyInvocable<void(bool settled)>;
+  // Not `committed`: the entry failed, and its records may or may not be on the disk.
+  using Done = absl::AnyInvocable<void(bool committed)>;
 
   // The space that a batch may take on a full disk (decision 0040).
   enum class Priority : uint8_t {
@@ -41,14 +47,14 @@ class Journal final : public std::enable_shared_from_this<Journal>, private LogL
     kEssential,  // the reserve and the ballast
   };
 
-  // The log's flush mode decides what "settled" means (PartitionLog::settled_offset).
-  Journal(std::shared_ptr<PartitionLog> log, ContinuationLane& lane);
+  Journal(PartitionRef partition, ContinuationLane& lane);
   ~Journal() override;
 
-  PartitionLog& log() const { return *log_; }
+  Partition& partition() const { return *partition_; }
+  PartitionLog& log() const { return partition_->log(); }
   // The offset that the first record of the next batch will get. If another writer takes that
   // offset, the batch fails.
-  int64_t next_offset() const;
+  Offset next_offset() const;
   // True when every callback has returned.
   bool idle() const;
   bool failed() const;
@@ -67,16 +73,20 @@ class Journal final : public std::enable_shared_from_this<Journal>, private LogL
   // when no handler runs.
   void AwaitAll();
 
-  // Ends a failure, if every entry was answered and the log is online (a full disk may have room
-  // again). True: the owner must now forget the changes of the entries that failed.
+  // Ends a failure, if every entry was answered and the journal has not ended (a full disk may have
+  // room again). True: the owner must now forget the changes of the entries that failed.
   bool TryResume();
+
+  // Ends the process, in every build, if the entries are out of order.
+  void CheckInvariants() const override;
 
  private:
   struct Entry {
     enum class State : uint8_t { kQueued, kAppending, kWritten, kFailed };
     std::string batch;
     Done done;
-    int64_t end_offset = 0;
+    int32_t leader_epoch = 0;
+    Offset end_offset;
     Priority priority = Priority::kOrdinary;
     State state = State::kQueued;
   };
@@ -84,8 +94,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private LogL
     std::shared_ptr<Journal> journal;  // set while the turn is in the lane
   };
 
-  void OnSettled(PartitionLog& log) override { MaybePostTurn(); }
-  void OnOffline(PartitionLog& log) override { MaybePostTurn(); }
+  void OnPartitionChanged(const Partition& partition) override { MaybePostTurn(); }
   static void OnAppended(AppendRequest* append);
   static std::shared_ptr<Journal> TakeTurn(Continuation* turn);
 
@@ -94,11 +103,14 @@ class Journal final : public std::enable_shared_from_this<Journal>, private LogL
   // False when append_ holds a refusal instead.
   bool TryClaimSpace();
   void MaybePostTurn();
-  bool IsSettled(const Entry& entry) const;
+  // The argument of the first entry's callback; none while that callback must wait.
+  std::optional<bool> FirstOutcome() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool CanAppend() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool CanRunFirst() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool CanRunFirst() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return FirstOutcome().has_value();
+  }
 
-  const std::shared_ptr<PartitionLog> log_;
+  const PartitionRef partition_;
   ContinuationLane& lane_;
   // The log gets one batch at a time: of two, it could refuse the first and write the second.
   AppendRequest append_;
@@ -112,11 +124,14 @@ class Journal final : public std::enable_shared_from_this<Journal>, private LogL
   // In log order. An entry stays until its callback has returned.
   std::deque<Entry> entries_ ABSL_GUARDED_BY(mutex_);
   size_t begun_count_ ABSL_GUARDED_BY(mutex_) = 0;  // the first entries, no longer kQueued
-  int64_t next_offset_ ABSL_GUARDED_BY(mutex_);
+  Offset next_offset_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<Journal> held_by_log_ ABSL_GUARDED_BY(mutex_);  // set while the log has append_
   int awaiting_count_ ABSL_GUARDED_BY(mutex_) = 0;
   bool runs_callback_ ABSL_GUARDED_BY(mutex_) = false;
   bool refused_ ABSL_GUARDED_BY(mutex_) = false;
+  bool has_ended_ ABSL_GUARDED_BY(mutex_) = false;
+  // Of the latest batch. A waiter has read what was written in that epoch.
+  std::optional<int32_t> leader_epoch_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace gyre

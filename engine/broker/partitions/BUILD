@@ -14,14 +14,31 @@ gyre_cc_library(
     deps = [
         ":partition_counts",
         ":partition_watch",
+        ":replica_state",
         "//engine/base:ref_ptr",
+        "//engine/base:status_macros",
         "//engine/base:uuid",
+        "//engine/concurrent:mutex",
         "//engine/purgatory:delayed_operation_purgatory",
         "//engine/record:record_batch",
         "//engine/storage:log_manager",
         "//engine/storage/directory:topic_partition",
+        "//engine/storage/log:append_request",
+        "//engine/storage/log:offset",
         "//engine/storage/log:partition_log",
         "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "replica_state",
+    srcs = ["replica_state.cc"],
+    hdrs = ["replica_state.h"],
+    deps = [
+        "//engine/storage/log:offset",
+        "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
 )
@@ -37,6 +54,7 @@ gyre_cc_library(
     hdrs = ["replica_manager.h"],
     deps = [
         ":partition",
+        ":replica_state",
         "//engine/base:status_macros",
         "//engine/broker/config:broker_config",
         "//engine/broker/config:topic_config",

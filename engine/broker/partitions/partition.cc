@@ -1,60 +1,223 @@
 #include "engine/broker/partitions/partition.h"
 
-#include "engine/record/record_batch.h"
-
+#include <algorithm>
 #include <utility>
 
+#include "engine/base/status_macros.h"
+#include "engine/record/record_batch.h"
 #include "glog/logging.h"
 
 namespace gyre {
+namespace {
 
-Partition::Partition(const Uuid& topic_id, LogRef log, int32_t leader_epoch)
+static_assert(std::atomic<Partition::Leader>::is_always_lock_free);
+static_assert(std::atomic<Offset>::is_always_lock_free);
+
+// The checkpoint may be missing, older than the log start, or beyond a log that lost its end.
+ReplicaState StateAtOpening(int32_t node_id, const PartitionLog& log) {
+  const Offset durable(log.committable_offset());
+  const Offset known(std::max(log.high_watermark().value_or(0), log.log_start_offset()));
+  return {node_id, durable, std::min(known, durable)};
+}
+
+void RefuseAppend(AppendRequest* request, ErrorCode error, const char* message) {
+  request->error = error;
+  request->message = message;
+  request->base_offset = request->last_offset = -1;
+  request->on_done(request);
+}
+
+// The caller is the only writer of `copy`.
+template <typename T>
+bool StoreIfChanged(std::atomic<T>& copy, T value) {
+  if (copy.load(std::memory_order_relaxed) == value) return false;
+  copy.store(value, std::memory_order_release);
+  return true;
+}
+
+}  // namespace
+
+Partition::Partition(const Uuid& topic_id, LogRef log, int32_t node_id)
     : topic_id_(topic_id),
       log_(std::move(log)),
-      leader_epoch_(leader_epoch),
-      high_watermark_(log_->settled_offset()) {}
+      node_id_(node_id),
+      state_(StateAtOpening(node_id, *log_)),
+      high_watermark_(state_.high_watermark()) {
+  log_->AddListener(this);
+}
 
-bool Partition::AdvanceHighWatermark() {
-  // Read in this order, because other threads may raise both values meanwhile.
-  int64_t current = high_watermark();
-  const int64_t settled = log_->settled_offset();
-  DCHECK_LE(current, settled);
-  while (settled > current) {
-    // Release: a thread that sees the new watermark sees the bytes below it.
-    if (high_watermark_.compare_exchange_weak(current, settled, std::memory_order_release,
-                                              std::memory_order_relaxed)) {
-      return true;
-    }
+Partition::~Partition() {
+  if (why_deleted_.load(std::memory_order_relaxed) == ErrorCode::kNone) log_->RemoveListener(this);
+}
+
+void Partition::AddListener(PartitionListener* listener) {
+  MutexLock lock(mutex_);
+  listeners_.push_back(listener);
+}
+
+void Partition::RemoveListener(PartitionListener* listener) {
+  MutexLock lock(mutex_);
+  std::erase(listeners_, listener);
+}
+
+// --- The role.
+
+absl::Status Partition::Assign(const ReplicaAssignment& assignment, int64_t now_ms) {
+  bool is_current = false;
+  bool is_elected = false;
+  {
+    MutexLock lock(mutex_);
+    is_current = !state_.IsStale(assignment);
+    is_elected = is_current && state_.RoleIn(assignment) == ReplicaRole::kLeader &&
+                 !LeadsIn(assignment.leader_epoch);
   }
-  return false;
+  // The fence waits for a running write, so a change of the ISR or of a config does without it.
+  if (is_current && assignment.leader_epoch != leader_epoch()) {
+    log_->FenceEpochsBelow(assignment.leader_epoch);
+  }
+  absl::Status started = is_elected ? StartEpoch(assignment) : absl::OkStatus();
+  ReplicaAssignment taken = assignment;
+  if (!started.ok()) taken.leader = -1;
+  Update([&](ReplicaState& state) {
+    state.OnAssignment(taken, Offset(log_->log_end_offset()), now_ms);
+  });
+  return started;
 }
 
-ErrorCode Partition::CheckLeaderEpoch(int32_t current_leader_epoch) const {
-  const int32_t ours = leader_epoch();
-  if (current_leader_epoch == kNoLeaderEpoch || current_leader_epoch == ours)
-    return ErrorCode::kNone;
-  return current_leader_epoch < ours ? ErrorCode::kFencedLeaderEpoch
-                                     : ErrorCode::kUnknownLeaderEpoch;
+absl::Status Partition::StartEpoch(const ReplicaAssignment& assignment) {
+  if (log_->is_offline()) return absl::OkStatus();
+  // With other replicas, a higher epoch in the log may be that of a leader which this broker's
+  // metadata does not show yet.
+  if (assignment.replicas.size() == 1 && log_->latest_leader_epoch() > assignment.leader_epoch) {
+    GYRE_RETURN_IF_ERROR(log_->DropLeaderEpochsAbove(assignment.leader_epoch));
+  }
+  if (log_->latest_leader_epoch() == assignment.leader_epoch) return absl::OkStatus();
+  return log_->StartLeaderEpoch(assignment.leader_epoch);
 }
+
+void Partition::Update(absl::FunctionRef<void(ReplicaState&)> event) {
+  MutexLock lock(mutex_);
+  state_.OnDurable(Offset(log_->committable_offset()));
+  event(state_);
+  const bool has_role_changed = PublishRole();
+  if (PublishHighWatermark() || has_role_changed) TellListeners();
+}
+
+void Partition::MarkDeleted() {
+  // A listener may drop the last reference from here on. The destructor must not then wait for the
+  // log's call in which it runs.
+  log_->RemoveListener(this);
+  MutexLock lock(mutex_);
+  why_deleted_.store(state_.role() == ReplicaRole::kNone ? ErrorCode::kNotLeaderOrFollower
+                                                         : ErrorCode::kUnknownTopicOrPartition,
+                     std::memory_order_release);
+  TellListeners();
+}
+
+bool Partition::PublishRole() {
+  const ReplicaAssignment& assignment = state_.assignment();
+  const bool names_us_in_vain =
+      assignment.leader == node_id_ && state_.role() == ReplicaRole::kNone;
+  const bool has_new_leader = StoreIfChanged(
+      leader_, Leader{names_us_in_vain ? -1 : assignment.leader, assignment.leader_epoch});
+  return StoreIfChanged(is_under_min_isr_, state_.is_under_min_isr()) || has_new_leader;
+}
+
+bool Partition::PublishHighWatermark() {
+  const Offset offset = state_.high_watermark();
+  const std::optional<int64_t> for_log =
+      state_.has_other_replicas() ? std::optional(offset.value()) : std::nullopt;
+  // The checkpoint's value stays until an assignment says whether there are other replicas.
+  if (state_.role() != ReplicaRole::kNone && log_->high_watermark() != for_log) {
+    log_->set_high_watermark(for_log);
+  }
+  return StoreIfChanged(high_watermark_, offset);
+}
+
+void Partition::TellListeners() const {
+  for (PartitionListener* listener : listeners_) listener->OnPartitionChanged(*this);
+}
+
+void Partition::OnCommittable(PartitionLog& log) {
+  MutexLock lock(mutex_);
+  state_.OnDurable(Offset(log.committable_offset()));
+  if (PublishHighWatermark()) TellListeners();
+}
+
+void Partition::OnOffline(PartitionLog& /*log*/) {
+  MutexLock lock(mutex_);
+  TellListeners();
+}
+
+void Partition::OnStartMoved(PartitionLog& /*log*/) {
+  MutexLock lock(mutex_);
+  TellListeners();
+}
+
+// --- Requests.
 
 ErrorCode Partition::CheckUsable() const {
-  if (deleted_.load(std::memory_order_acquire)) return ErrorCode::kUnknownTopicOrPartition;
-  if (log_->is_offline()) return ErrorCode::kKafkaStorageError;
-  return ErrorCode::kNone;
+  const ErrorCode why_deleted = why_deleted_.load(std::memory_order_acquire);
+  if (why_deleted != ErrorCode::kNone) return why_deleted;
+  return log_->is_offline() ? ErrorCode::kKafkaStorageError : ErrorCode::kNone;
 }
 
 ErrorCode Partition::CheckLeader(int32_t current_leader_epoch) const {
-  const ErrorCode error = CheckUsable();
-  return error != ErrorCode::kNone ? error : CheckLeaderEpoch(current_leader_epoch);
+  if (const ErrorCode error = CheckUsable(); error != ErrorCode::kNone) return error;
+  const Leader known = leader();
+  if (current_leader_epoch != kNoLeaderEpoch && current_leader_epoch != known.epoch) {
+    return current_leader_epoch < known.epoch ? ErrorCode::kFencedLeaderEpoch
+                                              : ErrorCode::kUnknownLeaderEpoch;
+  }
+  return known.id == node_id_ ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
 }
 
-ErrorCode Partition::DeleteRecordsBefore(int64_t offset) {
+void Partition::AppendAsLeader(AppendRequest* request) {
+  DCHECK(request->origin != AppendOrigin::kReplication);
+  if (!LeadsIn(request->leader_epoch)) {
+    return RefuseAppend(request, ErrorCode::kNotLeaderOrFollower,
+                        "this broker no longer leads the partition");
+  }
+  if (!request->may_sync_later && is_under_min_isr_.load(std::memory_order_acquire)) {
+    return RefuseAppend(request, ErrorCode::kNotEnoughReplicas,
+                        "fewer replicas are in sync than min.insync.replicas demands");
+  }
+  log_->Append(request);
+}
+
+std::optional<ErrorCode> Partition::CheckCommitted(int32_t epoch, Offset end_offset) const {
+  const bool is_below_watermark = end_offset <= high_watermark();  // first; see leader_
+  if (!LeadsIn(epoch)) return ErrorCode::kNotLeaderOrFollower;
+  if (is_below_watermark) return ErrorCode::kNone;
   if (const ErrorCode error = CheckUsable(); error != ErrorCode::kNone) return error;
+  if (is_under_min_isr_.load(std::memory_order_acquire)) {
+    return ErrorCode::kNotEnoughReplicasAfterAppend;
+  }
+  return std::nullopt;
+}
+
+ErrorCode Partition::DeleteRecordsBefore(Offset offset) {
+  if (const ErrorCode error = CheckLeader(); error != ErrorCode::kNone) return error;
   if (is_only_compacted_.load(std::memory_order_relaxed)) return ErrorCode::kPolicyViolation;
-  if (offset < 0 || offset > high_watermark()) return ErrorCode::kOffsetOutOfRange;
-  if (log_->DeleteRecordsBefore(offset).ok()) return ErrorCode::kNone;
-  return deleted_.load(std::memory_order_acquire) ? ErrorCode::kUnknownTopicOrPartition
-                                                  : ErrorCode::kKafkaStorageError;
+  if (offset < Offset() || offset > high_watermark()) return ErrorCode::kOffsetOutOfRange;
+  if (log_->DeleteRecordsBefore(offset.value()).ok()) return ErrorCode::kNone;
+  const ErrorCode error = CheckUsable();
+  return error != ErrorCode::kNone ? error : ErrorCode::kKafkaStorageError;
+}
+
+void Partition::CheckInvariants() const {
+  log_->CheckInvariants();
+  MutexLock lock(mutex_);
+  state_.CheckInvariants();
+  const TopicPartition& name = topic_partition();
+  const bool leads = state_.role() == ReplicaRole::kLeader;
+  CHECK_EQ(LeadsIn(state_.assignment().leader_epoch), leads) << name.ToString();
+  CHECK_EQ(high_watermark(), state_.high_watermark()) << name.ToString();
+  CHECK_EQ(is_under_min_isr_.load(std::memory_order_relaxed), state_.is_under_min_isr());
+  for (const PartitionListener* listener : listeners_) listener->CheckInvariants();
+  if (CheckUsable() != ErrorCode::kNone) return;
+  CHECK_EQ(state_.durable_offset(), Offset(log_->committable_offset())) << name.ToString();
+  if (leads) CHECK_EQ(log_->latest_leader_epoch(), leader_epoch()) << name.ToString();
 }
 
 }  // namespace gyre

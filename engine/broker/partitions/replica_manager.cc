@@ -31,6 +31,11 @@ Uuid AssignedDirectory(const PartitionImage& partition, int32_t node_id) {
   return index < partition.directories.size() ? partition.directories[index] : Uuid();
 }
 
+// A partition without replicas has no record yet.
+bool IsElsewhere(const PartitionImage& partition, int32_t node_id) {
+  return !partition.replicas.empty() && !absl::c_linear_search(partition.replicas, node_id);
+}
+
 bool HasReplica(const MetadataImage& image, const TopicPartition& topic_partition,
                 int32_t node_id) {
   const MetadataImage::TopicPtr topic = image.FindTopic(topic_partition.topic);
@@ -59,7 +64,9 @@ ReplicaManager::ReplicaManager(const BrokerConfig& config,
       fetch_purgatory_(fetch_purgatory),
       topic_defaults_(config.topic_defaults) {}
 
-ReplicaManager::~ReplicaManager() = default;
+ReplicaManager::~ReplicaManager() {
+  for (const PartitionRef& partition : All()) partition->RemoveListener(&waker_);
+}
 
 ReplicaManager::Shard& ReplicaManager::ShardOf(absl::string_view topic) const {
   return shards_[absl::Hash<absl::string_view>()(topic) % kShardCount];
@@ -86,9 +93,14 @@ bool ReplicaManager::IsOffline(absl::string_view topic, int32_t partition) const
 ErrorCode ReplicaManager::WhyMissing(absl::string_view topic, int32_t partition) const {
   MutexLock lock(unmade_mutex_);
   const auto it = unmade_.find(topic);
-  const bool is_unmade =
-      it != unmade_.end() && absl::c_binary_search(it->second.partitions, partition);
-  return is_unmade ? ErrorCode::kKafkaStorageError : ErrorCode::kUnknownTopicOrPartition;
+  if (it != unmade_.end() && absl::c_binary_search(it->second.partitions, partition)) {
+    return ErrorCode::kKafkaStorageError;
+  }
+  const auto known = elsewhere_.find(topic);
+  const auto index = static_cast<size_t>(partition);
+  const bool is_elsewhere = known != elsewhere_.end() && index < known->second->partitions.size() &&
+                            IsElsewhere(known->second->partitions[index], config_.node_id);
+  return is_elsewhere ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kUnknownTopicOrPartition;
 }
 
 void ReplicaManager::Apply(absl::Span<const MetadataImage::TopicPtr> removed,
@@ -110,8 +122,17 @@ void ReplicaManager::SetUndeleted(const absl::Status& failure) {
 void ReplicaManager::RetryUndeleted() {
   if (undeleted_topic_ids_.empty()) return;
   std::vector<LogRef> logs = logs_->All();
-  std::erase_if(logs,
-                [&](const LogRef& log) { return !undeleted_topic_ids_.contains(log->topic_id()); });
+  std::erase_if(logs, [&](const LogRef& log) {
+    if (!undeleted_topic_ids_.contains(log->topic_id())) return true;
+    // A topic that has lost a replica keeps its other partitions, also those that are not made.
+    const auto& [topic, index] = log->topic_partition();
+    const PartitionRef partition = Find(topic, index);
+    if (partition) return &partition->log() == log.get();
+    MutexLock lock(unmade_mutex_);
+    const auto unmade = unmade_.find(topic);
+    return unmade != unmade_.end() && unmade->second.topic->id == log->topic_id() &&
+           absl::c_binary_search(unmade->second.partitions, index);
+  });
   const absl::Status deleted = logs_->DeleteLogs(logs);
   if (deleted.ok()) undeleted_topic_ids_.clear();
   SetUndeleted(deleted);
@@ -156,6 +177,7 @@ void ReplicaManager::Remove(const TopicImage& topic) {
   {
     MutexLock lock(unmade_mutex_);
     unmade_.erase(topic.name);
+    elsewhere_.erase(topic.name);
   }
   Partitions partitions;
   {
@@ -179,12 +201,45 @@ void ReplicaManager::Remove(const TopicImage& topic) {
     partition->MarkDeleted();
     logs.push_back(partition->log().shared_from_this());
   }
-  if (const absl::Status deleted = logs_->DeleteLogs(logs); !deleted.ok()) {
-    LOG(ERROR) << "deleting topic " << topic.name << ": " << deleted.message();
-    undeleted_topic_ids_.insert(topic.id);
-    SetUndeleted(deleted);
+  DeleteLogsOf(topic, logs);
+  for (const PartitionRef& partition : partitions) partition->RemoveListener(&waker_);
+}
+
+void ReplicaManager::DeleteLogsOf(const TopicImage& topic, absl::Span<const LogRef> logs) {
+  const absl::Status deleted = logs_->DeleteLogs(logs);
+  if (deleted.ok()) return;
+  LOG(ERROR) << "deleting topic " << topic.name << ": " << deleted.message();
+  undeleted_topic_ids_.insert(topic.id);
+  SetUndeleted(deleted);
+}
+
+void ReplicaManager::RemoveMovedAway(const MetadataImage::TopicPtr& topic) {
+  const auto is_elsewhere = [this](const PartitionImage& image) {
+    return IsElsewhere(image, config_.node_id);
+  };
+  {
+    MutexLock lock(unmade_mutex_);
+    elsewhere_.erase(topic->name);
+    if (absl::c_none_of(topic->partitions, is_elsewhere)) return;
+    elsewhere_.emplace(topic->name, topic);
   }
-  for (const PartitionRef& partition : partitions) WakeWaiters(*partition);
+  std::vector<LogRef> logs;
+  for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
+    const PartitionImage& image = topic->partitions[static_cast<size_t>(index)];
+    if (!is_elsewhere(image)) continue;
+    if (const PartitionRef partition = Find(topic->name, index)) {
+      Put(topic->name, index, nullptr);
+      // Only a leader's start can fail.
+      partition->Assign(AssignmentOf(image, 1)).IgnoreError();
+      partition->MarkDeleted();
+      partition->RemoveListener(&waker_);
+    } else if (is_standalone_) {
+      continue;  // No other broker is known to have the records of such a log.
+    }
+    LogRef log = logs_->Find({topic->name, index});
+    if (log != nullptr && log->topic_id() == topic->id) logs.push_back(std::move(log));
+  }
+  DeleteLogsOf(*topic, logs);
 }
 
 void ReplicaManager::Change(absl::Span<const MetadataImage::TopicPtr> topics) {
@@ -193,6 +248,7 @@ void ReplicaManager::Change(absl::Span<const MetadataImage::TopicPtr> topics) {
   std::vector<std::pair<size_t, size_t>> ours;  // indexes of a topic and of its partition
   for (size_t t = 0; t < topics.size(); ++t) {
     const TopicImage& topic = *topics[t];
+    RemoveMovedAway(topics[t]);
     configs.push_back(EffectiveTopicConfig(topic.configs, topic_defaults_));
     results.emplace_back(topic.partitions.size());
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
@@ -245,42 +301,44 @@ absl::StatusOr<LogRef> ReplicaManager::OpenLog(const TopicPartition& topic_parti
   return logs_->Create(topic_partition, topic_id, config, directory_id);
 }
 
+ReplicaAssignment ReplicaManager::AssignmentOf(const PartitionImage& image,
+                                               int32_t min_insync_replicas) const {
+  ReplicaAssignment assignment{image.leader,   image.leader_epoch, image.partition_epoch,
+                               image.replicas, image.isr,          min_insync_replicas};
+  if (is_standalone_ && image.leader == config_.node_id) {
+    assignment.replicas = assignment.isr = {config_.node_id};
+  }
+  return assignment;
+}
+
 absl::Status ReplicaManager::ChangePartition(const TopicImage& topic, int32_t index,
-                                             const TopicConfig& topic_config) {
-  const LogConfig& config = topic_config;
+                                             const TopicConfig& config) {
   const PartitionImage& image = topic.partitions[static_cast<size_t>(index)];
-  const int32_t leader_epoch = image.leader_epoch;
   PartitionRef partition = Find(topic.name, index);
-  if (!partition) {
-    absl::StatusOr<LogRef> log =
-        OpenLog({topic.name, index}, topic.id, config, AssignedDirectory(image, config_.node_id));
-    if (!log.ok()) return log.status();
-    (*log)->AddListener(this);
-    partition = MakeRef<Partition>(topic.id, *std::move(log), leader_epoch);
+  const bool is_new = !partition;
+  if (is_new) {
+    GYRE_ASSIGN_OR_RETURN(LogRef log, OpenLog({topic.name, index}, topic.id, config,
+                                              AssignedDirectory(image, config_.node_id)));
+    partition = MakeRef<Partition>(topic.id, std::move(log), config_.node_id);
   }
-  PartitionLog& log = partition->log();
-  log.UpdateConfig(config);
-  partition->SetOnlyCompacted(topic_config.is_compacted && !topic_config.cleanup_delete);
-  if (!log.is_offline() && log.latest_leader_epoch() > leader_epoch) {
-    const absl::Status dropped = log.DropLeaderEpochsAbove(leader_epoch);
-    if (!dropped.ok()) return dropped;
-  }
-  if (!log.is_offline() && log.latest_leader_epoch() < leader_epoch) {
-    const absl::Status started = log.StartLeaderEpoch(leader_epoch);
-    if (!started.ok()) return started;
-  }
-  if (partition->leader_epoch() != leader_epoch) {
-    partition->SetLeaderEpoch(leader_epoch);
-    WakeWaiters(*partition);
-  }
-  Shard& shard = ShardOf(topic.name);
+  partition->log().UpdateConfig(config);
+  partition->SetOnlyCompacted(config.is_compacted && !config.cleanup_delete);
+  GYRE_RETURN_IF_ERROR(
+      partition->Assign(AssignmentOf(image, config.min_insync_replicas), logs_->clock().NowMs()));
+  if (!is_new) return absl::OkStatus();
+  partition->AddListener(&waker_);
+  Put(topic.name, index, std::move(partition));
+  return absl::OkStatus();
+}
+
+void ReplicaManager::Put(const std::string& topic, int32_t index, PartitionRef partition) {
+  Shard& shard = ShardOf(topic);
   MutexLock lock(shard.mutex);
-  Partitions& partitions = shard.topics[topic.name];
+  Partitions& partitions = shard.topics[topic];
   if (partitions.size() <= static_cast<size_t>(index)) {
     partitions.resize(static_cast<size_t>(index) + 1);
   }
   partitions[static_cast<size_t>(index)] = std::move(partition);
-  return absl::OkStatus();
 }
 
 std::optional<std::vector<Uuid>> ReplicaManager::CorrectedDirectories(const TopicImage& topic,
@@ -303,7 +361,7 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
   const absl::flat_hash_set<Uuid> removed(removed_topic_ids.begin(), removed_topic_ids.end());
   for (const LogRef& log : logs_->All()) {
     const TopicPartition& topic_partition = log->topic_partition();
-    if (log->has_listener()) continue;  // A journal has claimed the log.
+    if (log->has_listener()) continue;  // A partition has claimed the log.
     if (log->is_missing()) {
       // A missing log is no loss when its topic was removed or moved to another broker.
       if (HasReplica(image, topic_partition, config_.node_id)) continue;
@@ -329,29 +387,19 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
   }
 }
 
-void ReplicaManager::OnSettled(PartitionLog& log) {
-  const TopicPartition& topic_partition = log.topic_partition();
-  const PartitionRef partition = Find(topic_partition.topic, topic_partition.partition);
-  if (partition && &partition->log() == &log && partition->AdvanceHighWatermark()) {
-    WakeWaiters(*partition);
-  }
+void ReplicaManager::Waker::OnPartitionChanged(const Partition& partition) {
+  manager_.produce_purgatory_.CheckAndComplete(partition.watch_key());
+  manager_.fetch_purgatory_.CheckAndComplete(partition.watch_key());
+  partition.watches().Fire(manager_.fetch_purgatory_);
 }
 
-void ReplicaManager::OnOffline(PartitionLog& log) { WakeWaiters(log); }
-
-void ReplicaManager::OnStartMoved(PartitionLog& log) { WakeWaiters(log); }
-
-void ReplicaManager::WakeWaiters(const PartitionLog& log) {
-  const TopicPartition& topic_partition = log.topic_partition();
-  if (const PartitionRef partition = Find(topic_partition.topic, topic_partition.partition)) {
-    WakeWaiters(*partition);
+void ReplicaManager::CheckInvariants() const {
+  for (const PartitionRef& partition : All()) {
+    const auto& [topic, index] = partition->topic_partition();
+    CHECK(Find(topic, index) == partition) << topic << "-" << index << " is in the wrong place";
+    CHECK(!partition->log().is_deleted()) << topic << "-" << index;
+    partition->CheckInvariants();
   }
-}
-
-void ReplicaManager::WakeWaiters(const Partition& partition) {
-  produce_purgatory_.CheckAndComplete(partition.watch_key());
-  fetch_purgatory_.CheckAndComplete(partition.watch_key());
-  partition.watches().Fire(fetch_purgatory_);
 }
 
 std::vector<PartitionRef> ReplicaManager::All() const {

@@ -1,6 +1,6 @@
 // The partitions on this broker: found by name in a sharded table on the produce
-// and fetch paths, made and removed when the metadata image changes, and told by
-// their logs when the high watermark may move.
+// and fetch paths, and made, given their roles and removed when the metadata image
+// changes. A change of a partition wakes the requests that wait for it.
 //
 // Threads: any; Apply one at a time. A shard's lock covers a lookup and nothing else.
 // Owns: the partitions, shared with the holders of a PartitionRef.
@@ -27,6 +27,7 @@
 #include "engine/broker/config/topic_config.h"
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/partitions/partition.h"
+#include "engine/broker/partitions/replica_state.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/purgatory/delayed_operation_purgatory.h"
 #include "engine/storage/log/partition_log.h"
@@ -35,11 +36,11 @@
 
 namespace gyre {
 
-class ReplicaManager : public LogListener {
+class ReplicaManager {
  public:
   ReplicaManager(const BrokerConfig& config, DelayedOperationPurgatory& produce_purgatory,
                  DelayedOperationPurgatory& fetch_purgatory);
-  ~ReplicaManager() override;
+  ~ReplicaManager();
 
   // Must be the first call.
   void SetLogManager(LogManager* logs) { logs_ = logs; }
@@ -48,6 +49,12 @@ class ReplicaManager : public LogListener {
   // Values for topics that have none of their own. A topic takes the values at its next Apply.
   // Must not run at the same time as Apply.
   void SetTopicDefaults(TopicConfigDefaults defaults) { topic_defaults_ = std::move(defaults); }
+
+  // A standalone broker is the only replica of the partitions that it leads. A data directory from
+  // a cluster may name other replicas, but those will never fetch. Must not run beside requests or
+  // Apply. A partition follows at its next Apply.
+  void SetStandalone(bool is_standalone) { is_standalone_ = is_standalone; }
+  bool is_standalone() const { return is_standalone_; }
 
   // Null when this broker has no such partition.
   PartitionRef Find(absl::string_view topic, int32_t partition) const;
@@ -58,9 +65,10 @@ class ReplicaManager : public LogListener {
   // The error for a partition that Find does not know.
   ErrorCode WhyMissing(absl::string_view topic, int32_t partition) const;
 
-  // Makes this broker's partitions match the image: creates logs, starts leader epochs, applies
-  // configs and deletes removed topics. Blocks on the disk. A partition that cannot be made is
-  // logged and answers KAFKA_STORAGE_ERROR until RetryUnmade succeeds; the other partitions serve.
+  // Makes this broker's partitions match the image: creates logs, assigns roles, applies configs,
+  // and deletes removed topics and the replicas that have moved away. Blocks on the disk. A
+  // partition that cannot be made is logged and answers KAFKA_STORAGE_ERROR until RetryUnmade
+  // succeeds; the other partitions serve.
   void Apply(absl::Span<const MetadataImage::TopicPtr> removed,
              absl::Span<const MetadataImage::TopicPtr> changed);
 
@@ -95,10 +103,8 @@ class ReplicaManager : public LogListener {
   DelayedOperationPurgatory& produce_purgatory() { return produce_purgatory_; }
   DelayedOperationPurgatory& fetch_purgatory() { return fetch_purgatory_; }
 
-  // --- LogListener.
-  void OnSettled(PartitionLog& log) override;
-  void OnOffline(PartitionLog& log) override;
-  void OnStartMoved(PartitionLog& log) override;
+  // Partition::CheckInvariants for every partition. Precondition: no other thread works on them.
+  void CheckInvariants() const;
 
  private:
   static constexpr size_t kShardCount = 64;
@@ -118,8 +124,23 @@ class ReplicaManager : public LogListener {
     absl::Status Describe() const;
   };
 
+  class Waker final : public PartitionListener {
+   public:
+    explicit Waker(ReplicaManager& manager) : manager_(manager) {}
+    void OnPartitionChanged(const Partition& partition) override;
+
+   private:
+    ReplicaManager& manager_;
+  };
+
   Shard& ShardOf(absl::string_view topic) const;
+  // `partition` may be null.
+  void Put(const std::string& topic, int32_t index, PartitionRef partition);
   void Remove(const TopicImage& topic);
+  // Notes whether other brokers have partitions of the topic, and deletes our copies of those.
+  void RemoveMovedAway(const MetadataImage::TopicPtr& topic);
+  void DeleteLogsOf(const TopicImage& topic, absl::Span<const LogRef> logs);
+  ReplicaAssignment AssignmentOf(const PartitionImage& image, int32_t min_insync_replicas) const;
   void RetryUndeleted();
   void SetUndeleted(const absl::Status& failure);
   // Precondition: the names of the topics differ.
@@ -127,24 +148,26 @@ class ReplicaManager : public LogListener {
   // `results` has an element for each partition.
   void RememberUnmade(const MetadataImage::TopicPtr& changed_topic,
                       absl::Span<const absl::Status> results);
-  absl::Status ChangePartition(const TopicImage& topic, int32_t index,
-                               const TopicConfig& topic_config);
+  absl::Status ChangePartition(const TopicImage& topic, int32_t index, const TopicConfig& config);
   absl::StatusOr<LogRef> OpenLog(const TopicPartition& topic_partition, const Uuid& topic_id,
                                  const LogConfig& config, const Uuid& directory_id);
-  void WakeWaiters(const Partition& partition);
-  void WakeWaiters(const PartitionLog& log);
 
   const BrokerConfig& config_;
   DelayedOperationPurgatory& produce_purgatory_;
   DelayedOperationPurgatory& fetch_purgatory_;
+  Waker waker_{*this};
   LogManager* logs_ = nullptr;
+  bool is_standalone_ = true;
   TopicConfigDefaults topic_defaults_;
-  // Removed topics whose files could not be deleted. Only Apply, RetryUnmade and RemoveStrayLogs
-  // use this set, and they never run at the same time.
+  // Topics with logs that are no longer served but could not be deleted. Only Apply, RetryUnmade
+  // and RemoveStrayLogs use this set, and they never run at the same time.
   absl::flat_hash_set<Uuid> undeleted_topic_ids_;
   // Topics with partitions that could not be made, by name.
   mutable Mutex unmade_mutex_;
   std::map<std::string, UnmadePartitions, std::less<>> unmade_ ABSL_GUARDED_BY(unmade_mutex_);
+  // Topics with partitions that only other brokers have, by name.
+  std::map<std::string, MetadataImage::TopicPtr, std::less<>> elsewhere_
+      ABSL_GUARDED_BY(unmade_mutex_);
   absl::Status undeleted_ ABSL_GUARDED_BY(unmade_mutex_);
   mutable std::array<Shard, kShardCount> shards_;
 };

@@ -16,6 +16,7 @@ gyre_cc_library(
         "partition_log_clean.cc",
         "partition_log_open.cc",
         "partition_log_read.cc",
+        "partition_log_replay.cc",
         "partition_log_roll.cc",
         "partition_log_summary.cc",
         "partition_log_sync.cc",

@@ -33,7 +33,8 @@ struct AppendRequest {
   // batch without trailing bytes, or `rewritten`.
   // kReplication: one or more whole batches that already carry offsets and epochs.
   absl::string_view records;
-  // Written into the batch. An epoch above the log's latest starts a new epoch.
+  // The epoch of the writer's role; see PartitionLog::FenceEpochsBelow. Unless the batches are
+  // replicated, the epoch is written into the batch, and starts if it is above the log's latest.
   int32_t leader_epoch = 0;
   // Nobody waits for the sync of these records, so more appends may gather first.
   bool may_sync_later = false;

@@ -1,4 +1,4 @@
-// The observers of one log: its partition, a journal, or both.
+// The observers of one log. In a broker the log's partition is the only one.
 #ifndef GYRE_ENGINE_STORAGE_LOG_LOG_LISTENER_H_
 #define GYRE_ENGINE_STORAGE_LOG_LOG_LISTENER_H_
 
@@ -17,9 +17,9 @@ class PartitionLog;
 class LogListener {
  public:
   virtual ~LogListener() = default;
-  // settled_offset() has moved.
-  virtual void OnSettled(PartitionLog& log) = 0;
-  // The log went offline: its unsettled records will never be settled.
+  // committable_offset() has moved.
+  virtual void OnCommittable(PartitionLog& log) = 0;
+  // The log went offline: committable_offset() rises no more.
   virtual void OnOffline(PartitionLog& log) = 0;
   // log_start_offset() has risen.
   virtual void OnStartMoved(PartitionLog& /*log*/) {}

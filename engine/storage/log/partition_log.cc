@@ -1,5 +1,6 @@
 #include "engine/storage/log/partition_log.h"
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
@@ -69,7 +70,7 @@ std::string PartitionLog::EpochPath() const { return LeaderEpochCache::PathIn(pa
 
 absl::Status PartitionLog::SyncDirectory() { return file_system_.SyncDirectory(path()); }
 
-int64_t PartitionLog::settled_offset() const {
+int64_t PartitionLog::committable_offset() const {
   return flusher_->mode() == FlushMode::kGroup ? durable_offset() : log_end_offset();
 }
 
@@ -113,11 +114,27 @@ void PartitionLog::UpdateConfig(const LogConfig& config) {
   config_ = config;
 }
 
-void PartitionLog::CheckInvariants() const {
+void PartitionLog::CheckOffsets() const {
   // Only the log end moves without mutex_, and then only upwards.
-  DCHECK_LE(log_start_offset(), synced_offset());
-  DCHECK_LE(synced_offset(), durable_offset());
-  DCHECK_LE(durable_offset(), log_end_offset());
+  CHECK_LE(log_start_offset(), synced_offset()) << path_;
+  CHECK_LE(synced_offset(), durable_offset()) << path_;
+  CHECK_LE(durable_offset(), log_end_offset()) << path_;
+}
+
+void PartitionLog::CheckInvariants() {
+  MutexLock write_lock(write_mutex_);
+  MutexLock lock(mutex_);
+  // A failed start or truncation leaves the log half done.
+  if (!offline_reason_.ok()) return;
+  CheckOffsets();
+  const std::vector<LogSegmentRef> segments = Segments();
+  CHECK(!segments.empty()) << path_;
+  CHECK_LE(segments.front()->base_offset(), log_start_offset()) << path_;
+  for (size_t i = 1; i < segments.size(); ++i) {
+    CHECK_LT(segments[i - 1]->base_offset(), segments[i]->base_offset()) << path_;
+  }
+  CHECK_EQ(segments.back()->extent().end_offset, log_end_offset()) << path_;
+  producers_.state().CheckInvariants(log_end_offset());
 }
 
 void PartitionLog::ExpireProducers(int64_t expiration_ms) {
@@ -140,6 +157,11 @@ void PartitionLog::GoOffline(const absl::Status& reason) {
   LOG(ERROR) << "partition " << topic_partition_.ToString() << " is offline: " << reason;
   if (wal_ != nullptr) wal_->OnOffline(*this);
   listeners_.Tell(&LogListener::OnOffline, *this);
+}
+
+void PartitionLog::FenceEpochsBelow(int32_t epoch) {
+  MutexLock lock(write_mutex_);
+  first_open_epoch_ = std::max(first_open_epoch_, epoch);
 }
 
 absl::Status PartitionLog::StartLeaderEpoch(int32_t epoch) {

@@ -1,7 +1,7 @@
 // One partition's records: a directory of segments, of which the last is written. Appends go
 // through one queue (append_queue.h): the caller that finds the queue idle writes everything queued
 // with one pwritev. Reads are file slices of whole batches and never touch the payload. Each
-// subject has a source file: partition_log_{open,append,roll,read,sync,truncate,clean,summary}.cc.
+// subject has a source file, partition_log_SUBJECT.cc.
 //
 // Threads: any. Appending, rolling and truncating hold write_mutex_; readers take locks for a few
 // loads, never over I/O.
@@ -151,12 +151,12 @@ class PartitionLog : public Flushable,
   // kOffsetOutOfRange.
   ReadResult Read(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
                   bool min_one_batch) const;
-  // The same for a caller that must not block unless `may_block`. None where the read would then
-  // have to open a file or to search in one; a reader that follows the log's end needs neither. The
-  // slice's file is then pinned.
+  // The same on any thread. Unless MayBlock(), the slice's file is pinned, and there is no result
+  // where the read would have to open a file or to search in one. A reader that follows the log's
+  // end needs neither.
   std::optional<ReadResult> TryRead(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
-                                    bool min_one_batch, bool may_block) const;
-  // A reader has all settled records, so gathered appends and the next append are synced at once.
+                                    bool min_one_batch) const;
+  // A reader has all committed records, so gathered appends and the next append are synced at once.
   void OnReaderAtEnd();
   // The end of the records that were answered ahead of a sync that could be delayed.
   int64_t answered_early_offset() const {
@@ -183,9 +183,19 @@ class PartitionLog : public Flushable,
   // DurableOffsets explains these two.
   int64_t synced_offset() const final { return on_disk_.synced(); }
   int64_t durable_offset() const { return on_disk_.durable(); }
-  // How far acks=all may be answered and readers may see, as far as this disk is
-  // concerned: the durable offset in kGroup mode, else the log end.
-  int64_t settled_offset() const;
+  // How far this replica lets records be committed: the durable offset in kGroup mode, else the log
+  // end. Partition decides what is committed.
+  int64_t committable_offset() const;
+  // The end of the committed records, as the log's partition or the checkpoint gave it. Retention
+  // and compaction stop there. None for a log without other replicas, whose records need only the
+  // disk.
+  std::optional<int64_t> high_watermark() const {
+    const int64_t offset = high_watermark_.load(std::memory_order_acquire);
+    return offset < 0 ? std::nullopt : std::optional(offset);
+  }
+  void set_high_watermark(std::optional<int64_t> offset) {
+    high_watermark_.store(offset.value_or(-1), std::memory_order_release);
+  }
   int64_t size_bytes() const { return segments_.size_bytes(); }
   int segment_count() const { return segments_.count(); }
 
@@ -211,17 +221,20 @@ class PartitionLog : public Flushable,
 
   // --- The calls below block on the disk: cold paths only.
 
+  // Orders a change of role with the appends. Once the call has returned, each append of a lower
+  // epoch is either in the log or gets kNotLeaderOrFollower, also an append that is queued already.
+  void FenceEpochsBelow(int32_t epoch) ABSL_LOCKS_EXCLUDED(write_mutex_);
   // Starts leadership `epoch` at the log end, durably, before a leader's first append. Repeating
-  // the latest epoch does nothing; a lower epoch is FAILED_PRECONDITION. Precondition: no append is
-  // running. On a full disk the epoch is written with the next append, whose batch names it too.
+  // the latest epoch does nothing; a lower epoch is FAILED_PRECONDITION. On a full disk the epoch
+  // is written with the next append, whose batch names it too.
   absl::Status StartLeaderEpoch(int32_t epoch);
   // Rebuilds, from the batches, an epoch checkpoint that names an epoch which was never assigned.
   // DATA_LOSS when the batches have an epoch above `epoch` too.
   absl::Status DropLeaderEpochsAbove(int32_t epoch);
 
-  // Drops every record from `offset` on, durably. Precondition: no append is running. The last
-  // segment is replaced by a shorter copy, because slices may still point into its file. A failure
-  // takes the log offline.
+  // Drops every record from `offset` on, durably. Precondition: earlier writers are fenced or have
+  // ended. The last segment is replaced by a shorter copy, because slices may still point into its
+  // file. A failure takes the log offline.
   absl::Status TruncateTo(int64_t offset);
 
   // Raises the log start to `offset` and removes the segments that lie wholly below the start.
@@ -256,6 +269,9 @@ class PartitionLog : public Flushable,
   // would take a copy and `keeps_files` is false.
   absl::Status MarkDeleted(const std::string& new_path, bool keeps_files = true);
   absl::Status RemoveFiles();
+
+  // Ends the process, in every build, if offsets, segments and producers disagree.
+  void CheckInvariants() ABSL_LOCKS_EXCLUDED(write_mutex_, mutex_);
 
   // --- For storage/cleaning, beside appends and reads but not beside TruncateTo or Close. The
   // steps add the ".deleted" files that they leave to `retired`, and give ABORTED for a log that is
@@ -339,6 +355,10 @@ class PartitionLog : public Flushable,
   // Writes and publishes `run`, or refuses all its requests.
   void Store(Run& run, LogSegment& segment, const LogConfig& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // Stores batches in the active segment, which held them before a crash. No rule for rolling or
+  // for free space applies. A failure takes the log offline.
+  void StoreReplayed(absl::string_view batches, int64_t end_offset)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Has the write-ahead log cover the stored `run`, or else leaves the run to a sync of its
   // segment. `previous_crc` is absent for a run that bypasses the WAL.
   void AddToWal(const Run& run, std::optional<uint32_t> previous_crc)
@@ -388,12 +408,11 @@ class PartitionLog : public Flushable,
   bool Gather(const Written& written);
   // Starts the sync of bypassed runs, and requests the write of the others.
   void RequestDurability();
-  void TellIfSettled(bool has_durable_risen);
+  void TellIfCommittable(bool has_durable_risen);
   // Has the window keep the next direct writes, unless the reader is too far behind the log end.
   void NoteReader(int64_t behind_bytes) const;
 
-  // Asserts the order of the offsets. Does nothing under NDEBUG.
-  void CheckInvariants() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void CheckOffsets() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::string EpochPath() const;
 
   const TopicPartition topic_partition_;
@@ -418,6 +437,7 @@ class PartitionLog : public Flushable,
   std::atomic<int64_t> log_start_offset_{0};
   std::atomic<int64_t> log_end_offset_{0};
   std::atomic<int64_t> cleaned_offset_{0};
+  std::atomic<int64_t> high_watermark_{-1};
   std::atomic<int64_t> answered_early_offset_{0};
   std::atomic<bool> offline_{false};
   std::atomic<bool> deleted_{false};
@@ -450,6 +470,7 @@ class PartitionLog : public Flushable,
   Mutex write_mutex_;
   bool closed_ ABSL_GUARDED_BY(write_mutex_) = false;
   bool epochs_changed_ ABSL_GUARDED_BY(write_mutex_) = false;
+  int32_t first_open_epoch_ ABSL_GUARDED_BY(write_mutex_) = INT32_MIN;
   int64_t last_append_ms_ ABSL_GUARDED_BY(write_mutex_) = 0;
   int64_t active_since_ms_ ABSL_GUARDED_BY(write_mutex_) = clock_.WallTimeMs();
   // A roll, past or near, wants a sync up to this offset in every flush mode; 0: none.

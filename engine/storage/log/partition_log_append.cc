@@ -9,7 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
-#include "engine/base/status_macros.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/log/roll_rule.h"
@@ -259,7 +258,14 @@ bool PartitionLog::Admit(AppendRequest* request) {
 }
 
 bool PartitionLog::Place(AppendRequest* request, int64_t next_offset) {
-  if (request->origin == AppendOrigin::kReplication) {
+  const bool is_replication = request->origin == AppendOrigin::kReplication;
+  if (request->leader_epoch < first_open_epoch_ ||
+      (!is_replication && request->leader_epoch < epochs_.latest_epoch())) {
+    Refuse(request, ErrorCode::kNotLeaderOrFollower,
+           absl::StrCat("leader epoch ", request->leader_epoch, " is over"));
+    return false;
+  }
+  if (is_replication) {
     request->base_offset = RecordBatchView(request->records).base_offset();
     if (request->base_offset < next_offset) {
       Refuse(request, ErrorCode::kOffsetOutOfRange,
@@ -270,11 +276,6 @@ bool PartitionLog::Place(AppendRequest* request, int64_t next_offset) {
       request->last_offset = header.last_offset();
     });
   } else {
-    if (request->leader_epoch < epochs_.latest_epoch()) {
-      Refuse(request, ErrorCode::kNotLeaderOrFollower,
-             absl::StrCat("leader epoch ", request->leader_epoch, " is over"));
-      return false;
-    }
     StoreBigEndian<int64_t>(request->header + batch::kBaseOffsetAt, next_offset);
     StoreBigEndian<int32_t>(request->header + batch::kLeaderEpochAt, request->leader_epoch);
     request->base_offset = next_offset;
@@ -391,52 +392,18 @@ void PartitionLog::AddToWal(const Run& run, std::optional<uint32_t> previous_crc
   }
 }
 
-absl::StatusOr<EntryFate> PartitionLog::Replay(const wal::Entry& entry) {
-  MutexLock lock(write_mutex_);
-  GYRE_RETURN_IF_ERROR(offline_reason());
-  const int64_t end_offset = log_end_offset();
-  if (entry.end_offset <= end_offset) {
-    // Every broker that opens a log after a crash starts a new epoch, so the epoch tells whose
-    // records these offsets hold.
-    const bool is_ours = entry.base_offset < log_start_offset() ||
-                         epochs_.EpochOf(entry.base_offset) == entry.leader_epoch;
-    return is_ours ? EntryFate::kPresent : EntryFate::kUnmatched;
-  }
-  // A power cut may have left the first batches of the run.
-  absl::string_view missing = entry.batches;
-  uint32_t previous_crc = entry.previous_crc;
-  for (RecordBatchView batch(missing); batch.next_offset() <= end_offset;
-       batch = RecordBatchView(missing)) {
-    previous_crc = batch.crc();
-    missing.remove_prefix(static_cast<size_t>(batch.size_bytes()));
-  }
-  const RecordBatchView first(missing);
-  const LogSegmentRef segment = segments_.Active();
-  const absl::StatusOr<uint32_t> last_crc = segment->LastCrc();
-  // An online log would give the entry's offsets to new records.
-  if (!last_crc.ok()) GoOffline(last_crc.status());
-  GYRE_RETURN_IF_ERROR(last_crc.status());
-  if (first.base_offset() != end_offset || previous_crc != *last_crc ||
-      first.leader_epoch() < epochs_.EpochOf(end_offset - 1) ||
-      entry.end_offset - segment->base_offset() > INT32_MAX || !ValidateReplicated(missing).ok()) {
-    return EntryFate::kUnmatched;
-  }
-  // A broker that did not replay may have begun an epoch at this offset.
-  epochs_changed_ |= epochs_.TruncateFromEnd(end_offset);
-  // The run goes into the segment that held it, so no rule for rolling or for free space applies.
+void PartitionLog::StoreReplayed(absl::string_view batches, int64_t end_offset) {
   AppendRequest request;
   request.origin = AppendOrigin::kReplication;
-  request.records = missing;
-  request.last_offset = entry.end_offset - 1;
+  request.records = batches;
+  request.last_offset = end_offset - 1;
   request.may_sync_later = true;
   request.received_at_ms = clock_.WallTimeMs();
   Run run;
   run.Add(&request);
   StageBatches(request, producers_.state());
-  Store(run, *segment, config());
+  Store(run, *segments_.Active(), config());
   if (request.error != ErrorCode::kNone) GoOffline(absl::UnavailableError(request.message));
-  GYRE_RETURN_IF_ERROR(offline_reason());
-  return EntryFate::kAppended;
 }
 
 PartitionLog::Written PartitionLog::WriteAll(AppendRequest* list) {

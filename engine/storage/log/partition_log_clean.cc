@@ -11,6 +11,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/segment/segment_renaming.h"
+#include "glog/logging.h"
 
 namespace gyre {
 
@@ -51,7 +52,7 @@ absl::Status PartitionLog::RetireSegmentsBefore(int64_t offset, std::vector<std:
     MutexLock lock(mutex_);
     log_start_offset_.store(std::max(log_start_offset(), first_base), std::memory_order_release);
     segments_.RemoveOldest(count);
-    CheckInvariants();
+    if (DCHECK_IS_ON()) CheckOffsets();
   }
   listeners_.Tell(&LogListener::OnStartMoved, *this);
   MutexLock write_lock(write_mutex_);

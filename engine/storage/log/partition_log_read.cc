@@ -190,13 +190,13 @@ void PartitionLog::NoteReader(int64_t behind_bytes) const {
 
 ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
                               bool min_one_batch) const {
-  return TryRead(offset, max_bytes, upper_bound_offset, min_one_batch, /*may_block=*/true)
-      .value_or(ReadResult());
+  AssertMayBlock("reads a log");
+  return TryRead(offset, max_bytes, upper_bound_offset, min_one_batch).value_or(ReadResult());
 }
 
 std::optional<ReadResult> PartitionLog::TryRead(int64_t offset, int64_t max_bytes,
-                                                int64_t upper_bound_offset, bool min_one_batch,
-                                                bool may_block) const {
+                                                int64_t upper_bound_offset,
+                                                bool min_one_batch) const {
   ReadResult result;
   result.next_offset = offset;
   if (deleted_.load(std::memory_order_acquire)) {
@@ -233,6 +233,7 @@ std::optional<ReadResult> PartitionLog::TryRead(int64_t offset, int64_t max_byte
     result.error = ErrorCode::kKafkaStorageError;
     return result;
   };
+  const bool may_block = MayBlock();
   absl::StatusOr<Range> found = FindRecentRange(segments_, offset, bound_offset, max_bytes);
   if (!found->segment && !may_block) return std::nullopt;
   if (!found->segment) found = FindRange(segments_, offset, bound_offset, max_bytes, min_one_batch);

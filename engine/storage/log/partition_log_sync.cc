@@ -16,7 +16,7 @@ namespace gyre {
 void PartitionLog::AfterWrite(const Written& written) {
   if (written.roll_sync_offset > 0) flusher_->RequestFlush(*this, written.roll_sync_offset);
   if (flusher_->mode() != FlushMode::kGroup) {
-    if (written.size_bytes > 0) listeners_.Tell(&LogListener::OnSettled, *this);
+    if (written.size_bytes > 0) listeners_.Tell(&LogListener::OnCommittable, *this);
     return;
   }
   // A retry writes nothing, but waits for the sync of its original.
@@ -83,9 +83,9 @@ void PartitionLog::OnSynced(int64_t end_offset, uint64_t generation) {
     // A log that went offline meanwhile may have lost records below the end of this sync.
     if (!offline_reason_.ok()) return;
     has_risen = on_disk_.OnSynced(end_offset, generation);
-    CheckInvariants();
+    if (DCHECK_IS_ON()) CheckOffsets();
   }
-  TellIfSettled(has_risen);
+  TellIfCommittable(has_risen);
   if (wal_ != nullptr) wal_->OnSynced(*this);
 }
 
@@ -95,14 +95,14 @@ void PartitionLog::OnEntryWritten(const wal::Coverage& coverage) {
     MutexLock lock(mutex_);
     if (!offline_reason_.ok()) return;
     has_risen = on_disk_.OnEntryWritten(coverage);
-    CheckInvariants();
+    if (DCHECK_IS_ON()) CheckOffsets();
   }
-  TellIfSettled(has_risen);
+  TellIfCommittable(has_risen);
 }
 
-void PartitionLog::TellIfSettled(bool has_durable_risen) {
+void PartitionLog::TellIfCommittable(bool has_durable_risen) {
   if (has_durable_risen && flusher_->mode() == FlushMode::kGroup) {
-    listeners_.Tell(&LogListener::OnSettled, *this);
+    listeners_.Tell(&LogListener::OnCommittable, *this);
   }
 }
 

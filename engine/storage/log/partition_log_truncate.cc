@@ -92,8 +92,9 @@ absl::Status PartitionLog::Truncate(int64_t offset) {
     on_disk_.TruncateTo(end_offset);
     bypassed_offset_.store(end_offset, std::memory_order_relaxed);
     log_end_offset_.store(end_offset, std::memory_order_release);
-    CheckInvariants();
+    if (DCHECK_IS_ON()) CheckOffsets();
   }
+  listeners_.Tell(&LogListener::OnCommittable, *this);
   set_cleaned_offset(std::min(cleaned_offset(), active->base_offset()));
   // The snapshot at the segment's base may have been removed for its size.
   const bool has_producers = !producers_.state().producers().empty();
@@ -119,7 +120,7 @@ absl::Status PartitionLog::DeleteRecordsBefore(int64_t offset) {
   {
     MutexLock lock(mutex_);
     log_start_offset_.store(std::max(log_start_offset(), offset), std::memory_order_release);
-    CheckInvariants();
+    if (DCHECK_IS_ON()) CheckOffsets();
   }
   listeners_.Tell(&LogListener::OnStartMoved, *this);
   epochs_.TruncateFromStart(log_start_offset());

@@ -65,6 +65,21 @@ void ProducerState::Reset(ProducerMap producers, int64_t now_ms) {
   FitBudget();
 }
 
+void ProducerState::CheckInvariants(int64_t log_end_offset) const {
+  CHECK(undo_.empty()) << "a run was neither committed nor rolled back";
+  if (budget_ != nullptr) CHECK_EQ(reported_count_, std::ssize(producers_));
+  for (const auto& [id, producer] : producers_) {
+    CHECK_LE(size_t{producer.batch_count}, Producer::kMaxBatches) << "producer " << id;
+    CHECK_LT(producer.transaction_first_offset, log_end_offset) << "producer " << id;
+    int64_t last_offset = -1;
+    for (const ProducerBatch& batch : producer.batches()) {
+      CHECK_LT(last_offset, batch.base_offset()) << "producer " << id;
+      last_offset = batch.last_offset;
+    }
+    CHECK_LT(last_offset, log_end_offset) << "producer " << id;
+  }
+}
+
 void ProducerState::FitBudget() {
   if (budget_ == nullptr) return;
   ReportCount();

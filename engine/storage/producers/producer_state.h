@@ -49,6 +49,8 @@ class ProducerState {
   void Expire(int64_t now_ms, int64_t expiration_ms);
   void Reset(ProducerMap producers, int64_t now_ms);
   const ProducerMap& producers() const { return producers_; }
+  // Ends the process, in every build, if the state cannot be that of a log with this end.
+  void CheckInvariants(int64_t log_end_offset) const;
 
  private:
   struct Undo {

@@ -156,6 +156,7 @@ gyre_cc_test(
     deps = [
         "//engine/broker/journal",
         "//engine/broker/journal:journal_reader",
+        "//engine/broker/partitions:partition",
         "//tests/unit/storage:storage_test_util",
         "//tools/third_party:absl",
     ],

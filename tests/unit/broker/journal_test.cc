@@ -23,15 +23,19 @@ class JournalFixture : public LogFixture, private ContinuationLane {
   explicit JournalFixture(FlushMode mode = FlushMode::kGroup) : LogFixture(mode) {
     options.config.segment_bytes = 1000;
     Create();
-    journal = std::make_shared<Journal>(log, static_cast<ContinuationLane&>(*this));
+    partition = MakeRef<Partition>(log->topic_id(), log, 1);
+    EXPECT_TRUE(partition->Assign(ReplicaAssignment::Alone(1, 0)).ok());
+    journal = std::make_shared<Journal>(partition, static_cast<ContinuationLane&>(*this));
   }
-  ~JournalFixture() override { Settle(); }
+  ~JournalFixture() override { Finish(); }
 
   Journal::Done Note(const std::string& name) {
-    return [this, name](bool is_settled) { (is_settled ? settled : failed).push_back(name); };
+    return [this, name](bool is_committed) { (is_committed ? committed : failed).push_back(name); };
   }
   void Queue(const std::string& name) {
-    journal->Add(BatchBuilder({.leader_epoch = 0}).Add(kTestNow, "k", name).Build(), Note(name));
+    journal->Add(
+        BatchBuilder({.leader_epoch = partition->leader_epoch()}).Add(kTestNow, "k", name).Build(),
+        Note(name));
   }
   void Write(const std::string& name) {
     Queue(name);
@@ -40,7 +44,7 @@ class JournalFixture : public LogFixture, private ContinuationLane {
   void RunTurns() {
     for (; !turns_.empty(); turns_.pop_front()) turns_.front()->run(turns_.front());
   }
-  void Settle() {
+  void Finish() {
     RunTurns();
     file_io.RunAll();
     RunTurns();
@@ -65,8 +69,9 @@ class JournalFixture : public LogFixture, private ContinuationLane {
     return names;
   }
 
+  PartitionRef partition;
   std::shared_ptr<Journal> journal;
-  Names settled;
+  Names committed;
   Names failed;
 
  private:
@@ -80,22 +85,22 @@ TEST(JournalTest, EntriesAreAnsweredInOrderAfterTheirSync) {
   f.Queue("a");
   f.journal->AddWaiter(f.Note("read"));
   f.Write("b");
-  EXPECT_EQ(f.journal->next_offset(), 2);
+  EXPECT_EQ(f.journal->next_offset(), Offset(2));
   f.RunTurns();
-  EXPECT_EQ(f.settled, Names());
+  EXPECT_EQ(f.committed, Names());
   f.file_io.RunOne();
   f.RunTurns();
-  EXPECT_EQ(f.settled, Names({"a", "read"}));
-  f.Settle();
-  EXPECT_EQ(f.settled, Names({"a", "read", "b"}));
-  EXPECT_EQ(f.listener.last_settled, 2) << "the log's other listener is told, too";
+  EXPECT_EQ(f.committed, Names({"a", "read"}));
+  f.Finish();
+  EXPECT_EQ(f.committed, Names({"a", "read", "b"}));
+  EXPECT_EQ(f.listener.last_committable, 2) << "the log's other listener is told, too";
 }
 
-TEST(JournalTest, TheFlushModeOfTheLogDecidesWhatIsSettled) {
+TEST(JournalTest, TheFlushModeOfTheLogDecidesWhatIsCommitted) {
   JournalFixture f(FlushMode::kNone);
   f.Write("a");
   f.RunTurns();
-  EXPECT_EQ(f.settled, Names({"a"}));
+  EXPECT_EQ(f.committed, Names({"a"}));
   EXPECT_EQ(f.log->durable_offset(), 0);
 }
 
@@ -106,22 +111,22 @@ TEST(JournalTest, ARefusedBatchFailsLaterEntriesUntilTheOwnerResumes) {
   f.Write("b");
   f.Write("c");
   EXPECT_FALSE(f.journal->TryResume());
-  f.Settle();
+  f.Finish();
   EXPECT_EQ(f.failed, Names({"b", "c"}));
   ASSERT_TRUE(f.journal->TryResume());
   f.Write("d");
-  f.Settle();
-  EXPECT_EQ(f.settled, Names({"a", "d"}));
-  EXPECT_EQ(f.Replay(), f.settled);
+  f.Finish();
+  EXPECT_EQ(f.committed, Names({"a", "d"}));
+  EXPECT_EQ(f.Replay(), f.committed);
 }
 
 TEST(JournalTest, AFailedSyncIsFinal) {
   JournalFixture f;
   f.Write("a");
   f.disk.InjectFault({Fault::Operation::kSync});
-  f.Settle();
+  f.Finish();
   f.Write("b");
-  f.Settle();
+  f.Finish();
   EXPECT_EQ(f.failed, Names({"a", "b"}));
   EXPECT_FALSE(f.journal->TryResume());
 }
@@ -130,8 +135,36 @@ TEST(JournalTest, ABatchFailsWhenAnotherWriterTookItsOffset) {
   JournalFixture f;
   f.Add(MakeBatch("foreign"));
   f.Write("a");
-  f.Settle();
+  f.Finish();
   EXPECT_EQ(f.failed, Names({"a"}));
+}
+
+TEST(JournalTest, ADurableBatchWaitsForTheFollower) {
+  JournalFixture f;
+  ASSERT_TRUE(f.partition->Assign({1, 0, 1, {1, 2}, {1, 2}}).ok());
+  f.Write("a");
+  f.journal->AddWaiter(f.Note("read"));
+  f.journal->AppendQueued();
+  f.Finish();
+  EXPECT_EQ(f.committed, Names());
+  f.partition->Update(
+      [](ReplicaState& state) { state.OnFollowerFetch(2, 0, Offset(1), Offset(1), 0); });
+  f.RunTurns();
+  EXPECT_EQ(f.committed, Names({"a", "read"}));
+}
+
+TEST(JournalTest, ABatchOfAnEndedEpochEndsTheJournal) {
+  JournalFixture f;
+  f.Write("a");
+  ASSERT_TRUE(f.partition->Assign({2, 1, 1, {1, 2}, {1, 2}}).ok());
+  ASSERT_TRUE(f.partition->Assign(ReplicaAssignment::Alone(1, 2)).ok());
+  f.Write("b");
+  f.Finish();
+  f.Write("c");
+  f.Finish();
+  EXPECT_EQ(f.failed, Names({"a", "b", "c"}));
+  EXPECT_TRUE(f.journal->failed());
+  EXPECT_FALSE(f.journal->TryResume());
 }
 
 TEST(JournalTest, AwaitAllNeedsNoHandler) {
@@ -139,7 +172,7 @@ TEST(JournalTest, AwaitAllNeedsNoHandler) {
   f.file_io.set_immediate(true);
   f.Queue("a");
   f.journal->AwaitAll();
-  EXPECT_EQ(f.settled, Names({"a"}));
+  EXPECT_EQ(f.committed, Names({"a"}));
 }
 
 TEST(JournalTest, ATurnInTheLaneOutlivesTheOwnersReference) {
@@ -148,10 +181,10 @@ TEST(JournalTest, ATurnInTheLaneOutlivesTheOwnersReference) {
   f.file_io.RunAll();
   f.journal.reset();
   f.RunTurns();
-  EXPECT_EQ(f.settled, Names({"a"}));
+  EXPECT_EQ(f.committed, Names({"a"}));
 }
 
-TEST(JournalTest, ReplayGivesExactlyTheSettledBatchesInAnyOrderOfEvents) {
+TEST(JournalTest, ReplayGivesExactlyTheCommittedBatchesInAnyOrderOfEvents) {
   for (unsigned seed = 0; seed < 50; ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
     std::mt19937 random(seed);
@@ -164,12 +197,13 @@ TEST(JournalTest, ReplayGivesExactlyTheSettledBatchesInAnyOrderOfEvents) {
       if (random() % 2 == 0) f.file_io.RunOne();
       if (random() % 2 == 0) f.RunTurns();
       if (random() % 2 == 0) f.journal->TryResume();
-      ASSERT_LE(f.settled.size(), f.log->durable_offset());
+      f.partition->CheckInvariants();
+      ASSERT_LE(f.committed.size(), f.log->durable_offset());
     }
     f.journal->AppendQueued();
-    f.Settle();
-    EXPECT_EQ(f.settled.size() + f.failed.size(), kCount);
-    EXPECT_EQ(f.Replay(), f.settled);
+    f.Finish();
+    EXPECT_EQ(f.committed.size() + f.failed.size(), kCount);
+    EXPECT_EQ(f.Replay(), f.committed);
   }
 }
 

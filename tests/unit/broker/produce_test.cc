@@ -18,7 +18,7 @@ class ProduceTest : public BrokerTest {
   int64_t LogEnd(int32_t partition = 0) {
     return broker->replicas().Find("t", partition)->log().log_end_offset();
   }
-  int64_t HighWatermark() { return broker->replicas().Find("t", 0)->high_watermark(); }
+  int64_t HighWatermark() { return broker->replicas().Find("t", 0)->high_watermark().value(); }
 };
 
 TEST_F(ProduceTest, EveryServedVersionAppends) {
@@ -65,7 +65,7 @@ TEST_F(ProduceTest, AcksAllOfTheOtherFlushModesWaitsForNoSync) {
     ASSERT_EQ(node.CreateTopic("t"), ErrorCode::kNone);
     node.file_io.set_immediate(false);
     EXPECT_EQ(node.Produce("t", MakeBatch("x")).error_code, ErrorCode::kNone);
-    EXPECT_EQ(node.broker->replicas().Find("t", 0)->high_watermark(), 1);
+    EXPECT_EQ(node.broker->replicas().Find("t", 0)->high_watermark(), Offset(1));
   }
 }
 

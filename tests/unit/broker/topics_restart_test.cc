@@ -30,7 +30,7 @@ TEST_F(TopicsTest, ACleanRestartKeepsTopicsIdsConfigsDataAndEpochs) {
   EXPECT_EQ(after->configs, before->configs);
   EXPECT_EQ(after->partitions, before->partitions);
   EXPECT_EQ(broker->replicas().Find("t", 0)->leader_epoch(), 0);
-  EXPECT_EQ(broker->replicas().Find("t", 0)->high_watermark(), 3);
+  EXPECT_EQ(broker->replicas().Find("t", 0)->high_watermark(), Offset(3));
   EXPECT_EQ(Produce("t", MakeBatch("x", 1, 3000)).error_code, ErrorCode::kMessageTooLarge);
   EXPECT_EQ(Produce("t", MakeBatch("x")).base_offset, 3);
 }
@@ -57,7 +57,7 @@ TEST_F(TopicsTest, AnUncleanStartRaisesEveryLeaderEpochBeforeTheFirstAppend) {
   EXPECT_EQ(topic->partitions[1].leader_epoch, 1);
   EXPECT_EQ(broker->replicas().Find("t", 0)->leader_epoch(), 1);
   EXPECT_EQ(broker->replicas().Find("t", 0)->log().latest_leader_epoch(), 1);
-  EXPECT_EQ(broker->replicas().Find("t", 0)->high_watermark(), 1);
+  EXPECT_EQ(broker->replicas().Find("t", 0)->high_watermark(), Offset(1));
   EXPECT_EQ(Produce("t", MakeBatch("y")).base_offset, 1);
 }
 

@@ -497,7 +497,7 @@ TEST_F(LogManagerTest, IntervalModeFlushesWhenAsked) {
   const LogRef log = Create(kFirst);
   Add(log, 2);
   EXPECT_EQ(log->durable_offset(), 0);
-  EXPECT_EQ(log->settled_offset(), 4);
+  EXPECT_EQ(log->committable_offset(), 4);
   manager_->RequestFlushAll();
   EXPECT_EQ(log->durable_offset(), 4);
 }

@@ -1,6 +1,7 @@
 // Group commit, and disks that fail.
 #include <cerrno>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -13,22 +14,22 @@ namespace {
 
 using Offsets = std::vector<int64_t>;
 
-TEST(PartitionLogTest, InGroupModeNothingIsSettledBeforeTheSync) {
+TEST(PartitionLogTest, InGroupModeNothingIsCommittableBeforeTheSync) {
   LogFixture f;
   f.Create();
   f.Add(MakeBatch("a", 3));
-  EXPECT_EQ(f.log->settled_offset(), 0);
-  EXPECT_EQ(f.listener.settled_count, 0);
+  EXPECT_EQ(f.log->committable_offset(), 0);
+  EXPECT_EQ(f.listener.committable_count, 0);
   f.file_io.RunAll();
-  EXPECT_EQ(f.log->settled_offset(), 3);
-  EXPECT_EQ(f.listener.last_settled, 3);
+  EXPECT_EQ(f.log->committable_offset(), 3);
+  EXPECT_EQ(f.listener.last_committable, 3);
 }
 
-TEST(PartitionLogTest, WithoutFlushingEveryAppendIsSettledAtOnce) {
+TEST(PartitionLogTest, WithoutFlushingEveryAppendIsCommittableAtOnce) {
   LogFixture f(FlushMode::kNone);
   f.Create();
   f.Add(MakeBatch("a", 3));
-  EXPECT_EQ(f.listener.last_settled, 3);
+  EXPECT_EQ(f.listener.last_committable, 3);
   EXPECT_EQ(f.log->durable_offset(), 0);
   EXPECT_TRUE(f.file_io.idle());
 }
@@ -45,6 +46,25 @@ TEST(PartitionLogTest, AppendsDuringASyncShareTheNextOne) {
   EXPECT_EQ(f.log->durable_offset(), 101);
   EXPECT_FALSE(f.file_io.RunOne());
   EXPECT_EQ(f.flusher.sync_count(), 2u);
+}
+
+TEST(FlusherTest, ARequestBelowAnEarlierOneIsNotLostWhileTheTurnEnds) {
+  // The request arrives just after the flusher has found nothing to sync.
+  struct TruncatedLog final : Flushable {
+    Sync NextSync(int64_t) override {
+      if (++look_count == 1) f.flusher.RequestFlush(*this, 60);
+      return {};
+    }
+    void OnSynced(int64_t, uint64_t) override {}
+    void OnSyncFailed(int) override {}
+    void SyncGathered() override {}
+    std::shared_ptr<Flushable> KeepAlive() override { return nullptr; }
+
+    LogFixture f;
+    int look_count = 0;
+  } log;
+  log.f.flusher.RequestFlush(log, 100);
+  EXPECT_EQ(log.look_count, 2);
 }
 
 TEST(PartitionLogTest, AFailedSyncTakesTheLogOfflineForGood) {
@@ -73,7 +93,7 @@ TEST(PartitionLogTest, TheSyncAfterTheOneThatFailedAtCloseMakesNothingDurable) {
   f.file_io.RunAll();
   EXPECT_EQ(f.log->durable_offset(), 0);
   EXPECT_TRUE(f.log->is_offline());
-  EXPECT_EQ(f.listener.settled_count, 0);
+  EXPECT_EQ(f.listener.committable_count, 0);
   EXPECT_FALSE(f.log->Close().ok()) << "a second close does not make it good";
 }
 
@@ -88,7 +108,7 @@ TEST(PartitionLogTest, TheSyncAfterTheOneThatFailedWithAWriteMakesNothingDurable
   EXPECT_TRUE(f.log->is_offline());
   f.file_io.RunAll();
   EXPECT_EQ(f.log->durable_offset(), 0);
-  EXPECT_EQ(f.listener.settled_count, 0);
+  EXPECT_EQ(f.listener.committable_count, 0);
 }
 
 TEST(PartitionLogTest, AFailedSyncWhoseAnswerIsStillOnItsWayFailsTheClose) {
@@ -112,7 +132,7 @@ TEST(PartitionLogTest, NothingMovesTheDurableOffsetOfALogThatIsOffline) {
   ASSERT_TRUE(f.log->is_offline());
   f.file_io.RunAll();
   EXPECT_EQ(f.log->durable_offset(), 0);
-  EXPECT_EQ(f.listener.settled_count, 0);
+  EXPECT_EQ(f.listener.committable_count, 0);
 }
 
 TEST(PartitionLogTest, AFullDiskRefusesAppendsAndServesReads) {

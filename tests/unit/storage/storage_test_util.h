@@ -60,15 +60,15 @@ class ManualFileIo final : public FileIo {
 
 class CountingListener final : public LogListener {
  public:
-  void OnSettled(PartitionLog& log) override {
-    ++settled_count;
-    last_settled = log.settled_offset();
+  void OnCommittable(PartitionLog& log) override {
+    ++committable_count;
+    last_committable = log.committable_offset();
   }
   void OnOffline(PartitionLog&) override { ++offline_count; }
 
-  int settled_count = 0;
+  int committable_count = 0;
   int offline_count = 0;
-  int64_t last_settled = -1;
+  int64_t last_committable = -1;
 };
 
 // One append and what became of it.

@@ -61,7 +61,7 @@ class GroupReader {
     facts.is_offline = !partition || partition->CheckUsable() != ErrorCode::kNone;
     if (facts.is_offline) return facts;
     facts.start_offset = partition->log().log_start_offset();
-    facts.end_offset = partition->high_watermark();
+    facts.end_offset = partition->high_watermark().value();
     return facts;
   }
 

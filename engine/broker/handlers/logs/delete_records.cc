@@ -26,7 +26,7 @@ proto::DeleteRecordsResponse::Partition Delete(
   if (!partition) return {index, kNoLowWatermark, replicas.WhyMissing(topic, index)};
   if (IsInternalTopic(topic)) return {index, kNoLowWatermark, ErrorCode::kInvalidTopic};
   const ErrorCode error = partition->DeleteRecordsBefore(
-      asked.offset == kUpToHighWatermark ? partition->high_watermark() : asked.offset);
+      asked.offset == kUpToHighWatermark ? partition->high_watermark() : Offset(asked.offset));
   if (error != ErrorCode::kNone) return {index, kNoLowWatermark, error};
   return {index, partition->log().log_start_offset(), ErrorCode::kNone};
 }

@@ -48,7 +48,7 @@ class GatheredRecordsWait final : public DelayedOperation {
 
   struct End {
     PartitionRef partition;
-    int64_t offset = 0;
+    Offset offset;
   };
 
   GatheredRecordsWait(const BrokerServices& services, RequestContext context, Answer answer)
@@ -67,7 +67,7 @@ class GatheredRecordsWait final : public DelayedOperation {
       for (const auto& asked : topic.partitions) {
         const PartitionRef partition = services_.replicas.Find(topic.name, asked.partition_index);
         if (!partition) continue;
-        const int64_t end_offset = partition->log().answered_early_offset();
+        const Offset end_offset(partition->log().answered_early_offset());
         if (partition->high_watermark() >= end_offset) continue;
         keys.push_back(partition->watch_key());
         ends_.push_back({partition, end_offset});
@@ -80,7 +80,7 @@ class GatheredRecordsWait final : public DelayedOperation {
   bool TryComplete() override {
     const auto is_decided = [](const End& end) {
       return end.partition->high_watermark() >= end.offset ||
-             end.partition->CheckUsable() != ErrorCode::kNone;
+             end.partition->CheckLeader() != ErrorCode::kNone;
     };
     return std::all_of(ends_.begin(), ends_.end(), is_decided) && ForceComplete();
   }

@@ -34,7 +34,7 @@ int64_t LowestTimestamp(int16_t version) {
 TimestampResult Resolve(const Partition& partition, int64_t timestamp) {
   const PartitionLog& log = partition.log();
   // Without transactions both isolation levels read up to the high watermark.
-  const int64_t end = partition.high_watermark();
+  const int64_t end = partition.high_watermark().value();
   switch (timestamp) {
     case kLatest:
       return {.offset = end, .leader_epoch = partition.leader_epoch()};

@@ -49,6 +49,7 @@ gyre_cc_library(
         "//engine/purgatory:delayed_operation_purgatory",
         "//engine/storage/direct:tail_window",
         "//engine/storage/index:aborted_transactions",
+        "//engine/storage/log:offset",
         "//engine/storage/log:partition_log",
         "//proto:fetch",
         "//tools/third_party:glog",

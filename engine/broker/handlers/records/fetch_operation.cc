@@ -103,7 +103,7 @@ void FetchOperation::Start() {
   if (!needs_read_ && (MustAnswer() || max_wait_ms_ <= 0 || !can_get_records || !TryWait()))
     return Answer();
   // A fetch that wants more than the next batch may be checked thousands of times.
-  if (context_.starts_on_processor() && min_bytes_ <= 1)
+  if (context_.starts_on_processor() && is_content_with_one_batch())
     CheckInline(context_.request()->inline_lane());
   // A client that has closed would keep its connection until max_wait_ms.
   context_.request()->WatchPeer(RefPtr<RefCounted>(this), [](RefCounted& self) {
@@ -133,8 +133,7 @@ std::vector<WatchKey> FetchOperation::WatchKeys() const {
 bool FetchOperation::MustAnswer() const { return must_tell_ || ready_bytes_ >= min_bytes_; }
 
 void FetchOperation::ReadAll() {
-  const bool may_block = MayBlock();
-  needs_read_ = !may_block && partition_count_ > kMaxInlinePartitionCount;
+  needs_read_ = !MayBlock() && partition_count_ > kMaxInlinePartitionCount;
   is_at_tail_ = true;
   read_bytes_ = 0;
   ready_bytes_ = 0;
@@ -146,19 +145,20 @@ void FetchOperation::ReadAll() {
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;
       const int64_t max_bytes = std::min(state.max_bytes, max_bytes_ - read_bytes_);
-      Read(state, std::max<int64_t>(max_bytes, 0), first_data, may_block);
+      Read(state, std::max<int64_t>(max_bytes, 0), first_data);
       read_bytes_ += state.slice.size_bytes;
       ready_bytes_ += state.ready_bytes;
       must_tell_ |= state.is_urgent_error() || state.has_diverged || state.cannot_grow;
-      is_at_tail_ &= state.error == ErrorCode::kNone && state.next_offset >= state.high_watermark;
+      is_at_tail_ &=
+          state.error == ErrorCode::kNone && Offset(state.next_offset) >= state.high_watermark;
     }
   }
 }
 
-void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one_batch,
-                          bool may_block) {
+void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one_batch) {
   state.error = ErrorCode::kNone;
-  state.high_watermark = state.log_start_offset = -1;
+  state.high_watermark = Offset(-1);
+  state.log_start_offset = -1;
   state.has_diverged = false;
   state.slice = FileSlice();
   state.ready_bytes = 0;
@@ -169,10 +169,7 @@ void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one
   }
   const Partition& partition = *state.partition;
   if (state.watch != nullptr) state.watch->Arm(partition.watches());
-  state.error = partition.CheckUsable();
-  if (state.error != ErrorCode::kNone) return;
-  // In Fetch alone, Kafka takes every negative epoch for none.
-  state.error = partition.CheckLeaderEpoch(std::max(state.current_leader_epoch, -1));
+  state.error = state.CheckLeader();
   if (state.error != ErrorCode::kNone) return;
   // No follower is among the replicas. A follower that knows the leader's epoch has newer metadata
   // than this broker.
@@ -182,9 +179,9 @@ void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one
     return;
   }
   const PartitionLog& log = partition.log();
-  // The high watermark is loaded first; a batch that settles during the read goes to the next
+  // The high watermark is loaded first; a batch that is committed during the read goes to the next
   // fetch.
-  const int64_t high_watermark = partition.high_watermark();
+  const Offset high_watermark = partition.high_watermark();
   if (state.last_fetched_epoch >= 0) {
     const EpochEndOffset end = log.EndOffsetForEpoch(state.last_fetched_epoch);
     if (end.end_offset < 0) {
@@ -200,7 +197,7 @@ void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one
     }
   }
   std::optional<ReadResult> read =
-      log.TryRead(state.fetch_offset, max_bytes, high_watermark, min_one_batch, may_block);
+      log.TryRead(state.fetch_offset, max_bytes, high_watermark.value(), min_one_batch);
   needs_read_ = !read.has_value();
   if (!read.has_value()) return;
   ReadResult& result = *read;
@@ -212,7 +209,7 @@ void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one
   state.recent = result.recent;
   state.next_offset = result.next_offset;
   state.ready_bytes = state.slice.size_bytes;
-  if (result.next_offset >= high_watermark) return partition.log().OnReaderAtEnd();
+  if (Offset(result.next_offset) >= high_watermark) return partition.log().OnReaderAtEnd();
   // The log holds more than the slice. A slice has only whole batches and rarely meets its limit
   // exactly, so it counts as full: a client whose limit is not above its min_bytes must not wait
   // for the difference.
@@ -224,7 +221,7 @@ bool FetchOperation::HasNewData() const {
   for (const TopicState& topic : topics_) {
     for (const PartitionState& state : topic.partitions) {
       if (!state.partition) continue;
-      if (state.partition->CheckUsable() != ErrorCode::kNone) return true;
+      if (state.CheckLeader() != ErrorCode::kNone) return true;
       if (state.partition->high_watermark() != state.high_watermark) return true;
     }
   }
@@ -280,8 +277,8 @@ void FetchOperation::Describe(const PartitionState& state,
       context_.version() < kFirstVersionWithStorageError) {
     partition.error_code = ErrorCode::kNotLeaderOrFollower;
   }
-  partition.high_watermark = state.high_watermark;
-  partition.last_stable_offset = state.high_watermark;
+  partition.high_watermark = state.high_watermark.value();
+  partition.last_stable_offset = state.high_watermark.value();
   partition.log_start_offset = state.log_start_offset;
   partition.preferred_read_replica = kNoReplica;
   // Kafka gives an unknown partition an empty list at either isolation level.
@@ -321,8 +318,10 @@ void FetchOperation::MaybeTellLeader(const PartitionState& state,
     return;
   }
   if (context_.version() < kFirstVersionWithLeaderHints || !state.partition) return;
-  partition.current_leader.leader_id = services_.config.node_id;
-  partition.current_leader.leader_epoch = state.partition->leader_epoch();
+  const Partition::Leader leader = state.partition->leader();
+  if (leader.id != services_.config.node_id) return;  // The client then asks for Metadata.
+  partition.current_leader.leader_id = leader.id;
+  partition.current_leader.leader_epoch = leader.epoch;
   if (replica_id_ >= 0) return;  // Followers know the brokers' addresses.
   const Listener& listener = *context_.session().listener;
   response.node_endpoints = {{.node_id = services_.config.node_id,
@@ -357,7 +356,7 @@ void FetchOperation::Answer() {
   }
   // The session must be back in the cache before the client can send its next request.
   if (session_ != nullptr) {
-    session_->set_at_tail(is_at_tail_ && min_bytes_ <= 1);
+    session_->set_at_tail(is_at_tail_ && is_content_with_one_batch());
     services_.fetch_sessions->Finish(std::move(session_), response);
   }
   context_.Reply(response, absl::MakeSpan(records));

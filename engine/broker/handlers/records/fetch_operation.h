@@ -11,6 +11,7 @@
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_OPERATION_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_OPERATION_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -26,6 +27,7 @@
 #include "engine/memory/buffer.h"
 #include "engine/purgatory/delayed_operation.h"
 #include "engine/storage/direct/tail_window.h"
+#include "engine/storage/log/offset.h"
 #include "engine/storage/log/partition_log.h"
 #include "proto/fetch.h"
 
@@ -57,7 +59,7 @@ class FetchOperation final : public DelayedOperation {
     PartitionWatch* watch = nullptr;                              // null without a session
     // Results of the latest read.
     ErrorCode error = ErrorCode::kNone;
-    int64_t high_watermark = -1;
+    Offset high_watermark{-1};
     int64_t log_start_offset = -1;
     EpochEndOffset diverging;
     bool has_diverged = false;
@@ -69,6 +71,10 @@ class FetchOperation final : public DelayedOperation {
     int64_t ready_bytes = 0;
     bool cannot_grow = false;
 
+    // In Fetch alone, Kafka takes every negative epoch for none.
+    ErrorCode CheckLeader() const {
+      return partition->CheckLeader(std::max(current_leader_epoch, -1));
+    }
     // A partition that the client may not read counts as unknown.
     bool is_unknown() const {
       return !partition && (why_missing == ErrorCode::kUnknownTopicOrPartition ||
@@ -98,7 +104,7 @@ class FetchOperation final : public DelayedOperation {
   void FindPartition(const TopicState& topic, PartitionState& state) const;
   // Sets needs_read_ to whether the thread must not block and the read would have to.
   void ReadAll();
-  void Read(PartitionState& state, int64_t max_bytes, bool min_one_batch, bool may_block);
+  void Read(PartitionState& state, int64_t max_bytes, bool min_one_batch);
   // False: the memory limit has no room for the wait.
   bool TryWait();
   std::vector<WatchKey> WatchKeys() const;
@@ -106,6 +112,7 @@ class FetchOperation final : public DelayedOperation {
   // HasNewData for a fetch with a session. Adds the resting partitions that have changed.
   bool TakeSessionChanges();
   bool MustAnswer() const;
+  bool is_content_with_one_batch() const { return min_bytes_ <= 1; }
   void Answer();
   // Gives the slice a descriptor for the send. Without a spare descriptor the records are copied.
   static void PinOrCopy(PartitionState& state);

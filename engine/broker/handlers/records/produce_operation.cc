@@ -1,6 +1,7 @@
 #include "engine/broker/handlers/records/produce_operation.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "engine/broker/api/rights.h"
@@ -17,11 +18,12 @@ namespace {
 constexpr int64_t kNoOffset = -1;
 constexpr int64_t kLeastWaitMs = 1000;
 
-// The client's timeout is meant for replicas, but here the request waits only for the local sync.
-// Kafka does not wait for a sync and never times out on a single replica. A very short timeout is
-// therefore lengthened, and without a positive timeout the request waits until the sync ends.
-int64_t TimeToSettle(int32_t timeout_ms) {
-  if (timeout_ms <= 0) return DelayedOperation::kNoTimeout;
+// The client's timeout is meant for replicas, but the request also waits for the local sync. Kafka
+// does not wait for a sync and never times out on a single replica. A very short timeout is
+// therefore lengthened. Without a positive timeout a standalone broker waits until the sync ends,
+// whereas a follower may never answer.
+int64_t TimeToCommit(int32_t timeout_ms, bool is_standalone) {
+  if (timeout_ms <= 0 && is_standalone) return DelayedOperation::kNoTimeout;
   return std::max<int64_t>(timeout_ms, kLeastWaitMs);
 }
 
@@ -42,7 +44,7 @@ ErrorCode CheckTopic(const Rights& rights, absl::string_view topic, ErrorCode re
 
 ProduceOperation::ProduceOperation(const BrokerServices& services, RequestContext context,
                                    const proto::ProduceRequest& request)
-    : DelayedOperation(TimeToSettle(request.timeout_ms)),
+    : DelayedOperation(TimeToCommit(request.timeout_ms, services.replicas.is_standalone())),
       services_(services),
       context_(std::move(context)),
       acks_(request.acks) {}
@@ -63,7 +65,7 @@ void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode r
       state.error = topic_error;
       if (topic_error != ErrorCode::kNone) continue;
       state.partition = services_.replicas.Find(topic.name, state.index);
-      state.error = state.partition ? state.partition->CheckUsable()
+      state.error = state.partition ? state.partition->CheckLeader()
                                     : services_.replicas.WhyMissing(topic.name, state.index);
       if (state.error == ErrorCode::kNone && !may_write) state.error = ErrorCode::kInvalidTopic;
       if (state.error != ErrorCode::kNone) continue;
@@ -87,7 +89,7 @@ void ProduceOperation::Start(const proto::ProduceRequest& request, ErrorCode req
     for (PartitionState& state : topic.partitions) {
       if (state.error != ErrorCode::kNone) continue;
       unfinished_appends_.fetch_add(1, std::memory_order_relaxed);
-      state.partition->log().Append(&state.append);
+      state.partition->AppendAsLeader(&state.append);
     }
   }
   FinishAppend();
@@ -110,6 +112,9 @@ void ProduceOperation::AfterAppends() {
       if (state.error == ErrorCode::kNone) {
         state.error = state.append.error;
         state.partition->log().StartWalWrite();
+        if (!state.partition->LeadsIn(state.append.leader_epoch)) {
+          state.error = ErrorCode::kNotLeaderOrFollower;
+        }
       }
       CountAppend(state);
       state.append.records = absl::string_view();
@@ -117,7 +122,7 @@ void ProduceOperation::AfterAppends() {
     }
   }
   context_.ReleaseFrame();
-  if (acks_ == kAcksAll) return AwaitSettled();
+  if (acks_ == kAcksAll) return AwaitCommit();
   Answer();
 }
 
@@ -128,7 +133,7 @@ void ProduceOperation::CountAppend(const PartitionState& state) const {
                                         static_cast<int64_t>(state.append.records.size()));
 }
 
-void ProduceOperation::AwaitSettled() {
+void ProduceOperation::AwaitCommit() {
   std::vector<WatchKey> keys;
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
@@ -141,30 +146,28 @@ void ProduceOperation::AwaitSettled() {
   services_.replicas.produce_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this), keys);
 }
 
-bool ProduceOperation::Settle(PartitionState& state) {
+bool ProduceOperation::TryDecide(PartitionState& state) {
   if (!state.waiting) return true;
-  if (state.partition->high_watermark() > state.append.last_offset) {
-    state.waiting = false;
-    return true;
-  }
-  state.error = state.partition->CheckUsable();
-  if (state.error == ErrorCode::kNone) return false;
+  const std::optional<ErrorCode> answer = state.partition->CheckCommitted(
+      state.append.leader_epoch, Offset(state.append.last_offset + 1));
+  if (!answer.has_value()) return false;
+  state.error = *answer;
   state.waiting = false;
   return true;
 }
 
 bool ProduceOperation::TryComplete() {
-  bool all_settled = true;
+  bool are_all_decided = true;
   for (TopicState& topic : topics_) {
-    for (PartitionState& state : topic.partitions) all_settled &= Settle(state);
+    for (PartitionState& state : topic.partitions) are_all_decided &= TryDecide(state);
   }
-  return all_settled && ForceComplete();
+  return are_all_decided && ForceComplete();
 }
 
 void ProduceOperation::OnComplete() {
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
-      if (!Settle(state)) state.error = ErrorCode::kRequestTimedOut;
+      if (!TryDecide(state)) state.error = ErrorCode::kRequestTimedOut;
     }
   }
   Answer();

@@ -1,11 +1,11 @@
 // One Produce request from its append to its answer. acks=0 and acks=1 are
 // answered when every partition's batch is written; acks=all waits in purgatory
-// until every partition's high watermark has passed its batch, or timeout_ms (but
-// at least a second, and without an end where it is not positive), after which the
-// unsettled ones say REQUEST_TIMED_OUT and keep their data.
+// until every partition's high watermark has passed its batch, or timeout_ms (see
+// TimeToCommit), after which the uncommitted ones say REQUEST_TIMED_OUT and keep their
+// data. A partition whose leader epoch has ended before the answer says NOT_LEADER_OR_FOLLOWER.
 //
 // An idempotent producer's retry gets the offsets of the original batch from the log, and waits
-// like the original until those offsets are settled.
+// like the original until those offsets are committed.
 //
 // Threads: handoff between handlers: the starter, then the writer of the last batch, then the
 // handler or processor that completes the operation.
@@ -44,7 +44,7 @@ class ProduceOperation final : public DelayedOperation {
     int32_t index = 0;
     PartitionRef partition;  // null: not here
     ErrorCode error = ErrorCode::kNone;
-    bool waiting = false;  // appended, not settled yet
+    bool waiting = false;  // appended, not committed yet
     AppendRequest append;
   };
   struct TopicState {
@@ -62,9 +62,9 @@ class ProduceOperation final : public DelayedOperation {
   void FinishAppend();
   void AfterAppends();
   void CountAppend(const PartitionState& state) const;
-  void AwaitSettled();
+  void AwaitCommit();
   // True when the partition's outcome is known.
-  bool Settle(PartitionState& state);
+  static bool TryDecide(PartitionState& state);
   void Answer();
   bool HasError() const;
   void CountErrors() const;

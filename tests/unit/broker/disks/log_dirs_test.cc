@@ -153,7 +153,7 @@ TEST_F(LogDirsTest, PartitionsOfALostDiskBeginAnewAndOutrankTheirOldCopies) {
 
 TEST_F(LogDirsTest, APartitionThatWasMovedKeepsItsOffsetsAndGetsItsNewDirectoryRecorded) {
   ASSERT_EQ(Add("t", 1).base_offset, 1);
-  ASSERT_EQ(broker->replicas().Find("t", 1)->DeleteRecordsBefore(1), kOk);
+  ASSERT_EQ(broker->replicas().Find("t", 1)->DeleteRecordsBefore(Offset(1)), kOk);
   StopAndMove("/a/t-1", "/b/t-1");
   ASSERT_TRUE(Restart("/a,/b").ok());
   EXPECT_TRUE(broker->Health().ok());
@@ -251,7 +251,7 @@ TEST_F(LogDirsTest, MetadataChangesAndDeletionsGoOnInsideTheReserve) {
   options.min_free_bytes = disks_.total_bytes;
   ASSERT_TRUE(Restart("/a,/b").ok());
   EXPECT_EQ(Add("t", 1).error_code, kStorageError);
-  EXPECT_EQ(broker->replicas().Find("t", 1)->DeleteRecordsBefore(1), kOk);
+  EXPECT_EQ(broker->replicas().Find("t", 1)->DeleteRecordsBefore(Offset(1)), kOk);
   EXPECT_EQ(CreateTopic("u"), kOk);
   disks_.total_bytes *= 2;
   EXPECT_EQ(Add("t", 1).base_offset, 1);

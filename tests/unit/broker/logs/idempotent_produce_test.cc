@@ -30,7 +30,7 @@ TEST_F(IdempotentProduceTest, ARetryIsAnsweredOnlyWhenTheOriginalIsSettled) {
   EXPECT_EQ(answer.error_code, ErrorCode::kNone);
   EXPECT_EQ(answer.base_offset, 0);
   EXPECT_EQ(answer.log_append_time_ms, kTestNow);
-  EXPECT_EQ(broker->replicas().Find("t", 0)->high_watermark(), 1);
+  EXPECT_EQ(broker->replicas().Find("t", 0)->high_watermark(), Offset(1));
 }
 
 TEST_F(IdempotentProduceTest, RefusalsNameTheNumbers) {

@@ -16,10 +16,10 @@ TEST_F(WalWritingTest, OneWriteMakesTheAppendsOfARequestDurable) {
   for (int i = 0; i < 30; ++i) Add(i, 20, /*is_one_of_many=*/true);
   EXPECT_TRUE(file_io_.idle());
   Log(0).StartWalWrite();
-  EXPECT_EQ(Log(29).settled_offset(), 0);
+  EXPECT_EQ(Log(29).committable_offset(), 0);
   ASSERT_TRUE(file_io_.RunOne());
   for (int i = 0; i < 30; ++i) {
-    EXPECT_EQ(Log(i).settled_offset(), 1);
+    EXPECT_EQ(Log(i).committable_offset(), 1);
     EXPECT_EQ(Log(i).synced_offset(), 0);
   }
 }

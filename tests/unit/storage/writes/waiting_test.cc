@@ -146,7 +146,7 @@ TEST(MustNotBlockTest, LargeAppendsRollsAndNewEpochsGoToTheLane) {
 // Appends once, from a place where the log is busy, as another thread might.
 class Intruder final : public LogListener {
  public:
-  void OnSettled(PartitionLog& log) override {
+  void OnCommittable(PartitionLog& log) override {
     if (!std::exchange(append.request.must_not_block, true)) log.Append(&append.request);
   }
   void OnOffline(PartitionLog&) override {}
