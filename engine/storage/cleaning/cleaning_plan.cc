@@ -32,6 +32,7 @@ SegmentFate FateByAge(const SegmentFacts& segment, const LogConfig& config, int6
 SegmentFate FateOfDirty(const SegmentFacts& segment, const LogFacts& log, const LogConfig& config,
                         int64_t now_ms) {
   if (segment.end_offset > log.synced_offset) return SegmentFate::kNotSynced;
+  if (segment.end_offset > log.high_watermark) return SegmentFate::kNotCommitted;
   const bool is_young = config.min_compaction_lag_ms > 0 &&
                         WrittenAtMs(segment, now_ms) > now_ms - config.min_compaction_lag_ms;
   return is_young ? SegmentFate::kWithinMinLag : SegmentFate::kTooLittleDirty;
@@ -77,6 +78,8 @@ absl::string_view DescribeFate(SegmentFate fate) {
       return "the segment has expired, but an earlier segment has not";
     case SegmentFate::kEmpty:
       return "the segment is empty";
+    case SegmentFate::kNotCommitted:
+      return "the segment reaches beyond the high watermark";
     case SegmentFate::kCompactionDue:
       return "the segment is due for compaction";
     case SegmentFate::kPolicyLacksCompact:
@@ -103,6 +106,7 @@ RetentionPlan PlanRetention(const LogFacts& log, const LogConfig& config, int64_
     if (segment.size_bytes == 0) return SegmentFate::kEmpty;
     if (segment.end_offset <= log.log_start_offset) return SegmentFate::kBelowLogStart;
     if (!config.cleanup_delete) return SegmentFate::kPolicyLacksDelete;
+    if (segment.end_offset > log.high_watermark) return SegmentFate::kNotCommitted;
     if (config.retention_bytes >= 0 && later_bytes >= config.retention_bytes) {
       return SegmentFate::kBeyondRetentionBytes;
     }

@@ -37,6 +37,8 @@ struct LogFacts {
   int64_t synced_offset = 0;
   int64_t cleaned_offset = 0;             // as in cleaner-offset-checkpoint
   int64_t delete_horizon_ms = INT64_MAX;  // the earliest time at which a tombstone may go
+  // See PartitionLog::high_watermark. Compaction finds the open transactions below it by itself.
+  int64_t high_watermark = INT64_MAX;
 };
 
 enum class SegmentFate : uint8_t {
@@ -52,6 +54,8 @@ enum class SegmentFate : uint8_t {
   kUnknownAge,
   kBehindKeptSegment,
   kEmpty,
+  // Retention and compaction leave the segment alone.
+  kNotCommitted,
   // Compaction rewrites the segment.
   kCompactionDue,
   // Compaction leaves the segment alone.

@@ -23,11 +23,12 @@ namespace {
 constexpr int64_t kMinPayloadBytes = 16 << 20;
 
 LogSnapshot TakeSnapshot(PartitionLog& log, int64_t now_ms) {
-  LogSnapshot snapshot{.config = log.config(),
-                       .now_ms = now_ms,
-                       .synced_offset = log.synced_offset(),
-                       .segments = log.Segments(),
-                       .aborted = log.aborted_transactions().Overlapping(0, INT64_MAX)};
+  LogSnapshot snapshot{
+      .config = log.config(),
+      .now_ms = now_ms,
+      .lasting_offset = std::min(log.synced_offset(), log.high_watermark().value_or(INT64_MAX)),
+      .segments = log.Segments(),
+      .aborted = log.aborted_transactions().Overlapping(0, INT64_MAX)};
   log.VisitProducers([&](const ProducerMap& producers) {
     snapshot.producers.reserve(producers.size());
     for (const auto& [id, producer] : producers) {
@@ -45,8 +46,8 @@ class Round {
         options_(options),
         directory_(log.path()),
         snapshot_(TakeSnapshot(log, options.now_ms)),
-        sieve_(snapshot_, keys, options.pace, std::max(options.map_bytes / 4, kMinPayloadBytes)) {
-    sieve_.NoteOpaque(options.first_opaque_offset);
+        filter_(snapshot_, keys, options.pace, std::max(options.map_bytes / 4, kMinPayloadBytes)) {
+    filter_.NoteOpaque(options.first_opaque_offset);
   }
 
   absl::StatusOr<CompactionResult> Run() {
@@ -66,19 +67,19 @@ class Round {
       for (size_t i = first; i < first + count; ++i) snapshot_.segments[i] = LogSegmentRef();
     }
     result_.cleaned_offset = end_offset();
-    result_.findings = sieve_.findings();
+    result_.findings = filter_.findings();
     return result_;
   }
 
  private:
   using Group = absl::Span<const LogSegmentRef>;
 
-  int64_t end_offset() const { return std::min(options_.end_offset, sieve_.unlearned_offset()); }
+  int64_t end_offset() const { return std::min(options_.end_offset, filter_.unlearned_offset()); }
 
   // A damaged segment stays as it is, because recovery accepts no damage in a new segment.
   absl::Status TolerateDamage(const LogSegment& segment, const absl::Status& status) {
     if (!absl::IsDataLoss(status)) return status;
-    sieve_.NoteOpaque(
+    filter_.NoteOpaque(
         segment.base_offset(),
         absl::DataLossError(absl::StrCat(
             status.message(), "; the segment is kept as it is until `gyre_log repair` mends it")));
@@ -90,7 +91,7 @@ class Round {
       if (segment->base_offset() >= end_offset()) break;
       if (segment->extent().end_offset <= options_.dirty_offset) continue;
       SegmentReader reader(*segment, options_.pace);
-      const auto learn = [&] { return sieve_.Learn(reader, options_.dirty_offset); };
+      const auto learn = [&] { return filter_.Learn(reader, options_.dirty_offset); };
       GYRE_RETURN_IF_ERROR(TolerateDamage(*segment, reader.ForEach(learn)));
     }
     return absl::OkStatus();
@@ -112,7 +113,7 @@ class Round {
   absl::Status Clean(Group group) {
     CleanedSegment output(log_.file_system(), directory_, *group.front(),
                           snapshot_.config.index_interval_bytes, options_.pace);
-    BatchSieve::Transactions transactions{.unended = transactions_.unended};
+    CompactionFilter::Transactions transactions{.unended = transactions_.unended};
     absl::Status status =
         RunAtLowPriority(options_.cpu, [&] { return Write(group, transactions, output); });
     if (status.ok() && output.has_files()) {
@@ -132,17 +133,19 @@ class Round {
     return absl::OkStatus();
   }
 
-  absl::Status Write(Group group, BatchSieve::Transactions& transactions, CleanedSegment& output) {
+  absl::Status Write(Group group, CompactionFilter::Transactions& transactions,
+                     CleanedSegment& output) {
     read_count_ = 0;
     if (group.size() > 1) GYRE_RETURN_IF_ERROR(output.Diverge());
     for (const LogSegmentRef& segment : group) {
       SegmentReader reader(*segment, options_.pace);
       GYRE_RETURN_IF_ERROR(reader.ForEach([&]() -> absl::Status {
-        GYRE_ASSIGN_OR_RETURN(const BatchSieve::Sifted sifted, sieve_.Sift(reader, transactions));
-        if (!sifted.is_changed) return output.Add(reader.header(), sifted.batch);
+        GYRE_ASSIGN_OR_RETURN(const CompactionFilter::Filtered filtered,
+                              filter_.Filter(reader, transactions));
+        if (!filtered.is_changed) return output.Add(reader.header(), filtered.batch);
         GYRE_RETURN_IF_ERROR(output.Diverge());
-        return sifted.batch.empty() ? absl::OkStatus()
-                                    : output.Add(RecordBatchView(sifted.batch), sifted.batch);
+        return filtered.batch.empty() ? absl::OkStatus()
+                                      : output.Add(RecordBatchView(filtered.batch), filtered.batch);
       }));
       ++read_count_;
     }
@@ -161,9 +164,9 @@ class Round {
   const CompactionOptions& options_;
   const std::string directory_;
   LogSnapshot snapshot_;
-  BatchSieve sieve_;
-  BatchSieve::Transactions transactions_;  // after the last finished group
-  size_t read_count_ = 0;                  // of the segments that the last Write read to their end
+  CompactionFilter filter_;
+  CompactionFilter::Transactions transactions_;  // after the last finished group
+  size_t read_count_ = 0;  // of the segments that the last Write read to their end
   CompactionResult result_;
 };
 

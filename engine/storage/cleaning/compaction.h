@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "engine/storage/cleaning/batch_sieve.h"
 #include "engine/storage/cleaning/cleaner_config.h"
+#include "engine/storage/cleaning/compaction_filter.h"
 #include "engine/storage/cleaning/key_hash.h"
 #include "engine/storage/cleaning/segment_reader.h"
 #include "engine/storage/log/partition_log.h"
@@ -23,7 +23,7 @@ namespace gyre {
 
 struct CompactionOptions {
   int64_t dirty_offset = 0;
-  int64_t end_offset = 0;  // the base of the first segment that is left alone; at most durable
+  int64_t end_offset = 0;  // the base of the first segment that is left alone; synced and committed
   // From earlier rounds, whose keys from this offset on are incomplete.
   int64_t first_opaque_offset = INT64_MAX;
   int64_t now_ms = 0;
@@ -40,7 +40,7 @@ struct CompactionResult {
   int64_t bytes_before = 0;
   int64_t bytes_after = 0;
   double map_utilization = 0;
-  SieveFindings findings;
+  CompactionFindings findings;
 };
 
 // ABORTED when the log has changed so that the round cannot go on.

@@ -97,9 +97,9 @@ LogFacts LogCleaner::FactsWithProgress(const Log& log) {
   const Progress& progress = ProgressOf(log);
   LogFacts facts = FactsOf(*log, clock_.WallTimeMs());
   facts.cleaned_offset = progress.dirty_offset;
-  const SieveFindings& findings = progress.findings;
+  const CompactionFindings& findings = progress.findings;
   int64_t horizon_ms = findings.delete_horizon_ms;
-  if (facts.synced_offset > findings.last_offset + 1)
+  if (std::min(facts.synced_offset, facts.high_watermark) > findings.last_offset + 1)
     horizon_ms = std::min(horizon_ms, findings.last_record_horizon_ms);
   if (config().compacts_idle_logs) facts.delete_horizon_ms = horizon_ms;
   return facts;

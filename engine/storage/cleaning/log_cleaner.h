@@ -68,7 +68,7 @@ class LogCleaner final : public MetricCollector {
     int64_t seen_end_offset = -1;
     int64_t last_idle_roll_ms = 0;  // wall time
     int64_t retry_at_ms = 0;
-    SieveFindings findings;
+    CompactionFindings findings;
   };
   struct Counts {
     int64_t deleted_segments = 0;

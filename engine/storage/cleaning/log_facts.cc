@@ -16,7 +16,8 @@ SegmentFacts FactsOf(const LogSegment& segment) {
 LogFacts FactsOf(const PartitionLog& log, int64_t now_ms) {
   LogFacts facts{.log_start_offset = log.log_start_offset(),
                  .synced_offset = log.synced_offset(),
-                 .cleaned_offset = log.cleaned_offset()};
+                 .cleaned_offset = log.cleaned_offset(),
+                 .high_watermark = log.high_watermark().value_or(INT64_MAX)};
   const LogConfig config = log.config();
   const bool has_max_lag = config.is_compacted && config.max_compaction_lag_ms != INT64_MAX;
   for (const LogSegmentRef& segment : log.Segments()) {

@@ -165,6 +165,25 @@ TEST_F(LogCleanerTest, TrickleOfOldRecordsDoesNotRollAtEveryPause) {
   EXPECT_EQ(log->segment_count(), 3);
 }
 
+TEST_F(LogCleanerTest, RetentionStopsAtTheHighWatermark) {
+  UseRetention();
+  for (int i = 0; i < 3; ++i) AddSegment(KeyedBatch("a=1 b=1"));
+  clock.AdvanceMs(1'000'000);
+  log->set_high_watermark(3);
+  Retain();
+  EXPECT_EQ(log->log_start_offset(), 2);
+  log->set_high_watermark(6);
+  Retain();
+  EXPECT_EQ(log->log_start_offset(), 6);
+}
+
+TEST_F(LogCleanerTest, AnUncommittedRecordSupersedesNothing) {
+  for (const char* records : {"a=1", "a=2", "a=3"}) AddSegment(KeyedBatch(records));
+  log->set_high_watermark(2);
+  EXPECT_TRUE(Compact());
+  EXPECT_EQ(Text(), "1:a=2 2:a=3");
+}
+
 TEST_F(LogCleanerTest, KeyExpiresAlthoughRoundsKeepMergingSegments) {
   UseRetention();
   AddSegment(KeyedBatch("old=1"));

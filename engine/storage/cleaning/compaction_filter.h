@@ -1,7 +1,7 @@
 // The rules of one compaction. The first pass shows the uncompacted batches to Learn. The second
-// pass shows all batches from the log's start to Sift, which returns what is left of each.
+// pass shows all batches from the log's start to Filter, which returns what is left of each.
 //
-// A batch is *opaque* when the sieve cannot judge its records: they are unreadable, in a legacy
+// A batch is *opaque* when the filter cannot judge its records: they are unreadable, in a legacy
 // format, or part of an open transaction. An opaque batch stays and supersedes nothing. The
 // tombstones and markers behind it stay too, because they may apply to its records.
 //
@@ -10,8 +10,8 @@
 //
 // Threads: one at a time. Takes no lock of the log.
 // Borrows: the objects that the constructor gets.
-#ifndef GYRE_ENGINE_STORAGE_CLEANING_BATCH_SIEVE_H_
-#define GYRE_ENGINE_STORAGE_CLEANING_BATCH_SIEVE_H_
+#ifndef GYRE_ENGINE_STORAGE_CLEANING_COMPACTION_FILTER_H_
+#define GYRE_ENGINE_STORAGE_CLEANING_COMPACTION_FILTER_H_
 
 #include <cstdint>
 #include <optional>
@@ -42,13 +42,14 @@ struct LogSnapshot {
 
   LogConfig config;
   int64_t now_ms = 0;
-  int64_t synced_offset = 0;
+  // The end of the synced and committed records. A crash or a new leader may take later records.
+  int64_t lasting_offset = 0;
   std::vector<LogSegmentRef> segments;  // null once the second pass has finished a segment
   absl::flat_hash_map<int64_t, KnownProducer> producers;
   std::vector<AbortedTransaction> aborted;  // as consumers get them; last offsets rise
 };
 
-struct SieveFindings {
+struct CompactionFindings {
   int64_t first_opaque_offset = INT64_MAX;
   int64_t delete_horizon_ms = INT64_MAX;  // the earliest that was kept and can still take effect
   absl::Status unreadable;                // names the first unreadable batch
@@ -57,44 +58,44 @@ struct SieveFindings {
   int64_t last_offset = -1;
 };
 
-class BatchSieve {
+class CompactionFilter {
  public:
-  // The state of the second pass. A copy lets the caller sift a segment again.
+  // The state of the second pass. A copy lets the caller filter a segment again.
   struct Transactions {
     absl::flat_hash_set<int64_t> unended;       // producers with batches since their last marker
     absl::flat_hash_set<int64_t> spent_aborts;  // offsets of abort markers that end no batch
   };
 
-  struct Sifted {
+  struct Filtered {
     absl::string_view batch;  // empty when nothing is left; valid until the next call
     bool is_changed = true;
   };
 
-  BatchSieve(const LogSnapshot& log, KeyMap& keys, const Pace& pace, int64_t max_payload_bytes)
-      : log_(log), keys_(keys), pace_(pace), filter_(max_payload_bytes) {}
+  CompactionFilter(const LogSnapshot& log, KeyMap& keys, const Pace& pace,
+                   int64_t max_payload_bytes)
+      : log_(log), keys_(keys), pace_(pace), batch_filter_(max_payload_bytes) {}
 
   // Notes the keys of the reader's batch from `dirty_offset` on, until the map is full.
   absl::Status Learn(SegmentReader& reader, int64_t dirty_offset);
   // The first offset that did not fit into the map; INT64_MAX when all did.
   int64_t unlearned_offset() const { return unlearned_offset_; }
 
-  absl::StatusOr<Sifted> Sift(SegmentReader& reader, Transactions& transactions);
+  absl::StatusOr<Filtered> Filter(SegmentReader& reader, Transactions& transactions);
 
   // `why` is OK when the records are opaque without being damaged.
   void NoteOpaque(int64_t offset, const absl::Status& why = absl::OkStatus());
-  const SieveFindings& findings() const { return findings_; }
+  const CompactionFindings& findings() const { return findings_; }
 
  private:
   enum class Kind : uint8_t { kRecords, kAborted, kOpaque };
 
-  // Judges the reader's loaded batch, and opens the filter for kRecords.
+  // Judges the reader's loaded batch, and opens batch_filter_ for kRecords.
   absl::StatusOr<Kind> Open(const SegmentReader& reader, absl::string_view batch);
-  Sifted SiftRecords(absl::string_view batch);
-  Sifted SiftMarker(absl::string_view batch, Transactions& transactions);
-  Sifted WithoutRecords(const RecordBatchView& header);
+  Filtered FilterRecords(absl::string_view batch);
+  Filtered FilterMarker(absl::string_view batch, Transactions& transactions);
+  Filtered WithoutRecords(const RecordBatchView& header);
   bool IsHeaderNeeded(const RecordBatchView& header) const;
-  // Records behind the synced offset do not count, because a crash may take them.
-  bool IsLastRecord(int64_t offset) const { return offset + 1 >= log_.synced_offset; }
+  bool IsLastRecord(int64_t offset) const { return offset + 1 >= log_.lasting_offset; }
   // True when this compaction removes every record that the batch's tombstones delete.
   bool MayExpire(const RecordBatchView& header) const;
   bool HasExpired(const RecordBatchView& header) const;
@@ -105,13 +106,13 @@ class BatchSieve {
   const LogSnapshot& log_;
   KeyMap& keys_;
   const Pace& pace_;
-  BatchFilter filter_;
+  BatchFilter batch_filter_;
   std::optional<TransactionOutcomes> outcomes_;  // read at the first transactional batch
   std::vector<bool> is_kept_;                    // for each record of the current batch
   int64_t unlearned_offset_ = INT64_MAX;
-  SieveFindings findings_;
+  CompactionFindings findings_;
 };
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_STORAGE_CLEANING_BATCH_SIEVE_H_
+#endif  // GYRE_ENGINE_STORAGE_CLEANING_COMPACTION_FILTER_H_

@@ -1,4 +1,4 @@
-#include "engine/storage/cleaning/batch_sieve.h"
+#include "engine/storage/cleaning/compaction_filter.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -11,19 +11,19 @@
 
 namespace gyre {
 
-void BatchSieve::NoteOpaque(int64_t offset, const absl::Status& why) {
+void CompactionFilter::NoteOpaque(int64_t offset, const absl::Status& why) {
   findings_.first_opaque_offset = std::min(findings_.first_opaque_offset, offset);
   findings_.unreadable.Update(why);
 }
 
-absl::StatusOr<BatchSieve::Kind> BatchSieve::Open(const SegmentReader& reader,
-                                                  absl::string_view batch) {
+absl::StatusOr<CompactionFilter::Kind> CompactionFilter::Open(const SegmentReader& reader,
+                                                              absl::string_view batch) {
   const RecordBatchView header = reader.header();
   auto outcome = TransactionOutcome::kCommitted;
   if (header.is_transactional() && !header.is_control()) {
     if (!outcomes_.has_value()) {
       GYRE_ASSIGN_OR_RETURN(outcomes_,
-                            TransactionOutcomes::Read(log_.segments, log_.synced_offset, pace_));
+                            TransactionOutcomes::Read(log_.segments, log_.lasting_offset, pace_));
     }
     outcome = outcomes_->Of(header);
   }
@@ -32,7 +32,7 @@ absl::StatusOr<BatchSieve::Kind> BatchSieve::Open(const SegmentReader& reader,
     NoteOpaque(header.base_offset());
     return Kind::kOpaque;
   }
-  const absl::Status opened = filter_.Open(batch);
+  const absl::Status opened = batch_filter_.Open(batch);
   if (opened.ok()) return Kind::kRecords;
   NoteOpaque(header.base_offset(), absl::DataLossError(absl::StrCat(
                                        reader.Where(), ": ", opened.message(),
@@ -43,7 +43,7 @@ absl::StatusOr<BatchSieve::Kind> BatchSieve::Open(const SegmentReader& reader,
   return Kind::kOpaque;
 }
 
-absl::Status BatchSieve::Learn(SegmentReader& reader, int64_t dirty_offset) {
+absl::Status CompactionFilter::Learn(SegmentReader& reader, int64_t dirty_offset) {
   const RecordBatchView header = reader.header();
   if (header.last_offset() < dirty_offset || header.base_offset() >= unlearned_offset_)
     return absl::OkStatus();
@@ -56,7 +56,7 @@ absl::Status BatchSieve::Learn(SegmentReader& reader, int64_t dirty_offset) {
     if (count < waiting.size()) unlearned_offset_ = waiting[count].offset;
     waiting.clear();
   };
-  filter_.ForEach([&](const KeyedRecord& record) {
+  batch_filter_.ForEach([&](const KeyedRecord& record) {
     if (record.offset < dirty_offset || record.offset >= unlearned_offset_) return;
     if (record.key.has_value()) waiting.push_back({*record.key, record.offset});
     if (waiting.size() == KeyMap::kMaxPutsAtOnce) put_waiting();
@@ -65,28 +65,28 @@ absl::Status BatchSieve::Learn(SegmentReader& reader, int64_t dirty_offset) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<BatchSieve::Sifted> BatchSieve::Sift(SegmentReader& reader,
-                                                    Transactions& transactions) {
+absl::StatusOr<CompactionFilter::Filtered> CompactionFilter::Filter(SegmentReader& reader,
+                                                                    Transactions& transactions) {
   const RecordBatchView header = reader.header();
   if (header.is_transactional() && !header.is_control())
     transactions.unended.insert(header.producer_id());
   if (keys_.AreAllSuperseded(header.base_offset(), header.last_offset()))
     return WithoutRecords(header);
   GYRE_ASSIGN_OR_RETURN(const absl::string_view batch, reader.Load());
-  if (header.base_offset() >= unlearned_offset_) return Sifted{batch, false};
+  if (header.base_offset() >= unlearned_offset_) return Filtered{batch, false};
   GYRE_ASSIGN_OR_RETURN(const Kind kind, Open(reader, batch));
-  if (kind == Kind::kOpaque) return Sifted{batch, false};
+  if (kind == Kind::kOpaque) return Filtered{batch, false};
   if (kind == Kind::kAborted || header.record_count() <= 0) return WithoutRecords(header);
-  return header.is_control() ? SiftMarker(batch, transactions) : SiftRecords(batch);
+  return header.is_control() ? FilterMarker(batch, transactions) : FilterRecords(batch);
 }
 
-BatchSieve::Sifted BatchSieve::SiftRecords(absl::string_view batch) {
+CompactionFilter::Filtered CompactionFilter::FilterRecords(absl::string_view batch) {
   const RecordBatchView header(batch);
   const bool has_expired = HasExpired(header);
   int32_t kept_count = 0;
   int64_t first_tombstone_offset = -1;  // among the kept records
   is_kept_.clear();
-  filter_.ForEach([&](const KeyedRecord& record) {
+  batch_filter_.ForEach([&](const KeyedRecord& record) {
     const bool is_kept = IsLastRecord(record.offset) ||
                          (record.key.has_value() && !(record.is_tombstone && has_expired) &&
                           !keys_.IsSuperseded(*record.key, record.offset));
@@ -103,10 +103,11 @@ BatchSieve::Sifted BatchSieve::SiftRecords(absl::string_view batch) {
     return {batch, false};
   size_t index = 0;
   const auto keeps = [&](const KeyedRecord&) -> bool { return is_kept_[index++]; };
-  return {filter_.Rewrite(keeps, horizon_ms, log_.config.compression.levels)};
+  return {batch_filter_.Rewrite(keeps, horizon_ms, log_.config.compression.levels)};
 }
 
-BatchSieve::Sifted BatchSieve::SiftMarker(absl::string_view batch, Transactions& transactions) {
+CompactionFilter::Filtered CompactionFilter::FilterMarker(absl::string_view batch,
+                                                          Transactions& transactions) {
   const RecordBatchView header(batch);
   if (transactions.unended.erase(header.producer_id()) > 0 || !MayExpire(header))
     return {batch, false};
@@ -117,18 +118,18 @@ BatchSieve::Sifted BatchSieve::SiftMarker(absl::string_view batch, Transactions&
   if (is_listed) transactions.spent_aborts.insert(header.base_offset());
   const bool is_last = IsLastRecord(header.last_offset());
   if (HasExpired(header) && !is_last)
-    return is_listed ? Sifted{batch, false} : WithoutRecords(header);
+    return is_listed ? Filtered{batch, false} : WithoutRecords(header);
   const std::optional<int64_t> horizon_ms = KeepHorizon(header, is_last);
   if (horizon_ms == DeleteHorizonOf(header)) return {batch, false};
-  return {filter_.Rewrite([](const KeyedRecord&) { return true; }, horizon_ms, {})};
+  return {batch_filter_.Rewrite([](const KeyedRecord&) { return true; }, horizon_ms, {})};
 }
 
-BatchSieve::Sifted BatchSieve::WithoutRecords(const RecordBatchView& header) {
+CompactionFilter::Filtered CompactionFilter::WithoutRecords(const RecordBatchView& header) {
   if (!IsHeaderNeeded(header)) return {};
-  return {filter_.Emptied(header), header.record_count() != 0};
+  return {batch_filter_.Emptied(header), header.record_count() != 0};
 }
 
-bool BatchSieve::IsHeaderNeeded(const RecordBatchView& header) const {
+bool CompactionFilter::IsHeaderNeeded(const RecordBatchView& header) const {
   // The last header leads consumers to the log end.
   if (IsLastRecord(header.last_offset())) return true;
   // A producer's last header holds its sequence or its epoch, should the snapshots be lost.
@@ -139,16 +140,16 @@ bool BatchSieve::IsHeaderNeeded(const RecordBatchView& header) const {
   return header.is_control() && header.producer_epoch() == producer.epoch;
 }
 
-bool BatchSieve::MayExpire(const RecordBatchView& header) const {
+bool CompactionFilter::MayExpire(const RecordBatchView& header) const {
   return header.last_offset() < std::min(unlearned_offset_, findings_.first_opaque_offset);
 }
 
-bool BatchSieve::HasExpired(const RecordBatchView& header) const {
+bool CompactionFilter::HasExpired(const RecordBatchView& header) const {
   return MayExpire(header) && DeleteHorizonOf(header).value_or(INT64_MAX) <= log_.now_ms;
 }
 
-std::optional<int64_t> BatchSieve::KeepHorizon(const RecordBatchView& header,
-                                               bool is_for_last_record) {
+std::optional<int64_t> CompactionFilter::KeepHorizon(const RecordBatchView& header,
+                                                     bool is_for_last_record) {
   if (!MayExpire(header)) return DeleteHorizonOf(header);
   const int64_t horizon_ms =
       DeleteHorizonOf(header).value_or(TimeAfter(log_.now_ms, log_.config.delete_retention_ms));
