@@ -148,7 +148,7 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
   // Every start begins with a control batch, and may have found a directory that is open to others.
   const bool may_be_open = is_control || tentative_->scram_credentials().empty();
   std::shared_ptr<const MetadataImage> old_image = tentative_;
-  tentative_ = delta.Finish(journal_->next_offset() + builder.record_count() - 1, epoch_);
+  tentative_ = delta.Finish(journal_->next_offset().value() + builder.record_count() - 1, epoch_);
   if (may_be_open && !tentative_->scram_credentials().empty()) {
     HideCredentials(*options_.file_system, journal_->log().path());
   }

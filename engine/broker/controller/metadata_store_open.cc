@@ -199,7 +199,9 @@ absl::Status MetadataStore::MendDirectories() {
 }
 
 absl::Status MetadataStore::Open(LogRef log) {
-  journal_ = std::make_shared<Journal>(std::move(log), *options_.lane);
+  const int32_t node_id = options_.config->node_id;
+  journal_ = std::make_shared<Journal>(MakeRef<Partition>(kTopicId, std::move(log), node_id),
+                                       *options_.lane);
   if (journal_->log().is_offline())
     return Annotate(journal_->log().offline_reason(), "metadata log");
   snapshots_ = std::make_unique<MetadataSnapshots>(
@@ -208,7 +210,8 @@ absl::Status MetadataStore::Open(LogRef log) {
   std::shared_ptr<const MetadataImage> image = TentativeImage();
   options_.replicas->RemoveStrayLogs(*image, removed_topic_ids_);
   ++epoch_;
-  GYRE_RETURN_IF_ERROR(journal_->log().StartLeaderEpoch(epoch_), "metadata log");
+  GYRE_RETURN_IF_ERROR(journal_->partition().Assign(ReplicaAssignment::Alone(node_id, epoch_)),
+                       "metadata log");
   GYRE_RETURN_IF_ERROR(WriteLeaderChange());
   if (in_transaction) {
     // The next replay would otherwise take all later records for a part of that transaction.
@@ -281,7 +284,7 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
     MutexLock lock(mutex_);
     if (!PrepareForChange()) return Refused(journal_->log());
     // The broker's epoch is the offset of the record that registers it.
-    broker_epoch_ = journal_->next_offset();
+    broker_epoch_ = journal_->next_offset().value();
     broker.broker_epoch = broker_epoch_;
     Enqueue({EncodeMetadataRecord(broker, kRegisterBrokerVersion)}, false,
             Journal::Priority::kEssential, [](bool) {});

@@ -17,7 +17,7 @@ constexpr int64_t kRecordOverheadBytes = 32;
 
 void ShardWriter::Open(BatchEnded batch_ended) {
   DCHECK(!has_batches_in_flight());
-  journal_ = std::make_shared<Journal>(partition_->log().shared_from_this(), lane_);
+  journal_ = std::make_shared<Journal>(partition_, lane_);
   batch_ended_ = std::move(batch_ended);
   is_open_ = true;
   // The log may end in unsettled records, which the load will read. Answers wait for those too.

@@ -36,9 +36,9 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "batch_sieve",
-    srcs = ["batch_sieve.cc"],
-    hdrs = ["batch_sieve.h"],
+    name = "compaction_filter",
+    srcs = ["compaction_filter.cc"],
+    hdrs = ["compaction_filter.h"],
     deps = [
         ":batch_filter",
         ":cleaning_plan",
@@ -97,10 +97,10 @@ gyre_cc_library(
     srcs = ["compaction.cc"],
     hdrs = ["compaction.h"],
     deps = [
-        ":batch_sieve",
         ":cleaned_segment",
         ":cleaner_config",
         ":cleaning_plan",
+        ":compaction_filter",
         ":key_hash",
         ":key_map",
         ":log_facts",

@@ -75,6 +75,18 @@ TEST(SettingsTest, DefaultChoicesMatchTheInitialOptions) {
   EXPECT_EQ(connection.file_transfer, initial.network.processor.connection.file_transfer);
 }
 
+TEST(SettingsTest, TheFormerNameOfTheStallFlagCountsUnlessTheNewNameIsSet) {
+  const gflags::FlagSaver saver;
+  gflags::SetCommandLineOption("log_dirs", "somewhere");
+  gflags::SetCommandLineOption("log_direct_patience_ms", "7");
+  BrokerServerOptions options;
+  ASSERT_TRUE(FlagRegistry(AllFlagGroups()).Apply(options).ok());
+  EXPECT_EQ(options.writes.direct_stall_ms, 7);
+  gflags::SetCommandLineOption("log_direct_stall_ms", "9");
+  ASSERT_TRUE(FlagRegistry(AllFlagGroups()).Apply(options).ok());
+  EXPECT_EQ(options.writes.direct_stall_ms, 9);
+}
+
 TEST(SettingsTest, ATopicConfigIsMarkedOnlyStoredExactlyIfNoValueHasAnEffect) {
   const TopicConfig unset = EffectiveTopicConfig({}, {});
   for (const Setting& row : TopicSettings()) {
