@@ -11,14 +11,14 @@ namespace gyre {
 namespace {
 
 // Later versions only append fields, so every version can be read as this one.
-constexpr int16_t kVersion = 0;
+constexpr int16_t kProtocolVersion = 0;
 
 template <typename Message>
 std::string EncodeWithVersion(const Message& message) {
-  std::string bytes(sizeof(kVersion) + message.EncodedSize(kVersion), '\0');
+  std::string bytes(sizeof(kProtocolVersion) + message.EncodedSize(kProtocolVersion), '\0');
   wire::Writer writer(bytes.data(), bytes.size());
-  writer.WriteInt16(kVersion);
-  message.Encode(writer, kVersion);
+  writer.WriteInt16(kProtocolVersion);
+  message.Encode(writer, kProtocolVersion);
   return bytes;
 }
 
@@ -40,7 +40,7 @@ absl::StatusOr<std::vector<int32_t>> DecodeAssignment(absl::string_view bytes,
   if (bytes.empty()) return partitions;
   wire::Reader reader(bytes);
   proto::ConsumerProtocolAssignment assignment;
-  if (reader.ReadInt16() < 0 || !assignment.Decode(reader, kVersion)) {
+  if (reader.ReadInt16() < 0 || !assignment.Decode(reader, kProtocolVersion)) {
     return absl::DataLossError("the assignment is malformed");
   }
   for (const auto& assigned : assignment.assigned_partitions) {

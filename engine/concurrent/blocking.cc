@@ -7,15 +7,16 @@
 namespace gyre {
 namespace {
 
-thread_local Blocking current = Blocking::kAllowed;
+thread_local Blocking current_blocking = Blocking::kAllowed;
 
 }  // namespace
 
-BlockingScope::BlockingScope(Blocking blocking) : outer_(std::exchange(current, blocking)) {}
+BlockingScope::BlockingScope(Blocking blocking)
+    : outer_(std::exchange(current_blocking, blocking)) {}
 
-BlockingScope::~BlockingScope() { current = outer_; }
+BlockingScope::~BlockingScope() { current_blocking = outer_; }
 
-bool MayBlock() { return current == Blocking::kAllowed; }
+bool MayBlock() { return current_blocking == Blocking::kAllowed; }
 
 void AssertMayBlock(const char* action) {
   DCHECK(MayBlock()) << "a thread that must not block " << action;

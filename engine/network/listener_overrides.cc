@@ -13,7 +13,7 @@
 namespace gyre {
 namespace {
 
-absl::Status Wrong(absl::string_view entry, absl::string_view what) {
+absl::Status WrongOverride(absl::string_view entry, absl::string_view what) {
   return absl::InvalidArgumentError(
       absl::StrCat("\"", entry, "\": ", what,
                    "; expected NAME.option=value, where option is num_network_threads, "
@@ -30,7 +30,7 @@ ListenerOverrides& Of(const std::string& name, std::vector<ListenerOverrides>& o
 
 // The listener's name, which may have dots, and the option; "" for the name when there is
 // none.
-std::pair<absl::string_view, absl::string_view> Split(absl::string_view key) {
+std::pair<absl::string_view, absl::string_view> SplitKey(absl::string_view key) {
   if (absl::ConsumePrefix(&key, "listener.name.")) {
     for (const auto& [kafkas, ours] :
          {std::pair(".num.network.threads", "num_network_threads"),
@@ -53,10 +53,10 @@ absl::StatusOr<std::vector<ListenerOverrides>> ParseListenerOverrides(absl::stri
   for (absl::string_view entry : absl::StrSplit(text, ',')) {
     entry = absl::StripAsciiWhitespace(entry);
     const size_t equals = entry.find('=');
-    if (equals == absl::string_view::npos) return Wrong(entry, "no \"=\"");
+    if (equals == absl::string_view::npos) return WrongOverride(entry, "no \"=\"");
     const absl::string_view value_text = entry.substr(equals + 1);
-    const auto [name, option] = Split(entry.substr(0, equals));
-    if (name.empty()) return Wrong(entry, "no listener's name");
+    const auto [name, option] = SplitKey(entry.substr(0, equals));
+    if (name.empty()) return WrongOverride(entry, "no listener's name");
     ListenerOverrides& of_listener = Of(absl::AsciiStrToUpper(name), overrides);
     std::optional<int32_t>* to = nullptr;
     int32_t most = INT32_MAX;
@@ -68,13 +68,13 @@ absl::StatusOr<std::vector<ListenerOverrides>> ParseListenerOverrides(absl::stri
     } else if (option == "max_connection_creation_rate") {
       to = &of_listener.max_connection_creation_rate;
     } else {
-      return Wrong(entry, absl::StrCat("\"", option, "\" is no option of a listener"));
+      return WrongOverride(entry, absl::StrCat("\"", option, "\" is no option of a listener"));
     }
     int32_t value = 0;
     if (!absl::SimpleAtoi(value_text, &value) || value < 1 || value > most) {
-      return Wrong(entry, absl::StrCat("\"", value_text, "\" is not within 1..", most));
+      return WrongOverride(entry, absl::StrCat("\"", value_text, "\" is not within 1..", most));
     }
-    if (to->has_value()) return Wrong(entry, "given twice");
+    if (to->has_value()) return WrongOverride(entry, "given twice");
     *to = value;
   }
   return overrides;

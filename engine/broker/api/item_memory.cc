@@ -11,7 +11,6 @@
 namespace gyre {
 namespace {
 
-constexpr auto kRelaxed = std::memory_order_relaxed;
 // Every handler may decode a request of this size at any time.
 constexpr int64_t kAlwaysDecodableBytes = 2 << 20;
 
@@ -23,25 +22,25 @@ ItemMemory::ItemMemory(const ItemLimits& limits, ContinuationLane& lane, Handle 
 }
 
 int64_t ItemMemory::decodable_bytes() const {
-  const int64_t free_bytes = limits_.running_bytes - running_bytes_.load(kRelaxed);
+  const int64_t free_bytes = limits_.running_bytes - running_bytes_.load(std::memory_order_relaxed);
   return std::min(std::max(free_bytes, kAlwaysDecodableBytes), limits_.max_request_bytes);
 }
 
 bool ItemMemory::Fits(int64_t bytes) const {
-  const int64_t used_bytes = running_bytes_.load(kRelaxed);
+  const int64_t used_bytes = running_bytes_.load(std::memory_order_relaxed);
   return bytes <= kSmallBytes || used_bytes == 0 || bytes <= limits_.running_bytes - used_bytes;
 }
 
 void ItemMemory::Grant(int64_t bytes, ItemLease& lease) {
   if (bytes <= kSmallBytes) return;
-  running_bytes_.fetch_add(bytes, kRelaxed);
+  running_bytes_.fetch_add(bytes, std::memory_order_relaxed);
   lease.memory_ = this;
   lease.running_bytes_ = bytes;
 }
 
 bool ItemMemory::TryAdmit(const Session& session, int64_t bytes, ItemLease& lease) {
   const bool is_small = bytes <= kSmallBytes;
-  if (is_small && !has_deferred_.load(kRelaxed)) return true;
+  if (is_small && !has_deferred_.load(std::memory_order_relaxed)) return true;
   MutexLock lock(mutex_);
   if (deferred_counts_.contains(&session)) return false;
   if (!is_small && (!deferred_.empty() || !Fits(bytes))) return false;
@@ -54,7 +53,7 @@ void ItemMemory::Defer(RequestContext context, int64_t bytes) {
   if (is_shut_down_) return context.Close("the broker stops");
   ++deferral_count_;
   ++deferred_counts_[&context.session()];
-  has_deferred_.store(true, kRelaxed);
+  has_deferred_.store(true, std::memory_order_relaxed);
   deferred_.push_back({std::move(context), bytes});
   MaybePostTurn();
 }
@@ -88,7 +87,7 @@ void ItemMemory::TakeTurn() {
   }
   MutexLock lock(mutex_);
   if (session != nullptr && --deferred_counts_[session] == 0) deferred_counts_.erase(session);
-  has_deferred_.store(!deferred_counts_.empty(), kRelaxed);
+  has_deferred_.store(!deferred_counts_.empty(), std::memory_order_relaxed);
   is_turn_claimed_ = false;
   MaybePostTurn();
 }
@@ -96,7 +95,7 @@ void ItemMemory::TakeTurn() {
 void ItemMemory::ReleaseRunning(int64_t bytes, bool was_used) {
   if (bytes == 0) return;
   MutexLock lock(mutex_);
-  running_bytes_.fetch_sub(bytes, kRelaxed);
+  running_bytes_.fetch_sub(bytes, std::memory_order_relaxed);
   wants_trim_ |= was_used && bytes > limits_.running_bytes / 2;
   MaybePostTurn();
 }
@@ -112,15 +111,15 @@ bool ItemMemory::TryWait(int64_t bytes, ItemLease& lease) {
   const int64_t max_bytes =
       limits_.waiting_bytes - (bytes <= kSmallBytes ? 0 : limits_.waiting_bytes / 4);
   if (bytes <= max_bytes) {
-    if (waiting_bytes_.fetch_add(bytes, kRelaxed) <= max_bytes - bytes) {
+    if (waiting_bytes_.fetch_add(bytes, std::memory_order_relaxed) <= max_bytes - bytes) {
       Release(lease);
       lease.memory_ = this;
       lease.waiting_bytes_ = bytes;
       return true;
     }
-    waiting_bytes_.fetch_sub(bytes, kRelaxed);
+    waiting_bytes_.fetch_sub(bytes, std::memory_order_relaxed);
   }
-  refused_wait_count_.fetch_add(1, kRelaxed);
+  refused_wait_count_.fetch_add(1, std::memory_order_relaxed);
   LOG_EVERY_T(WARNING, 60) << "fetches are answered before their max_wait_ms, because the waiting "
                            << "fetches would take more than " << max_bytes
                            << " bytes; raise memory_limit_bytes";
@@ -130,7 +129,7 @@ bool ItemMemory::TryWait(int64_t bytes, ItemLease& lease) {
 void ItemMemory::Release(ItemLease& lease) {
   lease.memory_ = nullptr;
   if (lease.waiting_bytes_ > 0)
-    waiting_bytes_.fetch_sub(std::exchange(lease.waiting_bytes_, 0), kRelaxed);
+    waiting_bytes_.fetch_sub(std::exchange(lease.waiting_bytes_, 0), std::memory_order_relaxed);
   ReleaseRunning(std::exchange(lease.running_bytes_, 0), /*was_used=*/true);
 }
 
@@ -146,11 +145,11 @@ void ItemMemory::Collect(MetricSink& sink) {
     sink.Gauge("gyre_request_item_bytes", "Estimated memory of large and of waiting requests.",
                MetricLabel("state", state), static_cast<double>(bytes));
   };
-  tell("running", running_bytes_.load(kRelaxed));
-  tell("waiting", waiting_bytes_.load(kRelaxed));
+  tell("running", running_bytes_.load(std::memory_order_relaxed));
+  tell("waiting", waiting_bytes_.load(std::memory_order_relaxed));
   sink.Counter("gyre_fetch_waits_refused_total",
                "Fetches that were answered early for lack of memory.", "",
-               static_cast<double>(refused_wait_count_.load(kRelaxed)));
+               static_cast<double>(refused_wait_count_.load(std::memory_order_relaxed)));
   MutexLock lock(mutex_);
   sink.Counter("gyre_requests_deferred_total", "Requests that waited for memory for their items.",
                "", static_cast<double>(deferral_count_));

@@ -12,7 +12,7 @@ namespace gyre {
 
 namespace {
 
-constexpr int64_t kHourMs = 3'600'000;
+constexpr int64_t kMsPerHour = 3'600'000;
 constexpr absl::string_view kFileSuffix = "_file";
 constexpr absl::string_view kMechanisms[] = {"plain", "scram-sha-256", "scram-sha-512",
                                              "oauthbearer", "gssapi"};
@@ -76,7 +76,7 @@ std::vector<Setting> AccessFlags() {
           .Text("Refuse to start if a listener beyond loopback, the admin listener included, "
                 "admits clients that prove no identity."),
       IntSetting("authentication_timeout_ms", 10'000)
-          .Between(1, kHourMs)
+          .Between(1, kMsPerHour)
           .Text("The time in which a new connection must finish its TLS handshake and its login."),
       StringSetting("authorizer_class_name")
           .Text("The value org.apache.kafka.metadata.authorizer.StandardAuthorizer turns ACLs on. "
@@ -184,11 +184,11 @@ std::vector<Setting> SaslFlags() {
           .AtLeast(0)
           .Text("The time after which a client must log in again. 0 sets no limit."),
       IntSetting("connection_failed_authentication_delay_ms", 100)
-          .Between(0, kHourMs)
+          .Between(0, kMsPerHour)
           .Text("The delay of the answer to a failed login."),
       StringSetting("sasl_oauthbearer_jwks_endpoint_url")
           .Text("The https: or file: URL of the public keys that sign tokens."),
-      LongSetting("sasl_oauthbearer_jwks_endpoint_refresh_ms", kHourMs)
+      LongSetting("sasl_oauthbearer_jwks_endpoint_refresh_ms", kMsPerHour)
           .AtLeast(1)
           .Text("The time between two downloads of the keys. A file is read every second."),
       StringSetting("sasl_oauthbearer_expected_issuer").Text("The issuer that a token must name."),

@@ -13,7 +13,7 @@ namespace gyre {
 
 namespace {
 
-constexpr int64_t kGiB = 1 << 30;
+constexpr int64_t kBytesPerGiB = 1 << 30;
 
 }  // namespace
 
@@ -120,11 +120,11 @@ std::vector<Setting> StorageFlags() {
           .Text("The most fetch sessions that the broker keeps; 0 turns sessions off. A consumer "
                 "without a session names all its partitions in every fetch."),
       IntSetting("fetch_session_cache_bytes", broker.fetch_session_cache_bytes)
-          .Between(1024, kGiB)
+          .Between(1024, kBytesPerGiB)
           .Text("The most memory for the partitions of all fetch sessions. A small "
                 "memory_limit_bytes lowers the value."),
       IntSetting("fetch_max_bytes", broker.fetch_max_bytes)
-          .Between(1024, kGiB)
+          .Between(1024, kBytesPerGiB)
           .Text("The most bytes of records in one fetch response. The first batch may exceed the "
                 "limit."),
   };

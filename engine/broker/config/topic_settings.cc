@@ -10,7 +10,7 @@ namespace gyre {
 
 namespace {
 
-constexpr int64_t kDayMs = 86'400'000;
+constexpr int64_t kMsPerDay = 86'400'000;
 
 std::vector<Setting> BatchConfigs() {
   // The size of Java's largest array.
@@ -81,7 +81,7 @@ std::vector<Setting> SegmentConfigs() {
           .AtLeast(0)
           .Follows("log.index.interval.bytes")
           .Text("The bytes of batches between two entries of the offset index."),
-      LongSetting("segment.ms", 7 * kDayMs)
+      LongSetting("segment.ms", 7 * kMsPerDay)
           .AtLeast(1)
           .Follows("log.roll.ms")
           .OwnDefault()
@@ -120,7 +120,7 @@ std::vector<Setting> CleanupConfigs() {
           .Follows("log.retention.bytes")
           .Text("The size of a partition above which old segments are deleted. A negative value "
                 "means no limit."),
-      LongSetting("retention.ms", 7 * kDayMs)
+      LongSetting("retention.ms", 7 * kMsPerDay)
           .AtLeast(-1)
           .Follows("log.retention.ms")
           .OwnDefault()
@@ -129,7 +129,7 @@ std::vector<Setting> CleanupConfigs() {
           .AtLeast(0)
           .Follows("log.segment.delete.delay.ms")
           .Text("The time that the files of a deleted segment stay on disk."),
-      LongSetting("delete.retention.ms", kDayMs)
+      LongSetting("delete.retention.ms", kMsPerDay)
           .AtLeast(0)
           .Follows("log.cleaner.delete.retention.ms")
           .Text("The time for which compaction keeps a tombstone."),

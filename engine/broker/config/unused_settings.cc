@@ -11,7 +11,7 @@ namespace {
 // no config here names a command, a class or a principal. Kafka also judges a count of threads by
 // its own count, which is unknown here; docs/configs.md warns of that.
 
-std::vector<Setting> ReplicationConfigs() {
+std::vector<Setting> UnusedReplicationConfigs() {
   return {
       LongSetting("leader.replication.throttled.rate", INT64_MAX)
           .AtLeast(0)
@@ -69,7 +69,7 @@ std::vector<Setting> GroupConfigs() {
   return rows;
 }
 
-std::vector<Setting> TieredStorageConfigs() {
+std::vector<Setting> UnusedTieredStorageConfigs() {
   return {
       IntSetting("remote.fetch.max.wait.ms", 500)
           .AtLeast(1)
@@ -130,7 +130,7 @@ std::vector<Setting> OwnLoginConfigs() {
 std::vector<Setting> AllRows() {
   std::vector<Setting> rows;
   for (const std::vector<Setting>& subject :
-       {ReplicationConfigs(), InternalConfigs(), GroupConfigs(), TieredStorageConfigs(),
+       {UnusedReplicationConfigs(), InternalConfigs(), GroupConfigs(), UnusedTieredStorageConfigs(),
         OwnLoginConfigs()}) {
     rows.insert(rows.end(), subject.begin(), subject.end());
   }

@@ -24,7 +24,7 @@ constexpr size_t kMaxPromisedIds = 10'000;
 // Every election walks the protocols of every member.
 constexpr size_t kMaxProtocols = 32;
 // The most that the numbers and lengths of an empty group's record take.
-constexpr size_t kFixedRecordBytes = 32;
+constexpr size_t kFixedGroupRecordBytes = 32;
 // A client id may take all the 32,767 bytes of a string, and a member id must be a string too.
 constexpr size_t kMaxMemberIdPrefixBytes = 255;
 
@@ -65,7 +65,7 @@ ErrorCode ClassicGroup::CheckJoin(const GroupContext& context, absl::string_view
   for (const GroupProtocol& protocol : profile.protocols) {
     size_bytes = std::max(size_bytes, protocol.name.size() + protocol.metadata.size());
   }
-  size_bytes += kFixedRecordBytes + group_id.size() + request.protocol_type.size();
+  size_bytes += kFixedGroupRecordBytes + group_id.size() + request.protocol_type.size();
   if (size_bytes > context.host.max_record_bytes()) {
     LOG_EVERY_N(WARNING, 100) << "group " << QuotedForLog(group_id) << " refuses a subscription of "
                               << size_bytes << " bytes, since a record holds "

@@ -8,14 +8,13 @@
 namespace gyre {
 namespace {
 
-constexpr auto kRelaxed = std::memory_order_relaxed;
 constexpr char kRemedy[] = "; delete unused groups, or raise memory_limit_bytes";
 
 }  // namespace
 
 int64_t GroupMemory::MaxBytes() const {
   const int64_t share_bytes = limits_.share_bytes;
-  const int64_t stored_bytes = stored_bytes_.load(kRelaxed);
+  const int64_t stored_bytes = stored_bytes_.load(std::memory_order_relaxed);
   // Concurrent changes pass a bound a little, and the next start must still load every group.
   const int64_t slack_bytes = share_bytes / 8;
   if (stored_bytes <= share_bytes + slack_bytes) return share_bytes;
@@ -33,7 +32,7 @@ void GroupMemory::MaybeWarn() const {
 bool GroupMemory::AdmitsNewGroup(absl::string_view group_id) {
   MaybeWarn();
   if (used_bytes() < NewGroupsBytes()) return true;
-  refusal_count_.fetch_add(1, kRelaxed);
+  refusal_count_.fetch_add(1, std::memory_order_relaxed);
   LOG_EVERY_T(WARNING, 10) << "the new group " << QuotedForLog(group_id)
                            << " is refused, because groups and offsets take " << used_bytes()
                            << " bytes, and the bound for new groups is " << NewGroupsBytes()
@@ -43,7 +42,7 @@ bool GroupMemory::AdmitsNewGroup(absl::string_view group_id) {
 
 bool GroupMemory::AdmitsGrowth(absl::string_view group_id, int64_t bytes) {
   if (HasRoomFor(bytes)) return true;
-  refusal_count_.fetch_add(1, kRelaxed);
+  refusal_count_.fetch_add(1, std::memory_order_relaxed);
   LOG_EVERY_T(WARNING, 10) << "group " << QuotedForLog(group_id) << " may not grow by " << bytes
                            << " bytes, because groups and offsets take " << used_bytes() << " of "
                            << MaxBytes() << " bytes" << kRemedy;
@@ -51,7 +50,7 @@ bool GroupMemory::AdmitsGrowth(absl::string_view group_id, int64_t bytes) {
 }
 
 void GroupMemory::OnLoaded() {
-  stored_bytes_.store(std::min(used_bytes(), limits_.loaded_bytes), kRelaxed);
+  stored_bytes_.store(std::min(used_bytes(), limits_.loaded_bytes), std::memory_order_relaxed);
   MaybeWarn();
 }
 
@@ -65,7 +64,7 @@ void GroupMemory::Collect(MetricSink& sink) const {
   }
   sink.Counter("gyre_group_memory_refusals_total",
                "Groups, members, assignments and offsets that were refused for lack of memory.", "",
-               static_cast<double>(refusal_count_.load(kRelaxed)));
+               static_cast<double>(refusal_count_.load(std::memory_order_relaxed)));
 }
 
 }  // namespace gyre

@@ -25,7 +25,7 @@ size_t MaxCommitBytes(const GroupMemory& memory) {
 }
 
 // The most that the numbers and lengths of an offset's record take.
-constexpr size_t kFixedRecordBytes = 56;
+constexpr size_t kFixedOffsetRecordBytes = 56;
 constexpr int64_t kDefaultRetention = -1;
 
 bool FitsInLog(const proto::OffsetCommitRequest& request, size_t max_record_bytes,
@@ -33,7 +33,8 @@ bool FitsInLog(const proto::OffsetCommitRequest& request, size_t max_record_byte
   size_t total_bytes = 0;
   for (const auto& topic : request.topics) {
     for (const auto& partition : topic.partitions) {
-      const size_t size_bytes = kFixedRecordBytes + request.group_id.size() + topic.name.size() +
+      const size_t size_bytes = kFixedOffsetRecordBytes + request.group_id.size() +
+                                topic.name.size() +
                                 partition.committed_metadata.value_or("").size();
       if (size_bytes > max_record_bytes) return false;
       total_bytes += size_bytes;

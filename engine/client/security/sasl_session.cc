@@ -17,7 +17,7 @@
 namespace gyre {
 namespace {
 
-constexpr int16_t kVersion = 1;
+constexpr int16_t kSaslVersion = 1;
 // A broker refuses logins that follow each other faster.
 constexpr int64_t kMinRenewalIntervalNs = 1'000'000'000;
 // Keeps a broker's number from overflowing as nanoseconds.
@@ -31,7 +31,7 @@ std::string SaslClientSession::Begin(int64_t now_ns) {
   step_ = Step::kHandshake;
   asked_ns_ = now_ns;
   return RequestFrame(proto::SaslHandshakeRequest{.mechanism = SaslMechanismName(mechanism_)},
-                      client_id_, kCorrelationId, kVersion);
+                      client_id_, kCorrelationId, kSaslVersion);
 }
 
 bool SaslClientSession::Awaits(absl::string_view payload) const {
@@ -49,12 +49,12 @@ absl::StatusOr<std::string> SaslClientSession::OnAnswer(absl::string_view payloa
   step_ = Step::kAuthenticate;
   asked_ns_ = now_ns;
   return RequestFrame(proto::SaslAuthenticateRequest{.auth_bytes = message}, client_id_,
-                      kCorrelationId, kVersion);
+                      kCorrelationId, kSaslVersion);
 }
 
 absl::StatusOr<std::string> SaslClientSession::OnHandshake(absl::string_view payload) {
   proto::SaslHandshakeResponse response;
-  if (!DecodeAnswer(payload, kCorrelationId, kVersion, response)) return Malformed();
+  if (!DecodeAnswer(payload, kCorrelationId, kSaslVersion, response)) return Malformed();
   if (response.error_code == ErrorCode::kNone) return exchange_.Begin(MakeScramNonce());
   if (response.error_code == ErrorCode::kUnsupportedSaslMechanism) {
     return absl::UnauthenticatedError(absl::StrCat(
@@ -71,7 +71,7 @@ absl::StatusOr<std::string> SaslClientSession::OnHandshake(absl::string_view pay
 absl::StatusOr<std::string> SaslClientSession::OnAuthenticate(absl::string_view payload,
                                                               int64_t now_ns) {
   proto::SaslAuthenticateResponse response;
-  if (!DecodeAnswer(payload, kCorrelationId, kVersion, response)) return Malformed();
+  if (!DecodeAnswer(payload, kCorrelationId, kSaslVersion, response)) return Malformed();
   if (response.error_code != ErrorCode::kNone) {
     const absl::string_view reason =
         response.error_message.value_or(ErrorCodeName(response.error_code));

@@ -53,7 +53,7 @@ std::string AsPrinted(const void* address, size_t size_bytes) {
   return absl::AsciiStrToUpper(text);
 }
 
-bool IsEveryAddress(absl::string_view printed) {
+bool IsPrintedWildcard(absl::string_view printed) {
   return printed.find_first_not_of('0') == absl::string_view::npos;
 }
 
@@ -70,7 +70,7 @@ std::optional<SocketEntry> FindSocket(const fs::path& table, const std::string& 
     if (local.size() != 2 || !absl::SimpleHexAtoi(local[1], &local_port) || local_port != port) {
       continue;
     }
-    if (local[0] != wanted && !IsEveryAddress(local[0]) && !IsEveryAddress(wanted)) continue;
+    if (local[0] != wanted && !IsPrintedWildcard(local[0]) && !IsPrintedWildcard(wanted)) continue;
     SocketEntry entry;
     entry.listens = fields[3] == kListening;
     if (found.has_value() && !entry.listens) continue;

@@ -15,7 +15,7 @@
 namespace gyre {
 namespace {
 
-absl::Status Wrong(absl::string_view entry, absl::string_view what) {
+absl::Status WrongLimit(absl::string_view entry, absl::string_view what) {
   return absl::InvalidArgumentError(absl::StrCat(
       "\"", entry, "\": ", what, "; expected HOST:COUNT, for example 10.0.0.7:100 or [::1]:100"));
 }
@@ -26,7 +26,7 @@ absl::StatusOr<std::vector<AddressKey>> Resolve(absl::string_view entry, const s
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   if (const int error = getaddrinfo(host.c_str(), nullptr, &hints, &found); error != 0) {
-    return Wrong(entry, absl::StrCat("host \"", host, "\": ", gai_strerror(error)));
+    return WrongLimit(entry, absl::StrCat("host \"", host, "\": ", gai_strerror(error)));
   }
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owner(found, &freeaddrinfo);
   std::vector<AddressKey> keys;
@@ -47,24 +47,24 @@ absl::StatusOr<IpLimits> ParseIpLimits(absl::string_view text, int32_t least) {
   for (absl::string_view entry : absl::StrSplit(text, ',')) {
     entry = absl::StripAsciiWhitespace(entry);
     const size_t colon = entry.rfind(':');
-    if (colon == absl::string_view::npos) return Wrong(entry, "no \":\"");
+    if (colon == absl::string_view::npos) return WrongLimit(entry, "no \":\"");
     absl::string_view host = entry.substr(0, colon);
     const absl::string_view count_text = entry.substr(colon + 1);
     int32_t count = 0;
     if (!absl::SimpleAtoi(count_text, &count) || count < least) {
-      return Wrong(
+      return WrongLimit(
           entry, absl::StrCat("count \"", count_text, "\" is not within ", least, "..", INT32_MAX));
     }
     if (host.size() > 2 && host.front() == '[' && host.back() == ']') {
       host = host.substr(1, host.size() - 2);
     }
-    if (host.empty()) return Wrong(entry, "no host");
+    if (host.empty()) return WrongLimit(entry, "no host");
     absl::StatusOr<std::vector<AddressKey>> keys = Resolve(entry, std::string(host));
     if (!keys.ok()) return keys.status();
     for (const AddressKey& key : *keys) {
       const auto [at, inserted] = limits.emplace(key, count);
       if (!inserted && at->second != count) {
-        return Wrong(entry, "another entry gives its address a different count");
+        return WrongLimit(entry, "another entry gives its address a different count");
       }
     }
   }

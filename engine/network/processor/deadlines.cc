@@ -17,7 +17,7 @@ namespace {
 constexpr int64_t kTimedAheadNs = 3'600'000'000'000;
 // After this time without traffic, a watch for a reset is armed beside the receive. With a shorter
 // time, busy connections would pay for the watch.
-constexpr int64_t kQuietNs = 1'000'000'000;
+constexpr int64_t kResetWatchAfterNs = 1'000'000'000;
 // A slow reader's progress is seen only when its entry expires, and counts as having happened then.
 // So many looks within the idle limit bound the error.
 constexpr int64_t kLooksPerIdleLimit = 4;
@@ -45,7 +45,7 @@ void Deadlines::Arm(ConnectionSlot& slot, int64_t idle_deadline_ns) {
   if (slot.throttle_end_ns != 0) deadline_ns = std::min(deadline_ns, slot.throttle_end_ns);
   deadline_ns = std::min({deadline_ns, FrameDeadlineNs(slot), LoginDeadlineNs(slot)});
   if (slot.connection.may_miss_reset()) {
-    deadline_ns = std::min(deadline_ns, slot.last_progress_ns + kQuietNs);
+    deadline_ns = std::min(deadline_ns, slot.last_progress_ns + kResetWatchAfterNs);
   }
   Set(slot, deadline_ns);
 }
@@ -67,7 +67,7 @@ void Deadlines::OnDeadline(ConnectionSlot& slot) {
     connection.OnThrottleEnded();
     ReportThrottled(slot);
   }
-  if (slot.last_progress_ns + kQuietNs <= turn_.now_ns) connection.OnQuiet();
+  if (slot.last_progress_ns + kResetWatchAfterNs <= turn_.now_ns) connection.OnQuiet();
   // A throttling or a request in flight keeps a connection from being idle. After the peer's FIN a
   // request does not, because a peer that is gone altogether looks the same.
   const bool at_rest = connection.idle() || connection.send_busy() ||

@@ -9,7 +9,7 @@ namespace {
 constexpr int64_t kGraceNs = 1'000'000'000;
 // After the grace period, a peer may pause this long in the middle of a frame.
 constexpr int64_t kStallNs = 2'000'000'000;
-constexpr int64_t kStallCheckNs = 100'000'000;
+constexpr int64_t kDrainCheckNs = 100'000'000;
 
 }  // namespace
 
@@ -35,7 +35,7 @@ void Drain::OnArrived(ConnectionSlot& slot) {
   if (!begun_ || (!past_grace() && slot.traffic.requests == 0)) return;
   slot.connection.BeginDrain();
   deadlines_.ReportThrottled(slot);
-  stalled_check_ns_ = std::min(stalled_check_ns_, turn_.now_ns + kStallCheckNs);
+  stalled_check_ns_ = std::min(stalled_check_ns_, turn_.now_ns + kDrainCheckNs);
 }
 
 void Drain::DrainConnection(ConnectionSlot& slot) {
@@ -55,7 +55,7 @@ void Drain::EndGrace() {
 }
 
 void Drain::EndStalledFrames() {
-  stalled_check_ns_ = table_.size() > 0 ? turn_.now_ns + kStallCheckNs : ThreadBody::kNever;
+  stalled_check_ns_ = table_.size() > 0 ? turn_.now_ns + kDrainCheckNs : ThreadBody::kNever;
   table_.ForEach([this](ConnectionSlot& slot) {
     if (!AwaitsRestOfFrame(slot)) return;
     if (turn_.now_ns - slot.last_progress_ns < kStallNs) return;

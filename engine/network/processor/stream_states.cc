@@ -11,7 +11,7 @@ namespace {
 // A sweep frees this part of the processor's own bytes too, so that not every newcomer causes one.
 constexpr int64_t kSlackPart = 64;
 // Unfinished logins beyond this part go first, so that unknown peers cannot push known clients out.
-constexpr int64_t kLoginsPart = 4;
+constexpr int64_t kLoginStatesPart = 4;
 
 }  // namespace
 
@@ -39,7 +39,7 @@ std::vector<ConnectionSlot*> StreamStates::TakeVictims(int64_t answers_bytes,
     slots.push_back(&slot);
     if (AwaitsLogin(slot)) login_bytes += slot.stream->counted_state_bytes;
   });
-  const bool logins_go_first = login_bytes > own_bytes_ / kLoginsPart;
+  const bool logins_go_first = login_bytes > own_bytes_ / kLoginStatesPart;
   std::ranges::sort(slots, {}, [logins_go_first](const ConnectionSlot* slot) {
     return std::make_tuple(!slot->connection.shutdown_done(),
                            !(logins_go_first && AwaitsLogin(*slot)), slot->last_progress_ns);

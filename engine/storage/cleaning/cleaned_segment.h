@@ -23,7 +23,7 @@ namespace gyre {
 class CleanedSegment {
  public:
   CleanedSegment(FileSystem& file_system, const std::string& directory, const LogSegment& original,
-                 int32_t index_interval_bytes, const Pace& pace)
+                 int32_t index_interval_bytes, const PaceFunction& pace)
       : file_system_(file_system),
         directory_(directory),
         original_(original),
@@ -47,7 +47,7 @@ class CleanedSegment {
   const std::string& directory_;
   const LogSegment& original_;
   const int32_t index_interval_bytes_;
-  const Pace& pace_;
+  const PaceFunction& pace_;
   LogSegmentRef segment_;
   std::string unwritten_;
   int64_t size_bytes_ = 0;  // with unwritten_

@@ -29,7 +29,7 @@ struct CompactionOptions {
   int64_t now_ms = 0;
   int64_t map_bytes = 0;
   KeyHashSeed seed = {};
-  Pace pace;
+  PaceFunction pace;
   // Receives the paths of the replaced segments' ".deleted" files.
   std::function<void(const std::vector<std::string>&)> on_retired;
   CleanerCpu cpu = CleanerCpu::kShare;

@@ -71,7 +71,7 @@ class CompactionFilter {
     bool is_changed = true;
   };
 
-  CompactionFilter(const LogSnapshot& log, KeyMap& keys, const Pace& pace,
+  CompactionFilter(const LogSnapshot& log, KeyMap& keys, const PaceFunction& pace,
                    int64_t max_payload_bytes)
       : log_(log), keys_(keys), pace_(pace), batch_filter_(max_payload_bytes) {}
 
@@ -105,7 +105,7 @@ class CompactionFilter {
 
   const LogSnapshot& log_;
   KeyMap& keys_;
-  const Pace& pace_;
+  const PaceFunction& pace_;
   BatchFilter batch_filter_;
   std::optional<TransactionOutcomes> outcomes_;  // read at the first transactional batch
   std::vector<bool> is_kept_;                    // for each record of the current batch

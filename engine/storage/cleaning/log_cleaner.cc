@@ -33,7 +33,7 @@ LogCleaner::LogCleaner(LogCleanerOptions options)
   counts_.last_run_at_ms = clock_.NowMs();
 }
 
-void LogCleaner::ApplyRetention(const Pace& pace) {
+void LogCleaner::ApplyRetention(const PaceFunction& pace) {
   bool has_moved = false;
   for (const Log& log : options_.logs()) {
     if (!pace(0).ok()) return;
@@ -117,7 +117,7 @@ void LogCleaner::MaybeRollIdle(const Log& log) {
   LOG_IF(WARNING, !rolled.ok()) << rolled << "; the idle segment is compacted later";
 }
 
-std::vector<LogCleaner::Log> LogCleaner::FindDueLogs(const Pace& pace) {
+std::vector<LogCleaner::Log> LogCleaner::FindDueLogs(const PaceFunction& pace) {
   std::multimap<double, Log, std::greater<>> by_ratio;
   double max_dirty_ratio = 0;
   int64_t max_overdue_ms = 0;
@@ -150,7 +150,7 @@ std::vector<LogCleaner::Log> LogCleaner::FindDueLogs(const Pace& pace) {
   return due;
 }
 
-bool LogCleaner::CompactDueLogs(const Pace& pace) {
+bool LogCleaner::CompactDueLogs(const PaceFunction& pace) {
   bool has_compacted = false;
   for (const Log& log : FindDueLogs(pace)) {
     if (!pace(0).ok()) return false;
@@ -160,7 +160,7 @@ bool LogCleaner::CompactDueLogs(const Pace& pace) {
   return has_compacted;
 }
 
-bool LogCleaner::TryCompact(const Log& log, const Pace& pace) {
+bool LogCleaner::TryCompact(const Log& log, const PaceFunction& pace) {
   // The rounds of other logs may have taken long, so the plan is made anew.
   const LogFacts facts = FactsWithProgress(log);
   const CompactionPlan plan = PlanCompaction(facts, log->config(), clock_.WallTimeMs());

@@ -45,9 +45,9 @@ class LogCleaner final : public MetricCollector {
   explicit LogCleaner(LogCleanerOptions options);
 
   // Each step ends early when `pace` fails.
-  void ApplyRetention(const Pace& pace);
+  void ApplyRetention(const PaceFunction& pace);
   // Gives each due log one round, the dirtiest log first. False when no round was finished.
-  bool CompactDueLogs(const Pace& pace);
+  bool CompactDueLogs(const PaceFunction& pace);
   DeletedFiles& deleted_files() { return deleted_files_; }
 
   // Names a log that has an unreadable batch, or whose last cleaning failed.
@@ -87,8 +87,8 @@ class LogCleaner final : public MetricCollector {
   Progress& ProgressOf(const Log& log);
   LogFacts FactsWithProgress(const Log& log);
   void MaybeRollIdle(const Log& log);
-  std::vector<Log> FindDueLogs(const Pace& pace);
-  bool TryCompact(const Log& log, const Pace& pace);
+  std::vector<Log> FindDueLogs(const PaceFunction& pace);
+  bool TryCompact(const Log& log, const PaceFunction& pace);
   void FinishRound(const Log& log, const CompactionResult& result, int64_t took_ms);
   void CollectUncleanable(MetricSink& sink) const ABSL_LOCKS_EXCLUDED(mutex_);
   // Sets or clears the problem of `log`, and logs a new problem.

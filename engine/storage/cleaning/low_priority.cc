@@ -21,14 +21,14 @@ constexpr int kLowestBestEffortIo = (2 << 13) | 7;  // IOPRIO_CLASS_BE, level 7
 // Waking threads displace the cleaner at once. Under SCHED_IDLE they do so with any slice.
 constexpr uint64_t kSliceNs = 20'000'000;
 
-struct Job {
+struct LowPriorityJob {
   CleanerCpu cpu;
   absl::FunctionRef<absl::Status()> work;
   absl::Status result;
 };
 
 void* RunJob(void* context) {
-  Job& job = *static_cast<Job*>(context);
+  LowPriorityJob& job = *static_cast<LowPriorityJob*>(context);
   // On Linux these calls change only the calling thread. A refusal costs only latency.
   const bool is_idle = job.cpu == CleanerCpu::kIdle;
   TryLowerThreadPriority(is_idle ? SCHED_IDLE : SCHED_BATCH, kNiceIncrement,
@@ -41,7 +41,7 @@ void* RunJob(void* context) {
 }  // namespace
 
 absl::Status RunAtLowPriority(CleanerCpu cpu, absl::FunctionRef<absl::Status()> work) {
-  Job job{cpu, work, absl::OkStatus()};
+  LowPriorityJob job{cpu, work, absl::OkStatus()};
   pthread_t thread;
   if (pthread_create(&thread, nullptr, &RunJob, &job) != 0) return work();
   pthread_join(thread, nullptr);

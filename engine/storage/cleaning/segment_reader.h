@@ -20,11 +20,11 @@
 namespace gyre {
 
 // Hears of every read and write of a compaction, and may sleep. An error ends the compaction.
-using Pace = std::function<absl::Status(int64_t size_bytes)>;
+using PaceFunction = std::function<absl::Status(int64_t size_bytes)>;
 
 class SegmentReader {
  public:
-  SegmentReader(const LogSegment& segment, const Pace& pace)
+  SegmentReader(const LogSegment& segment, const PaceFunction& pace)
       : segment_(segment), extent_(segment.extent()), pace_(pace) {}
 
   // Ends the walk early, at the end of a batch.
@@ -48,7 +48,7 @@ class SegmentReader {
 
   const LogSegment& segment_;
   LogSegment::Extent extent_;
-  const Pace& pace_;
+  const PaceFunction& pace_;
   int64_t position_ = 0;
   char header_[batch::kHeaderBytes] = {};
   std::string window_;

@@ -29,7 +29,7 @@ bool TransactionOutcomes::TryAdd(const RecordBatchView& marker) {
 }
 
 absl::StatusOr<TransactionOutcomes> TransactionOutcomes::Read(
-    absl::Span<const LogSegmentRef> segments, int64_t end_offset, const Pace& pace) {
+    absl::Span<const LogSegmentRef> segments, int64_t end_offset, const PaceFunction& pace) {
   TransactionOutcomes outcomes;
   for (const LogSegmentRef& segment : segments) {
     if (!segment) continue;

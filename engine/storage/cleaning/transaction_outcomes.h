@@ -23,7 +23,7 @@ class TransactionOutcomes {
  public:
   // Reads the markers below `end_offset`, up to the first damage. Skips null segments.
   static absl::StatusOr<TransactionOutcomes> Read(absl::Span<const LogSegmentRef> segments,
-                                                  int64_t end_offset, const Pace& pace);
+                                                  int64_t end_offset, const PaceFunction& pace);
 
   // The outcome for a transactional batch of records.
   TransactionOutcome Of(const RecordBatchView& header) const;

@@ -12,7 +12,7 @@ namespace {
 
 // An entry: int16 version, then the four numbers of AbortedTransaction in their order.
 constexpr size_t kEntryBytes = 34;
-constexpr int16_t kVersion = 0;
+constexpr int16_t kAbortedVersion = 0;
 
 AbortedTransaction Decode(const char* entry) {
   return {.producer_id = LoadBigEndian<int64_t>(entry + 2),
@@ -27,7 +27,7 @@ std::string EncodeAbortedTransactions(absl::Span<const AbortedTransaction> trans
   std::string bytes;
   for (const AbortedTransaction& transaction : transactions) {
     char entry[kEntryBytes];
-    StoreBigEndian(entry, kVersion);
+    StoreBigEndian(entry, kAbortedVersion);
     StoreBigEndian(entry + 2, transaction.producer_id);
     StoreBigEndian(entry + 10, transaction.first_offset);
     StoreBigEndian(entry + 18, transaction.last_offset);
@@ -48,7 +48,8 @@ absl::Status AbortedTransactions::Load(FileSystem& file_system, const std::strin
   size_t at = 0;
   for (; bytes.size() - at >= kEntryBytes; at += kEntryBytes) {
     const int16_t version = LoadBigEndian<int16_t>(bytes.data() + at);
-    if (version != kVersion) return damaged(at, absl::StrCat("an entry of version ", version));
+    if (version != kAbortedVersion)
+      return damaged(at, absl::StrCat("an entry of version ", version));
     const AbortedTransaction entry = Decode(bytes.data() + at);
     if (entry.producer_id < 0 || entry.first_offset < 0 || entry.last_stable_offset < 0 ||
         entry.first_offset > entry.last_offset) {

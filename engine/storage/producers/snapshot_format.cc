@@ -17,7 +17,7 @@ namespace {
 
 using Entry = proto::ProducerSnapshot::ProducerEntry;
 
-constexpr int16_t kVersion = 1;
+constexpr int16_t kSnapshotVersion = 1;
 constexpr size_t kCrcAt = 2;
 constexpr size_t kCountAt = 6;  // The CRC covers the bytes from here on.
 constexpr size_t kHeaderBytes = 10;
@@ -62,20 +62,20 @@ std::string EncodeProducerSnapshot(const ProducerMap& producers) {
     entry_count += std::max<size_t>(producer.batches().size(), 1);
   }
   std::sort(ids.begin(), ids.end());
-  std::string bytes(kHeaderBytes + entry_count * Entry().EncodedSize(kVersion), '\0');
+  std::string bytes(kHeaderBytes + entry_count * Entry().EncodedSize(kSnapshotVersion), '\0');
   wire::Writer writer(bytes.data() + kCountAt, bytes.size() - kCountAt);
   writer.WriteInt32(static_cast<int32_t>(entry_count));
   for (const int64_t id : ids) {
     const Producer& producer = producers.at(id);
     const auto batches = producer.batches();
     for (size_t i = 0; i + 1 < batches.size(); ++i) {
-      MakeEntry(id, producer, batches[i]).Encode(writer, kVersion);
+      MakeEntry(id, producer, batches[i]).Encode(writer, kSnapshotVersion);
     }
     ProducerBatch last = batches.empty() ? ProducerBatch() : batches.back();
     last.timestamp = producer.timestamp;
-    MakeEntry(id, producer, last).Encode(writer, kVersion);
+    MakeEntry(id, producer, last).Encode(writer, kSnapshotVersion);
   }
-  StoreBigEndian(bytes.data(), kVersion);
+  StoreBigEndian(bytes.data(), kSnapshotVersion);
   StoreBigEndian<uint32_t>(bytes.data() + kCrcAt,
                            Crc32c(absl::string_view(bytes).substr(kCountAt)));
   return bytes;
@@ -86,18 +86,18 @@ absl::StatusOr<ProducerMap> DecodeProducerSnapshot(absl::string_view bytes, int6
   const int16_t version = reader.ReadInt16();
   const uint32_t crc = reader.ReadUint32();
   const size_t entry_count = reader.ReadUint32();
-  if (!reader.ok() || version != kVersion) {
+  if (!reader.ok() || version != kSnapshotVersion) {
     return absl::DataLossError("the file is no producer snapshot of version 1");
   }
   if (crc != Crc32c(bytes.substr(kCountAt))) return absl::DataLossError("the CRC does not match");
-  if (reader.remaining() != entry_count * Entry().EncodedSize(kVersion)) {
+  if (reader.remaining() != entry_count * Entry().EncodedSize(kSnapshotVersion)) {
     return absl::DataLossError(
         absl::StrCat(reader.remaining(), " bytes are not ", entry_count, " entries"));
   }
   ProducerMap producers;
   for (size_t i = 0; i < entry_count; ++i) {
     Entry entry;
-    if (!entry.Decode(reader, kVersion) || !IsPossible(entry, end_offset)) {
+    if (!entry.Decode(reader, kSnapshotVersion) || !IsPossible(entry, end_offset)) {
       return absl::DataLossError(
           absl::StrCat("entry ", i, " does not fit a log that ends at offset ", end_offset));
     }

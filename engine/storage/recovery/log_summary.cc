@@ -11,7 +11,7 @@
 namespace gyre {
 namespace {
 
-constexpr int32_t kVersion = 1;
+constexpr int32_t kSummaryVersion = 1;
 
 template <typename T>
 void Put(T value, std::string& out) {
@@ -87,7 +87,7 @@ absl::StatusOr<uint64_t> Fingerprint(FileSystem& file_system, const std::string&
 
 std::string EncodeLogSummaries(const LogSummaries& summaries) {
   std::string out(sizeof(uint32_t), '\0');
-  Put(kVersion, out);
+  Put(kSummaryVersion, out);
   for (const auto& [name, summary] : summaries) {
     Put(static_cast<uint16_t>(name.size()), out);
     out += name;
@@ -100,7 +100,7 @@ std::string EncodeLogSummaries(const LogSummaries& summaries) {
 LogSummaries DecodeLogSummaries(absl::string_view bytes) {
   wire::Reader reader(bytes);
   const uint32_t crc = reader.ReadUint32();
-  if (reader.ReadInt32() != kVersion || crc != Crc32c(bytes.substr(sizeof crc))) return {};
+  if (reader.ReadInt32() != kSummaryVersion || crc != Crc32c(bytes.substr(sizeof crc))) return {};
   LogSummaries summaries;
   while (reader.remaining() > 0) {
     const auto [place, is_new] =

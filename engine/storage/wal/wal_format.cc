@@ -14,7 +14,7 @@ namespace gyre::wal {
 namespace {
 
 constexpr absl::string_view kMagic = "GYRE-WAL";
-constexpr int32_t kVersion = 1;
+constexpr int32_t kWalVersion = 1;
 constexpr size_t kCrcBytes = 4;
 // The checksum covers one sector, whatever a later version keeps in it.
 constexpr size_t kCheckedHeaderBytes = 512;
@@ -44,7 +44,7 @@ bool IsIntact(absl::string_view frame) {
 void EncodeHeader(const Header& header, char* block) {
   std::memset(block, 0, kBlockBytes);
   kMagic.copy(block + kCrcBytes, kMagic.size());
-  StoreAll(block + kCrcBytes + kMagic.size(), kVersion, header.sequence, header.salt,
+  StoreAll(block + kCrcBytes + kMagic.size(), kWalVersion, header.sequence, header.salt,
            header.tail_position, header.tail_entry);
   StampCrc(block, kCheckedHeaderBytes);
 }
@@ -58,7 +58,7 @@ absl::StatusOr<Header> DecodeHeader(absl::string_view block) {
   Header header;
   LoadAll(block.data() + kCrcBytes + kMagic.size(), version, header.sequence, header.salt,
           header.tail_position, header.tail_entry);
-  if (version != kVersion) {
+  if (version != kWalVersion) {
     return absl::FailedPreconditionError(
         absl::StrCat("a later release wrote this file (version ", version, ")"));
   }

@@ -53,7 +53,7 @@ std::string WordOf(const std::string& path, absl::string_view label = "", size_t
 }
 
 // The kernel spells the absence of a limit as "unlimited", "max", -1 or nearly 2^63.
-int64_t NumberOr(int64_t otherwise, absl::string_view word, int64_t unit = 1) {
+int64_t ScaledNumberOr(int64_t otherwise, absl::string_view word, int64_t unit = 1) {
   int64_t number = 0;
   const bool is_number = absl::SimpleAtoi(word, &number) && number >= 0;
   return is_number && number < kUnlimited / 2 / unit ? number * unit : otherwise;
@@ -74,8 +74,8 @@ std::vector<std::string> CgroupDirectories(const std::string& process, const std
 }
 
 int64_t CpuPercent(absl::string_view quota_us, absl::string_view period_us) {
-  const int64_t quota = NumberOr(kUnlimited, quota_us, 100);
-  const int64_t period = NumberOr(0, period_us);
+  const int64_t quota = ScaledNumberOr(kUnlimited, quota_us, 100);
+  const int64_t period = ScaledNumberOr(0, period_us);
   return quota == kUnlimited || period == 0 ? kUnlimited : quota / period;
 }
 
@@ -85,10 +85,10 @@ void LowerToCgroup(const std::string& directory, ProcessFacts& facts) {
   };
   for (const char* file : {"memory.max", "memory.high", "memory.limit_in_bytes"}) {
     facts.cgroup_memory_bytes =
-        std::min(facts.cgroup_memory_bytes, NumberOr(kUnlimited, word(file)));
+        std::min(facts.cgroup_memory_bytes, ScaledNumberOr(kUnlimited, word(file)));
   }
   facts.cgroup_task_count =
-      std::min(facts.cgroup_task_count, NumberOr(kUnlimited, word("pids.max")));
+      std::min(facts.cgroup_task_count, ScaledNumberOr(kUnlimited, word("pids.max")));
   facts.cgroup_cpu_percent =
       std::min({facts.cgroup_cpu_percent, CpuPercent(word("cpu.max"), word("cpu.max", 1)),
                 CpuPercent(word("cpu.cfs_quota_us"), word("cpu.cfs_period_us"))});
@@ -96,7 +96,7 @@ void LowerToCgroup(const std::string& directory, ProcessFacts& facts) {
 
 bool IgnoresMemlockLimit(const std::string& process) {
   // The capability counts only in the first user namespace, which maps every user id.
-  if (NumberOr(UINT32_MAX, WordOf(process + "/uid_map", "", 2)) != UINT32_MAX) return false;
+  if (ScaledNumberOr(UINT32_MAX, WordOf(process + "/uid_map", "", 2)) != UINT32_MAX) return false;
   uint64_t capabilities = 0;
   return absl::SimpleHexAtoi(WordOf(process + "/status", "CapEff:"), &capabilities) &&
          (capabilities & CAP_TO_MASK(CAP_IPC_LOCK)) != 0;
@@ -152,14 +152,15 @@ KernelFacts GatherKernel(uring::FeatureSet hidden, const std::string& root) {
 
   const auto sysctl = [&](const char* name) { return WordOf(root + "/proc/sys/" + name); };
   facts.release = sysctl("kernel/osrelease");
-  facts.io_uring_disabled = NumberOr(0, sysctl("kernel/io_uring_disabled"));
+  facts.io_uring_disabled = ScaledNumberOr(0, sysctl("kernel/io_uring_disabled"));
   facts.congestion_control = sysctl("net/ipv4/tcp_congestion_control");
-  facts.somaxconn = NumberOr(kUnlimited, sysctl("net/core/somaxconn"));
-  facts.wmem_max_bytes = NumberOr(kUnlimited, sysctl("net/core/wmem_max"));
-  facts.rmem_max_bytes = NumberOr(kUnlimited, sysctl("net/core/rmem_max"));
-  facts.swappiness = NumberOr(0, sysctl("vm/swappiness"));
-  facts.memory_bytes = NumberOr(kUnlimited, WordOf(root + "/proc/meminfo", "MemTotal:"), 1024);
-  facts.swap_bytes = NumberOr(0, WordOf(root + "/proc/meminfo", "SwapTotal:"), 1024);
+  facts.somaxconn = ScaledNumberOr(kUnlimited, sysctl("net/core/somaxconn"));
+  facts.wmem_max_bytes = ScaledNumberOr(kUnlimited, sysctl("net/core/wmem_max"));
+  facts.rmem_max_bytes = ScaledNumberOr(kUnlimited, sysctl("net/core/rmem_max"));
+  facts.swappiness = ScaledNumberOr(0, sysctl("vm/swappiness"));
+  facts.memory_bytes =
+      ScaledNumberOr(kUnlimited, WordOf(root + "/proc/meminfo", "MemTotal:"), 1024);
+  facts.swap_bytes = ScaledNumberOr(0, WordOf(root + "/proc/meminfo", "SwapTotal:"), 1024);
   return facts;
 }
 
@@ -168,7 +169,7 @@ ProcessFacts GatherProcess(int pid, const std::string& root) {
   constexpr size_t kHard = 1;
   const std::string process = absl::StrCat(root, "/proc/", pid == 0 ? "self" : absl::StrCat(pid));
   const auto limit = [&](absl::string_view name, size_t column) {
-    return NumberOr(kUnlimited, WordOf(process + "/limits", name, column));
+    return ScaledNumberOr(kUnlimited, WordOf(process + "/limits", name, column));
   };
   ProcessFacts facts;
   facts.pid = pid;

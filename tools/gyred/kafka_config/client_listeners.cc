@@ -25,7 +25,7 @@
 namespace gyre {
 namespace {
 
-std::string NameOf(absl::string_view listener) {
+std::string ListenerName(absl::string_view listener) {
   return absl::AsciiStrToUpper(listener.substr(0, listener.find(':')));
 }
 
@@ -40,7 +40,7 @@ void Append(absl::string_view item, Property& list) {
 bool IsAdvertised(absl::string_view listener, const ServerProperties& file) {
   return absl::c_any_of(
       ItemsOf(file.Get("advertised.listeners").value),
-      [&](const std::string& other) { return NameOf(other) == NameOf(listener); });
+      [&](const std::string& other) { return ListenerName(other) == ListenerName(listener); });
 }
 
 std::vector<std::string> ControllerNames(const ServerProperties& file) {
@@ -54,7 +54,7 @@ void RemoveControllerAddresses(absl::string_view key, ServerProperties& file) {
   if (setting.value.empty()) return;
   Property kept = {setting.key, "", setting.line};
   for (const std::string& listener : ItemsOf(setting.value)) {
-    if (absl::c_linear_search(ControllerNames(file), NameOf(listener))) {
+    if (absl::c_linear_search(ControllerNames(file), ListenerName(listener))) {
       file.Remark(setting, absl::StrCat(listener, " is for controllers and stays closed"));
     } else {
       Append(listener, kept);
@@ -68,7 +68,7 @@ void RefuseControllerAddresses(absl::string_view listeners, ServerProperties& fi
       ItemsOf(absl::StrCat(file.Get("controller.quorum.voters").value, ",",
                            file.Get("controller.quorum.bootstrap.servers").value));
   for (const std::string& listener : ItemsOf(listeners)) {
-    if (absl::c_linear_search(ControllerNames(file), NameOf(listener))) {
+    if (absl::c_linear_search(ControllerNames(file), ListenerName(listener))) {
       file.Refuse(
           file.Get("controller.listener.names"),
           absl::StrCat(listener,
@@ -80,7 +80,7 @@ void RefuseControllerAddresses(absl::string_view listeners, ServerProperties& fi
                   absl::StrCat(
                       listener,
                       " would serve clients on the controller's port; choose another port, or add ",
-                      NameOf(listener), " to controller.listener.names"));
+                      ListenerName(listener), " to controller.listener.names"));
     }
   }
 }
@@ -181,7 +181,7 @@ void KeepClientListeners(const FlagValues& given, ServerProperties& file) {
       continue;
     }
     file.Remark(file.Get("advertised.listeners"),
-                absl::StrCat("gyred sends the clients of ", NameOf(listener),
+                absl::StrCat("gyred sends the clients of ", ListenerName(listener),
                              " to 127.0.0.1, Kafka to the machine's name; set that name here"));
   }
   ResolveHostNames(file);

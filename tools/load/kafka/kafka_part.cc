@@ -12,7 +12,7 @@
 namespace gyre::load {
 namespace {
 
-constexpr int64_t kMaxWaitNs = 50'000'000;
+constexpr int64_t kMaxPartWaitNs = 50'000'000;
 
 }  // namespace
 
@@ -143,7 +143,7 @@ void KafkaPart::ReadBack(const std::atomic<bool>& interrupted, PartResult* resul
     if (now_ns - progress_ns > patience_ns) break;
     client.Turn(now_ns);
     consumer.Turn(now_ns);
-    connector.RunOnce(kMaxWaitNs);
+    connector.RunOnce(kMaxPartWaitNs);
   }
   if (interrupted.load(std::memory_order_relaxed)) return;  // A partial read proves nothing.
   for (size_t i = 0; i < ends.size(); ++i) {

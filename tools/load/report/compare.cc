@@ -17,7 +17,7 @@
 namespace gyre::load {
 namespace {
 
-using Json = nlohmann::json;
+using ParsedJson = nlohmann::json;
 
 constexpr int kResamples = 2000;
 constexpr size_t kEnoughRounds = 3;
@@ -30,8 +30,8 @@ double Median(std::vector<double> values) {
 }
 
 // Nothing in a file is trusted to be there, or to be what it should be.
-double NumberAt(const Json& json, std::initializer_list<const char*> path) {
-  const Json* at = &json;
+double NumberAt(const ParsedJson& json, std::initializer_list<const char*> path) {
+  const ParsedJson* at = &json;
   for (const char* name : path) {
     if (!at->is_object()) return 0;
     const auto found = at->find(name);
@@ -41,27 +41,27 @@ double NumberAt(const Json& json, std::initializer_list<const char*> path) {
   return at->is_number() ? at->get<double>() : 0;
 }
 
-std::string TextAt(const Json& json, const char* name) {
+std::string TextAt(const ParsedJson& json, const char* name) {
   if (!json.is_object()) return "";
   const auto found = json.find(name);
   return found != json.end() && found->is_string() ? found->get<std::string>() : "";
 }
 
-const Json& ArrayAt(const Json& json, const char* name) {
-  static const Json& empty = *new Json(Json::array());
+const ParsedJson& ArrayAt(const ParsedJson& json, const char* name) {
+  static const ParsedJson& empty = *new ParsedJson(ParsedJson::array());
   if (!json.is_object()) return empty;
   const auto found = json.find(name);
   return found != json.end() && found->is_array() ? *found : empty;
 }
 
-absl::StatusOr<std::vector<Json>> Load(const std::string& names) {
-  std::vector<Json> rounds;
+absl::StatusOr<std::vector<ParsedJson>> Load(const std::string& names) {
+  std::vector<ParsedJson> rounds;
   for (const absl::string_view name : absl::StrSplit(names, ',')) {
     std::ifstream file{std::string(name)};
     if (!file) return absl::NotFoundError(absl::StrCat(name, ": cannot be read"));
     const std::string text((std::istreambuf_iterator<char>(file)),
                            std::istreambuf_iterator<char>());
-    Json json = Json::parse(text, nullptr, /*allow_exceptions=*/false);
+    ParsedJson json = ParsedJson::parse(text, nullptr, /*allow_exceptions=*/false);
     if (json.is_discarded() || TextAt(json, "format") != "gyre_load 1") {
       return absl::InvalidArgumentError(absl::StrCat(name, ": is no result of gyre_load --json"));
     }
@@ -72,11 +72,11 @@ absl::StatusOr<std::vector<Json>> Load(const std::string& names) {
 
 // One part of all rounds of one side.
 struct Side {
-  std::vector<const Json*> rounds;
+  std::vector<const ParsedJson*> rounds;
 
   std::vector<double> Rounds(std::initializer_list<const char*> path) const {
     std::vector<double> values;
-    for (const Json* round : rounds) {
+    for (const ParsedJson* round : rounds) {
       if (const double value = NumberAt(*round, path); value > 0) values.push_back(value);
     }
     return values;
@@ -84,8 +84,8 @@ struct Side {
   // Of the measured seconds, without the last one, which is cut.
   std::vector<double> Seconds(const char* name, double duration_s) const {
     std::vector<double> values;
-    for (const Json* round : rounds) {
-      for (const Json& second : ArrayAt(*round, "seconds")) {
+    for (const ParsedJson* round : rounds) {
+      for (const ParsedJson& second : ArrayAt(*round, "seconds")) {
         const double number = NumberAt(second, {"second"});
         const double value = NumberAt(second, {name});
         if (number >= 0 && number + 1 <= duration_s && value > 0) values.push_back(value);
@@ -95,10 +95,10 @@ struct Side {
   }
 };
 
-std::map<std::string, Side> PartsOf(const std::vector<Json>& rounds) {
+std::map<std::string, Side> PartsOf(const std::vector<ParsedJson>& rounds) {
   std::map<std::string, Side> parts;
-  for (const Json& round : rounds) {
-    for (const Json& part : ArrayAt(round, "parts")) {
+  for (const ParsedJson& round : rounds) {
+    for (const ParsedJson& part : ArrayAt(round, "parts")) {
       parts[TextAt(part, "name")].rounds.push_back(&part);
     }
   }
@@ -162,11 +162,11 @@ Ratio CompareSamples(const std::vector<double>& a, const std::vector<double>& b)
 }
 
 absl::StatusOr<std::string> CompareFiles(const std::vector<std::string>& names) {
-  GYRE_ASSIGN_OR_RETURN(const std::vector<Json> a, Load(names[0]));
-  GYRE_ASSIGN_OR_RETURN(const std::vector<Json> b, Load(names[1]));
+  GYRE_ASSIGN_OR_RETURN(const std::vector<ParsedJson> a, Load(names[0]));
+  GYRE_ASSIGN_OR_RETURN(const std::vector<ParsedJson> b, Load(names[1]));
   std::string out;
   for (const auto* rounds : {&a, &b}) {
-    for (const Json& round : *rounds) {
+    for (const ParsedJson& round : *rounds) {
       if (TextAt(round, "verdict") != "VALID") {
         absl::StrAppend(&out, "note: one of ", rounds == &a ? "A" : "B", " is ",
                         TextAt(round, "verdict"), "\n");

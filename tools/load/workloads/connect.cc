@@ -13,7 +13,7 @@
 namespace gyre::load {
 namespace {
 
-constexpr int64_t kTimeoutCheckNs = 100'000'000;
+constexpr int64_t kConnectCheckNs = 100'000'000;
 
 // Without the address that it begins with: equal errors are counted together.
 absl::string_view Kind(const absl::Status& status) {
@@ -140,7 +140,7 @@ int64_t ConnectLoad::Turn(int64_t now_ns) {
     }
   }
   if (now_ns >= next_timeout_check_ns_) {
-    next_timeout_check_ns_ = now_ns + kTimeoutCheckNs;
+    next_timeout_check_ns_ = now_ns + kConnectCheckNs;
     for (Attempt& attempt : attempts_) {
       if (!attempt.under_way || now_ns - attempt.started_ns <= part_.options.timeout_ns) continue;
       recorder_->Error("no answer within --timeout", now_ns);

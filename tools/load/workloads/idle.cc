@@ -5,14 +5,14 @@
 namespace gyre::load {
 namespace {
 
-constexpr size_t kConnectsAtOnce = 16;
+constexpr size_t kIdleConnectsAtOnce = 16;
 
 }  // namespace
 
 absl::Status IdleLoad::Open(Connector& connector) {
   connector_ = &connector;
   absl::Status status;
-  while (status.ok() && opened_count_ < std::min(kConnectsAtOnce, wanted_count_)) {
+  while (status.ok() && opened_count_ < std::min(kIdleConnectsAtOnce, wanted_count_)) {
     status = ConnectNext();
   }
   return status;

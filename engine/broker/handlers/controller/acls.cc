@@ -25,7 +25,7 @@
 namespace gyre {
 namespace {
 
-using Results = std::vector<AclChangeResult>;
+using AclResults = std::vector<AclChangeResult>;
 
 // Null when the request may go on. `Answer` is a response or one of its items.
 template <typename Answer>
@@ -109,7 +109,7 @@ proto::DescribeAclsResponse Describe(const AclTable& table, const AclFilter& fil
 }
 
 // The metadata log holds every change, but not its author.
-void AuditChange(const Session& session, absl::string_view verb, const Results& results) {
+void AuditChange(const Session& session, absl::string_view verb, const AclResults& results) {
   constexpr size_t kMaxListed = 10;
   std::string listed;
   size_t count = 0;
@@ -125,7 +125,7 @@ void AuditChange(const Session& session, absl::string_view verb, const Results& 
             << " " << verb << listed;
 }
 
-proto::DeleteAclsResponse MakeDeleteResponse(const Results& results) {
+proto::DeleteAclsResponse MakeDeleteResponse(const AclResults& results) {
   proto::DeleteAclsResponse response;
   for (const AclChangeResult& result : results) {
     auto& of_filter = response.filter_results.emplace_back();
@@ -165,7 +165,7 @@ void HandleCreateAcls(const BrokerServices& services, RequestContext context) {
   acls.reserve(request.creations.size());
   for (const auto& creation : request.creations) acls.push_back(ToAcl(creation));
   context.ReleaseFrame();
-  auto reply = [context = std::move(context)](const Results& results) mutable {
+  auto reply = [context = std::move(context)](const AclResults& results) mutable {
     AuditChange(context.session(), "created", results);
     Response response;
     for (const AclChangeResult& result : results) {
@@ -188,7 +188,7 @@ void HandleDeleteAcls(const BrokerServices& services, RequestContext context) {
   filters.reserve(request.filters.size());
   for (const auto& filter : request.filters) filters.push_back(ToFilter(filter));
   context.ReleaseFrame();
-  auto reply = [context = std::move(context)](const Results& results) mutable {
+  auto reply = [context = std::move(context)](const AclResults& results) mutable {
     AuditChange(context.session(), "deleted", results);
     context.Reply(MakeDeleteResponse(results));
   };

@@ -17,7 +17,7 @@ namespace gyre {
 
 namespace {
 
-constexpr int16_t kFirstVersionWithQuotaError = 3;
+constexpr int16_t kCreatePartitionsWithQuotaError = 3;
 
 NewPartitions ToNewPartitions(const proto::CreatePartitionsRequest::Topic& topic) {
   NewPartitions wanted{std::string(topic.name), topic.count};
@@ -62,7 +62,7 @@ void HandleCreatePartitions(const BrokerServices& services, RequestContext conte
   }
   context.ReleaseFrame();
   const MutationGate gate =
-      context.MakeMutationGate(context.version() >= kFirstVersionWithQuotaError);
+      context.MakeMutationGate(context.version() >= kCreatePartitionsWithQuotaError);
   auto reply = [context = std::move(context), refused = std::move(refused)](
                    const std::vector<NewPartitionsResult>& results) mutable {
     proto::CreatePartitionsResponse response;

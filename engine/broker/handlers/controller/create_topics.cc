@@ -17,7 +17,7 @@ namespace gyre {
 
 namespace {
 
-constexpr int16_t kFirstVersionWithQuotaError = 6;
+constexpr int16_t kCreateTopicsWithQuotaError = 6;
 
 NewTopic ToNewTopic(const proto::CreateTopicsRequest::Topic& topic) {
   NewTopic result;
@@ -107,7 +107,7 @@ void HandleCreateTopics(const BrokerServices& services, RequestContext context) 
   const bool validate_only = request.validate_only;
   context.ReleaseFrame();
   const MutationGate gate =
-      context.MakeMutationGate(context.version() >= kFirstVersionWithQuotaError);
+      context.MakeMutationGate(context.version() >= kCreateTopicsWithQuotaError);
   services.controller->CreateTopics(
       std::move(topics), validate_only, gate,
       [context = std::move(context), rights,

@@ -17,7 +17,7 @@ namespace gyre {
 
 namespace {
 
-constexpr int16_t kFirstVersionWithQuotaError = 5;
+constexpr int16_t kDeleteTopicsWithQuotaError = 5;
 constexpr int16_t kFirstVersionWithIds = 6;
 
 std::vector<TopicSelector> Selectors(const proto::DeleteTopicsRequest& request, int16_t version) {
@@ -100,7 +100,7 @@ void HandleDeleteTopics(const BrokerServices& services, RequestContext context) 
       TakeRefused(Rights(services, context), *services.metadata.Current(), topics);
   context.ReleaseFrame();
   const MutationGate gate =
-      context.MakeMutationGate(context.version() >= kFirstVersionWithQuotaError);
+      context.MakeMutationGate(context.version() >= kDeleteTopicsWithQuotaError);
   services.controller->DeleteTopics(std::move(topics), gate,
                                     [context = std::move(context), refused = std::move(refused)](
                                         std::vector<DeleteTopicResult> results) mutable {

@@ -30,10 +30,10 @@ using DescribeResponse = proto::DescribeConfigsResponse;
 constexpr int kMaxRepeatedResources = 100;
 
 // Makes the results of one request, and owns the texts to which the results point.
-class Answer {
+class ResponseBuilder {
  public:
-  Answer(const DescribeRequest& request, const Rights& rights, const BrokerConfig& config,
-         const MetadataImage& image)
+  ResponseBuilder(const DescribeRequest& request, const Rights& rights, const BrokerConfig& config,
+                  const MetadataImage& image)
       : request_(request),
         rights_(rights),
         config_(config),
@@ -116,7 +116,7 @@ void HandleDescribeConfigs(const BrokerServices& services, RequestContext contex
   DescribeRequest request;
   if (!context.Decode(request)) return;
   const std::shared_ptr<const MetadataImage> image = services.metadata.Current();
-  Answer answer(request, Rights(services, context), services.config, *image);
+  ResponseBuilder answer(request, Rights(services, context), services.config, *image);
   DescribeResponse response;
   response.results.reserve(request.resources.size());
   for (const auto& asked : request.resources) response.results.push_back(answer.Describe(asked));

@@ -42,7 +42,7 @@ struct DescribedGroup {
 };
 using ListCall = GroupCall<proto::ListGroupsRequest, std::vector<ListedShard>>;
 using DescribeCall = GroupCall<proto::DescribeGroupsRequest, std::vector<DescribedGroup>>;
-using DeleteCall = GroupCall<proto::DeleteGroupsRequest, std::vector<ErrorCode>>;
+using DeleteGroupsCall = GroupCall<proto::DeleteGroupsRequest, std::vector<ErrorCode>>;
 
 bool Passes(const std::vector<absl::string_view>& filter, absl::string_view word) {
   return filter.empty() || std::ranges::any_of(filter, [&](absl::string_view wanted) {
@@ -117,7 +117,7 @@ std::optional<absl::string_view> WhyNotDeleted(ErrorCode error) {
   return std::nullopt;
 }
 
-proto::DeleteGroupsResponse MakeDeleteResponse(const DeleteCall& call) {
+proto::DeleteGroupsResponse MakeDeleteResponse(const DeleteGroupsCall& call) {
   proto::DeleteGroupsResponse response;
   for (size_t i = 0; i < call.result.size(); ++i) {
     response.results.push_back(
@@ -166,7 +166,7 @@ void HandleDescribeGroups(const BrokerServices& services, RequestContext context
 }
 
 void HandleDeleteGroups(const BrokerServices& services, RequestContext context) {
-  const auto call = DeleteCall::Decode(std::move(context), MakeDeleteResponse);
+  const auto call = DeleteGroupsCall::Decode(std::move(context), MakeDeleteResponse);
   if (call == nullptr || !call->CheckItemCount(call->request.groups_names.size())) return;
   DropRepeated(call->request.groups_names);
   call->result.resize(call->request.groups_names.size());

@@ -30,7 +30,7 @@ namespace {
 constexpr int16_t kFirstCommitWithGroupIdNotFound = 9;
 constexpr int16_t kFirstFetchWithGroupError = 2;
 constexpr int16_t kFirstFetchWithGroupList = 8;
-constexpr int16_t kFirstVersionWithTopicIds = 10;  // of OffsetCommit and of OffsetFetch
+constexpr int16_t kFirstOffsetsVersionWithIds = 10;  // of OffsetCommit and of OffsetFetch
 
 // Points into `image`; empty for an unknown id.
 absl::string_view NameOf(const Uuid& topic_id, const MetadataImage& image) {
@@ -51,7 +51,7 @@ struct ChangeResult {
 template <typename Request>
 using ChangeCall = GroupCall<Request, ChangeResult<Request>>;
 using CommitCall = ChangeCall<proto::OffsetCommitRequest>;
-using DeleteCall = ChangeCall<proto::OffsetDeleteRequest>;
+using OffsetDeleteCall = ChangeCall<proto::OffsetDeleteRequest>;
 
 // Fills in the topics' names, and sets aside the topics that have none.
 void ResolveTopicIds(const MetadataCache& metadata, CommitCall& call) {
@@ -118,7 +118,7 @@ proto::OffsetCommitResponse MakeCommitResponse(const CommitCall& call) {
   });
 }
 
-proto::OffsetDeleteResponse MakeDeleteResponse(const DeleteCall& call) {
+proto::OffsetDeleteResponse MakeDeleteResponse(const OffsetDeleteCall& call) {
   const GroupTable::PartitionErrors& errors = call.result.errors;
   if (errors.of_group != ErrorCode::kNone) return {.error_code = errors.of_group};
   return AnswerEachPartition(call, [&](size_t index) { return errors.of_partitions[index]; });
@@ -264,7 +264,7 @@ void HandleOffsetCommit(const BrokerServices& services, RequestContext context) 
   const Rights rights(services, call->context());
   if (!CheckGroupRight(rights, AclOperation::kRead, call->request.group_id, call->result.errors))
     return;
-  if (call->version() >= kFirstVersionWithTopicIds) ResolveTopicIds(services.metadata, *call);
+  if (call->version() >= kFirstOffsetsVersionWithIds) ResolveTopicIds(services.metadata, *call);
   SetAsideUnreadableTopics(rights, *call);
   services.groups->Run(
       call->request.group_id,
@@ -273,7 +273,7 @@ void HandleOffsetCommit(const BrokerServices& services, RequestContext context) 
 }
 
 void HandleOffsetDelete(const BrokerServices& services, RequestContext context) {
-  const auto call = DeleteCall::Decode(std::move(context), MakeDeleteResponse);
+  const auto call = OffsetDeleteCall::Decode(std::move(context), MakeDeleteResponse);
   if (call == nullptr || !call->CheckItemCount(TopicAndPartitionCount(call->request))) return;
   const Rights rights(services, call->context());
   if (!CheckGroupRight(rights, AclOperation::kDelete, call->request.group_id, call->result.errors))
@@ -299,7 +299,7 @@ void HandleOffsetFetch(const BrokerServices& services, RequestContext context) {
   call->result.resize(groups.size());
   const Rights rights(services, call->context());
   const std::shared_ptr<const MetadataImage> image =
-      call->version() >= kFirstVersionWithTopicIds ? services.metadata.Current() : nullptr;
+      call->version() >= kFirstOffsetsVersionWithIds ? services.metadata.Current() : nullptr;
   for (size_t i = 0; i < groups.size(); ++i) {
     if (!CheckGroupRight(rights, AclOperation::kDescribe, groups[i].group_id, call->result[i])) {
       continue;

@@ -12,13 +12,13 @@ namespace gyre {
 namespace {
 
 // Holds the new positions of about 250 partitions.
-constexpr size_t kMaxFrameBytes = size_t{8} << 10;
+constexpr size_t kMaxFetchFrameBytes = size_t{8} << 10;
 constexpr int16_t kFirstVersionWithSessions = 7;
 
 }  // namespace
 
 bool IsTailFetch(absl::string_view frame, FetchSessionCache& sessions) {
-  if (frame.size() > kMaxFrameBytes) return false;
+  if (frame.size() > kMaxFetchFrameBytes) return false;
   wire::Reader reader(frame);
   proto::RequestHeader header;
   if (!proto::DecodeRequestHeader(reader, header)) return false;

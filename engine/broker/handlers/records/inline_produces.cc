@@ -14,7 +14,7 @@ namespace {
 // The log would pass a larger batch on to a handler.
 constexpr size_t kMaxSmallFrameBytes = AppendRequest::kMaxUnblockedBytes;
 // The appends of a larger request would hold up the processor's other connections for too long.
-constexpr size_t kMaxFrameBytes = size_t{96} << 10;
+constexpr size_t kMaxProduceFrameBytes = size_t{96} << 10;
 constexpr size_t kMaxBatchCount = 64;
 constexpr int16_t kFirstFlexibleVersion = 9;
 
@@ -58,7 +58,7 @@ size_t CountPlainBatches(absl::string_view frame) {
 
 bool InlineProduces::Admits(absl::string_view frame, int64_t now_ns) const {
   const bool may_be_large = now_ns >= large_paused_until_ns_.load(std::memory_order_relaxed);
-  if (frame.size() > (may_be_large ? kMaxFrameBytes : kMaxSmallFrameBytes) ||
+  if (frame.size() > (may_be_large ? kMaxProduceFrameBytes : kMaxSmallFrameBytes) ||
       now_ns < paused_until_ns_.load(std::memory_order_relaxed)) {
     return false;
   }

@@ -25,8 +25,8 @@
 namespace gyre {
 namespace {
 
-using AlterRequest = proto::AlterUserScramCredentialsRequest;
-using AlterResponse = proto::AlterUserScramCredentialsResponse;
+using AlterScramRequest = proto::AlterUserScramCredentialsRequest;
+using AlterScramResponse = proto::AlterUserScramCredentialsResponse;
 using Description = proto::DescribeUserScramCredentialsResponse::Result;
 
 Description Describe(const ScramTable& table, absl::string_view name, int mention_count) {
@@ -43,7 +43,7 @@ Description Describe(const ScramTable& table, absl::string_view name, int mentio
 }
 
 // The keys stay empty if the input is unusable; the controller then chooses the error.
-StoredScramCredential CredentialOf(const AlterRequest::Upsertion& upsertion) {
+StoredScramCredential CredentialOf(const AlterScramRequest::Upsertion& upsertion) {
   ScramKeys keys;
   for (const ScramHash hash : {ScramHash::kSha256, ScramHash::kSha512}) {
     if (upsertion.mechanism == static_cast<int8_t>(hash) && !upsertion.salted_password.empty()) {
@@ -54,11 +54,11 @@ StoredScramCredential CredentialOf(const AlterRequest::Upsertion& upsertion) {
           upsertion.iterations};
 }
 
-AlterResponse RefusalOf(const AlterRequest& request) {
+AlterScramResponse RefusalOf(const AlterScramRequest& request) {
   std::set<absl::string_view> names;
   for (const auto& deletion : request.deletions) names.insert(deletion.name);
   for (const auto& upsertion : request.upsertions) names.insert(upsertion.name);
-  AlterResponse response;
+  AlterScramResponse response;
   for (const absl::string_view name : names) {
     response.results.push_back({name, ErrorCode::kClusterAuthorizationFailed, kClusterRefusal});
   }
@@ -117,7 +117,7 @@ void HandleDescribeUserScramCredentials(const BrokerServices& services, RequestC
 }
 
 void HandleAlterUserScramCredentials(const BrokerServices& services, RequestContext context) {
-  AlterRequest request;
+  AlterScramRequest request;
   if (!context.Decode(request)) return;
   if (!Rights(services, context).Allows(AclOperation::kAlter, kClusterResource))
     return context.Reply(RefusalOf(request));
@@ -139,7 +139,7 @@ void HandleAlterUserScramCredentials(const BrokerServices& services, RequestCont
   auto reply = [context = std::move(context), audited = std::move(audited)](
                    const std::vector<ScramChangeResult>& results) mutable {
     Audit(context.session(), audited, results);
-    AlterResponse response;
+    AlterScramResponse response;
     for (const ScramChangeResult& result : results) {
       response.results.push_back({result.name, result.error, std::nullopt});
       if (result.error != ErrorCode::kNone) response.results.back().error_message = result.message;

@@ -65,7 +65,7 @@ class CleaningFixture : public LogFixture {
 
   CachedDisk cached_disk{disk, 256};
   CleanerConfig cleaner_config{.dedupe_buffer_bytes = 1 << 16};
-  Pace pace = [](int64_t) { return absl::OkStatus(); };
+  PaceFunction pace = [](int64_t) { return absl::OkStatus(); };
   std::unique_ptr<LogCleaner> cleaner;
 };
 
