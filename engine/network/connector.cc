@@ -112,12 +112,12 @@ absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer) {
 
 absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer,
                                                     std::unique_ptr<ConnectorLayer> layer) {
-  // Not a method of the ring: the simulated network brings its own peers.
-  const int fd = socket(peer.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd < 0) {
+  const IoResult opened = ring_.OpenSocket(peer.storage.ss_family);
+  if (!opened.ok()) {
     return PeerError(absl::StatusCode::kResourceExhausted, peer,
-                     absl::StrCat("socket: ", std::strerror(errno)));
+                     absl::StrCat("socket: ", std::strerror(opened.error())));
   }
+  const int fd = opened.bytes();
   const int on = 1;
   ring_.SetSocketOption(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   if (free_slots_.empty()) {

@@ -131,6 +131,11 @@ class Ring {
   virtual void SyncFile(Token token, const File& file) = 0;
 
   // --- inline, non-blocking --------------------------------------------------
+  // A TCP socket for Connect, non-blocking and close-on-exec. The result is its descriptor.
+  virtual IoResult OpenSocket(int address_family) {
+    const int fd = socket(address_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    return fd < 0 ? IoResult::Error(errno) : IoResult::Bytes(fd);
+  }
   // One sendmsg, which may be short. Unlike SendMessage, this call works on a socket with kernel
   // TLS.
   virtual IoResult SendMessageNow(int socket_fd, const msghdr& message) {
