@@ -13,8 +13,14 @@ namespace gyre {
 // Runs a turn that may block, then sleeps until the time that the turn returned.
 class CleanerThreads::Loop final : public ThreadBody {
  public:
-  Loop(const char* name, const Clock& clock, int64_t first_ms, std::function<int64_t()> turn)
-      : turn_(std::move(turn)), next_ms_(first_ms), runner_(name, *this, wakeup_, clock) {}
+  Loop(const char* name, int64_t first_ms, std::function<int64_t()> turn)
+      : name_(name), turn_(std::move(turn)), next_ms_(first_ms) {}
+
+  absl::Status Start(ThreadFactory& threads) {
+    GYRE_ASSIGN_OR_RETURN(thread_, threads.Start(name_, *this, wakeup_));
+    return absl::OkStatus();
+  }
+  void Stop() { thread_.reset(); }
 
   bool RunOnce(int64_t now_ns) override {
     if (now_ns < NextDeadlineNs()) return false;
@@ -22,13 +28,13 @@ class CleanerThreads::Loop final : public ThreadBody {
     return true;
   }
   int64_t NextDeadlineNs() const override { return next_ms_ * 1'000'000; }
-  ThreadRunner& runner() { return runner_; }
 
  private:
+  const char* const name_;
   const std::function<int64_t()> turn_;
   int64_t next_ms_;
   EventCount wakeup_;
-  ThreadRunner runner_;
+  std::unique_ptr<RunningThread> thread_;
 };
 
 CleanerThreads::CleanerThreads(LogCleaner& cleaner, const Clock& clock)
@@ -44,19 +50,23 @@ CleanerThreads::~CleanerThreads() {
     is_stopping_ = true;
   }
   stopping_.NotifyAll();
-  for (const auto& loop : loops_) loop->runner().Stop();
+  for (const auto& loop : loops_) loop->Stop();
 }
 
 absl::Status CleanerThreads::Start() {
+  KernelThreadFactory threads(clock_);
+  return Start(threads);
+}
+
+absl::Status CleanerThreads::Start(ThreadFactory& threads) {
   const int64_t now_ms = clock_.NowMs();
   loops_.push_back(
-      std::make_unique<Loop>("log-retention", clock_, now_ms, [this] { return RunRetention(); }));
+      std::make_unique<Loop>("log-retention", now_ms, [this] { return RunRetention(); }));
   if (cleaner_.config().compacts) {
-    loops_.push_back(std::make_unique<Loop>("log-cleaner", clock_,
-                                            now_ms + cleaner_.config().backoff_ms,
+    loops_.push_back(std::make_unique<Loop>("log-cleaner", now_ms + cleaner_.config().backoff_ms,
                                             [this] { return RunCompaction(); }));
   }
-  for (const auto& loop : loops_) GYRE_RETURN_IF_ERROR(loop->runner().Start());
+  for (const auto& loop : loops_) GYRE_RETURN_IF_ERROR(loop->Start(threads));
   return absl::OkStatus();
 }
 

@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "engine/base/clock.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/concurrent/thread_factory.h"
 #include "engine/storage/cleaning/io_throttle.h"
 #include "engine/storage/cleaning/log_cleaner.h"
 
@@ -27,7 +28,9 @@ class CleanerThreads {
   CleanerThreads(const CleanerThreads&) = delete;
   CleanerThreads& operator=(const CleanerThreads&) = delete;
 
+  // Once. Without a factory, the threads are the kernel's.
   absl::Status Start();
+  absl::Status Start(ThreadFactory& threads);
 
  private:
   class Loop;
