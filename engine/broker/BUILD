@@ -13,6 +13,7 @@ gyre_cc_library(
     hdrs = ["broker.h"],
     deps = [
         ":broker_memory",
+        ":broker_options",
         "//engine/base:clock",
         "//engine/base:random",
         "//engine/base:status_macros",
@@ -63,5 +64,25 @@ gyre_cc_library(
     deps = [
         "//engine/broker/api:request_context",
         "//engine/broker/groups:group_memory",
+    ],
+)
+
+gyre_cc_library(
+    name = "broker_options",
+    hdrs = ["broker_options.h"],
+    deps = [
+        ":broker_memory",
+        "//engine/base:clock",
+        "//engine/base:uuid",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/quotas:client_quotas",
+        "//engine/concurrent:continuation",
+        "//engine/fs:file_io",
+        "//engine/fs:file_system",
+        "//engine/memory:buffer_allocator",
+        "//engine/storage/directory:disk_reserve",
+        "//engine/storage/log:flusher",
+        "//engine/storage/wal:wal_config",
+        "//engine/timer",
     ],
 )

@@ -57,7 +57,10 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
                       *options.clock, ~options.seed),
       replicas_(config_, produce_purgatory_, fetch_purgatory_),
       services_{ServedApis(), config_, *options.clock, metadata_, replicas_, counts_, nullptr},
-      request_handler_(services_, *options.response_allocator) {
+      own_request_handler_(options.request_handler ? nullptr
+                                                   : std::make_unique<ApiRequestHandler>()),
+      request_handler_(options.request_handler ? *options.request_handler : *own_request_handler_) {
+  request_handler_.Attach(services_, *options.response_allocator);
   config_.cluster_id = directory().cluster_id();
   groups_ = std::make_unique<GroupCoordinator>(
       GroupCoordinatorOptions{config_.groups, metadata_, replicas_, *options.clock, *options.timer,
@@ -266,6 +269,12 @@ absl::Status Broker::Health() const {
   GYRE_RETURN_IF_ERROR(StorageHealth(*logs_, replicas_));
   GYRE_RETURN_IF_ERROR(groups_->runtime().Health());
   return cleaner_->Health();
+}
+
+void Broker::CheckInvariants() const {
+  for (const PartitionRef& partition : replicas_.All()) {
+    CHECK_LE(partition->high_watermark(), partition->log().log_end_offset());
+  }
 }
 
 void Broker::AddMetrics(MetricRegistry& metrics) {

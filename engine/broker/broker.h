@@ -1,6 +1,6 @@
 // A broker without threads and sockets: data directory, logs, metadata, partitions, groups,
-// purgatories and the request handler over them. A server supplies the threads. A test or a
-// simulation supplies its own disk, clock and lane.
+// purgatories and the request handler over them. BrokerAssembly supplies the threads and the
+// network. A test supplies its own disk, clock and lane.
 //
 // Threads: Open, Register and Close one controlling thread; the request handler
 // any. Before Close no handler runs any more; the log-io thread still does.
@@ -22,6 +22,7 @@
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
 #include "engine/broker/broker_memory.h"
+#include "engine/broker/broker_options.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/metadata_store.h"
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
@@ -50,35 +51,6 @@ namespace gyre {
 class GroupCoordinator;
 class LogCleaner;
 class MetricRegistry;
-struct SaslSettings;
-
-struct BrokerOptions {
-  // cluster_id is filled in from the data directory.
-  BrokerConfig config;
-  std::shared_ptr<const SaslSettings> sasl;  // may be null
-  std::string log_dir;                       // one directory, or several with commas between them
-  std::vector<Uuid> lost_directory_ids;
-  size_t max_open_files = 1024;
-  int64_t min_free_bytes = DiskReserve::kAutomatic;
-  std::optional<Uuid> cluster_id;  // An old directory must have this id; a new one gets it.
-  FlushMode flush_mode = FlushMode::kGroup;
-  WalConfig wal;
-  int recovery_thread_count = 2;
-  uint64_t seed = 0;          // of topic ids, member ids, incarnations and a new directory's ids
-  uint64_t cleaner_seed = 0;  // of key hashes; apart from `seed`, which those ids give away
-  uint64_t wal_seed = 0;      // of the write-ahead log's salt; likewise
-
-  FileSystem* file_system = nullptr;
-  FileIo* file_io = nullptr;
-  WritePath* write_path = nullptr;  // may be null; see PartitionLogOptions
-  const Clock* clock = nullptr;
-  Timer* timer = nullptr;
-  ContinuationLane* lane = nullptr;
-  BufferAllocator* response_allocator = nullptr;
-  // Hands the quotas of `ip` entities to the server's network. May be empty.
-  ClientQuotas::AssignAddressRates assign_address_rates;
-  BrokerMemory memory;
-};
 
 class Broker {
  public:
@@ -120,6 +92,10 @@ class Broker {
 
   // Names the broken parts of the data in one line. Any thread, from Open to Close.
   absl::Status Health() const;
+
+  // Ends the process if a state machine of the broker is inconsistent. Precondition: no other
+  // thread of the broker runs, as between two steps of a simulation.
+  void CheckInvariants() const;
 
   // Registers the counters and gauges; the destructor removes those that read the broker.
   // Precondition: no request has come yet.
@@ -167,7 +143,8 @@ class Broker {
   std::unique_ptr<LogManager> logs_;
   BrokerMetrics counts_;
   BrokerServices services_;
-  ApiRequestHandler request_handler_;
+  std::unique_ptr<ApiRequestHandler> own_request_handler_;  // null if the options name a handler
+  ApiRequestHandler& request_handler_;
   std::unique_ptr<GroupCoordinator> groups_;
   std::unique_ptr<LogCleaner> cleaner_;
   std::unique_ptr<BrokerCollector> collector_;

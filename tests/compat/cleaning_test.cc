@@ -26,7 +26,7 @@ constexpr int64_t kPatienceMs = 60'000;
 class BrokerCleaningTest : public testing::Test, public BrokerHarness {
  protected:
   void StartOn(absl::string_view release) {
-    const std::string parent = options.log_dir.substr(0, options.log_dir.rfind('/'));
+    const std::string parent = options.broker.log_dir.substr(0, options.broker.log_dir.rfind('/'));
     const std::string command =
         absl::StrCat("tar -xzf tests/compat/", release, ".tar.gz -C ", parent);
     ASSERT_EQ(std::system(command.c_str()), 0) << command;
@@ -50,7 +50,7 @@ class BrokerCleaningTest : public testing::Test, public BrokerHarness {
     return PollUntil([&] { return server->metrics().Value(name).value_or(0) > 0; }, kPatienceMs);
   }
 
-  TopicConfigOverrides& flags = options.broker.topic_defaults.of_flags;
+  TopicConfigOverrides& flags = options.broker.config.topic_defaults.of_flags;
 };
 
 TEST_F(BrokerCleaningTest, UpgradeSparesOldTopicsButNotTopicsMadeAfterwards) {
@@ -97,7 +97,7 @@ TEST(RetentionUpgradeTest, OffsetsTopicOfTheFirstReleaseBecomesCompacted) {
 
 TEST_F(BrokerCleaningTest, RetentionRunsByItselfAndSparesTheMetadataLog) {
   flags["retention.bytes"] = "0";
-  options.broker.cleaner.retention_check_interval_ms = 5;
+  options.broker.config.cleaner.retention_check_interval_ms = 5;
   ASSERT_TRUE(Start().ok());
   Fill("t");
   ASSERT_TRUE(AwaitMetric("gyre_log_retention_deleted_segments_total"));
@@ -109,11 +109,11 @@ TEST_F(BrokerCleaningTest, RetentionRunsByItselfAndSparesTheMetadataLog) {
 
 TEST_F(BrokerCleaningTest, CompactionRunsByItselfAndItsProgressSurvivesARestart) {
   flags["cleanup.policy"] = "compact";
-  options.broker.cleaner.backoff_ms = 5;
+  options.broker.config.cleaner.backoff_ms = 5;
   ASSERT_TRUE(Start().ok());
   Fill("t");
   ASSERT_TRUE(AwaitMetric("gyre_log_cleaner_rounds_total"));
-  options.broker.cleaner.compacts = false;
+  options.broker.config.cleaner.compacts = false;
   Restart();
   EXPECT_EQ(RecordBatchView(Connect().Fetch("t", 0)).record_count(), 1);
   EXPECT_EQ(LogOf("t")->cleaned_offset(), 100);
@@ -124,14 +124,15 @@ TEST_F(BrokerCleaningTest, StartDropsACleanedOffsetBeyondTheLogEnd) {
   Fill("t");
   LogOf("t")->set_cleaned_offset(101);
   Restart();
-  EXPECT_EQ(FileSystem::Real().ReadFile(options.log_dir + "/cleaner-offset-checkpoint").value(),
-            "0\n0\n");
+  EXPECT_EQ(
+      FileSystem::Real().ReadFile(options.broker.log_dir + "/cleaner-offset-checkpoint").value(),
+      "0\n0\n");
 }
 
 TEST_F(BrokerCleaningTest, StopInterruptsAThrottledRound) {
   flags["cleanup.policy"] = "compact";
-  options.broker.cleaner.backoff_ms = 5;
-  options.broker.cleaner.io_max_bytes_per_second = 1;
+  options.broker.config.cleaner.backoff_ms = 5;
+  options.broker.config.cleaner.io_max_bytes_per_second = 1;
   ASSERT_TRUE(Start().ok());
   Fill("t");
   ASSERT_TRUE(AwaitMetric("kafka_log_logcleanermanager_max_dirty_percent"));

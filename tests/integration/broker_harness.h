@@ -191,15 +191,15 @@ class BrokerHarness {
   BrokerHarness() {
     std::string pattern = absl::StrCat(::testing::TempDir(), "/gyreXXXXXX");
     directory_ = ::mkdtemp(pattern.data());
-    options.log_dir = absl::StrCat(directory_, "/data");
+    options.broker.log_dir = absl::StrCat(directory_, "/data");
     options.network.num_network_threads = 2;
     options.network.num_io_threads = 2;
     options.network.listeners.emplace_back().endpoint = {"PLAINTEXT", "127.0.0.1", 0};
     options.drain_timeout_ms = 10'000;
     // The batches have an old timestamp, so a slow test would otherwise lose them.
-    options.broker.cleaner = {.retention_check_interval_ms = INT32_MAX,
-                              .initial_delay_ms = INT32_MAX,
-                              .backoff_ms = INT32_MAX};
+    options.broker.config.cleaner = {.retention_check_interval_ms = INT32_MAX,
+                                     .initial_delay_ms = INT32_MAX,
+                                     .backoff_ms = INT32_MAX};
   }
   ~BrokerHarness() {
     server.reset();
@@ -207,7 +207,7 @@ class BrokerHarness {
   }
 
   absl::Status Start() {
-    options.seed += 1;
+    options.broker.seed += 1;
     server = std::make_unique<BrokerServer>(options);
     return server->Start();
   }

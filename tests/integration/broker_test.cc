@@ -136,7 +136,7 @@ TEST_P(BrokerPipeliningTest, ProducesSentAheadArriveInOrderWhateverAcksTheyAskFo
 }
 
 TEST_P(BrokerPipeliningTest, ARequestSeesWhatThoseSentBeforeItDid) {
-  options.broker.auto_create_topics_enable = false;
+  options.broker.config.auto_create_topics_enable = false;
   ASSERT_TRUE(Stop().ok());
   ASSERT_TRUE(Start().ok());
   Client client = Connect();
@@ -170,7 +170,7 @@ TEST_P(BrokerPipeliningTest, ARequestSeesWhatThoseSentBeforeItDid) {
 }
 
 TEST_P(BrokerServerTest, LargeBatchesGoInAndComeOutByteForByte) {
-  options.broker.topic_defaults.max_message_bytes = 32 << 20;
+  options.broker.config.topic_defaults.max_message_bytes = 32 << 20;
   ASSERT_TRUE(Stop().ok());
   ASSERT_TRUE(Start().ok());
   Client client = Connect();
@@ -319,7 +319,7 @@ TEST_P(BrokerServerTest, TwoBrokersCannotShareADirectoryOrAPort) {
 TEST_P(BrokerServerTest, TheOtherFlushModesServeAsWell) {
   for (FlushMode mode : {FlushMode::kInterval, FlushMode::kNone}) {
     ASSERT_TRUE(Stop().ok());
-    options.flush_mode = mode;
+    options.broker.flush_mode = mode;
     options.flush_interval_ms = 10;
     ASSERT_TRUE(Start().ok());
     Client client = Connect();

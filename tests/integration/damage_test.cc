@@ -34,7 +34,7 @@ class DamageTest : public ::testing::Test, public BrokerHarness {
     ASSERT_TRUE(Stop().ok());
   }
   std::string PathOf(absl::string_view name) const {
-    return absl::StrCat(options.log_dir, "/", name);
+    return absl::StrCat(options.broker.log_dir, "/", name);
   }
   void Write(absl::string_view name, absl::string_view text) {
     ASSERT_TRUE(files.WriteFileAtomically(PathOf(name), text).ok());
@@ -88,7 +88,7 @@ TEST_F(DamageTest, FilesOfAnotherTopicIdAreSetAsideNotDeleted) {
   ASSERT_TRUE(Start().ok());
   EXPECT_EQ(Connect().Produce("a", Client::Batch("x")), 0);
   EXPECT_EQ(Connect().Produce("b", Client::Batch("x")), 3);
-  const std::vector<std::string> names = *files.List(options.log_dir);
+  const std::vector<std::string> names = *files.List(options.broker.log_dir);
   std::string stray;
   for (const std::string& name : names) {
     if (absl::EndsWith(name, "-stray")) stray = name;

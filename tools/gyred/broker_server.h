@@ -1,7 +1,5 @@
-// A broker with its sockets and threads, from one options struct. gyred's main runs
-// this class, and tests run it in their own process.
-//
-//   threads: acceptor-*, processor-*, handler-* (network), timer, log-io
+// A BrokerAssembly on this machine: the kernel's rings, threads, sockets and files, TLS, and a
+// memory limit that fits. gyred's main runs this class, and tests run it in their own process.
 //
 // Threads: one controlling thread; the getters any after Start.
 // Owns: everything.  Borrows: file system and metrics of the options.
@@ -10,25 +8,19 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/admin/admin_handler.h"
-#include "engine/base/uuid.h"
-#include "engine/broker/config/broker_config.h"
+#include "engine/broker/assembly/assembly_options.h"
+#include "engine/broker/assembly/broker_lifecycle.h"
 #include "engine/broker/config/server_defaults.h"
-#include "engine/fs/file_system.h"
 #include "engine/metrics/metric_registry.h"
 #include "engine/network/accept/listen_socket.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/server_options.h"
-#include "engine/storage/direct/write_config.h"
-#include "engine/storage/directory/disk_reserve.h"
-#include "engine/storage/log/flusher.h"
-#include "engine/storage/wal/wal_config.h"
 #include "engine/uring/features.h"
 
 namespace gyre {
@@ -53,38 +45,18 @@ struct TakeoverOptions {
   int64_t timeout_ms = kDefaultTakeoverTimeoutMs;
 };
 
-struct BrokerServerOptions {
-  // ring_factory, clock, metrics and api_names are filled in by the server.
-  SocketServerOptions network;
-  BrokerConfig broker;
-  std::string log_dir;  // one directory, or several with commas between them
-  std::vector<Uuid> lost_directory_ids;
-  int64_t min_free_bytes = DiskReserve::kAutomatic;
-  int32_t max_open_files = 0;  // 0: a share of the descriptor limit
-  int32_t recovery_thread_count = kDefaultRecoveryThreadCount;
-  std::optional<Uuid> cluster_id;
-  WriteConfig writes;
-  WalConfig wal = {.is_enabled = true};
-  FlushMode flush_mode = FlushMode::kGroup;
-  int64_t flush_interval_ms = kDefaultLogFlushIntervalMs;  // FlushMode::kInterval
-  // How often partitions that could not be made are tried again, and fetches of
-  // clients that are gone are looked for.
-  int64_t upkeep_interval_ms = 5000;
-  int64_t checkpoint_interval_ms = 60'000;  // bounds the scan after a crash
-  int64_t drain_timeout_ms = kDefaultDrainTimeoutMs;
-  uint64_t seed = 0;
-  uint64_t cleaner_seed = 0;
-  uint64_t wal_seed = 0;
-
+// The server fills in spare_memory_bytes. A memory limit of 0 means the
+// default, and a null file system the kernel's.
+struct BrokerServerOptions : BrokerAssemblyOptions {
+  // The wish from which broker.max_open_files follows; 0: a share of the descriptor limit.
+  int32_t max_open_files = 0;
   AdminListenerOptions admin;
   TakeoverOptions takeover;
   // If true, socket_request_max_bytes is not lowered when memory is short.
   bool keeps_largest_request = false;
   uring::FeatureSet uring_hidden;
   int32_t busy_poll_us = 0;  // of the processors' rings
-  bool require_registered_buffers = false;
 
-  FileSystem* file_system = nullptr;  // null: the kernel's
   MetricRegistry* metrics = nullptr;  // null: the server makes its own
 };
 
@@ -146,12 +118,9 @@ class BrokerServer {
 
  private:
   struct State;
-  absl::Status StartThreads();
-  absl::Status OpenNetwork();
-  absl::Status OpenBroker();
-  absl::Status StartNetwork();
-  absl::Status Register();
-  void StopThreads();
+  absl::Status Assemble();
+  // Returns when the assembly has reached `goal` or has stopped.
+  absl::Status RunTo(BrokerState goal);
 
   std::unique_ptr<State> state_;
 };

@@ -64,7 +64,7 @@ std::string OpeningOf(const SecuritySettings& security, const Endpoint& endpoint
 }
 
 bool AreAdminPagesOpen(const BrokerServerOptions& options) {
-  const SecuritySettings& security = options.broker.security;
+  const SecuritySettings& security = options.broker.config.security;
   if (!options.admin.enabled || !IsBeyondLoopback(options.admin.endpoint)) return false;
   if (security.Text("admin.ssl") == "true" && RequiresCertificate(security, "admin_pages"))
     return false;
@@ -74,7 +74,7 @@ bool AreAdminPagesOpen(const BrokerServerOptions& options) {
 }  // namespace
 
 std::vector<std::string> ExposureWarnings(const BrokerServerOptions& options) {
-  const SecuritySettings& security = options.broker.security;
+  const SecuritySettings& security = options.broker.config.security;
   std::vector<std::string> warnings;
   for (const ListenerOptions& listener : options.network.listeners) {
     const Endpoint& endpoint = listener.endpoint;
@@ -87,7 +87,7 @@ std::vector<std::string> ExposureWarnings(const BrokerServerOptions& options) {
 }
 
 absl::Status CheckAuthenticationRequired(const BrokerServerOptions& options) {
-  const SecuritySettings& security = options.broker.security;
+  const SecuritySettings& security = options.broker.config.security;
   if (security.Text("require.authentication") != "true") return absl::OkStatus();
   for (const ListenerOptions& listener : options.network.listeners) {
     const std::string opening = OpeningOf(security, listener.endpoint);

@@ -191,17 +191,17 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   gyre::GyredAdmin admin(flags, metrics, kVersion);
   gyre::LiveFlags live_flags(flags, options);
   gyre::BrokerServerOptions server_options = options;
-  server_options.broker.server_flags = &live_flags;
-  server_options.seed = Entropy();
-  server_options.cleaner_seed = Entropy();
-  server_options.wal_seed = Entropy();
+  server_options.broker.config.server_flags = &live_flags;
+  server_options.broker.seed = Entropy();
+  server_options.broker.cleaner_seed = Entropy();
+  server_options.broker.wal_seed = Entropy();
   server_options.metrics = &metrics;
   gyre::BrokerServer server(std::move(server_options));
   server.AdoptListenSockets(std::move(start->sockets.listeners));
   absl::Status status = server.Prepare();
   if (status.ok()) {
     status = admin.Start(options.admin, options.uring_hidden, std::move(start->sockets.admin),
-                         options.broker.security, options.network.listeners);
+                         options.broker.config.security, options.network.listeners);
   }
   if (!status.ok()) return Refuse(gyre::WithHolder(options, std::move(status)));
   if (admin.listening()) {

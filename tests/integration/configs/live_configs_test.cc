@@ -38,7 +38,7 @@ class LiveConfigsTest : public ::testing::Test, public ConfigCalls<LiveConfigsTe
   void Restart(FlagValues flags = {}) {
     Stop();
     saver_ = std::make_unique<gflags::FlagSaver>();
-    flags.insert({{"log_dirs", harness_.options.log_dir},
+    flags.insert({{"log_dirs", harness_.options.broker.log_dir},
                   {"listeners", "PLAINTEXT://127.0.0.1:0"},
                   {"num_io_threads", "1"},
                   {"num_network_threads", "1"}});
@@ -46,7 +46,7 @@ class LiveConfigsTest : public ::testing::Test, public ConfigCalls<LiveConfigsTe
     auto options = OptionsFromFlags(registry_);
     ASSERT_TRUE(options.ok()) << options.status();
     live_ = std::make_unique<LiveFlags>(registry_, *options);
-    options->broker.server_flags = live_.get();
+    options->broker.config.server_flags = live_.get();
     harness_.server = std::make_unique<BrokerServer>(*options);
     ASSERT_TRUE(server().Recover().ok());
     live_->OnRecovered(server());

@@ -14,8 +14,8 @@ namespace {
 class LoadGroupTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    broker_.options.broker.groups.initial_rebalance_delay_ms = 0;
-    broker_.options.broker.offsets_topic.num_partitions = 2;
+    broker_.options.broker.config.groups.initial_rebalance_delay_ms = 0;
+    broker_.options.broker.config.offsets_topic.num_partitions = 2;
     ASSERT_TRUE(broker_.Start().ok());
   }
   PartResult RunValid(std::vector<std::string> flags) {

@@ -67,7 +67,7 @@ TEST(SettingsTest, DefaultChoicesMatchTheInitialOptions) {
   BrokerServerOptions options;
   ASSERT_TRUE(FlagRegistry(AllFlagGroups()).Apply(options).ok());
   const BrokerServerOptions initial;
-  EXPECT_EQ(options.flush_mode, initial.flush_mode);
+  EXPECT_EQ(options.broker.flush_mode, initial.broker.flush_mode);
   EXPECT_EQ(options.admin.writes, initial.admin.writes);
   EXPECT_EQ(options.network.accept_mode, initial.network.accept_mode);
   const auto& connection = options.network.processor.connection;

@@ -123,7 +123,7 @@ absl::Status ApplyLostLogDirs(const std::string& value, BrokerServerOptions& opt
     if (!id.has_value())
       return BadFlagValue("log_dirs_lost", value,
                           "directory ids of 22 characters, as /health names them");
-    options.lost_directory_ids.push_back(*id);
+    options.broker.lost_directory_ids.push_back(*id);
   }
   return absl::OkStatus();
 }
@@ -141,14 +141,14 @@ absl::Status ApplyLogDirs(const std::string& value, BrokerServerOptions& options
         "--log_dirs is missing; name the directory that shall hold the data");
   }
   GYRE_RETURN_IF_ERROR(DirectorySet::CheckPaths(DirectorySet::SplitPaths(value)));
-  options.log_dir = value;
+  options.broker.log_dir = value;
   return absl::OkStatus();
 }
 
 absl::Status ApplyClusterId(const std::string& value, BrokerServerOptions& options) {
   if (value.empty()) return absl::OkStatus();
-  options.cluster_id = Uuid::Parse(value);
-  if (options.cluster_id.has_value()) return absl::OkStatus();
+  options.broker.cluster_id = Uuid::Parse(value);
+  if (options.broker.cluster_id.has_value()) return absl::OkStatus();
   return BadFlagValue("cluster_id", value, "22 characters of URL-safe base64");
 }
 
@@ -157,7 +157,7 @@ absl::Status ApplyReplicationFactor(const std::string& value, BrokerServerOption
     return BadFlagValue("default_replication_factor", value,
                         "1: this broker is alone, there is no other one for a second replica");
   }
-  options.broker.default_replication_factor = 1;
+  options.broker.config.default_replication_factor = 1;
   return absl::OkStatus();
 }
 
@@ -206,7 +206,7 @@ absl::Status CheckFlagsTogether(const BrokerServerOptions& options) {
         "--max_connections_per_ip=0 refuses every address; it needs "
         "--max_connections_per_ip_overrides");
   }
-  const auto& groups = options.broker.groups;
+  const auto& groups = options.broker.config.groups;
   if (groups.max_session_timeout_ms < groups.min_session_timeout_ms) {
     return BadFlagValue("group_max_session_timeout_ms", absl::StrCat(groups.max_session_timeout_ms),
                         absl::StrCat("from ", groups.min_session_timeout_ms,

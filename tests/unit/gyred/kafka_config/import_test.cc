@@ -42,7 +42,7 @@ TEST(ImportTest, TheFileOfASingleNodeWorksWithoutTheControllersListener) {
   ASSERT_EQ(result.error, "");
   ASSERT_EQ(result.options.network.listeners.size(), 1u);
   EXPECT_EQ(result.options.network.listeners[0].endpoint.port, 9092);
-  EXPECT_EQ(result.options.log_dir, "/data");
+  EXPECT_EQ(result.options.broker.log_dir, "/data");
   EXPECT_TRUE(Has(result.printed, "QUORUM://:9093 is for controllers and stays closed"));
 }
 
@@ -62,7 +62,7 @@ TEST(ImportTest, SecuritySettingsArriveWholeAndSecretsAreNotPrinted) {
   const Configured result = FromProperties(kSecured);
   ASSERT_EQ(result.error, "");
   EXPECT_EQ(result.options.network.listeners.size(), 2u);
-  const auto& security = result.options.broker.security;
+  const auto& security = result.options.broker.config.security;
   EXPECT_EQ(ProtocolOf(security, "CLIENT"), SecurityProtocol::kSaslSsl);
   EXPECT_EQ(security.Text("ssl.key.password"), "S3CRET #\"1");
   EXPECT_EQ(security.Text("super.users"), "User:admin;User:O=\"Acme, Inc\"");
@@ -78,7 +78,8 @@ TEST(ImportTest, ThePrintedFileAndTheArgumentsGiveTheSameBroker) {
          {Configured({"--flagfile=" + FileWith(first.printed)}), Configured(first.arguments)}) {
       ASSERT_EQ(again.error, "");
       EXPECT_EQ(again.arguments, first.arguments);
-      EXPECT_EQ(again.options.broker.security.entries(), first.options.broker.security.entries());
+      EXPECT_EQ(again.options.broker.config.security.entries(),
+                first.options.broker.config.security.entries());
       EXPECT_EQ(again.printed, "gyred: the configuration is valid\n");
     }
   }
@@ -111,8 +112,8 @@ TEST(ImportTest, OtherNamesAndUnitsAreConvertedInKafkasOrder) {
 TEST(ImportTest, AFlagWinsEvenWithItsDefaultAndBeforeTheFile) {
   const std::string flags = "--node_id=1\n--config=" + FileWith("broker.id=5\nnum.partitions=3");
   const Configured result({"--flagfile=" + FileWith(flags)});
-  EXPECT_EQ(result.options.broker.node_id, 1);
-  EXPECT_EQ(result.options.broker.num_partitions, 3);
+  EXPECT_EQ(result.options.broker.config.node_id, 1);
+  EXPECT_EQ(result.options.broker.config.num_partitions, 3);
   EXPECT_TRUE(Has(result.printed, "--node_id=1 wins"));
 }
 

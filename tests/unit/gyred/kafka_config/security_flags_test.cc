@@ -18,7 +18,7 @@ namespace {
 // The value of ssl.key.password, or the error.
 std::string PasswordBy(const std::vector<std::string>& flags) {
   const Configured result(flags);
-  return result.error + result.options.broker.security.Text("ssl.key.password");
+  return result.error + result.options.broker.config.security.Text("ssl.key.password");
 }
 
 TEST(SecurityFlagsTest, TheSettingsHoldTheGivenFlagsUnderKafkasKeys) {
@@ -30,7 +30,7 @@ TEST(SecurityFlagsTest, TheSettingsHoldTheGivenFlagsUnderKafkasKeys) {
       {"ssl.client.auth", "none"},
       {"listener.name.sasl_ssl.ssl.allow.dn.changes", "true"},
       {"listener.name.sasl_ssl.scram-sha-256.connections.max.reauth.ms", "5"}};
-  EXPECT_EQ(result.options.broker.security.entries(), expected) << result.error;
+  EXPECT_EQ(result.options.broker.config.security.entries(), expected) << result.error;
 }
 
 TEST(SecurityFlagsTest, NoListenerFallsBackToPlainTextByMistake) {

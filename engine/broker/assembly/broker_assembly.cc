@@ -1,0 +1,303 @@
+#include "engine/broker/assembly/broker_assembly.h"
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/base/status_macros.h"
+#include "engine/broker/api/broker_lanes.h"
+#include "engine/broker/config/security_protocol.h"
+#include "engine/broker/handlers/served_apis.h"
+#include "engine/broker/quotas/quota_rules.h"
+#include "engine/broker/security/sasl/sasl_settings.h"
+#include "engine/network/memory_plan.h"
+#include "engine/storage/cleaning/cleaner_threads.h"
+#include "engine/storage/directory/directory_set.h"
+#include "engine/uring/ring_metrics.h"
+#include "glog/logging.h"
+
+namespace gyre {
+namespace {
+
+constexpr int64_t kDrainRoundMs = 100;
+constexpr int64_t kHangWatchIntervalMs = 1000;
+// The cleaner's map may take half of the eighth that the memory plan leaves to the program.
+constexpr int64_t kCleanerMemoryShare = 16;
+// The buffers of the write-ahead logs may take a quarter of that eighth.
+constexpr int64_t kWalMemoryShare = 32;
+// The broker's items, codecs and state get half of the answers' part, since records stay in their
+// files, and this much of the fixed part that the memory plan leaves to the program.
+constexpr int64_t kBrokerFixedBytes = 16 << 20;
+
+// Tells the network the names of the APIs, for metrics and log lines, and their newest versions.
+void NameApis(SocketServerOptions& options) {
+  options.api_names.resize(kApiKeyCount);
+  options.api_max_versions.resize(kApiKeyCount, -1);
+  for (const ServedApi& api : ServedApis()) {
+    options.api_names[static_cast<size_t>(api.key)] = std::string(ApiKeyName(api.key));
+    options.api_max_versions[static_cast<size_t>(api.key)] = api.max_version;
+  }
+}
+
+void FitToMemoryLimit(const MemoryPlan& plan, BrokerAssemblyOptions& options) {
+  const int64_t limit_bytes = options.network.memory_limit_bytes;
+  BrokerOptions& broker = options.broker;
+  int64_t& map_bytes = broker.config.cleaner.dedupe_buffer_bytes;
+  map_bytes = std::min(map_bytes, limit_bytes / kCleanerMemoryShare);
+  const int64_t buffer_count =
+      WalConfig::kBufferCount * std::ssize(DirectorySet::SplitPaths(broker.log_dir));
+  broker.wal.buffer_bytes = static_cast<int32_t>(std::min<int64_t>(
+      broker.wal.buffer_bytes, wal::RoundUpToBlock(limit_bytes / kWalMemoryShare / buffer_count)));
+  broker.memory =
+      PlanBrokerMemory(kBrokerFixedBytes + plan.application_bytes, options.spare_memory_bytes);
+  LOG(INFO) << "the memory limit has room for " << broker.memory.groups.share_bytes
+            << " bytes of groups, fetch_session_cache_bytes up to "
+            << broker.memory.fetch_session_cache_bytes << " and max_producer_states up to "
+            << broker.memory.max_producer_states;
+}
+
+}  // namespace
+
+// The ring of the log-io thread, and the workers of every ring.
+class BrokerAssembly::LogIoCollector final : public MetricCollector {
+ public:
+  explicit LogIoCollector(const uring::FileRing& ring) : ring_(ring) {}
+  void Collect(MetricSink& sink) override {
+    uring::CollectRingStats(ring_.ring_stats(), "log-io", sink);
+    uring::CollectWorkers(sink);
+  }
+
+ private:
+  const uring::FileRing& ring_;
+};
+
+BrokerAssembly::BrokerAssembly(BrokerAssemblyOptions options, BrokerPlatform& platform,
+                               MetricRegistry& metrics)
+    : options_(std::move(options)),
+      platform_(platform),
+      clock_(platform.clock()),
+      metrics_(metrics),
+      drain_timeout_ms_(options_.drain_timeout_ms),
+      timer_(clock_) {}
+
+BrokerAssembly::~BrokerAssembly() { Abandon(); }
+
+bool BrokerAssembly::Step() {
+  if (lifecycle_.done()) return false;
+  const BrokerState next = lifecycle_.next();
+  if (next == BrokerState::kDrained && !TryFinishDrain()) return false;
+  lifecycle_.OnTransition(Enter(next));
+  return true;
+}
+
+int64_t BrokerAssembly::NextDeadlineNs() const {
+  if (lifecycle_.done()) return ThreadBody::kNever;
+  if (lifecycle_.next() != BrokerState::kDrained) return 0;
+  return std::min(next_drain_round_ms_, drain_deadline_ms_) * 1'000'000;
+}
+
+void BrokerAssembly::Abandon() {
+  lifecycle_.Abandon();
+  while (!lifecycle_.done()) Step();
+}
+
+absl::Status BrokerAssembly::Enter(BrokerState state) {
+  switch (state) {
+    case BrokerState::kPrepared:
+      GYRE_RETURN_IF_ERROR(StartThreads());
+      return OpenNetwork();
+    case BrokerState::kRecovered:
+      return OpenBroker();
+    case BrokerState::kRegistered:
+      return Register();
+    case BrokerState::kServing:
+      return Serve();
+    case BrokerState::kDraining:
+      BeginDrain();
+      break;
+    case BrokerState::kHalted:
+      Halt();
+      break;
+    case BrokerState::kClosed:
+      return broker_->Close();
+    case BrokerState::kStopped:
+      Release();
+      break;
+    case BrokerState::kNew:
+    case BrokerState::kDrained:
+      break;
+  }
+  return absl::OkStatus();
+}
+
+// --- the start ---------------------------------------------------------------------
+
+absl::Status BrokerAssembly::StartThreads() {
+  ThreadFactory& threads = platform_.threads();
+  GYRE_ASSIGN_OR_RETURN(timer_thread_, threads.Start("timer", timer_, timer_.wakeup()));
+  GYRE_ASSIGN_OR_RETURN(log_io_, platform_.MakeLogIo(), "log-io");
+  log_io_collector_ = std::make_unique<LogIoCollector>(*log_io_);
+  metrics_.AddCollector(log_io_collector_.get());
+  GYRE_ASSIGN_OR_RETURN(log_io_thread_, threads.Start("log-io", *log_io_, *log_io_));
+  return absl::OkStatus();
+}
+
+absl::Status BrokerAssembly::OpenNetwork() {
+  SocketServerOptions& network = options_.network;
+  WriteConfig& writes = options_.writes;
+  network.clock = &clock_;
+  network.metrics = &metrics_;
+  NameApis(network);
+  if (network.lanes.empty()) network.lanes = DefaultLanes();
+  network.has_application_part = true;
+  if (writes.io != LogIo::kBuffered) network.cache_bytes = writes.window_bytes;
+  GYRE_ASSIGN_OR_RETURN(network_, platform_.OpenNetwork(network, handler_));
+  GYRE_ASSIGN_OR_RETURN(const MemoryPlan plan, PlanMemory(network));
+  if (network.memory_limit_bytes > 0) FitToMemoryLimit(plan, options_);
+  writes.window_bytes = plan.cache_bytes;
+  write_path_ = std::make_unique<WritePath>(writes, timer_, clock_);
+  OnHandlersResized(network.num_io_threads);
+  metrics_.AddCollector(write_path_.get());
+  return absl::OkStatus();
+}
+
+absl::Status BrokerAssembly::OpenBroker() {
+  const SocketServerOptions& network = options_.network;
+  BrokerOptions& broker = options_.broker;
+  GYRE_ASSIGN_OR_RETURN(SaslSettings sasl,
+                        ReadSaslSettings(broker.config.security, network.listeners));
+  broker.sasl = std::make_shared<const SaslSettings>(std::move(sasl));
+  broker.config.quota_windows = {network.quota_window_num, network.quota_window_size_seconds};
+  broker.file_io = &platform_.FileIoOf(*log_io_);
+  broker.write_path = write_path_.get();
+  broker.clock = &clock_;
+  broker.timer = &timer_;
+  broker.lane = &network_->continuations();
+  broker.response_allocator = &network_->response_buffers();
+  broker.request_handler = &handler_;
+  broker.assign_address_rates = [&quotas = network_->connection_quotas()](AddressRates rates) {
+    const absl::Status assigned =
+        quotas.AssignCreationRates(std::move(rates.by_address), rates.for_others);
+    CHECK(assigned.ok()) << "the broker hands over only valid rates: " << assigned;
+  };
+  GYRE_ASSIGN_OR_RETURN(broker_, Broker::Open(broker));
+  broker_->AddMetrics(metrics_);
+  return absl::OkStatus();
+}
+
+absl::Status BrokerAssembly::Register() {
+  std::vector<BrokerEndpointImage> endpoints;
+  const std::vector<Endpoint>& bound = network_->bound_endpoints();
+  for (size_t i = 0; i < bound.size(); ++i) {
+    const ListenerOptions& listener = options_.network.listeners[i];
+    BrokerEndpointImage& endpoint = endpoints.emplace_back();
+    endpoint.name = bound[i].listener_name;
+    endpoint.host = listener.advertised_host.empty() ? DefaultAdvertisedHost(bound[i])
+                                                     : listener.advertised_host;
+    endpoint.port = listener.advertised_port == 0 ? bound[i].port : listener.advertised_port;
+    endpoint.security_protocol =
+        static_cast<int16_t>(ProtocolOf(options_.broker.config.security, endpoint.name));
+  }
+  return broker_->Register(std::move(endpoints));
+}
+
+absl::Status BrokerAssembly::Serve() {
+  cleaner_threads_ = std::make_unique<CleanerThreads>(broker_->cleaner(), clock_);
+  GYRE_RETURN_IF_ERROR(cleaner_threads_->Start(platform_.threads()));
+  GYRE_RETURN_IF_ERROR(network_->Start());
+  StartPeriodicWork();
+  return absl::OkStatus();
+}
+
+void BrokerAssembly::StartPeriodicWork() {
+  const auto add = [this](ContinuationLane* lane, int64_t interval_ms, std::function<void()> work) {
+    periodic_work_.emplace_back(timer_, lane, clock_, interval_ms, std::move(work));
+  };
+  ContinuationLane* const handlers = &network_->continuations();
+  add(handlers, options_.checkpoint_interval_ms, [this] { broker_->WriteCheckpoints(); });
+  add(handlers, options_.upkeep_interval_ms, [this] {
+    broker_->CheckDisks();
+    broker_->MaintainWals();
+    broker_->RetryUnmadePartitions();
+    broker_->CheckDelayedFetches();
+    write_path_->direct_io().window.MaybeRelease();
+  });
+  // Runs on the timer's thread, because a disk that hangs may hold up every handler.
+  add(nullptr, kHangWatchIntervalMs, [this] { broker_->logs().CheckForHangs().IgnoreError(); });
+  if (options_.broker.flush_mode == FlushMode::kInterval) {
+    add(handlers, options_.flush_interval_ms, [this] { broker_->RequestFlushAll(); });
+  }
+}
+
+// --- while serving -------------------------------------------------------------------
+
+void BrokerAssembly::OnHandlersResized(int32_t count) {
+  write_path_->direct_io().gate.SetHandlerCount(count);
+}
+
+void BrokerAssembly::SetDrainTimeout(int64_t timeout_ms) {
+  drain_timeout_ms_.store(timeout_ms, std::memory_order_relaxed);
+}
+
+int64_t BrokerAssembly::drain_timeout_ms() const {
+  return drain_timeout_ms_.load(std::memory_order_relaxed);
+}
+
+// --- the stop --------------------------------------------------------------------------
+
+void BrokerAssembly::BeginDrain() {
+  network_->BeginDrain();
+  next_drain_round_ms_ = clock_.NowMs();
+  drain_deadline_ms_ = next_drain_round_ms_ + std::min(drain_timeout_ms(), kMaxTimeMs);
+}
+
+bool BrokerAssembly::TryFinishDrain() {
+  const int64_t now_ms = clock_.NowMs();
+  if (now_ms >= drain_deadline_ms_) {
+    LOG(WARNING) << "connections that did not end in time are cut";
+    return true;
+  }
+  if (now_ms >= next_drain_round_ms_) {
+    // Each round ends the waits anew, since more requests may have come in since the last round.
+    broker_->CompleteDelayedFetches();
+    broker_->DismissWaitingMembers();
+    next_drain_round_ms_ = now_ms + kDrainRoundMs;
+  }
+  return network_->AwaitDrained(std::min(next_drain_round_ms_, drain_deadline_ms_) - now_ms);
+}
+
+// The log-io thread stays for the last syncs.
+void BrokerAssembly::Halt() {
+  cleaner_threads_.reset();
+  if (network_ != nullptr) network_->Stop();
+  timer_thread_.reset();
+}
+
+void BrokerAssembly::Release() {
+  if (broker_ != nullptr) broker_->DropDelayed();
+  periodic_work_.clear();
+  log_io_thread_.reset();
+  if (log_io_collector_ != nullptr) metrics_.RemoveCollector(log_io_collector_.get());
+  broker_.reset();
+  if (write_path_ != nullptr) metrics_.RemoveCollector(write_path_.get());
+  network_.reset();
+}
+
+void BrokerAssembly::CheckInvariants() const {
+  using enum BrokerState;
+  lifecycle_.CheckInvariants();
+  const BrokerState state = lifecycle_.state();
+  if (state >= kHalted) CHECK(timer_thread_ == nullptr && cleaner_threads_ == nullptr);
+  if (state == kStopped) CHECK(!log_io_thread_ && !network_ && !broker_ && periodic_work_.empty());
+  if (state >= kHalted) return;
+  if (state >= kPrepared) CHECK(timer_thread_ && log_io_thread_ && network_ && write_path_);
+  CHECK_EQ(broker_ != nullptr, state >= kRecovered);
+  CHECK_EQ(!periodic_work_.empty(), state >= kServing);
+  if (state >= kServing) CHECK(cleaner_threads_ != nullptr);
+  if (state >= kRegistered) CHECK_GE(broker_->metadata_store().broker_epoch(), 0);
+  if (broker_ != nullptr) broker_->CheckInvariants();
+}
+
+}  // namespace gyre

@@ -1,0 +1,103 @@
+// A running broker: the Broker with its network, timer, log-io thread, cleaner threads and periodic
+// work. gyred and the simulation both run this class, each on its own platform (decision 0042).
+//
+// The owner names a goal and calls Step until lifecycle().done().
+//
+// Threads: one controlling thread; the calls that say so any.
+// Owns: all of these parts.  Borrows: the platform, the registry and the file system.
+// Invariant: the parts that exist are those of the lifecycle's state.
+#ifndef GYRE_ENGINE_BROKER_ASSEMBLY_BROKER_ASSEMBLY_H_
+#define GYRE_ENGINE_BROKER_ASSEMBLY_BROKER_ASSEMBLY_H_
+
+#include <atomic>
+#include <cstdint>
+#include <list>
+#include <memory>
+
+#include "absl/status/status.h"
+#include "engine/broker/assembly/assembly_options.h"
+#include "engine/broker/assembly/broker_lifecycle.h"
+#include "engine/broker/assembly/broker_platform.h"
+#include "engine/broker/assembly/periodic_work.h"
+#include "engine/broker/broker.h"
+#include "engine/broker/handlers/apis.h"
+#include "engine/concurrent/thread_factory.h"
+#include "engine/metrics/metric_registry.h"
+#include "engine/storage/log/write_path.h"
+#include "engine/timer/timer.h"
+#include "engine/uring/file_ring.h"
+
+namespace gyre {
+
+class CleanerThreads;
+
+class BrokerAssembly {
+ public:
+  BrokerAssembly(BrokerAssemblyOptions options, BrokerPlatform& platform, MetricRegistry& metrics);
+  ~BrokerAssembly();  // Abandon()s
+  BrokerAssembly(const BrokerAssembly&) = delete;
+  BrokerAssembly& operator=(const BrokerAssembly&) = delete;
+
+  const BrokerLifecycle& lifecycle() const { return lifecycle_; }
+  void SetGoal(BrokerState goal) { lifecycle_.SetGoal(goal); }
+  // Makes the next transition. False when none is due, or while a drain goes on; Step must then be
+  // called again by NextDeadlineNs. Only the transitions that WaitsForDisk names take long.
+  bool Step();
+  int64_t NextDeadlineNs() const;
+  // Stops at once. For the data directory this is a crash: nothing is synced, and no marker left.
+  void Abandon();
+
+  // From kRecovered to kClosed.
+  Broker& broker() { return *broker_; }
+
+  // --- from any thread -----------------------------------------------------------
+  // The share of handlers that may write direct follows their count. From kPrepared on.
+  void OnHandlersResized(int32_t count);
+  // Applies to the next drain.
+  void SetDrainTimeout(int64_t timeout_ms);
+  int64_t drain_timeout_ms() const;
+
+  // Also checks the broker, with the precondition of Broker::CheckInvariants.
+  void CheckInvariants() const;
+
+ private:
+  class LogIoCollector;
+
+  absl::Status Enter(BrokerState state);
+  absl::Status StartThreads();
+  absl::Status OpenNetwork();
+  absl::Status OpenBroker();
+  absl::Status Register();
+  absl::Status Serve();
+  void StartPeriodicWork();
+  void BeginDrain();
+  bool TryFinishDrain();
+  void Halt();
+  void Release();
+
+  BrokerAssemblyOptions options_;
+  BrokerPlatform& platform_;
+  const Clock& clock_;
+  MetricRegistry& metrics_;
+  BrokerLifecycle lifecycle_;
+  std::atomic<int64_t> drain_timeout_ms_;  // only a value; it orders nothing
+  int64_t drain_deadline_ms_ = 0;
+  int64_t next_drain_round_ms_ = 0;
+
+  // A part may borrow the parts above it.
+  ApiRequestHandler handler_;  // the broker attaches it
+  Timer timer_;
+  std::unique_ptr<uring::FileRing> log_io_;
+  std::unique_ptr<LogIoCollector> log_io_collector_;
+  std::unique_ptr<BrokerNetwork> network_;
+  std::unique_ptr<WritePath> write_path_;
+  std::unique_ptr<Broker> broker_;
+  std::list<PeriodicWork> periodic_work_;
+  std::unique_ptr<RunningThread> timer_thread_;
+  std::unique_ptr<RunningThread> log_io_thread_;
+  std::unique_ptr<CleanerThreads> cleaner_threads_;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_ASSEMBLY_BROKER_ASSEMBLY_H_

@@ -1,0 +1,66 @@
+// The settings of a Broker, and the objects that it borrows.
+//
+// Threads: immutable value.
+#ifndef GYRE_ENGINE_BROKER_BROKER_OPTIONS_H_
+#define GYRE_ENGINE_BROKER_BROKER_OPTIONS_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "engine/base/clock.h"
+#include "engine/base/uuid.h"
+#include "engine/broker/broker_memory.h"
+#include "engine/broker/config/broker_config.h"
+#include "engine/broker/quotas/client_quotas.h"
+#include "engine/concurrent/continuation.h"
+#include "engine/fs/file_io.h"
+#include "engine/fs/file_system.h"
+#include "engine/memory/buffer_allocator.h"
+#include "engine/storage/directory/disk_reserve.h"
+#include "engine/storage/log/flusher.h"
+#include "engine/storage/wal/wal_config.h"
+#include "engine/timer/timer.h"
+
+namespace gyre {
+
+class ApiRequestHandler;
+class WritePath;
+struct SaslSettings;
+
+struct BrokerOptions {
+  // cluster_id is filled in from the data directory.
+  BrokerConfig config;
+  std::shared_ptr<const SaslSettings> sasl;  // may be null
+  std::string log_dir;                       // one directory, or several with commas between them
+  std::vector<Uuid> lost_directory_ids;
+  size_t max_open_files = 1024;
+  int64_t min_free_bytes = DiskReserve::kAutomatic;
+  std::optional<Uuid> cluster_id;  // An old directory must have this id; a new one gets it.
+  FlushMode flush_mode = FlushMode::kGroup;
+  WalConfig wal;
+  int recovery_thread_count = 2;
+  uint64_t seed = 0;          // of topic ids, member ids, incarnations and a new directory's ids
+  uint64_t cleaner_seed = 0;  // of key hashes; apart from `seed`, which those ids give away
+  uint64_t wal_seed = 0;      // of the write-ahead log's salt; likewise
+
+  FileSystem* file_system = nullptr;
+  FileIo* file_io = nullptr;
+  WritePath* write_path = nullptr;  // may be null; see PartitionLogOptions
+  const Clock* clock = nullptr;
+  Timer* timer = nullptr;
+  ContinuationLane* lane = nullptr;
+  BufferAllocator* response_allocator = nullptr;
+  // Hands the quotas of `ip` entities to the server's network. May be empty.
+  ClientQuotas::AssignAddressRates assign_address_rates;
+  BrokerMemory memory;
+  // The broker attaches this handler, which a server may need before the broker exists. Null: the
+  // broker has its own.
+  ApiRequestHandler* request_handler = nullptr;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_BROKER_OPTIONS_H_
