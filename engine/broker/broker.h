@@ -128,7 +128,9 @@ class Broker {
   BrokerConfig config_;
   Random random_;
   DirectorySet directories_;
-  ItemMemory item_memory_;  // outlives every part that holds a request
+  // These two outlive every part that holds a request, since a dropped request may still answer.
+  BrokerMetrics counts_;
+  ItemMemory item_memory_;
   CodecMemory codec_memory_;
   ClientQuotas quotas_;
   AclSettings acl_settings_;
@@ -141,7 +143,6 @@ class Broker {
   ReplicaManager replicas_;
   std::unique_ptr<MetadataStore> metadata_store_;
   std::unique_ptr<LogManager> logs_;
-  BrokerMetrics counts_;
   BrokerServices services_;
   std::unique_ptr<ApiRequestHandler> own_request_handler_;  // null if the options name a handler
   ApiRequestHandler& request_handler_;
