@@ -7,6 +7,7 @@ gyre_cc_library(
     hdrs = ["sim_network.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":sim_host",
         "//engine/base:io_result",
         "//engine/base:random",
         "//tools/third_party:absl",
@@ -31,9 +32,11 @@ gyre_cc_library(
 gyre_cc_library(
     name = "sim_scheduler",
     testonly = True,
+    srcs = ["sim_scheduler.cc"],
     hdrs = ["sim_scheduler.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":sim_host",
         "//engine/base:manual_clock",
         "//engine/base:random",
         "//engine/concurrent:thread_runner",
@@ -142,6 +145,7 @@ gyre_cc_test(
     deps = [
         ":sim_answers",
         ":sim_file",
+        ":sim_pipeline",
         ":sim_run",
         ":sim_seeds",
         ":sim_server",
@@ -156,8 +160,8 @@ gyre_cc_test(
     name = "mixed_simulation_test",
     size = "large",
     deps = [
-        ":sim_answers",
         ":sim_file",
+        ":sim_pipeline",
         ":sim_run",
         ":sim_seeds",
         ":sim_server",
@@ -173,6 +177,7 @@ gyre_cc_test(
     size = "large",
     deps = [
         ":sim_answers",
+        ":sim_pipeline",
         ":sim_run",
         ":sim_seeds",
         ":sim_server",
@@ -201,18 +206,20 @@ gyre_cc_library(
     srcs = ["sim_broker.cc"],
     hdrs = ["sim_broker.h"],
     deps = [
+        ":sim_host",
         ":sim_network",
+        ":sim_platform",
         ":sim_scheduler",
         ":sim_server",
         "//engine/base:manual_clock",
         "//engine/base:random",
-        "//engine/broker",
+        "//engine/broker/assembly:assembly_options",
+        "//engine/broker/assembly:broker_assembly",
+        "//engine/broker/assembly:broker_lifecycle",
         "//engine/fs:fault_injecting_file_system",
-        "//engine/fs:file_io",
-        "//engine/storage/log:write_path",
-        "//engine/timer",
-        "//engine/uring:file_ring",
+        "//engine/metrics:metric_registry",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -309,6 +316,103 @@ gyre_cc_test(
         "//engine/base:manual_clock",
         "//engine/network/request:login",
         "//engine/network/request:request_handler",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "sim_host",
+    testonly = True,
+    visibility = ["//tests:__subpackages__"],
+    hdrs = ["sim_host.h"],
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "sim_platform",
+    testonly = True,
+    srcs = ["sim_platform.cc"],
+    hdrs = ["sim_platform.h"],
+    deps = [
+        ":sim_network",
+        ":sim_ring",
+        ":sim_scheduler",
+        ":sim_server",
+        "//engine/base:random",
+        "//engine/broker/assembly:broker_platform",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "sim_pipeline",
+    testonly = True,
+    hdrs = ["sim_pipeline.h"],
+    deps = [
+        ":sim_answers",
+        ":sim_network",
+        "//engine/base:random",
+        "//tools/third_party:absl",
+        "//tools/third_party:gtest",
+    ],
+)
+
+gyre_cc_test(
+    name = "sim_scheduler_test",
+    deps = [
+        ":sim_scheduler",
+        "//engine/base:manual_clock",
+    ],
+)
+
+gyre_cc_test(
+    name = "connector_simulation_test",
+    deps = [
+        ":sim_answers",
+        ":sim_ring",
+        ":sim_run",
+        ":sim_seeds",
+        ":sim_server",
+        "//engine/network:connector",
+        "//engine/network:endpoint",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "sim_workload",
+    testonly = True,
+    srcs = ["sim_workload.cc"],
+    hdrs = ["sim_workload.h"],
+    deps = [
+        ":sim_client",
+        "//engine/base:clock",
+        "//engine/base:random",
+        "//engine/record",
+        "//engine/record:batch_builder",
+        "//engine/record:record_batch",
+        "//proto:create_topics",
+        "//proto:fetch",
+        "//proto:find_coordinator",
+        "//proto:group_api",
+        "//proto:list_offsets",
+        "//proto:produce",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:gtest",
+    ],
+)
+
+gyre_cc_test(
+    name = "assembly_simulation_test",
+    size = "medium",
+    deps = [
+        ":sim_broker",
+        ":sim_seeds",
+        ":sim_workload",
+        "//engine/base:manual_clock",
+        "//engine/fs:fault_injecting_file_system",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

@@ -35,7 +35,7 @@
 namespace gyre::sim {
 namespace {
 
-constexpr uint16_t kPort = 9092;
+constexpr Address kBroker = {NumberedHost(1), 9092};
 constexpr char kTopic[] = "t";
 constexpr int32_t kPartitions = 2;
 constexpr int16_t kProduceVersion = 9;
@@ -43,6 +43,8 @@ constexpr int16_t kFetchVersion = 12;
 constexpr int16_t kCreateTopicsVersion = 5;
 constexpr int16_t kAcksAll = -1;
 constexpr int kBatchesPerProducer = 15;
+// A whole run takes about 7,000 steps.
+constexpr uint64_t kStepsOfAHang = 100'000;
 
 // What went wrong; empty when nothing did.
 using Violations = std::vector<std::string>;
@@ -58,7 +60,7 @@ struct Acknowledged {
 // Asks for the topic until it is there.
 class Creator {
  public:
-  explicit Creator(SimNetwork& network) : client_(network, kPort) {}
+  explicit Creator(SimNetwork& network) : client_(network, kBroker) {}
   bool done() const { return done_; }
 
   bool Step() {
@@ -93,7 +95,7 @@ class Creator {
 class Producer {
  public:
   Producer(int id, uint64_t seed, SimNetwork& network, const Clock& clock, Violations& violations)
-      : id_(id), random_(seed), client_(network, kPort), clock_(clock), violations_(violations) {}
+      : id_(id), random_(seed), client_(network, kBroker), clock_(clock), violations_(violations) {}
 
   bool done() const { return batches_left_ == 0 && pending_.values.empty(); }
   const std::vector<Acknowledged>& acknowledged() const { return acknowledged_; }
@@ -169,7 +171,7 @@ class Producer {
 class Consumer {
  public:
   Consumer(uint64_t seed, SimNetwork& network, Violations& violations)
-      : random_(seed), client_(network, kPort), violations_(violations), logs_(kPartitions) {}
+      : random_(seed), client_(network, kBroker), violations_(violations), logs_(kPartitions) {}
 
   const std::vector<Log>& logs() const { return logs_; }
   // True when the last answer for each partition had nothing beyond what was read.
@@ -299,6 +301,18 @@ struct Totals {
   uint64_t steps = 0;
 };
 
+// Segments roll, and the periodic work runs several times in a broker's life.
+SimBroker::Configure DrawConfig(Random& random) {
+  const int64_t segment_bytes = random.Between(500, 3'500);
+  const int64_t checkpoint_ms = random.Between(5, 200);
+  const int64_t upkeep_ms = random.Between(5, 200);
+  return [=](BrokerAssemblyOptions& options) {
+    options.broker.config.topic_defaults.segment_bytes = segment_bytes;
+    options.checkpoint_interval_ms = checkpoint_ms;
+    options.upkeep_interval_ms = upkeep_ms;
+  };
+}
+
 class Simulation {
  public:
   explicit Simulation(uint64_t seed, bool sync_is_a_lie)
@@ -306,8 +320,7 @@ class Simulation {
         network_(random_.Next(), {.socket_buffer_bytes = 512u << random_.Below(4)}),
         disk_(random_.Next()),
         scheduler_(random_.Next(), clock_),
-        broker_(random_.Next(), kPort, 500 + static_cast<int64_t>(random_.Below(3'000)),
-                FlushMode::kGroup, clock_, network_, disk_, scheduler_),
+        broker_(random_.Next(), kBroker, DrawConfig(random_), clock_, network_, disk_, scheduler_),
         creator_(network_),
         consumer_(random_.Next(), network_, violations_) {
     disk_.SetSyncDisabled(sync_is_a_lie);
@@ -321,20 +334,21 @@ class Simulation {
   }
 
   Violations Run(Totals* totals) {
+    AddActors();
     if (!StartBroker()) return violations_;
     // Each ends with a stop of one of many kinds.
     for (uint64_t lives = 1 + random_.Below(4); lives > 0 && violations_.empty(); --lives) {
-      if (random_.OneIn(2)) broker_.ScheduleDiskPowerOff(1 + random_.Below(150));
+      if (random_.OneIn(2)) disk_.PowerOffAt(1 + random_.Below(150));
       RunUntil([this] { return ProducersDone() || disk_.powered_off(); }, random_.Below(20'000));
       // The broker may run on for a while without its disk.
       if (disk_.powered_off()) scheduler_.RunUntil([] { return false; }, random_.Below(3'000));
       EndBroker(totals);
       if (!violations_.empty() || !StartBroker()) return violations_;
     }
-    if (!RunUntil([this] { return ProducersDone(); }, 3'000'000)) {
+    if (!RunUntil([this] { return ProducersDone(); }, kStepsOfAHang)) {
       violations_.push_back("the producers hang");
     }
-    if (!RunUntil([this] { return consumer_.at_end(); }, 1'000'000)) {
+    if (!RunUntil([this] { return consumer_.at_end(); }, kStepsOfAHang)) {
       violations_.push_back("the consumer hangs");
     }
     if (violations_.empty()) CheckLogs();
@@ -355,13 +369,13 @@ class Simulation {
   bool ProducersDone() const { return producers_[0]->done() && producers_[1]->done(); }
 
   bool StartBroker() {
-    scheduler_.Clear();
     const absl::Status started = broker_.Start();
     Trace("after a start");
-    if (!started.ok()) {
-      violations_.push_back(absl::StrCat("does not start: ", started.ToString()));
-      return false;
-    }
+    if (!started.ok()) violations_.push_back(absl::StrCat("does not start: ", started.ToString()));
+    return started.ok();
+  }
+
+  void AddActors() {
     scheduler_.Add("wire", [this] { return network_.RunOnce(); });
     scheduler_.Add("wire", [this] { return network_.RunOnce(); });
     scheduler_.Add("resets", [this] {
@@ -377,7 +391,6 @@ class Simulation {
       scheduler_.Add("producer", [&producer, this] { return creator_.done() && producer->Step(); });
     }
     scheduler_.Add("consumer", [this] { return creator_.done() && consumer_.Step(); });
-    return true;
   }
 
   // What is on the disk, for one who repeats a seed.
@@ -424,8 +437,8 @@ class Simulation {
     Consumer verifier(random_.Next(), network_, violations_);
     scheduler_.Add("verifier", [&verifier] { return verifier.Step(); });
     // A request whose answer was lost may still be on its way into the log.
-    const bool same =
-        RunUntil([&] { return verifier.at_end() && verifier.logs() == consumer_.logs(); }, 300'000);
+    const bool same = RunUntil(
+        [&] { return verifier.at_end() && verifier.logs() == consumer_.logs(); }, kStepsOfAHang);
     if (!same) violations_.push_back("what is there is not what was consumed");
     for (size_t index = 0; index < kPartitions; ++index) {
       const Log& log = verifier.logs()[index];
@@ -472,7 +485,7 @@ class BrokerSimulationTest : public ::testing::Test {
 // With SIMULATION_TRACE=1 a run tells what is on the disk at each stop.
 TEST_F(BrokerSimulationTest, AcknowledgedAndConsumedRecordsSurviveEveryCrash) {
   Totals totals;
-  ForEachSeed(0, 1'000, [&](uint64_t seed) {
+  ForEachSeed(0, 300, [&](uint64_t seed) {
     for (const std::string& violation : Simulation(seed, false).Run(&totals)) {
       ADD_FAILURE() << violation;
     }

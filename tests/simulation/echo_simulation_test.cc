@@ -18,6 +18,7 @@
 #include "gtest/gtest.h"
 #include "tests/simulation/sim_answers.h"
 #include "tests/simulation/sim_file.h"
+#include "tests/simulation/sim_pipeline.h"
 #include "tests/simulation/sim_run.h"
 #include "tests/simulation/sim_seeds.h"
 #include "tests/simulation/sim_server.h"
@@ -111,19 +112,18 @@ class Client {
         requests_left_(request_count),
         may_misbehave_(may_misbehave),
         large_frames_(large_frames),
-        network_(network) {}
+        pipeline_(network, kPort) {}
 
-  bool done() const { return fd_ < 0 && requests_left_ == 0; }
-  int answered() const { return answers_.answered(); }
+  bool done() const { return !pipeline_.connected() && requests_left_ == 0; }
+  int answered() const { return pipeline_.answers().answered(); }
   int lost_connections() const { return lost_connections_; }
 
   std::string State() const {
-    return absl::StrCat("fd ", fd_, ": ", requests_left_, " requests left, ", outgoing_.size(),
-                        " bytes to send, ", answers_.State());
+    return absl::StrCat(requests_left_, " requests left, ", pipeline_.State());
   }
 
   bool Step() {
-    if (fd_ < 0) return Connect();
+    if (!pipeline_.connected()) return Connect();
     if (stalled_steps_ > 0) {
       --stalled_steps_;
       return true;
@@ -132,28 +132,25 @@ class Client {
       stalled_steps_ = static_cast<int>(random_.Below(200));
     }
     if (may_misbehave_ && random_.OneIn(500)) {
-      if (random_.OneIn(2)) network_.SetResetOnClose(fd_);
-      Disconnect();
+      Disconnect(/*reset=*/random_.OneIn(2));
       return true;
     }
     const bool wrote = Write();
-    const bool read = fd_ >= 0 && Read();
-    if (fd_ >= 0 && requests_left_ == 0 && outgoing_.empty() && answers_.done()) Disconnect();
+    const bool read = pipeline_.connected() && Read();
+    if (pipeline_.connected() && requests_left_ == 0 && pipeline_.done()) Disconnect();
     return wrote || read;
   }
 
  private:
+  using Event = SimPipeline::Event;
+
   bool Connect() {
     if (requests_left_ == 0) return false;
-    fd_ = network_.Connect(kPort);
-    EXPECT_GE(fd_, 0);
+    pipeline_.Connect();
     return true;
   }
-  void Disconnect() {
-    network_.Close(fd_);
-    fd_ = -1;
-    outgoing_.clear();
-    answers_.Clear();
+  void Disconnect(bool reset = false) {
+    pipeline_.Close(reset);
     closing_ = false;
   }
   void Lose() {
@@ -180,7 +177,7 @@ class Client {
       for (int32_t i = 0; i < size; ++i) {
         answer.push_back(FileByte(position + i));
       }
-      answers_.Expect(std::move(answer));
+      pipeline_.answers().Expect(std::move(answer));
     } else {
       size_t size = random_.Below(random_.OneIn(8) ? 4'000 : 200);
       if (large_frames_ && random_.OneIn(8)) size = 270'000 + random_.Below(50'000);
@@ -188,40 +185,29 @@ class Client {
       random_.Fill(body.data(), body.size());
       payload += body;
       if (payload[0] == kClose) closing_ = true;
-      if (payload[0] == kEcho || payload[0] == kDelayed) answers_.Expect(payload);
+      if (payload[0] == kEcho || payload[0] == kDelayed) pipeline_.answers().Expect(payload);
     }
-    outgoing_ += Framed(payload);
+    pipeline_.Queue(payload);
   }
 
   bool Write() {
     const size_t window = 1 + random_.Below(8);
-    while (requests_left_ > 0 && !closing_ && answers_.due() < window && outgoing_.size() < 4'096) {
+    while (requests_left_ > 0 && !closing_ && pipeline_.answers().due() < window &&
+           pipeline_.unsent_bytes() < 4'096) {
       AddRequest();
     }
-    if (outgoing_.empty()) return false;
-    const IoResult sent = network_.Send(fd_, outgoing_);
-    if (sent.would_block()) return false;
-    if (!sent.ok()) {
-      // What has arrived can still be read.
-      outgoing_.clear();
-      closing_ = true;
-      return true;
-    }
-    outgoing_.erase(0, static_cast<size_t>(sent.bytes()));
-    return true;
+    const Event sent = pipeline_.Write();
+    if (sent == Event::kReset) closing_ = true;
+    return sent != Event::kIdle;
   }
 
   bool Read() {
-    char chunk[700];
-    const IoResult received = network_.Receive(fd_, chunk, 1 + random_.Below(sizeof(chunk)));
-    if (received.would_block()) return false;
-    if (received.bytes() == 0) {
-      // The server closes only when it was asked to, or after a reset.
-      EXPECT_TRUE(!received.ok() || closing_ || may_misbehave_) << "closed without a reason";
-      Lose();
-      return true;
-    }
-    answers_.Receive(absl::string_view(chunk, static_cast<size_t>(received.bytes())));
+    const Event event = pipeline_.Read(random_);
+    if (event == Event::kIdle) return false;
+    if (event == Event::kProgress) return true;
+    // The server closes only when it was asked to, or after a reset.
+    EXPECT_TRUE(event == Event::kReset || closing_ || may_misbehave_) << "closed without a reason";
+    Lose();
     return true;
   }
 
@@ -229,21 +215,10 @@ class Client {
   int requests_left_;
   const bool may_misbehave_;
   const bool large_frames_;
-  SimNetwork& network_;
-  int fd_ = -1;
-  std::string outgoing_;
-  ExpectedAnswers answers_;
+  SimPipeline pipeline_;
   bool closing_ = false;
   int stalled_steps_ = 0;
   int lost_connections_ = 0;
-};
-
-struct Outcome {
-  int answered = 0;
-  int lost_connections = 0;
-  uint64_t steps = 0;
-  int resizes = 0;
-  int64_t closed_for_memory = 0;
 };
 
 struct World {
@@ -253,7 +228,7 @@ struct World {
   bool short_memory = false;
 };
 
-void RunSeed(uint64_t seed, const World& world, Outcome* total) {
+void RunSeed(uint64_t seed, const World& world, Outcome& total) {
   const bool faults = world.faults;
   SimRun run(seed);
   Random& random = run.random;
@@ -308,8 +283,8 @@ void RunSeed(uint64_t seed, const World& world, Outcome* total) {
                                                 }();
   for (const auto& client : clients) {
     if (!faults) EXPECT_EQ(client->lost_connections(), 0);
-    total->answered += client->answered();
-    total->lost_connections += client->lost_connections();
+    total["answered"] += client->answered();
+    total["lost connections"] += client->lost_connections();
   }
   // The clients are gone: their connections go by themselves, long before they are idle
   // for too long.
@@ -318,47 +293,34 @@ void RunSeed(uint64_t seed, const World& world, Outcome* total) {
   run.Stop(server, /*drain=*/random.OneIn(2));
   EXPECT_EQ(server.Leaks(), "");
   EXPECT_EQ(run.network.open_sockets(), 1u) << "the listener alone";
-  total->closed_for_memory += server.closed_for_memory();
-  total->steps += run.scheduler.steps();
-  total->resizes += server.resizes();
-}
-
-Outcome RunSeeds(uint64_t first, uint64_t count, const World& world) {
-  FLAGS_minloglevel = google::GLOG_ERROR;  // refusals and closes are the point
-  Outcome total;
-  count = ForEachSeed(first, count, [&](uint64_t seed) { RunSeed(seed, world, &total); });
-  std::printf(
-      "%llu seeds: %d answers, %d lost connections, %lld of them for memory, %d resizes, "
-      "%llu steps\n",
-      static_cast<unsigned long long>(count), total.answered, total.lost_connections,
-      static_cast<long long>(total.closed_for_memory), total.resizes,
-      static_cast<unsigned long long>(total.steps));
-  return total;
+  total["closed for memory"] += server.closed_for_memory();
+  total["steps"] += static_cast<int64_t>(run.scheduler.steps());
+  total["resizes"] += server.resizes();
 }
 
 TEST(EchoSimulationTest, WithoutFaultsEveryRequestIsAnsweredOnItsOneConnection) {
-  RunSeeds(0, 300, {});
+  RunSeeds(RunSeed, 0, 300, {});
 }
 
 TEST(EchoSimulationTest, ThroughResetsAndRudeClientsAnswersAreRightAndNothingLeaks) {
-  RunSeeds(0, 300, {.faults = true});
+  RunSeeds(RunSeed, 0, 300, {.faults = true});
 }
 
 TEST(EchoSimulationTest, WhileProcessorsComeAndGoNoConnectionIsLostAndNoAnswer) {
-  RunSeeds(1'000, 120, {.resizes = true});
+  RunSeeds(RunSeed, 1'000, 120, {.resizes = true});
 }
 
 TEST(EchoSimulationTest, ResetsWhileProcessorsComeAndGoLeaveNothing) {
-  RunSeeds(1'000, 120, {.faults = true, .resizes = true});
+  RunSeeds(RunSeed, 1'000, 120, {.faults = true, .resizes = true});
 }
 
 TEST(EchoSimulationTest, WithTooLittleMemorySomeAreClosedNothingHangsAndNothingLeaks) {
-  const Outcome outcome = RunSeeds(2'000, 150, {.faults = true, .short_memory = true});
-  if (std::getenv("SIMULATION_SEED") == nullptr) EXPECT_GT(outcome.closed_for_memory, 0);
+  const Outcome outcome = RunSeeds(RunSeed, 2'000, 150, {.faults = true, .short_memory = true});
+  if (std::getenv("SIMULATION_SEED") == nullptr) EXPECT_GT(outcome.at("closed for memory"), 0);
 }
 
 TEST(EchoSimulationTest, TooLittleMemoryWhileProcessorsComeAndGoLeavesNothing) {
-  RunSeeds(3'000, 100, {.faults = true, .resizes = true, .short_memory = true});
+  RunSeeds(RunSeed, 3'000, 100, {.faults = true, .resizes = true, .short_memory = true});
 }
 
 }  // namespace

@@ -19,8 +19,8 @@
 #include "engine/fs/fault_injecting_file_system.h"
 #include "glog/logging.h"
 #include "gtest/gtest.h"
-#include "tests/simulation/sim_answers.h"
 #include "tests/simulation/sim_file.h"
+#include "tests/simulation/sim_pipeline.h"
 #include "tests/simulation/sim_run.h"
 #include "tests/simulation/sim_seeds.h"
 #include "tests/simulation/sim_server.h"
@@ -159,26 +159,25 @@ class Client {
  public:
   // `orderly`: nobody but the handler ends a connection, so all that was answered arrives.
   Client(int32_t id, uint64_t seed, bool orderly, SimNetwork& network, Handler& handler)
-      : id_(id), random_(seed), orderly_(orderly), network_(network), handler_(handler) {
+      : id_(id), random_(seed), orderly_(orderly), pipeline_(network, kPort), handler_(handler) {
     slow_ = random_.OneIn(3);
   }
 
-  bool done() const { return fd_ < 0 && requests_left_ == 0; }
+  bool done() const { return !pipeline_.connected() && requests_left_ == 0; }
   int answered() const { return answered_; }
   int ended() const { return ended_; }
   // The server ends now: by a drain, in good order, or at once.
   void OnServerEnds(bool orderly) {
-    requests_left_ = fd_ < 0 ? 0 : requests_left_;
+    requests_left_ = !pipeline_.connected() ? 0 : requests_left_;
     server_ends_ = true;
     orderly_ = orderly_ && orderly;
   }
   std::string State() const {
-    return absl::StrCat("fd ", fd_, ": ", requests_left_, " requests left, ", outgoing_.size(),
-                        " bytes to send, ", answers_.State());
+    return absl::StrCat(requests_left_, " requests left, ", pipeline_.State());
   }
 
   bool Step() {
-    if (fd_ < 0) return Connect();
+    if (!pipeline_.connected()) return Connect();
     if (stalled_steps_ > 0) {
       --stalled_steps_;
       return true;
@@ -186,40 +185,40 @@ class Client {
     if (slow_ && random_.OneIn(20)) stalled_steps_ = static_cast<int>(random_.Below(100));
     const bool wrote = Write();
     const bool read = Read();
-    if (fd_ >= 0 && Finished()) FinishOrLeave();
+    if (pipeline_.connected() && Finished()) FinishOrLeave();
     return wrote || read;
   }
 
  private:
+  using Event = SimPipeline::Event;
+
   bool Connect() {
     if (requests_left_ == 0 || server_ends_) {
       requests_left_ = 0;
       return false;
     }
-    fd_ = network_.Connect(kPort);
-    EXPECT_GE(fd_, 0);
+    pipeline_.Connect();
     ++connection_;
     sequence_ = 0;
     half_closes_ = random_.OneIn(2);
     half_closed_ = last_sent_ = false;
-    answered_before_ = answers_.answered();
+    answered_before_ = pipeline_.answers().answered();
     return true;
   }
-  bool Finished() const { return requests_left_ == 0 && outgoing_.empty() && !half_closed_; }
+  bool Finished() const {
+    return requests_left_ == 0 && pipeline_.unsent_bytes() == 0 && !half_closed_;
+  }
   void FinishOrLeave() {
     if (half_closes_) {
-      network_.Shutdown(fd_, /*write_side_only=*/true);
+      pipeline_.FinishSending();
       half_closed_ = true;
-    } else if (answers_.done() && !last_sent_) {
+    } else if (pipeline_.answers().done() && !last_sent_) {
       Leave();
     }
   }
   void Leave() {
-    answered_ += answers_.answered() - answered_before_;
-    network_.Close(fd_);
-    fd_ = -1;
-    outgoing_.clear();
-    answers_.Clear();
+    answered_ += pipeline_.answers().answered() - answered_before_;
+    pipeline_.Close();
   }
 
   void AddRequest() {
@@ -244,42 +243,30 @@ class Client {
     if (head.manner != kSilent) {
       std::string answer = frame;
       for (int32_t i = 0; i < head.size; ++i) answer.push_back(FileByte(head.position + i));
-      answers_.Expect(std::move(answer));
+      pipeline_.answers().Expect(std::move(answer));
     }
-    outgoing_ += Framed(frame);
+    pipeline_.Queue(frame);
   }
 
   bool Write() {
     if (half_closed_) return false;
-    while (requests_left_ > 0 && outgoing_.size() < 2'000) AddRequest();
-    if (outgoing_.empty()) return false;
-    const IoResult sent = network_.Send(fd_, outgoing_);
-    if (sent.would_block()) return false;
-    if (!sent.ok()) {
-      // What has arrived can still be read.
-      outgoing_.clear();
-      requests_left_ = server_ends_ ? 0 : requests_left_;
-      return true;
-    }
-    outgoing_.erase(0, static_cast<size_t>(sent.bytes()));
-    return true;
+    while (requests_left_ > 0 && pipeline_.unsent_bytes() < 2'000) AddRequest();
+    const Event sent = pipeline_.Write();
+    if (sent == Event::kReset && server_ends_) requests_left_ = 0;
+    return sent != Event::kIdle;
   }
 
   bool Read() {
-    char chunk[700];
-    const size_t most = slow_ ? 40 : sizeof(chunk);
-    const IoResult received = network_.Receive(fd_, chunk, 1 + random_.Below(most));
-    if (received.would_block()) return false;
-    if (received.bytes() > 0) {
-      answers_.Receive(absl::string_view(chunk, static_cast<size_t>(received.bytes())));
-      return true;
-    }
+    const Event event = pipeline_.Read(random_, slow_ ? 40 : SimPipeline::kChunkBytes);
+    if (event == Event::kIdle) return false;
+    if (event == Event::kProgress) return true;
     ++ended_;
     if (orderly_) {
       EXPECT_TRUE(last_sent_ || half_closed_ || server_ends_) << "closed without a reason";
-      EXPECT_EQ(answers_.answered() - answered_before_, handler_.Answered({id_, connection_}))
+      EXPECT_EQ(pipeline_.answers().answered() - answered_before_,
+                handler_.Answered({id_, connection_}))
           << "an answer was lost";
-      if (half_closed_ && !last_sent_ && !server_ends_) EXPECT_TRUE(answers_.done());
+      if (half_closed_ && !last_sent_ && !server_ends_) EXPECT_TRUE(pipeline_.answers().done());
     }
     Leave();
     return true;
@@ -288,15 +275,12 @@ class Client {
   const int32_t id_;
   Random random_;
   bool orderly_;
-  SimNetwork& network_;
+  SimPipeline pipeline_;
   Handler& handler_;
   bool slow_ = false;
   int requests_left_ = kRequestsPerClient;
-  int fd_ = -1;
   int32_t connection_ = 0;
   int32_t sequence_ = 0;
-  std::string outgoing_;
-  ExpectedAnswers answers_;
   int answered_before_ = 0;  // on earlier connections
   bool half_closes_ = false;
   bool half_closed_ = false;
@@ -307,19 +291,12 @@ class Client {
   int ended_ = 0;
 };
 
-struct Outcome {
-  int answered = 0;
-  int ended = 0;
-  int resizes = 0;
-  int64_t closed_for_memory = 0;
-};
-
 struct World {
   bool faults = false;
   bool short_memory = false;
 };
 
-void RunSeed(uint64_t seed, const World& world, Outcome* total) {
+void RunSeed(uint64_t seed, const World& world, Outcome& total) {
   const bool orderly = !world.faults && !world.short_memory;
   SimRun run(seed);
   Random& random = run.random;
@@ -385,40 +362,28 @@ void RunSeed(uint64_t seed, const World& world, Outcome* total) {
   EXPECT_EQ(run.network.open_sockets(), 0u);
   EXPECT_EQ(run.network.open_pipes(), 0u);
   for (const auto& client : clients) {
-    total->answered += client->answered();
-    total->ended += client->ended();
+    total["answered"] += client->answered();
+    total["ended"] += client->ended();
   }
-  total->closed_for_memory += server.closed_for_memory();
-  total->resizes += server.resizes();
-}
-
-Outcome RunSeeds(uint64_t first, uint64_t count, const World& world) {
-  FLAGS_minloglevel = google::GLOG_ERROR;  // closes are the point
-  Outcome total;
-  count = ForEachSeed(first, count, [&](uint64_t seed) { RunSeed(seed, world, &total); });
-  std::printf(
-      "%llu seeds: %d answers, %d connections ended by the server, %lld of them for "
-      "memory, %d resizes\n",
-      static_cast<unsigned long long>(count), total.answered, total.ended,
-      static_cast<long long>(total.closed_for_memory), total.resizes);
-  return total;
+  total["closed for memory"] += server.closed_for_memory();
+  total["resizes"] += server.resizes();
 }
 
 TEST(MixedSimulationTest, WhateverWasAnsweredArrivesThoughEverythingChanges) {
-  RunSeeds(0, 200, {});
+  RunSeeds(RunSeed, 0, 200, {});
 }
 
 TEST(MixedSimulationTest, ThroughResetsNothingHangsAndNothingLeaks) {
-  RunSeeds(1'000, 150, {.faults = true});
+  RunSeeds(RunSeed, 1'000, 150, {.faults = true});
 }
 
 TEST(MixedSimulationTest, WithTooLittleMemoryNothingHangsAndNothingLeaks) {
-  const Outcome outcome = RunSeeds(2'000, 150, {.short_memory = true});
-  if (std::getenv("SIMULATION_SEED") == nullptr) EXPECT_GT(outcome.closed_for_memory, 0);
+  const Outcome outcome = RunSeeds(RunSeed, 2'000, 150, {.short_memory = true});
+  if (std::getenv("SIMULATION_SEED") == nullptr) EXPECT_GT(outcome.at("closed for memory"), 0);
 }
 
 TEST(MixedSimulationTest, ThroughResetsWithTooLittleMemoryNothingHangsAndNothingLeaks) {
-  RunSeeds(3'000, 100, {.faults = true, .short_memory = true});
+  RunSeeds(RunSeed, 3'000, 100, {.faults = true, .short_memory = true});
 }
 
 }  // namespace

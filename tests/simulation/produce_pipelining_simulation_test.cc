@@ -28,7 +28,7 @@
 namespace gyre::sim {
 namespace {
 
-constexpr uint16_t kPort = 9092;
+constexpr Address kBroker = {NumberedHost(1), 9092};
 constexpr char kTopic[] = "t";
 constexpr int16_t kVersion = 9;
 constexpr int kBatches = 30;
@@ -37,7 +37,7 @@ constexpr int kBatches = 30;
 class AheadProducer {
  public:
   AheadProducer(SimNetwork& network, const std::vector<int16_t>& acks, int32_t partitions)
-      : network_(network), fd_(network.Connect(kPort)) {
+      : network_(network), fd_(network.Connect(kBroker)) {
     for (int32_t i = 0; i < static_cast<int32_t>(acks.size()); ++i) {
       BatchBuilder builder;
       builder.Add(1'700'000'000'000, std::nullopt, absl::StrCat(i));
@@ -107,10 +107,15 @@ class World {
         network_(random_.Next(), {}),
         disk_(random_.Next()),
         scheduler_(random_.Next(), clock_),
-        broker_(random_.Next(), kPort, 1 << 20, FlushMode::kGroup, clock_, network_, disk_,
-                scheduler_) {
-    if (wal.has_value()) broker_.set_wal(*wal);
-    broker_.set_max_in_flight(in_flight);
+        broker_(
+            random_.Next(), kBroker,
+            [in_flight, wal](BrokerAssemblyOptions& options) {
+              options.broker.config.topic_defaults.segment_bytes = 1 << 20;
+              options.network.processor.connection.max_in_flight_requests_per_connection =
+                  in_flight;
+              if (wal.has_value()) options.broker.wal = *wal;
+            },
+            clock_, network_, disk_, scheduler_) {
     CHECK(broker_.Start().ok());
     scheduler_.Add("wire", [this] { return network_.RunOnce(); });
     scheduler_.Add("wire", [this] { return network_.RunOnce(); });
@@ -170,7 +175,7 @@ class World {
   template <typename Message>
   void Ask(const Message& request, int16_t version) {
     if (client_ == nullptr) {
-      client_ = std::make_unique<SimClient>(network_, kPort);
+      client_ = std::make_unique<SimClient>(network_, kBroker);
       EXPECT_TRUE(client_->Connect());
     }
     client_->Ask(request, version);

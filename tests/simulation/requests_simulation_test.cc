@@ -21,6 +21,7 @@
 #include "glog/logging.h"
 #include "gtest/gtest.h"
 #include "tests/simulation/sim_answers.h"
+#include "tests/simulation/sim_pipeline.h"
 #include "tests/simulation/sim_run.h"
 #include "tests/simulation/sim_seeds.h"
 #include "tests/simulation/sim_server.h"
@@ -247,46 +248,43 @@ class Handler final : public RequestHandler {
 class Client {
  public:
   Client(int32_t id, uint64_t seed, bool may_misbehave, SimNetwork& network)
-      : id_(id), random_(seed), may_misbehave_(may_misbehave), network_(network) {}
+      : id_(id), random_(seed), may_misbehave_(may_misbehave), pipeline_(network, kPort) {}
 
-  bool done() const { return fd_ < 0 && requests_left_ == 0; }
+  bool done() const { return !pipeline_.connected() && requests_left_ == 0; }
   int lost_connections() const { return lost_connections_; }
-  int answered() const { return answers_.answered(); }
+  int answered() const { return pipeline_.answers().answered(); }
 
   // It sends no more, closes at once or reads what is still to come.
   void Quit() {
     requests_left_ = 0;
     closing_ = true;
-    if (fd_ >= 0 && random_.OneIn(2)) Disconnect();
+    if (pipeline_.connected() && random_.OneIn(2)) Disconnect();
   }
 
   bool Step() {
-    if (fd_ < 0) return Connect();
+    if (!pipeline_.connected()) return Connect();
     if (may_misbehave_ && random_.OneIn(400)) {
-      if (random_.OneIn(2)) network_.SetResetOnClose(fd_);
-      Disconnect();
+      Disconnect(/*reset=*/random_.OneIn(2));
       return true;
     }
     const bool wrote = Write();
-    const bool read = fd_ >= 0 && Read();
-    if (fd_ >= 0 && requests_left_ == 0 && outgoing_.empty() && answers_.done()) Disconnect();
+    const bool read = pipeline_.connected() && Read();
+    if (pipeline_.connected() && requests_left_ == 0 && pipeline_.done()) Disconnect();
     return wrote || read;
   }
 
  private:
+  using Event = SimPipeline::Event;
+
   bool Connect() {
     if (requests_left_ == 0) return false;
-    fd_ = network_.Connect(kPort);
-    EXPECT_GE(fd_, 0);
+    pipeline_.Connect();
     ++connection_;
     sequence_ = 0;
     return true;
   }
-  void Disconnect() {
-    network_.Close(fd_);
-    fd_ = -1;
-    outgoing_.clear();
-    answers_.Clear();
+  void Disconnect(bool reset = false) {
+    pipeline_.Close(reset);
     closing_ = false;
   }
 
@@ -306,62 +304,38 @@ class Client {
     head.connection = connection_;
     head.sequence = sequence_++;
     const std::string frame = Encode(head, random_.Below(random_.OneIn(6) ? 1500 : 60));
-    if (head.manner == kEcho || head.manner == kDelayed) answers_.Expect(frame);
+    if (head.manner == kEcho || head.manner == kDelayed) pipeline_.answers().Expect(frame);
     if (head.manner == kClose) closing_ = true;
-    outgoing_ += Framed(frame);
+    pipeline_.Queue(frame);
   }
 
   bool Write() {
-    while (requests_left_ > 0 && !closing_ && outgoing_.size() < 2'000) AddRequest();
-    if (outgoing_.empty()) return false;
-    const IoResult sent = network_.Send(fd_, outgoing_);
-    if (sent.would_block()) return false;
-    if (!sent.ok()) {
-      outgoing_.clear();
-      closing_ = true;
-      return true;
-    }
-    outgoing_.erase(0, static_cast<size_t>(sent.bytes()));
-    return true;
+    while (requests_left_ > 0 && !closing_ && pipeline_.unsent_bytes() < 2'000) AddRequest();
+    const Event sent = pipeline_.Write();
+    if (sent == Event::kReset) closing_ = true;
+    return sent != Event::kIdle;
   }
 
   bool Read() {
-    char chunk[700];
-    const IoResult received = network_.Receive(fd_, chunk, 1 + random_.Below(sizeof(chunk)));
-    if (received.would_block()) return false;
-    if (received.bytes() == 0) {
-      EXPECT_TRUE(closing_ || may_misbehave_) << "closed without a reason";
-      ++lost_connections_;
-      Disconnect();
-      return true;
-    }
-    answers_.Receive(absl::string_view(chunk, static_cast<size_t>(received.bytes())));
+    const Event event = pipeline_.Read(random_);
+    if (event == Event::kIdle) return false;
+    if (event == Event::kProgress) return true;
+    EXPECT_TRUE(closing_ || may_misbehave_) << "closed without a reason";
+    ++lost_connections_;
+    Disconnect();
     return true;
   }
 
   const int32_t id_;
   Random random_;
   const bool may_misbehave_;
-  SimNetwork& network_;
+  SimPipeline pipeline_;
   int requests_left_ = kRequestsPerClient;
-  int fd_ = -1;
   int32_t connection_ = 0;
   int32_t sequence_ = 0;
   char lane_ = 0;
-  std::string outgoing_;
-  ExpectedAnswers answers_;
   bool closing_ = false;
   int lost_connections_ = 0;
-};
-
-struct Outcome {
-  int starts = 0;
-  int answered = 0;
-  int throttles = 0;
-  int lost_connections = 0;
-  int most_at_once = 0;
-  int resizes = 0;
-  int limits = 0;
 };
 
 struct World {
@@ -370,7 +344,7 @@ struct World {
   bool changes_limit = false;
 };
 
-void RunSeed(uint64_t seed, const World& world, Outcome* total) {
+void RunSeed(uint64_t seed, const World& world, Outcome& total) {
   const bool faults = world.faults;
   SimRun run(seed);
   Random& random = run.random;
@@ -409,7 +383,7 @@ void RunSeed(uint64_t seed, const World& world, Outcome* total) {
       connection.max_in_flight_requests_per_connection = static_cast<int32_t>(random.Between(1, 8));
       handler.OnNewLimit(connection.max_in_flight_requests_per_connection);
       server.SetConnectionOptions(connection);
-      ++total->limits;
+      ++total["limits"];
       return true;
     });
   }
@@ -425,8 +399,8 @@ void RunSeed(uint64_t seed, const World& world, Outcome* total) {
       << "clients hang; held: " << server.Leaks();
   for (const auto& client : clients) {
     if (!faults && !drain_early) EXPECT_EQ(client->lost_connections(), 0);
-    total->lost_connections += client->lost_connections();
-    total->answered += client->answered();
+    total["lost connections"] += client->lost_connections();
+    total["answered"] += client->answered();
   }
   handler.OnDrain();
   for (const auto& client : clients) client->Quit();
@@ -436,42 +410,32 @@ void RunSeed(uint64_t seed, const World& world, Outcome* total) {
   }
   run.GoOn(1'000);
   EXPECT_EQ(server.Leaks(), "");
-  total->starts += handler.starts();
-  total->throttles += handler.throttles();
-  total->most_at_once = std::max(total->most_at_once, handler.most_at_once());
-  total->resizes += server.resizes();
+  total["starts"] += handler.starts();
+  total["throttles"] += handler.throttles();
+  total["most at once"] = std::max<int64_t>(total["most at once"], handler.most_at_once());
+  total["resizes"] += server.resizes();
 }
 
-Outcome RunSeeds(uint64_t first, uint64_t count, const World& world) {
-  FLAGS_minloglevel = google::GLOG_ERROR;  // closes are the point
-  Outcome total;
-  count = ForEachSeed(first, count, [&](uint64_t seed) { RunSeed(seed, world, &total); });
-  std::printf(
-      "%llu seeds: %d requests started, at most %d at once on a connection, %d throttled, %d "
-      "answered, %d connections lost, %d resizes, %d new limits\n",
-      static_cast<unsigned long long>(count), total.starts, total.most_at_once, total.throttles,
-      total.answered, total.lost_connections, total.resizes, total.limits);
-  return total;
+TEST(RequestsSimulationTest, WithoutFaultsEveryBoundAndOrderHolds) {
+  RunSeeds(RunSeed, 0, 300, {});
 }
-
-TEST(RequestsSimulationTest, WithoutFaultsEveryBoundAndOrderHolds) { RunSeeds(0, 300, {}); }
 
 TEST(RequestsSimulationTest, ThroughResetsAndRudeClientsEveryBoundAndOrderHolds) {
-  RunSeeds(0, 300, {.faults = true});
+  RunSeeds(RunSeed, 0, 300, {.faults = true});
 }
 
 // A connection that moves takes its throttling, its order and its bounds along.
 TEST(RequestsSimulationTest, WhileProcessorsComeAndGoNoAnswerIsLostAndEveryBoundHolds) {
-  RunSeeds(1'000, 200, {.resizes = true});
+  RunSeeds(RunSeed, 1'000, 200, {.resizes = true});
 }
 
 TEST(RequestsSimulationTest, ALimitThatChangesHoldsForConnectionsThatAreThere) {
-  const Outcome outcome = RunSeeds(2'000, 200, {.changes_limit = true});
-  if (std::getenv("SIMULATION_SEED") == nullptr) EXPECT_GT(outcome.limits, 200);
+  const Outcome outcome = RunSeeds(RunSeed, 2'000, 200, {.changes_limit = true});
+  if (std::getenv("SIMULATION_SEED") == nullptr) EXPECT_GT(outcome.at("limits"), 200);
 }
 
 TEST(RequestsSimulationTest, ThroughResetsResizesAndNewLimitsNothingHangsAndNothingLeaks) {
-  RunSeeds(3'000, 200, {.faults = true, .resizes = true, .changes_limit = true});
+  RunSeeds(RunSeed, 3'000, 200, {.faults = true, .resizes = true, .changes_limit = true});
 }
 
 }  // namespace

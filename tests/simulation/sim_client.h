@@ -28,12 +28,13 @@ class SimClient {
     kLost,      // the connection is gone; connect again
   };
 
-  SimClient(SimNetwork& network, uint16_t port) : network_(network), port_(port) {}
+  SimClient(SimNetwork& network, Address server, Host host = kLoopback)
+      : network_(network), server_(server), host_(host) {}
 
   bool connected() const { return fd_ >= 0; }
-  // False when nobody listens.
+  // False when nobody listens, or the way is cut.
   bool Connect() {
-    const int fd = network_.Connect(port_);
+    const int fd = network_.Connect(server_, host_);
     if (fd >= 0) fd_ = fd;
     return fd >= 0;
   }
@@ -95,7 +96,8 @@ class SimClient {
   }
 
   SimNetwork& network_;
-  const uint16_t port_;
+  const Address server_;
+  const Host host_;
   int fd_ = -1;
   int32_t correlation_id_ = 0;
   bool waiting_ = false;

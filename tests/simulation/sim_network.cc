@@ -36,15 +36,18 @@ size_t SimNetwork::MaybeShorten(size_t size_bytes) {
 
 // --- the wire ---------------------------------------------------------------------
 
-bool SimNetwork::MayDeliver(const Socket& socket, size_t buffer_bytes) {
-  if (socket.reset || socket.peer == nullptr) return false;
+bool SimNetwork::MayDeliver(const Socket& socket) const {
+  if (socket.peer == nullptr || socket.peer->reset) return false;
+  if (IsCut(socket.host, socket.peer->host)) return false;
+  if (socket.reset) return true;
   if (!socket.outgoing.empty()) {
-    return socket.peer->closed || socket.peer->incoming.size() < buffer_bytes;
+    return socket.peer->closed || socket.peer->incoming.size() < options_.socket_buffer_bytes;
   }
   return socket.end_queued && !socket.end_delivered;
 }
 
 void SimNetwork::Deliver(Socket& socket) {
+  if (socket.reset) return Reset(socket);
   Socket& peer = *socket.peer;
   if (socket.outgoing.empty()) {
     socket.end_delivered = true;
@@ -53,7 +56,7 @@ void SimNetwork::Deliver(Socket& socket) {
   }
   if (peer.closed) {
     // Bytes for a socket that nobody holds are answered with a reset.
-    Reset(socket);
+    Reset(peer);
     return;
   }
   const size_t room = options_.socket_buffer_bytes - peer.incoming.size();
@@ -65,7 +68,7 @@ void SimNetwork::Deliver(Socket& socket) {
 bool SimNetwork::RunOnce() {
   std::vector<Socket*> ready;
   for (const SocketPtr& socket : connections_) {
-    if (MayDeliver(*socket, options_.socket_buffer_bytes)) ready.push_back(socket.get());
+    if (MayDeliver(*socket)) ready.push_back(socket.get());
   }
   if (ready.empty()) return false;
   Deliver(*ready[random_.Below(ready.size())]);
@@ -76,6 +79,7 @@ bool SimNetwork::RunOnce() {
 void SimNetwork::Reset(Socket& socket) {
   Socket& peer = *socket.peer;
   for (Socket* end : {&socket, &peer}) {
+    if (end == &peer && IsCut(socket.host, peer.host)) return;
     end->reset = true;
     end->outgoing.clear();  // what has arrived can still be read
   }
@@ -90,15 +94,14 @@ void SimNetwork::ResetOne() {
   Sweep();
 }
 
-void SimNetwork::DropServer() {
+void SimNetwork::DropHost(Host host) {
   for (const SocketPtr& socket : connections_) {
+    if (socket->host != host) continue;
     if (socket->peer != nullptr) Reset(*socket);
-    socket->closed = socket->closed || socket->of_server;
+    socket->closed = true;
   }
-  for (auto it = sockets_.begin(); it != sockets_.end();) {
-    it = it->second->of_server ? sockets_.erase(it) : std::next(it);
-  }
-  pipes_.clear();
+  std::erase_if(sockets_, [host](const auto& entry) { return entry.second->host == host; });
+  std::erase_if(pipes_, [host](const auto& entry) { return entry.second.host == host; });
   Sweep();
 }
 
@@ -123,33 +126,50 @@ void SimNetwork::Sweep() {
 
 // --- sockets ------------------------------------------------------------------------
 
-int SimNetwork::Listen(uint16_t port) {
+int SimNetwork::Listen(uint16_t port, Host host) {
+  const int fd = OpenSocket(host);
+  SocketOf(fd).listening = true;
+  SocketOf(fd).port = port;
+  return fd;
+}
+
+int SimNetwork::OpenSocket(Host host) {
   auto socket = std::make_shared<Socket>();
-  socket->listening = true;
-  socket->of_server = true;
-  socket->port = port;
+  socket->host = host;
   return AllocateFd(std::move(socket));
 }
 
-int SimNetwork::Connect(uint16_t port, uint32_t from) {
+IoResult SimNetwork::ConnectSocket(int fd, Address to) {
+  const auto found = sockets_.find(fd);
+  if (found == sockets_.end()) return IoResult::Error(EBADF);
+  const SocketPtr& client = found->second;
+  if (IsCut(client->host, to.host) || IsCut(to.host, client->host)) return IoResult::Error(EAGAIN);
   std::vector<Socket*> listeners;
-  for (const auto& [fd, socket] : sockets_) {
-    if (socket->listening && socket->port == port) listeners.push_back(socket.get());
+  for (const auto& [other_fd, socket] : sockets_) {
+    if (socket->listening && socket->host == to.host && socket->port == to.port) {
+      listeners.push_back(socket.get());
+    }
   }
-  if (listeners.empty()) return -ECONNREFUSED;
+  if (listeners.empty()) return IoResult::Error(ECONNREFUSED);
   Socket* const listener = listeners[listeners.size() == 1 ? 0 : random_.Below(listeners.size())];
-  auto client = std::make_shared<Socket>();
   auto server = std::make_shared<Socket>();
   client->port = next_client_port_++;
-  client->address = from;
-  server->port = port;
-  server->of_server = true;
+  server->host = to.host;
+  server->port = to.port;
   client->peer = server;
   server->peer = client;
   listener->backlog.push_back(server);
   connections_.push_back(client);
   connections_.push_back(server);
-  return AllocateFd(std::move(client));
+  return IoResult::Bytes(0);
+}
+
+int SimNetwork::Connect(Address to, Host from) {
+  const int fd = OpenSocket(from);
+  const IoResult connected = ConnectSocket(fd, to);
+  if (connected.ok()) return fd;
+  sockets_.erase(fd);
+  return -connected.error();
 }
 
 IoResult SimNetwork::Accept(int listen_fd) {
@@ -258,17 +278,17 @@ IoResult SimNetwork::PeerName(int fd, sockaddr_storage* address, socklen_t* addr
   if (found->second->reset || found->second->peer == nullptr) return IoResult::Error(ENOTCONN);
   sockaddr_in name = {};
   name.sin_family = AF_INET;
-  name.sin_addr.s_addr = htonl(found->second->peer->address);
+  name.sin_addr.s_addr = htonl(found->second->peer->host);
   name.sin_port = htons(found->second->peer->port);
   *address_size = std::min<socklen_t>(*address_size, sizeof(name));
   std::memcpy(address, &name, *address_size);
   return IoResult::Bytes(0);
 }
 
-int SimNetwork::OpenPipe(size_t capacity_bytes) {
+int SimNetwork::OpenPipe(size_t capacity_bytes, Host host) {
   const int fd = next_pipe_fd_;
   next_pipe_fd_ += 2;
-  pipes_[fd].capacity_bytes = capacity_bytes;
+  pipes_[fd] = {.capacity_bytes = capacity_bytes, .host = host};
   return fd;
 }
 

@@ -2,6 +2,10 @@
 // buffers, and a wire between them that moves bytes only when it is stepped.
 // What a step moves, and how short a transfer is, comes from the seed.
 //
+// Each socket lies on a host. The way from one host to another can be cut: bytes, ends of stream
+// and resets then wait until the way is healed. Acknowledgements are not simulated, so the opposite
+// way stays open.
+//
 // Descriptors are numbers far above real ones (a stray close(2) of one finds
 // nothing) and are reused lowest first, as the kernel's are.
 //
@@ -19,12 +23,15 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
 #include "engine/base/io_result.h"
 #include "engine/base/random.h"
+#include "tests/simulation/sim_host.h"
 
 namespace gyre::sim {
 
@@ -46,15 +53,22 @@ class SimNetwork {
   bool RunOnce();
   // Resets one connection, both ends, if there is any.
   void ResetOne();
-  // The machine that listens is gone: every connection is reset, accepted
-  // sockets, listeners and pipes are closed. Clients keep their descriptors.
-  void DropServer();
+  // The host's process is gone: its connections are reset, and its sockets and pipes closed. Peers
+  // keep their descriptors. A host that shall vanish in silence is cut off first.
+  void DropHost(Host host);
+  void Cut(Host from, Host to) { cuts_.insert({from, to}); }
+  void Heal(Host from, Host to) { cuts_.erase({from, to}); }
 
   // --- calls on sockets, non-blocking, for either end ---------------------------------
   // Several may listen on a port; a connection goes to any of them.
-  int Listen(uint16_t port);
-  // The client's socket, or -ECONNREFUSED. `from`: its address, in host order.
-  int Connect(uint16_t port, uint32_t from = INADDR_LOOPBACK);
+  int Listen(uint16_t port, Host host = kLoopback);
+  // A socket for ConnectSocket.
+  int OpenSocket(Host host);
+  // ECONNREFUSED when nobody listens; EAGAIN while either way is cut, since a handshake needs both.
+  IoResult ConnectSocket(int fd, Address to);
+  // The two above at once: the client's socket, or the negative error.
+  int Connect(Address to, Host from = kLoopback);
+  int Connect(uint16_t port, Host from = kLoopback) { return Connect({kLoopback, port}, from); }
   uint16_t LocalPort(int fd) const { return SocketOf(fd).port; }
   // Accept fails with this from now on; 0: it works again.
   void SetAcceptError(int error) { accept_error_ = error; }
@@ -78,9 +92,10 @@ class SimNetwork {
   struct Pipe {
     std::string bytes;
     size_t capacity_bytes = 0;
+    Host host = kLoopback;
   };
   // The read end's descriptor; the write end's is the next number.
-  int OpenPipe(size_t capacity_bytes);
+  int OpenPipe(size_t capacity_bytes, Host host = kLoopback);
   Pipe& PipeOf(int read_fd) { return pipes_.at(read_fd); }
   void ClosePipe(int read_fd) { pipes_.erase(read_fd); }
 
@@ -90,9 +105,8 @@ class SimNetwork {
  private:
   struct Socket {
     bool listening = false;
-    bool of_server = false;
     uint16_t port = 0;
-    uint32_t address = INADDR_LOOPBACK;
+    Host host = kLoopback;
     std::deque<std::shared_ptr<Socket>> backlog;  // a listener's
 
     std::shared_ptr<Socket> peer;
@@ -102,7 +116,7 @@ class SimNetwork {
     bool end_delivered = false;  // to the peer
     bool end_received = false;
     bool read_shut = false;
-    bool reset = false;
+    bool reset = false;   // a peer that is not reset yet lies behind a cut
     bool closed = false;  // no descriptor names it any more
     bool reset_on_close = false;
   };
@@ -110,9 +124,11 @@ class SimNetwork {
 
   int AllocateFd(SocketPtr socket);
   Socket& SocketOf(int fd) const { return *sockets_.at(fd); }
-  static bool MayDeliver(const Socket& socket, size_t buffer_bytes);
+  bool IsCut(Host from, Host to) const { return !cuts_.empty() && cuts_.contains({from, to}); }
+  bool MayDeliver(const Socket& socket) const;
   void Deliver(Socket& socket);
-  static void Reset(Socket& socket);
+  // Resets `socket`, and its peer unless the way there is cut.
+  void Reset(Socket& socket);
   // Forgets connections on which nothing can happen any more.
   void Sweep();
   size_t MaybeShorten(size_t size_bytes);
@@ -122,6 +138,7 @@ class SimNetwork {
   std::map<int, SocketPtr> sockets_;
   std::map<int, Pipe> pipes_;
   std::vector<SocketPtr> connections_;  // both ends of each
+  std::set<std::pair<Host, Host>> cuts_;
   int next_pipe_fd_ = 2 * kFirstFd;
   uint16_t next_client_port_ = 40'000;
   int accept_error_ = 0;

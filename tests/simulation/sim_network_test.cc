@@ -110,14 +110,69 @@ TEST_F(SimNetworkTest, DescriptorsAreReusedLowestFirst) {
   EXPECT_EQ(again, client_);
 }
 
-TEST_F(SimNetworkTest, WithTheServerGoneClientsFindOutAndCannotComeBack) {
-  network_.DropServer();
-  EXPECT_FALSE(network_.IsOpen(server_));
-  char byte;
-  EXPECT_EQ(network_.Receive(client_, &byte, 1), IoResult::Error(ECONNRESET));
-  EXPECT_EQ(network_.Connect(9092), -ECONNREFUSED);
-  network_.Close(client_);
-  EXPECT_EQ(network_.open_sockets(), 0u);
+// A client on one host, connected to a server on another.
+class SimHostsTest : public SimNetworkTest {
+ protected:
+  static constexpr Host kNear = NumberedHost(1);
+  static constexpr Address kFar = {NumberedHost(2), 9092};
+
+  IoResult ReceiveByte(int fd) {
+    char byte;
+    return network_.Receive(fd, &byte, 1);
+  }
+
+  const int far_listener_ = network_.Listen(kFar.port, kFar.host);
+  const int near_ = network_.Connect(kFar, kNear);
+  const int far_ = network_.Accept(far_listener_).bytes();
+};
+
+TEST_F(SimHostsTest, WithTheServerGoneClientsFindOutAndCannotComeBack) {
+  const size_t open_count = network_.open_sockets();
+  network_.DropHost(kFar.host);
+  EXPECT_FALSE(network_.IsOpen(far_));
+  EXPECT_EQ(ReceiveByte(near_), IoResult::Error(ECONNRESET));
+  EXPECT_EQ(network_.Connect(kFar, kNear), -ECONNREFUSED);
+  network_.Close(near_);
+  EXPECT_EQ(network_.open_sockets(), open_count - 3);
+}
+
+TEST_F(SimHostsTest, OtherHostsKeepTheirConnectionsAndPipes) {
+  network_.OpenPipe(100, kNear);
+  network_.OpenPipe(100, kFar.host);
+  network_.DropHost(kFar.host);
+  EXPECT_EQ(network_.open_pipes(), 1u);
+  network_.Send(client_, "x");
+  DeliverAll();
+  EXPECT_EQ(Read(server_), "x");
+}
+
+TEST_F(SimHostsTest, ACutHoldsBytesOfOneDirectionUntilItIsHealed) {
+  network_.Cut(kNear, kFar.host);
+  network_.Send(near_, "a");
+  network_.Send(far_, "b");
+  DeliverAll();
+  EXPECT_EQ(Read(far_), "");
+  EXPECT_EQ(Read(near_), "b");
+  network_.Heal(kNear, kFar.host);
+  DeliverAll();
+  EXPECT_EQ(Read(far_), "a");
+}
+
+TEST_F(SimHostsTest, AConnectNeedsBothDirections) {
+  network_.Cut(kFar.host, kNear);
+  EXPECT_EQ(network_.Connect(kFar, kNear), -EAGAIN);
+  EXPECT_GE(network_.Connect(kFar, NumberedHost(3)), 0);
+}
+
+TEST_F(SimHostsTest, AHostThatDiesBehindACutIsSilentUntilTheCutIsHealed) {
+  network_.Cut(kFar.host, kNear);
+  network_.DropHost(kFar.host);
+  EXPECT_TRUE(network_.Send(near_, "x").ok());
+  DeliverAll();
+  EXPECT_TRUE(ReceiveByte(near_).would_block());
+  network_.Heal(kFar.host, kNear);
+  DeliverAll();
+  EXPECT_EQ(ReceiveByte(near_), IoResult::Error(ECONNRESET));
 }
 
 TEST_F(SimNetworkTest, ClosedConnectionsLeaveNothingBehind) {

@@ -1,5 +1,6 @@
 #include "tests/simulation/sim_ring.h"
 
+#include <arpa/inet.h>
 #include <poll.h>
 
 #include <algorithm>
@@ -121,7 +122,11 @@ void SimRing::PollWritable(Token token, int socket_fd) {
 }
 
 void SimRing::Connect(Token token, int socket_fd, const sockaddr* address, socklen_t address_size) {
-  Queue(Kind::kConnect, token, socket_fd);
+  sockaddr_in peer = {};
+  CHECK(address->sa_family == AF_INET && address_size >= sizeof(peer));
+  std::memcpy(&peer, address, sizeof(peer));
+  Queue(Kind::kConnect, token, socket_fd).peer = {ntohl(peer.sin_addr.s_addr),
+                                                  ntohs(peer.sin_port)};
 }
 
 void SimRing::Cancel(Token token, Token target) { Queue(Kind::kCancel, token, -1).target = target; }
@@ -158,6 +163,11 @@ void SimRing::SyncFile(Token token, const File& file) {
 
 // --- inline calls -----------------------------------------------------------------
 
+IoResult SimRing::OpenSocket(int address_family) {
+  if (address_family != AF_INET) return IoResult::Error(EAFNOSUPPORT);
+  return IoResult::Bytes(network_.OpenSocket(host_));
+}
+
 IoResult SimRing::SendFileNow(int socket_fd, const File& file, int64_t position, size_t size_bytes,
                               bool more_follows) {
   if ((network_.PollEvents(socket_fd) & POLLOUT) == 0) return IoResult::Error(EAGAIN);
@@ -180,7 +190,7 @@ IoResult SimRing::SplicePipeToSocketNow(const PipeFds& pipe, int socket_fd, size
 absl::StatusOr<PipeFds> SimRing::OpenPipe(size_t capacity_bytes) {
   if (open_pipes_ >= options_.max_pipes) return absl::ResourceExhaustedError("pipe: no more");
   ++open_pipes_;
-  const int fd = network_.OpenPipe(capacity_bytes);
+  const int fd = network_.OpenPipe(capacity_bytes, host_);
   return PipeFds{fd, fd + 1, capacity_bytes};
 }
 
@@ -424,9 +434,12 @@ bool SimRing::Attempt(Operation& operation) {
       Complete(operation, IoResult::Bytes(static_cast<int32_t>(events)));
       return true;
     }
-    case Kind::kConnect:
-      Complete(operation, IoResult::Error(ECONNREFUSED));
+    case Kind::kConnect: {
+      const IoResult connected = network_.ConnectSocket(operation.fd, operation.peer);
+      if (connected.would_block()) return false;
+      Complete(operation, connected);
       return true;
+    }
     case Kind::kCancel:
       return AttemptCancel(operation);
     case Kind::kSplice:

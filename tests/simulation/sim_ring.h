@@ -56,8 +56,8 @@ class SimRing final : public uring::Ring {
     size_t worker_count = 4;
   };
 
-  SimRing(uint64_t seed, const Options& options, SimNetwork& network)
-      : random_(seed), options_(options), network_(network) {}
+  SimRing(uint64_t seed, const Options& options, SimNetwork& network, Host host = kLoopback)
+      : random_(seed), options_(options), network_(network), host_(host) {}
   ~SimRing() override = default;
 
   absl::Status Attach() override { return absl::OkStatus(); }
@@ -81,7 +81,7 @@ class SimRing final : public uring::Ring {
                            bool more_follows) override;
   void Poll(uring::Token token, int fd, uint32_t poll_mask) override;
   void PollWritable(uring::Token token, int socket_fd) override;
-  // Refuses: the simulated peers connect by SimNetwork::Connect.
+  // To an IPv4 address. Stays under way while the way is cut.
   void Connect(uring::Token token, int socket_fd, const sockaddr* address,
                socklen_t address_size) override;
   void Cancel(uring::Token token, uring::Token target) override;
@@ -92,6 +92,7 @@ class SimRing final : public uring::Ring {
   void WriteFile(uring::Token token, const File& file, int64_t position, const iovec* parts,
                  int part_count) override;
   void SyncFile(uring::Token token, const File& file) override;
+  IoResult OpenSocket(int address_family) override;
   IoResult SendFileNow(int socket_fd, const File& file, int64_t position, size_t size_bytes,
                        bool more_follows) override;
   IoResult SplicePipeToSocketNow(const uring::PipeFds& pipe, int socket_fd, size_t size_bytes,
@@ -150,6 +151,7 @@ class SimRing final : public uring::Ring {
     std::function<bool()> acknowledged;  // what its notification waits for
     uint32_t poll_mask = 0;
     uring::Token target;
+    Address peer;
     FileRef file;
     int64_t position = 0;
     const iovec* vector = nullptr;
@@ -179,6 +181,7 @@ class SimRing final : public uring::Ring {
   Random random_;
   const Options options_;
   SimNetwork& network_;
+  const Host host_;
   Operations operations_;
   std::deque<uring::Completion> ready_;
   std::vector<Operations::iterator> cancelled_;  // by the cancel being attempted

@@ -2,6 +2,8 @@
 // from a seed, and moves the clock: a run of many threads that happens in one,
 // and again exactly so for the same seed.
 //
+// While no actor finds anything to do, the clock jumps to the next deadline.
+//
 // Threads: one.
 // Borrows: everything it calls, and the clock.
 #ifndef GYRE_TESTS_SIMULATION_SIM_SCHEDULER_H_
@@ -10,82 +12,72 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <set>
 #include <string>
-#include <utility>
 
 #include "engine/base/manual_clock.h"
 #include "engine/base/random.h"
 #include "engine/concurrent/thread_runner.h"
+#include "tests/simulation/sim_host.h"
 
 namespace gyre::sim {
+
+struct ActorOptions {
+  Host host = kLoopback;
+  // When the actor must run although nothing has happened. Empty: the actor may look at the clock
+  // at any time, so idle time passes a millisecond at a time.
+  std::function<int64_t()> next_deadline_ns;
+  // Runs after each step of the actor, and checks the state that the actor changes. May be empty.
+  std::function<void()> check_invariants;
+};
+
+// The options of an actor that never waits for a time.
+inline ActorOptions Untimed(Host host = kLoopback) {
+  return {.host = host, .next_deadline_ns = [] { return ThreadBody::kNever; }};
+}
 
 class SimScheduler {
  public:
   SimScheduler(uint64_t seed, ManualClock& clock) : random_(seed), clock_(clock) {}
 
   // `step` does a little and says whether it did anything.
-  void Add(std::string name, std::function<bool()> step) {
-    actors_.push_back({std::move(name), std::move(step), nullptr});
-  }
+  void Add(std::string name, std::function<bool()> step, ActorOptions options = {});
   // A thread: one turn, and if that found nothing to do, a wait that does not
-  // wait, as after a wake-up without a reason.
-  void AddThread(std::string name, ThreadBody& body, ThreadWaiter* waiter = nullptr) {
-    Actor& actor = AddActor();
-    actor = {std::move(name),
-             [this, &body, waiter] {
-               const int64_t now_ns = clock_.NowNs();
-               if (body.RunOnce(now_ns)) return true;
-               if (waiter != nullptr) waiter->Wait(now_ns, now_ns);
-               return false;
-             },
-             &body};
-  }
-  // The thread has ended. Not called by its own step.
-  void RemoveThread(const ThreadBody& body) {
-    for (Actor& actor : actors_) {
-      if (actor.body == &body) actor = {"", [] { return false; }, nullptr};
-    }
-  }
-  void Clear() { actors_.clear(); }
+  // wait, as after a wake-up without a reason. The body names the deadline.
+  void AddThread(std::string name, ThreadBody& body, ThreadWaiter* waiter = nullptr,
+                 ActorOptions options = {});
+  // A step may remove other actors, but not its own.
+  void RemoveThread(const ThreadBody& body);
+  void RemoveHost(Host host);
 
-  // Until `done` or `max_steps`; the answer is done's. While nobody finds
-  // anything to do, time passes faster.
-  bool RunUntil(const std::function<bool()>& done, uint64_t max_steps) {
-    uint64_t idle_steps = 0;
-    for (uint64_t step = 0; step < max_steps; ++step) {
-      if (done()) return true;
-      Actor& actor = actors_[random_.Below(actors_.size())];
-      idle_steps = actor.step() ? 0 : idle_steps + 1;
-      clock_.AdvanceNs(static_cast<int64_t>(random_.Below(10'000)));
-      if (idle_steps > 8 * actors_.size()) {
-        clock_.AdvanceMs(1);
-        idle_steps = 0;
-      }
-      ++steps_;
-    }
-    return done();
-  }
+  // The actors of a paused host get no step, as after SIGSTOP. Its sockets still take bytes.
+  void Pause(Host host) { paused_.insert(host); }
+  void Resume(Host host) { paused_.erase(host); }
+
+  // Until `done` or `max_steps`; the answer is done's.
+  bool RunUntil(const std::function<bool()>& done, uint64_t max_steps);
   uint64_t steps() const { return steps_; }
 
  private:
   struct Actor {
     std::string name;
-    std::function<bool()> step;
+    std::function<bool()> step;  // empty: the actor has ended
+    ActorOptions options;
     const ThreadBody* body = nullptr;
   };
 
-  // In the place of one that has ended, so that those do not take everybody's turns.
-  Actor& AddActor() {
-    for (Actor& actor : actors_) {
-      if (actor.name.empty()) return actor;
-    }
-    return actors_.emplace_back();
-  }
+  // Takes the place of an actor that has ended, so that such places do not use up the turns.
+  Actor& AddActor();
+  bool MayRun(const Actor& actor) const;
+  bool Step(const Actor& actor);
+  // The time to the next deadline, and at least 1. Also 1 if no actor has a deadline.
+  int64_t IdleMs() const;
 
   Random random_;
   ManualClock& clock_;
   // Grows while a step runs, which must not move.
   std::deque<Actor> actors_;
+  std::set<Host> paused_;
   uint64_t steps_ = 0;
 };
 

@@ -5,7 +5,10 @@
 #define GYRE_TESTS_SIMULATION_SIM_SEEDS_H_
 
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
+#include <map>
+#include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/numbers.h"
@@ -30,6 +33,22 @@ inline uint64_t ForEachSeed(uint64_t first, uint64_t count,
     run(seed);
   }
   return count;
+}
+
+// Counts by name, over all runs of a test.
+using Outcome = std::map<std::string, int64_t>;
+
+// As ForEachSeed, and prints the counts. Warnings are not logged, because faults are the point.
+template <typename World>
+Outcome RunSeeds(void (*run)(uint64_t seed, const World& world, Outcome& total), uint64_t first,
+                 uint64_t count, const World& world) {
+  FLAGS_minloglevel = google::GLOG_ERROR;
+  Outcome total;
+  std::string text = absl::StrCat(
+      ForEachSeed(first, count, [&](uint64_t seed) { run(seed, world, total); }), " seeds");
+  for (const auto& [name, value] : total) absl::StrAppend(&text, ", ", value, " ", name);
+  std::puts(text.c_str());
+  return total;
 }
 
 }  // namespace gyre::sim

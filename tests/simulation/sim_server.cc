@@ -72,9 +72,9 @@ SimServer::SimServer(uint64_t seed, const SimServerOptions& options, const Clock
       request_metrics_(nullptr, {}),
       channel_(options.queued_max_requests, clock, memory_, options.lanes),
       frame_decoder_(options.processor.connection.socket_request_max_bytes),
-      listen_fd_(network.Listen(options.port)) {
-  listener_.bound = {"SIM", "127.0.0.1", options.port};
-  listener_.advertised_host = "127.0.0.1";
+      listen_fd_(network.Listen(options.port, options.actors.host)) {
+  listener_.bound = {"SIM", HostText(options.actors.host), options.port};
+  listener_.advertised_host = listener_.bound.host;
   listener_.advertised_port = options.port;
   listener_.frame_decoder = &frame_decoder_;
   listener_.login = options.login;
@@ -84,14 +84,19 @@ SimServer::~SimServer() { Halt(); }
 
 void SimServer::Halt() {
   if (!std::exchange(running_, false)) return;
-  acceptor_->OnThreadStop();
-  for (const auto& processor : processors_) processor->OnThreadStop();
-  for (const auto& processor : retiring_) processor->OnThreadStop();
+  const auto end = [this](ThreadBody& body) {
+    scheduler_->RemoveThread(body);
+    body.OnThreadStop();
+  };
+  end(*acceptor_);
+  for (const auto& processor : processors_) end(*processor);
+  for (const auto& processor : retiring_) end(*processor);
+  for (const auto& worker : workers_) end(*worker);
   network_.Close(listen_fd_);
 }
 
 std::unique_ptr<SimRing> SimServer::MakeRing() {
-  return std::make_unique<SimRing>(random_.Next(), options_.ring, network_);
+  return std::make_unique<SimRing>(random_.Next(), options_.ring, network_, options_.actors.host);
 }
 
 void SimServer::AddProcessor(std::unique_ptr<ProcessorSeat> seat) {
@@ -103,7 +108,8 @@ void SimServer::AddProcessor(std::unique_ptr<ProcessorSeat> seat) {
   processor.EnqueueOptions(connection_options_);
   processor.OnThreadStart();
   CHECK(processor.AwaitStart().ok()) << processor.AwaitStart();
-  scheduler_->AddThread(absl::StrCat("processor-", processor.index()), processor, &processor);
+  scheduler_->AddThread(absl::StrCat("processor-", processor.index()), processor, &processor,
+                        options_.actors);
   processor_set_.Add(seat.get());
   seats_.push_back(std::move(seat));
 }
@@ -127,8 +133,9 @@ void SimServer::Start(RequestHandler& handler, SimScheduler& scheduler) {
     workers_.push_back(std::make_unique<HandlerWorker>(channel_, handler, clock_));
   }
   acceptor_->OnThreadStart();
-  scheduler.AddThread("acceptor", *acceptor_, acceptor_.get());
-  for (const auto& worker : workers_) scheduler.AddThread("handler", *worker);
+  scheduler.AddThread("acceptor", *acceptor_, acceptor_.get(), options_.actors);
+  for (const auto& worker : workers_)
+    scheduler.AddThread("handler", *worker, nullptr, options_.actors);
 }
 
 std::unique_ptr<ProcessorSeat> SimServer::TakeSeat(const ProcessorSeat& seat) {
@@ -141,6 +148,7 @@ std::unique_ptr<ProcessorSeat> SimServer::TakeSeat(const ProcessorSeat& seat) {
 
 // As ProcessorPool does it.
 bool SimServer::ResizeStep() {
+  if (!running_) return false;
   for (auto it = retiring_.begin(); it != retiring_.end(); ++it) {
     Processor& processor = **it;
     if (!processor.retired()) continue;

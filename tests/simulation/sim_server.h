@@ -3,7 +3,7 @@
 //
 // Threads: one.
 // Owns: acceptor, processors, channel, handler workers and their memory.
-// Borrows: network, scheduler's clock and handler; they outlive it.
+// Borrows: network, scheduler, clock and handler; they outlive it.
 #ifndef GYRE_TESTS_SIMULATION_SIM_SERVER_H_
 #define GYRE_TESTS_SIMULATION_SIM_SERVER_H_
 
@@ -46,6 +46,7 @@ struct SimServerOptions {
   ProcessorOptions processor;
   SimRing::Options ring;
   LoginOptions login;
+  ActorOptions actors;  // the server's host, and the check after each step of its threads
 
   // Bounds that a few small requests reach, drawn from the seed.
   static SimServerOptions Tight(uint64_t seed);
@@ -74,7 +75,7 @@ class SimServer {
   // requests are answered. done() tells when all are gone.
   void BeginStop(bool drain);
   bool stopped() const;
-  // The bodies end where they are, as when the machine goes down.
+  // The bodies end where they are and leave the scheduler, as when the machine goes down.
   void Halt();
   int64_t Metric(absl::string_view name) const { return registry_.Value(name).value_or(-1); }
   int64_t connections() const {
