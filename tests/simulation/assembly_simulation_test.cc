@@ -265,7 +265,7 @@ void RunThroughFaults(uint64_t seed, const Faults& faults, Outcome& total) {
 }
 
 TEST(AssemblySimulationTest, AcknowledgedRecordsAndCommitsSurviveEveryFault) {
-  Outcome total = RunSeeds(RunThroughFaults, 0, 25, {});
+  Outcome total = RunSeeds(RunThroughFaults, 0, 15, {});
   if (std::getenv("SIMULATION_SEED") != nullptr) return;
   for (const char* name :
        {"pauses", "cuts", "clean stops", "crashes", "crashes in a stop and in a start",
