@@ -111,3 +111,15 @@ gyre_cc_library(
     srcs = ["thread_priority.cc"],
     hdrs = ["thread_priority.h"],
 )
+
+gyre_cc_library(
+    name = "thread_factory",
+    srcs = ["thread_factory.cc"],
+    hdrs = ["thread_factory.h"],
+    deps = [
+        ":event_count",
+        ":thread_runner",
+        "//engine/base:clock",
+        "//tools/third_party:absl",
+    ],
+)

@@ -83,7 +83,7 @@ void Describe(const PartitionLog& log, std::set<std::string>* lines) {
 class DataFormatTest : public testing::TestWithParam<std::string>, public BrokerHarness {
  protected:
   void SetUp() override {
-    const std::string parent = options.log_dir.substr(0, options.log_dir.rfind('/'));
+    const std::string parent = options.broker.log_dir.substr(0, options.broker.log_dir.rfind('/'));
     const std::string command =
         absl::StrCat("tar -xzf ", kHere, "/", GetParam(), kSuffix, " -C ", parent);
     ASSERT_EQ(std::system(command.c_str()), 0) << command;

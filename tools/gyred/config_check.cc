@@ -41,7 +41,7 @@ absl::Status CheckNetwork(const BrokerServerOptions& options) {
 }
 
 absl::Status CheckSasl(const BrokerServerOptions& options) {
-  const SecuritySettings& security = options.broker.security;
+  const SecuritySettings& security = options.broker.config.security;
   for (const auto& [key, path] : security.entries()) {
     if (key.ends_with("sasl.jaas.file")) GYRE_RETURN_IF_ERROR(CheckPrivate(path), key);
   }
@@ -99,9 +99,9 @@ absl::Status CheckPlace(const std::string& path) {
 
 absl::Status CheckData(const BrokerServerOptions& options) {
   DataDirectoryOptions directory;
-  directory.node_id = options.broker.node_id;
-  directory.cluster_id = options.cluster_id;
-  for (const std::string& path : DirectorySet::SplitPaths(options.log_dir)) {
+  directory.node_id = options.broker.config.node_id;
+  directory.cluster_id = options.broker.cluster_id;
+  for (const std::string& path : DirectorySet::SplitPaths(options.broker.log_dir)) {
     absl::Status status = CheckPlace(path);
     if (status.ok()) status = DataDirectory::Check(FileSystem::Real(), path, directory);
     if (status.ok()) continue;
@@ -125,13 +125,14 @@ absl::Status CheckAddressLimits(const SocketServerOptions& network) {
 absl::Status CheckConfig(const BrokerServerOptions& options) {
   ProblemList problems;
   problems.Add(CheckAuthenticationRequired(options));
-  problems.Add(CheckAclSettings(options.broker.security));
+  problems.Add(CheckAclSettings(options.broker.config.security));
   problems.Add(CheckNetwork(options));
   problems.Add(CheckAdmin(options));
-  problems.Add(ParseAdminHostNames(options.broker.security.Text("admin.host.names")).status(),
-               "--admin_host_names");
+  problems.Add(
+      ParseAdminHostNames(options.broker.config.security.Text("admin.host.names")).status(),
+      "--admin_host_names");
   problems.Add(CheckSasl(options));
-  problems.Add(CheckTls(options.broker.security, options.network.listeners));
+  problems.Add(CheckTls(options.broker.config.security, options.network.listeners));
   if (!options.takeover.socket.empty()) problems.Add(CheckTakeoverSocket(options.takeover.socket));
   problems.Add(CheckData(options));
   return problems.status();

@@ -60,7 +60,7 @@ Needs NeedsOf(const BrokerServerOptions& options) {
   if (!options.uring_hidden.Has(uring::Feature::kRegisteredBuffers)) {
     needs.locked_buffer_bytes = ProcessorCount(network) * plan.slab_bytes;
   }
-  needs.requires_registered_buffers = options.require_registered_buffers;
+  needs.requires_registered_buffers = options.network.require_registered_buffers;
   needs.thread_count = ring_count + network.num_io_threads;
   if (network.max_connections != INT32_MAX) needs.connection_count = network.max_connections;
   needs.listen_backlog_size = network.sockets.listen_backlog_size;
@@ -75,8 +75,8 @@ Facts Gather(const BrokerServerOptions& options) {
   facts.config = CheckConfig(options);
   facts.exposures = ExposureWarnings(options);
   facts.kernel = GatherKernel(options.uring_hidden);
-  for (const std::string& path : DirectorySet::SplitPaths(options.log_dir)) {
-    facts.disks.push_back(GatherDisk(path, options.min_free_bytes));
+  for (const std::string& path : DirectorySet::SplitPaths(options.broker.log_dir)) {
+    facts.disks.push_back(GatherDisk(path, options.broker.min_free_bytes));
   }
   HostNames hosts;
   int broker_pid = 0;

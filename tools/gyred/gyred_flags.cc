@@ -54,7 +54,7 @@ FlagValues LastingFlags(const FlagRegistry& flags) {
 absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags) {
   BrokerServerOptions options;
   GYRE_RETURN_IF_ERROR(flags.Apply(options));
-  GYRE_ASSIGN_OR_RETURN(options.broker.security,
+  GYRE_ASSIGN_OR_RETURN(options.broker.config.security,
                         SecurityFromFlags(flags, options.network.listeners));
   ShareLocalhost(options);
   GYRE_RETURN_IF_ERROR(FitLargestRequest(options));

@@ -87,6 +87,7 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/concurrent:event_count",
         "//engine/concurrent:mutex",
+        "//engine/concurrent:thread_factory",
         "//engine/concurrent:thread_runner",
         "//tools/third_party:absl",
     ],
