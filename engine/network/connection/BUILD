@@ -179,9 +179,12 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "courier",
-    srcs = ["courier.cc"],
-    hdrs = ["courier.h"],
+    name = "push_sender",
+    srcs = ["push_sender.cc"],
+    hdrs = [
+        "courier.h",
+        "push_sender.h",
+    ],
     deps = [
         ":connection_table",
         ":new_connection",
@@ -191,7 +194,7 @@ gyre_cc_library(
         "//engine/network/push:connection_notices",
         "//engine/network/push:delivery_round",
         "//engine/network/push:peer_handle",
-        "//engine/network/push:post_office",
+        "//engine/network/push:push_router",
         "//engine/network/request",
         "//engine/network/request:session",
         "//tools/third_party:glog",

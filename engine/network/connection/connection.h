@@ -193,8 +193,9 @@ class Connection {
     linked_ = true;
     expects_pushes_ = true;
   }
-  // A parcel of pushes counts in ready() but not in in_flight().
-  void OnParcelDone() { --ready_; }
+  // A push batch counts in ready() but not in in_flight().
+  void OnPushBatchDone() { --ready_; }
+  void OnParcelDone() { OnPushBatchDone(); }  // the released name
   void OnHalfCloseTold(bool keeps_sending) {
     half_close_told_ = true;
     keeps_sending_ = keeps_sending;
@@ -332,7 +333,7 @@ class Connection {
   int64_t unparsed_bytes_ = 0;
   int64_t in_flight_bytes_ = 0;
   int32_t in_flight_ = 0;  // handed over and not yet sent
-  int32_t ready_ = 0;      // of those, and parcels: may be sent now
+  int32_t ready_ = 0;      // of those, and batches: may be sent now
   int32_t zero_copy_pending_ = 0;
   int32_t throttles_ = 0;   // started and not ended
   int16_t operations_ = 0;  // in the kernel

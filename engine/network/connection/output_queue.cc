@@ -33,22 +33,22 @@ void OutputQueue::TellPeerFinished() {
   }
 }
 
-ConnectionRequest* OutputQueue::LastBeforeLetter(uint64_t number) const {
+ConnectionRequest* OutputQueue::LastBeforePush(uint64_t number) const {
   ConnectionRequest* next = first_unready_;
-  while (next != nullptr && (next->is_parcel || next->RepliedBeforeLetter(number))) {
+  while (next != nullptr && (next->is_parcel || next->RepliedBeforePush(number))) {
     next = next->next_in_order;
   }
   if (next == nullptr) return last_;
   return next == first_ ? nullptr : next->previous_in_order;
 }
 
-void OutputQueue::InsertAfter(ConnectionRequest* previous, ConnectionRequest* parcel) {
+void OutputQueue::InsertAfter(ConnectionRequest* previous, ConnectionRequest* batch) {
   ConnectionRequest* const next =
-      std::exchange(previous == nullptr ? first_ : previous->next_in_order, parcel);
-  (next == nullptr ? last_ : next->previous_in_order) = parcel;
-  parcel->previous_in_order = previous;
-  parcel->next_in_order = next;
-  if (first_unready_ == next) first_unready_ = parcel;
+      std::exchange(previous == nullptr ? first_ : previous->next_in_order, batch);
+  (next == nullptr ? last_ : next->previous_in_order) = batch;
+  batch->previous_in_order = previous;
+  batch->next_in_order = next;
+  if (first_unready_ == next) first_unready_ = batch;
 }
 
 int32_t OutputQueue::MarkReady(ConnectionRequest* request) {

@@ -1,6 +1,6 @@
 // The requests of one connection that are in flight, in their order, and how far
 // the oldest response has been sent. Responses may become ready in any order; they
-// leave in this one. Parcels of pushes are inserted ahead of the unanswered requests.
+// leave in this one. Push batches are inserted ahead of the unanswered requests.
 //
 // Threads: owner (the connection's processor).
 // Owns: nothing; requests are pooled by the processor.
@@ -30,10 +30,10 @@ class OutputQueue {
 
   // A request was handed over: it will be answered after those before it.
   void Push(ConnectionRequest* request);
-  // The entry behind which the push of letter `number` belongs; null: the push goes first.
-  ConnectionRequest* LastBeforeLetter(uint64_t number) const;
-  // `previous` is the result of LastBeforeLetter. The parcel still needs MarkReady.
-  void InsertAfter(ConnectionRequest* previous, ConnectionRequest* parcel);
+  // The entry behind which push `number` belongs; null: the push goes first.
+  ConnectionRequest* LastBeforePush(uint64_t number) const;
+  // `previous` is the result of LastBeforePush. The batch still needs MarkReady.
+  void InsertAfter(ConnectionRequest* previous, ConnectionRequest* batch);
   // Its response is here. How many more requests may leave now.
   int32_t MarkReady(ConnectionRequest* request);
 
@@ -87,6 +87,9 @@ class OutputQueue {
   ConnectionRequest* Pop();
 
   bool empty() const { return first_ == nullptr; }
+
+  // The released name.
+  ConnectionRequest* LastBeforeLetter(uint64_t number) const { return LastBeforePush(number); }
 
  private:
   ConnectionRequest* first_ = nullptr;

@@ -30,19 +30,19 @@ std::pair<int, int64_t> ShedRank(const ConnectionSlot& slot) {
 
 }  // namespace
 
-Closer::Closer(Settler& settler, const Turn& turn, uring::Ring& ring, ConnectionTable& table,
-               ProcessorSeat& seat, const ProcessorOptions& options, RequestMemory& request_memory,
-               AnswerMemory& answer_memory, Receiver& receiver, Responder& responder,
-               Dispatcher& dispatcher, Deadlines& deadlines, CloseLog& close_log,
-               NetworkThread& thread, NetworkMetrics& metrics)
-    : settler_(settler),
+Closer::Closer(ConnectionDriver& driver, const Turn& turn, uring::Ring& ring,
+               ConnectionTable& table, ProcessorSeat& seat, const ProcessorOptions& options,
+               RequestMemory& request_memory, ResponseMemory& response_memory, Receiver& receiver,
+               Responder& responder, Dispatcher& dispatcher, Deadlines& deadlines,
+               CloseLog& close_log, NetworkThread& thread, NetworkMetrics& metrics)
+    : driver_(driver),
       turn_(turn),
       ring_(ring),
       table_(table),
       seat_(seat),
       options_(options),
       request_memory_(request_memory),
-      answer_memory_(answer_memory),
+      response_memory_(response_memory),
       receiver_(receiver),
       responder_(responder),
       dispatcher_(dispatcher),
@@ -50,7 +50,7 @@ Closer::Closer(Settler& settler, const Turn& turn, uring::Ring& ring, Connection
       close_log_(close_log),
       thread_(thread),
       metrics_(metrics),
-      courier_(responder.courier()) {}
+      push_sender_(responder.push_sender()) {}
 
 // The kernel resets a closed socket that receives bytes, and the reset drops the answers that the
 // peer has not taken. So only the sending side ends here. Input is discarded until the peer has
@@ -90,8 +90,8 @@ void Closer::Shutdown(ConnectionSlot& slot) {
   connection.OnShutdownDone();
   deadlines_.EndThrottling(slot);
   deadlines_.Cancel(slot);
-  if (courier_ != nullptr) courier_->Disconnect(slot);
-  if (courier_ != nullptr && CutsPushesOff(slot)) {
+  if (push_sender_ != nullptr) push_sender_->Disconnect(slot);
+  if (push_sender_ != nullptr && CutsPushesOff(slot)) {
     // A FIN would look like the end of a complete stream.
     ring_.SetResetOnClose(slot.fd);
   } else {
@@ -148,8 +148,8 @@ void Closer::CloseSocket(ConnectionSlot& slot) {
   responder_.Abandon(slot);
   RequestMemory::Account memory(request_memory_, slot);
   slot.receive.Clear(memory);
-  answer_memory_.TakeStream(slot).reset();
-  answer_memory_.CountAhead(slot);
+  response_memory_.TakeStream(slot).reset();
+  response_memory_.CountAhead(slot);
   dispatcher_.DropNextRequest(slot);
   request_memory_.ReturnGrant(slot);
   ring_.Close(slot.fd);
@@ -164,7 +164,7 @@ void Closer::CloseSocket(ConnectionSlot& slot) {
 }
 
 void Closer::Free(ConnectionSlot& slot) {
-  if (courier_ != nullptr) Courier::Release(slot.session);
+  if (push_sender_ != nullptr) PushSender::Release(slot.session);
   table_.Release(&slot);
 }
 
@@ -180,7 +180,7 @@ void Closer::Shed() {
   metrics_.connections_shed.Increment();
   close_log_.Log(*victim, "its place is needed, and it was used least recently");
   victim->connection.Abort(CloseReason::kShed);
-  settler_.Settle(*victim);
+  driver_.Advance(*victim);
 }
 
 void Closer::CloseAll() {
@@ -188,14 +188,14 @@ void Closer::CloseAll() {
   table_.ForEach([this](ConnectionSlot& slot) {
     slot.connection.Abort(CloseReason::kStopped);
     if (slot.connection.shutdown_done() && !slot.connection.closed()) ResetIfPinned(slot);
-    settler_.Settle(slot);
+    driver_.Advance(slot);
   });
 }
 
 void Closer::Drop(NewConnection connection, CloseReason reason) {
   ring_.Close(connection.fd);
   if (connection.migration != nullptr) {
-    if (courier_ != nullptr) courier_->Drop(*connection.migration, reason);
+    if (push_sender_ != nullptr) push_sender_->Drop(*connection.migration, reason);
     request_memory_.Release(*connection.migration);
     metrics_.connections_closed.Increment();
     metrics_.connections.Decrement();

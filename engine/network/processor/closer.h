@@ -9,19 +9,19 @@
 #include <cstdint>
 
 #include "engine/network/connection/connection_table.h"
-#include "engine/network/connection/courier.h"
 #include "engine/network/connection/new_connection.h"
+#include "engine/network/connection/push_sender.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/network_threads.h"
-#include "engine/network/processor/answer_memory.h"
 #include "engine/network/processor/close_log.h"
+#include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/deadlines.h"
 #include "engine/network/processor/dispatcher.h"
 #include "engine/network/processor/processor_seat.h"
 #include "engine/network/processor/receiver.h"
 #include "engine/network/processor/request_memory.h"
 #include "engine/network/processor/responder.h"
-#include "engine/network/processor/settler.h"
+#include "engine/network/processor/response_memory.h"
 #include "engine/network/processor/turn.h"
 #include "engine/network/server_options.h"
 #include "engine/uring/ring.h"
@@ -30,9 +30,9 @@ namespace gyre {
 
 class Closer {
  public:
-  Closer(Settler& settler, const Turn& turn, uring::Ring& ring, ConnectionTable& table,
+  Closer(ConnectionDriver& driver, const Turn& turn, uring::Ring& ring, ConnectionTable& table,
          ProcessorSeat& seat, const ProcessorOptions& options, RequestMemory& request_memory,
-         AnswerMemory& answer_memory, Receiver& receiver, Responder& responder,
+         ResponseMemory& response_memory, Receiver& receiver, Responder& responder,
          Dispatcher& dispatcher, Deadlines& deadlines, CloseLog& close_log, NetworkThread& thread,
          NetworkMetrics& metrics);
 
@@ -72,14 +72,14 @@ class Closer {
   void AwaitZeroCopy(ConnectionSlot& slot);
   void ResetIfPinned(ConnectionSlot& slot);
 
-  Settler& settler_;
+  ConnectionDriver& driver_;
   const Turn& turn_;
   uring::Ring& ring_;
   ConnectionTable& table_;
   ProcessorSeat& seat_;
   const ProcessorOptions& options_;
   RequestMemory& request_memory_;
-  AnswerMemory& answer_memory_;
+  ResponseMemory& response_memory_;
   Receiver& receiver_;
   Responder& responder_;
   Dispatcher& dispatcher_;
@@ -87,7 +87,7 @@ class Closer {
   CloseLog& close_log_;
   NetworkThread& thread_;
   NetworkMetrics& metrics_;
-  Courier* const courier_;  // may be null
+  PushSender* const push_sender_;  // may be null
 
   bool closing_all_ = false;
 };

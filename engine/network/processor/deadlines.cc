@@ -24,10 +24,10 @@ constexpr int64_t kLooksPerIdleLimit = 4;
 
 }  // namespace
 
-Deadlines::Deadlines(Settler& settler, const Turn& turn, ConnectionTable& table,
+Deadlines::Deadlines(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table,
                      const ProcessorOptions& options, Receiver& receiver, CloseLog& close_log,
                      NetworkMetrics& metrics, int64_t now_ns)
-    : settler_(settler),
+    : driver_(driver),
       turn_(turn),
       table_(table),
       options_(options),
@@ -140,7 +140,7 @@ void Deadlines::OnThrottleSignal(ThrottleSignal* signal) {
   slot->last_progress_ns = turn_.now_ns;
   RestartFrameClock(*slot, turn_.now_ns);
   ReportThrottled(*slot);
-  settler_.Settle(*slot);
+  driver_.Advance(*slot);
 }
 
 void Deadlines::StartThrottle(ConnectionSlot& slot, int64_t end_ns) {

@@ -12,8 +12,8 @@
 #include "engine/network/connection/connection_table.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/processor/close_log.h"
+#include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/receiver.h"
-#include "engine/network/processor/settler.h"
 #include "engine/network/processor/turn.h"
 #include "engine/network/request/response.h"
 #include "engine/network/server_options.h"
@@ -23,7 +23,7 @@ namespace gyre {
 
 class Deadlines {
  public:
-  Deadlines(Settler& settler, const Turn& turn, ConnectionTable& table,
+  Deadlines(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table,
             const ProcessorOptions& options, Receiver& receiver, CloseLog& close_log,
             NetworkMetrics& metrics, int64_t now_ns);
 
@@ -46,7 +46,7 @@ class Deadlines {
   int64_t NextDeadlineNs() { return wheel_.NextExpiryNs(); }
 
   // --- throttling ----------------------------------------------------------------
-  // Deletes a signal that ends a throttling, and settles that connection.
+  // Deletes a signal that ends a throttling, and advances that connection.
   void OnThrottleSignal(ThrottleSignal* signal);
   void EndThrottling(ConnectionSlot& slot);
   // Call after each change of the Connection's throttling.
@@ -62,7 +62,7 @@ class Deadlines {
   void OnLoginLate(ConnectionSlot& slot);
   void StartThrottle(ConnectionSlot& slot, int64_t end_ns);
 
-  Settler& settler_;
+  ConnectionDriver& driver_;
   const Turn& turn_;
   ConnectionTable& table_;
   const ProcessorOptions& options_;

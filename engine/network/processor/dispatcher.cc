@@ -10,13 +10,13 @@
 
 namespace gyre {
 
-Dispatcher::Dispatcher(Settler& settler, const Turn& turn, ProcessorSeat& seat,
+Dispatcher::Dispatcher(ConnectionDriver& driver, const Turn& turn, ProcessorSeat& seat,
                        const ProcessorOptions& options, const Connection::Limits& limits,
                        RequestChannel& channel, RequestHandler& handler,
-                       RequestMemory& request_memory, AnswerMemory& answer_memory,
+                       RequestMemory& request_memory, ResponseMemory& response_memory,
                        Receiver& receiver, Responder& responder, RunHandover& handover,
                        CloseLog& close_log, NetworkThread& thread, NetworkMetrics& metrics)
-    : settler_(settler),
+    : driver_(driver),
       turn_(turn),
       seat_(seat),
       options_(options),
@@ -24,7 +24,7 @@ Dispatcher::Dispatcher(Settler& settler, const Turn& turn, ProcessorSeat& seat,
       channel_(channel),
       handler_(handler),
       request_memory_(request_memory),
-      answer_memory_(answer_memory),
+      response_memory_(response_memory),
       receiver_(receiver),
       responder_(responder),
       handover_(handover),
@@ -33,7 +33,7 @@ Dispatcher::Dispatcher(Settler& settler, const Turn& turn, ProcessorSeat& seat,
       metrics_(metrics) {}
 
 void Dispatcher::DispatchFrames(ConnectionSlot& slot) {
-  if (!answer_memory_.TryAdmit(slot)) return;
+  if (!response_memory_.TryAdmit(slot)) return;
   RequestRun run;
   int64_t bytes = 0;
   ConnectionRequest* const first = TakeRun(slot, &run, &bytes);
@@ -43,7 +43,7 @@ void Dispatcher::DispatchFrames(ConnectionSlot& slot) {
     slot.connection.OnInputExhausted();
   }
   if (first == nullptr) return;
-  answer_memory_.CountRequests(slot, first);
+  response_memory_.CountRequests(slot, first);
   for (ConnectionRequest* request = first; request != nullptr; request = request->next_in_run) {
     slot.output.Push(request);
   }
@@ -53,7 +53,7 @@ void Dispatcher::DispatchFrames(ConnectionSlot& slot) {
   first->run.lane = first->lane;
   // The answer of a lone request shows that the request started. Notices cannot wait for that
   // answer.
-  first->run.wants_started_notice = !first->alone || responder_.courier() != nullptr;
+  first->run.wants_started_notice = !first->alone || responder_.push_sender() != nullptr;
   slot.connection.OnRunDispatched(static_cast<int32_t>(run.count), bytes,
                                   first->run.wants_started_notice, first->alone,
                                   slot.receive.in_body());
@@ -217,7 +217,7 @@ void Dispatcher::ServeYielded() {
   slots.TakeAll(&yielded_);
   while (ConnectionSlot* slot = slots.PopFront()) {
     slot->connection.SetYielded(false);
-    settler_.Settle(*slot);
+    driver_.Advance(*slot);
   }
 }
 

@@ -13,14 +13,14 @@
 #include "engine/network/connection/network_receive.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/network_threads.h"
-#include "engine/network/processor/answer_memory.h"
 #include "engine/network/processor/close_log.h"
+#include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/processor_seat.h"
 #include "engine/network/processor/receiver.h"
 #include "engine/network/processor/request_memory.h"
 #include "engine/network/processor/responder.h"
+#include "engine/network/processor/response_memory.h"
 #include "engine/network/processor/run_handover.h"
-#include "engine/network/processor/settler.h"
 #include "engine/network/processor/turn.h"
 #include "engine/network/request/request_channel.h"
 #include "engine/network/request/request_handler.h"
@@ -31,10 +31,10 @@ namespace gyre {
 
 class Dispatcher {
  public:
-  Dispatcher(Settler& settler, const Turn& turn, ProcessorSeat& seat,
+  Dispatcher(ConnectionDriver& driver, const Turn& turn, ProcessorSeat& seat,
              const ProcessorOptions& options, const Connection::Limits& limits,
              RequestChannel& channel, RequestHandler& handler, RequestMemory& request_memory,
-             AnswerMemory& answer_memory, Receiver& receiver, Responder& responder,
+             ResponseMemory& response_memory, Receiver& receiver, Responder& responder,
              RunHandover& handover, CloseLog& close_log, NetworkThread& thread,
              NetworkMetrics& metrics);
 
@@ -62,7 +62,7 @@ class Dispatcher {
   void SendRun(ConnectionSlot& slot, ConnectionRequest* first);
   void StartInline(ConnectionSlot& slot, ConnectionRequest* first);
 
-  Settler& settler_;
+  ConnectionDriver& driver_;
   const Turn& turn_;
   ProcessorSeat& seat_;
   const ProcessorOptions& options_;
@@ -70,7 +70,7 @@ class Dispatcher {
   RequestChannel& channel_;
   RequestHandler& handler_;
   RequestMemory& request_memory_;
-  AnswerMemory& answer_memory_;
+  ResponseMemory& response_memory_;
   Receiver& receiver_;
   Responder& responder_;
   RunHandover& handover_;

@@ -13,9 +13,9 @@ constexpr int64_t kDrainCheckNs = 100'000'000;
 
 }  // namespace
 
-Drain::Drain(Settler& settler, const Turn& turn, ConnectionTable& table, Dispatcher& dispatcher,
-             Deadlines& deadlines, NetworkMetrics& metrics)
-    : settler_(settler),
+Drain::Drain(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table,
+             Dispatcher& dispatcher, Deadlines& deadlines, NetworkMetrics& metrics)
+    : driver_(driver),
       turn_(turn),
       table_(table),
       dispatcher_(dispatcher),
@@ -45,7 +45,7 @@ void Drain::DrainConnection(ConnectionSlot& slot) {
   }
   slot.connection.BeginDrain();
   deadlines_.ReportThrottled(slot);
-  settler_.Settle(slot);
+  driver_.Advance(slot);
 }
 
 void Drain::EndGrace() {
@@ -61,7 +61,7 @@ void Drain::EndStalledFrames() {
     if (turn_.now_ns - slot.last_progress_ns < kStallNs) return;
     metrics_.connections_expired.Increment();
     slot.connection.CloseAfterFlush(CloseReason::kDrained);
-    settler_.Settle(slot);
+    driver_.Advance(slot);
   });
 }
 

@@ -12,16 +12,16 @@
 #include "engine/concurrent/thread_runner.h"
 #include "engine/network/connection/connection_table.h"
 #include "engine/network/network_metrics.h"
+#include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/deadlines.h"
 #include "engine/network/processor/dispatcher.h"
-#include "engine/network/processor/settler.h"
 #include "engine/network/processor/turn.h"
 
 namespace gyre {
 
 class Drain {
  public:
-  Drain(Settler& settler, const Turn& turn, ConnectionTable& table, Dispatcher& dispatcher,
+  Drain(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table, Dispatcher& dispatcher,
         Deadlines& deadlines, NetworkMetrics& metrics);
 
   void Begin();
@@ -42,7 +42,7 @@ class Drain {
   void EndGrace();
   void EndStalledFrames();
 
-  Settler& settler_;
+  ConnectionDriver& driver_;
   const Turn& turn_;
   ConnectionTable& table_;
   Dispatcher& dispatcher_;

@@ -9,30 +9,31 @@
 
 namespace gyre {
 
-Migrator::Migrator(Settler& settler, const Turn& turn, ConnectionTable& table, ProcessorSeat& seat,
-                   const Connection::Limits& limits, RequestMemory& request_memory,
-                   AnswerMemory& answer_memory, Responder& responder, Dispatcher& dispatcher,
-                   Deadlines& deadlines, Closer& closer, NetworkMetrics& metrics)
-    : settler_(settler),
+Migrator::Migrator(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table,
+                   ProcessorSeat& seat, const Connection::Limits& limits,
+                   RequestMemory& request_memory, ResponseMemory& response_memory,
+                   Responder& responder, Dispatcher& dispatcher, Deadlines& deadlines,
+                   Closer& closer, NetworkMetrics& metrics)
+    : driver_(driver),
       turn_(turn),
       table_(table),
       seat_(seat),
       limits_(limits),
       request_memory_(request_memory),
-      answer_memory_(answer_memory),
+      response_memory_(response_memory),
       responder_(responder),
       dispatcher_(dispatcher),
       deadlines_(deadlines),
       closer_(closer),
       metrics_(metrics),
-      courier_(responder.courier()) {}
+      push_sender_(responder.push_sender()) {}
 
 void Migrator::Retire(ProcessorSet* others) {
   retiring_ = true;
   others_ = others;
   table_.ForEach([this](ConnectionSlot& slot) {
     slot.connection.BeginMigration();
-    settler_.Settle(slot);
+    driver_.Advance(slot);
   });
 }
 
@@ -46,7 +47,7 @@ void Migrator::GiveSurplus(ProcessorSet* set) {
     if (surplus == 0 || !connection.idle() || connection.closing()) return;
     --surplus;
     slot.connection.BeginMigration();
-    settler_.Settle(slot);
+    driver_.Advance(slot);
   });
 }
 
@@ -57,7 +58,7 @@ void Migrator::PassOn(NewConnection connection) {
 
 void Migrator::Detach(ConnectionSlot& slot) {
   slot.connection.OnDetached();
-  if (courier_ != nullptr) courier_->Depart(slot);
+  if (push_sender_ != nullptr) push_sender_->Depart(slot);
   closer_.CallOff(slot);
 }
 
@@ -68,14 +69,14 @@ void Migrator::Migrate(ConnectionSlot& slot) {
   closer_.StopWaiting(slot);
   request_memory_.ReturnGrant(slot);
   responder_.Abandon(slot);
-  if (courier_ != nullptr) courier_->ReturnUnsent(slot);
+  if (push_sender_ != nullptr) push_sender_->ReturnUnsent(slot);
 
   NewConnection moved;
   moved.fd = std::exchange(slot.fd, -1);
   moved.quota = std::move(slot.quota);
   moved.migration = std::make_unique<ConnectionMigration>(slot.connection);
   ConnectionMigration& migration = *moved.migration;
-  migration.stream = answer_memory_.TakeStream(slot);
+  migration.stream = response_memory_.TakeStream(slot);
   PackInput(slot, migration);
   migration.session = std::move(slot.session);
   migration.last_progress_ns = slot.last_progress_ns;
@@ -93,7 +94,7 @@ void Migrator::Migrate(ConnectionSlot& slot) {
 void Migrator::PackInput(ConnectionSlot& slot, ConnectionMigration& migration) {
   RequestMemory::Account memory(request_memory_, slot);
   slot.receive.MoveTo(&migration.receive, memory);
-  answer_memory_.CountAhead(slot);
+  response_memory_.CountAhead(slot);
   if (ConnectionRequest* next = slot.next_request) {
     // The frame may lie in a buffer of this ring.
     migration.has_next_frame = true;
@@ -113,7 +114,7 @@ void Migrator::Arrive(ConnectionSlot& slot, ConnectionMigration& migration) {
   RequestMemory::Account memory(request_memory_, slot);
   migration.receive.MoveTo(&slot.receive, memory);
   slot.stream = std::move(migration.stream);
-  answer_memory_.CountAhead(slot);
+  response_memory_.CountAhead(slot);
   if (migration.has_next_frame) {
     slot.next_request = dispatcher_.MakeRequest(slot, migration.next_frame);
   }
@@ -125,7 +126,7 @@ void Migrator::Arrive(ConnectionSlot& slot, ConnectionMigration& migration) {
   slot.throttle_end_ns = migration.throttle_end_ns;
   deadlines_.ReportThrottled(slot);
   deadlines_.Arm(slot);
-  if (courier_ != nullptr) courier_->Arrive(slot);
+  if (push_sender_ != nullptr) push_sender_->Arrive(slot);
 }
 
 }  // namespace gyre

@@ -8,26 +8,26 @@
 
 #include "engine/network/accept/processor_set.h"
 #include "engine/network/connection/connection_table.h"
-#include "engine/network/connection/courier.h"
 #include "engine/network/connection/new_connection.h"
+#include "engine/network/connection/push_sender.h"
 #include "engine/network/network_metrics.h"
-#include "engine/network/processor/answer_memory.h"
 #include "engine/network/processor/closer.h"
+#include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/deadlines.h"
 #include "engine/network/processor/dispatcher.h"
 #include "engine/network/processor/processor_seat.h"
 #include "engine/network/processor/request_memory.h"
 #include "engine/network/processor/responder.h"
-#include "engine/network/processor/settler.h"
+#include "engine/network/processor/response_memory.h"
 #include "engine/network/processor/turn.h"
 
 namespace gyre {
 
 class Migrator {
  public:
-  Migrator(Settler& settler, const Turn& turn, ConnectionTable& table, ProcessorSeat& seat,
+  Migrator(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table, ProcessorSeat& seat,
            const Connection::Limits& limits, RequestMemory& request_memory,
-           AnswerMemory& answer_memory, Responder& responder, Dispatcher& dispatcher,
+           ResponseMemory& response_memory, Responder& responder, Dispatcher& dispatcher,
            Deadlines& deadlines, Closer& closer, NetworkMetrics& metrics);
 
   // Moves every connection to `others`, each as soon as its requests are answered.
@@ -49,19 +49,19 @@ class Migrator {
  private:
   void PackInput(ConnectionSlot& slot, ConnectionMigration& migration);
 
-  Settler& settler_;
+  ConnectionDriver& driver_;
   const Turn& turn_;
   ConnectionTable& table_;
   ProcessorSeat& seat_;
   const Connection::Limits& limits_;
   RequestMemory& request_memory_;
-  AnswerMemory& answer_memory_;
+  ResponseMemory& response_memory_;
   Responder& responder_;
   Dispatcher& dispatcher_;
   Deadlines& deadlines_;
   Closer& closer_;
   NetworkMetrics& metrics_;
-  Courier* const courier_;  // may be null
+  PushSender* const push_sender_;  // may be null
 
   ProcessorSet* others_ = nullptr;
   bool retiring_ = false;

@@ -45,27 +45,28 @@ Processor::Processor(ProcessorSeat& seat, const ProcessorOptions& options, const
       shortage_(turn_, channel_.heap_trim()),
       request_memory_(*this, turn_, table_, seat_, limits_, channel_.memory(), shared.slab,
                       shared.large_ranges, shortage_, close_log_, metrics_),
-      answer_memory_(*this, turn_, table_, options_, shortage_, close_log_, metrics_),
+      response_memory_(*this, turn_, table_, options_, shortage_, close_log_, metrics_),
       streams_(table_, seat_, shared.slab, request_memory_, close_log_),
       receiver_(*this, turn_, *ring_, seat_.receive_buffers(), options_, limits_, request_memory_,
-                answer_memory_, streams_, metrics_),
-      responder_(*this, turn_, *ring_, table_, options_, limits_, answer_memory_, close_log_,
+                response_memory_, streams_, metrics_),
+      responder_(*this, turn_, *ring_, table_, options_, limits_, response_memory_, close_log_,
                  shared.request_metrics, metrics_, shared.slab, seat_,
                  shared.handler.connection_notices()),
       handover_(table_, seat_, channel_, metrics_),
       dispatcher_(*this, turn_, seat_, options_, limits_, channel_, shared.handler, request_memory_,
-                  answer_memory_, receiver_, responder_, handover_, close_log_, thread_, metrics_),
+                  response_memory_, receiver_, responder_, handover_, close_log_, thread_,
+                  metrics_),
       deadlines_(*this, turn_, table_, options_, receiver_, close_log_, metrics_,
                  channel_.clock().NowNs()),
-      closer_(*this, turn_, *ring_, table_, seat_, options_, request_memory_, answer_memory_,
+      closer_(*this, turn_, *ring_, table_, seat_, options_, request_memory_, response_memory_,
               receiver_, responder_, dispatcher_, deadlines_, close_log_, thread_, metrics_),
       drain_(*this, turn_, table_, dispatcher_, deadlines_, metrics_),
-      migrator_(*this, turn_, table_, seat_, limits_, request_memory_, answer_memory_, responder_,
+      migrator_(*this, turn_, table_, seat_, limits_, request_memory_, response_memory_, responder_,
                 dispatcher_, deadlines_, closer_, metrics_),
       lister_(turn_, table_, seat_.index()),
-      courier_(responder_.courier()),
+      push_sender_(responder_.push_sender()),
       completions_(kMaxCompletions) {
-  if (courier_ != nullptr) {
+  if (push_sender_ != nullptr) {
     // A cancelled send keeps its count since Linux 6.1. The nearest feature to probe is of 6.2.
     limits_.may_cancel_sends = ring_->zero_copy_is_reported();
   }
@@ -104,7 +105,7 @@ void Processor::Order(ControlMailbox::Posted orders) {
 void Processor::OnThreadStart() {
   owner_.Bind();
   owner_.Assert();
-  if (courier_ != nullptr) courier_->Start([this] { seat_.WakeIfParked(); });
+  if (push_sender_ != nullptr) push_sender_->Start([this] { seat_.WakeIfParked(); });
   start_status_ = ring_->Attach();
   if (start_status_.ok()) start_status_ = ring_->MakeSendsNonBlocking();
   if (start_status_.ok()) start_status_ = seat_.receive_buffers().Provide(*ring_);
@@ -123,7 +124,7 @@ void Processor::OnThreadStop() {
   handover_.Stop();
   streams_.Stop();
   intakes_.Abandon();
-  if (courier_ != nullptr) courier_->Stop();
+  if (push_sender_ != nullptr) push_sender_->Stop();
   closer_.AbandonAll();
   // Grants that came too late to be called off: their waits go with this processor.
   while (seat_.PopGranted() != nullptr) {
@@ -152,10 +153,10 @@ bool Processor::RunOnce(int64_t now_ns) {
   ExpireDeadlines();
   request_memory_.RunOnce();
   shortage_.RunOnce();
-  if (answer_memory_.is_short()) responder_.MaybeMeasureReaders();
-  answer_memory_.RunOnce(responder_.zero_copy_excess_bytes());
+  if (response_memory_.is_short()) responder_.MaybeMeasureReaders();
+  response_memory_.RunOnce(responder_.zero_copy_excess_bytes());
   worked |= ServeLines();
-  answer_memory_.Enforce(/*has_pushes=*/courier_ != nullptr);
+  response_memory_.Enforce(/*has_pushes=*/push_sender_ != nullptr);
   receiver_.gate().RunOnce();
   if (migrator_.retiring() && HoldsNothing()) retired_.store(true, std::memory_order_release);
   drain_.RunOnce();
@@ -165,9 +166,9 @@ bool Processor::RunOnce(int64_t now_ns) {
   next_deadline_ns_ =
       std::min({deadlines_.NextDeadlineNs(), intakes_.NextDeadlineNs(), drain_.NextDeadlineNs(),
                 shortage_.NextDeadlineNs(), request_memory_.NextDeadlineNs(),
-                answer_memory_.NextDeadlineNs(), receiver_.gate().NextDeadlineNs()});
+                response_memory_.NextDeadlineNs(), receiver_.gate().NextDeadlineNs()});
   if (options_.reap_every_turn) return worked;
-  return HasLines() || !MailboxesEmpty() || answer_memory_.CanServeWaiters();
+  return HasLines() || !MailboxesEmpty() || response_memory_.CanServeWaiters();
 }
 
 int64_t Processor::NextDeadlineNs() const {
@@ -195,7 +196,7 @@ void Processor::Wait(int64_t now_ns, int64_t deadline_ns) {
 bool Processor::TakeCompletions() {
   // While work is queued the thread does not get to Wait, which would have reaped the ring.
   if (reaped_ == 0 &&
-      (options_.reap_every_turn || HasLines() || more_new_connections_ || HasLetters())) {
+      (options_.reap_every_turn || HasLines() || more_new_connections_ || HasPushes())) {
     reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
   }
   const size_t reaped = std::exchange(reaped_, 0);
@@ -207,8 +208,8 @@ bool Processor::ServeLines() {
   const bool had_lines = HasLines();
   if (dispatcher_.has_yielded()) dispatcher_.ServeYielded();
   if (responder_.has_turns()) responder_.ServeTurns();
-  if (!HasLetters()) return had_lines;
-  courier_->RunOnce();
+  if (!HasPushes()) return had_lines;
+  push_sender_->RunOnce();
   return true;
 }
 
@@ -221,14 +222,14 @@ void Processor::ExpireDeadlines() {
       responder_.MeasureReader(slot);
       deadlines_.OnDeadline(slot);
     }
-    Settle(slot);
+    Advance(slot);
   });
 }
 
 // While memory is short, bytes that must wait for their turn stay in the sockets.
 void Processor::UpdateReceiveAhead() {
   limits_.receive_ahead_bytes =
-      answer_memory_.budget().HasRoomAhead() ? options_.connection.receive_ahead_bytes : 0;
+      response_memory_.budget().HasRoomAhead() ? options_.connection.receive_ahead_bytes : 0;
 }
 
 void Processor::UpdateInlineLane() {
@@ -246,7 +247,7 @@ bool Processor::HoldsNothing() const {
 
 bool Processor::MailboxesEmpty() const {
   return control_.empty() && !lister_.HasWork() && !seat_.HasMail() && intakes_.AtRest() &&
-         !HasLetters() && !receiver_.HasWork() && !streams_.HasMail();
+         !HasPushes() && !receiver_.HasWork() && !streams_.HasMail();
 }
 
 bool Processor::TakeResponses() {
@@ -265,7 +266,7 @@ bool Processor::TakeResponses() {
     response = seat_.PopResponse();
     // Consecutive answers of a connection leave in one send.
     const ConnectionRequest* const next = AsAnswer(response);
-    if (next == nullptr || next->slot() != slot.index) Settle(slot);
+    if (next == nullptr || next->slot() != slot.index) Advance(slot);
   }
   return true;
 }
@@ -274,9 +275,9 @@ bool Processor::TakeHandshakeSteps() {
   if (!streams_.HasMail()) return false;
   while (ConnectionSlot* const slot = streams_.PopStep()) {
     const bool established = streams_.OnStepDone(*slot);
-    if (established && courier_ != nullptr) courier_->TellOpen(*slot);
+    if (established && push_sender_ != nullptr) push_sender_->TellOpen(*slot);
     receiver_.ReportInput(*slot, established);
-    Settle(*slot);
+    Advance(*slot);
   }
   return true;
 }
@@ -289,7 +290,7 @@ bool Processor::DrainMailboxes() {
     ConnectionRequest* const first = run->first;
     ConnectionSlot& slot = table_.At(first->slot());
     responder_.OnRunStarted(first);
-    Settle(slot);
+    Advance(slot);
     any = true;
   }
   while (MpscNode* node = seat_.PopGranted()) {
@@ -314,7 +315,7 @@ bool Processor::DrainMailboxes() {
   }
   if (seat_.TakeStallCheck()) {
     responder_.MaybeMeasureReaders();
-    answer_memory_.MaybeCloseStalledReaders();
+    response_memory_.MaybeCloseStalledReaders();
     any = true;
   }
   return any;
@@ -360,7 +361,7 @@ void Processor::SetOptions(const ConnectionOptions& options) {
     // An armed multishot receive would ignore the new limit and empty the socket.
     const bool is_armed = slot.connection.receiving() == Connection::Receiving::kProvided;
     if (ahead_bytes == 0 && is_armed) receiver_.CancelReceive(slot);
-    Settle(slot);
+    Advance(slot);
   });
 }
 
@@ -382,7 +383,7 @@ void Processor::OnNewConnection(NewConnection connection) {
     drain_.OnArrived(*slot);
     if (closer_.closing_all()) slot->connection.Abort(CloseReason::kStopped);
   }
-  Settle(*slot);
+  Advance(*slot);
 }
 
 void Processor::Open(ConnectionSlot& slot, const NewConnection& connection) {
@@ -396,10 +397,10 @@ void Processor::Open(ConnectionSlot& slot, const NewConnection& connection) {
   metrics_.connections_accepted.Increment();
   metrics_.connections.Increment();
   deadlines_.Arm(slot);
-  if (courier_ != nullptr) courier_->Open(slot);
+  if (push_sender_ != nullptr) push_sender_->Open(slot);
 }
 
-void Processor::Settle(ConnectionSlot& slot) {
+void Processor::Advance(ConnectionSlot& slot) {
   owner_.Assert();
   for (;;) {
     switch (slot.connection.Decide()) {
@@ -434,13 +435,13 @@ void Processor::Settle(ConnectionSlot& slot) {
         migrator_.Migrate(slot);
         return;
       case ConnectionStep::kTellHalfClose:
-        courier_->TellHalfClose(slot);
+        push_sender_->TellHalfClose(slot);
         break;
       case ConnectionStep::kEndPushes:
-        courier_->EndPushes(slot);
+        push_sender_->EndPushes(slot);
         break;
       case ConnectionStep::kTellClose:
-        courier_->TellClose(slot);
+        push_sender_->TellClose(slot);
         break;
       case ConnectionStep::kEndStream:
         ResponseSender::EndStream(slot);
@@ -466,7 +467,7 @@ void Processor::OnCompletion(const Completion& completion) {
   if (token.kind == OpKind::kAccept) return intakes_.OnCompletion(completion, turn_.now_ns);
   if (token.kind == OpKind::kSendZeroCopy) {
     // The token names a send, not a slot.
-    if (ConnectionSlot* const slot = responder_.OnZeroCopy(completion)) Settle(*slot);
+    if (ConnectionSlot* const slot = responder_.OnZeroCopy(completion)) Advance(*slot);
     return;
   }
   ConnectionSlot& slot = table_.At(token.slot);
@@ -481,7 +482,7 @@ void Processor::OnCompletion(const Completion& completion) {
   }
   if (!completion.more) slot.connection.OnOperationRetired();
   if (token.kind != OpKind::kCancel) OnOperation(slot, completion);
-  Settle(slot);
+  Advance(slot);
 }
 
 void Processor::OnOperation(ConnectionSlot& slot, const Completion& completion) {

@@ -1,6 +1,6 @@
 // One network thread: a ring and the connections that live on it. A Connection decides, and the
 // processor's parts act. The Processor itself orders the turn, routes each completion and message
-// to a part, and then carries out the connection's steps (Settle).
+// to a part, and then carries out the connection's steps (Advance).
 //
 //   socket -> Receiver -> Dispatcher -> RunHandover -> handlers -> Responder -> socket
 //
@@ -30,13 +30,13 @@
 #include "engine/memory/slab_pool.h"
 #include "engine/network/accept/processor_set.h"
 #include "engine/network/connection/connection_table.h"
-#include "engine/network/connection/courier.h"
 #include "engine/network/connection/new_connection.h"
+#include "engine/network/connection/push_sender.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/network_threads.h"
-#include "engine/network/processor/answer_memory.h"
 #include "engine/network/processor/close_log.h"
 #include "engine/network/processor/closer.h"
+#include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/connection_lister.h"
 #include "engine/network/processor/control_mailbox.h"
 #include "engine/network/processor/deadlines.h"
@@ -49,8 +49,8 @@
 #include "engine/network/processor/receiver.h"
 #include "engine/network/processor/request_memory.h"
 #include "engine/network/processor/responder.h"
+#include "engine/network/processor/response_memory.h"
 #include "engine/network/processor/run_handover.h"
-#include "engine/network/processor/settler.h"
 #include "engine/network/processor/stream_receiver.h"
 #include "engine/network/processor/turn.h"
 #include "engine/network/request/request_channel.h"
@@ -62,7 +62,7 @@
 
 namespace gyre {
 
-class Processor final : public ThreadBody, public ThreadWaiter, private Settler {
+class Processor final : public ThreadBody, public ThreadWaiter, private ConnectionDriver {
  public:
   struct Shared {
     RequestChannel& channel;
@@ -122,7 +122,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
  private:
   // Any thread.
   void Order(ControlMailbox::Posted orders);
-  void Settle(ConnectionSlot& slot) override;
+  void Advance(ConnectionSlot& slot) override;
 
   // --- events --------------------------------------------------------------------
   void OnCompletion(const uring::Completion& completion) GYRE_REQUIRES_OWNER(owner_);
@@ -143,7 +143,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   void UpdateReceiveAhead() GYRE_REQUIRES_OWNER(owner_);
   void UpdateInlineLane() GYRE_REQUIRES_OWNER(owner_);
 
-  bool HasLetters() const { return courier_ != nullptr && courier_->HasMail(); }
+  bool HasPushes() const { return push_sender_ != nullptr && push_sender_->HasMail(); }
   bool HasLines() const GYRE_REQUIRES_OWNER(owner_) {
     return responder_.has_turns() || dispatcher_.has_yielded();
   }
@@ -172,7 +172,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   CloseLog close_log_ ABSL_GUARDED_BY(owner_);
   MemoryShortage shortage_ ABSL_GUARDED_BY(owner_);
   RequestMemory request_memory_ ABSL_GUARDED_BY(owner_);
-  AnswerMemory answer_memory_ ABSL_GUARDED_BY(owner_);
+  ResponseMemory response_memory_ ABSL_GUARDED_BY(owner_);
   StreamReceiver streams_ ABSL_GUARDED_BY(owner_);
   Receiver receiver_ ABSL_GUARDED_BY(owner_);
   Responder responder_ ABSL_GUARDED_BY(owner_);
@@ -183,7 +183,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Settler 
   Drain drain_ ABSL_GUARDED_BY(owner_);
   Migrator migrator_ ABSL_GUARDED_BY(owner_);
   ConnectionLister lister_ ABSL_GUARDED_BY(owner_);
-  Courier* const courier_;  // the responder's; null: the handler only answers
+  PushSender* const push_sender_;  // the responder's; null: the handler only answers
 
   std::vector<uring::Completion> completions_ ABSL_GUARDED_BY(owner_);
   size_t reaped_ ABSL_GUARDED_BY(owner_) = 0;

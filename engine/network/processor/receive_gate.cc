@@ -23,14 +23,14 @@ constexpr int64_t kCheckNs = 100'000'000;
 
 }  // namespace
 
-ReceiveGate::ReceiveGate(Settler& settler, const Turn& turn, const ProcessorOptions& options,
-                         const RequestMemory& request_memory, AnswerMemory& answer_memory,
-                         NetworkMetrics& metrics)
-    : settler_(settler),
+ReceiveGate::ReceiveGate(ConnectionDriver& driver, const Turn& turn,
+                         const ProcessorOptions& options, const RequestMemory& request_memory,
+                         ResponseMemory& response_memory, NetworkMetrics& metrics)
+    : driver_(driver),
       turn_(turn),
       options_(options),
       request_memory_(request_memory),
-      answer_memory_(answer_memory),
+      response_memory_(response_memory),
       metrics_(metrics) {}
 
 size_t ReceiveGate::Admit(ConnectionSlot& slot) {
@@ -45,7 +45,7 @@ size_t ReceiveGate::AdmitPlain(ConnectionSlot& slot) {
   // With bytes in the socket the receive ends at once, so no peer can keep a reservation.
   if (has_room && slot.has_unread_bytes) {
     slot.reserves_buffer = true;
-    answer_memory_.CountAhead(slot);
+    response_memory_.CountAhead(slot);
     return options_.receive_buffer_bytes;
   }
   if (!has_room && slot.connection.waiting_for_memory() &&
@@ -80,7 +80,7 @@ size_t ReceiveGate::AdmitStream(ConnectionSlot& slot) {
   // A frame that holds request memory never waits here: the room's holders may wait for that frame.
   if (served_ == &slot || (has_room && line.waiters.empty()) || slot.receive.charged_bytes() > 0) {
     slot.stream->reserved_bytes = need.memory_bytes;
-    answer_memory_.CountAhead(slot);
+    response_memory_.CountAhead(slot);
     return wire_bytes;
   }
   metrics_.memory_waits.Increment();
@@ -93,13 +93,13 @@ size_t ReceiveGate::AdmitStream(ConnectionSlot& slot) {
 
 size_t ReceiveGate::FreeBytes() const {
   const int64_t fair_bytes =
-      answer_memory_.budget().capacity_bytes() / kFreePart / answer_memory_.connection_count();
+      response_memory_.budget().capacity_bytes() / kFreePart / response_memory_.connection_count();
   return std::bit_floor(static_cast<size_t>(std::max(fair_bytes, kLeastFreeBytes)));
 }
 
 // Answers do not count, so that nobody waits here for slow readers.
 bool ReceiveGate::HasRoom(const Line& line, int64_t bytes) const {
-  const ResponseBudget& budget = answer_memory_.budget();
+  const ResponseBudget& budget = response_memory_.budget();
   const int64_t ahead_bytes = budget.used_bytes() - budget.answer_bytes();
   return ahead_bytes + bytes <= budget.capacity_bytes() / 4 * line.quarters;
 }
@@ -116,7 +116,7 @@ void ReceiveGate::ServeLines() {
       slot->connection.SetStarved(false);
       RestartFrameClock(*slot, turn_.now_ns);
       served_ = slot;
-      settler_.Settle(*slot);
+      driver_.Advance(*slot);
       served_ = nullptr;
     }
   }

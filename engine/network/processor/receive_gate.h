@@ -17,9 +17,9 @@
 #include "engine/base/intrusive_list.h"
 #include "engine/network/connection/connection_table.h"
 #include "engine/network/network_metrics.h"
-#include "engine/network/processor/answer_memory.h"
+#include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/request_memory.h"
-#include "engine/network/processor/settler.h"
+#include "engine/network/processor/response_memory.h"
 #include "engine/network/processor/turn.h"
 #include "engine/network/server_options.h"
 
@@ -27,15 +27,15 @@ namespace gyre {
 
 class ReceiveGate {
  public:
-  ReceiveGate(Settler& settler, const Turn& turn, const ProcessorOptions& options,
-              const RequestMemory& request_memory, AnswerMemory& answer_memory,
+  ReceiveGate(ConnectionDriver& driver, const Turn& turn, const ProcessorOptions& options,
+              const RequestMemory& request_memory, ResponseMemory& response_memory,
               NetworkMetrics& metrics);
 
   // False: receives need no bound.
   bool IsCrowded(bool memory_is_short) const {
-    const int64_t capacity_bytes = answer_memory_.budget().capacity_bytes();
+    const int64_t capacity_bytes = response_memory_.budget().capacity_bytes();
     return (memory_is_short || capacity_bytes < kAmpleBytes) &&
-           answer_memory_.connection_count() * kMultishotBytes > capacity_bytes;
+           response_memory_.connection_count() * kMultishotBytes > capacity_bytes;
   }
   // The most bytes for the connection's next receive. 0: the connection now waits, and takes none.
   size_t Admit(ConnectionSlot& slot);
@@ -57,7 +57,7 @@ class ReceiveGate {
     const int64_t quarters;  // of the share, which bytes received ahead may fill for this line
     IntrusiveList<ConnectionSlot, StarvedTag> waiters;
     int64_t moved_ns = 0;
-    // The room's holders seem hostile. Nobody waits, and the excess closes them (AnswerMemory).
+    // The room's holders seem hostile. Nobody waits, and the excess closes them (ResponseMemory).
     bool is_bypassed = false;
   };
 
@@ -70,11 +70,11 @@ class ReceiveGate {
   void ServeLines();
   bool IsStuck(const Line& line, const ConnectionSlot& first) const;
 
-  Settler& settler_;
+  ConnectionDriver& driver_;
   const Turn& turn_;
   const ProcessorOptions& options_;
   const RequestMemory& request_memory_;
-  AnswerMemory& answer_memory_;
+  ResponseMemory& response_memory_;
   NetworkMetrics& metrics_;
 
   // Records leave room for handshakes, so that a newcomer does not wait for large requests.

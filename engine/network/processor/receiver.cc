@@ -28,28 +28,29 @@ bool TakesSingleBuffers(const ConnectionSlot& slot) {
 
 }  // namespace
 
-Receiver::Receiver(Settler& settler, const Turn& turn, uring::Ring& ring,
+Receiver::Receiver(ConnectionDriver& driver, const Turn& turn, uring::Ring& ring,
                    ReceiveBuffers& receive_buffers, const ProcessorOptions& options,
                    const Connection::Limits& limits, RequestMemory& request_memory,
-                   AnswerMemory& answer_memory, StreamReceiver& streams, NetworkMetrics& metrics)
-    : settler_(settler),
+                   ResponseMemory& response_memory, StreamReceiver& streams,
+                   NetworkMetrics& metrics)
+    : driver_(driver),
       turn_(turn),
       ring_(ring),
       receive_buffers_(receive_buffers),
       options_(options),
       limits_(limits),
       request_memory_(request_memory),
-      answer_memory_(answer_memory),
+      response_memory_(response_memory),
       streams_(streams),
       metrics_(metrics),
-      gate_(settler, turn, options, request_memory, answer_memory, metrics) {}
+      gate_(driver, turn, options, request_memory, response_memory, metrics) {}
 
 void Receiver::Receive(ConnectionSlot& slot) {
   // A multishot receive empties the socket before a cancel can stop it, and may fill every buffer.
   // If the budget cannot hold that much, the connection would be closed for the excess.
   const int64_t buffers_bytes =
       int64_t{options_.receive_buffer_bytes} * options_.receive_buffer_count;
-  const ResponseBudget& budget = answer_memory_.budget();
+  const ResponseBudget& budget = response_memory_.budget();
   const bool memory_is_short = limits_.receive_ahead_bytes == 0 || request_memory_.has_waiters() ||
                                budget.capacity_bytes() - budget.used_bytes() < buffers_bytes;
   const bool is_crowded = gate_.IsCrowded(memory_is_short);
@@ -79,7 +80,7 @@ void Receiver::OnReceive(ConnectionSlot& slot, const Completion& completion) {
   slot.has_unread_bytes = completion.socket_nonempty;
   if (slot.reserves_buffer) {
     slot.reserves_buffer = false;
-    answer_memory_.CountAhead(slot);
+    response_memory_.CountAhead(slot);
   }
   Buffer bytes;
   if (completion.buffer_id != uring::kNoBuffer) {
@@ -141,7 +142,7 @@ void Receiver::ReportInput(ConnectionSlot& slot, bool news) {
   slot.connection.SetExpectsLargeFrames(TakesSingleBuffers(slot));
   slot.connection.OnInput(slot.receive.unparsed_bytes(), slot.receive.wants_direct(),
                           slot.receive.in_large_frame(), slot.mid_frame(), news);
-  answer_memory_.CountAhead(slot);
+  response_memory_.CountAhead(slot);
 }
 
 void Receiver::ReceiveDirect(ConnectionSlot& slot) {
@@ -185,8 +186,8 @@ void Receiver::StartDirect(ConnectionSlot& slot) {
   slot.receiving_direct = true;
   NetworkReceive::Target target = slot.receive.direct_target(static_cast<size_t>(charged_bytes));
   if (slot.stream != nullptr) {
-    target = streams_.BeginDirect(slot, target.size_bytes, answer_memory_.budget());
-    answer_memory_.CountAhead(slot);
+    target = streams_.BeginDirect(slot, target.size_bytes, response_memory_.budget());
+    response_memory_.CountAhead(slot);
   }
   slot.connection.OnOperationSubmitted();
   ring_.RecvInto(slot.TokenFor(OpKind::kRecv, Operation::kReceiveDirect), slot.fd, target.to,
@@ -201,7 +202,7 @@ void Receiver::OnReceiveDirect(ConnectionSlot& slot, const Completion& completio
   slot.has_unread_bytes = completion.socket_nonempty;
   if (slot.stream != nullptr) {
     streams_.OnDirectDone(slot, static_cast<size_t>(result.bytes()));
-    answer_memory_.CountAhead(slot);
+    response_memory_.CountAhead(slot);
   } else {
     RequestMemory::Account memory(request_memory_, slot);
     slot.receive.OnDirectDone(result.bytes(), memory);
@@ -280,7 +281,7 @@ void Receiver::RearmStarved() {
     --available;
     slot->connection.SetStarved(false);
     RestartFrameClock(*slot, turn_.now_ns);
-    settler_.Settle(*slot);
+    driver_.Advance(*slot);
   }
   NoteStarved();
 }

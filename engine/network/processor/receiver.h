@@ -12,11 +12,11 @@
 #include "engine/memory/buffer.h"
 #include "engine/network/connection/connection_table.h"
 #include "engine/network/network_metrics.h"
-#include "engine/network/processor/answer_memory.h"
+#include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/receive_buffers.h"
 #include "engine/network/processor/receive_gate.h"
 #include "engine/network/processor/request_memory.h"
-#include "engine/network/processor/settler.h"
+#include "engine/network/processor/response_memory.h"
 #include "engine/network/processor/stream_receiver.h"
 #include "engine/network/processor/turn.h"
 #include "engine/network/server_options.h"
@@ -27,10 +27,10 @@ namespace gyre {
 
 class Receiver {
  public:
-  Receiver(Settler& settler, const Turn& turn, uring::Ring& ring, ReceiveBuffers& receive_buffers,
-           const ProcessorOptions& options, const Connection::Limits& limits,
-           RequestMemory& request_memory, AnswerMemory& answer_memory, StreamReceiver& streams,
-           NetworkMetrics& metrics);
+  Receiver(ConnectionDriver& driver, const Turn& turn, uring::Ring& ring,
+           ReceiveBuffers& receive_buffers, const ProcessorOptions& options,
+           const Connection::Limits& limits, RequestMemory& request_memory,
+           ResponseMemory& response_memory, StreamReceiver& streams, NetworkMetrics& metrics);
 
   // --- steps (ConnectionStep) ------------------------------------------------------
   void Receive(ConnectionSlot& slot);
@@ -68,14 +68,14 @@ class Receiver {
   void RearmStarved();
   void NoteStarved() { receive_buffers_.SetStarved(wants_buffers()); }
 
-  Settler& settler_;
+  ConnectionDriver& driver_;
   const Turn& turn_;
   uring::Ring& ring_;
   ReceiveBuffers& receive_buffers_;
   const ProcessorOptions& options_;
   const Connection::Limits& limits_;
   RequestMemory& request_memory_;
-  AnswerMemory& answer_memory_;
+  ResponseMemory& response_memory_;
   StreamReceiver& streams_;
   NetworkMetrics& metrics_;
 

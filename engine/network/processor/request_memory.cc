@@ -18,11 +18,11 @@ constexpr int64_t kBrokenPart = 4;
 
 }  // namespace
 
-RequestMemory::RequestMemory(Settler& settler, const Turn& turn, ConnectionTable& table,
+RequestMemory::RequestMemory(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table,
                              ProcessorSeat& seat, const Connection::Limits& limits,
                              MemoryPool& pool, SlabPool& slab, LargeRanges& large_ranges,
                              MemoryShortage& shortage, CloseLog& close_log, NetworkMetrics& metrics)
-    : settler_(settler),
+    : driver_(driver),
       turn_(turn),
       table_(table),
       seat_(seat),
@@ -140,7 +140,7 @@ void RequestMemory::OnGranted(ConnectionSlot& slot) {
   connection.SetWaitingForMemory(false);
   // A connection that takes no request now leaves the memory to others, and asks again later.
   if (connection.closing() || connection.migrating() || connection.throttled()) ReturnGrant(slot);
-  settler_.Settle(slot);
+  driver_.Advance(slot);
 }
 
 void RequestMemory::MaybeLeavePartialLine(ConnectionSlot& slot) {
@@ -152,7 +152,7 @@ void RequestMemory::MaybeLeavePartialLine(ConnectionSlot& slot) {
 }
 
 void RequestMemory::StopWaiting(ConnectionSlot& slot) {
-  LeaveLine<RangeTag>(slot);  // the lines of AnswerMemory have this tag too
+  LeaveLine<RangeTag>(slot);  // the lines of ResponseMemory have this tag too
   slot.connection.SetWaitingForMemory(false);
   if (slot.memory_wait != nullptr && pool_.CancelWait(slot.memory_wait)) EndWait(slot);
 }
@@ -175,7 +175,7 @@ void RequestMemory::RetryLargeRanges() {
   while (ConnectionSlot* slot = waiters.PopFront()) {
     slot->connection.SetWaitingForMemory(false);
     RestartFrameClock(*slot, turn_.now_ns);
-    settler_.Settle(*slot);
+    driver_.Advance(*slot);
   }
   range_retry_ns_ = turn_.now_ns + kLargeRangeRetryNs;
 }
@@ -208,7 +208,7 @@ void RequestMemory::BreakPartials() {
     freed_bytes += partial_holders_[i].held_bytes;
     metrics_.partials_broken.Increment();
     partial_holders_[i].slot->connection.Abort(CloseReason::kTooSlow);
-    settler_.Settle(*partial_holders_[i].slot);
+    driver_.Advance(*partial_holders_[i].slot);
   }
   close_log_.LogSweep(absl::StrCat(
       "closed ", count, " connections that hardly sent the rest of requests, ", freed_bytes,

@@ -24,11 +24,11 @@
 #include "engine/network/connection/network_receive.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/processor/close_log.h"
+#include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/login_limits.h"
 #include "engine/network/processor/memory_shortage.h"
 #include "engine/network/processor/memory_victims.h"
 #include "engine/network/processor/processor_seat.h"
-#include "engine/network/processor/settler.h"
 #include "engine/network/processor/turn.h"
 
 namespace gyre {
@@ -58,10 +58,10 @@ class RequestMemory {
     ConnectionSlot& slot_;
   };
 
-  RequestMemory(Settler& settler, const Turn& turn, ConnectionTable& table, ProcessorSeat& seat,
-                const Connection::Limits& limits, MemoryPool& pool, SlabPool& slab,
-                LargeRanges& large_ranges, MemoryShortage& shortage, CloseLog& close_log,
-                NetworkMetrics& metrics);
+  RequestMemory(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table,
+                ProcessorSeat& seat, const Connection::Limits& limits, MemoryPool& pool,
+                SlabPool& slab, LargeRanges& large_ranges, MemoryShortage& shortage,
+                CloseLog& close_log, NetworkMetrics& metrics);
 
   // False: the budget has no limit, and nothing is charged.
   bool bounded() const { return bounded_; }
@@ -69,7 +69,7 @@ class RequestMemory {
 
   // Puts the connection in line for the amount that `memory` refused.
   void Wait(ConnectionSlot& slot, const Account& memory);
-  // Ends the wait and settles the connection.
+  // Ends the wait and advances the connection.
   void OnGranted(ConnectionSlot& slot);
   // Bytes came. A frame that is whole now need not wait behind unfinished frames.
   void OnInput(ConnectionSlot& slot) {
@@ -104,7 +104,7 @@ class RequestMemory {
   void BreakPartials();
   PartialHolder HolderOf(ConnectionSlot& slot) const;
 
-  Settler& settler_;
+  ConnectionDriver& driver_;
   const Turn& turn_;
   ConnectionTable& table_;
   ProcessorSeat& seat_;

@@ -12,25 +12,25 @@ namespace gyre {
 
 using uring::OpKind;
 
-Responder::Responder(Settler& settler, const Turn& turn, uring::Ring& ring, ConnectionTable& table,
-                     const ProcessorOptions& options, const Connection::Limits& limits,
-                     AnswerMemory& answer_memory, CloseLog& close_log,
-                     RequestMetrics& request_metrics, NetworkMetrics& metrics, SlabPool& slab,
-                     ResponseSink& sink, ConnectionNotices* notices)
-    : settler_(settler),
+Responder::Responder(ConnectionDriver& driver, const Turn& turn, uring::Ring& ring,
+                     ConnectionTable& table, const ProcessorOptions& options,
+                     const Connection::Limits& limits, ResponseMemory& response_memory,
+                     CloseLog& close_log, RequestMetrics& request_metrics, NetworkMetrics& metrics,
+                     SlabPool& slab, ResponseSink& sink, ConnectionNotices* notices)
+    : driver_(driver),
       turn_(turn),
       ring_(ring),
       table_(table),
       options_(options),
       limits_(limits),
-      answer_memory_(answer_memory),
+      response_memory_(response_memory),
       close_log_(close_log),
       request_metrics_(request_metrics),
       metrics_(metrics),
       sender_(*this, ring, slab, options, metrics) {
   if (notices == nullptr) return;
-  Courier::Host& host = *this;
-  courier_ = std::make_unique<Courier>(host, *notices, table, sink.letters_posted);
+  PushSender::Host& host = *this;
+  push_sender_ = std::make_unique<PushSender>(host, *notices, table, sink.letters_posted);
 }
 
 void Responder::OnResponse(ConnectionRequest* request, int64_t taken_ns) {
@@ -43,7 +43,7 @@ void Responder::OnResponse(ConnectionRequest* request, int64_t taken_ns) {
   DCHECK(slot.open);
   DCHECK_EQ(slot.generation, request->generation());
   slot.last_progress_ns = turn_.now_ns;
-  answer_memory_.CountAnswer(slot, request);
+  response_memory_.CountAnswer(slot, request);
   if (limits_.max_in_flight > 1) {
     const int64_t bytes = request->response().memory_bytes();
     slot.connection.OnInFlightBytes(bytes - request->in_flight_bytes);
@@ -51,7 +51,8 @@ void Responder::OnResponse(ConnectionRequest* request, int64_t taken_ns) {
     slot.answer_bytes = static_cast<int32_t>(std::min<int64_t>(bytes, INT32_MAX));
   }
   if (request->tells_run_started) OnRunStarted(request->first_in_run);
-  if (courier_ == nullptr || !courier_->TryDefer(slot, request)) OnOutputReady(slot, request);
+  if (push_sender_ == nullptr || !push_sender_->TryDefer(slot, request))
+    OnOutputReady(slot, request);
 }
 
 void Responder::OnOutputReady(ConnectionSlot& slot, ConnectionRequest* output) {
@@ -64,7 +65,7 @@ void Responder::OnOutputReady(ConnectionSlot& slot, ConnectionRequest* output) {
   slot.connection.OnResponsesReady(ready);
   // A request without an answer does not wait behind pushes: a peer may send while it reads
   // nothing.
-  if (courier_ != nullptr && output->response_kind() == ResponseKind::kNoOp &&
+  if (push_sender_ != nullptr && output->response_kind() == ResponseKind::kNoOp &&
       output != slot.output.front()) {
     slot.output.Remove(output);
     Finish(slot, output, true);
@@ -87,7 +88,7 @@ void Responder::DropRun(ConnectionSlot& slot, ConnectionRequest* first) {
 
 void Responder::Finish(ConnectionSlot& slot, ConnectionRequest* request, bool sent) {
   slot.last_progress_ns = turn_.now_ns;
-  if (request->is_parcel) return courier_->FinishParcel(slot, request, sent);
+  if (request->is_parcel) return push_sender_->FinishBatch(slot, request, sent);
   // A request without a client id leaves the session's cache line untouched.
   if (!request->client_id.view().empty()) slot.session.client_id = request->client_id;
   request->times().sent_ns = sent ? turn_.now_ns : request->times().response_dequeued_ns;
@@ -106,7 +107,7 @@ void Responder::Finish(ConnectionSlot& slot, ConnectionRequest* request, bool se
 }
 
 void Responder::ReleaseRequest(ConnectionRequest* request) {
-  if (request->budget_bytes != 0) answer_memory_.Hold(table_.At(request->slot()), request, 0);
+  if (request->budget_bytes != 0) response_memory_.Hold(table_.At(request->slot()), request, 0);
   request->ReleaseResponse();
   // The run's node is still out: the notice brings the object back.
   request->finished = true;
@@ -135,7 +136,7 @@ ConnectionSlot* Responder::OnZeroCopy(const uring::Completion& completion) {
   ConnectionSlot* const slot = sender_.OnZeroCopy(completion);
   if (slot == nullptr) return nullptr;
   slot->last_progress_ns = turn_.now_ns;
-  answer_memory_.CountSent(*slot);
+  response_memory_.CountSent(*slot);
   return slot;
 }
 
@@ -163,7 +164,7 @@ void Responder::ServeTurns() {
     slot->sending = ConnectionSlot::SendOperation::kNone;
     slot->turn_bytes = 0;
     slot->connection.OnSendIdle();
-    settler_.Settle(*slot);
+    driver_.Advance(*slot);
     if (slot == last) break;
   }
 }
@@ -213,8 +214,8 @@ void Responder::OnQuantumUsed(ConnectionSlot& slot) { turns_.PushBack(&slot); }
 
 // --- pushes ----------------------------------------------------------------------
 
-void Responder::OnParcelResized(ConnectionSlot& slot, ConnectionRequest* parcel, int64_t bytes) {
-  if (answer_memory_.budget().bounded()) answer_memory_.Hold(slot, parcel, bytes);
+void Responder::OnParcelResized(ConnectionSlot& slot, ConnectionRequest* batch, int64_t bytes) {
+  if (response_memory_.budget().bounded()) response_memory_.Hold(slot, batch, bytes);
 }
 
 void Responder::OnOverflow(ConnectionSlot& slot) {
@@ -226,6 +227,6 @@ void Responder::OnOverflow(ConnectionSlot& slot) {
   slot.connection.Abort(CloseReason::kTooSlow);
 }
 
-void Responder::OnDelivered(ConnectionSlot& slot) { settler_.Settle(slot); }
+void Responder::OnDelivered(ConnectionSlot& slot) { driver_.Advance(slot); }
 
 }  // namespace gyre

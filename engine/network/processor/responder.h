@@ -2,8 +2,8 @@
 // ResponseSender send it, records the request's times and recycles the request.
 //
 // Threads: owner (the processor).
-// Owns: the requests, the sender, the courier, and the line of connections that used up their send
-// quantum.
+// Owns: the requests, the sender, the push sender, and the line of connections that used up
+// their send quantum.
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_RESPONDER_H_
 #define GYRE_ENGINE_NETWORK_PROCESSOR_RESPONDER_H_
 
@@ -15,12 +15,12 @@
 #include "engine/base/object_pool.h"
 #include "engine/memory/slab_pool.h"
 #include "engine/network/connection/connection_table.h"
-#include "engine/network/connection/courier.h"
+#include "engine/network/connection/push_sender.h"
 #include "engine/network/connection/response_sender.h"
 #include "engine/network/network_metrics.h"
-#include "engine/network/processor/answer_memory.h"
 #include "engine/network/processor/close_log.h"
-#include "engine/network/processor/settler.h"
+#include "engine/network/processor/connection_driver.h"
+#include "engine/network/processor/response_memory.h"
 #include "engine/network/processor/turn.h"
 #include "engine/network/request/request_metrics.h"
 #include "engine/network/request/request_run.h"
@@ -31,16 +31,17 @@
 
 namespace gyre {
 
-class Responder final : private ResponseSender::Host, private Courier::Host {
+class Responder final : private ResponseSender::Host, private PushSender::Host {
  public:
-  Responder(Settler& settler, const Turn& turn, uring::Ring& ring, ConnectionTable& table,
+  Responder(ConnectionDriver& driver, const Turn& turn, uring::Ring& ring, ConnectionTable& table,
             const ProcessorOptions& options, const Connection::Limits& limits,
-            AnswerMemory& answer_memory, CloseLog& close_log, RequestMetrics& request_metrics,
+            ResponseMemory& response_memory, CloseLog& close_log, RequestMetrics& request_metrics,
             NetworkMetrics& metrics, SlabPool& slab, ResponseSink& sink,
             ConnectionNotices* notices);
 
   // Null: the handler only answers.
-  Courier* courier() const { return courier_.get(); }
+  PushSender* push_sender() const { return push_sender_.get(); }
+  PushSender* courier() const { return push_sender(); }  // the released name
 
   // --- requests ------------------------------------------------------------------
   ConnectionRequest* AcquireRequest() { return requests_.Acquire(); }
@@ -68,7 +69,7 @@ class Responder final : private ResponseSender::Host, private Courier::Host {
   void MeasureReader(ConnectionSlot& slot);
   // The same for all connections that hold answers, unless the last look was recent.
   void MaybeMeasureReaders();
-  // Returns the connection to settle, or null.
+  // Returns the connection to advance, or null.
   ConnectionSlot* OnZeroCopy(const uring::Completion& completion);
   // Sends a short text to a plain connection that is being refused and has no other output.
   void SendLastWords(ConnectionSlot& slot, absl::string_view text);
@@ -90,9 +91,9 @@ class Responder final : private ResponseSender::Host, private Courier::Host {
   void OnCloseResponse(ConnectionSlot& slot) override;
   void OnSendFailed(ConnectionSlot& slot, const char* reason) override;
   void OnQuantumUsed(ConnectionSlot& slot) override;
-  // Courier::Host.
+  // PushSender::Host.
   void OnOutputReady(ConnectionSlot& slot, ConnectionRequest* output) override;
-  void OnParcelResized(ConnectionSlot& slot, ConnectionRequest* parcel, int64_t bytes) override;
+  void OnParcelResized(ConnectionSlot& slot, ConnectionRequest* batch, int64_t bytes) override;
   void OnOverflow(ConnectionSlot& slot) override;
   void OnDelivered(ConnectionSlot& slot) override;
 
@@ -100,22 +101,22 @@ class Responder final : private ResponseSender::Host, private Courier::Host {
   // `sent_bytes`: the connection's count before the step.
   void AfterStep(ConnectionSlot& slot, int64_t sent_bytes) {
     if (slot.traffic.sent_bytes != sent_bytes) slot.last_progress_ns = turn_.now_ns;
-    answer_memory_.CountSent(slot);
+    response_memory_.CountSent(slot);
   }
 
-  Settler& settler_;
+  ConnectionDriver& driver_;
   const Turn& turn_;
   uring::Ring& ring_;
   ConnectionTable& table_;
   const ProcessorOptions& options_;
   const Connection::Limits& limits_;
-  AnswerMemory& answer_memory_;
+  ResponseMemory& response_memory_;
   CloseLog& close_log_;
   RequestMetrics& request_metrics_;
   NetworkMetrics& metrics_;
 
   ResponseSender sender_;
-  std::unique_ptr<Courier> courier_;
+  std::unique_ptr<PushSender> push_sender_;
   ObjectPool<ConnectionRequest, 32> requests_;
   IntrusiveList<ConnectionSlot, TurnTag> turns_;
   SlowRequestLog slow_log_;

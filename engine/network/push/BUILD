@@ -12,13 +12,15 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "post_office",
-    srcs = ["post_office.cc"],
+    name = "push_router",
+    srcs = ["push_router.cc"],
     hdrs = [
         "connection_link.h",
         "letter.h",
         "link_pool.h",
         "post_office.h",
+        "push.h",
+        "push_router.h",
     ],
     deps = [
         ":scarce_buffer_owner",
@@ -41,7 +43,7 @@ gyre_cc_library(
     srcs = ["peer_handle.cc"],
     hdrs = ["peer_handle.h"],
     deps = [
-        ":post_office",
+        ":push_router",
         "//engine/base:ref_ptr",
         "//engine/memory:buffer",
         "//engine/network/request:network_send",
@@ -56,7 +58,7 @@ gyre_cc_library(
         ":close_reason",
         ":connection_notices",
         ":peer_handle",
-        ":post_office",
+        ":push_router",
         "//engine/base:ref_ptr",
         "//engine/network/request",
         "//engine/network/request:request_handler",
@@ -70,7 +72,7 @@ gyre_cc_library(
     hdrs = ["connection_notices.h"],
     deps = [
         ":close_reason",
-        ":post_office",
+        ":push_router",
         "//engine/network/request:session",
     ],
 )
@@ -81,7 +83,7 @@ gyre_cc_library(
     hdrs = ["connection_set.h"],
     deps = [
         ":peer_handle",
-        ":post_office",
+        ":push_router",
         "//engine/base:ref_ptr",
         "//engine/concurrent:mutex",
         "//engine/memory:buffer",
@@ -95,7 +97,7 @@ gyre_cc_library(
     srcs = ["delivery_round.cc"],
     hdrs = ["delivery_round.h"],
     deps = [
-        ":post_office",
+        ":push_router",
         "//tools/third_party:absl",
     ],
 )

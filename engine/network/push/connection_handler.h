@@ -33,7 +33,7 @@
 #include "engine/network/push/connection_notices.h"
 #include "engine/network/push/link_pool.h"
 #include "engine/network/push/peer_handle.h"
-#include "engine/network/push/post_office.h"
+#include "engine/network/push/push_router.h"
 #include "engine/network/request/request.h"
 #include "engine/network/request/request_handler.h"
 #include "engine/network/request/session.h"
@@ -79,7 +79,7 @@ class ConnectionHandler : public RequestHandler, private ConnectionNotices {
   ConnectionNotices* connection_notices() final { return this; }
   void Start(RequestPtr request) final {
     ConnectionLink* const link = request->session().link;
-    CHECK(link != nullptr && link->office() == links_.get())
+    CHECK(link != nullptr && link->router() == links_.get())
         << "a handler that wraps a ConnectionHandler must forward connection_notices() too";
     if (link->is_closing()) return request.ReplyNothing();
     OnRequest(HandleOf(*link), std::move(request));
@@ -91,7 +91,7 @@ class ConnectionHandler : public RequestHandler, private ConnectionNotices {
   }
 
   // ConnectionNotices.
-  PostOffice& post_office() final { return *links_; }
+  PushRouter& post_office() final { return *links_; }
   void TellOpen(ConnectionLink& link, const Session& session) final {
     OnOpen(HandleOf(link), session);
   }
@@ -102,7 +102,7 @@ class ConnectionHandler : public RequestHandler, private ConnectionNotices {
     OnClose(HandleOf(link), reason);
   }
 
-  const RefPtr<PostOffice> links_;
+  const RefPtr<PushRouter> links_;
 };
 
 }  // namespace gyre

@@ -2,7 +2,7 @@
 // user's state. A link stays in place when its connection migrates or ends.
 //
 // Threads: any may read the atomics; each field names its writer.
-// Owns: a reference to its post office.
+// Owns: a reference to its router.
 #ifndef GYRE_ENGINE_NETWORK_PUSH_CONNECTION_LINK_H_
 #define GYRE_ENGINE_NETWORK_PUSH_CONNECTION_LINK_H_
 
@@ -12,7 +12,8 @@
 
 namespace gyre {
 
-class PostOffice;
+class PushRouter;
+using PostOffice = PushRouter;  // the released name
 
 // A connection's place in its processor's table.
 struct SlotAddress {
@@ -26,7 +27,7 @@ struct SlotAddress {
 struct LinkChunk {
   static constexpr size_t kAlignment = size_t{256} * 1024;
 
-  PostOffice* office = nullptr;
+  PushRouter* office = nullptr;  // keeps its released name
 };
 
 // Only a LinkPool makes links.
@@ -39,14 +40,15 @@ struct ConnectionLink {
   // The mailbox of a connection between two processors.
   static constexpr uint16_t kMoving = UINT16_MAX;
 
-  // For RefPtr. The last release returns the link to its post office.
+  // For RefPtr. The last release returns the link to its router.
   void AddReference() { references.fetch_add(1, std::memory_order_relaxed); }
   void ReleaseReference();
 
-  PostOffice* office() const {
+  PushRouter* router() const {
     const size_t offset = reinterpret_cast<uintptr_t>(this) % LinkChunk::kAlignment;
     return reinterpret_cast<const LinkChunk*>(reinterpret_cast<const char*>(this) - offset)->office;
   }
+  PushRouter* office() const { return router(); }  // the released name
   bool is_open() const { return phase.load(std::memory_order_relaxed) == Phase::kOpen; }
   bool is_closing() const { return phase.load(std::memory_order_relaxed) == Phase::kClosing; }
 
@@ -55,7 +57,7 @@ struct ConnectionLink {
     const uint32_t sent = sent_bytes.load(std::memory_order_acquire);
     return posted_bytes.load(std::memory_order_relaxed) - sent;
   }
-  // Under the post office's lock.
+  // Under the router's lock.
   void CountPosted(uint32_t bytes) {
     posted_bytes.store(posted_bytes.load(std::memory_order_relaxed) + bytes,
                        std::memory_order_relaxed);
@@ -69,7 +71,7 @@ struct ConnectionLink {
   // Two sums that wrap around. Each has one writer, so a delivery needs no locked instruction.
   std::atomic<uint32_t> posted_bytes{0};
   std::atomic<uint32_t> sent_bytes{0};
-  // Written under the post office's lock.
+  // Written under the router's lock.
   SlotAddress slot;
   uint16_t mailbox = kMoving;
   std::atomic<Phase> phase{Phase::kOpen};

@@ -19,7 +19,7 @@ enum class AfterHalfClose : uint8_t {
 
 class ConnectionNotices {
  public:
-  virtual PostOffice& post_office() = 0;
+  virtual PushRouter& post_office() = 0;  // keeps its released name
   virtual void TellOpen(ConnectionLink& link, const Session& session) = 0;
   virtual void TellSent(ConnectionLink& link) = 0;
   virtual AfterHalfClose TellHalfClose(ConnectionLink& link) = 0;

@@ -4,8 +4,8 @@
 #include <functional>
 
 #include "absl/types/span.h"
-#include "engine/network/push/letter.h"
-#include "engine/network/push/post_office.h"
+#include "engine/network/push/push.h"
+#include "engine/network/push/push_router.h"
 
 namespace gyre {
 namespace {
@@ -14,10 +14,10 @@ using Link = RefPtr<ConnectionLink>;
 
 bool IsOpen(const Link& link) { return link->is_open(); }
 
-bool ByOffice(const Link& a, const Link& b) { return std::less<>()(a->office(), b->office()); }
+bool ByRouter(const Link& a, const Link& b) { return std::less<>()(a->router(), b->router()); }
 
-bool ByOfficeAndAddress(const Link& a, const Link& b) {
-  return a->office() == b->office() ? std::less<>()(a.get(), b.get()) : ByOffice(a, b);
+bool ByRouterAndAddress(const Link& a, const Link& b) {
+  return a->router() == b->router() ? std::less<>()(a.get(), b.get()) : ByRouter(a, b);
 }
 
 }  // namespace
@@ -28,7 +28,7 @@ bool ConnectionSet::Add(const PeerHandle& connection) {
   Links closed;
   MutexLock lock(mutex_);
   if (members_.size() == members_.capacity()) closed = TakeClosed();
-  const auto place = std::lower_bound(members_.begin(), members_.end(), link, ByOfficeAndAddress);
+  const auto place = std::lower_bound(members_.begin(), members_.end(), link, ByRouterAndAddress);
   if (place != members_.end() && *place == link) return false;
   members_.insert(place, link);
   return true;
@@ -38,7 +38,7 @@ bool ConnectionSet::Remove(const PeerHandle& connection) {
   if (!connection) return false;
   const Link& link = connection.link_;
   MutexLock lock(mutex_);
-  const auto place = std::lower_bound(members_.begin(), members_.end(), link, ByOfficeAndAddress);
+  const auto place = std::lower_bound(members_.begin(), members_.end(), link, ByRouterAndAddress);
   if (place == members_.end() || *place != link) return false;
   members_.erase(place);
   return true;
@@ -55,14 +55,14 @@ bool ConnectionSet::empty() const {
 }
 
 size_t ConnectionSet::Broadcast(const NetworkSend& message, const PeerHandle& except) {
-  const Letter letter = PostOffice::LetterOf(message);
+  const Push push = PushRouter::PushOf(message);
   Links closed;
   MutexLock lock(mutex_);
   size_t accepted = 0;
   for (absl::Span<const Link> rest = members_; !rest.empty();) {
-    const Link* const end = std::upper_bound(rest.begin(), rest.end(), rest.front(), ByOffice);
+    const Link* const end = std::upper_bound(rest.begin(), rest.end(), rest.front(), ByRouter);
     const auto count = static_cast<size_t>(end - rest.begin());
-    accepted += rest.front()->office()->Post(letter, rest.first(count), except.link());
+    accepted += rest.front()->router()->Post(push, rest.first(count), except.link());
     rest.remove_prefix(count);
   }
   if (accepted < members_.size()) closed = TakeClosed();

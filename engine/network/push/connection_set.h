@@ -48,7 +48,7 @@ class ConnectionSet {
   Links TakeClosed() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   mutable Mutex mutex_;
-  Links members_ ABSL_GUARDED_BY(mutex_);  // sorted by post office, then by address
+  Links members_ ABSL_GUARDED_BY(mutex_);  // sorted by router, then by address
 };
 
 }  // namespace gyre

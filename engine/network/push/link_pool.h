@@ -1,4 +1,4 @@
-// A post office with pooled links for one type of state, so that a warm processor accepts a
+// A router with pooled links for one type of state, so that a warm processor accepts a
 // connection without allocating.
 //
 // Threads: any; a lock, which is not held while a state is made or destroyed.
@@ -16,14 +16,14 @@
 #include "absl/base/thread_annotations.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/network/push/connection_link.h"
-#include "engine/network/push/post_office.h"
+#include "engine/network/push/push_router.h"
 
 namespace gyre {
 
 template <typename State>
-class LinkPool final : public PostOffice {
+class LinkPool final : public PushRouter {
  public:
-  using PostOffice::PostOffice;
+  using PushRouter::PushRouter;
 
  private:
   using Link = LinkWith<State>;
@@ -37,7 +37,7 @@ class LinkPool final : public PostOffice {
       std::max<size_t>(1, (LinkChunk::kAlignment - alignof(Cell)) / sizeof(Cell));
   struct alignas(LinkChunk::kAlignment) Chunk {
     // Leaves the cells untouched, so that unused pages are not resident.
-    explicit Chunk(PostOffice* office) : head{office} {}
+    explicit Chunk(PushRouter* router) : head{router} {}
 
     LinkChunk head;
     Cell cells[kChunkCells];

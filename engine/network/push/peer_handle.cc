@@ -1,25 +1,25 @@
 #include "engine/network/push/peer_handle.h"
 
-#include "engine/network/push/letter.h"
-#include "engine/network/push/post_office.h"
+#include "engine/network/push/push.h"
+#include "engine/network/push/push_router.h"
 
 namespace gyre {
 namespace {
 
-bool Post(const RefPtr<ConnectionLink>& link, const Letter& letter) {
-  return link && link->office()->Post(letter, {&link, 1}) == 1;
+bool Post(const RefPtr<ConnectionLink>& link, const Push& push) {
+  return link && link->router()->Post(push, {&link, 1}) == 1;
 }
 
 }  // namespace
 
 bool PeerHandle::Send(const NetworkSend& message) const {
-  return Post(link_, PostOffice::LetterOf(message));
+  return Post(link_, PushRouter::PushOf(message));
 }
 
-void PeerHandle::Close() const { Post(link_, {.kind = Letter::Kind::kClose}); }
+void PeerHandle::Close() const { Post(link_, {.kind = Push::Kind::kClose}); }
 
 bool PeerHandle::NotifyWhenSent() const {
-  return Post(link_, {.kind = Letter::Kind::kPushAndNotify, .charged_bytes = Letter::kNoticeBytes});
+  return Post(link_, {.kind = Push::Kind::kPushAndNotify, .charged_bytes = Push::kNoticeBytes});
 }
 
 }  // namespace gyre

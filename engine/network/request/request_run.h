@@ -47,8 +47,8 @@ class ResponseSink {
 
   // Tokens that will yet send an end; any thread.
   std::atomic<int64_t> throttle_tokens{0};
-  // Counts the letters (push/letter.h) that were posted to this sink. An answer notes the count,
-  // which is the answer's place among the pushes.
+  // Counts the pushes (push/push.h) that were posted to this sink. An answer notes the count,
+  // which is the answer's place among the pushes. The field keeps its released name.
   std::atomic<uint64_t> letters_posted{0};
 
  protected:
@@ -102,7 +102,7 @@ class ConnectionRequest final : public Request {
     generation_ = generation;
     marks_.store(0, std::memory_order_relaxed);
     peer_state_.store(PeerState::kUnwatched, std::memory_order_relaxed);
-    letters_before_ = 0;
+    pushes_before_ = 0;
     lane = 0;
     alone = false;
     in_flight_bytes = frame_bytes_;
@@ -134,14 +134,14 @@ class ConnectionRequest final : public Request {
   }
   // The replying side; true: Start returned before, and nobody replied.
   bool MarkReplied() {
-    letters_before_ = sink_->letters_posted.load(std::memory_order_relaxed);
+    pushes_before_ = sink_->letters_posted.load(std::memory_order_relaxed);
     return Mark(kReplied) == kStarted;
   }
-  // How many letters the sink had got at the reply.
-  uint64_t letters_before() const { return letters_before_; }
+  // How many pushes the sink had got at the reply.
+  uint64_t pushes_before() const { return pushes_before_; }
   // The processor may ask while a handler still has the request.
-  bool RepliedBeforeLetter(uint64_t number) const {
-    return (marks_.load(std::memory_order_acquire) & kReplied) != 0 && letters_before_ <= number;
+  bool RepliedBeforePush(uint64_t number) const {
+    return (marks_.load(std::memory_order_acquire) & kReplied) != 0 && pushes_before_ <= number;
   }
   // Start returned, and somebody has the right to answer still. Not true of an answer that
   // is being given at this moment.
@@ -160,6 +160,10 @@ class ConnectionRequest final : public Request {
   std::unique_ptr<const ClientSoftware> TakeClientSoftware() { return std::move(client_software_); }
   void ReleaseResponse() { response_ = NetworkSend(); }
 
+  // Released names.
+  uint64_t letters_before() const { return pushes_before(); }
+  bool RepliedBeforeLetter(uint64_t number) const { return RepliedBeforePush(number); }
+
   // The run's links: written by the processor before the hand-over.
   ConnectionRequest* next_in_run = nullptr;
   ConnectionRequest* first_in_run = nullptr;
@@ -175,8 +179,8 @@ class ConnectionRequest final : public Request {
   int64_t in_flight_bytes = 0;  // of the connection's budget
   ConnectionRequest* next_in_order = nullptr;
   ConnectionRequest* previous_in_order = nullptr;  // stale in the oldest request
-  bool is_parcel = false;           // carries pushes instead of an answer (connection/courier.h)
-  bool notifies = false;            // the handler is told when this parcel has left
+  bool is_parcel = false;           // a push batch (connection/push_sender.h); released name
+  bool notifies = false;            // the handler is told when this batch has left
   bool ready = false;               // the response is here
   bool run_notice_pending = false;  // `run` is still out
   bool finished = false;            // done with, but for the notice
@@ -188,7 +192,7 @@ class ConnectionRequest final : public Request {
   uint8_t Mark(uint8_t mark) { return marks_.fetch_or(mark, std::memory_order_acq_rel); }
 
   ResponseSink* sink_ = nullptr;
-  uint64_t letters_before_ = 0;
+  uint64_t pushes_before_ = 0;
   uint32_t slot_ = 0;
   uint32_t generation_ = 0;
   uint32_t frame_bytes_ = 0;

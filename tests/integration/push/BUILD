@@ -17,7 +17,7 @@ gyre_cc_test(
         "//engine/network/push:connection_set",
         "//engine/network/push:delivery_round",
         "//engine/network/push:peer_handle",
-        "//engine/network/push:post_office",
+        "//engine/network/push:push_router",
         "//tests/integration:counting_allocator",
         "//tools/third_party:absl",
     ],

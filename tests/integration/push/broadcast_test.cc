@@ -32,11 +32,11 @@ class BroadcastTest : public ::testing::Test {
   };
 
   BroadcastTest() {
-    for (Inbox& inbox : inboxes_) office_->OpenMailbox(&inbox.posted, [&inbox] { ++inbox.wakes; });
+    for (Inbox& inbox : inboxes_) router_->OpenMailbox(&inbox.posted, [&inbox] { ++inbox.wakes; });
   }
   HandleWith<State> Subscribe(uint32_t number) {
-    const RefPtr<ConnectionLink> link = office_->MakeLink();
-    office_->Arrive(*link, number % kProcessors, {number / kProcessors, 1});
+    const RefPtr<ConnectionLink> link = router_->MakeLink();
+    router_->Arrive(*link, number % kProcessors, {number / kProcessors, 1});
     HandleWith<State> handle(static_cast<LinkWith<State>*>(link.get()));
     EXPECT_TRUE(set_.Add(handle));
     return handle;
@@ -45,15 +45,14 @@ class BroadcastTest : public ::testing::Test {
     int count = 0;
     for (uint16_t i = 0; i < kProcessors; ++i) {
       DeliveryRound& round = inboxes_[i].round;
-      office_->Collect(i, round.BagToFill());
-      while (round.has_letters())
-        round.Step([&](const Letter&, uint64_t, SlotAddress) { ++count; });
+      router_->Collect(i, round.PushesToFill());
+      while (round.has_pushes()) round.Step([&](const Push&, uint64_t, SlotAddress) { ++count; });
     }
     return count;
   }
 
   std::array<Inbox, kProcessors> inboxes_;
-  const RefPtr<PostOffice> office_ = MakeRef<LinkPool<State>>(1000);
+  const RefPtr<PushRouter> router_ = MakeRef<LinkPool<State>>(1000);
   ConnectionSet set_;
 };
 
@@ -81,9 +80,9 @@ TEST_F(BroadcastTest, QueuedMessagesReachASubscriberInOneStep) {
     Subscribe(i);
     if (i >= 997) set_.Broadcast("joined");
   }
-  office_->Collect(0, inboxes_[0].round.BagToFill());
+  router_->Collect(0, inboxes_[0].round.PushesToFill());
   std::vector<uint64_t> numbers;
-  inboxes_[0].round.Step([&](const Letter&, uint64_t number, SlotAddress slot) {
+  inboxes_[0].round.Step([&](const Push&, uint64_t number, SlotAddress slot) {
     EXPECT_LT(slot.index, DeliveryRound::kSlotsPerStep);
     if (slot.index == 0) numbers.push_back(number);
   });
@@ -114,16 +113,16 @@ TEST_F(BroadcastTest, LoneMessageMayExceedTheLimitAndARefusalIsFinal) {
 }
 
 template <size_t kStateBytes>
-void ExpectLinksFindTheirOffice() {
-  const RefPtr<PostOffice> office = MakeRef<LinkPool<std::array<char, kStateBytes>>>(1000);
+void ExpectLinksFindTheirRouter() {
+  const RefPtr<PushRouter> router = MakeRef<LinkPool<std::array<char, kStateBytes>>>(1000);
   std::vector<RefPtr<ConnectionLink>> links(3 + LinkChunk::kAlignment / kStateBytes);
-  for (RefPtr<ConnectionLink>& link : links) link = office->MakeLink();
-  for (const RefPtr<ConnectionLink>& link : links) ASSERT_EQ(link->office(), office.get());
+  for (RefPtr<ConnectionLink>& link : links) link = router->MakeLink();
+  for (const RefPtr<ConnectionLink>& link : links) ASSERT_EQ(link->router(), router.get());
 }
 
-TEST(LinkPoolTest, LinksOfAnySizeFindTheirPostOffice) {
-  ExpectLinksFindTheirOffice<8>();
-  ExpectLinksFindTheirOffice<LinkChunk::kAlignment + 1>();
+TEST(LinkPoolTest, LinksOfAnySizeFindTheirPushRouter) {
+  ExpectLinksFindTheirRouter<8>();
+  ExpectLinksFindTheirRouter<LinkChunk::kAlignment + 1>();
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "engine/network/processor/answer_memory.h"
+#include "engine/network/processor/response_memory.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -34,10 +34,10 @@ void MaybeSpareSenders(const ResponseBudget& budget, std::vector<ReaderHolder>& 
 
 }  // namespace
 
-AnswerMemory::AnswerMemory(Settler& settler, const Turn& turn, ConnectionTable& table,
-                           const ProcessorOptions& options, MemoryShortage& shortage,
-                           CloseLog& close_log, NetworkMetrics& metrics)
-    : settler_(settler),
+ResponseMemory::ResponseMemory(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table,
+                               const ProcessorOptions& options, MemoryShortage& shortage,
+                               CloseLog& close_log, NetworkMetrics& metrics)
+    : driver_(driver),
       turn_(turn),
       table_(table),
       options_(options),
@@ -47,7 +47,7 @@ AnswerMemory::AnswerMemory(Settler& settler, const Turn& turn, ConnectionTable& 
       budget_(options.connection.response_budget_bytes),
       stream_states_(metrics.threads) {}
 
-bool AnswerMemory::TryAdmit(ConnectionSlot& slot) {
+bool ResponseMemory::TryAdmit(ConnectionSlot& slot) {
   // A connection with large answers would immediately take the memory that it has just released,
   // ahead of connections that wait for that memory.
   const bool is_its_turn =
@@ -63,7 +63,7 @@ bool AnswerMemory::TryAdmit(ConnectionSlot& slot) {
   return false;
 }
 
-void AnswerMemory::CountRequests(ConnectionSlot& slot, ConnectionRequest* first) {
+void ResponseMemory::CountRequests(ConnectionSlot& slot, ConnectionRequest* first) {
   if (!budget_.bounded() || !slot.large_responses) return;
   for (ConnectionRequest* request = first; request != nullptr; request = request->next_in_run) {
     request->counts_in_budget = true;
@@ -71,7 +71,7 @@ void AnswerMemory::CountRequests(ConnectionSlot& slot, ConnectionRequest* first)
   }
 }
 
-void AnswerMemory::CountAnswer(ConnectionSlot& slot, ConnectionRequest* request) {
+void ResponseMemory::CountAnswer(ConnectionSlot& slot, ConnectionRequest* request) {
   if (!budget_.bounded()) return;
   if (std::exchange(request->counts_in_budget, false)) budget_.OnAnswered();
   const int64_t bytes = request->response().memory_bytes();
@@ -80,18 +80,18 @@ void AnswerMemory::CountAnswer(ConnectionSlot& slot, ConnectionRequest* request)
   Hold(slot, request, bytes);
 }
 
-void AnswerMemory::Hold(ConnectionSlot& slot, ConnectionRequest* request, int64_t bytes) {
+void ResponseMemory::Hold(ConnectionSlot& slot, ConnectionRequest* request, int64_t bytes) {
   ChangeAnswers(slot, bytes - std::exchange(request->budget_bytes, bytes));
 }
 
-void AnswerMemory::ChangeAnswers(ConnectionSlot& slot, int64_t change) {
+void ResponseMemory::ChangeAnswers(ConnectionSlot& slot, int64_t change) {
   if (change == 0) return;
   slot.held_answer_bytes += change;
   budget_.ChangeAnswers(change, slot.closed_for_memory);
   metrics_.response_memory_bytes.Add(change);
 }
 
-void AnswerMemory::CountAhead(ConnectionSlot& slot) {
+void ResponseMemory::CountAhead(ConnectionSlot& slot) {
   int64_t bytes = slot.receive.unparsed_bytes();
   if (slot.reserves_buffer) bytes += options_.receive_buffer_bytes;
   if (slot.stream != nullptr) {
@@ -105,7 +105,7 @@ void AnswerMemory::CountAhead(ConnectionSlot& slot) {
   metrics_.response_memory_bytes.Add(change);
 }
 
-void AnswerMemory::CountSent(ConnectionSlot& slot) {
+void ResponseMemory::CountSent(ConnectionSlot& slot) {
   if (!budget_.bounded()) return;
   const int64_t sent = slot.traffic.sent_bytes - slot.paced_sent_bytes;
   if (sent > 0) {
@@ -121,19 +121,19 @@ void AnswerMemory::CountSent(ConnectionSlot& slot) {
                 unsent_bytes - std::exchange(slot.stream->counted_unsent_bytes, unsent_bytes));
 }
 
-std::unique_ptr<SlotStream> AnswerMemory::TakeStream(ConnectionSlot& slot) {
+std::unique_ptr<SlotStream> ResponseMemory::TakeStream(ConnectionSlot& slot) {
   if (slot.stream == nullptr) return nullptr;
   ChangeAnswers(slot, -std::exchange(slot.stream->counted_unsent_bytes, 0));
   stream_states_.Count(*slot.stream, 0);
   return std::move(slot.stream);
 }
 
-void AnswerMemory::ServeWaiters() {
+void ResponseMemory::ServeWaiters() {
   const auto serve = [this](ConnectionSlot* slot) {
     slot->connection.SetWaitingForMemory(false);
     RestartFrameClock(*slot, turn_.now_ns);
     served_waiter_ = slot;
-    settler_.Settle(*slot);
+    driver_.Advance(*slot);
     served_waiter_ = nullptr;
   };
   while (!small_waiters_.empty() && !budget_.IsOverdrawn()) {
@@ -145,7 +145,7 @@ void AnswerMemory::ServeWaiters() {
   if (has_waiters()) MaybeCloseStalledReaders();
 }
 
-void AnswerMemory::MaybeCloseStalledReaders() {
+void ResponseMemory::MaybeCloseStalledReaders() {
   if (turn_.now_ns < stall_check_ns_) return;
   stall_check_ns_ = turn_.now_ns + kStallCheckNs;
   const int64_t stall_ns = options_.response_stall_ms * 1'000'000;
@@ -169,7 +169,7 @@ void AnswerMemory::MaybeCloseStalledReaders() {
 }
 
 // Unknown peers must not push known clients out. The oldest logins are the likeliest to be stalled.
-void AnswerMemory::CloseOldestLogins() {
+void ResponseMemory::CloseOldestLogins() {
   std::vector<ConnectionSlot*> logins;
   int64_t held_bytes = 0;
   table_.ForEach([&](ConnectionSlot& slot) {
@@ -192,7 +192,7 @@ void AnswerMemory::CloseOldestLogins() {
   }
 }
 
-void AnswerMemory::CloseForExcess(bool has_pushes) {
+void ResponseMemory::CloseForExcess(bool has_pushes) {
   const int64_t slack_bytes = budget_.slack_bytes();
   if (budget_.excess_bytes() <= tolerated_bytes_ + slack_bytes && turn_.now_ns < shed_check_ns_) {
     return;
@@ -231,7 +231,7 @@ void AnswerMemory::CloseForExcess(bool has_pushes) {
                    "what memory_limit_bytes leaves for them"));
 }
 
-void AnswerMemory::Close(ConnectionSlot& slot, const char* reason) {
+void ResponseMemory::Close(ConnectionSlot& slot, const char* reason) {
   if (reason != nullptr) close_log_.Log(slot, reason);
   shortage_.Note();
   if (!slot.closed_for_memory) {
@@ -239,12 +239,12 @@ void AnswerMemory::Close(ConnectionSlot& slot, const char* reason) {
     budget_.OnLeaving(slot.held_answer_bytes + slot.counted_ahead_bytes);
   }
   slot.connection.Abort(CloseReason::kTooSlow);
-  settler_.Settle(slot);
+  driver_.Advance(slot);
 }
 
 // The memory of processors that were added after the limit was divided comes out of the answers'
 // part, and so does the state of many streams.
-void AnswerMemory::UpdateShare(int64_t lent_bytes) {
+void ResponseMemory::UpdateShare(int64_t lent_bytes) {
   const int64_t sharers = std::max<int64_t>(1, metrics_.threads.processor_count());
   const Share share = {
       .total_bytes = std::max<int64_t>(
@@ -262,14 +262,14 @@ void AnswerMemory::UpdateShare(int64_t lent_bytes) {
   CloseForStreamStates();
 }
 
-void AnswerMemory::CloseForStreamStates() {
+void ResponseMemory::CloseForStreamStates() {
   const std::vector<ConnectionSlot*> victims =
       stream_states_.TakeVictims(share_.total_bytes, table_);
   if (victims.empty()) return;
   for (ConnectionSlot* const slot : victims) {
     metrics_.connections_shed.Increment();
     slot->connection.Abort(CloseReason::kShed);
-    settler_.Settle(*slot);
+    driver_.Advance(*slot);
   }
   shortage_.Note();
   close_log_.LogSweep(absl::StrCat("closed the ", victims.size(),
