@@ -62,8 +62,9 @@ class File {
   virtual bool TryBeginSync() { return true; }
   virtual int EndSync(int error) { return error; }
   // Makes reads from `position` on ask the disk for what was synced: after a failed fdatasync
-  // the cache has bytes that the disk has not. False when some of it stays in the cache.
-  virtual bool DropCached(int64_t position) = 0;
+  // the cache has bytes that the disk has not. False when some of it may stay in the cache, and the
+  // caller must write those bytes again.
+  virtual bool DropCached(int64_t position) { return false; }
   virtual absl::StatusOr<int64_t> SizeBytes() const = 0;
   // True when every page of [position, position + size) is in the page cache
   // (cachestat, else mincore). A hint: it may be stale at once.

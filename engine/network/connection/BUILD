@@ -113,6 +113,16 @@ gyre_cc_library(
     ],
 )
 
+# Nothing uses this released header. The table's dependency puts it into libgyre-dev.
+gyre_cc_library(
+    name = "transport",
+    hdrs = ["transport.h"],
+    deps = [
+        "//engine/memory:buffer",
+        "//engine/network/request:network_send",
+    ],
+)
+
 gyre_cc_library(
     name = "pace",
     hdrs = ["pace.h"],
@@ -130,6 +140,7 @@ gyre_cc_library(
         ":output_queue",
         ":pace",
         ":slot_stream",
+        ":transport",
         "//engine/base:intrusive_list",
         "//engine/base:limits",
         "//engine/concurrent:mpsc_queue",

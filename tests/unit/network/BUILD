@@ -204,3 +204,15 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "released_network_names_test",
+    deps = [
+        "//engine/fs:file",
+        "//engine/network/connection:push_sender",
+        "//engine/network/connection:transport",
+        "//engine/network/processor:connection_driver",
+        "//engine/network/processor:response_memory",
+        "//engine/network/push:push_router",
+    ],
+)
