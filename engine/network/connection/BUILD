@@ -94,7 +94,10 @@ gyre_cc_library(
 gyre_cc_library(
     name = "connection",
     srcs = ["connection.cc"],
-    hdrs = ["connection.h"],
+    hdrs = [
+        "connection.h",
+        "connection_states.h",
+    ],
     deps = [
         ":mute_state",
         "//engine/network/push:close_reason",

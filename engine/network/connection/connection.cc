@@ -7,18 +7,12 @@
 namespace gyre {
 
 ConnectionStep Connection::Decide() const {
-  if (shutdown_done_) return DecideAfterShutdown();
-  if (aborting_) return ConnectionStep::kShutdown;
-  if (lingering_) {
-    if (peer_finished_) return ConnectionStep::kShutdown;
-    return receiving_ == Receiving::kNone && !starved_ ? ConnectionStep::kReceive
-                                                       : ConnectionStep::kNone;
-  }
+  if (closing_ > Closing::kFlushing) return DecideWhileEnding();
   if (MovesWithPushes()) return DecideMigration();
-  if (has_stream_) {
-    if (in_handshake_step_) return ConnectionStep::kNone;
+  if (stream_ != Stream::kNone) {
+    if (in_handshake_step()) return ConnectionStep::kNone;
     // The last receive may have caused output, which moves along.
-    if (detached_) return DecideMigration();
+    if (detached()) return DecideMigration();
     if (stream_output_ && !send_busy_ && !output_dead_) return ConnectionStep::kSend;
   }
   if (ready_ > 0 && !send_busy_) {
@@ -28,98 +22,159 @@ ConnectionStep Connection::Decide() const {
   if (const ConnectionStep step = DecideNotice(); step != ConnectionStep::kNone) return step;
   if (ShouldEnd()) {
     if (owes_goodbye()) return ConnectionStep::kEndStream;
-    return peer_finished_ ? ConnectionStep::kShutdown : ConnectionStep::kLinger;
+    return peer_finished() ? ConnectionStep::kShutdown : ConnectionStep::kLinger;
   }
-  // While requests are in flight everything goes on as ever, but no more are taken.
+  // While requests are in flight, a migration only keeps further requests back.
   if (MayMigrate() && !send_busy_) return DecideMigration();
-  if (receiving_ == Receiving::kNone && TakesBytes()) {
-    return wants_direct_ ? ConnectionStep::kReceiveDirect : ConnectionStep::kReceive;
+  if (receive_ == Receive::kNone && TakesBytes()) {
+    return frame_ == Frame::kLargeDirect ? ConnectionStep::kReceiveDirect
+                                         : ConnectionStep::kReceive;
   }
   if (WantsCancel()) return ConnectionStep::kCancelReceive;
-  const bool wants_watch = receiving_ == Receiving::kNone || (quiet_ && receives_multishot());
-  if (wants_watch && !peer_finished_ && !hangup_watch_ && !hangup_told_) {
+  const bool wants_watch = receive_ == Receive::kNone || (quiet_ && receives_multishot());
+  if (wants_watch && !peer_finished() && hangup_watch_ == HangupWatch::kNone) {
     return ConnectionStep::kWatchHangup;
   }
   return ConnectionStep::kNone;
 }
 
+ConnectionStep Connection::DecideWhileEnding() const {
+  if (shutdown_done()) return DecideAfterShutdown();
+  if (closing_ == Closing::kAborting || peer_finished()) return ConnectionStep::kShutdown;
+  return receive_ == Receive::kNone && !starved_ ? ConnectionStep::kReceive : ConnectionStep::kNone;
+}
+
 ConnectionStep Connection::DecideAfterShutdown() const {
-  if (linked_ && !run_active_) return ConnectionStep::kTellClose;
+  if (linked() && !run_active_) return ConnectionStep::kTellClose;
   if (ready_ > 0 && !send_busy_) return ConnectionStep::kDropResponses;
   if (operations_ > 0 || send_busy_) return ConnectionStep::kNone;
-  // Once closed it can no longer be reset, and how long the kernel reads pinned
-  // bytes would be up to the peer.
-  if (!closed_ && zero_copy_pending_ > 0 && !close_due_) return ConnectionStep::kNone;
-  if (!closed_) return ConnectionStep::kClose;
+  // A closed socket cannot be reset, and the peer could then keep bytes pinned for any time.
+  if (closing_ == Closing::kShutDown && zero_copy_pending_ > 0) return ConnectionStep::kNone;
+  if (!closed()) return ConnectionStep::kClose;
   // Requests on the handlers' side point into the slot, and so do notifications.
   return in_flight_ == 0 && !run_active_ && zero_copy_pending_ == 0 ? ConnectionStep::kFree
                                                                     : ConnectionStep::kNone;
 }
 
 ConnectionStep Connection::DecideMigration() const {
-  if (!detached_) return ConnectionStep::kDetach;
+  if (!detached()) return ConnectionStep::kDetach;
   return operations_ == 0 ? ConnectionStep::kMigrate : ConnectionStep::kNone;
 }
 
 ConnectionStep Connection::DecideNotice() const {
-  if (!expects_pushes_ || pushes_ending_ || output_dead_ || run_active_)
-    return ConnectionStep::kNone;
-  if (peer_finished_ && !half_close_told_ && !closing_ && !unseen_input_) {
+  if (pushes_ != Pushes::kOpen || output_dead_ || run_active_) return ConnectionStep::kNone;
+  if (peer_ == Peer::kFinished && !closing() && !unseen_input_) {
     return ConnectionStep::kTellHalfClose;
   }
   return RequestsAreOver() ? ConnectionStep::kEndPushes : ConnectionStep::kNone;
 }
 
 int32_t Connection::run_room() const {
-  if (closing_ || migrating_ || parked_ || waiting_for_memory_ || run_active_ || yielded_) return 0;
-  if (mute_ != MuteState::kNotMuted) return 0;
+  if (closing() || migrating() || waiting_for_memory()) return 0;
+  if (parked_ || run_active_ || yielded_ || mute_ != MuteState::kNotMuted) return 0;
   if (in_flight_ > 0 && (next_alone_ || !has_byte_room(0))) return 0;
   return std::max(0, in_flight_limit() - in_flight_);
 }
 
 Connection Connection::Migrated(const Limits& limits) const {
-  DCHECK(detached_ && operations_ == 0 && in_flight_ == 0 && receiving_ == Receiving::kNone);
+  DCHECK(detached() && operations_ == 0 && in_flight_ == 0 && receive_ == Receive::kNone);
   Connection migrated = *this;
   migrated.limits_ = &limits;
-  migrated.migrating_ = false;
-  migrated.detached_ = false;
-  migrated.draining_ = false;
-  migrated.completes_last_frame_ = false;
-  migrated.last_frame_taken_ = false;
+  migrated.migration_ = Migration::kNone;
+  migrated.drain_ = Drain::kNone;
   migrated.starved_ = false;
-  migrated.SetWaitingForMemory(false);
+  migrated.memory_ = Memory::kAtHand;
   return migrated;
 }
 
 bool Connection::ShouldEnd() const {
-  // Nobody is there to be answered: the socket need not wait for the handlers.
-  if (output_dead_ && peer_finished_ && !unseen_input_ && !parked_ && !send_busy_) return true;
-  if (send_busy_ || (expects_pushes_ && !output_dead_)) return false;
+  // The peer is gone, so the socket need not wait for the handlers.
+  if (output_dead_ && peer_finished() && !unseen_input_ && !parked_ && !send_busy_) return true;
+  const bool expects_pushes = pushes_ == Pushes::kOpen || pushes_ == Pushes::kEnding;
+  if (send_busy_ || (expects_pushes && !output_dead_)) return false;
   return RequestsAreOver();
 }
 
 bool Connection::RequestsAreOver() const {
   if (in_flight_ > 0 || run_active_) return false;
-  if (closing_) return true;
+  if (closing()) return true;
   if (parked_ || unseen_input_) return false;
   // A frame that was begun and will never be whole is dropped.
-  if (peer_finished_) return !keeps_sending_ || draining_;
-  return draining_ && (!mid_frame_ || last_frame_taken_);
+  if (peer_finished()) return peer_ != Peer::kToldAndKept || draining();
+  return DrainHasItsBytes();
 }
 
 bool Connection::TakesBytes() const {
-  if (peer_finished_ || closing_) return false;
-  if (starved_ || (waiting_for_memory_ && !completes_frame_)) return false;
-  return TakesMoreBytes() && unparsed_bytes_ <= ahead_limit();
+  if (peer_finished() || closing() || starved_ || memory_ == Memory::kAwaited) return false;
+  return !DrainHasItsBytes() && unparsed_bytes_ <= ahead_limit();
 }
 
 bool Connection::WantsCancel() const {
-  if (receiving_ != Receiving::kProvided || cancel_sent_) return false;
-  if (closing_ || !TakesMoreBytes()) return true;
-  // A one-shot receive ends by itself, unless it would take bytes that belong to
-  // a large frame; those are copied over, which costs at most one buffer.
+  if (receive_ != Receive::kProvided && receive_ != Receive::kProvidedOutdated) return false;
+  if (closing() || DrainHasItsBytes()) return true;
+  // A one-shot receive ends by itself. If it takes bytes of a large frame, one buffer is copied.
   if (!limits_->receive_is_multishot) return false;
-  return receive_outdated_ || wants_direct_ || in_large_frame_ || unparsed_bytes_ > ahead_limit();
+  return receive_ == Receive::kProvidedOutdated || frame_ >= Frame::kLarge ||
+         unparsed_bytes_ > ahead_limit();
+}
+
+void Connection::OnInput(int64_t unparsed_bytes, bool wants_direct, bool in_large_frame,
+                         bool mid_frame, bool news) {
+  Input input = {.unparsed_bytes = unparsed_bytes, .has_new_bytes = news};
+  if (mid_frame) input.frame = Frame::kBegun;
+  if (in_large_frame) input.frame = Frame::kLarge;
+  if (wants_direct) input.frame = Frame::kLargeDirect;
+  OnInput(input);
+}
+
+void Connection::OnHandshakeStepBegun() {
+  DCHECK(stream_ == Stream::kOpen);
+  stream_ = Stream::kInHandshakeStep;
+  OnOperationSubmitted();
+}
+
+void Connection::OnHandshakeStepEnded() {
+  DCHECK(in_handshake_step());
+  stream_ = Stream::kOpen;
+  OnOperationRetired();
+}
+
+void Connection::OnStreamEnded() {
+  DCHECK(stream_ == Stream::kOpen);
+  stream_ = Stream::kEnded;
+}
+
+void Connection::OnPushesEnding() {
+  DCHECK(pushes_ == Pushes::kOpen);
+  pushes_ = Pushes::kEnding;
+  const bool peer_ended_it = peer_finished() && peer_ != Peer::kToldAndKept;
+  CloseAfterFlush(peer_ended_it ? CloseReason::kPeerClosed : CloseReason::kDrained);
+}
+
+void Connection::OnLastPush() {
+  if (linked()) pushes_ = Pushes::kEnded;
+  CloseAfterFlush(CloseReason::kClosedByHandler);
+}
+
+void Connection::CheckInvariants() const {
+  CHECK(unparsed_bytes_ >= 0 && in_flight_bytes_ >= 0 && in_flight_ >= 0 && ready_ >= 0 &&
+        zero_copy_pending_ >= 0 && throttles_ >= 0 && operations_ >= 0);
+  CHECK(in_flight_ > 0 || (in_flight_bytes_ == 0 && !parked_ && !response_pending()));
+  CHECK(!alone_in_flight_ || in_flight_ == 1);
+  CHECK(pushes_ != Pushes::kNone || (ready_ <= in_flight_ && peer_ <= Peer::kFinished));
+  CHECK(pushes_ <= Pushes::kOpen || closing());
+
+  CHECK(mute_ != MuteState::kMuted) << "muted without a reason";
+  CHECK(throttled() == (mute_ == MuteState::kMutedAndThrottled ||
+                        mute_ == MuteState::kMutedAndThrottledAndResponsePending))
+      << ToString(mute_) << " with " << throttles_ << " throttlings";
+  CHECK(!throttled() || (pipelining_ == Pipelining::kSuspended && !draining()));
+
+  CHECK(stream_ != Stream::kNone || !stream_output_);
+  CHECK(!in_handshake_step() || operations_ > 0);
+  CHECK(!detached() || (in_flight_ == 0 && !run_active_ && zero_copy_pending_ == 0));
+  CHECK(!lingering() || (in_flight_ == 0 && !run_active_));
+  CHECK(!closed() || (operations_ == 0 && !send_busy_));
 }
 
 void Connection::ApplyMute(MuteEvent event) {
@@ -136,12 +191,12 @@ void Connection::MuteUntilAnswered() {
 void Connection::OnRunDispatched(int32_t count, int64_t bytes, bool wants_started_notice,
                                  bool alone, bool in_body) {
   DCHECK(!alone || (count == 1 && in_flight_ == 0));
-  if (in_flight_ == 0) throttled_since_dispatch_ = false;
+  if (pipelining_ == Pipelining::kSuspended && in_flight_ == 0) pipelining_ = Pipelining::kOnTrial;
   alone_in_flight_ = alone;
   in_flight_ += count;
   in_flight_bytes_ += bytes;
   run_active_ = wants_started_notice;
-  if (completes_last_frame_ && !in_body) last_frame_taken_ = true;
+  if (drain_ == Drain::kLastFrame && !in_body) drain_ = Drain::kLastFrameTaken;
   if (in_flight_ >= in_flight_limit()) MuteUntilAnswered();
 }
 
@@ -152,14 +207,12 @@ void Connection::OnResponseSent(int64_t bytes) {
   --ready_;
   in_flight_bytes_ -= bytes;
   alone_in_flight_ = false;
-  if (in_flight_ == 0 && !throttled_since_dispatch_) one_at_a_time_ = false;
+  if (pipelining_ == Pipelining::kOnTrial && in_flight_ == 0) pipelining_ = Pipelining::kOn;
   MaybeEndPending();
 }
 
 void Connection::MaybeEndPending() {
-  const bool pending = mute_ == MuteState::kMutedAndResponsePending ||
-                       mute_ == MuteState::kMutedAndThrottledAndResponsePending;
-  if (pending && in_flight_ < in_flight_limit()) ApplyMute(MuteEvent::kResponseSent);
+  if (response_pending() && in_flight_ < in_flight_limit()) ApplyMute(MuteEvent::kResponseSent);
 }
 
 void Connection::OnLimitsChanged() {
@@ -168,11 +221,10 @@ void Connection::OnLimitsChanged() {
 }
 
 bool Connection::OnThrottleStarted() {
-  if (closing() || draining_) return false;
+  if (closing() || draining()) return false;
   DCHECK_GT(in_flight_, 0) << "a throttling starts before the answer of its request";
-  one_at_a_time_ = true;
-  throttled_since_dispatch_ = true;
-  // The table knows of one; those of several requests in flight overlap.
+  pipelining_ = Pipelining::kSuspended;
+  // The mute table knows one throttling, so the throttlings of several requests count as one.
   if (throttles_++ > 0) return true;
   MuteUntilAnswered();
   ApplyMute(MuteEvent::kThrottleStarted);

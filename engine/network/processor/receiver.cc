@@ -26,6 +26,12 @@ bool TakesSingleBuffers(const ConnectionSlot& slot) {
   return slot.receive.expects_large_frames() || AwaitsLogin(slot);
 }
 
+Connection::Frame FrameUnderWay(const ConnectionSlot& slot) {
+  if (slot.receive.wants_direct()) return Connection::Frame::kLargeDirect;
+  if (slot.receive.in_large_frame()) return Connection::Frame::kLarge;
+  return slot.mid_frame() ? Connection::Frame::kBegun : Connection::Frame::kNone;
+}
+
 }  // namespace
 
 Receiver::Receiver(ConnectionDriver& driver, const Turn& turn, uring::Ring& ring,
@@ -140,8 +146,9 @@ void Receiver::CountReceived(ConnectionSlot& slot, int64_t bytes) {
 void Receiver::ReportInput(ConnectionSlot& slot, bool news) {
   if (!slot.connection.mid_frame()) RestartFrameClock(slot, turn_.now_ns);
   slot.connection.SetExpectsLargeFrames(TakesSingleBuffers(slot));
-  slot.connection.OnInput(slot.receive.unparsed_bytes(), slot.receive.wants_direct(),
-                          slot.receive.in_large_frame(), slot.mid_frame(), news);
+  slot.connection.OnInput({.unparsed_bytes = slot.receive.unparsed_bytes(),
+                           .frame = FrameUnderWay(slot),
+                           .has_new_bytes = news});
   response_memory_.CountAhead(slot);
 }
 

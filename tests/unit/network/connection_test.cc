@@ -6,16 +6,22 @@ namespace gyre {
 namespace {
 
 using Step = ConnectionStep;
+using Frame = Connection::Frame;
 using Receiving = Connection::Receiving;
 
 class ConnectionTest : public ::testing::Test {
  protected:
+  void TearDown() override { connection_.CheckInvariants(); }
+
   void Arm() {
     ASSERT_EQ(connection_.Decide(), Step::kReceive);
     connection_.OnReceiveArmed(Receiving::kProvided);
     connection_.OnOperationSubmitted();
   }
-  void Bytes(int64_t unparsed) { connection_.OnInput(unparsed, false, false, unparsed > 0, true); }
+  void Bytes(int64_t unparsed) {
+    connection_.OnInput(
+        {unparsed, unparsed > 0 ? Frame::kBegun : Frame::kNone, /*has_new_bytes=*/true});
+  }
   void Retire() {
     connection_.OnReceiveRetired();
     connection_.OnOperationRetired();
@@ -24,8 +30,9 @@ class ConnectionTest : public ::testing::Test {
   void Dispatch(bool more = false) {
     ASSERT_EQ(connection_.Decide(), Step::kDispatch);
     if (!more) connection_.OnInputExhausted();
-    connection_.OnInput(more ? 100 : 0, false, false, more, false);
+    connection_.OnInput({more ? 100 : 0, more ? Frame::kBegun : Frame::kNone});
     connection_.OnRunDispatched(1, 1 * 100, false, false);
+    connection_.CheckInvariants();
   }
   void Send() {
     ASSERT_EQ(connection_.Decide(), Step::kSend);
@@ -36,6 +43,7 @@ class ConnectionTest : public ::testing::Test {
     connection_.OnOperationRetired();
     connection_.OnSendIdle();
     connection_.OnResponseSent(100);
+    connection_.CheckInvariants();
   }
   void Close() {
     if (connection_.Decide() == Step::kLinger) connection_.OnLingerOver();
@@ -309,7 +317,7 @@ TEST_F(ConnectionTest, ALargeFrameStopsTheMultishotAndGoesOnDirectly) {
   Bytes(100);
   ASSERT_EQ(connection_.Decide(), Step::kDispatch);
   connection_.OnInputExhausted();
-  connection_.OnInput(0, true, true, true, false);
+  connection_.OnInput({.frame = Frame::kLargeDirect});
   ASSERT_EQ(connection_.Decide(), Step::kCancelReceive);
   connection_.OnCancelSent();
   EXPECT_EQ(connection_.Decide(), Step::kNone);
@@ -682,6 +690,45 @@ TEST_F(ConnectionTest, ItMovesToAnotherProcessorOnlyWithNothingPinned) {
   EXPECT_NE(connection_.Decide(), Step::kDetach);
   connection_.OnZeroCopyReleased();
   EXPECT_EQ(connection_.Decide(), Step::kDetach);
+}
+
+TEST_F(ConnectionTest, ALateEventNeverTakesTheClosingBack) {
+  connection_.Abort(CloseReason::kIdle);
+  Close();
+  connection_.CloseAfterFlush();
+  connection_.Abort();
+  connection_.OnCloseDue();
+  EXPECT_EQ(connection_.Decide(), Step::kFree);
+  EXPECT_EQ(connection_.close_reason(), CloseReason::kIdle);
+}
+
+TEST_F(ConnectionTest, ALastPushAfterTheCloseNoticeCausesNoSecondNotice) {
+  connection_.OnLinked();
+  connection_.Abort();
+  connection_.OnShutdownDone();
+  ASSERT_EQ(connection_.Decide(), Step::kTellClose);
+  connection_.OnCloseTold();
+  connection_.OnLastPush();
+  EXPECT_EQ(connection_.Decide(), Step::kClose);
+}
+
+TEST_F(ConnectionTest, ASecondOrderToMigrateDoesNotDetachAgain) {
+  connection_.BeginMigration();
+  connection_.OnDetached();
+  connection_.BeginMigration();
+  EXPECT_EQ(connection_.Decide(), Step::kMigrate);
+}
+
+TEST_F(ConnectionTest, TheReleasedFormOfOnInputStillTellsOfALargeFrame) {
+  connection_.OnInput(0, true, true, true, false);
+  EXPECT_EQ(connection_.Decide(), Step::kReceiveDirect);
+}
+
+TEST(ConnectionDeathTest, AResponseWithoutARequestBreaksTheInvariants) {
+  const Connection::Limits limits;
+  Connection connection(limits);
+  connection.OnResponsesReady(1);
+  EXPECT_DEATH(connection.CheckInvariants(), "ready_ <= in_flight_");
 }
 
 }  // namespace
