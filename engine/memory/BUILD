@@ -71,6 +71,7 @@ gyre_cc_library(
         "//engine/base:limits",
         "//engine/concurrent:mutex",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

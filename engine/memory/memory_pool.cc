@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "glog/logging.h"
+
 namespace gyre {
 
 bool MemoryPool::TryReserve(int64_t bytes, MemoryUse use, int64_t needed_bytes, bool begun) {
@@ -11,7 +13,7 @@ bool MemoryPool::TryReserve(int64_t bytes, MemoryUse use, int64_t needed_bytes, 
                              : !begun && partial_turn_.load(std::memory_order_relaxed);
   if (must_wait) return false;
   if (TryTake(bytes, use, std::max(bytes, needed_bytes))) return true;
-  // Another may have been refused for the share that was taken for a moment.
+  // TryTake may have held a part of the share for a moment, and so have refused a waiter.
   if (use == MemoryUse::kPartial) OnReturned(0);
   return false;
 }
@@ -26,7 +28,7 @@ bool MemoryPool::TryAdd(std::atomic<int64_t>* sum, int64_t bytes, int64_t limit_
 
 bool MemoryPool::TryTake(int64_t bytes, MemoryUse use, int64_t needed_bytes) {
   if (use == MemoryUse::kWhole) return TryAdd(&used_bytes_, bytes, capacity_bytes_);
-  // What it takes later has to fit as well, as things stand now.
+  // The request's remainder must fit as well.
   const int64_t later_bytes = needed_bytes - bytes;
   if (!TryAdd(&partial_bytes_, bytes, partial_capacity_bytes_ - later_bytes)) return false;
   if (TryAdd(&used_bytes_, bytes, capacity_bytes_)) return true;
@@ -59,6 +61,7 @@ bool MemoryPool::Wait(MemoryWaiter* waiter) {
   const bool whole = waiter->use == MemoryUse::kWhole;
   if (NeedOf(*waiter) > (whole ? capacity_bytes_ : partial_capacity_bytes_)) return false;
   MutexLock lock(mutex_);
+  DCHECK(!waiter->linked() && waiter->on_granted != nullptr);
   Enter(waiter);
   ServeWaiters();
   return true;
@@ -68,7 +71,7 @@ bool MemoryPool::CancelWait(MemoryWaiter* waiter) {
   MutexLock lock(mutex_);
   if (!waiter->linked()) return false;
   Leave(waiter);
-  // It may have been the large one that held back those behind it.
+  // A large waiter may have held back the waiters behind it.
   ServeWaiters();
   return true;
 }
@@ -97,7 +100,7 @@ void MemoryPool::LimitTurn(int64_t now_ns) {
 void MemoryPool::Enter(MemoryWaiter* waiter) {
   list_of(waiter->use).PushBack(waiter);
   count_of(waiter->use).fetch_add(1, std::memory_order_seq_cst);
-  // A whole one that holds nothing waits in its FIFO alone.
+  // A whole request that holds nothing is served by age only.
   if (waiter->use == MemoryUse::kWhole && !waiter->begun) return;
   waiter->by_need = waiter->begun ? &begun_ : &not_begun_;
   waiter->node.key() = {NeedOf(*waiter), ++last_ticket_};
@@ -133,7 +136,7 @@ MemoryWaiter* MemoryPool::Next() {
   MemoryWaiter* const whole = whole_.front();
   const int64_t partial_bytes = partial_bytes_.load(std::memory_order_seq_cst);
   if (whole != nullptr && whole->bytes <= capacity_bytes_ - partial_bytes) return whole;
-  // One that waits for partial requests lets those pass that bring its memory back.
+  // A waiter that needs partial bytes lets begun requests pass, because they release those bytes.
   return LeastNeeding(/*begun_only=*/turn || whole != nullptr);
 }
 
@@ -143,6 +146,31 @@ void MemoryPool::ServeWaiters() {
     if (waiter == nullptr || !TryTake(waiter->bytes, waiter->use, NeedOf(*waiter))) return;
     Leave(waiter);
     waiter->on_granted(waiter);
+  }
+}
+
+void MemoryPool::CheckInvariants() const {
+  MutexLock lock(mutex_);
+  const int64_t free_bytes = capacity_bytes_ - used_bytes();
+  CHECK(0 <= partial_bytes() && partial_bytes() <= used_bytes() && free_bytes >= 0 &&
+        partial_bytes() <= partial_capacity_bytes_)
+      << used_bytes() << " bytes are used, " << partial_bytes() << " of them as partial";
+  CHECK(std::cmp_equal(whole_.CountSlow(), whole_waiters_.load(std::memory_order_relaxed)));
+  CHECK(std::cmp_equal(partial_.CountSlow(), partial_waiters_.load(std::memory_order_relaxed)));
+  const bool turn = partial_turn_.load(std::memory_order_relaxed);
+  CHECK(turn == (!partial_.empty() && passed_bytes_ >= capacity_bytes_));
+  const auto must_wait = [&](const MemoryWaiter& waiter) {
+    return waiter.bytes > free_bytes || (waiter.use == MemoryUse::kPartial && !FitsShare(waiter));
+  };
+  if (partial_first_.load(std::memory_order_relaxed)) {
+    CHECK(turn && must_wait(*partial_.front())) << "the waiter with the turn was left behind";
+  } else if (!whole_.empty()) {
+    CHECK(must_wait(*whole_.front())) << "a whole waiter was left behind";
+  } else if (!turn && !partial_.empty()) {
+    CHECK(begun_.size() + not_begun_.size() == partial_.CountSlow());
+    CHECK((!begun_.empty() && must_wait(*begun_.begin()->second)) ||
+          (!not_begun_.empty() && must_wait(*not_begun_.begin()->second)))
+        << "a partial waiter was left behind";
   }
 }
 

@@ -1,27 +1,23 @@
-// Bounds the bytes held for requests that were read and not yet answered. It counts;
-// it holds no memory. Who cannot reserve stops reading from its connection and may join
-// a FIFO, of which there are two.
+// Bounds the bytes held for requests that were read and not yet answered. The pool only counts, and
+// holds no memory. A connection that cannot reserve stops reading, and may wait in the pool.
 //
-// Whole requests are all there: what they take comes back when they are answered, by
-// our own doing. Partial ones wait for their peers, and may hold what they have for
-// ever; so they get no more than a share of the capacity, and whole requests, small as
-// they mostly are, never wait for them.
+// A whole request has arrived completely, so the server alone decides when its bytes come back. A
+// partial request waits for its peer, and may keep its bytes for any time. Partial requests
+// therefore get only a share of the capacity, and the rest keeps small whole requests moving.
 //
-// A partial request gets its next bytes only while all that it still needs would fit into
-// the share (the banker's rule). So one that was served last can always finish, and after
-// it the one before: unfinished requests never block each other for good. Of those that
-// wait the one that needs least goes first.
+// A partial request gets more bytes only while its whole remainder fits the share (the banker's
+// algorithm). The request that was served last can then always finish, so partial requests cannot
+// deadlock each other.
 //
-// Among bytes that come back the FIFO of the whole goes first. When the capacity has been
-// handed back once past the partial request that waits longest, it is that one's turn:
-// partial requests that hold nothing yet begin no more, and once it fits the share it waits
-// only for requests under way.
+// Released bytes go to whole waiters first, oldest first, and then to the partial waiter with the
+// smallest need. That order could starve a large partial waiter. So the oldest partial waiter gets
+// a turn once a whole capacity has been released during its wait. During the turn no other partial
+// request begins, and as soon as the waiter fits the share, whole requests wait behind it too.
 //
 // Threads: any. Reserve and release are lock-free while nobody waits.
 // Owns: nothing.
-// Invariant: 0 <= used <= capacity and 0 <= partial <= its share; each true TryReserve
-// and each grant is matched by one Release of the same bytes and use. What the partial
-// request that was served last still needs fits into the rest of the share.
+// Invariant: 0 <= used <= capacity and 0 <= partial <= the share. Each true TryReserve and each
+// grant is matched by one Release of the same bytes and use.
 #ifndef GYRE_ENGINE_MEMORY_MEMORY_POOL_H_
 #define GYRE_ENGINE_MEMORY_MEMORY_POOL_H_
 
@@ -41,28 +37,27 @@ namespace gyre {
 class MemoryPool;
 
 enum class MemoryUse : uint8_t {
-  kWhole,    // of a request whose every byte has come
-  kPartial,  // of one whose peer still has to send
+  kWhole,    // the request has arrived completely
+  kPartial,  // the peer has more of the request to send
 };
 
 struct MemoryWaiter;
-// Waiters by what their requests still need, and by age among equals.
+// Waiters, ordered by their need and then by age.
 using MemoryWaitersByNeed = std::map<std::pair<int64_t, uint64_t>, MemoryWaiter*>;
 
-// Waits for bytes. Stays alive until it was granted or cancelled.
+// A wait for bytes. The object must live until the grant or the cancellation.
 struct MemoryWaiter : IntrusiveListNode<MemoryPool> {
   int64_t bytes = 0;
   MemoryUse use = MemoryUse::kWhole;
-  // Whether the request holds some of the capacity, as partial, while it waits.
+  // Whether the request already holds partial bytes.
   bool begun = false;
-  // All that the request needs until it is whole; less than `bytes` counts as these.
+  // The bytes that the request needs until it is whole. The pool assumes at least `bytes`.
   int64_t needed_bytes = 0;
-  // The bytes are reserved for the waiter. Called once, on the thread that
-  // released them, under the pool's lock: it marks or posts and must not call
-  // the pool.
+  // Tells that the bytes are reserved. Runs once, under the pool's lock, on the thread that
+  // released the bytes. The function must not call the pool.
   void (*on_granted)(MemoryWaiter* waiter) = nullptr;
 
-  // The pool's. The node is made with the waiter, and kept: who waits allocates nothing.
+  // For the pool alone. The waiter keeps its map node, so that a wait allocates nothing.
   MemoryWaitersByNeed* by_need = nullptr;
   MemoryWaitersByNeed::iterator place;
   MemoryWaitersByNeed::node_type node = MakeNode();
@@ -78,14 +73,13 @@ struct MemoryWaiter : IntrusiveListNode<MemoryPool> {
 class MemoryPool {
  public:
   static constexpr int64_t kUnbounded = INT64_MAX;
-  // One part in so many is never lent to partial requests: many small requests, and
-  // little enough that large ones hardly miss it.
+  // An eighth of the capacity is kept for whole requests. That is room for many small requests, and
+  // costs large requests little.
   static constexpr int64_t kWholeOnlyPart = 8;
 
   static constexpr int64_t kLongestTurnNs = 1'000'000'000;
 
-  // A request of up to `largest_bytes` can always come in, however much of the capacity
-  // that is, if others let it.
+  // The share of partial requests is raised, up to the capacity, to admit `largest_bytes`.
   explicit MemoryPool(int64_t capacity_bytes, int64_t largest_bytes = 0)
       : capacity_bytes_(capacity_bytes),
         partial_capacity_bytes_(std::max(capacity_bytes - capacity_bytes / kWholeOnlyPart,
@@ -93,26 +87,29 @@ class MemoryPool {
   MemoryPool(const MemoryPool&) = delete;
   MemoryPool& operator=(const MemoryPool&) = delete;
 
-  // False when the bytes do not fit, or when somebody waits whose turn is before. Of a
-  // partial request: `needed_bytes` and `begun` as a waiter's.
+  // False: the bytes do not fit, or a waiter has precedence. `needed_bytes` and `begun` describe a
+  // partial request, as in MemoryWaiter.
   bool TryReserve(int64_t bytes, MemoryUse use, int64_t needed_bytes = 0, bool begun = false);
   void Release(int64_t bytes, MemoryUse use);
-  // Of what is reserved as partial: the rest of the request is here.
+  // Turns partial bytes into whole bytes, because the rest of their request has arrived.
   void MakeWhole(int64_t bytes);
 
-  // Queues the waiter; on_granted may run before this returns. False (and not
-  // queued) when it wants more than it could ever get: it would wait for ever.
+  // Queues the waiter; on_granted may run before this returns. False: the need exceeds the capacity
+  // or the share, and the waiter is not queued.
   bool Wait(MemoryWaiter* waiter);
-  // True: it will not be granted any more. False: it was, and holds its bytes.
+  // True: no grant will come. False: the waiter was granted already, and holds its bytes.
   bool CancelWait(MemoryWaiter* waiter);
 
-  // The whole or the partial request that waits longest waits for what partial ones hold:
-  // nobody else's bytes, should they all come back, would be enough for it.
+  // Whether the oldest whole or partial waiter needs bytes that partial requests hold. The release
+  // of all whole bytes would not be enough for that waiter.
   bool WaitsForPartials();
-  // To be called now and then while somebody waits. A turn that lasts longer than
-  // kLongestTurnNs is another's: those who hold the share may be slow for long, and those who
-  // could begin beside them wait no longer.
+  // Call periodically while there are waiters. Ends a turn after kLongestTurnNs and sends its
+  // waiter to the back, so that slow holders of the share cannot keep all newcomers out.
   void LimitTurn(int64_t now_ns);
+
+  // CHECK-fails on a broken bound, or on a waiter that could have been served. No other thread may
+  // use the pool meanwhile.
+  void CheckInvariants() const;
 
   int64_t used_bytes() const { return used_bytes_.load(std::memory_order_relaxed); }
   int64_t partial_bytes() const { return partial_bytes_.load(std::memory_order_relaxed); }
@@ -124,20 +121,19 @@ class MemoryPool {
   }
 
  private:
-  // These ignore the waiters.
+  // TryAdd and TryTake ignore the waiters.
   static bool TryAdd(std::atomic<int64_t>* sum, int64_t bytes, int64_t limit_bytes);
   bool TryTake(int64_t bytes, MemoryUse use, int64_t needed_bytes);
   bool anyone_waits() const {
     return whole_waiters_.load(std::memory_order_seq_cst) != 0 ||
            partial_waiters_.load(std::memory_order_seq_cst) != 0;
   }
-  // Bytes came back that may serve those who wait; of them `passed_bytes` that a partial
-  // waiter could have had.
+  // Serves the waiters after a release. `passed_bytes` count towards the next turn.
   void OnReturned(int64_t passed_bytes);
   void ServeWaiters() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Whose turn it is; null: nobody's who could have anything now.
+  // The waiter to serve next, which may not fit yet. Null: there is no candidate.
   MemoryWaiter* Next() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Of those, if any, who fit the share, one that needs least.
+  // The waiter with the smallest need, or null.
   MemoryWaiter* LeastNeeding(bool begun_only) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Enter(MemoryWaiter* waiter) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Leave(MemoryWaiter* waiter) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -159,29 +155,29 @@ class MemoryPool {
   const int64_t capacity_bytes_;
   const int64_t partial_capacity_bytes_;
   alignas(kCacheLineBytes) std::atomic<int64_t> used_bytes_{0};
-  std::atomic<int64_t> partial_bytes_{0};  // of these
-  // The lists' lengths, to be read without the lock. Whoever gives back lowers a sum
-  // and then reads these, Wait raises one and then reads the sums, all seq_cst: one of
-  // the two sees the other, so no waiter is left behind.
+  std::atomic<int64_t> partial_bytes_{0};  // a part of used_bytes_
+  // The lists' lengths, for readers without the lock. Release lowers a sum and then reads a length.
+  // Wait raises a length and then reads the sums. All of that is seq_cst, so one of the two calls
+  // sees the other, and no waiter is left behind.
   std::atomic<int64_t> whole_waiters_{0};
   std::atomic<int64_t> partial_waiters_{0};
-  // It is the first partial waiter's turn: no whole request may overtake it now. Who is
-  // refused for it goes to Wait, which looks again.
+  // The waiter that has the turn fits the share, so whole requests may not overtake it. A stale
+  // value is harmless, because a refused caller goes on to Wait, which looks again.
   std::atomic<bool> partial_first_{false};
-  // It is that one's turn, whether it fits by now or not: no other partial request begins.
+  // The oldest partial waiter has the turn, so no other partial request begins.
   std::atomic<bool> partial_turn_{false};
 
-  Mutex mutex_;
-  // Both by age.
-  IntrusiveList<MemoryWaiter, MemoryPool> whole_ ABSL_GUARDED_BY(mutex_);
-  IntrusiveList<MemoryWaiter, MemoryPool> partial_ ABSL_GUARDED_BY(mutex_);
-  // Those who hold something, of both lists, and the partial ones who hold nothing.
+  mutable Mutex mutex_;
+  // Both lists are ordered by age. Only a non-const list can be read.
+  mutable IntrusiveList<MemoryWaiter, MemoryPool> whole_ ABSL_GUARDED_BY(mutex_);
+  mutable IntrusiveList<MemoryWaiter, MemoryPool> partial_ ABSL_GUARDED_BY(mutex_);
+  // begun_ has the waiters of both lists that hold bytes; not_begun_ has the other partial waiters.
   MemoryWaitersByNeed begun_ ABSL_GUARDED_BY(mutex_);
   MemoryWaitersByNeed not_begun_ ABSL_GUARDED_BY(mutex_);
   uint64_t last_ticket_ ABSL_GUARDED_BY(mutex_) = 0;
-  // What came back past the first partial waiter.
+  // The bytes that were released while the first partial waiter was first.
   int64_t passed_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
-  int64_t turn_since_ns_ ABSL_GUARDED_BY(mutex_) = 0;  // 0: not seen yet
+  int64_t turn_since_ns_ ABSL_GUARDED_BY(mutex_) = 0;  // 0: LimitTurn has not seen the turn
 };
 
 }  // namespace gyre

@@ -14,7 +14,7 @@ DelayedOperationPurgatory::DelayedOperationPurgatory(const Clock& clock, Timer& 
 
 DelayedOperationPurgatory::~DelayedOperationPurgatory() { Shutdown(); }
 
-DelayedOperationPurgatory::Shard& DelayedOperationPurgatory::ShardOf(const WatchKey& key) {
+DelayedOperationPurgatory::Shard& DelayedOperationPurgatory::ShardOf(const WatchKey& key) const {
   // The high bits: the low ones place the key in the shard's own table.
   return shards_[(absl::Hash<WatchKey>()(key) >> 48) % kShardCount];
 }
@@ -209,6 +209,39 @@ int64_t DelayedOperationPurgatory::key_count() const {
     count += static_cast<int64_t>(shards_[i].lists.size());
   }
   return count;
+}
+
+void DelayedOperationPurgatory::CheckInvariants() const {
+  int64_t operation_count = 0;
+  for (size_t i = 0; i < kShardCount; ++i) {
+    Shard& shard = shards_[i];
+    MutexLock lock(shard.mutex);
+    int64_t link_count = 0;
+    for (const auto& [key, list] : shard.lists) {
+      CHECK(!list->empty() && &ShardOf(key) == &shard);
+      for (WatchLink* link = list->front(); link != nullptr; link = list->Next(link)) {
+        CHECK(link->key == key);
+        ++link_count;
+        if (link != link->operation->links().data()) continue;
+        CheckWaiting(*link->operation);
+        ++operation_count;
+      }
+    }
+    CHECK(link_count == shard.link_count);
+  }
+  CHECK_EQ(operation_count, pending_count());
+}
+
+void DelayedOperationPurgatory::CheckWaiting(DelayedOperation& operation) const {
+  CHECK(operation.purgatory_ == this && operation.watch_reference_.load(std::memory_order_relaxed));
+  for (const WatchLink& link : operation.links()) CHECK(link.linked());
+  const uint32_t state = operation.state_.load(std::memory_order_relaxed);
+  CHECK((state & DelayedOperation::kCompleted) == 0) << "a completed operation is still watched";
+  if ((state & DelayedOperation::kRunning) != 0) return;
+  CHECK((state & DelayedOperation::kWanted) == 0) << "an event has caused no turn";
+  const TimerEntry& timeout = operation;
+  CHECK(operation.timeout_ms_ < 0 || timeout.in_wheel() || timeout.linked())
+      << "an operation has lost its deadline";
 }
 
 }  // namespace gyre

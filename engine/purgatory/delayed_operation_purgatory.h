@@ -67,6 +67,9 @@ class DelayedOperationPurgatory {
   int64_t watched_count() const;
   // Keys that are watched.
   int64_t key_count() const;
+  // CHECK-fails unless the lists hold exactly the operations that wait. No other thread may use the
+  // purgatory meanwhile.
+  void CheckInvariants() const;
 
  private:
   friend class DelayedOperation;
@@ -91,7 +94,8 @@ class DelayedOperationPurgatory {
     void Unlink(WatchLink* link) ABSL_LOCKS_EXCLUDED(mutex);
   };
 
-  Shard& ShardOf(const WatchKey& key);
+  Shard& ShardOf(const WatchKey& key) const;
+  void CheckWaiting(DelayedOperation& operation) const;
   // False when the purgatory is closed.
   bool Watch(DelayedOperation* operation, absl::Span<const WatchKey> keys);
   void StartDeadline(DelayedOperation* operation);

@@ -21,6 +21,7 @@ gyre_cc_library(
         "//engine/concurrent:mutex",
         "//engine/concurrent:thread_runner",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -28,5 +29,8 @@ gyre_cc_library(
     name = "timing_wheel",
     srcs = ["timing_wheel.cc"],
     hdrs = ["timing_wheel.h"],
-    deps = ["//engine/base:intrusive_list"],
+    deps = [
+        "//engine/base:intrusive_list",
+        "//tools/third_party:glog",
+    ],
 )

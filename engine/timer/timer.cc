@@ -1,5 +1,7 @@
 #include "engine/timer/timer.h"
 
+#include "glog/logging.h"
+
 namespace gyre {
 
 Timer::Timer(const Clock& clock) : wheel_(clock.NowNs()) {}
@@ -11,6 +13,7 @@ Timer::~Timer() {
 }
 
 void Timer::Add(TimerEntry* entry, int64_t deadline_ns) {
+  DCHECK(entry->on_expire != nullptr);
   bool wake;
   {
     MutexLock lock(mutex_);
@@ -60,6 +63,11 @@ int64_t Timer::NextDeadlineNs() const {
 size_t Timer::size() const {
   MutexLock lock(mutex_);
   return wheel_.size();
+}
+
+void Timer::CheckInvariants() const {
+  MutexLock lock(mutex_);
+  wheel_.CheckInvariants();
 }
 
 }  // namespace gyre

@@ -43,6 +43,8 @@ class Timer final : public ThreadBody {
 
   // Gauge: entries pending.
   size_t size() const;
+  // As TimingWheel's. Any thread.
+  void CheckInvariants() const;
 
  private:
   // on_expire calls per turn, so that a stop is seen between them.

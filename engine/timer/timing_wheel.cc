@@ -1,9 +1,12 @@
 #include "engine/timer/timing_wheel.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <limits>
 #include <utility>
+
+#include "glog/logging.h"
 
 namespace gyre {
 
@@ -36,7 +39,9 @@ int64_t FloorDivide(int64_t value, int64_t by) {
 }  // namespace
 
 TimingWheel::TimingWheel(int64_t now_ns, int64_t tick_ns)
-    : tick_ns_(tick_ns), current_tick_(FloorDivide(now_ns, tick_ns)) {}
+    : tick_ns_(tick_ns), current_tick_(FloorDivide(now_ns, tick_ns)) {
+  DCHECK_GT(tick_ns, 0);
+}
 
 TimingWheel::~TimingWheel() {
   Forget(due_);
@@ -79,12 +84,15 @@ void TimingWheel::Push(Bag* bag, TimerEntry* entry, int64_t expiry_tick) {
 }
 
 void TimingWheel::MakeLevels(int64_t ahead_ns) {
+  DCHECK_GE(ahead_ns, 0);
   const auto ahead_ticks = static_cast<uint64_t>(ahead_ns / tick_ns_);
   for (size_t i = 0; LevelAt(i).span_ticks <= ahead_ticks; ++i) {
   }
 }
 
 void TimingWheel::Add(TimerEntry* entry) {
+  DCHECK(!entry->in_wheel()) << "the entry is pending already";
+  DCHECK(!entry->linked()) << "the entry is still in a list of expired entries";
   ++size_;
   Insert(entry, ExpiryTick(entry->deadline_ns));
 }
@@ -92,6 +100,7 @@ void TimingWheel::Add(TimerEntry* entry) {
 bool TimingWheel::Cancel(TimerEntry* entry) {
   TimerChunk* const chunk = std::exchange(entry->chunk_, nullptr);
   if (chunk == nullptr) return false;
+  DCHECK(size_ > 0 && chunk->items[entry->index_].entry == entry);
   --size_;
   // The bag's last entry takes its place.
   Bag* const bag = chunk->bag;
@@ -218,6 +227,41 @@ int64_t TimingWheel::NextExpiryNs() {
   if (slot.tick == kNever) return kNever;
   if (slot.tick > std::numeric_limits<int64_t>::max() / tick_ns_) return kNever;
   return slot.tick * tick_ns_;
+}
+
+size_t TimingWheel::CheckBag(const Bag& bag, int64_t first_tick, int64_t last_tick) const {
+  size_t count = 0;
+  for (const TimerChunk* chunk = bag.last; chunk != nullptr; chunk = chunk->previous) {
+    CHECK(chunk->bag == &bag && chunk->count > 0);
+    CHECK(chunk == bag.last || chunk->count == TimerChunk::kCapacity);
+    for (uint32_t i = 0; i < chunk->count; ++i) {
+      const auto [tick, entry] = chunk->items[i];
+      CHECK(entry->chunk_ == chunk && entry->index_ == i && !entry->linked());
+      CHECK(tick == ExpiryTick(entry->deadline_ns)) << "a pending entry's deadline was changed";
+      CHECK(first_tick <= tick && tick <= last_tick) << "an entry lies in the wrong slot";
+    }
+    count += chunk->count;
+  }
+  return count;
+}
+
+void TimingWheel::CheckInvariants() const {
+  size_t count = CheckBag(due_, INT64_MIN, current_tick_);
+  for (const auto& level : levels_) {
+    // An entry in a slot without its bit is missing from the count.
+    for (uint32_t filled = level->filled; filled != 0; filled &= filled - 1) {
+      const int index = std::countr_zero(filled);
+      if (level->slots[index].empty()) continue;
+      const int64_t current_slot = FloorDivide(current_tick_, level->ticks_per_slot);
+      const int64_t distance = ((index - current_slot) % kSlotCount + kSlotCount) % kSlotCount;
+      CHECK(distance > 0) << "the current slot was not emptied";
+      const int64_t first_tick = (current_slot + distance) * level->ticks_per_slot;
+      const int64_t last_tick = first_tick + std::min(level->ticks_per_slot - 1,
+                                                      INT64_MAX - std::max<int64_t>(0, first_tick));
+      count += CheckBag(level->slots[index], first_tick, last_tick);
+    }
+  }
+  CHECK_EQ(count, size_);
 }
 
 }  // namespace gyre

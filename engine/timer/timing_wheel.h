@@ -41,6 +41,8 @@ struct TimerEntry : IntrusiveListNode<TimingWheel> {
   // Used by timer/timer.h; whoever drives a wheel by hand may ignore it.
   void (*on_expire)(TimerEntry* entry) = nullptr;
 
+  bool in_wheel() const { return chunk_ != nullptr; }
+
  private:
   friend class TimingWheel;
   TimerChunk* chunk_ = nullptr;  // null: not in the wheel
@@ -77,6 +79,9 @@ class TimingWheel {
   // When to advance next: no entry expires before it. It may lie before the
   // first deadline (entries then move to a finer level). kNever when empty.
   int64_t NextExpiryNs();
+
+  // CHECK-fails unless every entry lies in the slot of its deadline. Linear in the entries.
+  void CheckInvariants() const;
 
   size_t size() const { return size_; }
   int level_count() const { return static_cast<int>(levels_.size()); }
@@ -118,6 +123,8 @@ class TimingWheel {
   TimerChunk* AcquireChunk();
   void ReleaseChunk(TimerChunk* chunk);
   static void Forget(const Bag& bag);
+  // Returns the count of the entries, which must expire within the two ticks.
+  size_t CheckBag(const Bag& bag, int64_t first_tick, int64_t last_tick) const;
 
   static constexpr size_t kChunksAtOnce = 16;
 

@@ -405,6 +405,7 @@ TEST(MemoryPoolTest, RandomOperationsKeepTheInvariants) {
         hold(waiter.bytes, waiter.use);
         it = waiting.erase(it);
       }
+      pool.CheckInvariants();
       ASSERT_EQ(pool.used_bytes(), used);
       ASSERT_EQ(pool.partial_bytes(), partial);
       ASSERT_LE(used, capacity);
@@ -485,6 +486,13 @@ TEST(MemoryPoolTest, NoWaiterIsForgottenUnderRacingThreads) {
   EXPECT_EQ(pool.used_bytes(), 0);
   EXPECT_EQ(pool.partial_bytes(), 0);
   EXPECT_EQ(pool.waiter_count(), 0);
+}
+
+TEST(MemoryPoolDeathTest, AReleaseOfTheWrongUseBreaksTheInvariants) {
+  MemoryPool pool(100);
+  ASSERT_TRUE(pool.TryReserve(10, kPartial));
+  pool.Release(10, kWhole);
+  EXPECT_DEATH(pool.CheckInvariants(), "0 bytes are used, 10 of them as partial");
 }
 
 }  // namespace

@@ -270,6 +270,8 @@ class World {
   }
 
   void ExpectAsTheModelHasIt() {
+    purgatory_.CheckInvariants();
+    timer_.CheckInvariants();
     int64_t pending = 0, watched = 0;
     size_t timed = 0;
     bool keys[kKeys] = {};

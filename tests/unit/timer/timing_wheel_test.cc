@@ -19,7 +19,9 @@ struct Entry : TimerEntry {
 
 std::vector<TimerEntry*> Advance(TimingWheel& wheel, int64_t now_ns) {
   TimerList expired;
+  wheel.CheckInvariants();
   wheel.AdvanceTo(now_ns, &expired);
+  wheel.CheckInvariants();
   std::vector<TimerEntry*> entries;
   while (TimerEntry* entry = expired.PopFront()) entries.push_back(entry);
   return entries;
@@ -206,6 +208,15 @@ TEST(TimingWheelTest, BehavesAsASortedMap) {
       ASSERT_EQ(wheel.size(), oracle.size());
     }
   }
+}
+
+TEST(TimingWheelDeathTest, ChangingAPendingDeadlineBreaksTheInvariants) {
+  TimerEntry entry;
+  TimingWheel wheel(0);
+  entry.deadline_ns = 5 * kMs;
+  wheel.Add(&entry);
+  entry.deadline_ns = 6 * kMs;
+  EXPECT_DEATH(wheel.CheckInvariants(), "deadline was changed");
 }
 
 }  // namespace
