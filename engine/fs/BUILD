@@ -22,6 +22,7 @@ gyre_cc_library(
         ":file_error",
         "//engine/base:io_result",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -49,6 +50,7 @@ gyre_cc_library(
     srcs = ["page_cache.cc"],
     hdrs = ["page_cache.h"],
     visibility = ["//visibility:private"],
+    deps = ["//tools/third_party:glog"],
 )
 
 gyre_cc_library(
@@ -59,6 +61,7 @@ gyre_cc_library(
     deps = [
         "//engine/concurrent:mutex",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -75,6 +78,7 @@ gyre_cc_library(
         ":sync_gate",
         "//engine/concurrent:blocking",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -116,10 +120,12 @@ gyre_cc_library(
     srcs = ["direct_descriptor.cc"],
     hdrs = ["direct_descriptor.h"],
     deps = [
+        ":file",
         "//engine/base:io_result",
         "//engine/base:unique_fd",
         "//engine/concurrent:blocking",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

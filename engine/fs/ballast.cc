@@ -36,7 +36,9 @@ Ballast::Permit Ballast::Allow(Share share) {
 
 void Ballast::EndPermit::operator()(Ballast* ballast) const {
   MutexLock lock(ballast->mutex_);
-  --(share == Share::kAll ? ballast->full_permit_count_ : ballast->half_permit_count_);
+  int& count = share == Share::kAll ? ballast->full_permit_count_ : ballast->half_permit_count_;
+  DCHECK_GT(count, 0);
+  --count;
 }
 
 int64_t Ballast::KeptOf(int64_t most, int64_t min_kept) const {
@@ -55,6 +57,7 @@ void Ballast::Load() {
 }
 
 absl::Status Ballast::CutTo(int64_t size_bytes) {
+  DCHECK(0 <= size_bytes && size_bytes < size_bytes_) << size_bytes << " of " << size_bytes_;
   GYRE_ASSIGN_OR_RETURN(const FileRef file, file_system_.Open(BlocksPath(), OpenMode::kReadWrite));
   GYRE_RETURN_IF_ERROR(file->Truncate(size_bytes));
   size_bytes_ = size_bytes;
@@ -62,7 +65,10 @@ absl::Status Ballast::CutTo(int64_t size_bytes) {
   return file->Sync();
 }
 
-absl::Status Ballast::RemoveInode() { return file_system_.Remove(InodePath(--inode_count_)); }
+absl::Status Ballast::RemoveInode() {
+  DCHECK_GT(inode_count_, 0);
+  return file_system_.Remove(InodePath(--inode_count_));
+}
 
 bool Ballast::TryRelease(int64_t size_bytes) {
   if (!MayBlock()) return false;

@@ -3,16 +3,32 @@
 #include <fcntl.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "engine/concurrent/blocking.h"
+#include "engine/fs/file.h"
+#include "glog/logging.h"
 
 namespace gyre {
+namespace {
+
+[[maybe_unused]] bool IsAligned(int64_t position, const iovec* parts, int part_count) {
+  auto bits = static_cast<uintptr_t>(position);
+  for (int i = 0; i < part_count; ++i) {
+    bits |= reinterpret_cast<uintptr_t>(parts[i].iov_base) | parts[i].iov_len;
+  }
+  return bits % File::kPageBytes == 0;
+}
+
+}  // namespace
 
 IoResult DirectDescriptor::Write(int first_fd, int64_t position, const iovec* parts,
                                  int part_count) {
   AssertMayBlock("writes direct");
+  // The kernel's EINVAL would pass for a file system without direct I/O.
+  DCHECK(IsAligned(position, parts, part_count));
   bool may_keep = true;
   if (!fd_) {
     // The file's own path may name another file by now.

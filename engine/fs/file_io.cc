@@ -19,6 +19,8 @@ IoResult Sync(File& file, IoResult on_success) {
 }  // namespace
 
 IoResult CarryOut(const FileOperation& operation) {
+  DCHECK(operation.file);
+  DCHECK(operation.kind != FileOperation::Kind::kWriteDurably || operation.part_count == 1);
   File& file = *operation.file;
   switch (operation.kind) {
     case FileOperation::Kind::kRead: {

@@ -9,6 +9,8 @@
 #include <cstddef>
 #include <vector>
 
+#include "glog/logging.h"
+
 namespace gyre {
 namespace {
 
@@ -32,6 +34,7 @@ bool IsAnyPageCached(int fd, int64_t position, int64_t size_bytes) {
 }  // namespace
 
 bool DropCachedPages(int fd, int64_t position) {
+  DCHECK_GE(position, 0);
   struct stat info;
   if (fstat(fd, &info) != 0) return false;
   position -= position % kFolioBytes;

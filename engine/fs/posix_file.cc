@@ -8,11 +8,13 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <vector>
 
 #include "engine/concurrent/blocking.h"
 #include "engine/fs/file_error.h"
 #include "engine/fs/page_cache.h"
+#include "glog/logging.h"
 
 namespace gyre {
 namespace {
@@ -103,6 +105,7 @@ IoResult PosixFile::ReadResident(int64_t position, void* to, size_t size_bytes) 
 }
 
 IoResult PosixFile::WriteVAt(int64_t position, const iovec* parts, int part_count) {
+  DCHECK(0 <= part_count && part_count <= IOV_MAX) << part_count;
   ssize_t ret;
   do {
     ret = pwritev(fd_, parts, part_count, position);
@@ -111,6 +114,7 @@ IoResult PosixFile::WriteVAt(int64_t position, const iovec* parts, int part_coun
 }
 
 absl::Status PosixFile::Truncate(int64_t size_bytes) {
+  DCHECK_GE(size_bytes, 0);
   int ret;
   do {
     ret = ftruncate(fd_, size_bytes);

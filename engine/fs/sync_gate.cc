@@ -1,5 +1,7 @@
 #include "engine/fs/sync_gate.h"
 
+#include "glog/logging.h"
+
 namespace gyre {
 
 void SyncGate::Begin() {
@@ -20,6 +22,8 @@ bool SyncGate::TryBegin() {
 
 int SyncGate::End(int error) {
   MutexLock lock(mutex_);
+  DCHECK(is_taken_) << "End without Begin";
+  DCHECK_GE(error, 0) << "an errno, not a ring's negative result";
   is_taken_ = false;
   if (first_error_ == 0) first_error_ = error;
   if (waiting_count_ > 0) ended_.NotifyOne();
