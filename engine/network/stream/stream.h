@@ -66,6 +66,8 @@ class Stream {
   virtual Need need() const { return {}; }
   // The bytes at a record's beginning that tell its size.
   virtual size_t header_bytes() const { return 0; }
+  // CHECK-fails on a contradiction in the stream's state.
+  virtual void CheckInvariants() const {}
 
   // --- the handshake ---------------------------------------------------------------
   // Copies `wire`. True: a step has gone to another thread, which will tell `listener`.

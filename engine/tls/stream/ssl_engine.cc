@@ -13,6 +13,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/tls/stream/record_header.h"
+#include "glog/logging.h"
 
 namespace gyre::tls {
 namespace {
@@ -89,6 +90,7 @@ absl::StatusOr<bool> SslEngine::Handshake(absl::string_view* wire) {
 // --- records -----------------------------------------------------------------------
 
 absl::StatusOr<size_t> SslEngine::Open(absl::string_view record, char* to) {
+  DCHECK_EQ(RecordBytes(record), record.size()) << "Open takes one whole record";
   input_ = record;
   size_t plain_bytes = 0;
   ERR_clear_error();
@@ -125,6 +127,8 @@ size_t SslEngine::MaxSealedBytes(size_t plain_bytes) const {
 }
 
 absl::StatusOr<size_t> SslEngine::Seal(absl::string_view plain, absl::Span<char> to) {
+  DCHECK(!offloaded_) << "the kernel has the sequence number";
+  DCHECK(!plain.empty());
   absl::Span<char> room = to;
   size_t taken_bytes = 0;
   seal_room_ = &room;
@@ -167,6 +171,7 @@ void SslEngine::OnMessage(int is_write, int /*version*/, int type, const void* b
 }
 
 bool SslEngine::TryOffload(uring::Ring& ring, int socket_fd) {
+  DCHECK(may_offload());
   const std::unique_ptr<SendingSecret> secret = std::move(secret_);
   offloaded_ = FragmentBytes() == kMaxPlainBytes &&
                TryGiveKeyToKernel(ring, socket_fd, SSL_get_current_cipher(ssl()), *secret);

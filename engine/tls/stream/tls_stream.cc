@@ -13,6 +13,7 @@
 #include "engine/tls/openssl_ptr.h"
 #include "engine/tls/stream/kernel_tls.h"
 #include "engine/tls/stream/record_header.h"
+#include "glog/logging.h"
 
 namespace gyre::tls {
 namespace {
@@ -83,9 +84,29 @@ Stream::Need TlsStream::need() const {
 
 size_t TlsStream::header_bytes() const { return kHeaderBytes; }
 
+void TlsStream::CheckInvariants() const {
+  CHECK((state_ == State::kFailed) == !failure_.empty());
+  CHECK(partial_bytes_ <= partial_.size_bytes() && partial_bytes_ <= kMaxRecordBytes);
+  CHECK(partial_bytes_ <= RecordBytes(partial())) << "the buffer holds bytes of a second record";
+  CHECK(input_.size() <= handshake_bytes_ && steps_ <= kMaxSteps);
+  switch (state_) {
+    case State::kHandshaking:
+      CHECK(handshake_bytes_ <= kMaxHandshakeBytes && partial_bytes_ == 0 && principal_.empty());
+      CHECK(steps_ > 0 || (engine_ == nullptr && output_.empty())) << "work before a whole record";
+      break;
+    case State::kOpen:
+    case State::kPeerFinished:
+      CHECK(engine_ != nullptr && steps_ > 0 && records_without_data_ <= kMaxRecordsWithoutData);
+      break;
+    case State::kFailed:
+      break;
+  }
+}
+
 // --- the handshake -----------------------------------------------------------------
 
 bool TlsStream::Handshake(absl::string_view wire, StepListener& listener) {
+  DCHECK(state_ == State::kHandshaking);
   TlsMetrics& metrics = shared_.metrics;
   absl::StrAppend(&input_, wire);
   handshake_bytes_ += wire.size();
@@ -124,6 +145,7 @@ void TlsStream::Run() {
 }
 
 void TlsStream::Step() {
+  DCHECK(state_ == State::kHandshaking && RecordBytes(input_) <= input_.size());
   Counter& failed = shared_.metrics.failed;
   if (engine_ == nullptr) engine_ = SslEngine::Create(shared_.context.NewSsl(), output_);
   if (engine_ == nullptr) return FailHandshake(failed, TakeOpenSslError());
@@ -145,6 +167,7 @@ void TlsStream::Establish() {
 }
 
 Stream::Established TlsStream::TakeEstablished() {
+  DCHECK(state_ == State::kOpen);
   return {std::exchange(principal_, {}), std::exchange(input_, {})};
 }
 
@@ -164,6 +187,7 @@ void TlsStream::RefuseHandshake(Counter& result, char alert, absl::string_view r
 // --- receiving ---------------------------------------------------------------------
 
 size_t TlsStream::Decode(absl::string_view* wire, absl::Span<char> plain) {
+  DCHECK(state_ != State::kHandshaking);
   size_t plain_bytes = 0;
   while (state_ == State::kOpen) {
     const absl::string_view record = NextRecord(wire);
@@ -193,6 +217,7 @@ absl::string_view TlsStream::NextRecord(absl::string_view* wire) {
 
 void TlsStream::AppendToPartial(absl::string_view bytes, size_t record_bytes) {
   const size_t needed_bytes = partial_bytes_ + bytes.size();
+  DCHECK_LE(needed_bytes, record_bytes);
   if (needed_bytes > partial_.size_bytes()) {
     // A length that was only announced takes little.
     const size_t modest_bytes = std::max(std::bit_ceil(needed_bytes), kLeastPartialBytes);
@@ -228,6 +253,7 @@ void TlsStream::Fail(absl::string_view reason) {
 // --- sending -----------------------------------------------------------------------
 
 Buffer TlsStream::Encode(absl::string_view plain) {
+  DCHECK(plain.empty() || (engine_ != nullptr && state_ != State::kHandshaking));
   const std::string own = std::exchange(output_, {});
   const size_t room_bytes = plain.empty() ? 0 : engine_->MaxSealedBytes(plain.size());
   Buffer wire = buffers_.Allocate(static_cast<uint32_t>(own.size() + room_bytes));
@@ -251,6 +277,7 @@ bool TlsStream::TryOffload(uring::Ring& ring, int socket_fd) {
 }
 
 IoResult TlsStream::SendOutput(uring::Ring& ring, int socket_fd) {
+  DCHECK(has_output());
   const IoResult sent = SendAlertThroughKernel(ring, socket_fd, output_);
   output_.erase(0, static_cast<size_t>(sent.bytes()));
   return sent;

@@ -44,6 +44,7 @@ class TlsStream final : public Stream, private HandshakePool::Job {
   int64_t state_bytes() const override;
   Need need() const override;
   size_t header_bytes() const override;
+  void CheckInvariants() const override;
 
   bool Handshake(absl::string_view wire, StepListener& listener) override;
   bool TryCancelStep() override { return shared_.pool.TryCancel(this); }

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/types/span.h"
 #include "glog/logging.h"
 
@@ -73,6 +74,7 @@ std::string TlsPeer::CloseNotify() const {
 }
 
 void StreamDriver::Feed(absl::string_view wire) {
+  const absl::Cleanup check = [this] { stream->CheckInvariants(); };
   std::string early_wire;
   if (stream->state() == Stream::State::kHandshaking) {
     if (wire.empty() || !stream->Handshake(wire, *this)) return;
