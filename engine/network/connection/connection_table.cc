@@ -7,6 +7,71 @@
 #include "glog/logging.h"
 
 namespace gyre {
+namespace {
+
+template <typename Tag>
+bool IsInLine(const ConnectionSlot& slot) {
+  return static_cast<const IntrusiveListNode<Tag>&>(slot).linked();
+}
+
+// Each wait has a line or an operation that will end the wait.
+void CheckWaits(const ConnectionSlot& slot) {
+  const Connection& connection = slot.connection;
+  CHECK(connection.starved() == IsInLine<StarvedTag>(slot));
+  CHECK(connection.yielded() == IsInLine<YieldTag>(slot));
+  CHECK(connection.parked() == (slot.parked_run != nullptr));
+  CHECK(connection.send_busy() == (slot.sending != ConnectionSlot::SendOperation::kNone));
+  CHECK(IsInLine<TurnTag>(slot) == (slot.sending == ConnectionSlot::SendOperation::kTurn));
+  if (connection.waiting_for_memory()) {
+    // A frame that exceeds the whole budget waits for the close.
+    CHECK(IsInLine<RangeTag>(slot) || slot.memory_wait != nullptr || connection.closing());
+  } else {
+    CHECK(!IsInLine<RangeTag>(slot));
+  }
+  CHECK(slot.memory_wait == nullptr || slot.memory_wait->slot == &slot);
+}
+
+// Cancels and the mark of a migration count too, so the sum is only a lower bound.
+void CheckOperations(const ConnectionSlot& slot) {
+  const Connection& connection = slot.connection;
+  const Connection::Receiving receiving = connection.receiving();
+  const bool sends = connection.send_busy() && !IsInLine<TurnTag>(slot);
+  CHECK(connection.operations() >= (receiving != Connection::Receiving::kNone) + sends +
+                                       connection.hangup_watch() + connection.in_handshake_step() +
+                                       (slot.memory_wait != nullptr));
+  CHECK(!slot.receiving_direct || receiving == Connection::Receiving::kDirect);
+  CHECK(!slot.reserves_buffer || receiving == Connection::Receiving::kProvided);
+}
+
+}  // namespace
+
+void ConnectionSlot::CheckInvariants() const {
+  if (!open || connection.closed()) {
+    CHECK(fd < 0 && stream == nullptr && transfer == nullptr && next_request == nullptr);
+    CHECK(granted_bytes == 0 && counted_ahead_bytes == 0 && memory_wait == nullptr && !in_wheel());
+    CHECK(!IsInLine<StarvedTag>(*this) && !IsInLine<RangeTag>(*this) && !IsInLine<TurnTag>(*this) &&
+          !IsInLine<YieldTag>(*this));
+    if (!open) return;
+  } else {
+    CHECK(fd >= 0);
+  }
+  connection.CheckInvariants();
+  output.CheckInvariants(connection.in_flight(), connection.ready());
+  if (stream != nullptr && !connection.in_handshake_step()) stream->protocol->CheckInvariants();
+  CheckWaits(*this);
+  CheckOperations(*this);
+}
+
+void ConnectionTable::CheckInvariants() const {
+  uint32_t open_count = 0;
+  for (uint32_t index = 0; index < made_; ++index) {
+    const ConnectionSlot& slot = chunks_[index / kChunkSlots]->At(index % kChunkSlots);
+    CHECK(slot.index == index);
+    slot.CheckInvariants();
+    open_count += slot.open;
+  }
+  CHECK_EQ(open_count, used_);
+}
 
 ConnectionSlot* ConnectionTable::Acquire() {
   ConnectionSlot* slot = nullptr;

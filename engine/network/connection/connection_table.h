@@ -100,6 +100,8 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
     return uring::Token{kind, index,
                         generation << kOperationBits | static_cast<uint32_t>(operation)};
   }
+  // CHECK-fails where the slot's lists and fields contradict its Connection. Between turns only.
+  void CheckInvariants() const;
 
   ConnectionRequest* parked_run = nullptr;  // the first request of one that waits for the channel
   MemoryWait* memory_wait = nullptr;        // with the pool, or on its way back
@@ -195,6 +197,15 @@ class ConnectionTable {
       if (ConnectionSlot& slot = At(index); slot.open) visit(slot);
     }
   }
+  template <typename Visitor>
+  void ForEach(Visitor visit) const {
+    for (uint32_t index = 0; index < made_; ++index) {
+      const ConnectionSlot& slot = chunks_[index / kChunkSlots]->At(index % kChunkSlots);
+      if (slot.open) visit(slot);
+    }
+  }
+  // Checks every slot, open or free.
+  void CheckInvariants() const;
 
  private:
   static constexpr uint32_t kChunkSlots = 64;

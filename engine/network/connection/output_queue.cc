@@ -179,4 +179,21 @@ ConnectionRequest* OutputQueue::Pop() {
   return request;
 }
 
+void OutputQueue::CheckInvariants(int32_t request_count, int32_t ready_count) const {
+  const ConnectionRequest* previous = nullptr;
+  bool is_ready = true;
+  for (const ConnectionRequest* entry = first_; entry != nullptr; entry = entry->next_in_order) {
+    CHECK(previous == nullptr || entry->previous_in_order == previous);
+    CHECK(!is_ready || entry->ready == (entry != first_unready_));
+    is_ready = is_ready && entry->ready;
+    if (is_ready) --ready_count;
+    if (!entry->is_parcel) --request_count;
+    previous = entry;
+  }
+  CHECK(previous == last_ && is_ready == (first_unready_ == nullptr));
+  CHECK(request_count == 0 && ready_count == 0)
+      << "the queue lacks " << request_count << " requests and " << ready_count << " ready entries";
+  CHECK(front() != nullptr || (part_ == 0 && part_offset_ == 0 && carried_bytes_ == 0));
+}
+
 }  // namespace gyre

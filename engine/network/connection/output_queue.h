@@ -42,6 +42,8 @@ class OutputQueue {
 
   // The oldest request, if it may leave; null otherwise.
   ConnectionRequest* front() const { return first_ == first_unready_ ? nullptr : first_; }
+  // The oldest entry, ready or not; null when empty.
+  const ConnectionRequest* oldest() const { return first_; }
   // Null when every request is answered.
   ConnectionRequest* oldest_unanswered() const { return first_unready_; }
   // Every byte of the front response was sent (or it has none).
@@ -87,6 +89,9 @@ class OutputQueue {
   ConnectionRequest* Pop();
 
   bool empty() const { return first_ == nullptr; }
+  // CHECK-fails on a broken link, or unless the queue has so many requests and so many ready
+  // entries at its front.
+  void CheckInvariants(int32_t request_count, int32_t ready_count) const;
 
   // The released name.
   ConnectionRequest* LastBeforeLetter(uint64_t number) const { return LastBeforePush(number); }

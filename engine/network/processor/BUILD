@@ -57,6 +57,10 @@ gyre_cc_library(
     name = "memory_victims",
     srcs = ["memory_victims.cc"],
     hdrs = ["memory_victims.h"],
+    deps = [
+        ":response_budget",
+        "//tools/third_party:absl",
+    ],
 )
 
 gyre_cc_library(
@@ -199,6 +203,7 @@ gyre_cc_library(
         "//engine/network/connection:slot_stream",
         "//engine/network/request",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

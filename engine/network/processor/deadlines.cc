@@ -174,4 +174,20 @@ void Deadlines::ReportThrottled(ConnectionSlot& slot) {
   }
 }
 
+void Deadlines::CheckInvariants() const {
+  wheel_.CheckInvariants();
+  size_t entry_count = 0;
+  table_.ForEach([&](const ConnectionSlot& slot) {
+    const Connection& connection = slot.connection;
+    entry_count += slot.in_wheel();
+    CHECK(slot.counted_as_throttled == connection.throttled());
+    if (slot.throttle_end_ns != 0) {
+      CHECK(connection.throttled() && slot.in_wheel() && slot.deadline_ns <= slot.throttle_end_ns);
+    }
+    const bool has_limit = connection.lingering() || IdleNs() >= 0 || FrameNs() >= 0;
+    CHECK(slot.in_wheel() || !has_limit || connection.shutdown_done());
+  });
+  CHECK_EQ(entry_count, wheel_.size());
+}
+
 }  // namespace gyre

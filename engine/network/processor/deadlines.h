@@ -52,6 +52,9 @@ class Deadlines {
   // Call after each change of the Connection's throttling.
   void ReportThrottled(ConnectionSlot& slot);
 
+  // CHECK-fails unless every deadline has its entry in the wheel.
+  void CheckInvariants() const;
+
  private:
   int64_t IdleNs() const { return options_.connection.connections_max_idle_ms * 1'000'000; }
   int64_t FrameNs() const { return options_.connection.frame_timeout_ms * 1'000'000; }

@@ -38,6 +38,17 @@ std::vector<ReaderHolder>::iterator Staying(int64_t slack_bytes,
   return best;
 }
 
+// Senders within the half of the budget that is meant for them have not caused the excess. Nor does
+// closing them help against one large answer, as long as their bytes alone fit.
+void MaybeSpareSenders(const ResponseBudget& budget, std::vector<ReaderHolder>& holders) {
+  const auto is_large = [&budget](const ReaderHolder& holder) {
+    return holder.answer_bytes > budget.capacity_bytes() / 4;
+  };
+  const int64_t part = std::ranges::any_of(holders, is_large) ? 1 : ResponseBudget::kAheadPart;
+  if (budget.ahead_bytes() > budget.capacity_bytes() / part) return;
+  std::erase_if(holders, [](const ReaderHolder& holder) { return holder.answer_bytes == 0; });
+}
+
 }  // namespace
 
 bool IsTooSlow(const PartialHolder& holder) {
@@ -110,6 +121,13 @@ size_t ChooseVictims(int64_t excess_bytes, int64_t slack_bytes,
     if (!makes_no_difference(*holder)) std::iter_swap(victims_end++, holder);
   }
   return static_cast<size_t>(victims_end - holders->begin());
+}
+
+size_t ChooseVictims(const ResponseBudget& budget, SpareReaders spare,
+                     std::vector<ReaderHolder>* holders) {
+  MaybeSpareSenders(budget, *holders);
+  const int64_t wanted_bytes = budget.excess_bytes() - spare(holders);
+  return wanted_bytes > 0 ? ChooseVictims(wanted_bytes, budget.slack_bytes(), holders) : 0;
 }
 
 }  // namespace gyre

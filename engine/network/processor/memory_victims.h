@@ -9,6 +9,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
+#include "engine/network/processor/response_budget.h"
+
 namespace gyre {
 
 struct ConnectionSlot;
@@ -53,6 +56,14 @@ size_t ChooseVictims(int64_t wanted_bytes, std::vector<PartialHolder>* holders);
 // in any case, so that an answer larger than the capacity can be had: the one least behind,
 // of those with more than `slack_bytes` unless all of them are behind.
 size_t ChooseVictims(int64_t excess_bytes, int64_t slack_bytes, std::vector<ReaderHolder>* holders);
+
+// Takes readers out of the list, and returns the bytes of excess that need no victim.
+using SpareReaders = absl::FunctionRef<int64_t(std::vector<ReaderHolder>* holders)>;
+
+// The whole choice for the budget's excess. Takes out the senders that have not caused the excess,
+// calls `spare`, and chooses among the rest as above.
+size_t ChooseVictims(const ResponseBudget& budget, SpareReaders spare,
+                     std::vector<ReaderHolder>* holders);
 
 }  // namespace gyre
 

@@ -26,6 +26,17 @@ ConnectionRequest* AsAnswer(ResponseNode* response) {
   return static_cast<ConnectionRequest*>(static_cast<Request*>(response));
 }
 
+// Whether the connection's step may be left until its next event, which could be far off.
+bool MayWait(const Connection& connection) {
+  const ConnectionStep step = connection.Decide();
+  // A reset connection whose parked run has just been handed over ends with the run's response.
+  if (step == ConnectionStep::kShutdown)
+    return connection.peer_finished() && connection.in_flight() > 0;
+  // The bound on receiving ahead changes for all connections at once, without their steps.
+  return step == ConnectionStep::kNone || step == ConnectionStep::kReceive ||
+         step == ConnectionStep::kReceiveDirect || step == ConnectionStep::kCancelReceive;
+}
+
 }  // namespace
 
 Processor::Processor(ProcessorSeat& seat, const ProcessorOptions& options, const Shared& shared,
@@ -132,6 +143,7 @@ void Processor::OnThreadStop() {
   for (std::shared_ptr<ConnectionList>& list : control_.Take().lists) lister_.Add(std::move(list));
   lister_.Stop();
   responder_.Stop();
+  stopped_ = true;
   thread_.turn_began_ns.store(NetworkThread::kNoTurn, std::memory_order_relaxed);
   owner_.Unbind();
 }
@@ -191,6 +203,27 @@ void Processor::Wait(int64_t now_ns, int64_t deadline_ns) {
   reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), wait_ns);
   if (wait_ns != 0) thread_.waits.End();
   seat_.Unpark();
+}
+
+void Processor::CheckInvariants() const {
+  owner_.Assert();
+  // A stop abandons the connections in whatever state they are.
+  if (stopped_) return;
+  table_.CheckInvariants();
+  request_memory_.CheckInvariants();
+  response_memory_.CheckInvariants();
+  deadlines_.CheckInvariants();
+  table_.ForEach([this](const ConnectionSlot& slot) {
+    owner_.Assert();
+    CheckAtRest(slot.connection);
+  });
+}
+
+void Processor::CheckAtRest(const Connection& connection) const {
+  CHECK(MayWait(connection)) << "the step " << ToString(connection.Decide()) << " was not taken";
+  CHECK(!closer_.closing_all() || connection.shutdown_done());
+  CHECK(!drain_.past_grace() || connection.draining());
+  CHECK(!migrator_.retiring() || stopping() || connection.migrating());
 }
 
 bool Processor::TakeCompletions() {
@@ -315,7 +348,7 @@ bool Processor::DrainMailboxes() {
   }
   if (seat_.TakeStallCheck()) {
     responder_.MaybeMeasureReaders();
-    response_memory_.MaybeCloseStalledReaders();
+    response_memory_.MaybeReclaim();
     any = true;
   }
   return any;

@@ -118,6 +118,10 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Connecti
   bool RunOnce(int64_t now_ns) override;
   int64_t NextDeadlineNs() const override;
   void Wait(int64_t now_ns, int64_t deadline_ns) override;
+  // CHECK-fails, in every build mode, where the connections and the parts contradict each other.
+  // Call between turns, while no other thread uses the budget of requests. The time is linear in
+  // the connections. A processor that has stopped passes.
+  void CheckInvariants() const;
 
  private:
   // Any thread.
@@ -131,6 +135,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Connecti
   void OnNewConnection(NewConnection connection) GYRE_REQUIRES_OWNER(owner_);
   void Open(ConnectionSlot& slot, const NewConnection& connection) GYRE_REQUIRES_OWNER(owner_);
   void SetOptions(const ConnectionOptions& options) GYRE_REQUIRES_OWNER(owner_);
+  void CheckAtRest(const Connection& connection) const GYRE_REQUIRES_OWNER(owner_);
 
   // --- the turn; true: there was work ------------------------------------------------
   bool TakeCompletions() GYRE_REQUIRES_OWNER(owner_);
@@ -188,6 +193,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Connecti
   std::vector<uring::Completion> completions_ ABSL_GUARDED_BY(owner_);
   size_t reaped_ ABSL_GUARDED_BY(owner_) = 0;
   bool more_new_connections_ ABSL_GUARDED_BY(owner_) = false;  // perhaps
+  bool stopped_ ABSL_GUARDED_BY(owner_) = false;
   int64_t next_deadline_ns_ ABSL_GUARDED_BY(owner_) = kNever;
 
   // Results for other threads.

@@ -100,8 +100,7 @@ size_t ReceiveGate::FreeBytes() const {
 // Answers do not count, so that nobody waits here for slow readers.
 bool ReceiveGate::HasRoom(const Line& line, int64_t bytes) const {
   const ResponseBudget& budget = response_memory_.budget();
-  const int64_t ahead_bytes = budget.used_bytes() - budget.answer_bytes();
-  return ahead_bytes + bytes <= budget.capacity_bytes() / 4 * line.quarters;
+  return budget.ahead_bytes() + bytes <= budget.capacity_bytes() / 4 * line.quarters;
 }
 
 void ReceiveGate::ServeLines() {

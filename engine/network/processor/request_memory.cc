@@ -232,4 +232,19 @@ PartialHolder RequestMemory::HolderOf(ConnectionSlot& slot) const {
   return holder;
 }
 
+void RequestMemory::CheckInvariants() const {
+  pool_.CheckInvariants();
+  if (!bounded_) return;
+  size_t wait_count = 0;
+  int64_t charged_bytes = 0;
+  int64_t granted_bytes = 0;
+  table_.ForEach([&](const ConnectionSlot& slot) {
+    wait_count += slot.memory_wait != nullptr;
+    charged_bytes += slot.receive.charged_bytes();
+    granted_bytes += slot.granted_bytes;
+  });
+  CHECK_EQ(wait_count, waiters_.CountSlow());
+  CHECK_LE(charged_bytes + granted_bytes, pool_.used_bytes());
+}
+
 }  // namespace gyre

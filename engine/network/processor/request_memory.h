@@ -95,6 +95,8 @@ class RequestMemory {
     return std::min(range_waiters_.empty() ? ThreadBody::kNever : range_retry_ns_,
                     WatchesPartials() ? partial_check_ns_ : ThreadBody::kNever);
   }
+  // CHECK-fails unless the waits are those of the slots. Checks the shared pool too.
+  void CheckInvariants() const;
 
  private:
   void EndWait(ConnectionSlot& slot);

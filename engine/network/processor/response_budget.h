@@ -77,6 +77,7 @@ class ResponseBudget {
   int64_t capacity_bytes() const { return capacity_bytes_; }
   int64_t used_bytes() const { return answer_bytes_ + ahead_bytes_; }
   int64_t answer_bytes() const { return answer_bytes_; }
+  int64_t ahead_bytes() const { return ahead_bytes_; }
   int64_t leaving_bytes() const { return leaving_bytes_; }
   int64_t under_way() const { return under_way_; }
 

@@ -9,6 +9,7 @@
 #include "engine/network/processor/login_limits.h"
 #include "engine/network/processor/shared_pushes.h"
 #include "engine/network/processor/slot_steps.h"
+#include "glog/logging.h"
 
 namespace gyre {
 
@@ -19,18 +20,6 @@ constexpr int64_t kStallCheckNs = 100'000'000;
 constexpr int64_t kShedCheckNs = 20'000'000;
 // Handshakes and logins keep a quarter of the budget, so that slow readers cannot lock clients out.
 constexpr int64_t kLoginsPart = 4;
-
-// Senders within the half of the budget that is meant for them have not caused the excess. Nor does
-// closing them help against one large answer, as long as their bytes alone fit.
-void MaybeSpareSenders(const ResponseBudget& budget, std::vector<ReaderHolder>& holders) {
-  const auto is_large = [&budget](const ReaderHolder& holder) {
-    return holder.answer_bytes > budget.capacity_bytes() / 4;
-  };
-  const int64_t ahead_bytes = budget.used_bytes() - budget.answer_bytes();
-  const int64_t part = std::ranges::any_of(holders, is_large) ? 1 : ResponseBudget::kAheadPart;
-  if (ahead_bytes > budget.capacity_bytes() / part) return;
-  std::erase_if(holders, [](const ReaderHolder& holder) { return holder.answer_bytes == 0; });
-}
 
 }  // namespace
 
@@ -91,14 +80,17 @@ void ResponseMemory::ChangeAnswers(ConnectionSlot& slot, int64_t change) {
   metrics_.response_memory_bytes.Add(change);
 }
 
-void ResponseMemory::CountAhead(ConnectionSlot& slot) {
+int64_t ResponseMemory::AheadBytes(const ConnectionSlot& slot) const {
   int64_t bytes = slot.receive.unparsed_bytes();
   if (slot.reserves_buffer) bytes += options_.receive_buffer_bytes;
-  if (slot.stream != nullptr) {
-    SlotStream& stream = *slot.stream;
-    bytes += stream.held_bytes + stream.reserved_bytes + stream.direct_wire.size_bytes();
-    stream_states_.Count(stream, stream.state_bytes);
-  }
+  if (slot.stream == nullptr) return bytes;
+  const SlotStream& stream = *slot.stream;
+  return bytes + stream.held_bytes + stream.reserved_bytes + stream.direct_wire.size_bytes();
+}
+
+void ResponseMemory::CountAhead(ConnectionSlot& slot) {
+  if (slot.stream != nullptr) stream_states_.Count(*slot.stream, slot.stream->state_bytes);
+  const int64_t bytes = AheadBytes(slot);
   const int64_t change = bytes - std::exchange(slot.counted_ahead_bytes, bytes);
   if (change == 0 || !budget_.bounded()) return;
   budget_.ChangeAhead(change, slot.closed_for_memory);
@@ -142,30 +134,35 @@ void ResponseMemory::ServeWaiters() {
   while (!large_waiters_.empty() && !budget_.IsExhausted()) {
     serve(large_waiters_.PopFront());
   }
-  if (has_waiters()) MaybeCloseStalledReaders();
+  if (has_waiters()) MaybeReclaim();
 }
 
-void ResponseMemory::MaybeCloseStalledReaders() {
+void ResponseMemory::MaybeReclaim() {
   if (turn_.now_ns < stall_check_ns_) return;
   stall_check_ns_ = turn_.now_ns + kStallCheckNs;
-  const int64_t stall_ns = options_.response_stall_ms * 1'000'000;
-  table_.ForEach([this, stall_ns](ConnectionSlot& slot) {
-    // A long poll may last for minutes, and must not keep room for its answer from the others.
-    ConnectionRequest* const oldest = slot.output.oldest_unanswered();
-    if (oldest != nullptr && oldest->waits_long() &&
-        std::exchange(oldest->counts_in_budget, false)) {
-      budget_.OnAnswered();
-    }
-    const bool waits_for_peer = slot.sending == ConnectionSlot::SendOperation::kSend ||
-                                slot.sending == ConnectionSlot::SendOperation::kZeroCopy ||
-                                slot.sending == ConnectionSlot::SendOperation::kWritable;
-    if (slot.connection.shutdown_done() || !waits_for_peer || slot.held_answer_bytes == 0 ||
-        slot.send_pace.BehindNs(turn_.now_ns) < stall_ns) {
-      return;
-    }
-    metrics_.responses_stalled.Increment();
-    Close(slot, "it hardly reads its answers, and others wait for their memory");
+  table_.ForEach([this](ConnectionSlot& slot) {
+    MaybeReleaseLongPoll(slot);
+    MaybeCloseStalledReader(slot);
   });
+}
+
+// A long poll may last for minutes, and must not keep room for its answer from the others.
+void ResponseMemory::MaybeReleaseLongPoll(ConnectionSlot& slot) {
+  ConnectionRequest* const oldest = slot.output.oldest_unanswered();
+  if (oldest == nullptr || !oldest->waits_long()) return;
+  if (std::exchange(oldest->counts_in_budget, false)) budget_.OnAnswered();
+}
+
+void ResponseMemory::MaybeCloseStalledReader(ConnectionSlot& slot) {
+  const bool waits_for_peer = slot.sending == ConnectionSlot::SendOperation::kSend ||
+                              slot.sending == ConnectionSlot::SendOperation::kZeroCopy ||
+                              slot.sending == ConnectionSlot::SendOperation::kWritable;
+  if (slot.connection.shutdown_done() || !waits_for_peer || slot.held_answer_bytes == 0 ||
+      slot.send_pace.BehindNs(turn_.now_ns) < options_.response_stall_ms * 1'000'000) {
+    return;
+  }
+  metrics_.responses_stalled.Increment();
+  Close(slot, "it hardly reads its answers, and others wait for their memory");
 }
 
 // Unknown peers must not push known clients out. The oldest logins are the likeliest to be stalled.
@@ -207,14 +204,11 @@ void ResponseMemory::CloseForExcess(bool has_pushes) {
     reader_holders_.push_back({&slot, slot.held_answer_bytes, slot.counted_ahead_bytes,
                                slot.send_pace.BehindNs(turn_.now_ns)});
   });
-  MaybeSpareSenders(budget_, reader_holders_);
-  int64_t wanted_bytes = excess_bytes;
-  if (has_pushes) {
-    wanted_bytes -=
-        SpareSharingReaders(excess_bytes, options_.response_stall_ms * 1'000'000, &reader_holders_);
-  }
-  const size_t count =
-      wanted_bytes > 0 ? ChooseVictims(wanted_bytes, slack_bytes, &reader_holders_) : 0;
+  const auto spare_sharing = [&](std::vector<ReaderHolder>* holders) -> int64_t {
+    if (!has_pushes) return 0;
+    return SpareSharingReaders(excess_bytes, options_.response_stall_ms * 1'000'000, holders);
+  };
+  const size_t count = ChooseVictims(budget_, spare_sharing, &reader_holders_);
   int64_t held_bytes = 0;
   for (size_t i = 0; i < count; ++i) {
     const ReaderHolder& holder = reader_holders_[i];
@@ -276,6 +270,33 @@ void ResponseMemory::CloseForStreamStates() {
                                    " least recently used connections, because memory_limit_bytes "
                                    "has no room for the state of more TLS connections; raise that "
                                    "limit, or set max_connections"));
+}
+
+void ResponseMemory::CheckInvariants() const {
+  ResponseBudget sum(budget_.capacity_bytes());
+  int64_t state_bytes = 0;
+  table_.ForEach([&](const ConnectionSlot& slot) {
+    int64_t held_bytes = 0;
+    for (const ConnectionRequest* entry = slot.output.oldest(); entry != nullptr;
+         entry = entry->next_in_order) {
+      held_bytes += entry->budget_bytes;
+      if (entry->counts_in_budget) sum.OnRequest();
+    }
+    if (slot.stream != nullptr) {
+      held_bytes += slot.stream->counted_unsent_bytes;
+      state_bytes += slot.stream->counted_state_bytes;
+    }
+    CHECK_EQ(slot.held_answer_bytes, held_bytes);
+    CHECK_EQ(slot.counted_ahead_bytes, AheadBytes(slot));
+    sum.ChangeAnswers(held_bytes, slot.closed_for_memory);
+    sum.ChangeAhead(slot.counted_ahead_bytes, slot.closed_for_memory);
+  });
+  CHECK_EQ(state_bytes, stream_states_.own_bytes());
+  if (!budget_.bounded()) return;
+  CHECK_EQ(sum.answer_bytes(), budget_.answer_bytes());
+  CHECK_EQ(sum.ahead_bytes(), budget_.ahead_bytes());
+  CHECK_EQ(sum.leaving_bytes(), budget_.leaving_bytes());
+  CHECK_EQ(sum.under_way(), budget_.under_way());
 }
 
 }  // namespace gyre

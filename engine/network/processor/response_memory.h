@@ -63,8 +63,9 @@ class ResponseMemory {
     if (budget_.excess_bytes() > 0) return CloseForExcess(has_pushes);
     tolerated_bytes_ = 0;
   }
-  // Closes readers that hardly take their answers, unless the last check was recent.
-  void MaybeCloseStalledReaders();
+  // Takes memory back from long polls and stalled readers, unless the last time was recent.
+  void MaybeReclaim();
+  void MaybeCloseStalledReaders() { MaybeReclaim(); }  // the released name
   // Whether readers may be closed in this turn.
   bool is_short() const { return has_waiters() || budget_.excess_bytes() > 0; }
   bool CanServeWaiters() const {
@@ -72,6 +73,8 @@ class ResponseMemory {
            (!large_waiters_.empty() && !budget_.IsExhausted());
   }
   int64_t NextDeadlineNs() const { return has_waiters() ? stall_check_ns_ : ThreadBody::kNever; }
+  // CHECK-fails unless the budget is the sum of what the connections hold.
+  void CheckInvariants() const;
 
  private:
   // The inputs of the budget's capacity.
@@ -85,7 +88,10 @@ class ResponseMemory {
 
   bool has_waiters() const { return !large_waiters_.empty() || !small_waiters_.empty(); }
   void ChangeAnswers(ConnectionSlot& slot, int64_t change);
+  int64_t AheadBytes(const ConnectionSlot& slot) const;
   void ServeWaiters();
+  void MaybeReleaseLongPoll(ConnectionSlot& slot);
+  void MaybeCloseStalledReader(ConnectionSlot& slot);
   void CloseForExcess(bool has_pushes);
   void CloseOldestLogins();
   // A null `reason` is not logged.

@@ -26,6 +26,7 @@ class StreamStates {
 
   // The stream now counts with `bytes`.
   void Count(SlotStream& stream, int64_t bytes);
+  int64_t own_bytes() const { return own_bytes_; }
   // The bytes that all processors' streams take of the answers' part.
   int64_t taken_bytes() const { return std::max<int64_t>(0, total_bytes() - kFreeBytes); }
   // The connections that this processor must close, given the answers' part of all processors.

@@ -172,6 +172,7 @@ gyre_cc_test(
     deps = [
         "//engine/network/connection:pace",
         "//engine/network/processor:memory_victims",
+        "//engine/network/processor:response_budget",
     ],
 )
 

@@ -1,5 +1,6 @@
 #include "engine/network/processor/memory_victims.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -195,6 +196,43 @@ TEST(MemoryVictimsTest, WhoSentAheadDoesNotPayForWhatAnswersHold) {
   EXPECT_EQ(Readers(300, holders), (std::vector<int64_t>{900}));
   // Who takes answers does not pay for what was sent ahead, either.
   EXPECT_EQ(Readers(90, holders), (std::vector<int64_t>{80, 20}));
+}
+
+// The victims for a budget of 1000 bytes, of which `spared_bytes` need no victim.
+std::vector<int64_t> VictimsOfBudget(std::vector<ReaderHolder> holders, int64_t spared_bytes = 0) {
+  ResponseBudget budget(1'000);
+  for (const ReaderHolder& holder : holders) {
+    budget.ChangeAnswers(holder.answer_bytes, /*leaving=*/false);
+    budget.ChangeAhead(holder.ahead_bytes, /*leaving=*/false);
+  }
+  const auto spare = [spared_bytes](std::vector<ReaderHolder>*) { return spared_bytes; };
+  holders.resize(ChooseVictims(budget, spare, &holders));
+  std::vector<int64_t> chosen(holders.size());
+  std::ranges::transform(holders, chosen.begin(), &ReaderHolder::held_bytes);
+  return chosen;
+}
+
+TEST(MemoryVictimsTest, SendersWithinTheirHalfOfTheBudgetAreSpared) {
+  EXPECT_EQ(
+      VictimsOfBudget(
+          {{nullptr, 0, 500, 0}, {nullptr, 240, 0, 2}, {nullptr, 230, 0, 1}, {nullptr, 220, 0, 0}}),
+      (std::vector<int64_t>{240}));
+  EXPECT_EQ(
+      VictimsOfBudget(
+          {{nullptr, 0, 501, 0}, {nullptr, 240, 0, 2}, {nullptr, 230, 0, 1}, {nullptr, 220, 0, 0}}),
+      (std::vector<int64_t>{501}));
+}
+
+TEST(MemoryVictimsTest, BesideALargeAnswerSendersAreSparedUpToTheWholeBudget) {
+  EXPECT_TRUE(VictimsOfBudget({{nullptr, 0, 1'000, 0}, {nullptr, 5'000, 0, 0}}).empty());
+  EXPECT_EQ(VictimsOfBudget({{nullptr, 0, 1'001, 0}, {nullptr, 5'000, 0, 0}}),
+            (std::vector<int64_t>{1'001}));
+}
+
+TEST(MemoryVictimsTest, AnExcessThatIsOnlyCountedHasNoVictim) {
+  const std::vector<ReaderHolder> holders = {{nullptr, 700, 0, kSecond}, {nullptr, 600, 0, 0}};
+  EXPECT_EQ(VictimsOfBudget(holders), (std::vector<int64_t>{700}));
+  EXPECT_TRUE(VictimsOfBudget(holders, /*spared_bytes=*/300).empty());
 }
 
 }  // namespace
