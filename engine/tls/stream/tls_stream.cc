@@ -187,7 +187,6 @@ void TlsStream::RefuseHandshake(Counter& result, char alert, absl::string_view r
 // --- receiving ---------------------------------------------------------------------
 
 size_t TlsStream::Decode(absl::string_view* wire, absl::Span<char> plain) {
-  DCHECK(state_ != State::kHandshaking);
   size_t plain_bytes = 0;
   while (state_ == State::kOpen) {
     const absl::string_view record = NextRecord(wire);
