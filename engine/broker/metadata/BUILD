@@ -25,6 +25,7 @@ gyre_cc_library(
         "//engine/broker/security/acl",
         "//proto:metadata_records",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -178,6 +179,27 @@ gyre_cc_library(
         "//engine/base:uuid",
         "//engine/broker/security/acl",
         "//proto:metadata_records",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "metadata_changes",
+    srcs = ["metadata_changes.cc"],
+    hdrs = ["metadata_changes.h"],
+    deps = [
+        ":metadata_image",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "listener_brokers",
+    srcs = ["listener_brokers.cc"],
+    hdrs = ["listener_brokers.h"],
+    deps = [
+        ":metadata_image",
+        "//engine/base:uuid",
         "//tools/third_party:absl",
     ],
 )

@@ -10,6 +10,7 @@
 #include "engine/broker/metadata/metadata_record.h"
 #include "engine/broker/metadata/quota_record.h"
 #include "engine/broker/metadata/topic_name.h"
+#include "glog/logging.h"
 #include "proto/abort_transaction_record.h"
 #include "proto/access_control_entry_record.h"
 #include "proto/begin_transaction_record.h"
@@ -118,6 +119,39 @@ const TopicConfigOverrides& MetadataImage::ConfigsOf(const ConfigResource& resou
   return it == other_configs_.end() ? *none : it->second;
 }
 
+void MetadataImage::CheckInvariants() const {
+  size_t name_count = 0;
+  size_t id_count = 0;
+  size_t may_collide_count = 0;
+  size_t collision_count = 0;
+  for (size_t shard = 0; shard < kShardCount; ++shard) {
+    for (const auto& [name, topic] : *by_name_[shard]) {
+      CHECK_EQ(name, topic->name);
+      CHECK(FindTopic(name) == topic && FindTopic(topic->id) == topic) << name;
+      CHECK_LE(topic->partitions.size(), size_t{kMaxPartitionNumber} + 1) << name;
+      if (MayCollide(name)) ++may_collide_count;
+    }
+    for (const auto& [key, names] : *collisions_[shard]) {
+      CHECK(!names.empty()) << key;
+      for (const std::string& name : names) {
+        CHECK(FindTopic(name) != nullptr && TopicCollisionKey(name) == key) << name;
+      }
+      collision_count += names.size();
+    }
+    name_count += by_name_[shard]->size();
+    id_count += by_id_[shard]->size();
+  }
+  CHECK_EQ(name_count, topic_count_);
+  CHECK_EQ(id_count, topic_count_);
+  CHECK_EQ(collision_count, may_collide_count);
+  for (const auto& [id, broker] : brokers_) CHECK_EQ(id, broker.id);
+  for (const auto& [name, level] : features_) CHECK_NE(level, 0) << name;
+  for (const auto& [entity, values] : *quotas_) CHECK(!values.empty());
+  for (const auto& [resource, configs] : other_configs_) {
+    CHECK(resource.type != ConfigResourceType::kTopic) << resource.name;
+  }
+}
+
 MetadataDelta::MetadataDelta(std::shared_ptr<const MetadataImage> base)
     : base_(std::move(base)), next_(std::make_shared<MetadataImage>(*base_)) {}
 
@@ -176,7 +210,9 @@ absl::Status MetadataDelta::SetConfig(int8_t resource_type, absl::string_view re
     if (topic == nullptr) return absl::OkStatus();
     configs = &Mutable(topic->id)->configs;
   } else {
-    configs = &next_->other_configs_[{type, std::string(resource)}];
+    ConfigResource owner{type, std::string(resource)};
+    configs = &next_->other_configs_[owner];
+    written_configs_.emplace(std::move(owner), std::string(name));
   }
   if (value == nullptr) {
     configs->erase(std::string(name));
@@ -295,6 +331,8 @@ absl::Status MetadataDelta::ApplyRegisterBroker(const proto::RegisterBrokerRecor
   broker.epoch = record.broker_epoch;
   broker.incarnation_id = record.incarnation_id;
   broker.fenced = record.fenced;
+  broker.in_controlled_shutdown = record.in_controlled_shutdown;
+  broker.directories = record.log_dirs;
   broker.has_rack = record.rack.has_value();
   if (broker.has_rack) broker.rack = std::string(*record.rack);
   for (const auto& endpoint : record.end_points) {
@@ -314,7 +352,10 @@ absl::Status MetadataDelta::ApplyBrokerChange(const proto::BrokerRegistrationCha
     return absl::InvalidArgumentError(absl::StrCat("metadata record changes broker ",
                                                    record.broker_id, ", which is not registered"));
   }
-  if (record.fenced != 0) it->second.fenced = record.fenced > 0;
+  BrokerImage& broker = it->second;
+  if (record.fenced != 0) broker.fenced = record.fenced > 0;
+  if (record.in_controlled_shutdown > 0) broker.in_controlled_shutdown = true;
+  if (!record.log_dirs.empty()) broker.directories = record.log_dirs;
   return absl::OkStatus();
 }
 

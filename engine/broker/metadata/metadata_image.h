@@ -13,7 +13,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -86,7 +88,15 @@ struct BrokerImage {
   bool has_rack = false;
   std::vector<BrokerEndpointImage> endpoints;
   std::map<std::string, int16_t> max_feature_levels;
+  // The broker is handing its partitions over before it stops, and must join no ISR (KIP-841). Only
+  // a new registration ends this state.
+  bool in_controlled_shutdown = false;
+  // The ids of the broker's data directories that are online; empty before KIP-858.
+  std::vector<Uuid> directories;
 };
+
+// Pairs of a resource and the name of one of its configs.
+using ConfigKeys = std::set<std::pair<ConfigResource, std::string>>;
 
 class MetadataImage {
  public:
@@ -125,6 +135,9 @@ class MetadataImage {
   // The offset and epoch of the last record applied. The offset is -1 before the first record.
   int64_t offset() const { return offset_; }
   int32_t epoch() const { return epoch_; }
+
+  // Ends the process if the image's tables contradict each other, which no records can cause.
+  void CheckInvariants() const;
 
  private:
   friend class MetadataDelta;
@@ -167,14 +180,18 @@ class MetadataDelta {
   // the delta is then not to be used further.
   absl::Status Apply(absl::string_view value);
 
-  // Topics that exist now and were created or changed by the delta.
+  const std::shared_ptr<const MetadataImage>& base() const { return base_; }
+  // Topics that exist now and were created or changed by the delta. MetadataChanges names their
+  // partitions.
   std::vector<MetadataImage::TopicPtr> ChangedTopics() const;
   // Topics of the base image that the delta removed.
   const std::vector<MetadataImage::TopicPtr>& removed_topics() const { return removed_; }
   // The ids of removed_topics(), and of topics that the delta both created and removed.
   const std::vector<Uuid>& removed_topic_ids() const { return removed_ids_; }
+  // The configs, other than those of topics, that a record has set or deleted.
+  const ConfigKeys& written_configs() const { return written_configs_; }
 
-  // `offset` and `epoch` of the last record.
+  // `offset` and `epoch` of the last record. Only the const methods may be called afterwards.
   std::shared_ptr<const MetadataImage> Finish(int64_t offset, int32_t epoch);
 
  private:
@@ -207,6 +224,7 @@ class MetadataDelta {
   std::vector<MetadataImage::TopicPtr> removed_;
   std::vector<Uuid> removed_ids_;
   absl::flat_hash_set<Uuid> is_removed_;  // of the base's topics
+  ConfigKeys written_configs_;
   // Takes all changes but those of topics; its topic tables equal the base's until Finish.
   std::shared_ptr<MetadataImage> next_;
   // The copies that next_ points to, made at their first change.

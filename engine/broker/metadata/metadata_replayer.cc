@@ -14,9 +14,16 @@
 
 namespace gyre {
 
-void MetadataReplayer::NoteRemovedTopics() {
-  removed_topic_ids_.insert(removed_topic_ids_.end(), delta_.removed_topic_ids().begin(),
-                            delta_.removed_topic_ids().end());
+void MetadataReplayer::Commit(int64_t offset) {
+  ImagePtr image = delta_.Finish(offset, epoch_);
+  if (on_delta_) {
+    on_delta_(delta_, image);
+  } else {
+    removed_topic_ids_.insert(removed_topic_ids_.end(), delta_.removed_topic_ids().begin(),
+                              delta_.removed_topic_ids().end());
+  }
+  delta_ = MetadataDelta(std::move(image));
+  has_records_ = false;
 }
 
 void MetadataReplayer::NoteControlRecord(absl::string_view key, absl::string_view value) {
@@ -29,27 +36,27 @@ absl::Status MetadataReplayer::ApplyRecord(absl::string_view value, int64_t offs
   GYRE_ASSIGN_OR_RETURN(const MetadataRecordFrame frame, ParseMetadataRecord(value));
   switch (frame.type) {
     case proto::BeginTransactionRecord::kRecordType:
-      if (before_transaction_ != nullptr) {
+      if (in_transaction_) {
         return absl::InvalidArgumentError("a metadata transaction begins inside another");
       }
-      NoteRemovedTopics();
-      before_transaction_ = delta_.Finish(offset, epoch_);
-      delta_ = MetadataDelta(before_transaction_);
+      // An abort must keep the earlier records.
+      if (has_records_) Commit(offset);
+      in_transaction_ = true;
       return absl::OkStatus();
     case proto::EndTransactionRecord::kRecordType:
-      if (before_transaction_ == nullptr) {
+      if (!std::exchange(in_transaction_, false)) {
         return absl::InvalidArgumentError("a metadata transaction ends that never began");
       }
-      before_transaction_ = nullptr;
       return absl::OkStatus();
     case proto::AbortTransactionRecord::kRecordType:
-      if (before_transaction_ == nullptr) {
+      if (!std::exchange(in_transaction_, false)) {
         return absl::InvalidArgumentError("a metadata transaction is aborted that never began");
       }
-      delta_ = MetadataDelta(std::move(before_transaction_));
-      before_transaction_ = nullptr;
+      delta_ = MetadataDelta(delta_.base());
+      has_records_ = false;
       return absl::OkStatus();
     default:
+      has_records_ = true;
       return delta_.Apply(value);
   }
 }
@@ -72,6 +79,7 @@ absl::Status MetadataReplayer::ApplyBatch(absl::string_view bytes) {
                          absl::StrCat("offset ", record.offset));
   }
   if (!reader.ok()) return absl::InvalidArgumentError("malformed record");
+  if (on_delta_ && !in_transaction_) Commit(offset_);
   return absl::OkStatus();
 }
 
@@ -92,9 +100,8 @@ absl::Status MetadataReplayer::Apply(absl::string_view batches) {
 }
 
 std::shared_ptr<const MetadataImage> MetadataReplayer::Finish() {
-  if (before_transaction_ != nullptr) return std::move(before_transaction_);
-  NoteRemovedTopics();
-  return delta_.Finish(offset_, epoch_);
+  if (!on_delta_ && !in_transaction_) Commit(offset_);
+  return delta_.base();
 }
 
 }  // namespace gyre

@@ -17,6 +17,7 @@ inline void CheckSnapshotBytes(absl::string_view bytes) {
   CheckMetadataSnapshot(bytes).IgnoreError();
   MetadataReplayer first;
   if (!first.Apply(bytes).ok()) return;
+  first.Finish()->CheckInvariants();
   const std::string snapshot = EncodeMetadataSnapshot(*first.Finish(), first.quorum_records(), 0);
   CHECK(CheckMetadataSnapshot(snapshot).ok());
   MetadataReplayer second;
