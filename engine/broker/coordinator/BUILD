@@ -15,7 +15,6 @@ gyre_cc_library(
         ":coordinator_shard",
         ":java_string",
         "//engine/base:status_macros",
-        "//engine/base:uuid",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/partitions:replica_manager",
         "//engine/concurrent:mutex",

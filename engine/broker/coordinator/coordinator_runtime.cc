@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
@@ -21,44 +22,64 @@ void CoordinatorRuntime::Start() {
 void CoordinatorRuntime::Reconcile() {
   MutexLock lock(mutex_);
   if (!is_running_) return;
-  const MetadataImage::TopicPtr topic = metadata_.Current()->FindTopic(topic_);
-  const Uuid topic_id = topic == nullptr ? Uuid::kZero : topic->id;
+  MetadataImage::TopicPtr topic = metadata_.Current()->FindTopic(topic_);
   const size_t partition_count = topic == nullptr ? 0 : topic->partitions.size();
-  if (topic_id != topic_id_) {
+  if (topic == nullptr || image_ == nullptr || topic->id != image_->id ||
+      partition_count < shards_.size()) {
     LOG_IF(WARNING, !shards_.empty()) << topic_ << " was deleted with all of its state";
     for (const ShardPtr& shard : shards_) {
       if (shard != nullptr) shard->Resign();
     }
     shards_.assign(partition_count, nullptr);
-    topic_id_ = topic_id;
   }
+  image_ = std::move(topic);
   has_grown_ = partition_count > shards_.size();
-  StartMissingShards();
+  for (size_t index = 0; index < shards_.size(); ++index) ReconcileShard(index);
 }
 
-void CoordinatorRuntime::StartMissingShards() {
-  const auto count = static_cast<int32_t>(shards_.size());
-  for (int32_t index = 0; index < count; ++index) {
-    ShardPtr& shard = shards_[static_cast<size_t>(index)];
-    if (shard != nullptr) continue;
-    PartitionRef partition = replicas_.Find(topic_, index);
-    if (!partition || partition->topic_id() != topic_id_) continue;
-    shard = std::make_shared<CoordinatorShard>(options_, std::move(partition), count);
-    shard->Start();
+bool CoordinatorRuntime::Leads(const PartitionImage& partition) const {
+  return partition.leader == options_.node_id.value_or(partition.leader);
+}
+
+void CoordinatorRuntime::ReconcileShard(size_t index) {
+  const PartitionImage& image = image_->partitions[index];
+  ShardPtr& shard = shards_[index];
+  if (shard != nullptr) {
+    if (Leads(image) && shard->leader_epoch() == image.leader_epoch) return;
+    // Even if this broker leads again, another leader may have written in between.
+    std::exchange(shard, nullptr)->Resign();
   }
+  if (!Leads(image)) return;
+  PartitionRef partition = replicas_.Find(topic_, static_cast<int32_t>(index));
+  if (!partition || partition->topic_id() != image_->id) return;
+  auto elected = std::make_shared<CoordinatorShard>(options_, std::move(partition),
+                                                    static_cast<int32_t>(shards_.size()));
+  // The replica has failed to begin the epoch, or is ahead of the cache. A later call follows.
+  if (elected->leader_epoch() != image.leader_epoch) return;
+  shard = std::move(elected);
+  shard->Start();
 }
 
 void CoordinatorRuntime::Stop() {
   for (const ShardPtr& shard : All()) shard->Stop();
   MutexLock lock(mutex_);
   is_running_ = false;
+  image_ = nullptr;
   shards_.clear();
+}
+
+size_t CoordinatorRuntime::IndexOf(absl::string_view key) const {
+  return static_cast<size_t>(PartitionOfKey(key, static_cast<int32_t>(shards_.size())));
 }
 
 CoordinatorRuntime::ShardPtr CoordinatorRuntime::Find(absl::string_view key) const {
   MutexLock lock(mutex_);
-  if (shards_.empty()) return nullptr;
-  return shards_[static_cast<size_t>(PartitionOfKey(key, static_cast<int32_t>(shards_.size())))];
+  return shards_.empty() ? nullptr : shards_[IndexOf(key)];
+}
+
+int32_t CoordinatorRuntime::LeaderOf(absl::string_view key) const {
+  MutexLock lock(mutex_);
+  return shards_.empty() ? kNoLeader : image_->partitions[IndexOf(key)].leader;
 }
 
 std::vector<CoordinatorRuntime::ShardPtr> CoordinatorRuntime::All() const {
@@ -79,6 +100,21 @@ absl::Status CoordinatorRuntime::Health() const {
     if (shard != nullptr) GYRE_RETURN_IF_ERROR(shard->Health());
   }
   return absl::OkStatus();
+}
+
+void CoordinatorRuntime::CheckInvariants() const {
+  MutexLock lock(mutex_);
+  CHECK(image_ == (is_running_ ? metadata_.Current()->FindTopic(topic_) : nullptr))
+      << "the coordinator has missed a change of " << topic_;
+  CHECK_LE(shards_.size(), image_ == nullptr ? 0 : image_->partitions.size());
+  for (size_t index = 0; index < shards_.size(); ++index) {
+    const ShardPtr& shard = shards_[index];
+    if (shard == nullptr) continue;
+    CHECK(Leads(image_->partitions[index])) << topic_ << "-" << index;
+    CHECK_EQ(shard->leader_epoch(), image_->partitions[index].leader_epoch)
+        << topic_ << "-" << index;
+    shard->CheckInvariants();
+  }
 }
 
 }  // namespace gyre

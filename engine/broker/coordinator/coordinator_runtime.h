@@ -1,11 +1,14 @@
 // Keeps a shard for each partition of one internal topic that this broker leads, and finds the
-// shard of a key. The runtime knows nothing of the state that the shards hold.
+// shard of a key. An election loads a shard; the loss of the leadership, or a new leader epoch,
+// resigns the shard. The runtime knows nothing of the state that the shards hold.
 //
 // Threads: any, unless a method says otherwise.
 // Owns: the shards.  Borrows: the metadata cache and the replica manager.
 #ifndef GYRE_ENGINE_BROKER_COORDINATOR_COORDINATOR_RUNTIME_H_
 #define GYRE_ENGINE_BROKER_COORDINATOR_COORDINATOR_RUNTIME_H_
 
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,7 +17,6 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "engine/base/uuid.h"
 #include "engine/broker/coordinator/coordinator_shard.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/partitions/replica_manager.h"
@@ -32,7 +34,8 @@ class CoordinatorRuntime {
   ~CoordinatorRuntime() { Stop(); }
 
   void Start();
-  // Between Start and Stop, makes the shards match the topic, which may be new, deleted or grown.
+  // Between Start and Stop, makes the shards match the published topic, which may be new, deleted
+  // or grown, and may have new leaders.
   void Reconcile();
   // Answers all that waits. Precondition: no handler runs any more.
   void Stop();
@@ -40,12 +43,21 @@ class CoordinatorRuntime {
   // Null when this broker does not coordinate `key`.
   ShardPtr Find(absl::string_view key) const;
   std::vector<ShardPtr> All() const;
+  // The id of the broker that leads the partition of `key`, or kNoLeader.
+  int32_t LeaderOf(absl::string_view key) const;
 
   // The first trouble of the topic or of a shard, and the fix.
   absl::Status Health() const;
 
+  // Ends the process if a shard is inconsistent or has outlived its leader epoch. Precondition: no
+  // other thread takes a shard's turn or publishes metadata.
+  void CheckInvariants() const;
+
  private:
-  void StartMissingShards() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool Leads(const PartitionImage& partition) const;
+  void ReconcileShard(size_t index) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Precondition: shards_ is not empty.
+  size_t IndexOf(absl::string_view key) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const std::string topic_;
   const ShardOptions options_;
@@ -55,8 +67,8 @@ class CoordinatorRuntime {
   // Taken before the lock of a shard.
   mutable Mutex mutex_;
   bool is_running_ ABSL_GUARDED_BY(mutex_) = false;
-  Uuid topic_id_ ABSL_GUARDED_BY(mutex_);
-  // By partition; null where this broker has no log. The size stays when the topic grows, since
+  MetadataImage::TopicPtr image_ ABSL_GUARDED_BY(mutex_);  // as of the last Reconcile; may be null
+  // By partition; null where this broker leads no log. The size stays when the topic grows, since
   // another size would send keys to shards that do not have their state.
   std::vector<ShardPtr> shards_ ABSL_GUARDED_BY(mutex_);
   bool has_grown_ ABSL_GUARDED_BY(mutex_) = false;

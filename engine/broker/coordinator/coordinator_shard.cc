@@ -114,6 +114,8 @@ void CoordinatorShard::TakeTurn() {
   const News news = TakeMail(kMaxOperationsPerTurn);
   writer_.BeginTurn(*options_.clock);
   const int64_t now_ms = writer_.now_ms();
+  // The log may no longer hold the records of a deposed shard, so the shard confirms nothing more.
+  if (writer_.is_deposed()) Stop();
   writer_.OnBatchesEnded(news.settled_count, news.failed_count);
   if (news.must_stop) Stop();
   if (news.failed_count > 0 && machine_ != nullptr) {
@@ -268,6 +270,26 @@ void CoordinatorShard::SetHealth(absl::Status health) {
 absl::Status CoordinatorShard::Health() const {
   MutexLock lock(mutex_);
   return health_;
+}
+
+void CoordinatorShard::CheckInvariants() const {
+  const bool has_state = phase() == Phase::kLoading || phase() == Phase::kActive;
+  CHECK_EQ(machine_ != nullptr, has_state) << name();
+  CHECK_EQ(writer_.is_open(), has_state) << name();
+  CHECK_EQ(load_ != nullptr, phase() == Phase::kLoading) << name();
+  CHECK_EQ(load_at_ms_ == kNoDeadline, has_state || phase() == Phase::kStopped) << name();
+  CHECK(taken_.empty()) << name();
+  writer_.CheckInvariants();
+  if (machine_ != nullptr) machine_->CheckInvariants();
+  if (phase() == Phase::kStopped) return;
+  MutexLock lock(mutex_);
+  CHECK_EQ(is_turn_claimed_, held_by_lane_ != nullptr) << name();
+  CHECK_EQ(held_by_timer_ != nullptr, timer_deadline_ms_ != kNoDeadline) << name();
+  if (is_turn_claimed_) return;
+  CHECK(operations_.empty() && !news_.wants_turn) << name() << " has mail and no turn";
+  // Before Start no timer is set.
+  if (load_at_ms_ == INT64_MIN) return;
+  CHECK_LE(timer_deadline_ms_, NextDeadlineMs()) << name() << " would miss its deadline";
 }
 
 }  // namespace gyre

@@ -5,6 +5,8 @@
 //   kWaiting -> kLoading -> kActive      a failed write leads back to kWaiting
 //                  \-> kBroken           the log is unreadable; the load is tried again later
 //
+// A shard serves in one leader epoch, and stops when the partition has another.
+//
 // Threads: any, unless a method says otherwise.
 // Owns: the state machine.  Borrows: clock, timer and lane.
 // Invariant: the `done` of every operation runs exactly once.
@@ -17,6 +19,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -47,6 +50,8 @@ struct ShardOptions {
       make_state_machine;
   // False makes a loading shard give its memory back and try again later. May be empty.
   std::function<bool()> has_room_to_load;
+  // This broker's id. Without an id, the broker counts as the leader of all its replicas.
+  std::optional<int32_t> node_id;
 };
 
 struct ShardOperation {
@@ -81,6 +86,11 @@ class CoordinatorShard final : public std::enable_shared_from_this<CoordinatorSh
   Phase phase() const { return phase_.load(std::memory_order_relaxed); }
   // The trouble that the last load found, and the fix.
   absl::Status Health() const;
+  // The partition's epoch when the shard was made.
+  int32_t leader_epoch() const { return writer_.leader_epoch(); }
+
+  // Ends the process if the shard or its state machine is inconsistent. Precondition: no turn runs.
+  void CheckInvariants() const;
 
  private:
   struct News {

@@ -57,6 +57,19 @@ void ShardWriter::EndTurn() {
   if (open_batch_ != nullptr && !has_batches_in_flight()) SendOpenBatch();
 }
 
+void ShardWriter::CheckInvariants() const {
+  CHECK_LE(ended_count_, sent_count_);
+  CHECK(is_open_ ? journal_ != nullptr : open_batch_ == nullptr && held_.empty());
+  // Only the end of a batch in flight causes the turn that sends the open batch.
+  CHECK(open_batch_ == nullptr || (open_batch_->record_count() > 0 && has_batches_in_flight()));
+  int64_t least_count = ended_count_ + 1;
+  for (const HeldAnswer& held : held_) {
+    CHECK_GE(held.batch_count, least_count);
+    CHECK_LE(held.batch_count, sent_count_ + (open_batch_ != nullptr ? 1 : 0));
+    least_count = held.batch_count;
+  }
+}
+
 size_t ShardWriter::max_record_bytes() const {
   constexpr int64_t kOverheadBytes = int64_t{batch::kHeaderBytes} + kRecordOverheadBytes;
   return static_cast<size_t>(std::max<int64_t>(max_batch_bytes_ - kOverheadBytes, 0));
@@ -70,8 +83,7 @@ void ShardWriter::Write(absl::string_view key, std::optional<absl::string_view> 
     SendOpenBatch();
   }
   if (open_batch_ == nullptr) {
-    open_batch_ =
-        std::make_unique<BatchBuilder>(BatchOptions{.leader_epoch = partition_->leader_epoch()});
+    open_batch_ = std::make_unique<BatchBuilder>(BatchOptions{.leader_epoch = leader_epoch_});
   }
   open_batch_->Add(wall_time_ms_, key, value);
 }

@@ -4,6 +4,9 @@
 // While a batch waits for the disk, the next batch stays open. Its records could not be synced any
 // sooner, and so they share one write and one sync.
 //
+// A writer belongs to the leader epoch in which its shard was elected. Its batches never carry a
+// later epoch, because another leader may have changed the log in between.
+//
 // Threads: the shard's turn.
 // Owns: the journal, the open batch and the held answers.  Borrows: the lane.
 #ifndef GYRE_ENGINE_BROKER_COORDINATOR_SHARD_WRITER_H_
@@ -36,7 +39,14 @@ class ShardWriter final : public StateMachineHost {
   using BatchEnded = std::function<void(bool settled)>;
 
   ShardWriter(PartitionRef partition, ContinuationLane& lane, int64_t timeout_ms)
-      : partition_(std::move(partition)), lane_(lane), timeout_ms_(timeout_ms) {}
+      : partition_(std::move(partition)),
+        leader_epoch_(partition_->leader_epoch()),
+        lane_(lane),
+        timeout_ms_(timeout_ms) {}
+
+  // The partition's epoch when the writer was made. Any thread.
+  int32_t leader_epoch() const { return leader_epoch_; }
+  bool is_deposed() const { return partition_->leader_epoch() != leader_epoch_; }
 
   // Continues the log at its present end. Precondition: !has_batches_in_flight().
   void Open(BatchEnded batch_ended);
@@ -50,10 +60,14 @@ class ShardWriter final : public StateMachineHost {
   // Times out answers, and sends the open batch unless another batch is in flight.
   void EndTurn();
 
+  bool is_open() const { return is_open_; }
   bool has_batches_in_flight() const { return ended_count_ < sent_count_; }
   int64_t next_deadline_ms() const {
     return held_.empty() ? kNoDeadline : held_.front().deadline_ms;
   }
+
+  // Ends the process if the writer is inconsistent. Precondition: no turn runs.
+  void CheckInvariants() const;
 
   // StateMachineHost.
   int64_t now_ms() const override { return now_ms_; }
@@ -74,6 +88,7 @@ class ShardWriter final : public StateMachineHost {
   void ReleaseFirst(ErrorCode error);
 
   const PartitionRef partition_;
+  const int32_t leader_epoch_;
   ContinuationLane& lane_;
   const int64_t timeout_ms_;
 

@@ -54,6 +54,9 @@ class StateMachine {
 
   // Answers NOT_COORDINATOR to every request that waits inside the state machine.
   virtual void DismissWaiting() = 0;
+
+  // Ends the process if the state contradicts itself. May be called between any two other calls.
+  virtual void CheckInvariants() const {}
 };
 
 }  // namespace gyre

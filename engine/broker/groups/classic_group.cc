@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/broker/groups/log_words.h"
+#include "glog/logging.h"
 
 namespace gyre {
 
@@ -147,6 +148,35 @@ void ClassicGroup::OnDeadline() {
   for (const auto& [id, member] : members_) {
     next_deadline_ms_ = std::min(next_deadline_ms_, DeadlineOf(member));
   }
+}
+
+void ClassicGroup::CheckInvariants() const {
+  members_.CheckInvariants();
+  const bool is_preparing = state_ == GroupState::kPreparingRebalance;
+  const bool is_completing = state_ == GroupState::kCompletingRebalance;
+  CHECK(state_ != GroupState::kDead) << id_;
+  CHECK(is_preparing || members_.empty() == (state_ == GroupState::kEmpty)) << id_;
+  CHECK(is_preparing || !initial_delay_.is_running) << id_;
+  CHECK(phase_deadline_ms_ != kNoDeadline || !(is_preparing || is_completing)) << id_;
+  CHECK(phase_deadline_ms_ == kNoDeadline || state_ != GroupState::kEmpty) << id_;
+  CHECK_LE(next_deadline_ms_, phase_deadline_ms_) << id_;
+  for (const auto& [id, deadline_ms] : promised_ids_)
+    CHECK_LE(next_deadline_ms_, deadline_ms) << id_;
+  size_t join_count = 0;
+  int64_t assigned_bytes = 0;
+  for (const auto& [id, member] : members_) {
+    CHECK(is_preparing || !member.waiting_join) << id;
+    CHECK(!member.waiting_sync || (is_completing && !member.owes_sync)) << id;
+    CHECK(!member.is_new || member.waiting_join) << id;
+    CHECK_LE(next_deadline_ms_, DeadlineOf(member)) << id;
+    if (member.waiting_join) ++join_count;
+    assigned_bytes += std::ssize(member.assignment);
+  }
+  CHECK_EQ(join_count, waiting_join_count_) << id_;
+  CHECK_LE(assigned_bytes, assigned_bytes_) << id_;
+  CHECK(!is_preparing || initial_delay_.is_running || join_count < members_.size() ||
+        !promised_ids_.empty())
+      << id_ << " waits although no member is missing";
 }
 
 }  // namespace gyre

@@ -92,6 +92,9 @@ class ClassicGroup {
   Subscription ReadSubscription() const;
   GroupDescription Describe() const;
 
+  // Ends the process if the state, the members and the deadlines contradict each other.
+  void CheckInvariants() const;
+
  private:
   // The first rebalance of an empty group waits for more members while members keep coming.
   struct InitialDelay {

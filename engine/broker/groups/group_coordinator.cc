@@ -32,7 +32,8 @@ ShardOptions GroupCoordinator::MakeShardOptions() {
           .lane = &options_.lane,
           .write_timeout_ms = options_.config.offsets_commit_timeout_ms,
           .make_state_machine = make_table,
-          .has_room_to_load = [this] { return counts_.memory.HasRoomToLoad(); }};
+          .has_room_to_load = [this] { return counts_.memory.HasRoomToLoad(); },
+          .node_id = options_.node_id};
 }
 
 GroupContext::Topic GroupCoordinator::FindTopic(absl::string_view name) const {

@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/string_view.h"
@@ -34,6 +35,7 @@ struct GroupCoordinatorOptions {
   ContinuationLane& lane;
   uint64_t seed;  // of member ids
   GroupMemoryLimits memory = {};
+  std::optional<int32_t> node_id = std::nullopt;  // see ShardOptions
 };
 
 class GroupCoordinator final : public MetricCollector {
@@ -41,6 +43,7 @@ class GroupCoordinator final : public MetricCollector {
   explicit GroupCoordinator(const GroupCoordinatorOptions& options);
 
   CoordinatorRuntime& runtime() { return runtime_; }
+  const CoordinatorRuntime& runtime() const { return runtime_; }
 
   // Calls `operation(GroupTable&)` in the group's shard, and then `done` as ShardOperation says.
   template <typename Operation>

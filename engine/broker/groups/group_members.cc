@@ -111,4 +111,30 @@ int64_t GroupMembers::LongestRebalanceTimeoutMs() const {
   return longest_ms;
 }
 
+void GroupMembers::CheckInvariants() const {
+  size_t static_count = 0;
+  int64_t bytes = 0;
+  bool has_leader = false;
+  std::map<std::string, int64_t> offer_counts;
+  for (const auto& [id, member] : by_id_) {
+    CHECK_EQ(id, member.id);
+    if (const std::optional<std::string>& instance_id = member.profile.instance_id) {
+      const auto found = by_instance_id_.find(*instance_id);
+      CHECK(found != by_instance_id_.end() && found->second == &member) << id;
+      ++static_count;
+    }
+    bytes += BytesOf(member.profile);
+    has_leader |= leader_ == &member;
+    absl::flat_hash_set<absl::string_view> counted;
+    for (const GroupProtocol& protocol : member.profile.protocols) {
+      if (counted.insert(protocol.name).second) ++offer_counts[protocol.name];
+    }
+  }
+  CHECK_EQ(static_count, by_instance_id_.size());
+  CHECK_EQ(bytes, size_bytes_);
+  CHECK(offer_counts == offer_counts_);
+  CHECK(empty() ? leader_ == nullptr : has_leader);
+  CHECK(empty() || FirstCommon(leader_->profile.protocols) != nullptr);
+}
+
 }  // namespace gyre

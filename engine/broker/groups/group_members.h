@@ -70,6 +70,9 @@ class GroupMembers {
   std::string ElectProtocol() const;
   int64_t LongestRebalanceTimeoutMs() const;
 
+  // Ends the process if the indexes, the counts or the leader do not match the members.
+  void CheckInvariants() const;
+
  private:
   // Also counts the member's memory.
   void CountOffers(const GroupMember& member, int64_t delta);

@@ -20,10 +20,13 @@ constexpr int16_t kMaxPlausibleRecordType = 255;
 
 }  // namespace
 
-void GroupTable::Group::CountMemory() {
+int64_t GroupTable::Group::size_bytes() const {
   constexpr int64_t kNodeBytes = 192;  // in groups_ and deadlines_
-  const int64_t bytes =
-      int64_t{sizeof(Group)} + kNodeBytes + std::ssize(id) + membership.size_bytes();
+  return int64_t{sizeof(Group)} + kNodeBytes + std::ssize(id) + membership.size_bytes();
+}
+
+void GroupTable::Group::CountMemory() {
+  const int64_t bytes = size_bytes();
   memory.Add(bytes - std::exchange(counted_bytes, bytes));
 }
 
@@ -222,6 +225,21 @@ void GroupTable::OnDeadline() {
     ExpireOffsetsAndGroups();
     next_expiry_ms_ = now_ms + context_.config.offsets_retention_check_interval_ms;
   }
+}
+
+void GroupTable::CheckInvariants() const {
+  size_t scheduled_count = 0;
+  for (const auto& [id, group] : groups_) {
+    CHECK(id.data() == group->id.data() && id.size() == group->id.size()) << group->id;
+    group->membership.CheckInvariants();
+    for (const auto& [topic, offsets] : group->offsets.by_topic()) CHECK(!offsets.empty()) << id;
+    CHECK_EQ(group->counted_bytes, group->size_bytes()) << id;
+    CHECK_EQ(group->scheduled_ms, group->membership.next_deadline_ms()) << id;
+    if (group->scheduled_ms == kNoDeadline) continue;
+    CHECK(deadlines_.contains({group->scheduled_ms, id})) << id;
+    ++scheduled_count;
+  }
+  CHECK_EQ(scheduled_count, deadlines_.size());
 }
 
 }  // namespace gyre

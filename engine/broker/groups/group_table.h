@@ -73,6 +73,7 @@ class GroupTable final : public StateMachine {
   int64_t next_deadline_ms() const override;
   void OnDeadline() override;
   void DismissWaiting() override;
+  void CheckInvariants() const override;
 
  private:
   struct Group {
@@ -86,6 +87,7 @@ class GroupTable final : public StateMachine {
     ~Group() { memory.Add(-counted_bytes); }
 
     // The offsets count their own memory.
+    int64_t size_bytes() const;
     void CountMemory();
 
     GroupMemory& memory;

@@ -50,6 +50,7 @@ class ModelRun {
   TableHost::Log Run() {
     for (int step = 0; step < 300 && !::testing::Test::HasFailure(); ++step) {
       Step(members_[random_.Below(members_.size())]);
+      live_.table.CheckInvariants();
       CheckOffsets();
       CheckReplay(random_.OneIn(2) ? live_.log : Compacted(live_.log));
     }
@@ -140,7 +141,9 @@ class ModelRun {
     TableHost loaded;
     loaded.topic = live_.topic;
     for (const auto& [key, value] : log) ASSERT_TRUE(loaded.table.TryReplay(key, value));
+    loaded.table.CheckInvariants();
     loaded.table.OnLoaded();
+    loaded.table.CheckInvariants();
     EXPECT_TRUE(loaded.log.empty());
     EXPECT_EQ(OffsetsOf(loaded.table), OffsetsOf(live_.table));
 

@@ -14,10 +14,12 @@ inline bool CheckGroupRecord(absl::string_view key, absl::string_view value) {
   const bool is_readable = host.table.TryReplay(key, value);
   CHECK(is_readable || host.table.List().empty());
   host.table.OnLoaded();
+  host.table.CheckInvariants();
   // This reads the members' subscriptions.
   for (const GroupDescription& group : host.table.List())
     host.table.DeleteOffsets({group.group_id});
   host.AdvanceMs(INT32_MAX);
+  host.table.CheckInvariants();
   for (const GroupDescription& group : host.table.List()) CHECK(group.state == GroupState::kEmpty);
   return is_readable;
 }
