@@ -58,6 +58,7 @@ gyre_cc_library(
         "//engine/broker/metadata:metadata_replayer",
         "//engine/broker/metadata:topic_defaults",
         "//engine/broker/partitions:replica_manager",
+        "//engine/broker/publisher:metadata_publisher",
         "//engine/broker/quotas:mutation_gate",
         "//engine/concurrent:continuation",
         "//engine/concurrent:mutex",

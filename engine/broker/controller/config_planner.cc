@@ -279,4 +279,10 @@ FlagChange ConfigPlanner::FlagChangeOf(const ConfigResource& resource, const Set
   return {.flag = row.name, .value = value, .is_direct = !is_for_all || !of_other.has_value()};
 }
 
+std::string DescribeFlagChanges(const std::vector<FlagChange>& flags) {
+  return absl::StrJoin(flags, ", ", [](std::string* text, const FlagChange& change) {
+    absl::StrAppend(text, ConfigNameOfFlag(change.flag), "=", change.value.value_or("null"));
+  });
+}
+
 }  // namespace gyre

@@ -59,6 +59,9 @@ class ConfigPlanner {
   PlannedBatch batch_;
 };
 
+// "num.io.threads=4, max.connections=null", for the message of a result.
+std::string DescribeFlagChanges(const std::vector<FlagChange>& flags);
+
 }  // namespace gyre
 
 #endif  // GYRE_ENGINE_BROKER_CONTROLLER_CONFIG_PLANNER_H_

@@ -160,7 +160,8 @@ class MetadataController {
   virtual void CreatePartitions(std::vector<NewPartitions> topics, bool validate_only,
                                 const MutationGate& gate, CreatePartitionsDone done) = 0;
   // One result per change, in order; each change is made whole or not at all. Precondition:
-  // resources differ, and ServerFlags::Check has passed the values of live flags.
+  // resources differ, and ServerFlags::Check has passed the values of live flags. If live flags
+  // change, `done` waits until the server has applied them, and may run on any thread.
   virtual void AlterConfigs(std::vector<ConfigChange> changes, bool validate_only,
                             AlterConfigsDone done) = 0;
   // One result per distinct entity; each change is made whole or not at all.

@@ -67,6 +67,15 @@ void TellUnmade(const ReplicaManager& replicas, const char* verb, std::vector<Re
   }
 }
 
+void TellUnapplied(const absl::Status& flags, std::vector<ConfigChangeResult>& results) {
+  for (ConfigChangeResult& result : results) {
+    if (flags.ok() || result.flags.empty()) continue;
+    result.error = ErrorCode::kUnknownServerError;
+    result.message = absl::StrCat("The broker stored ", DescribeFlagChanges(result.flags),
+                                  " for its next start, but cannot change now: ", flags.message());
+  }
+}
+
 template <typename Planner>
 Planner MakePlanner(const MetadataStoreOptions& options, const MetadataImage& image) {
   if constexpr (std::is_same_v<Planner, TopicPlanner>) {
@@ -114,7 +123,19 @@ void HideCredentials(FileSystem& file_system, const std::string& directory) {
 }  // namespace
 
 MetadataStore::MetadataStore(const MetadataStoreOptions& options)
-    : options_(options), tentative_(std::make_shared<const MetadataImage>()) {}
+    : options_(options),
+      own_publisher_(options.publisher != nullptr
+                         ? nullptr
+                         : std::make_unique<MetadataPublisher>(*options.config, *options.cache,
+                                                               *options.replicas)),
+      publisher_(options.publisher != nullptr ? *options.publisher : *own_publisher_),
+      tentative_(std::make_shared<const MetadataImage>()) {
+  if (!options.on_published) return;
+  publisher_.AddListener(
+      [tell = options.on_published](const MetadataChanges& changes, const auto&) {
+        tell(!changes.removed_topics.empty());
+      });
+}
 
 MetadataStore::~MetadataStore() = default;
 
@@ -124,7 +145,7 @@ std::shared_ptr<const MetadataImage> MetadataStore::TentativeImage() const {
 }
 
 void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_control,
-                            Journal::Priority priority, Journal::Done done) {
+                            Journal::Priority priority, Published done) {
   BatchOptions batch_options;
   batch_options.base_offset = 0;
   batch_options.leader_epoch = epoch_;
@@ -142,7 +163,6 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
     const absl::Status applied = delta.Apply(record);
     CHECK(applied.ok()) << "a metadata record of our own does not apply: " << applied;
   }
-  std::vector<MetadataImage::TopicPtr> removed = delta.removed_topics();
   std::vector<MetadataImage::TopicPtr> changed = delta.ChangedTopics();
   const TopicConfigDefaults old_defaults = TopicDefaults(*options_.config, *tentative_);
   // Every start begins with a control batch, and may have found a directory that is open to others.
@@ -152,9 +172,9 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
   if (may_be_open && !tentative_->scram_credentials().empty()) {
     HideCredentials(*options_.file_system, journal_->log().path());
   }
-  TopicConfigDefaults defaults = TopicDefaults(*options_.config, *tentative_);
+  const TopicConfigDefaults defaults = TopicDefaults(*options_.config, *tentative_);
   if (defaults != old_defaults) changed = tentative_->Topics();
-  if (!removed.empty()) priority = Journal::Priority::kEssential;
+  if (!delta.removed_topics().empty()) priority = Journal::Priority::kEssential;
   if (priority == Journal::Priority::kOrdinary &&
       AnyFreesSooner(*old_image, old_defaults, changed, defaults)) {
     priority = Journal::Priority::kHigh;
@@ -163,20 +183,18 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
   if (priority == Journal::Priority::kOrdinary &&
       !journal_->log().AdmitChange(builder.size_bytes()).ok()) {
     tentative_ = std::move(old_image);
-    return journal_->AddWaiter([done = std::move(done)](bool) mutable { done(false); });
+    return journal_->AddWaiter(
+        [done = std::move(done)](bool) mutable { done(false, absl::OkStatus()); });
   }
-  auto apply = [this, defaults = std::move(defaults), removed = std::move(removed),
-                changed = std::move(changed), image = tentative_,
-                done = std::move(done)](bool settled) mutable {
-    if (settled) {
-      options_.replicas->SetTopicDefaults(std::move(defaults));
-      options_.replicas->Apply(removed, changed);
-      options_.cache->Publish(image);
-      if (options_.on_published) options_.on_published(!removed.empty());
-    }
-    done(settled);
+  auto publish = [this, delta = std::move(delta), image = tentative_,
+                  done = std::move(done)](bool settled) mutable {
+    // Open publishes the first image when all records of the start are durable.
+    if (!settled || publisher_.image() == nullptr) return done(settled, absl::OkStatus());
+    publisher_.Publish(
+        delta, std::move(image),
+        [done = std::move(done)](const absl::Status& flags) mutable { done(true, flags); });
   };
-  journal_->Add(builder.Build(), std::move(apply), priority);
+  journal_->Add(builder.Build(), std::move(publish), priority);
 }
 
 bool MetadataStore::PrepareForChange() {
@@ -187,12 +205,14 @@ bool MetadataStore::PrepareForChange() {
 
 template <typename Planner, typename Plan, typename Done>
 void MetadataStore::Change(Plan plan, bool validate_only, Done done) {
-  Journal::Done refusal;
+  Published refusal;
   {
     MutexLock lock(mutex_);
     const bool is_possible = PrepareForChange();
     auto planner = MakePlanner<Planner>(options_, *tentative_);
-    auto answer = [this, results = plan(planner), done = std::move(done)](bool settled) mutable {
+    auto answer = [this, results = plan(planner), done = std::move(done)](
+                      bool settled, const absl::Status& flags) mutable {
+      if constexpr (std::is_same_v<Planner, ConfigPlanner>) TellUnapplied(flags, results);
       if (!settled) FailAll(journal_->log(), results);
       done(std::move(results));
     };
@@ -200,12 +220,14 @@ void MetadataStore::Change(Plan plan, bool validate_only, Done done) {
       refusal = std::move(answer);
     } else if (validate_only || planner.records().empty()) {
       // A topic that "exists already" must not be gone after a crash.
-      journal_->AddWaiter(std::move(answer));
+      journal_->AddWaiter([answer = std::move(answer)](bool settled) mutable {
+        answer(settled, absl::OkStatus());
+      });
     } else {
       Enqueue(planner.records(), false, Journal::Priority::kOrdinary, std::move(answer));
     }
   }
-  if (refusal) return refusal(false);
+  if (refusal) return refusal(false, absl::OkStatus());
   journal_->AppendQueued();
 }
 
@@ -274,7 +296,8 @@ bool MetadataStore::MaybeReserveProducerIds() {
   record.broker_epoch = broker_epoch_;
   record.next_producer_id = end_id + kProducerIdBlockSize;
   // The producers of the other disks need ids too.
-  Enqueue({EncodeMetadataRecord(record, 0)}, false, Journal::Priority::kHigh, [](bool) {});
+  Enqueue({EncodeMetadataRecord(record, 0)}, false, Journal::Priority::kHigh,
+          [](bool, const absl::Status&) {});
   return true;
 }
 
@@ -302,6 +325,19 @@ bool MetadataStore::AcceptsChanges() const {
   if (log_is_offline() || !journal_->log().RecentRefusal(kRecentMs).ok()) return false;
   MutexLock lock(mutex_);
   return !closed_;
+}
+
+void MetadataStore::CheckInvariants() const {
+  publisher_.CheckInvariants();
+  const std::shared_ptr<const MetadataImage>& published = publisher_.image();
+  if (published == nullptr) return;
+  MutexLock lock(mutex_);
+  CHECK_LE(published->offset(), tentative_->offset());
+  CHECK_EQ(published->epoch(), epoch_);
+  CHECK_LE(published->next_producer_id(), tentative_->next_producer_id());
+  // The changes of failed batches stay in the tentative image until the next change.
+  CHECK(published == tentative_ || !journal_->idle() || journal_->failed())
+      << "the metadata up to offset " << tentative_->offset() << " was never published";
 }
 
 void MetadataStore::RetryUnmadePartitions() {

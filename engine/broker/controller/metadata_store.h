@@ -1,13 +1,12 @@
 // The controller of a single node. The store plans each change of the cluster as one batch of
 // Kafka's KRaft records for the journal of `__cluster_metadata-0`. Once the batch is durable, the
-// store applies it to this broker's partitions and to the metadata image, and then tells the
-// caller.
+// store hands it to the MetadataPublisher, and then tells the caller.
 //
 // A plan is made against the tentative image, which includes the batches that are not durable yet.
 //
 // Threads: any, without waiting; but Open, Register and Close block, and run on one thread.
-// Owns: the journal.  Borrows: cache, replica manager, lane, clock; they outlive the store.
-// Invariant: images are published in log order.
+// Owns: the journal.  Borrows: the objects in its options, which outlive the store.
+// Invariant: images are published in log order, and the tentative image is never behind them.
 #ifndef GYRE_ENGINE_BROKER_CONTROLLER_METADATA_STORE_H_
 #define GYRE_ENGINE_BROKER_CONTROLLER_METADATA_STORE_H_
 
@@ -32,6 +31,7 @@
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/broker/publisher/metadata_publisher.h"
 #include "engine/broker/quotas/mutation_gate.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/mutex.h"
@@ -53,8 +53,10 @@ struct MetadataStoreOptions {
   // Partitions get a new leader epoch: records that were acknowledged under the
   // old one may be gone.
   bool unclean_start = false;
-  // Runs after each new image is published, before the caller hears of its change. May be empty.
+  // Becomes the publisher's last listener. May be empty.
   std::function<void(bool topics_were_removed)> on_published;
+  // Publishes to `cache` and `replicas`. Null: the store makes a publisher of its own.
+  MetadataPublisher* publisher = nullptr;
 };
 
 class MetadataStore : public MetadataController {
@@ -106,6 +108,12 @@ class MetadataStore : public MetadataController {
   // on; one call at a time. A failure is logged, and the next call tries again.
   void MaintainSnapshots();
 
+  MetadataPublisher& publisher() const { return publisher_; }
+
+  // Ends the process if the store, its publisher or the published image is inconsistent.
+  // Precondition: no other thread uses the store.
+  void CheckInvariants() const ABSL_LOCKS_EXCLUDED(mutex_);
+
   // MetadataController.
   void CreateTopics(std::vector<NewTopic> topics, bool validate_only, const MutationGate& gate,
                     CreateTopicsDone done) override;
@@ -123,10 +131,13 @@ class MetadataStore : public MetadataController {
   void AllocateProducerId(ProducerIdDone done) override;
 
  private:
+  // Not `settled`: the batch failed. An error in `flags` is that of MetadataPublisher::Publish.
+  using Published = absl::AnyInvocable<void(bool settled, const absl::Status& flags)>;
+
   // Adds one batch of records (frames) to the journal. Precondition: the records are valid against
   // tentative_. A batch that frees space gets a higher priority than the caller's.
   void Enqueue(const std::vector<std::string>& records, bool is_control, Journal::Priority priority,
-               Journal::Done done) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+               Published done) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Runs `plan` on a Planner, writes the planner's records unless `validate_only`, and gives
   // the plan's results to `done`.
   template <typename Planner, typename Plan, typename Done>
@@ -151,6 +162,8 @@ class MetadataStore : public MetadataController {
   absl::Status MendDirectories();
 
   const MetadataStoreOptions options_;
+  const std::unique_ptr<MetadataPublisher> own_publisher_;  // null if the options name a publisher
+  MetadataPublisher& publisher_;
   std::shared_ptr<Journal> journal_;
   std::unique_ptr<MetadataSnapshots> snapshots_;
   QuorumRecords quorum_records_;

@@ -61,7 +61,7 @@ absl::Status MetadataStore::Write(const std::vector<std::string>& records, bool 
     MutexLock lock(mutex_);
     if (!PrepareForChange()) return Refused(journal_->log());
     Enqueue(records, is_control, Journal::Priority::kEssential,
-            [&is_settled](bool settled) { is_settled = settled; });
+            [&is_settled](bool settled, const absl::Status&) { is_settled = settled; });
   }
   journal_->AwaitAll();
   return is_settled ? absl::OkStatus() : Refused(journal_->log());
@@ -207,7 +207,7 @@ absl::Status MetadataStore::Open(LogRef log) {
   snapshots_ = std::make_unique<MetadataSnapshots>(
       options_.config->metadata_log, *options_.file_system, *options_.clock, journal_->log());
   GYRE_ASSIGN_OR_RETURN(const bool in_transaction, Replay(), "metadata log");
-  std::shared_ptr<const MetadataImage> image = TentativeImage();
+  const std::shared_ptr<const MetadataImage> image = TentativeImage();
   options_.replicas->RemoveStrayLogs(*image, removed_topic_ids_);
   ++epoch_;
   GYRE_RETURN_IF_ERROR(journal_->partition().Assign(ReplicaAssignment::Alone(node_id, epoch_)),
@@ -220,10 +220,7 @@ absl::Status MetadataStore::Open(LogRef log) {
   if (image->features().empty()) GYRE_RETURN_IF_ERROR(WriteBootstrapRecords());
   GYRE_RETURN_IF_ERROR(TakeLeadership());
   GYRE_RETURN_IF_ERROR(MendConfigs());
-  // The writes above applied only their own changes; the replayed topics are applied here.
-  image = TentativeImage();
-  options_.replicas->Apply({}, image->Topics());
-  options_.cache->Publish(std::move(image));
+  publisher_.PublishImage(TentativeImage());
   return MendDirectories();
 }
 
@@ -287,7 +284,7 @@ absl::Status MetadataStore::Register(std::vector<BrokerEndpointImage> endpoints)
     broker_epoch_ = journal_->next_offset().value();
     broker.broker_epoch = broker_epoch_;
     Enqueue({EncodeMetadataRecord(broker, kRegisterBrokerVersion)}, false,
-            Journal::Priority::kEssential, [](bool) {});
+            Journal::Priority::kEssential, [](bool, const absl::Status&) {});
   }
   proto::BrokerRegistrationChangeRecord unfence;
   unfence.broker_id = node_id;

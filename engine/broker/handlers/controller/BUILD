@@ -67,7 +67,6 @@ gyre_cc_library(
         "//engine/broker/api:request_context",
         "//engine/broker/api:rights",
         "//engine/broker/config:broker_config",
-        "//engine/broker/config:broker_settings",
         "//engine/broker/config:config_resource",
         "//engine/broker/config:server_flags",
         "//engine/broker/controller:config_planner",
@@ -209,6 +208,7 @@ gyre_cc_library(
         "//engine/broker/controller:metadata_controller",
         "//engine/broker/metadata:stored_configs",
         "//engine/broker/security/tls:certificate_reloader",
+        "//engine/broker/security/tls:store_keys",
         "//tools/third_party:absl",
     ],
 )

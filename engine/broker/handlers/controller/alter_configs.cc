@@ -12,10 +12,8 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
-#include "engine/broker/config/broker_settings.h"
 #include "engine/broker/config/config_resource.h"
 #include "engine/broker/config/server_flags.h"
 #include "engine/broker/controller/config_planner.h"
@@ -35,12 +33,6 @@ namespace {
 using Results = std::vector<ConfigChangeResult>;
 using Done = absl::AnyInvocable<void(const Results&)>;
 
-std::string Describe(const std::vector<FlagChange>& flags) {
-  return absl::StrJoin(flags, ", ", [](std::string* text, const FlagChange& change) {
-    absl::StrAppend(text, ConfigNameOfFlag(change.flag), "=", change.value.value_or("null"));
-  });
-}
-
 // The server's check may block, so the check cannot be part of the controller's plan. A plan of the
 // handler's own finds the flags that `change` sets.
 ConfigChangeResult CheckFlags(const BrokerServices& services, const ConfigChange& change) {
@@ -54,30 +46,8 @@ ConfigChangeResult CheckFlags(const BrokerServices& services, const ConfigChange
   const absl::Status status = services.config.server_flags->Check(result.flags);
   if (status.ok()) return result;
   return {change.resource, ErrorCode::kInvalidRequest,
-          absl::StrCat("Invalid configuration ", Describe(result.flags), ": ", status.message())};
-}
-
-// Runs as the controller's callback, so the server hears of changes in the order of the log.
-void ApplyFlags(const BrokerServices& services, Results results, Done done) {
-  FlagTargets stored = StoredFlags(services.config, *services.metadata.Current());
-  FlagTargets targets;
-  for (const ConfigChangeResult& result : results) {
-    if (result.error != ErrorCode::kNone) continue;
-    for (const FlagChange& change : result.flags) targets[change.flag] = stored[change.flag];
-  }
-  if (targets.empty()) return done(results);
-  auto answer = [results = std::move(results),
-                 done = std::move(done)](const absl::Status& status) mutable {
-    for (ConfigChangeResult& result : results) {
-      if (status.ok() || result.flags.empty()) continue;
-      result.error = ErrorCode::kUnknownServerError;
-      result.message =
-          absl::StrCat("The broker stored ", Describe(result.flags),
-                       " for its next start, but cannot change now: ", status.message());
-    }
-    done(results);
-  };
-  services.config.server_flags->EnqueueChange(targets, std::move(answer));
+          absl::StrCat("Invalid configuration ", DescribeFlagChanges(result.flags), ": ",
+                       status.message())};
 }
 
 // Gives `done` one result per change, in order.
@@ -104,14 +74,13 @@ void Alter(const BrokerServices& services, const Rights& rights, std::vector<Con
     }
     if (results.back().error == ErrorCode::kNone) passed.push_back(std::move(change));
   }
-  auto on_stored = [&services, validate_only, results = std::move(results),
+  auto on_stored = [results = std::move(results),
                     done = std::move(done)](Results of_passed) mutable {
     auto next = of_passed.begin();
     for (ConfigChangeResult& result : results) {
       if (result.error == ErrorCode::kNone) result = std::move(*next++);
     }
-    if (validate_only) return done(results);
-    ApplyFlags(services, std::move(results), std::move(done));
+    done(results);
   };
   services.controller->AlterConfigs(std::move(passed), validate_only, std::move(on_stored));
 }

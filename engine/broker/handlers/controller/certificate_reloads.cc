@@ -8,54 +8,40 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/config_resource.h"
 #include "engine/broker/metadata/stored_configs.h"
 #include "engine/broker/security/tls/certificate_reloader.h"
+#include "engine/broker/security/tls/store_keys.h"
 
 namespace gyre {
 namespace {
 
-constexpr absl::string_view kLocations[] = {"ssl.keystore.location", "ssl.truststore.location"};
 // Scripts for Kafka send these keys along with a location. Their values are not used: the content
 // decides a store's type, and comparing a password would let a client guess the password.
 constexpr absl::string_view kCompanions[] = {"ssl.keystore.type", "ssl.truststore.type",
                                              "ssl.keystore.password", "ssl.truststore.password",
                                              "ssl.key.password"};
 
-struct Key {
-  std::string listener;  // empty without a prefix
-  absl::string_view name;
-};
-
-Key SplitKey(absl::string_view key) {
-  if (!absl::ConsumePrefix(&key, "listener.name.")) return {"", key};
-  const size_t dot = key.find('.');
-  if (dot == key.npos) return {};
-  return {absl::AsciiStrToUpper(key.substr(0, dot)), key.substr(dot + 1)};
-}
-
 bool IsTlsEdit(const ConfigEdit& edit) {
   return edit.operation != ConfigEdit::Operation::kDelete &&
-         absl::StartsWith(SplitKey(edit.key).name, "ssl.");
+         absl::StartsWith(ListenerKey::Split(edit.key).name, "ssl.");
 }
 
 // No message quotes a value, which may be a password or a key.
 absl::Status CheckEdit(const BrokerConfig& config, const ConfigEdit& edit,
                        const std::set<std::string>& reloaded) {
-  const Key key = SplitKey(edit.key);
+  const ListenerKey key = ListenerKey::Split(edit.key);
   if (key.listener.empty()) {
     return absl::InvalidArgumentError("the key needs the prefix listener.name.<listener>.");
   }
   if (edit.operation != ConfigEdit::Operation::kSet) {
     return absl::InvalidArgumentError("the operation must be SET");
   }
-  if (absl::c_linear_search(kLocations, key.name)) {
+  if (key.is_store_location()) {
     if (edit.value == config.security.Text(key.name, key.listener)) return absl::OkStatus();
     return absl::InvalidArgumentError(
         "another path needs a restart; replace the configured file, or the target of its link, and "
@@ -71,8 +57,8 @@ absl::Status Reload(const BrokerConfig& config, const ConfigResource& resource,
                     const std::vector<ConfigEdit>& edits, bool validate_only) {
   std::set<std::string> listeners;
   for (const ConfigEdit& edit : edits) {
-    const Key key = SplitKey(edit.key);
-    if (absl::c_linear_search(kLocations, key.name)) listeners.insert(key.listener);
+    const ListenerKey key = ListenerKey::Split(edit.key);
+    if (key.is_store_location()) listeners.insert(key.listener);
   }
   for (const ConfigEdit& edit : edits) {
     GYRE_RETURN_IF_ERROR(CheckEdit(config, edit, listeners), edit.key);

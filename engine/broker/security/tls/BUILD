@@ -30,3 +30,11 @@ gyre_cc_library(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_library(
+    name = "store_keys",
+    hdrs = ["store_keys.h"],
+    deps = [
+        "//tools/third_party:absl",
+    ],
+)

@@ -51,6 +51,7 @@ gyre_cc_test(
     deps = [
         ":group_test_broker",
         "//engine/base:random",
+        "//engine/broker/groups:group_coordinator",
         "//proto:group_api",
         "//proto/wire:error_code",
         "//tests/simulation:sim_seeds",
@@ -62,6 +63,7 @@ gyre_cc_library(
     name = "group_test_broker",
     testonly = True,
     hdrs = ["group_test_broker.h"],
+    visibility = ["//tests/unit/broker:__subpackages__"],
     deps = [
         "//proto:delete_topics",
         "//proto:find_coordinator",

@@ -18,6 +18,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
+#include "engine/broker/groups/group_coordinator.h"
 #include "gtest/gtest.h"
 #include "proto/heartbeat.h"
 #include "proto/leave_group.h"
@@ -85,6 +86,8 @@ class Simulation : public GroupTestBroker {
       if (random_.OneIn(4)) file_io.RunOne();
       Act(client);
       Pass(random_.Between(0, 60));
+      broker->metadata_store().CheckInvariants();
+      broker->services().groups->runtime().CheckInvariants();
     }
     disk.SetCapacityBytes(-1);
     file_io.set_immediate(true);
