@@ -156,6 +156,8 @@ TEST_F(ApisTest, AClientMustNameItsSoftwareProperly) {
 TEST_F(ApisTest, MetadataNamesThisBrokerAsTheClientReachesIt) {
   listener.advertised_host = "10.1.2.3";
   listener.advertised_port = 1234;
+  Crash();
+  ASSERT_TRUE(Open().ok());
   for (int16_t version = 0; version <= 12; ++version) {
     const auto response = Call(proto::MetadataRequest(), version);
     ASSERT_EQ(response.brokers.size(), 1u);

@@ -83,6 +83,7 @@ class Exchange {
 class TestBroker : public ResponseSink {
  public:
   TestBroker() : memory_(MemoryPool::kUnbounded), timer_(clock), channel_(16, clock, memory_) {
+    listener.bound.listener_name = "PLAINTEXT";
     listener.advertised_host = "127.0.0.1";
     listener.advertised_port = 9092;
     session.listener = &listener;
@@ -104,7 +105,8 @@ class TestBroker : public ResponseSink {
     if (!opened.ok()) return opened.status();
     broker = *std::move(opened);
     const absl::Status registered =
-        broker->Register({{"PLAINTEXT", listener.advertised_host, 9092, 0}});
+        broker->Register({{listener.bound.listener_name, listener.advertised_host,
+                           static_cast<uint16_t>(listener.advertised_port), 0}});
     Pump();
     return registered;
   }

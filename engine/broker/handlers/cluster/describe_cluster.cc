@@ -2,6 +2,8 @@
 
 #include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
+#include "engine/broker/metadata/listener_brokers.h"
+#include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/security/acl/acl.h"
 #include "proto/describe_cluster.h"
 
@@ -32,9 +34,16 @@ void HandleDescribeCluster(const BrokerServices& services, RequestContext contex
   }
   response.cluster_id = services.config.cluster_id;
   response.controller_id = services.config.node_id;
-  response.brokers.push_back({.broker_id = services.config.node_id,
-                              .host = context.session().listener->advertised_host,
-                              .port = context.session().listener->advertised_port});
+  const ListenerBrokers brokers(services.metadata.Current(),
+                                context.session().listener->bound.listener_name);
+  for (const BrokerAddress& broker : brokers.all()) {
+    if (broker.is_fenced && !request.include_fenced_brokers) continue;
+    response.brokers.push_back({.broker_id = broker.id,
+                                .host = broker.host,
+                                .port = broker.port,
+                                .rack = broker.rack,
+                                .is_fenced = broker.is_fenced});
+  }
   if (request.include_cluster_authorized_operations) {
     response.cluster_authorized_operations =
         Rights(services, context).OperationsOn(kClusterResource);

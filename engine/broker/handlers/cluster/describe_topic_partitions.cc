@@ -9,6 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/handlers/cluster/partition_answers.h"
+#include "engine/broker/metadata/listener_brokers.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/security/acl/acl.h"
@@ -65,8 +66,9 @@ Page::Topic DescribeTopic(absl::string_view name, const TopicImage* topic, const
   return answer;
 }
 
-void FillPage(const BrokerServices& services, const MetadataImage& image, const Rights& rights,
+void FillPage(const BrokerServices& services, const ListenerBrokers& brokers, const Rights& rights,
               const PageRequest& request, Page& page) {
+  const MetadataImage& image = brokers.image();
   const PageRequest::Cursor cursor = request.cursor.value_or(PageRequest::Cursor());
   int32_t room = std::clamp(request.response_partition_limit, 1, kMaxPartitionsPerPage);
   const auto end_before = [&page](absl::string_view name, int32_t index) {
@@ -89,7 +91,7 @@ void FillPage(const BrokerServices& services, const MetadataImage& image, const 
       if (room == 0) return end_before(name, index);
       --room;
       Page::Partition& answer = page.topics.back().partitions.emplace_back();
-      DescribePartition(services, *topic, index, answer);
+      DescribePartition(services, brokers, *topic, index, answer);
       answer.eligible_leader_replicas = partition->eligible_leader_replicas;
       answer.last_known_elr = partition->last_known_elr;
     }
@@ -101,10 +103,11 @@ void FillPage(const BrokerServices& services, const MetadataImage& image, const 
 void HandleDescribeTopicPartitions(const BrokerServices& services, RequestContext context) {
   PageRequest request;
   if (!context.Decode(request)) return;
-  const auto image = services.metadata.Current();
+  const ListenerBrokers brokers(services.metadata.Current(),
+                                context.session().listener->bound.listener_name);
   Page page;
   if (HasValidCursor(request)) {
-    FillPage(services, *image, Rights(services, context), request, page);
+    FillPage(services, brokers, Rights(services, context), request, page);
   } else {
     for (const auto& topic : request.topics) {
       page.topics.push_back({.error_code = ErrorCode::kInvalidRequest, .name = topic.name});

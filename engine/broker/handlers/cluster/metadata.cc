@@ -12,6 +12,7 @@
 #include "engine/broker/controller/internal_topics.h"
 #include "engine/broker/controller/metadata_controller.h"
 #include "engine/broker/handlers/cluster/partition_answers.h"
+#include "engine/broker/metadata/listener_brokers.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/security/acl/acl.h"
@@ -28,6 +29,7 @@ using TopicPtr = MetadataImage::TopicPtr;
 // Older requests cannot say that a topic is not to be created, or name an id.
 constexpr int16_t kFirstVersionWithCreationFlag = 4;
 constexpr int16_t kFirstVersionWithTopicIds = 12;
+constexpr int16_t kFirstVersionWithListenerNotFound = 6;
 
 // Builds the response; keeps the topics whose names it points to.
 class Builder {
@@ -37,10 +39,13 @@ class Builder {
       : services_(services),
         rights_(services, context),
         request_(request),
-        image_(services.metadata.Current()) {
-    response_.brokers.push_back({.node_id = services.config.node_id,
-                                 .host = context.session().listener->advertised_host,
-                                 .port = context.session().listener->advertised_port});
+        version_(context.version()),
+        brokers_(services.metadata.Current(), context.session().listener->bound.listener_name) {
+    for (const BrokerAddress& broker : brokers_.all()) {
+      if (broker.is_fenced) continue;
+      response_.brokers.push_back(
+          {.node_id = broker.id, .host = broker.host, .port = broker.port, .rack = broker.rack});
+    }
     response_.cluster_id = absl::string_view(services.config.cluster_id);
     response_.controller_id = services.config.node_id;
     if (request.include_cluster_authorized_operations) {
@@ -49,7 +54,7 @@ class Builder {
   }
 
   void AddAll() {
-    for (TopicPtr& topic : image_->Topics()) {
+    for (TopicPtr& topic : brokers_.image().Topics()) {
       if (rights_.WouldAllow(AclOperation::kDescribe, TopicResource(topic->name))) {
         Add(std::move(topic));
       }
@@ -58,7 +63,7 @@ class Builder {
 
   void AddByName(absl::string_view name, bool may_create) {
     if (!MayDescribe(name)) return Refuse(name, Uuid::kZero);
-    if (TopicPtr topic = image_->FindTopic(name)) return Add(std::move(topic));
+    if (TopicPtr topic = brokers_.image().FindTopic(name)) return Add(std::move(topic));
     if (may_create &&
         !rights_.AllowsOnClusterOrTopic(AclOperation::kCreate, AclOperation::kCreate, name)) {
       return Refuse(name, Uuid::kZero);
@@ -72,7 +77,7 @@ class Builder {
   }
 
   void AddById(const Uuid& id) {
-    if (TopicPtr topic = image_->FindTopic(id)) {
+    if (TopicPtr topic = brokers_.image().FindTopic(id)) {
       if (!MayDescribe(topic->name)) return Refuse(std::nullopt, id);
       return Add(std::move(topic));
     }
@@ -122,16 +127,28 @@ class Builder {
   }
 
   void AddPartition(const TopicImage& topic, int32_t index, MetadataResponse::Topic& result) {
-    if (PartitionOf(&topic, index) == nullptr) return;
+    const PartitionImage* const partition = PartitionOf(&topic, index);
+    if (partition == nullptr) return;
     auto& out = result.partitions.emplace_back();
-    DescribePartition(services_, topic, index, out);
-    if (out.leader_id == kNoLeader) out.error_code = ErrorCode::kLeaderNotAvailable;
+    DescribePartition(services_, brokers_, topic, index, out);
+    if (out.leader_id == kNoLeader) out.error_code = WhyUnavailable(partition->leader);
+  }
+
+  ErrorCode WhyUnavailable(int32_t leader) const {
+    const auto& registered = brokers_.image().brokers();
+    const auto broker = registered.find(leader);
+    const bool lacks_listener = broker != registered.end() && !broker->second.fenced &&
+                                brokers_.FindLive(leader) == nullptr;
+    return lacks_listener && version_ >= kFirstVersionWithListenerNotFound
+               ? ErrorCode::kListenerNotFound
+               : ErrorCode::kLeaderNotAvailable;
   }
 
   const BrokerServices& services_;
   const Rights rights_;
   const MetadataRequest& request_;
-  const std::shared_ptr<const MetadataImage> image_;
+  const int16_t version_;
+  const ListenerBrokers brokers_;
   std::vector<TopicPtr> topics_;
   std::vector<NewTopic> to_create_;
   MetadataResponse response_;

@@ -9,6 +9,7 @@
 
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/config/broker_config.h"
+#include "engine/broker/metadata/listener_brokers.h"
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/partitions/replica_manager.h"
 
@@ -36,8 +37,8 @@ inline const PartitionImage* PartitionOf(const TopicImage* topic, int32_t index)
   return partition.replicas.empty() ? nullptr : &partition;
 }
 
-// Fills a partition of a Metadata or DescribeTopicPartitions response. Precondition: the partition
-// exists.
+// Fills a partition of a Metadata or DescribeTopicPartitions response from the image and this
+// broker's logs. Precondition: the partition exists.
 template <typename Answer>
 void DescribePartition(const BrokerServices& services, const TopicImage& topic, int32_t index,
                        Answer& answer) {
@@ -48,9 +49,26 @@ void DescribePartition(const BrokerServices& services, const TopicImage& topic, 
   answer.replica_nodes = partition.replicas;
   answer.isr_nodes = partition.isr;
   if (services.replicas.IsOffline(topic.name, index)) {
-    answer.leader_id = kNoLeader;
+    if (partition.leader == services.config.node_id) answer.leader_id = kNoLeader;
     answer.offline_replicas.push_back(services.config.node_id);
   }
+}
+
+// As above, and names the offline replicas of the other brokers too. The partition has no leader if
+// the client cannot reach the leader.
+template <typename Answer>
+void DescribePartition(const BrokerServices& services, const ListenerBrokers& brokers,
+                       const TopicImage& topic, int32_t index, Answer& answer) {
+  DescribePartition(services, topic, index, answer);
+  const PartitionImage& partition = topic.partitions[static_cast<size_t>(index)];
+  for (size_t i = 0; i < partition.replicas.size(); ++i) {
+    const int32_t replica = partition.replicas[i];
+    // This broker knows the state of its own logs sooner than the metadata does.
+    if (replica != services.config.node_id && brokers.IsOffline(partition, i)) {
+      answer.offline_replicas.push_back(replica);
+    }
+  }
+  if (brokers.FindLive(partition.leader) == nullptr) answer.leader_id = kNoLeader;
 }
 
 }  // namespace gyre

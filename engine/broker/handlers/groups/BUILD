@@ -20,6 +20,7 @@ gyre_cc_library(
         "//engine/broker/controller:internal_topics",
         "//engine/broker/controller:metadata_controller",
         "//engine/broker/groups:group_coordinator",
+        "//engine/broker/metadata:listener_brokers",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:topic_name",
         "//engine/broker/security/acl",

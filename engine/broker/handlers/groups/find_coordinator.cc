@@ -1,6 +1,7 @@
 #include "engine/broker/handlers/groups/find_coordinator.h"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "engine/broker/controller/metadata_controller.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/handlers/groups/group_call.h"
+#include "engine/broker/metadata/listener_brokers.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/security/acl/acl.h"
@@ -34,6 +36,7 @@ constexpr int8_t kShareGroupKey = 2;
 struct Search {
   const BrokerServices* services = nullptr;
   absl::flat_hash_set<absl::string_view> allowed_groups;
+  std::unique_ptr<const ListenerBrokers> brokers;  // null without allowed groups
   std::string why_unavailable =
       "The group's partition of __consumer_offsets is not available; see the broker's /health.";
 };
@@ -62,14 +65,13 @@ Coordinator Locate(const FindCall& call, absl::string_view key) {
   if (!call.result.allowed_groups.contains(key)) {
     return refuse(ErrorCode::kGroupAuthorizationFailed, kGroupRefusal);
   }
-  if (!services.groups->Coordinates(key)) {
+  const int32_t leader = services.groups->runtime().LeaderOf(key);
+  const BrokerAddress* const broker = call.result.brokers->FindLive(leader);
+  if (broker == nullptr ||
+      (leader == services.config.node_id && !services.groups->Coordinates(key))) {
     return refuse(ErrorCode::kCoordinatorNotAvailable, call.result.why_unavailable);
   }
-  const Listener& listener = *call.context().session().listener;
-  return {.key = key,
-          .node_id = services.config.node_id,
-          .host = listener.advertised_host,
-          .port = listener.advertised_port};
+  return {.key = key, .node_id = broker->id, .host = broker->host, .port = broker->port};
 }
 
 proto::FindCoordinatorResponse MakeResponse(const FindCall& call) {
@@ -112,7 +114,9 @@ void HandleFindCoordinator(const BrokerServices& services, RequestContext contex
   FindAllowedGroups(Rights(services, call->context()), *call);
   // A client without any right must not cause the creation of a topic.
   if (call->result.allowed_groups.empty()) return;
-  if (services.metadata.Current()->FindTopic(kOffsetsTopicName) != nullptr) return;
+  call->result.brokers = std::make_unique<const ListenerBrokers>(
+      services.metadata.Current(), call->context().session().listener->bound.listener_name);
+  if (call->result.brokers->image().FindTopic(kOffsetsTopicName) != nullptr) return;
 
   services.controller->CreateTopics(
       {AutoCreatedTopic(kOffsetsTopicName, services.config)}, false, /*gate=*/nullptr,

@@ -24,3 +24,24 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "metadata_publisher_test",
+    deps = [
+        ":records",
+        "//engine/broker/groups:group_coordinator",
+        "//engine/broker/journal:journal_reader",
+        "//engine/broker/metadata:metadata_replayer",
+        "//engine/broker/metadata:topic_name",
+        "//engine/broker/publisher:metadata_publisher",
+        "//engine/broker/security/tls:certificate_reloader",
+        "//engine/record:record_batch",
+        "//proto:admin_api",
+        "//proto:describe_cluster",
+        "//proto:fetch",
+        "//proto:metadata",
+        "//proto:metadata_records",
+        "//tests/unit/broker/groups:group_test_broker",
+        "//tools/third_party:absl",
+    ],
+)
