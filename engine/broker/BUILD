@@ -35,6 +35,7 @@ gyre_cc_library(
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/partitions:replica_manager",
         "//engine/broker/partitions:storage_health",
+        "//engine/broker/publisher:metadata_publisher",
         "//engine/broker/quotas:client_quotas",
         "//engine/broker/security/acl:acl_settings",
         "//engine/broker/security/acl:authorizer",

@@ -64,7 +64,7 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
   config_.cluster_id = directory().cluster_id();
   groups_ = std::make_unique<GroupCoordinator>(
       GroupCoordinatorOptions{config_.groups, metadata_, replicas_, *options.clock, *options.timer,
-                              *options.lane, options.seed, options.memory.groups});
+                              *options.lane, options.seed, options.memory.groups, config_.node_id});
   services_.groups = groups_.get();
   cleaner_ = MakeCleaner();
   MetadataStoreOptions store;
@@ -76,12 +76,13 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
   store.lane = options.lane;
   store.file_system = &directory().file_system();
   store.unclean_start = !directories_.was_clean_stop();
-  store.on_published = [this](bool topics_were_removed) {
-    if (authorizer_ != nullptr) authorizer_->SetAcls(metadata_.Current()->acls());
-    if (authenticator_ != nullptr) authenticator_->OnMetadataPublished(metadata_.Current());
-    quotas_.SetRules(metadata_.Current()->quotas());
-    groups_->OnMetadataPublished(topics_were_removed);
-  };
+  store.publisher = &publisher_;
+  publisher_.AddListener([this](const MetadataChanges& changes, const auto& image) {
+    if (authorizer_ != nullptr) authorizer_->SetAcls(image->acls());
+    if (authenticator_ != nullptr) authenticator_->OnMetadataPublished(image);
+    quotas_.SetRules(image->quotas());
+    groups_->OnMetadataPublished(!changes.removed_topics.empty());
+  });
   metadata_store_ = std::make_unique<MetadataStore>(store);
   services_.quotas = &quotas_;
   services_.item_memory = &item_memory_;

@@ -32,6 +32,7 @@
 #include "engine/broker/metrics/broker_collector.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/broker/publisher/metadata_publisher.h"
 #include "engine/broker/quotas/client_quotas.h"
 #include "engine/broker/security/acl/acl_settings.h"
 #include "engine/concurrent/continuation.h"
@@ -141,6 +142,7 @@ class Broker {
   FetchSessionCache fetch_sessions_;
   MetadataCache metadata_;
   ReplicaManager replicas_;
+  MetadataPublisher publisher_{config_, metadata_, replicas_};
   std::unique_ptr<MetadataStore> metadata_store_;
   std::unique_ptr<LogManager> logs_;
   BrokerServices services_;

@@ -104,9 +104,10 @@ ErrorCode ReplicaManager::WhyMissing(absl::string_view topic, int32_t partition)
 }
 
 void ReplicaManager::Apply(absl::Span<const MetadataImage::TopicPtr> removed,
-                           absl::Span<const MetadataImage::TopicPtr> changed) {
+                           absl::Span<const MetadataImage::TopicPtr> changed,
+                           absl::Span<const std::vector<int32_t>> partitions) {
   for (const MetadataImage::TopicPtr& topic : removed) Remove(*topic);
-  Change(changed);
+  Change(changed, partitions);
 }
 
 absl::Status ReplicaManager::Undeleted() const {
@@ -242,7 +243,8 @@ void ReplicaManager::RemoveMovedAway(const MetadataImage::TopicPtr& topic) {
   DeleteLogsOf(*topic, logs);
 }
 
-void ReplicaManager::Change(absl::Span<const MetadataImage::TopicPtr> topics) {
+void ReplicaManager::Change(absl::Span<const MetadataImage::TopicPtr> topics,
+                            absl::Span<const std::vector<int32_t>> partitions) {
   std::vector<TopicConfig> configs;
   std::vector<std::vector<absl::Status>> results;
   std::vector<std::pair<size_t, size_t>> ours;  // indexes of a topic and of its partition
@@ -251,7 +253,10 @@ void ReplicaManager::Change(absl::Span<const MetadataImage::TopicPtr> topics) {
     RemoveMovedAway(topics[t]);
     configs.push_back(EffectiveTopicConfig(topic.configs, topic_defaults_));
     results.emplace_back(topic.partitions.size());
+    // The results replace the topic's list of unmade partitions, so those are tried again too.
+    const bool visits_all = partitions.empty() || !UnmadeOf(topic.name).ok();
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
+      if (!visits_all && !absl::c_binary_search(partitions[t], static_cast<int32_t>(p))) continue;
       if (absl::c_linear_search(topic.partitions[p].replicas, config_.node_id))
         ours.emplace_back(t, p);
     }

@@ -69,8 +69,10 @@ class ReplicaManager {
   // and deletes removed topics and the replicas that have moved away. Blocks on the disk. A
   // partition that cannot be made is logged and answers KAFKA_STORAGE_ERROR until RetryUnmade
   // succeeds; the other partitions serve.
+  // `partitions`, unless empty, names the changed partitions of each changed topic, ascending.
   void Apply(absl::Span<const MetadataImage::TopicPtr> removed,
-             absl::Span<const MetadataImage::TopicPtr> changed);
+             absl::Span<const MetadataImage::TopicPtr> changed,
+             absl::Span<const std::vector<int32_t>> partitions = {});
 
   // Tries again to make or delete the partitions that failed, for example for lack of space.
   // Must not run at the same time as Apply.
@@ -144,7 +146,8 @@ class ReplicaManager {
   void RetryUndeleted();
   void SetUndeleted(const absl::Status& failure);
   // Precondition: the names of the topics differ.
-  void Change(absl::Span<const MetadataImage::TopicPtr> topics);
+  void Change(absl::Span<const MetadataImage::TopicPtr> topics,
+              absl::Span<const std::vector<int32_t>> partitions = {});
   // `results` has an element for each partition.
   void RememberUnmade(const MetadataImage::TopicPtr& changed_topic,
                       absl::Span<const absl::Status> results);

@@ -45,14 +45,18 @@ void MetadataPublisher::Follow(const MetadataChanges& changes, ImagePtr image,
 
 void MetadataPublisher::UpdateReplicas(const MetadataChanges& changes, const MetadataImage& image) {
   std::vector<MetadataImage::TopicPtr> topics;
+  std::vector<std::vector<int32_t>> partitions;
   if (TopicConfigDefaults defaults = TopicDefaults(config_, image); defaults != topic_defaults_) {
     topic_defaults_ = defaults;
     replicas_.SetTopicDefaults(std::move(defaults));
     topics = image.Topics();
   } else {
-    for (const TopicChange& change : changes.topics) topics.push_back(change.topic);
+    for (const TopicChange& change : changes.topics) {
+      topics.push_back(change.topic);
+      partitions.push_back(change.partitions);
+    }
   }
-  replicas_.Apply(changes.removed_topics, topics);
+  replicas_.Apply(changes.removed_topics, topics, partitions);
 }
 
 void MetadataPublisher::CheckInvariants() const {

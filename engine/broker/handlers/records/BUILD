@@ -37,6 +37,8 @@ gyre_cc_library(
         "//engine/broker/config:broker_config",
         "//engine/broker/fetch_sessions:fetch_session",
         "//engine/broker/fetch_sessions:fetch_session_cache",
+        "//engine/broker/metadata:listener_brokers",
+        "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/partitions:partition",
         "//engine/broker/partitions:partition_watch",

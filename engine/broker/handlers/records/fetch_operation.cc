@@ -7,6 +7,7 @@
 #include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
+#include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
@@ -312,25 +313,31 @@ void FetchOperation::PinOrCopy(PartitionState& state) {
 
 void FetchOperation::MaybeTellLeader(const PartitionState& state,
                                      proto::FetchResponse::Partition& partition,
-                                     proto::FetchResponse& response) const {
+                                     proto::FetchResponse& response,
+                                     std::optional<ListenerBrokers>& brokers) const {
   if (state.error != ErrorCode::kFencedLeaderEpoch &&
       state.error != ErrorCode::kNotLeaderOrFollower) {
     return;
   }
   if (context_.version() < kFirstVersionWithLeaderHints || !state.partition) return;
   const Partition::Leader leader = state.partition->leader();
-  if (leader.id != services_.config.node_id) return;  // The client then asks for Metadata.
+  if (leader.id == kNoLeader) return;
   partition.current_leader.leader_id = leader.id;
   partition.current_leader.leader_epoch = leader.epoch;
   if (replica_id_ >= 0) return;  // Followers know the brokers' addresses.
-  const Listener& listener = *context_.session().listener;
-  response.node_endpoints = {{.node_id = services_.config.node_id,
-                              .host = listener.advertised_host,
-                              .port = listener.advertised_port}};
+  if (!brokers.has_value()) {
+    brokers.emplace(services_.metadata.Current(), context_.session().listener->bound.listener_name);
+  }
+  const BrokerAddress* const address = brokers->FindLive(partition.current_leader.leader_id);
+  auto& nodes = response.node_endpoints;
+  const auto is_leader = [&](const auto& node) { return node.node_id == address->id; };
+  if (address == nullptr || std::ranges::any_of(nodes, is_leader)) return;
+  nodes.push_back({address->id, address->host, address->port, address->rack});
 }
 
 void FetchOperation::Answer() {
   TopicMetrics& metrics = services_.metrics.topics;
+  std::optional<ListenerBrokers> brokers;
   proto::FetchResponse response;
   std::vector<NetworkSend::Part> records;
   records.reserve(partition_count_);
@@ -346,7 +353,7 @@ void FetchOperation::Answer() {
       auto& partition = topic.partitions[p];
       if (state.slice.size_bytes > 0) PinOrCopy(state);
       Describe(state, partition);
-      MaybeTellLeader(state, partition, response);
+      MaybeTellLeader(state, partition, response, brokers);
       metrics.CountFetch(state.partition ? &state.partition->counts() : nullptr, state.error,
                          state.slice.size_bytes);
       if (state.slice.file && state.slice.size_bytes > 0) {

@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,7 @@
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
 #include "engine/broker/fetch_sessions/fetch_session.h"
+#include "engine/broker/metadata/listener_brokers.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/broker/partitions/partition_watch.h"
 #include "engine/fs/file_slice.h"
@@ -119,8 +121,10 @@ class FetchOperation final : public DelayedOperation {
   void Describe(const PartitionState& state, proto::FetchResponse::Partition& partition) const;
   // Adds the leader to an error about leadership, which saves the client a Metadata request
   // (KIP-951).
+  // Fills `brokers` at the first need; `response` then points into them.
   void MaybeTellLeader(const PartitionState& state, proto::FetchResponse::Partition& partition,
-                       proto::FetchResponse& response) const;
+                       proto::FetchResponse& response,
+                       std::optional<ListenerBrokers>& brokers) const;
   // Names in `partition` the aborted transactions that reach into the slice.
   static void TellAborted(const PartitionState& state, proto::FetchResponse::Partition& partition);
 
