@@ -273,9 +273,9 @@ absl::Status Broker::Health() const {
 }
 
 void Broker::CheckInvariants() const {
-  for (const PartitionRef& partition : replicas_.All()) {
-    CHECK_LE(partition->high_watermark(), partition->log().log_end_offset());
-  }
+  replicas_.CheckInvariants();
+  metadata_store_->CheckInvariants();
+  groups_->runtime().CheckInvariants();
 }
 
 void Broker::AddMetrics(MetricRegistry& metrics) {

@@ -54,6 +54,7 @@ gyre_cc_library(
         "//engine/tls:openssl_ptr",
         "//engine/uring:ring",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
         "//tools/third_party:openssl",
     ],
 )
@@ -90,6 +91,7 @@ gyre_cc_library(
         "//engine/tls:openssl_ptr",
         "//engine/tls:tls_context",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
         "//tools/third_party:openssl",
     ],
 )
