@@ -232,7 +232,10 @@ absl::StatusOr<absl::string_view> Decompressor::UncompressSnappyBlock(absl::stri
   if (size_bytes > block.size() * kSnappyMaxExpansion) {
     return Damaged(codec_, "block claims more than it can hold");
   }
-  if (static_cast<int64_t>(size_bytes) > left_bytes_) return BeyondLimit(codec_);
+  if (static_cast<int64_t>(size_bytes) > left_bytes_) {
+    left_bytes_ -= static_cast<int64_t>(size_bytes);
+    return BeyondLimit(codec_);
+  }
   if (size_bytes > window_bytes_) {
     window_.reset();
     window_bytes_ = 0;

@@ -49,6 +49,8 @@ class Decompressor {
   // payload. INVALID_ARGUMENT: damaged or cut short. RESOURCE_EXHAUSTED: more
   // than the limit. Errors are sticky.
   absl::StatusOr<absl::string_view> NextChunk();
+  // True if the error of NextChunk is due to `limit_bytes`, and not to a lack of memory.
+  bool is_beyond_limit() const { return left_bytes_ < 0; }
 
   // At the clean end of the payload: false when librdkafka would refuse it, or
   // see less than what the chunks held.

@@ -8,12 +8,12 @@
 namespace gyre {
 
 RecordScanner::RecordScanner(const RecordBatchView& batch, Decompressor& decompressor,
-                             int32_t max_record_bytes)
+                             int32_t max_record_bytes, int64_t limit_bytes)
     : batch_(batch),
       decompressor_(decompressor),
       record_count_(batch.record_count()),
       max_record_bytes_(max_record_bytes) {
-  decompressor_.Start(batch.codec(), batch.payload());
+  decompressor_.Start(batch.codec(), batch.payload(), limit_bytes);
 }
 
 bool RecordScanner::Fail(absl::string_view why) {

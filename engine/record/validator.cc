@@ -260,7 +260,9 @@ ValidationResult CheckRecords(const RecordBatchView& view, const ValidationRules
   const bool is_plain = view.codec() == Codec::kNone;
   RecordScanner scanner(
       view, decompressor,
-      is_plain ? std::numeric_limits<int32_t>::max() : rules.max_decompressed_record_bytes);
+      is_plain ? std::numeric_limits<int32_t>::max() : rules.max_decompressed_record_bytes,
+      is_plain ? kMaxDecompressedBytes
+               : std::min(rules.max_decompressed_bytes, kMaxDecompressedBytes));
   const OrdinaryLimits limits = LimitsOf(rules);
   ValidationResult result;
   RecordErrors errors;
@@ -279,6 +281,11 @@ ValidationResult CheckRecords(const RecordBatchView& view, const ValidationRules
         scanner.PassOrdinary(limits, is_plain ? crc.RunAheadOf(scanner.Position()) : SIZE_MAX);
     result.max_timestamp = std::max(result.max_timestamp, run.max_timestamp);
     index += run.count;
+  }
+  if (decompressor.is_beyond_limit() && rules.max_decompressed_bytes < kMaxDecompressedBytes) {
+    return InvalidRecord(absl::StrCat("The record batch expands to more than ",
+                                      rules.max_decompressed_bytes,
+                                      " bytes. Send smaller batches"));
   }
   if (absl::IsResourceExhausted(scanner.status())) {
     return Refuse(ErrorCode::kMessageTooLarge,

@@ -31,6 +31,8 @@ struct ValidationRules {
   int16_t produce_version = std::numeric_limits<int16_t>::max();
   int32_t max_message_bytes = kDefaultMaxMessageBytes;
   int64_t segment_bytes = kDefaultSegmentBytes;
+  // The limit for all records of a compressed batch together, at most kMaxDecompressedBytes.
+  int64_t max_decompressed_bytes = kMaxDecompressedBytes;
   // max.decompressed.message.bytes: the limit for one record in a compressed batch.
   int32_t max_decompressed_record_bytes = std::numeric_limits<int32_t>::max();
   bool is_compacted = false;     // cleanup.policy has compact: keys are required

@@ -319,6 +319,18 @@ TEST(ValidatorTest, EachCompressedRecordIsBounded) {
   EXPECT_EQ(Validate(BatchOf(records), rules), ErrorCode::kNone);
 }
 
+TEST(ValidatorTest, RecordsOfACompressedBatchAreBoundedTogether) {
+  const int64_t records_bytes = std::ssize(Batch()) - int64_t{batch::kHeaderBytes};
+  ValidationRules rules = Rules();
+  for (const Codec codec : {Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
+    rules.max_decompressed_bytes = records_bytes - 1;
+    EXPECT_EQ(Validate(Batch(codec), rules), ErrorCode::kInvalidRecord) << CodecName(codec);
+    EXPECT_EQ(Validate(Batch(Codec::kNone), rules), ErrorCode::kNone);
+    rules.max_decompressed_bytes = records_bytes;
+    EXPECT_EQ(Validate(Batch(codec), rules), ErrorCode::kNone) << CodecName(codec);
+  }
+}
+
 TEST(ValidatorTest, TimestampsMustLieInTheWindow) {
   ValidationRules rules = Rules();
   rules.timestamp_before_max_ms = 1000;
