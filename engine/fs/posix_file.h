@@ -24,9 +24,15 @@ class ResidencyProbe {
 
   bool IsResident(int fd, int64_t position, size_t size_bytes);
 
+  // After OnNowaitRefused no file of this probe tries RWF_NOWAIT. The engine never calls that
+  // function: one probe serves many mounts, so each file remembers its own refusal.
+  bool nowait_works() const { return nowait_works_.load(std::memory_order_relaxed); }
+  void OnNowaitRefused() { nowait_works_.store(false, std::memory_order_relaxed); }
+
  private:
-  // Relaxed: a hint on which call to try; no data hangs on it.
+  // Relaxed: hints on which call to try; no data hangs on them.
   std::atomic<bool> has_cachestat_;
+  std::atomic<bool> nowait_works_{true};
 };
 
 class PosixFile final : public File {

@@ -40,7 +40,8 @@ class ReceiveMemory {
   // A range of which nothing may be touched yet; empty when all are in use.
   virtual Buffer TryAllocateLarge(uint32_t size_bytes) = 0;
   // Lets the first `size_bytes` of such a range be used. False: no memory for them now.
-  virtual bool TryOpenLarge(const Buffer& range, int64_t size_bytes) = 0;
+  // The default fits ranges that are usable from the start.
+  virtual bool TryOpenLarge(const Buffer& range, int64_t size_bytes) { return true; }
   // True: too many received buffers are held already; copy out.
   virtual bool lent_too_many() const = 0;
   // A frame with its framing takes no more, whatever its decoder says.

@@ -54,6 +54,11 @@ class ZeroCopySends {
   // Shall the `count` parts of `bytes` in all, gathered from the front of slot.output, go by zero
   // copy? Of any two neighbouring parts, one must reach zero_copy_min_bytes.
   bool ShouldUse(const ConnectionSlot& slot, const iovec* parts, int count, int64_t bytes) const;
+  // The same for bytes in one part.
+  bool ShouldUse(const ConnectionSlot& slot, int64_t bytes) const {
+    const iovec part = {nullptr, static_cast<size_t>(bytes)};
+    return ShouldUse(slot, &part, 1, bytes);
+  }
   // Submits them: the `count` parts, in `message` where they are more than one.
   void Start(ConnectionSlot& slot, const iovec* parts, int count, int64_t bytes,
              const msghdr* message, bool more_follows);
