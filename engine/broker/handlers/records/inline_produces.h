@@ -31,6 +31,8 @@ class InlineProduces {
   // True for a frame of small, uncompressed batches, unless a pause applies.
   bool Admits(absl::string_view frame, int64_t now_ns) const;
   void OnServed(size_t frame_bytes, int64_t start_ns, int64_t end_ns);
+  // The same for a frame of one small batch.
+  void OnServed(int64_t start_ns, int64_t end_ns) { OnServed(0, start_ns, end_ns); }
 
  private:
   std::atomic<int64_t> paused_until_ns_{0};
