@@ -3,6 +3,8 @@ load("//tools/bazel:defs.bzl", "gyre_cc_library")
 # The bottom of the tree: depends on nothing of ours.
 package(default_visibility = ["//visibility:public"])
 
+exports_files(["version.h"])
+
 gyre_cc_library(
     name = "clock",
     srcs = ["clock.cc"],
@@ -111,4 +113,9 @@ gyre_cc_library(
     srcs = ["uuid.cc"],
     hdrs = ["uuid.h"],
     deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "version",
+    hdrs = ["version.h"],
 )

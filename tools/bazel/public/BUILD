@@ -6,6 +6,7 @@ package(default_visibility = ["//:__pkg__"])
 gyre_cc_library(
     name = "network",
     deps = [
+        "//engine/base:version",
         "//engine/network:connector",
         "//engine/network:socket_server",
         "//engine/network/push:connection_handler",
