@@ -1,4 +1,5 @@
 load("//tools/bazel:defs.bzl", "gyre_cc_test")
+load(":headers.bzl", "headers_of")
 
 gyre_cc_test(
     name = "data_format_test",
@@ -32,4 +33,70 @@ gyre_cc_test(
         "//engine/record:batch_builder",
         "//engine/record:validator",
     ],
+)
+
+filegroup(
+    name = "records",
+    srcs = glob(["releases/*"]) + [
+        "given_up.txt",
+        "library.py",
+        "releases.py",
+    ],
+)
+
+headers_of(
+    name = "packaged_headers",
+    deps = [
+        "//:gyre",
+        "//:tls",
+    ],
+)
+
+# A released header that no program includes needs its library here.
+headers_of(
+    name = "other_headers",
+    testonly = True,
+    deps = [
+        "//engine/base:manual_clock",
+        "//engine/fs:fault_injecting_file_system",
+        "//proto:all_messages",
+        "//tools/gyred",
+        "//tools/load:gyre_load",
+        "//tools/log:gyre_log",
+    ],
+)
+
+sh_test(
+    name = "library_test",
+    size = "medium",
+    timeout = "long",
+    srcs = ["library_test.py"],
+    data = [
+        ":other_headers",
+        ":packaged_headers",
+        ":records",
+        "//:README.md",
+        "//engine/docs:pages",
+        "//tools/examples:sources",
+    ],
+    tags = ["nosan"],
+)
+
+sh_test(
+    name = "programs_test",
+    size = "medium",
+    srcs = ["programs_test.py"],
+    data = glob(["*.tar.gz"]) + [
+        "programs.py",
+        ":records",
+        "//engine/base:version.h",
+        "//engine/docs:pages",
+        "//tests/interop:harness.py",
+        "//tests/interop:kafka_wire.py",
+        "//tools/gyred",
+        "//tools/load:gyre_load",
+        "//tools/log:gyre_log",
+        "//tools/package:from_help.py",
+    ],
+    tags = ["nosan"],
 )

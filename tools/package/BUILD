@@ -1,6 +1,8 @@
 # The content of the Debian packages that tools/dev/package makes.
 load(":library_tree.bzl", "library_tree")
 
+exports_files(["from_help.py"])
+
 library_tree(
     name = "libgyre-dev",
     code = select({
