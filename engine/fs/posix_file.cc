@@ -86,7 +86,9 @@ IoResult PosixFile::ReadAt(int64_t position, void* to, size_t size_bytes) const 
 }
 
 IoResult PosixFile::ReadNoWait(int64_t position, void* to, size_t size_bytes) const {
-  if (!nowait_works_.load(std::memory_order_relaxed)) return IoResult::Error(EOPNOTSUPP);
+  if (!nowait_works_.load(std::memory_order_relaxed) || !probe_->nowait_works()) {
+    return IoResult::Error(EOPNOTSUPP);
+  }
   const iovec part = {to, std::min(size_bytes, kMaxTransferBytes)};
   ssize_t ret;
   do {

@@ -18,3 +18,9 @@ load("//tools/bazel:defs.bzl", "gyre_cc_binary")
     "proxy_server": [],
     "pubsub_server": [],
 }.items()]
+
+filegroup(
+    name = "sources",
+    srcs = glob(["*.cc"]),
+    visibility = ["//tests:__subpackages__"],
+)

@@ -180,6 +180,7 @@ gyre_cc_binary(
         ":stored_security",
         "//engine/base:problem_list",
         "//engine/base:status_macros",
+        "//engine/base:version",
         "//engine/broker",
         "//engine/metrics:metric_registry",
         "//engine/process:reexecution",

@@ -20,6 +20,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/problem_list.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/version.h"
 #include "engine/broker/broker.h"
 #include "engine/metrics/metric_registry.h"
 #include "engine/process/reexecution.h"
@@ -42,8 +43,6 @@
 #include "tools/gyred/stored_security.h"
 
 namespace {
-
-constexpr char kVersion[] = "0.1.0";
 
 // Opens what is closed of the standard streams. Else whatever is opened first gets their
 // numbers, and log lines: a socket, or a file of the logs.
@@ -188,7 +187,7 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   std::optional<gyre::Takeover>& takeover = start->takeover;
 
   gyre::MetricRegistry metrics;
-  gyre::GyredAdmin admin(flags, metrics, kVersion);
+  gyre::GyredAdmin admin(flags, metrics, gyre::kGyreVersion);
   gyre::LiveFlags live_flags(flags, options);
   gyre::BrokerServerOptions server_options = options;
   server_options.broker.config.server_flags = &live_flags;
@@ -283,7 +282,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   if (gyre::VersionWanted()) {
-    std::printf("gyred %s\n", kVersion);
+    std::printf("gyred %s\n", gyre::kGyreVersion);
     return 0;
   }
   google::InitGoogleLogging(argv[0]);

@@ -210,6 +210,7 @@ gyre_cc_binary(
         ":run",
         ":scenario",
         "//engine/base:status_macros",
+        "//engine/base:version",
         "//tools/load/report:compare",
         "//tools/load/report:html",
         "//tools/load/report:json",

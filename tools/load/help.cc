@@ -145,6 +145,7 @@ Output
 
 This program
   --uring_disable       io_uring features to do without, comma-separated, or all
+  --version             print the version
   --help
 )";
 }

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/version.h"
 #include "tools/load/find_max.h"
 #include "tools/load/help.h"
 #include "tools/load/made_topics.h"
@@ -126,6 +127,10 @@ absl::StatusOr<int> Run(const std::vector<std::string>& arguments) {
   GYRE_ASSIGN_OR_RETURN(const Options options, ParseArguments(arguments));
   if (options.help) {
     fputs(HelpText().c_str(), stdout);
+    return kValid;
+  }
+  if (options.version) {
+    absl::PrintF("gyre_load %s\n", kGyreVersion);
     return kValid;
   }
   if (!options.compare.empty()) {

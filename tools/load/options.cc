@@ -248,6 +248,7 @@ constexpr Entry kEntries[] = {
     {"metrics_url", Text<&Options::metrics_url>},
     {"progress", Word<SetProgress>},
     {"uring_disable", Text<&Options::uring_disable>},
+    {"version", Bool<&Options::version>, true},
     {"help", Bool<&Options::help>, true},
 };
 

@@ -104,6 +104,7 @@ struct Options {
   std::string progress = "auto";
   std::vector<std::string> compare;
   std::string uring_disable;
+  bool version = false;
   bool help = false;
 
   // As given, for the report: name and value.

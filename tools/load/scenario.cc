@@ -16,7 +16,7 @@ namespace {
 bool IsOfTheRun(absl::string_view name) {
   for (const absl::string_view other :
        {"duration", "warmup", "scenario", "json", "report", "metrics_url", "progress", "find_max",
-        "p99_ms", "keep_topic", "help"}) {
+        "p99_ms", "keep_topic", "version", "help"}) {
     if (name == other) return true;
   }
   return false;

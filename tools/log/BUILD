@@ -12,6 +12,7 @@ gyre_cc_binary(
         ":target",
         "//engine/base:clock",
         "//engine/base:status_macros",
+        "//engine/base:version",
         "//engine/broker/config:topic_config",
         "//engine/broker/config:topic_config_keys",
         "//engine/broker/config:topic_settings",

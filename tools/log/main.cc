@@ -17,6 +17,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/version.h"
 #include "engine/broker/config/topic_config.h"
 #include "engine/broker/config/topic_config_keys.h"
 #include "engine/broker/config/topic_settings.h"
@@ -60,6 +61,7 @@ Examples:
   gyre_log dump --print_data_log data/orders-0/00000000000000000000.log
   gyre_log verify data
   gyre_log repair disk1/data disk2/data
+  gyre_log --version
 
 Exit codes: 0 no damage is left, 1 damage or pending entries are left, 2 the command could not
 do all its work.
@@ -171,6 +173,10 @@ absl::Status AddTarget(const std::string& path, Command command, std::vector<Tar
 ExitCode Main(const std::vector<std::string>& arguments) {
   if (absl::c_linear_search(arguments, "--help") || absl::c_linear_search(arguments, "-h")) {
     PrintHelp();
+    return ExitCode::kSound;
+  }
+  if (absl::c_linear_search(arguments, "--version")) {
+    std::cout << "gyre_log " << kGyreVersion << "\n";
     return ExitCode::kSound;
   }
   Console console(std::cout, std::cerr, Clock::Real(), isatty(STDOUT_FILENO) != 0);
