@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 """Lets Apache Kafka's kafka-dump-log.sh read a data directory that gyred wrote.
 
-  log_dump.py GYRED DIRECTORY_OF_KAFKA_DUMP_LOG [gyred flags...]
-  log_dump.py --directory DATA DIRECTORY_OF_KAFKA_DUMP_LOG    only reads what is there
+  log_dump.py GYRED [gyred flags...]
+  log_dump.py --directory DATA    only reads what is there
 
 Segments, their indexes and the metadata log must be read to the end, with exit code 0 and
-without a complaint, and the counts must be those of what was written.
+without a complaint, and the counts must be those of what was written. Skipped where Maven is not reached.
 """
+import argparse
 import glob
 import os
 import re
@@ -14,7 +15,8 @@ import sys
 
 import kafka_wire as wire
 from clients import create, kcat
-from harness import Gyred, Runner, TemporaryDirectory, check, check_equal, run_command
+from harness import Gyred, Runner, Skip, TemporaryDirectory, check, check_equal, run_command
+from installed import kafka_tools
 
 COMPLAINTS = re.compile(r"mismatch|corrupt|exception|invalid|isvalid: false|not found|error|could not|"
                         r"non-consecutive|out of order|is empty\.$", re.I)
@@ -73,23 +75,28 @@ def the_metadata_log_is_read(tool, directory, wanted):
 
 
 def main():
-    if len(sys.argv) < 3:
-        print(__doc__)
-        return 2
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    subject = parser.add_mutually_exclusive_group(required=True)
+    subject.add_argument("gyred", nargs="?")
+    subject.add_argument("--directory")
+    options, flags = parser.parse_known_args()
+    try:
+        tool = kafka_tools() / "kafka-dump-log.sh"
+    except Skip as reason:
+        print(f"SKIP log_dump: {reason}")
+        return 0
     runner = Runner("log_dump")
-    if sys.argv[1] == "--directory":
-        directory, tool = sys.argv[2], os.path.join(sys.argv[3], "kafka-dump-log.sh")
+    if directory := options.directory:
         for topic in sorted(glob.glob(os.path.join(directory, "[a-zA-Z]*-[0-9]"))):
             runner.run("log_dump/segments/" + os.path.basename(topic), segments_are_read, tool, topic)
         runner.run("log_dump/metadata", the_metadata_log_is_read, tool, directory, [])
         return runner.finish()
 
-    binary, tool, flags = sys.argv[1], os.path.join(sys.argv[2], "kafka-dump-log.sh"), sys.argv[3:]
     codecs = ["none", "gzip", "snappy", "lz4", "zstd"]
     # Two segments and a half, however busy the machine is: a last one that just began has an empty
     # index, of which the tool complains.
     lines = b"".join(b"key%d:value %d %s\n" % (n, n, b"z" * (n % 300)) for n in range(10000))
-    with TemporaryDirectory() as scratch, Gyred(binary, os.path.join(scratch, "data"), flags) as server:
+    with TemporaryDirectory() as scratch, Gyred(options.gyred, os.path.join(scratch, "data"), flags) as server:
         create(server.port, "dumped", partitions=1, segment_bytes=1048576, max_message_bytes=2000000)
         create(server.port, "removed")
         for codec in codecs:

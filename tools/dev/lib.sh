@@ -3,6 +3,7 @@
 # shellcheck shell=bash
 set -euo pipefail
 GYRE_ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+if [ -n "${GYRE_PROGRAMS:-}" ]; then GYRE_PROGRAMS=$(realpath -m "$GYRE_PROGRAMS"); fi
 cd "$GYRE_ROOT"
 export HOME=${HOME:-/root}
 PYTHON=/usr/bin/python3  # Debian's own: another python3 on PATH lacks Debian's modules.
@@ -53,4 +54,21 @@ GYRE_CONFIG=${GYRE_CONFIG:-opt}
 
 # build TARGET...: a binary of it is then $(binary_of TARGET).
 build() { bazel_run build --config="$GYRE_CONFIG" "$@" </dev/null >&2 || exit $EXIT_BUILD_FAILED; }
-binary_of() { echo "$(bazel info --config="$GYRE_CONFIG" bazel-bin 2>/dev/null)/$(echo "${1#//}" | tr : /)"; }
+binary_of() { echo "$(bazel info --config="$GYRE_CONFIG" bazel-bin 2>/dev/null)/$(path_of "$1")"; }
+path_of() { echo "${1#//}" | tr : /; }
+
+# programs TARGET...: prints a directory like bazel-bin that holds the targets. With GYRE_PROGRAMS,
+# Bazel is not called, so that it can build something else meanwhile.
+programs() {
+  local target
+  if [ -z "${GYRE_PROGRAMS:-}" ]; then
+    build "$@"
+    bazel info --config="$GYRE_CONFIG" bazel-bin 2>/dev/null
+    return
+  fi
+  for target in "$@"; do
+    [[ $target = *... || -x $GYRE_PROGRAMS/$(path_of "$target") ]] ||
+      die "GYRE_PROGRAMS=$GYRE_PROGRAMS lacks $(path_of "$target"): build $target, or unset the variable"
+  done
+  echo "$GYRE_PROGRAMS"
+}
