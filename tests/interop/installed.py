@@ -1,13 +1,11 @@
 """Programs from outside Debian, which the scripts of tools/dev fetch at their first use."""
 import functools
-import threading
 from pathlib import Path
 
 from harness import Skip, check, run_command
 from messages import ROOT
 
 EXIT_UNAVAILABLE = 3
-_maven = threading.Lock()
 
 
 @functools.cache
@@ -28,5 +26,4 @@ def client_home(name):
 
 
 def kafka_tools():
-    with _maven:
-        return _directory_from("kafka_tools")
+    return _directory_from("kafka_tools")

@@ -21,8 +21,7 @@ class Scripts:
         """A script, or the class of a tool that has no script here."""
         if program.endswith(".sh"):
             return [self.tools / program]
-        return ["java", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
-                "-cp", self.tools.parent / "libs" / "*", "org.apache.kafka.tools." + program]
+        return [self.tools / "kafka-run-class.sh", "org.apache.kafka.tools." + program]
 
     def expect(self, command, *patterns, refused=False):
         """Runs a script whose output must hold every pattern, where a space stands for any white space."""

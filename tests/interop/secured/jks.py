@@ -13,7 +13,7 @@ KEY_PASSWORD = "S3CRET-of-the-key"
 def keytool(*arguments):
     if not shutil.which("keytool"):
         raise Skip("keytool is not installed")
-    run_command(["keytool", "-J-XX:TieredStopAtLevel=1", "-noprompt", *arguments])
+    run_command(["keytool", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-noprompt", *arguments])
 
 
 def add_trusted(site, store, kind="JKS", password=PASSWORD):

@@ -121,9 +121,8 @@ def kafkajs_uses_every_mechanism(site):
 
 def java_uses_every_mechanism_and_renews_sessions_under_load(site):
     deployment = Deployment(site)
-    command = [*deployment.java_environment(), "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-               "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", kafka_tools().parent / "libs/*",
-               PROGRAMS / "Attempts.java"]
+    command = [*deployment.java_environment(), kafka_tools() / "kafka-run-class.sh",
+               "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", PROGRAMS / "Attempts.java"]
     attempts = usual_attempts("SaslAuthenticationException", "TopicAuthorizationException")
     attempts += [Attempt("renew", mechanism, f"{OWN_PREFIX}renewed-{mechanism}") for mechanism in MECHANISMS]
     with deployment.gyred({"connections.max.reauth.ms": 2000}) as gyred:
