@@ -30,7 +30,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import calls  # noqa: E402
 import kafka_wire as wire  # noqa: E402
 import power_cut  # noqa: E402
-from harness import Gyred, Runner, TemporaryDirectory, check, check_equal  # noqa: E402
+from harness import Gyred, Runner, check, check_equal  # noqa: E402
 
 IN_FLIGHT = 5
 METHODS = [
@@ -125,6 +125,8 @@ class Load:
         consumers = [Consumer(server.port, "load", p) for p in range(PARTITIONS)]
         for thread in producers + consumers:
             thread.start()
+        calls.wait_until(lambda: all(each.acknowledged or not each.is_alive() for each in producers),
+                         "an acknowledgement for each producer")
         time.sleep(self.source.uniform(0.5, 1) * seconds)
         for thread in producers + consumers:
             if thread.error:
@@ -186,10 +188,10 @@ class Load:
         self.verified_end[partition] = expected
 
 
-def kill_under_load(runner, binary, directory, flags, rounds, seconds, seed):
+def kill_under_load(runner, binary, flags, rounds, seconds, seed, scratch):
     load = Load(seed)
     methods = itertools.cycle(METHODS)
-    server = Gyred(binary, directory, next(methods) + flags)
+    server = Gyred(binary, os.path.join(scratch, "data"), next(methods) + flags)
     with server, runner.dependent_cases():
         with wire.Connection(server.port) as connection:
             check_equal(connection.create_topic("load", PARTITIONS, 1, {"segment.bytes": "1048576"}), 0,
@@ -215,9 +217,9 @@ def kill_under_load(runner, binary, directory, flags, rounds, seconds, seed):
         runner.run("crash/a_clean_end_after_the_kills_keeps_all", ends_cleanly)
 
 
-def starts_again_after_every_kill(binary, directory, flags):
+def starts_again_after_every_kill(binary, flags, scratch):
     """What runs at a start beside each other (recovery, registration, handlers) must never wait for itself."""
-    with Gyred(binary, directory, flags) as server:
+    with Gyred(binary, os.path.join(scratch, "data"), flags) as server:
         with wire.Connection(server.port) as connection:
             check_equal(connection.create_topic("again", 4), 0, "CreateTopics")
         slowest = 0
@@ -232,8 +234,9 @@ def starts_again_after_every_kill(binary, directory, flags):
         return "40 starts, the slowest %.2f s" % slowest
 
 
-def kills_during_the_replay_lose_nothing(binary, directory, flags, seed):
+def kills_during_the_replay_lose_nothing(binary, flags, seed, scratch):
     """Each start is killed when a segment, drawn from the seed, gets its first entry."""
+    directory = os.path.join(scratch, "data")
     orders = power_cut.prepare(binary, directory, rounds=40)
     source = random.Random(seed)
     segments = glob.glob(os.path.join(directory, "orders-*", "*.log"))
@@ -263,9 +266,9 @@ def kills_during_the_replay_lose_nothing(binary, directory, flags, seed):
 class Damage:
     """One log of several segments, a way to damage it, and what must still be readable."""
 
-    def __init__(self, binary, scratch, name, flags):
+    def __init__(self, binary, scratch, flags):
         # Damage is placed from the end of the file, so no padding may follow the last batch.
-        self.server = Gyred(binary, os.path.join(scratch, name), [*flags, "--log_io=buffered"])
+        self.server = Gyred(binary, os.path.join(scratch, "data"), [*flags, "--log_io=buffered"])
         self.topic = os.path.join(self.server.directory, "torn-0")
 
     def fill(self):
@@ -314,7 +317,13 @@ class Damage:
                 check_equal(len(connection.read_all("torn", 0)), len(before) - lost + 1, "after a clean restart")
 
 
-def a_damaged_batch_is_replayed(binary, directory, damage):
+def whole_batches_are_kept(binary, flags, damage, lost, clean, scratch):
+    # Only a broker without a write-ahead log loses the damaged batch.
+    Damage(binary, scratch, [*flags, "--log_wal=false"] if lost else flags).run(damage, lost, clean)
+
+
+def a_damaged_batch_is_replayed(binary, damage, scratch):
+    directory = os.path.join(scratch, "data")
     with power_cut.broker(binary, [directory]) as server:
         orders = power_cut.Orders(server)
         power_cut.await_room(server)
@@ -402,25 +411,15 @@ def main():
     options, flags = parser.parse_known_args()
     runner = Runner("crash")
     runner.only = options.only
-    with TemporaryDirectory() as scratch:
-        try:
-            kill_under_load(runner, options.gyred, os.path.join(scratch, "load"), flags, options.rounds,
-                            options.seconds, options.seed)
-        except AssertionError as error:
-            runner.broke(error)
-        runner.run("crash/starts_again_after_every_kill", starts_again_after_every_kill, options.gyred,
-                   os.path.join(scratch, "again"), flags)
-        runner.run("crash/kills_during_the_replay_lose_nothing", kills_during_the_replay_lose_nothing, options.gyred,
-                   os.path.join(scratch, "replay"), flags, options.seed)
-        for name, damage, lost, clean in DAMAGES:
-            # Only a broker without a write-ahead log loses the damaged batch.
-            own_flags = [*flags, "--log_wal=false"] if lost else flags
-            runner.run("crash/" + name, Damage(options.gyred, scratch, name, own_flags).run, damage, lost, clean)
-        for name, damage, lost, _ in DAMAGES:
-            if lost:
-                runner.run("crash/%s_is_replayed" % name, a_damaged_batch_is_replayed, options.gyred,
-                           os.path.join(scratch, name + "-replayed"), damage)
-        return runner.finish()
+    runner.start_series(kill_under_load, options.gyred, flags, options.rounds, options.seconds, options.seed)
+    runner.start("crash/starts_again_after_every_kill", starts_again_after_every_kill, options.gyred, flags)
+    runner.start("crash/kills_during_the_replay_lose_nothing", kills_during_the_replay_lose_nothing, options.gyred,
+                 flags, options.seed)
+    for name, damage, lost, clean in DAMAGES:
+        runner.start("crash/" + name, whole_batches_are_kept, options.gyred, flags, damage, lost, clean)
+        if lost:
+            runner.start("crash/%s_is_replayed" % name, a_damaged_batch_is_replayed, options.gyred, damage)
+    return runner.finish()
 
 
 if __name__ == "__main__":

@@ -315,7 +315,7 @@ def a_live_write_is_no_laxer_than_a_start(binary, scratch, flags):
         check_equal(server.stop(), 0, "exit code")
 
 
-def run_all(runner, binary, scratch, flags):
+def run_all(runner, binary, flags, scratch):
     flags = list(flags) + ["--admin_listener=127.0.0.1:0"]
     with AdminGyred(binary, os.path.join(scratch, "admin"), flags) as server:
         for test in ALL:

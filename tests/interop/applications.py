@@ -9,7 +9,7 @@ the beginning of the topic:
   PROGRAM produce BOOTSTRAP TOPIC          writes the lines KEY<tab>VALUE of its input
   PROGRAM consume BOOTSTRAP TOPIC GROUP    prints each value; leaves the group at SIGTERM
 
-All cases run side by side, each with a broker of its own, because a killed consumer keeps its
+All clients run side by side, each with a broker of its own, because a killed consumer keeps its
 partitions for a session timeout of up to 45 s.
 """
 import argparse
@@ -18,13 +18,12 @@ import re
 import signal
 import subprocess
 import sys
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import calls
 import kafka_scripts
 from brokers import ApacheKafka, fixed_listener
-from harness import Gyred, Runner, TemporaryDirectory, check, check_equal, run_command
+from harness import Gyred, Runner, check, check_equal, run_command
 from installed import client_home, kafka_tools
 from messages import Client
 
@@ -139,9 +138,9 @@ class Application(contextlib.ExitStack):
         check_equal(sorted(read), shares, f"partitions that each consumer read in order ({step})")
 
 
-def consumers_share_a_topic(name, new_broker):
+def consumers_share_a_topic(name, new_broker, scratch):
     command = COMMANDS[name]()
-    with new_broker(name) as broker, Application(command, broker) as application:
+    with new_broker(scratch) as broker, Application(command, broker) as application:
         first = application.join()
         application.pass_records("alone")
         second = application.join()
@@ -159,13 +158,10 @@ def consumers_share_a_topic(name, new_broker):
         application.pass_records("resumed")
 
 
-def run_scripts(runner, new_broker):
-    def run(test):
-        tools = kafka_tools()
-        with new_broker(test.__name__) as broker, Client(broker.port) as client:
-            test(kafka_scripts.Scripts(tools, broker), client)
-    for test in kafka_scripts.ALL:
-        runner.run("scripts/" + test.__name__, run, test)
+def run_script(test, new_broker, scratch):
+    tools = kafka_tools()
+    with new_broker(scratch) as broker, Client(broker.port) as client:
+        test(kafka_scripts.Scripts(tools, broker), client)
 
 
 def main():
@@ -175,18 +171,18 @@ def main():
     subject.add_argument("--kafka", action="store_true")
     parser.add_argument("--only")
     options, flags = parser.parse_known_args()
-    runner = Runner("applications")
+    runner = Runner("applications", jobs=len(COMMANDS) + 2)
     runner.only = options.only
 
-    def new_broker(name):
+    def new_broker(scratch):
         if options.kafka:
-            return ApacheKafka(kafka_tools(), f"{scratch}/{name}", {})
-        return Gyred(options.gyred, f"{scratch}/{name}", [fixed_listener(), *flags])
+            return ApacheKafka(kafka_tools(), f"{scratch}/data", {})
+        return Gyred(options.gyred, f"{scratch}/data", [fixed_listener(), *flags])
 
-    with TemporaryDirectory() as scratch, ThreadPoolExecutor(len(COMMANDS)) as threads:
-        for name in COMMANDS:
-            threads.submit(runner.run, "applications/" + name, consumers_share_a_topic, name, new_broker)
-        run_scripts(runner, new_broker)
+    for name in COMMANDS:
+        runner.start("applications/" + name, consumers_share_a_topic, name, new_broker)
+    for test in kafka_scripts.ALL:
+        runner.start("scripts/" + test.__name__, run_script, test, new_broker)
     return runner.finish()
 
 

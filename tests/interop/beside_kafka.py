@@ -16,7 +16,7 @@ import handed_acls
 from answers import configs, differences, groups, offsets, quotas, records, topics
 from answers.conversation import Conversation
 from brokers import ApacheKafka, as_flags
-from harness import Gyred, Runner, Skip, TemporaryDirectory, check, check_equal
+from harness import Gyred, Runner, Skip, check, check_equal
 from installed import kafka_tools
 from messages import Client
 
@@ -51,6 +51,8 @@ def answers_are_equal(conversation, kafka, gyred, intentions_seen):
 
 
 def compare_answers(runner, binary, tools, scratch):
+    if not any(runner.wants("answers/" + conversation.__name__) for conversation in CONVERSATIONS):
+        return
     intentions_seen = set()
     with (ApacheKafka(tools, f"{scratch}/kafka", SETTINGS) as kafka,
           Gyred(binary, f"{scratch}/gyred", as_flags(SETTINGS)) as gyred):
@@ -77,13 +79,10 @@ def main():
     except Skip as reason:
         print(f"SKIP beside_kafka: {reason}")
         return 0
-    with TemporaryDirectory() as scratch:
-        try:
-            compare_answers(runner, options.gyred, tools, scratch)
-        except AssertionError as error:
-            runner.broke(error)
-        for test in changing_hands.ALL + handed_acls.ALL:
-            runner.run("changing_hands/" + test.__name__, test, options.gyred, tools, f"{scratch}/{test.__name__}")
+    runner.start_series(compare_answers, options.gyred, tools)
+    for test in changing_hands.ALL + handed_acls.ALL:
+        runner.start("changing_hands/" + test.__name__,
+                     lambda case, scratch: case(options.gyred, tools, scratch + "/data"), test)
     return runner.finish()
 
 

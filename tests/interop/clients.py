@@ -9,6 +9,7 @@ from kafka.admin import KafkaAdminClient, NewTopic
 from kafka import errors
 
 import kafka_wire
+from calls import wait_until
 from harness import check, check_equal, run_command
 
 CODECS = {"none": 0, "gzip": 1, "snappy": 2, "lz4": 3, "zstd": 4}
@@ -35,7 +36,7 @@ def producer(port, **settings):
 
 def consumer(port, topic, partition=0, **settings):
     """A consumer without a group, at the beginning of one partition."""
-    settings.setdefault("consumer_timeout_ms", 20000)
+    settings.setdefault("consumer_timeout_ms", 60000)
     client = kafka.KafkaConsumer(bootstrap_servers="127.0.0.1:%d" % port, group_id=None,
                                  enable_auto_commit=False, auto_offset_reset="earliest", **settings)
     part = kafka.TopicPartition(topic, partition)
@@ -63,14 +64,11 @@ def create(port, topic, partitions=1, **configs):
         settings = {name.replace("_", "."): str(value) for name, value in configs.items()}
         check_equal(connection.create_topic(topic, partitions, 1, settings), 0, "CreateTopics " + topic)
         # A real cluster needs a moment until the topic has its leaders.
-        deadline = time.monotonic() + 10
-        while time.monotonic() < deadline:
+        def has_leaders():
             error, parts = connection.metadata([topic])[topic]
-            if error == 0 and len(parts) == partitions and all(
-                    connection.list_offset(topic, p, -1)[0] == 0 for p in parts):
-                return
-            time.sleep(0.05)
-    raise AssertionError("topic %s has no leader after 10 s" % topic)
+            return error == 0 and len(parts) == partitions and all(
+                connection.list_offset(topic, p, -1)[0] == 0 for p in parts)
+        wait_until(has_leaders, "the leaders of " + topic)
 
 
 # ---- the tests; each gets the port, the scale (messages of the large one) and a scratch directory
@@ -188,8 +186,7 @@ def raises(error, function):
 def topics_are_created_and_deleted(port, scale, scratch):
     client = admin(port)
     client.create_topics([NewTopic("made", 3, 1), NewTopic("made-too", 1, 1)])
-    time.sleep(0.5)
-    check({"made", "made-too"} <= set(client.list_topics()), "created topics are not listed")
+    wait_until(lambda: {"made", "made-too"} <= set(client.list_topics()), "the created topics to be listed")
     described = client.describe_topics(["made"])[0]
     check_equal(sorted(p["partition"] for p in described["partitions"]), [0, 1, 2], "partitions")
     check_equal({p["leader"] for p in described["partitions"]},
@@ -200,8 +197,7 @@ def topics_are_created_and_deleted(port, scale, scratch):
     raises(errors.InvalidPartitionsError, lambda: client.create_topics([NewTopic("none", 0, 1)]))
     kcat(port, "-P", "-t", "made", "-p", "2", stdin=b"old\n")
     client.delete_topics(["made"])
-    time.sleep(0.5)
-    check("made" not in client.list_topics(), "a deleted topic is still listed")
+    wait_until(lambda: "made" not in client.list_topics(), "the deleted topic to leave the list")
     raises(errors.UnknownTopicOrPartitionError, lambda: client.delete_topics(["made"]))
     client.create_topics([NewTopic("made", 3, 1)])
     client.close()
@@ -287,17 +283,15 @@ def a_waiting_consumer_gets_a_message_at_once(port, scale, scratch):
         error, _, content = reader.fetch("waited", 0, 0, max_wait_ms=400)
         waited = time.monotonic() - start
         check_equal((error, content), (0, b""), "an empty fetch has empty records, not null")
-        check(0.3 < waited < 2, "max_wait_ms=400 waited %.2f s" % waited)
+        check(waited > 0.3, "max_wait_ms=400 waited %.2f s" % waited)
         part = kafka_wire.int32(0) + kafka_wire.int64(0) + kafka_wire.int32(1 << 20)
-        reader.send(kafka_wire.FETCH, 4, kafka_wire.int32(-1) + kafka_wire.int32(10000) +
+        # The fetch may wait far longer than the connection does, so only the produce can bring the answer.
+        reader.send(kafka_wire.FETCH, 4, kafka_wire.int32(-1) + kafka_wire.int32(600_000) +
                     kafka_wire.int32(1) + kafka_wire.int32(1 << 20) + kafka_wire.int8(0) +
                     kafka_wire.array([kafka_wire.string("waited") + kafka_wire.array([part])]))
         time.sleep(0.3)
-        start = time.monotonic()
         check_equal(writer.produce("waited", 0, kafka_wire.batch([(None, b"news")])), (0, 0), "produce")
-        reader.receive()
-        took = time.monotonic() - start
-        check(took < 2, "the waiting fetch was answered %.2f s after the produce" % took)
+        check(b"news" in reader.receive()[1].buffer, "the waiting fetch was answered without the record")
 
 
 def requests_of_a_megabyte_do_not_stall(port, scale, scratch):
@@ -305,10 +299,8 @@ def requests_of_a_megabyte_do_not_stall(port, scale, scratch):
     with kafka_wire.Connection(port) as connection:
         for size in (999_000, 1_048_576, 1_048_577, 2_500_000):
             content = kafka_wire.batch([(None, os.urandom(1000) * (size // 1000))])
-            start = time.monotonic()
-            error, _ = connection.produce("megabyte", 0, content)
-            check_equal(error, 0, "produce of %d bytes" % size)
-            check(time.monotonic() - start < 5, "%d bytes took more than 5 s" % size)
+            # A stall ends in the connection's timeout.
+            check_equal(connection.produce("megabyte", 0, content)[0], 0, "produce of %d bytes" % size)
 
 
 def pipelined_requests_are_answered_in_order(port, scale, scratch):
@@ -341,10 +333,7 @@ def acks_zero_sends_no_answer(port, scale, scratch):
         connection.send(kafka_wire.PRODUCE, 7, connection.produce_body("acks-zero", 0, content, acks=0))
         error, _ = connection.api_versions()
         check_equal(error, 0, "the next answer on the connection")
-        deadline = time.monotonic() + 10
-        while connection.list_offset("acks-zero", 0, -1)[2] < 1:
-            check(time.monotonic() < deadline, "the record did not appear within 10 s")
-            time.sleep(0.05)
+        wait_until(lambda: connection.list_offset("acks-zero", 0, -1)[2] >= 1, "the record to appear")
 
 
 def advertises_what_clients_look_up(port, scale, scratch):

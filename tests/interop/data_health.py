@@ -7,7 +7,7 @@ import stat
 import kafka_wire as wire
 import several_disks
 from admin_pages import AdminGyred, ask
-from harness import Skip, check, check_equal
+from harness import check, check_equal, skip_if_sanitized
 
 KAFKA_STORAGE_ERROR = 56
 
@@ -24,8 +24,7 @@ def unwell(server, mention):
 
 
 def a_topic_has_more_partitions_than_there_are_descriptors(binary, scratch):
-    if os.environ.get("GYRE_CONFIG", "opt") != "opt":
-        raise Skip("sanitizers need descriptors themselves, to look into memory and to name functions")
+    skip_if_sanitized("sanitizers need descriptors themselves, to look into memory and to name functions")
     limited = os.path.join(scratch, "limited-to-100")
     with open(limited, "w") as file:
         file.write('#!/bin/sh\nulimit -n 100\nexec %s "$@"\n' % os.path.abspath(binary))

@@ -1,5 +1,8 @@
 """Starts and stops a gyred for a test, runs test functions, prints PASS or FAIL for each."""
 import contextlib
+import glob
+import multiprocessing
+import multiprocessing.connection
 import os
 import re
 import select
@@ -13,6 +16,8 @@ import threading
 import time
 import traceback
 
+IS_SANITIZED = os.environ.get("GYRE_CONFIG") in ("asan", "tsan")
+
 
 class Skip(Exception):
     """This machine cannot run this test; the message says what is missing."""
@@ -21,6 +26,11 @@ class Skip(Exception):
 def check(condition, message):
     if not condition:
         raise AssertionError(message)
+
+
+def skip_if_sanitized(reason):
+    if IS_SANITIZED:
+        raise Skip(reason)
 
 
 def check_equal(got, wanted, what):
@@ -134,19 +144,74 @@ def describe(error):
     return "%s: %s" % (type(error).__name__, " ".join(str(error).split())[:800])
 
 
+def say(text):
+    """A single write keeps the lines whole while other cases print."""
+    sys.stdout.write(text + "\n")
+    sys.stdout.flush()
+
+
+def cpu_seconds():
+    """Of this process and of its children that have ended."""
+    return sum(os.times()[:4])
+
+
+class SanitizerReports:
+    """Collects the reports of all programs that this process starts from now on.
+
+    Exit codes would not do: tests kill their servers, and expect some starts to fail.
+    """
+
+    OPTIONS = {"ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1", "UBSAN_OPTIONS": "print_stacktrace=1",
+               "TSAN_OPTIONS": ""}
+    FINDING = re.compile(r"(?m)^.*(Sanitizer:|runtime error:).*$")
+
+    def __init__(self):
+        self._directory, self._seen = tempfile.mkdtemp(prefix="gyre-reports-"), {}
+        for variable, defaults in self.OPTIONS.items():
+            options = [defaults, os.environ.get(variable), f"log_path={self._directory}/report"]
+            os.environ[variable] = ":".join(filter(None, options))
+
+    def take(self):
+        """Prints the reports since the last call, and returns the first line of one."""
+        text = ""
+        for path in glob.glob(self._directory + "/*"):
+            with open(path, errors="replace") as file:
+                whole = file.read()
+            text += whole[self._seen.get(path, 0):]
+            self._seen[path] = len(whole)
+        if found := self.FINDING.search(text):
+            say(text[:20_000])
+        return found and found[0]
+
+    def close(self):
+        shutil.rmtree(self._directory, ignore_errors=True)
+
+
 class Runner:
-    """Runs named test functions one after another; a failure does not stop the next.
+    """Runs named test functions; a failure does not stop the next.
+
+    `run` runs a case here and now. `start` runs a case in a process of its own, GYRE_JOBS at a time, so
+    the case may change its environment, signal handlers and limits. Call `start` while no other thread runs.
 
     GYRE_CASE in the environment keeps only the case of exactly that name. `finish` names the failed
     cases that can run so; after any other failure CI runs the whole script again.
     """
 
-    def __init__(self, label):
-        self.label, self.passed, self.failed, self.skipped = label, 0, 0, 0
-        self.only = None
+    def __init__(self, label, jobs=4):
+        self.label, self.only = label, None
         self._case = os.environ.get("GYRE_CASE")
+        wanted_jobs = os.environ.get("GYRE_JOBS") or str(jobs)
+        if not wanted_jobs.isdecimal() or not int(wanted_jobs):
+            sys.exit(f"GYRE_JOBS={wanted_jobs} is no count of cases: give a number from 1")
+        self._jobs = int(wanted_jobs)
         self._dependent = False
+        self._begin()
+
+    def _begin(self):
+        self.passed = self.failed = self.skipped = 0
         self._failed_independent = []
+        self._children = {}  # The pipe that brings a child's counts: (process, title).
+        self._reports = SanitizerReports() if IS_SANITIZED else None
 
     @contextlib.contextmanager
     def dependent_cases(self):
@@ -160,14 +225,23 @@ class Runner:
     def broke(self, error):
         """Counts a failure outside any case."""
         self.failed += 1
-        print("FAIL (%s): broke outside a case: %s" % (self.label, describe(error)), flush=True)
+        say("FAIL (%s): broke outside a case: %s" % (self.label, describe(error)))
+
+    def is_choosing(self):
+        return bool(self.only or self._case)
+
+    def wants(self, name):
+        return (not self.only or self.only in name) and (not self._case or self._case == name)
 
     def run(self, name, function, *arguments):
-        if (self.only and self.only not in name) or (self._case and self._case != name):
+        if not self.wants(name):
             return
-        start = time.monotonic()
+        start, start_cpu = time.monotonic(), cpu_seconds()
         try:
-            note = function(*arguments)
+            try:
+                note = function(*arguments)
+            finally:
+                self._check_reports()
             self.passed += 1
             line = "PASS " + name + (": %s" % note if note else "")
         except Skip as reason:
@@ -179,24 +253,83 @@ class Runner:
             if not self._dependent:
                 self._failed_independent.append(name)
             if not isinstance(error, AssertionError):
-                traceback.print_exc(file=sys.stdout)
-        # A single write keeps the line whole when cases run in several threads.
-        print("%s (%.1f s)\n" % (line, time.monotonic() - start), end="", flush=True)
+                line = traceback.format_exc() + line
+        say("%s (%.1f s of CPU) (%.1f s)" % (line, cpu_seconds() - start_cpu, time.monotonic() - start))
+
+    def start(self, name, function, *arguments):
+        """Starts the case `function(*arguments, scratch)`, which gets an empty directory."""
+        if self.wants(name):
+            self._fork(name, lambda scratch: self.run(name, function, *arguments, scratch))
+
+    def start_series(self, function, *arguments):
+        """Starts `function(runner, *arguments, scratch)`, which calls `run` for cases that share a server."""
+        self._fork(function.__name__, lambda scratch: function(self, *arguments, scratch))
 
     def finish(self):
-        """Prints the summary; returns the exit code."""
+        """Waits for the started cases and prints the summary; returns the exit code."""
+        self._await_children(0)
+        self._end()
         for name in self._failed_independent:
-            print("to run alone: GYRE_CASE=" + name)
-        print("%s: passed=%d failed=%d skipped=%d" %
-              (self.label, self.passed, self.failed, self.skipped), flush=True)
+            say("to run alone: GYRE_CASE=" + name)
+        say("%s: passed=%d failed=%d skipped=%d cpu=%.0fs" %
+            (self.label, self.passed, self.failed, self.skipped, cpu_seconds()))
         return 1 if self.failed or not self.passed else 0
+
+    def _check_reports(self):
+        if self._reports and (finding := self._reports.take()):
+            raise AssertionError("a sanitizer reported: " + finding)
+
+    def _end(self):
+        try:
+            self._check_reports()
+        except AssertionError as error:
+            self.broke(error)
+        if self._reports:
+            self._reports.close()
+
+    def _fork(self, title, work):
+        self._await_children(self._jobs - 1)
+        reader, writer = multiprocessing.Pipe(duplex=False)
+        process = multiprocessing.get_context("fork").Process(target=self._work_as_child, args=(work, writer))
+        process.start()
+        writer.close()
+        self._children[reader] = process, title
+
+    def _work_as_child(self, work, writer):
+        sys.stdout.reconfigure(line_buffering=True, write_through=False)
+        self._begin()
+        with TemporaryDirectory() as scratch:
+            try:
+                work(scratch)
+            except Exception as error:
+                if not isinstance(error, AssertionError):
+                    say(traceback.format_exc())
+                self.broke(error)
+        self._end()
+        writer.send((self.passed, self.failed, self.skipped, self._failed_independent))
+
+    def _await_children(self, most):
+        while len(self._children) > most:
+            for reader in multiprocessing.connection.wait(list(self._children)):
+                process, title = self._children.pop(reader)
+                process.join()
+                try:
+                    passed, failed, skipped, names = reader.recv()
+                except EOFError:
+                    self.broke(AssertionError(f"the process of {title} ended with {process.exitcode}"))
+                else:
+                    self.passed += passed
+                    self.failed += failed
+                    self.skipped += skipped
+                    self._failed_independent += names
+                reader.close()
 
 
 class TemporaryDirectory:
     """As tempfile's, but kept (and named) when GYRE_KEEP is set."""
 
     def __enter__(self):
-        self.path = tempfile.mkdtemp(prefix="gyre-")
+        self.path = os.path.realpath(tempfile.mkdtemp(prefix="gyre-"))
         return self.path
 
     def __exit__(self, *_):

@@ -7,6 +7,9 @@
 --quick writes 50,000 messages where the full run writes 1,000,000. --only keeps the tests whose
 name contains TEXT. --bootstrap tests a fresh broker that is there already (an Apache Kafka, to know
 that the tests themselves are right). Prints one line PASS, FAIL or SKIP a test.
+
+Flags do not reach the cases that start servers of their own. A run with flags therefore leaves those
+cases out, unless --only or GYRE_CASE names them or gyred has a sanitizer.
 """
 import argparse
 import os
@@ -38,12 +41,13 @@ import tail_consumers
 import takeover
 import topic_settings
 import write_ahead_log
-from harness import Gyred, Runner, TemporaryDirectory, check_equal
+from harness import IS_SANITIZED, Gyred, Runner, TemporaryDirectory, check_equal
 
-WITH_THEIR_OWN_SERVERS = (startup, server_properties, starting, listening, short_memory, stopping, data_health,
-                          hanging_disk, tail_consumers, topic_settings, alert_rules, takeover, standby, released_state,
-                          compacted_topics, newest_versions, setting_checks, slow_peers, crowds, full_disks,
-                          memory_limit)
+# The long cases come first, so that no case runs alone at the end.
+WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_disks, short_memory, startup,
+                          server_properties, starting, listening, stopping, data_health, tail_consumers,
+                          topic_settings, alert_rules, takeover, standby, released_state, compacted_topics,
+                          newest_versions, setting_checks)
 
 
 def run_clients(runner, port, scale, scratch):
@@ -63,6 +67,21 @@ def run_restart(runner, server, scale, scratch):
     runner.run("clients/topics_configs_and_records_survive_a_restart", restart)
 
 
+def run_on_one_server(runner, binary, flags, scale, scratch):
+    with Gyred(binary, os.path.join(scratch, "data"), flags) as server:
+        run_clients(runner, server.port, scale, scratch)
+        with runner.dependent_cases():
+            run_restart(runner, server, scale, scratch)
+            bad_input.run_all(runner, server.port, server)
+
+            def ends_well():
+                check_equal(server.process.poll(), None, "exit code before it was asked to end")
+                check_equal(server.stop(), 0, "exit code")
+            runner.run("clients/the_server_ends_with_zero_after_all_that", ends_well)
+        if runner.failed:
+            print("---- end of gyred's stderr\n%s\n----" % server.stderr()[-4000:])
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -75,36 +94,23 @@ def main():
     runner = Runner("interop")
     runner.only = options.only
 
-    with TemporaryDirectory() as scratch:
-        if options.bootstrap:
+    if options.bootstrap:
+        with TemporaryDirectory() as scratch:
             run_clients(runner, options.bootstrap, scale, scratch)
             bad_input.run_all(runner, options.bootstrap, None)
-            return runner.finish()
-        if not options.gyred:
-            parser.error("name the gyred to test")
+        return runner.finish()
+    if not options.gyred:
+        parser.error("name the gyred to test")
+    runner.start_series(run_on_one_server, options.gyred, flags, scale)
+    with runner.dependent_cases():
+        runner.start_series(live_flags.run_all, options.gyred, flags)
+        runner.start_series(admin_pages.run_all, options.gyred, flags)
+    if not flags or runner.is_choosing() or IS_SANITIZED:
         for module in WITH_THEIR_OWN_SERVERS:
             for test in module.ALL:
-                runner.run(module.__name__ + "/" + test.__name__, test, options.gyred, scratch)
-        write_ahead_log.run_all(runner, options.gyred, scratch)
-        try:
-            with runner.dependent_cases():
-                admin_pages.run_all(runner, options.gyred, scratch, flags)
-                live_flags.run_all(runner, options.gyred, scratch, flags)
-            with Gyred(options.gyred, os.path.join(scratch, "data"), flags) as server:
-                run_clients(runner, server.port, scale, scratch)
-                with runner.dependent_cases():
-                    run_restart(runner, server, scale, scratch)
-                    bad_input.run_all(runner, server.port, server)
-
-                    def ends_well():
-                        check_equal(server.process.poll(), None, "exit code before it was asked to end")
-                        check_equal(server.stop(), 0, "exit code")
-                    runner.run("clients/the_server_ends_with_zero_after_all_that", ends_well)
-                if runner.failed:
-                    print("---- end of gyred's stderr\n%s\n----" % server.stderr()[-4000:])
-        except AssertionError as error:
-            runner.broke(error)
-        return runner.finish()
+                runner.start(module.__name__ + "/" + test.__name__, test, options.gyred)
+        write_ahead_log.start_all(runner, options.gyred)
+    return runner.finish()
 
 
 if __name__ == "__main__":

@@ -1,4 +1,7 @@
-"""A gyred with a small memory limit, inside a cgroup where the machine allows one."""
+"""A gyred with a small memory limit, inside a cgroup where the machine allows one.
+
+A sanitizer's own memory exceeds the limit, so a sanitized gyred gets no cgroup, and its size is not judged.
+"""
 import contextlib
 import itertools
 import os
@@ -6,7 +9,7 @@ import re
 import shlex
 from pathlib import Path
 
-from harness import Gyred, check
+from harness import IS_SANITIZED, Gyred, check
 
 MIB = 1 << 20
 LIMIT_BYTES = 128 * MIB
@@ -38,7 +41,7 @@ class LimitedGyred(Gyred):
     def __init__(self, binary, directory, flags=()):
         super().__init__(binary, directory, [f"--memory_limit_bytes={LIMIT_BYTES}",
                                              "--socket_request_max_bytes=8500000", *flags], start_timeout=120)
-        self.cgroup = make_cgroup()
+        self.cgroup = None if IS_SANITIZED else make_cgroup()
         if self.cgroup:
             script = Path(directory + ".sh")
             script.write_text(f"#!/bin/sh\necho $$ >{shlex.quote(str(self.cgroup))}/cgroup.procs || exit\n"
@@ -65,5 +68,6 @@ class LimitedGyred(Gyred):
 
     def check_peak(self, what):
         peak = self.status_bytes("VmHWM")
-        check(peak <= LIMIT_BYTES, f"gyred took {peak // MIB} MiB of {LIMIT_BYTES // MIB} after {what}")
+        check(IS_SANITIZED or peak <= LIMIT_BYTES,
+              f"gyred took {peak // MIB} MiB of {LIMIT_BYTES // MIB} after {what}")
         return f"{peak // MIB} MiB at most" + ("" if self.cgroup else ", without a cgroup")

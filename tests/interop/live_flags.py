@@ -438,7 +438,7 @@ def each_live_flag_refuses_what_is_bad(server):
         check_equal(value_of(server, flag), before, flag)
 
 
-def run_all(runner, binary, scratch, flags):
+def run_all(runner, binary, flags, scratch):
     with AdminGyred(binary, os.path.join(scratch, "live"),
                     FLAGS + list(flags) + ["--admin_listener=127.0.0.1:0"]) as server:
         for test in [each_live_flag_has_a_test, each_live_flag_refuses_what_is_bad] + OF_A_RUNNING_SERVER:

@@ -19,8 +19,10 @@ import sys
 import threading
 import time
 
-from brokers import fixed_port
-from harness import Gyred, Runner, Skip, TemporaryDirectory, check, check_equal
+import kafka_wire as wire
+from brokers import fixed_listener, fixed_port
+from calls import wait_until
+from harness import Gyred, Runner, Skip, check, check_equal
 
 SHORT = ["--duration=1s", "--warmup=200ms", "--progress=off"]
 
@@ -65,6 +67,15 @@ def no_loss(part):
     check(checks["done"] and checks["checked"] > 0, "nothing was checked")
     for what in ("lost", "duplicated", "reordered", "corrupted"):
         check_equal(checks[what], 0, what)
+
+
+def await_records(server, process, count):
+    """Waits until the broker holds so many records, in whatever topics, or the load has ended."""
+    with wire.Connection(server.port) as connection:
+        def stored():
+            return sum(max(0, connection.list_offset(topic, partition, -1)[2])
+                       for topic, (_, partitions) in connection.metadata(None).items() for partition in partitions)
+        wait_until(lambda: process.poll() is not None or stored() >= count, "%d records" % count, pause=0.02)
 
 
 # ---- against a gyred --------------------------------------------------------------------------
@@ -250,7 +261,7 @@ def a_killed_broker_that_returns_loses_nothing(load, server, *flags):
                      "--min_rate_percent=0", "--json=" + path, *flags),
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     try:
-        time.sleep(1.2)
+        await_records(server, process, 800)
         check_equal(process.poll(), None, "exit code before the kill")
         server.kill()
         time.sleep(0.2)
@@ -280,7 +291,7 @@ def a_broker_that_stays_away_is_not_waited_for(load, server):
                      "--drain=1s", "--timeout=2s", "--progress=off"),
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     try:
-        time.sleep(1)
+        await_records(server, process, 200)
         server.kill()
         out = process.communicate(timeout=60)[0].decode()
     finally:
@@ -291,13 +302,13 @@ def a_broker_that_stays_away_is_not_waited_for(load, server):
 
 
 def an_interrupted_run_prints_what_it_has(load, server):
-    for sign in (signal.SIGINT, signal.SIGTERM):
+    for sign, stored_count in (signal.SIGINT, 300), (signal.SIGTERM, 900):
         process = subprocess.Popen(
             load.command(server.port, "--workload=end-to-end", "--topic=interrupted", "--rate=300", "--warmup=100ms",
                          "--duration=1h", "--progress=off"),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         try:
-            time.sleep(1.5)
+            await_records(server, process, stored_count)
             process.send_signal(sign)
             out = process.communicate(timeout=30)[0].decode()
         finally:
@@ -348,6 +359,16 @@ ALL = [produces, each_codec_end_to_end, the_everyday_load_has_both_latencies, a_
        what_cannot_run_ends_with_two, help_teaches]
 
 
+def run_case(test, options, flags, scratch):
+    # A restarted broker must be found where it was.
+    with Gyred(options.gyred, os.path.join(scratch, "data"), [fixed_listener(), *flags]) as server:
+        try:
+            return test(Load(options.gyre_load, scratch), server)
+        except AssertionError:
+            print("---- end of gyred's stderr\n%s\n----" % server.stderr()[-2000:])
+            raise
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -357,15 +378,8 @@ def main():
     options, flags = parser.parse_known_args()
     runner = Runner("load")
     runner.only = options.only
-    with TemporaryDirectory() as scratch:
-        load = Load(options.gyre_load, scratch)
-        with Gyred(options.gyred, os.path.join(scratch, "data"), flags) as server:
-            # Restarted, it must be found where it was.
-            server.flags.append("--listeners=PLAINTEXT://127.0.0.1:%d" % server.port)
-            for test in ALL:
-                runner.run("load/" + test.__name__, test, load, server)
-            if runner.failed:
-                print("---- end of gyred's stderr\n%s\n----" % server.stderr()[-2000:])
+    for test in ALL:
+        runner.start("load/" + test.__name__, run_case, test, options, flags)
     return runner.finish()
 
 

@@ -34,15 +34,22 @@ def dump(tool, *arguments):
     return out
 
 
+def dump_each(tool, paths, *flags):
+    """The tool's output for each file. One run reads all files, because a JVM starts slowly."""
+    _, *parts = re.split(r"(?m)^Dumping (.*)\n", dump(tool, "--files", ",".join(paths), *flags))
+    check_equal(parts[::2], paths, "the files that were read")
+    return parts[1::2]
+
+
 def segments_are_read(tool, topic_directory, records=None):
     total = 0
     logs = sorted(glob.glob(os.path.join(topic_directory, "*.log")))
     check(logs, "no segment in " + topic_directory)
-    for path in logs:
+    outputs = [dump_each(tool, logs, flag) for flag in ("--print-data-log", "--deep-iteration")]
+    for path, *dumps in zip(logs, *outputs, strict=True):
         with open(path, "rb") as file:
             batches = list(wire.split_batches(file.read()))
-        for flags in (["--print-data-log"], ["--deep-iteration"]):
-            out = dump(tool, "--files", path, *flags)
+        for out in dumps:
             check_equal(len(re.findall(r"(?m)^baseOffset: .*isvalid: true", out)), len(batches), "valid batches")
             check_equal(len(re.findall(r"(?m)^\| offset: ", out)), sum(b.count for b in batches), "records")
         total += sum(b.count for b in batches)
@@ -53,15 +60,12 @@ def segments_are_read(tool, topic_directory, records=None):
 
 
 def indexes_are_read(tool, topic_directory, entries_wanted):
-    entries = 0
     indexes = sorted(glob.glob(os.path.join(topic_directory, "*.index")))
     check(indexes, "no index in " + topic_directory)
-    for path in indexes:
-        out = dump(tool, "--files", path, "--index-sanity-check")
+    for path, out in zip(indexes, dump_each(tool, indexes, "--index-sanity-check"), strict=True):
         check("passed sanity check" in out, "sanity check of %s: %s" % (path, out[-200:]))
-        out = dump(tool, "--files", path)
-        entries += len(re.findall(r"(?m)^offset: \d+ position: \d+", out))
-        dump(tool, "--files", path, "--verify-index-only")
+    entries = len(re.findall(r"(?m)^offset: \d+ position: \d+", "".join(dump_each(tool, indexes))))
+    dump_each(tool, indexes, "--verify-index-only")
     check(entries >= entries_wanted, "%d index entries, %d wanted" % (entries, entries_wanted))
     return "%d indexes, %d entries" % (len(indexes), entries)
 

@@ -18,7 +18,7 @@ import calls
 import kafka_wire as wire
 import log_tool_wal
 from clients import CODECS, kcat
-from harness import Gyred, Runner, TemporaryDirectory, check, check_equal, run_command
+from harness import Gyred, Runner, check, check_equal, run_command
 from installed import kafka_tools
 from log_tool_calls import run
 from messages import Client
@@ -177,11 +177,8 @@ def main():
     programs = parser.parse_args()
     runner = Runner("log_tool")
     runner.only = programs.only
-    with TemporaryDirectory() as scratch:
-        for test in ALL + log_tool_wal.ALL + backup.ALL:
-            home = Path(scratch, test.__name__).resolve()
-            home.mkdir()
-            runner.run("log_tool/" + test.__name__, test, programs, home)
+    for test in ALL + log_tool_wal.ALL + backup.ALL:
+        runner.start("log_tool/" + test.__name__, lambda case, home: case(programs, Path(home)), test)
     return runner.finish()
 
 

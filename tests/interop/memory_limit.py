@@ -7,7 +7,7 @@ import struct
 
 import calls
 import kafka_wire as wire
-from harness import Gyred, Skip, check, check_equal
+from harness import IS_SANITIZED, Gyred, Skip, check, check_equal, skip_if_sanitized
 from limited import MIB, LimitedGyred
 from messages import Client, Codec, schemas
 
@@ -91,6 +91,7 @@ def served_arrays(port):
 
 
 def every_array_of_every_api_is_bounded(binary, scratch):
+    skip_if_sanitized("a sanitizer's own memory hides the resident size")
     with LimitedGyred(binary, os.path.join(scratch, "items"), ["--auto_create_topics_enable=false"]) as server:
         with Client(server.port) as client:
             calls.create_topic(client, TOPIC)
@@ -162,10 +163,11 @@ def idle_long_polls_do_not_hold_up_a_busy_consumer(binary, scratch):
         calls.create_topic(busy, TOPIC)
         check_equal(busy.produce(TOPIC, 0, wire.batch([(None, b"v")]))[0], 0, "the produce")
         calls.create_topic(busy, "idle")
+        large_fetch = Codec("FetchRequest", 4).encode(dict(topics=wanted("idle")))
         for _ in range(300):
             # The large answer makes the connection's next request reserve room for another.
             idle = stack.enter_context(Client(server.port))
-            idle.call("Fetch", 4, topics=wanted("idle"))
+            idle.request(wire.FETCH, 4, large_fetch)
             idle.begin("Fetch", 4, max_wait_ms=600_000, min_bytes=1,
                        topics=[dict(topic="idle", partitions=[dict(partition_max_bytes=MIB)])])
         for _ in range(2):
@@ -208,7 +210,7 @@ def decompression_is_bounded(binary, scratch):
         errors = at_once(24, lambda n: produce_errors(server.port, [bomb if n % 2 else honest])[0])
         note = server.check_peak("frames that announce 128 MiB")
         check_equal(errors, [0, wire.MESSAGE_TOO_LARGE] * 12, "the errors")
-        check(server.status_bytes("RssAnon") < idle_bytes + 16 * MIB, "the idle broker keeps windows")
+        check(IS_SANITIZED or server.status_bytes("RssAnon") < idle_bytes + 16 * MIB, "the idle broker keeps windows")
         errors = produce_errors(server.port, [zstd_batch(100 * MIB, window_log=17)] * 20)
         check_equal(errors, [0] + [wire.MESSAGE_TOO_LARGE] * 19, "the errors of one request that expands to 2 GB")
         return note
@@ -279,6 +281,7 @@ def a_directory_with_more_groups_than_memory_starts(binary, scratch):
         left.difference_update(listed)
         return not (left or listed or answer["error_code"])
 
+    skip_if_sanitized("a sanitizer's own memory exceeds the cgroup's limit")
     directory, left = os.path.join(scratch, "many-groups"), {f"g{n}" for n in range(1_400)}
     with LimitedGyred(binary, directory) as server:
         if not server.cgroup:

@@ -24,6 +24,9 @@ def schemas():
     return {message.name: message for path in paths for message in protogen.Parser(path).parse().messages}
 
 
+schemas()  # The processes of a Runner's cases inherit the result.
+
+
 def default_of(field):
     if field.default is not None:
         words = {"null": None, "true": True, "false": False}
@@ -41,6 +44,7 @@ class Codec:
     def __init__(self, name, version):
         self.message, self.version = schemas()[name], version
         self.flexible = version >= self.message.flexible
+        self._fields_by_layout = {}
 
     def encode(self, values):
         return self._write_struct(self.message.root, values)
@@ -53,8 +57,11 @@ class Codec:
 
     def _fields(self, layout):
         """The version's plain fields in order, and its tagged fields by tag."""
-        fields = [field for field in layout.fields if field.lo <= self.version <= field.hi]
-        return [f for f in fields if f.tag is None], {f.tag: f for f in fields if f.tag is not None}
+        if layout.name not in self._fields_by_layout:
+            fields = [field for field in layout.fields if field.lo <= self.version <= field.hi]
+            self._fields_by_layout[layout.name] = ([f for f in fields if f.tag is None],
+                                                   {f.tag: f for f in fields if f.tag is not None})
+        return self._fields_by_layout[layout.name]
 
     def _nullable(self, field):
         return field.null is not None and field.null[0] <= self.version <= field.null[1]

@@ -121,8 +121,8 @@ def a_successor_killed_at_any_moment(binary, scratch):
 
 
 def a_successor_that_gives_up_leaves_the_service_up(binary, scratch):
-    with Succession(binary, os.path.join(scratch, "gives-up"), ["--drain_timeout_ms=1000"]) as both:
-        both.successor.flags.append("--takeover_timeout_ms=1100")
+    with Succession(binary, os.path.join(scratch, "gives-up"), ["--drain_timeout_ms=5000"]) as both:
+        both.successor.flags.append("--takeover_timeout_ms=5100")
         both.commit()
         both.server.process.send_signal(signal.SIGSTOP)
         check_equal(both.successor.process.wait(PATIENCE_SECONDS), 1, "exit code of the successor")

@@ -7,6 +7,7 @@ import threading
 import time
 
 import kafka_wire
+from brokers import fixed_port
 from harness import Gyred, Skip, Trickle, check, check_equal, run_command
 from startup import refused
 
@@ -192,10 +193,10 @@ def a_hung_process_is_left_as_it_is(binary, scratch):
 
 
 def one_that_does_not_end_is_named(binary, scratch):
-    with Gyred(binary, os.path.join(scratch, "slow"), ["--drain_timeout_ms=1400"]) as server:
+    with Gyred(binary, os.path.join(scratch, "slow"), ["--drain_timeout_ms=5000"]) as server:
         wait_for_file(takeover_socket(server.directory))
         with Trickle(server.port):
-            successor = Gyred(binary, server.directory, ["--takeover", "--takeover_timeout_ms=1500"])
+            successor = Gyred(binary, server.directory, ["--takeover", "--takeover_timeout_ms=5100"])
             try:
                 successor.launch()
                 deadline = time.monotonic() + 20
@@ -295,12 +296,6 @@ def serves_on(server, binary, arguments, mention):
     return line
 
 
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
 def what_cannot_serve_takes_nothing_over(binary, scratch):
     directory = os.path.join(scratch, "cannot")
     with Gyred(binary, directory) as server:
@@ -322,7 +317,7 @@ def what_cannot_serve_takes_nothing_over(binary, scratch):
                     ([same, "--admin_listener=127.0.0.1:%d" % busy], r"%d.*in use" % busy),
                     ([same, "--admin_listener=127.0.0.1:%d" % server.port], r"admin_listener.*address"),
                     ([same + ",B://127.0.0.1:%d" % busy], r"%d.*in use" % busy),
-                    ([same + ",B://1.2.3.4:%d" % free_port()], r"no such address")):
+                    ([same + ",B://1.2.3.4:%d" % fixed_port()], r"no such address")):
                 serves_on(server, binary, arguments, mention)
         check_equal(server.stop(), 0, "exit code")
         # Nor do they cost the next start a recovery.
@@ -333,13 +328,13 @@ def what_cannot_serve_takes_nothing_over(binary, scratch):
 
 def a_socket_without_a_taker_is_not_taken_over(binary, scratch):
     directory = os.path.join(scratch, "taker")
-    admin = "--admin_listener=127.0.0.1:%d" % free_port()
+    admin = "--admin_listener=127.0.0.1:%d" % fixed_port()
     both = "--listeners=PLAINTEXT://127.0.0.1:0,OTHER://127.0.0.1:0"
     with Gyred(binary, directory, [both, admin]) as server:
         wait_for_file(takeover_socket(directory))
         same = "--listeners=PLAINTEXT://127.0.0.1:%d" % server.port
         serves_on(server, binary, [same, admin], r"OTHER://127.0.0.1:\d+.*--listeners=PLAINTEXT.*stop process")
-        elsewhere = "--listeners=PLAINTEXT://127.0.0.1:%d,OTHER://127.0.0.1:0" % free_port()
+        elsewhere = "--listeners=PLAINTEXT://127.0.0.1:%d,OTHER://127.0.0.1:0" % fixed_port()
         line = serves_on(server, binary, [elsewhere, admin], r"PLAINTEXT://127.0.0.1:%d" % server.port)
         serves_on(server, binary, [both], r"ADMIN://127.0.0.1:\d+.*no --admin_listener")
         check_equal(server.stop(), 0, "exit code")

@@ -221,8 +221,6 @@ ALL = [
 ]
 
 
-def run_all(runner, binary, scratch):
+def start_all(runner, binary):
     for test in ALL:
-        home = Path(scratch, test.__name__[:40]).resolve()
-        home.mkdir()
-        runner.run("write_ahead_log/" + test.__name__, test, binary, home)
+        runner.start("write_ahead_log/" + test.__name__, lambda case, home: case(binary, Path(home)), test)

@@ -1,5 +1,4 @@
 """Headless Chromium, driven by its DevTools protocol over a pair of pipes."""
-import atexit
 import base64
 import contextlib
 import functools
@@ -53,7 +52,6 @@ class Chromium:
             ["sh", "-c", 'exec "$@" 3<&0 4>&1 </dev/null >/dev/null 2>&1', "sh", program, *flags, "about:blank"],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, start_new_session=True)
         self.unread, self.last_id, self.events = b"", 0, []
-        atexit.register(self.close)
 
     def close(self):
         os.killpg(self.process.pid, signal.SIGKILL)
@@ -119,9 +117,18 @@ class Tab:
         check_equal(len(backgrounds), 2, "backgrounds for light and dark")
 
 
+_browsers = contextlib.ExitStack()
+
+
 @functools.cache
 def shared_tab():
-    return Tab(Chromium())
+    browser = Chromium()
+    _browsers.callback(browser.close)
+    return Tab(browser)
+
+
+def close_shared_tab():
+    _browsers.close()
 
 
 @contextlib.contextmanager

@@ -9,7 +9,7 @@ from pathlib import Path
 import kafka
 import kafka_wire as wire
 from calls import create_topic, end_offsets, stored_values, succeeded, wait_until
-from harness import check, check_equal
+from harness import IS_SANITIZED, check, check_equal
 from messages import Client
 
 from secured.harness import check_in, write_secret
@@ -265,7 +265,7 @@ def strangers_get_little_memory_and_time(site):
                 stranger.send_raw(wire.int32(500_000) + bytes(10))
         wait_until(lambda: sizes.append(gyred.resident_bytes()) or strangers[-1].closed_within(0.1), "the deadline")
         check(all(stranger.closed_within(60) for stranger in strangers), "every stranger is disconnected")
-        check(max(sizes) - sizes[0] < len(strangers) * 100_000, f"the memory grew: {sizes}")
+        check(IS_SANITIZED or max(sizes) - sizes[0] < len(strangers) * 100_000, f"the memory grew: {sizes}")
 
 
 def a_jaas_file_must_be_private(site):
