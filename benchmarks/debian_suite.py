@@ -115,9 +115,10 @@ def cpu_us(pid):
     return time.clock_gettime_ns((~pid << 3) | 2) / 1e3
 
 
-def wrk(suite, program, server, name, size, scheme="http"):
+def wrk(suite, program, server, name, size, scheme="http", seconds=None):
     """One run of wrk; what the load clients print."""
-    command = [program, "-t1", "-c%d" % CONNECTIONS, "-d%ds" % max(1, round(suite.seconds(2.0))), "-s",
+    seconds = seconds or max(1, round(suite.seconds(2.0)))
+    command = [program, "-t1", "-c%d" % CONNECTIONS, "-d%ds" % seconds, "--timeout=60s", "-s",
                os.path.join(HERE, "macro/wrk.lua"), "%s://127.0.0.1:%d/%s" % (scheme, server.port, name)]
     before = cpu_us(server.pid)
     result = subprocess.run(pinned(CLIENT_CORE, command), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
@@ -127,6 +128,8 @@ def wrk(suite, program, server, name, size, scheme="http"):
     if result.returncode != 0 or not said.endswith("}"):
         raise RuntimeError("wrk: %s" % said)
     figures = json.loads(said.splitlines()[-1])
+    if not figures["errors"] and not figures["operations"] and seconds < 30:  # Busy cores finished no answer yet.
+        return wrk(suite, program, server, name, size, scheme, 2 * seconds)
     if figures["errors"] or not figures["operations"] or figures["bytes"] < figures["operations"] * size:
         raise RuntimeError("wrk on %s: errors or short answers: %s" % (server.name, figures))
     figures["server_cpu_us"] = after - before

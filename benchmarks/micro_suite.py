@@ -39,12 +39,14 @@ def queue(suite):
 
 def timers(suite):
     """Is the timing wheel faster than a std::set of deadlines with 1,000,000 timeouts pending?"""
+    pending = 1000 if suite.options.smoke else 1_000_000  # Each calibration run fills the set anew, for seconds.
     for what, name, target in (("add and cancel", "AddCancel", 5.0), ("expire", "Expire", 2.0)):
-        run = lambda kind, name=name: 1e3 / one(suite, "timing_wheel_benchmark", "BM_%s%s/1000000" % (kind, name),
-                                                core=CLIENT_CORE)["cpu_ns"]
-        got = suite.rounds({kind: lambda kind=kind: run(kind) for kind in ("Wheel", "Set")})
+        def run(kind, name=name):
+            return 1e3 / one(suite, "timing_wheel_benchmark", f"BM_{kind}{name}/{pending}", core=CLIENT_CORE)["cpu_ns"]
+
+        got = suite.rounds({kind: lambda kind=kind, run=run: run(kind) for kind in ("Wheel", "Set")})
         unit = "M pairs/s" if name == "AddCancel" else "M steps of 1 ms/s, each expiring and adding 33"
-        suite.add("timing wheel, 1,000,000 pending: %s" % what, unit, got["Wheel"], got["Set"], target, False,
+        suite.add(f"timing wheel, {pending:,} pending: {what}", unit, got["Wheel"], got["Set"], target, False,
                   "std::set of deadlines")
 
 

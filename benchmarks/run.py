@@ -88,6 +88,7 @@ def parse(arguments):
 def run_benchmark(suite, name):
     """Returns False if the benchmark failed."""
     before, began, succeeded = len(suite.rows), time.monotonic(), True
+    began_cpu = sum(os.times()[:4])
     print("\n%s: %s" % (name, question(BENCHMARKS[name])), flush=True)
     try:
         BENCHMARKS[name](suite)
@@ -100,7 +101,7 @@ def run_benchmark(suite, name):
     for row in suite.rows[before:]:
         row["benchmark"] = name
         row["question"] = question(BENCHMARKS[name])
-    print("(%.1f s)" % (time.monotonic() - began), flush=True)
+    print("(%.1f s, %.1f s of CPU)" % (time.monotonic() - began, sum(os.times()[:4]) - began_cpu), flush=True)
     return succeeded
 
 
