@@ -59,20 +59,21 @@ def prepare(root):
         return
     check(not root.exists() or not any(root.iterdir()), f"{root} is neither empty nor a prepared root: remove it")
     suite, source = configured_source()
-    run([*PRIVATE_MOUNTS, "debootstrap", "--variant=minbase", "--include=systemd,dbus,sudo", suite, root, source])
     proxies = run(["apt-config", "dump", "Acquire::http::Proxy", "Acquire::https::Proxy"])
+    apt_options = proxies + ('APT::Get::Assume-Yes "true"; APT::Install-Recommends "false";\n'
+                             'APT::Keep-Downloaded-Packages "true"; Dpkg::Use-Pty "false";\n'
+                             'Acquire::Languages "none"; Acquire::Retries "3";\n')
+    # The root keeps these options, and the lists of packages.
+    run([*PRIVATE_MOUNTS, "mmdebstrap", "--mode=root", "--format=directory", "--variant=minbase",
+         "--include=systemd,dbus,sudo", "--aptopt=" + apt_options, "--dpkgopt=force-unsafe-io",
+         "--skip=cleanup/apt/lists", suite, root, f"deb {source} {suite} main"])
     for path, text in {
-        "etc/apt/apt.conf.d/test": proxies + 'APT::Get::Assume-Yes "true"; APT::Install-Recommends "false";\n'
-                                   'APT::Keep-Downloaded-Packages "true"; Dpkg::Use-Pty "false";\n'
-                                   'Acquire::Languages "none"; Acquire::Retries "3";\n',
-        "etc/dpkg/dpkg.cfg.d/test": "force-unsafe-io\n",
         "etc/hostname": "localhost\n",
         "etc/hosts": "127.0.0.1 localhost\n",
         "etc/sudoers.d/test": f"{USER} ALL=(ALL) NOPASSWD: ALL\n",
     }.items():
         (root / path).write_text(text)
-    run_unbooted(root, f"useradd --create-home {USER}; apt-get clean; apt-get update;"
-                       "systemctl mask timers.target console-getty.service")
+    run_unbooted(root, f"useradd --create-home {USER}; systemctl mask timers.target console-getty.service")
     (root / PREPARED).touch()
 
 
@@ -100,10 +101,9 @@ def child_cgroups():
 
 
 class Machine:
-    """A copy of a prepared root. Commands run within `with machine.booted()`."""
+    """A prepared root, which the commands change. Commands run within `with machine.booted()`."""
 
-    def __init__(self, prepared, root):
-        run(["cp", "-a", "--reflink=auto", prepared, root])
+    def __init__(self, root):
         shutil.copy("/etc/resolv.conf", root / "etc")
         self.root = root
         self._init = None

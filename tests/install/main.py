@@ -44,12 +44,14 @@ def main():
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # A timeout cleans up, too.
     runner = Runner("install")
     with TemporaryDirectory() as scratch:
-        root = arguments.root or Path(scratch, "clean")
+        root = Path(scratch, "server")
         try:
-            prepare(root)
+            prepare(arguments.root or root)
             if not arguments.packages:
                 return 0
-            machine = Machine(root, Path(scratch, "server"))
+            if arguments.root:
+                run(["cp", "-a", "--reflink=auto", arguments.root, root])
+            machine = Machine(root)
             bring_packages(machine, arguments.packages, arguments.previous)
             run_cases(machine, runner)
         except (AssertionError, OSError) as error:
