@@ -171,7 +171,7 @@ def main():
     subject.add_argument("--kafka", action="store_true")
     parser.add_argument("--only")
     options, flags = parser.parse_known_args()
-    runner = Runner("applications", jobs=len(COMMANDS) + 2)
+    runner = Runner("applications", jobs=len(COMMANDS) + 1)
     runner.only = options.only
 
     def new_broker(scratch):

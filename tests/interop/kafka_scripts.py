@@ -27,6 +27,8 @@ class Scripts:
         """Runs a script whose output must hold every pattern, where a space stands for any white space."""
         script, *arguments = command.split()
         bootstrap = ["--bootstrap-server", f"127.0.0.1:{self.broker.port}"]
+        if script == "kafka-consumer-groups.sh":
+            arguments += ["--timeout", "120000"]  # A JVM on busy cores misses the default of 5 s.
         _, out, err = run_command([*self.command(script), *bootstrap, *arguments], ok=not refused)
         text = " ".join((err + out).split())
         # Some scripts end with 0 after an error.

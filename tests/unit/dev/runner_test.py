@@ -10,6 +10,11 @@ import os, signal, sys, time
 from harness import Runner, Skip, check
 runner = Runner("fake")
 
+def is_alone(scratch):
+    os.mkdir("busy")
+    time.sleep(0.05)
+    os.rmdir("busy")
+
 def report(text):
     path = os.environ["ASAN_OPTIONS"].rpartition("log_path=")[2]
     with open(path + ".1", "a") as file:
@@ -40,14 +45,11 @@ for number in range(4):
 """, (4, 0, 0))
 
     def test_one_job_runs_the_cases_in_turn(self):
-        self.run_script("""
-def is_alone(scratch):
-    os.mkdir("busy")
-    time.sleep(0.05)
-    os.rmdir("busy")
-for number in range(3):
-    runner.start(f"case{number}", is_alone)
-""", (3, 0, 0), GYRE_JOBS="1")
+        self.run_script("for name in 'abc': runner.start(name, is_alone)", (3, 0, 0), GYRE_JOBS="1")
+
+    def test_case_that_runs_alone_meets_no_other(self):
+        self.run_script("runner.start('a', is_alone); runner.run_alone('b', is_alone); runner.start('c', is_alone)",
+                        (3, 0, 0))
 
     def test_case_has_its_own_environment_and_directory(self):
         self.run_script("""
