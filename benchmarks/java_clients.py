@@ -15,21 +15,23 @@ from harness import CLIENT_CORE, Suite, Unavailable, pinned
 BENCHMARKS_DIRECTORY = Path(__file__).resolve().parent
 # A heap that grows, or that is touched for the first time, would show in the latencies.
 HEAP = ["-Xms512m", "-Xmx512m", "-XX:+AlwaysPreTouch"]
+QUICK_START = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]  # A smoke run ends before the optimiser pays.
 PATIENCE_SECONDS = 900
 
 
 class JavaClients(contextlib.ExitStack):
     """The JVM starts with the first command, and again after a command that failed."""
 
-    def __init__(self, libraries: Path) -> None:
+    def __init__(self, libraries: Path, options: list[str]) -> None:
         super().__init__()
-        self.libraries = libraries
+        self.libraries, self.options = libraries, options
         self.process: subprocess.Popen[str] | None = None
         self.loaded_seconds = 0.0  # How long this JVM has run the everyday load.
 
     def _start(self) -> subprocess.Popen[str]:
         self.errors = self.enter_context(tempfile.TemporaryFile("w+"))
-        command = ["java", *HEAP, "-cp", f"{self.libraries}/*", f"{BENCHMARKS_DIRECTORY}/macro/JavaClients.java"]
+        command = ["java", *self.options, "-cp", f"{self.libraries}/*",
+                   f"{BENCHMARKS_DIRECTORY}/macro/JavaClients.java"]
         process = self.enter_context(subprocess.Popen(pinned(CLIENT_CORE, command), stdin=subprocess.PIPE,
                                                       stdout=subprocess.PIPE, stderr=self.errors, text=True))
         self.callback(process.kill)
@@ -74,4 +76,5 @@ def find_kafka() -> subprocess.CompletedProcess[str]:
 def java_clients(suite: Suite) -> JavaClients:
     if (found := find_kafka()).returncode != 0:
         raise Unavailable(f"Java's clients are missing: {found.stderr.strip()}")
-    return suite.until_the_end.enter_context(JavaClients(Path(found.stdout.strip()).parent / "libs"))
+    libraries, options = Path(found.stdout.strip()).parent / "libs", QUICK_START if suite.options.smoke else HEAP
+    return suite.until_the_end.enter_context(JavaClients(libraries, options))
