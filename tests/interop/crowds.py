@@ -50,6 +50,7 @@ def produce_at_once(server: Gyred, connect: Callable[[], wire.Connection]) -> No
     together = threading.Barrier(PRODUCERS, timeout=PATIENCE_SECONDS)
 
     def produce(_: int) -> None:
+        os.nice(19)  # Of this thread only. So many threads would leave the broker no share of the cores.
         try:
             together.wait()
             with connect() as producer:
