@@ -12,6 +12,7 @@
         "//:.clang-tidy",
         "//tools/dev:linting",
     ],
+    "runner_test": ["//tests/interop:harness.py"],
     "stages_test": [
         "//tests/interop:harness.py",
         "//tools/dev:stages",
