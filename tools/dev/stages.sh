@@ -21,7 +21,7 @@ begin_stages() {
   set +e  # A failed stage must not end the run.
   last_second=$1
   logs=$(mktemp -d) || exit
-  trap 'rm -rf "$logs"' EXIT
+  trap 'jobs -pr | xargs -r kill; rm -rf "$logs"' EXIT
 }
 
 # stage KIND NAME COMMAND...: runs the command and counts its tests. KIND says how failures run again:
@@ -82,7 +82,8 @@ run_logged() {
   local title=$1 log=$2 code; shift 2
   printf '\n######## %s: %s\n' "$title" "$*"
   if [ "$(type -t "$1")" = file ]; then  # timeout cannot run a function.
-    set -- timeout --kill-after=20 "$((last_second > SECONDS ? last_second - SECONDS : 1))" "$@"
+    # Linux shares the cores among sessions, and each of Bazel's actions has its own session.
+    set -- setsid -w timeout --kill-after=20 "$((last_second > SECONDS ? last_second - SECONDS : 1))" "$@"
   fi
   "$@" 2>&1 | tee "$log"
   code=${PIPESTATUS[0]}

@@ -331,6 +331,7 @@ void MetadataStore::CheckInvariants() const {
   publisher_.CheckInvariants();
   const std::shared_ptr<const MetadataImage>& published = publisher_.image();
   if (published == nullptr) return;
+  journal_->partition().CheckInvariants();
   MutexLock lock(mutex_);
   CHECK_LE(published->offset(), tentative_->offset());
   CHECK_EQ(published->epoch(), epoch_);
