@@ -1,8 +1,16 @@
-"""Hundreds of honest clients under a memory limit of 100 MB, in plain text and through TLS."""
+"""Hundreds of honest clients under a memory limit of 100 MB, in plain text and through TLS.
+
+  crowds.py GYRED
+
+The broker judges a sender's pace by the clock, so the cases of ALONE need cores that nothing else keeps busy.
+This script runs those cases, and interop.py runs the others.
+"""
+import argparse
 import contextlib
 import os
 import socket
 import ssl
+import sys
 import tempfile
 import threading
 from collections.abc import Callable
@@ -12,7 +20,7 @@ from pathlib import Path
 import kafka_wire as wire
 from admin_pages import AdminGyred, ask
 from calls import wait_until
-from harness import Gyred, check, check_equal, skip_if_sanitized
+from harness import Gyred, Runner, TemporaryDirectory, check, check_equal
 from live_flags import metric
 from messages import Client
 from secured.harness import SecuredGyred, Site
@@ -40,7 +48,6 @@ def tls_broker(binary: str, scratch: str) -> tuple[SecuredGyred, Callable[[], wi
 
 def produce_at_once(server: Gyred, connect: Callable[[], wire.Connection]) -> None:
     """All producers connect at the same time, and then send requests of three sizes at the same time."""
-    skip_if_sanitized("the broker judges a sender's pace by the clock, and a sanitizer slows the reading")
     with wire.Connection(server.port) as client:
         client.create_topic("crowd")
         wait_until(lambda: client.produce("crowd", 0, wire.batch([(None, b"")]))[0] == 0, "the topic")
@@ -155,15 +162,28 @@ def added_network_threads_must_fit_the_limit(binary: str, scratch: str) -> None:
         check_equal(ask(server, "PUT", "/flags/num_network_threads", "3")[0], 200, "one more thread")
 
 
-# The broker judges the pace of these crowds by the clock, so no other case may take the cores from them.
 ALONE = [
     many_producers_are_slowed_not_closed,
     a_reader_of_a_large_answer_costs_no_producer_its_connection,
     many_tls_producers_are_slowed_not_closed,
 ]
 ALL = [
-    *ALONE,
     silent_peers_do_not_keep_a_tls_producer_waiting,
     idle_tls_connections_stay_within_the_limit,
     added_network_threads_must_fit_the_limit,
 ]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("gyred")
+    binary = parser.parse_args().gyred
+    runner = Runner("crowds")
+    with TemporaryDirectory() as scratch:
+        for test in ALONE:
+            runner.run("crowds/" + test.__name__, test, binary, scratch)
+    return runner.finish()
+
+
+if __name__ == "__main__":
+    sys.exit(main())

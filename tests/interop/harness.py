@@ -261,13 +261,6 @@ class Runner:
         if self.wants(name):
             self._fork(name, lambda scratch: self.run(name, function, *arguments, scratch))
 
-    def run_alone(self, name, function, *arguments):
-        """As `start`, but no other case of this runner runs at the same time."""
-        if self.wants(name):
-            self._await_children(0)
-            self.start(name, function, *arguments)
-            self._await_children(0)
-
     def start_series(self, function, *arguments):
         """Starts `function(runner, *arguments, scratch)`, which calls `run` for cases that share a server."""
         self._fork(function.__name__, lambda scratch: function(self, *arguments, scratch))

@@ -108,11 +108,8 @@ def main():
     if not flags or runner.is_choosing() or IS_SANITIZED:
         for module in WITH_THEIR_OWN_SERVERS:
             for test in module.ALL:
-                if test not in crowds.ALONE:
-                    runner.start(module.__name__ + "/" + test.__name__, test, options.gyred)
+                runner.start(module.__name__ + "/" + test.__name__, test, options.gyred)
         write_ahead_log.start_all(runner, options.gyred)
-        for test in crowds.ALONE:
-            runner.run_alone("crowds/" + test.__name__, test, options.gyred)
     return runner.finish()
 
 

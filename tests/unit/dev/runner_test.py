@@ -47,10 +47,6 @@ for number in range(4):
     def test_one_job_runs_the_cases_in_turn(self):
         self.run_script("for name in 'abc': runner.start(name, is_alone)", (3, 0, 0), GYRE_JOBS="1")
 
-    def test_case_that_runs_alone_meets_no_other(self):
-        self.run_script("runner.start('a', is_alone); runner.run_alone('b', is_alone); runner.start('c', is_alone)",
-                        (3, 0, 0))
-
     def test_case_has_its_own_environment_and_directory(self):
         self.run_script("""
 def leaves_traces(scratch):
