@@ -13,6 +13,7 @@
         "//tools/dev:linting",
     ],
     "runner_test": ["//tests/interop:harness.py"],
+    "pages_test": ["//tools/dev:linting"],
     "stages_test": [
         "//tests/interop:harness.py",
         "//tools/dev:stages",
