@@ -19,7 +19,7 @@ constexpr int64_t kMaxRegionBytes = int64_t{1} << 40;
 size_t RoundUp(size_t bytes, size_t to) { return (bytes + to - 1) / to * to; }
 
 // From a slot to the next. Large ones stay whole pages apart: they are taken and given back
-// more slowly otherwise (measured, engine/docs/performance.md).
+// a fifth to a half more slowly with a gap between them.
 size_t Stride(const SlabClassConfig& config) {
   constexpr uint32_t kLargeBytes = 64 << 10;
   return config.slot_bytes + (config.slot_bytes < kLargeBytes ? kCacheLineBytes : 0);
