@@ -446,6 +446,7 @@ gyre_cc_test(
 gyre_cc_test(
     name = "small_window_test",
     size = "medium",
+    joined = False,  # It needs the kernel's tcp_info, which clashes with the C library's.
     deps = [
         ":network_harness",
         "//engine/base:clock",

@@ -73,7 +73,7 @@ SimServer::SimServer(uint64_t seed, const SimServerOptions& options, const Clock
       channel_(options.queued_max_requests, clock, memory_, options.lanes),
       frame_decoder_(options.processor.connection.socket_request_max_bytes),
       listen_fd_(network.Listen(options.port, options.actors.host)) {
-  listener_.bound = {"SIM", HostText(options.actors.host), options.port};
+  listener_.bound = {"PLAINTEXT", HostText(options.actors.host), options.port};
   listener_.advertised_host = listener_.bound.host;
   listener_.advertised_port = options.port;
   listener_.frame_decoder = &frame_decoder_;

@@ -39,7 +39,7 @@ COPTS = [
     ],
 })
 
-# These tests run little and compile long, so they are not optimised.
+# These tests, and proto's tables for tests, run little and compile long, so they are not optimised.
 _UNOPTIMISED = ("tests/unit", "tests/integration", "tests/stress", "tests/crash", "tests/compat")
 
 # Optimising instrumented code takes longer than the tests spend in these folders.
@@ -62,8 +62,9 @@ def _compile(rule, copts, deps, **kwargs):
         rule(copts = _DEPENDENCY_COPTS + copts, deps = deps, **kwargs)
         return
     package = native.package_name()
-    usual = _options(package.startswith(_UNOPTIMISED), copts)
-    sanitized = _options(package.startswith(_UNOPTIMISED + _UNOPTIMISED_UNDER_SANITIZERS), copts)
+    is_unoptimised = package.startswith(_UNOPTIMISED) or (package == "proto" and kwargs.get("testonly"))
+    usual = _options(is_unoptimised, copts)
+    sanitized = _options(is_unoptimised or package.startswith(_UNOPTIMISED_UNDER_SANITIZERS), copts)
     precompiled = {
         "//tools/bazel:precompile": usual,
         "//tools/bazel:precompile_asan": sanitized,
