@@ -256,7 +256,9 @@ absl::StatusOr<RunResult> Conductor::Run() {
   }
   if (!opened.ok() && !absl::IsCancelled(opened)) return opened;
   if (!metrics_url.empty()) {
-    absl::StatusOr<MetricValues> after = FetchMetrics(metrics_url, interrupted_);
+    // An interrupted run reports its metrics too. The download's own time limit bounds the wait.
+    const std::atomic<bool> never{false};
+    absl::StatusOr<MetricValues> after = FetchMetrics(metrics_url, never);
     if (after.ok()) {
       result.metrics_after = *std::move(after);
     } else {

@@ -145,6 +145,24 @@ def a_metrics_page_is_read_over_https(site):
         check_refused("HTTP status 404", trusting)
         with_password = "--metrics_url=" + page.url.replace("//", "//me:secret@")
         check_refused("may not hold a password", [*trusting, with_password])
+        check_refused("is not http://", [*trusting, with_password.replace("//", "///")])
+        check_refused("is not http://", [*trusting, "--metrics_url=http://127.0.0.1:%d?x=1" % broker.port])
+
+
+def an_interrupted_run_reads_the_metrics_page_again(site):
+    with Gyred(str(site.binary), str(site.home / "data"), site.flags) as broker, \
+            key_server(site.server, (200, "up 1\n")) as page:
+        arguments = command(site, broker.port, "connect", "--rate=50", "--duration=1h", "--metrics_url=" + page.url)
+        with subprocess.Popen(["env", "SSL_CERT_FILE=" + site.ca.certificate, *arguments, "--progress=on"],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as run:
+            try:
+                wait_until(lambda: page.request_count == 1, "the first request for the page")
+                run.stdout.readline()  # The first line of progress.
+                run.send_signal(signal.SIGINT)
+                output = run.communicate(timeout=60)[0]
+            finally:
+                run.kill()
+        check(page.request_count == 2 and "gone after the run" not in output, output[-400:])
 
 
 def a_silent_handshake_ends_at_the_timeout(site):

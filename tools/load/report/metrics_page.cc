@@ -18,11 +18,14 @@ absl::StatusOr<MetricValues> FetchMetrics(const std::string& url,
                                           const std::atomic<bool>& interrupted) {
   constexpr size_t kMaxPageBytes = 32 << 20;
   absl::string_view rest = url;
-  if (!absl::ConsumePrefix(&rest, "http://") && !absl::ConsumePrefix(&rest, "https://")) {
+  const bool is_http =
+      absl::ConsumePrefix(&rest, "http://") || absl::ConsumePrefix(&rest, "https://");
+  const absl::string_view authority = rest.substr(0, rest.find('/'));
+  if (!is_http || authority.empty() || authority.find_first_of("?#") != authority.npos) {
     return absl::InvalidArgumentError(
         absl::StrCat("\"", url, "\" is not http://HOST:PORT/PATH or https://HOST:PORT/PATH"));
   }
-  if (absl::StrContains(rest.substr(0, rest.find('/')), '@')) {
+  if (absl::StrContains(authority, '@')) {
     return absl::InvalidArgumentError("the URL appears in reports, so it may not hold a password");
   }
   if (!CanDownload()) {
