@@ -58,7 +58,11 @@ std::vector<AdminFlag> ServicePages::Flags() {
   if (own_flags_.empty()) return flags;  // A resize may hold the lock for long.
   MutexLock lock(orders_mutex_);
   for (const ServiceFlag& own : own_flags_) {
-    flags.push_back({.name = own.name, .value = own.get(server_), .unit = own.unit, .live = true});
+    flags.push_back({.name = own.name,
+                     .group = version_.program,
+                     .value = own.get(server_),
+                     .unit = own.unit,
+                     .live = true});
   }
   return flags;
 }

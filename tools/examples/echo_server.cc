@@ -57,7 +57,10 @@ absl::Status Configure(gyre::Service& service, gyre::TlsListeners& tls) {
   service.SetFlagDefault("listen", absl::StrCat("127.0.0.1:", FLAGS_port));
   service.SetFlagDefault("network_threads", absl::StrCat(FLAGS_num_network_threads));
   service.SetFlagDefault("handler_threads", absl::StrCat(FLAGS_num_io_threads));
+  service.SetFlagDefault("memory_limit_bytes", "-1");
+  service.SetFlagDefault("drain_timeout_ms", "5000");
   gyre::SocketServerOptions& options = service.options();
+  options.listeners[0].endpoint.listener_name = "ECHO";
   options.processor.connection.socket_request_max_bytes = kMaxFrameBytes;
   options.sockets.congestion_control = FLAGS_socket_congestion_control;
   if (!gyre::ParseDispatch(FLAGS_dispatch, &options.processor.connection.dispatch)) {

@@ -138,7 +138,10 @@ absl::Status Configure(gyre::Service& service, gyre::TlsListeners& tls, FileHand
   GYRE_RETURN_IF_ERROR(handler.Open(FLAGS_directory));
   service.SetFlagDefault("listen", absl::StrCat("127.0.0.1:", FLAGS_port));
   service.SetFlagDefault("network_threads", absl::StrCat(FLAGS_num_network_threads));
+  service.SetFlagDefault("memory_limit_bytes", "-1");
+  service.SetFlagDefault("drain_timeout_ms", "5000");
   gyre::SocketServerOptions& options = service.options();
+  options.listeners[0].endpoint.listener_name = "HTTP";
   options.sockets.congestion_control = FLAGS_socket_congestion_control;
   options.sockets.listen_backlog_size = 1024;
   options.processor.connection.frame_timeout_ms = 10'000;

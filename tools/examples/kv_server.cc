@@ -216,6 +216,7 @@ void Configure(gyre::Service& service, gyre::RequestHandler& control) {
   service.SetFlagDefault("admin_listen", absl::StrCat("127.0.0.1:", FLAGS_admin_port));
   service.SetFlagDefault("network_threads", "1");
   service.SetFlagDefault("memory_limit_bytes", absl::StrCat(256 << 20));
+  service.SetFlagDefault("drain_timeout_ms", "5000");
   gyre::SocketServerOptions& options = service.options();
   options.listeners.resize(2);
   options.listeners[0].endpoint.listener_name = "KV";
