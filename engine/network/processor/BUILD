@@ -476,6 +476,7 @@ gyre_cc_library(
     srcs = ["run_handover.cc"],
     hdrs = ["run_handover.h"],
     deps = [
+        ":connection_driver",
         ":processor_seat",
         "//engine/base:intrusive_list",
         "//engine/network:network_metrics",

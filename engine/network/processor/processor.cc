@@ -29,9 +29,6 @@ ConnectionRequest* AsAnswer(ResponseNode* response) {
 // Whether the connection's step may be left until its next event, which could be far off.
 bool MayWait(const Connection& connection) {
   const ConnectionStep step = connection.Decide();
-  // A reset connection whose parked run has just been handed over ends with the run's response.
-  if (step == ConnectionStep::kShutdown)
-    return connection.peer_finished() && connection.in_flight() > 0;
   // The bound on receiving ahead changes for all connections at once, without their steps.
   return step == ConnectionStep::kNone || step == ConnectionStep::kReceive ||
          step == ConnectionStep::kReceiveDirect || step == ConnectionStep::kCancelReceive;
@@ -63,7 +60,7 @@ Processor::Processor(ProcessorSeat& seat, const ProcessorOptions& options, const
       responder_(*this, turn_, *ring_, table_, options_, limits_, response_memory_, close_log_,
                  shared.request_metrics, metrics_, shared.slab, seat_,
                  shared.handler.connection_notices()),
-      handover_(table_, seat_, channel_, metrics_),
+      handover_(table_, seat_, channel_, metrics_, this),
       dispatcher_(*this, turn_, seat_, options_, limits_, channel_, shared.handler, request_memory_,
                   response_memory_, receiver_, responder_, handover_, close_log_, thread_,
                   metrics_),

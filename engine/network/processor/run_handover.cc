@@ -3,8 +3,8 @@
 namespace gyre {
 
 RunHandover::RunHandover(ConnectionTable& table, ProcessorSeat& seat, RequestChannel& channel,
-                         NetworkMetrics& metrics)
-    : table_(table), seat_(seat), channel_(channel), metrics_(metrics) {}
+                         NetworkMetrics& metrics, ConnectionDriver* driver)
+    : table_(table), seat_(seat), channel_(channel), metrics_(metrics), driver_(driver) {}
 
 void RunHandover::Park(ConnectionSlot& slot, ConnectionRequest* first) {
   metrics_.requests_parked.Increment();
@@ -13,7 +13,7 @@ void RunHandover::Park(ConnectionSlot& slot, ConnectionRequest* first) {
   parked_runs_[first->lane].PushBack(&first->run);
   channel_.WaitForRoom(&seat_, first->lane);
   // Room that came before the FIFO knew of this processor was told to nobody.
-  SendParked(first->lane);
+  SendParked(first->lane, &slot);
 }
 
 ConnectionRequest* RunHandover::Unpark(ConnectionSlot& slot) {
@@ -23,7 +23,7 @@ ConnectionRequest* RunHandover::Unpark(ConnectionSlot& slot) {
   return first;
 }
 
-void RunHandover::SendParked(int lane) {
+void RunHandover::SendParked(int lane, const ConnectionSlot* advancing) {
   while (RequestRun* run = parked_runs_[lane].PopFront()) {
     // Once handed over, the run is a handler's.
     ConnectionSlot& slot = table_.At(run->first->slot());
@@ -36,13 +36,18 @@ void RunHandover::SendParked(int lane) {
     }
     slot.parked_run = nullptr;
     slot.connection.SetParked(false);
+    // A reset connection has kept its socket only for the parked run.
+    if (driver_ != nullptr && &slot != advancing &&
+        slot.connection.Decide() == ConnectionStep::kShutdown) {
+      driver_->Advance(slot);
+    }
   }
   channel_.PassRoomOn(lane);
 }
 
 void RunHandover::OnRoom(uint32_t lanes) {
   for (int lane = 0; lane < kMaxLanes; ++lane) {
-    if ((lanes >> lane & 1) != 0) SendParked(lane);
+    if ((lanes >> lane & 1) != 0) SendParked(lane, nullptr);
   }
 }
 

@@ -12,6 +12,7 @@
 #include "engine/base/intrusive_list.h"
 #include "engine/network/connection/connection_table.h"
 #include "engine/network/network_metrics.h"
+#include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/processor_seat.h"
 #include "engine/network/request/request_channel.h"
 #include "engine/network/request/request_run.h"
@@ -22,7 +23,7 @@ namespace gyre {
 class RunHandover {
  public:
   RunHandover(ConnectionTable& table, ProcessorSeat& seat, RequestChannel& channel,
-              NetworkMetrics& metrics);
+              NetworkMetrics& metrics, ConnectionDriver* driver = nullptr);
 
   // Hands the run over, or parks the run.
   void Send(ConnectionSlot& slot, ConnectionRequest* first) {
@@ -50,12 +51,14 @@ class RunHandover {
     return true;
   }
   void Park(ConnectionSlot& slot, ConnectionRequest* first);
-  void SendParked(int lane);
+  // `advancing` is the connection whose steps the caller is carrying out, or null.
+  void SendParked(int lane, const ConnectionSlot* advancing);
 
   ConnectionTable& table_;
   ProcessorSeat& seat_;
   RequestChannel& channel_;
   NetworkMetrics& metrics_;
+  ConnectionDriver* const driver_;
 
   IntrusiveList<RequestRun, ParkedTag> parked_runs_[kMaxLanes];
   uint32_t untold_runs_ = 0;
