@@ -124,18 +124,8 @@ void HideCredentials(FileSystem& file_system, const std::string& directory) {
 
 MetadataStore::MetadataStore(const MetadataStoreOptions& options)
     : options_(options),
-      own_publisher_(options.publisher != nullptr
-                         ? nullptr
-                         : std::make_unique<MetadataPublisher>(*options.config, *options.cache,
-                                                               *options.replicas)),
-      publisher_(options.publisher != nullptr ? *options.publisher : *own_publisher_),
-      tentative_(std::make_shared<const MetadataImage>()) {
-  if (!options.on_published) return;
-  publisher_.AddListener(
-      [tell = options.on_published](const MetadataChanges& changes, const auto&) {
-        tell(!changes.removed_topics.empty());
-      });
-}
+      publisher_(*options.publisher),
+      tentative_(std::make_shared<const MetadataImage>()) {}
 
 MetadataStore::~MetadataStore() = default;
 
@@ -187,9 +177,9 @@ void MetadataStore::Enqueue(const std::vector<std::string>& records, bool is_con
         [done = std::move(done)](bool) mutable { done(false, absl::OkStatus()); });
   }
   auto publish = [this, delta = std::move(delta), image = tentative_,
-                  done = std::move(done)](bool settled) mutable {
+                  done = std::move(done)](bool committed) mutable {
     // Open publishes the first image when all records of the start are durable.
-    if (!settled || publisher_.image() == nullptr) return done(settled, absl::OkStatus());
+    if (!committed || publisher_.image() == nullptr) return done(committed, absl::OkStatus());
     publisher_.Publish(
         delta, std::move(image),
         [done = std::move(done)](const absl::Status& flags) mutable { done(true, flags); });
@@ -211,17 +201,17 @@ void MetadataStore::Change(Plan plan, bool validate_only, Done done) {
     const bool is_possible = PrepareForChange();
     auto planner = MakePlanner<Planner>(options_, *tentative_);
     auto answer = [this, results = plan(planner), done = std::move(done)](
-                      bool settled, const absl::Status& flags) mutable {
+                      bool committed, const absl::Status& flags) mutable {
       if constexpr (std::is_same_v<Planner, ConfigPlanner>) TellUnapplied(flags, results);
-      if (!settled) FailAll(journal_->log(), results);
+      if (!committed) FailAll(journal_->log(), results);
       done(std::move(results));
     };
     if (!is_possible) {
       refusal = std::move(answer);
     } else if (validate_only || planner.records().empty()) {
       // A topic that "exists already" must not be gone after a crash.
-      journal_->AddWaiter([answer = std::move(answer)](bool settled) mutable {
-        answer(settled, absl::OkStatus());
+      journal_->AddWaiter([answer = std::move(answer)](bool committed) mutable {
+        answer(committed, absl::OkStatus());
       });
     } else {
       Enqueue(planner.records(), false, Journal::Priority::kOrdinary, std::move(answer));
@@ -310,8 +300,8 @@ void MetadataStore::AllocateProducerId(ProducerIdDone done) {
     if (next_producer_id_ < tentative_->next_producer_id()) id = next_producer_id_++;
     // An id leaves only when its block is durable; a crash would otherwise repeat the id.
     if (id >= options_.cache->Current()->next_producer_id()) {
-      journal_->AddWaiter([id, later = std::exchange(done, nullptr)](bool settled) mutable {
-        later(settled ? id : std::nullopt);
+      journal_->AddWaiter([id, later = std::exchange(done, nullptr)](bool committed) mutable {
+        later(committed ? id : std::nullopt);
       });
       has_queued = true;
     }

@@ -53,10 +53,7 @@ struct MetadataStoreOptions {
   // Partitions get a new leader epoch: records that were acknowledged under the
   // old one may be gone.
   bool unclean_start = false;
-  // Becomes the publisher's last listener. May be empty.
-  std::function<void(bool topics_were_removed)> on_published;
-  // Publishes to `cache` and `replicas`. Null: the store makes a publisher of its own.
-  MetadataPublisher* publisher = nullptr;
+  MetadataPublisher* publisher = nullptr;  // publishes to `cache` and `replicas`
 };
 
 class MetadataStore : public MetadataController {
@@ -131,8 +128,8 @@ class MetadataStore : public MetadataController {
   void AllocateProducerId(ProducerIdDone done) override;
 
  private:
-  // Not `settled`: the batch failed. An error in `flags` is that of MetadataPublisher::Publish.
-  using Published = absl::AnyInvocable<void(bool settled, const absl::Status& flags)>;
+  // Not `committed`: the batch failed. An error in `flags` is that of MetadataPublisher::Publish.
+  using Published = absl::AnyInvocable<void(bool committed, const absl::Status& flags)>;
 
   // Adds one batch of records (frames) to the journal. Precondition: the records are valid against
   // tentative_. A batch that frees space gets a higher priority than the caller's.
@@ -156,13 +153,13 @@ class MetadataStore : public MetadataController {
   absl::Status WriteLeaderChange();
   bool MustLeadAnew(const PartitionImage& partition) const;
   absl::Status TakeLeadership();
+  absl::Status FenceOtherBrokers();
   // An earlier release stored lists with empty items, on which Kafka does not start.
   absl::Status MendConfigs();
   // Records the directory of every partition that is not where the metadata says.
   absl::Status MendDirectories();
 
   const MetadataStoreOptions options_;
-  const std::unique_ptr<MetadataPublisher> own_publisher_;  // null if the options name a publisher
   MetadataPublisher& publisher_;
   std::shared_ptr<Journal> journal_;
   std::unique_ptr<MetadataSnapshots> snapshots_;

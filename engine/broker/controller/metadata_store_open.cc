@@ -56,15 +56,15 @@ absl::Status Refused(const PartitionLog& log) {
 }  // namespace
 
 absl::Status MetadataStore::Write(const std::vector<std::string>& records, bool is_control) {
-  bool is_settled = false;
+  bool is_committed = false;
   {
     MutexLock lock(mutex_);
     if (!PrepareForChange()) return Refused(journal_->log());
     Enqueue(records, is_control, Journal::Priority::kEssential,
-            [&is_settled](bool settled, const absl::Status&) { is_settled = settled; });
+            [&is_committed](bool committed, const absl::Status&) { is_committed = committed; });
   }
   journal_->AwaitAll();
-  return is_settled ? absl::OkStatus() : Refused(journal_->log());
+  return is_committed ? absl::OkStatus() : Refused(journal_->log());
 }
 
 absl::StatusOr<bool> MetadataStore::Replay() {

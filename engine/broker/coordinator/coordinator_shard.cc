@@ -85,9 +85,9 @@ void CoordinatorShard::Enqueue(ShardOperation operation) {
   Wake();
 }
 
-void CoordinatorShard::OnBatchEnded(bool settled) {
+void CoordinatorShard::OnBatchEnded(bool committed) {
   MutexLock lock(mutex_);
-  ++(settled ? news_.settled_count : news_.failed_count);
+  ++(committed ? news_.committed_count : news_.failed_count);
   Wake();
 }
 
@@ -116,7 +116,7 @@ void CoordinatorShard::TakeTurn() {
   const int64_t now_ms = writer_.now_ms();
   // The log may no longer hold the records of a deposed shard, so the shard confirms nothing more.
   if (writer_.is_deposed()) Stop();
-  writer_.OnBatchesEnded(news.settled_count, news.failed_count);
+  writer_.OnBatchesEnded(news.committed_count, news.failed_count);
   if (news.must_stop) Stop();
   if (news.failed_count > 0 && machine_ != nullptr) {
     LOG(WARNING) << name() << ": a write failed; the coordinator goes back to the state in its log";
@@ -141,7 +141,7 @@ void CoordinatorShard::RunTaken() {
     switch (phase()) {
       case Phase::kActive:
         operation.run(*machine_);
-        writer_.WhenSettled(std::move(operation.done));
+        writer_.WhenCommitted(std::move(operation.done));
         break;
       case Phase::kWaiting:
       case Phase::kLoading:
@@ -188,8 +188,8 @@ void CoordinatorShard::SetTimer(int64_t deadline_ms) {
 // --- Loading and unloading.
 
 void CoordinatorShard::BeginLoad() {
-  writer_.Open([weak = weak_from_this()](bool settled) {
-    if (const auto shard = weak.lock()) shard->OnBatchEnded(settled);
+  writer_.Open([weak = weak_from_this()](bool committed) {
+    if (const auto shard = weak.lock()) shard->OnBatchEnded(committed);
   });
   const PartitionLog& log = partition_->log();
   const int64_t start_offset = log.log_start_offset();

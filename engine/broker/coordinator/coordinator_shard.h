@@ -57,7 +57,7 @@ struct ShardOptions {
 struct ShardOperation {
   // Skipped unless the shard is active.
   absl::AnyInvocable<void(StateMachine& machine)> run;
-  // Gets kNone when all that `run` wrote or saw is settled. Else COORDINATOR_LOAD_IN_PROGRESS,
+  // Gets kNone when all that `run` wrote or saw is committed. Else COORDINATOR_LOAD_IN_PROGRESS,
   // COORDINATOR_NOT_AVAILABLE or NOT_COORDINATOR, after all of which clients try again.
   StateMachineHost::Done done;
 };
@@ -94,7 +94,7 @@ class CoordinatorShard final : public std::enable_shared_from_this<CoordinatorSh
 
  private:
   struct News {
-    int64_t settled_count = 0;
+    int64_t committed_count = 0;
     int64_t failed_count = 0;
     bool must_stop = false;
     bool wants_turn = false;
@@ -108,7 +108,7 @@ class CoordinatorShard final : public std::enable_shared_from_this<CoordinatorSh
   bool TryClaimTurn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void PostTurn();
-  void OnBatchEnded(bool settled);
+  void OnBatchEnded(bool committed);
   void OnTimer();
 
   void TakeTurn();

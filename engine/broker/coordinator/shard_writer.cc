@@ -20,7 +20,7 @@ void ShardWriter::Open(BatchEnded batch_ended) {
   journal_ = std::make_shared<Journal>(partition_, lane_);
   batch_ended_ = std::move(batch_ended);
   is_open_ = true;
-  // The log may end in unsettled records, which the load will read. Answers wait for those too.
+  // The log may end in uncommitted records, which the load will read. Answers wait for those too.
   Send("");
 }
 
@@ -42,9 +42,9 @@ void ShardWriter::BeginTurn(const Clock& clock) {
   max_batch_bytes_ = std::min<int64_t>(config.max_message_bytes, config.segment_bytes);
 }
 
-void ShardWriter::OnBatchesEnded(int64_t settled_count, int64_t failed_count) {
-  // The journal settles no batch behind a failed batch.
-  ended_count_ += settled_count;
+void ShardWriter::OnBatchesEnded(int64_t committed_count, int64_t failed_count) {
+  // The journal commits no batch behind a failed batch.
+  ended_count_ += committed_count;
   while (!held_.empty() && held_.front().batch_count <= ended_count_) {
     ReleaseFirst(ErrorCode::kNone);
   }
@@ -88,7 +88,7 @@ void ShardWriter::Write(absl::string_view key, std::optional<absl::string_view> 
   open_batch_->Add(wall_time_ms_, key, value);
 }
 
-void ShardWriter::WhenSettled(Done done) {
+void ShardWriter::WhenCommitted(Done done) {
   if (!is_open_) return done(ErrorCode::kNotCoordinator);
   const int64_t batch_count = sent_count_ + (open_batch_ != nullptr ? 1 : 0);
   if (batch_count == ended_count_) return done(ErrorCode::kNone);

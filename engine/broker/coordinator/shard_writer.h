@@ -1,5 +1,5 @@
 // The host of a shard's state machine. The writer gathers records into batches for the journal and
-// holds each answer until the batches before it are settled.
+// holds each answer until the batches before it are committed.
 //
 // While a batch waits for the disk, the next batch stays open. Its records could not be synced any
 // sooner, and so they share one write and one sync.
@@ -36,7 +36,7 @@ class ShardWriter final : public StateMachineHost {
  public:
   // Runs on any handler, once for each batch and in their order. The shard passes the news on to
   // OnBatchesEnded in its next turn.
-  using BatchEnded = std::function<void(bool settled)>;
+  using BatchEnded = std::function<void(bool committed)>;
 
   ShardWriter(PartitionRef partition, ContinuationLane& lane, int64_t timeout_ms)
       : partition_(std::move(partition)),
@@ -56,7 +56,7 @@ class ShardWriter final : public StateMachineHost {
   void Close();
 
   void BeginTurn(const Clock& clock);
-  void OnBatchesEnded(int64_t settled_count, int64_t failed_count);
+  void OnBatchesEnded(int64_t committed_count, int64_t failed_count);
   // Times out answers, and sends the open batch unless another batch is in flight.
   void EndTurn();
 
@@ -74,7 +74,7 @@ class ShardWriter final : public StateMachineHost {
   int64_t wall_time_ms() const override { return wall_time_ms_; }
   size_t max_record_bytes() const override;
   void Write(absl::string_view key, std::optional<absl::string_view> value) override;
-  void WhenSettled(Done done) override;
+  void WhenCommitted(Done done) override;
 
  private:
   struct HeldAnswer {

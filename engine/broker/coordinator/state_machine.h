@@ -35,8 +35,8 @@ class StateMachineHost {
   // Appends a record; a null value is a tombstone. The state machine changes at once and never
   // undoes a change: if the write fails, a new state machine is loaded from the log.
   virtual void Write(absl::string_view key, std::optional<absl::string_view> value) = 0;
-  // Runs `done` once every record written so far is settled, which may be now.
-  virtual void WhenSettled(Done done) = 0;
+  // Runs `done` once every record written so far is committed, which may be now.
+  virtual void WhenCommitted(Done done) = 0;
 };
 
 class StateMachine {

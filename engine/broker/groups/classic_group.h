@@ -46,7 +46,7 @@ class ClassicGroup {
   ClassicGroup& operator=(const ClassicGroup&) = delete;
   ~ClassicGroup();
 
-  // --- Requests. An answer that shows a generation waits until earlier records are settled.
+  // --- Requests. An answer that shows a generation waits until earlier records are committed.
 
   // The checks of a Join that need no group. Passing them is the precondition of Join.
   static ErrorCode CheckJoin(const GroupContext& context, absl::string_view group_id,

@@ -223,7 +223,7 @@ JoinResult ClassicGroup::GenerationFor(const GroupMember& member) const {
 }
 
 void ClassicGroup::AnswerJoin(JoinAnswer answer, JoinResult result) {
-  context_.host.WhenSettled(
+  context_.host.WhenCommitted(
       [answer = std::move(answer), result = std::move(result)](ErrorCode error) mutable {
         answer(error == ErrorCode::kNone ? std::move(result) : JoinResult{.error = error});
       });

@@ -135,7 +135,7 @@ void ClassicGroup::Assign(std::map<std::string, std::string> assignments) {
 
 void ClassicGroup::AnswerSync(const GroupMember& member, SyncAnswer answer) {
   SyncResult result{ErrorCode::kNone, protocol_type_, protocol_name_, member.assignment};
-  context_.host.WhenSettled(
+  context_.host.WhenCommitted(
       [answer = std::move(answer), result = std::move(result)](ErrorCode error) mutable {
         answer(error == ErrorCode::kNone ? std::move(result) : SyncResult{.error = error});
       });

@@ -1,8 +1,8 @@
 // The state machine of one partition of `__consumer_offsets`: the groups whose ids hash to the
 // partition, each with its members and its committed offsets.
 //
-// A returned result may rest on unsettled records, so the caller holds the result back until the
-// host has settled them. Join and Sync do that themselves.
+// A returned result may rest on uncommitted records, so the caller holds the result back until the
+// host has committed them. Join and Sync do that themselves.
 //
 // Threads: the shard's turn.
 // Owns: the groups.

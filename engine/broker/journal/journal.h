@@ -130,7 +130,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
   bool runs_callback_ ABSL_GUARDED_BY(mutex_) = false;
   bool refused_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_ended_ ABSL_GUARDED_BY(mutex_) = false;
-  // Of the latest batch. A waiter has read what was written in that epoch.
+  // The latest batch's epoch. A waiter fails once this broker no longer leads in that epoch.
   std::optional<int32_t> leader_epoch_ ABSL_GUARDED_BY(mutex_);
 };
 

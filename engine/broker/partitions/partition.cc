@@ -116,10 +116,10 @@ void Partition::MarkDeleted() {
 
 bool Partition::PublishRole() {
   const ReplicaAssignment& assignment = state_.assignment();
-  const bool names_us_in_vain =
+  const bool is_removed_leader =
       assignment.leader == node_id_ && state_.role() == ReplicaRole::kNone;
   const bool has_new_leader = StoreIfChanged(
-      leader_, Leader{names_us_in_vain ? -1 : assignment.leader, assignment.leader_epoch});
+      leader_, Leader{is_removed_leader ? -1 : assignment.leader, assignment.leader_epoch});
   return StoreIfChanged(is_under_min_isr_, state_.is_under_min_isr()) || has_new_leader;
 }
 

@@ -38,10 +38,11 @@ inline const PartitionImage* PartitionOf(const TopicImage* topic, int32_t index)
 }
 
 // Fills a partition of a Metadata or DescribeTopicPartitions response from the image and this
-// broker's logs. Precondition: the partition exists.
+// broker's logs. The partition has no leader if the client cannot reach the leader.
+// Precondition: the partition exists.
 template <typename Answer>
-void DescribePartition(const BrokerServices& services, const TopicImage& topic, int32_t index,
-                       Answer& answer) {
+void DescribePartition(const BrokerServices& services, const ListenerBrokers& brokers,
+                       const TopicImage& topic, int32_t index, Answer& answer) {
   const PartitionImage& partition = topic.partitions[static_cast<size_t>(index)];
   answer.partition_index = index;
   answer.leader_id = partition.leader;
@@ -52,15 +53,6 @@ void DescribePartition(const BrokerServices& services, const TopicImage& topic, 
     if (partition.leader == services.config.node_id) answer.leader_id = kNoLeader;
     answer.offline_replicas.push_back(services.config.node_id);
   }
-}
-
-// As above, and names the offline replicas of the other brokers too. The partition has no leader if
-// the client cannot reach the leader.
-template <typename Answer>
-void DescribePartition(const BrokerServices& services, const ListenerBrokers& brokers,
-                       const TopicImage& topic, int32_t index, Answer& answer) {
-  DescribePartition(services, topic, index, answer);
-  const PartitionImage& partition = topic.partitions[static_cast<size_t>(index)];
   for (size_t i = 0; i < partition.replicas.size(); ++i) {
     const int32_t replica = partition.replicas[i];
     // This broker knows the state of its own logs sooner than the metadata does.

@@ -1,5 +1,5 @@
 // OffsetCommit (8), OffsetFetch (9) and OffsetDelete (47). Every answer waits until the offsets
-// that it confirms or shows are settled, so OffsetFetch needs no `require_stable`.
+// that it confirms or shows are committed, so OffsetFetch needs no `require_stable`.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_GROUPS_OFFSETS_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_GROUPS_OFFSETS_H_
 

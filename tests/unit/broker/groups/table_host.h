@@ -26,7 +26,7 @@ class TableHost final : public StateMachineHost {
   void Write(absl::string_view key, std::optional<absl::string_view> value) override {
     log.emplace_back(std::string(key), std::optional<std::string>(value));
   }
-  void WhenSettled(Done done) override { done(ErrorCode::kNone); }
+  void WhenCommitted(Done done) override { done(ErrorCode::kNone); }
 
   void AdvanceMs(int64_t ms) {
     time_ms += ms;
