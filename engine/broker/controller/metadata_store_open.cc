@@ -112,24 +112,29 @@ absl::Status MetadataStore::WriteBootstrapRecords() {
   return Write(records, false);
 }
 
-// Kafka leaves its partitions without a leader when it stops. This broker takes over a partition
-// unless another replica may hold more records. After an unclean stop, every such partition gets a
-// new leader epoch.
+// Kafka leaves its partitions without a leader when it stops, and a former cluster's leaders are
+// gone. This broker takes over a partition unless another replica may hold more records. After an
+// unclean stop, every such partition gets a new leader epoch.
 bool MetadataStore::MustLeadAnew(const PartitionImage& partition) const {
   const int32_t node_id = options_.config->node_id;
   const bool is_only_replica =
       partition.replicas.size() == 1 && partition.replicas.front() == node_id;
   if (!is_only_replica && !absl::c_linear_search(partition.isr, node_id)) return false;
-  return options_.unclean_start || partition.leader == kNoLeader;
+  return options_.unclean_start || partition.leader != node_id;
 }
 
 absl::Status MetadataStore::TakeLeadership() {
   std::shared_ptr<const MetadataImage> image = TentativeImage();
   std::vector<std::string> records;
+  int64_t unserved_count = 0;
   for (const MetadataImage::TopicPtr& topic : image->Topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const PartitionImage& partition = topic->partitions[i];
-      if (!MustLeadAnew(partition)) continue;
+      if (!MustLeadAnew(partition)) {
+        unserved_count +=
+            !partition.replicas.empty() && partition.leader != options_.config->node_id;
+        continue;
+      }
       proto::PartitionChangeRecord change;
       change.partition_id = static_cast<int32_t>(i);
       change.topic_id = topic->id;
@@ -154,6 +159,24 @@ absl::Status MetadataStore::TakeLeadership() {
       if (records.size() < PlannedBatch::kMaxRecords) continue;
       GYRE_RETURN_IF_ERROR(Write(std::exchange(records, {}), false));
     }
+  }
+  LOG_IF(WARNING, unserved_count > 0)
+      << unserved_count << " partitions are not served, because only other brokers of a cluster "
+      << "have all their records; reassign them to this broker with Kafka before the move";
+  return records.empty() ? absl::OkStatus() : Write(records, false);
+}
+
+// No other broker can reach this controller, so clients must not be sent to one.
+absl::Status MetadataStore::FenceOtherBrokers() {
+  const std::shared_ptr<const MetadataImage> image = TentativeImage();
+  std::vector<std::string> records;
+  for (const auto& [id, broker] : image->brokers()) {
+    if (id == options_.config->node_id || broker.fenced) continue;
+    proto::BrokerRegistrationChangeRecord fence;
+    fence.broker_id = id;
+    fence.broker_epoch = broker.epoch;
+    fence.fenced = 1;
+    records.push_back(EncodeMetadataRecord(fence, 0));
   }
   return records.empty() ? absl::OkStatus() : Write(records, false);
 }
@@ -219,6 +242,7 @@ absl::Status MetadataStore::Open(LogRef log) {
   }
   if (image->features().empty()) GYRE_RETURN_IF_ERROR(WriteBootstrapRecords());
   GYRE_RETURN_IF_ERROR(TakeLeadership());
+  GYRE_RETURN_IF_ERROR(FenceOtherBrokers());
   GYRE_RETURN_IF_ERROR(MendConfigs());
   publisher_.PublishImage(TentativeImage());
   return MendDirectories();

@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "proto/partition_change_record.h"
 #include "proto/partition_record.h"
+#include "proto/register_broker_record.h"
 #include "proto/topic_record.h"
 #include "tests/unit/broker/topics_test_util.h"
 
@@ -193,6 +194,30 @@ TEST_F(TopicsTest, ANewLeaderIsNoLongerListedAsEligible) {
   const auto topic = broker->metadata().Current()->FindTopic("t");
   EXPECT_EQ(topic->partitions[0].isr, std::vector<int32_t>{1});
   EXPECT_TRUE(topic->partitions[0].eligible_leader_replicas.empty());
+}
+
+TEST_F(TopicsTest, TheOtherBrokerOfAFormerClusterIsFencedAndLosesItsLeadership) {
+  ASSERT_EQ(CreateTopic("t", 2), ErrorCode::kNone);
+  const Uuid id = broker->metadata().Current()->FindTopic("t")->id;
+  ASSERT_TRUE(Close().ok());
+  proto::RegisterBrokerRecord other;
+  other.broker_id = 2;
+  other.fenced = false;
+  AppendToMetadataLog(EncodeMetadataRecord(other, 0));
+  for (const int32_t index : {0, 1}) {
+    proto::PartitionChangeRecord change;
+    change.partition_id = index;
+    change.topic_id = id;
+    change.leader = 2;
+    change.replicas = std::vector<int32_t>{2, 1};
+    change.isr = index == 0 ? std::vector<int32_t>{2, 1} : std::vector<int32_t>{2};
+    AppendToMetadataLog(EncodeMetadataRecord(change, 0));
+  }
+  ASSERT_TRUE(Open().ok());
+  const auto image = broker->metadata().Current();
+  EXPECT_TRUE(image->brokers().at(2).fenced);
+  EXPECT_EQ(Produce("t", MakeBatch("x")).error_code, ErrorCode::kNone);
+  EXPECT_EQ(image->FindTopic("t")->partitions[1].leader, 2) << "this broker may lack records";
 }
 
 TEST_F(TopicsTest, ASnapshotStandsForTheBeginningOfTheLog) {
