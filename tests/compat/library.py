@@ -26,19 +26,8 @@ def compile_text(text, roots):
     return "" if result.returncode == 0 else result.stderr or f"the compiler ended with {result.returncode}"
 
 
-def is_of_broker(header):
-    """These headers get a translation unit of their own, because network/ and storage/ both define `Pace`."""
-    return header.startswith(("engine/broker/", "engine/storage/"))
-
-
 def failing_uses(uses, roots):
-    """Returns the error of each use that does not compile."""
-    return (failing_in_one_unit([use for use in uses if not is_of_broker(use.header)], roots)
-            | failing_in_one_unit([use for use in uses if is_of_broker(use.header)], roots))
-
-
-def failing_in_one_unit(uses, roots):
-    """One unit is far cheaper than a unit for each header.
+    """Returns the error of each use that does not compile. One unit is far cheaper than a unit for each header.
 
     A use follows its header at once, so a name that has moved to a later header counts as lost.
     """

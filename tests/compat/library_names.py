@@ -8,8 +8,10 @@ from pathlib import Path
 
 from clang.cindex import AccessSpecifier, CursorKind, Index, RefQualifierKind, TranslationUnit, TypeKind
 
-from library import Use, failing_uses, is_of_broker
+from library import Use, failing_uses
 
+# No package ships these folders, and Bazel hides them from other repositories.
+PRIVATE_FOLDERS = ("engine/broker/", "engine/storage/")
 CLASSES = (CursorKind.CLASS_DECL, CursorKind.STRUCT_DECL, CursorKind.UNION_DECL)
 ALIASES = (CursorKind.TYPE_ALIAS_DECL, CursorKind.TYPEDEF_DECL)
 TEMPLATES = (CursorKind.CLASS_TEMPLATE, CursorKind.FUNCTION_TEMPLATE, CursorKind.TYPE_ALIAS_TEMPLATE_DECL,
@@ -162,19 +164,18 @@ def in_order_of_inclusion(headers):
 def uses_of_release(source: Path, built: Path) -> list[Use]:
     generated = {str(path.relative_to(built)): path for path in built.glob("proto/*.h")}
     headers = generated | {str(path.relative_to(source)): path
-                           for folder in ("engine", "proto") for path in (source / folder).rglob("*.h")}
+                           for folder in ("engine", "proto") for path in (source / folder).rglob("*.h")
+                           if not str(path.relative_to(source)).startswith(PRIVATE_FOLDERS)}
     found = {header: [Use(header, header, "")] for header in in_order_of_inclusion(headers)}
     header_of = {str(path): header for header, path in headers.items()}
-    for of_broker in False, True:
-        text = "".join(f"#include <{header}>\n" for header in found if is_of_broker(header) == of_broker)
-        unit = Index.create().parse("all.cc", ["-std=c++20", f"-I{source}", f"-I{built}"], [("all.cc", text)],
-                                    TranslationUnit.PARSE_SKIP_FUNCTION_BODIES)
-        for cursor, scope in declarations(unit.cursor):
-            header = header_of[cursor.location.file.name]
-            if is_of_broker(header) == of_broker:
-                # The fields of generated messages follow Kafka's schemas, and are too many.
-                pairs = itertools.islice(uses_of(cursor, scope), 1 if header in generated else None)
-                found[header] += [Use(header, name, code) for name, code in pairs]
+    text = "".join(f"#include <{header}>\n" for header in found)
+    unit = Index.create().parse("all.cc", ["-std=c++20", f"-I{source}", f"-I{built}"], [("all.cc", text)],
+                                TranslationUnit.PARSE_SKIP_FUNCTION_BODIES)
+    for cursor, scope in declarations(unit.cursor):
+        header = header_of[cursor.location.file.name]
+        # The fields of generated messages follow Kafka's schemas, and are too many.
+        pairs = itertools.islice(uses_of(cursor, scope), 1 if header in generated else None)
+        found[header] += [Use(header, name, code) for name, code in pairs]
     for header, path in headers.items():
         found[header] += [Use(header, name, rf"#ifndef {name}\n#error the macro is gone\n#endif")
                           for name in re.findall(r"^#define (GYRE_\w*[^\W_])\b", path.read_text(), re.M)]
