@@ -278,7 +278,7 @@ def offsets_by_timestamp(port, scale, scratch):
 
 def a_waiting_consumer_gets_a_message_at_once(port, scale, scratch):
     create(port, "waited")
-    with kafka_wire.Connection(port) as reader, kafka_wire.Connection(port) as writer:
+    with kafka_wire.Connection(port, timeout=15) as reader, kafka_wire.Connection(port) as writer:
         start = time.monotonic()
         error, _, content = reader.fetch("waited", 0, 0, max_wait_ms=400)
         waited = time.monotonic() - start

@@ -2,8 +2,8 @@
 
   crowds.py GYRED
 
-The broker judges a sender's pace by the clock, so the cases of ALONE need cores that nothing else keeps busy.
-This script runs those cases, and interop.py runs the others.
+The broker judges a sender's pace by the clock, so the cases of ALONE need cores that nothing else keeps busy,
+and a broker that no sanitizer slows. This script runs those cases, and interop.py runs the others.
 """
 import argparse
 import contextlib

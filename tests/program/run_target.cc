@@ -1,6 +1,5 @@
 #include "tests/program/run_target.h"
 
-#include <algorithm>
 #include <cstdio>
 #include <cstring>
 #include <set>
@@ -13,9 +12,7 @@ int RunTestsOfTarget(const std::map<std::string, std::string>& target_of_file, i
                      char** argv) {
   const std::string target = basename(argv[0]);
   testing::InitGoogleTest(&argc, argv);
-  if (std::ranges::none_of(target_of_file, [&](auto& each) { return each.second == target; })) {
-    return RUN_ALL_TESTS();
-  }
+  if (target == "joined_tests") return RUN_ALL_TESTS();
 
   // The other targets' tests are excluded by name, so that a --gtest_filter still applies.
   std::string filter = GTEST_FLAG_GET(filter);
@@ -27,8 +24,9 @@ int RunTestsOfTarget(const std::map<std::string, std::string>& target_of_file, i
     for (int t = 0; t < suite.total_test_count(); ++t) {
       const testing::TestInfo& test = *suite.GetTestInfo(t);
       const auto owner = target_of_file.find(test.file());
-      const bool is_own = owner == target_of_file.end() || owner->second == target;
-      (is_own ? own : others).insert(std::string(suite.name()) + "." + test.name());
+      if (owner == target_of_file.end()) continue;  // A test of a header runs with every target.
+      (owner->second == target ? own : others)
+          .insert(std::string(suite.name()) + "." + test.name());
     }
   }
   if (own.empty()) {

@@ -7,7 +7,7 @@
 
 namespace gyre {
 
-// Runs the tests of the target that the program was started as. Under any other name the program
+// Runs the tests of the target that the program was started as. Under its own name the program
 // runs the tests of all targets. Returns the exit code.
 int RunTestsOfTarget(const std::map<std::string, std::string>& target_of_file, int argc,
                      char** argv);

@@ -21,7 +21,14 @@ begin_stages() {
   set +e  # A failed stage must not end the run.
   last_second=$1
   logs=$(mktemp -d) || exit
-  trap 'jobs -pr | xargs -r kill; rm -rf "$logs"' EXIT
+  trap 'stop_stages; rm -rf "$logs"' EXIT
+}
+
+# A stage has its own session, which an interrupt of this shell does not reach.
+stop_stages() {
+  local file
+  jobs -pr | xargs -r kill
+  for file in "$logs"/*.pid; do [ ! -e "$file" ] || kill "$(cat "$file")" 2>/dev/null; done
 }
 
 # stage KIND NAME COMMAND...: runs the command and counts its tests. KIND says how failures run again:
@@ -83,10 +90,13 @@ run_logged() {
   printf '\n######## %s: %s\n' "$title" "$*"
   if [ "$(type -t "$1")" = file ]; then  # timeout cannot run a function.
     # Linux shares the cores among sessions, and each of Bazel's actions has its own session.
-    set -- setsid -w timeout --kill-after=20 "$((last_second > SECONDS ? last_second - SECONDS : 1))" "$@"
+    # shellcheck disable=SC2016  # The inner shell expands these words.
+    set -- setsid -w sh -c 'echo $$ >"$0"; exec "$@"' "$log.pid" \
+      timeout --kill-after=20 "$((last_second > SECONDS ? last_second - SECONDS : 1))" "$@"
   fi
   "$@" 2>&1 | tee "$log"
   code=${PIPESTATUS[0]}
+  rm -f "$log.pid"
   if [ "$code" = $exit_timed_out ]; then
     printf '\nFAIL (%s): still busy after %d minutes of CI\n' "$title" $((last_second / 60)) | tee -a "$log"
   fi
@@ -150,6 +160,8 @@ rerun_failed_tests() {
   local name words=()
   for name in "${stages[@]}"; do
     [ -n "${failures_in[$name]}" ] || continue
+    # A race seldom shows twice, so a second run would hide the finding.
+    if grep -aqE 'a sanitizer reported: |^SUMMARY: \w+Sanitizer' "$logs/$name.log"; then continue; fi
     eval "words=(${command_of[$name]})"
     case ${kind_of[$name]}:${exit_code_of[$name]} in
       *:"$EXIT_BUILD_FAILED" | *:"$exit_timed_out") ;;

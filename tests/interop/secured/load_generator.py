@@ -196,4 +196,4 @@ def an_interrupted_or_failed_run_removes_its_topic(site):
 ALL = [every_mechanism_carries_records, large_records_pass_with_a_client_certificate, a_group_outlives_its_sessions,
        a_renewal_reads_the_token_again, churning_and_idle_connections_log_in, echoes_pass_over_tls,
        a_metrics_page_is_read_over_https, a_silent_handshake_ends_at_the_timeout, only_a_topic_of_the_run_is_removed,
-       an_interrupted_or_failed_run_removes_its_topic]
+       an_interrupted_or_failed_run_removes_its_topic, an_interrupted_run_reads_the_metrics_page_again]

@@ -106,6 +106,8 @@ class StagesTest(unittest.TestCase):
 
     def test_build_errors_and_findings_get_no_second_run(self):
         for stage, first in (("bazel s sh fake", "echo '//t:b  FAILED TO BUILD'; exit 1"),
+                             ("bazel s sh fake", "echo 'SUMMARY: ThreadSanitizer: a\n//t:b FAILED'; exit 3"),
+                             ("script s sh fake", "echo 'FAIL x: a sanitizer reported: a race'; exit 1"),
                              ("once s sh fake", "echo FAIL fuzz/x; exit 1"), ("script s build //x", ":")):
             self.assertNotIn("once more", self.run_ci("bazel() { false; }; stage " + stage, 0, 1, first))
 
