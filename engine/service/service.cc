@@ -29,7 +29,7 @@ DEFINE_int32(handler_threads, 2, "threads that run the requests which do not run
 DEFINE_uint32(drain_timeout_ms, 10'000, "how long a stop waits for the last answers to leave");
 DEFINE_int64(
     memory_limit_bytes, 0,
-    "bounds requests, answers and pushes; 0: half of the cgroup's or the machine's memory");
+    "bounds requests, responses and pushes; 0: half of the cgroup's or the machine's memory");
 
 namespace gyre {
 namespace {

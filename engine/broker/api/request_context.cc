@@ -135,9 +135,9 @@ MutationGate RequestContext::MakeMutationGate(bool may_refuse) const {
   };
 }
 
-int32_t RequestContext::SettleQuota(size_t size_bytes, absl::Span<const NetworkSend::Part> slices) {
+int32_t RequestContext::ChargeQuota(size_t size_bytes, absl::Span<const NetworkSend::Part> slices) {
   for (const NetworkSend::Part& part : slices) size_bytes += SizeOf(part);
-  const int32_t time_ms = quota_->Settle(size_bytes);
+  const int32_t time_ms = quota_->ChargeResponse(size_bytes);
   request_->Throttle(int64_t{std::max(time_ms, pause_ms_)} * 1'000'000);
   return time_ms;
 }

@@ -127,7 +127,7 @@ class RequestContext {
     if (!CheckAnswerSize(size_bytes)) return;
     Buffer buffer = allocator_->Allocate(static_cast<uint32_t>(size_bytes));
     wire::Writer writer(buffer.data(), size_bytes);
-    const int32_t throttle_time_ms = quota_ == nullptr ? 0 : SettleQuota(size_bytes, slices);
+    const int32_t throttle_time_ms = quota_ == nullptr ? 0 : ChargeQuota(size_bytes, slices);
     if (throttle_time_ms == 0) [[likely]] {
       proto::EncodeResponse(writer, response, correlation_id_, version);
     } else {
@@ -138,7 +138,7 @@ class RequestContext {
     Send(std::move(buffer), writer, slices);
   }
   void ReplyNothing() {
-    if (quota_ != nullptr) SettleQuota(0, {});
+    if (quota_ != nullptr) ChargeQuota(0, {});
     request_.ReplyNothing();
   }
   // Counts an error that appears in no response.
@@ -174,7 +174,7 @@ class RequestContext {
     return response;
   }
   // Charges an answer, throttles the connection, and returns the throttle time in milliseconds.
-  int32_t SettleQuota(size_t size_bytes, absl::Span<const NetworkSend::Part> slices);
+  int32_t ChargeQuota(size_t size_bytes, absl::Span<const NetworkSend::Part> slices);
   void Send(Buffer buffer, const wire::Writer& writer, absl::Span<NetworkSend::Part> slices);
 
   RequestPtr request_;

@@ -3,9 +3,9 @@
 // the partition whether their records are committed.
 //
 // Threads: any; Assign and MarkDeleted one at a time. Appends and fetches read atomic copies of the
-// state, and do not take the lock. Lock order: the log's listeners, mutex_, a listener's own locks.
-// Owns: the replica's state, and a reference to the log.  Borrows: the listeners.
-// Invariant: a leader's high watermark never falls, and never passes the log's committable offset.
+// state; only a commit takes the lock. Lock order: the log's listeners, mutex_, a listener's own
+// locks. Owns: the replica's state, and a reference to the log.  Borrows: the listeners. Invariant:
+// a leader's high watermark never falls, and never passes the log's committable offset.
 #ifndef GYRE_ENGINE_BROKER_PARTITIONS_PARTITION_H_
 #define GYRE_ENGINE_BROKER_PARTITIONS_PARTITION_H_
 

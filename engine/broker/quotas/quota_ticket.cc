@@ -37,7 +37,7 @@ bool QuotaTicket::TryChargeMutations(int64_t partition_count, bool may_refuse) {
   return !refuses;
 }
 
-int32_t QuotaTicket::Settle(size_t answer_bytes) const {
+int32_t QuotaTicket::ChargeResponse(size_t answer_bytes) const {
   Charge(kFetchQuota, static_cast<double>(answer_bytes));
   ByQuotaType<double> seconds = {};
   seconds[kProduceQuota] = DebtSeconds(kProduceQuota);

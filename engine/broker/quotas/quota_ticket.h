@@ -43,7 +43,7 @@ class QuotaTicket {
 
   // Charges the answer and returns the longest throttle time of all budgets, in milliseconds.
   // `answer_bytes` is 0 for a Produce with acks=0, which only its bytes can throttle.
-  int32_t Settle(size_t answer_bytes) const;
+  int32_t ChargeResponse(size_t answer_bytes) const;
 
  private:
   void Charge(QuotaType type, double units) const;

@@ -33,7 +33,7 @@ class ClientQuotasTest : public ::testing::Test {
     const auto ticket = Ticket(client, user);
     if (ticket == nullptr) return 0;
     ticket->ChargeRequest(size_bytes);
-    return ticket->Settle(1);
+    return ticket->ChargeResponse(1);
   }
   MetricSink Scrape() {
     MetricSink sink;
@@ -107,7 +107,7 @@ TEST_F(ClientQuotasTest, HandlerTimeThrottlesForAtMostOneWindowAndTheLongerTimeC
   EXPECT_EQ(Produce(0), 400);
   Ticket("c")->ChargeHandlerTime(100'000'000);
   EXPECT_EQ(Produce(10'300), 1000);
-  EXPECT_EQ(Ticket("c")->Settle(0), 300) << "acks=0";
+  EXPECT_EQ(Ticket("c")->ChargeResponse(0), 300) << "acks=0";
   EXPECT_EQ(Produce(2000), 2300);
 }
 
