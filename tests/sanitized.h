@@ -13,6 +13,10 @@ inline constexpr bool kSanitized =
 inline constexpr bool kSanitized = false;
 #endif
 
+// A seeded test tries this part of its seeds or fault points. The optimised build tries them all,
+// and a sanitizer finds the same faults of memory in a tenth.
+inline constexpr int kSampleDivisor = kSanitized ? 10 : 1;
+
 }  // namespace gyre::testing
 
 #endif  // GYRE_TESTS_SANITIZED_H_

@@ -27,6 +27,7 @@ gyre_cc_test(
     size = "medium",
     deps = [
         "//engine/base:random",
+        "//tests:sanitized",
         "//tests/unit/storage/cleaning:cleaning_fixture",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
@@ -38,6 +39,7 @@ gyre_cc_test(
     size = "large",
     deps = [
         ":storage_world",
+        "//tests:sanitized",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
         "//tools/third_party:glog",

@@ -12,10 +12,13 @@
 #include "engine/base/random.h"
 #include "glog/logging.h"
 #include "gtest/gtest.h"
+#include "tests/sanitized.h"
 #include "tests/unit/storage/cleaning/cleaning_fixture.h"
 
 namespace gyre {
 namespace {
+
+using testing::kSampleDivisor;
 
 constexpr PowerLossMode kModes[] = {PowerLossMode::kKeepEverything, PowerLossMode::kDropUnsynced,
                                     PowerLossMode::kKeepPrefix, PowerLossMode::kKeepSubset};
@@ -168,7 +171,7 @@ class Life : public CleaningFixture {
 TEST(CleaningCrashTest, PowerLossAtEveryOperationLosesNothingAndBringsNothingBack) {
   for (uint64_t seed = 0; seed < 3; ++seed) {
     uint64_t point = 1;
-    for (bool was_cut = true; was_cut; ++point) {
+    for (bool was_cut = true; was_cut; point += kSampleDivisor) {
       const PowerLossMode mode = kModes[(seed + point) % 4];
       SCOPED_TRACE(
           absl::StrCat("seed ", seed, ", operation ", point, ", mode ", static_cast<int>(mode)));
@@ -188,7 +191,7 @@ TEST(CleaningCrashTest, PowerLossAtEveryOperationLosesNothingAndBringsNothingBac
 }
 
 TEST(CleaningPropertyTest, LongLivesWithInterruptedRecoveriesKeepTheNewestRecordsAndConverge) {
-  for (uint64_t seed = 0; seed < 30; ++seed) {
+  for (uint64_t seed = 0; seed < 30 / kSampleDivisor; ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
     Life life(seed);
     Random random(~seed);

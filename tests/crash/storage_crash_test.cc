@@ -5,14 +5,17 @@
 #include "glog/logging.h"
 #include "gtest/gtest.h"
 #include "tests/crash/storage_world.h"
+#include "tests/sanitized.h"
 
 namespace gyre {
 namespace {
 
+using testing::kSampleDivisor;
+
 constexpr PowerLossMode kModes[] = {PowerLossMode::kDropUnsynced, PowerLossMode::kKeepPrefix,
                                     PowerLossMode::kKeepSubset};
 
-class StorageCrashTest : public testing::Test {
+class StorageCrashTest : public ::testing::Test {
  protected:
   // Recovery warns about what it cuts; thousands of crashes say enough.
   StorageCrashTest() { FLAGS_minloglevel = google::GLOG_FATAL; }
@@ -26,8 +29,8 @@ TEST_F(StorageCrashTest, RandomLivesKeepTheirPromises) {
   int64_t retry_count = 0;
   int64_t direct_bytes = 0;
   int64_t wal_write_count = 0;
-  for (uint64_t seed = 1; seed <= 100; ++seed) {
-    SCOPED_TRACE(testing::Message() << "seed " << seed);
+  for (uint64_t seed = 1; seed <= 100 / kSampleDivisor; ++seed) {
+    SCOPED_TRACE(::testing::Message() << "seed " << seed);
     StorageWorld world(seed);
     for (int life = 0; life < 6; ++life) {
       ASSERT_TRUE(world.Start());
@@ -57,10 +60,10 @@ TEST_F(StorageCrashTest, RandomLivesKeepTheirPromises) {
     wal_write_count += world.wal_write_count();
   }
   // The test is about something.
-  EXPECT_GT(acknowledged_count, 15000);
-  EXPECT_GT(retry_count, 3000);
-  EXPECT_GT(direct_bytes, 500'000);
-  EXPECT_GT(wal_write_count, 3000);
+  EXPECT_GT(acknowledged_count, 15000 / kSampleDivisor);
+  EXPECT_GT(retry_count, 3000 / kSampleDivisor);
+  EXPECT_GT(direct_bytes, 500'000 / kSampleDivisor);
+  EXPECT_GT(wal_write_count, 3000 / kSampleDivisor);
 }
 
 // The same script, with the power going at each of its changing operations.
@@ -76,8 +79,8 @@ TEST_F(StorageCrashTest, PowerLossAtEveryOperationKeepsThePromises) {
         operation_count = world.disk().changing_operation_count();
       }
       ASSERT_GT(operation_count, 100u);
-      for (uint64_t at = 1; at <= operation_count; ++at) {
-        SCOPED_TRACE(testing::Message() << "seed " << seed << " operation " << at);
+      for (uint64_t at = 1 + seed % kSampleDivisor; at <= operation_count; at += kSampleDivisor) {
+        SCOPED_TRACE(::testing::Message() << "seed " << seed << " operation " << at);
         StorageWorld world(seed);
         world.disk().PowerOffAt(at);
         if (world.Start()) {
@@ -101,9 +104,9 @@ TEST_F(StorageCrashTest, PowerLossAtEveryOperationKeepsThePromises) {
 
 // Power going once more while recovery is at work.
 TEST_F(StorageCrashTest, PowerLossDuringRecoveryKeepsThePromises) {
-  for (uint64_t seed = 1; seed <= 20; ++seed) {
+  for (uint64_t seed = 1; seed <= 20 / kSampleDivisor; ++seed) {
     for (uint64_t at = 1;; ++at) {
-      SCOPED_TRACE(testing::Message() << "seed " << seed << " operation " << at);
+      SCOPED_TRACE(::testing::Message() << "seed " << seed << " operation " << at);
       StorageWorld world(seed);
       ASSERT_TRUE(world.Start());
       for (int step = 0; step < 100; ++step) world.Step();
@@ -124,8 +127,8 @@ TEST_F(StorageCrashTest, PowerLossDuringRecoveryKeepsThePromises) {
 }
 
 TEST_F(StorageCrashTest, FailedSyncsAndAFullDiskBreakNoPromise) {
-  for (uint64_t seed = 1; seed <= 100; ++seed) {
-    SCOPED_TRACE(testing::Message() << "seed " << seed);
+  for (uint64_t seed = 1; seed <= 100 / kSampleDivisor; ++seed) {
+    SCOPED_TRACE(::testing::Message() << "seed " << seed);
     StorageWorld world(seed);
     for (int life = 0; life < 4; ++life) {
       ASSERT_TRUE(world.Start());
@@ -158,8 +161,8 @@ TEST_F(StorageCrashTest, FailedSyncsAndAFullDiskBreakNoPromise) {
 // After a failed sync the kernel keeps the pages and calls them clean: the next process would
 // read, and answer for, what the disk does not have.
 TEST_F(StorageCrashTest, RecordsThatOnlyThePageCacheHasAreNotTakenForDurable) {
-  for (uint64_t seed = 1; seed <= 200; ++seed) {
-    SCOPED_TRACE(testing::Message() << "seed " << seed);
+  for (uint64_t seed = 1; seed <= 200 / kSampleDivisor; ++seed) {
+    SCOPED_TRACE(::testing::Message() << "seed " << seed);
     StorageWorld world(seed);
     for (int life = 0; life < 3; ++life) {
       ASSERT_TRUE(world.Start());

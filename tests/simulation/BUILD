@@ -119,6 +119,7 @@ gyre_cc_library(
     hdrs = ["sim_seeds.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        "//tests:sanitized",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
         "//tools/third_party:gtest",

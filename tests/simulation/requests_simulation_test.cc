@@ -431,7 +431,8 @@ TEST(RequestsSimulationTest, WhileProcessorsComeAndGoNoAnswerIsLostAndEveryBound
 
 TEST(RequestsSimulationTest, ALimitThatChangesHoldsForConnectionsThatAreThere) {
   const Outcome outcome = RunSeeds(RunSeed, 2'000, 200, {.changes_limit = true});
-  if (std::getenv("SIMULATION_SEED") == nullptr) EXPECT_GT(outcome.at("limits"), 200);
+  if (std::getenv("SIMULATION_SEED") == nullptr)
+    EXPECT_GT(outcome.at("limits"), 200 / testing::kSampleDivisor);
 }
 
 TEST(RequestsSimulationTest, ThroughResetsResizesAndNewLimitsNothingHangsAndNothingLeaks) {

@@ -1,9 +1,11 @@
 // Many runs of a simulation, one for each seed.
 //
-// SIMULATION_SEED=n repeats one run, SIMULATION_SEEDS=n makes it n runs.
+// SIMULATION_SEED=n repeats one run, SIMULATION_SEEDS=n makes it n runs. Otherwise a sanitizer
+// takes a sample.
 #ifndef GYRE_TESTS_SIMULATION_SIM_SEEDS_H_
 #define GYRE_TESTS_SIMULATION_SIM_SEEDS_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -15,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
 #include "gtest/gtest.h"
+#include "tests/sanitized.h"
 
 namespace gyre::sim {
 
@@ -27,6 +30,8 @@ inline uint64_t ForEachSeed(uint64_t first, uint64_t count,
     count = 1;
   } else if (const char* many = std::getenv("SIMULATION_SEEDS"); many != nullptr) {
     CHECK(absl::SimpleAtoi(many, &count));
+  } else {
+    count = std::max(count / testing::kSampleDivisor, std::min<uint64_t>(count, 4));
   }
   for (uint64_t seed = first; seed < first + count && !::testing::Test::HasFailure(); ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));

@@ -44,13 +44,20 @@ _UNOPTIMISED = ("tests/unit", "tests/integration", "tests/stress", "tests/crash"
 
 # Optimising instrumented code takes longer than the tests spend in these folders.
 _UNOPTIMISED_UNDER_SANITIZERS = (
+    "engine/admin",
     "engine/broker",
     "engine/client",
+    "engine/config",
     "engine/process",
+    "engine/sasl",
     "engine/service",
+    "engine/storage",
     "engine/tls",
+    "proto",
+    "tests",
     "tools/examples",
     "tools/gyred",
+    "tools/load/report",
     "tools/log",
 )
 
@@ -64,7 +71,7 @@ def _compile(rule, copts, deps, **kwargs):
     package = native.package_name()
     is_unoptimised = package.startswith(_UNOPTIMISED) or (package == "proto" and kwargs.get("testonly"))
     usual = _options(is_unoptimised, copts)
-    sanitized = _options(is_unoptimised or package.startswith(_UNOPTIMISED_UNDER_SANITIZERS), copts)
+    sanitized = _options(package.startswith(_UNOPTIMISED_UNDER_SANITIZERS), copts)
     precompiled = {
         "//tools/bazel:precompile": usual,
         "//tools/bazel:precompile_asan": sanitized,
@@ -104,6 +111,11 @@ def gyre_joined_library(name, **kwargs):
     joined_library(
         name = name,
         copts = COPTS,
+        precompiled = select({"//tools/bazel:precompile": ["//tools/bazel:headers"], "//conditions:default": []}),
+        precompiled_unoptimised = select({
+            "//tools/bazel:precompile": ["//tools/bazel:test_headers"],
+            "//conditions:default": [],
+        }),
         tags = ["manual"],
         unoptimised = select({
             "//tools/bazel:precompile_asan": list(_UNOPTIMISED_UNDER_SANITIZERS),
@@ -142,6 +154,14 @@ def _folder_program():
         _program("joined_tests", [], deps, srcs = ["joined_tests.cc"], **_ONLY_FOR_TESTS)
     return ":joined_tests"
 
+def _share(labels, joined, test):
+    """A test's share of its folder's program."""
+    if not joined:
+        return []
+    if "notsan" in test.get("tags", []):
+        return select({"//tools/bazel:precompile_tsan": [], "//conditions:default": labels})
+    return labels
+
 def gyre_cc_test(name, srcs = None, deps = [], size = "small", joined = True, **kwargs):
     srcs = srcs or [name + ".cc"]
     deps = deps + ["//tools/third_party:gtest_main"]
@@ -152,7 +172,7 @@ def gyre_cc_test(name, srcs = None, deps = [], size = "small", joined = True, **
     support = name + ".deps"
     gyre_cc_library(support, srcs = [each for each in srcs if each not in tests], deps = deps, **_ONLY_FOR_TESTS)
     for source in tests:
-        share = {"deps": [support], "srcs": [source]} if joined else {}
+        share = {"deps": _share([support], joined, kwargs), "srcs": _share([source], joined, kwargs)}
         test_part(name = source + ".part", test = name, **dict(share, **_ONLY_FOR_TESTS))
     program = _if_joined(_folder_program(), own) if joined else own
     program_test(name = name, program = program, size = size, **kwargs)

@@ -47,11 +47,16 @@ def _joined_library(ctx):
         source = ctx.actions.declare_file(name + ".cc")
         ctx.actions.write(source, "".join(['#include "%s"\n' % path for path in sorted(paths)]))
         is_unoptimised = unit.startswith(tuple(ctx.attr.unoptimised))
+        flags = ctx.attr.copts + (["-O0"] if is_unoptimised else [])
+        contexts = [libraries.compilation_context]
+        for header in ctx.attr.precompiled_unoptimised if is_unoptimised else ctx.attr.precompiled:
+            flags += ["-include-pch", header.files.to_list()[0].path]
+            contexts.append(header[CcInfo].compilation_context)
         objects.append(cc_common.compile(
             name = name,
             srcs = [source],
-            compilation_contexts = [libraries.compilation_context],
-            user_compile_flags = ctx.attr.copts + (["-O0"] if is_unoptimised else []),
+            compilation_contexts = contexts,
+            user_compile_flags = flags,
             **common
         )[1])
     linking, _ = cc_common.create_linking_context_from_compilation_outputs(
@@ -69,6 +74,8 @@ joined_library = rule(
     attrs = {
         "copts": attr.string_list(),
         "deps": attr.label_list(aspects = [_sources], providers = [CcInfo]),
+        "precompiled": attr.label_list(doc = "The precompiled header that fits `copts`, or none."),
+        "precompiled_unoptimised": attr.label_list(doc = "The same with -O0."),
         "units": attr.string_list(doc = "Folders that are units of their own, apart from their module."),
         "unoptimised": attr.string_list(doc = "Folders whose units are compiled with -O0."),
         "without": attr.label_list(aspects = [_sources], doc = "Libraries that another joined_library holds."),

@@ -58,7 +58,13 @@ stage() {
 # and counts their tests.
 start_lane() {
   lanes+=("$1")
-  (stages=(); "$1"; print_results >"$logs/$1.results") >"$logs/$1.output" 2>&1 &
+  run_lane "$1" >"$logs/$1.output" 2>&1 &
+}
+
+run_lane() {
+  stages=()
+  "$1"
+  print_results >"$logs/$1.results"
 }
 
 # A lane is a subshell, so its results reach this shell as assignments.

@@ -25,11 +25,13 @@ gyre_cc_library(
 
 gyre_cc_test(
     name = "topic_name_test",
+    tags = ["notsan"],
     deps = ["//engine/broker/metadata:topic_name"],
 )
 
 gyre_cc_test(
     name = "topic_config_test",
+    tags = ["notsan"],
     deps = [
         "//engine/broker/config:setting",
         "//engine/broker/config:topic_config",
@@ -40,6 +42,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "metadata_image_test",
+    tags = ["notsan"],
     deps = [
         "//engine/broker/metadata:metadata_image",
         "//engine/broker/metadata:metadata_record",
@@ -52,11 +55,13 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "topic_planner_test",
+    tags = ["notsan"],
     deps = ["//engine/broker/controller:topic_planner"],
 )
 
 gyre_cc_test(
     name = "apis_test",
+    tags = ["notsan"],
     deps = [
         ":broker_test_util",
         "//engine/broker/api:broker_lanes",
@@ -95,6 +100,7 @@ gyre_cc_test(
         "topics_restart_test.cc",
         "topics_test.cc",
     ],
+    tags = ["notsan"],
     deps = [
         ":topics_test_util",
         "//engine/broker/controller:snapshot_format",
@@ -111,6 +117,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "produce_test",
+    tags = ["notsan"],
     deps = [
         ":broker_test_util",
         "//proto:produce",
@@ -119,6 +126,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "fetch_test",
+    tags = ["notsan"],
     deps = [
         ":broker_test_util",
         "//proto:fetch",
@@ -128,6 +136,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "broker_collector_test",
+    tags = ["notsan"],
     deps = [
         ":broker_test_util",
         "//engine/broker/metrics:broker_collector",
@@ -140,6 +149,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "broker_metrics_test",
+    tags = ["notsan"],
     deps = [
         ":broker_test_util",
         "//engine/broker/metrics:broker_metrics",
@@ -153,6 +163,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "journal_test",
+    tags = ["notsan"],
     deps = [
         "//engine/broker/journal",
         "//engine/broker/journal:journal_reader",
@@ -164,6 +175,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "inline_produces_test",
+    tags = ["notsan"],
     deps = [
         ":broker_test_util",
         "//engine/broker/handlers:served_apis",
@@ -174,6 +186,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "item_memory_test",
+    tags = ["notsan"],
     deps = [
         ":broker_test_util",
         "//engine/broker/api:request_context",

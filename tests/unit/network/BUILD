@@ -22,6 +22,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "connection_test",
+    tags = ["notsan"],
     deps = [
         "//engine/network/connection:connection",
         "//engine/network/connection:mute_state",
@@ -30,6 +31,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "connection_table_test",
+    tags = ["notsan"],
     deps = [
         "//engine/base:limits",
         "//engine/network:server_options",
@@ -39,11 +41,13 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "endpoint_test",
+    tags = ["notsan"],
     deps = ["//engine/network:endpoint"],
 )
 
 gyre_cc_test(
     name = "frame_decoder_test",
+    tags = ["notsan"],
     deps = [
         "//engine/base:endian",
         "//engine/network:frame_decoder",
@@ -52,6 +56,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "connector_test",
+    tags = ["notsan"],
     deps = [
         ":fake_ring",
         "//engine/base:clock",
@@ -63,6 +68,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "intake_test",
+    tags = ["notsan"],
     deps = [
         ":fake_ring",
         "//engine/metrics:metric_registry",
@@ -82,11 +88,13 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "mute_state_test",
+    tags = ["notsan"],
     deps = ["//engine/network/connection:mute_state"],
 )
 
 gyre_cc_test(
     name = "network_receive_test",
+    tags = ["notsan"],
     deps = [
         "//engine/base:endian",
         "//engine/base:limits",
@@ -99,6 +107,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "output_queue_test",
+    tags = ["notsan"],
     deps = [
         "//engine/base:clock",
         "//engine/fs:file_system",
@@ -110,6 +119,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "received_pieces_test",
+    tags = ["notsan"],
     deps = [
         "//engine/base:random",
         "//engine/network/connection:network_receive",
@@ -148,11 +158,13 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "listener_overrides_test",
+    tags = ["notsan"],
     deps = ["//engine/network:listener_overrides"],
 )
 
 gyre_cc_test(
     name = "response_sender_test",
+    tags = ["notsan"],
     deps = [
         ":fake_ring",
         "//engine/base:clock",
@@ -169,6 +181,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "memory_victims_test",
+    tags = ["notsan"],
     deps = [
         "//engine/network/connection:pace",
         "//engine/network/processor:memory_victims",
@@ -178,6 +191,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "memory_plan_test",
+    tags = ["notsan"],
     deps = [
         "//engine/memory:memory_pool",
         "//engine/network:memory_plan",
@@ -188,6 +202,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "server_options_test",
+    tags = ["notsan"],
     deps = [
         "//engine/network:endpoint",
         "//engine/network:server_options",
@@ -199,6 +214,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "requester_text_test",
+    tags = ["notsan"],
     deps = [
         "//engine/network/request:request",
         "//engine/network/request:requester_text",
@@ -208,6 +224,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "released_network_names_test",
+    tags = ["notsan"],
     deps = [
         "//engine/fs:file",
         "//engine/network/connection:push_sender",

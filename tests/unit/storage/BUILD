@@ -43,6 +43,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "odd_batches_test",
+    tags = ["notsan"],
     deps = [
         ":storage_test_util",
         "//engine/base:endian",
@@ -56,6 +57,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "aborted_transactions_test",
+    tags = ["notsan"],
     deps = [
         ":storage_test_util",
         "//engine/base:endian",
@@ -72,6 +74,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "data_directory_test",
+    tags = ["notsan"],
     deps = [
         "//engine/fs:fault_injecting_file_system",
         "//engine/storage/directory:data_directory",
@@ -81,6 +84,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "index_test",
+    tags = ["notsan"],
     deps = [
         "//engine/base:random",
         "//engine/fs:fault_injecting_file_system",
@@ -91,6 +95,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "leader_epoch_cache_test",
+    tags = ["notsan"],
     deps = [
         "//engine/fs:fault_injecting_file_system",
         "//engine/storage/index:leader_epoch_cache",
@@ -109,6 +114,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "log_opening_test",
+    tags = ["notsan"],
     deps = [
         ":storage_test_util",
         "//engine/base:endian",

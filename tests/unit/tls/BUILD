@@ -36,6 +36,7 @@ gyre_cc_test(
         "stores_test.cc",
         "tls_context_test.cc",
     ],
+    tags = ["notsan"],
     deps = [
         ":test_certificates",
         ":test_jks",

@@ -18,10 +18,12 @@ gyre_joined_library(
 
 gyre_joined_library(
     name = "programs",
-    # The whole broker in one unit would keep one core busy while the other waits.
+    # The whole broker in one unit would keep one core busy while the other waits. Sanitizers
+    # optimise gyre_load, but not its reports.
     units = [
         "engine/broker/handlers",
         "engine/broker/security",
+        "tools/load/report",
     ],
     without = [
         "//:gyre",

@@ -2,6 +2,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_test")
 
 gyre_cc_test(
     name = "cluster_apis_test",
+    tags = ["notsan"],
     deps = [
         "//proto:admin_api",
         "//proto:controller_api",

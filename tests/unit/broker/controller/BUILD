@@ -20,6 +20,7 @@ gyre_cc_test(
         "create_partitions_test.cc",
         "producer_ids_test.cc",
     ],
+    tags = ["notsan"],
     deps = [
         ":config_calls",
         "//engine/base:random",

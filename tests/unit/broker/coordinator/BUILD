@@ -2,6 +2,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_test")
 
 gyre_cc_test(
     name = "replayer_test",
+    tags = ["notsan"],
     deps = [
         "//engine/broker/coordinator:java_string",
         "//engine/broker/coordinator:replayer",

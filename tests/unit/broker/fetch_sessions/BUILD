@@ -2,6 +2,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_test")
 
 gyre_cc_test(
     name = "fetch_session_cache_test",
+    tags = ["notsan"],
     deps = [
         "//engine/base:manual_clock",
         "//engine/base:random",
@@ -13,6 +14,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "incremental_fetch_test",
+    tags = ["notsan"],
     deps = [
         "//engine/base:random",
         "//engine/broker/handlers/records:inline_fetches",

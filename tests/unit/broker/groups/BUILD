@@ -7,6 +7,7 @@ gyre_cc_test(
         "offsets_test.cc",
         "offsets_topic_test.cc",
     ],
+    tags = ["notsan"],
     deps = [
         ":group_test_broker",
         "//engine/broker/groups:group_records",
@@ -35,6 +36,7 @@ gyre_cc_fuzz(
 
 gyre_cc_test(
     name = "group_model_test",
+    tags = ["notsan"],
     deps = [
         ":record_check",
         ":table_host",
@@ -48,6 +50,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "group_simulation_test",
+    tags = ["notsan"],
     deps = [
         ":group_test_broker",
         "//engine/base:random",
@@ -100,6 +103,7 @@ gyre_cc_library(
 
 gyre_cc_test(
     name = "group_memory_test",
+    tags = ["notsan"],
     deps = [
         ":table_host",
         "//engine/broker/groups:group_memory",

@@ -2,6 +2,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_test")
 
 gyre_cc_test(
     name = "idempotent_produce_test",
+    tags = ["notsan"],
     deps = [
         "//proto:produce",
         "//tests/unit/broker:broker_test_util",
@@ -11,6 +12,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "log_apis_test",
+    tags = ["notsan"],
     deps = [
         "//engine/fs:file_system",
         "//proto:admin_api",
@@ -21,6 +23,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "start_messages_test",
+    tags = ["notsan"],
     deps = [
         "//tests/unit/broker:broker_test_util",
         "//tools/third_party:absl",

@@ -3,6 +3,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_fuzz", "gyre_cc_library", "gyre_cc_test"
 gyre_cc_test(
     name = "metadata_snapshots_test",
     size = "medium",
+    tags = ["notsan"],
     deps = [
         ":snapshot_check",
         "//engine/base:random",

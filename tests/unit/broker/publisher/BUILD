@@ -16,6 +16,7 @@ gyre_cc_library(
 
 gyre_cc_test(
     name = "metadata_changes_test",
+    tags = ["notsan"],
     deps = [
         ":records",
         "//engine/broker/metadata:metadata_changes",
@@ -27,6 +28,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "metadata_publisher_test",
+    tags = ["notsan"],
     deps = [
         ":records",
         "//engine/broker/groups:group_coordinator",

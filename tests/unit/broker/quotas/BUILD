@@ -18,6 +18,7 @@ gyre_cc_test(
         "client_quotas_test.cc",
         "quota_apis_test.cc",
     ],
+    tags = ["notsan"],
     deps = [
         ":quota_calls",
         "//engine/base:manual_clock",

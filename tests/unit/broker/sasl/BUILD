@@ -9,6 +9,7 @@ gyre_cc_test(
         "settings_test.cc",
         "token_test.cc",
     ],
+    tags = ["notsan"],
     deps = [
         ":sasl_check",
         "//engine/base:manual_clock",

@@ -2,6 +2,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_test")
 
 gyre_cc_test(
     name = "write_path_test",
+    tags = ["notsan"],
     deps = [
         "//engine/metrics:exposition",
         "//engine/network:memory_plan",

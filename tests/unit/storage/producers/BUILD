@@ -13,6 +13,7 @@ gyre_cc_library(
 
 gyre_cc_test(
     name = "idempotent_log_test",
+    tags = ["notsan"],
     deps = [
         ":producer_batches",
         "//engine/base:random",
@@ -24,6 +25,7 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "producer_state_test",
+    tags = ["notsan"],
     deps = [
         ":producer_batches",
         "//engine/storage/producers:producer_state",

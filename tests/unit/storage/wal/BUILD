@@ -7,6 +7,7 @@ gyre_cc_test(
         "wal_fixture.h",
         "writing_test.cc",
     ],
+    tags = ["notsan"],
     deps = [
         "//engine/base:crc32c",
         "//engine/storage:log_manager",

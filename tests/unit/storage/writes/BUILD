@@ -9,6 +9,7 @@ gyre_cc_test(
         "rolling_test.cc",
         "waiting_test.cc",
     ],
+    tags = ["notsan"],
     deps = [
         ":write_fixture",
         "//engine/base:manual_clock",
