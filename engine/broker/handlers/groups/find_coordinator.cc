@@ -37,6 +37,8 @@ struct Search {
   const BrokerServices* services = nullptr;
   absl::flat_hash_set<absl::string_view> allowed_groups;
   std::unique_ptr<const ListenerBrokers> brokers;  // null without allowed groups
+  // Still true at the answer: the broker is being destroyed, and its coordinator may be gone.
+  bool awaits_topic = false;
   std::string why_unavailable =
       "The group's partition of __consumer_offsets is not available; see the broker's /health.";
 };
@@ -64,6 +66,9 @@ Coordinator Locate(const FindCall& call, absl::string_view key) {
   if (type != kGroupKey) return refuse(ErrorCode::kInvalidRequest, "Unknown coordinator key type.");
   if (!call.result.allowed_groups.contains(key)) {
     return refuse(ErrorCode::kGroupAuthorizationFailed, kGroupRefusal);
+  }
+  if (call.result.awaits_topic) {
+    return refuse(ErrorCode::kCoordinatorNotAvailable, call.result.why_unavailable);
   }
   const int32_t leader = services.groups->runtime().LeaderOf(key);
   const BrokerAddress* const broker = call.result.brokers->FindLive(leader);
@@ -118,9 +123,11 @@ void HandleFindCoordinator(const BrokerServices& services, RequestContext contex
       services.metadata.Current(), call->context().session().listener->bound.listener_name);
   if (call->result.brokers->image().FindTopic(kOffsetsTopicName) != nullptr) return;
 
+  call->result.awaits_topic = true;
   services.controller->CreateTopics(
       {AutoCreatedTopic(kOffsetsTopicName, services.config)}, false, /*gate=*/nullptr,
       [call](const std::vector<NewTopicResult>& results) {
+        call->result.awaits_topic = false;
         const NewTopicResult& made = results.front();
         if (made.error == ErrorCode::kNone || made.error == ErrorCode::kTopicAlreadyExists) return;
         call->result.why_unavailable = absl::StrCat(made.name, " cannot be made: ", made.message);
