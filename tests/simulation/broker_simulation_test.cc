@@ -485,7 +485,8 @@ class BrokerSimulationTest : public ::testing::Test {
 // With SIMULATION_TRACE=1 a run tells what is on the disk at each stop.
 TEST_F(BrokerSimulationTest, AcknowledgedAndConsumedRecordsSurviveEveryCrash) {
   Totals totals;
-  ForEachSeed(0, 1000, [&](uint64_t seed) {
+  // Unoptimised, the checks after each step take more than a second for each seed.
+  ForEachSeed(0, testing::kSanitized ? 200 : 1000, [&](uint64_t seed) {
     for (const std::string& violation : Simulation(seed, false).Run(&totals)) {
       ADD_FAILURE() << violation;
     }

@@ -133,7 +133,7 @@ TEST_F(MetadataSnapshotsTest, RecordsThatOnlyKafkaUsesPassFromSnapshotToSnapshot
       Append(other),
       Append(proto::AccessControlEntryRecord{.id = {1, 1}, .principal = "User:revoked"}),
       Append(proto::UserScramCredentialRecord{.name = "ann", .mechanism = 1})};
-  other.fenced = false;
+  other.fenced = true;  // A start fences the other brokers.
   other.log_dirs = {Uuid{5, 5}};
   const std::vector<std::string> kept = {
       EncodeMetadataRecord(other, 3),
