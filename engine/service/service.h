@@ -40,9 +40,13 @@ struct ServiceHooks {
   std::function<void()> on_stop;
   // An error makes /health fail with its message. This hook runs on the admin pages' threads.
   std::function<absl::Status()> health;
+  // The later hooks have initializers, so that a program that sets only the earlier ones gets no
+  // warning of a missing field.
+
   // The program's own live flags, which /flags lists beside the thread counts.
-  std::vector<ServiceFlag> live_flags = {};
+  std::vector<ServiceFlag> live_flags = {};  // NOLINT(readability-redundant-member-init)
   // Replaces the text after "listening on" in the printed line. Without pages the port is 0.
+  // NOLINTNEXTLINE(readability-redundant-member-init)
   std::function<std::string(const SocketServer&, uint16_t admin_port)> addresses = {};
 };
 

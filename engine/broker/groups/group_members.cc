@@ -134,7 +134,7 @@ void GroupMembers::CheckInvariants() const {
   CHECK_EQ(bytes, size_bytes_);
   CHECK(offer_counts == offer_counts_);
   CHECK(empty() ? leader_ == nullptr : has_leader);
-  CHECK(empty() || FirstCommon(leader_->profile.protocols) != nullptr);
+  CHECK(leader_ == nullptr || FirstCommon(leader_->profile.protocols) != nullptr);
 }
 
 }  // namespace gyre
