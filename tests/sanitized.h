@@ -14,7 +14,7 @@ inline constexpr bool kSanitized = false;
 #endif
 
 // A seeded test tries this part of its seeds or fault points. The optimised build tries them all,
-// and a sanitizer finds the same faults of memory in a tenth.
+// but only the sanitized builds have DCHECKs; those checks see the sample alone.
 inline constexpr int kSampleDivisor = kSanitized ? 10 : 1;
 
 }  // namespace gyre::testing
