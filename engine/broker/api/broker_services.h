@@ -15,12 +15,14 @@ class ClientQuotas;
 class Clock;
 class CodecMemory;
 class FetchSessionCache;
+class Forwarder;
 class GroupCoordinator;
 class ItemMemory;
 class MetadataCache;
 class MetadataController;
 class ProduceOrder;
 class ReplicaManager;
+class ReplicationThrottle;
 class TransactionChannel;
 class TransactionCoordinator;
 struct BrokerConfig;
@@ -45,6 +47,9 @@ struct BrokerServices {
   TransactionCoordinator* transactions = nullptr;
   TransactionChannel* transaction_channel = nullptr;
   ProduceOrder* produce_order = nullptr;
+  // Null on a single node.
+  Forwarder* forwarder = nullptr;
+  ReplicationThrottle* leader_throttle = nullptr;
 };
 
 }  // namespace gyre

@@ -11,6 +11,7 @@ gyre_cc_library(
     name = "broker_config",
     hdrs = ["broker_config.h"],
     deps = [
+        ":cluster_config",
         ":group_config",
         ":security_settings",
         ":topic_config",
@@ -18,6 +19,11 @@ gyre_cc_library(
         "//engine/storage/cleaning:cleaner_config",
         "//engine/storage/producers:producer_budget",
     ],
+)
+
+gyre_cc_library(
+    name = "cluster_config",
+    hdrs = ["cluster_config.h"],
 )
 
 gyre_cc_library(

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 
+#include "engine/broker/config/cluster_config.h"
 #include "engine/broker/config/group_config.h"
 #include "engine/broker/config/security_settings.h"
 #include "engine/broker/config/topic_config.h"
@@ -24,6 +25,9 @@ class ServerFlags;
 struct InternalTopicConfig {
   int32_t num_partitions = 50;
   int32_t segment_bytes = 104857600;
+  // These two apply in a cluster only.
+  int16_t replication_factor = 3;
+  int32_t min_isr = 2;  // The offsets topic takes the cluster's default instead.
 };
 
 // When the metadata log gets a snapshot, and how much history stays behind the newest snapshot.
@@ -56,6 +60,7 @@ struct BrokerConfig {
   int32_t fetch_max_bytes = 57671680;
   int32_t fetch_session_cache_slots = 1000;
   int32_t fetch_session_cache_bytes = 32 << 20;
+  ClusterConfig cluster;
   ProducerLimits producers;
   CleanerConfig cleaner;
   TopicConfigDefaults topic_defaults;
