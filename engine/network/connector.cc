@@ -23,8 +23,6 @@ using uring::OpKind;
 using uring::Token;
 
 constexpr size_t kCompletionsPerTurn = 512;
-// A frame's memory is kept for the next one up to this size.
-constexpr size_t kKeptFrameBytes = 4 << 20;
 // With a shorter time before the watch for a reset, busy connections would pay for the watch.
 constexpr int64_t kQuietNs = 1'000'000'000;
 // In a token's slot: tells the watch from the poll for room.
@@ -135,6 +133,7 @@ absl::StatusOr<ConnectionHandle> Connector::Connect(const SocketAddress& peer,
   slot.paused = false;
   slot.finishes_sending = false;
   slot.watch = Watch::kNone;
+  slot.max_payload_bytes = INT64_MAX;
   slot.send_failure = absl::OkStatus();
   slot.peer = peer;
   slot.awaits_layer = layer != nullptr;
@@ -239,6 +238,17 @@ void Connector::SetPaused(ConnectionHandle connection, bool paused) {
   if (slot->state != State::kOpen) return;
   if (!paused) return ArmReceive(*slot, connection.slot);
   Cancel(OpKind::kRecv, *slot, connection.slot);
+}
+
+void Connector::LimitFrames(ConnectionHandle connection, int64_t max_payload_bytes) {
+  if (Slot* const slot = Find(connection)) slot->max_payload_bytes = max_payload_bytes;
+}
+
+absl::string_view Connector::KeepFrame(absl::string_view payload, std::string& storage) {
+  if (assembled_ == nullptr) return storage.assign(payload.data(), payload.size());
+  const auto offset = static_cast<size_t>(payload.data() - assembled_->data());
+  storage.swap(*std::exchange(assembled_, nullptr));
+  return absl::string_view(storage).substr(offset, payload.size());
 }
 
 void Connector::ArmReceive(Slot& slot, uint32_t index) {
@@ -384,6 +394,9 @@ bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
   // Byte by byte until the decoder knows: it may see none beyond its frame's first ones.
   FrameDecoder::Verdict verdict = CheckedVerdict(decoder_.Inspect(slot.partial, 0));
   while (slot.frame_bytes == 0) {
+    if (verdict.payload_bytes > slot.max_payload_bytes) {
+      verdict = FrameDecoder::Verdict::Invalid("its size is above the limit");
+    }
     if (verdict.kind == FrameDecoder::Kind::kInvalid ||
         (verdict.kind == FrameDecoder::Kind::kNeedMore &&
          slot.partial.size() >= decoder_.max_undecided_bytes())) {
@@ -411,10 +424,13 @@ bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
   std::string frame = std::exchange(slot.partial, std::string());
   const absl::string_view surplus = absl::string_view(frame).substr(slot.frame_bytes);
   slot.frame_bytes = 0;
-  if (!DeliverFrame(index, verdict, frame)) return false;
+  if (surplus.empty()) assembled_ = &frame;
+  const bool is_open = DeliverFrame(index, verdict, frame);
+  assembled_ = nullptr;
+  if (!is_open) return false;
   // The decoder has looked beyond its frame to find the frame's end.
   if (!surplus.empty()) return Deliver(index, surplus);
-  if (frame.capacity() <= kKeptFrameBytes) {
+  if (frame.capacity() <= options_.kept_frame_bytes) {
     frame.clear();
     slot.partial = std::move(frame);
   }

@@ -68,6 +68,8 @@ struct ConnectorOptions {
   int64_t connect_timeout_ns = 10'000'000'000;
   uint32_t receive_buffer_bytes = 32 << 10;
   uint32_t receive_buffer_count = 256;  // a power of two
+  // A connection keeps the memory of a frame for the next frame, up to this size.
+  size_t kept_frame_bytes = 4 << 20;
 };
 
 class Connector {
@@ -89,6 +91,11 @@ class Connector {
   // established, and OnClosed may carry the layer's failure.
   absl::StatusOr<ConnectionHandle> Connect(const SocketAddress& peer,
                                            std::unique_ptr<ConnectorLayer> layer);
+  // A larger frame ends the connection with DATA_LOSS, unless the frame arrives in one piece.
+  void LimitFrames(ConnectionHandle connection, int64_t max_payload_bytes);
+  // Within OnFrame: returns `payload` as a part of `storage`. A frame that came in pieces is not
+  // copied; the connection takes the memory of `storage` in exchange.
+  absl::string_view KeepFrame(absl::string_view payload, std::string& storage);
   // Queues bytes, also before OnConnected. False: the connection is gone.
   bool Send(ConnectionHandle connection, std::string bytes);
   // Queued and not yet taken by the kernel.
@@ -137,6 +144,7 @@ class Connector {
     bool awaits_layer = false;  // OnConnected is still owed
     std::string partial;        // the start of a frame
     size_t frame_bytes = 0;     // of the whole frame in `partial`; 0: not known yet
+    int64_t max_payload_bytes = 0;
     int64_t remaining_body_bytes = 0;
     ConnectorOutput output;
   };
@@ -193,7 +201,8 @@ class Connector {
   std::deque<Deadline> connect_deadlines_;
   Fifo<Deadline> quiet_deadlines_;  // likewise
   std::vector<uring::Completion> completions_;
-  size_t open_count_ = 0;  // slots that are not free
+  size_t open_count_ = 0;             // slots that are not free
+  std::string* assembled_ = nullptr;  // the frame that OnFrame shows, if it came in pieces
   bool attached_ = false;
 };
 

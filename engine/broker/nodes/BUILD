@@ -30,3 +30,45 @@ gyre_cc_library(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_library(
+    name = "node_metrics",
+    srcs = ["node_metrics.cc"],
+    hdrs = ["node_metrics.h"],
+    deps = [
+        "//engine/concurrent:mutex",
+        "//engine/metrics:exposition",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "node_client",
+    srcs = [
+        "node_client.cc",
+        "node_connection.cc",
+    ],
+    hdrs = [
+        "node_client.h",
+        "node_connection.h",
+        "node_mailbox.h",
+    ],
+    deps = [
+        ":node_link",
+        ":node_metrics",
+        "//engine/base:clock",
+        "//engine/base:log_every",
+        "//engine/base:version",
+        "//engine/client:client_options",
+        "//engine/client:host_names",
+        "//engine/concurrent:mutex",
+        "//engine/concurrent:thread_runner",
+        "//engine/network:connector",
+        "//engine/network:frame_decoder",
+        "//engine/uring:ring",
+        "//proto:api_versions",
+        "//proto:frame",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
