@@ -132,8 +132,8 @@ class Codec:
 class Client(wire.Connection):
     """A connection that speaks every API: client.call("Heartbeat", 4, group_id="g")["error_code"]."""
 
-    def __init__(self, port):
-        super().__init__(port, timeout=120)
+    def __init__(self, port, host="127.0.0.1", timeout=120):
+        super().__init__(port, host, timeout)
 
     def frame(self, api, version, **fields):
         codec = Codec(api + "Request", version)
