@@ -1,9 +1,11 @@
-// The feature levels that this program understands. ApiVersions offers them, and a new metadata log
-// starts with their initial levels.
+// The feature levels that this program understands. ApiVersions offers them, a member of a cluster
+// registers with them, and a single node's new metadata log starts with their initial levels.
 #ifndef GYRE_ENGINE_BROKER_METADATA_FEATURES_H_
 #define GYRE_ENGINE_BROKER_METADATA_FEATURES_H_
 
 #include <cstdint>
+#include <iterator>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 
@@ -19,6 +21,9 @@ inline constexpr char kGroupVersionFeature[] = "group.version";
 // in the metadata log (KIP-853).
 inline constexpr char kEligibleLeadersFeature[] = "eligible.leader.replicas.version";
 inline constexpr char kKraftVersionFeature[] = "kraft.version";
+// Share groups (KIP-932) and streams groups (KIP-1071), which Gyre does not serve.
+inline constexpr char kShareVersionFeature[] = "share.version";
+inline constexpr char kStreamsVersionFeature[] = "streams.version";
 
 struct SupportedFeature {
   absl::string_view name;
@@ -36,6 +41,33 @@ inline constexpr SupportedFeature kSupportedFeatures[] = {
     {kGroupVersionFeature, 0, 1, 1},
     {kTransactionVersionFeature, 0, 2, 2},
 };
+
+// The ranges that a member of a cluster claims. A feature that is not listed has the range 0 to 0.
+inline std::vector<SupportedFeature> FeaturesOfMember(bool claims_unserved_features) {
+  std::vector<SupportedFeature> features(std::begin(kSupportedFeatures),
+                                         std::end(kSupportedFeatures));
+  features.push_back({kEligibleLeadersFeature, 0, 1, 0});
+  features.push_back({kKraftVersionFeature, 0, 1, 0});
+  if (claims_unserved_features) {
+    features.push_back({kShareVersionFeature, 0, 2, 0});
+    features.push_back({kStreamsVersionFeature, 0, 1, 0});
+  }
+  return features;
+}
+
+// The levels of metadata.version from which the controller tracks each replica's directory
+// (KIP-858), and cordoned directories (KIP-1066).
+inline constexpr int16_t kMetadataVersionWithDirectories = 17;
+inline constexpr int16_t kMetadataVersionWithCordons = 30;
+
+// The version of Fetch that every broker serves to followers at this metadata.version.
+constexpr int16_t ReplicaFetchVersion(int16_t metadata_version) {
+  if (metadata_version >= 27) return 18;
+  if (metadata_version >= 21) return 17;
+  if (metadata_version >= 19) return 16;
+  if (metadata_version >= 10) return 15;
+  return metadata_version == 9 ? 14 : 13;
+}
 
 }  // namespace gyre
 
