@@ -39,6 +39,8 @@ struct BrokerOptions {
   size_t max_open_files = 1024;
   int64_t min_free_bytes = DiskReserve::kAutomatic;
   std::optional<Uuid> cluster_id;  // An old directory must have this id; a new one gets it.
+  // Lets a single node open the directory of a cluster's member, and so take it out of the cluster.
+  bool may_leave_cluster = false;
   FlushMode flush_mode = FlushMode::kGroup;
   WalConfig wal;
   int recovery_thread_count = 2;

@@ -84,6 +84,7 @@ gyre_cc_library(
         ":broker_server",
         "//engine/base:status_macros",
         "//engine/config:flag_text",
+        "//tools/gyred/flags:cluster_values",
         "//tools/gyred/flags:flag_groups",
         "//tools/gyred/flags:flag_registry",
         "//tools/gyred/flags:security_values",

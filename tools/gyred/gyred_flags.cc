@@ -4,6 +4,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/config/flag_text.h"
 #include "gflags/gflags.h"
+#include "tools/gyred/flags/cluster_values.h"
 #include "tools/gyred/flags/security_values.h"
 
 namespace gyre {
@@ -54,6 +55,7 @@ FlagValues LastingFlags(const FlagRegistry& flags) {
 absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags) {
   BrokerServerOptions options;
   GYRE_RETURN_IF_ERROR(flags.Apply(options));
+  GYRE_RETURN_IF_ERROR(ApplyClusterFlags(flags.Given(), options));
   GYRE_ASSIGN_OR_RETURN(options.broker.config.security,
                         SecurityFromFlags(flags, options.network.listeners));
   ShareLocalhost(options);

@@ -55,6 +55,8 @@ struct Comparison {
       map.Set(name, value);
       return !ParseProtocolMap(value).ok() || ProtocolOf(map, listener) != protocol;
     }
+    // These settings secure the broker's own connections, and admit nobody.
+    if (name.starts_with("sasl.mechanism.") || name.starts_with("ssl.endpoint.")) return false;
     if (absl::c_linear_search(kOpeners, name) || (name.starts_with("ssl.") && !UsesTls(protocol)) ||
         (name.starts_with("sasl.") && !UsesSasl(protocol))) {
       return false;

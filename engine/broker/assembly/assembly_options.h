@@ -28,6 +28,7 @@ struct BrokerAssemblyOptions {
   int64_t upkeep_interval_ms = 5000;
   int64_t checkpoint_interval_ms = 60'000;  // bounds the scan after a crash
   int64_t drain_timeout_ms = kDefaultDrainTimeoutMs;
+  int64_t controlled_shutdown_timeout_ms = kDefaultControlledShutdownTimeoutMs;
   // The memory that the machine or the cgroup has beyond the limit; see PlanBrokerMemory.
   int64_t spare_memory_bytes = 0;
 };

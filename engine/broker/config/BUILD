@@ -39,6 +39,7 @@ gyre_cc_library(
     hdrs = ["flag_settings.h"],
     deps = [
         ":broker_config",
+        ":cluster_flags",
         ":coordinator_flags",
         ":security_flags",
         ":server_defaults",
@@ -215,5 +216,17 @@ gyre_cc_library(
         ":group_config",
         ":setting",
         ":transaction_config",
+    ],
+)
+
+gyre_cc_library(
+    name = "cluster_flags",
+    srcs = ["cluster_flags.cc"],
+    hdrs = ["cluster_flags.h"],
+    deps = [
+        ":broker_config",
+        ":cluster_config",
+        ":server_defaults",
+        ":setting",
     ],
 )

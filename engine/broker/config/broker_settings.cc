@@ -37,7 +37,7 @@ BrokerSettingsByName CollectSettings() {
     settings[setting.row.broker_name] = {.row = &setting.row, .of_groups = &setting};
   }
   for (const Setting& row : UnusedBrokerSettings())
-    settings.try_emplace(row.name, BrokerSetting{.row = &row, .is_unused = true});
+    settings[row.name] = {.row = &row, .is_unused = true};
   return settings;
 }
 

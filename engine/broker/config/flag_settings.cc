@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "engine/broker/config/broker_config.h"
+#include "engine/broker/config/cluster_flags.h"
 #include "engine/broker/config/coordinator_flags.h"
 #include "engine/broker/config/security_flags.h"
 #include "engine/broker/config/server_defaults.h"
@@ -37,7 +38,8 @@ std::vector<Setting> ListenerFlags() {
                 "num_network_threads, max_connections and max_connection_creation_rate. Kafka's "
                 "spelling works too: listener.name.NAME.num.network.threads=3."),
       StringSetting("inter_broker_listener_name")
-          .Text("The listener that brokers use. The server's max_connections and "
+          .Text("The listener that brokers use, which has the same name on all brokers of a "
+                "cluster. The server's max_connections and "
                 "max_connection_creation_rate do not hold its connections back."),
       StringSetting("control_plane_listener_name")
           .Text("A listener that gets its own request queue and handler, and so answers while the "
@@ -61,14 +63,14 @@ std::vector<Setting> TopicFlags() {
           .Text("The id of this broker. The data directory records the id."),
       StringSetting("cluster_id")
           .Text("The id of the cluster, as 22 characters of URL-safe base64. The default is the id "
-                "in the data directory, or a random id for a new directory."),
+                "in the data directory. A new directory gets a random id on a single node, and the "
+                "controllers' id in a cluster."),
       IntSetting("num_partitions", broker.num_partitions)
           .Between(1, 10'000)
           .Text("The default number of partitions of a new topic."),
       IntSetting("default_replication_factor", broker.default_replication_factor)
           .Between(1, INT16_MAX)
-          .Text("The default number of replicas of a new topic. Only 1 works, because the cluster "
-                "has one broker."),
+          .Text("The default number of replicas of a new topic. A single node takes only 1."),
       BoolSetting("auto_create_topics_enable", broker.auto_create_topics_enable)
           .Text("Create a missing topic when a client asks for its metadata by name."),
       IntSetting("offsets_topic_num_partitions", broker.offsets_topic.num_partitions)
@@ -361,8 +363,11 @@ absl::Span<const FlagSubject> FlagSettings() {
       {"Authentication and rights", AccessFlags()},
       {"TLS", TlsFlags()},
       {"SASL", SaslFlags()},
+      {"TLS and SASL between nodes", NodeSecurityFlags()},
       {"Its data", StorageFlags()},
       {"The cluster and its topics", TopicFlags()},
+      {"Membership in a KRaft cluster", MembershipFlags()},
+      {"Replication", ReplicationFlags()},
       {"Defaults of topic configs", TopicDefaultFlagRows()},
       {"Retention and compaction", CleanerFlags()},
       {"Consumer groups", GroupFlags()},

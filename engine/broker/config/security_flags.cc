@@ -42,7 +42,7 @@ bool DiffersByMechanism(absl::string_view name) {
 }
 
 bool DiffersByListener(absl::string_view name) {
-  if (name == "ssl_reload_interval_ms") return false;
+  if (name == "ssl_reload_interval_ms" || absl::StartsWith(name, "sasl_mechanism_")) return false;
   return DiffersByMechanism(name) || absl::StartsWith(name, "ssl_") ||
          name == "authentication_timeout_ms";
 }
@@ -124,7 +124,7 @@ std::vector<Setting> TlsFlags() {
       Secret("ssl_keystore_key"),
       StringSetting("ssl_truststore_location")
           .Text("A PEM, PKCS#12 or JKS file with the authorities that sign the certificates of "
-                "clients."),
+                "clients and of other nodes."),
       StringSetting("ssl_truststore_type")
           .Text("PEM, PKCS12 or JKS. gyred recognises the format of the trust store without this "
                 "flag."),
@@ -208,10 +208,25 @@ std::vector<Setting> SaslFlags() {
   };
 }
 
+std::vector<Setting> NodeSecurityFlags() {
+  return {
+      StringSetting("sasl_mechanism_inter_broker_protocol")
+          .Text("The mechanism with which this broker logs in to other brokers: PLAIN, "
+                "SCRAM-SHA-256 or SCRAM-SHA-512. The username and the password come from the JAAS "
+                "line of the inter-broker listener and that mechanism."),
+      StringSetting("sasl_mechanism_controller_protocol")
+          .Text("The same for logins to controllers, with the JAAS line of their listener."),
+      StringSetting("ssl_endpoint_identification_algorithm", "https")
+          .Text("With https, the certificate of another node must name the host that this broker "
+                "connects to. An empty value turns that check off."),
+  };
+}
+
 const std::vector<Setting>& SecurityFlags() {
   static const auto* const all = [] {
     auto* rows = new std::vector<Setting>;
-    for (const std::vector<Setting>& subject : {AccessFlags(), TlsFlags(), SaslFlags()}) {
+    for (const std::vector<Setting>& subject :
+         {AccessFlags(), TlsFlags(), SaslFlags(), NodeSecurityFlags()}) {
       rows->insert(rows->end(), subject.begin(), subject.end());
     }
     return rows;

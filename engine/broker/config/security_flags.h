@@ -19,7 +19,9 @@ inline constexpr absl::string_view kListenerKeyPrefix = "listener.name.";
 std::vector<Setting> AccessFlags();
 std::vector<Setting> TlsFlags();
 std::vector<Setting> SaslFlags();
-// The rows of all three subjects.
+// The settings of a member's connections to other nodes.
+std::vector<Setting> NodeSecurityFlags();
+// The rows of all four subjects.
 const std::vector<Setting>& SecurityFlags();
 
 // "listener.name.client.plain.sasl.jaas.config" or "ssl.protocol", taken apart.

@@ -13,6 +13,7 @@ inline constexpr int64_t kDefaultDrainTimeoutMs = 30'000;
 inline constexpr int64_t kDefaultTakeoverTimeoutMs = 60'000;
 inline constexpr int32_t kDefaultAdminMaxConnections = 64;
 inline constexpr int64_t kDefaultAdminMaxIdleMs = 60'000;
+inline constexpr int64_t kDefaultControlledShutdownTimeoutMs = 30'000;
 
 }  // namespace gyre
 

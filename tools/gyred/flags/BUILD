@@ -74,6 +74,7 @@ gyre_cc_library(
         ":flag_rules",
         "//engine/admin:admin_handler",
         "//engine/base:status_macros",
+        "//engine/broker/config:cluster_config",
         "//engine/broker/config:group_config",
         "//engine/broker/config:security_flags",
         "//engine/broker/config:topic_config",
@@ -132,5 +133,20 @@ gyre_cc_library(
         "//engine/network:server_options",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "cluster_values",
+    srcs = ["cluster_values.cc"],
+    hdrs = ["cluster_values.h"],
+    deps = [
+        ":flag_registry",
+        "//engine/base:status_macros",
+        "//engine/broker/config:cluster_config",
+        "//engine/broker/config:security_protocol",
+        "//engine/network:endpoint",
+        "//tools/gyred:broker_server",
+        "//tools/third_party:absl",
     ],
 )

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/admin/admin_handler.h"
 #include "engine/base/status_macros.h"
+#include "engine/broker/config/cluster_config.h"
 #include "engine/broker/config/group_config.h"
 #include "engine/broker/config/security_flags.h"
 #include "engine/broker/config/topic_config.h"
@@ -36,6 +37,18 @@ bool Parse(const std::string& text, FileTransfer* to) { return ParseFileTransfer
 bool Parse(const std::string& text, std::string* to) {
   *to = text;
   return true;
+}
+
+bool Parse(const std::string& text, int16_t* to) {
+  int32_t number = 0;
+  if (!Parse(text, &number) || !std::in_range<int16_t>(number)) return false;
+  *to = static_cast<int16_t>(number);
+  return true;
+}
+
+bool Parse(const std::string& text, ReplicaAck* to) {
+  *to = text == "memory" ? ReplicaAck::kMemory : ReplicaAck::kDisk;
+  return text == "memory" || text == "disk";
 }
 
 bool Parse(const std::string& text, FlushMode* to) {
@@ -202,7 +215,7 @@ std::vector<FlagBinding> ListedBindings() {
       {"node_id", INTO(broker.config.node_id)},
       {"cluster_id", ApplyClusterId},
       {"num_partitions", INTO(broker.config.num_partitions)},
-      {"default_replication_factor", ApplyReplicationFactor},
+      {"default_replication_factor", INTO(broker.config.default_replication_factor)},
       {"auto_create_topics_enable", INTO(broker.config.auto_create_topics_enable)},
       {"offsets_topic_num_partitions", INTO(broker.config.offsets_topic.num_partitions)},
       {"offsets_topic_segment_bytes", INTO(broker.config.offsets_topic.segment_bytes)},
@@ -213,6 +226,44 @@ std::vector<FlagBinding> ListedBindings() {
        INTO(broker.config.share_groups_topic.num_partitions)},
       {"share_coordinator_state_topic_segment_bytes",
        INTO(broker.config.share_groups_topic.segment_bytes)},
+
+      {"process_roles"},  // ApplyClusterFlags reads these five
+      {"controller_quorum_bootstrap_servers"},
+      {"controller_quorum_voters"},
+      {"controller_listener_names"},
+      {"security_inter_broker_protocol"},
+      {"broker_rack", INTO(broker.config.cluster.rack)},
+      {"claim_unserved_features", INTO(broker.config.cluster.quorum.claims_unserved_features)},
+      {"broker_heartbeat_interval_ms", INTO(broker.config.cluster.quorum.heartbeat_interval_ms)},
+      {"initial_broker_registration_timeout_ms",
+       INTO(broker.config.cluster.quorum.initial_registration_timeout_ms)},
+      {"controller_quorum_request_timeout_ms",
+       INTO(broker.config.cluster.quorum.request_timeout_ms)},
+      {"controller_quorum_retry_backoff_ms", INTO(broker.config.cluster.quorum.retry_backoff_ms)},
+      {"log_dir_failure_timeout_ms", INTO(broker.config.cluster.quorum.log_dir_failure_timeout_ms)},
+      {"controlled_shutdown_enable", INTO(broker.config.cluster.quorum.controlled_shutdown_enable)},
+      {"controlled_shutdown_timeout_ms", INTO(controlled_shutdown_timeout_ms)},
+
+      {"replica_ack", INTO(broker.config.cluster.replication.ack)},
+      {"num_replica_fetchers", INTO(broker.config.cluster.replication.num_replica_fetchers)},
+      {"replica_lag_time_max_ms", INTO(broker.config.cluster.replication.lag_time_max_ms)},
+      {"replica_fetch_wait_max_ms", INTO(broker.config.cluster.replication.fetch_wait_max_ms)},
+      {"replica_fetch_min_bytes", INTO(broker.config.cluster.replication.fetch_min_bytes)},
+      {"replica_fetch_max_bytes", INTO(broker.config.cluster.replication.fetch_max_bytes)},
+      {"replica_fetch_response_max_bytes",
+       INTO(broker.config.cluster.replication.fetch_response_max_bytes)},
+      {"replica_fetch_backoff_ms", INTO(broker.config.cluster.replication.fetch_backoff_ms)},
+      {"replica_socket_timeout_ms", INTO(broker.config.cluster.replication.socket_timeout_ms)},
+      {"replica_high_watermark_checkpoint_interval_ms",
+       INTO(broker.config.cluster.replication.high_watermark_checkpoint_interval_ms)},
+      {"replica_selector_class", ApplyReplicaSelector},
+      {"offsets_topic_replication_factor", INTO(broker.config.offsets_topic.replication_factor)},
+      {"transaction_state_log_replication_factor",
+       INTO(broker.config.transactions_topic.replication_factor)},
+      {"transaction_state_log_min_isr", INTO(broker.config.transactions_topic.min_isr)},
+      {"share_coordinator_state_topic_replication_factor",
+       INTO(broker.config.share_groups_topic.replication_factor)},
+      {"share_coordinator_state_topic_min_isr", INTO(broker.config.share_groups_topic.min_isr)},
 
       {"group_initial_rebalance_delay_ms", INTO(broker.config.groups.initial_rebalance_delay_ms)},
       {"group_min_session_timeout_ms", INTO(broker.config.groups.min_session_timeout_ms)},

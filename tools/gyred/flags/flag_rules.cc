@@ -170,13 +170,12 @@ absl::Status ApplyClusterId(const std::string& value, BrokerServerOptions& optio
   return BadFlagValue("cluster_id", value, "22 characters of URL-safe base64");
 }
 
-absl::Status ApplyReplicationFactor(const std::string& value, BrokerServerOptions& options) {
-  if (value != "1") {
-    return BadFlagValue("default_replication_factor", value,
-                        "1: this broker is alone, there is no other one for a second replica");
-  }
-  options.broker.config.default_replication_factor = 1;
-  return absl::OkStatus();
+absl::Status ApplyReplicaSelector(const std::string& value, BrokerServerOptions& options) {
+  constexpr char kRackAware[] = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+  options.broker.config.cluster.replication.fetch_from_rack = value == kRackAware;
+  if (value.empty() || value == kRackAware) return absl::OkStatus();
+  return BadFlagValue("replica_selector_class", value,
+                      absl::StrCat("empty or ", kRackAware, "; gyred loads no Java class"));
 }
 
 absl::Status ApplyAssignors(const std::string& value, BrokerServerOptions& options) {

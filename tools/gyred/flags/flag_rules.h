@@ -24,7 +24,7 @@ absl::Status ApplyControlPlaneListener(const std::string& value, BrokerServerOpt
 absl::Status ApplyLostLogDirs(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyLogDirs(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyClusterId(const std::string& value, BrokerServerOptions& options);
-absl::Status ApplyReplicationFactor(const std::string& value, BrokerServerOptions& options);
+absl::Status ApplyReplicaSelector(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyAssignors(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyLaneWeights(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyUringDisable(const std::string& value, BrokerServerOptions& options);

@@ -45,21 +45,20 @@ constexpr AbsentSettings kAbsent[] = {
     {"delegation.token.secret.key delegation.token.master.key",
      "gyred has no delegation tokens; give their users SCRAM credentials and remove the line", ""},
 
-    {"broker.rack", "gyred tells clients no rack; nothing to do"},
-    {"process.roles controller.listener.names controller.quorum.* controller.quota.* "
-     "controller.performance.* controller.socket.* early.start.listeners broker.heartbeat.* "
-     "broker.session.* broker.id.generation.enable reserved.broker.max.id initial.broker.* "
-     "controlled.shutdown.* zookeeper.*",
-     "gyred is its own controller; nothing to do"},
-    {"replica.* replication.* num.replica.* follower.* leader.imbalance.* unclean.leader.* "
-     "auto.leader.* *.log.replication.factor *.topic.replication.factor *.min.isr "
-     "offsets.commit.required.acks",
-     "one broker holds the only replica; nothing to do"},
-    {"security.inter.broker.protocol inter.broker.protocol.version sasl.mechanism.*.protocol "
-     "sasl.login.* sasl.client.* sasl.oauthbearer.assertion.* sasl.oauthbearer.client.* "
-     "sasl.oauthbearer.token.* sasl.oauthbearer.scope sasl.oauthbearer.jwt.retriever.class "
-     "ssl.endpoint.identification.algorithm socket.connection.setup.* request.timeout.ms",
-     "gyred connects to no other broker; nothing to do"},
+    {"controller.quorum.* controller.quota.* controller.performance.* controller.socket.* "
+     "early.start.listeners broker.session.* leader.imbalance.* unclean.leader.* auto.leader.*",
+     "only Kafka's controllers act on this setting; nothing to do"},
+    {"broker.id.generation.enable reserved.broker.max.id controlled.shutdown.* zookeeper.* "
+     "inter.broker.protocol.version offsets.commit.required.acks",
+     "Kafka 4.0 dropped this setting too; nothing to do"},
+    {"replica.* replication.* num.replica.* follower.* *.log.replication.factor "
+     "*.topic.replication.factor *.min.isr broker.heartbeat.* initial.broker.* "
+     "socket.connection.setup.* request.timeout.ms",
+     "the setting tunes Kafka's replication; nothing to do"},
+    {"sasl.mechanism.*.protocol sasl.login.* sasl.client.* sasl.oauthbearer.assertion.* "
+     "sasl.oauthbearer.client.* sasl.oauthbearer.token.* sasl.oauthbearer.scope "
+     "sasl.oauthbearer.jwt.retriever.class",
+     "gyred logs in to other nodes only with the username and password of a JAAS line"},
     {"ssl.provider ssl.*manager.algorithm ssl.secure.random.implementation security.providers",
      "gyred uses OpenSSL; choose providers in openssl.cnf"},
     {"sasl.kerberos.* delegation.token.*",
@@ -95,7 +94,7 @@ constexpr AbsentSettings kAbsent[] = {
      ".after.max.ms"},
     {"metadata.log.dir", "gyred finds the metadata log in log.dirs; nothing to do"},
     {"background.threads *.purgatory.purge.* group.coordinator.* internal.metadata.* "
-     "log.cleaner.threads log.cleaner.io.buffer.* log.dir.failure.timeout.ms "
+     "log.cleaner.threads log.cleaner.io.buffer.* "
      "log.flush.*.checkpoint.interval.ms log.preallocate log.message.format.version "
      "log.message.downconversion.enable max.request.partition.size.limit metadata.log.segment.* "
      "metadata.max.idle.interval.ms offsets.load.buffer.size offsets.topic.compression.codec "

@@ -41,7 +41,9 @@ absl::Status Add(const SecurityKey& key, const std::string& value, SecuritySetti
     return absl::InvalidArgumentError("the value is empty; use none, requested or required");
   }
   // An empty value for one listener hides the value for all listeners.
-  if (value.empty() && (key.listener.empty() || key.is_secret_file())) return absl::OkStatus();
+  const bool empty_counts =
+      !key.listener.empty() || key.FlagName() == "ssl_endpoint_identification_algorithm";
+  if (value.empty() && (!empty_counts || key.is_secret_file())) return absl::OkStatus();
   const std::string name = key.is_secret_file() ? key.Twin().ToString() : key.ToString();
   if (!settings.Text(name).empty()) {
     return absl::InvalidArgumentError(absl::StrCat(

@@ -45,7 +45,7 @@ gyre_cc_library(
     deps = [
         ":client_listeners",
         ":coordinator_settings",
-        ":one_node",
+        ":node_roles",
         ":other_settings",
         ":server_properties",
         "//engine/base:status_macros",
@@ -64,12 +64,16 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "one_node",
-    srcs = ["one_node.cc"],
-    hdrs = ["one_node.h"],
+    name = "node_roles",
+    srcs = ["node_roles.cc"],
+    hdrs = ["node_roles.h"],
     deps = [
+        ":other_settings",
         ":server_properties",
         "//engine/broker/config:broker_settings",
+        "//engine/broker/config:cluster_flags",
+        "//engine/broker/config:security_flags",
+        "//engine/broker/config:setting",
         "//engine/config:properties",
         "//tools/gyred/flags:flag_registry",
         "//tools/third_party:absl",

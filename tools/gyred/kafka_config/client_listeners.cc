@@ -63,7 +63,9 @@ void RemoveControllerAddresses(absl::string_view key, ServerProperties& file) {
   file.Put(kept);
 }
 
-void RefuseControllerAddresses(absl::string_view listeners, ServerProperties& file) {
+// The controllers of a member run elsewhere, so their ports are free here.
+void RefuseControllerAddresses(absl::string_view listeners, bool is_member,
+                               ServerProperties& file) {
   const std::vector<std::string> quorum =
       ItemsOf(absl::StrCat(file.Get("controller.quorum.voters").value, ",",
                            file.Get("controller.quorum.bootstrap.servers").value));
@@ -73,7 +75,7 @@ void RefuseControllerAddresses(absl::string_view listeners, ServerProperties& fi
           file.Get("controller.listener.names"),
           absl::StrCat(listener,
                        " is for controllers but would serve clients; remove it from --listeners"));
-    } else if (absl::c_any_of(quorum, [&](const std::string& voter) {
+    } else if (!is_member && absl::c_any_of(quorum, [&](const std::string& voter) {
                  return PortOf(voter) == PortOf(listener);
                })) {
       file.Refuse(file.Get("listeners"),
@@ -140,7 +142,23 @@ void FillAdvertisedHosts(ServerProperties& file) {
   file.Put(setting);
 }
 
-void SortListenerSettings(ServerProperties& file) {
+// Other machines must reach a member, so a member has Kafka's defaults and not loopback.
+void TakeKafkasListenerDefaults(ServerProperties& file) {
+  Property listeners = file.Get("listeners");
+  if (listeners.line == 0) {
+    listeners.value = "PLAINTEXT://:9092";
+    file.Remark(listeners, "gyred listens on PLAINTEXT://:9092, as Kafka does");
+    file.Put(listeners);
+  }
+  Property advertised = file.Get("advertised.listeners");
+  for (const std::string& listener : ItemsOf(listeners.value)) {
+    if (!absl::StrContains(listener, "://:") || IsAdvertised(listener, file)) continue;
+    Append(listener, advertised);
+    file.Put(advertised);
+  }
+}
+
+void SortListenerSettings(bool is_member, ServerProperties& file) {
   Property overrides = file.Get("listener.overrides");
   for (const Property& setting : file.All()) {
     if (!absl::StartsWith(setting.key, kListenerKeyPrefix)) continue;
@@ -148,6 +166,7 @@ void SortListenerSettings(ServerProperties& file) {
       return absl::StartsWithIgnoreCase(setting.key, absl::StrCat(kListenerKeyPrefix, name, "."));
     };
     if (absl::c_any_of(ControllerNames(file), is_its_listener)) {
+      if (is_member && ParseSecurityKey(setting.key).has_value()) continue;
       file.Ignore(setting, "the controller's listener stays closed; nothing to do");
     } else if (ParseListenerOverrides(absl::StrCat(setting.key, "=1")).ok()) {
       Append(absl::StrCat(setting.key, "=", setting.value), overrides);
@@ -160,14 +179,16 @@ void SortListenerSettings(ServerProperties& file) {
 
 }  // namespace
 
-void KeepClientListeners(const FlagValues& given, ServerProperties& file) {
+void KeepClientListeners(const FlagValues& given, bool is_member, ServerProperties& file) {
   RemoveControllerAddresses("listeners", file);
   RemoveControllerAddresses("advertised.listeners", file);
+  if (is_member && !given.contains("listeners")) TakeKafkasListenerDefaults(file);
   if (!given.contains("advertised_listeners")) FillAdvertisedHosts(file);
-  SortListenerSettings(file);
-  if (given.contains("listeners")) return RefuseControllerAddresses(given.at("listeners"), file);
+  SortListenerSettings(is_member, file);
+  if (given.contains("listeners"))
+    return RefuseControllerAddresses(given.at("listeners"), is_member, file);
   const Property listeners = file.Get("listeners");
-  if (listeners.line == 0) {
+  if (listeners.line == 0 && !is_member) {
     return file.Remark(listeners,
                        "gyred listens on loopback alone; Kafka's default is PLAINTEXT://:9092");
   }
@@ -185,7 +206,7 @@ void KeepClientListeners(const FlagValues& given, ServerProperties& file) {
                              " to 127.0.0.1, Kafka to the machine's name; set that name here"));
   }
   ResolveHostNames(file);
-  RefuseControllerAddresses(listeners.value, file);
+  RefuseControllerAddresses(listeners.value, is_member, file);
 }
 
 }  // namespace gyre

@@ -12,7 +12,7 @@ namespace gyre {
 // Removes the controller's listeners with their settings, resolves host names, and gathers the
 // limits of single listeners in listener.overrides. Refuses a listener for clients, also among the
 // `given` flags, that has a controller's name or port.
-void KeepClientListeners(const FlagValues& given, ServerProperties& file);
+void KeepClientListeners(const FlagValues& given, bool is_member, ServerProperties& file);
 
 }  // namespace gyre
 

@@ -26,7 +26,7 @@
 #include "tools/gyred/flags/kafka_names.h"
 #include "tools/gyred/kafka_config/client_listeners.h"
 #include "tools/gyred/kafka_config/coordinator_settings.h"
-#include "tools/gyred/kafka_config/one_node.h"
+#include "tools/gyred/kafka_config/node_roles.h"
 #include "tools/gyred/kafka_config/other_settings.h"
 #include "tools/gyred/kafka_config/server_properties.h"
 
@@ -188,8 +188,10 @@ absl::StatusOr<std::vector<std::string>> ImportKafkaConfig(FlagRegistry& flags, 
   for (const KafkaSynonym& synonym : kKafkaSynonyms) ReplaceSynonym(synonym, file);
   ConvertValues(given, file);
   KeepUsableCoordinatorSettings(flags, file);
-  KeepClientListeners(given, file);
-  RefuseClusters(given, file);
+  const bool is_member = DescribesMember(given, file);
+  KeepClientListeners(given, is_member, file);
+  if (!is_member) KeepSingleNodeSettings(given, file);
+  CheckMetadataDirectory(given, file);
   for (const Property& setting : file.All()) SetFlag(setting, given, file, flags);
   if (is_partial != nullptr) *is_partial = !file.Verdict().ok();
   GYRE_RETURN_IF_ERROR(file.Verdict());

@@ -32,9 +32,8 @@ std::string NearestKey(absl::string_view key) {
     }
   }
   for (const KafkaSynonym& synonym : kKafkaSynonyms) names.push_back(FlagNameOfConfig(synonym.key));
-  // These settings are no flags, but they decide whether gyred may start.
-  names.insert(names.end(), {"process_roles", "controller_listener_names",
-                             "controller_quorum_voters", "delete_topic_enable"});
+  // This setting is no flag, but it decides whether gyred may start.
+  names.emplace_back("delete_topic_enable");
   return ConfigNameOfFlag(NearestName(key, names));
 }
 

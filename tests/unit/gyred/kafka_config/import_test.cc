@@ -221,7 +221,7 @@ TEST(ImportTest, AnIgnoredSettingIsListedWithAdvice) {
 
 TEST(ImportTest, AnUnsafeSettingIsRefusedWithItsLineAndTheFix) {
   for (const auto& [line, fix] : {
-           Case{"process.roles=broker", "empty log.dirs"},
+           Case{"process.roles=controller", "empty log.dirs"},
            Case{"controller.quorum.voters=1@a:1,2@b:1,3@c:1", "3 controllers"},
            Case{"controller.quorum.voters=2@a:1", "not node 1"},
            Case{"zookeeper.connect=a:2181", "KRaft"},
