@@ -73,6 +73,17 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "batch_walker",
+    srcs = ["batch_walker.cc"],
+    hdrs = ["batch_walker.h"],
+    deps = [
+        ":legacy_message",
+        ":record_batch",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "record_scanner",
     srcs = ["record_scanner.cc"],
     hdrs = ["record_scanner.h"],
@@ -120,6 +131,7 @@ gyre_cc_library(
     hdrs = ["validator.h"],
     deps = [
         ":batch_rewriter",
+        ":batch_walker",
         ":codec_memory",
         ":compression",
         ":compression_choice",

@@ -8,6 +8,7 @@
 #include "engine/base/crc32c.h"
 #include "engine/base/endian.h"
 #include "engine/record/batch_rewriter.h"
+#include "engine/record/batch_walker.h"
 #include "engine/record/codec_memory.h"
 #include "engine/record/compression.h"
 #include "engine/record/ordinary_records.h"
@@ -383,24 +384,25 @@ ValidationResult ValidateBatch(absl::string_view records, const ValidationRules&
 
 ValidationResult ValidateReplicated(absl::string_view records) {
   if (records.empty()) return InvalidRecord("No record batch");
+  const auto corrupt = [](absl::string_view why) {
+    return Refuse(ErrorCode::kCorruptMessage, absl::StrCat("Replicated batch: ", why));
+  };
+  int64_t first_offset = -1;
   int64_t next_offset = -1;
-  while (!records.empty()) {
-    const BatchShape shape = CheckBatchShape(records);
-    if (shape != BatchShape::kOk) {
-      return Refuse(ErrorCode::kCorruptMessage,
-                    absl::StrCat("Replicated batch: ", BatchShapeName(shape)));
-    }
-    const RecordBatchView view(records);
-    const absl::string_view bytes = records.substr(0, static_cast<size_t>(view.size_bytes()));
-    if (view.crc() != ComputeBatchCrc(bytes)) {
-      return Refuse(ErrorCode::kCorruptMessage, "Replicated batch: CRC does not match its bytes");
-    }
-    if (view.base_offset() < next_offset) {
-      return Refuse(ErrorCode::kCorruptMessage, "Replicated batches: offsets do not rise");
-    }
-    next_offset = view.next_offset();
-    records.remove_prefix(bytes.size());
+  int32_t epoch = kNoLeaderEpoch;
+  BatchWalker walker(records);
+  while (walker.Next()) {
+    const RecordBatchView header = walker.header();
+    if (!walker.HasValidCrc()) return corrupt("CRC does not match its bytes");
+    if (header.base_offset() < next_offset) return corrupt("offsets do not rise");
+    if (first_offset < 0) first_offset = header.base_offset();
+    if (header.last_offset() - first_offset > INT32_MAX) return corrupt("offsets fit no segment");
+    next_offset = header.next_offset();
+    if (header.leader_epoch() < 0) continue;
+    if (header.leader_epoch() < epoch) return corrupt("leader epochs fall");
+    epoch = header.leader_epoch();
   }
+  if (walker.shape() != BatchShape::kOk) return corrupt(BatchShapeName(walker.shape()));
   return {};
 }
 

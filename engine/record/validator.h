@@ -74,8 +74,8 @@ struct ValidationResult {
 // codec's own fixed-size state, and when the batch is rewritten.
 ValidationResult ValidateBatch(absl::string_view records, const ValidationRules& rules);
 
-// The same for a leader's bytes: one or more whole batches of magic 2 with right
-// CRCs and rising offsets; records are not opened.
+// The same for a leader's bytes: one or more whole batches or legacy messages, with right CRCs,
+// with rising offsets that fit one segment, and with epochs that do not fall. No record is opened.
 ValidationResult ValidateReplicated(absl::string_view records);
 
 // `header` is a private copy of a valid batch's 61 header bytes and `payload` the

@@ -55,6 +55,7 @@ gyre_cc_library(
         "//engine/storage/directory:offset_checkpoint",
         "//engine/storage/directory:retired_name",
         "//engine/storage/directory:topic_partition",
+        "//engine/storage/log:log_checkpoints",
         "//engine/storage/log:log_config",
         "//engine/storage/log:partition_log",
         "//engine/storage/recovery:log_summary",

@@ -52,6 +52,7 @@ LogDirectory::LogDirectory(DataDirectory& directory, PartitionLogOptions log_opt
       thread_count_(thread_count) {
   log_options_.file_system = &directory.file_system();
   log_options_.wal = wal_.get();
+  log_options_.checkpoints = this;
   log_options_.reserve = directory.reserve();
 }
 
@@ -187,8 +188,12 @@ absl::Status LogDirectory::SetAside(const LogRef& log) {
 }
 
 absl::Status LogDirectory::ReplaceRecoveryPoints(OffsetMap recovery_points) {
-  if (recovery_points == recovery_points_) return absl::OkStatus();
+  if (recovery_points == recovery_points_ && !are_recovery_points_uncertain_) {
+    return absl::OkStatus();
+  }
+  are_recovery_points_uncertain_ = true;
   GYRE_RETURN_IF_ERROR(Watch(directory_.WriteRecoveryPoints(recovery_points)));
+  are_recovery_points_uncertain_ = false;
   recovery_points_ = std::move(recovery_points);
   return absl::OkStatus();
 }
@@ -211,17 +216,49 @@ absl::Status LogDirectory::ReplaceHighWatermarks(OffsetMap high_watermarks) {
   return absl::OkStatus();
 }
 
+absl::Status LogDirectory::ReplaceCleanedOffsets(OffsetMap offsets) {
+  if (offsets == cleaned_offsets_) return absl::OkStatus();
+  GYRE_RETURN_IF_ERROR(Watch(directory_.WriteCleanedOffsets(offsets)));
+  cleaned_offsets_ = std::move(offsets);
+  return absl::OkStatus();
+}
+
+absl::Status LogDirectory::LowerAround(const TopicPartition& topic_partition, int64_t kept_offset,
+                                       absl::FunctionRef<absl::Status()> remove_records) {
+  const auto lowered = [&](OffsetMap offsets) {
+    const auto found = offsets.find(topic_partition);
+    if (found != offsets.end()) found->second = std::min(found->second, kept_offset);
+    return offsets;
+  };
+  MutexLock lock(checkpoint_mutex_);
+  GYRE_RETURN_IF_ERROR(ReplaceRecoveryPoints(lowered(recovery_points_)));
+  GYRE_RETURN_IF_ERROR(ReplaceHighWatermarks(lowered(high_watermarks_)));
+  GYRE_RETURN_IF_ERROR(ReplaceCleanedOffsets(lowered(cleaned_offsets_)));
+  GYRE_RETURN_IF_ERROR(remove_records());
+  // A checkpointed start beyond the log's start would hide new records after a crash.
+  return ReplaceLogStarts(CurrentLogStarts());
+}
+
 absl::Status LogDirectory::WriteHighWatermarks() {
+  MutexLock lock(checkpoint_mutex_);
+  return ReplaceHighWatermarks(CurrentHighWatermarks());
+}
+
+OffsetMap LogDirectory::CurrentHighWatermarks() const {
   OffsetMap high_watermarks;
   for (const LogRef& log : All()) {
     const std::optional<int64_t> offset = log->high_watermark();
     if (offset.has_value()) high_watermarks[log->topic_partition()] = *offset;
   }
-  return ReplaceHighWatermarks(std::move(high_watermarks));
+  return high_watermarks;
 }
 
 absl::Status LogDirectory::WriteLogStarts() {
   MutexLock lock(checkpoint_mutex_);
+  return ReplaceLogStarts(CurrentLogStarts());
+}
+
+OffsetMap LogDirectory::CurrentLogStarts() const {
   OffsetMap log_starts;
   for (const LogRef& log : All()) {
     int64_t start = log->log_start_offset();
@@ -230,7 +267,7 @@ absl::Status LogDirectory::WriteLogStarts() {
       start = std::max(start, OffsetOr(log_starts_, log->topic_partition(), 0));
     if (start > 0) log_starts[log->topic_partition()] = start;
   }
-  return ReplaceLogStarts(std::move(log_starts));
+  return log_starts;
 }
 
 absl::Status LogDirectory::WriteCheckpoints() {
@@ -249,7 +286,7 @@ absl::Status LogDirectory::WriteCheckpoints() {
     recovery_points[partition] = log->MakeRecoveryPoint();
   }
   GYRE_RETURN_IF_ERROR(ReplaceRecoveryPoints(std::move(recovery_points)));
-  GYRE_RETURN_IF_ERROR(WriteHighWatermarks());
+  GYRE_RETURN_IF_ERROR(ReplaceHighWatermarks(CurrentHighWatermarks()));
   return WriteCleanedOffsets();
 }
 
@@ -258,10 +295,7 @@ absl::Status LogDirectory::WriteCleanedOffsets() {
   for (const LogRef& log : All()) {
     if (log->cleaned_offset() > 0) offsets[log->topic_partition()] = log->cleaned_offset();
   }
-  if (offsets == cleaned_offsets_) return absl::OkStatus();
-  GYRE_RETURN_IF_ERROR(Watch(directory_.WriteCleanedOffsets(offsets)));
-  cleaned_offsets_ = std::move(offsets);
-  return absl::OkStatus();
+  return ReplaceCleanedOffsets(std::move(offsets));
 }
 
 absl::Status LogDirectory::Watch(absl::Status status) {

@@ -25,6 +25,7 @@
 #include "engine/storage/directory/data_directory.h"
 #include "engine/storage/directory/offset_checkpoint.h"
 #include "engine/storage/directory/topic_partition.h"
+#include "engine/storage/log/log_checkpoints.h"
 #include "engine/storage/log/log_config.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/recovery/log_summary.h"
@@ -35,7 +36,7 @@ namespace gyre {
 // The broker's partition holds a LogRef for its whole life, so hot paths need not copy one.
 using LogRef = std::shared_ptr<PartitionLog>;
 
-class LogDirectory {
+class LogDirectory final : private LogCheckpoints {
  public:
   // The findings of Scan, from which the logs are opened.
   struct Contents {
@@ -56,7 +57,7 @@ class LogDirectory {
 
   LogDirectory(DataDirectory& directory, PartitionLogOptions log_options, WalOptions wal_options,
                int thread_count);
-  ~LogDirectory() { wal_->Abandon(); }
+  ~LogDirectory() override { wal_->Abandon(); }
 
   // --- The start: Scan, then OpenLog for each partition on any thread, then ReplayWal and
   // FinishOpen.
@@ -92,6 +93,7 @@ class LogDirectory {
 
   absl::Status WriteCheckpoints();
   absl::Status WriteLogStarts();
+  absl::Status WriteHighWatermarks();
   absl::Status Close(int64_t broker_epoch);
 
   // Measures the free space. After an error in this directory,
@@ -111,6 +113,9 @@ class LogDirectory {
   static constexpr absl::string_view kDeletedSuffix = "-delete";
   static constexpr absl::string_view kSummariesName = ".gyre-log-summaries";
 
+  absl::Status LowerAround(const TopicPartition& topic_partition, int64_t kept_offset,
+                           absl::FunctionRef<absl::Status()> remove_records) override;
+
   std::string PathOf(absl::string_view name) const;
   // Removes the directories `names` of interrupted deletions, and their recovery points unless a
   // partition of the same name is among `found`.
@@ -128,7 +133,10 @@ class LogDirectory {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   absl::Status ReplaceHighWatermarks(OffsetMap high_watermarks)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
-  absl::Status WriteHighWatermarks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  absl::Status ReplaceCleanedOffsets(OffsetMap offsets)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  OffsetMap CurrentLogStarts() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  OffsetMap CurrentHighWatermarks() const;
   absl::Status WriteCleanedOffsets() ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   void WriteSummaries(const std::vector<LogRef>& logs);
   // Returns `status`. An error makes the next CheckDisk probe the disk.
@@ -147,7 +155,7 @@ class LogDirectory {
   std::atomic<bool> has_refill_failed_{false};
   std::atomic<uint64_t> deletion_count_{0};
 
-  // Held over the checkpoint files' I/O; before mutex_.
+  // Held over the checkpoint files' I/O; after a log's write lock, and before mutex_.
   Mutex checkpoint_mutex_;
   OffsetMap recovery_points_ ABSL_GUARDED_BY(checkpoint_mutex_);  // as last written
   OffsetMap cleaned_offsets_ ABSL_GUARDED_BY(checkpoint_mutex_);
@@ -155,6 +163,7 @@ class LogDirectory {
   OffsetMap log_starts_ ABSL_GUARDED_BY(checkpoint_mutex_);
   // After a failed write the file may hold either the old or the new offsets.
   bool are_log_starts_uncertain_ ABSL_GUARDED_BY(checkpoint_mutex_) = false;
+  bool are_recovery_points_uncertain_ ABSL_GUARDED_BY(checkpoint_mutex_) = false;
 
   mutable Mutex mutex_;
   std::map<TopicPartition, LogRef> logs_ ABSL_GUARDED_BY(mutex_);

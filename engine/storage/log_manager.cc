@@ -40,8 +40,11 @@ class Progress {
   int64_t told_at_ns_;
 };
 
-// Kafka's UNASSIGNED and MIGRATING.
-bool NamesNoDirectory(const Uuid& id) { return id.is_zero() || id == Uuid{0, 2}; }
+// The controller gives this id to a new replica on a broker with several directories.
+constexpr Uuid kUnassignedDirectoryId = {0, 1};
+
+// Kafka's MIGRATING, UNASSIGNED and LOST.
+bool NamesNoDirectory(const Uuid& id) { return id.hi == 0 && id.lo <= 2; }
 
 absl::Status NoSuchLog(const TopicPartition& topic_partition) {
   return absl::NotFoundError(absl::StrCat("no partition ", topic_partition.ToString()));
@@ -245,12 +248,16 @@ absl::StatusOr<LogDirectory*> LogManager::DirectoryForNewLog(Uuid directory_id) 
     return nullptr;
   };
   if (LogDirectory* assigned = find(directory_id)) return assigned;
-  if (NamesNoDirectory(directory_id)) {
-    // Any offline directory may hold the partition.
-    for (const DirectoryState& state : DirectoryStates()) GYRE_RETURN_IF_ERROR(state.status);
-  } else if (!absl::c_linear_search(options_.lost_directory_ids, directory_id)) {
+  if (directory_id == kUnassignedDirectoryId ||
+      (!NamesNoDirectory(directory_id) &&
+       absl::c_linear_search(options_.lost_directory_ids, directory_id))) {
+    return find(MakePlacer()());
+  }
+  if (!NamesNoDirectory(directory_id) && !options_.is_cluster_member) {
     return RecordsAreAbsent(directory_id);
   }
+  // Any offline directory may hold the partition.
+  for (const DirectoryState& state : DirectoryStates()) GYRE_RETURN_IF_ERROR(state.status);
   return find(MakePlacer()());
 }
 
@@ -285,7 +292,10 @@ absl::StatusOr<LogRef> LogManager::Create(const TopicPartition& topic_partition,
     GYRE_ASSIGN_OR_RETURN(LogDirectory* const directory, DirectoryForNewLog(directory_id));
     LOG_IF(WARNING,
            !NamesNoDirectory(directory_id) && directory->data().directory_id() != directory_id)
-        << topic_partition.ToString() << ": begins anew, empty, because of --log_dirs_lost";
+        << topic_partition.ToString() << ": begins anew, empty, because "
+        << (absl::c_linear_search(options_.lost_directory_ids, directory_id)
+                ? "of --log_dirs_lost"
+                : "this broker no longer has the partition's data directory");
     return directory->Create(topic_partition, topic_id, config);
   }
   const bool is_ours = existing->topic_id() == topic_id || existing->topic_id().is_zero();
@@ -383,6 +393,10 @@ absl::Status LogManager::WriteEach(absl::Status (LogDirectory::*write)()) {
 }
 
 absl::Status LogManager::WriteLogStarts() { return WriteEach(&LogDirectory::WriteLogStarts); }
+
+absl::Status LogManager::WriteHighWatermarks() {
+  return WriteEach(&LogDirectory::WriteHighWatermarks);
+}
 
 absl::Status LogManager::WriteCheckpoints() { return WriteEach(&LogDirectory::WriteCheckpoints); }
 

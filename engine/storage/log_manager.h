@@ -51,6 +51,9 @@ struct LogManagerOptions {
   std::vector<OfflineDirectory> offline_directories;
   // Partitions that were in these directories begin anew, empty, in another directory.
   std::vector<Uuid> lost_directory_ids;
+  // Other brokers hold replicas. While no directory is offline, a partition of an unknown directory
+  // then begins anew too, as in Kafka, because its disk was replaced.
+  bool is_cluster_member = false;
 };
 
 struct DirectoryState {
@@ -83,7 +86,7 @@ class LogManager {
   // Makes an empty, durable partition directory with partition.metadata. An existing log with the
   // same topic id is returned, a log without an id adopts `topic_id`, and a log with another id
   // gives ALREADY_EXISTS. `directory_id` is the partition's directory according to the metadata
-  // (zero: any). UNAVAILABLE when that directory is absent, since it may hold the records, and
+  // (zero: any). UNAVAILABLE when that directory is absent and may still hold the records, and
   // while the log waits for ReopenLogsThatLackedRoom.
   absl::StatusOr<LogRef> Create(const TopicPartition& topic_partition, const Uuid& topic_id,
                                 const LogConfig& config, const Uuid& directory_id = Uuid());
@@ -121,6 +124,8 @@ class LogManager {
   absl::Status WriteCheckpoints();
   // Makes the start offsets of all logs durable. Writes nothing when they already are.
   absl::Status WriteLogStarts();
+  // The same for the high watermarks, which WriteCheckpoints includes.
+  absl::Status WriteHighWatermarks();
 
   // Clean stop. Precondition: no append is running or will come. Syncs every
   // log and its indexes, writes checkpoints and, unless a log is

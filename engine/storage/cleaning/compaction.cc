@@ -48,6 +48,7 @@ class Round {
       : log_(log),
         options_(options),
         directory_(log.path()),
+        truncation_count_(log.truncation_count()),
         snapshot_(TakeSnapshot(log, options.now_ms)),
         filter_(snapshot_, keys, options.pace, std::max(options.map_bytes / 4, kMinPayloadBytes)) {
     filter_.NoteOpaque(options.first_opaque_offset);
@@ -141,7 +142,7 @@ class Round {
     });
     if (status.ok() && output.has_files()) {
       std::vector<std::string> retired;
-      status = log_.SwapInCleaned(group, &retired);
+      status = log_.SwapInCleaned(group, truncation_count_, &retired);
       options_.on_retired(retired);
     }
     if (!status.ok()) {
@@ -178,6 +179,7 @@ class Round {
   PartitionLog& log_;
   const CompactionOptions& options_;
   const std::string directory_;
+  const int64_t truncation_count_;  // loaded before the snapshot is taken
   LogSnapshot snapshot_;
   CompactionFilter filter_;
   CompactionFilter::Transactions transactions_;  // after the last finished group

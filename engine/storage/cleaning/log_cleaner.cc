@@ -182,6 +182,8 @@ bool LogCleaner::CompactDueLogs(const PaceFunction& pace) {
 }
 
 bool LogCleaner::TryCompact(const Log& log, const PaceFunction& pace) {
+  const int64_t truncation_count = log->truncation_count();
+  const auto was_truncated = [&] { return log->truncation_count() != truncation_count; };
   // The rounds of other logs may have taken long, so the plan is made anew.
   const LogFacts facts = FactsWithProgress(log);
   const CompactionPlan plan = PlanCompaction(facts, log->config(), clock_.WallTimeMs());
@@ -198,19 +200,24 @@ bool LogCleaner::TryCompact(const Log& log, const PaceFunction& pace) {
   round.cpu = config().cpu;
   round.pace = [&](int64_t size_bytes) {
     io_bytes += size_bytes;
-    return IsUsable(*log) ? pace(size_bytes) : absl::AbortedError("the log is gone");
+    if (!IsUsable(*log) || was_truncated()) return absl::AbortedError("the log has changed");
+    return pace(size_bytes);
   };
   round.on_retired = [&](const std::vector<std::string>& paths) {
     deleted_files_.Add(*log, paths);
   };
   const absl::StatusOr<CompactionResult> result = Compact(*log, round);
-  if (result.ok()) FinishRound(log, *result, clock_.NowMs() - begun_at_ms);
+  if (result.ok() && !was_truncated()) {
+    FinishRound(log, *result, clock_.NowMs() - begun_at_ms);
+    // A truncation may have lowered the cleaned offset just before FinishRound raised it.
+    if (was_truncated()) log->set_cleaned_offset(0);
+  }
   MutexLock lock(mutex_);
   counts_.io_bytes += io_bytes;
   // The cache of open files keeps only some deleted segments readable.
   const bool met_deletion = absl::IsNotFound(result.status()) &&
                             log->log_start_offset() >= facts.segments.front().end_offset;
-  if (!result.ok() && !absl::IsAborted(result.status()) && !met_deletion) {
+  if (!result.ok() && !absl::IsAborted(result.status()) && !met_deletion && !was_truncated()) {
     progress.retry_at_ms = clock_.NowMs() + kBackoffsAfterFailure * config().backoff_ms;
     Report(compaction_problems_, log,
            Annotate(result.status(), "compaction failed and will be repeated"));

@@ -28,6 +28,7 @@ gyre_cc_library(
         ":append_request",
         ":durable_offsets",
         ":flusher",
+        ":log_checkpoints",
         ":log_config",
         ":log_listener",
         ":roll_rule",
@@ -43,6 +44,7 @@ gyre_cc_library(
         "//engine/fs:file_error",
         "//engine/fs:file_slice",
         "//engine/fs:file_system",
+        "//engine/record:batch_walker",
         "//engine/record:compression",
         "//engine/record:legacy_message",
         "//engine/record:marker_batch",
@@ -58,6 +60,7 @@ gyre_cc_library(
         "//engine/storage/recovery:log_loader",
         "//engine/storage/recovery:log_recovery",
         "//engine/storage/recovery:log_summary",
+        "//engine/storage/recovery:resume_point",
         "//engine/storage/segment:batch_cursor",
         "//engine/storage/segment:log_segments",
         "//engine/storage/segment:segment_renaming",
@@ -99,6 +102,15 @@ gyre_cc_library(
         "//engine/fs:file_io",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "log_checkpoints",
+    hdrs = ["log_checkpoints.h"],
+    deps = [
+        "//engine/storage/directory:topic_partition",
+        "//tools/third_party:absl",
     ],
 )
 

@@ -46,6 +46,9 @@ struct AppendRequest {
   // The caller must not wait for a lock or the disk. The caller then writes at most this request,
   // and leaves all other writing to the log's lane. Without a lane the field has no effect.
   bool must_not_block = false;
+  // The records are written even when the disk's reserve refuses producers. kCoordinator implies
+  // this.
+  bool may_use_reserve = false;
   // The rules for a client's transactional batch, or for a marker. A marker is a kCoordinator
   // append of EncodeMarkerBatch. The other batches of a coordinator are never judged.
   TransactionVersion transaction_version = TransactionVersion::k1;

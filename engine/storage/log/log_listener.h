@@ -21,6 +21,9 @@ class LogListener {
   virtual void OnCommittable(PartitionLog& log) = 0;
   // The log went offline: committable_offset() rises no more.
   virtual void OnOffline(PartitionLog& log) = 0;
+  // A leader's append has raised log_end_offset(), and its sync is about to be requested. Only a
+  // log with a high watermark makes this call, because only followers read uncommitted records.
+  virtual void OnAppended(PartitionLog& /*log*/) {}
   // log_start_offset() has risen.
   virtual void OnStartMoved(PartitionLog& /*log*/) {}
 };

@@ -49,6 +49,7 @@ PartitionLog::PartitionLog(std::string path, const TopicPartition& topic_partiti
       flusher_(options.flusher),
       wal_(options.wal),
       write_path_(options.write_path),
+      checkpoints_(options.checkpoints),
       lane_(options.lane),
       config_(options.config),
       producers_(file_system_, path, clock_, segments_, options.producer_budget),

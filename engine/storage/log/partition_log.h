@@ -6,8 +6,8 @@
 // Threads: any. Appending, rolling and truncating hold write_mutex_; readers take locks for a few
 // loads, never over I/O.
 // Owns: its segments.  Borrows: FileSystem, Flusher, WriteAheadLog, listeners, clock, lane.
-// Invariant: log_start_offset <= synced_offset <= durable_offset <= log_end_offset. Bytes below a
-// published size never change while the log is open, so a slice may be sent without a lock.
+// Invariant: log_start_offset <= synced_offset <= durable_offset <= log_end_offset. Published bytes
+// are never overwritten while the log is open, so a slice may be sent without a lock.
 #ifndef GYRE_ENGINE_STORAGE_LOG_PARTITION_LOG_H_
 #define GYRE_ENGINE_STORAGE_LOG_PARTITION_LOG_H_
 
@@ -55,6 +55,7 @@
 
 namespace gyre {
 
+class LogCheckpoints;
 class WriteAheadLog;
 class WritePath;
 
@@ -63,7 +64,8 @@ struct PartitionLogOptions {
   std::shared_ptr<DiskReserve> reserve;  // null: producers may fill the disk
   const Clock* clock = nullptr;
   Flusher* flusher = nullptr;
-  WriteAheadLog* wal = nullptr;  // null: every run needs a sync of its segment
+  WriteAheadLog* wal = nullptr;           // null: every run needs a sync of its segment
+  LogCheckpoints* checkpoints = nullptr;  // null: the log's offsets are in no checkpoint file
   // Null: every run goes through the page cache, and no sync is delayed.
   WritePath* write_path = nullptr;
   // A writer that has served other threads long enough leaves the rest of the queue on this lane.
@@ -253,14 +255,19 @@ class PartitionLog : public Flushable,
   // DATA_LOSS when the batches have an epoch above `epoch` too.
   absl::Status DropLeaderEpochsAbove(int32_t epoch);
 
-  // Drops every record from `offset` on, durably. Precondition: earlier writers are fenced or have
-  // ended. The last segment is replaced by a shorter copy, because slices may still point into its
-  // file. A failure takes the log offline.
-  absl::Status TruncateTo(int64_t offset);
+  // Drops every batch with a record from `offset` on, durably. The log then ends with its last kept
+  // batch. A slice of dropped records stays readable, or ends early. OUT_OF_RANGE below the log
+  // start. A failure leaves the log unchanged, or else offline. Precondition: earlier writers are
+  // fenced or have ended.
+  absl::Status TruncateTo(int64_t offset) ABSL_LOCKS_EXCLUDED(write_mutex_);
+  // As TruncateTo, but drops all records. The log then starts and ends at `offset`.
+  absl::Status ClearAndStartAt(int64_t offset) ABSL_LOCKS_EXCLUDED(write_mutex_);
 
-  // Raises the log start to `offset` and removes the segments that lie wholly below the start.
-  // May run beside appends and reads; slices stay readable. The new start is durable after
-  // LogManager::WriteLogStarts. OUT_OF_RANGE beyond the log end.
+  // Raises the log start to `offset`, and leaves the segments below to retention. May run beside
+  // appends and reads. The new start is durable after LogManager::WriteLogStarts. OUT_OF_RANGE
+  // beyond the log end.
+  absl::Status RaiseStartTo(int64_t offset) ABSL_LOCKS_EXCLUDED(write_mutex_);
+  // The same, but removes the segments that lie wholly below the start. Slices stay readable.
   absl::Status DeleteRecordsBefore(int64_t offset) ABSL_LOCKS_EXCLUDED(write_mutex_);
 
   // Appends `entry` if it continues the log. An error when the log is offline or the write fails.
@@ -294,13 +301,15 @@ class PartitionLog : public Flushable,
   // Ends the process, in every build, if offsets, segments and producers disagree.
   void CheckInvariants() ABSL_LOCKS_EXCLUDED(write_mutex_, mutex_);
 
-  // --- For storage/cleaning, beside appends and reads but not beside TruncateTo or Close. The
+  // --- For storage/cleaning, beside appends, reads and truncations, but not beside Close. The
   // steps add the ".deleted" files that they leave to `retired`, and give ABORTED for a log that is
   // deleted or offline.
 
   std::vector<LogSegmentRef> Segments() const { return segments_.All(); }
   FileSystem& file_system() const { return file_system_; }
   bool is_deleted() const { return deleted_.load(std::memory_order_acquire); }
+  // Rises before a truncation changes the log. Decisions that rest on earlier records are void.
+  int64_t truncation_count() const { return truncation_count_.load(std::memory_order_seq_cst); }
   // The records below this offset are compacted.
   int64_t cleaned_offset() const { return cleaned_offset_.load(std::memory_order_acquire); }
   void set_cleaned_offset(int64_t offset) {
@@ -315,8 +324,9 @@ class PartitionLog : public Flushable,
   // start, durably.
   absl::Status RetireSegmentsBefore(int64_t offset, std::vector<std::string>* retired);
   // Replaces the consecutive segments `old` by the synced ".cleaned" files with their first base.
-  // ABORTED when a segment has left the log. A failure among the renames takes the log offline.
-  absl::Status SwapInCleaned(absl::Span<const LogSegmentRef> old,
+  // ABORTED when a segment has left the log, or when truncation_count() is not `truncation_count`.
+  // A failure among the renames takes the log offline.
+  absl::Status SwapInCleaned(absl::Span<const LogSegmentRef> old, int64_t truncation_count,
                              std::vector<std::string>* retired);
 
   // --- Flushable.
@@ -339,6 +349,7 @@ class PartitionLog : public Flushable,
     int64_t size_bytes = 0;
     bool is_awaited = false;
     bool has_early_answer = false;
+    bool is_replicated = true;
     bool is_wal_write_left_to_callers = true;
     int64_t roll_sync_offset = 0;
   };
@@ -389,6 +400,11 @@ class PartitionLog : public Flushable,
   // Gives `request` its offsets from `next_offset` on; false when it is refused.
   bool Place(AppendRequest* request, int64_t next_offset)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  bool PlaceReplicated(AppendRequest* request, int64_t next_offset)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // Begins the segment that takes `request`, when the log ends at `end_offset`.
+  absl::Status RollFor(const AppendRequest& request, int64_t end_offset)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // After a successful write at `position`: index, epochs, extent.
   void Account(const AppendRequest& request, LogSegment& segment, int64_t position,
                int32_t index_interval_bytes, LogSegment::Extent* extent)
@@ -406,7 +422,15 @@ class PartitionLog : public Flushable,
   absl::Status Roll(int64_t base_offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   void OnWriteFailed(LogSegment& segment, const absl::Status& status, int64_t good_bytes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  absl::Status Truncate(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  absl::Status CheckChangeable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // The frame of both kinds of truncation. `change_files` leaves the segments in their new state.
+  absl::Status DropRecords(int64_t kept_offset, absl::FunctionRef<absl::Status()> change_files)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  void SetOffsets(int64_t start_offset, int64_t end_offset) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status CutFiles(int64_t base_offset, int64_t size_bytes, int64_t end_offset)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  absl::Status ClearFiles(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  absl::Status RaiseStart(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status RemoveSegmentsBelowStart(std::vector<LogSegmentRef>* removed)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status CheckCleanable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
@@ -419,8 +443,6 @@ class PartitionLog : public Flushable,
   // Syncs the log up to `offset` on this thread. A failure takes the log offline.
   absl::Status SyncUpTo(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status SyncEverything() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  absl::Status ReplaceByPrefix(const LogSegmentRef& segment, const LogSegment::Batch& first_dropped)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   void RememberRefusal(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mutex_);
   // Asks for a sync or tells the listeners, as the flush mode requires.
   void AfterWrite(const Written& written);
@@ -444,6 +466,7 @@ class PartitionLog : public Flushable,
   Flusher* flusher_;
   WriteAheadLog* wal_;
   WritePath* const write_path_;
+  LogCheckpoints* const checkpoints_;
   LogListeners listeners_;
   ContinuationLane* const lane_;
   LoadFindings findings_;  // set once, before the log is handed out
@@ -458,6 +481,7 @@ class PartitionLog : public Flushable,
   std::atomic<int64_t> log_start_offset_{0};
   std::atomic<int64_t> log_end_offset_{0};
   std::atomic<int64_t> cleaned_offset_{0};
+  std::atomic<int64_t> truncation_count_{0};
   std::atomic<int64_t> high_watermark_{-1};
   std::atomic<int64_t> answered_early_offset_{0};
   std::atomic<bool> offline_{false};
@@ -497,7 +521,8 @@ class PartitionLog : public Flushable,
   // A roll, past or near, wants a sync up to this offset in every flush mode; 0: none.
   int64_t roll_sync_offset_ ABSL_GUARDED_BY(write_mutex_) = 0;
   RefPtr<SpareFiles> spare_files_ ABSL_GUARDED_BY(write_mutex_);
-  // The base offset of a segment that a failed roll may have left; -1: none.
+  // The base offset of a segment that a failed roll may have left, or that has to follow a segment
+  // which a truncation has cut; -1: none.
   int64_t unfinished_roll_ ABSL_GUARDED_BY(write_mutex_) = -1;
   ProducerStateManager producers_ ABSL_GUARDED_BY(write_mutex_);
   OpenTransactions& open_transactions_;  // the part of producers_ that needs no write_mutex_

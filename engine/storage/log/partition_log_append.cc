@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
 #include "engine/concurrent/blocking.h"
+#include "engine/record/batch_walker.h"
 #include "engine/record/marker_batch.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/log/roll_rule.h"
@@ -84,11 +85,17 @@ void AnswerWith(ProducerVerdict verdict, ProducerState& producers, AppendRequest
 template <typename Visit>
 void ForEachHeader(const AppendRequest& request, Visit visit) {
   if (request.origin != AppendOrigin::kReplication) return visit(RecordBatchView(request.header));
-  for (absl::string_view records = request.records; !records.empty();) {
-    const RecordBatchView header(records);
-    visit(header);
-    records.remove_prefix(static_cast<size_t>(header.size_bytes()));
+  for (BatchWalker walker(request.records); walker.Next();) visit(walker.header());
+}
+
+// The replay of the WAL accepts only batches that continue their log without a gap.
+bool IsReplayable(const AppendRequest& request, int64_t next_offset) {
+  if (request.origin != AppendOrigin::kReplication) return true;
+  for (BatchWalker walker(request.records); walker.Next();) {
+    if (walker.is_legacy() || walker.header().base_offset() != next_offset) return false;
+    next_offset = walker.header().next_offset();
   }
+  return true;
 }
 
 NextBatch AsNextBatch(const AppendRequest& request) {
@@ -134,6 +141,7 @@ struct PartitionLog::Run {
   int part_count = 0;
   int64_t size_bytes = 0;
   bool is_awaited = true;  // by every request
+  bool is_replayable = true;
   AppendRequest* requests[kMaxRunRequests];
   iovec parts[2 * kMaxRunRequests];
 };
@@ -188,6 +196,7 @@ bool PartitionLog::Prepare(AppendRequest* request) {
   }
   // The reserve is kept for the coordinators: offset commits and metadata changes.
   request->awaits_room = reserve_ != nullptr && request->origin != AppendOrigin::kCoordinator &&
+                         !request->may_use_reserve &&
                          !reserve_->TryAdmit(std::ssize(request->records));
   if (is_replication) return true;
   const RecordBatchView view(request->records);
@@ -305,24 +314,44 @@ bool PartitionLog::Place(AppendRequest* request, int64_t next_offset) {
            absl::StrCat("leader epoch ", request->leader_epoch, " is over"));
     return false;
   }
-  if (is_replication) {
-    request->base_offset = RecordBatchView(request->records).base_offset();
-    if (request->base_offset < next_offset) {
-      Refuse(request, ErrorCode::kOffsetOutOfRange,
-             absl::StrCat("replicated offset is below the log end ", next_offset));
-      return false;
-    }
-    ForEachHeader(*request, [&](const RecordBatchView& header) {
-      request->last_offset = header.last_offset();
-    });
-  } else {
-    StoreBigEndian<int64_t>(request->header + batch::kBaseOffsetAt, next_offset);
-    StoreBigEndian<int32_t>(request->header + batch::kLeaderEpochAt, request->leader_epoch);
-    request->base_offset = next_offset;
-    request->last_offset = RecordBatchView(request->header).last_offset();
-  }
   request->log_start_offset = log_start_offset();
+  if (is_replication) return PlaceReplicated(request, next_offset);
+  StoreBigEndian<int64_t>(request->header + batch::kBaseOffsetAt, next_offset);
+  StoreBigEndian<int32_t>(request->header + batch::kLeaderEpochAt, request->leader_epoch);
+  request->base_offset = next_offset;
+  request->last_offset = RecordBatchView(request->header).last_offset();
   return true;
+}
+
+bool PartitionLog::PlaceReplicated(AppendRequest* request, int64_t next_offset) {
+  int32_t first_epoch = kNoLeaderEpoch;
+  request->base_offset = -1;
+  ForEachHeader(*request, [&](const RecordBatchView& header) {
+    if (request->base_offset < 0) request->base_offset = header.base_offset();
+    if (first_epoch < 0) first_epoch = header.leader_epoch();
+    request->last_offset = header.last_offset();
+  });
+  if (request->base_offset < next_offset) {
+    Refuse(request, ErrorCode::kOffsetOutOfRange,
+           absl::StrCat("replicated offset is below the log end ", next_offset));
+    return false;
+  }
+  const int32_t latest_epoch = epochs_.latest_epoch();
+  if (first_epoch < 0 || first_epoch >= latest_epoch) return true;
+  if (const int32_t last_epoch = epochs_.EpochOf(next_offset - 1); first_epoch < last_epoch) {
+    Refuse(request, ErrorCode::kCorruptMessage,
+           absl::StrCat("a batch of leader epoch ", first_epoch, " would follow one of epoch ",
+                        last_epoch));
+    return false;
+  }
+  // This broker has led an epoch without records. A recovery would give these batches to that
+  // epoch, so the epoch leaves its file first.
+  epochs_.TruncateFromEnd(next_offset);
+  const absl::Status written = epochs_.Persist(file_system_, EpochPath());
+  if (written.ok()) return true;
+  epochs_.Assign(latest_epoch, next_offset);
+  Refuse(request, ErrorCode::kKafkaStorageError, std::string(written.message()));
+  return false;
 }
 
 void PartitionLog::Account(const AppendRequest& request, LogSegment& segment, int64_t position,
@@ -359,7 +388,7 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
     const NextBatch batch = AsNextBatch(*request);
     if (unfinished_roll_ >= 0 || IsRollDue(config, fill, batch)) {
       if (run.count > 0) break;
-      if (const absl::Status status = Roll(request->base_offset); !status.ok()) {
+      if (const absl::Status status = RollFor(*request, next_offset); !status.ok()) {
         RememberRefusal(status);
         Refuse(request, ErrorCode::kKafkaStorageError, std::string(status.message()));
         continue;
@@ -369,6 +398,7 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
     }
     StageBatches(*request, producers_.state());
     run.Add(request);
+    run.is_replayable &= IsReplayable(*request, next_offset);
     fill.Add(batch);
     next_offset = request->last_offset + 1;
   }
@@ -385,7 +415,7 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
       .is_awaited = run.is_awaited && flusher_->mode() == FlushMode::kGroup};
   std::optional<uint32_t> previous_crc;
   // Runs that gather count together, because one sync would serve them all.
-  if (wal_ != nullptr &&
+  if (wal_ != nullptr && run.is_replayable &&
       wal_->Takes(run.size_bytes + gathered_bytes_.load(std::memory_order_relaxed))) {
     if (const absl::StatusOr<uint32_t> crc = segment.LastCrc(); crc.ok()) previous_crc = *crc;
   }
@@ -452,6 +482,7 @@ PartitionLog::Written PartitionLog::WriteAll(AppendRequest* list) {
   for (const AppendRequest* request = list; request != nullptr; request = request->next) {
     written.is_awaited |= !request->may_sync_later;
     written.has_early_answer |= request->may_sync_later;
+    written.is_replicated &= request->origin == AppendOrigin::kReplication;
     written.is_wal_write_left_to_callers &= request->is_one_of_many;
   }
   const bool is_deleted = deleted_.load(std::memory_order_acquire);

@@ -72,6 +72,7 @@ absl::Status PartitionLog::RetireFiles(absl::Span<const LogSegmentRef> segments,
 }
 
 absl::Status PartitionLog::SwapInCleaned(absl::Span<const LogSegmentRef> old,
+                                         int64_t truncation_count,
                                          std::vector<std::string>* retired) {
   MutexLock files_lock(files_mutex_);
   {
@@ -86,7 +87,7 @@ absl::Status PartitionLog::SwapInCleaned(absl::Span<const LogSegmentRef> old,
   };
   const auto active = segments.end() - 1;
   const auto first = std::search(segments.begin(), active, old.begin(), old.end(), is_same);
-  if (first == active || !config().is_compacted) {
+  if (first == active || truncation_count != this->truncation_count() || !config().is_compacted) {
     return absl::AbortedError(
         absl::StrCat(path(), ": the segments or cleanup.policy have changed"));
   }

@@ -43,6 +43,15 @@ absl::Status PartitionLog::SyncBeforeNext(const LogSegment& segment) {
   return synced;
 }
 
+absl::Status PartitionLog::RollFor(const AppendRequest& request, int64_t end_offset) {
+  // Compaction may have left a gap before a leader's batches. The segment covers the gap if it can,
+  // so that the log end stays where it is when the write fails.
+  if (request.last_offset - end_offset <= INT32_MAX) return Roll(end_offset);
+  GYRE_RETURN_IF_ERROR(Roll(request.base_offset));
+  log_end_offset_.store(request.base_offset, std::memory_order_release);
+  return absl::OkStatus();
+}
+
 absl::Status PartitionLog::Roll(int64_t base_offset) {
   const LogSegmentRef active = segments_.Active();
   // Kafka's recovery deletes every segment behind a padded one, so the cut has to be durable.

@@ -14,6 +14,9 @@
 namespace gyre {
 
 void PartitionLog::AfterWrite(const Written& written) {
+  if (written.size_bytes > 0 && !written.is_replicated && high_watermark().has_value()) {
+    listeners_.Tell(&LogListener::OnAppended, *this);
+  }
   if (written.roll_sync_offset > 0) flusher_->RequestFlush(*this, written.roll_sync_offset);
   if (flusher_->mode() != FlushMode::kGroup) {
     if (written.size_bytes > 0) listeners_.Tell(&LogListener::OnCommittable, *this);

@@ -31,9 +31,10 @@ int64_t MaxAgeMs(const LogConfig& config, uint64_t jitter_seed) {
 }  // namespace
 
 bool IsRollDue(const LogConfig& config, const SegmentFill& segment, const NextBatch& batch) {
+  // The indexes hold offsets as 31 bits above the base offset.
+  if (batch.last_offset - segment.base_offset > INT32_MAX) return true;
   if (segment.size_bytes == 0) return false;
   return segment.size_bytes + batch.size_bytes > config.segment_bytes || segment.index_room <= 0 ||
-         batch.last_offset - segment.base_offset > INT32_MAX ||
          AgeMs(segment, batch) > MaxAgeMs(config, segment.jitter_seed);
 }
 
