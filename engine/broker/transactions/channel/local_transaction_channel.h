@@ -1,4 +1,4 @@
-// The channel of a broker that has the coordinators and the partitions of all its transactions.
+// The channel between the coordinators and the partitions of one broker.
 //
 // Threads: see TransactionChannel. Callers are handlers or processors.
 // Borrows: the objects that the constructor gets. Once the produce purgatory has shut down, a

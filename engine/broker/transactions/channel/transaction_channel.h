@@ -40,6 +40,10 @@ class TransactionChannel {
   // repeats what failed. kNone: the marker is committed, and its offsets are visible.
   virtual void WriteMarkers(const TransactionMarker& marker, std::vector<TopicPartition> partitions,
                             Done done) = 0;
+
+  // The part of the channel that stays on this broker. A marker from outside goes there: its sender
+  // looks for the next leader, and a marker that was passed on could travel in a circle.
+  virtual TransactionChannel& local() { return *this; }
 };
 
 }  // namespace gyre
