@@ -44,6 +44,12 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "follower_counts",
+    hdrs = ["follower_counts.h"],
+    deps = ["//engine/base:log_every"],
+)
+
+gyre_cc_library(
     name = "partition_counts",
     hdrs = ["partition_counts.h"],
 )
@@ -53,6 +59,7 @@ gyre_cc_library(
     srcs = ["replica_manager.cc"],
     hdrs = ["replica_manager.h"],
     deps = [
+        ":follower_counts",
         ":partition",
         ":replica_state",
         "//engine/base:status_macros",

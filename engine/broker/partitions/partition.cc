@@ -28,6 +28,11 @@ void RefuseAppend(AppendRequest* request, ErrorCode error, const char* message) 
   request->on_done(request);
 }
 
+ErrorCode CompareLeaderEpochs(int32_t of_client, int32_t known) {
+  if (of_client == kNoLeaderEpoch || of_client == known) return ErrorCode::kNone;
+  return of_client < known ? ErrorCode::kFencedLeaderEpoch : ErrorCode::kUnknownLeaderEpoch;
+}
+
 // The caller is the only writer of `copy`.
 template <typename T>
 bool StoreIfChanged(std::atomic<T>& copy, T value) {
@@ -64,6 +69,7 @@ void Partition::RemoveListener(PartitionListener* listener) {
 // --- The role.
 
 absl::Status Partition::Assign(const ReplicaAssignment& assignment, int64_t now_ms) {
+  MutexLock role_lock(role_mutex_);
   bool is_current = false;
   bool is_elected = false;
   {
@@ -98,13 +104,27 @@ absl::Status Partition::StartEpoch(const ReplicaAssignment& assignment) {
 
 void Partition::Update(absl::FunctionRef<void(ReplicaState&)> event) {
   MutexLock lock(mutex_);
-  state_.OnDurable(Offset(log_->committable_offset()));
+  const int32_t old_partition_epoch = state_.assignment().partition_epoch;
+  const bool had_wanted_change = state_.wanted_isr_change().has_value();
+  state_.OnDurable(durable_offset());
   event(state_);
   const bool has_role_changed = PublishRole();
-  if (PublishHighWatermark() || has_role_changed) TellListeners();
+  const bool is_reassigned =
+      has_role_changed || state_.assignment().partition_epoch != old_partition_epoch;
+  if (PublishHighWatermark() || is_reassigned) TellListeners();
+  if (is_reassigned) TellFollowers();
+  if (state_.wanted_isr_change().has_value() && (!had_wanted_change || is_reassigned)) {
+    TellIsrChange();
+  }
+}
+
+void Partition::Inspect(absl::FunctionRef<void(const ReplicaState&)> visit) const {
+  MutexLock lock(mutex_);
+  visit(state_);
 }
 
 void Partition::MarkDeleted() {
+  MutexLock role_lock(role_mutex_);
   // A listener may drop the last reference from here on. The destructor must not then wait for the
   // log's call in which it runs.
   log_->RemoveListener(this);
@@ -113,12 +133,15 @@ void Partition::MarkDeleted() {
                                                          : ErrorCode::kUnknownTopicOrPartition,
                      std::memory_order_release);
   TellListeners();
+  TellFollowers();
 }
 
 bool Partition::PublishRole() {
   const ReplicaAssignment& assignment = state_.assignment();
   const bool is_removed_leader =
       assignment.leader == node_id_ && state_.role() == ReplicaRole::kNone;
+  StoreIfChanged(has_followers_, !state_.followers().empty());
+  if (state_.is_watermark_behind()) StoreIfChanged(is_watermark_behind_, true);
   const bool has_new_leader = StoreIfChanged(
       leader_, Leader{is_removed_leader ? -1 : assignment.leader, assignment.leader_epoch});
   return StoreIfChanged(is_under_min_isr_, state_.is_under_min_isr()) || has_new_leader;
@@ -134,11 +157,27 @@ bool Partition::PublishHighWatermark() {
   }
   // A writer that finds its marker committed also finds the last stable offset beyond it.
   log_->OnCommitted(offset.value());
-  return StoreIfChanged(high_watermark_, offset);
+  const bool has_moved = StoreIfChanged(high_watermark_, offset);
+  StoreIfChanged(is_watermark_behind_, state_.is_watermark_behind());
+  return has_moved;
 }
 
 void Partition::TellListeners() const {
   for (PartitionListener* listener : listeners_) listener->OnPartitionChanged(*this);
+}
+
+void Partition::TellFollowers() const {
+  for (PartitionListener* listener : listeners_) listener->OnNewsForFollowers(*this);
+}
+
+void Partition::TellIsrChange() {
+  for (PartitionListener* listener : listeners_) listener->OnIsrChangeWanted(*this);
+}
+
+void Partition::OnAppended(PartitionLog& /*log*/) {
+  if (!has_followers()) return;
+  MutexLock lock(mutex_);
+  TellFollowers();
 }
 
 void Partition::OnCommittable(PartitionLog& log) {
@@ -150,11 +189,13 @@ void Partition::OnCommittable(PartitionLog& log) {
 void Partition::OnOffline(PartitionLog& /*log*/) {
   MutexLock lock(mutex_);
   TellListeners();
+  TellFollowers();
 }
 
 void Partition::OnStartMoved(PartitionLog& /*log*/) {
   MutexLock lock(mutex_);
   TellListeners();
+  TellFollowers();
 }
 
 // --- Requests.
@@ -168,11 +209,16 @@ ErrorCode Partition::CheckUsable() const {
 ErrorCode Partition::CheckLeader(int32_t current_leader_epoch) const {
   if (const ErrorCode error = CheckUsable(); error != ErrorCode::kNone) return error;
   const Leader known = leader();
-  if (current_leader_epoch != kNoLeaderEpoch && current_leader_epoch != known.epoch) {
-    return current_leader_epoch < known.epoch ? ErrorCode::kFencedLeaderEpoch
-                                              : ErrorCode::kUnknownLeaderEpoch;
-  }
-  return known.id == node_id_ ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
+  const ErrorCode error = CompareLeaderEpochs(current_leader_epoch, known.epoch);
+  return error != ErrorCode::kNone || known.id == node_id_ ? error
+                                                           : ErrorCode::kNotLeaderOrFollower;
+}
+
+ErrorCode Partition::CheckReplica(int32_t current_leader_epoch) const {
+  if (const ErrorCode error = CheckUsable(); error != ErrorCode::kNone) return error;
+  const Leader known = leader();
+  const ErrorCode error = CompareLeaderEpochs(current_leader_epoch, known.epoch);
+  return error != ErrorCode::kNone || known.id >= 0 ? error : ErrorCode::kNotLeaderOrFollower;
 }
 
 void Partition::AppendAsLeader(AppendRequest* request) {
@@ -208,6 +254,51 @@ ErrorCode Partition::DeleteRecordsBefore(Offset offset) {
   return error != ErrorCode::kNone ? error : ErrorCode::kKafkaStorageError;
 }
 
+FollowerStanding Partition::OnFollowerFetch(int32_t replica_id, int32_t epoch, Offset fetch_offset,
+                                            int64_t now_ms, const FollowerFacts& facts) {
+  MutexLock lock(mutex_);
+  const ReplicaState::Follower* const follower = state_.FindFollower(replica_id);
+  const bool has_new_start = follower != nullptr && follower->facts.log_start != facts.log_start;
+  const bool had_wanted_change = state_.wanted_isr_change().has_value();
+  const FollowerStanding standing = state_.OnFollowerFetch(
+      replica_id, epoch, fetch_offset, Offset(log_->log_end_offset()), now_ms, facts);
+  const bool has_committed = state_.high_watermark() != high_watermark() && PublishHighWatermark();
+  if (has_committed || has_new_start) TellListeners();
+  if (!had_wanted_change && state_.wanted_isr_change().has_value()) TellIsrChange();
+  return standing;
+}
+
+// --- Following.
+
+void Partition::AppendAsFollower(AppendRequest* request) {
+  DCHECK(request->origin == AppendOrigin::kReplication);
+  if (!FollowsIn(request->leader_epoch)) {
+    return RefuseAppend(request, ErrorCode::kFencedLeaderEpoch,
+                        "this broker no longer follows that leader");
+  }
+  log_->Append(request);
+}
+
+void Partition::OnLeaderHighWatermark(int32_t epoch, Offset high_watermark) {
+  MutexLock lock(mutex_);
+  state_.OnLeaderHighWatermark(epoch, high_watermark);
+  if (state_.high_watermark() != this->high_watermark() && PublishHighWatermark()) TellListeners();
+}
+
+absl::Status Partition::ChangeLogAsFollower(int32_t epoch,
+                                            absl::FunctionRef<absl::Status(PartitionLog&)> change) {
+  MutexLock role_lock(role_mutex_);
+  if (!FollowsIn(epoch) || why_deleted_.load(std::memory_order_acquire) != ErrorCode::kNone) {
+    return absl::AbortedError("this broker no longer follows that leader");
+  }
+  absl::Status changed = change(*log_);
+  // A leader removes only committed records.
+  Update([&](ReplicaState& state) {
+    state.OnLeaderHighWatermark(epoch, Offset(log_->log_start_offset()));
+  });
+  return changed;
+}
+
 void Partition::CheckInvariants() const {
   log_->CheckInvariants();
   MutexLock lock(mutex_);
@@ -217,6 +308,8 @@ void Partition::CheckInvariants() const {
   CHECK_EQ(LeadsIn(state_.assignment().leader_epoch), leads) << name.ToString();
   CHECK_EQ(high_watermark(), state_.high_watermark()) << name.ToString();
   CHECK_EQ(is_under_min_isr_.load(std::memory_order_relaxed), state_.is_under_min_isr());
+  CHECK_EQ(is_watermark_behind(), state_.is_watermark_behind()) << name.ToString();
+  CHECK_EQ(has_followers(), !state_.followers().empty()) << name.ToString();
   for (const PartitionListener* listener : listeners_) listener->CheckInvariants();
   if (CheckUsable() != ErrorCode::kNone) return;
   CHECK_EQ(state_.durable_offset(), Offset(log_->committable_offset())) << name.ToString();

@@ -2,10 +2,11 @@
 // committed records (replica_state.h, decision 0043). Writers append through the partition, and ask
 // the partition whether their records are committed.
 //
-// Threads: any; Assign and MarkDeleted one at a time. Appends and fetches read atomic copies of the
-// state; only a commit takes the lock. Lock order: the log's listeners, mutex_, a listener's own
-// locks. Owns: the replica's state, and a reference to the log.  Borrows: the listeners. Invariant:
-// a leader's high watermark never falls, and never passes the log's committable offset.
+// Threads: any; Assign and MarkDeleted one at a time. Clients read atomic copies of the state; only
+// commits and the replication take the lock.
+// Lock order: role_mutex_, the log's locks, mutex_, a listener's own locks.
+// Owns: the replica's state, and a reference to the log.  Borrows: the listeners.
+// Invariant: a leader's high watermark never falls, and never passes the log's committable offset.
 #ifndef GYRE_ENGINE_BROKER_PARTITIONS_PARTITION_H_
 #define GYRE_ENGINE_BROKER_PARTITIONS_PARTITION_H_
 
@@ -40,9 +41,13 @@ class Partition;
 class PartitionListener {
  public:
   virtual ~PartitionListener() = default;
-  // The high watermark, the last stable offset, the log start, or the result of a Check function
-  // may have changed.
+  // The high watermark, the last stable offset, the log start of any replica, the assignment or
+  // the result of a Check function may have changed.
   virtual void OnPartitionChanged(const Partition& partition) = 0;
+  // The log end, the log start, the ISR or the result of CheckLeader may have changed.
+  virtual void OnNewsForFollowers(const Partition& /*partition*/) {}
+  // ReplicaState::wanted_isr_change has a new value.
+  virtual void OnIsrChangeWanted(Partition& /*partition*/) {}
   // A part of Partition::CheckInvariants.
   virtual void CheckInvariants() const {}
 };
@@ -65,8 +70,13 @@ class Partition final : public RefCounted, private LogListener {
   PartitionLog& log() const { return *log_; }
   // The purgatory key of requests that wait for this partition.
   WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
-  // Fired by each change that a Fetch reports.
+  // Fired by each change that a consumer's Fetch reports.
   PartitionWatchList& watches() const { return *watches_; }
+  // The same two for the fetches of followers; see OnNewsForFollowers.
+  WatchKey follower_watch_key() const {
+    return {kFollowerWatchKind, reinterpret_cast<uintptr_t>(this)};
+  }
+  PartitionWatchList& follower_watches() const { return *follower_watches_; }
   void AddListener(PartitionListener* listener) ABSL_LOCKS_EXCLUDED(mutex_);
   void RemoveListener(PartitionListener* listener) ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -76,14 +86,25 @@ class Partition final : public RefCounted, private LogListener {
   // reaches the log. Blocks on the disk. After an error the replica does not lead, and the call may
   // be repeated. Lag counts from `now_ms`, which a partition without followers does not need.
   absl::Status Assign(const ReplicaAssignment& assignment, int64_t now_ms = 0);
-  // Lets `event` read the state or pass it a message of the replication, under the lock.
+  // Lets `event` pass the state a message of the replication, under the lock.
   void Update(absl::FunctionRef<void(ReplicaState&)> event) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Inspect(absl::FunctionRef<void(const ReplicaState&)> visit) const
+      ABSL_LOCKS_EXCLUDED(mutex_);
   // The replica's log is about to be deleted. The partition hears no more from the log.
   void MarkDeleted();
 
   Leader leader() const { return leader_.load(std::memory_order_acquire); }
   int32_t leader_epoch() const { return leader().epoch; }
   Offset high_watermark() const { return high_watermark_.load(std::memory_order_acquire); }
+  // ReplicaState::is_watermark_behind. Load it after the leader and before the high watermark.
+  bool is_watermark_behind() const { return is_watermark_behind_.load(std::memory_order_acquire); }
+  // Whether this broker leads and the partition has other replicas.
+  bool has_followers() const { return has_followers_.load(std::memory_order_acquire); }
+  // Whether this broker leads, and commits nothing because too few replicas are in sync.
+  bool is_under_min_isr() const {
+    return leader().id == node_id_ && is_under_min_isr_.load(std::memory_order_acquire);
+  }
+  Offset durable_offset() const { return Offset(log_->committable_offset()); }
   // Every transaction with a record below this offset has a committed marker. The offset moves only
   // with the high watermark or the log start, and falls only when the high watermark does. Load it
   // before the high watermark and before log().aborted_transactions().
@@ -102,6 +123,8 @@ class Partition final : public RefCounted, private LogListener {
   // CheckUsable; then kFencedLeaderEpoch when the client's epoch is older than ours and
   // kUnknownLeaderEpoch when it is newer (-1 is not checked); then kNotLeaderOrFollower.
   ErrorCode CheckLeader(int32_t current_leader_epoch = -1) const;
+  // CheckLeader, except that a follower passes too (KIP-392).
+  ErrorCode CheckReplica(int32_t current_leader_epoch = -1) const;
   // Whether this broker still leads in `epoch`. Otherwise another leader may replace the records
   // that were appended in that epoch.
   bool LeadsIn(int32_t epoch) const { return leader() == Leader{node_id_, epoch}; }
@@ -119,6 +142,25 @@ class Partition final : public RefCounted, private LogListener {
   ErrorCode DeleteRecordsBefore(Offset offset);
   void SetOnlyCompacted(bool value) { is_only_compacted_.store(value, std::memory_order_relaxed); }
 
+  // ReplicaState::OnFollowerFetch at the present log end.
+  FollowerStanding OnFollowerFetch(int32_t replica_id, int32_t epoch, Offset fetch_offset,
+                                   int64_t now_ms, const FollowerFacts& facts = {});
+
+  // --- Following. `epoch` is the leader epoch under which the caller has fetched.
+
+  bool FollowsIn(int32_t epoch) const { return IsFollowing(leader(), epoch); }
+  // PartitionLog::Append of the leader's batches, if this broker follows in the request's epoch;
+  // else kFencedLeaderEpoch.
+  void AppendAsFollower(AppendRequest* request);
+  // Precondition: the leader has found no divergence in this epoch since the last truncation.
+  void OnLeaderHighWatermark(int32_t epoch, Offset high_watermark);
+  // Runs `change`, which truncates the log or raises its start, while the role cannot change. The
+  // high watermark then lies within the log again. ABORTED unless this broker follows in `epoch`.
+  // Blocks on the disk.
+  absl::Status ChangeLogAsFollower(int32_t epoch,
+                                   absl::FunctionRef<absl::Status(PartitionLog&)> change)
+      ABSL_LOCKS_EXCLUDED(role_mutex_);
+
   // Counts of this partition's requests, since it was made or the broker started.
   PartitionCounts& counts() { return counts_; }
   const PartitionCounts& counts() const { return counts_; }
@@ -129,24 +171,34 @@ class Partition final : public RefCounted, private LogListener {
 
  private:
   static constexpr uint32_t kWatchKind = 1;
+  static constexpr uint32_t kFollowerWatchKind = 3;
 
   ~Partition() override;
 
+  void OnAppended(PartitionLog& log) override;
   void OnCommittable(PartitionLog& log) override;
   void OnOffline(PartitionLog& log) override;
   void OnStartMoved(PartitionLog& log) override;
 
+  bool IsFollowing(Leader leader, int32_t epoch) const {
+    return leader.epoch == epoch && leader.id >= 0 && leader.id != node_id_;
+  }
   absl::Status StartEpoch(const ReplicaAssignment& assignment);
   // Both calls store the copies, and return whether a copy has changed.
   bool PublishRole() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool PublishHighWatermark() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void TellListeners() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void TellFollowers() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void TellIsrChange() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const Uuid topic_id_;
   const LogRef log_;
   const int32_t node_id_;
   const RefPtr<PartitionWatchList> watches_ = MakeRef<PartitionWatchList>();
+  const RefPtr<PartitionWatchList> follower_watches_ = MakeRef<PartitionWatchList>();
 
+  // Held over a change of the role, and over a follower's change of the log.
+  Mutex role_mutex_;
   mutable Mutex mutex_;
   ReplicaState state_ ABSL_GUARDED_BY(mutex_);
   std::vector<PartitionListener*> listeners_ ABSL_GUARDED_BY(mutex_);
@@ -156,6 +208,9 @@ class Partition final : public RefCounted, private LogListener {
   std::atomic<Leader> leader_{Leader()};
   std::atomic<Offset> high_watermark_;
   std::atomic<bool> is_under_min_isr_{false};
+  // These two are raised before leader_ is stored. The first falls after high_watermark_ is stored.
+  std::atomic<bool> is_watermark_behind_{false};
+  std::atomic<bool> has_followers_{false};
   // kNone until MarkDeleted; then the answer to every request.
   std::atomic<ErrorCode> why_deleted_{ErrorCode::kNone};
   std::atomic<bool> is_only_compacted_{false};

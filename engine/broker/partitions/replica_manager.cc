@@ -396,6 +396,14 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
     if (image.FindTopic(log->topic_id()) != nullptr) continue;
     // The log has lost its topic id, but its name belongs to a topic.
     if (log->topic_id().is_zero() && image.FindTopic(topic_partition.topic) != nullptr) continue;
+    if (!removed.contains(log->topic_id()) && !is_standalone_) {
+      LOG(WARNING) << topic_partition.ToString() << ": the cluster has no topic with id "
+                   << log->topic_id() << ", probably because it was deleted while this broker was "
+                   << "down; remove the directory that ends in -stray to free its space";
+      const absl::Status set_aside = logs_->SetAside(topic_partition);
+      if (!set_aside.ok()) LOG(ERROR) << set_aside.message();
+      continue;
+    }
     if (!removed.contains(log->topic_id())) {
       LOG(WARNING) << topic_partition.ToString() << ": the metadata log knows no topic with id "
                    << log->topic_id() << "; its files are kept and not served";
@@ -415,6 +423,19 @@ void ReplicaManager::Waker::OnPartitionChanged(const Partition& partition) {
   manager_.produce_purgatory_.CheckAndComplete(partition.watch_key());
   manager_.fetch_purgatory_.CheckAndComplete(partition.watch_key());
   partition.watches().Fire(manager_.fetch_purgatory_);
+  // Otherwise a follower learns the high watermark with its next answer, as in Kafka.
+  if (manager_.config_.cluster.replication.fetch_from_rack && partition.has_followers()) {
+    OnNewsForFollowers(partition);
+  }
+}
+
+void ReplicaManager::Waker::OnNewsForFollowers(const Partition& partition) {
+  manager_.fetch_purgatory_.CheckAndComplete(partition.follower_watch_key());
+  partition.follower_watches().Fire(manager_.fetch_purgatory_);
+}
+
+void ReplicaManager::Waker::OnIsrChangeWanted(Partition& partition) {
+  if (manager_.isr_listener_) manager_.isr_listener_(partition);
 }
 
 void ReplicaManager::CheckInvariants() const {

@@ -26,6 +26,7 @@
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/config/topic_config.h"
 #include "engine/broker/metadata/metadata_image.h"
+#include "engine/broker/partitions/follower_counts.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/broker/partitions/replica_state.h"
 #include "engine/concurrent/mutex.h"
@@ -55,6 +56,13 @@ class ReplicaManager {
   // Apply. A partition follows at its next Apply.
   void SetStandalone(bool is_standalone) { is_standalone_ = is_standalone; }
   bool is_standalone() const { return is_standalone_; }
+
+  // `listener` hears of each partition that begins to want a change of its ISR, under the rules for
+  // a PartitionListener. Must precede the first Apply.
+  void SetIsrListener(std::function<void(Partition&)> listener) {
+    isr_listener_ = std::move(listener);
+  }
+  FollowerCounts& follower_counts() { return follower_counts_; }
 
   // Null when this broker has no such partition.
   PartitionRef Find(absl::string_view topic, int32_t partition) const;
@@ -88,7 +96,8 @@ class ReplicaManager {
   bool needs_retry() const { return unmade_count() > 0 || !Undeleted().ok(); }
 
   // Deletes the logs of removed topics that a crash left behind. Reports but keeps logs that the
-  // metadata does not explain. Forgets missing logs that no topic needs.
+  // metadata does not explain. Forgets missing logs that no topic needs. In a cluster, where
+  // `image` must be current, sets aside the logs of unknown topics, as Kafka does.
   void RemoveStrayLogs(const MetadataImage& image, absl::Span<const Uuid> removed_topic_ids);
 
   // The partition's directories as the metadata should list them; none when the metadata is right.
@@ -133,6 +142,8 @@ class ReplicaManager {
    public:
     explicit Waker(ReplicaManager& manager) : manager_(manager) {}
     void OnPartitionChanged(const Partition& partition) override;
+    void OnNewsForFollowers(const Partition& partition) override;
+    void OnIsrChangeWanted(Partition& partition) override;
 
    private:
     ReplicaManager& manager_;
@@ -163,6 +174,8 @@ class ReplicaManager {
   DelayedOperationPurgatory& produce_purgatory_;
   DelayedOperationPurgatory& fetch_purgatory_;
   Waker waker_{*this};
+  std::function<void(Partition&)> isr_listener_;
+  FollowerCounts follower_counts_;
   LogManager* logs_ = nullptr;
   bool is_standalone_ = true;
   TopicConfigDefaults topic_defaults_;

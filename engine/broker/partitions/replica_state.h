@@ -45,12 +45,49 @@ struct IsrChange {
   int32_t leader_epoch = -1;
   int32_t partition_epoch = -1;
   std::vector<int32_t> isr;
+  // For each member, the registration under which the member has fetched (KIP-903). -1: the leader
+  // itself, or a follower that has named none.
+  std::vector<int64_t> broker_epochs;
 
   bool operator==(const IsrChange&) const = default;
 };
 
+// The facts about a follower that come with each of its fetches.
+struct FollowerFacts {
+  int64_t broker_epoch = -1;
+  Offset log_start{-1};
+  // The broker is registered under that epoch, and is neither fenced nor shutting down (KIP-841).
+  bool may_join = true;
+};
+
+// The leader's judgement of a follower's fetch. Only the first two results change the state.
+enum class FollowerStanding : uint8_t {
+  kInSync,
+  kOutOfSync,
+  kOtherLeaderEpoch,  // also when this broker does not lead
+  kNoReplica,
+  kOldBrokerEpoch,
+  kBeyondLogEnd,
+};
+
 class ReplicaState {
  public:
+  // The leader's knowledge of another replica.
+  struct Follower {
+    int32_t id = -1;
+    Offset end_offset{-1};  // -1 until its first fetch in this epoch
+    FollowerFacts facts;
+    // The last time at which the follower had all records of the leader. The time is not kept up
+    // while the follower has them all.
+    int64_t caught_up_at_ms = 0;
+    int64_t fetched_at_ms = 0;
+    Offset log_end_at_fetch{INT64_MAX};
+    bool was_at_end = false;  // at the last lag check
+    // The follower is outside the ISR and keeps pace. The high watermark waits for it, because
+    // under steady appends the follower would never reach a watermark that moves on.
+    bool is_joining = false;
+  };
+
   // `high_watermark` is the last known one, or else the log start; at most `durable_offset`.
   ReplicaState(int32_t node_id, Offset durable_offset, Offset high_watermark)
       : node_id_(node_id), durable_offset_(durable_offset), high_watermark_(high_watermark) {}
@@ -63,9 +100,12 @@ class ReplicaState {
   // The offset falls only when a follower has truncated its log.
   void OnDurable(Offset durable_offset);
   // A follower has every record below `fetch_offset`, and may now belong into the ISR.
-  void OnFollowerFetch(int32_t replica_id, int32_t leader_epoch, Offset fetch_offset,
-                       Offset log_end, int64_t now_ms);
-  // Looks for followers that have not reached the log end for `max_lag_ms`.
+  FollowerStanding OnFollowerFetch(int32_t replica_id, int32_t leader_epoch, Offset fetch_offset,
+                                   Offset log_end, int64_t now_ms, const FollowerFacts& facts = {});
+  // The broker is fenced, shuts down or has registered anew, so it is not about to join the ISR.
+  void OnBrokerLeft(int32_t broker_id);
+  // Looks for followers that have not reached the log end for `max_lag_ms`. A follower at the log
+  // end need not fetch, and counts as caught up until the next check.
   void OnLagCheck(Offset log_end, int64_t now_ms, int64_t max_lag_ms);
   // The controller has stored `change` under `new_partition_epoch`.
   void OnIsrChangeAccepted(const IsrChange& change, int32_t new_partition_epoch);
@@ -86,6 +126,12 @@ class ReplicaState {
   // A leader then commits nothing.
   bool is_under_min_isr() const;
   bool has_other_replicas() const;
+  // A former leader may have told clients a higher watermark than this leader knows (KIP-207).
+  bool is_watermark_behind() const;
+  // Empty unless this broker leads.
+  const std::vector<Follower>& followers() const { return followers_; }
+  const Follower* FindFollower(int32_t id) const;
+  bool IsInIsr(int32_t id) const;
 
   ReplicaRole RoleIn(const ReplicaAssignment& assignment) const;
   // The answer to an AlterPartition may arrive before the metadata of earlier changes.
@@ -95,19 +141,11 @@ class ReplicaState {
   void CheckInvariants() const;
 
  private:
-  struct Follower {
-    int32_t id = -1;
-    Offset end_offset{-1};  // -1 until its first fetch in this epoch
-    // The last time at which the follower had all records of the leader.
-    int64_t caught_up_at_ms = 0;
-    int64_t fetched_at_ms = 0;
-    Offset log_end_at_fetch{INT64_MAX};
-  };
-
   void UpdateFollowers(int64_t now_ms);
-  bool IsInIsr(int32_t id) const;
   // The controller may elect any member of the stored ISR or of the wanted ISR.
   bool IsInMaximalIsr(int32_t id) const;
+  // The offset up to which every replica that the high watermark waits for has the records.
+  Offset LeastEndOffset() const;
   void Want(std::vector<int32_t> isr);
   void AdvanceHighWatermark();
 

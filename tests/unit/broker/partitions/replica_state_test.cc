@@ -53,7 +53,7 @@ TEST(ReplicaStateTest, AJoiningFollowerCountsBeforeTheControllerAnswers) {
   FetchAt(state, 2, 9);
   EXPECT_EQ(state.wanted_isr_change(), std::nullopt);
   FetchAt(state, 2, 10);
-  const IsrChange change{5, 7, {1, 2}};
+  const IsrChange change{5, 7, {1, 2}, {-1, -1}};
   EXPECT_EQ(state.wanted_isr_change(), change);
   state.OnDurable(Offset(20));
   EXPECT_EQ(state.high_watermark(), Offset(10));
@@ -68,7 +68,7 @@ TEST(ReplicaStateTest, ALaggingFollowerCountsUntilTheControllerAnswers) {
   state.OnLagCheck(Offset(10), kMaxLagMs, kMaxLagMs);
   EXPECT_EQ(state.wanted_isr_change(), std::nullopt);
   state.OnLagCheck(Offset(10), kMaxLagMs + 1, kMaxLagMs);
-  const IsrChange change{5, 7, {1, 2}};
+  const IsrChange change{5, 7, {1, 2}, {-1, -1}};
   EXPECT_EQ(state.wanted_isr_change(), change) << "an idle follower at the log end stays";
   EXPECT_EQ(state.high_watermark(), Offset(6));
   state.OnIsrChangeAccepted(change, 8);
