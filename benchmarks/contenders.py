@@ -36,6 +36,14 @@ class Broker:
     directory: Path | None  # None: another program started the broker.
     warmed_seconds: dict[str, float] = field(default_factory=dict)
 
+    @property
+    def pids(self) -> list[int]:
+        return [self.pid]
+
+    def await_quiet(self) -> None:
+        for pid in self.pids:
+            await_quiet(pid)
+
     def segments(self, topic: str, partition: str = "0") -> list[Path]:
         """The record files of a partition ("": of all), also those that are being cleaned or deleted."""
         with contextlib.suppress(FileNotFoundError):
@@ -52,10 +60,13 @@ class Broker:
                 yield name
             finally:
                 client.delete_topic(name)
+        self.await_removal(name, partitions)
+
+    def await_removal(self, topic: str, partitions: int) -> None:
         deadline = time.monotonic() + 1 + partitions / 100
-        while self.segments(name, "") and time.monotonic() < deadline:
+        while self.segments(topic, "") and time.monotonic() < deadline:
             time.sleep(0.01)
-        await_quiet(self.pid)
+        self.await_quiet()
 
 
 def await_quiet(pid: int) -> None:
@@ -144,10 +155,10 @@ def batch_records(client: Any, topic: str, offset: int) -> int:
     return int.from_bytes(answer["responses"][0]["partitions"][0]["records"][57:61], "big")
 
 
-def fill(suite: Suite, broker: Broker, topic: str, records: int, **flags: Any) -> None:
-    """Appends records of 1 KiB, and leaves no dirty page that the kernel would write during a later run."""
+def fill(suite: Suite, broker: Broker, topic: str, records: int, sync: bool = True, **flags: Any) -> None:
+    """Appends records of 1 KiB. `sync` leaves no dirty page that the kernel would write during a later run."""
     suite.run_client("rdkafka_client", broker, CLIENT_CORE, topic=topic, records=records, acks="all",
                      warmup_seconds=0, seconds=500, **flags)
-    for path in broker.segments(topic):
+    for path in broker.segments(topic) if sync else []:
         with contextlib.suppress(FileNotFoundError), path.open("rb") as file:
             os.fsync(file)

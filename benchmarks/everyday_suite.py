@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 
 import disks
-from contenders import PROMPT_GROUPS, Broker, await_quiet, brokers, gyred, ours
+from contenders import PROMPT_GROUPS, Broker, brokers, gyred, ours
 from figures import TITLES, Figure, Result, Rounds, add_rows, cpu_per, median, size
 from file_suite import scratch
 from group_load import cpu_seconds
@@ -42,15 +42,15 @@ def round_count(suite: Suite) -> int:
     return suite.options.rounds if suite.options.rounds_given else size(suite, 1, 3, 6)
 
 
-def serving_cpu_seconds(pid: int) -> float:
+def serving_cpu_seconds(broker: Broker) -> float:
     """A broker's CPU time without a JVM's compilers, which a Kafka that has run for days no longer needs."""
     compiler_ticks = 0
-    for path in Path(f"/proc/{pid}/task").glob("*/stat"):
+    for path in (path for pid in broker.pids for path in Path(f"/proc/{pid}/task").glob("*/stat")):
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The thread has ended.
             name, _, fields = path.read_text().rpartition(")")
             if "CompilerThre" in name:
                 compiler_ticks += sum(map(int, fields.split()[11:13]))
-    return cpu_seconds(pid) - compiler_ticks / os.sysconf("SC_CLK_TCK")
+    return sum(map(cpu_seconds, broker.pids)) - compiler_ticks / os.sysconf("SC_CLK_TCK")
 
 
 def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float) -> Result:
@@ -59,10 +59,10 @@ def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float) -> Resul
     clients, directory = java_clients(suite), broker.directory or Path(suite.options.scratch)
     clients.open(broker.port, topic, size(suite, 0.01, 0.3, 1))
     disks.sync_file_system(directory)
-    (writes, written_bytes), cpu = disks.written(directory), serving_cpu_seconds(broker.pid)
+    (writes, written_bytes), cpu = disks.written(directory), serving_cpu_seconds(broker)
     result = clients.run(seconds)
-    await_quiet(broker.pid)
-    cpu = serving_cpu_seconds(broker.pid) - cpu
+    broker.await_quiet()
+    cpu = serving_cpu_seconds(broker) - cpu
     writes_before_sync, _ = disks.written(directory)
     disks.sync_file_system(directory)
     writes_after, written_bytes_after = disks.written(directory)
@@ -191,11 +191,11 @@ def write_events(path: Path) -> None:
 
 def run_producer_performance(suite: Suite, records: int, arguments: list[str], broker: Broker) -> Result:
     with broker.topic(32) as topic, Client(broker.port) as client:
-        began, cpu = time.monotonic(), serving_cpu_seconds(broker.pid)
+        began, cpu = time.monotonic(), serving_cpu_seconds(broker)
         java_clients(suite).producer_performance(broker.port, topic, records, arguments)
         seconds = time.monotonic() - began
-        await_quiet(broker.pid)
-        cpu = serving_cpu_seconds(broker.pid) - cpu
+        broker.await_quiet()
+        cpu = serving_cpu_seconds(broker) - cpu
         # The tool only prints the sends that failed.
         if (stored := sum(calls.end_offsets(client, topic, 32).values())) != records:
             raise RuntimeError(f"the broker has {stored} of ProducerPerformance's {records} records")

@@ -12,6 +12,7 @@ import time
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import before_suite  # noqa: E402
 import broker_suite  # noqa: E402
+import cluster_suite  # noqa: E402
 import consume_suite  # noqa: E402
 import debian_suite  # noqa: E402
 import everyday_suite  # noqa: E402
@@ -31,7 +32,8 @@ from report import page  # noqa: E402
 
 # These come last, because their brokers stay until the run ends.
 BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS, **lifetime_suite.BENCHMARKS,
-                **everyday_suite.BENCHMARKS, **transaction_suite.BENCHMARKS}
+                **everyday_suite.BENCHMARKS, **transaction_suite.BENCHMARKS, **cluster_suite.BENCHMARKS}
+GROUPS = {"everyday": everyday_suite.EVERYDAY, "cluster": cluster_suite.BENCHMARKS}
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,
               **before_suite.BENCHMARKS, **messaging_suite.BENCHMARKS, **kernel_suite.BENCHMARKS,
@@ -64,8 +66,7 @@ def parse(arguments):
     parser.add_argument("--binaries", required="--list" not in arguments, help=argparse.SUPPRESS)
     parser.add_argument("--gyred", help=argparse.SUPPRESS)
     options = parser.parse_args(arguments)
-    options.names = [each for name in options.names
-                     for each in (everyday_suite.EVERYDAY if name == "everyday" else [name])]
+    options.names = [each for name in options.names for each in GROUPS.get(name, [name])]
     unknown = [name for name in options.names if name not in BENCHMARKS]
     if unknown:
         parser.error("no benchmark %s; there are %s" % (", ".join(unknown), ", ".join(BENCHMARKS)))
@@ -111,7 +112,8 @@ def main(arguments):
     if options.list:
         for name, function in BENCHMARKS.items():
             print("%-20s %s" % (name, question(function)))
-        print("%-20s %s" % ("everyday", "All of " + ", ".join(everyday_suite.EVERYDAY) + "."))
+        for name, members in GROUPS.items():
+            print(f"{name:20} All of {', '.join(members)}.")
         return 0
     if options.realtime:
         PRIORITY[:] = ["chrt", "-f", "10"]

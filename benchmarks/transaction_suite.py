@@ -33,9 +33,9 @@ def run_load(suite: Suite, broker: Broker, seconds: float, *flags: str, tolerate
     with subprocess.Popen(pinned(CLIENT_CORE, command), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, text=True) as process:
         time.sleep(margin)
-        began, cpu = time.monotonic(), serving_cpu_seconds(broker.pid)
+        began, cpu = time.monotonic(), serving_cpu_seconds(broker)
         time.sleep(seconds)
-        busy_share = (serving_cpu_seconds(broker.pid) - cpu) / (time.monotonic() - began)
+        busy_share = (serving_cpu_seconds(broker) - cpu) / (time.monotonic() - began)
         out, err = process.communicate(timeout=150)
     if process.returncode > 1:
         raise RuntimeError(f"gyre_load: {err.strip()}")

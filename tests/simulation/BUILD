@@ -130,6 +130,7 @@ gyre_cc_library(
     name = "sim_run",
     testonly = True,
     hdrs = ["sim_run.h"],
+    visibility = ["//tests:__subpackages__"],
     deps = [
         ":sim_network",
         ":sim_scheduler",

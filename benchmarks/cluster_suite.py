@@ -1,0 +1,182 @@
+"""Three gyred beside three Kafka brokers, each trio with a controller of its own."""
+import contextlib
+import itertools
+import os
+import random
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from functools import cache, partial
+from pathlib import Path
+from typing import Any
+
+import group_suite
+from contenders import KAFKA_SETTINGS, Broker, fill, ours
+from everyday_suite import CPU_PER_RECORD, LATENCIES, add_behind_row, serving_cpu_seconds, take_turns
+from figures import MB_PER_CPU_SECOND, Figure, Result, add_rows, size
+from file_suite import scratch
+from harness import SERVER_CORE, Suite, Unavailable, pinned
+from java_clients import find_kafka
+
+# The modules above have put tests/interop on the path.
+import kafka_wire as wire
+from cluster.nodes import GYRED, JAVA, UNREACHABLE
+from cluster.rig import Cluster
+
+IDS = [1, 2, 3]
+TOPIC_CONFIGS = {"min.insync.replicas": 2, "file.delete.delay.ms": 0}
+POLL_SECONDS = 0.01
+PATIENCE_SECONDS = 120
+SECONDS = Figure("s", lambda r: r["seconds"])
+_topic_numbers = itertools.count()
+
+
+@dataclass
+class Trio(Broker):
+    """`port` and `pid` are those of broker 1."""
+    cluster: Any = None
+
+    @property
+    def pids(self) -> list[int]:
+        return [broker.pid for broker in self.cluster.brokers]
+
+    @contextlib.contextmanager
+    def topic(self, partitions: int = 1, replica_count: int = len(IDS)) -> Iterator[str]:
+        name = f"bench-{os.getpid()}-{next(_topic_numbers)}"
+        replicas = [[IDS[(first + each) % len(IDS)] for each in range(replica_count)] for first in range(partitions)]
+        self.cluster.create_topic(name, replicas, TOPIC_CONFIGS)
+        try:
+            yield name
+        finally:
+            self.cluster.delete_topic(name)
+        self.await_removal(name, partitions)
+
+    def segments(self, topic: str, partition: str = "0") -> list[Path]:
+        return [path for each in self.cluster.brokers
+                for path in Broker(each.port, each.pid, Path(each.directory)).segments(topic, partition)]
+
+
+@cache
+def trio(suite: Suite, name: str) -> Trio:
+    """The run's cluster of that kind of broker. A smoke run has the rig's short timeouts."""
+    if (found := find_kafka()).returncode != 0:
+        raise Unavailable(f"Kafka's controller is missing: {found.stderr.strip()}")
+    home, kind = suite.until_the_end.enter_context(scratch(suite)), JAVA if name == "kafka" else GYRED
+    settings = group_suite.SETTINGS | (KAFKA_SETTINGS if kind == JAVA else {})
+    cluster = Cluster(home, suite.options.gyred, " ".join([kind] * len(IDS)), settings=settings,
+                      flags=suite.options.flag, quick=suite.options.smoke)
+    for broker in cluster.brokers:
+        broker.launcher = pinned(SERVER_CORE, ["env", group_suite.SERVER_JVM])
+    suite.until_the_end.enter_context(cluster)
+    return Trio(cluster[1].port, cluster[1].pid, Path(home), cluster=cluster)
+
+
+def trios(suite: Suite) -> dict[str, Trio]:
+    return {name: trio(suite, name) for name in suite.options.brokers if name in (ours(suite), "kafka")}
+
+
+def poll(condition: Callable[[], Any], what: str) -> None:
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while not condition():
+        if time.monotonic() > deadline:
+            raise RuntimeError(f"waited {PATIENCE_SECONDS} s for {what}")
+        time.sleep(POLL_SECONDS)
+
+
+def partition_seen_by(client: Any, topic: str) -> Any:
+    return client.call("Metadata", 12, topics=[{"name": topic}])["topics"][0]["partitions"][0]
+
+
+def shape(partitions: int) -> Callable[[Suite], None]:
+    def benchmark(suite: Suite) -> None:
+        got = take_turns(suite, dict(trios(suite)), size(suite, min(partitions, 6), partitions, partitions))
+        title = f"three brokers, {partitions} partitions"
+        add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=1 / 2)
+        for name, (figure, _) in LATENCIES.items():
+            add_rows(suite, f"{title}, {name}", figure, got, **({"kafka": 1} if name == "ack p99" else {}))
+        add_behind_row(suite, title, got)
+
+    benchmark.__doc__ = f"""What does the everyday load over {partitions} partitions cost three brokers, with three
+    copies of each record?"""
+    return benchmark
+
+
+def measured(brokers: Trio, records: int, work: Callable[[], None]) -> Result:
+    """The time of `work`, and the CPU time of all three brokers."""
+    cpu, began = serving_cpu_seconds(brokers), time.monotonic()
+    work()
+    seconds = time.monotonic() - began
+    brokers.await_quiet()
+    return {"operations": records, "bytes": records * 1024, "seconds": seconds,
+            "server_cpu_us": max(serving_cpu_seconds(brokers) - cpu, 1e-3) * 1e6}
+
+
+def cluster_full_batches(suite: Suite) -> None:
+    """What do librdkafka's full batches cost three brokers, with acks=all and three copies?"""
+    def run(brokers: Trio) -> Result:
+        records = size(suite, 3000, 250_000, 1_000_000)
+        with brokers.topic() as topic:
+            return measured(brokers, records, partial(fill, suite, brokers, topic, records, sync=False))
+
+    if kafka := trios(suite).get("kafka"):
+        warm_at = time.monotonic() + size(suite, 0, 15, 45)
+        while time.monotonic() < warm_at:
+            run(kafka)
+    got = suite.rounds({name: partial(run, brokers) for name, brokers in trios(suite).items()})
+    add_rows(suite, "three brokers, full batches of 1 KiB", MB_PER_CPU_SECOND, got, kafka=2)
+
+
+def cluster_catch_up(suite: Suite) -> None:
+    """How long does a new replica take to copy a partition and to join the in-sync set?"""
+    records = size(suite, 3000, 500_000, 2_000_000)
+
+    def run(brokers: Trio) -> Result:
+        cluster = brokers.cluster
+        with brokers.topic(replica_count=1) as topic, cluster[1].client() as leader:
+            fill(suite, brokers, topic, records)
+
+            def add_replica() -> None:
+                cluster.reassign(topic, [1, 2])
+                poll(lambda: 2 in partition_seen_by(leader, topic)["isr_nodes"], "the new replica")
+            return measured(brokers, records, add_replica)
+
+    got = suite.rounds({name: partial(run, brokers) for name, brokers in trios(suite).items()})
+    add_rows(suite, "a new replica, time", SECONDS, got, kafka=1)
+    add_rows(suite, "a new replica, CPU", MB_PER_CPU_SECOND, got)
+
+
+def fail_over(brokers: Trio) -> Result:
+    cluster, batch = brokers.cluster, wire.batch([(None, b"x")])
+    with brokers.topic() as topic, cluster[2].client() as successor:
+        def is_accepted() -> bool:
+            with contextlib.suppress(*UNREACHABLE):
+                return successor.produce(topic, 0, batch, -1)[0] == 0
+            return False
+
+        cluster.produce(topic, [b"x"])
+        # The session ends a fixed time after the last heartbeat, so the kill must not be in step with those.
+        time.sleep(random.uniform(0, cluster[1].settings.get("broker.heartbeat.interval.ms", 2000) / 1000))
+        cluster[1].kill()
+        killed = time.monotonic()
+        poll(lambda: partition_seen_by(successor, topic)["leader_id"] == 2, "an election")
+        elected = time.monotonic()
+        poll(is_accepted, "the new leader to accept a record")
+        accepted = time.monotonic()
+        cluster.start(cluster[1])
+        brokers.pid = cluster[1].pid
+    return {"operations": 1, "bytes": 0, "seconds": accepted - killed, "after_election_ms": (accepted - elected) * 1e3}
+
+
+def cluster_fail_over(suite: Suite) -> None:
+    """How long is it from the kill of a leader to the next produce that acks=all accepts?"""
+    got = suite.warm_rounds({name: partial(fail_over, brokers) for name, brokers in trios(suite).items()},
+                            suite.options.rounds)
+    add_rows(suite, "kill of a leader to an accepted produce", SECONDS, got,
+             "nearly all of it is the controller's session timeout", kafka=1)
+    add_rows(suite, "election to an accepted produce", Figure("ms", lambda r: r["after_election_ms"]), got)
+
+
+# The fail-over comes last, because a Java broker that was killed is cold again.
+BENCHMARKS = {**{f"cluster_everyday_{partitions}": shape(partitions) for partitions in (32, 200)},
+              "cluster_full_batches": cluster_full_batches, "cluster_catch_up": cluster_catch_up,
+              "cluster_fail_over": cluster_fail_over}
