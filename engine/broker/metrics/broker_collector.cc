@@ -30,7 +30,8 @@ void BrokerCollector::Collect(MetricSink& sink) {
   std::vector<TopicView> topics = Look(*image);
   CollectCluster(*image, topics, sink);
   CollectReplicas(topics, sink);
-  CollectDirectories(replicas_.logs(), store_.log_is_offline(), sink);
+  if (store_ != nullptr) CollectLeadershipChanges(sink);
+  CollectDirectories(replicas_.logs(), store_ != nullptr && store_->log_is_offline(), sink);
   sink.Gauge("gyre_metrics_topics_left_out",
              "Topics without series of their own, because --metrics_max_partitions is reached.", "",
              static_cast<double>(LeaveOut(&topics)));
@@ -79,13 +80,17 @@ void BrokerCollector::CollectCluster(const MetadataImage& image,
   }
   const int64_t active =
       absl::c_count_if(image.brokers(), [](const auto& entry) { return !entry.second.fenced; });
-  const auto add = [&sink](absl::string_view name, absl::string_view help, int64_t value) {
-    sink.Gauge(absl::StrCat("kafka_controller_kafkacontroller_", name), help, "",
-               static_cast<double>(value));
+  // Dashboards sum the controller's metrics over all nodes, so a member's view has other names.
+  const char* const prefix =
+      store_ != nullptr ? "kafka_controller_kafkacontroller_" : "gyre_cluster_";
+  const auto add = [&](absl::string_view name, absl::string_view help, int64_t value) {
+    sink.Gauge(absl::StrCat(prefix, name), help, "", static_cast<double>(value));
   };
-  add("activecontrollercount",
-      "1 while this broker can change the cluster's metadata (create topics, …), else 0.",
-      store_.AcceptsChanges() ? 1 : 0);
+  if (store_ != nullptr) {
+    add("activecontrollercount",
+        "1 while this broker can change the cluster's metadata (create topics, …), else 0.",
+        store_->AcceptsChanges() ? 1 : 0);
+  }
   add("offlinepartitionscount",
       "Partitions without a leader that serves them: nothing is read from them or written to them.",
       offline);
@@ -97,9 +102,19 @@ void BrokerCollector::CollectCluster(const MetadataImage& image,
   add("fencedbrokercount", "Brokers that are registered and do not take part.",
       static_cast<int64_t>(image.brokers().size()) - active);
   add("lastappliedrecordoffset", "The last metadata record that took effect.", image.offset());
+}
+
+void BrokerCollector::CollectLeadershipChanges(MetricSink& sink) const {
+  const MetadataStore::LeadershipChanges changes = store_->leadership_changes();
+  sink.Counter("kafka_server_replicamanager_isrexpands_total",
+               "Times that a set of in-sync replicas grew.", "",
+               static_cast<double>(changes.isr_expands));
+  sink.Counter("kafka_server_replicamanager_isrshrinks_total",
+               "Times that a set of in-sync replicas shrank.", "",
+               static_cast<double>(changes.isr_shrinks));
   sink.Counter("kafka_controller_controllerstats_uncleanleaderelections_total",
                "Elections of a leader that was not in sync.", "",
-               static_cast<double>(store_.leadership_changes().unclean_elections));
+               static_cast<double>(changes.unclean_elections));
 }
 
 void BrokerCollector::CollectReplicas(const std::vector<TopicView>& topics,
@@ -136,13 +151,6 @@ void BrokerCollector::CollectReplicas(const std::vector<TopicView>& topics,
   add("atminisrpartitioncount", "Partitions led here with exactly min.insync.replicas in sync.",
       at_min_isr);
   add("reassigningpartitions", "Partitions led here whose replicas are being moved.", reassigning);
-  const MetadataStore::LeadershipChanges changes = store_.leadership_changes();
-  sink.Counter("kafka_server_replicamanager_isrexpands_total",
-               "Times that a set of in-sync replicas grew.", "",
-               static_cast<double>(changes.isr_expands));
-  sink.Counter("kafka_server_replicamanager_isrshrinks_total",
-               "Times that a set of in-sync replicas shrank.", "",
-               static_cast<double>(changes.isr_shrinks));
 }
 
 size_t BrokerCollector::LeaveOut(std::vector<TopicView>* topics) {

@@ -30,6 +30,10 @@ class BrokerCollector final : public MetricCollector {
  public:
   BrokerCollector(const BrokerConfig& config, const MetadataCache& metadata,
                   const MetadataStore& store, const ReplicaManager& replicas)
+      : BrokerCollector(config, metadata, &store, replicas) {}
+  // `store` is null in a cluster, whose controllers report the controller's metrics themselves.
+  BrokerCollector(const BrokerConfig& config, const MetadataCache& metadata,
+                  const MetadataStore* store, const ReplicaManager& replicas)
       : config_(config), metadata_(metadata), store_(store), replicas_(replicas) {}
 
   void Collect(MetricSink& sink) override;
@@ -52,6 +56,7 @@ class BrokerCollector final : public MetricCollector {
   std::vector<TopicView> Look(const MetadataImage& image) const;
   void CollectCluster(const MetadataImage& image, const std::vector<TopicView>& topics,
                       MetricSink& sink) const;
+  void CollectLeadershipChanges(MetricSink& sink) const;
   void CollectReplicas(const std::vector<TopicView>& topics, MetricSink& sink) const;
   // Removes the topics that get no series of their own; returns how many.
   size_t LeaveOut(std::vector<TopicView>* topics);
@@ -61,7 +66,7 @@ class BrokerCollector final : public MetricCollector {
 
   const BrokerConfig& config_;
   const MetadataCache& metadata_;
-  const MetadataStore& store_;
+  const MetadataStore* const store_;
   const ReplicaManager& replicas_;
   absl::flat_hash_set<Uuid> told_;  // topics that have series
 };
