@@ -5,7 +5,7 @@ gyre_cc_test(
     deps = [
         "//engine/broker/nodes:node_client",
         "//proto:api_versions",
-        "//proto:envelope",
+        "//proto:controller_api",
         "//proto:frame",
         "//tests/simulation:sim_ring",
         "//tests/simulation:sim_run",
