@@ -18,7 +18,7 @@ UNREACHABLE = (OSError, wire.Closed)
 CONTROLLER_ENDPOINTS = 2
 # The log of Kafka's scripts has only errors. These loggers add the lines that explain a failed case.
 JAVA_LOGGERS = {"kafka": "warn", "org.apache.kafka": "warn", "org.apache.kafka.clients": "error",
-                "org.apache.kafka.controller": "info", "kafka.cluster": "info"}
+                "org.apache.kafka.controller": "info", "kafka.cluster": "info", "kafka.server.ControllerApis": "off"}
 SMALL_JVM = " ".join(["-Xms96m", "-Xmx384m", "-Xmn48m", "-XX:CompileThresholdScaling=4",
                       "-Dorg.slf4j.simpleLogger.showDateTime=true",
                       "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS",
