@@ -37,6 +37,9 @@ class ClientSecurity final : public LayerFactory {
                                            const std::string& client_id) const override;
   bool logs_in() const override { return sasl_ != nullptr; }
 
+  // For a reload of the stores. Null without TLS.
+  TlsContext* tls() const { return tls_.get(); }
+
   // "SSL", "SASL_SSL with SCRAM-SHA-512". Names no user and no secret.
   std::string Describe() const;
 
