@@ -45,6 +45,7 @@ gyre_cc_library(
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/partitions:replica_manager",
         "//engine/concurrent:mutex",
+        "//engine/metrics:exposition",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

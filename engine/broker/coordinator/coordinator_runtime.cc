@@ -1,7 +1,9 @@
 #include "engine/broker/coordinator/coordinator_runtime.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -93,6 +95,13 @@ int32_t CoordinatorRuntime::LeaderOf(absl::string_view key) const {
   return shards_.empty() ? kNoLeader : image_->partitions[IndexOf(key)].leader;
 }
 
+size_t CoordinatorRuntime::led_count() const {
+  MutexLock lock(mutex_);
+  if (image_ == nullptr) return 0;
+  return static_cast<size_t>(std::ranges::count_if(
+      image_->partitions, [this](const PartitionImage& partition) { return Leads(partition); }));
+}
+
 std::vector<CoordinatorRuntime::ShardPtr> CoordinatorRuntime::All() const {
   MutexLock lock(mutex_);
   std::vector<ShardPtr> shards = shards_;
@@ -111,6 +120,20 @@ absl::Status CoordinatorRuntime::Health() const {
     if (shard != nullptr) GYRE_RETURN_IF_ERROR(shard->Health());
   }
   return absl::OkStatus();
+}
+
+void CoordinatorRuntime::CollectShardStates(absl::string_view metric_name, MetricSink& sink) const {
+  using enum CoordinatorShard::Phase;
+  std::map<CoordinatorShard::Phase, double> counts;
+  for (const ShardPtr& shard : All()) ++counts[shard->phase()];
+  const std::string help =
+      absl::StrCat("Partitions of ", topic_, " by the state of their coordinator.");
+  const auto tell = [&](absl::string_view state, double count) {
+    sink.Gauge(metric_name, help, MetricLabel("state", state), count);
+  };
+  tell("loading", counts[kWaiting] + counts[kLoading]);
+  tell("active", counts[kActive]);
+  tell("failed", counts[kBroken]);
 }
 
 void CoordinatorRuntime::CheckInvariants() const {

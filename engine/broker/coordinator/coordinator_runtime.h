@@ -21,6 +21,7 @@
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/metrics/exposition.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
@@ -50,6 +51,8 @@ class CoordinatorRuntime {
   bool Coordinates(absl::string_view key) const;
   // The id of the broker that leads the partition of `key`, or kNoLeader.
   int32_t LeaderOf(absl::string_view key) const;
+  // The partitions of the topic that this broker leads. All of them should have a shard.
+  size_t led_count() const;
 
   // Calls `operation(Machine&)` in the shard of `key`, and then `done` as ShardOperation says. The
   // caller is a handler that holds no lock.
@@ -69,6 +72,8 @@ class CoordinatorRuntime {
 
   // The first trouble of the topic or of a shard, and the fix.
   absl::Status Health() const;
+  // Tells a gauge of the shards by their state.
+  void CollectShardStates(absl::string_view metric_name, MetricSink& sink) const;
 
   // Ends the process if a shard is inconsistent or has outlived its leader epoch. Precondition: no
   // other thread takes a shard's turn or publishes metadata.

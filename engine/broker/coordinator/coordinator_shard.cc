@@ -173,7 +173,7 @@ void CoordinatorShard::RunTaken() {
   if (!taken_others_.empty()) RunTakenOthers();
   for (ShardOperation& taken : taken_) {
     ShardOperation operation = std::move(taken);
-    if (phase() != Phase::kActive) {
+    if (!Serves()) {
       operation.done(Refusal());
       continue;
     }
@@ -193,7 +193,7 @@ void CoordinatorShard::RunTakenOthers() {
   }
   taken_others_.steps.clear();
   for (auto& [transaction, operation] : taken_others_.transactional_operations) {
-    if (phase() == Phase::kActive) {
+    if (Serves() && !writer_.lacks_replicas()) {
       transactions_.Run(std::move(transaction), std::move(operation), *machine_);
     } else {
       operation.done(Refusal());
@@ -207,7 +207,7 @@ void CoordinatorShard::WriteTakenMarkers() {
   const bool is_load_due = phase() == Phase::kWaiting || phase() == Phase::kLoading;
   auto posted = markers.begin();
   for (; posted != markers.end(); ++posted) {
-    if (phase() == Phase::kActive) {
+    if (Serves() && !writer_.lacks_replicas()) {
       transactions_.WriteMarker(posted->marker, std::move(posted->done), *machine_);
     } else if (is_load_due && posted->deadline_ms > writer_.now_ms()) {
       break;
@@ -219,6 +219,7 @@ void CoordinatorShard::WriteTakenMarkers() {
 }
 
 ErrorCode CoordinatorShard::Refusal() const {
+  if (phase() == Phase::kActive) return ErrorCode::kCoordinatorNotAvailable;
   // Loads that lack memory repeat, and must not keep clients from listing the other shards.
   const bool will_serve = (phase() == Phase::kWaiting || phase() == Phase::kLoading) &&
                           !absl::IsResourceExhausted(Health());
@@ -284,7 +285,9 @@ absl::Status CoordinatorShard::LoadSlice() {
 
 void CoordinatorShard::ContinueLoad() {
   const absl::Status loaded = LoadSlice();
-  if (absl::IsResourceExhausted(loaded)) {
+  if (writer_.is_deposed()) {
+    Stop();  // The replica follows by now, and may have cut its log during the read.
+  } else if (absl::IsResourceExhausted(loaded)) {
     SetHealth(absl::ResourceExhaustedError(absl::StrCat(
         name(), " has no coordinator, because ", loaded.message(),
         "; give the broker more memory, or free some of the other partitions' state")));

@@ -5,7 +5,8 @@
 //   kWaiting -> kLoading -> kActive      a failed write leads back to kWaiting
 //                  \-> kBroken           the log is unreadable; the load is tried again later
 //
-// A shard serves in one leader epoch, and stops when the partition has another.
+// A shard serves in one leader epoch, and stops when the partition has another. The load reads to
+// the log's end, which may lie above the high watermark, so the first answers wait for that commit.
 //
 // Threads: any, unless a method says otherwise.
 // Owns: the state machine.  Borrows: clock, timer and lane.
@@ -46,7 +47,7 @@ struct ShardOptions {
   const Clock* clock = nullptr;
   Timer* timer = nullptr;
   ContinuationLane* lane = nullptr;
-  // An answer that has waited this long for the disk becomes COORDINATOR_NOT_AVAILABLE.
+  // An answer that has waited this long for its commit becomes COORDINATOR_NOT_AVAILABLE.
   int64_t write_timeout_ms = 0;
   // Called for each load, by several shards at a time.
   std::function<std::unique_ptr<StateMachine>(StateMachineHost& host, int32_t partition,
@@ -148,7 +149,8 @@ class CoordinatorShard final : public std::enable_shared_from_this<CoordinatorSh
   void RunTaken();
   void WriteTakenMarkers();
   void RunTakenOthers();
-  // The answer to an operation while the shard is not active.
+  bool Serves() const { return phase() == Phase::kActive && !writer_.is_backed_up(); }
+  // The answer to an operation that the shard does not run.
   ErrorCode Refusal() const;
   void EndTurn();
   int64_t NextDeadlineMs() const;

@@ -24,12 +24,14 @@ void ShardWriter::Open(BatchEnded batch_ended, Poster poster) {
   is_open_ = true;
   // The log may end in uncommitted records, which the load will read. Answers wait for those too.
   ++sent_count_;
+  sent_at_ms_ = now_ms_;
   journal_->AddWaiter(batch_ended_);
   journal_->AppendQueued();
 }
 
 void ShardWriter::Fail() {
   is_open_ = false;
+  is_backed_up_ = false;
   unsent_.Clear();
   while (!held_.empty()) ReleaseFirst(ErrorCode::kNotCoordinator);
 }
@@ -54,10 +56,20 @@ void ShardWriter::OnBatchesEnded(int64_t committed_count, int64_t failed_count) 
   }
   ended_count_ += failed_count;
   if (failed_count > 0) Fail();
+  const bool is_overdue = has_batches_in_flight() && now_ms_ - sent_at_ms_ >= timeout_ms_;
+  is_backed_up_ = is_overdue && (is_backed_up_ || unsent_.size_bytes() > kMaxOverdueBytes);
+}
+
+void ShardWriter::TimeOutAnswers() {
+  LOG_EVERY_T(WARNING, 10) << partition_->topic_partition().ToString()
+                           << " has not committed a change within " << timeout_ms_
+                           << " ms, so its coordinator answers COORDINATOR_NOT_AVAILABLE; "
+                           << "check the brokers and the disks of the partition's replicas";
+  while (next_deadline_ms() <= now_ms_) ReleaseFirst(ErrorCode::kCoordinatorNotAvailable);
 }
 
 void ShardWriter::EndTurn() {
-  while (next_deadline_ms() <= now_ms_) ReleaseFirst(ErrorCode::kCoordinatorNotAvailable);
+  if (next_deadline_ms() <= now_ms_) TimeOutAnswers();
   unsent_.EndAtomicWrite();
   if (unsent_.count() > 0 && !has_batches_in_flight()) SendUnsent();
 }
@@ -77,6 +89,14 @@ void ShardWriter::CheckInvariants() const {
 
 bool ShardWriter::is_disk_full() const {
   return !partition_->log().AdmitChange(kSmallChangeBytes).ok();
+}
+
+bool ShardWriter::lacks_replicas() const {
+  if (!partition_->is_under_min_isr()) return false;
+  LOG_EVERY_T(WARNING, 10) << partition_->topic_partition().ToString()
+                           << " has fewer replicas in sync than min.insync.replicas demands, so "
+                              "its coordinator takes no changes; start the brokers that are down";
+  return true;
 }
 
 void ShardWriter::Write(absl::string_view key, std::optional<absl::string_view> value) {
@@ -114,6 +134,7 @@ void ShardWriter::WhenCommitted(Done done) {
 }
 
 void ShardWriter::SendUnsent() {
+  sent_at_ms_ = now_ms_;
   unsent_.TakeAll([this](std::string batch) {
     const bool must_get_through = writes_on_full_disk_ || RecordBatchView(batch).is_control();
     ++sent_count_;

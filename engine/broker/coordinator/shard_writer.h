@@ -1,8 +1,9 @@
 // The host of a shard's state machine. The writer gathers records into batches for the journal and
 // holds each answer until the batches before it are committed.
 //
-// While a batch waits for the disk, the next batches stay unsent. Their records could not be synced
-// any sooner, and so they share one durable write.
+// While a batch waits for the disk or the replicas, the next batches stay unsent. Their records
+// could not be committed any sooner, and so they share one durable write. An answer that times out
+// leaves its records in place: they count once the commit comes.
 //
 // A writer belongs to the leader epoch in which its shard was elected. Its batches never carry a
 // later epoch, because another leader may have changed the log in between.
@@ -38,6 +39,9 @@ class ShardWriter final : public StateMachineHost {
   // OnBatchesEnded in its next turn.
   using BatchEnded = std::function<void(bool committed)>;
 
+  // See is_backed_up.
+  static constexpr int64_t kMaxOverdueBytes = 256 << 10;
+
   ShardWriter(PartitionRef partition, ContinuationLane& lane, int64_t timeout_ms,
               bool writes_on_full_disk)
       : partition_(std::move(partition)),
@@ -68,6 +72,9 @@ class ShardWriter final : public StateMachineHost {
   void WriteMarker(const TransactionMarker& marker);
 
   bool is_open() const { return is_open_; }
+  // True while a commit is overdue and more than kMaxOverdueBytes were unsent when a turn began.
+  // The shard then runs no requests. Before the timeout, the requests that wait bound the bytes.
+  bool is_backed_up() const { return is_backed_up_; }
   bool has_batches_in_flight() const { return ended_count_ < sent_count_; }
   // The batches so far, sent or not, and the first of them that are committed or have failed.
   int64_t batch_count() const { return sent_count_ + unsent_.count(); }
@@ -85,6 +92,7 @@ class ShardWriter final : public StateMachineHost {
   int64_t now_ms() const override { return now_ms_; }
   int64_t wall_time_ms() const override { return wall_time_ms_; }
   bool is_disk_full() const override;
+  bool lacks_replicas() const override;
   size_t max_record_bytes() const override { return unsent_.max_record_bytes(); }
   void Write(absl::string_view key, std::optional<absl::string_view> value) override;
   void WriteInTransaction(ProducerIdAndEpoch producer, absl::string_view key,
@@ -103,6 +111,7 @@ class ShardWriter final : public StateMachineHost {
   void Add(ProducerIdAndEpoch producer, absl::string_view key,
            std::optional<absl::string_view> value);
   void SendUnsent();
+  void TimeOutAnswers();
   void ReleaseFirst(ErrorCode error);
 
   const PartitionRef partition_;
@@ -122,6 +131,8 @@ class ShardWriter final : public StateMachineHost {
   int64_t pending_record_count_ = 0;
   int64_t sent_count_ = 0;
   int64_t ended_count_ = 0;
+  int64_t sent_at_ms_ = 0;  // of the batches in flight
+  bool is_backed_up_ = false;
   std::deque<HeldAnswer> held_;
 };
 

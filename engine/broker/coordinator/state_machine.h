@@ -40,6 +40,10 @@ class StateMachineHost {
   virtual int32_t leader_epoch() const = 0;
   // True while only the records that end or delete something should be written.
   virtual bool is_disk_full() const = 0;
+  // True while fewer replicas are in sync than min.insync.replicas demands. A record would then
+  // hold up all later answers of the shard, so a request that is sure to write should get
+  // COORDINATOR_NOT_AVAILABLE before it changes anything.
+  virtual bool lacks_replicas() const { return false; }
 
   // The most that the key and the value of one record may take together.
   virtual size_t max_record_bytes() const = 0;

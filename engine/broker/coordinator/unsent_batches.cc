@@ -46,6 +46,12 @@ void UnsentBatches::AddMarker(const TransactionMarker& marker, int64_t timestamp
   StoreBigEndian<int32_t>(encoded.data() + batch::kLeaderEpochAt, leader_epoch_);
 }
 
+int64_t UnsentBatches::size_bytes() const {
+  int64_t bytes = open_ == nullptr ? 0 : open_->size_bytes();
+  for (const std::string& batch : closed_) bytes += std::ssize(batch);
+  return bytes;
+}
+
 void UnsentBatches::TakeAll(absl::FunctionRef<void(std::string batch)> take) {
   for (std::string& batch : closed_) take(std::move(batch));
   if (open_ != nullptr) take(open_->Build());

@@ -39,6 +39,7 @@ class UnsentBatches {
   void EndAtomicWrite() { atomic_count_ = 0; }
 
   int64_t count() const { return std::ssize(closed_) + (open_ != nullptr ? 1 : 0); }
+  int64_t size_bytes() const;
   // Hands the batches over, oldest first.
   void TakeAll(absl::FunctionRef<void(std::string batch)> take);
   void Clear();

@@ -52,6 +52,20 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "foreign_groups",
+    srcs = ["foreign_groups.cc"],
+    hdrs = ["foreign_groups.h"],
+    deps = [
+        "//engine/broker/coordinator:coordinator_memory",
+        "//engine/broker/coordinator:quoted_for_log",
+        "//proto:coordinator_records",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "group_coordinator",
     srcs = ["group_coordinator.cc"],
     hdrs = ["group_coordinator.h"],
@@ -69,6 +83,7 @@ gyre_cc_library(
         "//engine/metrics:exposition",
         "//engine/timer",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -169,6 +184,7 @@ gyre_cc_library(
     hdrs = ["group_table.h"],
     deps = [
         ":classic_group",
+        ":foreign_groups",
         ":group_context",
         ":group_entry",
         ":group_messages",

@@ -26,6 +26,8 @@ struct GroupContext {
   int32_t partition = 0;
   int32_t partition_count = 1;
   int32_t node_id = 0;  // for the configs that are set on this broker
+  // In a cluster a Kafka broker may load the partition next; see foreign_groups.h.
+  bool keeps_foreign_groups = false;
   // Paces the matching of regular expressions in all groups of the shard.
   int64_t next_regex_slice_ms = 0;
 };

@@ -1,14 +1,13 @@
 #include "engine/broker/groups/group_coordinator.h"
 
-#include <map>
+#include <algorithm>
 #include <memory>
 
 #include "engine/base/random.h"
 #include "engine/broker/metadata/topic_name.h"
+#include "glog/logging.h"
 
 namespace gyre {
-
-using Phase = CoordinatorShard::Phase;
 
 GroupCoordinator::GroupCoordinator(const GroupCoordinatorOptions& options)
     : options_(options),
@@ -18,14 +17,16 @@ GroupCoordinator::GroupCoordinator(const GroupCoordinatorOptions& options)
 
 ShardOptions GroupCoordinator::MakeShardOptions() {
   const auto make_table = [this](StateMachineHost& host, int32_t partition, int32_t count) {
-    return std::make_unique<GroupTable>(GroupContext{.config = options_.config,
-                                                     .host = host,
-                                                     .counts = counts_,
-                                                     .metadata = options_.metadata,
-                                                     .random = Random(NextSeed()),
-                                                     .partition = partition,
-                                                     .partition_count = count,
-                                                     .node_id = options_.node_id.value_or(0)});
+    return std::make_unique<GroupTable>(
+        GroupContext{.config = options_.config,
+                     .host = host,
+                     .counts = counts_,
+                     .metadata = options_.metadata,
+                     .random = Random(NextSeed(host.leader_epoch())),
+                     .partition = partition,
+                     .partition_count = count,
+                     .node_id = options_.node_id.value_or(0),
+                     .keeps_foreign_groups = !options_.replicas.is_standalone()});
   };
   return {.clock = &options_.clock,
           .timer = &options_.timer,
@@ -36,10 +37,11 @@ ShardOptions GroupCoordinator::MakeShardOptions() {
           .node_id = options_.node_id};
 }
 
-// No two loads may give out the same member ids, even if the broker starts twice with one seed.
-// Every start has its own epoch of the metadata log.
-uint64_t GroupCoordinator::NextSeed() {
-  const auto epoch = static_cast<uint64_t>(options_.metadata.Current()->epoch());
+// No two loads of a partition may give out the same member ids, even if brokers have one seed.
+// Every start of a single node raises the metadata log's epoch, and every election the partition's.
+uint64_t GroupCoordinator::NextSeed(int32_t leader_epoch) {
+  const uint64_t epoch = static_cast<uint64_t>(options_.metadata.Current()->epoch()) +
+                         static_cast<uint64_t>(leader_epoch);
   return options_.seed + (epoch << 32) + load_count_.fetch_add(1, std::memory_order_relaxed);
 }
 
@@ -48,20 +50,30 @@ void GroupCoordinator::OnMetadataPublished(bool topics_were_removed) {
   // A shard that is not active skips this, and catches up at the end of its load.
   if (topics_were_removed)
     runtime_.EnqueueEverywhere<GroupTable>(&GroupTable::DeleteOffsetsOfDeletedTopics);
+  if (const int64_t count = CountLedShareState(); count > 0) {
+    LOG_EVERY_T(WARNING, 600) << "this broker leads " << count << " partitions of "
+                              << kShareGroupsTopicName << " and cannot serve them, so share groups "
+                              << "stop on the data partitions whose state is there; reassign "
+                              << kShareGroupsTopicName << " and " << kOffsetsTopicName
+                              << " to Kafka brokers";
+  }
+}
+
+int64_t GroupCoordinator::CountLedShareState() const {
+  if (options_.replicas.is_standalone()) return 0;
+  const auto topic = options_.metadata.Current()->FindTopic(kShareGroupsTopicName);
+  if (topic == nullptr) return 0;
+  return std::ranges::count(topic->partitions, options_.node_id.value_or(0),
+                            &PartitionImage::leader);
 }
 
 void GroupCoordinator::Collect(MetricSink& sink) {
   counts_.Collect(sink);
-  std::map<Phase, double> shard_counts;
-  for (const CoordinatorRuntime::ShardPtr& shard : runtime_.All()) ++shard_counts[shard->phase()];
-  const auto tell = [&](absl::string_view state, double count) {
-    sink.Gauge("kafka_server_group_coordinator_metrics_num_partitions",
-               "Partitions of __consumer_offsets by the state of their coordinator.",
-               MetricLabel("state", state), count);
-  };
-  tell("loading", shard_counts[Phase::kWaiting] + shard_counts[Phase::kLoading]);
-  tell("active", shard_counts[Phase::kActive]);
-  tell("failed", shard_counts[Phase::kBroken]);
+  runtime_.CollectShardStates("kafka_server_group_coordinator_metrics_num_partitions", sink);
+  if (options_.replicas.is_standalone()) return;
+  sink.Gauge("gyre_share_group_state_led_partitions",
+             "Partitions of __share_group_state that this broker leads and cannot serve.", "",
+             static_cast<double>(CountLedShareState()));
 }
 
 }  // namespace gyre

@@ -1,4 +1,4 @@
-// The coordinator of all groups on this broker: a coordinator runtime over `__consumer_offsets`
+// The coordinator of the groups on this broker: a coordinator runtime over `__consumer_offsets`
 // whose state machines are GroupTables.
 //
 // Threads: any; Run a handler that holds no lock.
@@ -62,7 +62,9 @@ class GroupCoordinator final : public MetricCollector {
 
  private:
   ShardOptions MakeShardOptions();
-  uint64_t NextSeed();
+  uint64_t NextSeed(int32_t leader_epoch);
+  // The partitions of `__share_group_state` that this broker leads in a cluster.
+  int64_t CountLedShareState() const;
 
   const GroupCoordinatorOptions options_;
   GroupCounts counts_;

@@ -165,6 +165,12 @@ bool GroupEntry::MaybeEndStaleConsumerGroup() {
   return true;
 }
 
+void GroupEntry::ForgetMembership() {
+  stale_consumer_.reset();
+  BecomeClassic();
+  Recount();
+}
+
 void GroupEntry::WriteClassicTombstone() { context_.host.Write(EncodeGroupKey(id_), std::nullopt); }
 
 void GroupEntry::WriteTombstones() {

@@ -85,6 +85,8 @@ class GroupEntry {
   bool is_blank() const;
   // Writes the tombstones that an earlier release left out. False: none was missing.
   bool MaybeEndStaleConsumerGroup();
+  // Leaves only the offsets, and writes nothing.
+  void ForgetMembership();
   // Ends the membership in the log. The entry must be destroyed next.
   void WriteTombstones();
 

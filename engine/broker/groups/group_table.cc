@@ -51,6 +51,9 @@ void GroupTable::AfterChange(GroupEntry& group) {
 // --- Members.
 
 void GroupTable::Join(absl::string_view group_id, JoinRequest request, JoinAnswer answer) {
+  if (foreign_groups_.Refuses(group_id)) {
+    return answer({.error = ErrorCode::kInconsistentGroupProtocol, .member_id = request.member_id});
+  }
   const GroupEntry* known = Find(group_id);
   const bool replaces =
       known != nullptr && known->consumer() != nullptr && known->consumer()->empty();
@@ -63,6 +66,9 @@ void GroupTable::Join(absl::string_view group_id, JoinRequest request, JoinAnswe
   if (error == ErrorCode::kNone && known == nullptr &&
       !context_.counts.memory.AdmitsNewEntry(group_id)) {
     error = ErrorCode::kGroupMaxSizeReached;
+  }
+  if (error == ErrorCode::kNone && is_new && context_.host.lacks_replicas()) {
+    error = ErrorCode::kCoordinatorNotAvailable;
   }
   if (error != ErrorCode::kNone) return answer({.error = error, .member_id = request.member_id});
   GroupEntry& group = FindOrAdd(group_id);
@@ -99,6 +105,15 @@ std::vector<ErrorCode> GroupTable::Leave(const proto::LeaveGroupRequest& request
 
 ConsumerHeartbeatResult GroupTable::Heartbeat(const proto::ConsumerGroupHeartbeatRequest& request,
                                               const HeartbeatSender& sender) {
+  if (foreign_groups_.Refuses(request.group_id)) {
+    return {ErrorCode::kGroupIdNotFound,
+            absl::StrCat("The group ", QuotedForLog(request.group_id),
+                         " is a share group or a streams group; choose another group.id")};
+  }
+  if (request.member_epoch == 0 && context_.host.lacks_replicas()) {
+    return {ErrorCode::kCoordinatorNotAvailable,
+            "The group's partition of __consumer_offsets has too few replicas in sync."};
+  }
   const std::optional<GroupType> type = TypeOf(request.group_id);
   if (type == GroupType::kClassic && request.member_epoch != 0) {
     // The group may have turned classic because this member timed out. Kafka answers
@@ -144,6 +159,7 @@ std::vector<GroupDescription> GroupTable::List() const {
   std::vector<GroupDescription> listed;
   listed.reserve(groups_.size());
   for (const auto& [id, group] : groups_) {
+    if (foreign_groups_.Contains(id)) continue;
     listed.push_back(
         {group->id(), group->state(), std::string(group->protocol_type()), group->type()});
   }
@@ -158,14 +174,16 @@ GroupDescription GroupTable::Describe(absl::string_view group_id) const {
 
 std::optional<GroupType> GroupTable::TypeOf(absl::string_view group_id) const {
   const GroupEntry* group = Find(group_id);
-  if (group == nullptr) return std::nullopt;
+  if (group == nullptr || foreign_groups_.Contains(group_id)) return std::nullopt;
   return group->type();
 }
 
 ErrorCode GroupTable::Delete(absl::string_view group_id) {
+  if (foreign_groups_.Refuses(group_id)) return ErrorCode::kNonEmptyGroup;
   GroupEntry* group = Find(group_id);
   if (group == nullptr) return ErrorCode::kGroupIdNotFound;
   if (group->state() != GroupState::kEmpty) return ErrorCode::kNonEmptyGroup;
+  if (context_.host.lacks_replicas()) return ErrorCode::kCoordinatorNotAvailable;
   context_.counts.offset_deletions.Add(group->offsets().DeleteAll());
   group->WriteTombstones();
   Erase(*group);
@@ -187,7 +205,7 @@ void GroupTable::OnDeadline() {
     context_.host.EndAtomicWrite();
   }
   if (next_expiry_ms_ <= now_ms) {
-    ExpireOffsetsAndGroups();
+    if (!context_.host.lacks_replicas()) ExpireOffsetsAndGroups();
     next_expiry_ms_ = now_ms + context_.config.offsets_retention_check_interval_ms;
   }
 }

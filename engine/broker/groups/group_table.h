@@ -5,7 +5,7 @@
 // host has committed them. Join and Sync do that themselves.
 //
 // Threads: the shard's turn.
-// Owns: the groups.
+// Owns: the groups. A foreign group is here only with its offsets, which can be read.
 // Invariant: replaying the written records gives the same groups and offsets. A classic group comes
 // back with the members that it had when it was last Empty or Stable.
 #ifndef GYRE_ENGINE_BROKER_GROUPS_GROUP_TABLE_H_
@@ -24,6 +24,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/broker/coordinator/state_machine.h"
 #include "engine/broker/groups/consumer/consumer_messages.h"
+#include "engine/broker/groups/foreign_groups.h"
 #include "engine/broker/groups/group_context.h"
 #include "engine/broker/groups/group_messages.h"
 #include "engine/broker/groups/group_offsets.h"
@@ -81,7 +82,7 @@ class GroupTable final : public StateMachine {
   std::vector<GroupDescription> List() const;
   // An unknown group is Dead.
   GroupDescription Describe(absl::string_view group_id) const;
-  // Null for an unknown group.
+  // Null for an unknown or a foreign group.
   std::optional<GroupType> TypeOf(absl::string_view group_id) const;
   ErrorCode Delete(absl::string_view group_id);
 
@@ -119,6 +120,7 @@ class GroupTable final : public StateMachine {
                          std::optional<absl::string_view> bytes);
 
   GroupContext context_;
+  ForeignGroups foreign_groups_{context_.counts.memory};
   GroupsByProducer groups_by_producer_;
   // The ids in both point into the groups. Ordered, so that a seeded run can be repeated.
   std::map<absl::string_view, std::unique_ptr<GroupEntry>> groups_;

@@ -181,6 +181,8 @@ GroupTable::PartitionErrors GroupTable::Commit(const Request& request, int16_t v
 
 template <typename Request>
 ErrorCode GroupTable::AdmitCommit(const Request& request, int16_t version) {
+  if (foreign_groups_.Refuses(request.group_id)) return ErrorCode::kGroupIdNotFound;
+  if (context_.host.lacks_replicas()) return ErrorCode::kCoordinatorNotAvailable;
   const size_t max_bytes = MaxCommitBytes(context_.counts.memory);
   if (!FitsInLog(request, context_.host.max_record_bytes(), max_bytes)) {
     LOG_EVERY_N(WARNING, 100) << "group " << QuotedForLog(request.group_id)
@@ -217,7 +219,10 @@ ErrorCode GroupTable::AdmitFetch(absl::string_view group_id, const MemberClaim& 
 
 GroupTable::PartitionErrors GroupTable::DeleteOffsets(const proto::OffsetDeleteRequest& request) {
   GroupEntry* group = Find(request.group_id);
-  if (group == nullptr) return {.of_group = ErrorCode::kGroupIdNotFound};
+  if (foreign_groups_.Refuses(request.group_id) || group == nullptr) {
+    return {.of_group = ErrorCode::kGroupIdNotFound};
+  }
+  if (context_.host.lacks_replicas()) return {.of_group = ErrorCode::kCoordinatorNotAvailable};
   if (group->state() != GroupState::kEmpty && group->protocol_type() != kConsumerProtocolType) {
     return {.of_group = ErrorCode::kNonEmptyGroup};
   }
@@ -242,6 +247,7 @@ GroupTable::PartitionErrors GroupTable::DeleteOffsets(const proto::OffsetDeleteR
 
 void GroupTable::DeleteOffsetsOfDeletedTopics() {
   for (const auto& [id, group] : groups_) {
+    if (foreign_groups_.Contains(id)) continue;
     context_.counts.offset_deletions.Add(group->offsets().DeleteThoseOfDeletedTopics());
     context_.host.EndAtomicWrite();
   }
@@ -273,6 +279,7 @@ void GroupTable::ExpireOffsets(GroupEntry& group) {
 void GroupTable::ExpireOffsetsAndGroups() {
   for (auto next = groups_.begin(); next != groups_.end();) {
     GroupEntry& group = *(next++)->second;
+    if (foreign_groups_.Contains(group.id())) continue;
     ExpireOffsets(group);
     const bool expects_members = group.classic() != nullptr && group.classic()->expects_members();
     // Delete refuses a group that has members.

@@ -42,7 +42,10 @@ bool GroupTable::TryReplay(absl::string_view key, std::optional<absl::string_vie
   if (type == proto::GroupMetadataKey::kRecordType) return TryReplayClassic(reader, value);
   if (IsOffsetRecordType(type)) return TryReplayOffset(reader, value, std::nullopt);
   if (ConsumerGroup::IsRecordType(type)) return TryReplayConsumer(type, reader, value);
-  // The other types describe share groups and streams groups, whose offsets are ordinary records.
+  if (context_.keeps_foreign_groups && ForeignGroups::IsRecordType(type)) {
+    return foreign_groups_.TryReplay(key, /*is_tombstone=*/!value.has_value());
+  }
+  // A single node drops share groups and streams groups, whose offsets are ordinary records.
   return type >= 0 && type <= kMaxPlausibleRecordType;
 }
 
@@ -123,6 +126,8 @@ void GroupTable::OnLoaded() {
       << " groups are ignored, because they were written when the topic had fewer partitions";
   for (auto next = groups_.begin(); next != groups_.end();) {
     GroupEntry& group = *(next++)->second;
+    // Members of another type would write under the id when they expire.
+    if (foreign_groups_.Contains(group.id())) group.ForgetMembership();
     if (group.MaybeEndStaleConsumerGroup() && group.is_blank()) {
       Erase(group);
     } else {
@@ -131,6 +136,11 @@ void GroupTable::OnLoaded() {
     }
     context_.host.EndAtomicWrite();
   }
+  foreign_groups_.OnLoaded();
+  LOG_IF(WARNING, foreign_groups_.count() > 0)
+      << kOffsetsTopicName << "-" << context_.partition << " holds " << foreign_groups_.count()
+      << " share groups or streams groups, which stop while this broker leads the partition; "
+         "reassign the partition to Kafka brokers if the groups are in use";
   // A crash may have come between the deletion of a topic and the tombstones of its offsets.
   DeleteOffsetsOfDeletedTopics();
   context_.counts.memory.OnLoaded();

@@ -60,14 +60,21 @@ bool Journal::TryResume() {
 
 // --- Appending.
 
+// An unusable partition must fail the entries, however many replicas it has.
+bool Journal::LacksReplicas() const {
+  return partition_->is_under_min_isr() && partition_->CheckUsable() == ErrorCode::kNone;
+}
+
 bool Journal::CanAppend() const {
   DCHECK_LE(begun_count_, entries_.size());
+  if (awaits_replicas_ && LacksReplicas()) return false;
   return held_by_log_ == nullptr && begun_count_ < entries_.size();
 }
 
 bool Journal::TryBeginAppend() {
   MutexLock lock(mutex_);
   while (CanAppend()) {
+    awaits_replicas_ = false;
     Entry& entry = entries_[begun_count_++];
     const bool has_failed = refused_ || has_ended_;
     if (has_failed || entry.batch.empty()) {
@@ -116,7 +123,10 @@ void Journal::OnAppended(AppendRequest* append) {
   Journal& journal = *static_cast<Journal*>(append->context);
   journal.append_permit_.reset();
   const bool is_written = append->error == ErrorCode::kNone;
-  if (!is_written) {
+  const bool must_wait = append->error == ErrorCode::kNotEnoughReplicas &&
+                         journal.partition_->CheckUsable() == ErrorCode::kNone;
+  // The loss of the leadership is no fault.
+  if (!is_written && !must_wait && journal.partition_->LeadsIn(append->leader_epoch)) {
     LOG_EVERY_N(ERROR, 100) << journal.log().topic_partition().ToString()
                             << " refuses a change: " << append->message;
   }
@@ -127,12 +137,18 @@ void Journal::OnAppended(AppendRequest* append) {
     keep_alive.swap(journal.held_by_log_);
     Entry& entry = journal.entries_[journal.begun_count_ - 1];
     DCHECK(entry.state == Entry::State::kAppending);
-    journal.refused_ = !is_written || Offset(append->last_offset + 1) != entry.end_offset;
-    entry.state = journal.refused_ ? Entry::State::kFailed : Entry::State::kWritten;
+    if (must_wait) {
+      entry.state = Entry::State::kQueued;
+      --journal.begun_count_;
+      journal.awaits_replicas_ = true;
+    } else {
+      journal.refused_ = !is_written || Offset(append->last_offset + 1) != entry.end_offset;
+      entry.state = journal.refused_ ? Entry::State::kFailed : Entry::State::kWritten;
+    }
     is_refused = journal.refused_;
   }
   // The batches before this one may have left their write to it, or to a batch that now fails.
-  if (is_refused) journal.log().StartWalWrite();
+  if (is_refused || must_wait) journal.log().StartWalWrite();
   journal.MaybePostTurn();
 }
 
@@ -147,6 +163,7 @@ std::optional<bool> Journal::FirstOutcome() const {
   const std::optional<ErrorCode> answer =
       partition_->CheckCommitted(first.leader_epoch, first.end_offset);
   if (!answer.has_value()) return std::nullopt;
+  if (*answer == ErrorCode::kNotEnoughReplicasAfterAppend) return std::nullopt;
   return *answer == ErrorCode::kNone;
 }
 

@@ -9,6 +9,9 @@
 // batch that was written but is not known to be committed ends the journal: the owner must replay
 // the log to learn the outcome.
 //
+// Too few replicas in sync fail nothing. As long as this broker leads, its log keeps what was
+// written, so the entries wait for the replicas. The owner bounds what it adds meanwhile.
+//
 // Threads: any. Only AwaitAll waits. Callbacks run one at a time, with no lock held.
 // Owns: the entries on their way, and a reference to the partition.  Borrows: the lane.
 // Invariant: the log holds the batches in the order of Add, and none behind a refused batch.
@@ -107,6 +110,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
   void MaybePostTurn();
   // The argument of the first entry's callback; none while that callback must wait.
   std::optional<bool> FirstOutcome() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool LacksReplicas() const;
   bool CanAppend() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool CanRunFirst() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return FirstOutcome().has_value();
@@ -131,6 +135,8 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
   int awaiting_count_ ABSL_GUARDED_BY(mutex_) = 0;
   bool runs_callback_ ABSL_GUARDED_BY(mutex_) = false;
   bool refused_ ABSL_GUARDED_BY(mutex_) = false;
+  // The partition turned the next batch away for lack of replicas.
+  bool awaits_replicas_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_ended_ ABSL_GUARDED_BY(mutex_) = false;
   // The latest batch's epoch. A waiter fails once this broker no longer leads in that epoch.
   std::optional<int32_t> leader_epoch_ ABSL_GUARDED_BY(mutex_);

@@ -1,7 +1,6 @@
 #include "engine/broker/transactions/transaction_coordinator.h"
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -163,18 +162,8 @@ void TransactionCoordinator::WriteCompletions() {
 }
 
 void TransactionCoordinator::Collect(MetricSink& sink) {
-  using ShardPhase = CoordinatorShard::Phase;
   counts_.Collect(sink, options_.clock.WallTimeMs());
-  std::map<ShardPhase, double> shard_counts;
-  for (const CoordinatorRuntime::ShardPtr& shard : runtime_.All()) ++shard_counts[shard->phase()];
-  const auto tell = [&](absl::string_view state, double count) {
-    sink.Gauge("gyre_transaction_coordinator_partitions",
-               "Partitions of __transaction_state by the state of their coordinator.",
-               MetricLabel("state", state), count);
-  };
-  tell("loading", shard_counts[ShardPhase::kWaiting] + shard_counts[ShardPhase::kLoading]);
-  tell("active", shard_counts[ShardPhase::kActive]);
-  tell("failed", shard_counts[ShardPhase::kBroken]);
+  runtime_.CollectShardStates("gyre_transaction_coordinator_partitions", sink);
 }
 
 }  // namespace gyre

@@ -213,10 +213,11 @@ void TransactionTable::OnMarkersAnswered(Entry& entry, const std::vector<ErrorCo
     if (!NeedsMarkerAgain(errors[i]) || !context_.has_partition(partition)) continue;
     unmarked.push_back(partition);
     if (entry.ending->retry_pause_ms < kLongestMarkerPauseMs) continue;
-    LOG_EVERY_T(WARNING, 10)
-        << "the transaction of " << QuotedForLog(entry.id) << " cannot end, because "
-        << partition.ToString() << " answers its marker with " << ErrorCodeName(errors[i])
-        << "; the coordinator keeps trying, and /health names broken partitions";
+    LOG_EVERY_T(WARNING, 10) << "the transaction of " << QuotedForLog(entry.id)
+                             << " cannot end, because " << partition.ToString()
+                             << " answers its marker with " << ErrorCodeName(errors[i])
+                             << "; the coordinator keeps trying, and /health of the partition's "
+                                "leader names its trouble";
   }
   if (unmarked.empty()) return Complete(entry);
   context_.counts.marker_retries.Add(std::ssize(unmarked));

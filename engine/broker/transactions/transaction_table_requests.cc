@@ -62,6 +62,7 @@ void TransactionTable::AnswerOrWait(Entry& entry, Ruling ruling, Method<Request>
 
 // The space that is left on a full disk is kept for the ends of transactions.
 bool TransactionTable::AdmitsWrite(absl::string_view transactional_id) const {
+  if (context_.host.lacks_replicas()) return false;
   if (!context_.host.is_disk_full()) return true;
   LOG_EVERY_T(WARNING, 10) << "the producer of " << QuotedForLog(transactional_id)
                            << " may only end its transaction, because the disk of "
@@ -226,6 +227,7 @@ void TransactionTable::EndTransaction(EndTransactionRequest request, Transaction
     return AnswerOrWait(*entry, ruling, &TransactionTable::EndTransaction, std::move(request),
                         std::move(answer));
   }
+  if (context_.host.lacks_replicas()) return answer({ErrorCode::kCoordinatorNotAvailable});
   std::optional<TransactionMetadata> prepared =
       AfterEnd(entry->metadata, request, context_.host.wall_time_ms());
   if (!prepared.has_value()) return answer({ErrorCode::kCoordinatorLoadInProgress});

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -25,10 +26,13 @@ using MarkersCall = SharedCall<proto::WriteTxnMarkersRequest, std::vector<std::v
 
 proto::WriteTxnMarkersResponse DescribeMarkerWrites(const MarkersCall& call) {
   proto::WriteTxnMarkersResponse response;
+  // Kafka's coordinator may name a producer twice, and reads only one entry for each producer.
+  std::map<int64_t, size_t> positions;
   for (size_t m = 0; m < call.request.markers.size(); ++m) {
     const AskedMarker& asked = call.request.markers[m];
-    auto& marker = response.markers.emplace_back();
-    marker.producer_id = asked.producer_id;
+    const auto [position, is_new] = positions.try_emplace(asked.producer_id, positions.size());
+    if (is_new) response.markers.push_back({.producer_id = asked.producer_id});
+    auto& marker = response.markers[position->second];
     auto error = call.result[m].begin();
     for (const auto& asked_topic : asked.topics) {
       auto& topic = marker.topics.emplace_back();
@@ -71,6 +75,7 @@ void HandleWriteTxnMarkers(const BrokerServices& services, RequestContext contex
   const auto call = MarkersCall::Decode(std::move(context), &DescribeMarkerWrites);
   if (call == nullptr) return;
   const bool is_allowed = MayWriteMarkers(Rights(services, call->context()));
+  const bool is_single_node = services.forwarder == nullptr;
   call->result.resize(call->request.markers.size());
   for (size_t m = 0; m < call->result.size(); ++m) {
     const TransactionMarker marker = AsTransactionMarker(call->request.markers[m]);
@@ -79,10 +84,13 @@ void HandleWriteTxnMarkers(const BrokerServices& services, RequestContext contex
     errors.assign(partitions.size(),
                   is_allowed ? ErrorCode::kInvalidRequest : ErrorCode::kClusterAuthorizationFailed);
     if (!is_allowed || marker.producer.id < 0 || marker.producer.epoch < 0) continue;
-    LOG_EVERY_T(INFO, 1) << "a client has asked to " << (marker.commits ? "commit" : "abort")
-                         << " the transaction of producer " << marker.producer.id << " in "
-                         << partitions.size() << " partitions";
-    services.transaction_channel->WriteMarkers(
+    // In a cluster, the other brokers send markers all the time.
+    if (is_single_node) {
+      LOG_EVERY_T(INFO, 1) << "a client has asked to " << (marker.commits ? "commit" : "abort")
+                           << " the transaction of producer " << marker.producer.id << " in "
+                           << partitions.size() << " partitions";
+    }
+    services.transaction_channel->local().WriteMarkers(
         marker, std::move(partitions),
         [call, &errors](std::vector<ErrorCode> written) { errors = std::move(written); });
   }
