@@ -234,6 +234,11 @@ void AddWarnings(const SaslListenerSettings& listener, bool has_tls,
 
 }  // namespace
 
+absl::StatusOr<JaasModule> ReadJaasModule(const SecuritySettings& settings,
+                                          absl::string_view listener, SaslMechanism mechanism) {
+  return ReadModule({settings, listener, SaslMechanismName(mechanism)}, mechanism);
+}
+
 absl::StatusOr<SaslSettings> ReadSaslSettings(const SecuritySettings& settings,
                                               const std::vector<ListenerOptions>& listeners) {
   if (settings.Find("delegation.token.secret.key") != nullptr) {

@@ -15,6 +15,7 @@
 #include "engine/broker/security/sasl/jwt/token_check.h"
 #include "engine/broker/security/sasl/plain_exchange.h"
 #include "engine/network/server_options.h"
+#include "engine/sasl/jaas.h"
 #include "engine/sasl/mechanism.h"
 
 namespace gyre {
@@ -38,6 +39,11 @@ struct SaslSettings {
   std::vector<InitialUser> initial_users;
   std::vector<std::string> warnings;
 };
+
+// The login module of a listener and a mechanism, from their JAAS line or from the JAAS file. Empty
+// if there is neither.
+absl::StatusOr<JaasModule> ReadJaasModule(const SecuritySettings& settings,
+                                          absl::string_view listener, SaslMechanism mechanism);
 
 // Reads the JAAS file and key files, but contacts no server. An error names the key to change.
 absl::StatusOr<SaslSettings> ReadSaslSettings(const SecuritySettings& settings,
