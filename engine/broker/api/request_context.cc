@@ -110,9 +110,18 @@ bool RequestContext::TryAdmit(const wire::Reader& reader, size_t item_limit,
 bool RequestContext::TryWait(size_t item_count, int64_t wait_ms) {
   const int64_t bytes = static_cast<int64_t>(item_count) * kBytesPerWaitingItem + text_bytes_;
   if (item_memory_ == nullptr || item_memory_->TryWait(bytes, lease_)) return true;
-  pause_ms_ = static_cast<int32_t>(std::min(wait_ms, kPauseWithoutWaitMs));
-  if (quota_ == nullptr) request_->Throttle(int64_t{pause_ms_} * 1'000'000);
+  Pause(static_cast<int32_t>(std::min(wait_ms, kPauseWithoutWaitMs)));
   return false;
+}
+
+void RequestContext::Pause(int32_t time_ms) {
+  pause_ms_ = time_ms;
+  // With a quota, ChargeQuota throttles the connection.
+  if (quota_ == nullptr) request_->Throttle(int64_t{pause_ms_} * 1'000'000);
+}
+
+void RequestContext::ExemptFromQuotas() {
+  if (quota_ != nullptr) std::exchange(quota_, nullptr)->Exempt();
 }
 
 bool RequestContext::CheckAnswerSize(size_t size_bytes) {

@@ -8,6 +8,7 @@
 #ifndef GYRE_ENGINE_BROKER_API_REQUEST_CONTEXT_H_
 #define GYRE_ENGINE_BROKER_API_REQUEST_CONTEXT_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <utility>
@@ -80,6 +81,8 @@ class RequestContext {
   int32_t correlation_id() const { return correlation_id_; }
   // "" when the client sent null.
   absl::string_view client_id() const { return client_id_; }
+  // The request behind its header.
+  absl::string_view body() const { return body_; }
   Session& session() const { return request_->session(); }
   Request* request() const { return &*request_; }
   // True when the client has disconnected. Precondition: the request is not answered yet.
@@ -92,6 +95,11 @@ class RequestContext {
   // Null when no quota applies. The context charges the answer and throttles the connection.
   const std::shared_ptr<QuotaTicket>& quota() const { return quota_; }
   void set_quota(std::shared_ptr<QuotaTicket> quota) { quota_ = std::move(quota); }
+  // No quota counts or throttles the request. For the requests of brokers, once they have shown
+  // their right.
+  void ExemptFromQuotas();
+  // Keeps the connection's next request waiting for at least this long. At most once.
+  void Pause(int32_t time_ms);
   // For MetadataController. See QuotaTicket::TryChargeMutations.
   MutationGate MakeMutationGate(bool may_refuse) const;
 
@@ -170,7 +178,10 @@ class RequestContext {
 
   template <typename Response>
   static Response Throttled(Response response, [[maybe_unused]] int32_t time_ms) {
-    if constexpr (requires { response.throttle_time_ms; }) response.throttle_time_ms = time_ms;
+    // A forwarded answer brings the controller's throttle time.
+    if constexpr (requires { response.throttle_time_ms; }) {
+      response.throttle_time_ms = std::max(response.throttle_time_ms, time_ms);
+    }
     return response;
   }
   // Charges an answer, throttles the connection, and returns the throttle time in milliseconds.

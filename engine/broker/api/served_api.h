@@ -37,6 +37,8 @@ struct ServedApi {
   Pipelining pipelining = Pipelining::kAlone;
   // The handler neither blocks nor touches a file, so --dispatch=inline runs it on the processor.
   bool runs_inline = false;
+  // The active controller answers the request, so clients get only the versions that it has too.
+  bool forwarded = false;
 };
 
 }  // namespace gyre

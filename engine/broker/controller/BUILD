@@ -8,9 +8,32 @@ package(default_visibility = [
 ])
 
 gyre_cc_library(
+    name = "requester",
+    hdrs = ["requester.h"],
+    deps = [
+        "//engine/network:endpoint",
+        "//engine/network/request:session",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "provisioner",
+    hdrs = ["provisioner.h"],
+    deps = [
+        ":requester",
+        "//engine/broker/quotas:mutation_gate",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "metadata_controller",
+    srcs = ["metadata_controller.cc"],
     hdrs = ["metadata_controller.h"],
     deps = [
+        ":provisioner",
+        ":requester",
         "//engine/base:uuid",
         "//engine/broker/config:config_resource",
         "//engine/broker/config:server_flags",
@@ -21,6 +44,7 @@ gyre_cc_library(
         "//engine/broker/security/acl",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -101,7 +125,7 @@ gyre_cc_library(
     srcs = ["internal_topics.cc"],
     hdrs = ["internal_topics.h"],
     deps = [
-        ":metadata_controller",
+        ":provisioner",
         "//engine/broker/config:broker_config",
         "//engine/broker/metadata:topic_name",
         "//tools/third_party:absl",

@@ -59,29 +59,6 @@ bool IsOfOneBroker(absl::string_view key) {
   return setting != nullptr && setting->is_unused && absl::StartsWith(key, "sasl.");
 }
 
-// Finds the faults that need neither the table nor the image.
-std::optional<ConfigRefusal> CheckForm(const ConfigChange& change) {
-  constexpr ErrorCode kError = ErrorCode::kInvalidRequest;
-  if (change.resource.type == ConfigResourceType::kTopic && change.resource.name.empty()) {
-    return Refuse(kError, "The topic needs a name. The defaults of topics are broker configs.");
-  }
-  if (change.resource.type == ConfigResourceType::kBrokerLogger) {
-    return Refuse(kError, "This broker has no named loggers. Set the broker config minloglevel.");
-  }
-  std::set<absl::string_view> keys;
-  for (const ConfigEdit& edit : change.edits) {
-    if (!keys.insert(edit.key).second) return Refuse(kError, "Duplicate config key: ", edit.key);
-    if (edit.operation < Operation::kSet || edit.operation > Operation::kSubtract) {
-      return Refuse(kError, "Unknown operation ", static_cast<int>(edit.operation),
-                    " for configuration ", edit.key);
-    }
-    if (edit.operation != Operation::kDelete && !edit.value.has_value()) {
-      return Refuse(kError, "Null value not supported for configuration ", edit.key);
-    }
-  }
-  return std::nullopt;
-}
-
 std::string EditList(absl::string_view list, Operation operation, absl::string_view operand) {
   if (operation == Operation::kAppend) {
     return NormalizeConfigValue(SettingType::kList, absl::StrCat(list, ",", operand));
@@ -154,6 +131,28 @@ std::optional<ConfigRefusal> CheckHeartbeatsKeepSession(const ConsumerGroupConfi
 
 }  // namespace
 
+std::optional<ConfigRefusal> CheckConfigForm(const ConfigChange& change) {
+  constexpr ErrorCode kError = ErrorCode::kInvalidRequest;
+  if (change.resource.type == ConfigResourceType::kTopic && change.resource.name.empty()) {
+    return Refuse(kError, "The topic needs a name. The defaults of topics are broker configs.");
+  }
+  if (change.resource.type == ConfigResourceType::kBrokerLogger) {
+    return Refuse(kError, "This broker has no named loggers. Set the broker config minloglevel.");
+  }
+  std::set<absl::string_view> keys;
+  for (const ConfigEdit& edit : change.edits) {
+    if (!keys.insert(edit.key).second) return Refuse(kError, "Duplicate config key: ", edit.key);
+    if (edit.operation < Operation::kSet || edit.operation > Operation::kSubtract) {
+      return Refuse(kError, "Unknown operation ", static_cast<int>(edit.operation),
+                    " for configuration ", edit.key);
+    }
+    if (edit.operation != Operation::kDelete && !edit.value.has_value()) {
+      return Refuse(kError, "Null value not supported for configuration ", edit.key);
+    }
+  }
+  return std::nullopt;
+}
+
 ConfigPlanner::ConfigPlanner(const BrokerConfig& config, const MetadataImage& image)
     : config_(config), image_(image), defaults_(TopicDefaults(config, image)) {}
 
@@ -175,7 +174,7 @@ std::vector<ConfigChangeResult> ConfigPlanner::AlterAll(const std::vector<Config
 ConfigPlanner::Refusal ConfigPlanner::Plan(const ConfigChange& change,
                                            std::vector<FlagChange>& flags) {
   const ConfigResource& resource = change.resource;
-  if (Refusal refusal = CheckForm(change)) return refusal;
+  if (Refusal refusal = CheckConfigForm(change)) return refusal;
   if (Refusal refusal = CheckConfigResource(resource, config_, image_)) return refusal;
   const TopicConfigOverrides& before = image_.ConfigsOf(resource);
   TopicConfigOverrides after = change.replaces_all ? TopicConfigOverrides() : before;

@@ -72,6 +72,9 @@ class ConfigPlanner {
   PlannedBatch batch_;
 };
 
+// Finds the faults that need neither the table of settings nor the image.
+std::optional<ConfigRefusal> CheckConfigForm(const ConfigChange& change);
+
 // "num.io.threads=4, max.connections=null", for the message of a result.
 std::string DescribeFlagChanges(const std::vector<FlagChange>& flags);
 

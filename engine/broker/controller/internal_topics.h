@@ -7,7 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "engine/broker/config/broker_config.h"
-#include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/controller/provisioner.h"
 
 namespace gyre {
 

@@ -1,5 +1,6 @@
 // The operations that change the cluster, asynchronous and with Kafka's meanings and errors.
-// MetadataStore carries them out on a single node. Handlers know only this interface.
+// MetadataStore carries them out on a single node. Handlers know only this interface. A member of a
+// cluster has no MetadataController, because the member forwards these requests.
 //
 // Threads: any. `done` runs exactly once, possibly before the call returns, on a handler thread or
 // the caller's. By then the change is durable, and the metadata image and this broker's partitions
@@ -20,6 +21,8 @@
 #include "engine/broker/config/config_resource.h"
 #include "engine/broker/config/server_flags.h"
 #include "engine/broker/config/topic_config.h"
+#include "engine/broker/controller/provisioner.h"
+#include "engine/broker/controller/requester.h"
 #include "engine/broker/metadata/security_records.h"
 #include "engine/broker/quotas/mutation_gate.h"
 #include "engine/broker/quotas/quota_rules.h"
@@ -27,19 +30,6 @@
 #include "proto/wire/error_code.h"
 
 namespace gyre {
-
-struct NewTopic {
-  struct Assignment {
-    int32_t partition = 0;
-    std::vector<int32_t> replicas;
-  };
-  std::string name;
-  int32_t num_partitions = -1;      // -1: the broker's default
-  int16_t replication_factor = -1;  // -1: the broker's default
-  std::vector<Assignment> assignments;
-  // A null value is kept only so that the refusal can name its key.
-  std::vector<std::pair<std::string, std::optional<std::string>>> configs;
-};
 
 struct NewTopicResult {
   std::string name;
@@ -152,7 +142,7 @@ struct FeatureUpdateResult {
   std::string message;
 };
 
-class MetadataController {
+class MetadataController : public Provisioner {
  public:
   using CreateTopicsDone = absl::AnyInvocable<void(std::vector<NewTopicResult>)>;
   using DeleteTopicsDone = absl::AnyInvocable<void(std::vector<DeleteTopicResult>)>;
@@ -162,9 +152,6 @@ class MetadataController {
   using ChangeAclsDone = absl::AnyInvocable<void(std::vector<AclChangeResult>)>;
   using AlterScramDone = absl::AnyInvocable<void(std::vector<ScramChangeResult>)>;
   using UpdateFeaturesDone = absl::AnyInvocable<void(FeatureUpdateResult)>;
-  using ProducerIdDone = absl::AnyInvocable<void(std::optional<int64_t>)>;
-
-  virtual ~MetadataController() = default;
 
   // One result per topic, in order; topics fail one by one, or all where the request is
   // too large. Precondition: names differ. With `validate_only` nothing is changed.
@@ -193,8 +180,11 @@ class MetadataController {
   // Makes all updates or none.
   virtual void UpdateFeatures(FeatureUpdates updates, bool validate_only,
                               UpdateFeaturesDone done) = 0;
-  // Yields an id that the cluster has never given out, or null if no id can be reserved now.
-  virtual void AllocateProducerId(ProducerIdDone done) = 0;
+
+  // Provisioner, by CreateTopics.
+  void CreateInternalTopic(NewTopic topic, TopicDone done) final;
+  void CreateTopicsFor(Requester client, const MutationGate& gate,
+                       std::vector<NewTopic> topics) final;
 };
 
 }  // namespace gyre

@@ -38,6 +38,7 @@ gyre_cc_library(
         "//engine/broker/api:served_api",
         "//engine/broker/handlers/cluster:cluster_apis",
         "//engine/broker/handlers/controller:controller_apis",
+        "//engine/broker/handlers/forwarded:forwarded_apis",
         "//engine/broker/handlers/groups:group_apis",
         "//engine/broker/handlers/logs:log_apis",
         "//engine/broker/handlers/records:record_apis",

@@ -24,22 +24,29 @@ namespace {
 // Every version of the header begins with an API key, a version and a correlation id.
 constexpr size_t kFixedHeaderBytes = 8;
 
-// Why requests are refused, for each of Kafka's APIs. The texts outlive every request.
-const char* ReasonToRefuse(int16_t key) {
-  static const std::vector<std::string>& reasons = *new std::vector<std::string>([] {
-    std::vector<std::string> texts;
+// Why a request is refused. The texts outlive every request.
+const char* ReasonToRefuse(int16_t key, bool is_api_served) {
+  struct Reasons {
+    std::string of_api;
+    std::string of_version;
+  };
+  static const std::vector<Reasons>& reasons = *new std::vector<Reasons>([] {
+    std::vector<Reasons> texts;
+    texts.reserve(kApiKeyCount);
     for (int16_t api = 0; api < kApiKeyCount; ++api) {
-      const ServedApi* const served = FindServedApi(static_cast<ApiKey>(api));
-      const absl::string_view name = ApiKeyName(static_cast<ApiKey>(api));
-      texts.push_back(served == nullptr
-                          ? absl::StrCat("a request of an api that is not served: ", name)
-                          : absl::StrCat("a version of ", name, " that is not served; versions ",
-                                         served->min_version, " to ", served->max_version, " are"));
+      texts.push_back({absl::StrCat("a request of an api that is not served: ",
+                                    ApiKeyName(static_cast<ApiKey>(api)))});
+    }
+    for (const ServedApi& api : ServedApisInCluster()) {
+      texts[static_cast<size_t>(api.key)].of_version =
+          absl::StrCat("a version of ", ApiKeyName(api.key), " that is not served; versions ",
+                       api.min_version, " to ", api.max_version, " are");
     }
     return texts;
   }());
   if (key < 0 || key >= kApiKeyCount) return "a request of an api that Kafka does not have";
-  return reasons[static_cast<size_t>(key)].c_str();
+  const Reasons& of_key = reasons[static_cast<size_t>(key)];
+  return (is_api_served ? of_key.of_version : of_key.of_api).c_str();
 }
 
 // Reads the client id, which follows the fixed fields in every version of the header.
@@ -47,13 +54,6 @@ absl::string_view ClientIdOf(absl::string_view frame) {
   wire::Reader reader(frame.substr(kFixedHeaderBytes));
   const absl::string_view client_id = reader.ReadNullableString(false).value_or("");
   return reader.ok() ? client_id : "";
-}
-
-// Null when the frame does not begin with the key of a served API.
-const ServedApi* ServedApiOf(const Request& request) {
-  const absl::string_view frame = request.frame();
-  if (frame.size() < kFixedHeaderBytes) return nullptr;
-  return FindServedApi(static_cast<ApiKey>(wire::Reader(frame).ReadInt16()));
 }
 
 void Handle(const ServedApi& api, const BrokerServices& services, RequestContext context) {
@@ -80,6 +80,23 @@ void HandleUnderQuotas(const ServedApi& api, const BrokerServices& services,
 }
 
 }  // namespace
+
+void ApiRequestHandler::Attach(const BrokerServices& services, BufferAllocator& allocator) {
+  services_ = &services;
+  allocator_ = &allocator;
+  apis_by_key_.fill(nullptr);
+  for (const ServedApi& api : services.apis) apis_by_key_[static_cast<size_t>(api.key)] = &api;
+}
+
+const ServedApi* ApiRequestHandler::FindApi(int16_t key) const {
+  const auto index = static_cast<size_t>(key);
+  return index < apis_by_key_.size() ? apis_by_key_[index] : nullptr;
+}
+
+const ServedApi* ApiRequestHandler::ServedApiOf(const Request& request) const {
+  const absl::string_view frame = request.frame();
+  return frame.size() < kFixedHeaderBytes ? nullptr : FindApi(wire::Reader(frame).ReadInt16());
+}
 
 bool ApiRequestHandler::RunsInline(const Request& request) const {
   // Checking a credential takes too long for a processor.
@@ -131,14 +148,14 @@ void ApiRequestHandler::Serve(RequestPtr request, bool on_processor) {
   const int16_t key = prefix.ReadInt16();
   const int16_t version = prefix.ReadInt16();
   const int32_t correlation_id = prefix.ReadInt32();
-  const ServedApi* api = FindServedApi(static_cast<ApiKey>(key));
+  const ServedApi* api = FindApi(key);
   const bool is_served =
       api != nullptr && version >= api->min_version && version <= api->max_version;
   request->api_version = version;
   if (api != nullptr) request->api = key;
   if (api == nullptr || (!is_served && api->key != ApiKey::kApiVersions)) {
     request->client_id.Set(ClientIdOf(frame));
-    return request.CloseConnection(ReasonToRefuse(key));
+    return request.CloseConnection(ReasonToRefuse(key, api != nullptr));
   }
   if (!is_served) {
     return ReplyUnsupportedApiVersions(
@@ -162,7 +179,7 @@ void ApiRequestHandler::Serve(RequestPtr request, bool on_processor) {
 }
 
 void ApiRequestHandler::Resume(RequestContext context) const {
-  const ServedApi& api = *FindServedApi(context.api());
+  const ServedApi& api = *FindApi(static_cast<int16_t>(context.api()));
   const std::shared_ptr<QuotaTicket> ticket = context.quota();
   const int64_t start_ns = services_->clock.NowNs();
   Handle(api, *services_, std::move(context));

@@ -10,6 +10,9 @@
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_APIS_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_APIS_H_
 
+#include <array>
+#include <cstdint>
+
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
 #include "engine/broker/handlers/records/inline_produces.h"
@@ -20,15 +23,12 @@ namespace gyre {
 class ApiRequestHandler : public RequestHandler {
  public:
   // A server needs its handler first, and a broker needs the server's lane and allocator. Attach
-  // must follow before the first request.
+  // must follow before the first request, and takes the APIs that `services` lists at that time.
   ApiRequestHandler() = default;
   ApiRequestHandler(const BrokerServices& services, BufferAllocator& allocator) {
     Attach(services, allocator);
   }
-  void Attach(const BrokerServices& services, BufferAllocator& allocator) {
-    services_ = &services;
-    allocator_ = &allocator;
-  }
+  void Attach(const BrokerServices& services, BufferAllocator& allocator);
 
   void Start(RequestPtr request) override;
   // Forbids blocking (concurrent/blocking.h) while it serves the request.
@@ -45,10 +45,14 @@ class ApiRequestHandler : public RequestHandler {
   void Resume(RequestContext context) const;
 
  private:
+  // Both are null for an API that is not served.
+  const ServedApi* FindApi(int16_t key) const;
+  const ServedApi* ServedApiOf(const Request& request) const;
   void Serve(RequestPtr request, bool on_processor);
 
   const BrokerServices* services_ = nullptr;
   BufferAllocator* allocator_ = nullptr;
+  std::array<const ServedApi*, kApiKeyCount> apis_by_key_ = {};
   InlineProduces inline_produces_;
 };
 

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <vector>
 
 #include "engine/broker/handlers/cluster/cluster_apis.h"
 #include "engine/broker/handlers/controller/controller_apis.h"
+#include "engine/broker/handlers/forwarded/forwarded_apis.h"
 #include "engine/broker/handlers/groups/group_apis.h"
 #include "engine/broker/handlers/logs/log_apis.h"
 #include "engine/broker/handlers/records/record_apis.h"
@@ -28,19 +30,27 @@ constexpr auto kAll = Merge(kClusterApis, kControllerApis, kGroupApis, kLogApis,
 static_assert(std::ranges::adjacent_find(kAll, {}, &ServedApi::key) == kAll.end(),
               "an API stands in two rows");
 
-constexpr auto kByKey = [] {
-  std::array<const ServedApi*, kApiKeyCount> rows{};
-  for (const ServedApi& api : kAll) rows[static_cast<size_t>(api.key)] = &api;
-  return rows;
-}();
+std::vector<ServedApi> MergeWithForwarded() {
+  std::vector<ServedApi> all(ForwardedApis().begin(), ForwardedApis().end());
+  for (const ServedApi& api : kAll) {
+    if (FindServedApi(api.key, ForwardedApis()) == nullptr) all.push_back(api);
+  }
+  std::ranges::sort(all, {}, &ServedApi::key);
+  return all;
+}
 
 }  // namespace
 
 absl::Span<const ServedApi> ServedApis() { return kAll; }
 
-const ServedApi* FindServedApi(ApiKey key) {
-  const auto index = static_cast<size_t>(key);
-  return index < kByKey.size() ? kByKey[index] : nullptr;
+absl::Span<const ServedApi> ServedApisInCluster() {
+  static const auto* const all = new std::vector<ServedApi>(MergeWithForwarded());
+  return *all;
+}
+
+const ServedApi* FindServedApi(ApiKey key, absl::Span<const ServedApi> apis) {
+  const auto found = std::ranges::find(apis, key, &ServedApi::key);
+  return found == apis.end() ? nullptr : &*found;
 }
 
 }  // namespace gyre

@@ -10,11 +10,13 @@
 
 namespace gyre {
 
-// Sorted by key.
+// The APIs of a single node, sorted by key.
 absl::Span<const ServedApi> ServedApis();
+// The APIs of a member of a cluster, sorted by key. They include those of a single node.
+absl::Span<const ServedApi> ServedApisInCluster();
 
 // Null when the API is not served. `key` may be any number.
-const ServedApi* FindServedApi(ApiKey key);
+const ServedApi* FindServedApi(ApiKey key, absl::Span<const ServedApi> apis = ServedApis());
 
 }  // namespace gyre
 

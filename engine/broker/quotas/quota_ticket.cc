@@ -21,6 +21,7 @@ void QuotaTicket::ChargeRequest(size_t size_bytes) const {
 
 void QuotaTicket::ChargeHandlerTime(int64_t duration_ns) const {
   constexpr double kPercentOfSecondNs = 1e7;
+  if (is_exempt_.load(std::memory_order_relaxed)) return;
   Charge(kRequestQuota, static_cast<double>(duration_ns) / kPercentOfSecondNs);
 }
 

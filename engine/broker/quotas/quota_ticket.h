@@ -34,6 +34,8 @@ class QuotaTicket {
   void ChargeRequest(size_t size_bytes) const;
   // The answer may have left by now, so this time throttles the client's next request.
   void ChargeHandlerTime(int64_t duration_ns) const;
+  // ChargeHandlerTime charges nothing from now on.
+  void Exempt() { is_exempt_.store(true, std::memory_order_relaxed); }
 
   // Lowers a Fetch's max_bytes to the rest of the burst, but not below the quota of one window.
   int32_t LimitFetchBytes(int32_t max_bytes) const;
@@ -53,6 +55,7 @@ class QuotaTicket {
   const double window_seconds_;
   ByQuotaType<ThrottleTotals>& totals_;
   bool mutations_throttle_ = false;
+  std::atomic<bool> is_exempt_{false};  // only a value; it orders nothing
 };
 
 }  // namespace gyre

@@ -16,6 +16,7 @@ gyre_cc_library(
         "//engine/broker/api:request_context",
         "//engine/broker/api:served_api",
         "//engine/broker/config:broker_config",
+        "//engine/broker/forwarding:forwarder",
         "//engine/broker/metadata:features",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:metadata_image",
@@ -46,6 +47,7 @@ gyre_cc_library(
     srcs = ["describe_cluster.cc"],
     hdrs = ["describe_cluster.h"],
     deps = [
+        ":partition_answers",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/api:rights",
@@ -69,6 +71,7 @@ gyre_cc_library(
         "//engine/broker/config:broker_config",
         "//engine/broker/controller:internal_topics",
         "//engine/broker/controller:metadata_controller",
+        "//engine/broker/controller:requester",
         "//engine/broker/metadata:listener_brokers",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:topic_name",

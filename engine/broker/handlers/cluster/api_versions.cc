@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/types/span.h"
 #include "engine/broker/api/served_api.h"
 #include "engine/broker/config/broker_config.h"
+#include "engine/broker/forwarding/forwarder.h"
 #include "engine/broker/metadata/features.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/metadata_image.h"
@@ -21,14 +24,23 @@ void AddApi(const ServedApi& api, proto::ApiVersionsResponse& response) {
                                .max_version = api.max_version});
 }
 
+// A forwarded API has only the versions that the controller serves too.
+void AddForwardedApi(ServedApi api, const Forwarder& forwarder,
+                     proto::ApiVersionsResponse& response) {
+  const VersionRange of_controller = forwarder.VersionsOfController(api.key);
+  api.advertised_min = std::max(api.advertised_min, of_controller.min);
+  api.max_version = std::min(api.max_version, of_controller.max);
+  if (api.advertised_min <= api.max_version) AddApi(api, response);
+}
+
 // A log that Kafka wrote may have finalized features that this broker lacks. They are left out,
 // because clients would rely on them.
-void AddFeatures(const MetadataImage& image, int16_t version,
-                 proto::ApiVersionsResponse& response) {
+void AddFeatures(absl::Span<const SupportedFeature> supported, const MetadataImage& image,
+                 int16_t version, proto::ApiVersionsResponse& response) {
   // Java clients before 3.9 fail on a range that starts at 0.
   constexpr int16_t kFirstVersionWithLevelZero = 4;
   response.finalized_features_epoch = image.offset();
-  for (const SupportedFeature& feature : kSupportedFeatures) {
+  for (const SupportedFeature& feature : supported) {
     if (feature.min_level > 0 || version >= kFirstVersionWithLevelZero) {
       response.supported_features.push_back({.name = feature.name,
                                              .min_version = feature.min_level,
@@ -86,8 +98,18 @@ void HandleApiVersions(const BrokerServices& services, RequestContext context) {
         {std::string(request.client_software_name.substr(0, kKeptSoftwareBytes)),
          std::string(request.client_software_version.substr(0, kKeptSoftwareBytes))});
   }
-  for (const ServedApi& api : services.apis) AddApi(api, response);
-  AddFeatures(*services.metadata.Current(), context.version(), response);
+  for (const ServedApi& api : services.apis) {
+    if (api.forwarded) {
+      AddForwardedApi(api, *services.forwarder, response);
+    } else {
+      AddApi(api, response);
+    }
+  }
+  const ClusterConfig& cluster = services.config.cluster;
+  std::vector<SupportedFeature> of_member;
+  if (cluster.is_member()) of_member = FeaturesOfMember(cluster.quorum.claims_unserved_features);
+  AddFeatures(cluster.is_member() ? absl::MakeConstSpan(of_member) : kSupportedFeatures,
+              *services.metadata.Current(), context.version(), response);
   context.Reply(response);
 }
 

@@ -2,6 +2,7 @@
 
 #include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
+#include "engine/broker/handlers/cluster/partition_answers.h"
 #include "engine/broker/metadata/listener_brokers.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/security/acl/acl.h"
@@ -33,9 +34,9 @@ void HandleDescribeCluster(const BrokerServices& services, RequestContext contex
     return context.Reply(response);
   }
   response.cluster_id = services.config.cluster_id;
-  response.controller_id = services.config.node_id;
   const ListenerBrokers brokers(services.metadata.Current(),
                                 context.session().listener->bound.listener_name);
+  response.controller_id = ControllerIdFor(services.config, brokers);
   for (const BrokerAddress& broker : brokers.all()) {
     if (broker.is_fenced && !request.include_fenced_brokers) continue;
     response.brokers.push_back({.broker_id = broker.id,

@@ -11,6 +11,7 @@
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/internal_topics.h"
 #include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/controller/requester.h"
 #include "engine/broker/handlers/cluster/partition_answers.h"
 #include "engine/broker/metadata/listener_brokers.h"
 #include "engine/broker/metadata/metadata_cache.h"
@@ -47,7 +48,7 @@ class Builder {
           {.node_id = broker.id, .host = broker.host, .port = broker.port, .rack = broker.rack});
     }
     response_.cluster_id = absl::string_view(services.config.cluster_id);
-    response_.controller_id = services.config.node_id;
+    response_.controller_id = ControllerIdFor(services.config, brokers_);
     if (request.include_cluster_authorized_operations) {
       response_.cluster_authorized_operations = rights_.OperationsOn(kClusterResource);
     }
@@ -132,6 +133,16 @@ class Builder {
     auto& out = result.partitions.emplace_back();
     DescribePartition(services_, brokers_, topic, index, out);
     if (out.leader_id == kNoLeader) out.error_code = WhyUnavailable(partition->leader);
+    if (version_ == 0 && services_.config.cluster.is_member()) HideAbsentReplicas(out);
+  }
+
+  // Clients of version 0 expect every replica in the list of brokers.
+  void HideAbsentReplicas(MetadataResponse::Partition& partition) const {
+    const auto is_absent = [this](int32_t id) { return brokers_.FindLive(id) == nullptr; };
+    std::erase_if(partition.isr_nodes, is_absent);
+    if (std::erase_if(partition.replica_nodes, is_absent) > 0 && partition.leader_id != kNoLeader) {
+      partition.error_code = ErrorCode::kReplicaNotAvailable;
+    }
   }
 
   ErrorCode WhyUnavailable(int32_t leader) const {
@@ -210,13 +221,13 @@ void HandleMetadata(const BrokerServices& services, RequestContext context) {
   } else {
     AddRequested(services, context, *request.topics, request.allow_auto_topic_creation, builder);
   }
-  context.Reply(builder.response());
+  if (builder.to_create().empty()) return context.Reply(builder.response());
+  Requester client = Requester::Of(context.session(), context.client_id());
   // The client is told "unknown topic" and asks again; by then the topic exists.
-  if (!builder.to_create().empty()) {
-    services.controller->CreateTopics(std::move(builder.to_create()), false,
-                                      context.MakeMutationGate(/*may_refuse=*/true),
-                                      [](const std::vector<NewTopicResult>&) {});
-  }
+  context.Reply(builder.response());
+  services.controller->CreateTopicsFor(std::move(client),
+                                       context.MakeMutationGate(/*may_refuse=*/true),
+                                       std::move(builder.to_create()));
 }
 
 }  // namespace gyre

@@ -1,4 +1,4 @@
-// The parts that several answers about partitions have in common.
+// The parts that several answers about brokers and partitions have in common.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_CLUSTER_PARTITION_ANSWERS_H_
@@ -37,6 +37,21 @@ inline const PartitionImage* PartitionOf(const TopicImage* topic, int32_t index)
   return partition.replicas.empty() ? nullptr : &partition;
 }
 
+// The broker to which clients should send the controller's requests. In a cluster that is any live
+// broker, never a real controller, and this broker unless it is leaving. -1 if no broker is live.
+inline int32_t ControllerIdFor(const BrokerConfig& config, const ListenerBrokers& brokers) {
+  if (!config.cluster.is_member()) return config.node_id;
+  const auto stays = [&brokers](int32_t id) {
+    return brokers.FindLive(id) != nullptr &&
+           !brokers.image().brokers().at(id).in_controlled_shutdown;
+  };
+  if (stays(config.node_id)) return config.node_id;
+  for (const BrokerAddress& broker : brokers.all()) {
+    if (stays(broker.id)) return broker.id;
+  }
+  return brokers.FindLive(config.node_id) != nullptr ? config.node_id : -1;
+}
+
 // Fills a partition of a Metadata or DescribeTopicPartitions response from the image and this
 // broker's logs. The partition has no leader if the client cannot reach the leader.
 // Precondition: the partition exists.
@@ -49,14 +64,13 @@ void DescribePartition(const BrokerServices& services, const ListenerBrokers& br
   answer.leader_epoch = partition.leader_epoch;
   answer.replica_nodes = partition.replicas;
   answer.isr_nodes = partition.isr;
-  if (services.replicas.IsOffline(topic.name, index)) {
-    if (partition.leader == services.config.node_id) answer.leader_id = kNoLeader;
-    answer.offline_replicas.push_back(services.config.node_id);
-  }
+  const int32_t node_id = services.config.node_id;
+  // This broker knows the state of its own logs sooner than the metadata does.
+  const bool is_offline_here = services.replicas.IsOffline(topic.name, index);
+  if (is_offline_here && partition.leader == node_id) answer.leader_id = kNoLeader;
   for (size_t i = 0; i < partition.replicas.size(); ++i) {
     const int32_t replica = partition.replicas[i];
-    // This broker knows the state of its own logs sooner than the metadata does.
-    if (replica != services.config.node_id && brokers.IsOffline(partition, i)) {
+    if (replica == node_id ? is_offline_here : brokers.IsOffline(partition, i)) {
       answer.offline_replicas.push_back(replica);
     }
   }

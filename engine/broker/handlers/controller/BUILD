@@ -61,6 +61,7 @@ gyre_cc_library(
     hdrs = ["alter_configs.h"],
     deps = [
         ":certificate_reloads",
+        ":cluster_configs",
         ":config_rights",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
@@ -70,6 +71,8 @@ gyre_cc_library(
         "//engine/broker/config:server_flags",
         "//engine/broker/controller:config_planner",
         "//engine/broker/controller:metadata_controller",
+        "//engine/broker/controller:requester",
+        "//engine/broker/forwarding:envelope",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:stored_configs",
         "//engine/broker/security/acl",
@@ -122,6 +125,7 @@ gyre_cc_library(
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/api:rights",
+        "//engine/broker/config:broker_config",
         "//engine/broker/config:config_resource",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:stored_configs",
@@ -193,6 +197,25 @@ gyre_cc_library(
         "//engine/broker/metadata:stored_configs",
         "//engine/broker/security/tls:certificate_reloader",
         "//engine/broker/security/tls:store_keys",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "cluster_configs",
+    srcs = ["cluster_configs.cc"],
+    hdrs = ["cluster_configs.h"],
+    deps = [
+        "//engine/broker/config:broker_settings",
+        "//engine/broker/config:config_resource",
+        "//engine/broker/config:topic_config_keys",
+        "//engine/broker/controller:config_planner",
+        "//engine/broker/controller:metadata_controller",
+        "//engine/broker/forwarding:envelope",
+        "//engine/broker/forwarding:forwarder",
+        "//engine/broker/handlers/forwarded:forwarding_failure",
+        "//engine/broker/metadata:stored_configs",
+        "//proto:admin_api",
         "//tools/third_party:absl",
     ],
 )

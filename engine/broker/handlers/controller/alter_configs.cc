@@ -1,5 +1,6 @@
 #include "engine/broker/handlers/controller/alter_configs.h"
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -9,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/broker/api/rights.h"
@@ -18,7 +18,10 @@
 #include "engine/broker/config/server_flags.h"
 #include "engine/broker/controller/config_planner.h"
 #include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/controller/requester.h"
+#include "engine/broker/forwarding/envelope.h"
 #include "engine/broker/handlers/controller/certificate_reloads.h"
+#include "engine/broker/handlers/controller/cluster_configs.h"
 #include "engine/broker/handlers/controller/config_rights.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/stored_configs.h"
@@ -31,7 +34,6 @@ namespace gyre {
 namespace {
 
 using Results = std::vector<ConfigChangeResult>;
-using Done = absl::AnyInvocable<void(const Results&)>;
 
 // The server's check may block, so the check cannot be part of the controller's plan. A plan of the
 // handler's own finds the flags that `change` sets.
@@ -50,21 +52,39 @@ ConfigChangeResult CheckFlags(const BrokerServices& services, const ConfigChange
                        status.message())};
 }
 
-// Gives `done` one result per change, in order.
-void Alter(const BrokerServices& services, const Rights& rights, std::vector<ConfigChange> changes,
-           bool validate_only, Done done) {
+// In a cluster the controller judges these resources, by its own ACLs and its own metadata.
+bool IsJudgedByController(const BrokerServices& services, const ConfigResource& resource) {
+  return services.forwarder != nullptr && (resource.type == ConfigResourceType::kTopic ||
+                                           resource.type == ConfigResourceType::kGroup ||
+                                           resource.type == ConfigResourceType::kClientMetrics);
+}
+
+std::optional<ConfigRefusal> FindConfigRefusal(const BrokerServices& services, const Rights& rights,
+                                               const ConfigChange& change, bool is_repeated) {
+  const bool is_judged_here = !IsJudgedByController(services, change.resource);
+  if (is_judged_here) {
+    if (auto refusal = CheckConfigRight(rights, AclOperation::kAlterConfigs, change.resource)) {
+      return refusal;
+    }
+  }
+  if (is_repeated) return ConfigRefusal{ErrorCode::kInvalidRequest, "Duplicate resource."};
+  if (services.forwarder == nullptr) return std::nullopt;
+  if (auto refusal = CheckConfigsForCluster(change)) return refusal;
+  if (!is_judged_here) return std::nullopt;
+  return CheckConfigResource(change.resource, services.config, *services.metadata.Current());
+}
+
+// Returns one result per change, in order, and leaves the changes without an error in `changes`.
+Results CheckConfigChanges(const BrokerServices& services, const Rights& rights,
+                           std::vector<ConfigChange>& changes, bool validate_only) {
   std::map<ConfigResource, int> occurrences;
   for (const ConfigChange& change : changes) ++occurrences[change.resource];
   Results results;
   std::vector<ConfigChange> passed;
   for (ConfigChange& change : changes) {
     if (const auto refusal =
-            CheckConfigRight(rights, AclOperation::kAlterConfigs, change.resource)) {
+            FindConfigRefusal(services, rights, change, occurrences[change.resource] > 1)) {
       results.push_back({change.resource, refusal->error, refusal->message});
-      continue;
-    }
-    if (occurrences[change.resource] > 1) {
-      results.push_back({change.resource, ErrorCode::kInvalidRequest, "Duplicate resource."});
       continue;
     }
     const std::vector<ConfigEdit> tls_edits = TakeTlsEdits(change);
@@ -74,15 +94,17 @@ void Alter(const BrokerServices& services, const Rights& rights, std::vector<Con
     }
     if (results.back().error == ErrorCode::kNone) passed.push_back(std::move(change));
   }
-  auto on_stored = [results = std::move(results),
-                    done = std::move(done)](Results of_passed) mutable {
-    auto next = of_passed.begin();
-    for (ConfigChangeResult& result : results) {
-      if (result.error == ErrorCode::kNone) result = std::move(*next++);
-    }
-    done(results);
-  };
-  services.controller->AlterConfigs(std::move(passed), validate_only, std::move(on_stored));
+  changes = std::move(passed);
+  return results;
+}
+
+// The results of changes that pass are kept twice while the controller is asked.
+int64_t BytesOfResults(const Results& results) {
+  size_t bytes = 0;
+  for (const ConfigChangeResult& result : results) {
+    bytes += 2 * (sizeof(result) + result.resource.name.size()) + result.message.size();
+  }
+  return static_cast<int64_t>(bytes);
 }
 
 template <typename Resource>
@@ -129,12 +151,28 @@ void Handle(const BrokerServices& services, RequestContext context) {
   std::vector<ConfigChange> changes;
   changes.reserve(request.resources.size());
   for (const auto& resource : request.resources) changes.push_back(ToChange(resource, permission));
+  ForwardedRequest forwarded{Requester::Of(context.session(), context.client_id()), context.api(),
+                             context.version(), context.correlation_id()};
   context.ReleaseFrame();
-  const Rights rights(services, context);
-  Alter(services, rights, std::move(changes), request.validate_only,
-        [context = std::move(context)](const Results& results) mutable {
-          Reply<typename Message::Response>(context, results);
-        });
+  Results results =
+      CheckConfigChanges(services, Rights(services, context), changes, request.validate_only);
+  // The wait for a controller may be long, so the Forwarder takes over the request's charge.
+  forwarded.kept_bytes = BytesOfResults(results);
+  if (services.forwarder != nullptr) context.ReleaseItems();
+  auto finish = [context = std::move(context), results = std::move(results)](
+                    Results of_passed, const char* close_reason = nullptr) mutable {
+    if (close_reason != nullptr) return context.Close(close_reason);
+    auto next = of_passed.begin();
+    for (ConfigChangeResult& result : results) {
+      if (result.error == ErrorCode::kNone) result = std::move(*next++);
+    }
+    Reply<typename Message::Response>(context, results);
+  };
+  if (services.forwarder != nullptr) {
+    return ForwardConfigChanges(*services.forwarder, std::move(forwarded), std::move(changes),
+                                request.validate_only, std::move(finish));
+  }
+  services.controller->AlterConfigs(std::move(changes), request.validate_only, std::move(finish));
 }
 
 }  // namespace

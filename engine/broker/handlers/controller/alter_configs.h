@@ -2,6 +2,9 @@
 // configs. Both take the same steps:
 //
 //   the server checks live flags -> the controller stores -> the server applies -> answer
+//
+// In a cluster the answer follows the controller's, and each broker applies the configs when the
+// metadata log brings them (cluster_configs.h).
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_CONTROLLER_ALTER_CONFIGS_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_CONTROLLER_ALTER_CONFIGS_H_
 

@@ -5,9 +5,12 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "engine/broker/api/rights.h"
+#include "engine/broker/config/broker_config.h"
 #include "engine/broker/config/config_resource.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/stored_configs.h"
@@ -45,9 +48,14 @@ void HandleListConfigResources(const BrokerServices& services, RequestContext co
   for (const auto& [resource, configs] : image->other_configs()) {
     if (resource.type != Type::kBroker) add(resource.type, resource.name);
   }
-  const std::string broker = ThisBrokerResource(services.config).name;
-  add(Type::kBrokerLogger, broker);
-  add(Type::kBroker, broker);
+  std::vector<std::string> brokers;
+  if (services.config.cluster.is_member()) {
+    for (const auto& [id, broker] : image->brokers()) brokers.push_back(absl::StrCat(id));
+  } else {
+    brokers.push_back(ThisBrokerResource(services.config).name);
+  }
+  for (const std::string& broker : brokers) add(Type::kBrokerLogger, broker);
+  for (const std::string& broker : brokers) add(Type::kBroker, broker);
   for (const MetadataImage::TopicPtr& topic : image->Topics()) add(Type::kTopic, topic->name);
   context.Reply(response);
 }

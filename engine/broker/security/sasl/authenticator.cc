@@ -68,7 +68,8 @@ absl::Status Authenticator::Start(const SaslSettings& settings, const MetadataIm
   for (const SaslListenerSettings& each : settings.listeners) {
     SaslListener& listener = listeners_.emplace_back(each, scram_users_, clock_);
     GYRE_RETURN_IF_ERROR(listener.Start(), "listener " + each.name);
-    LOG_IF(WARNING, !CanAnybodyLogIn(listener, image.scram_credentials()))
+    // A member of a cluster has no image yet.
+    LOG_IF(WARNING, image.offset() >= 0 && !CanAnybodyLogIn(listener, image.scram_credentials()))
         << "nobody can log in at listener " << each.name
         << ", whose mechanisms have no users; give the first users with sasl.scram.initial.users, "
            "or add users through another listener";

@@ -1,0 +1,27 @@
+#include "engine/broker/controller/metadata_controller.h"
+
+#include "absl/strings/str_cat.h"
+#include "glog/logging.h"
+
+namespace gyre {
+
+void MetadataController::CreateInternalTopic(NewTopic topic, TopicDone done) {
+  auto on_result = [done = std::move(done)](const std::vector<NewTopicResult>& results) mutable {
+    const NewTopicResult& made = results.front();
+    if (made.error == ErrorCode::kNone || made.error == ErrorCode::kTopicAlreadyExists) {
+      return done(absl::OkStatus());
+    }
+    const std::string why = absl::StrCat(made.name, " cannot be made: ", made.message);
+    LOG_EVERY_N(ERROR, 100) << why;
+    done(absl::UnavailableError(why));
+  };
+  CreateTopics({std::move(topic)}, /*validate_only=*/false, /*gate=*/nullptr, std::move(on_result));
+}
+
+void MetadataController::CreateTopicsFor(Requester /*client*/, const MutationGate& gate,
+                                         std::vector<NewTopic> topics) {
+  CreateTopics(std::move(topics), /*validate_only=*/false, gate,
+               [](const std::vector<NewTopicResult>&) {});
+}
+
+}  // namespace gyre
