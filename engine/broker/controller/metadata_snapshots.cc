@@ -132,13 +132,28 @@ absl::Status MetadataSnapshots::MaybeWrite(const MetadataImage& image,
   if (!is_due) return absl::OkStatus();
   // When a lost snapshot is replaced, the image's last record may be gone already.
   const int64_t timestamp_ms = TimestampAt(log_, image.offset()).value_or(clock_.WallTimeMs());
+  return Write(EncodeMetadataSnapshot(image, quorum, timestamp_ms), end_offset, image.epoch());
+}
+
+absl::Status MetadataSnapshots::Write(absl::string_view bytes, int64_t end_offset, int32_t epoch) {
   const std::string path =
-      absl::StrFormat("%s/%020d-%010d.checkpoint", log_.path(), end_offset, image.epoch());
-  absl::Status written =
-      file_system_.WriteFileAtomically(path, EncodeMetadataSnapshot(image, quorum, timestamp_ms));
+      absl::StrFormat("%s/%020d-%010d.checkpoint", log_.path(), end_offset, epoch);
+  absl::Status written = file_system_.WriteFileAtomically(path, bytes);
   // The next attempt may have another name, and a full disk needs the room.
   if (!written.ok()) file_system_.Remove(path + ".tmp").IgnoreError();
   return written;
+}
+
+absl::Status MetadataSnapshots::ReplaceHistory(absl::string_view bytes, int64_t end_offset,
+                                               int32_t epoch) {
+  // Kafka completes this order of steps after a crash.
+  GYRE_RETURN_IF_ERROR(Write(bytes, end_offset, epoch));
+  GYRE_RETURN_IF_ERROR(log_.ClearAndStartAt(end_offset));
+  GYRE_ASSIGN_OR_RETURN(const std::vector<Snapshot> snapshots, List());
+  for (const Snapshot& old : snapshots) {
+    if (old.end_offset < end_offset) GYRE_RETURN_IF_ERROR(file_system_.Remove(old.path));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<const MetadataSnapshots::Snapshot*> MetadataSnapshots::FindNewStart(

@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/metadata/control_record.h"
@@ -37,6 +38,9 @@ class MetadataSnapshots {
   // Writes a snapshot if the records since the last snapshot are large or old enough.
   // Precondition: the records of `image` are durable, and end with a batch outside a transaction.
   absl::Status MaybeWrite(const MetadataImage& image, const QuorumRecords& quorum);
+  // Stores the `bytes` of another node's snapshot, and removes all records and older snapshots.
+  // Must not run beside appends. May be repeated after a failure.
+  absl::Status ReplaceHistory(absl::string_view bytes, int64_t end_offset, int32_t epoch);
   // Removes snapshots and records beyond the retention limits. The newest snapshot stays.
   absl::Status RemoveOldHistory();
 
@@ -50,6 +54,7 @@ class MetadataSnapshots {
   absl::StatusOr<std::vector<Snapshot>> List() const;
   // DATA_LOSS for a damaged file.
   absl::StatusOr<std::string> Read(const Snapshot& snapshot) const;
+  absl::Status Write(absl::string_view bytes, int64_t end_offset, int32_t epoch);
   void SetAside(const Snapshot& snapshot);
   absl::StatusOr<bool> IsDue(int64_t from_offset, int64_t end_offset) const;
   // The newest of `snapshots` whose history is beyond the retention limits; null if there is none.

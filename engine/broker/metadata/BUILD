@@ -135,7 +135,10 @@ gyre_cc_library(
 gyre_cc_library(
     name = "control_record",
     hdrs = ["control_record.h"],
-    deps = ["//proto/wire:codec"],
+    deps = [
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+    ],
 )
 
 gyre_cc_library(
@@ -218,5 +221,17 @@ gyre_cc_library(
         "//engine/broker/config:group_settings",
         "//engine/broker/config:topic_config",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "metadata_log",
+    hdrs = ["metadata_log.h"],
+    deps = [
+        ":topic_name",
+        "//engine/base:uuid",
+        "//engine/broker/config:broker_config",
+        "//engine/storage/directory:topic_partition",
+        "//engine/storage/log:log_config",
     ],
 )

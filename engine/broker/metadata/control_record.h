@@ -7,8 +7,11 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
+#include "absl/strings/string_view.h"
+#include "proto/wire/reader.h"
 #include "proto/wire/writer.h"
 
 namespace gyre {
@@ -36,6 +39,17 @@ std::string EncodeControlValue(const Record& record, int16_t version) {
   wire::Writer writer(value.data(), value.size());
   record.Encode(writer, version);
   return value;
+}
+
+// Every control record begins with its own version. The record points into `value`.
+template <typename Record>
+std::optional<Record> DecodeControlValue(absl::string_view value) {
+  const int16_t version = wire::Reader(value).ReadInt16();
+  if (version < Record::kMinVersion || version > Record::kMaxVersion) return std::nullopt;
+  wire::Reader reader(value);
+  Record record;
+  if (!record.Decode(reader, version)) return std::nullopt;
+  return record;
 }
 
 }  // namespace gyre

@@ -11,16 +11,17 @@
 #include "proto/abort_transaction_record.h"
 #include "proto/begin_transaction_record.h"
 #include "proto/end_transaction_record.h"
+#include "proto/no_op_record.h"
 
 namespace gyre {
 
 void MetadataReplayer::Commit(int64_t offset) {
   ImagePtr image = delta_.Finish(offset, epoch_);
-  if (on_delta_) {
-    on_delta_(delta_, image);
-  } else {
+  if (!on_delta_) {
     removed_topic_ids_.insert(removed_topic_ids_.end(), delta_.removed_topic_ids().begin(),
                               delta_.removed_topic_ids().end());
+  } else if (has_records_) {
+    on_delta_(delta_, image);
   }
   delta_ = MetadataDelta(std::move(image));
   has_records_ = false;
@@ -30,6 +31,7 @@ void MetadataReplayer::NoteControlRecord(absl::string_view key, absl::string_vie
   for (const MetadataControl type : {MetadataControl::kKraftVersion, MetadataControl::kVoters}) {
     if (key == EncodeControlKey(type)) quorum_records_[type] = std::string(value);
   }
+  if (key == EncodeControlKey(MetadataControl::kLeaderChange)) leader_change_ = std::string(value);
 }
 
 absl::Status MetadataReplayer::ApplyRecord(absl::string_view value, int64_t offset) {
@@ -56,7 +58,7 @@ absl::Status MetadataReplayer::ApplyRecord(absl::string_view value, int64_t offs
       has_records_ = false;
       return absl::OkStatus();
     default:
-      has_records_ = true;
+      has_records_ |= frame.type != proto::NoOpRecord::kRecordType;
       return delta_.Apply(value);
   }
 }
@@ -65,6 +67,7 @@ absl::Status MetadataReplayer::ApplyBatch(absl::string_view bytes) {
   const RecordBatchView batch(bytes);
   epoch_ = batch.leader_epoch();
   offset_ = batch.last_offset();
+  timestamp_ms_ = batch.max_timestamp();
   if (batch.codec() != Codec::kNone) {
     return absl::InvalidArgumentError("a batch of the metadata log is compressed");
   }
@@ -79,7 +82,6 @@ absl::Status MetadataReplayer::ApplyBatch(absl::string_view bytes) {
                          absl::StrCat("offset ", record.offset));
   }
   if (!reader.ok()) return absl::InvalidArgumentError("malformed record");
-  if (on_delta_ && !in_transaction_) Commit(offset_);
   return absl::OkStatus();
 }
 
@@ -100,7 +102,7 @@ absl::Status MetadataReplayer::Apply(absl::string_view batches) {
 }
 
 std::shared_ptr<const MetadataImage> MetadataReplayer::Finish() {
-  if (!on_delta_ && !in_transaction_) Commit(offset_);
+  if (!in_transaction_) Commit(offset_);
   return delta_.base();
 }
 

@@ -1,5 +1,5 @@
 // Turns the batches of a metadata log or snapshot back into images: into one image for a start, or
-// into a delta for each batch for a broker that follows the log. Records of a metadata transaction
+// into deltas for a broker that follows the log. Records of a metadata transaction
 // are applied when its end is met, all or none.
 //
 // Threads: one at a time.
@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -26,19 +27,25 @@ class MetadataReplayer {
   using ImagePtr = std::shared_ptr<const MetadataImage>;
   using OnDelta = std::function<void(const MetadataDelta& delta, const ImagePtr& image)>;
 
-  // Makes no image for each batch, which would slow a start down.
-  MetadataReplayer() : delta_(std::make_shared<const MetadataImage>()) {}
-  // Continues behind `image`. `on_delta` runs after each batch that leaves no transaction open, and
-  // before a transaction that begins behind other records of its batch.
-  MetadataReplayer(const ImagePtr& image, OnDelta on_delta)
-      : delta_(image),
-        on_delta_(std::move(on_delta)),
-        offset_(image->offset()),
-        epoch_(image->epoch()) {}
+  MetadataReplayer() : MetadataReplayer(std::make_shared<const MetadataImage>()) {}
+  // Continues behind `image`.
+  explicit MetadataReplayer(const ImagePtr& image)
+      : delta_(image), offset_(image->offset()), epoch_(image->epoch()) {}
+
+  // From now on `on_delta` gets the records that each Finish, or the beginning of a transaction,
+  // turns into an image. NoOp records and control records alone give no delta.
+  void Listen(OnDelta on_delta) { on_delta_ = std::move(on_delta); }
 
   // `batches` holds whole batches, which are committed. An error names the offset, and the replayer
   // must not be used afterwards.
   absl::Status Apply(absl::string_view batches);
+
+  // The offsets within a snapshot count from 0, so the caller names the snapshot's place in the
+  // log.
+  void EndSnapshot(int64_t end_offset, int32_t epoch) {
+    offset_ = end_offset - 1;
+    epoch_ = epoch;
+  }
 
   // The image as of the last whole batch, without a transaction that is still open. More batches
   // may follow.
@@ -46,8 +53,11 @@ class MetadataReplayer {
 
   bool in_transaction() const { return in_transaction_; }
   const QuorumRecords& quorum_records() const { return quorum_records_; }
+  // The value of the last kLeaderChange; empty if there was none.
+  const std::string& leader_change() const { return leader_change_; }
   int32_t last_epoch() const { return epoch_; }
-  // Valid after Finish. Empty with `on_delta`, whose deltas name the removed topics.
+  int64_t last_timestamp_ms() const { return timestamp_ms_; }
+  // Valid after Finish. Ends at Listen, since deltas name their removed topics.
   const std::vector<Uuid>& removed_topic_ids() const { return removed_topic_ids_; }
 
  private:
@@ -63,8 +73,10 @@ class MetadataReplayer {
   bool in_transaction_ = false;
   bool has_records_ = false;  // in delta_
   QuorumRecords quorum_records_;
-  int64_t offset_ = -1;
-  int32_t epoch_ = 0;
+  std::string leader_change_;
+  int64_t offset_;
+  int32_t epoch_;
+  int64_t timestamp_ms_ = -1;
   std::vector<Uuid> removed_topic_ids_;
 };
 

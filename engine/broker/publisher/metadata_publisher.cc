@@ -24,6 +24,12 @@ void MetadataPublisher::PublishImage(ImagePtr image) {
   Follow(changes, std::move(image), [](const absl::Status&) {});
 }
 
+void MetadataPublisher::Advance(ImagePtr image) {
+  DCHECK(image_ != nullptr && image->offset() >= image_->offset());
+  image_ = std::move(image);
+  cache_.Publish(image_);
+}
+
 MetadataChanges MetadataPublisher::ChangesUpTo(const MetadataImage& image) const {
   if (image_ == nullptr) return MetadataChanges::Between(MetadataImage(), image);
   return MetadataChanges::Between(*image_, image);

@@ -44,6 +44,8 @@ class MetadataPublisher {
   // Publishes an image that comes without a delta: the first image, or a snapshot. The first image
   // changes no flag and reloads no certificate, because the server's start does both.
   void PublishImage(ImagePtr image);
+  // Precondition: `image` differs from image() only in its offset and epoch. No part is told.
+  void Advance(ImagePtr image);
 
   // Null before the first image.
   const ImagePtr& image() const { return image_; }

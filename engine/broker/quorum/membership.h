@@ -13,7 +13,9 @@
 #include <string>
 #include <vector>
 
+#include "absl/base/thread_annotations.h"
 #include "engine/base/clock.h"
+#include "engine/base/log_every.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/metadata/metadata_changes.h"
@@ -22,9 +24,12 @@
 #include "engine/broker/nodes/node_link.h"
 #include "engine/broker/quorum/metadata_observer.h"
 #include "engine/broker/quorum/quorum_status.h"
+#include "engine/concurrent/mutex.h"
 #include "engine/metrics/exposition.h"
 
 namespace gyre {
+
+class MembershipState;
 
 struct MembershipOptions {
   const BrokerConfig* config = nullptr;  // with its cluster id
@@ -76,6 +81,40 @@ class Membership final : public MetricCollector {
   void CheckInvariants() const;
 
   void Collect(MetricSink& sink) override;
+
+ private:
+  // Runs `event(now_ms)` and then Step on the NodeThread.
+  template <typename Event>
+  void Post(Event event);
+  void Follow(const MetadataImage& image, int64_t now_ms);
+  // Sends the call that is due, shows the state to other threads, and sets the timer.
+  void Step();
+  // `make` is `Request(int16_t version)`, and `take` is `void(const Request::Response&, now_ms)`.
+  template <typename Request, typename Make, typename Take>
+  void Send(Make make, Take take);
+  void SendRegistration();
+  void SendHeartbeat();
+  void Report(const ObserverStatus& observer, int64_t now_ms) ABSL_LOCKS_EXCLUDED(mutex_);
+  void LogPhase(MembershipPhase before, const MembershipStatus& status) const;
+
+  const MembershipOptions options_;
+  const std::shared_ptr<NodeLink> link_;
+
+  // The NodeThread uses these.
+  const std::unique_ptr<MembershipState> state_;
+  BrokerRegistration registration_;
+  bool is_call_sent_ = false;
+  int64_t published_offset_ = -1;
+  int64_t unfenced_epoch_ = -1;  // under which the published image has this broker unfenced
+  int64_t wake_at_ms_ = INT64_MAX;
+  int64_t log_wait_at_ms_ = INT64_MAX;
+  std::string logged_error_;
+  LogEvery error_log_;
+
+  mutable Mutex mutex_;
+  MembershipStatus status_ ABSL_GUARDED_BY(mutex_);
+  int64_t failed_registration_count_ ABSL_GUARDED_BY(mutex_) = 0;
+  int64_t failed_heartbeat_count_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace gyre

@@ -9,24 +9,35 @@
 #ifndef GYRE_ENGINE_BROKER_QUORUM_METADATA_OBSERVER_H_
 #define GYRE_ENGINE_BROKER_QUORUM_METADATA_OBSERVER_H_
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "engine/base/clock.h"
+#include "engine/base/log_every.h"
 #include "engine/broker/config/broker_config.h"
+#include "engine/broker/metadata/control_record.h"
 #include "engine/broker/nodes/cluster_contacts.h"
 #include "engine/broker/nodes/node_link.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/publisher/metadata_publisher.h"
+#include "engine/broker/quorum/log_edit.h"
 #include "engine/broker/quorum/quorum_status.h"
 #include "engine/concurrent/event_count.h"
+#include "engine/concurrent/mutex.h"
 #include "engine/concurrent/thread_runner.h"
 #include "engine/fs/file_io.h"
 #include "engine/metrics/exposition.h"
 
 namespace gyre {
+
+class MetadataCopy;
+class MetadataFetcher;
 
 struct MetadataObserverOptions {
   const BrokerConfig* config = nullptr;  // with its cluster id
@@ -46,7 +57,7 @@ class MetadataObserver final : public ThreadBody, public MetricCollector {
   ~MetadataObserver() override;
 
   // Opens or creates `__cluster_metadata-0` in the first data directory, and begins to fetch. A
-  // damaged copy is fetched anew. Blocks on the disk; call it before the observer's thread starts.
+  // damaged copy is fetched anew. Blocks on the disk; call it before all other calls.
   absl::Status Open();
   // For ThreadFactory::Start.
   EventCount& wakeup() { return wakeup_; }
@@ -62,7 +73,8 @@ class MetadataObserver final : public ThreadBody, public MetricCollector {
   void Close();
 
   ObserverStatus status() const;
-  // Names the cluster's feature levels that this broker lacks, and the remedy; else empty.
+  // Names the cluster's feature levels that this broker lacks, and the remedy; else empty. Valid
+  // from has_caught_up until the first image; afterwards such a level is fatal.
   std::string DescribeLackingFeatures() const;
 
   // Ends the process if the observer or its publisher is inconsistent. Precondition: no other
@@ -74,7 +86,65 @@ class MetadataObserver final : public ThreadBody, public MetricCollector {
   void Collect(MetricSink& sink) override;
 
  private:
+  using ImagePtr = MetadataPublisher::ImagePtr;
+
+  // Each step returns false when it had nothing to do.
+  bool TryStore(int64_t now_ns);
+  bool TryApply();
+  bool TryPublishFirstImage();
+  bool TryUpkeep();
+
+  absl::Status CarryOut(const LogEdit& edit);
+  void ListenToReplayer();
+  // Takes the replayer's image, and publishes the image if the first is published.
+  void TakeImage();
+  void Publish(const MetadataDelta& delta, const ImagePtr& image);
+  // False, after Fail, for an image with which this broker must not run.
+  bool TryAccept(const MetadataImage& image, const std::vector<MetadataImage::TopicPtr>& topics);
+  void FollowVoters();
+  void OnCaughtUp();
+  void WriteSnapshots();
+  std::string LackingLevelsOf(const MetadataImage& image);
+  void FailToApply(const absl::Status& error);
+  void Fail(const absl::Status& error) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Request(std::atomic<bool>& wish);
+
+  const MetadataObserverOptions options_;
   EventCount wakeup_;
+  // Set by Open.
+  std::unique_ptr<MetadataCopy> copy_;
+  std::unique_ptr<MetadataFetcher> fetcher_;
+
+  // Only wishes, which order nothing; wakeup_ orders a wish with the thread's sleep.
+  std::atomic<bool> may_publish_{false};
+  std::atomic<bool> wants_retry_{false};
+  std::atomic<bool> wants_snapshot_{false};
+
+  // The observer's thread uses these.
+  ImagePtr image_;
+  int64_t high_watermark_ = 0;
+  std::optional<LogEdit> refused_edit_;  // by the disk
+  int64_t retry_at_ns_ = 0;
+  QuorumRecords followed_quorum_;
+  bool is_publishing_ = false;
+  bool has_failed_ = false;
+  LogEvery store_log_{/*lines=*/1};
+
+  // The part of the status that the fetcher does not know.
+  struct Progress {
+    int64_t applied_offset = -1;
+    int64_t applied_timestamp_ms = -1;
+    bool has_caught_up = false;
+    bool has_published = false;
+    std::string lacking_features;
+    std::string store_error;
+    int64_t store_error_count = 0;
+    int64_t load_error_count = 0;
+    int64_t apply_error_count = 0;
+    absl::Status fatal;
+  };
+  mutable Mutex mutex_;
+  Progress progress_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace gyre

@@ -56,7 +56,7 @@ struct MembershipStatus {
   MembershipPhase phase = MembershipPhase::kNew;
   // kRunning, and the published image says so too: clients find this broker in its own answers.
   bool is_unfenced = false;
-  // Of the latest registration; -1 before the first. A clean stop records this epoch.
+  // Of the latest registration, which may be the previous process's. A clean stop records it.
   int64_t broker_epoch = -1;
   int64_t last_heartbeat_ms = -1;  // of the last heartbeat that the controller accepted
   std::string last_error;          // with its remedy; empty after a call that succeeded

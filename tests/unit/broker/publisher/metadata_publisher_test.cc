@@ -73,11 +73,12 @@ class PublisherTest : public ::testing::Test, public GroupTestBroker {
 
   // Leaves the work of handlers in the lane.
   void Publish(const Values& values) {
-    MetadataReplayer replayer(publisher().image(),
-                              [this](const MetadataDelta& delta, const auto& image) {
-                                publisher().Publish(delta, image, [](const absl::Status&) {});
-                              });
+    MetadataReplayer replayer(publisher().image());
+    replayer.Listen([this](const MetadataDelta& delta, const auto& image) {
+      publisher().Publish(delta, image, [](const absl::Status&) {});
+    });
     EXPECT_EQ(replayer.Apply(BatchAt(publisher().image()->offset() + 1, values)), absl::OkStatus());
+    replayer.Finish();
   }
   // Returns the calls that the server got.
   Values Follow(const Values& values) {

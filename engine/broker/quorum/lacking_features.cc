@@ -1,0 +1,59 @@
+#include "engine/broker/quorum/lacking_features.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "engine/broker/metadata/features.h"
+#include "proto/kraft_version_record.h"
+
+namespace gyre {
+namespace {
+
+int16_t KraftLevelIn(const QuorumRecords& quorum) {
+  const auto stored = quorum.find(MetadataControl::kKraftVersion);
+  if (stored == quorum.end()) return 0;
+  const auto record = DecodeControlValue<proto::KraftVersionRecord>(stored->second);
+  return record.has_value() ? record->kraft_version : int16_t{0};
+}
+
+SupportedFeature ClaimedRange(const std::vector<SupportedFeature>& claims, absl::string_view name) {
+  const auto found = std::ranges::find(claims, name, &SupportedFeature::name);
+  return found == claims.end() ? SupportedFeature{name, 0, 0, 0} : *found;
+}
+
+}  // namespace
+
+std::string DescribeLackingLevels(const MetadataImage& image, const QuorumRecords& quorum,
+                                  bool claims_unserved_features,
+                                  absl::string_view controller_address) {
+  const std::vector<SupportedFeature> claims = FeaturesOfMember(claims_unserved_features);
+  auto levels = image.features();
+  levels[kKraftVersionFeature] = KraftLevelIn(quorum);
+  std::vector<std::string> lacks;
+  std::string downgrades;
+  bool flag_helps = true;
+  bool is_cluster_too_old = false;
+  for (const auto& [name, level] : levels) {
+    const SupportedFeature range = ClaimedRange(claims, name);
+    if (level >= range.min_level && level <= range.max_level) continue;
+    lacks.push_back(absl::StrCat(name, "=", level, " (this broker has ", range.min_level, " to ",
+                                 range.max_level, ")"));
+    absl::StrAppend(&downgrades, " --feature ", name, "=", range.max_level);
+    flag_helps &= level <= ClaimedRange(FeaturesOfMember(true), name).max_level;
+    is_cluster_too_old |= level < range.min_level;
+  }
+  if (lacks.empty()) return "";
+  const std::string lack = absl::StrCat("the cluster uses ", absl::StrJoin(lacks, " and "));
+  if (is_cluster_too_old) return lack + "; upgrade the cluster to Kafka 3.3 or later";
+  return absl::StrCat(lack, "; if no client needs these levels, run kafka-features.sh ",
+                      "--bootstrap-controller ", controller_address, " downgrade", downgrades,
+                      flag_helps
+                          ? "; or start with --claim_unserved_features, and share groups and "
+                            "streams groups then fail on the partitions that this broker leads"
+                          : "; or run a newer release of Gyre");
+}
+
+}  // namespace gyre

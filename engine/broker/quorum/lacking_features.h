@@ -1,0 +1,23 @@
+// Compares a cluster's feature levels with the ranges that this broker claims.
+//
+// Threads: any.
+#ifndef GYRE_ENGINE_BROKER_QUORUM_LACKING_FEATURES_H_
+#define GYRE_ENGINE_BROKER_QUORUM_LACKING_FEATURES_H_
+
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "engine/broker/metadata/control_record.h"
+#include "engine/broker/metadata/metadata_image.h"
+
+namespace gyre {
+
+// Names each level that this broker lacks, and the remedies; empty if there is none. The command in
+// the text goes to `controller_address`.
+std::string DescribeLackingLevels(const MetadataImage& image, const QuorumRecords& quorum,
+                                  bool claims_unserved_features,
+                                  absl::string_view controller_address);
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_QUORUM_LACKING_FEATURES_H_
