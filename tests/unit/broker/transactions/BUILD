@@ -75,3 +75,22 @@ gyre_cc_fuzz(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_test(
+    name = "cluster_channel_test",
+    tags = ["notsan"],
+    deps = [
+        "//engine/base:manual_clock",
+        "//engine/base:random",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:metadata_changes",
+        "//engine/broker/metadata:metadata_record",
+        "//engine/broker/nodes:cluster_contacts",
+        "//engine/broker/transactions/channel:channel_protocols",
+        "//engine/broker/transactions/channel:cluster_transaction_channel",
+        "//engine/broker/transactions/channel:peer_queue",
+        "//proto:metadata_records",
+        "//tests/unit/broker/nodes:fake_nodes",
+        "//tools/third_party:absl",
+    ],
+)
