@@ -77,6 +77,11 @@ std::vector<DescribedConfig> ConfigDescriber::DescribeTopic(const TopicConfigOve
                        .values = TopicConfigValues(row, own, defaults_),
                        .default_is_synonym = row.broker_name != nullptr && !row.has_own_default});
   }
+  // A newer controller may know more configs than this broker.
+  for (const auto& [name, value] : own) {
+    if (!config_.cluster.is_member() || FindTopicSetting(name) != nullptr) continue;
+    configs.push_back({.name = name, .values = {{name, value, ConfigValue::kTopic}}});
+  }
   return configs;
 }
 

@@ -16,6 +16,7 @@ gyre_cc_library(
         "//engine/broker/config:broker_config",
         "//engine/broker/config:server_flags",
         "//engine/broker/config:topic_config",
+        "//engine/broker/config:topic_config_keys",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:metadata_changes",
         "//engine/broker/metadata:metadata_image",

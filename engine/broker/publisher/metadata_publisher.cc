@@ -5,11 +5,36 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
+#include "engine/broker/config/topic_config_keys.h"
 #include "engine/broker/metadata/topic_defaults.h"
 #include "engine/broker/publisher/server_configs.h"
 #include "glog/logging.h"
 
 namespace gyre {
+
+namespace {
+
+// A controller of Apache Kafka accepts topic configs that this broker would refuse, such as tiered
+// storage. The replicas run as if those configs were not set. `before` may be null.
+void WarnAboutIgnoredConfigs(const MetadataImage* before, const MetadataChanges& changes) {
+  constexpr int kMaxLines = 20;
+  int line_count = 0;
+  for (const TopicChange& change : changes.topics) {
+    const TopicImage& topic = *change.topic;
+    const MetadataImage::TopicPtr old = before == nullptr ? nullptr : before->FindTopic(topic.id);
+    if (old != nullptr && old->configs == topic.configs) continue;
+    for (const auto& [name, value] : topic.configs) {
+      const absl::Status valid = ValidateStoredTopicConfig(name, value);
+      if (valid.ok()) continue;
+      LOG(WARNING) << "topic " << topic.name << ": this broker ignores the config " << name << " ("
+                   << valid.message() << "); delete the config, or keep the topic's replicas on "
+                   << "brokers of Apache Kafka";
+      if (++line_count == kMaxLines) return;
+    }
+  }
+}
+
+}  // namespace
 
 void MetadataPublisher::Publish(const MetadataDelta& delta, ImagePtr image,
                                 ServerFlags::Done done) {
@@ -39,6 +64,7 @@ void MetadataPublisher::Follow(const MetadataChanges& changes, ImagePtr image,
                                ServerFlags::Done done) {
   const bool is_first = image_ == nullptr;
   DCHECK(is_first || image->offset() >= image_->offset());
+  if (config_.cluster.is_member()) WarnAboutIgnoredConfigs(image_.get(), changes);
   UpdateReplicas(changes, *image);
   image_ = std::move(image);
   is_image_checked_ = false;
