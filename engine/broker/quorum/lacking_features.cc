@@ -29,9 +29,15 @@ SupportedFeature ClaimedRange(const std::vector<SupportedFeature>& claims, absl:
 std::string DescribeLackingLevels(const MetadataImage& image, const QuorumRecords& quorum,
                                   bool claims_unserved_features,
                                   absl::string_view controller_address) {
-  const std::vector<SupportedFeature> claims = FeaturesOfMember(claims_unserved_features);
   auto levels = image.features();
   levels[kKraftVersionFeature] = KraftLevelIn(quorum);
+  return DescribeLackingLevels(levels, claims_unserved_features, controller_address);
+}
+
+std::string DescribeLackingLevels(const std::map<std::string, int16_t, std::less<>>& levels,
+                                  bool claims_unserved_features,
+                                  absl::string_view controller_address) {
+  const std::vector<SupportedFeature> claims = FeaturesOfMember(claims_unserved_features);
   std::vector<std::string> lacks;
   std::string downgrades;
   bool flag_helps = true;
