@@ -17,11 +17,13 @@ namespace {
 
 template <typename To, typename From>
 To CopyWanted(const From& from) {
-  return {.partition = from.partition,
-          .current_leader_epoch = from.current_leader_epoch,
-          .fetch_offset = from.fetch_offset,
-          .last_fetched_epoch = from.last_fetched_epoch,
-          .partition_max_bytes = from.partition_max_bytes};
+  To to = {.partition = from.partition,
+           .current_leader_epoch = from.current_leader_epoch,
+           .fetch_offset = from.fetch_offset,
+           .last_fetched_epoch = from.last_fetched_epoch,
+           .partition_max_bytes = from.partition_max_bytes};
+  to.log_start_offset = from.log_start_offset;
+  return to;
 }
 
 }  // namespace
@@ -127,14 +129,15 @@ void FetchSession::ExpandAfterAclChange(uint64_t acls_version,
 bool FetchSession::Entry::NoteSent(const FetchResponse::Partition& answer) {
   DCHECK_EQ(answer.partition_index, wanted.partition);
   const bool failed = answer.error_code != ErrorCode::kNone;
-  const bool moved = answer.high_watermark != sent_high_watermark ||
-                     answer.log_start_offset != sent_log_start_offset;
-  const bool would_repeat =
-      failed || !answer.records.empty() || answer.diverging_epoch.end_offset >= 0;
+  const bool moved = answer.high_watermark != sent.high_watermark ||
+                     answer.log_start_offset != sent.log_start_offset;
+  const bool would_repeat = failed || !answer.records.empty() ||
+                            answer.diverging_epoch.end_offset >= 0 ||
+                            answer.preferred_read_replica >= 0;
   // The -1 makes the first good answer after an error count as news.
-  sent_high_watermark = failed ? -1 : answer.high_watermark;
-  sent_log_start_offset = answer.log_start_offset;
-  is_awake = would_repeat || wanted.fetch_offset != answer.high_watermark || !was_ever_armed();
+  sent = {failed ? -1 : answer.high_watermark, answer.log_start_offset};
+  is_awake = std::exchange(stays_awake, false) || would_repeat ||
+             wanted.fetch_offset != answer.high_watermark || !was_ever_armed();
   return would_repeat || moved;
 }
 

@@ -31,8 +31,15 @@ inline constexpr int32_t kNoFetchSession = 0;
 
 class FetchSession {
  public:
-  FetchSession(bool uses_topic_ids, absl::string_view principal)
-      : uses_topic_ids_(uses_topic_ids), principal_(principal) {}
+  // The offsets of a partition in the session's latest answer; -1 before the first good answer.
+  struct Sent {
+    int64_t high_watermark = -1;
+    int64_t log_start_offset = -1;
+  };
+
+  // `follower_id` is -1 for a consumer.
+  FetchSession(bool uses_topic_ids, absl::string_view principal, int32_t follower_id = -1)
+      : uses_topic_ids_(uses_topic_ids), follower_id_(follower_id), principal_(principal) {}
 
   // The most that `request` can add to size_bytes() of a session in Expand.
   static int64_t BytesAddedBy(const proto::FetchRequest& request);
@@ -49,6 +56,9 @@ class FetchSession {
   // The watch of the expanded request's partition at `index`. A partition whose watch was never
   // armed does not rest; any other watch must be armed before each read.
   PartitionWatch& watch(size_t index) { return *awake_[index]; }
+  Sent sent(size_t index) const { return awake_[index]->sent; }
+  // Keeps that partition from resting after this request, whatever the answer says.
+  void KeepAwake(size_t index) { awake_[index]->stays_awake = true; }
   WatchKey watch_key() const { return watcher_.watch_key(); }
   bool has_resting() const { return awake_.size() < entries_.size(); }
 
@@ -64,6 +74,7 @@ class FetchSession {
   bool is_at_tail() const { return is_at_tail_; }
   void set_at_tail(bool value) { is_at_tail_ = value; }
   bool uses_topic_ids() const { return uses_topic_ids_; }
+  int32_t follower_id() const { return follower_id_; }
   const std::string& principal() const { return principal_; }
   int64_t partition_count() const { return static_cast<int64_t>(entries_.size()); }
   // The memory of the partitions.
@@ -73,13 +84,14 @@ class FetchSession {
   // A partition as requests name it: either the topic's name is empty or its id is zero.
   using Key = std::tuple<absl::string_view, Uuid, int32_t>;
 
-  // The fields of a request's partition that reading needs, in a third of the memory.
+  // The fields of a request's partition that reading needs, in less than half the memory.
   struct Wanted {
     int32_t partition;
     int32_t current_leader_epoch;
     int64_t fetch_offset;
     int32_t last_fetched_epoch;
     int32_t partition_max_bytes;
+    int64_t log_start_offset;
   };
   struct Entry : PartitionWatch {
     using PartitionWatch::PartitionWatch;
@@ -91,10 +103,10 @@ class FetchSession {
     std::string topic;
     Uuid topic_id;
     Wanted wanted = {};
-    int64_t sent_high_watermark = -1;
-    int64_t sent_log_start_offset = -1;
+    Sent sent;
     uint64_t turn = 0;  // The reading order is that of ascending turns.
     bool is_awake = false;
+    bool stays_awake = false;
   };
   // Hashes and compares entries by their keys.
   struct ByKey {
@@ -117,6 +129,7 @@ class FetchSession {
   void List(size_t first, std::vector<proto::FetchRequest::Topic>& topics);
 
   const bool uses_topic_ids_;
+  const int32_t follower_id_;
   const std::string principal_;
   int32_t id_ = kNoFetchSession;
   bool is_at_tail_ = false;

@@ -27,7 +27,7 @@ FetchSessionCache::~FetchSessionCache() {
 
 ErrorCode FetchSessionCache::Begin(proto::FetchRequest& request, bool uses_topic_ids,
                                    std::unique_ptr<FetchSession>& session,
-                                   absl::string_view principal) {
+                                   absl::string_view principal, int32_t follower_id) {
   if (request.session_epoch == kNoSessionEpoch) {
     Close(request.session_id, principal);
     return ErrorCode::kNone;
@@ -37,10 +37,10 @@ ErrorCode FetchSessionCache::Begin(proto::FetchRequest& request, bool uses_topic
   if (request.session_epoch == kNewSessionEpoch) {
     Close(request.session_id, principal);
     if (!can_fit) return ErrorCode::kNone;
-    session = std::make_unique<FetchSession>(uses_topic_ids, principal);
+    session = std::make_unique<FetchSession>(uses_topic_ids, principal, follower_id);
   } else {
     if (!can_fit) Close(request.session_id, principal);
-    const ErrorCode error = Borrow(request, uses_topic_ids, session, principal);
+    const ErrorCode error = Borrow(request, uses_topic_ids, session, principal, follower_id);
     if (error != ErrorCode::kNone) return error;
   }
   session->Expand(request);
@@ -54,8 +54,9 @@ void FetchSessionCache::Finish(std::unique_ptr<FetchSession> session,
   std::vector<std::unique_ptr<FetchSession>> removed;
   MutexLock lock(mutex_);
   const int64_t now_ms = clock_.NowMs();
-  Slot* const slot =
-      session->id() == kNoFetchSession ? Admit(size, now_ms) : Readmit(session->id(), size);
+  Slot* const slot = session->id() == kNoFetchSession
+                         ? Admit(size, session->follower_id() >= 0, now_ms)
+                         : Readmit(session->id(), size);
   Uncount(session->id());
   removed.swap(removed_);
   response.session_id = slot == nullptr ? kNoFetchSession : slot->id;
@@ -84,7 +85,7 @@ void FetchSessionCache::Close(int32_t id, absl::string_view principal) {
 
 ErrorCode FetchSessionCache::Borrow(const proto::FetchRequest& request, bool uses_topic_ids,
                                     std::unique_ptr<FetchSession>& session,
-                                    absl::string_view principal) {
+                                    absl::string_view principal, int32_t follower_id) {
   MutexLock lock(mutex_);
   Slot* const slot = Find(request.session_id);
   if (slot == nullptr || slot->principal != principal) return ErrorCode::kFetchSessionIdNotFound;
@@ -92,6 +93,7 @@ ErrorCode FetchSessionCache::Borrow(const proto::FetchRequest& request, bool use
   if (slot->session == nullptr || slot->next_epoch != request.session_epoch) {
     return ErrorCode::kInvalidFetchSessionEpoch;
   }
+  if (slot->session->follower_id() != follower_id) return ErrorCode::kFetchSessionIdNotFound;
   if (slot->session->uses_topic_ids() != uses_topic_ids)
     return ErrorCode::kFetchSessionTopicIdError;
   slot->next_epoch = NextEpoch(slot->next_epoch);
@@ -100,10 +102,11 @@ ErrorCode FetchSessionCache::Borrow(const proto::FetchRequest& request, bool use
   return ErrorCode::kNone;
 }
 
-FetchSessionCache::Slot* FetchSessionCache::Admit(Size size, int64_t now_ms) {
+FetchSessionCache::Slot* FetchSessionCache::Admit(Size size, bool is_of_follower, int64_t now_ms) {
   if (size.bytes > max_bytes_) return nullptr;
-  while (std::ssize(slots_) >= max_sessions_ || total_.bytes + size.bytes > max_bytes_) {
-    Slot* const victim = ChooseVictim(size, now_ms);
+  while (std::ssize(slots_) >= max_sessions_ || !HasRoom(size.bytes, is_of_follower)) {
+    Slot* victim = ChooseVictim(size, now_ms);
+    if (victim == nullptr && is_of_follower) victim = FindConsumer();
     if (victim == nullptr) return nullptr;
     Remove(*victim);
     ++eviction_count_;
@@ -113,6 +116,7 @@ FetchSessionCache::Slot* FetchSessionCache::Admit(Size size, int64_t now_ms) {
     id = static_cast<int32_t>(random_.Below(INT32_MAX));
   Slot& slot = slots_[id];
   slot.id = id;
+  slot.is_of_follower = is_of_follower;
   slot.created_ms = now_ms;
   return &slot;
 }
@@ -121,7 +125,14 @@ FetchSessionCache::Slot* FetchSessionCache::Readmit(int32_t id, Size size) {
   Slot* const slot = Find(id);
   // The session may have been closed or evicted while it was borrowed.
   if (slot == nullptr || slot->session != nullptr) return nullptr;
-  const bool fits = total_.bytes - slot->size.bytes + size.bytes <= max_bytes_;
+  const int64_t added_bytes = size.bytes - slot->size.bytes;
+  while (slot->is_of_follower && size.bytes <= max_bytes_ && !HasRoom(added_bytes, true)) {
+    Slot* const victim = FindConsumer();
+    if (victim == nullptr) break;
+    Remove(*victim);
+    ++eviction_count_;
+  }
+  const bool fits = added_bytes <= 0 || HasRoom(added_bytes, slot->is_of_follower);
   if (fits && size.partitions > 0) return slot;
   if (!fits) ++eviction_count_;
   Remove(*slot);
@@ -136,6 +147,16 @@ FetchSessionCache::Slot* FetchSessionCache::ChooseVictim(Size size, int64_t now_
   return partitions < size.partitions ? Find(id) : nullptr;
 }
 
+FetchSessionCache::Slot* FetchSessionCache::FindConsumer() {
+  Slot* slot = by_use_.front();
+  while (slot != nullptr && slot->is_of_follower) slot = by_use_.Next(slot);
+  return slot;
+}
+
+bool FetchSessionCache::HasRoom(int64_t bytes, bool is_of_follower) const {
+  return total_.bytes - (is_of_follower ? ended_total_bytes_ : 0) + bytes <= max_bytes_;
+}
+
 FetchSessionCache::Slot* FetchSessionCache::Find(int32_t id) {
   const auto found = slots_.find(id);
   return found == slots_.end() ? nullptr : &found->second;
@@ -145,7 +166,7 @@ void FetchSessionCache::Touch(Slot& slot, int64_t now_ms) {
   slot.used_ms = now_ms;
   slot.Unlink();
   by_use_.PushBack(&slot);
-  if (now_ms - slot.created_ms > kEvictionAgeMs)
+  if (!slot.is_of_follower && now_ms - slot.created_ms > kEvictionAgeMs)
     old_by_size_.insert({slot.size.partitions, slot.id});
 }
 
@@ -160,6 +181,7 @@ void FetchSessionCache::Remove(Slot& slot) {
   old_by_size_.erase({slot.size.partitions, slot.id});
   if (slot.session == nullptr) {
     ended_bytes_[slot.id] = slot.size.bytes;
+    ended_total_bytes_ += slot.size.bytes;
     Resize(slot, {.bytes = slot.size.bytes});
   } else {
     removed_.push_back(std::move(slot.session));
@@ -170,7 +192,10 @@ void FetchSessionCache::Remove(Slot& slot) {
 }
 
 void FetchSessionCache::Uncount(int32_t id) {
-  if (const auto node = ended_bytes_.extract(id)) total_.bytes -= node.mapped();
+  const auto node = ended_bytes_.extract(id);
+  if (node.empty()) return;
+  total_.bytes -= node.mapped();
+  ended_total_bytes_ -= node.mapped();
 }
 
 void FetchSessionCache::Collect(MetricSink& sink) {

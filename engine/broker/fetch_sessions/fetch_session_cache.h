@@ -3,7 +3,8 @@
 //
 // A full cache evicts by Kafka's rules for consumers: first a session that has been idle for over
 // two minutes, else the smallest session that is over two minutes old and has fewer partitions than
-// the newcomer. A client that gets no session continues with full fetches.
+// the newcomer. A follower's session may also evict any consumer's, and gives way only when it is
+// idle. A client that gets no session continues with full fetches.
 //
 // Threads: any. A fetch without a session takes no lock.
 // Owns: the sessions that no request has borrowed.  Borrows: the clock.
@@ -47,10 +48,10 @@ class FetchSessionCache final : public MetricCollector {
 
   // Acts on the session id and epoch of `request`, which afterwards names every partition to read.
   // Sets `session` if the fetch has one. An error is the whole response's. A session exists
-  // only for the principal that began the session.
+  // only for the principal and the follower (-1: a consumer) that began the session.
   ErrorCode Begin(proto::FetchRequest& request, bool uses_topic_ids,
-                  std::unique_ptr<FetchSession>& session, absl::string_view principal = "")
-      ABSL_LOCKS_EXCLUDED(mutex_);
+                  std::unique_ptr<FetchSession>& session, absl::string_view principal = "",
+                  int32_t follower_id = -1) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Takes the session of Begin back, trims `response` and sets its session id. The id is 0 if the
   // session has ended or found no room. Precondition: `response` does not point into the session.
@@ -70,6 +71,7 @@ class FetchSessionCache final : public MetricCollector {
   struct Slot : IntrusiveListNode<> {
     int32_t id = 0;
     int32_t next_epoch = 1;
+    bool is_of_follower = false;
     int64_t created_ms = 0;
     int64_t used_ms = 0;
     Size size;
@@ -79,13 +81,17 @@ class FetchSessionCache final : public MetricCollector {
 
   void Close(int32_t id, absl::string_view principal) ABSL_LOCKS_EXCLUDED(mutex_);
   ErrorCode Borrow(const proto::FetchRequest& request, bool uses_topic_ids,
-                   std::unique_ptr<FetchSession>& session, absl::string_view principal)
-      ABSL_LOCKS_EXCLUDED(mutex_);
+                   std::unique_ptr<FetchSession>& session, absl::string_view principal,
+                   int32_t follower_id) ABSL_LOCKS_EXCLUDED(mutex_);
   // These two return the slot for a session of `size`, or null if the session is not kept.
-  Slot* Admit(Size size, int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Slot* Admit(Size size, bool is_of_follower, int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Slot* Readmit(int32_t id, Size size) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Null when no session has to give way to a newcomer of `size`.
   Slot* ChooseVictim(Size size, int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // The longest idle session of a consumer; null when there is none.
+  Slot* FindConsumer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // A follower need not wait for the memory of ended sessions, which their requests still hold.
+  bool HasRoom(int64_t bytes, bool is_of_follower) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Slot* Find(int32_t id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Touch(Slot& slot, int64_t now_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Resize(Slot& slot, Size size) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -101,11 +107,13 @@ class FetchSessionCache final : public MetricCollector {
   Random random_ ABSL_GUARDED_BY(mutex_);
   absl::node_hash_map<int32_t, Slot> slots_ ABSL_GUARDED_BY(mutex_);
   IntrusiveList<Slot> by_use_ ABSL_GUARDED_BY(mutex_);  // the longest idle first
-  // Partition count and id of each session that was older than kEvictionAgeMs at its last use.
+  // Partition count and id of each consumer's session that was older than kEvictionAgeMs at its
+  // last use.
   std::set<std::pair<int64_t, int32_t>> old_by_size_ ABSL_GUARDED_BY(mutex_);
   Size total_ ABSL_GUARDED_BY(mutex_);
   // The bytes of each session that has ended while a request holds it. They are part of total_.
   absl::flat_hash_map<int32_t, int64_t> ended_bytes_ ABSL_GUARDED_BY(mutex_);
+  int64_t ended_total_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   // Taken by the caller of Remove, and destroyed outside the lock, which processors take too.
   std::vector<std::unique_ptr<FetchSession>> removed_ ABSL_GUARDED_BY(mutex_);
   int64_t eviction_count_ ABSL_GUARDED_BY(mutex_) = 0;

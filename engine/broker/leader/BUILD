@@ -35,7 +35,7 @@ gyre_cc_library(
         "//engine/broker/partitions:replica_state",
         "//engine/concurrent:mutex",
         "//engine/metrics:exposition",
-        "//proto:alter_partition",
+        "//proto:controller_api",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
@@ -59,5 +59,17 @@ gyre_cc_library(
         "//engine/storage/directory:topic_partition",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "nearest_replica",
+    srcs = ["nearest_replica.cc"],
+    hdrs = ["nearest_replica.h"],
+    deps = [
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/partitions:replica_state",
+        "//engine/storage/log:offset",
+        "//tools/third_party:absl",
     ],
 )

@@ -386,6 +386,7 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
   for (const LogRef& log : logs_->All()) {
     const TopicPartition& topic_partition = log->topic_partition();
     if (log->has_listener()) continue;  // A partition has claimed the log.
+    if (topic_partition.topic == kMetadataTopicName) continue;
     if (log->is_missing()) {
       // A missing log is no loss when its topic was removed or moved to another broker.
       if (HasReplica(image, topic_partition, config_.node_id)) continue;

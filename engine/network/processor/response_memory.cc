@@ -1,6 +1,7 @@
 #include "engine/network/processor/response_memory.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <utility>
 #include <vector>
@@ -20,6 +21,22 @@ constexpr int64_t kStallCheckNs = 100'000'000;
 constexpr int64_t kShedCheckNs = 20'000'000;
 // Handshakes and logins keep a quarter of the budget, so that slow readers cannot lock clients out.
 constexpr int64_t kLoginsPart = 4;
+
+constexpr int64_t kPeersPart = 2;
+
+bool IsPeer(const ConnectionSlot& slot) {
+  return slot.session.is_peer.load(std::memory_order_relaxed);
+}
+
+// Takes peers out of the candidates for closing, as long as the peers fit into their part.
+void SparePeers(int64_t capacity_bytes, std::vector<ReaderHolder>& holders) {
+  int64_t room_bytes = capacity_bytes / kPeersPart;
+  std::erase_if(holders, [&room_bytes](const ReaderHolder& holder) {
+    if (!IsPeer(*holder.slot) || holder.held_bytes() > room_bytes) return false;
+    room_bytes -= holder.held_bytes();
+    return true;
+  });
+}
 
 }  // namespace
 
@@ -43,7 +60,7 @@ bool ResponseMemory::TryAdmit(ConnectionSlot& slot) {
       std::exchange(served_waiter_, nullptr) == &slot || large_waiters_.empty();
   const bool must_wait =
       slot.large_responses ? !is_its_turn || budget_.IsExhausted() : budget_.IsOverdrawn();
-  if (!must_wait) return true;
+  if (!must_wait || IsPeer(slot)) return true;
   metrics_.memory_waits.Increment();
   shortage_.Note();
   if (!has_waiters()) stall_check_ns_ = turn_.now_ns + kStallCheckNs;
@@ -158,6 +175,7 @@ void ResponseMemory::MaybeCloseStalledReader(ConnectionSlot& slot) {
                               slot.sending == ConnectionSlot::SendOperation::kZeroCopy ||
                               slot.sending == ConnectionSlot::SendOperation::kWritable;
   if (slot.connection.shutdown_done() || !waits_for_peer || slot.held_answer_bytes == 0 ||
+      IsPeer(slot) ||
       slot.send_pace.BehindNs(turn_.now_ns) < options_.response_stall_ms * 1'000'000) {
     return;
   }
@@ -204,6 +222,7 @@ void ResponseMemory::CloseForExcess(bool has_pushes) {
     reader_holders_.push_back({&slot, slot.held_answer_bytes, slot.counted_ahead_bytes,
                                slot.send_pace.BehindNs(turn_.now_ns)});
   });
+  SparePeers(budget_.capacity_bytes(), reader_holders_);
   const auto spare_sharing = [&](std::vector<ReaderHolder>* holders) -> int64_t {
     if (!has_pushes) return 0;
     return SpareSharingReaders(excess_bytes, options_.response_stall_ms * 1'000'000, holders);

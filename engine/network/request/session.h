@@ -56,6 +56,10 @@ struct Session {
     }
   };
   Flag gone;
+  // Raised by a handler that knows the other end as a server on which clients' requests wait. Such
+  // connections do not wait for the memory of answers, and are not closed as slow readers while
+  // they hold at most half of that memory together.
+  Flag is_peer;
 
   // The processor's own.
   ClientId client_id;  // of the last request that was answered

@@ -54,6 +54,11 @@ ProducersOfPartition CheckProducersTopic(const Rights& rights, const MetadataIma
           .error_message = absl::string_view("The topic does not exist.")};
 }
 
+// In a cluster every replica answers, so that an operator can compare them.
+ErrorCode CheckHasProducers(const ReplicaManager& replicas, const Partition& partition) {
+  return replicas.is_standalone() ? partition.CheckLeader() : partition.CheckUsable();
+}
+
 }  // namespace
 
 void HandleDescribeProducers(const BrokerServices& services, RequestContext context) {
@@ -73,8 +78,8 @@ void HandleDescribeProducers(const BrokerServices& services, RequestContext cont
       out.partition_index = index;
       if (out.error_code != ErrorCode::kNone) continue;
       const PartitionRef partition = services.replicas.Find(asked.name, index);
-      out.error_code =
-          partition ? partition->CheckLeader() : services.replicas.WhyMissing(asked.name, index);
+      out.error_code = partition ? CheckHasProducers(services.replicas, *partition)
+                                 : services.replicas.WhyMissing(asked.name, index);
       if (out.error_code != ErrorCode::kNone) continue;
       if (described.insert(partition.get()).second) {
         out.active_producers = ActiveProducersOf(partition->log());

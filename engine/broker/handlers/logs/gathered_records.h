@@ -69,9 +69,11 @@ class GatheredRecordsWait final : public DelayedOperation {
         if (!partition) continue;
         const Offset end_offset(partition->log().answered_early_offset());
         if (partition->high_watermark() >= end_offset) continue;
+        partition->log().OnReaderAtEnd();
+        // With followers, acks=1 promises no visibility, and a follower may be the one that asks.
+        if (partition->has_followers()) continue;
         keys.push_back(partition->watch_key());
         ends_.push_back({partition, end_offset});
-        partition->log().OnReaderAtEnd();
       }
     }
     return keys;

@@ -18,6 +18,12 @@ using ResponsePartition = proto::ListOffsetsResponse::Partition;
 
 constexpr int8_t kListsCommitted = 1;  // the isolation level
 
+constexpr int32_t kDebuggingReplica = -2;  // may ask a follower
+constexpr int16_t kFirstVersionWithOffsetNotAvailable = 5;
+
+// The end of the records that a request may learn of.
+enum class ListedEnd : uint8_t { kLastStableOffset, kHighWatermark, kLogEnd };
+
 constexpr int64_t kLatest = -1;
 constexpr int64_t kEarliest = -2;
 constexpr int64_t kMaxTimestamp = -3;
@@ -33,10 +39,22 @@ int64_t LowestTimestamp(int16_t version) {
   return version == 7 ? kMaxTimestamp : kEarliest;
 }
 
-TimestampResult Resolve(const Partition& partition, int64_t timestamp, bool is_committed_only) {
+ListedEnd ListedEndOf(const proto::ListOffsetsRequest& request, bool is_standalone) {
+  const bool is_replica = request.replica_id >= 0 || request.replica_id == kDebuggingReplica;
+  if (is_replica && !is_standalone) return ListedEnd::kLogEnd;
+  return request.isolation_level == kListsCommitted ? ListedEnd::kLastStableOffset
+                                                    : ListedEnd::kHighWatermark;
+}
+
+int64_t LoadListedEnd(const Partition& partition, ListedEnd end) {
+  if (end == ListedEnd::kLogEnd) return partition.log().log_end_offset();
+  return (end == ListedEnd::kLastStableOffset ? partition.last_stable_offset()
+                                              : partition.high_watermark())
+      .value();
+}
+
+TimestampResult Resolve(const Partition& partition, int64_t timestamp, int64_t end) {
   const PartitionLog& log = partition.log();
-  const int64_t end =
-      (is_committed_only ? partition.last_stable_offset() : partition.high_watermark()).value();
   switch (timestamp) {
     case kLatest:
       return {.offset = end, .leader_epoch = partition.leader_epoch()};
@@ -55,11 +73,26 @@ TimestampResult Resolve(const Partition& partition, int64_t timestamp, bool is_c
   }
 }
 
-void Find(const Partition& partition, const RequestPartition& asked, bool is_committed_only,
-          ResponsePartition& out) {
-  out.error_code = partition.CheckLeader(asked.current_leader_epoch);
+// Whether a higher end might give another result.
+bool DependsOnEnd(int64_t timestamp, const TimestampResult& found) {
+  if (found.error != ErrorCode::kNone) return false;
+  return timestamp == kLatest || timestamp == kMaxTimestamp || (timestamp >= 0 && found.offset < 0);
+}
+
+void Find(const Partition& partition, const RequestPartition& asked, ListedEnd end, bool may_follow,
+          int16_t version, ResponsePartition& out) {
+  out.error_code = may_follow ? partition.CheckReplica(asked.current_leader_epoch)
+                              : partition.CheckLeader(asked.current_leader_epoch);
   if (out.error_code != ErrorCode::kNone) return;
-  const TimestampResult found = Resolve(partition, asked.timestamp, is_committed_only);
+  const bool is_behind = end != ListedEnd::kLogEnd && partition.is_watermark_behind();
+  const TimestampResult found = Resolve(partition, asked.timestamp, LoadListedEnd(partition, end));
+  // The former leader may have told a later offset (KIP-207).
+  if (is_behind && DependsOnEnd(asked.timestamp, found)) {
+    out.error_code = version >= kFirstVersionWithOffsetNotAvailable
+                         ? ErrorCode::kOffsetNotAvailable
+                         : ErrorCode::kLeaderNotAvailable;
+    return;
+  }
   out.error_code = found.error;
   out.offset = found.offset;
   out.timestamp = found.timestamp;
@@ -81,6 +114,8 @@ std::map<absl::string_view, std::map<int32_t, int>> Occurrences(
 void Answer(const BrokerServices& services, RequestContext context,
             const proto::ListOffsetsRequest& request) {
   const Rights rights(services, context);
+  const ListedEnd end = ListedEndOf(request, services.replicas.is_standalone());
+  const bool may_follow = end == ListedEnd::kLogEnd && request.replica_id == kDebuggingReplica;
   auto occurrences = Occurrences(request);
   proto::ListOffsetsResponse response;
   response.topics.reserve(request.topics.size());
@@ -110,7 +145,7 @@ void Answer(const BrokerServices& services, RequestContext context,
       }
       const PartitionRef partition = services.replicas.Find(topic.name, asked.partition_index);
       if (partition) {
-        Find(*partition, asked, request.isolation_level == kListsCommitted, out);
+        Find(*partition, asked, end, may_follow, context.version(), out);
       } else {
         out.error_code = services.replicas.WhyMissing(topic.name, asked.partition_index);
       }

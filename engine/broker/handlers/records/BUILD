@@ -13,13 +13,17 @@ gyre_cc_library(
     hdrs = ["fetch.h"],
     deps = [
         ":fetch_operation",
+        ":follower_fetch",
         "//engine/base:ref_ptr",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
         "//engine/broker/fetch_sessions:fetch_session",
         "//engine/broker/fetch_sessions:fetch_session_cache",
         "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/partitions:replica_manager",
         "//engine/broker/quotas:quota_ticket",
+        "//engine/broker/security/acl",
         "//engine/broker/security/acl:authorizer",
         "//proto:fetch",
     ],
@@ -27,9 +31,14 @@ gyre_cc_library(
 
 gyre_cc_library(
     name = "fetch_operation",
-    srcs = ["fetch_operation.cc"],
+    srcs = [
+        "fetch_operation.cc",
+        "fetch_operation_follower.cc",
+    ],
     hdrs = ["fetch_operation.h"],
     deps = [
+        ":follower_fetch",
+        ":leader_hints",
         "//engine/base:uuid",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
@@ -37,7 +46,8 @@ gyre_cc_library(
         "//engine/broker/config:broker_config",
         "//engine/broker/fetch_sessions:fetch_session",
         "//engine/broker/fetch_sessions:fetch_session_cache",
-        "//engine/broker/metadata:listener_brokers",
+        "//engine/broker/leader:nearest_replica",
+        "//engine/broker/leader:replication_throttle",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/partitions:partition",
@@ -45,6 +55,7 @@ gyre_cc_library(
         "//engine/broker/partitions:replica_manager",
         "//engine/broker/security/acl",
         "//engine/concurrent:blocking",
+        "//engine/concurrent:notify_batch",
         "//engine/fs:file_slice",
         "//engine/memory:buffer",
         "//engine/network/request:network_send",
@@ -82,6 +93,7 @@ gyre_cc_library(
     srcs = ["produce_operation.cc"],
     hdrs = ["produce_operation.h"],
     deps = [
+        ":leader_hints",
         ":transactional_appends",
         "//engine/base:ref_ptr",
         "//engine/base:uuid",
@@ -96,6 +108,7 @@ gyre_cc_library(
         "//engine/broker/partitions:partition",
         "//engine/broker/partitions:replica_manager",
         "//engine/broker/security/acl",
+        "//engine/concurrent:notify_batch",
         "//engine/purgatory:delayed_operation_purgatory",
         "//engine/storage/log:append_request",
         "//proto:produce",
@@ -175,5 +188,42 @@ gyre_cc_library(
         "//proto/wire:error_code",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "follower_fetch",
+    srcs = ["follower_fetch.cc"],
+    hdrs = ["follower_fetch.h"],
+    deps = [
+        "//engine/base:clock",
+        "//engine/base:log_every",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/leader:replication_throttle",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/partitions:follower_counts",
+        "//engine/broker/partitions:partition",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/broker/partitions:replica_state",
+        "//engine/storage/log:offset",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "leader_hints",
+    srcs = ["leader_hints.cc"],
+    hdrs = ["leader_hints.h"],
+    deps = [
+        "//engine/base:uuid",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/metadata:listener_brokers",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/partitions:partition",
+        "//engine/broker/partitions:replica_manager",
+        "//tools/third_party:absl",
     ],
 )

@@ -1,14 +1,22 @@
 #include "engine/broker/handlers/records/fetch.h"
 
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "engine/base/ref_ptr.h"
+#include "engine/broker/api/rights.h"
 #include "engine/broker/fetch_sessions/fetch_session.h"
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
 #include "engine/broker/handlers/records/fetch_operation.h"
+#include "engine/broker/handlers/records/follower_fetch.h"
 #include "engine/broker/metadata/metadata_cache.h"
+#include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/quotas/quota_ticket.h"
+#include "engine/broker/security/acl/acl.h"
 #include "engine/broker/security/acl/authorizer.h"
 #include "proto/fetch.h"
 
@@ -16,35 +24,61 @@ namespace gyre {
 
 namespace {
 
-// Fills in the missing names of known topic ids. The names point into the returned image.
-std::shared_ptr<const MetadataImage> ResolveTopicIds(const MetadataCache& metadata,
-                                                     proto::FetchRequest& request) {
-  std::shared_ptr<const MetadataImage> image;
+// Names about 7,000 partitions.
+constexpr size_t kMaxUndeferredFollowerBytes = size_t{256} << 10;
+
+// Fills in the missing names of known topic ids. The names point into `image`, which may be null
+// at first.
+void ResolveTopicIds(const MetadataCache& metadata, proto::FetchRequest& request,
+                     std::shared_ptr<const MetadataImage>& image) {
   for (proto::FetchRequest::Topic& topic : request.topics) {
     if (!topic.topic.empty()) continue;
     if (image == nullptr) image = metadata.Current();
     if (const auto found = image->FindTopic(topic.topic_id)) topic.topic = found->name;
   }
-  return image;
+}
+
+// -1 unless the request comes from a broker of the cluster that has the right to replicate.
+int32_t FollowerIdOf(const BrokerServices& services, const RequestContext& context,
+                     const proto::FetchRequest& request) {
+  const int32_t id = FetchOperation::ReplicaIdOf(request, context.version());
+  if (id < 0 || services.replicas.is_standalone()) return -1;
+  const Rights rights(services, context);
+  return rights.WouldAllow(AclOperation::kClusterAction, kClusterResource) ? id : -1;
 }
 
 }  // namespace
 
 void HandleFetch(const BrokerServices& services, RequestContext context) {
   proto::FetchRequest request;
+  // The requests that hold the memory for items may be waiting for this follower.
+  if (context.session().is_peer.load(std::memory_order_relaxed) &&
+      context.request()->frame().size() <= kMaxUndeferredFollowerBytes) {
+    context.set_item_memory(nullptr);
+  }
   if (!context.Decode(request)) return;
+  const int32_t follower_id = FollowerIdOf(services, context, request);
+  std::shared_ptr<const MetadataImage> image;
+  std::optional<FollowerFetch> follower;
+  if (follower_id >= 0) {
+    image = services.metadata.Current();
+    const FollowerFetch& made =
+        follower.emplace(services, *image, follower_id, request.replica_state.replica_epoch);
+    context.session().is_peer.store(made.is_registered(), std::memory_order_relaxed);
+    context.ExemptFromQuotas();
+  }
   if (context.quota()) request.max_bytes = context.quota()->LimitFetchBytes(request.max_bytes);
   const bool uses_topic_ids = context.version() >= FetchOperation::kFirstVersionWithTopicIds;
   std::unique_ptr<FetchSession> session;
-  const ErrorCode error = services.fetch_sessions->Begin(request, uses_topic_ids, session,
-                                                         context.session().principal());
+  const ErrorCode error = services.fetch_sessions->Begin(
+      request, uses_topic_ids, session, context.session().principal(), follower_id);
   if (error != ErrorCode::kNone) return context.Reply(proto::FetchResponse{.error_code = error});
   if (session != nullptr && services.authorizer != nullptr) {
     session->ExpandAfterAclChange(services.authorizer->acls_version(), request.topics);
   }
-  const auto owner_of_names =
-      uses_topic_ids ? ResolveTopicIds(services.metadata, request) : nullptr;
-  MakeRef<FetchOperation>(services, std::move(context), request, std::move(session))->Start();
+  if (uses_topic_ids) ResolveTopicIds(services.metadata, request, image);
+  MakeRef<FetchOperation>(services, std::move(context), request, std::move(session), follower)
+      ->Start();
 }
 
 }  // namespace gyre

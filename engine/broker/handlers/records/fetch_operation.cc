@@ -12,6 +12,7 @@
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
 #include "engine/concurrent/blocking.h"
+#include "engine/concurrent/notify_batch.h"
 #include "engine/network/request/network_send.h"
 #include "glog/logging.h"
 
@@ -21,8 +22,8 @@ namespace {
 
 constexpr int8_t kReadCommitted = 1;
 constexpr int16_t kFirstVersionWithStorageError = 6;
+constexpr int16_t kFirstVersionWithRack = 11;
 constexpr int16_t kFirstVersionWithLeaderHints = 16;
-constexpr int32_t kNoReplica = -1;
 // Reading more would hold up the processor's other connections for too long.
 constexpr size_t kMaxInlinePartitionCount = 512;
 
@@ -39,22 +40,28 @@ void TellAborted(const std::vector<AbortedTransaction>& transactions,
 
 FetchOperation::FetchOperation(const BrokerServices& services, RequestContext context,
                                const proto::FetchRequest& request,
-                               std::unique_ptr<FetchSession> session)
+                               std::unique_ptr<FetchSession> session,
+                               const std::optional<FollowerFetch>& follower)
     : DelayedOperation(std::max<int32_t>(request.max_wait_ms, 0)),
       services_(services),
       context_(std::move(context)),
       session_(std::move(session)),
-      replica_id_(context_.version() < kFirstVersionWithReplicaState
-                      ? request.replica_id
-                      : request.replica_state.replica_id),
-      read_committed_(request.isolation_level == kReadCommitted),
+      replica_id_(ReplicaIdOf(request, context_.version())),
+      follower_(follower),
+      has_rack_(!request.rack_id.empty()),
+      read_committed_(request.isolation_level == kReadCommitted && !follower.has_value()),
       max_wait_ms_(request.max_wait_ms),
       max_bytes_(std::clamp(request.max_bytes, 0, services.config.fetch_max_bytes)),
       min_bytes_(std::min<int64_t>(request.min_bytes, max_bytes_)) {
-  AddPartitions(request.topics);
+  if (services.config.cluster.replication.fetch_from_rack && replica_id_ < 0 && has_rack_) {
+    nearest_ =
+        NearestReplica(*services.metadata.Current(), services.config.node_id, request.rack_id);
+  }
+  AddPartitions(request.topics, /*were_resting=*/false);
 }
 
-void FetchOperation::AddPartitions(const std::vector<proto::FetchRequest::Topic>& topics) {
+void FetchOperation::AddPartitions(const std::vector<proto::FetchRequest::Topic>& topics,
+                                   bool were_resting) {
   if (topics_.empty()) topics_.reserve(topics.size());
   for (const proto::FetchRequest::Topic& from : topics) {
     TopicState& topic = topics_.emplace_back();
@@ -69,7 +76,12 @@ void FetchOperation::AddPartitions(const std::vector<proto::FetchRequest::Topic>
       state.last_fetched_epoch = from.partitions[p].last_fetched_epoch;
       state.fetch_offset = from.partitions[p].fetch_offset;
       state.max_bytes = std::max(from.partitions[p].partition_max_bytes, 0);
-      if (session_ != nullptr) state.watch = &session_->watch(partition_count_);
+      state.follower_log_start = from.partitions[p].log_start_offset;
+      state.is_reported = were_resting;
+      if (session_ != nullptr) {
+        state.watch = &session_->watch(partition_count_);
+        state.known = session_->sent(partition_count_);
+      }
       if (is_allowed) {
         FindPartition(topic, state);
       } else {
@@ -133,7 +145,9 @@ std::vector<WatchKey> FetchOperation::WatchKeys() const {
   keys.reserve(found_count_);
   for (const TopicState& topic : topics_) {
     for (const PartitionState& state : topic.partitions) {
-      if (state.partition) keys.push_back(state.partition->watch_key());
+      if (!state.partition) continue;
+      keys.push_back(follower_.has_value() ? state.partition->follower_watch_key()
+                                           : state.partition->watch_key());
     }
   }
   return keys;
@@ -142,6 +156,14 @@ std::vector<WatchKey> FetchOperation::WatchKeys() const {
 bool FetchOperation::MustAnswer() const { return must_tell_ || ready_bytes_ >= min_bytes_; }
 
 void FetchOperation::ReadAll() {
+  if (!follower_.has_value()) return ReadEach();
+  // The follower's offsets may commit the records of many waiting requests.
+  const NotifyBatch batch;
+  throttle_left_bytes_ = -1;
+  ReadEach();
+}
+
+void FetchOperation::ReadEach() {
   needs_read_ = !MayBlock() && partition_count_ > kMaxInlinePartitionCount;
   is_at_tail_ = true;
   read_bytes_ = 0;
@@ -157,90 +179,135 @@ void FetchOperation::ReadAll() {
       Read(state, std::max<int64_t>(max_bytes, 0), first_data);
       read_bytes_ += state.slice.size_bytes;
       ready_bytes_ += state.ready_bytes;
-      must_tell_ |= state.is_urgent_error() || state.has_diverged || state.cannot_grow;
+      must_tell_ |= state.must_tell || HasUrgentError(state);
       is_at_tail_ &=
-          state.error == ErrorCode::kNone && Offset(state.next_offset) >= VisibleEndOf(state);
+          state.error == ErrorCode::kNone && Offset(state.next_offset) >= state.visible_end;
     }
   }
 }
 
+bool FetchOperation::HasUrgentError(const PartitionState& state) const {
+  // As in Kafka, a partition that is unknown when the request arrives is not urgent: a consumer of
+  // a deleted topic would otherwise ask again thousands of times a second.
+  if (state.error == ErrorCode::kNone || state.is_unknown()) return false;
+  // The follower has heard of an election before this broker. An answer would make the follower
+  // pause for a second, whereas the metadata is about to arrive.
+  return !follower_.has_value() || state.error != ErrorCode::kUnknownLeaderEpoch;
+}
+
 void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one_batch) {
-  state.error = ErrorCode::kNone;
-  state.high_watermark = state.last_stable_offset = Offset(-1);
-  state.log_start_offset = -1;
-  state.has_diverged = false;
+  state.has_diverged = state.must_tell = state.may_rest = false;
+  state.preferred_replica = NearestReplica::kNone;
   state.slice = FileSlice();
   state.ready_bytes = 0;
-  state.cannot_grow = false;
   if (!state.partition) {
     state.error = state.why_missing;
-    return;
+  } else if (follower_.has_value()) {
+    ReadForFollower(*follower_, state, max_bytes, min_one_batch);
+  } else {
+    ReadForConsumer(state, max_bytes, min_one_batch);
   }
+  if (state.error == ErrorCode::kNone) return;
+  state.high_watermark = state.last_stable_offset = state.visible_end = Offset(-1);
+  state.log_start_offset = -1;
+}
+
+ErrorCode FetchOperation::CheckRole(const PartitionState& state) const {
+  // In Fetch alone, Kafka takes every negative epoch for none.
+  const int32_t epoch = std::max(state.current_leader_epoch, -1);
+  // A consumer without a rack and without an epoch has not chosen a follower, but missed an
+  // election.
+  const bool may_follow = (has_rack_ || epoch >= 0) && replica_id_ < 0 &&
+                          context_.version() >= kFirstVersionWithRack &&
+                          !services_.replicas.is_standalone();
+  return may_follow ? state.partition->CheckReplica(epoch) : state.partition->CheckLeader(epoch);
+}
+
+void FetchOperation::LoadOffsets(PartitionState& state) {
+  // In this order the last stable offset never passes the high watermark.
+  state.last_stable_offset = state.partition->last_stable_offset();
+  state.high_watermark = state.partition->high_watermark();
+  state.log_start_offset = state.partition->log().log_start_offset();
+}
+
+bool FetchOperation::CheckLastFetchedEpoch(PartitionState& state) {
+  if (state.last_fetched_epoch < 0) return true;
+  const EpochEndOffset end = state.partition->log().EndOffsetForEpoch(state.last_fetched_epoch);
+  if (end.end_offset < 0) {
+    state.error = ErrorCode::kOffsetOutOfRange;
+    return false;
+  }
+  if (end.leader_epoch >= state.last_fetched_epoch && end.end_offset >= state.fetch_offset) {
+    return true;
+  }
+  state.has_diverged = state.must_tell = true;
+  state.diverging = end;
+  return false;
+}
+
+void FetchOperation::ReadForConsumer(PartitionState& state, int64_t max_bytes, bool min_one_batch) {
   const Partition& partition = *state.partition;
   if (state.watch != nullptr) state.watch->Arm(partition.watches());
-  state.error = state.CheckLeader();
+  state.error = CheckRole(state);
   if (state.error != ErrorCode::kNone) return;
-  // No follower is among the replicas. A follower that knows the leader's epoch has newer metadata
+  // A single node has no followers. A follower that knows the leader's epoch has newer metadata
   // than this broker.
   if (replica_id_ >= 0) {
     state.error = state.current_leader_epoch >= 0 ? ErrorCode::kUnknownLeaderEpoch
                                                   : ErrorCode::kNotLeaderOrFollower;
     return;
   }
-  const PartitionLog& log = partition.log();
   // The bounds are loaded first; a batch that is committed during the read goes to the next fetch.
-  // In this order the last stable offset never passes the high watermark.
-  const Offset last_stable_offset = partition.last_stable_offset();
-  const Offset high_watermark = partition.high_watermark();
-  if (state.last_fetched_epoch >= 0) {
-    const EpochEndOffset end = log.EndOffsetForEpoch(state.last_fetched_epoch);
-    if (end.end_offset < 0) {
-      state.error = ErrorCode::kOffsetOutOfRange;
-      return;
-    }
-    if (end.leader_epoch < state.last_fetched_epoch || end.end_offset < state.fetch_offset) {
-      state.has_diverged = true;
-      state.diverging = end;
-      state.high_watermark = high_watermark;
-      state.last_stable_offset = last_stable_offset;
-      state.log_start_offset = log.log_start_offset();
-      return;
-    }
+  LoadOffsets(state);
+  state.visible_end = read_committed_ ? state.last_stable_offset : state.high_watermark;
+  if (!CheckLastFetchedEpoch(state)) return;
+  if (nearest_.has_candidates()) {
+    partition.Inspect([&](const ReplicaState& replicas) {
+      state.preferred_replica = nearest_.Choose(replicas, Offset(state.fetch_offset));
+    });
+    state.must_tell = state.preferred_replica != NearestReplica::kNone;
+    if (state.must_tell) return;
   }
-  std::optional<ReadResult> read =
-      read_committed_
-          ? TryReadCommitted(state, max_bytes, last_stable_offset, min_one_batch)
-          : log.TryRead(state.fetch_offset, max_bytes, high_watermark.value(), min_one_batch);
+  PartitionLog& log = partition.log();
+  TakeRead(state,
+           read_committed_ ? TryReadCommitted(state, max_bytes, min_one_batch)
+                           : log.TryRead(state.fetch_offset, max_bytes, state.visible_end.value(),
+                                         min_one_batch),
+           max_bytes);
+  if (!needs_read_ && state.error == ErrorCode::kNone &&
+      Offset(state.next_offset) >= state.high_watermark) {
+    log.OnReaderAtEnd();
+  }
+}
+
+void FetchOperation::TakeRead(PartitionState& state, std::optional<ReadResult> read,
+                              int64_t max_bytes) {
   needs_read_ = !read.has_value();
   if (!read.has_value()) return;
   ReadResult& result = *read;
   state.error = result.error;
   if (state.error != ErrorCode::kNone) return;
-  state.high_watermark = high_watermark;
-  state.last_stable_offset = last_stable_offset;
   state.log_start_offset = result.log_start_offset;
   state.slice = std::move(result.slice);
   state.recent = result.recent;
   state.next_offset = result.next_offset;
   state.ready_bytes = state.slice.size_bytes;
-  if (Offset(result.next_offset) >= high_watermark) return partition.log().OnReaderAtEnd();
-  if (Offset(result.next_offset) >= VisibleEndOf(state)) return;
+  if (Offset(result.next_offset) >= state.visible_end) return;
   // The log holds more than the slice. A slice has only whole batches and rarely meets its limit
   // exactly, so it counts as full: a client whose limit is not above its min_bytes must not wait
   // for the difference.
   state.ready_bytes = std::max(state.ready_bytes, max_bytes);
-  state.cannot_grow = result.reached_segment_end;
+  state.must_tell |= result.reached_segment_end;  // Waiting cannot lengthen the slice.
 }
 
 std::optional<ReadResult> FetchOperation::TryReadCommitted(PartitionState& state, int64_t max_bytes,
-                                                           Offset last_stable_offset,
                                                            bool min_one_batch) {
   const PartitionLog& log = state.partition->log();
   const AbortedTransactions& aborted = log.aborted_transactions();
   while (true) {
     const uint64_t removal_count = aborted.removal_count();
     std::optional<ReadResult> read =
-        log.TryRead(state.fetch_offset, max_bytes, last_stable_offset.value(), min_one_batch);
+        log.TryRead(state.fetch_offset, max_bytes, state.visible_end.value(), min_one_batch);
     state.aborted.clear();
     if (!read.has_value() || read->slice.size_bytes == 0) return read;
     if (!aborted.empty())
@@ -251,13 +318,14 @@ std::optional<ReadResult> FetchOperation::TryReadCommitted(PartitionState& state
 }
 
 bool FetchOperation::HasNewData() const {
+  if (follower_.has_value()) return true;  // Its keys are checked for its own news only.
   for (const TopicState& topic : topics_) {
     for (const PartitionState& state : topic.partitions) {
       if (!state.partition) continue;
-      if (state.CheckLeader() != ErrorCode::kNone) return true;
+      if (CheckRole(state) != ErrorCode::kNone) return true;
       const Offset visible_end = read_committed_ ? state.partition->last_stable_offset()
                                                  : state.partition->high_watermark();
-      if (visible_end != VisibleEndOf(state)) return true;
+      if (visible_end != state.visible_end) return true;
     }
   }
   return false;
@@ -267,7 +335,7 @@ bool FetchOperation::TakeSessionChanges() {
   std::vector<proto::FetchRequest::Topic> woken;
   if (!session_->ExpandByFired(woken)) return false;
   const size_t missing_count = partition_count_ - found_count_;
-  AddPartitions(woken);
+  AddPartitions(woken, /*were_resting=*/true);
   has_lost_partition_ |= partition_count_ - found_count_ > missing_count;
   return true;
 }
@@ -303,7 +371,7 @@ void FetchOperation::Describe(const PartitionState& state,
   partition.high_watermark = state.high_watermark.value();
   partition.last_stable_offset = state.last_stable_offset.value();
   partition.log_start_offset = state.log_start_offset;
-  partition.preferred_read_replica = kNoReplica;
+  partition.preferred_read_replica = state.preferred_replica;
   // Kafka gives an unknown partition an empty list at either isolation level.
   if (!read_committed_ && !state.is_unknown()) partition.aborted_transactions.reset();
   if (state.has_diverged) {
@@ -331,51 +399,55 @@ void FetchOperation::PinOrCopy(PartitionState& state) {
   slice = FileSlice();
 }
 
-void FetchOperation::MaybeTellLeader(const PartitionState& state,
-                                     proto::FetchResponse::Partition& partition,
-                                     proto::FetchResponse& response,
-                                     std::optional<ListenerBrokers>& brokers) const {
+void FetchOperation::MaybeTellLeader(const TopicState& topic, const PartitionState& state,
+                                     LeaderHints& hints, proto::FetchResponse::Partition& partition,
+                                     proto::FetchResponse& response) const {
   if (state.error != ErrorCode::kFencedLeaderEpoch &&
       state.error != ErrorCode::kNotLeaderOrFollower) {
     return;
   }
-  if (context_.version() < kFirstVersionWithLeaderHints || !state.partition) return;
-  const Partition::Leader leader = state.partition->leader();
+  if (context_.version() < kFirstVersionWithLeaderHints) return;
+  const Partition::Leader leader =
+      hints.Find(state.partition.get(), topic.name, topic.id, state.index);
   if (leader.id == kNoLeader) return;
   partition.current_leader.leader_id = leader.id;
   partition.current_leader.leader_epoch = leader.epoch;
-  if (replica_id_ >= 0) return;  // Followers know the brokers' addresses.
-  if (!brokers.has_value()) {
-    brokers.emplace(services_.metadata.Current(), context_.session().listener->bound.listener_name);
+  // Followers know the brokers' addresses.
+  if (replica_id_ < 0) hints.TellAddress(leader.id, response.node_endpoints);
+}
+
+void FetchOperation::CountAnswer(const PartitionState& state) const {
+  int64_t consumed_bytes = state.slice.size_bytes;
+  if (follower_.has_value() && consumed_bytes > 0) {
+    follower_->CountSent(*state.partition, std::exchange(consumed_bytes, 0));
   }
-  const BrokerAddress* const address = brokers->FindLive(partition.current_leader.leader_id);
-  auto& nodes = response.node_endpoints;
-  const auto is_leader = [&](const auto& node) { return node.node_id == address->id; };
-  if (address == nullptr || std::ranges::any_of(nodes, is_leader)) return;
-  nodes.push_back({address->id, address->host, address->port, address->rack});
+  services_.metrics.topics.CountFetch(state.partition ? &state.partition->counts() : nullptr,
+                                      state.error, consumed_bytes);
 }
 
 void FetchOperation::Answer() {
-  TopicMetrics& metrics = services_.metrics.topics;
-  std::optional<ListenerBrokers> brokers;
+  LeaderHints hints(services_, context_);
   proto::FetchResponse response;
   std::vector<NetworkSend::Part> records;
   records.reserve(partition_count_);
   const auto add = [&records](auto part) { records.emplace_back(std::move(part)); };
   response.responses.resize(topics_.size());
+  size_t place = 0;  // in the expanded request
   for (size_t t = 0; t < topics_.size(); ++t) {
     auto& topic = response.responses[t];
     topic.topic = topics_[t].name;
     topic.topic_id = topics_[t].id;
     topic.partitions.resize(topics_[t].partitions.size());
-    for (size_t p = 0; p < topic.partitions.size(); ++p) {
+    for (size_t p = 0; p < topic.partitions.size(); ++p, ++place) {
       PartitionState& state = topics_[t].partitions[p];
       auto& partition = topic.partitions[p];
       if (state.slice.size_bytes > 0) PinOrCopy(state);
       Describe(state, partition);
-      MaybeTellLeader(state, partition, response, brokers);
-      metrics.CountFetch(state.partition ? &state.partition->counts() : nullptr, state.error,
-                         state.slice.size_bytes);
+      MaybeTellLeader(topics_[t], state, hints, partition, response);
+      CountAnswer(state);
+      if (follower_.has_value() && session_ != nullptr && !state.may_rest) {
+        session_->KeepAwake(place);
+      }
       if (state.slice.file && state.slice.size_bytes > 0) {
         state.recent.Split(std::move(state.slice), add, add);
       }

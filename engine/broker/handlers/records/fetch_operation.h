@@ -3,8 +3,9 @@
 // max_wait_ms have passed, and reads again.
 //
 // Records are ranges of segment files or blocks of the window, and are copied here only while
-// descriptors are short. Readers see whole batches below the high watermark only, and readers of
-// committed records only those below the last stable offset.
+// descriptors are short. Consumers see whole batches below the high watermark only, and readers of
+// committed records only those below the last stable offset. Followers read to the log end, ahead
+// of the leader's own sync; fetch_operation_follower.cc has their part.
 //
 // Threads: handoff between handlers and the connection's processor. The processor reads only what
 // needs no disk, and leaves every other read to a handler.
@@ -12,7 +13,6 @@
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_OPERATION_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FETCH_OPERATION_H_
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -23,7 +23,9 @@
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
 #include "engine/broker/fetch_sessions/fetch_session.h"
-#include "engine/broker/metadata/listener_brokers.h"
+#include "engine/broker/handlers/records/follower_fetch.h"
+#include "engine/broker/handlers/records/leader_hints.h"
+#include "engine/broker/leader/nearest_replica.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/broker/partitions/partition_watch.h"
 #include "engine/fs/file_slice.h"
@@ -45,7 +47,14 @@ class FetchOperation final : public DelayedOperation {
   // `request` names the partitions to read, and has a name for each known topic id. `session` is
   // null, or borrowed from the broker's cache; the session adds partitions that change later.
   FetchOperation(const BrokerServices& services, RequestContext context,
-                 const proto::FetchRequest& request, std::unique_ptr<FetchSession> session);
+                 const proto::FetchRequest& request, std::unique_ptr<FetchSession> session,
+                 const std::optional<FollowerFetch>& follower);
+
+  // Negative for a consumer.
+  static int32_t ReplicaIdOf(const proto::FetchRequest& request, int16_t version) {
+    return version < kFirstVersionWithReplicaState ? request.replica_id
+                                                   : request.replica_state.replica_id;
+  }
 
   // Leads to the answer, now or later. Call once.
   void Start();
@@ -61,11 +70,18 @@ class FetchOperation final : public DelayedOperation {
     PartitionRef partition;                                       // null: not here
     ErrorCode why_missing = ErrorCode::kUnknownTopicOrPartition;  // without partition
     PartitionWatch* watch = nullptr;                              // null without a session
+    // Of a follower.
+    int64_t follower_log_start = -1;
+    FetchSession::Sent known;  // to the follower
+    bool is_reported = false;  // The partition has heard of fetch_offset.
+    bool may_rest = false;     // The follower is in sync and has every record.
     // Results of the latest read.
     ErrorCode error = ErrorCode::kNone;
     Offset high_watermark{-1};
     Offset last_stable_offset{-1};
+    Offset visible_end{-1};  // of the records that the read was allowed to return
     int64_t log_start_offset = -1;
+    int32_t preferred_replica = NearestReplica::kNone;
     EpochEndOffset diverging;
     bool has_diverged = false;
     Buffer copy;  // the records of a slice that has no file any more
@@ -75,22 +91,15 @@ class FetchOperation final : public DelayedOperation {
     std::vector<AbortedTransaction> aborted;  // that reach into the slice; for read_committed
     // The bytes that the slice counts towards min_bytes.
     int64_t ready_bytes = 0;
-    bool cannot_grow = false;
+    // The result is worth an answer however few bytes there are.
+    bool must_tell = false;
 
-    // In Fetch alone, Kafka takes every negative epoch for none.
-    ErrorCode CheckLeader() const {
-      return partition->CheckLeader(std::max(current_leader_epoch, -1));
-    }
     // A partition that the client may not read counts as unknown.
     bool is_unknown() const {
       return !partition && (why_missing == ErrorCode::kUnknownTopicOrPartition ||
                             why_missing == ErrorCode::kUnknownTopicId ||
                             why_missing == ErrorCode::kTopicAuthorizationFailed);
     }
-    // An urgent error is answered at once. As in Kafka, a partition that is unknown when the
-    // request arrives is not urgent: a consumer of a deleted topic would otherwise ask again
-    // thousands of times a second.
-    bool is_urgent_error() const { return error != ErrorCode::kNone && !is_unknown(); }
   };
   struct TopicState {
     std::string name;
@@ -103,21 +112,35 @@ class FetchOperation final : public DelayedOperation {
   void OnComplete() override;
   void OnDrop() override { context_.Close("the broker stops"); }
 
-  void AddPartitions(const std::vector<proto::FetchRequest::Topic>& topics);
+  // `were_resting`: the session adds the partitions during the wait.
+  void AddPartitions(const std::vector<proto::FetchRequest::Topic>& topics, bool were_resting);
   // Asked at every request for every topic that is read, so a lost right ends the reading.
   bool MayRead(const TopicState& topic) const;
   // Sets `state.partition`, or else `state.why_missing`.
   void FindPartition(const TopicState& topic, PartitionState& state) const;
   // Sets needs_read_ to whether the thread must not block and the read would have to.
   void ReadAll();
+  void ReadEach();
   void Read(PartitionState& state, int64_t max_bytes, bool min_one_batch);
+  void ReadForConsumer(PartitionState& state, int64_t max_bytes, bool min_one_batch);
+  void ReadForFollower(const FollowerFetch& follower, PartitionState& state, int64_t max_bytes,
+                       bool min_one_batch);
+  // Checks the follower's claim, and reports it at the first read. Returns whether the follower is
+  // in sync; none when `state` has an error or a divergence instead.
+  static std::optional<bool> AdmitFollower(const FollowerFetch& follower, PartitionState& state,
+                                           int32_t leader_epoch);
+  // Whether this broker's role lets it serve the partition.
+  ErrorCode CheckRole(const PartitionState& state) const;
+  // False: the reader's log has other records than this log, and `state` tells the reader so.
+  static bool CheckLastFetchedEpoch(PartitionState& state);
+  static void LoadOffsets(PartitionState& state);
+  // Takes the result of a read up to `state.visible_end`.
+  void TakeRead(PartitionState& state, std::optional<ReadResult> read, int64_t max_bytes);
+  // An urgent error is answered at once.
+  bool HasUrgentError(const PartitionState& state) const;
   // PartitionLog::TryRead below the last stable offset, which also fills `state.aborted`.
   static std::optional<ReadResult> TryReadCommitted(PartitionState& state, int64_t max_bytes,
-                                                    Offset last_stable_offset, bool min_one_batch);
-  // The end of the records that the latest read was allowed to return.
-  Offset VisibleEndOf(const PartitionState& state) const {
-    return read_committed_ ? state.last_stable_offset : state.high_watermark;
-  }
+                                                    bool min_one_batch);
   // False: the memory limit has no room for the wait.
   bool TryWait();
   std::vector<WatchKey> WatchKeys() const;
@@ -130,17 +153,18 @@ class FetchOperation final : public DelayedOperation {
   // Gives the slice a descriptor for the send. Without a spare descriptor the records are copied.
   static void PinOrCopy(PartitionState& state);
   void Describe(const PartitionState& state, proto::FetchResponse::Partition& partition) const;
-  // Adds the leader to an error about leadership, which saves the client a Metadata request
-  // (KIP-951).
-  // Fills `brokers` at the first need; `response` then points into them.
-  void MaybeTellLeader(const PartitionState& state, proto::FetchResponse::Partition& partition,
-                       proto::FetchResponse& response,
-                       std::optional<ListenerBrokers>& brokers) const;
+  void MaybeTellLeader(const TopicState& topic, const PartitionState& state, LeaderHints& hints,
+                       proto::FetchResponse::Partition& partition,
+                       proto::FetchResponse& response) const;
+  void CountAnswer(const PartitionState& state) const;
 
   const BrokerServices& services_;
   RequestContext context_;
   std::unique_ptr<FetchSession> session_;
   const int32_t replica_id_;
+  const std::optional<FollowerFetch> follower_;
+  const bool has_rack_;
+  NearestReplica nearest_;
   const bool read_committed_;
   const int64_t max_wait_ms_;
   const int64_t max_bytes_;
@@ -155,7 +179,8 @@ class FetchOperation final : public DelayedOperation {
   // Sums of the latest read.
   int64_t read_bytes_ = 0;
   int64_t ready_bytes_ = 0;
-  // True after an urgent error, a diverged log, or a slice that waiting cannot lengthen.
+  int64_t throttle_left_bytes_ = -1;  // -1: the throttle was not asked yet
+  // True after an urgent error, or when a partition must tell.
   bool must_tell_ = false;
   bool is_at_tail_ = false;  // The slices reach the end of every partition.
 };

@@ -12,6 +12,7 @@
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
+#include "engine/concurrent/notify_batch.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -19,15 +20,17 @@ namespace gyre {
 namespace {
 
 constexpr int64_t kNoOffset = -1;
+constexpr size_t kMaxSmallPartitionCount = 64;
 constexpr int64_t kLeastWaitMs = 1000;
+constexpr int16_t kFirstProduceVersionWithHints = 10;
 
 // The client's timeout is meant for replicas, but the request also waits for the local sync. Kafka
-// does not wait for a sync and never times out on a single replica. A very short timeout is
-// therefore lengthened. Without a positive timeout a standalone broker waits until the sync ends,
-// whereas a follower may never answer.
+// does not wait for a sync and never times out on a single replica. A standalone broker therefore
+// lengthens a very short timeout. Without a positive timeout it waits until the sync ends, whereas
+// a follower may never answer.
 int64_t TimeToCommit(int32_t timeout_ms, bool is_standalone) {
-  if (timeout_ms <= 0 && is_standalone) return DelayedOperation::kNoTimeout;
-  return std::max<int64_t>(timeout_ms, kLeastWaitMs);
+  if (timeout_ms <= 0) return is_standalone ? DelayedOperation::kNoTimeout : kLeastWaitMs;
+  return is_standalone ? std::max<int64_t>(timeout_ms, kLeastWaitMs) : timeout_ms;
 }
 
 // Kafka reports the log start offset only with refusals that the records themselves cause.
@@ -120,6 +123,9 @@ void ProduceOperation::PrepareAppend(absl::string_view records, PartitionState& 
 void ProduceOperation::Start() {
   // FinishAppend releases this reference after the last append, on any thread.
   AddReference();
+  // A follower that woke for the first batch would fetch the others only after its sync.
+  std::optional<NotifyBatch> batch;
+  if (!services_.replicas.is_standalone()) batch.emplace();
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
       if (state.error != ErrorCode::kNone) continue;
@@ -127,6 +133,7 @@ void ProduceOperation::Start() {
       state.partition->AppendAsLeader(&state.append);
     }
   }
+  batch.reset();
   FinishAppend();
 }
 
@@ -195,6 +202,11 @@ void ProduceOperation::AwaitCommit() {
     }
   }
   if (keys.empty()) return Answer();
+  // The followers' fetches may need the memory of running requests, so a large request changes to
+  // the memory of waiting ones, if that has room.
+  if (keys.size() > kMaxSmallPartitionCount && !services_.replicas.is_standalone()) {
+    context_.TryWait(topics_.size() + keys.size(), /*wait_ms=*/0);
+  }
   if (context_.starts_on_processor()) CheckInline(context_.request()->inline_lane());
   services_.replicas.produce_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this), keys);
 }
@@ -241,6 +253,20 @@ bool ProduceOperation::HasError() const {
   return false;
 }
 
+void ProduceOperation::MaybeTellLeader(const TopicState& topic, const PartitionState& state,
+                                       LeaderHints& hints,
+                                       proto::ProduceResponse::Partition& partition,
+                                       proto::ProduceResponse& response) const {
+  if (context_.version() < kFirstProduceVersionWithHints || services_.replicas.is_standalone())
+    return;
+  const Partition::Leader leader =
+      hints.Find(state.partition.get(), topic.name, topic.id, state.index);
+  if (leader.id == kNoLeader) return;
+  partition.current_leader.leader_id = leader.id;
+  partition.current_leader.leader_epoch = leader.epoch;
+  hints.TellAddress(leader.id, response.node_endpoints);
+}
+
 void ProduceOperation::Answer() {
   DCHECK_EQ(unfinished_appends_.load(std::memory_order_relaxed), 0);
   if (acks_ == kAcksNone) {
@@ -249,6 +275,7 @@ void ProduceOperation::Answer() {
     CountErrors();
     return context_.Close("a produce request with acks=0 failed");
   }
+  LeaderHints hints(services_, context_);
   proto::ProduceResponse response;
   response.responses.resize(topics_.size());
   for (size_t t = 0; t < topics_.size(); ++t) {
@@ -271,6 +298,9 @@ void ProduceOperation::Answer() {
       if (!append.message.empty()) partition.error_message = absl::string_view(append.message);
       if (TellsLogStart(append.error)) {
         partition.log_start_offset = state.partition->log().log_start_offset();
+      }
+      if (state.error == ErrorCode::kNotLeaderOrFollower) {
+        MaybeTellLeader(topics_[t], state, hints, partition, response);
       }
       // A batch that timed out is in the log all the same, so the answer has its offset.
       const bool appended =

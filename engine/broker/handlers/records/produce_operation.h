@@ -22,6 +22,7 @@
 #include "engine/base/uuid.h"
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
+#include "engine/broker/handlers/records/leader_hints.h"
 #include "engine/broker/handlers/records/transactional_appends.h"
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/partitions/partition.h"
@@ -82,6 +83,9 @@ class ProduceOperation final : public DelayedOperation {
   void AwaitCommit();
   // True when the partition's outcome is known.
   static bool TryDecide(PartitionState& state);
+  void MaybeTellLeader(const TopicState& topic, const PartitionState& state, LeaderHints& hints,
+                       proto::ProduceResponse::Partition& partition,
+                       proto::ProduceResponse& response) const;
   void Answer();
   bool HasError() const;
   void CountErrors() const;
