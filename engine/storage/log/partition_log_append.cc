@@ -218,7 +218,20 @@ void PartitionLog::Append(AppendRequest* request) {
     return;
   }
   if (request->must_not_block && lane_ != nullptr) return AppendWithoutBlocking(request);
-  if (queue_.Push(request)) RunWriter();
+  if (request->origin != AppendOrigin::kReplication) {
+    if (queue_.Push(request)) RunWriter();
+    return;
+  }
+  // A follower has one writer, so the queue would gather nothing.
+  AssertMayBlock("waits for a log's writer");
+  request->next = nullptr;
+  Written written;
+  {
+    MutexLock lock(write_mutex_);
+    written = WriteAll(request);
+  }
+  AfterWrite(written);
+  request->on_done(request);
 }
 
 void PartitionLog::AppendWithoutBlocking(AppendRequest* request) {

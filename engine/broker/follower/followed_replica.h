@@ -1,0 +1,134 @@
+// Applies a leader's answers to this broker's replica of one partition, in one leader epoch. Each
+// call returns the step that the partition needs next, and LeaderFetcher schedules that step.
+//
+// Threads: the fetcher's, except that the log reports durability on any thread. Calls may block on
+// the disk.
+// Owns: a reference to the partition.  Borrows: the context and the DiskWait.
+// Invariant: with ReplicaAck::kDisk, a fetch offset beyond the durable offset lies below the
+// leader's high watermark, where it acknowledges nothing.
+#ifndef GYRE_ENGINE_BROKER_FOLLOWER_FOLLOWED_REPLICA_H_
+#define GYRE_ENGINE_BROKER_FOLLOWER_FOLLOWED_REPLICA_H_
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "engine/broker/follower/fetcher_context.h"
+#include "engine/broker/follower/follower_duty.h"
+#include "engine/broker/follower/follower_rules.h"
+#include "engine/broker/follower/follower_session.h"
+#include "engine/broker/partitions/partition.h"
+#include "engine/storage/log/log_listener.h"
+#include "proto/fetch.h"
+#include "proto/wire/error_code.h"
+
+namespace gyre {
+
+// Counts the appends of one answer that are not yet durable, so that the fetcher wakes only once.
+//
+// Threads: any.
+class DiskWait {
+ public:
+  explicit DiskWait(std::function<void()> on_all_durable) : wake_(std::move(on_all_durable)) {}
+
+  void Begin() { count_.fetch_add(1, std::memory_order_relaxed); }
+  void End() {
+    if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) wake_();
+  }
+  // End, on the fetcher's thread, which needs no wake-up.
+  void Cancel() { count_.fetch_sub(1, std::memory_order_acq_rel); }
+  bool is_over() const { return count_.load(std::memory_order_acquire) == 0; }
+
+ private:
+  const std::function<void()> wake_;
+  std::atomic<int32_t> count_{0};
+};
+
+class FollowedReplica final : private LogListener {
+ public:
+  enum class Next : uint8_t {
+    kFetch,     // from position()
+    kSync,      // StartSync, and Prepare once the DiskWait is over
+    kPause,     // Prepare at resume_at_ms()
+    kTruncate,  // Truncate
+    kAskEnd,    // OnListedOffset with the leader's log end
+    kAskStart,  // OnListedOffset with the leader's log start
+  };
+
+  FollowedReplica(std::shared_ptr<FollowerDuty> duty, FetcherContext& context, DiskWait& disk_wait)
+      : duty_(std::move(duty)), context_(context), disk_wait_(disk_wait) {}
+  ~FollowedReplica() override;
+
+  const FollowerDuty& duty() const { return *duty_; }
+  const FetchPosition& position() const { return position_; }
+  int64_t leader_high_watermark() const { return leader_high_watermark_; }
+  int64_t resume_at_ms() const { return resume_at_ms_; }
+
+  // Finds the replica and its position. The first call.
+  Next Prepare(int64_t now_ms);
+  // `has_first_records`: no earlier partition of the answer has records.
+  Next OnFetched(const proto::FetchResponse::Partition& answer, bool has_first_records,
+                 int64_t now_ms);
+  // Starts the write that makes the appends of all partitions durable.
+  void StartSync() const { partition_->log().StartWalWrite(); }
+  Next Truncate(int64_t now_ms);
+  Next OnListedOffset(Next asked, ErrorCode error, int64_t offset, int64_t now_ms);
+  // Whether the throttle would hold the replica back while the rate is exceeded.
+  bool IsSubjectToThrottle() const;
+
+  // Shows a problem of the whole link in the duty, unless the replica has a problem of its own. An
+  // empty text ends the problem.
+  void ShowLinkProblem(const std::string& problem);
+
+ private:
+  enum class Fault : uint8_t {
+    kPassing,    // usual while metadata spreads
+    kLasting,    // needs an operator
+    kBadAnswer,  // lasting, and the leader's
+  };
+  static constexpr int64_t kNotWaiting = INT64_MAX;
+
+  void OnCommittable(PartitionLog& log) override;
+  void OnOffline(PartitionLog& log) override;
+  // True for the one caller that ends the wait for the disk.
+  bool TryEndWait();
+
+  void SetPartition(PartitionRef partition);
+  Next OnError(ErrorCode error, int64_t now_ms);
+  Next OnDivergence(const proto::FetchResponse::DivergingEpoch& diverging, int64_t now_ms);
+  Next Append(const FetchedBatches& batches, int64_t now_ms);
+  bool MustBeDurable(int64_t fetch_offset) const;
+  void TakeWatermark();
+  absl::Status FollowLogStart();
+  absl::Status RestartAt(int64_t offset);
+
+  Next PauseFor(int64_t pause_ms, int64_t now_ms);
+  Next Fail(Fault fault, absl::string_view why, int64_t now_ms);
+  Next FailLocally(const absl::Status& status, int64_t now_ms);
+  void ClearProblem();
+
+  const std::shared_ptr<FollowerDuty> duty_;
+  FetcherContext& context_;
+  DiskWait& disk_wait_;
+  PartitionRef partition_;  // null until Prepare has found the replica
+  FetchPosition position_;
+  int64_t leader_high_watermark_ = -1;
+  int64_t leader_log_start_ = -1;
+  int64_t truncation_offset_ = -1;
+  int64_t resume_at_ms_ = 0;
+  int64_t failing_since_ms_ = -1;
+  int64_t unsynced_since_ms_ = -1;
+  int64_t next_report_ms_ = 0;
+  // The end of the append that the DiskWait counts. Stored before that append, whose locks order
+  // the store before the log's report.
+  std::atomic<int64_t> awaited_offset_{kNotWaiting};
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_FOLLOWER_FOLLOWED_REPLICA_H_

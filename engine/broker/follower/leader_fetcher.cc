@@ -1,0 +1,352 @@
+#include "engine/broker/follower/leader_fetcher.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/log_every.h"
+#include "engine/broker/follower/follower_rules.h"
+#include "glog/logging.h"
+
+namespace gyre {
+namespace {
+
+// After this time a round ends without the partitions whose disk is still writing.
+constexpr int64_t kRoundPatienceMs = 100;
+// A new partition waits this long for the answer under way. A new connection is faster then.
+constexpr int64_t kLongPollPatienceMs = 5;
+// A leader that keeps answering early without news must not keep this thread busy.
+constexpr int32_t kMaxNeedlessAnswers = 20;
+constexpr int64_t kPauseAfterNeedlessAnswerMs = 20;
+// From version 4 on ListOffsets checks the leader epoch.
+constexpr int16_t kOldestFollowerListOffsets = 4;
+constexpr int16_t kNewestFollowerListOffsets = 7;
+constexpr int64_t kListLogEnd = -1;
+constexpr int64_t kListLogStart = -2;
+
+}  // namespace
+
+LeaderFetcher::LeaderFetcher(int32_t leader_id, NodeThread& thread, FetcherContext& context)
+    : leader_id_(leader_id),
+      thread_(thread),
+      context_(context),
+      disk_wait_([this] { thread_.Post([this] { Step(); }); }) {}
+
+void LeaderFetcher::Reassign(absl::Span<const FollowedKey> dropped,
+                             absl::Span<const std::shared_ptr<FollowerDuty>> added) {
+  for (const FollowedKey& key : dropped) {
+    const Followed& followed = followed_.at(key);
+    Unschedule(followed);
+    session_.Drop(key);
+    asked_.erase(followed.replica.duty().name());
+    followed_.erase(key);
+  }
+  const int64_t now_ms = context_.clock.NowMs();
+  for (const std::shared_ptr<FollowerDuty>& duty : added) {
+    Followed& followed =
+        followed_.try_emplace(duty->key(), duty, context_, disk_wait_).first->second;
+    Schedule(followed, followed.replica.Prepare(now_ms));
+  }
+  if (followed_.empty()) {
+    failing_since_ms_ = -1;
+    CloseLink();
+  }
+  if (!added.empty()) {
+    // A broker that is elected has come back, whatever the earlier calls found.
+    next_call_at_ms_ = 0;
+    if (is_long_poll_) InterruptLongPoll();
+  }
+  Step();
+}
+
+// --- The schedule.
+
+void LeaderFetcher::Unschedule(const Followed& followed) {
+  const FollowedKey& key = followed.replica.duty().key();
+  if (followed.next == Next::kPause) paused_.erase({followed.paused_until_ms, key});
+  if (followed.next == Next::kTruncate) diverged_.erase(key);
+  if (followed.next == Next::kAskEnd || followed.next == Next::kAskStart) out_of_range_.erase(key);
+}
+
+void LeaderFetcher::Schedule(Followed& followed, Next next) {
+  Unschedule(followed);
+  followed.next = next;
+  const FollowedKey& key = followed.replica.duty().key();
+  switch (next) {
+    case Next::kFetch:
+      return session_.Want(key, followed.replica.position(), followed.served_in_call);
+    case Next::kSync:
+      return syncing_.push_back(key);
+    case Next::kPause:
+      followed.paused_until_ms = followed.replica.resume_at_ms();
+      paused_.emplace(followed.paused_until_ms, key);
+      break;
+    case Next::kTruncate:
+      diverged_.insert(key);
+      break;
+    case Next::kAskEnd:
+    case Next::kAskStart:
+      out_of_range_.insert(key);
+      break;
+  }
+  session_.Drop(key);
+}
+
+void LeaderFetcher::StepAt(int64_t time_ms, int64_t now_ms) {
+  // An earlier step asks again, so steady rounds need only one timer in each kRoundPatienceMs.
+  if (time_ms >= next_step_at_ms_) return;
+  next_step_at_ms_ = time_ms;
+  thread_.PostAfter(time_ms - now_ms, [this, time_ms] {
+    if (next_step_at_ms_ == time_ms) next_step_at_ms_ = INT64_MAX;
+    Step();
+  });
+}
+
+void LeaderFetcher::Step() {
+  if (has_call_) return;
+  const int64_t now_ms = context_.clock.NowMs();
+  if (!disk_wait_.is_over() && now_ms < round_ends_at_ms_) return StepAt(round_ends_at_ms_, now_ms);
+  FinishRound(now_ms);
+  while (!paused_.empty() && paused_.begin()->first <= now_ms) {
+    Followed& followed = followed_.at(paused_.begin()->second);
+    Schedule(followed, followed.replica.Prepare(now_ms));
+  }
+  // A truncation takes several syncs, so the other partitions get a round after each.
+  if (!diverged_.empty()) {
+    Followed& followed = followed_.at(*diverged_.begin());
+    Schedule(followed, followed.replica.Truncate(now_ms));
+  }
+  if (now_ms < next_call_at_ms_) return StepAt(next_call_at_ms_, now_ms);
+  if (!out_of_range_.empty()) return AskOffsets();
+  if (!session_.empty()) return Fetch();
+  if (!diverged_.empty()) return StepAt(now_ms, now_ms);
+  if (!paused_.empty()) StepAt(paused_.begin()->first, now_ms);
+}
+
+void LeaderFetcher::FinishRound(int64_t now_ms) {
+  bool has_met_throttle = false;
+  for (const FollowedKey& key : syncing_) {
+    const auto found = followed_.find(key);
+    if (found == followed_.end() || found->second.next != Next::kSync) continue;
+    Followed& followed = found->second;
+    Schedule(followed, followed.replica.Prepare(now_ms));
+    has_met_throttle |= followed.next == Next::kPause && followed.replica.IsSubjectToThrottle();
+  }
+  syncing_.clear();
+  if (!has_met_throttle) return;
+  // The throttled partitions for which the answer had no room must wait too.
+  for (auto& [key, followed] : followed_) {
+    if (followed.next == Next::kFetch && followed.replica.IsSubjectToThrottle()) {
+      Schedule(followed, followed.replica.Prepare(now_ms));
+    }
+  }
+}
+
+// --- Fetch.
+
+void LeaderFetcher::Fetch() {
+  const ReplicationConfig& config = context_.replication();
+  BeginCall().Ask<proto::FetchRequest>(
+      {.min_version = kOldestReplicaFetchVersion,
+       .max_version = context_.fetch_version.load(std::memory_order_relaxed),
+       .timeout_ms = int64_t{config.socket_timeout_ms} + config.fetch_wait_max_ms},
+      [this](int16_t version) { return EncodeFetch(version); },
+      [this](absl::StatusOr<Answered<proto::FetchResponse>> answer) {
+        has_call_ = is_long_poll_ = false;
+        answer.ok() ? OnFetchAnswer(answer->response) : OnCallFailed(answer.status());
+        Step();
+      });
+}
+
+std::string LeaderFetcher::EncodeFetch(int16_t version) {
+  const ReplicationConfig& config = context_.replication();
+  const int64_t share_bytes =
+      context_.memory_bytes / std::max(context_.link_count.load(std::memory_order_relaxed), 1);
+  proto::FetchRequest request;
+  if (version < 15) {
+    request.replica_id = context_.config.node_id;
+  } else {
+    request.replica_state.replica_id = context_.config.node_id;
+    request.replica_state.replica_epoch = context_.contacts.broker_epoch();
+  }
+  request.min_bytes = config.fetch_min_bytes;
+  request.max_bytes =
+      static_cast<int32_t>(std::min<int64_t>(config.fetch_response_max_bytes, share_bytes));
+  session_.Fill(request, config.fetch_max_bytes);
+  request.max_wait_ms = MaxWaitMs();
+  is_long_poll_ = request.max_wait_ms > kLongPollPatienceMs;
+  request_count_.fetch_add(1, std::memory_order_relaxed);
+  return EncodeBody(request, version);
+}
+
+int32_t LeaderFetcher::MaxWaitMs() {
+  const int64_t now_ms = context_.clock.NowMs();
+  int64_t wait_ms = context_.replication().fetch_wait_max_ms;
+  if (!paused_.empty()) wait_ms = std::clamp<int64_t>(paused_.begin()->first - now_ms, 0, wait_ms);
+  // A fetch that does not wait is never interrupted, so steady changes cannot stop the fetching.
+  if (std::exchange(was_interrupted_, false) || session_.has_changes() || !diverged_.empty()) {
+    wait_ms = 0;
+  }
+  poll_ends_at_ms_ = now_ms + wait_ms;
+  return static_cast<int32_t>(wait_ms);
+}
+
+void LeaderFetcher::OnFetchAnswer(const proto::FetchResponse& response) {
+  if (response.error_code != ErrorCode::kNone) {
+    // The leader may have evicted the session. The pause after a single failure is short.
+    return OnCallFailed(absl::UnavailableError(absl::StrCat(
+        "the leader answers Fetch with ", ErrorCodeName(response.error_code), "; see its log")));
+  }
+  OnCallAnswered();
+  session_.OnAnswer(response.session_id);
+  const int64_t now_ms = context_.clock.NowMs();
+  // This count keeps an append that is durable at once from ending the wait.
+  disk_wait_.Begin();
+  const bool has_news = TakePartitions(response, now_ms);
+  for (const FollowedKey& key : syncing_) followed_.at(key).replica.StartSync();
+  disk_wait_.Cancel();
+  round_ends_at_ms_ = context_.clock.NowMs() + kRoundPatienceMs;
+
+  if (has_news || now_ms >= poll_ends_at_ms_) {
+    needless_answer_count_ = 0;
+  } else if (needless_answer_count_ < kMaxNeedlessAnswers) {
+    ++needless_answer_count_;
+  } else {
+    next_call_at_ms_ = now_ms + kPauseAfterNeedlessAnswerMs;
+  }
+}
+
+bool LeaderFetcher::TakePartitions(const proto::FetchResponse& response, int64_t now_ms) {
+  bool has_news = false;
+  int64_t size_bytes = 0;
+  for (const proto::FetchResponse::Topic& topic : response.responses) {
+    for (const proto::FetchResponse::Partition& answer : topic.partitions) {
+      const bool has_first_records = size_bytes == 0;
+      size_bytes += std::ssize(answer.records.bytes());
+      const FollowedKey key = {topic.topic_id, answer.partition_index};
+      if (!session_.IsCurrent(key)) continue;
+      Followed& followed = followed_.at(key);
+      if (followed.next != Next::kFetch) continue;
+      const int64_t old_watermark = followed.replica.leader_high_watermark();
+      const Next next = followed.replica.OnFetched(answer, has_first_records, now_ms);
+      has_news |= next != Next::kFetch || followed.replica.leader_high_watermark() > old_watermark;
+      if (next == Next::kSync) followed.served_in_call = call_number_;
+      Schedule(followed, next);
+    }
+  }
+  fetched_bytes_.fetch_add(size_bytes, std::memory_order_relaxed);
+  return has_news;
+}
+
+// --- ListOffsets, for the partitions whose offset is out of the leader's range.
+
+void LeaderFetcher::AskOffsets() {
+  const auto encode = [this](int16_t version) {
+    proto::ListOffsetsRequest request;
+    request.replica_id = context_.config.node_id;
+    asked_.clear();
+    for (const FollowedKey& key : out_of_range_) {
+      const Followed& followed = followed_.at(key);
+      const FollowerDuty& duty = followed.replica.duty();
+      if (request.topics.empty() || request.topics.back().name != duty.name().topic) {
+        request.topics.emplace_back().name = duty.name().topic;
+      }
+      request.topics.back().partitions.push_back(
+          {.partition_index = key.partition,
+           .current_leader_epoch = duty.leader_epoch(),
+           .timestamp = followed.next == Next::kAskEnd ? kListLogEnd : kListLogStart});
+      asked_[duty.name()] = key;
+    }
+    return EncodeBody(request, version);
+  };
+  BeginCall().Ask<proto::ListOffsetsRequest>(
+      {.min_version = kOldestFollowerListOffsets,
+       .max_version = kNewestFollowerListOffsets,
+       .timeout_ms = context_.replication().socket_timeout_ms},
+      encode, [this](absl::StatusOr<Answered<proto::ListOffsetsResponse>> answer) {
+        has_call_ = false;
+        // The partitions pause after a failure, so the next call is a Fetch for the others.
+        OnOffsets(answer.ok() ? answer->response : proto::ListOffsetsResponse());
+        Step();
+      });
+}
+
+void LeaderFetcher::OnOffsets(const proto::ListOffsetsResponse& response) {
+  const int64_t now_ms = context_.clock.NowMs();
+  const auto take = [&](const FollowedKey& key, ErrorCode error, int64_t offset) {
+    Followed& followed = followed_.at(key);
+    Schedule(followed, followed.replica.OnListedOffset(followed.next, error, offset, now_ms));
+  };
+  // A call that failed before its request was made has asked for all.
+  const std::vector<FollowedKey> all(out_of_range_.begin(), out_of_range_.end());
+  std::set<FollowedKey> answered;
+  for (const proto::ListOffsetsResponse::Topic& topic : response.topics) {
+    for (const proto::ListOffsetsResponse::Partition& answer : topic.partitions) {
+      const auto asked = asked_.extract({std::string(topic.name), answer.partition_index});
+      if (asked.empty()) continue;
+      answered.insert(asked.mapped());
+      take(asked.mapped(), answer.error_code, answer.offset);
+    }
+  }
+  for (const FollowedKey& key : all) {
+    if (!answered.contains(key)) take(key, ErrorCode::kNetworkException, -1);
+  }
+}
+
+// --- The link.
+
+NodeLink& LeaderFetcher::BeginCall() {
+  if (link_ == nullptr) {
+    LinkOptions options = context_.contacts.ToBroker("replica-fetcher", leader_id_);
+    // The default leaves room for a first batch that exceeds the request's limit.
+    options.max_answer_bytes += context_.replication().fetch_response_max_bytes;
+    link_ = thread_.Open(std::move(options));
+    context_.link_count.fetch_add(1, std::memory_order_relaxed);
+  }
+  has_call_ = true;
+  ++call_number_;
+  return *link_;
+}
+
+void LeaderFetcher::OnCallAnswered() {
+  if (std::exchange(failing_since_ms_, -1) < 0) return;
+  for (auto& [key, followed] : followed_) followed.replica.ShowLinkProblem("");
+}
+
+void LeaderFetcher::OnCallFailed(const absl::Status& status) {
+  session_.Restart();
+  if (absl::IsDataLoss(status)) context_.bad_answer_count.fetch_add(1, std::memory_order_relaxed);
+  const int64_t now_ms = context_.clock.NowMs();
+  if (failing_since_ms_ < 0) failing_since_ms_ = now_ms;
+  const int64_t failing_for_ms = now_ms - failing_since_ms_;
+  next_call_at_ms_ = now_ms + FetchPauseMs(failing_for_ms, context_.replication().fetch_backoff_ms);
+  const std::string problem(status.message());
+  for (auto& [key, followed] : followed_) followed.replica.ShowLinkProblem(problem);
+  if (uint64_t held_back = 0; failing_for_ms >= kQuietFetchFaultMs &&
+                              context_.problem_log.TryTake(context_.clock.NowNs(), &held_back)) {
+    LOG(WARNING) << followed_.size() << " partitions have not been copied from broker "
+                 << leader_id_ << " for " << failing_for_ms / 1000 << " s: " << problem
+                 << HeldBackSuffix(held_back);
+  }
+}
+
+void LeaderFetcher::InterruptLongPoll() {
+  is_long_poll_ = false;
+  thread_.PostAfter(kLongPollPatienceMs, [this, number = call_number_] {
+    if (!has_call_ || call_number_ != number) return;
+    CloseLink();
+    was_interrupted_ = true;
+    Step();
+  });
+}
+
+void LeaderFetcher::CloseLink() {
+  if (link_ == nullptr) return;
+  std::exchange(link_, nullptr)->Close();
+  context_.link_count.fetch_sub(1, std::memory_order_relaxed);
+  has_call_ = is_long_poll_ = false;
+  session_.Restart();
+}
+
+}  // namespace gyre
