@@ -352,7 +352,14 @@ void LogManager::ExpireProducers() {
 }
 
 void LogManager::CheckDisks() {
-  for (const auto& directory : directories_) directory->CheckDisk();
+  for (const auto& directory : directories_) {
+    directory->CheckDisk();
+    if (!options_.is_cluster_member || !directory->failure().ok()) continue;
+    // A single node waits for its directory to be moved back. A member would stay in the ISR with
+    // replicas that no start finds.
+    const absl::Status there = directory->data().CheckStillThere();
+    if (absl::IsDataLoss(there)) directory->Fail(there);
+  }
 }
 
 absl::Status LogManager::CheckForHangs() const {
