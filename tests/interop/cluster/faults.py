@@ -17,7 +17,7 @@ from installed import kafka_tools
 SETTINGS = {"min.insync.replicas": 2, "offsets.commit.timeout.ms": 2000, "replica.socket.timeout.ms": 4000,
             "request.timeout.ms": 4000, "socket.connection.setup.timeout.ms": 2000,
             "socket.connection.setup.timeout.max.ms": 2000, "group.consumer.heartbeat.interval.ms": 500,
-            "group.consumer.min.heartbeat.interval.ms": 500}
+            "group.consumer.min.heartbeat.interval.ms": 500, "broker.heartbeat.interval.ms": 1000}
 
 
 class Trial:

@@ -19,6 +19,7 @@ CONTROLLER_ENDPOINTS = 2
 # The log of Kafka's scripts has only errors. These loggers add the lines that explain a failed case.
 JAVA_LOGGERS = {"kafka": "warn", "org.apache.kafka": "warn", "org.apache.kafka.clients": "error",
                 "org.apache.kafka.controller": "info", "kafka.cluster": "info", "kafka.server.ControllerApis": "off"}
+JAVA_NOISE = re.compile(r"^\t|^NOTE: Picked up|\] Replayed |EventPerformanceMonitor")
 SMALL_JVM = " ".join(["-Xms96m", "-Xmx384m", "-Xmn48m", "-XX:CompileThresholdScaling=4",
                       "-Dorg.slf4j.simpleLogger.showDateTime=true",
                       "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS",
@@ -113,8 +114,11 @@ class Node:
         """The output of all launches."""
         return self.log_path.read_text(errors="replace") if self.process else ""
 
-    def last_lines(self, count=3):
-        return " | ".join([line for line in self.log().splitlines() if not line.startswith("\t")][-count:])[-600:]
+    def tail(self, count):
+        return [line for line in self.log().splitlines() if not JAVA_NOISE.search(line)][-count:]
+
+    def last_lines(self):
+        return " | ".join(self.tail(3))[-600:]
 
     def await_log(self, pattern):
         def found():

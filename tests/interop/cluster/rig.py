@@ -129,17 +129,13 @@ class Cluster:
         """Starts the nodes, by default all that do not run, and waits until they serve and know each other."""
         nodes = nodes or [node for node in self.nodes() if not node.alive()]
         self.format()
-        # A gyred is ready long before a controller's JVM, and would fill its log with the wait.
-        for group in (JAVA, GYRED):
-            for node in nodes:
-                if node.kind == group:
-                    node.launch()
-            for node in nodes:
-                if node.kind == group and isinstance(node, Controller):
-                    node.await_serving()
         brokers = [node for node in nodes if isinstance(node, Broker)]
-        for broker in brokers:
-            broker.await_serving()
+        # A Java broker that starts during the first elections sometimes never registers.
+        for group in ([node for node in nodes if node not in brokers], brokers):
+            for node in group:
+                node.launch()
+            for node in group:
+                node.await_serving()
         for broker in brokers:
             self.await_brokers(broker, {each.id for each in brokers})
 
@@ -152,10 +148,10 @@ class Cluster:
         return wait_until(lambda: next((each for each in self.controllers if each.alive() and each.is_active()), None),
                           "an active controller")
 
-    def print_logs(self, lines=12):
+    def print_logs(self):
         """The scratch directory is gone when somebody reads of a failure."""
         for node in self.nodes():
-            tail = [line for line in node.log().splitlines() if not line.startswith("\t")][-lines:]
+            tail = node.tail(12 if node.kind == GYRED else 4)
             print("".join(f"  {node}: {line[:400]}\n" for line in tail), end="", flush=True)
 
     def _host(self, node_id):
