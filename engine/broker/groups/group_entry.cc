@@ -82,12 +82,16 @@ ConsumerHeartbeatResult GroupEntry::Upgrade(const proto::ConsumerGroupHeartbeatR
     LOG_EVERY_T(WARNING, 10) << message;
     return {ErrorCode::kGroupIdNotFound, std::move(message)};
   }
+  // A member that is refused anyway must not cost the others a rebalance.
+  auto consumer = std::make_unique<ConsumerGroup>(context_, id_);
+  ConsumerHeartbeatResult refusal = consumer->CheckNewcomer(request, sender);
+  if (refusal.error != ErrorCode::kNone) return refusal;
   LOG(INFO) << "group " << QuotedForLog(id_) << " moves to the consumer protocol with its "
             << snapshot.members.size() << " classic members";
   classic_->RefuseAllWaiting(ErrorCode::kRebalanceInProgress);
   WriteClassicTombstone();
   classic_.reset();
-  consumer_ = std::make_unique<ConsumerGroup>(context_, id_);
+  consumer_ = std::move(consumer);
   consumer_->Adopt(snapshot);
   return consumer_->Heartbeat(request, sender);
 }

@@ -63,6 +63,9 @@ class ConsumerGroup {
   // A refused heartbeat changes nothing.
   ConsumerHeartbeatResult Heartbeat(const proto::ConsumerGroupHeartbeatRequest& request,
                                     const HeartbeatSender& sender);
+  // The refusal, if any, that Heartbeat has for the profile of a new member. Changes nothing.
+  ConsumerHeartbeatResult CheckNewcomer(const proto::ConsumerGroupHeartbeatRequest& request,
+                                        const HeartbeatSender& sender);
 
   // --- Members of the classic protocol; see ClassicGroup.
 

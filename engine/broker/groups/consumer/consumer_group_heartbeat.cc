@@ -177,6 +177,14 @@ ConsumerHeartbeatResult ConsumerGroup::Heartbeat(const ConsumerRequest& request,
   return result;
 }
 
+ConsumerHeartbeatResult ConsumerGroup::CheckNewcomer(const ConsumerRequest& request,
+                                                     const HeartbeatSender& sender) {
+  Applicant applicant;
+  applicant.member_id = request.member_id.empty() ? NewMemberId() : std::string(request.member_id);
+  return ProposeProfile(ProfileAfter(request, sender, nullptr), *context_.metadata.Current(),
+                        applicant);
+}
+
 ConsumerHeartbeatResult ConsumerGroup::Identify(const ConsumerRequest& request,
                                                 const MemberReport& report, Applicant& applicant) {
   applicant.member_id = request.member_id.empty() ? NewMemberId() : std::string(request.member_id);
