@@ -72,10 +72,14 @@ bool MayWriteMarkers(const Rights& rights) {
 }  // namespace
 
 void HandleWriteTxnMarkers(const BrokerServices& services, RequestContext context) {
+  const bool is_single_node = services.forwarder == nullptr;
+  if (!is_single_node &&
+      Rights(services, context).WouldAllow(AclOperation::kClusterAction, kClusterResource)) {
+    context.ExemptFromQuotas();
+  }
   const auto call = MarkersCall::Decode(std::move(context), &DescribeMarkerWrites);
   if (call == nullptr) return;
   const bool is_allowed = MayWriteMarkers(Rights(services, call->context()));
-  const bool is_single_node = services.forwarder == nullptr;
   call->result.resize(call->request.markers.size());
   for (size_t m = 0; m < call->result.size(); ++m) {
     const TransactionMarker marker = AsTransactionMarker(call->request.markers[m]);
