@@ -30,7 +30,6 @@ MetadataFetcher::MetadataFetcher(ObserverState state, const QuorumConfig& config
       contacts_(contacts),
       wakeup_(wakeup) {
   static_assert(std::size(kQuorumFaultNames) == kFaultCount);
-  for (size_t i = 0; i < kFaultCount; ++i) fault_logs_.emplace_back(/*lines=*/2);
   status_.log_end_offset = state_.log().end().end_offset;
 }
 
@@ -93,18 +92,25 @@ void MetadataFetcher::OnOutcome(ObserverState::Outcome outcome) {
   Record(outcome);
   if (outcome.is_fatal || !outcome.edits.empty()) wakeup_.NotifyOne();
   if (outcome.is_fatal) return Stop();
-  uint64_t suppressed = 0;
-  if (outcome.fault.has_value() &&
-      fault_logs_[static_cast<size_t>(*outcome.fault)].TryTake(clock_.NowNs(), &suppressed)) {
-    LOG(WARNING) << "the metadata cannot be fetched: " << outcome.message
-                 << HeldBackSuffix(suppressed);
-    has_logged_fault_ = true;
-  }
-  if (outcome.is_served && std::exchange(has_logged_fault_, false)) {
-    LOG(INFO) << "the metadata is fetched again";
-  }
+  Log(outcome);
   if (outcome.pause_ms == 0) return SendNext();
   nodes_.PostAfter(outcome.pause_ms, [this] { SendNext(); });
+}
+
+void MetadataFetcher::Log(const ObserverState::Outcome& outcome) {
+  uint64_t suppressed = 0;
+  if (outcome.is_served && std::exchange(is_fault_logged_, {}) != decltype(is_fault_logged_){} &&
+      new_fault_log_.TryTake(clock_.NowNs(), &suppressed)) {
+    LOG(INFO) << "the metadata is fetched again";
+  }
+  if (!outcome.fault.has_value()) return;
+  // A frequent fault must not hide the first line about another.
+  const bool is_repeated =
+      std::exchange(is_fault_logged_[static_cast<size_t>(*outcome.fault)], true);
+  if (!(is_repeated ? repeated_fault_log_ : new_fault_log_).TryTake(clock_.NowNs(), &suppressed))
+    return;
+  LOG(WARNING) << "the metadata cannot be fetched: " << outcome.message
+               << HeldBackSuffix(suppressed);
 }
 
 void MetadataFetcher::AnnounceController() {

@@ -59,6 +59,7 @@ class MetadataFetcher {
   template <typename Request, typename Make, typename Take>
   void Send(const CallOptions& options, Make make, Take take);
   void OnOutcome(ObserverState::Outcome outcome);
+  void Log(const ObserverState::Outcome& outcome);
   void AnnounceController();
   void Record(ObserverState::Outcome& outcome) ABSL_LOCKS_EXCLUDED(mutex_);
   bool has_room() const ABSL_LOCKS_EXCLUDED(mutex_);
@@ -72,9 +73,9 @@ class MetadataFetcher {
   std::shared_ptr<NodeLink> link_;
   std::optional<NodeAddress> announced_address_;
   int32_t announced_id_ = -1;
-  // One for each kind, so that a frequent fault hides no other.
-  std::deque<LogEvery> fault_logs_;
-  bool has_logged_fault_ = false;
+  LogEvery new_fault_log_{/*lines=*/20};
+  LogEvery repeated_fault_log_{/*lines=*/1};
+  std::array<bool, kFaultCount> is_fault_logged_ = {};  // since a leader last served this broker
 
   mutable Mutex mutex_;
   std::deque<LogEdit> edits_ ABSL_GUARDED_BY(mutex_);
