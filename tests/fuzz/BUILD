@@ -288,3 +288,16 @@ gyre_cc_library(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_fuzz(
+    name = "observer_fuzz",
+    srcs = ["observer_fuzz.cc"],
+    deps = [
+        "//engine/broker/metadata:metadata_log",
+        "//engine/broker/quorum:observer_state",
+        "//engine/record:batch_builder",
+        "//engine/record:batch_walker",
+        "//proto/wire:codec",
+        "//tools/third_party:glog",
+    ],
+)
