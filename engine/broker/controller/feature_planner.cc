@@ -9,7 +9,6 @@
 #include "proto/feature_level_record.h"
 #include "proto/kraft_version_record.h"
 #include "proto/wire/error_code.h"
-#include "proto/wire/reader.h"
 
 namespace gyre {
 
@@ -17,20 +16,11 @@ namespace {
 
 // Kafka's other features. Their range on this broker is 0 to 0.
 constexpr absl::string_view kFeaturesOfKafkaOnly[] = {kEligibleLeadersFeature, kKraftVersionFeature,
-                                                      "share.version", "streams.version"};
+                                                      kShareVersionFeature, kStreamsVersionFeature};
 
 // The levels of metadata.version that brought new records or fields. No downgrade may pass such a
 // level. That also keeps the only dependency between features: eligible leader replicas need 23.
 constexpr int16_t kMetadataVersionsWithNewRecords[] = {8, 11, 13, 14, 15, 17, 23, 30, 32, 33};
-
-int16_t KraftVersionOf(const QuorumRecords& quorum) {
-  const auto found = quorum.find(MetadataControl::kKraftVersion);
-  if (found == quorum.end()) return 0;
-  wire::Reader reader(found->second);
-  proto::KraftVersionRecord record;
-  record.Decode(reader, 0);
-  return reader.ok() ? record.kraft_version : int16_t{0};
-}
 
 // Each of the following functions returns "" if it has no objection.
 
@@ -79,6 +69,13 @@ std::string WhyLevelIsRefused(absl::string_view name, int16_t level, int16_t cur
 }
 
 }  // namespace
+
+int16_t KraftVersionOf(const QuorumRecords& quorum) {
+  const auto found = quorum.find(MetadataControl::kKraftVersion);
+  if (found == quorum.end()) return 0;
+  const auto record = DecodeControlValue<proto::KraftVersionRecord>(found->second);
+  return record.has_value() ? record->kraft_version : int16_t{0};
+}
 
 FeatureUpdateResult FeaturePlanner::Update(const FeatureUpdates& updates,
                                            const QuorumRecords& quorum) {

@@ -35,6 +35,9 @@ class FeaturePlanner {
   std::vector<std::string> records_;
 };
 
+// The level of kraft.version, which is in control records and not in the image.
+int16_t KraftVersionOf(const QuorumRecords& quorum);
+
 // The frame of a FeatureLevelRecord. Level 0 turns the feature off.
 std::string EncodeFeatureLevelRecord(absl::string_view name, int16_t level);
 
