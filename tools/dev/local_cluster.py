@@ -10,6 +10,7 @@ import time
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "tests" / "interop"))
+from cluster.nodes import OWN_SESSION  # noqa: E402
 from cluster.rig import Cluster  # noqa: E402
 from harness import Skip  # noqa: E402
 from installed import kafka_tools  # noqa: E402
@@ -18,7 +19,7 @@ FIRST_PORT, FIRST_ADMIN_PORT = 9092, 9644
 RESTART_DELAY_S = 15  # Longer than a broker's session, so that the fail-over can be watched.
 STOP_TIMEOUT_S = 60
 # Ctrl-C must not reach the nodes, since the brokers need the controller for their stop.
-LAUNCHER = ["setsid", "setpriv", "--pdeathsig=KILL", "env", "JDK_JAVA_OPTIONS=-Xmx512m"]
+LAUNCHER = [*OWN_SESSION, "env", "JDK_JAVA_OPTIONS=-Xmx512m"]
 
 
 def is_free(port: int) -> bool:

@@ -33,7 +33,7 @@ def configs_quotas_users_and_acls_are_changed_and_described(cluster):
     for entity, change, shown in (
             ("topics --entity-name configured", "max.message.bytes=1000", "TOPIC_CONFIG:max.message.bytes=1000"),
             ("brokers --entity-name 2", "max.connections=500", "DYNAMIC_BROKER_CONFIG:max.connections=500"),
-            ("brokers --entity-default", "log.retention.ms=99000000", "DEFAULT_BROKER_CONFIG:log.retention.ms=99000000"),
+            ("brokers --entity-default", "log.retention.ms=9900000", "DEFAULT_BROKER_CONFIG:log.retention.ms=9900000"),
             ("clients --entity-name slow", "producer_byte_rate=1000", "producer_byte_rate=1000.0"),
             ("users --entity-name alice", "SCRAM-SHA-256=[password=secret]", "SCRAM-SHA-256=iterations=4096")):
         expect(f"kafka-configs.sh --entity-type {entity} --alter --add-config {change}", "Completed")

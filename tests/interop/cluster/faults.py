@@ -10,6 +10,7 @@ import time
 from calls import succeeded, wait_until
 from cluster.history import PARTITIONS
 from cluster.network import Network
+from cluster.nodes import OWN_SESSION
 from cluster.workload import CLIENTS, Workload
 from harness import Skip, check_equal
 from installed import kafka_tools
@@ -18,6 +19,9 @@ SETTINGS = {"min.insync.replicas": 2, "offsets.commit.timeout.ms": 2000, "replic
             "request.timeout.ms": 4000, "socket.connection.setup.timeout.ms": 2000,
             "socket.connection.setup.timeout.max.ms": 2000, "group.consumer.heartbeat.interval.ms": 500,
             "group.consumer.min.heartbeat.interval.ms": 500, "broker.heartbeat.interval.ms": 1000}
+# With Kafka's defaults, controllers on crowded cores hold one election after the other.
+CONTROLLER_SETTINGS = {"min.insync.replicas": 2, "controller.quorum.fetch.timeout.ms": 4000,
+                       "controller.quorum.election.timeout.ms": 2000, "controller.quorum.request.timeout.ms": 4000}
 
 
 class Trial:
@@ -87,9 +91,10 @@ def new_trial(site):
             network = stack.enter_context(Network())
         except Skip as reason:
             no_network = reason
-        cluster = stack.enter_context(site.cluster("java gyred gyred", controllers=3, network=network, settings=SETTINGS,
-                                                   controller_settings={"min.insync.replicas": 2}))
-        yield Trial(cluster, site.options, no_network)
+        # Linux shares the cores among sessions, and one share is too little for six nodes.
+        cluster = site.cluster("java gyred gyred", controllers=3, network=network, settings=SETTINGS,
+                               controller_settings=CONTROLLER_SETTINGS, launcher=OWN_SESSION)
+        yield Trial(stack.enter_context(cluster), site.options, no_network)
 
 
 # -- faults --

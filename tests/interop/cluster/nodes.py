@@ -16,6 +16,8 @@ from messages import Client
 JAVA, GYRED = "java", "gyred"
 UNREACHABLE = (OSError, wire.Closed)
 CONTROLLER_ENDPOINTS = 2
+# A launcher. The terminal's signals no longer reach the node, so the node dies with the thread that started it.
+OWN_SESSION = ["setsid", "setpriv", "--pdeathsig=KILL"]
 # The log of Kafka's scripts has only errors. These loggers add the lines that explain a failed case.
 JAVA_LOGGERS = {"kafka": "warn", "org.apache.kafka": "warn", "org.apache.kafka.clients": "error",
                 "org.apache.kafka.controller": "info", "kafka.cluster": "info", "kafka.server.ControllerApis": "off"}
