@@ -9,10 +9,12 @@
 #include "engine/broker/controller/topic_planner.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/handlers/served_apis.h"
-#include "engine/broker/metadata/topic_name.h"
+#include "engine/broker/metadata/metadata_log.h"
 #include "engine/broker/partitions/storage_health.h"
 #include "engine/broker/security/acl/authorizer.h"
 #include "engine/broker/security/sasl/authenticator.h"
+#include "engine/broker/sources/cluster_member.h"
+#include "engine/broker/sources/single_node.h"
 #include "engine/broker/transactions/channel/local_transaction_channel.h"
 #include "engine/broker/transactions/transaction_coordinator.h"
 #include "engine/metrics/metric_registry.h"
@@ -22,18 +24,6 @@
 namespace gyre {
 
 namespace {
-
-// Kafka's bound on a batch of the metadata log is 8 MiB; room for its header.
-constexpr int32_t kMaxMetadataBatchBytes = (8 << 20) + (1 << 20);
-
-TopicPartition MetadataPartition() { return {std::string(kMetadataTopicName), 0}; }
-
-LogConfig MetadataLogConfig(const MetadataLogSettings& settings) {
-  LogConfig config;
-  config.segment_bytes = settings.segment_bytes;
-  config.max_message_bytes = kMaxMetadataBatchBytes;
-  return config;
-}
 
 BrokerConfig FitToMemory(BrokerConfig config, const BrokerMemory& memory) {
   config.producers.max_states = std::min(config.producers.max_states, memory.max_producer_states);
@@ -58,24 +48,21 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
       fetch_sessions_(config_.fetch_session_cache_slots, config_.fetch_session_cache_bytes,
                       *options.clock, ~options.seed),
       replicas_(config_, produce_purgatory_, fetch_purgatory_),
-      services_{ServedApis(), config_, *options.clock, metadata_, replicas_, counts_, nullptr},
+      services_{config_.cluster.is_member() ? ServedApisInCluster() : ServedApis(),
+                config_,
+                *options.clock,
+                metadata_,
+                replicas_,
+                counts_,
+                nullptr},
       own_request_handler_(options.request_handler ? nullptr
                                                    : std::make_unique<ApiRequestHandler>()),
       request_handler_(options.request_handler ? *options.request_handler : *own_request_handler_) {
   request_handler_.Attach(services_, *options.response_allocator);
   config_.cluster_id = directory().cluster_id();
+  MakeSource();
   MakeCoordinators();
   cleaner_ = MakeCleaner();
-  MetadataStoreOptions store;
-  store.config = &config_;
-  store.clock = options.clock;
-  store.random = &random_;
-  store.cache = &metadata_;
-  store.replicas = &replicas_;
-  store.lane = options.lane;
-  store.file_system = &directory().file_system();
-  store.unclean_start = !directories_.was_clean_stop();
-  store.publisher = &publisher_;
   publisher_.AddListener([this](const MetadataChanges& changes, const auto& image) {
     if (authorizer_ != nullptr) authorizer_->SetAcls(image->acls());
     if (authenticator_ != nullptr) authenticator_->OnMetadataPublished(image);
@@ -83,13 +70,25 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
     groups_->OnMetadataPublished(!changes.removed_topics.empty());
     transactions_->runtime().Reconcile();
   });
-  metadata_store_ = std::make_unique<MetadataStore>(store);
   services_.quotas = &quotas_;
   services_.item_memory = &item_memory_;
   services_.codec_memory = &codec_memory_;
   services_.fetch_sessions = &fetch_sessions_;
   services_.produce_order = &produce_order_;
-  services_.controller = metadata_store_.get();
+}
+
+void Broker::MakeSource() {
+  const SourceContext context{options_,  config_,   directories_, random_,
+                              metadata_, replicas_, publisher_,   services_};
+  if (config_.cluster.is_member()) {
+    auto member = std::make_unique<ClusterMember>(context);
+    member_ = member.get();
+    source_ = std::move(member);
+  } else {
+    auto node = std::make_unique<SingleNode>(context);
+    metadata_store_ = &node->store();
+    source_ = std::move(node);
+  }
 }
 
 void Broker::MakeCoordinators() {
@@ -101,11 +100,12 @@ void Broker::MakeCoordinators() {
       [this](Verification verification, TransactionChannel::Done done) {
         transactions_->Verify(std::move(verification), std::move(done));
       });
+  TransactionChannel& channel = source_->ExtendChannel(*transaction_channel_);
   transactions_ = std::make_unique<TransactionCoordinator>(TransactionCoordinatorOptions{
-      config_.transactions, metadata_, replicas_, *transaction_channel_, *options_.clock,
-      *options_.timer, *options_.lane, options_.memory.transactions, config_.node_id});
+      config_.transactions, metadata_, replicas_, channel, *options_.clock, *options_.timer,
+      *options_.lane, options_.memory.transactions, config_.node_id});
   services_.groups = groups_.get();
-  services_.transaction_channel = transaction_channel_.get();
+  services_.transaction_channel = &channel;
   services_.transactions = transactions_.get();
 }
 
@@ -133,6 +133,7 @@ Broker::~Broker() {
   DropDelayed();
   if (metrics_ == nullptr) return;
   metrics_->RemoveCallbackGauges(this);
+  for (MetricCollector* collector : source_->Collectors()) metrics_->RemoveCollector(collector);
   metrics_->RemoveCollector(&quotas_);
   metrics_->RemoveCollector(&item_memory_);
   metrics_->RemoveCollector(&fetch_sessions_);
@@ -148,7 +149,7 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& option
   DirectorySetOptions set;
   set.paths = DirectorySet::SplitPaths(options.log_dir);
   set.lost_ids = options.lost_directory_ids;
-  set.essential_name = MetadataPartition().ToString();
+  set.essential_name = MetadataLogPartition().ToString();
   set.directory.node_id = options.config.node_id;
   set.directory.cluster_id = options.cluster_id;
   set.directory.fresh_cluster_id = RandomUuid(random);
@@ -161,25 +162,12 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& option
   GYRE_RETURN_IF_ERROR(broker->MakeAuthorizer());
   GYRE_RETURN_IF_ERROR(broker->MakeAuthenticator());
   GYRE_RETURN_IF_ERROR(broker->OpenLogs());
-  GYRE_RETURN_IF_ERROR(broker->StartLogins());
+  GYRE_RETURN_IF_ERROR(broker->OpenSource());
+  if (broker->authenticator_ != nullptr) {
+    GYRE_RETURN_IF_ERROR(
+        broker->authenticator_->Start(*options.sasl, *broker->metadata_.Current()));
+  }
   return broker;
-}
-
-absl::Status Broker::CheckMetadataLogIsThere() const {
-  const LogRef metadata_log = logs_->Find(MetadataPartition());
-  if (metadata_log != nullptr &&
-      (metadata_log->is_offline() || metadata_log->log_end_offset() > 0)) {
-    return absl::OkStatus();
-  }
-  // Nothing was ever recorded, so there can be no topic.
-  for (const LogRef& log : logs_->All()) {
-    if (log == metadata_log) continue;
-    return absl::FailedPreconditionError(absl::StrCat(
-        "data directory ", options_.log_dir, " holds partition ", log->topic_partition().ToString(),
-        " but no metadata log; restore ", MetadataPartition().ToString(),
-        " or give an empty directory with --log_dirs"));
-  }
-  return absl::OkStatus();
 }
 
 absl::Status Broker::MakeAuthorizer() {
@@ -199,22 +187,6 @@ absl::Status Broker::MakeAuthenticator() {
   return absl::OkStatus();
 }
 
-absl::Status Broker::StartLogins() {
-  if (options_.sasl == nullptr) return absl::OkStatus();
-  GYRE_RETURN_IF_ERROR(AddInitialUsers(*options_.sasl, *metadata_store_));
-  if (authenticator_ == nullptr) return absl::OkStatus();
-  return authenticator_->Start(*options_.sasl, *metadata_.Current());
-}
-
-absl::StatusOr<LogRef> Broker::OpenMetadataLog() {
-  if (LogRef log = logs_->Find(MetadataPartition())) {
-    log->UpdateConfig(MetadataLogConfig(config_.metadata_log));
-    return log;
-  }
-  return logs_->Create(MetadataPartition(), MetadataStore::kTopicId,
-                       MetadataLogConfig(config_.metadata_log), directory().directory_id());
-}
-
 absl::Status Broker::OpenLogs() {
   LogManagerOptions options;
   options.default_config = EffectiveTopicConfig({}, config_.topic_defaults);
@@ -228,6 +200,7 @@ absl::Status Broker::OpenLogs() {
   options.lane = options_.lane;
   options.recovery_thread_count = options_.recovery_thread_count;
   options.offline_directories = directories_.offline;
+  options.is_cluster_member = config_.cluster.is_member();
   options.lost_directory_ids = options_.lost_directory_ids;
   std::vector<DataDirectory*> online;
   online.reserve(directories_.online.size());
@@ -239,22 +212,30 @@ absl::Status Broker::OpenLogs() {
     LOG(INFO) << "recovered " << count << " logs after an unclean stop";
   }
   replicas_.SetLogManager(logs_.get());
-  GYRE_RETURN_IF_ERROR(CheckMetadataLogIsThere());
-  GYRE_ASSIGN_OR_RETURN(LogRef metadata_log, OpenMetadataLog());
-  // No client may hear of a topic that a power cut can take back.
-  metadata_log->SetFlusher(logs_->always_durable_flusher());
-  return metadata_store_->Open(std::move(metadata_log));
+  return absl::OkStatus();
+}
+
+absl::Status Broker::OpenSource() {
+  absl::Status opened = source_->Open();
+  // A start with the wrong flags must not turn the last stop into an unclean one.
+  if (absl::IsFailedPrecondition(opened) && directories_.last_broker_epoch() >= 0) {
+    logs_->Close(directories_.last_broker_epoch()).IgnoreError();
+  }
+  return opened;
 }
 
 absl::Status Broker::Register(std::vector<BrokerEndpointImage> endpoints) {
+  GYRE_RETURN_IF_ERROR(source_->Register(std::move(endpoints)));
+  groups_->runtime().Start();
+  transactions_->runtime().Start();
+  return absl::OkStatus();
+}
+
+void Broker::WarnAboutAcls(const std::vector<BrokerEndpointImage>& endpoints) const {
   const bool has_secure_listener = std::ranges::any_of(endpoints, [this](const auto& endpoint) {
     return ProtocolOf(config_.security, endpoint.name) != SecurityProtocol::kPlaintext;
   });
   WarnAboutAclSettings(acl_settings_, metadata_.Current()->acls()->size(), has_secure_listener);
-  GYRE_RETURN_IF_ERROR(metadata_store_->Register(std::move(endpoints)));
-  groups_->runtime().Start();
-  transactions_->runtime().Start();
-  return absl::OkStatus();
 }
 
 void Broker::DismissWaitingMembers() { groups_->DismissWaiting(); }
@@ -262,16 +243,21 @@ void Broker::DismissWaitingMembers() { groups_->DismissWaiting(); }
 void Broker::WriteCompletedTransactions() { transactions_->WriteCompletions(); }
 
 void Broker::RetryUnmadePartitions() {
-  metadata_store_->RetryUnmadePartitions();
+  source_->RetryUnmadePartitions();
   groups_->runtime().Reconcile();
   transactions_->runtime().Reconcile();
 }
 
 void Broker::WriteCheckpoints() {
-  metadata_store_->MaintainSnapshots();
+  source_->MaintainSnapshots();
   logs_->ExpireProducers();
   const absl::Status written = logs_->WriteCheckpoints();
   if (!written.ok()) LOG(WARNING) << "checkpoints: " << written.message();
+}
+
+void Broker::WriteHighWatermarks() {
+  const absl::Status written = logs_->WriteHighWatermarks();
+  if (!written.ok()) LOG(WARNING) << "checkpoints of high watermarks: " << written.message();
 }
 
 void Broker::DropDelayed() {
@@ -287,13 +273,13 @@ void Broker::DropDelayed() {
 
 absl::Status Broker::Close() {
   DropDelayed();
-  const absl::Status recorded = metadata_store_->Close();
-  if (!recorded.ok()) LOG(ERROR) << "recording the clean stop: " << recorded.message();
-  return logs_->Close(metadata_store_->broker_epoch());
+  source_->Close();
+  return logs_->Close(source_->broker_epoch());
 }
 
 absl::Status Broker::Health() const {
   GYRE_RETURN_IF_ERROR(StorageHealth(*logs_, replicas_));
+  GYRE_RETURN_IF_ERROR(source_->Health());
   GYRE_RETURN_IF_ERROR(groups_->runtime().Health());
   GYRE_RETURN_IF_ERROR(transactions_->runtime().Health());
   return cleaner_->Health();
@@ -301,7 +287,7 @@ absl::Status Broker::Health() const {
 
 void Broker::CheckInvariants() const {
   replicas_.CheckInvariants();
-  metadata_store_->CheckInvariants();
+  source_->CheckInvariants();
   groups_->runtime().CheckInvariants();
   transactions_->runtime().CheckInvariants();
 }
@@ -309,7 +295,8 @@ void Broker::CheckInvariants() const {
 void Broker::AddMetrics(MetricRegistry& metrics) {
   metrics_ = &metrics;
   counts_.Register(metrics);
-  collector_ = std::make_unique<BrokerCollector>(config_, metadata_, *metadata_store_, replicas_);
+  collector_ = std::make_unique<BrokerCollector>(config_, metadata_, metadata_store_, replicas_);
+  for (MetricCollector* collector : source_->Collectors()) metrics.AddCollector(collector);
   metrics.AddCollector(&quotas_);
   metrics.AddCollector(&item_memory_);
   metrics.AddCollector(&fetch_sessions_);

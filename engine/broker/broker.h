@@ -36,6 +36,7 @@
 #include "engine/broker/publisher/metadata_publisher.h"
 #include "engine/broker/quotas/client_quotas.h"
 #include "engine/broker/security/acl/acl_settings.h"
+#include "engine/broker/sources/metadata_source.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/fs/file_io.h"
 #include "engine/fs/file_system.h"
@@ -50,6 +51,7 @@
 
 namespace gyre {
 
+class ClusterMember;
 class GroupCoordinator;
 class LogCleaner;
 class MetricRegistry;
@@ -58,9 +60,9 @@ class TransactionCoordinator;
 
 class Broker {
  public:
-  // Locks and recovers the data directory, replays the metadata log and opens
-  // every partition. Errors are one line that says what to do. Blocks; the
-  // log-io thread runs already.
+  // Locks and recovers the data directory. A single node also replays the metadata log and opens
+  // every partition. Errors are one line that says what to do. Blocks; the log-io thread runs
+  // already.
   static absl::StatusOr<std::unique_ptr<Broker>> Open(const BrokerOptions& options);
   Broker(const Broker&) = delete;
   Broker& operator=(const Broker&) = delete;
@@ -69,9 +71,11 @@ class Broker {
   RequestHandler& request_handler() { return request_handler_; }
   WritePath* write_path() const { return options_.write_path; }
 
-  // Announces where clients find this broker; blocks until that is durable. Then handlers begin
-  // to load the groups and the transactions.
+  // Announces where clients find this broker; a single node blocks until that is durable. Then
+  // handlers begin to load the groups and the transactions.
   absl::Status Register(std::vector<BrokerEndpointImage> endpoints);
+  // Logs why the ACLs may not do what the operator expects. Precondition: an image is published.
+  void WarnAboutAcls(const std::vector<BrokerEndpointImage>& endpoints) const;
 
   // See ReplicaManager::CompleteDelayedFetches.
   void CompleteDelayedFetches() { replicas_.CompleteDelayedFetches(); }
@@ -82,6 +86,7 @@ class Broker {
 
   // The server calls these periodically, on a thread that may block.
   void WriteCheckpoints();  // also forgets expired producers and snapshots the metadata
+  void WriteHighWatermarks();  // in a cluster
   void CheckDisks() { logs_->CheckDisks(); }
   void MaintainWals() { logs_->MaintainWals(); }
   void RetryUnmadePartitions();
@@ -96,7 +101,7 @@ class Broker {
   // every log, leaves the clean-stop marker.
   absl::Status Close();
 
-  // Names the broken parts of the data in one line. Any thread, from Open to Close.
+  // Names the broken parts of the data, or a lost controller, in one line. Any thread, from Open to Close.
   absl::Status Health() const;
 
   // Ends the process if a state machine of the broker is inconsistent. Precondition: no other
@@ -110,7 +115,10 @@ class Broker {
   const BrokerConfig& config() const { return config_; }
   const BrokerServices& services() const { return services_; }
   MetadataCache& metadata() { return metadata_; }
+  // Precondition: the broker is a single node.
   MetadataStore& metadata_store() { return *metadata_store_; }
+  // Null on a single node.
+  ClusterMember* member() { return member_; }
   ReplicaManager& replicas() { return replicas_; }
   LogManager& logs() { return *logs_; }
   // The server runs its steps between Register and Close.
@@ -121,14 +129,12 @@ class Broker {
  private:
   Broker(const BrokerOptions& options, DirectorySet directories);
 
+  void MakeSource();
   void MakeCoordinators();
   absl::Status MakeAuthorizer();
   absl::Status MakeAuthenticator();
-  absl::Status StartLogins();
   absl::Status OpenLogs();
-  // Refuses a directory that has partitions but has lost its metadata log.
-  absl::Status CheckMetadataLogIsThere() const;
-  absl::StatusOr<LogRef> OpenMetadataLog();
+  absl::Status OpenSource();
   std::unique_ptr<LogCleaner> MakeCleaner();
 
   const BrokerOptions options_;
@@ -150,7 +156,10 @@ class Broker {
   MetadataCache metadata_;
   ReplicaManager replicas_;
   MetadataPublisher publisher_{config_, metadata_, replicas_};
-  std::unique_ptr<MetadataStore> metadata_store_;
+  std::unique_ptr<MetadataSource> source_;
+  // One of these two points into the source, and the other is null.
+  MetadataStore* metadata_store_ = nullptr;
+  ClusterMember* member_ = nullptr;
   std::unique_ptr<LogManager> logs_;
   BrokerServices services_;
   std::unique_ptr<ApiRequestHandler> own_request_handler_;  // null if the options name a handler

@@ -17,6 +17,8 @@ struct BrokerMemory {
   int64_t codec_bytes = INT64_MAX;
   CoordinatorMemoryLimits groups;
   CoordinatorMemoryLimits transactions;
+  // The answers of all leaders to this broker's fetchers. Only a member of a cluster has any.
+  int64_t replica_fetch_bytes = INT64_MAX;
   // These two lower the settings of the same names.
   int64_t max_producer_states = INT64_MAX;
   int32_t fetch_session_cache_bytes = INT32_MAX;

@@ -27,6 +27,7 @@
 namespace gyre {
 
 class ApiRequestHandler;
+class NodeThread;
 class WritePath;
 struct SaslSettings;
 
@@ -55,6 +56,9 @@ struct BrokerOptions {
   Timer* timer = nullptr;
   ContinuationLane* lane = nullptr;
   BufferAllocator* response_allocator = nullptr;
+  // For a member of a cluster: the thread of the control traffic, and the threads that replicate.
+  NodeThread* nodes = nullptr;
+  std::vector<NodeThread*> fetcher_threads;
   // Hands the quotas of `ip` entities to the server's network. May be empty.
   ClientQuotas::AssignAddressRates assign_address_rates;
   BrokerMemory memory;

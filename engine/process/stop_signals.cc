@@ -40,6 +40,11 @@ int StopSignals::Wait() const {
   return signal;
 }
 
+int StopSignals::WaitFor(int64_t timeout_ms) const {
+  const timespec timeout = {timeout_ms / 1000, timeout_ms % 1000 * 1'000'000};
+  return std::max(sigtimedwait(&all_, nullptr, &timeout), 0);
+}
+
 int StopSignals::TryTake() const {
   const timespec no_time = {};
   return std::max(sigtimedwait(&stop_, nullptr, &no_time), 0);

@@ -14,6 +14,7 @@
 #define GYRE_ENGINE_PROCESS_STOP_SIGNALS_H_
 
 #include <csignal>
+#include <cstdint>
 #include <initializer_list>
 
 #include "absl/strings/string_view.h"
@@ -30,6 +31,8 @@ class StopSignals {
 
   // The signal that came first, waiting for one.
   int Wait() const;
+  // As Wait, but returns 0 after `timeout_ms`.
+  int WaitFor(int64_t timeout_ms) const;
   // Takes one that has come and asks for the end; 0: there is none.
   int TryTake() const;
   // Readable while one is there to be taken. Not valid without a descriptor left.

@@ -13,6 +13,7 @@ gyre_cc_library(
         ":listener_security",
         ":memory_fit",
         "//engine/admin:admin_handler",
+        "//engine/base:clock",
         "//engine/base:status_macros",
         "//engine/broker/assembly:assembly_options",
         "//engine/broker/assembly:broker_assembly",
@@ -20,6 +21,8 @@ gyre_cc_library(
         "//engine/broker/assembly:kernel_platform",
         "//engine/broker/config:server_defaults",
         "//engine/broker/metadata:topic_name",
+        "//engine/broker/sources:cluster_member",
+        "//engine/broker/sources:member_health",
         "//engine/fs:file_system",
         "//engine/memory:memory_limit",
         "//engine/metrics:metric_registry",
@@ -55,6 +58,7 @@ gyre_cc_library(
     deps = [
         ":broker_server",
         ":exposure",
+        ":node_security",
         "//engine/admin:host_names",
         "//engine/base:problem_list",
         "//engine/base:status_macros",
@@ -179,6 +183,7 @@ gyre_cc_binary(
         ":gyred_takeover",
         ":live_flags",
         ":stored_security",
+        "//engine/base:clock",
         "//engine/base:problem_list",
         "//engine/base:status_macros",
         "//engine/base:version",
@@ -256,9 +261,11 @@ gyre_cc_library(
     srcs = ["listener_security.cc"],
     hdrs = ["listener_security.h"],
     deps = [
+        ":node_security",
         "//engine/admin:admin_gate",
         "//engine/admin:host_names",
         "//engine/base:status_macros",
+        "//engine/broker/config:broker_config",
         "//engine/broker/config:security_protocol",
         "//engine/broker/config:security_settings",
         "//engine/broker/security/tls:certificate_reloader",
@@ -311,5 +318,27 @@ gyre_cc_library(
         "//tools/gyred/kafka_config:server_properties",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "node_security",
+    srcs = ["node_security.cc"],
+    hdrs = ["node_security.h"],
+    visibility = [
+        "//tests:__subpackages__",
+        "//tools/gyred:__subpackages__",
+    ],
+    deps = [
+        "//engine/base:clock",
+        "//engine/base:status_macros",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/config:security_protocol",
+        "//engine/broker/security/sasl:sasl_settings",
+        "//engine/broker/security/tls:tls_settings",
+        "//engine/client/security:client_security",
+        "//engine/sasl:jaas",
+        "//engine/sasl:mechanism",
+        "//tools/third_party:absl",
     ],
 )

@@ -6,10 +6,15 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/assembly/broker_assembly.h"
 #include "engine/broker/assembly/kernel_platform.h"
 #include "engine/broker/metadata/topic_name.h"
+#include "engine/broker/sources/cluster_member.h"
+#include "engine/broker/sources/member_health.h"
 #include "engine/fs/file_system.h"
 #include "engine/memory/memory_limit.h"
 #include "engine/network/socket_server.h"
@@ -89,6 +94,7 @@ struct BrokerServer::State {
   BrokerServerOptions options;
   MetricRegistry own_metrics;
   std::vector<ListenSocket> adopted;
+  std::function<bool()> gives_up;
   absl::Status assembled;
   bool has_tried_assembling = false;
 
@@ -133,6 +139,11 @@ absl::Status BrokerServer::Health() {
   return state_->security->Health();
 }
 
+absl::Status BrokerServer::Readiness() {
+  ClusterMember* const member = broker().member();
+  return member == nullptr ? absl::OkStatus() : MemberReadiness(member->membership().status());
+}
+
 const std::vector<Endpoint>& BrokerServer::bound_endpoints() const {
   return state_->platform->server().bound_endpoints();
 }
@@ -164,6 +175,9 @@ absl::Status BrokerServer::Assemble() {
   for (ListenerOptions& listener : network.listeners) {
     GYRE_RETURN_IF_ERROR(state.security->Secure(listener));
   }
+  GYRE_ASSIGN_OR_RETURN(const NodeSecurity calls, state.security->SecureCalls(broker.config));
+  options.controller_security = calls.to_controllers;
+  options.broker_security = calls.to_brokers;
   GYRE_RETURN_IF_ERROR(SetMemoryLimit(state.options, &network));
   if (network.memory_limit_bytes > 0) {
     LimitIdleHeap(network.memory_limit_bytes);
@@ -184,8 +198,21 @@ absl::Status BrokerServer::RunTo(BrokerState goal) {
   }
   const BrokerLifecycle& lifecycle = state.assembly->lifecycle();
   state.assembly->SetGoal(goal);
-  // This loop does not spin, because the kernel's platform waits within each step of a drain.
-  while (!lifecycle.done()) state.assembly->Step();
+  // A member's failure raises the goal, but the caller may use the broker until it calls Stop.
+  const auto is_beyond_goal = [&] {
+    return goal > BrokerState::kServing && lifecycle.next() > goal;
+  };
+  while (!lifecycle.done()) {
+    state.assembly->CheckMembership().IgnoreError();
+    if (is_beyond_goal()) break;
+    // The kernel's platform waits within each step of a drain.
+    if (state.assembly->Step() || lifecycle.next() == BrokerState::kDrained) continue;
+    if (lifecycle.next() <= BrokerState::kServing && state.gives_up && state.gives_up()) {
+      GYRE_RETURN_IF_ERROR(RunTo(BrokerState::kStopped));
+      return absl::CancelledError("the start was interrupted");
+    }
+    absl::SleepFor(absl::Nanoseconds(state.assembly->NextDeadlineNs() - Clock::Real().NowNs()));
+  }
   if (lifecycle.state() == BrokerState::kStopped) state.security.reset();
   return lifecycle.status();
 }
@@ -194,6 +221,12 @@ absl::Status BrokerServer::Prepare() { return RunTo(BrokerState::kPrepared); }
 
 // The broker registers before a client can ask which brokers there are.
 absl::Status BrokerServer::Recover() { return RunTo(BrokerState::kRegistered); }
+
+absl::Status BrokerServer::CatchUp() { return RunTo(BrokerState::kPublished); }
+
+void BrokerServer::SetStartInterruption(std::function<bool()> gives_up) {
+  state_->gives_up = std::move(gives_up);
+}
 
 absl::Status BrokerServer::Start() {
   GYRE_RETURN_IF_ERROR(RunTo(BrokerState::kServing));
@@ -206,6 +239,12 @@ absl::Status BrokerServer::Start() {
             << ", data in " << options.log_dir
             << ", log_flush=" << FlushModeName(options.flush_mode);
   return absl::OkStatus();
+}
+
+absl::Status BrokerServer::CheckMembership() { return state_->assembly->CheckMembership(); }
+
+void BrokerServer::Leave() {
+  if (state_->assembly != nullptr) RunTo(BrokerState::kLeft).IgnoreError();
 }
 
 void BrokerServer::Drain() {

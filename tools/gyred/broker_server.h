@@ -7,6 +7,7 @@
 #define GYRE_TOOLS_GYRED_BROKER_SERVER_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -85,6 +86,12 @@ class BrokerServer {
   // Locks and recovers the data directory without serving clients yet. Recovery
   // may take minutes. Start calls this if the caller has not. Errors are as for Start.
   absl::Status Recover();
+  // Waits until the broker has the current metadata, which a single node has after Recover. Start
+  // calls this if the caller has not. Errors are as for Start.
+  absl::Status CatchUp();
+  // A start calls `gives_up` many times a second while it waits for a controller. After a true
+  // answer the broker stops cleanly, and the start returns CANCELLED.
+  void SetStartInterruption(std::function<bool()> gives_up);
 
   // Serves. An error is one line for the person who started it, and leaves nothing
   // running.
@@ -93,6 +100,12 @@ class BrokerServer {
   // The addresses that clients reach, in the order of the options. After Start.
   const std::vector<Endpoint>& bound_endpoints() const;
 
+  // Not OK once a member cannot stay in its cluster; the caller must then call Stop. The caller
+  // asks several times a second.
+  absl::Status CheckMembership();
+  // A member serves on until the controller has moved its leaderships, for up to
+  // controlled_shutdown_timeout_ms. Drain calls this if the caller has not.
+  void Leave();
   // Answers pending requests and closes the connections, for up to drain_timeout_ms. Once.
   void Drain();
   // Drains if that was not done, syncs everything, leaves the clean-stop marker. Not OK when
@@ -115,6 +128,8 @@ class BrokerServer {
   // Names a fault in one line: a network thread that is stuck, a partition whose log is
   // offline or that could not be made, a disk that is full, a data directory that is gone.
   absl::Status Health();
+  // Not OK while the controller has fenced this broker.
+  absl::Status Readiness();
 
  private:
   struct State;

@@ -27,6 +27,7 @@
 #include "engine/storage/directory/directory_set.h"
 #include "glog/logging.h"
 #include "tools/gyred/exposure.h"
+#include "tools/gyred/node_security.h"
 
 namespace gyre {
 namespace {
@@ -133,6 +134,7 @@ absl::Status CheckConfig(const BrokerServerOptions& options) {
       "--admin_host_names");
   problems.Add(CheckSasl(options));
   problems.Add(CheckTls(options.broker.config.security, options.network.listeners));
+  problems.Add(ReadNodeSecurity(options.broker.config).status());
   if (!options.takeover.socket.empty()) problems.Add(CheckTakeoverSocket(options.takeover.socket));
   problems.Add(CheckData(options));
   return problems.status();

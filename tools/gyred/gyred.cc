@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <csignal>
+#include <cstdint>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -18,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/clock.h"
 #include "engine/base/problem_list.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/version.h"
@@ -117,19 +119,54 @@ constexpr char kSecondSignal[] =
     "gyred: a second signal: ended without draining and without the clean-stop marker; the next "
     "start recovers the logs\n";
 
-void ServeUntilSignal(const gyre::MetricRegistry& metrics, const gyre::StopSignals& signals) {
-  for (;;) {
-    const int signal = signals.Wait();
+// Returns 0 once a member cannot stay in its cluster.
+int AwaitSignal(gyre::BrokerServer& server, const gyre::StopSignals& signals) {
+  constexpr int64_t kCheckIntervalMs = 250;
+  if (!server.broker().config().cluster.is_member()) return signals.Wait();
+  while (server.CheckMembership().ok()) {
+    if (const int signal = signals.WaitFor(kCheckIntervalMs); signal != 0) return signal;
+  }
+  return 0;
+}
+
+void ServeUntilSignal(gyre::BrokerServer& server, const gyre::StopSignals& signals) {
+  while (const int signal = AwaitSignal(server, signals)) {
     if (signals.Asks(signal)) {
       LOG(INFO) << "signal " << signal << ": draining";
       return;
     }
-    WriteToStandardError(metrics.Exposition());
+    WriteToStandardError(server.metrics().Exposition());
   }
+  LOG(ERROR) << "this broker cannot stay in its cluster: draining";
 }
 
 void LogIfFailed(const absl::Status& status) {
   if (!status.ok()) LOG(WARNING) << status.message();
+}
+
+// Lets a signal end the waits for a controller with a clean stop. The StartWatch would end the
+// process on the spot, and the controllers would then conclude that the broker has lost records.
+void WatchJoin(gyre::BrokerServer& server, const gyre::StopSignals& signals,
+               const gyre::ServiceNotifier& manager) {
+  LogIfFailed(manager.Status("joining the cluster"));
+  server.SetStartInterruption([&signals, &manager, extend_at_ms = int64_t{0}]() mutable {
+    constexpr int64_t kExtensionMs = 40'000;
+    if (const int64_t now_ms = gyre::Clock::Real().NowMs(); now_ms >= extend_at_ms) {
+      LogIfFailed(manager.ExtendTimeout(kExtensionMs));
+      extend_at_ms = now_ms + (kExtensionMs / 4);
+    }
+    const int signal = signals.TryTake();
+    if (signal == 0) return false;
+    LOG(INFO) << "signal " << signal << ": stopping before the broker has served";
+    signals.EndAtNext(kSecondSignal);
+    return true;
+  });
+}
+
+int EndStart(const absl::Status& status) {
+  if (!absl::IsCancelled(status)) return Refuse(status);
+  LOG(INFO) << "stopped";
+  return 0;
 }
 
 // From here on the other process drains, and this one serves when it has.
@@ -215,7 +252,12 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
     LogIfFailed(manager.Status("recovering"));
     status = server.Recover();
   }
-  if (!status.ok()) return Refuse(status);
+  if (status.ok() && options.broker.config.cluster.is_member()) {
+    watch.Stop();
+    WatchJoin(server, signals, manager);
+    status = server.CatchUp();
+  }
+  if (!status.ok()) return EndStart(status);
   status = gyre::CheckStoredSecurity(
       server.broker().config(), *server.broker().metadata().Current(), options.network.listeners);
   if (!status.ok()) {
@@ -227,7 +269,7 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   // Who is served from here on has a right to the drain.
   watch.Stop();
   status = server.Start();
-  if (!status.ok()) return Refuse(status);
+  if (!status.ok()) return EndStart(status);
   for (const std::string& warning : gyre::ExposureWarnings(options)) LOG(WARNING) << warning;
   live_flags.OnServing();
   admin.OnServing(server);
@@ -238,7 +280,7 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   LogIfFailed(manager.Ready());
   if (takeover.has_value()) takeover->Serves();
 
-  ServeUntilSignal(metrics, signals);
+  ServeUntilSignal(server, signals);
   if (point != nullptr) {
     point->Refuse(
         absl::StrCat("process ", getpid(), " is already stopping; start again when it has ended"));
@@ -249,6 +291,8 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   const bool handed_over = point != nullptr && point->committed();
   // It may yet serve again; and where both are of one unit, that does not stop.
   LogIfFailed(handed_over ? manager.Status("taken over: draining") : manager.Stopping());
+  admin.OnLeaving();
+  server.Leave();
   admin.OnDraining();
   live_flags.Stop();
   server.Drain();

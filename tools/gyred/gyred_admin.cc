@@ -91,6 +91,8 @@ void GyredAdmin::OnServing(BrokerServer& server) {
   broker_state_.store(kRunning, std::memory_order_relaxed);
 }
 
+void GyredAdmin::OnLeaving() { broker_state_.store(kControlledShutdown, std::memory_order_relaxed); }
+
 void GyredAdmin::OnDraining() {
   MutexLock lock(mutex_);
   phase_ = "draining";
@@ -132,8 +134,9 @@ absl::Status GyredAdmin::Health() {
 }
 
 absl::Status GyredAdmin::Ready() {
+  if (const InUse server(*this); server) return server->Readiness();
   MutexLock lock(mutex_);
-  return serving_ != nullptr ? absl::OkStatus() : absl::UnavailableError(phase_);
+  return absl::UnavailableError(phase_);
 }
 
 AdminVersion GyredAdmin::Version() { return version_; }

@@ -1,7 +1,7 @@
 // gyred behind its admin pages: the flags, the broker server's state, its connections and
 // metrics. The listener opens before the broker recovers and closes after it has drained.
 //
-// Threads: OnServing, OnDraining and Stop the main thread; the pages any.
+// Threads: the On… calls and Stop the main thread; the pages any.
 // Owns: the admin server.  Borrows: the flags, the registry, and the broker server between
 // OnServing and OnDraining.
 #ifndef GYRE_TOOLS_GYRED_GYRED_ADMIN_H_
@@ -47,6 +47,8 @@ class GyredAdmin final : public AdminSource {
 
   // `server` serves clients from now on.
   void OnServing(BrokerServer& server);
+  // It still serves, while the controller moves its leaderships.
+  void OnLeaving();
   // It stops accepting and does not serve any more; returns when nothing here uses it.
   void OnDraining();
   void Stop();

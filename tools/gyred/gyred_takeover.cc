@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <cstdlib>
 #include <memory>
 #include <utility>
@@ -24,6 +25,11 @@ namespace {
 constexpr int64_t kAnswerTimeoutMs = 10'000;
 // One successor that ends before it serves interrupts the service; the next has to wait.
 constexpr int64_t kNextSuccessorNs = int64_t{60} * 1'000'000'000;
+
+// Decision 0059 has the reasons.
+constexpr char kNoTakeoverInCluster[] =
+    "a broker of a cluster cannot be taken over, and serves on; stop it with SIGTERM, whose "
+    "controlled shutdown moves its leaderships first, and start it again (systemctl restart gyred)";
 
 // Sockets of one mode are no good in the other, and who waits for another data directory
 // to be released would open its own at once.
@@ -93,6 +99,11 @@ absl::StatusOr<std::optional<Takeover>> BeginTakeover(const BrokerServerOptions&
     return std::nullopt;
   }
   GYRE_RETURN_IF_ERROR(takeover.status());
+  if (options.broker.config.cluster.is_member()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "--takeover: process ", takeover->pid(),
+        " is a single node, which a broker of a cluster cannot take over. It serves on"));
+  }
   if (takeover->drain_timeout_ms() >= options.takeover.timeout_ms) {
     return absl::FailedPreconditionError(absl::StrCat(
         "--takeover_timeout_ms=", options.takeover.timeout_ms, ": process ", takeover->pid(),
@@ -140,6 +151,10 @@ std::unique_ptr<TakeoverPoint> OfferTakeover(const BrokerServerOptions& options,
     point.refusal =
         "the successor before this one ended before it served; find out why, and try again a "
         "minute after that";
+  }
+  if (options.broker.config.cluster.is_member()) {
+    point.refuse_until_ns = INT64_MAX;
+    point.refusal = kNoTakeoverInCluster;
   }
   point.sockets = [&server, &admin]() -> absl::StatusOr<std::vector<ListenSocket>> {
     GYRE_ASSIGN_OR_RETURN(std::vector<ListenSocket> sockets,

@@ -55,6 +55,18 @@ absl::Status ListenerSecurity::Secure(ListenerOptions& listener) {
   return Annotate(tls_.Secure(listener, options, kernel_offload), "listener " + name);
 }
 
+absl::StatusOr<NodeSecurity> ListenerSecurity::SecureCalls(const BrokerConfig& config) {
+  GYRE_ASSIGN_OR_RETURN(calls_, ReadNodeSecurity(config));
+  const ClusterConfig& cluster = config.cluster;
+  for (const auto& [name, security] :
+       {std::pair(cluster.quorum.controller_listener_name, calls_.to_controllers),
+        std::pair(cluster.replication.inter_broker_listener_name, calls_.to_brokers)}) {
+    if (security == nullptr || security->tls() == nullptr) continue;
+    GYRE_RETURN_IF_ERROR(tls_.Renew(name, *security->tls()));
+  }
+  return calls_;
+}
+
 absl::StatusOr<AdminAccess> ListenerSecurity::SecureAdminPages(
     const Endpoint& endpoint, const std::vector<ListenerOptions>& listeners) {
   AdminAccess access;

@@ -1,6 +1,6 @@
 // Gives gyred's listeners the TLS and the login that their security settings ask for.
 //
-// Threads: Secure and SecureAdminPages on one thread, before the server starts; the rest any.
+// Threads: the Secure… calls on one thread, before the server starts; the rest any.
 // Owns: the listeners' TLS, so this object outlives the server.  Borrows: the registry.
 #ifndef GYRE_TOOLS_GYRED_LISTENER_SECURITY_H_
 #define GYRE_TOOLS_GYRED_LISTENER_SECURITY_H_
@@ -11,12 +11,14 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "engine/admin/admin_gate.h"
+#include "engine/broker/config/broker_config.h"
 #include "engine/broker/config/security_settings.h"
 #include "engine/broker/security/tls/certificate_reloader.h"
 #include "engine/metrics/metric_registry.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/server_options.h"
 #include "engine/tls/server/tls_listeners.h"
+#include "tools/gyred/node_security.h"
 
 namespace gyre {
 
@@ -26,6 +28,8 @@ class ListenerSecurity final : public CertificateReloader {
 
   // Sets the listener's `login` and `streams` by its security protocol.
   absl::Status Secure(ListenerOptions& listener);
+  // Reads the settings of a member's calls to other nodes, and renews their certificates too.
+  absl::StatusOr<NodeSecurity> SecureCalls(const BrokerConfig& config);
   // The pages accept the advertised hosts of `listeners` as their own names.
   absl::StatusOr<AdminAccess> SecureAdminPages(const Endpoint& endpoint,
                                                const std::vector<ListenerOptions>& listeners);
@@ -39,6 +43,7 @@ class ListenerSecurity final : public CertificateReloader {
 
  private:
   const SecuritySettings settings_;
+  NodeSecurity calls_;
   TlsListeners tls_;
 };
 

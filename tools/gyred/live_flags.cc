@@ -66,6 +66,8 @@ void LiveFlags::OnRecovered(BrokerServer& server) {
     LOG(INFO) << "the stored broker config " << ConfigNameOfFlag(flag) << " replaces --" << flag;
     const bool is_set = registry_.Set(flag, value.value_or(""), server, kStored).ok();
     MutexLock lock(mutex_);
+    // In a cluster, a later image may have changed the flag meanwhile.
+    if (queued_.values.contains(flag)) continue;
     Queue({{flag, value}});
     if (is_set) queued_.values.erase(flag);
   }

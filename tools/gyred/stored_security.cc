@@ -119,7 +119,14 @@ absl::Status CheckStoredSecurity(const BrokerConfig& config, const MetadataImage
       return Comparison{config.security, kafkas, listener.endpoint.listener_name}.Differs(
           entry.first, entry.second);
     };
-    if (absl::c_any_of(listeners, differs)) lines.push_back(Describe(entry.first, entry.second));
+    if (absl::c_none_of(listeners, differs)) continue;
+    // Operators of a cluster renew certificates this way, and a certificate admits nobody.
+    if (config.cluster.is_member() && absl::StartsWith(BareKey(entry.first), "ssl.keystore.")) {
+      LOG(WARNING) << "the stored broker config " << Describe(entry.first, entry.second)
+                   << " is not applied; gyred takes its key store from its flags or its file";
+      continue;
+    }
+    lines.push_back(Describe(entry.first, entry.second));
   }
   if (lines.empty()) return absl::OkStatus();
   if (config.security.Text("ignore.stored.security.configs") == "true") {

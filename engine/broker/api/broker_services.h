@@ -21,6 +21,7 @@ class ItemMemory;
 class MetadataCache;
 class MetadataController;
 class ProduceOrder;
+class Provisioner;
 class ReplicaManager;
 class ReplicationThrottle;
 class TransactionChannel;
@@ -35,7 +36,7 @@ struct BrokerServices {
   MetadataCache& metadata;
   ReplicaManager& replicas;
   BrokerMetrics& metrics;
-  MetadataController* controller;               // never null while requests are served
+  MetadataController* controller;               // null in a cluster
   ClientQuotas* quotas = nullptr;               // never null while requests are served
   FetchSessionCache* fetch_sessions = nullptr;  // never null while requests are served
   GroupCoordinator* groups = nullptr;           // never null while requests are served
@@ -47,6 +48,7 @@ struct BrokerServices {
   TransactionCoordinator* transactions = nullptr;
   TransactionChannel* transaction_channel = nullptr;
   ProduceOrder* produce_order = nullptr;
+  Provisioner* provisioner = nullptr;
   // Null on a single node.
   Forwarder* forwarder = nullptr;
   ReplicationThrottle* leader_throttle = nullptr;

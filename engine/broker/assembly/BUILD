@@ -41,6 +41,7 @@ gyre_cc_library(
         "//engine/network/connection:connection_quotas",
         "//engine/network/request:request_handler",
         "//engine/uring:file_ring",
+        "//engine/uring:ring",
         "//tools/third_party:absl",
     ],
 )
@@ -64,6 +65,7 @@ gyre_cc_library(
         ":assembly_options",
         ":broker_lifecycle",
         ":broker_platform",
+        ":member_driver",
         ":periodic_work",
         "//engine/base:status_macros",
         "//engine/broker",
@@ -73,6 +75,7 @@ gyre_cc_library(
         "//engine/broker/handlers:served_apis",
         "//engine/broker/quotas:quota_rules",
         "//engine/broker/security/sasl:sasl_settings",
+        "//engine/broker/sources:cluster_member",
         "//engine/concurrent:thread_factory",
         "//engine/metrics:metric_registry",
         "//engine/network:memory_plan",
@@ -99,5 +102,60 @@ gyre_cc_library(
         "//engine/uring:features",
         "//engine/uring:uring_ring",
         "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "node_threads",
+    srcs = ["node_threads.cc"],
+    hdrs = ["node_threads.h"],
+    deps = [
+        ":assembly_options",
+        ":broker_platform",
+        "//engine/base:status_macros",
+        "//engine/broker/nodes:node_client",
+        "//engine/broker/nodes:node_link",
+        "//engine/broker/nodes:node_metrics",
+        "//engine/concurrent:thread_factory",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "cluster_id_probe",
+    srcs = ["cluster_id_probe.cc"],
+    hdrs = ["cluster_id_probe.h"],
+    deps = [
+        "//engine/base:clock",
+        "//engine/base:uuid",
+        "//engine/broker/config:broker_config",
+        "//engine/broker/nodes:node_link",
+        "//engine/concurrent:mutex",
+        "//proto:describe_cluster",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "member_driver",
+    srcs = ["member_driver.cc"],
+    hdrs = ["member_driver.h"],
+    deps = [
+        ":assembly_options",
+        ":broker_lifecycle",
+        ":broker_platform",
+        ":cluster_id_probe",
+        ":node_threads",
+        "//engine/base:status_macros",
+        "//engine/base:uuid",
+        "//engine/broker/nodes:node_metrics",
+        "//engine/broker/quorum:quorum_status",
+        "//engine/broker/sources:cluster_member",
+        "//engine/broker/sources:member_health",
+        "//engine/concurrent:thread_factory",
+        "//engine/metrics:metric_registry",
+        "//engine/storage/directory:directory_set",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )

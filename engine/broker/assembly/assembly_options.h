@@ -6,6 +6,7 @@
 #define GYRE_ENGINE_BROKER_ASSEMBLY_ASSEMBLY_OPTIONS_H_
 
 #include <cstdint>
+#include <memory>
 
 #include "engine/broker/broker_options.h"
 #include "engine/broker/config/server_defaults.h"
@@ -14,6 +15,8 @@
 
 namespace gyre {
 
+class LayerFactory;
+
 struct BrokerAssemblyOptions {
   // The assembly fills in the clock, the metrics and the APIs. A memory limit of 0 means none.
   SocketServerOptions network;
@@ -21,6 +24,9 @@ struct BrokerAssemblyOptions {
   // and `memory`.
   BrokerOptions broker = {.wal = {.is_enabled = true},
                           .recovery_thread_count = kDefaultRecoveryThreadCount};
+  // The TLS and SASL of a member's calls to other nodes. Null: plain text without a login.
+  std::shared_ptr<const LayerFactory> controller_security;
+  std::shared_ptr<const LayerFactory> broker_security;
   WriteConfig writes;
   int64_t flush_interval_ms = kDefaultLogFlushIntervalMs;  // FlushMode::kInterval
   // How often partitions that could not be made are tried again, and fetches of

@@ -8,10 +8,12 @@
 
 #include "engine/base/status_macros.h"
 #include "engine/broker/api/broker_lanes.h"
+#include "engine/broker/assembly/member_driver.h"
 #include "engine/broker/config/security_protocol.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/quotas/quota_rules.h"
 #include "engine/broker/security/sasl/sasl_settings.h"
+#include "engine/broker/sources/cluster_member.h"
 #include "engine/network/memory_plan.h"
 #include "engine/storage/cleaning/cleaner_threads.h"
 #include "engine/storage/directory/directory_set.h"
@@ -32,13 +34,23 @@ constexpr int64_t kWalMemoryShare = 32;
 constexpr int64_t kBrokerFixedBytes = 16 << 20;
 
 // Tells the network the names of the APIs, for metrics and log lines, and their newest versions.
-void NameApis(SocketServerOptions& options) {
+void NameApis(bool is_member, SocketServerOptions& options) {
   options.api_names.resize(kApiKeyCount);
   options.api_max_versions.resize(kApiKeyCount, -1);
-  for (const ServedApi& api : ServedApis()) {
+  for (const ServedApi& api : is_member ? ServedApisInCluster() : ServedApis()) {
     options.api_names[static_cast<size_t>(api.key)] = std::string(ApiKeyName(api.key));
     options.api_max_versions[static_cast<size_t>(api.key)] = api.max_version;
   }
+}
+
+// Each fetcher holds one answer of each leader. The number of leaders is not known yet, so the
+// fetchers ask for smaller answers when there are more leaders than this part has room for.
+int64_t ReplicaFetchBytes(const ClusterConfig& cluster, int64_t part_bytes) {
+  constexpr int64_t kPlannedLeaderCount = 8;
+  if (!cluster.is_member()) return 0;
+  const ReplicationConfig& replication = cluster.replication;
+  return std::min(part_bytes / 4, kPlannedLeaderCount * replication.num_replica_fetchers *
+                                      replication.fetch_response_max_bytes);
 }
 
 void FitToMemoryLimit(const MemoryPlan& plan, BrokerAssemblyOptions& options) {
@@ -50,8 +62,12 @@ void FitToMemoryLimit(const MemoryPlan& plan, BrokerAssemblyOptions& options) {
       WalConfig::kBufferCount * std::ssize(DirectorySet::SplitPaths(broker.log_dir));
   broker.wal.buffer_bytes = static_cast<int32_t>(std::min<int64_t>(
       broker.wal.buffer_bytes, wal::RoundUpToBlock(limit_bytes / kWalMemoryShare / buffer_count)));
-  broker.memory =
-      PlanBrokerMemory(kBrokerFixedBytes + plan.application_bytes, options.spare_memory_bytes);
+  const int64_t part_bytes = kBrokerFixedBytes + plan.application_bytes;
+  const int64_t fetch_bytes = ReplicaFetchBytes(broker.config.cluster, part_bytes);
+  broker.memory = PlanBrokerMemory(part_bytes - fetch_bytes, options.spare_memory_bytes);
+  broker.memory.replica_fetch_bytes = fetch_bytes;
+  LOG_IF(INFO, fetch_bytes > 0) << "the memory limit has room for " << fetch_bytes
+                                << " bytes of records on their way from all leaders";
   LOG(INFO) << "the memory limit has room for " << broker.memory.groups.share_bytes
             << " bytes of groups, " << broker.memory.transactions.share_bytes
             << " bytes of transactional ids, fetch_session_cache_bytes up to "
@@ -80,23 +96,45 @@ BrokerAssembly::BrokerAssembly(BrokerAssemblyOptions options, BrokerPlatform& pl
       platform_(platform),
       clock_(platform.clock()),
       metrics_(metrics),
+      lifecycle_(options_.broker.config.cluster.is_member()),
       drain_timeout_ms_(options_.drain_timeout_ms),
-      timer_(clock_) {}
+      timer_(clock_) {
+  if (options_.broker.config.cluster.is_member()) {
+    member_ = std::make_unique<MemberDriver>(options_, platform_, metrics_);
+  }
+}
 
 BrokerAssembly::~BrokerAssembly() { Abandon(); }
 
 bool BrokerAssembly::Step() {
-  if (lifecycle_.done()) return false;
-  const BrokerState next = lifecycle_.next();
-  if (next == BrokerState::kDrained && !TryFinishDrain()) return false;
-  lifecycle_.OnTransition(Enter(next));
+  CheckMembership().IgnoreError();
+  if (lifecycle_.done() || !MayEnter(lifecycle_.next())) return false;
+  lifecycle_.OnTransition(Enter(lifecycle_.next()));
   return true;
 }
 
 int64_t BrokerAssembly::NextDeadlineNs() const {
-  if (lifecycle_.done()) return ThreadBody::kNever;
-  if (lifecycle_.next() != BrokerState::kDrained) return 0;
-  return std::min(next_drain_round_ms_, drain_deadline_ms_) * 1'000'000;
+  const BrokerState next = lifecycle_.next();
+  if (lifecycle_.done()) {
+    return member_ != nullptr && next == BrokerState::kServing ? member_->NextCheckNs()
+                                                               : ThreadBody::kNever;
+  }
+  if (next == BrokerState::kDrained) {
+    return std::min(next_drain_round_ms_, drain_deadline_ms_) * 1'000'000;
+  }
+  return member_ != nullptr ? member_->NextAttemptNs(next) : 0;
+}
+
+absl::Status BrokerAssembly::CheckMembership() {
+  if (member_ != nullptr && lifecycle_.status().ok()) {
+    if (const absl::Status failure = member_->Poll(); !failure.ok()) lifecycle_.Fail(failure);
+  }
+  return lifecycle_.status();
+}
+
+bool BrokerAssembly::MayEnter(BrokerState state) {
+  if (state == BrokerState::kDrained) return TryFinishDrain();
+  return member_ == nullptr || member_->MayEnter(state);
 }
 
 void BrokerAssembly::Abandon() {
@@ -112,9 +150,18 @@ absl::Status BrokerAssembly::Enter(BrokerState state) {
     case BrokerState::kRecovered:
       return OpenBroker();
     case BrokerState::kRegistered:
-      return Register();
+      return broker_->Register(AdvertisedEndpoints());
+    case BrokerState::kCaughtUp:
+      broker_->member()->observer().StartPublishing();
+      break;
+    case BrokerState::kReady:
+      broker_->member()->membership().SetReady();
+      break;
     case BrokerState::kServing:
       return Serve();
+    case BrokerState::kLeaving:
+      member_->BeginLeaving();
+      break;
     case BrokerState::kDraining:
       BeginDrain();
       break;
@@ -127,6 +174,9 @@ absl::Status BrokerAssembly::Enter(BrokerState state) {
       Release();
       break;
     case BrokerState::kNew:
+    case BrokerState::kIdentified:
+    case BrokerState::kPublished:
+    case BrokerState::kLeft:
     case BrokerState::kDrained:
       break;
   }
@@ -150,7 +200,7 @@ absl::Status BrokerAssembly::OpenNetwork() {
   WriteConfig& writes = options_.writes;
   network.clock = &clock_;
   network.metrics = &metrics_;
-  NameApis(network);
+  NameApis(member_ != nullptr, network);
   if (network.lanes.empty()) network.lanes = DefaultLanes();
   network.has_application_part = true;
   if (writes.io != LogIo::kBuffered) network.cache_bytes = writes.window_bytes;
@@ -183,12 +233,13 @@ absl::Status BrokerAssembly::OpenBroker() {
         quotas.AssignCreationRates(std::move(rates.by_address), rates.for_others);
     CHECK(assigned.ok()) << "the broker hands over only valid rates: " << assigned;
   };
+  if (member_ != nullptr) GYRE_RETURN_IF_ERROR(member_->Equip(broker));
   GYRE_ASSIGN_OR_RETURN(broker_, Broker::Open(broker));
   broker_->AddMetrics(metrics_);
-  return absl::OkStatus();
+  return member_ != nullptr ? member_->Start(*broker_->member()) : absl::OkStatus();
 }
 
-absl::Status BrokerAssembly::Register() {
+std::vector<BrokerEndpointImage> BrokerAssembly::AdvertisedEndpoints() const {
   std::vector<BrokerEndpointImage> endpoints;
   const std::vector<Endpoint>& bound = network_->bound_endpoints();
   for (size_t i = 0; i < bound.size(); ++i) {
@@ -201,10 +252,11 @@ absl::Status BrokerAssembly::Register() {
     endpoint.security_protocol =
         static_cast<int16_t>(ProtocolOf(options_.broker.config.security, endpoint.name));
   }
-  return broker_->Register(std::move(endpoints));
+  return endpoints;
 }
 
 absl::Status BrokerAssembly::Serve() {
+  broker_->WarnAboutAcls(AdvertisedEndpoints());
   cleaner_threads_ = std::make_unique<CleanerThreads>(broker_->cleaner(), clock_);
   GYRE_RETURN_IF_ERROR(cleaner_threads_->Start(platform_.threads()));
   GYRE_RETURN_IF_ERROR(network_->Start());
@@ -227,6 +279,10 @@ void BrokerAssembly::StartPeriodicWork() {
   });
   // Runs on the timer's thread, because a disk that hangs may hold up every handler.
   add(nullptr, kHangWatchIntervalMs, [this] { broker_->logs().CheckForHangs().IgnoreError(); });
+  if (member_ != nullptr) {
+    add(handlers, broker_->config().cluster.replication.high_watermark_checkpoint_interval_ms,
+        [this] { broker_->WriteHighWatermarks(); });
+  }
   if (options_.broker.flush_mode == FlushMode::kInterval) {
     add(handlers, options_.flush_interval_ms, [this] { broker_->RequestFlushAll(); });
   }
@@ -273,6 +329,8 @@ bool BrokerAssembly::TryFinishDrain() {
 // The log-io thread stays for the last syncs.
 void BrokerAssembly::Halt() {
   cleaner_threads_.reset();
+  // The handlers outlast the member's threads, whose last work may need the handlers' lane.
+  if (member_ != nullptr) member_->Stop();
   if (network_ != nullptr) network_->Stop();
   timer_thread_.reset();
 }
@@ -283,6 +341,7 @@ void BrokerAssembly::Release() {
   log_io_thread_.reset();
   if (log_io_collector_ != nullptr) metrics_.RemoveCollector(log_io_collector_.get());
   broker_.reset();
+  member_.reset();
   if (write_path_ != nullptr) metrics_.RemoveCollector(write_path_.get());
   network_.reset();
 }
@@ -296,9 +355,10 @@ void BrokerAssembly::CheckInvariants() const {
   if (state >= kHalted) return;
   if (state >= kPrepared) CHECK(timer_thread_ && log_io_thread_ && network_ && write_path_);
   CHECK_EQ(broker_ != nullptr, state >= kRecovered);
-  CHECK_EQ(!periodic_work_.empty(), state >= kServing);
-  if (state >= kServing) CHECK(cleaner_threads_ != nullptr);
-  if (state >= kRegistered) CHECK_GE(broker_->metadata_store().broker_epoch(), 0);
+  CHECK_EQ(!periodic_work_.empty(), lifecycle_.has_served());
+  if (lifecycle_.has_served()) CHECK(cleaner_threads_ != nullptr);
+  if (state >= kRegistered && member_ == nullptr)
+    CHECK_GE(broker_->metadata_store().broker_epoch(), 0);
   if (broker_ != nullptr) broker_->CheckInvariants();
 }
 

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/broker/assembly/assembly_options.h"
@@ -30,6 +31,7 @@
 namespace gyre {
 
 class CleanerThreads;
+class MemberDriver;
 
 class BrokerAssembly {
  public:
@@ -40,10 +42,14 @@ class BrokerAssembly {
 
   const BrokerLifecycle& lifecycle() const { return lifecycle_; }
   void SetGoal(BrokerState goal) { lifecycle_.SetGoal(goal); }
-  // Makes the next transition. False when none is due, or while a drain goes on; Step must then be
-  // called again by NextDeadlineNs. Only the transitions that WaitsForDisk names take long.
+  // Makes the next transition. False when none is due, during a drain, and while a member waits for
+  // the controller; Step must then be called again by NextDeadlineNs. A member that serves needs
+  // these calls too: if it cannot stay in the cluster, Step makes kStopped the goal. Only the
+  // transitions that WaitsForDisk names take long.
   bool Step();
   int64_t NextDeadlineNs() const;
+  // Not OK once a member cannot stay in its cluster. Makes no transition.
+  absl::Status CheckMembership();
   // Stops at once. For the data directory this is a crash: nothing is synced, and no marker left.
   void Abandon();
 
@@ -63,11 +69,12 @@ class BrokerAssembly {
  private:
   class LogIoCollector;
 
+  bool MayEnter(BrokerState state);
   absl::Status Enter(BrokerState state);
   absl::Status StartThreads();
   absl::Status OpenNetwork();
   absl::Status OpenBroker();
-  absl::Status Register();
+  std::vector<BrokerEndpointImage> AdvertisedEndpoints() const;
   absl::Status Serve();
   void StartPeriodicWork();
   void BeginDrain();
@@ -91,6 +98,7 @@ class BrokerAssembly {
   std::unique_ptr<LogIoCollector> log_io_collector_;
   std::unique_ptr<BrokerNetwork> network_;
   std::unique_ptr<WritePath> write_path_;
+  std::unique_ptr<MemberDriver> member_;  // null on a single node
   std::unique_ptr<Broker> broker_;
   std::list<PeriodicWork> periodic_work_;
   std::unique_ptr<RunningThread> timer_thread_;

@@ -8,20 +8,55 @@ namespace gyre {
 
 void BrokerLifecycle::SetGoal(BrokerState goal) { goal_ = std::max(goal_, goal); }
 
+void BrokerLifecycle::Fail(const absl::Status& failure) {
+  status_.Update(failure);
+  goal_ = BrokerState::kStopped;
+}
+
 void BrokerLifecycle::Abandon() {
   is_abandoned_ = true;
   goal_ = BrokerState::kStopped;
 }
 
-BrokerState BrokerLifecycle::next() const {
+bool BrokerLifecycle::PassesThrough(BrokerState state) const {
   using enum BrokerState;
-  if (state_ >= goal_) return state_;
-  const auto following = static_cast<BrokerState>(static_cast<int>(state_) + 1);
-  if (goal_ <= kServing) return following;
-  if (!is_abandoned_ && (state_ == kServing || state_ == kDraining)) return following;
-  if (state_ < kHalted) return goal_ < kHalted ? state_ : kHalted;
-  if (state_ == kHalted && has_registered_ && !is_abandoned_) return kClosed;
-  return goal_ < kStopped ? state_ : kStopped;
+  const bool is_starting = goal_ <= kServing;
+  switch (state) {
+    case kNew:
+    case kPrepared:
+    case kRecovered:
+    case kRegistered:
+    case kServing:
+      return is_starting;
+    case kIdentified:
+    case kCaughtUp:
+    case kPublished:
+    case kReady:
+      return is_starting && is_member_;
+    case kLeaving:
+    case kLeft:
+      // A broker that never asked to be unfenced leads nothing.
+      return !is_abandoned_ && is_member_ && furthest_start_ >= kReady;
+    case kDraining:
+    case kDrained:
+      return !is_abandoned_ && has_served();
+    case kClosed:
+      // A member that no controller has answered gets back the marker that its start took away.
+      // Otherwise the controllers would conclude that the broker has lost records.
+      return !is_abandoned_ && furthest_start_ >= (is_member_ ? kRecovered : kRegistered);
+    case kHalted:
+    case kStopped:
+      return true;
+  }
+  return false;
+}
+
+BrokerState BrokerLifecycle::next() const {
+  for (BrokerState state = state_; state < goal_;) {
+    state = static_cast<BrokerState>(static_cast<int>(state) + 1);
+    if (PassesThrough(state)) return state;
+  }
+  return state_;
 }
 
 void BrokerLifecycle::OnTransition(const absl::Status& result) {
@@ -29,7 +64,7 @@ void BrokerLifecycle::OnTransition(const absl::Status& result) {
   CHECK(entered != state_) << "no transition was due";
   if (result.ok()) {
     state_ = entered;
-    has_registered_ = has_registered_ || entered == BrokerState::kRegistered;
+    if (entered <= BrokerState::kServing) furthest_start_ = entered;
     return;
   }
   CHECK(entered != BrokerState::kHalted && entered != BrokerState::kStopped) << result;
@@ -40,10 +75,11 @@ void BrokerLifecycle::OnTransition(const absl::Status& result) {
 void BrokerLifecycle::CheckInvariants() const {
   using enum BrokerState;
   CHECK(state_ <= goal_);
-  CHECK(status_.ok() || is_abandoned_) << status_;
-  CHECK(!is_abandoned_ || goal_ == kStopped);
-  if (state_ < kHalted) CHECK_EQ(has_registered_, state_ >= kRegistered);
-  if (state_ == kClosed) CHECK(has_registered_ && status_.ok());
+  CHECK((status_.ok() && !is_abandoned_) || goal_ == kStopped) << status_;
+  CHECK(furthest_start_ <= kServing);
+  if (state_ <= kServing) CHECK(furthest_start_ == state_);
+  if (state_ == kDraining || state_ == kDrained) CHECK(has_served());
+  if (state_ == kClosed) CHECK(furthest_start_ >= kRecovered);
 }
 
 }  // namespace gyre

@@ -1,15 +1,14 @@
 // The order of a broker's start and stop, without the work. The owner names a goal, makes the
-// transition to next(), and reports its result.
+// transition to next(), and reports its result. A single node skips the states in brackets.
 //
-//   new -> prepared -> recovered -> registered -> serving -> draining -> drained
-//                                                                           |
-//                 (any earlier state) -> halted <---------------------------+
-//                                          |  \-> closed -> stopped
-//                                          +--------------> stopped
+//   new -> prepared -> [identified] -> recovered -> registered -> [caught up -> published -> ready]
+//       -> serving -> [leaving -> left] -> draining -> drained -> halted -> closed -> stopped
+//
+// A stop skips the states that have nothing to undo.
 //
 // Threads: one.
-// Invariant: state and goal only rise. Only a broker that registered, and that has neither failed
-// nor been abandoned, is closed, since closing leaves the clean-stop marker.
+// Invariant: state and goal only rise. An abandoned broker is never closed, since closing leaves
+// the clean-stop marker.
 #ifndef GYRE_ENGINE_BROKER_ASSEMBLY_BROKER_LIFECYCLE_H_
 #define GYRE_ENGINE_BROKER_ASSEMBLY_BROKER_LIFECYCLE_H_
 
@@ -22,9 +21,15 @@ namespace gyre {
 enum class BrokerState : uint8_t {
   kNew,
   kPrepared,    // has its timer, log-io thread, memory and addresses, but no data directory yet
-  kRecovered,   // has locked the data directory, and opened the metadata and every partition
-  kRegistered,  // the metadata log names this process and its endpoints
+  kIdentified,  // knows the id of its cluster
+  kRecovered,   // has locked the data directory, and opened the metadata and every log
+  kRegistered,  // a single node's metadata names this process; a member has begun to register
+  kCaughtUp,    // has the controller's metadata up to its own registration
+  kPublished,   // every part follows that metadata
+  kReady,       // has asked the controller to be unfenced
   kServing,     // clients are served; the cleaner and the periodic work run
+  kLeaving,     // still serves, and has asked the controller to move its leaderships
+  kLeft,        // the controller allows the stop, or the time for that has passed
   kDraining,    // accepts no connection, and answers the requests that have come
   kDrained,     // every connection has ended, or the time for that has passed
   kHalted,      // only the log-io thread still runs
@@ -40,14 +45,19 @@ constexpr bool WaitsForDisk(BrokerState state) {
 
 class BrokerLifecycle {
  public:
+  explicit BrokerLifecycle(bool is_member = false) : is_member_(is_member) {}
+
   BrokerState state() const { return state_; }
   // The first failure.
   const absl::Status& status() const { return status_; }
+  bool has_served() const { return furthest_start_ == BrokerState::kServing; }
 
   // A goal below an earlier goal changes nothing. A goal beyond kServing ends a start where it is,
   // so a broker never starts only to stop.
   void SetGoal(BrokerState goal);
-  // Heads for kStopped without draining and without closing.
+  // Heads for kStopped by a clean stop, for a failure that has not harmed the data.
+  void Fail(const absl::Status& failure);
+  // Heads for kStopped without leaving, draining and closing.
   void Abandon();
 
   // The state to enter now; state() if there is nothing to do.
@@ -60,9 +70,12 @@ class BrokerLifecycle {
   void CheckInvariants() const;
 
  private:
+  bool PassesThrough(BrokerState state) const;
+
+  const bool is_member_;
   BrokerState state_ = BrokerState::kNew;
   BrokerState goal_ = BrokerState::kNew;
-  bool has_registered_ = false;
+  BrokerState furthest_start_ = BrokerState::kNew;  // at most kServing
   bool is_abandoned_ = false;
   absl::Status status_;
 };

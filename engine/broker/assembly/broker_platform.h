@@ -21,6 +21,7 @@
 #include "engine/network/request/request_handler.h"
 #include "engine/network/server_options.h"
 #include "engine/uring/file_ring.h"
+#include "engine/uring/ring.h"
 
 namespace gyre {
 
@@ -52,6 +53,10 @@ class BrokerPlatform {
   // Where the broker submits its file operations. A platform with a single thread steps in here,
   // because its log-io thread cannot run while a transition waits for the disk.
   virtual FileIo& FileIoOf(uring::FileRing& log_io) { return log_io; }
+  // The ring of a thread that calls other nodes. Only a member of a cluster needs any.
+  virtual absl::StatusOr<std::unique_ptr<uring::Ring>> MakeRing() {
+    return absl::UnimplementedError("this platform runs only a single node");
+  }
   // Binds the listeners, as SocketServer::Open does.
   virtual absl::StatusOr<std::unique_ptr<BrokerNetwork>> OpenNetwork(
       const SocketServerOptions& options, RequestHandler& handler) = 0;

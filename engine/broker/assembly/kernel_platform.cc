@@ -49,6 +49,10 @@ absl::StatusOr<std::unique_ptr<uring::FileRing>> KernelPlatform::MakeLogIo() {
   return std::make_unique<uring::FileRing>(std::move(ring), kLogIoMaxInFlight);
 }
 
+absl::StatusOr<std::unique_ptr<uring::Ring>> KernelPlatform::MakeRing() {
+  return uring::CreateUringRing(features_, {});
+}
+
 absl::StatusOr<std::unique_ptr<BrokerNetwork>> KernelPlatform::OpenNetwork(
     const SocketServerOptions& options, RequestHandler& handler) {
   SocketServerOptions with_rings = options;

@@ -26,6 +26,7 @@ class KernelPlatform final : public BrokerPlatform {
   const Clock& clock() const override { return Clock::Real(); }
   ThreadFactory& threads() override { return threads_; }
   absl::StatusOr<std::unique_ptr<uring::FileRing>> MakeLogIo() override;
+  absl::StatusOr<std::unique_ptr<uring::Ring>> MakeRing() override;
   absl::StatusOr<std::unique_ptr<BrokerNetwork>> OpenNetwork(const SocketServerOptions& options,
                                                              RequestHandler& handler) override;
 

@@ -53,6 +53,8 @@ struct MetadataStoreOptions {
   // Partitions get a new leader epoch: records that were acknowledged under the
   // old one may be gone.
   bool unclean_start = false;
+  // Open accepts the metadata log of a broker whose controllers are other nodes.
+  bool may_leave_cluster = false;
   MetadataPublisher* publisher = nullptr;  // publishes to `cache` and `replicas`
 };
 

@@ -65,6 +65,15 @@ void AdviseFeatureUpgrades(const MetadataImage& image) {
       << "; to raise the levels, run kafka-features.sh --bootstrap-server HOST:PORT " << arguments;
 }
 
+// A combined node is among the registered controllers, and so is a single gyred.
+bool HasOnlyOtherControllers(const MetadataImage& image, int32_t node_id) {
+  constexpr int16_t kType = proto::RegisterControllerRecord::kRecordType;
+  const KeptRecords::Table& table = image.kept_records().table();
+  const auto first = table.lower_bound({kType, ""});
+  return first != table.end() && first->first.first == kType &&
+         !table.contains({kType, absl::StrCat(node_id)});
+}
+
 }  // namespace
 
 absl::Status MetadataStore::Write(const std::vector<std::string>& records, bool is_control) {
@@ -240,6 +249,13 @@ absl::Status MetadataStore::Open(LogRef log) {
       options_.config->metadata_log, *options_.file_system, *options_.clock, journal_->log());
   GYRE_ASSIGN_OR_RETURN(const bool in_transaction, Replay(), "metadata log");
   const std::shared_ptr<const MetadataImage> image = TentativeImage();
+  if (!options_.may_leave_cluster && HasOnlyOtherControllers(*image, node_id)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        journal_->log().path(),
+        " belongs to a broker of a cluster; name the controllers in "
+        "--controller_quorum_bootstrap_servers, or take the broker out of its cluster for good "
+        "with --process_roles=broker,controller"));
+  }
   options_.replicas->RemoveStrayLogs(*image, removed_topic_ids_);
   ++epoch_;
   GYRE_RETURN_IF_ERROR(journal_->partition().Assign(ReplicaAssignment::Alone(node_id, epoch_)),

@@ -28,9 +28,6 @@ namespace gyre {
 
 class BrokerCollector final : public MetricCollector {
  public:
-  BrokerCollector(const BrokerConfig& config, const MetadataCache& metadata,
-                  const MetadataStore& store, const ReplicaManager& replicas)
-      : BrokerCollector(config, metadata, &store, replicas) {}
   // `store` is null in a cluster, whose controllers report the controller's metrics themselves.
   BrokerCollector(const BrokerConfig& config, const MetadataCache& metadata,
                   const MetadataStore* store, const ReplicaManager& replicas)

@@ -182,6 +182,18 @@ bool DirectorySet::was_clean_stop() const {
   return absl::c_all_of(online, [](const auto& directory) { return directory->was_clean_stop(); });
 }
 
+int64_t DirectorySet::last_broker_epoch() const {
+  const int64_t epoch = online.front()->last_broker_epoch();
+  const auto agrees = [epoch](const auto& each) { return each->last_broker_epoch() == epoch; };
+  return absl::c_all_of(online, agrees) ? epoch : -1;
+}
+
+bool DirectorySet::IsAnyFormatted(FileSystem& file_system, const std::vector<std::string>& paths) {
+  return absl::c_any_of(paths, [&](const std::string& path) {
+    return DataDirectory::IsFormatted(file_system, path).value_or(true);
+  });
+}
+
 std::vector<std::string> DirectorySet::SplitPaths(absl::string_view list) {
   std::vector<std::string> paths = absl::StrSplit(list, ',');
   if (paths.size() == 1) return paths;

@@ -7,6 +7,7 @@
 #ifndef GYRE_ENGINE_STORAGE_DIRECTORY_DIRECTORY_SET_H_
 #define GYRE_ENGINE_STORAGE_DIRECTORY_DIRECTORY_SET_H_
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -43,12 +44,16 @@ struct DirectorySet {
   static absl::StatusOr<DirectorySet> Open(FileSystem& file_system,
                                            const DirectorySetOptions& options,
                                            absl::FunctionRef<Uuid()> draw_id);
+  // False if Open would make up a cluster id, because no directory has one.
+  static bool IsAnyFormatted(FileSystem& file_system, const std::vector<std::string>& paths);
   // The entries of a list with commas.
   static std::vector<std::string> SplitPaths(absl::string_view list);
   // Refuses empty, repeated and nested paths.
   static absl::Status CheckPaths(const std::vector<std::string>& paths);
 
   bool was_clean_stop() const;
+  // The broker epoch on which the markers of all online directories agree, or -1.
+  int64_t last_broker_epoch() const;
 
   // Never empty. The first directory holds the essential entry, or is to get it.
   std::vector<std::unique_ptr<DataDirectory>> online;

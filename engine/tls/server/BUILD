@@ -22,6 +22,7 @@ gyre_cc_library(
     hdrs = ["tls_listeners.h"],
     deps = [
         "//engine/base:clock",
+        "//engine/base:log_every",
         "//engine/base:status_macros",
         "//engine/concurrent:event_count",
         "//engine/concurrent:mutex",
@@ -34,5 +35,6 @@ gyre_cc_library(
         "//engine/tls:tls_options",
         "//engine/tls/stream:tls_stream_factory",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )

@@ -12,6 +12,7 @@
 #include "engine/tls/stream/tls_stream_factory.h"
 #include "engine/tls/ticket_keys.h"
 #include "engine/tls/tls_context.h"
+#include "glog/logging.h"
 
 namespace gyre {
 namespace {
@@ -52,12 +53,24 @@ absl::Status TlsListeners::Secure(ListenerOptions& listener, const TlsOptions& o
   return absl::OkStatus();
 }
 
+absl::Status TlsListeners::Renew(std::string listener_name, TlsContext& client) {
+  if (!thread_.running()) GYRE_RETURN_IF_ERROR(thread_.Start());
+  MutexLock lock(mutex_);
+  clients_.push_back({std::move(listener_name), &client});
+  return absl::OkStatus();
+}
+
 absl::Status TlsListeners::Reload(absl::string_view listener_name, bool validate_only) {
+  absl::Status status = absl::NotFoundError("no TLS listener has that name");
+  for (const Client& client : Clients()) {
+    if (!absl::EqualsIgnoreCase(client.listener_name, listener_name)) continue;
+    status = validate_only ? client.context->CheckReload() : client.context->Reload();
+  }
   for (const Secured* listener : Listeners()) {
     if (!absl::EqualsIgnoreCase(listener->name, listener_name)) continue;
     return validate_only ? listener->context->CheckReload() : listener->keeper->Reload();
   }
-  return absl::NotFoundError("no TLS listener has that name");
+  return status;
 }
 
 absl::Status TlsListeners::Health() const {
@@ -75,10 +88,31 @@ std::vector<const TlsListeners::Secured*> TlsListeners::Listeners() const {
   return listeners;
 }
 
+std::vector<TlsListeners::Client> TlsListeners::Clients() const {
+  MutexLock lock(mutex_);
+  return clients_;
+}
+
+void TlsListeners::ReloadClientsIfChanged(int64_t now_ns) {
+  for (const Client& client : Clients()) {
+    if (!client.context->FilesChanged()) continue;
+    const absl::Status reloaded = client.context->Reload();
+    uint64_t suppressed = 0;
+    if (reloaded.ok()) {
+      LOG(INFO) << "new connections to listener " << client.listener_name
+                << " of other nodes use the changed stores";
+    } else if (client_refusals_.TryTake(now_ns, &suppressed)) {
+      LOG(WARNING) << "connections to listener " << client.listener_name
+                   << " of other nodes keep their old stores: " << reloaded.message();
+    }
+  }
+}
+
 bool TlsListeners::RunOnce(int64_t now_ns) {
   if (now_ns < next_round_ns_) return false;
   const bool watches = reload_interval_ms_ > 0;
   next_round_ns_ = now_ns + (watches ? reload_interval_ms_ : kDefaultReloadIntervalMs) * 1'000'000;
+  if (watches) ReloadClientsIfChanged(now_ns);
   for (const Secured* listener : Listeners()) {
     if (watches) listener->keeper->ReloadIfChanged();
     listener->keeper->WarnOfExpiry(absl::Now());
