@@ -12,14 +12,16 @@ gyre_cc_library(
     srcs = ["find_coordinator.cc"],
     hdrs = ["find_coordinator.h"],
     deps = [
+        "//engine/base:uuid",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/api:rights",
         "//engine/broker/api:shared_call",
         "//engine/broker/config:broker_config",
         "//engine/broker/controller:internal_topics",
-        "//engine/broker/controller:metadata_controller",
+        "//engine/broker/controller:provisioner",
         "//engine/broker/coordinator:coordinator_runtime",
+        "//engine/broker/coordinator:java_string",
         "//engine/broker/groups:group_coordinator",
         "//engine/broker/metadata:listener_brokers",
         "//engine/broker/metadata:metadata_cache",
@@ -29,7 +31,6 @@ gyre_cc_library(
         "//proto:find_coordinator",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 
@@ -141,6 +142,7 @@ gyre_cc_library(
         "//engine/broker/groups:group_offsets",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:metadata_image",
+        "//engine/broker/partitions:replica_manager",
         "//engine/broker/security/acl",
         "//proto:group_api",
         "//proto/wire:error_code",

@@ -3,25 +3,30 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/uuid.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/api/shared_call.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/internal_topics.h"
-#include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/controller/provisioner.h"
 #include "engine/broker/coordinator/coordinator_runtime.h"
+#include "engine/broker/coordinator/java_string.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/metadata/listener_brokers.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/security/acl/acl.h"
 #include "engine/broker/transactions/transaction_coordinator.h"
-#include "glog/logging.h"
 #include "proto/find_coordinator.h"
 #include "proto/wire/error_code.h"
 
@@ -60,8 +65,24 @@ proto::FindCoordinatorResponse MakeResponse(const FindCall& call) {
           .port = found.port};
 }
 
+// A key of the share coordinator is "group:topic id:partition", and the group may contain colons.
+// Returns the spelling that Kafka hashes; none for a malformed key.
+std::optional<std::string> NormalizeShareKey(absl::string_view key) {
+  const size_t number_at = key.rfind(':') + 1;  // 0 without a colon
+  if (number_at < Uuid::kTextSize + 2) return std::nullopt;
+  const size_t id_at = number_at - 1 - Uuid::kTextSize;
+  int32_t partition = 0;
+  if (key[id_at - 1] != ':' || absl::StripAsciiWhitespace(key.substr(0, id_at - 1)).empty() ||
+      !Uuid::Parse(key.substr(id_at, Uuid::kTextSize)).has_value() ||
+      !absl::SimpleAtoi(key.substr(number_at), &partition)) {
+    return std::nullopt;
+  }
+  return absl::StrCat(key.substr(0, number_at), partition);
+}
+
 // The answer for a key until its coordinator is found: a refusal, or COORDINATOR_NOT_AVAILABLE.
-Coordinator CheckKey(const FindCall& call, const Rights& rights, absl::string_view key) {
+Coordinator CheckKey(const FindCall& call, const Rights& rights, bool is_in_cluster,
+                     absl::string_view key) {
   const auto refuse = [key](ErrorCode error, absl::string_view message) {
     return Coordinator{
         .key = key, .node_id = -1, .port = -1, .error_code = error, .error_message = message};
@@ -79,6 +100,8 @@ Coordinator CheckKey(const FindCall& call, const Rights& rights, absl::string_vi
     return refuse(ErrorCode::kInvalidRequest, "Unknown coordinator key type.");
   } else if (!rights.Allows(AclOperation::kClusterAction, kClusterResource)) {
     return refuse(ErrorCode::kClusterAuthorizationFailed, kClusterRefusal);
+  } else if (is_in_cluster && !NormalizeShareKey(key).has_value()) {
+    return refuse(ErrorCode::kInvalidRequest, "A share key has the form group:topicId:partition.");
   }
   return refuse(ErrorCode::kCoordinatorNotAvailable, "");
 }
@@ -87,14 +110,37 @@ bool AwaitsCoordinator(const Coordinator& answer) {
   return answer.error_code == ErrorCode::kCoordinatorNotAvailable;
 }
 
-void LocateCoordinators(const CoordinatorRuntime& runtime, int32_t node_id, Search& search) {
+int32_t LeaderOfShareKey(const MetadataImage& image, absl::string_view key) {
+  const MetadataImage::TopicPtr topic = image.FindTopic(kShareGroupsTopicName);
+  if (topic == nullptr || topic->partitions.empty()) return kNoLeader;
+  const int32_t index = PartitionOfKey(NormalizeShareKey(key).value_or(""),
+                                       static_cast<int32_t>(topic->partitions.size()));
+  return topic->partitions[static_cast<size_t>(index)].leader;
+}
+
+// `runtime` is null for the share coordinator, which only Kafka's brokers have.
+void LocateCoordinators(const CoordinatorRuntime* runtime, int32_t node_id, Search& search) {
   for (Coordinator& each : search.coordinators) {
     if (!AwaitsCoordinator(each)) continue;
-    const int32_t leader = runtime.LeaderOf(each.key);
+    const int32_t leader = runtime == nullptr ? LeaderOfShareKey(search.brokers->image(), each.key)
+                                              : runtime->LeaderOf(each.key);
     const BrokerAddress* const broker = search.brokers->FindLive(leader);
-    if (broker == nullptr || (leader == node_id && !runtime.Coordinates(each.key))) continue;
+    if (broker == nullptr) continue;
+    if (leader == node_id && runtime != nullptr && !runtime->Coordinates(each.key)) continue;
     each = {.key = each.key, .node_id = broker->id, .host = broker->host, .port = broker->port};
   }
+}
+
+struct CoordinatorKind {
+  absl::string_view owner;  // of a key
+  absl::string_view topic;
+  const CoordinatorRuntime* runtime;
+};
+
+CoordinatorKind KindOfKeys(const BrokerServices& services, int8_t key_type) {
+  if (key_type == kGroupKey) return {"group", kOffsetsTopicName, &services.groups->runtime()};
+  if (key_type == kShareGroupKey) return {"share key", kShareGroupsTopicName, nullptr};
+  return {"transactional id", kTransactionsTopicName, &services.transactions->runtime()};
 }
 
 }  // namespace
@@ -106,38 +152,32 @@ void HandleFindCoordinator(const BrokerServices& services, RequestContext contex
   Search& search = call->result;
   if (call->version() < kFirstVersionWithKeyList) request.coordinator_keys = {request.key};
   const Rights rights(services, call->context());
+  const bool is_in_cluster = services.config.cluster.is_member();
   for (const absl::string_view key : request.coordinator_keys) {
-    search.coordinators.push_back(CheckKey(*call, rights, key));
+    search.coordinators.push_back(CheckKey(*call, rights, is_in_cluster, key));
   }
   // A client without any right must not cause the creation of a topic.
   if (std::ranges::none_of(search.coordinators, AwaitsCoordinator)) return;
-  if (request.key_type == kShareGroupKey) {
+  if (request.key_type == kShareGroupKey && !is_in_cluster) {
     search.why_unavailable = "This broker has no share groups.";
     return;
   }
 
-  const bool of_groups = request.key_type == kGroupKey;
-  const absl::string_view topic = of_groups ? kOffsetsTopicName : kTransactionsTopicName;
-  const CoordinatorRuntime& runtime =
-      of_groups ? services.groups->runtime() : services.transactions->runtime();
+  const CoordinatorKind kind = KindOfKeys(services, request.key_type);
   const int32_t node_id = services.config.node_id;
   search.why_unavailable =
-      absl::StrCat("The ", of_groups ? "group" : "transactional id", "'s partition of ", topic,
-                   " is not available; see the broker's /health.");
+      absl::StrCat("The ", kind.owner, "'s partition of ", kind.topic, " is not available; ",
+                   is_in_cluster ? "it may lack a leader." : "see the broker's /health.");
   search.brokers = std::make_unique<const ListenerBrokers>(
       services.metadata.Current(), call->context().session().listener->bound.listener_name);
-  if (search.brokers->image().FindTopic(topic) != nullptr) {
-    return LocateCoordinators(runtime, node_id, search);
+  if (search.brokers->image().FindTopic(kind.topic) != nullptr) {
+    return LocateCoordinators(kind.runtime, node_id, search);
   }
-  services.controller->CreateTopics(
-      {AutoCreatedTopic(topic, services.config)}, false, /*gate=*/nullptr,
-      [call, &runtime, node_id](const std::vector<NewTopicResult>& results) {
-        const NewTopicResult& made = results.front();
-        if (made.error == ErrorCode::kNone || made.error == ErrorCode::kTopicAlreadyExists) {
-          return LocateCoordinators(runtime, node_id, call->result);
-        }
-        call->result.why_unavailable = absl::StrCat(made.name, " cannot be made: ", made.message);
-        LOG_EVERY_N(ERROR, 100) << call->result.why_unavailable;
+  services.provisioner->CreateInternalTopic(
+      AutoCreatedTopic(kind.topic, services.config),
+      [call, runtime = kind.runtime, node_id](const absl::Status& created) {
+        if (created.ok()) return LocateCoordinators(runtime, node_id, call->result);
+        call->result.why_unavailable = std::string(created.message());
       });
 }
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "engine/broker/api/rights.h"
-#include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/controller/provisioner.h"
 #include "engine/broker/handlers/transactions/fenced_error.h"
 #include "engine/broker/transactions/transaction_coordinator.h"
 #include "engine/broker/transactions/transaction_messages.h"
@@ -49,7 +49,7 @@ void HandleEndTxn(const BrokerServices& services, RequestContext context) {
       end.producer.epoch < TransactionMetadata::kLastEpoch) {
     return services.transactions->EndTransaction(std::move(end), std::move(answer));
   }
-  services.controller->AllocateProducerId(
+  services.provisioner->AllocateProducerId(
       [&services, end = std::move(end),
        answer = std::move(answer)](std::optional<int64_t> id) mutable {
         end.spare_producer_id = id;

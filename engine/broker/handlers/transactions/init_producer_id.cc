@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "engine/broker/api/rights.h"
-#include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/controller/provisioner.h"
 #include "engine/broker/handlers/transactions/fenced_error.h"
 #include "engine/broker/transactions/transaction_coordinator.h"
 #include "engine/broker/transactions/transaction_messages.h"
@@ -42,7 +42,7 @@ ErrorCode CheckInitRequest(const Rights& rights, const proto::InitProducerIdRequ
 
 void InitIdempotentProducer(const BrokerServices& services, RequestContext context) {
   context.ReleaseFrame();
-  services.controller->AllocateProducerId(
+  services.provisioner->AllocateProducerId(
       [context = std::move(context)](std::optional<int64_t> id) mutable {
         // Kafka answers with this code when it has no id left, and clients try again.
         if (!id.has_value()) return ReplyToInit(context, {ErrorCode::kCoordinatorLoadInProgress});
@@ -54,7 +54,7 @@ void InitIdempotentProducer(const BrokerServices& services, RequestContext conte
 // so every request brings one along and visits the shard once.
 void InitTransactionalProducer(const BrokerServices& services, RequestContext context,
                                InitProducerRequest request) {
-  services.controller->AllocateProducerId(
+  services.provisioner->AllocateProducerId(
       [&services, context = std::move(context),
        request = std::move(request)](std::optional<int64_t> id) mutable {
         request.spare_producer_id = id;
