@@ -70,7 +70,7 @@ gyre_cc_library(
         "//engine/broker/api:rights",
         "//engine/broker/config:broker_config",
         "//engine/broker/controller:internal_topics",
-        "//engine/broker/controller:metadata_controller",
+        "//engine/broker/controller:provisioner",
         "//engine/broker/controller:requester",
         "//engine/broker/metadata:listener_brokers",
         "//engine/broker/metadata:metadata_cache",

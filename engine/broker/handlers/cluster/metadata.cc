@@ -10,7 +10,7 @@
 #include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/controller/internal_topics.h"
-#include "engine/broker/controller/metadata_controller.h"
+#include "engine/broker/controller/provisioner.h"
 #include "engine/broker/controller/requester.h"
 #include "engine/broker/handlers/cluster/partition_answers.h"
 #include "engine/broker/metadata/listener_brokers.h"
@@ -225,9 +225,9 @@ void HandleMetadata(const BrokerServices& services, RequestContext context) {
   Requester client = Requester::Of(context.session(), context.client_id());
   // The client is told "unknown topic" and asks again; by then the topic exists.
   context.Reply(builder.response());
-  services.controller->CreateTopicsFor(std::move(client),
-                                       context.MakeMutationGate(/*may_refuse=*/true),
-                                       std::move(builder.to_create()));
+  services.provisioner->CreateTopicsFor(std::move(client),
+                                        context.MakeMutationGate(/*may_refuse=*/true),
+                                        std::move(builder.to_create()));
 }
 
 }  // namespace gyre

@@ -18,7 +18,7 @@
 
 namespace gyre {
 
-// Null if `change` may go to the controller, as far as the rules beyond a single node's say.
+// Checks the form of any change, and the rules that broker configs have only in a cluster.
 std::optional<ConfigRefusal> CheckConfigsForCluster(const ConfigChange& change);
 
 // The results have the order of `changes`. `close_reason` is null unless the client's connection is
