@@ -77,7 +77,11 @@ class EnvelopePeer final : private RequestHandler {
     const std::string content = contents.emplace_back(envelope.request_data);
     if (content == "silence") return unanswered_.push_back(std::move(request));
     if (content == "close") return request.CloseConnection("asked for");
-    if (content == "garbage") return Reply(std::move(request), proto::ApiVersionsResponse(), id, 0);
+    if (content == "garbage") {
+      // Read as an EnvelopeResponse, this error code announces bytes that never come.
+      const proto::ApiVersionsResponse garbage{.error_code = static_cast<ErrorCode>(100)};
+      return Reply(std::move(request), garbage, id, 0);
+    }
     proto::EnvelopeResponse response;
     const std::string large(content == "large" ? 6000 : 0, 'x');
     response.response_data = large.empty() ? content : large;

@@ -25,7 +25,7 @@ GroupFacts LaggingGroup() {
 
 std::string Titles(const GroupFacts& group) {
   std::string titles;
-  for (const GroupFinding& finding : DiagnoseGroup(group))
+  for (const WhyFinding& finding : DiagnoseGroup(group))
     absl::StrAppend(&titles, titles.empty() ? "" : "; ", finding.title);
   return titles;
 }
@@ -66,9 +66,9 @@ TEST(DiagnosisTest, TransactionAheadOfTheGroupMattersOnceItIsOld) {
   EXPECT_EQ(Titles(group), "Reading");
   ++transaction.age_ms;
   EXPECT_EQ(Titles(group), "Open transaction");
-  EXPECT_EQ(DiagnoseGroup(group).front().level, GroupFinding::Level::kNote);
+  EXPECT_EQ(DiagnoseGroup(group).front().level, WhyFinding::Level::kNote);
   transaction.age_ms = kStaleCommitMs;
-  EXPECT_EQ(DiagnoseGroup(group).front().level, GroupFinding::Level::kProblem);
+  EXPECT_EQ(DiagnoseGroup(group).front().level, WhyFinding::Level::kProblem);
   group.partitions[0].is_hanging = true;
   EXPECT_EQ(Titles(group), "Hanging transaction");
   group.partitions[0].committed_offset = 6;
@@ -80,7 +80,7 @@ TEST(DiagnosisTest, OpenTransactionExplainsAnOldCommit) {
   group.partitions[0].open_producer_id = 7;
   group.partitions[0].open_offset = 4;
   EXPECT_EQ(Titles(group), "Open transaction");
-  EXPECT_EQ(DiagnoseGroup(group).front().level, GroupFinding::Level::kProblem);
+  EXPECT_EQ(DiagnoseGroup(group).front().level, WhyFinding::Level::kProblem);
 }
 
 TEST(DiagnosisTest, OldTransactionWithOffsetsOfTheGroupIsNamed) {

@@ -39,12 +39,15 @@ gyre_cc_library(
         ":diagnosis",
         ":group_survey",
         ":live_changes",
+        ":topic_diagnosis",
+        ":topic_facts",
         ":views",
         "//engine/admin:admin_source",
         "//engine/admin:http_request",
         "//engine/admin:http_response",
         "//engine/base:clock",
         "//engine/broker/api:broker_services",
+        "//engine/broker/quorum:quorum_status",
         "//engine/metrics:metric_registry",
         "//tools/third_party:absl",
         "//tools/third_party:nlohmann_json",
@@ -56,6 +59,7 @@ gyre_cc_library(
     srcs = ["diagnosis.cc"],
     hdrs = ["diagnosis.h"],
     deps = [
+        ":finding",
         ":group_facts",
         "//tools/third_party:absl",
     ],
@@ -97,10 +101,14 @@ gyre_cc_library(
         ":diagnosis",
         ":group_facts",
         ":group_survey",
+        ":topic_diagnosis",
+        ":topic_facts",
         "//engine/broker/api:broker_services",
+        "//engine/broker/metadata:listener_brokers",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:topic_name",
         "//engine/broker/partitions:replica_manager",
+        "//engine/broker/quorum:quorum_status",
         "//engine/metrics:exposition",
         "//engine/metrics:histogram",
         "//engine/metrics:metric_registry",
@@ -145,5 +153,39 @@ gyre_cc_library(
         "//engine/metrics:exposition",
         "//tools/third_party:absl",
         "//tools/third_party:nlohmann_json",
+    ],
+)
+
+gyre_cc_library(
+    name = "finding",
+    srcs = ["finding.cc"],
+    hdrs = ["finding.h"],
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "topic_facts",
+    srcs = ["topic_facts.cc"],
+    hdrs = ["topic_facts.h"],
+    deps = [
+        "//engine/base:clock",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/config:topic_config",
+        "//engine/broker/leader:follower_lags",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:topic_defaults",
+        "//engine/broker/partitions:replica_manager",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "topic_diagnosis",
+    srcs = ["topic_diagnosis.cc"],
+    hdrs = ["topic_diagnosis.h"],
+    deps = [
+        ":finding",
+        ":topic_facts",
+        "//tools/third_party:absl",
     ],
 )

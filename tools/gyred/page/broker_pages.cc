@@ -13,6 +13,7 @@
 #include "nlohmann/json.hpp"
 #include "tools/gyred/page/assets.h"
 #include "tools/gyred/page/diagnosis.h"
+#include "tools/gyred/page/topic_diagnosis.h"
 #include "tools/gyred/page/views.h"
 
 namespace gyre {
@@ -59,9 +60,9 @@ ClientIds ThrottledClients(const std::vector<ConnectionInfo>& connections) {
   return ids;
 }
 
-std::string WhyText(const GroupFacts& group) {
+std::string WhyText(const std::vector<WhyFinding>& findings) {
   std::string text;
-  for (const GroupFinding& finding : DiagnoseGroup(group)) {
+  for (const WhyFinding& finding : findings) {
     absl::StrAppend(&text, text.empty() ? "" : "\n", finding.title, "\n  ", finding.fact, "\n");
     if (!finding.advice.empty()) absl::StrAppend(&text, "  ", finding.advice, "\n");
   }
@@ -71,7 +72,8 @@ std::string WhyText(const GroupFacts& group) {
 }  // namespace
 
 std::optional<HttpResponse> BrokerPages::Answer(const HttpRequest& request,
-                                                const BrokerServices* broker) {
+                                                const BrokerServices* broker,
+                                                const std::optional<ClusterStanding>& standing) {
   const std::string& path = request.path;
   if ((path == "/" || path == "/why") && WantsHtml(request)) return Asset("text/html", kPageHtml);
   if (path == "/page.css") return Asset("text/css", kPageCss);
@@ -87,10 +89,11 @@ std::optional<HttpResponse> BrokerPages::Answer(const HttpRequest& request,
   if (views_under_way_.fetch_add(1, std::memory_order_relaxed) >= kMaxViewsUnderWay) {
     return Refusal(503, "The broker is busy with other readers of this page. Try again.");
   }
-  return path == "/why" ? Why(request, *broker) : Overview(request, *broker);
+  return path == "/why" ? Why(request, *broker, standing) : Overview(request, *broker, standing);
 }
 
-HttpResponse BrokerPages::Overview(const HttpRequest& request, const BrokerServices& broker) {
+HttpResponse BrokerPages::Overview(const HttpRequest& request, const BrokerServices& broker,
+                                   const std::optional<ClusterStanding>& standing) {
   const std::string filter = request.Parameter("filter");
   const AdminVersion version = source_.Version();
   Json view = {{"version", version.version},
@@ -100,6 +103,7 @@ HttpResponse BrokerPages::Overview(const HttpRequest& request, const BrokerServi
                {"latencies", LatenciesView(metrics_)},
                {"live_changes", live_changes_.InForce(source_.Flags())},
                {"trouble", std::string(source_.Health().message())}};
+  if (standing) view["cluster"] = ClusterView(broker, standing->membership, standing->observer);
   int64_t open_count = 0;
   const auto connections = source_.Connections(kMaxListedConnections, &open_count);
   view["connections"] = open_count;
@@ -109,26 +113,45 @@ HttpResponse BrokerPages::Overview(const HttpRequest& request, const BrokerServi
   return JsonAnswer(200, view);
 }
 
-HttpResponse BrokerPages::Why(const HttpRequest& request, const BrokerServices& broker) {
-  // The empty string is a valid id, so the parameter's value cannot tell.
-  if (!absl::StrContains("&" + request.query, "&group=")) {
-    return Refusal(400, "The address names no group. Ask for /why?group=NAME.");
-  }
+HttpResponse BrokerPages::Why(const HttpRequest& request, const BrokerServices& broker,
+                              const std::optional<ClusterStanding>& standing) {
   const std::string format = request.Parameter("format");
   if (!format.empty() && format != "json" && format != "text")
     return Refusal(400, "The format must be json or text.");
+  // The empty string is a valid id, so the parameter's value cannot tell.
+  if (absl::StrContains("&" + request.query, "&group=")) {
+    return WhyGroup(request.Parameter("group"), format == "json", broker);
+  }
+  const std::string name = request.Parameter("topic");
+  if (name.empty()) {
+    return Refusal(400, "The address names no group. Ask for /why?group=NAME or /why?topic=NAME.");
+  }
+  const TopicFacts topic =
+      ReadTopicFacts(broker, name, standing ? standing->fetch_error_of : nullptr);
+  const int status = topic.partitions.empty() ? 404 : 200;
+  if (format == "json") return JsonAnswer(status, WhyView(topic));
+  return {.status = status, .body = WhyText(DiagnoseTopic(topic))};
+}
+
+HttpResponse BrokerPages::WhyGroup(const std::string& id, bool as_json,
+                                   const BrokerServices& broker) {
+  if (const std::optional<int32_t> other = OtherCoordinatorOf(broker, id)) {
+    return Refusal(404, absl::StrCat("Broker ", *other,
+                                     " coordinates this group. Ask that broker's "
+                                     "/why, or run kafka-consumer-groups.sh --describe."));
+  }
   int64_t open_count = 0;
   const ClientIds throttled =
       ThrottledClients(source_.Connections(kMaxListedConnections, &open_count));
-  const auto group = survey_.Read(broker, request.Parameter("group"), throttled);
+  const auto group = survey_.Read(broker, id, throttled);
   if (!group.has_value()) {
     return Refusal(503,
                    "The group's coordinator is loading, overloaded or broken, so the members wait "
                    "too. If that lasts, /health names the cause.");
   }
   const int status = group->state == GroupState::kDead ? 404 : 200;
-  if (format == "json") return JsonAnswer(status, WhyView(*group));
-  return {.status = status, .body = WhyText(*group)};
+  if (as_json) return JsonAnswer(status, WhyView(*group));
+  return {.status = status, .body = WhyText(DiagnoseGroup(*group))};
 }
 
 }  // namespace gyre

@@ -5,25 +5,13 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 
 namespace gyre {
 namespace {
 
-using Level = GroupFinding::Level;
-using Findings = std::vector<GroupFinding>;
-
-std::string Duration(int64_t ms) {
-  const int64_t seconds = std::max<int64_t>(ms, 0) / 1000;
-  if (seconds < 120) return absl::StrCat(seconds, " s");
-  if (seconds < 7200) return absl::StrCat(seconds / 60, " min");
-  return absl::StrCat(seconds / 3600, " h");
-}
-
-std::string Records(int64_t count) {
-  return absl::StrCat(count, count == 1 ? " record" : " records");
-}
+using Level = WhyFinding::Level;
+using Findings = std::vector<WhyFinding>;
 
 std::string NameOf(const std::string& name) { return absl::StrCat("\"", ShownName(name), "\""); }
 std::string NameOf(const MemberFacts& member) {
@@ -33,18 +21,9 @@ std::string NameOf(const PartitionFacts& partition) {
   return absl::StrCat(ShownName(partition.topic), "-", partition.index);
 }
 
-// "a, b, c and 7 more"; empty if no item matches.
 template <typename Item, typename Predicate>
 std::string NamesOf(const std::vector<Item>& items, Predicate matches) {
-  constexpr size_t kMaxNames = 3;
-  std::string names;
-  size_t count = 0;
-  for (const Item& item : items) {
-    if (!matches(item) || ++count > kMaxNames) continue;
-    absl::StrAppend(&names, count > 1 ? ", " : "", NameOf(item));
-  }
-  if (count > kMaxNames) absl::StrAppend(&names, " and ", count - kMaxNames, " more");
-  return names;
+  return ShownNames(items, matches, [](const Item& item) { return NameOf(item); });
 }
 
 // A finding about some items of a group. The items' names complete the sentence `lead`.
@@ -64,7 +43,7 @@ bool IsCommitDue(const GroupFacts& group, const PartitionFacts& partition) {
 
 constexpr Rule<PartitionFacts> kPartitionRules[] = {
     {Level::kProblem, "Partitions offline", "The broker cannot read ",
-     "/health names the cause and the remedy.",
+     "/why?topic=NAME and /health name the cause and the remedy.",
      [](const GroupFacts&, const PartitionFacts& partition) { return partition.is_offline; }},
     {Level::kProblem, "Records deleted unread", "The committed offset is below the log start in ",
      "Retention or DeleteRecords overtook the group, so a consumer resumes where its "
@@ -77,7 +56,8 @@ constexpr Rule<PartitionFacts> kPartitionRules[] = {
      "A consumer may skip the next records. Stop the consumers and run kafka-consumer-groups.sh "
      "--reset-offsets.",
      [](const GroupFacts&, const PartitionFacts& partition) {
-       return !partition.is_offline && partition.committed_offset > partition.end_offset;
+       return partition.knows_end() && !partition.is_followed &&
+              partition.committed_offset > partition.end_offset;
      }},
     {Level::kProblem, "Partitions unassigned", "No member owns ",
      "The group's leader notices new partitions within its metadata.max.age.ms. Restart a consumer "
@@ -100,6 +80,9 @@ constexpr Rule<PartitionFacts> kPartitionRules[] = {
        return partition.owner >= 0 && !partition.has_commit() &&
               partition.end_offset > partition.start_offset;
      }},
+    {Level::kNote, "Lag incomplete", "This broker has no replica, and so knows no lag, of ",
+     "kafka-consumer-groups.sh --describe asks every leader.",
+     [](const GroupFacts&, const PartitionFacts& partition) { return partition.is_elsewhere; }},
     {Level::kNote, "Old offsets", "The lag includes partitions to which no member subscribes: ",
      "kafka-consumer-groups.sh --delete-offsets removes their offsets.",
      [](const GroupFacts& group, const PartitionFacts& partition) {
@@ -146,7 +129,7 @@ bool IsLong(const TransactionFacts* transaction) {
          transaction->age_ms >= kLongTransactionMs;
 }
 
-GroupFinding OfHangingTransaction(int64_t producer_id, absl::string_view effect) {
+WhyFinding OfHangingTransaction(int64_t producer_id, absl::string_view effect) {
   return {
       Level::kProblem, "Hanging transaction",
       absl::StrCat("No coordinator will end a transaction of producer ", producer_id, ". ", effect),
@@ -154,18 +137,18 @@ GroupFinding OfHangingTransaction(int64_t producer_id, absl::string_view effect)
       "ends the transaction."};
 }
 
-GroupFinding OfTransaction(const TransactionFacts& transaction, absl::string_view effect) {
+WhyFinding OfTransaction(const TransactionFacts& transaction, absl::string_view effect) {
   const Level level = transaction.age_ms >= kStaleCommitMs ? Level::kProblem : Level::kNote;
   const std::string subject =
       absl::StrCat("The transaction of ", NameOf(transaction.transactional_id),
-                   " has been open for ", Duration(transaction.age_ms));
+                   " has been open for ", ShownDuration(transaction.age_ms));
   if (transaction.is_ending) {
     return {level, "Open transaction", absl::StrCat(subject, ", and is ending. ", effect),
             "If that lasts, a partition refuses its marker, and the broker's log names it."};
   }
   return {level, "Open transaction",
           absl::StrCat(subject, ", and times out in ",
-                       Duration(transaction.timeout_ms - transaction.age_ms), ". ", effect),
+                       ShownDuration(transaction.timeout_ms - transaction.age_ms), ". ", effect),
           "If the producer has died, start one with the same transactional.id, or run "
           "kafka-transactions.sh forceTerminateTransaction."};
 }
@@ -177,7 +160,7 @@ bool HoldsBack(const GroupFacts& group, const PartitionFacts& partition) {
           IsLong(TransactionOf(group, partition.open_producer_id)));
 }
 
-GroupFinding OfHeldPartition(const GroupFacts& group, const PartitionFacts& partition) {
+WhyFinding OfHeldPartition(const GroupFacts& group, const PartitionFacts& partition) {
   const int64_t producer_id = partition.open_producer_id;
   const std::string effect = absl::StrCat(
       "Consumers with isolation.level=read_committed cannot pass it in ",
@@ -217,12 +200,12 @@ void AddTransactions(const GroupFacts& group, Findings& findings) {
   }
 }
 
-GroupFinding OfEmptyGroup(const GroupFacts& group) {
+WhyFinding OfEmptyGroup(const GroupFacts& group) {
   const bool is_committing = std::ranges::any_of(group.partitions, [&](const auto& partition) {
     return partition.has_commit() &&
            partition.commit_age_ms < std::min(kStaleCommitMs, group.state_age_ms);
   });
-  const std::string lag = absl::StrCat(" The lag is ", Records(group.lag()), ".");
+  const std::string lag = absl::StrCat(" The lag is ", ShownRecords(group.lag()), ".");
   if (is_committing) {
     return {
         Level::kNote, "Commits without members",
@@ -235,7 +218,7 @@ GroupFinding OfEmptyGroup(const GroupFacts& group) {
           "left or was refused."};
 }
 
-GroupFinding OfRebalance(const GroupFacts& group) {
+WhyFinding OfRebalance(const GroupFacts& group) {
   const std::string awaited =
       NamesOf(group.members, [](const MemberFacts& member) { return member.is_awaited; });
   if (awaited.empty()) {
@@ -243,17 +226,18 @@ GroupFinding OfRebalance(const GroupFacts& group) {
             "A new group waits for --group_initial_rebalance_delay_ms."};
   }
   const bool awaits_joins = group.state == GroupState::kPreparingRebalance;
-  return {Level::kProblem, "Rebalancing",
-          absl::StrCat("A rebalance has waited ", Duration(group.state_age_ms), " for ", awaited,
-                       awaits_joins ? " to join again" : " to assign the partitions",
-                       ". The wait times out in ", Duration(group.rebalance_time_left_ms), "."),
-          awaits_joins ? "A consumer joins when it next polls, so a late member is busy or has "
-                         "died. Lower its max.poll.records or its session.timeout.ms."
-                       : "That member leads the group and runs the assignor. Read its log."};
+  return {
+      Level::kProblem, "Rebalancing",
+      absl::StrCat("A rebalance has waited ", ShownDuration(group.state_age_ms), " for ", awaited,
+                   awaits_joins ? " to join again" : " to assign the partitions",
+                   ". The wait times out in ", ShownDuration(group.rebalance_time_left_ms), "."),
+      awaits_joins ? "A consumer joins when it next polls, so a late member is busy or has "
+                     "died. Lower its max.poll.records or its session.timeout.ms."
+                   : "That member leads the group and runs the assignor. Read its log."};
 }
 
 // Under KIP-848 the other members go on reading meanwhile.
-GroupFinding OfReconciliation(const GroupFacts& group) {
+WhyFinding OfReconciliation(const GroupFacts& group) {
   const std::string awaited =
       NamesOf(group.members, [](const MemberFacts& member) { return member.is_awaited; });
   if (awaited.empty()) {
@@ -263,12 +247,12 @@ GroupFinding OfReconciliation(const GroupFacts& group) {
   return {group.state_age_ms >= kStaleCommitMs ? Level::kProblem : Level::kNote,
           "Moving partitions",
           absl::StrCat("Partitions wait until ", awaited, " gives them up. The wait times out in ",
-                       Duration(group.rebalance_time_left_ms), "."),
+                       ShownDuration(group.rebalance_time_left_ms), "."),
           "A consumer gives partitions up when it next polls, so a late member is busy. Lower its "
           "max.poll.records."};
 }
 
-GroupFinding OfUnhinderedGroup(const GroupFacts& group) {
+WhyFinding OfUnhinderedGroup(const GroupFacts& group) {
   if (!group.knows_owners) {
     return {Level::kWell, "Stable",
             "The members share their work in a format that the broker does not read, as Kafka "
@@ -277,14 +261,14 @@ GroupFinding OfUnhinderedGroup(const GroupFacts& group) {
   }
   if (group.lag() == 0) return {Level::kWell, "Up to date", "No record waits for this group.", ""};
   return {Level::kWell, "Reading",
-          absl::StrCat("The broker sees no obstacle. The lag is ", Records(group.lag()), "."),
+          absl::StrCat("The broker sees no obstacle. The lag is ", ShownRecords(group.lag()), "."),
           "If the lag keeps growing, the consumers are slower than the producers: add members, up "
           "to one for each partition."};
 }
 
 }  // namespace
 
-std::vector<GroupFinding> DiagnoseGroup(const GroupFacts& group) {
+std::vector<WhyFinding> DiagnoseGroup(const GroupFacts& group) {
   Findings findings;
   switch (group.state) {
     case GroupState::kDead:
@@ -311,16 +295,8 @@ std::vector<GroupFinding> DiagnoseGroup(const GroupFacts& group) {
   for (const auto& rule : kPartitionRules) Apply(rule, group, group.partitions, findings);
   for (const auto& rule : kMemberRules) Apply(rule, group, group.members, findings);
   if (findings.empty()) findings.push_back(OfUnhinderedGroup(group));
-  std::ranges::stable_sort(findings, {}, &GroupFinding::level);
+  std::ranges::stable_sort(findings, {}, &WhyFinding::level);
   return findings;
-}
-
-std::string ShownName(absl::string_view name) {
-  constexpr size_t kMaxBytes = 255;
-  std::string shown(name.substr(0, kMaxBytes));
-  std::ranges::replace_if(shown, absl::ascii_iscntrl, '?');
-  if (name.size() > kMaxBytes) shown += "...";
-  return shown;
 }
 
 }  // namespace gyre

@@ -29,7 +29,10 @@ struct PartitionFacts {
   int32_t index = 0;
   int32_t owner = -1;  // an index into the members; -1: none
   bool is_subscribed = false;
-  bool is_offline = false;  // The start and the end are 0 then.
+  // The start and the end are 0 for these two.
+  bool is_offline = false;
+  bool is_elsewhere = false;  // Only other brokers have a replica that works.
+  bool is_followed = false;   // The end is that of a follower, and may be one fetch behind.
   int64_t start_offset = 0;
   int64_t end_offset = 0;
   int64_t committed_offset = -1;
@@ -39,6 +42,7 @@ struct PartitionFacts {
   int64_t open_offset = 0;
   bool is_hanging = false;  // The coordinators were asked, and none will end that transaction.
 
+  bool knows_end() const { return !is_offline && !is_elsewhere; }
   bool has_commit() const { return committed_offset >= 0; }
   // Deleted records do not count. Without a commit, all other records do.
   int64_t position() const {
@@ -68,7 +72,7 @@ struct TopicLag {
   std::string topic;
   int64_t lag = 0;
   int64_t lag_without_commit = 0;
-  bool has_offline_partition = false;
+  bool lacks_partition = false;  // The end of a partition is unknown.
 };
 
 struct GroupFacts {

@@ -42,6 +42,12 @@ class GroupReader {
     return now_ms_ - std::clamp<int64_t>(time_ms, 0, now_ms_);
   }
 
+  int32_t LeaderInImage(absl::string_view name, int32_t index) const {
+    const auto topic = broker_.metadata.Current()->FindTopic(name);
+    const bool exists = topic != nullptr && index >= 0 && index < std::ssize(topic->partitions);
+    return exists ? topic->partitions[index].leader : kNoLeader;
+  }
+
   PartitionFacts& FindOrAdd(absl::string_view topic, int32_t index) {
     const auto [entry, is_new] = partitions_.try_emplace({topic, index});
     PartitionFacts& facts = entry->second;
@@ -49,8 +55,12 @@ class GroupReader {
     facts.topic = std::string(topic);
     facts.index = index;
     const PartitionRef partition = broker_.replicas.Find(topic, index);
-    facts.is_offline = !partition || partition->CheckUsable() != ErrorCode::kNone;
-    if (facts.is_offline) return facts;
+    const bool is_usable = partition && partition->CheckUsable() == ErrorCode::kNone;
+    const int32_t leader = is_usable ? partition->leader().id : LeaderInImage(topic, index);
+    facts.is_followed = is_usable && leader != broker_.config.node_id;
+    facts.is_offline = leader == kNoLeader || (!is_usable && leader == broker_.config.node_id);
+    facts.is_elsewhere = !is_usable && !facts.is_offline;
+    if (!facts.knows_end()) return facts;
     facts.start_offset = partition->log().log_start_offset();
     facts.end_offset = partition->high_watermark().value();
     if (const auto open = partition->oldest_open_transaction()) {

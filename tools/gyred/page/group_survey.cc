@@ -131,12 +131,19 @@ void AppendTopicLags(const GroupFacts& group, std::vector<TopicLag>& lags) {
       lags.push_back({.group = group.id, .topic = partition.topic});
     }
     lags.back().lag += partition.lag();
-    lags.back().has_offline_partition |= partition.is_offline;
+    lags.back().lacks_partition |= !partition.knows_end();
     if (!partition.has_commit()) lags.back().lag_without_commit += partition.lag();
   }
 }
 
 }  // namespace
+
+std::optional<int32_t> OtherCoordinatorOf(const BrokerServices& broker,
+                                          const std::string& group_id) {
+  const int32_t leader = broker.groups->runtime().LeaderOf(group_id);
+  if (leader == kNoLeader || leader == broker.config.node_id) return std::nullopt;
+  return leader;
+}
 
 std::optional<GroupFacts> GroupSurvey::Read(const BrokerServices& broker,
                                             const std::string& group_id,
@@ -164,7 +171,7 @@ GroupList GroupSurvey::List(const BrokerServices& broker, const ClientIds& throt
   };
   auto answers =
       Ask<std::vector<GroupSummary>>(broker.groups->runtime().All(), open_rounds_, summarize);
-  GroupList list{.is_complete = answers.size() == PartitionCountOf(broker, kOffsetsTopicName)};
+  GroupList list{.is_complete = answers.size() == broker.groups->runtime().led_count()};
   for (auto& groups : answers) std::ranges::move(groups, std::back_inserter(list.groups));
   return list;
 }
@@ -180,8 +187,7 @@ void GroupSurvey::CollectLag(const BrokerServices& broker, MetricSink& sink) {
   auto answers = Ask<std::vector<TopicLag>>(broker.groups->runtime().All(), open_rounds_, measure);
   std::vector<TopicLag> all;
   for (auto& lags : answers) std::ranges::move(lags, std::back_inserter(all));
-  AddLagMetrics(std::move(all), answers.size() == PartitionCountOf(broker, kOffsetsTopicName),
-                sink);
+  AddLagMetrics(std::move(all), answers.size() == broker.groups->runtime().led_count(), sink);
 }
 
 }  // namespace gyre

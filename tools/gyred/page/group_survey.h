@@ -23,13 +23,17 @@ struct GroupSummary {
   std::string id;
   int64_t member_count = 0;
   int64_t lag = 0;
-  GroupFinding first_finding;
+  WhyFinding first_finding;
 };
 
 struct GroupList {
   std::vector<GroupSummary> groups;
   bool is_complete = true;  // false if a shard is loading, broken or late
 };
+
+// The broker that coordinates the group, if that is another broker of the cluster.
+std::optional<int32_t> OtherCoordinatorOf(const BrokerServices& broker,
+                                          const std::string& group_id);
 
 class GroupSurvey {
  public:

@@ -27,7 +27,7 @@ std::string IdAsLabel(const std::string& id) {
 }  // namespace
 
 void AddLagMetrics(std::vector<TopicLag> lags, bool is_complete, MetricSink& sink) {
-  is_complete &= std::ranges::none_of(lags, &TopicLag::has_offline_partition);
+  is_complete &= std::ranges::none_of(lags, &TopicLag::lacks_partition);
   const size_t pair_count = lags.size();
   std::erase_if(lags, [](const TopicLag& lag) { return lag.group.size() > kMaxLabelledIdBytes; });
   const auto end = lags.begin() + static_cast<ptrdiff_t>(std::min(lags.size(), kMaxLagSeries));
@@ -48,8 +48,9 @@ void AddLagMetrics(std::vector<TopicLag> lags, bool is_complete, MetricSink& sin
   sink.Gauge("gyre_group_lag_series_omitted", "Pairs of group and topic that have no lag series.",
              "", static_cast<double>(pair_count - lags.size()));
   sink.Gauge("gyre_group_lag_complete",
-             "0 while the lag lacks an offline partition, or the groups of a late coordinator.", "",
-             is_complete);
+             "0 while the lag lacks a partition that is offline or has no replica here, or the "
+             "groups of a late coordinator.",
+             "", is_complete);
 }
 
 }  // namespace gyre

@@ -111,8 +111,17 @@ function table(title, {count, rows}, columns, remark) {
 
 // --- The overview.
 
-function health({trouble, groups: {held_back}}) {
+function health({trouble, groups: {held_back}, topics: {total}}) {
   if (trouble) return {level: "problem", title: "The broker needs attention", fact: trouble};
+  if (total.offline || total.under_replicated) {
+    return {
+      level: "problem",
+      title: "The cluster needs attention",
+      fact: `Partitions without a leader: ${exact(total.offline)}. ` +
+            `Partitions with a replica out of sync: ${exact(total.under_replicated)}.`,
+      advice: "A topic's link says why.",
+    };
+  }
   const groups = held_back === 1 ? "One group is" : `${exact(held_back)} groups are`;
   return {
     level: "well",
@@ -131,6 +140,20 @@ function liveChanges({live_changes}) {
   };
 }
 
+function brokersTable({cluster: {brokers, node_id, phase, controller, metadata_lag}}) {
+  const standing = controller
+    ? `Controller ${controller.id} at ${controller.address} is active, and ${exact(metadata_lag)} metadata records ahead.`
+    : "No active controller is known.";
+  return table("Brokers", brokers, [
+    text("Broker", (row) => row.id === node_id ? `${row.id} (this one)` : `${row.id}`),
+    text("State", (row) => row.fenced ? badge("problem", "fenced") : badge("well", row.id === node_id ? phase : "running")),
+    text("Address", (row) => row.address),
+    text("Rack", (row) => row.rack || UNKNOWN),
+    number("Leaders", (row) => exact(row.leaders)),
+    number("Replicas", (row) => exact(row.replicas)),
+  ], `${standing} Groups, sizes, rates and clients on this page are this broker's alone.`);
+}
+
 function groupsTable({groups}) {
   const link = ({link, name}) => link ? element("a", {href: link}, name || "(no name)") : name;
   return table("Groups", groups, [
@@ -145,9 +168,11 @@ function topicsTable(before, now) {
   const rateOf = ({name}, field) =>
     rate(before, now, ({topics}) => topics.rows.find((row) => row.name === name)?.[field]);
   return table("Topics", now.topics, [
-    text("Topic", (row) => row.name),
-    number("Partitions", ({offline, partitions}) =>
-      offline ? badge("problem", `${offline} of ${partitions} offline`) : exact(partitions)),
+    text("Topic", ({name}) => now.cluster ? element("a", {href: `why?${new URLSearchParams({topic: name})}`}, name) : name),
+    number("Partitions", ({offline, under_replicated, partitions}) => {
+      if (offline) return badge("problem", `${offline} of ${partitions} offline`);
+      return under_replicated ? badge("problem", `${under_replicated} of ${partitions} lack a copy`) : exact(partitions);
+    }),
     number("Size", (row) => bytes(row.size_bytes)),
     number("Records", (row) => countRate(rateOf(row, "records_in"))),
     number("In", (row) => byteRate(rateOf(row, "bytes_in"))),
@@ -190,6 +215,7 @@ function drawOverview(samples) {
     tile("Connections", exact, samples.map((sample) => sample.connections)),
   ]);
   update(byId("tables"), [
+    ...(now.cluster ? [brokersTable(now)] : []),
     groupsTable(now), topicsTable(samples.at(-2), now), latencyTable(samples[0], now), clientsTable(now),
   ]);
 }
@@ -222,16 +248,34 @@ function drawGroup(samples) {
   ]);
 }
 
+// --- One topic.
+
+function drawTopic(samples) {
+  const now = samples.at(-1);
+  const replica = ({broker, in_sync}) => badge(in_sync ? "well" : "problem", in_sync ? `${broker}` : `${broker} (out of sync)`);
+  const largestLag = ({replicas}) => Math.max(...replicas.map(({lag}) => lag ?? -1));
+  document.title = byId("heading").textContent = `Topic ${now.topic}`;
+  update(byId("findings"), now.findings.map(finding));
+  update(byId("tables"), now.partitions.count === 0 ? [] : [
+    table("Partitions", now.partitions, [
+      text("Partition", (row) => row.name),
+      text("Leader", (row) => row.leader === undefined ? badge("problem", "none") : `${row.leader}`),
+      text("Replicas", (row) => element("span", {}, ...row.replicas.flatMap((each) => [replica(each), " "]))),
+      number("Followers' lag", (row) => largestLag(row) < 0 ? UNKNOWN : exact(largestLag(row))),
+    ], "Only a partition's leader knows the lag of its followers."),
+  ]);
+}
+
 // --- Asking.
 
-const showsGroup = location.pathname.endsWith("/why");
+const showsWhy = location.pathname.endsWith("/why");
 let samples = [];
 let wake = () => {};
 
 // Returns {sample}, or the {title, fact} of an outage.
 async function ask(filter) {
-  const path = showsGroup ? `why?format=json&${location.search.slice(1)}`
-                          : `overview?${new URLSearchParams({filter})}`;
+  const path = showsWhy ? `why?format=json&${location.search.slice(1)}`
+                        : `overview?${new URLSearchParams({filter})}`;
   try {
     // The base leaves out a password in the page's address, which fetch would refuse.
     const answer = await fetch(new URL(path, location.origin + location.pathname),
@@ -255,7 +299,7 @@ function show({sample, title, fact}) {
     old.start_time_ms === sample.start_time_ms && sample.received - old.received <= HISTORY_MS;
   samples = [...samples.filter(isComparable), sample];
   update(byId("outage"), []);
-  (showsGroup ? drawGroup : drawOverview)(samples);
+  (!showsWhy ? drawOverview : "topic" in sample ? drawTopic : drawGroup)(samples);
 }
 
 async function follow() {

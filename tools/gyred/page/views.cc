@@ -12,12 +12,14 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/broker/metadata/listener_brokers.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/metrics/exposition.h"
 #include "engine/metrics/histogram.h"
 #include "tools/gyred/page/diagnosis.h"
+#include "tools/gyred/page/topic_diagnosis.h"
 
 namespace gyre {
 namespace {
@@ -43,14 +45,22 @@ struct TopicSums {
   std::string name;
   int64_t partition_count = 0;
   int64_t offline_count = 0;
+  int64_t under_replicated_count = 0;
   int64_t size_bytes = 0;
   int64_t records_in = 0;
   int64_t bytes_in = 0;
   int64_t bytes_out = 0;
 
-  void Add(const PartitionRef& partition) {
+  // `partition` is this broker's replica, or null.
+  void Add(const PartitionImage& image, const PartitionRef& partition, const BrokerConfig& config) {
     ++partition_count;
-    if (!partition || partition->CheckUsable() != ErrorCode::kNone) ++offline_count;
+    const bool is_usable = partition && partition->CheckUsable() == ErrorCode::kNone;
+    if (image.leader == kNoLeader || (image.leader == config.node_id && !is_usable)) {
+      ++offline_count;
+    } else if (config.cluster.is_member() &&
+               image.isr.size() + image.adding_replicas.size() < image.replicas.size()) {
+      ++under_replicated_count;
+    }
     if (!partition) return;
     size_bytes += partition->log().size_bytes();
     records_in += partition->counts().messages_in.load(std::memory_order_relaxed);
@@ -63,13 +73,14 @@ Json TopicRow(const TopicSums& topic) {
   return {{"name", topic.name},
           {"partitions", topic.partition_count},
           {"offline", topic.offline_count},
+          {"under_replicated", topic.under_replicated_count},
           {"size_bytes", topic.size_bytes},
           {"records_in", topic.records_in},
           {"bytes_in", topic.bytes_in},
           {"bytes_out", topic.bytes_out}};
 }
 
-Json FindingRow(const GroupFinding& finding) {
+Json FindingRow(const WhyFinding& finding) {
   constexpr const char* kLevelNames[] = {"problem", "note", "well"};
   return {{"level", kLevelNames[static_cast<size_t>(finding.level)]},
           {"title", std::string(finding.title)},
@@ -105,7 +116,7 @@ Json GroupRow(const GroupSummary& group) {
 Json PartitionRow(const GroupFacts& group, const PartitionFacts& partition) {
   Json row = {{"name", absl::StrCat(partition.topic, "-", partition.index)}};
   if (partition.owner >= 0) row["owner"] = ShownName(group.members[partition.owner].client_id);
-  if (!partition.is_offline) {
+  if (partition.knows_end()) {
     row["end_offset"] = partition.end_offset;
     row["lag"] = partition.lag();
   }
@@ -123,7 +134,68 @@ Json MemberRow(const GroupFacts& group, const MemberFacts& member) {
   return row;
 }
 
+Json ReplicationRow(const TopicFacts& topic, const ReplicationFacts& partition) {
+  Json row = {{"name", absl::StrCat(topic.name, "-", partition.index)}};
+  if (partition.leader >= 0) row["leader"] = partition.leader;
+  Json& replicas = row["replicas"] = Json::array();
+  for (const ReplicaFacts& replica : partition.replicas) {
+    replicas.push_back({{"broker", replica.broker_id}, {"in_sync", replica.is_in_sync}});
+    if (replica.lag >= 0) replicas.back()["lag"] = replica.lag;
+  }
+  return row;
+}
+
+struct BrokerLoad {
+  BrokerAddress address;
+  int64_t leader_count = 0;
+  int64_t replica_count = 0;
+};
+
+std::vector<BrokerLoad> LoadsOf(const ListenerBrokers& brokers) {
+  std::map<int32_t, BrokerLoad> by_id;
+  for (const TopicImage* topic : brokers.image().UnsortedTopics()) {
+    for (const PartitionImage& partition : topic->partitions) {
+      ++by_id[partition.leader].leader_count;
+      for (const int32_t id : partition.replicas) ++by_id[id].replica_count;
+    }
+  }
+  std::vector<BrokerLoad> loads;
+  for (const BrokerAddress& address : brokers.all()) {
+    loads.push_back(by_id[address.id]);
+    loads.back().address = address;
+  }
+  return loads;
+}
+
+Json BrokerRow(const BrokerLoad& broker) {
+  const BrokerAddress& address = broker.address;
+  return {{"id", address.id},
+          {"address", absl::StrCat(ShownName(address.host), ":", address.port)},
+          {"rack", ShownName(address.rack.value_or(""))},
+          {"fenced", address.is_fenced},
+          {"leaders", broker.leader_count},
+          {"replicas", broker.replica_count}};
+}
+
 }  // namespace
+
+Json ClusterView(const BrokerServices& broker, const MembershipStatus& membership,
+                 const ObserverStatus& observer) {
+  const ListenerBrokers brokers(broker.metadata.Current(),
+                                broker.config.cluster.replication.inter_broker_listener_name);
+  const auto fenced_first = [](const BrokerLoad& each) {
+    return std::pair(!each.address.is_fenced, each.address.id);
+  };
+  Json view = {{"node_id", broker.config.node_id},
+               {"phase", std::string(MembershipPhaseName(membership.phase))},
+               {"metadata_lag", observer.lag()},
+               {"brokers", Table(LoadsOf(brokers), fenced_first, BrokerRow)}};
+  if (observer.controller_id >= 0) {
+    view["controller"] = {{"id", observer.controller_id},
+                          {"address", ShownName(observer.controller_address)}};
+  }
+  return view;
+}
 
 Json TopicsView(const BrokerServices& broker, absl::string_view filter) {
   TopicSums total;
@@ -132,13 +204,14 @@ Json TopicsView(const BrokerServices& broker, absl::string_view filter) {
     TopicSums sums{.name = topic->name};
     for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
       const PartitionRef partition = broker.replicas.Find(topic->name, index);
-      sums.Add(partition);
-      total.Add(partition);
+      sums.Add(topic->partitions[index], partition, broker.config);
+      total.Add(topic->partitions[index], partition, broker.config);
     }
     if (Matches(sums.name, filter)) topics.push_back(std::move(sums));
   }
   const auto rank = [](const TopicSums& topic) {
-    return std::tuple(-topic.offline_count, IsInternalTopic(topic.name), -topic.size_bytes,
+    return std::tuple(-topic.offline_count, -topic.under_replicated_count,
+                      IsInternalTopic(topic.name), -topic.size_bytes,
                       absl::string_view(topic.name));
   };
   Json view = Table(std::move(topics), rank, TopicRow);
@@ -148,7 +221,7 @@ Json TopicsView(const BrokerServices& broker, absl::string_view filter) {
 
 Json GroupsView(GroupList list, absl::string_view filter) {
   const auto is_held_back = [](const GroupSummary& group) {
-    return group.first_finding.level == GroupFinding::Level::kProblem;
+    return group.first_finding.level == WhyFinding::Level::kProblem;
   };
   const auto rank = [&](const GroupSummary& group) {
     return std::tuple(!is_held_back(group), -group.lag, absl::string_view(group.id));
@@ -205,7 +278,7 @@ Json WhyView(const GroupFacts& group) {
   Json view = {{"group", ShownName(group.id)},
                {"state", std::string(GroupStateName(group.state))},
                {"lag", group.lag()}};
-  for (const GroupFinding& finding : DiagnoseGroup(group))
+  for (const WhyFinding& finding : DiagnoseGroup(group))
     view["findings"].push_back(FindingRow(finding));
   const auto by_lag = [](const PartitionFacts& partition) {
     return std::tuple(!partition.is_offline, -partition.lag(), absl::string_view(partition.topic),
@@ -218,6 +291,20 @@ Json WhyView(const GroupFacts& group) {
                              [&](const auto& partition) { return PartitionRow(group, partition); });
   view["members"] = Table(group.members, awaited_first,
                           [&](const auto& member) { return MemberRow(group, member); });
+  return view;
+}
+
+Json WhyView(const TopicFacts& topic) {
+  Json view = {{"topic", ShownName(topic.name)}};
+  for (const WhyFinding& finding : DiagnoseTopic(topic))
+    view["findings"].push_back(FindingRow(finding));
+  const auto worst_first = [](const ReplicationFacts& partition) {
+    return std::tuple(partition.leader >= 0,
+                      partition.in_sync_count() - std::ssize(partition.replicas), partition.index);
+  };
+  view["partitions"] = Table(topic.partitions, worst_first, [&](const auto& partition) {
+    return ReplicationRow(topic, partition);
+  });
   return view;
 }
 
