@@ -6,20 +6,25 @@
 #include <atomic>
 #include <cstdint>
 #include <cstdio>
+#include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/client/host_names.h"
 #include "engine/client/security/client_config.h"
+#include "engine/client/sync_client.h"
 #include "engine/network/endpoint.h"
 #include "engine/network/memory_plan.h"
 #include "engine/storage/directory/directory_set.h"
+#include "engine/uring/features.h"
 #include "engine/uring/uring_ring.h"
 #include "gflags/gflags.h"
 #include "tools/gyred/broker_server.h"
 #include "tools/gyred/config_check.h"
+#include "tools/gyred/doctor/controllers.h"
 #include "tools/gyred/doctor/facts.h"
 #include "tools/gyred/doctor/finding.h"
 #include "tools/gyred/doctor/gathering.h"
@@ -27,6 +32,7 @@
 #include "tools/gyred/doctor/round_trip.h"
 #include "tools/gyred/exposure.h"
 #include "tools/gyred/gyred_flags.h"
+#include "tools/gyred/node_security.h"
 
 namespace gyre::doctor {
 namespace {
@@ -54,8 +60,10 @@ Needs NeedsOf(const BrokerServerOptions& options) {
   SetDefaultMemoryLimit(options, &network).IgnoreError();
   const MemoryPlan plan = PlanMemory(network).value_or(MemoryPlan());
   // The processors, an acceptor for each listener, and log-io.
-  const int64_t ring_count =
-      ProcessorCount(network) + static_cast<int64_t>(network.listeners.size()) + 1;
+  int64_t ring_count = ProcessorCount(network) + static_cast<int64_t>(network.listeners.size()) + 1;
+  if (const ClusterConfig& cluster = options.broker.config.cluster; cluster.is_member()) {
+    ring_count += cluster.replication.num_replica_fetchers + 1;  // and the calls to other nodes
+  }
   needs.locked_ring_bytes = ring_count * uring::LockedRingBytes(uring::RingOptions());
   if (!options.uring_hidden.Has(uring::Feature::kRegisteredBuffers)) {
     needs.locked_buffer_bytes = ProcessorCount(network) * plan.slab_bytes;
@@ -90,6 +98,24 @@ Facts Gather(const BrokerServerOptions& options) {
   return facts;
 }
 
+absl::StatusOr<std::unique_ptr<SyncClient>> MakeDoctorsClient(
+    std::shared_ptr<const LayerFactory> security) {
+  GYRE_ASSIGN_OR_RETURN(const uring::Features features,
+                        uring::ProbeFeatures(/*hidden=*/uring::FeatureSet::All()));
+  GYRE_ASSIGN_OR_RETURN(auto ring, uring::CreateUringRing(features, uring::RingOptions()));
+  return SyncClient::Make(std::move(ring), {"gyre-doctor", kStepTimeoutNs, std::move(security)},
+                          Clock::Real(), interrupted);
+}
+
+// The findings about the flags and the kernel name the reason for which no client can be made.
+Findings ExamineCluster(const BrokerOptions& broker) {
+  if (!broker.config.cluster.is_member()) return {};
+  const absl::StatusOr<NodeSecurity> security = ReadNodeSecurity(broker.config);
+  if (!security.ok()) return {};
+  const auto client = MakeDoctorsClient(security->to_controllers);
+  return client.ok() ? ExamineControllers(broker, **client) : Findings();
+}
+
 absl::StatusOr<Findings> ExamineMachine(const FlagRegistry& flags) {
   if (!Flag("client_config").empty()) {
     return absl::InvalidArgumentError("--client_config needs --bootstrap=HOST:PORT");
@@ -98,6 +124,8 @@ absl::StatusOr<Findings> ExamineMachine(const FlagRegistry& flags) {
                         "--doctor needs the broker's flags");
   Findings findings = Judge(Gather(options), NeedsOf(options));
   for (const Finding& finding : findings) Print(finding);
+  for (const Finding& finding : ExamineCluster(options.broker))
+    Print(findings.emplace_back(finding));
   return findings;
 }
 
@@ -117,20 +145,19 @@ absl::StatusOr<Findings> ExamineAsClient(const std::string& bootstrap) {
         absl::StrCat("--bootstrap=", bootstrap,
                      ": expected one HOST:PORT, such as localhost:9092 or [::1]:9092"));
   }
-  RoundTripOptions options{.host = endpoint->host,
-                           .port = endpoint->port,
-                           .client = {.client_id = "gyre-doctor", .timeout_ns = kStepTimeoutNs}};
+  std::shared_ptr<const LayerFactory> security;
   if (const std::string path = Flag("client_config"); !path.empty()) {
     GYRE_ASSIGN_OR_RETURN(const ClientConfig config, ReadClientConfig(path), "--client_config");
-    options.client.security = config.security;
+    security = config.security;
     Print({.subject = "settings", .fact = config.summary});
   }
+  GYRE_ASSIGN_OR_RETURN(const auto client, MakeDoctorsClient(std::move(security)));
   OutliveFirstSignal();
   Findings findings;
   const auto report = [&findings](const Finding& finding) {
     Print(findings.emplace_back(finding));
   };
-  GYRE_RETURN_IF_ERROR(MakeRoundTrip(options, interrupted, report));
+  MakeRoundTrip({endpoint->host, endpoint->port}, *client, interrupted, report);
   return findings;
 }
 

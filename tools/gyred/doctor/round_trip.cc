@@ -1,7 +1,6 @@
 #include "tools/gyred/doctor/round_trip.h"
 
 #include <chrono>
-#include <memory>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -17,14 +16,11 @@
 #include "engine/client/admin_calls.h"
 #include "engine/client/cluster.h"
 #include "engine/client/host_names.h"
-#include "engine/client/sync_client.h"
 #include "engine/record/batch_builder.h"
 #include "engine/record/compression.h"
 #include "engine/record/record.h"
 #include "engine/record/record_batch.h"
 #include "engine/sasl/secrets.h"
-#include "engine/uring/features.h"
-#include "engine/uring/uring_ring.h"
 #include "proto/fetch.h"
 #include "proto/produce.h"
 #include "proto/wire/error_code.h"
@@ -79,9 +75,10 @@ class RoundTrip {
 
   bool Take(const Step& step);
   absl::StatusOr<NamedAddress> LookUp(const std::string& host, uint16_t port) {
-    return hosts_.Await(host, port, options_.client.timeout_ns, interrupted_);
+    return hosts_.Await(host, port, client_.options().timeout_ns, interrupted_);
   }
   absl::Status Visit(const Advertised& broker);
+  void ReportReplicas();
 
   Outcome Resolve();
   Outcome Connect();
@@ -125,6 +122,7 @@ void RoundTrip::Run() {
   };
   for (const Step& step : steps) {
     if (!Take(step)) break;
+    if (step.take == &RoundTrip::ListBrokers) ReportReplicas();
   }
   if (!has_topic_) return;
   const std::string by_hand = absl::StrCat("kafka-topics.sh --delete --topic ", topic_.name,
@@ -145,7 +143,7 @@ std::string FixFor(const absl::Status& failure, absl::string_view usual_fix) {
 }
 
 bool RoundTrip::Take(const Step& step) {
-  const int64_t deadline_ns = clock_.NowNs() + options_.client.timeout_ns;
+  const int64_t deadline_ns = clock_.NowNs() + client_.options().timeout_ns;
   Outcome outcome = (this->*step.take)();
   while (absl::IsAborted(outcome.status()) && clock_.NowNs() < deadline_ns) {
     std::this_thread::sleep_for(kRetryPause);
@@ -169,7 +167,8 @@ RoundTrip::Outcome RoundTrip::Resolve() {
 
 RoundTrip::Outcome RoundTrip::Connect() {
   GYRE_RETURN_IF_ERROR(client_.ConnectTo(bootstrap_));
-  const bool logs_in = options_.client.security != nullptr && options_.client.security->logs_in();
+  const bool logs_in =
+      client_.options().security != nullptr && client_.options().security->logs_in();
   return absl::StrCat(bootstrap_.ToString(), " accepts the ", logs_in ? "login" : "connection");
 }
 
@@ -187,6 +186,31 @@ RoundTrip::Outcome RoundTrip::ListBrokers() {
   }
   return absl::StrCat("cluster ", cluster_id_, " has ", brokers_.size(),
                       brokers_.size() == 1 ? " broker" : " brokers");
+}
+
+// Says nothing about a cluster whose partitions have one replica each.
+void RoundTrip::ReportReplicas() {
+  proto::MetadataRequest of_all_topics;
+  of_all_topics.topics.reset();
+  const auto metadata = client_.Call(of_all_topics, cluster_.VersionOf(ApiKey::kMetadata));
+  if (!metadata.ok()) return;
+  bool is_replicated = false;
+  int64_t short_count = 0;
+  absl::string_view short_topic;
+  for (const auto& topic : metadata->topics) {
+    for (const auto& partition : topic.partitions) {
+      is_replicated |= partition.replica_nodes.size() > 1;
+      if (partition.isr_nodes.size() >= partition.replica_nodes.size()) continue;
+      if (++short_count == 1) short_topic = topic.name.value_or("");
+    }
+  }
+  if (!is_replicated) return;
+  if (short_count == 0) return report_({.subject = "replicas", .fact = "every replica is in sync"});
+  report_({.severity = Severity::kWarning,
+           .subject = "replicas",
+           .fact = absl::StrCat("partitions with a replica out of sync: ", short_count),
+           .why = "the next failure of a broker may stop these partitions",
+           .fix = absl::StrCat("read a gyred's page /why?topic=", absl::CEscape(short_topic))});
 }
 
 absl::Status RoundTrip::Visit(const Advertised& broker) {
@@ -225,7 +249,7 @@ RoundTrip::Outcome RoundTrip::Produce() {
   const std::string batch = BatchBuilder().Add(clock_.WallTimeMs(), "doctor", topic_.name).Build();
   proto::ProduceRequest request;
   request.acks = -1;
-  request.timeout_ms = static_cast<int32_t>(options_.client.timeout_ns / 1'000'000);
+  request.timeout_ms = static_cast<int32_t>(client_.options().timeout_ns / 1'000'000);
   request.topic_data.emplace_back().name = topic_.name;
   request.topic_data[0].partition_data.emplace_back().records = absl::string_view(batch);
   const int64_t sent_ns = clock_.NowNs();
@@ -269,16 +293,10 @@ RoundTrip::Outcome RoundTrip::Remove() {
 
 }  // namespace
 
-absl::Status MakeRoundTrip(const RoundTripOptions& options, const std::atomic<bool>& interrupted,
-                           absl::FunctionRef<void(const Finding&)> report) {
-  GYRE_ASSIGN_OR_RETURN(const uring::Features features,
-                        uring::ProbeFeatures(/*hidden=*/uring::FeatureSet::All()));
-  GYRE_ASSIGN_OR_RETURN(auto ring, uring::CreateUringRing(features, uring::RingOptions()));
-  GYRE_ASSIGN_OR_RETURN(
-      const std::unique_ptr<SyncClient> client,
-      SyncClient::Make(std::move(ring), options.client, Clock::Real(), interrupted));
-  RoundTrip(options, *client, interrupted, report).Run();
-  return absl::OkStatus();
+void MakeRoundTrip(const RoundTripOptions& options, SyncClient& client,
+                   const std::atomic<bool>& interrupted,
+                   absl::FunctionRef<void(const Finding&)> report) {
+  RoundTrip(options, client, interrupted, report).Run();
 }
 
 }  // namespace gyre::doctor

@@ -11,8 +11,7 @@
 #include <string>
 
 #include "absl/functional/function_ref.h"
-#include "absl/status/status.h"
-#include "engine/client/client_options.h"
+#include "engine/client/sync_client.h"
 #include "tools/gyred/doctor/finding.h"
 
 namespace gyre::doctor {
@@ -20,12 +19,12 @@ namespace gyre::doctor {
 struct RoundTripOptions {
   std::string host;
   uint16_t port = 0;
-  ClientOptions client;
 };
 
-// Calls `report` as each step ends. Returns an error only if this machine cannot run a client.
-absl::Status MakeRoundTrip(const RoundTripOptions& options, const std::atomic<bool>& interrupted,
-                           absl::FunctionRef<void(const Finding&)> report);
+// Calls `report` as each step ends.
+void MakeRoundTrip(const RoundTripOptions& options, SyncClient& client,
+                   const std::atomic<bool>& interrupted,
+                   absl::FunctionRef<void(const Finding&)> report);
 
 }  // namespace gyre::doctor
 
