@@ -59,10 +59,13 @@ PANELS = [
 ]
 
 
-def samples(server):
+def series_in(text):
     """Series, as /metrics writes them, and their values."""
-    text = ask(server, "GET", "/metrics")[1]
     return dict(line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#"))
+
+
+def samples(server):
+    return series_in(ask(server, "GET", "/metrics")[1])
 
 
 def selectors(expression):

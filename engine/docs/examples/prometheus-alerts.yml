@@ -1,5 +1,5 @@
 # Prometheus alert rules for gyred, scraped as the job "gyre". The thresholds are starting points.
-# A security rule has no data, and stays quiet, while its feature is off.
+# A rule about security or a cluster stays quiet while its feature is off.
 groups:
   - name: gyre-availability
     rules:
@@ -99,6 +99,89 @@ groups:
         annotations:
           summary: Partitions cannot be compacted.
           description: The broker's log names the partitions and the cause.
+
+  - name: gyre-cluster
+    rules:
+      - alert: GyreUnderReplicated
+        expr: kafka_server_replicamanager_underreplicatedpartitions{job="gyre"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Partitions that this broker leads lack a copy.
+          description: /why?topic=NAME names the broker that is down or behind.
+
+      - alert: GyreUnderMinIsr
+        expr: kafka_server_replicamanager_underminisrpartitioncount{job="gyre"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Partitions have too few replicas in sync, and refuse acks=all.
+          description: /why?topic=NAME names the broker that is down or behind.
+
+      - alert: GyrePartitionsLeaderless
+        expr: gyre_cluster_offlinepartitionscount{job="gyre"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Partitions of the cluster have no leader.
+          description: The live page lists the topics, and /why?topic=NAME the remedy.
+
+      - alert: GyreReplicasOffline
+        expr: kafka_server_replicamanager_offlinereplicacount{job="gyre"} > 0
+          and on (instance) gyre_quorum_broker_epoch{job="gyre"}
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A member of a cluster cannot use some of its replicas.
+          description: The page /health names the cause and the remedy.
+
+      - alert: GyreIsrUnsteady
+        expr: increase(kafka_server_replicamanager_isrshrinks_total{job="gyre"}[10m]) > 0
+        for: 25m
+        labels: {severity: warning}
+        annotations:
+          summary: Followers keep falling out of sync.
+          description: The broker's log names them. Check their disks and the network.
+
+      - alert: GyreFollowerBehind
+        expr: kafka_server_replicafetchermanager_maxlag{job="gyre"} > 1000
+          and delta(kafka_server_replicafetchermanager_maxlag{job="gyre"}[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: This broker falls further behind its leaders.
+          description: Check the disk, the network and the replication throttles, then raise --num_replica_fetchers.
+
+      - alert: GyreFollowerFailed
+        expr: kafka_server_replicafetchermanager_failedpartitionscount{job="gyre"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Replicas of this broker cannot follow their leaders.
+          description: The broker's log names the partitions and the remedy.
+
+      - alert: GyreCommittedRecordsDropped
+        expr: increase(gyre_follower_committed_truncations_total{job="gyre"}[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A replica has dropped committed records that its new leader lacks.
+          description: An unclean election does that. The broker's log names the partition and the offsets.
+
+      - alert: GyreControllerLost
+        expr: gyre_quorum_last_heartbeat_age_ms{job="gyre"} > 30000 or gyre_quorum_last_contact_age_ms{job="gyre"} > 30000
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The broker reaches no active controller.
+          description: Check the controllers and the network. The broker's log has the last error.
+
+      - alert: GyreShareGroupsStalled
+        expr: gyre_share_group_state_led_partitions{job="gyre"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: gyred leads partitions of __share_group_state, so some share groups cannot work.
+          description: Reassign that topic and __consumer_offsets to Java brokers.
 
   - name: gyre-load
     rules:

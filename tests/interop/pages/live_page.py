@@ -5,6 +5,8 @@ import shutil
 import calls
 from admin_pages import ask, raw
 from brokers import fixed_port
+from cluster.rig import Cluster
+from cluster.scripted_controller import ScriptedController
 from harness import check, check_equal
 from messages import Codec
 from pages.browser import opened
@@ -108,6 +110,23 @@ def scripts_get_the_list_of_pages_as_text(site):
             check(ask(broker, "GET", "/", headers=headers)[1].startswith("gyre admin\n\n  GET /metrics"), headers)
 
 
+def a_members_page_shows_the_brokers_and_links_to_topics(site):
+    with (ScriptedController() as controller,
+          Cluster(str(site.home), str(site.binary), "gyred", quorum=controller.address()) as cluster):
+        controller.add_broker(7)
+        controller.create_topic("orders", [[1, 7], [1]])
+        controller.fence(7)
+        with opened(f"http://127.0.0.1:{cluster[1].admin_port}/") as tab:
+            tab.await_text("#topics", "1 of 2 lack a copy")
+            check_in("The cluster needs attention", tab.texts("#findings")[0])
+            check_equal(tab.texts("#brokers .badge"), ["fenced", "running"], "the brokers' states")
+            tab.check_layout("cluster")
+            tab.go(tab.evaluate("document.querySelector('#topics a').href"))
+            tab.await_text("#findings", "is fenced")
+            check_equal(tab.texts("#partitions .badge"), ["1", "7 (out of sync)", "1"], "the replicas")
+            tab.check_layout("topic")
+
+
 ALL = [the_page_follows_a_broker_behind_its_token, names_stay_text_and_link_to_their_group,
        ten_thousand_groups_make_a_small_page, live_changes_are_listed_until_they_are_undone,
-       scripts_get_the_list_of_pages_as_text]
+       scripts_get_the_list_of_pages_as_text, a_members_page_shows_the_brokers_and_links_to_topics]

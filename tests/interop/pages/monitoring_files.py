@@ -1,10 +1,13 @@
-"""The shipped alert rules and dashboard, evaluated by promtool on the series of a real broker."""
+"""The shipped alert rules and dashboard, evaluated by promtool on the series of real brokers."""
 import json
 import re
 import shutil
 
 import calls
 from admin_pages import ask
+from alert_rules import series_in
+from cluster.rig import Cluster
+from cluster.scripted_controller import ScriptedController
 from harness import Skip, check, check_equal, run_command
 from messages import ROOT, Client
 from pages.why import produce
@@ -29,6 +32,16 @@ TROUBLES = {
     "DiskFilling": ("free_bytes", "100000000000-1000000000"),
     "DiskFull": ("refused_batches", "0+1"),
     "CompactionFailing": ("uncleanable", "1+0"),
+    "UnderReplicated": ("manager_underreplicated", "1+0"),
+    "UnderMinIsr": ("underminisrpartition", "1+0"),
+    "PartitionsLeaderless": ("cluster_offlinepartitions", "1+0"),
+    "ReplicasOffline": ("offlinereplica", "1+0"),
+    "IsrUnsteady": ("isrshrinks", "0+1"),
+    "FollowerBehind": ("maxlag", "1000+100"),
+    "FollowerFailed": ("failedpartitions", "1+0"),
+    "CommittedRecordsDropped": ("committed_truncations", "0+1"),
+    "ControllerLost": ("last_heartbeat_age", "0+60000"),
+    "ShareGroupsStalled": ("share_group_state_led", "1+0"),
     "ProduceFailing": ("failedproduce", "0+1"),
     "FetchFailing": ("failedfetch", "0+1"),
     "ProduceSlow": (r'"Produce".*le="(30|\+Inf)"', "1+60"),
@@ -68,7 +81,13 @@ def scrape_secured_broker(site):
         calls.commit(client, "orders", {0: 1}, group_id="g")
         check(client.create_topic("orders") != 0, "no error for the panel of errors")
         text = ask(broker, "GET", "/metrics", headers={"Authorization": "Bearer " + TOKEN})[1]
-    return dict(line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#")) | {"up": "1"}
+    return series_in(text) | {"up": "1"}
+
+
+def scrape_member(site):
+    with (ScriptedController() as controller,
+          Cluster(str(site.home), str(site.binary), "gyred", quorum=controller.address()) as cluster):
+        return series_in(cluster[1].page("/metrics"))
 
 
 def forty_minutes(scrape, changes, expected):
@@ -92,7 +111,7 @@ def alerts_fire_only_in_trouble_and_panels_have_data(site):
     check_equal(re.findall(r"alert: Gyre(\w+)", RULES.read_text()), list(TROUBLES), "alerts that have a trouble")
     queries = [target["expr"].replace("$instance", "a").replace("$__rate_interval", "5m")
                for panel in json.loads(DASHBOARD.read_text())["panels"] for target in panel.get("targets", [])]
-    scrape = scrape_secured_broker(site)
+    scrape = scrape_member(site) | scrape_secured_broker(site)
     # The idle shares depend on the machine's other work.
     healthy = forty_minutes(scrape, [("avgidle", "0.5+0")], {"ALERTS": []} | {f"group({q})": ["{}"] for q in queries})
     firing = {f'group(ALERTS{{alertname="Gyre{name}", alertstate="firing"}})': ["{}"] for name in TROUBLES}
