@@ -7,6 +7,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/broker.h"
+#include "engine/broker/sources/cluster_member.h"
 #include "engine/uring/features.h"
 
 namespace gyre {
@@ -19,6 +20,15 @@ constexpr int64_t kListTimeoutMs = 2'000;
 constexpr int64_t kRecovery = 2;
 constexpr int64_t kRunning = 3;
 constexpr int64_t kControlledShutdown = 6;
+
+std::optional<ClusterStanding> StandingOf(ClusterMember* member) {
+  if (member == nullptr) return std::nullopt;
+  const auto fetch_error_of = [member](const Uuid& topic_id, int32_t partition) {
+    return member->fetchers().StatusOf(topic_id, partition).value_or(FollowerStatus()).problem;
+  };
+  return ClusterStanding{member->membership().status(), member->observer().status(),
+                         fetch_error_of};
+}
 
 }  // namespace
 
@@ -91,7 +101,9 @@ void GyredAdmin::OnServing(BrokerServer& server) {
   broker_state_.store(kRunning, std::memory_order_relaxed);
 }
 
-void GyredAdmin::OnLeaving() { broker_state_.store(kControlledShutdown, std::memory_order_relaxed); }
+void GyredAdmin::OnLeaving() {
+  broker_state_.store(kControlledShutdown, std::memory_order_relaxed);
+}
 
 void GyredAdmin::OnDraining() {
   MutexLock lock(mutex_);
@@ -177,7 +189,9 @@ std::vector<ConnectionInfo> GyredAdmin::Connections(size_t max_count, int64_t* o
 
 std::optional<HttpResponse> GyredAdmin::OwnPage(const HttpRequest& request) {
   const InUse server(*this);
-  return pages_.Answer(request, server ? &server->broker().services() : nullptr);
+  if (!server) return pages_.Answer(request, nullptr, std::nullopt);
+  return pages_.Answer(request, &server->broker().services(),
+                       StandingOf(server->broker().member()));
 }
 
 }  // namespace gyre

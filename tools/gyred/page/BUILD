@@ -169,6 +169,7 @@ gyre_cc_library(
     hdrs = ["topic_facts.h"],
     deps = [
         "//engine/base:clock",
+        "//engine/base:uuid",
         "//engine/broker/api:broker_services",
         "//engine/broker/config:topic_config",
         "//engine/broker/leader:follower_lags",

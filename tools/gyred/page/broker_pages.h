@@ -38,7 +38,7 @@ class BrokerPages {
 
   // Nothing for another page. `broker` is null while the broker recovers or drains.
   std::optional<HttpResponse> Answer(const HttpRequest& request, const BrokerServices* broker,
-                                     const std::optional<ClusterStanding>& standing = std::nullopt);
+                                     const std::optional<ClusterStanding>& standing);
   void CollectLag(const BrokerServices& broker, MetricSink& sink) {
     survey_.CollectLag(broker, sink);
   }

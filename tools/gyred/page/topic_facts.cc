@@ -64,7 +64,7 @@ TopicFacts ReadTopicFacts(const BrokerServices& broker, const std::string& name,
     added.is_reassigned =
         !partition.adding_replicas.empty() || !partition.removing_replicas.empty();
     added.is_broken_here = broker.replicas.IsOffline(name, index);
-    if (fetch_error_of) added.fetch_error = fetch_error_of(name, index);
+    if (fetch_error_of) added.fetch_error = fetch_error_of(topic->id, index);
     if (const PartitionRef local = broker.replicas.Find(name, index)) {
       AddFollowerLags(*local, broker.clock.NowMs(), added);
     }

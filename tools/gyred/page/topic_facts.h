@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/string_view.h"
+#include "engine/base/uuid.h"
 #include "engine/broker/api/broker_services.h"
 
 namespace gyre {
@@ -45,7 +45,7 @@ struct TopicFacts {
 };
 
 // Gives the reason for which this broker cannot fetch a partition; empty if it can.
-using FetchErrorOf = std::function<std::string(absl::string_view topic, int32_t partition)>;
+using FetchErrorOf = std::function<std::string(const Uuid& topic_id, int32_t partition)>;
 
 // `fetch_error_of` is empty on a single node.
 TopicFacts ReadTopicFacts(const BrokerServices& broker, const std::string& name,
