@@ -42,7 +42,7 @@ constexpr char kOnlyStoredIntroduction[] = R"(
 ### Configs that are only stored
 
 `gyred` checks, stores and lists these configs, but **does not act on them**. The last column
-gives their meaning in Kafka.
+gives their meaning in Kafka. A config whose text begins with "In a cluster" takes effect there.
 )";
 
 const char* TypeName(SettingType type) {

@@ -36,8 +36,10 @@ BrokerSettingsByName CollectSettings() {
     if (!setting.has_dynamic_default) continue;
     settings[setting.row.broker_name] = {.row = &setting.row, .of_groups = &setting};
   }
-  for (const Setting& row : UnusedBrokerSettings())
-    settings[row.name] = {.row = &row, .is_unused = true};
+  for (const Setting& row : UnusedBrokerSettings()) {
+    BrokerSetting& setting = settings[row.name];
+    setting = {.row = &row, .is_unused = true, .start_flag = setting.row};
+  }
   return settings;
 }
 

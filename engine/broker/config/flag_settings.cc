@@ -315,7 +315,7 @@ std::vector<Setting> ProgramFlags() {
           .Text("Take over the listening sockets of the process that serves this data directory, "
                 "let that process drain, then serve. No connection is refused. Do not stop the old "
                 "process with a signal meanwhile. If there is no such process, gyred starts "
-                "normally."),
+                "normally. A broker of a cluster refuses to be taken over."),
       StringSetting("takeover_socket")
           .Text("The Unix socket on which a process offers its listening sockets to --takeover. "
                 "The default is takeover.sock beside the metadata log."),

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
@@ -18,6 +19,9 @@ std::string ValidValues::ToString() const {
 
 std::string Setting::Documentation() const {
   if (!only_stored) return text;
+  if (absl::StartsWith(text, "In a cluster:")) {
+    return absl::StrCat("A single node stores the config but does not act on it. ", text);
+  }
   return absl::StrCat("This broker stores the config but does not act on it. In Kafka: ", text);
 }
 

@@ -154,18 +154,20 @@ std::vector<Setting> ReplicationConfigs() {
       IntSetting("min.insync.replicas", 1)
           .AtLeast(1)
           .Follows("min.insync.replicas")
-          .Text("The number of replicas that a partition should have in sync. Only the metrics use "
-                "this config; no write is refused."),
+          .Text("In a cluster, a write with acks=all is refused while fewer replicas are in sync. "
+                "A single node refuses no write."),
       BoolSetting("unclean.leader.election.enable", false)
           .Follows("unclean.leader.election.enable")
           .OnlyStored()
-          .Text("Allow a replica that is not in sync to become the leader."),
+          .Text("In a cluster: let the controller elect a replica that is not in sync."),
       ListSetting("leader.replication.throttled.replicas")
           .OnlyStored()
-          .Text("The replicas that are throttled as leaders, as * or PARTITION:BROKER,…"),
+          .Text("In a cluster: the replicas that are throttled as leaders, as * or "
+                "PARTITION:BROKER,…"),
       ListSetting("follower.replication.throttled.replicas")
           .OnlyStored()
-          .Text("The replicas that are throttled as followers, as * or PARTITION:BROKER,…"),
+          .Text("In a cluster: the replicas that are throttled as followers, as * or "
+                "PARTITION:BROKER,…"),
   };
 }
 

@@ -15,10 +15,10 @@ std::vector<Setting> UnusedReplicationConfigs() {
   return {
       LongSetting("leader.replication.throttled.rate", INT64_MAX)
           .AtLeast(0)
-          .Text("The bytes a second that leaders send to throttled replicas."),
+          .Text("In a cluster: the bytes a second that leaders send to throttled replicas."),
       LongSetting("follower.replication.throttled.rate", INT64_MAX)
           .AtLeast(0)
-          .Text("The bytes a second that throttled replicas fetch."),
+          .Text("In a cluster: the bytes a second that throttled replicas fetch."),
       LongSetting("replica.alter.log.dirs.io.max.bytes.per.second", INT64_MAX)
           .AtLeast(0)
           .Text("The bytes a second that move between data directories."),
