@@ -119,7 +119,10 @@ std::vector<ConfigValue> ConfigDescriber::GroupDefaultValues(const GroupSetting&
 std::vector<DescribedConfig> ConfigDescriber::DescribeThisBroker() const {
   std::vector<DescribedConfig> configs;
   for (const auto& [name, setting] : BrokerSettings()) {
-    if (setting.is_unused) {
+    if (setting.start_flag != nullptr && config_.server_flags != nullptr &&
+        config_.cluster.is_member()) {
+      configs.push_back({name, setting.start_flag, FlagValues(name, *setting.start_flag)});
+    } else if (setting.is_unused) {
       // A listed default would suggest that the broker has the feature.
       std::vector<ConfigValue> values = StoredValues(name, setting.row->type);
       if (!values.empty()) configs.push_back(DescribeBrokerConfig(name, std::move(values)));
