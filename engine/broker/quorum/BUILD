@@ -102,10 +102,10 @@ gyre_cc_library(
     srcs = ["lacking_features.cc"],
     hdrs = ["lacking_features.h"],
     deps = [
+        "//engine/broker/controller:feature_planner",
         "//engine/broker/metadata:control_record",
         "//engine/broker/metadata:features",
         "//engine/broker/metadata:metadata_image",
-        "//proto:data_messages",
         "//tools/third_party:absl",
     ],
 )

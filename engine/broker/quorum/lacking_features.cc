@@ -6,18 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/broker/controller/feature_planner.h"
 #include "engine/broker/metadata/features.h"
-#include "proto/kraft_version_record.h"
 
 namespace gyre {
 namespace {
-
-int16_t KraftLevelIn(const QuorumRecords& quorum) {
-  const auto stored = quorum.find(MetadataControl::kKraftVersion);
-  if (stored == quorum.end()) return 0;
-  const auto record = DecodeControlValue<proto::KraftVersionRecord>(stored->second);
-  return record.has_value() ? record->kraft_version : int16_t{0};
-}
 
 SupportedFeature ClaimedRange(const std::vector<SupportedFeature>& claims, absl::string_view name) {
   const auto found = std::ranges::find(claims, name, &SupportedFeature::name);
@@ -30,7 +23,7 @@ std::string DescribeLackingLevels(const MetadataImage& image, const QuorumRecord
                                   bool claims_unserved_features,
                                   absl::string_view controller_address) {
   auto levels = image.features();
-  levels[kKraftVersionFeature] = KraftLevelIn(quorum);
+  levels[kKraftVersionFeature] = KraftVersionOf(quorum);
   return DescribeLackingLevels(levels, claims_unserved_features, controller_address);
 }
 
