@@ -257,9 +257,6 @@ void StorageWorld::StepTruncate(const TopicPartition& partition) {
   const ReadResult batch = log->Read(inside, 1, INT64_MAX, true);
   const int64_t offset = batch.next_offset;
   if (batch.error != ErrorCode::kNone || offset == log->log_end_offset()) return;
-  // A recovery point above the new end would make the next start miss records.
-  if (OffsetOr(directory_->ReadRecoveryPoints().value_or(OffsetMap()), partition, 0) > offset)
-    return;
   // Until the answer, the records may stay or go.
   Promised& promised = promised_[partition];
   promised.records.erase(promised.records.lower_bound(offset), promised.records.end());

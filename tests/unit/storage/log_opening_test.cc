@@ -482,6 +482,25 @@ std::string LegacyMessage(int64_t offset, int8_t magic, absl::string_view value,
   return bytes;
 }
 
+TEST_F(LogOpeningTest, FollowerStoresMessagesOfFormats0And1) {
+  const std::string records =
+      LegacyMessage(0, 0, "", 0) + LegacyMessage(5, 1, "newer", kTestNow) + BatchAt(6);
+  std::string damaged = records;
+  damaged[legacy::kMinBytes - 1] ^= 1;
+  WriteSegment(0, {});
+  Open(/*clean=*/false, -1);
+  for (const std::string& bytes : {damaged, records}) {
+    Append append(bytes);
+    append.request.origin = AppendOrigin::kReplication;
+    log->Append(&append.request);
+    EXPECT_EQ(append.request.error == ErrorCode::kNone, bytes == records);
+  }
+  ASSERT_TRUE(log->Close().ok());
+  Open(/*clean=*/false, -1);
+  ExpectOnline();
+  EXPECT_EQ(BytesOf(Read(0).slice), records);
+}
+
 TEST_F(LogOpeningTest, SegmentsOfFormats0And1AreServedAsTheyAre) {
   std::string inner;
   for (int i = 0; i < 4; ++i) inner += LegacyMessage(i, 1, "inner", kTestNow + 6 + i);

@@ -442,6 +442,22 @@ TEST_F(LogCleanerTest, RoundGivesWayToADeletionOfMoreFilesThanStayOpen) {
   EXPECT_EQ(cleaner->Health(), absl::OkStatus());
 }
 
+TEST_F(LogCleanerTest, RoundGivesWayToATruncationOfTheRecordsThatSupersede) {
+  // The segments are too large to be merged, so the first is swapped in on its own.
+  AddSegment(KeyedBatch("a=1 b=1"));
+  AddSegment(KeyedBatch("c=1"));
+  AddSegment(KeyedBatch("a=2"));
+  options.config.segment_bytes = 100;
+  log->UpdateConfig(options.config);
+  pace = [&](int64_t) {
+    return CountFiles(".cleaned") > 0 ? log->TruncateTo(3) : absl::OkStatus();
+  };
+  EXPECT_FALSE(Compact());
+  EXPECT_EQ(Text(), "0:a=1 1:b=1 2:c=1");
+  EXPECT_EQ(log->cleaned_offset(), 0);
+  EXPECT_EQ(cleaner->Health(), absl::OkStatus());
+}
+
 TEST_F(LogCleanerTest, RoundRunsOnAFileSystemThatReportsNoSize) {
   AddSegment(KeyedBatch("a=1 a=2"));
   cached_disk.space = {0, 0};

@@ -1,15 +1,31 @@
-load("//tools/bazel:defs.bzl", "gyre_cc_test")
+load("//tools/bazel:defs.bzl", "gyre_cc_library", "gyre_cc_test")
+
+gyre_cc_library(
+    name = "wal_fixture",
+    testonly = True,
+    hdrs = ["wal_fixture.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//engine/storage:log_manager",
+        "//tests/unit/storage:storage_test_util",
+        "//tools/third_party:absl",
+        "//tools/third_party:gtest",
+    ],
+)
 
 gyre_cc_test(
     name = "wal_test",
     srcs = [
+        "following_test.cc",
         "replay_test.cc",
-        "wal_fixture.h",
         "writing_test.cc",
     ],
     tags = ["notsan"],
     deps = [
+        ":wal_fixture",
         "//engine/base:crc32c",
+        "//engine/base:endian",
+        "//engine/record:marker_batch",
         "//engine/storage:log_manager",
         "//tests/unit/storage:storage_test_util",
         "//tools/third_party:absl",

@@ -14,7 +14,7 @@
 
 namespace gyre {
 
-class WalFixture : public testing::Test {
+class WalFixture : public ::testing::Test {
  protected:
   static constexpr const char* kWalPath = "/data/.gyre-wal";
   // Partition 0 of this id has phase 0, so its first lazy sync comes after whole periods.
