@@ -144,7 +144,7 @@ FollowedReplica::Next FollowedReplica::Append(const FetchedBatches& batches, int
   request.leader_epoch = duty_->leader_epoch();
   request.may_sync_later = !is_awaited;
   request.is_one_of_many = true;
-  request.on_done = [](AppendRequest*) {};
+  request.on_done = [](AppendRequest*) {};  // A replicated append ends within the call.
   partition_->AppendAsFollower(&request);
   if (request.error != ErrorCode::kNone) {
     if (TryEndWait()) disk_wait_.Cancel();
