@@ -1,0 +1,121 @@
+"""gyred as a follower: it stores its leader's bytes, drops what the leader lacks, and refuses damage."""
+from pathlib import Path
+
+import kafka_wire as wire
+from calls import succeeded, wait_until
+from cluster.rig import BROKER, TOPIC
+from cluster.scripted_controller import scripted_cluster
+from harness import check, check_equal
+
+# A Java leader cuts a batch at this limit.
+SMALL_FETCHES = {"replica.fetch.max.bytes": 1500}
+FAILED_PARTITIONS = "kafka_server_replicafetchermanager_failedpartitionscount"
+
+
+def last_segment(broker, topic):
+    return max(Path(broker.directory, f"{topic}-0").glob("*.log"))
+
+
+def delete_records(cluster, topic, offset):
+    """The leader answers once its followers have raised their log start."""
+    topics = [dict(name=topic, partitions=[dict(offset=offset)])]
+    answer = cluster.leader(topic).call("DeleteRecords", 2, timeout_ms=60_000, topics=topics)
+    check_equal(succeeded(answer["topics"][0]["partitions"][0])["low_watermark"], offset, "the low watermark")
+
+
+def tail_that_a_java_leader_lacks_is_truncated(cluster):
+    cluster.create_topic("tail", [[2, 1]])
+    cluster.produce("tail", [b"committed"])
+    epoch = cluster.state("tail")["leader_epoch"]
+    cluster[2].stop()
+    cluster.await_leader("tail", 1)
+    # A leader that dies leaves such a batch. A paused Java broker could lose its session on crowded cores.
+    with last_segment(cluster[2], "tail").open("ab") as segment:
+        segment.write(wire.batch([(None, b"unreplicated")] * 2, base_offset=1, leader_epoch=epoch))
+    for _ in range(3):
+        cluster.produce("tail", [b"later"])
+    cluster.start(cluster[2])
+    cluster.await_isr("tail", {1, 2})
+    cluster.await_equal_replicas("tail")
+    cluster[2].await_log("tail-0: truncated from offset 3 to 1")
+    check_equal(cluster[2].metric("gyre_follower_truncations_total"), 1, "the truncations")
+    cluster.move_leader("tail", 2)
+    check_equal(cluster.values("tail"), [b"committed"] + [b"later"] * 3, "the records")
+
+
+def new_replica_begins_at_the_log_start_of_a_java_leader(cluster):
+    cluster.create_topic("late", [[1]])
+    for _ in range(12):
+        cluster.produce("late", [b"x" * 200] * 3)
+    delete_records(cluster, "late", 7)
+    cluster.reassign("late", [1, 2])
+    cluster.await_isr("late", {1, 2})
+    copied = cluster[2].stored_bytes("late")
+    check_equal([batch.base_offset for batch in wire.split_batches(copied)], list(range(6, 36, 3)), "the batches")
+    check(cluster[1].stored_bytes("late").endswith(copied), "the replica differs from its leader")
+    check_equal(cluster[2].metric("gyre_follower_bad_answers_total"), 0, "the refused answers")
+    delete_records(cluster, "late", 20)
+    check_equal(cluster[2].metric('kafka_log_log_logstartoffset{partition="0",topic="late"}'), 20, "the log start")
+
+
+def killed_leader_drops_its_unreplicated_tail(site):
+    with scripted_cluster(site, "gyred gyred", settings={"replica.lag.time.max.ms": 600_000}) as (controller, cluster):
+        controller.create_topic("orders", [[1, 2]])
+        cluster.produce("orders", [b"committed"])
+        cluster[2].kill()
+        cluster.produce("orders", [b"unreplicated"], acks=1)
+        cluster[1].kill()
+        controller.change_partition("orders", leader=2, isr=[2])
+        cluster.start(cluster[2])
+        cluster.produce("orders", [b"later"])
+        cluster.start(cluster[1])
+        cluster.await_isr("orders", {1, 2})
+        cluster.await_equal_replicas("orders")
+        check_equal(cluster.values("orders"), [b"committed", b"later"], "the records")
+        cluster[1].await_log("orders-0: truncated from offset 2 to 1")
+        checkpoint = Path(cluster[1].directory, "replication-offset-checkpoint")
+        wait_until(lambda: checkpoint.exists() and "orders 0 2\n" in checkpoint.read_text(), "the high watermark")
+
+
+def damaged_batch_stops_only_its_partition(site):
+    with scripted_cluster(site, "gyred gyred", flags=["--replica_ack=memory"]) as (controller, cluster):
+        controller.create_topic("damaged", [[1]])
+        controller.create_topic("sound", [[1, 2]], {"min.insync.replicas": 2})
+        cluster.produce("damaged", [b"value"])
+        segment = last_segment(cluster[1], "damaged")
+        intact = segment.read_bytes()
+        with segment.open("r+b", buffering=0) as file:
+            file.write(intact.replace(b"value", b"VALUE"))
+            controller.change_partition("damaged", replicas=[1, 2], leader=1)
+            cluster[2].await_log("damaged-0 cannot follow broker 1: .*CRC.*check the leader's files")
+            wait_until(lambda: cluster[2].metric(FAILED_PARTITIONS) == 1, "a failed partition")
+            check(cluster[2].metric("gyre_follower_bad_answers_total") > 0, "no answer counts as bad")
+            cluster.produce("sound", [b"value"])
+            check_equal(cluster[2].stored_bytes("damaged"), b"", "the replica")
+            file.seek(0)
+            file.write(intact)
+        cluster.await_isr("damaged", {1, 2})
+        check_equal(cluster[2].metric(FAILED_PARTITIONS), 0, "the failed partitions")
+
+
+def throttle_holds_a_new_replica_back_until_it_is_lifted(site):
+    with scripted_cluster(site, "gyred gyred", settings=SMALL_FETCHES) as (controller, cluster):
+        controller.set_configs(BROKER, 2, {"follower.replication.throttled.rate": 1})
+        controller.create_topic("moved", [[1]], {"follower.replication.throttled.replicas": "0:2"})
+        for _ in range(5):
+            cluster.produce("moved", [b"x" * 1000])
+        controller.change_partition("moved", replicas=[1, 2], leader=1)
+        wait_until(lambda: cluster[2].metric("kafka_server_replicafetchermanager_maxlag") == 4, "a lag of 4")
+        controller.create_topic("other", [[1, 2]], {"min.insync.replicas": 2})
+        cluster.produce("other", [b"value"])
+        check_equal(len(list(wire.split_batches(cluster[2].stored_bytes("moved")))), 1, "the copied batches")
+        controller.set_configs(TOPIC, "moved", {"follower.replication.throttled.replicas": None})
+        cluster.await_isr("moved", {1, 2})
+        cluster.await_equal_replicas("moved")
+
+
+def register(suite):
+    suite.share(lambda site: site.cluster("java gyred", settings=SMALL_FETCHES),
+                [tail_that_a_java_leader_lacks_is_truncated, new_replica_begins_at_the_log_start_of_a_java_leader])
+    suite.add(killed_leader_drops_its_unreplicated_tail, damaged_batch_stops_only_its_partition,
+              throttle_holds_a_new_replica_back_until_it_is_lifted)
