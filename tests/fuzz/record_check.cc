@@ -2,10 +2,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 
 #include "absl/status/statusor.h"
 #include "engine/base/endian.h"
 #include "engine/record/batch_builder.h"
+#include "engine/record/batch_walker.h"
 #include "engine/record/compression.h"
 #include "engine/record/record.h"
 #include "engine/record/record_batch.h"
@@ -33,14 +35,29 @@ std::string BatchAround(uint8_t attributes, uint8_t count, absl::string_view pay
   return bytes;
 }
 
+// A leader may send any bytes. The walker must stay within them, and account for each.
+void CheckAsReplicated(absl::string_view records) {
+  size_t size_bytes = 0;
+  BatchWalker walker(records);
+  while (walker.Next()) {
+    CHECK_EQ(walker.header().size_bytes(), std::ssize(walker.bytes()));
+    CHECK_LT(walker.header().base_offset(), walker.header().next_offset());
+    size_bytes += walker.bytes().size();
+  }
+  CHECK_EQ(walker.shape() == BatchShape::kOk, size_bytes == records.size());
+  CHECK(walker.shape() == BatchShape::kOk || !ValidateReplicated(records).ok());
+}
+
 }  // namespace
 
 bool CheckRecords(absl::string_view input) {
+  CheckAsReplicated(input);
   if (input.size() < kPrefix) return false;
   // With the LogAppendTime bit the records' own times are not looked at.
   const auto attributes = static_cast<uint8_t>(input[0] & ~batch::kLogAppendTimeBit);
   const auto count = static_cast<uint8_t>(input[1]);
   std::string stored = BatchAround(attributes, count, input.substr(kPrefix));
+  CheckAsReplicated(stored + std::string(input));
   ValidationRules rules;
   rules.now_ms = kNow;
   const ValidationResult result = ValidateBatch(stored, rules);
