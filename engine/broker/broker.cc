@@ -274,6 +274,10 @@ void Broker::DropDelayed() {
 absl::Status Broker::Close() {
   DropDelayed();
   source_->Close();
+  // No controller has heard of the crash before this start, so the next start must see it too.
+  if (member_ != nullptr && source_->broker_epoch() < 0 && !directories_.was_clean_stop()) {
+    return absl::OkStatus();
+  }
   return logs_->Close(source_->broker_epoch());
 }
 
