@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -121,13 +123,23 @@ absl::Status ChooseInterBrokerListener(const FlagValues& given, BrokerServerOpti
                    "that all brokers of the cluster use"));
 }
 
-absl::Status CheckMemberListener(const ListenerOptions& listener, const QuorumConfig& quorum) {
-  const Endpoint& endpoint = listener.endpoint;
-  if (endpoint.listener_name == quorum.controller_listener_name) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(endpoint.ToString(), " has the name of the controllers' listener, which a ",
-                     "broker does not open; remove it from --listeners"));
+absl::Status RefuseControllerListeners(const std::vector<std::string>& names,
+                                       const std::vector<ListenerOptions>& listeners) {
+  for (const ListenerOptions& listener : listeners) {
+    const auto is_its_name = [&](const std::string& name) {
+      return absl::EqualsIgnoreCase(name, listener.endpoint.listener_name);
+    };
+    if (std::ranges::none_of(names, is_its_name)) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        listener.endpoint.ToString(),
+        " has the name of the controllers' listener but would serve clients; remove it "
+        "from --listeners"));
   }
+  return absl::OkStatus();
+}
+
+absl::Status CheckAdvertisedHost(const ListenerOptions& listener) {
+  const Endpoint& endpoint = listener.endpoint;
   const bool binds_all =
       endpoint.host.empty() || endpoint.host == "0.0.0.0" || endpoint.host == "::";
   if (!binds_all || !listener.advertised_host.empty()) return absl::OkStatus();
@@ -149,6 +161,9 @@ absl::Status CheckFetchTimes(const ReplicationConfig& replication) {
 absl::Status ApplyClusterFlags(const FlagValues& given, BrokerServerOptions& options) {
   GYRE_RETURN_IF_ERROR(ReadRoles(given, options));
   BrokerConfig& config = options.broker.config;
+  std::vector<std::string> names = GivenItems(given, "controller_listener_names");
+  if (names.empty() && config.cluster.is_member()) names.emplace_back("CONTROLLER");
+  GYRE_RETURN_IF_ERROR(RefuseControllerListeners(names, options.network.listeners));
   if (!config.cluster.is_member()) {
     config.cluster = {};
     if (config.default_replication_factor == 1) return absl::OkStatus();
@@ -157,12 +172,10 @@ absl::Status ApplyClusterFlags(const FlagValues& given, BrokerServerOptions& opt
                         "1: this broker is alone; a second replica needs a cluster, which "
                         "--controller_quorum_bootstrap_servers names");
   }
-  const std::vector<std::string> names = GivenItems(given, "controller_listener_names");
-  config.cluster.quorum.controller_listener_name =
-      names.empty() ? "CONTROLLER" : absl::AsciiStrToUpper(names.front());
+  config.cluster.quorum.controller_listener_name = absl::AsciiStrToUpper(names.front());
   GYRE_RETURN_IF_ERROR(ChooseInterBrokerListener(given, options));
   for (const ListenerOptions& listener : options.network.listeners) {
-    GYRE_RETURN_IF_ERROR(CheckMemberListener(listener, config.cluster.quorum));
+    GYRE_RETURN_IF_ERROR(CheckAdvertisedHost(listener));
   }
   return CheckFetchTimes(config.cluster.replication);
 }

@@ -3,7 +3,10 @@ load("//tools/bazel:defs.bzl", "gyre_cc_test")
 gyre_cc_test(
     name = "broker_lifecycle_test",
     tags = ["notsan"],
-    deps = ["//engine/broker/assembly:broker_lifecycle"],
+    deps = [
+        "//engine/broker/assembly:broker_lifecycle",
+        "//engine/broker/sources:member_health",
+    ],
 )
 
 gyre_cc_test(

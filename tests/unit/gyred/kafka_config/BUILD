@@ -16,6 +16,7 @@ gyre_cc_test(
         "//tools/gyred:broker_server",
         "//tools/gyred:exposure",
         "//tools/gyred:gyred_flags",
+        "//tools/gyred:node_security",
         "//tools/gyred/flags:command_line",
         "//tools/gyred/flags:flag_groups",
         "//tools/gyred/flags:flag_registry",

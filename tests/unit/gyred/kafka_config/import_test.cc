@@ -7,6 +7,7 @@
 #include "engine/broker/config/security_protocol.h"
 #include "gtest/gtest.h"
 #include "tests/unit/gyred/kafka_config/configuring.h"
+#include "tools/gyred/node_security.h"
 
 namespace gyre {
 namespace {
@@ -38,6 +39,88 @@ listener.name.client.plain.sasl.jaas.config=Module required \
   user_a="S3CRET";
 )";
 
+constexpr char kMember[] = R"(process.roles=broker
+node.id=2
+controller.quorum.voters=100@c1:9093, 101@[::1]:9093
+controller.listener.names=quorum
+listeners=PLAINTEXT://:9093
+default.replication.factor=3
+replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
+broker.rack=east
+transaction.state.log.min.isr=1
+replica.socket.receive.buffer.bytes=65536
+controller.quorum.election.timeout.ms=1000
+)";
+
+TEST(ImportTest, TheFileOfABrokerMakesAMemberAndSoDoesItsPrintedFlagFile) {
+  const Configured imported = FromProperties(kMember);
+  for (const Configured& result :
+       {imported, Configured({"--flagfile=" + FileWith(imported.printed)})}) {
+    ASSERT_EQ(result.error, "");
+    const BrokerConfig& config = result.options.broker.config;
+    const QuorumConfig& quorum = config.cluster.quorum;
+    ASSERT_EQ(quorum.controllers.size(), 2u);
+    EXPECT_EQ(quorum.controllers[1].node_id, 101);
+    EXPECT_EQ(quorum.controllers[1].host, "::1");
+    EXPECT_EQ(quorum.controller_listener_name, "QUORUM");
+    EXPECT_EQ(config.cluster.rack, "east");
+    EXPECT_TRUE(config.cluster.replication.fetch_from_rack);
+    EXPECT_EQ(config.default_replication_factor, 3);
+    EXPECT_EQ(config.transactions_topic.min_isr, 1);
+    EXPECT_NE(result.options.network.listeners[0].advertised_host, "");
+  }
+}
+
+TEST(ImportTest, AMemberThatTheClusterCouldNotWorkWithIsRefusedWithTheFix) {
+  for (const auto& [line, fix] : {
+           Case{"node.id=101", "is the id of controller 101@"},
+           Case{"controller.quorum.voters=", "needs controllers"},
+           Case{"controller.quorum.voters=c1:9093", "ID@HOST:PORT"},
+           Case{"controller.quorum.bootstrap.servers=100@c1:9093", "must be HOST:PORT"},
+           Case{"process.roles=broker,controller", "give gyred process.roles=broker"},
+           Case{"listeners=PLAINTEXT://0.0.0.0:9092", "set --advertised_listeners"},
+           Case{"advertised.listeners=PLAINTEXT://0.0.0.0:9092", "--advertised_listeners"},
+           Case{"listeners=CLIENT://:9092", "set --inter_broker_listener_name"},
+           Case{"security.inter.broker.protocol=SSL", "listener SSL, which --listeners lacks"},
+           Case{"replica.selector.class=a.B", "loads no Java class"},
+           Case{"replica.fetch.wait.max.ms=30001", "at most 30000"},
+       }) {
+    EXPECT_TRUE(Has(FromProperties(absl::StrCat(kMember, line)).error, fix));
+  }
+}
+
+TEST(ImportTest, AMemberKeepsTheSecuritySettingsOfTheControllersListener) {
+  const std::string secured = absl::StrCat(
+      kMember, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,QUORUM:SASL_PLAINTEXT\n");
+  const auto read = [&](absl::string_view lines) {
+    const Configured result = FromProperties(absl::StrCat(secured, lines));
+    EXPECT_EQ(result.error, "");
+    const absl::StatusOr<NodeSecurity> security = ReadNodeSecurity(result.options.broker.config);
+    if (!security.ok()) return std::string(security.status().message());
+    EXPECT_EQ(security->to_brokers, nullptr);
+    return security->to_controllers->Describe();
+  };
+  EXPECT_TRUE(Has(read(""), "set sasl.mechanism.controller.protocol"));
+  const std::string scram = "sasl.mechanism.controller.protocol=SCRAM-SHA-256\n";
+  EXPECT_TRUE(Has(read(scram), "set listener.name.quorum.scram-sha-256.sasl.jaas.config="));
+  const std::string jaas = FileWith(
+      "KafkaServer { org.apache.kafka.common.security.scram.ScramLoginModule required "
+      R"(username="a" password="b"; };)");
+  EXPECT_EQ(read(scram + "sasl.jaas.file=" + jaas), "SASL_PLAINTEXT with SCRAM-SHA-256");
+  EXPECT_TRUE(
+      Has(read("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL"), "add QUORUM:SSL"));
+}
+
+TEST(ImportTest, ASingleNodeIgnoresTheSettingsOfAMemberWhateverTheirValues) {
+  const Configured result = FromProperties(absl::StrCat(
+      kOneNode, "broker.rack=east\nreplica.selector.class=a.B\nnum.replica.fetchers=0\n",
+      "security.inter.broker.protocol=SSL\nssl.endpoint.identification.algorithm=LDAPS"));
+  ASSERT_EQ(result.error, "");
+  EXPECT_FALSE(result.options.broker.config.cluster.is_member());
+  EXPECT_EQ(result.options.broker.config.cluster.rack, "");
+  EXPECT_TRUE(Has(result.printed, "a single node holds the only replica"));
+}
+
 TEST(ImportTest, TheFileOfASingleNodeWorksWithoutTheControllersListener) {
   const Configured result = FromProperties(kOneNode);
   ASSERT_EQ(result.error, "");
@@ -57,6 +140,8 @@ TEST(ImportTest, AFlagCannotOpenTheControllersListener) {
   EXPECT_TRUE(Has(FromProperties(kOneNode, {"--listeners=QUORUM://:1"}).error, "for controllers"));
   EXPECT_TRUE(
       Has(FromProperties(kOneNode, {"--listeners=SSL://:9093"}).error, "controller's port"));
+  EXPECT_TRUE(Has(Configured({"--listeners=A://:1,B://:2", "--controller_listener_names=b"}).error,
+                  "B://:2 has the name of the controllers' listener"));
 }
 
 TEST(ImportTest, SecuritySettingsArriveWholeAndSecretsAreNotPrinted) {
@@ -268,7 +353,7 @@ TEST(ImportTest, AFlagFileAdvisesNoLineThatWouldFail) {
            Case{"log.dirs", "lacks its value"},
            Case{"log.dir = '/a #b'", "it is --log_dirs=\"/a #b\""},
            Case{"--log_retention_hours=1", "by 3600000 and give --log_retention_ms"},
-           Case{"--controller_listener_names=A", "leave this setting of Kafka out"},
+           Case{"--metric_reporters=A", "leave this setting of Kafka out"},
            Case{"listeners=A://:1,CONTROLLER://:2", "--config"},
        }) {
     const std::string path = FileWith(absl::StrCat("--node_id=1\n", line));
