@@ -53,9 +53,9 @@ double Metric(FetchSessionCache& cache, const std::string& name) {
 class FetchSessionCacheTest : public ::testing::Test {
  protected:
   // Returns the session id of the answer.
-  int32_t Fetch(FetchRequest request) {
+  int32_t Fetch(FetchRequest request, int32_t follower_id = -1) {
     std::unique_ptr<FetchSession> session;
-    cache_.Begin(request, false, session);
+    cache_.Begin(request, false, session, "", follower_id);
     FetchResponse response = BlankAnswerTo(request);
     if (session != nullptr) cache_.Finish(std::move(session), response);
     return response.session_id;
@@ -93,6 +93,19 @@ TEST_F(FetchSessionCacheTest, AnOldBusySessionGivesWayOnlyToALargerOne) {
   EXPECT_NE(Create(4), 0);
   EXPECT_FALSE(Use(small));
   EXPECT_TRUE(Use(grown));
+}
+
+TEST_F(FetchSessionCacheTest, AFollowerEvictsYoungConsumersAndGivesWayToNone) {
+  const int32_t idlest = Create(1);
+  const int32_t large = Create(8);
+  const int32_t follower = Fetch(MakeRequest(0, 0, 1), 2);
+  EXPECT_FALSE(Use(idlest));
+  EXPECT_FALSE(Use(follower)) << "a consumer cannot continue a follower's session";
+  clock_.AdvanceMs(kAgeMs + 1);
+  ASSERT_TRUE(Use(large));
+  EXPECT_NE(Fetch(MakeRequest(follower, 1, 3), 2), 0);
+  EXPECT_FALSE(Use(large));
+  EXPECT_EQ(Create(8), 0);
 }
 
 TEST_F(FetchSessionCacheTest, TheByteLimitRefusesNewSessionsAndEndsGrowingOnes) {

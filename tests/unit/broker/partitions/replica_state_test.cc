@@ -86,6 +86,27 @@ TEST(ReplicaStateTest, AFollowerThatStaysOneFetchBehindIsInSync) {
   EXPECT_EQ(state.wanted_isr_change(), std::nullopt);
 }
 
+TEST(ReplicaStateTest, AFollowerThatStaysOneFetchBehindGetsIntoTheIsr) {
+  ReplicaState state = LeaderWithIsr({1});
+  for (int64_t end = 11; end < 15; ++end) {
+    state.OnDurable(Offset(end));
+    FetchAt(state, 2, end - 1, 0, end);
+  }
+  EXPECT_EQ(state.wanted_isr_change(), (IsrChange{5, 7, {1, 2}, {-1, -1}}));
+}
+
+TEST(ReplicaStateTest, AJoiningFollowerThatFallsSilentHoldsTheWatermarkForTheLagTime) {
+  ReplicaState state = LeaderWithIsr({1});
+  FetchAt(state, 2, 8);
+  state.OnDurable(Offset(11));
+  FetchAt(state, 2, 10, 0, 11);
+  state.OnDurable(Offset(12));
+  state.OnLagCheck(Offset(12), kMaxLagMs, kMaxLagMs);
+  EXPECT_EQ(state.high_watermark(), Offset(11));
+  state.OnLagCheck(Offset(12), kMaxLagMs + 1, kMaxLagMs);
+  EXPECT_EQ(state.high_watermark(), Offset(12));
+}
+
 TEST(ReplicaStateTest, NothingIsCommittedBelowMinInsyncReplicas) {
   EXPECT_EQ(LeaderWithIsr({1}, 2).high_watermark(), Offset(0));
   EXPECT_FALSE(LeaderWithIsr({1, 2, 3}, 4).is_under_min_isr());
@@ -115,6 +136,7 @@ class ModelCluster {
       Replicate(node);
     } else if (choice < 78) {
       node.state.OnLagCheck(node.end(), now_ms_, kMaxLagMs);
+      if (random_.OneIn(4)) node.state.OnBrokerLeft(static_cast<int32_t>(random_.Below(3)));
     } else if (choice < 88) {
       AlterPartition(node.state);
     } else if (choice < 98) {
@@ -167,7 +189,7 @@ class ModelCluster {
     follower.log.erase(std::ranges::mismatch(follower.log, leader.log).in1, follower.log.end());
     follower.state.OnDurable(std::min(follower.state.durable_offset(), follower.end()));
     leader.state.OnFollowerFetch(follower.id, epoch, follower.state.durable_offset(), leader.end(),
-                                 now_ms_);
+                                 now_ms_, {.may_join = !random_.OneIn(5)});
     while (follower.end() < leader.end() && !random_.OneIn(4)) {
       follower.log.push_back(leader.log[follower.log.size()]);
     }

@@ -1,8 +1,7 @@
-// A whole broker, number 1, under metadata that names other brokers.
-#include <cstdint>
+// The roles of a partition, as its clients see them.
+#include <algorithm>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "engine/broker/partitions/partition.h"
@@ -10,75 +9,12 @@
 #include "gtest/gtest.h"
 #include "proto/fetch.h"
 #include "proto/list_offsets.h"
-#include "tests/unit/broker/broker_test_util.h"
+#include "tests/unit/broker/partitions/roles_test_util.h"
 
 namespace gyre {
 namespace {
 
-class RolesTest : public BrokerTest {
- protected:
-  using Ids = std::vector<int32_t>;
-  static constexpr ErrorCode kNotLeader = ErrorCode::kNotLeaderOrFollower;
-  static constexpr const char* kCheckpoint = "/data/replication-offset-checkpoint";
-
-  void SetUp() override {
-    BrokerTest::SetUp();
-    ASSERT_EQ(CreateTopic("t", 2), ErrorCode::kNone);
-    topic_ = *broker->metadata().Current()->FindTopic("t");
-    broker->replicas().SetStandalone(false);
-  }
-  void TearDown() override {
-    if (broker != nullptr) broker->replicas().CheckInvariants();
-  }
-
-  // Changes partition 0 as a controller would. No handler runs.
-  void Reassign(int32_t leader, Ids replicas, Ids isr) {
-    PartitionImage& image = topic_.partitions[0];
-    if (std::exchange(image.leader, leader) != leader) ++image.leader_epoch;
-    ++image.partition_epoch;
-    image.replicas = std::move(replicas);
-    image.isr = std::move(isr);
-    broker->replicas().Apply({}, {std::make_shared<const TopicImage>(topic_)});
-    broker->replicas().CheckInvariants();
-  }
-  PartitionRef partition() { return broker->replicas().Find("t", 0); }
-  void FollowerFetches(int32_t id, int64_t offset) {
-    const PartitionRef led = partition();
-    led->Update([&](ReplicaState& state) {
-      state.OnFollowerFetch(id, led->leader_epoch(), Offset(offset),
-                            Offset(led->log().log_end_offset()), 0);
-    });
-  }
-
-  std::shared_ptr<Exchange> SendProduce(int32_t timeout_ms = 1000) {
-    proto::ProduceRequest request = MakeProduce("t", batch_);
-    request.timeout_ms = timeout_ms;
-    return Send(request, 9);
-  }
-  ErrorCode ProduceError(Exchange& exchange) {
-    Pump();
-    return exchange.As<proto::ProduceResponse>(9)
-        .responses.at(0)
-        .partition_responses.at(0)
-        .error_code;
-  }
-  proto::FetchRequest MakeFetch(int32_t max_wait_ms) {
-    proto::FetchRequest request{.max_wait_ms = max_wait_ms, .min_bytes = 1, .max_bytes = 1 << 20};
-    request.topics.push_back({.topic = "t", .topic_id = topic_.id});
-    request.topics[0].partitions.push_back({.partition_max_bytes = 1 << 20});
-    return request;
-  }
-  proto::FetchResponse::Partition FetchNow() {
-    return Call(MakeFetch(0), 17).responses.at(0).partitions.at(0);
-  }
-  ErrorCode FetchError(Exchange& exchange) {
-    Pump();
-    return exchange.As<proto::FetchResponse>(17).responses.at(0).partitions.at(0).error_code;
-  }
-
-  TopicImage topic_;
-  const std::string batch_ = MakeBatch("x");
-};
+constexpr const char* kCheckpoint = "/data/replication-offset-checkpoint";
 
 TEST_F(RolesTest, AFollowerServesNoClientAndStartsNoEpoch) {
   Reassign(2, {1, 2}, {1, 2});
@@ -109,6 +45,52 @@ TEST_F(RolesTest, AProduceWithoutATimeoutDoesNotWaitForAFollowerForEver) {
   const auto produce = SendProduce(0);
   AdvanceMs(1001);
   EXPECT_EQ(ProduceError(*produce), ErrorCode::kRequestTimedOut);
+}
+
+TEST_F(RolesTest, AShortTimeoutOfAProduceHolds) {
+  Reassign(1, {1, 2}, {1, 2});
+  const auto produce = SendProduce(100);
+  AdvanceMs(101);
+  EXPECT_EQ(ProduceError(*produce), ErrorCode::kRequestTimedOut);
+}
+
+TEST_F(RolesTest, AWaitingProduceIsToldTheNewLeaderAndItsAddress) {
+  Register(2, 20);
+  Reassign(1, {1, 2}, {1, 2});
+  const auto produce = Send(MakeProduce("t", batch_), 10);
+  Reassign(2, {1, 2}, {1, 2});
+  Pump();
+  const auto response = produce->As<proto::ProduceResponse>(10);
+  const auto& answer = response.responses.at(0).partition_responses.at(0);
+  EXPECT_EQ(answer.error_code, kNotLeader);
+  EXPECT_EQ(answer.current_leader.leader_id, 2);
+  EXPECT_EQ(answer.current_leader.leader_epoch, 1);
+  EXPECT_EQ(response.node_endpoints.at(0).host, "other");
+}
+
+TEST_F(RolesTest, AFollowersHighWatermarkStaysWithinItsLog) {
+  for (int i = 0; i < 3; ++i) ASSERT_EQ(Produce("t", batch_).error_code, ErrorCode::kNone);
+  Reassign(2, {1, 2}, {1, 2});
+  const auto truncate = [](PartitionLog& log) { return log.TruncateTo(1); };
+  EXPECT_TRUE(absl::IsAborted(partition()->ChangeLogAsFollower(0, truncate)));
+  EXPECT_EQ(partition()->high_watermark(), Offset(3));
+  ASSERT_TRUE(partition()->ChangeLogAsFollower(1, truncate).ok());
+  partition()->OnLeaderHighWatermark(1, Offset(7));
+  EXPECT_EQ(partition()->high_watermark(), Offset(1));
+  const auto restart = [](PartitionLog& log) { return log.ClearAndStartAt(20); };
+  ASSERT_TRUE(partition()->ChangeLogAsFollower(1, restart).ok());
+  EXPECT_EQ(partition()->high_watermark(), Offset(20));
+}
+
+TEST_F(RolesTest, TheLogOfATopicThatTheClusterLacksIsSetAside) {
+  ReplicaManager& replicas = broker->replicas();
+  ASSERT_TRUE(replicas.logs().Create({"gone", 0}, Uuid{7, 7}, {}).ok());
+  replicas.RemoveStrayLogs(*image(), {});
+  EXPECT_EQ(replicas.logs().Find({"gone", 0}), nullptr);
+  const auto names = disk.List("/data").value_or(std::vector<std::string>());
+  EXPECT_TRUE(std::ranges::any_of(names, [](const std::string& name) {
+    return name.starts_with("gone-0") && name.ends_with("-stray");
+  }));
 }
 
 TEST_F(RolesTest, ADeposedLeaderAcknowledgesNothingAlthoughItLeadsAgain) {
