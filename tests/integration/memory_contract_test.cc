@@ -42,10 +42,11 @@ void AnswerIfItFits(RequestPtr request, BufferAllocator& buffers) {
   request.Reply(NetworkSend(*std::move(answer)));
 }
 
-// "answer N": so many bytes; else an echo.
+// "answer N": so many bytes; else an echo. "peer" also marks the connection as a peer's.
 void Answer(RequestPtr request) {
   uint32_t size_bytes = 0;
   const absl::string_view frame = request->frame();
+  if (frame == "peer") request->session().is_peer.store(true);
   if (absl::StartsWith(frame, "answer ") && absl::SimpleAtoi(frame.substr(7), &size_bytes)) {
     return ReplyFramed(std::move(request), std::string(size_bytes, 'A'));
   }
@@ -119,6 +120,21 @@ TEST_F(MemoryContractTest, ARequestWaitsForAnswerMemoryAndIsThenServed) {
   EXPECT_EQ(server->Metric(kShed), 0);
   EXPECT_EQ(server->Metric(kStalled), 0);
   EXPECT_TRUE(AwaitTrue([&] { return server->Metric(kHeld) == 0; }));
+}
+
+TEST_F(MemoryContractTest, APeerNeitherWaitsForAnswerMemoryNorIsClosedWithinItsPart) {
+  const auto server = ServeAnswers(/*stall_ms=*/60'000);
+  Client peer(server->port(), kSmallWindowBytes);
+  ExpectEcho(peer, "peer");
+  ExpectAnswer(peer, 2'000'000);
+  const auto slow = AskAndNotRead(*server, 3'000'000);
+  peer.SendFrame("answer 2000000");
+  ASSERT_TRUE(peer.Readable(20'000));
+  EXPECT_EQ(server->Metric(kWaits), 0);
+  // The peer has been behind for longer than this reader.
+  const auto later = AskAndNotRead(*server, 3'000'000);
+  ASSERT_TRUE(server->AwaitMetric(kShed, 1));
+  EXPECT_EQ(peer.ReadFrame().size(), 2'000'000u);
 }
 
 TEST_F(MemoryContractTest, SmallAnswersGoOnWhileLargeOnesWait) {
