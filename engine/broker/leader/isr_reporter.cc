@@ -98,7 +98,7 @@ void IsrReporter::CheckLag() {
       state.OnLagCheck(Offset(partition->log().log_end_offset()), now_ms, options_.lag_time_max_ms);
       wants_change = state.wanted_isr_change().has_value();
     });
-    if (wants_change) Enqueue(*partition);
+    if (wants_change && !under_way_.contains(KeyOf(*partition))) Enqueue(*partition);
   }
 }
 
@@ -107,7 +107,7 @@ void IsrReporter::Enqueue(Partition& partition) {
   {
     MutexLock lock(mutex_);
     // A replica that has left this broker and come back replaces its predecessor.
-    std::swap(queued_[{partition.topic_id(), partition.topic_partition().partition}], reference);
+    std::swap(queued_[KeyOf(partition)], reference);
     if (std::exchange(is_sending_, true)) return;
   }
   thread_.Post([this] { Send(); });

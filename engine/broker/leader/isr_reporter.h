@@ -70,6 +70,9 @@ class IsrReporter final : public MetricCollector {
     std::vector<int32_t> old_isr;
   };
 
+  static Key KeyOf(const Partition& partition) {
+    return {partition.topic_id(), partition.topic_partition().partition};
+  }
   void Enqueue(Partition& partition) ABSL_LOCKS_EXCLUDED(mutex_);
   void ScheduleLagCheck();
   void CheckLag();

@@ -1,5 +1,6 @@
 """A gyred leads: for followers that the test plays, for other gyred, and for a Java broker."""
 import contextlib
+import socket
 
 import kafka_wire as wire
 from calls import succeeded, wait_until
@@ -11,7 +12,7 @@ from harness import check, check_equal, run_command
 from installed import client_home
 
 OFFSET_OUT_OF_RANGE, REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND = 1, 7, 19, 20
-TOPIC_AUTHORIZATION_FAILED, UNKNOWN_LEADER_EPOCH, OFFSET_NOT_AVAILABLE = 29, 75, 78
+TOPIC_AUTHORIZATION_FAILED, UNKNOWN_LEADER_EPOCH, LEADER_NOT_AVAILABLE = 29, 75, 5
 NEVER_LAGS = {"replica.lag.time.max.ms": 3_600_000}
 REPLICA_MANAGER = "kafka_server_replicamanager_"
 BYTES_TO_CONSUMERS = 'kafka_server_brokertopicmetrics_bytesout_total{topic="orders"}'
@@ -20,9 +21,9 @@ BYTES_TO_CONSUMERS = 'kafka_server_brokertopicmetrics_bytesout_total{topic="orde
 class PlayedFollower:
     """Broker 2, whose fetches the test sends to the leader of orders-0."""
 
-    def __init__(self, controller, leader, client):
-        self.controller, self.leader, self.client = controller, leader, client
-        self.epoch = controller.add_broker(2)
+    def __init__(self, controller, client, port):
+        self.controller, self.client, self.port = controller, client, port
+        self.epoch = controller.add_broker(2, port)
 
     def fetch(self, offset, max_wait_ms=0, replica_id=2, broker_epoch=None, **fields):
         asked = dict(partition=0, fetch_offset=offset, partition_max_bytes=1 << 20, log_start_offset=0,
@@ -35,10 +36,11 @@ class PlayedFollower:
 
 
 @contextlib.contextmanager
-def played_follower(site, settings, configs=None):
-    with scripted_cluster(site, "gyred", settings=settings) as (controller, cluster), cluster[1].client() as client:
-        follower = PlayedFollower(controller, cluster[1], client)
-        controller.create_topic("orders", [[1, 2]], configs)
+def played_follower(site, settings):
+    with (socket.create_server(("127.0.0.1", 0)) as silent,
+          scripted_cluster(site, "gyred", settings=settings) as (controller, cluster), cluster[1].client() as client):
+        follower = PlayedFollower(controller, client, silent.getsockname()[1])
+        controller.create_topic("orders", [[1, 2]])
         controller.await_applied(cluster[1])
         yield controller, cluster, follower
 
@@ -73,7 +75,7 @@ def acks_all_waits_for_the_follower_and_a_deposed_leader_names_its_successor(sit
 
         controller.change_partition("orders", leader=1)
         controller.await_applied(cluster[1])
-        check_equal(producer.list_offset("orders", 0, -1)[0], OFFSET_NOT_AVAILABLE, "the error of the new leader")
+        check_equal(producer.list_offset("orders", 0, -1)[0], LEADER_NOT_AVAILABLE, "the new leader's answer")
         follower.fetch(3)
         check_equal(cluster.end_offset("orders"), 3, "the high watermark")
 
@@ -81,7 +83,7 @@ def acks_all_waits_for_the_follower_and_a_deposed_leader_names_its_successor(sit
 def false_claims_of_followers_move_nothing(site):
     with played_follower(site, NEVER_LAGS) as (controller, cluster, follower):
         cluster.produce("orders", [b"value"], acks=1)
-        stranger_epoch = controller.add_broker(3)
+        stranger_epoch = controller.add_broker(3, follower.port)
         controller.await_applied(cluster[1])
         for reason, fields, error, line in (
                 ("impossible_offset", dict(offset=2), OFFSET_OUT_OF_RANGE, "broker 2 claims the records below offset 2"),
@@ -96,8 +98,10 @@ def false_claims_of_followers_move_nothing(site):
 
 
 def a_silent_follower_leaves_the_isr_although_the_controller_refuses_at_first(site):
-    with played_follower(site, {"replica.lag.time.max.ms": 400}) as (controller, cluster, follower):
+    settings = {"replica.lag.time.max.ms": 400, "replica.fetch.wait.max.ms": 100}
+    with played_follower(site, settings) as (controller, cluster, follower):
         leader = cluster[1]
+        controller.change_partition("orders", isr=[1])  # The follower may have lagged already.
         wait_until(lambda: follower.fetch(0) and controller.partitions["orders", 0]["isr"] == [1, 2], "a full ISR")
         controller.set_configs(BROKER, "", {"min.insync.replicas": 2})
         controller.refuse("AlterPartition", STALE_BROKER_EPOCH)
