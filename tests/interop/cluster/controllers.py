@@ -19,7 +19,8 @@ from volumes import Volume
 FAULTS = 'gyre_quorum_fetch_faults_total{fault="%s"}'
 FAILED_CALLS = 'gyre_quorum_failed_calls_total{call="%s"}'
 RAFT = "kafka_server_raft_metrics_"
-QUICK_HEARTBEATS = {"broker.heartbeat.interval.ms": 100}
+# The cases count requests, so no request may time out on crowded cores.
+QUICK_HEARTBEATS = {"broker.heartbeat.interval.ms": 100, "controller.quorum.request.timeout.ms": 60_000}
 SNAPSHOT_AT_STOP = {"metadata.log.max.record.bytes.between.snapshots": 1}
 CLUSTER_AUTHORIZATION_FAILED, NOT_CONTROLLER, DUPLICATE_REGISTRATION, INVALID_REGISTRATION = 31, 41, 101, 119
 SAFE_DOWNGRADE = 2

@@ -13,10 +13,11 @@ are no eligible leader replicas. ScriptedQuorum has the calls for faults, electi
 """
 import contextlib
 import os
+import socket
 
 from calls import wait_until
 from cluster.formatting import RELEASES
-from cluster.scripted_quorum import INCONSISTENT_CLUSTER_ID, NOT_CONTROLLER, ScriptedQuorum, record
+from cluster.scripted_quorum import HOST, INCONSISTENT_CLUSTER_ID, NOT_CONTROLLER, ScriptedQuorum, record
 
 TOPIC, BROKER = 2, 4  # types of config resources
 UNKNOWN_TOPIC_OR_PARTITION, UNSUPPORTED_VERSION, TOPIC_ALREADY_EXISTS, INVALID_REPLICATION_FACTOR = 3, 35, 36, 38
@@ -48,7 +49,12 @@ class ScriptedController(ScriptedQuorum):
                           "Envelope": (0, 0)}
         self.features, self.brokers, self.topic_ids, self.partitions = {}, {}, {}, {}
         self._next_producer_id = 0
+        self._silent_listener = socket.create_server((HOST, 0))
         self.set_features(features)
+
+    def __exit__(self, *details):
+        self._silent_listener.close()
+        super().__exit__(*details)
 
     # -- changes --
 
@@ -83,8 +89,12 @@ class ScriptedController(ScriptedQuorum):
         """A value of None deletes the config. The broker "" stands for all brokers."""
         self.append(*config_records(resource_type, name, configs))
 
-    def add_broker(self, broker_id, port=9, host="127.0.0.1"):
-        """Registers an unfenced broker that the test itself plays. Returns its epoch."""
+    def add_broker(self, broker_id, port=None, host=HOST):
+        """Registers an unfenced broker that the test itself plays, and returns its epoch.
+
+        Without a port the broker never answers.
+        """
+        port = port or self._silent_listener.getsockname()[1]
         with self.changed:
             epoch = self._register(broker_id, os.urandom(16), [dict(name="PLAINTEXT", host=host, port=port)])
             self.append(self._change_broker(broker_id, fenced=-1))
