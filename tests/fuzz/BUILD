@@ -108,6 +108,7 @@ gyre_cc_library(
         "//engine/base:endian",
         "//engine/record",
         "//engine/record:batch_builder",
+        "//engine/record:batch_walker",
         "//engine/record:compression",
         "//engine/record:record_batch",
         "//engine/record:validator",
