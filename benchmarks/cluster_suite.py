@@ -93,7 +93,7 @@ def shape(partitions: int) -> Callable[[Suite], None]:
         title = f"three brokers, {partitions} partitions"
         add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=1 / 2)
         for name, (figure, _) in LATENCIES.items():
-            add_rows(suite, f"{title}, {name}", figure, got, **({"kafka": 1} if name == "ack p99" else {}))
+            add_rows(suite, f"{title}, {name}", figure, got, "", **({"kafka": 1} if name == "ack p99" else {}))
         add_behind_row(suite, title, got)
 
     benchmark.__doc__ = f"""What does the everyday load over {partitions} partitions cost three brokers, with three
@@ -177,6 +177,6 @@ def cluster_fail_over(suite: Suite) -> None:
 
 
 # The fail-over comes last, because a Java broker that was killed is cold again.
-BENCHMARKS = {**{f"cluster_everyday_{partitions}": shape(partitions) for partitions in (32, 200)},
+BENCHMARKS = {"cluster_everyday_32": shape(32), "cluster_everyday_200": shape(200),
               "cluster_full_batches": cluster_full_batches, "cluster_catch_up": cluster_catch_up,
               "cluster_fail_over": cluster_fail_over}
