@@ -85,7 +85,7 @@ class Broker {
   void WriteCompletedTransactions();
 
   // The server calls these periodically, on a thread that may block.
-  void WriteCheckpoints();  // also forgets expired producers and snapshots the metadata
+  void WriteCheckpoints();     // also forgets expired producers and snapshots the metadata
   void WriteHighWatermarks();  // in a cluster
   void CheckDisks() { logs_->CheckDisks(); }
   void MaintainWals() { logs_->MaintainWals(); }
@@ -101,7 +101,8 @@ class Broker {
   // every log, leaves the clean-stop marker.
   absl::Status Close();
 
-  // Names the broken parts of the data, or a lost controller, in one line. Any thread, from Open to Close.
+  // Names the broken parts of the data, or a lost controller, in one line. Any thread, from Open to
+  // Close.
   absl::Status Health() const;
 
   // Ends the process if a state machine of the broker is inconsistent. Precondition: no other

@@ -66,7 +66,8 @@ void ClusterIdProbe::Ask() {
   };
   const auto done = [this](absl::StatusOr<Answered<proto::DescribeClusterResponse>> answer) {
     if (absl::IsUnimplemented(answer.status())) {
-      return Finish(absl::UnimplementedError(absl::StrCat(answer.status().message(), kGiveClusterId)));
+      return Finish(
+          absl::UnimplementedError(absl::StrCat(answer.status().message(), kGiveClusterId)));
     }
     if (!answer.ok()) return AskNext(answer.status());
     absl::StatusOr<Uuid> id = ClusterIdIn(answer->response, config_.node_id);

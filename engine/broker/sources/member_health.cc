@@ -37,12 +37,14 @@ absl::Status MemberHealth(const QuorumConfig& config, const MembershipStatus& me
                           const ObserverStatus& observer, int64_t now_ms) {
   if (membership.phase >= MembershipPhase::kShuttingDown) return membership.fatal;
   if (HasLostController(config, membership, now_ms)) {
-    return absl::UnavailableError(absl::StrCat(
-        "no controller has accepted a heartbeat for ", (now_ms - membership.last_heartbeat_ms) / 1000,
-        " s, so leaders and in-sync sets may be outdated; check the controllers and the way to them",
-        CauseSuffix(membership.last_error)));
+    return absl::UnavailableError(absl::StrCat("no controller has accepted a heartbeat for ",
+                                               (now_ms - membership.last_heartbeat_ms) / 1000,
+                                               " s, so leaders and in-sync sets may be outdated; "
+                                               "check the controllers and the way to them",
+                                               CauseSuffix(membership.last_error)));
   }
-  if (now_ms - observer.last_contact_ms > AssumedSessionMs(config) && !observer.last_error.empty()) {
+  if (now_ms - observer.last_contact_ms > AssumedSessionMs(config) &&
+      !observer.last_error.empty()) {
     return absl::UnavailableError("the metadata is outdated: " + observer.last_error);
   }
   return MemberReadiness(membership);
