@@ -1,0 +1,271 @@
+"""Coordinators and partition leaders on different brokers, and coordinators that move: broker 1 is Java, 2 gyred."""
+import base64
+import contextlib
+import subprocess
+import tempfile
+from pathlib import Path
+
+import calls
+import kafka_wire as wire
+import raw_clients
+from calls import succeeded, wait_until
+from cluster.formatting import RELEASES, UNSERVED_FEATURES
+from cluster.rig import TOPIC
+from coordinators.remote import Remote
+from harness import check, check_equal
+
+JAVA, GYRED = 1, 2
+GROUPS, TRANSACTIONS, SHARES = 0, 1, 2  # key types of FindCoordinator
+TOPICS = {GROUPS: "__consumer_offsets", TRANSACTIONS: "__transaction_state", SHARES: "__share_group_state"}
+NOT_COORDINATOR, INCONSISTENT_GROUP_PROTOCOL, INVALID_REQUEST = 16, 23, 42
+NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND, TRANSACTION_ABORTABLE = 68, 69, 120
+SETTINGS = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
+            "share.coordinator.state.topic.num.partitions": 4, "share.coordinator.state.topic.min.isr": 1,
+            "share.coordinator.state.topic.replication.factor": 2, "log.cleaner.backoff.ms": 500,
+            "group.consumer.heartbeat.interval.ms": 300, "group.consumer.min.heartbeat.interval.ms": 300}
+
+
+class Clients(contextlib.ExitStack):
+    """The site of a Remote, and a raw connection to each broker."""
+
+    def __init__(self, cluster):
+        super().__init__()
+        self.cluster, self.bootstrap = cluster, cluster.bootstrap()
+        self.raw = {broker.id: self.enter_context(broker.client()) for broker in cluster.brokers}
+
+    def run(self, command, name, **streams):
+        errors = Path(tempfile.mkdtemp(dir=self.cluster.home), f"{name}.err")
+        with errors.open("wb") as file:
+            process = self.enter_context(subprocess.Popen(command, stderr=file, text=True, **streams))
+        self.callback(process.kill)
+        return process, errors
+
+    def find(self, broker_id, key_type, *keys):
+        return self.raw[broker_id].call("FindCoordinator", 6, key_type=key_type, coordinator_keys=keys)["coordinators"]
+
+    def place(self, key_type, broker_id):
+        """Makes a broker the coordinator of all keys, and waits for its load. gyred creates a missing topic."""
+        wait_until(lambda: not self.find(GYRED, key_type, "key")[0]["error_code"], f"{TOPICS[key_type]} to exist")
+        self.cluster.move_leader(TOPICS[key_type], broker_id)
+        loaded = calls.await_coordinator if key_type == GROUPS else raw_clients.await_transaction_coordinator
+        loaded(self.raw[broker_id])
+        for viewer in self.raw:
+            wait_until(lambda viewer=viewer: self.find(viewer, key_type, "key")[0]["node_id"] == broker_id,
+                       f"broker {viewer} to name the coordinator {broker_id}")
+
+    def committed_values(self, topic):
+        """Waits until no transaction is open, and reads with read_committed."""
+        leader = self.cluster.leader(topic)
+        wait_until(lambda: raw_clients.last_stable_offset(self.raw[leader.id], topic) == self.cluster.end_offset(topic),
+                   f"the markers of {topic}")
+        return calls.stored_values(leader.port, topic)[0]
+
+    def stable_offset(self, broker_id, group, topic):
+        def answered():
+            error, offset = raw_clients.stable_offset(self.raw[broker_id], group, topic)
+            return not error and [offset]
+        return wait_until(answered, f"a stable offset of {group}")[0]
+
+
+def other_than(broker_id):
+    return JAVA + GYRED - broker_id
+
+
+def copy_in_transactions(cluster, coordinator, client="confluent-kafka"):
+    """The records and the offsets of the transactions lie on the broker that is not their coordinator."""
+    leader, name = other_than(coordinator), f"copy-{client}-{coordinator}"
+    source, target = f"{name}-source", f"{name}-target"
+    with Clients(cluster) as clients:
+        clients.place(TRANSACTIONS, coordinator)
+        clients.place(GROUPS, leader)
+        for topic in (source, target):
+            cluster.create_topic(topic, [[leader, coordinator]])
+        cluster.produce(source, [b"a", b"b", b"c", b"d"])
+        remote = Remote(clients, client)
+        for outcome, values in (("abort", ""), ("commit", "ab"), ("abort", "ab"), ("commit", "abcd")):
+            remote.do("copy", "classic", name, source, target, 2, outcome)
+            check_equal(clients.committed_values(target), list(values), f"the records after the {outcome}")
+            check_equal(clients.stable_offset(leader, name, source), len(values) or -1, "the group's offset")
+        cluster.await_equal_replicas(target)
+
+
+def java_coordinates_transactions_on_gyreds_partitions(cluster):
+    copy_in_transactions(cluster, JAVA)
+
+
+def gyred_coordinates_transactions_on_javas_partitions(cluster):
+    copy_in_transactions(cluster, GYRED)
+
+
+def the_java_client_copies_across_the_brokers(cluster):
+    for coordinator in (JAVA, GYRED):
+        copy_in_transactions(cluster, coordinator, "java")
+
+
+def split_producer(clients, name, protocol, coordinator):
+    """A raw producer whose records and offsets go to the broker that is not its coordinator."""
+    def ask(api, version, **fields):
+        broker_id = other_than(coordinator) if api in ("Produce", "TxnOffsetCommit") else coordinator
+        return clients.raw[broker_id].call(api, version, **fields)
+    return raw_clients.Producer(clients.raw[coordinator], name, protocol, ask).start()
+
+
+def leaders_ask_the_coordinator_on_the_other_broker(cluster):
+    """librdkafka speaks only version 1 of transactions, and never writes outside of its transaction."""
+    for coordinator in (JAVA, GYRED):
+        leader, name = other_than(coordinator), f"asked-{coordinator}"
+        with Clients(cluster) as clients:
+            clients.place(TRANSACTIONS, coordinator)
+            clients.place(GROUPS, leader)
+            cluster.create_topic(name, [[leader, coordinator]])
+            stray = split_producer(clients, f"{name}-stray", 1, coordinator)
+            check_equal(stray.produce(name)["error_code"], TRANSACTION_ABORTABLE, "a write outside of a transaction")
+            check_equal(stray.commit_offset(name, name, 1)["error_code"], TRANSACTION_ABORTABLE, "such an offset")
+            producer = split_producer(clients, name, 2, coordinator)
+            for number, commits in enumerate((True, False, True, False)):
+                producer.write(name, str(number))
+                producer.write_offset(name, name, number)
+                succeeded(producer.end(commits))
+            check_equal(clients.committed_values(name), ["0", "2"], f"the records of coordinator {coordinator}")
+            check_equal(clients.stable_offset(leader, name, name), 2, "the group's offset")
+
+
+def a_transaction_ends_although_its_partitions_move_or_go(cluster):
+    with Clients(cluster) as clients:
+        clients.place(TRANSACTIONS, GYRED)
+        for topic in ("moves", "goes"):
+            cluster.create_topic(topic, [[JAVA, GYRED]])
+        producer = split_producer(clients, "moved", 2, GYRED)
+        for topic in ("moves", "goes"):
+            producer.write(topic)
+        cluster.move_leader("moves", GYRED)
+        cluster.delete_topic("goes")
+        succeeded(producer.end(True))
+        check_equal(clients.committed_values("moves"), ["value"], "the records")
+
+
+def memberships(client):
+    classic = calls.describe_group(client, "classic")
+    consumer = raw_clients.describe_consumer_group(client, "consumer")
+    return [(group["group_state"], [member["member_id"] for member in group["members"]])
+            for group in (classic, consumer)]
+
+
+def groups_and_an_open_transaction_move_from_java_to_gyred_and_back(cluster):
+    with Clients(cluster) as clients:
+        for key_type in (GROUPS, TRANSACTIONS):
+            clients.place(key_type, JAVA)
+        cluster.create_topic("read", [[GYRED, JAVA]])
+        cluster.create_topic("open", [[GYRED, JAVA]])
+        remote, values, first = Remote(clients, "confluent-kafka"), [], None
+        for protocol in ("classic", "consumer"):
+            remote.do("join", protocol, protocol, protocol, "read")
+        remote.do("start", "writer", "travels", raw_clients.LONGEST_TRANSACTION_MS)
+        remote.do("begin", "writer")
+        for coordinator in (JAVA, GYRED, JAVA):
+            for key_type in (GROUPS, TRANSACTIONS):
+                clients.place(key_type, coordinator)
+            client, deposed = clients.raw[coordinator], clients.raw[other_than(coordinator)]
+            values.append(f"{len(values)}-under-{coordinator}")
+            remote.do("send", "writer", "open", values[-1])
+            cluster.produce("read", [values[-1].encode()])
+            for group in ("classic", "consumer"):
+                wait_until(lambda client=client, group=group: calls.committed(client, group) == {0: len(values)},
+                           f"the {group} group to commit at broker {coordinator}")
+                check_equal(remote.do("received", group), values, f"the records of the {group} group")
+            first = first or memberships(client)
+            check_equal(memberships(client), first, f"the members at broker {coordinator}")
+            check_equal(calls.describe_group(deposed, "classic")["error_code"], NOT_COORDINATOR, "the other's answer")
+            state = raw_clients.describe_transaction(client, "travels")["transaction_state"]
+            check_equal(state, "Ongoing", f"the transaction at broker {coordinator}")
+        check_equal(raw_clients.last_stable_offset(clients.raw[GYRED], "open"), 0, "the last stable offset")
+        remote.do("commit", "writer")
+        check_equal(clients.committed_values("open"), values, "the records of the transaction")
+        for group in ("classic", "consumer"):
+            remote.do("leave", group)
+        for key_type in (GROUPS, TRANSACTIONS):
+            cluster.await_equal_replicas(TOPICS[key_type])
+
+
+def both_brokers_name_the_same_share_coordinators(cluster):
+    with Clients(cluster) as clients:
+        topic_id = base64.urlsafe_b64encode(bytes(range(16))).decode().rstrip("=")
+        keys = [f"a:group:{topic_id}:{partition}" for partition in (0, 1, 2, 3, "+007")]
+
+        def coordinators(broker_id):
+            found = clients.find(broker_id, SHARES, *keys)
+            return all(not each["error_code"] for each in found) and [each["node_id"] for each in found]
+        named = wait_until(lambda: coordinators(GYRED), "gyred to create the topic")
+        check_equal(set(named), {JAVA, GYRED}, "the coordinators")
+        check_equal(wait_until(lambda: coordinators(JAVA), "Java to know the topic"), named, "Java's coordinators")
+        for key in ("group", f" :{topic_id}:0", f"group:{topic_id}:x"):
+            check_equal(clients.find(GYRED, SHARES, key)[0]["error_code"], INVALID_REQUEST, f"the error of '{key}'")
+        cluster[GYRED].await_log("leads 2 partitions of __share_group_state")
+        check_equal(cluster[GYRED].metric("gyre_share_group_state_led_partitions"), 2, "the gauge")
+
+
+def a_share_group_outlasts_a_time_under_gyred(cluster):
+    with Clients(cluster) as clients:
+        clients.place(GROUPS, JAVA)
+        cluster.create_topic("shared", [[JAVA]])
+        succeeded(clients.raw[JAVA].call("ShareGroupHeartbeat", 1, group_id="queue", member_id="m", member_epoch=0,
+                                         subscribed_topic_names=["shared"]))
+        clients.place(GROUPS, GYRED)
+        client = clients.raw[GYRED]
+        joined = client.call("JoinGroup", 5, **calls.join_fields("queue", "shared"))
+        check_equal(joined["error_code"], INCONSISTENT_GROUP_PROTOCOL, "JoinGroup")
+        member = raw_clients.Member(client, "queue", "m", subscribed_topic_names=["shared"])
+        check_equal(member.join()["error_code"], GROUP_ID_NOT_FOUND, "ConsumerGroupHeartbeat")
+        commit = client.call("OffsetCommit", 9, **calls.commit_fields("shared", {0: 1}, "queue"))
+        check_equal(commit["topics"][0]["partitions"][0]["error_code"], GROUP_ID_NOT_FOUND, "OffsetCommit")
+        deleted = client.call("DeleteGroups", 2, groups_names=["queue"])
+        check_equal(deleted["results"][0]["error_code"], NON_EMPTY_GROUP, "DeleteGroups")
+        clients.place(GROUPS, JAVA)
+        listed = succeeded(clients.raw[JAVA].call("ListGroups", 5))["groups"]
+        check(("queue", "share") in [(each["group_id"], each["group_type"]) for each in listed], f"Java lists {listed}")
+
+
+def gyred_leads_with_the_offsets_that_it_compacted_as_a_follower(cluster):
+    """The replicas of __consumer_offsets differ afterwards, so this case comes last."""
+    with Clients(cluster) as clients:
+        clients.place(GROUPS, JAVA)
+        clients.place(TRANSACTIONS, GYRED)
+        cluster.create_topic("compacted", [[JAVA]])
+        cluster.set_configs(TOPIC, TOPICS[GROUPS], {"segment.ms": 100, "min.cleanable.dirty.ratio": 0})
+        first = cluster.end_offset(TOPICS[GROUPS])
+        producer = split_producer(clients, "compacts", 2, GYRED)
+        for offset, commits in ((1, True), (2, True), (3, False)):
+            producer.write_offset("transactional", "compacted", offset)
+            succeeded(producer.end(commits))
+
+        def has_dropped_the_first_commit():
+            calls.commit(clients.raw[JAVA], "compacted", {0: 7}, group_id="plain")  # Only a record ends a segment.
+            with contextlib.suppress(FileNotFoundError):  # The cleaner replaces segments.
+                batches = wire.split_batches(cluster[GYRED].stored_bytes(TOPICS[GROUPS]))
+                return not any(batch.base_offset == first and list(batch.records()) for batch in batches)
+        wait_until(has_dropped_the_first_commit, "gyred to compact", pause=0.2)
+        producer.write_offset("pending", "compacted", 9)
+        clients.place(GROUPS, GYRED)
+        check_equal(clients.stable_offset(GYRED, "transactional", "compacted"), 2, "the committed offset")
+        check_equal(clients.stable_offset(GYRED, "plain", "compacted"), 7, "the plain offset")
+        error, _ = raw_clients.stable_offset(clients.raw[GYRED], "pending", "compacted")
+        check_equal(error, raw_clients.UNSTABLE_OFFSET_COMMIT, "the answer for the pending offset")
+        succeeded(producer.end(True))
+        check_equal(clients.stable_offset(GYRED, "pending", "compacted"), 9, "the offset after its commit")
+
+
+def register(suite):
+    def make(site):
+        return site.cluster("java gyred", settings=SETTINGS, features=RELEASES["4.4"] | UNSERVED_FEATURES,
+                            flags=["--claim_unserved_features"])
+    suite.share(make, [java_coordinates_transactions_on_gyreds_partitions,
+                       gyred_coordinates_transactions_on_javas_partitions,
+                       leaders_ask_the_coordinator_on_the_other_broker,
+                       a_transaction_ends_although_its_partitions_move_or_go,
+                       groups_and_an_open_transaction_move_from_java_to_gyred_and_back,
+                       both_brokers_name_the_same_share_coordinators,
+                       a_share_group_outlasts_a_time_under_gyred,
+                       the_java_client_copies_across_the_brokers,
+                       gyred_leads_with_the_offsets_that_it_compacted_as_a_follower],
+                quick=[leaders_ask_the_coordinator_on_the_other_broker],
+                long=[the_java_client_copies_across_the_brokers])
