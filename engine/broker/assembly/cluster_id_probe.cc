@@ -8,7 +8,7 @@
 namespace gyre {
 namespace {
 
-constexpr int8_t kEndpointsOfControllers = 2;
+constexpr int8_t kProbedEndpointType = 2;  // controllers
 constexpr int64_t kProbePauseMs = 100;
 constexpr char kGiveClusterId[] =
     "; give the cluster.id of a controller's meta.properties as --cluster_id";
@@ -61,8 +61,7 @@ ClusterIdProbe::ClusterIdProbe(const BrokerConfig& config, const Clock& clock, N
 
 void ClusterIdProbe::Ask() {
   const auto encode = [](int16_t version) {
-    return EncodeBody(proto::DescribeClusterRequest{.endpoint_type = kEndpointsOfControllers},
-                      version);
+    return EncodeBody(proto::DescribeClusterRequest{.endpoint_type = kProbedEndpointType}, version);
   };
   const auto done = [this](absl::StatusOr<Answered<proto::DescribeClusterResponse>> answer) {
     if (absl::IsUnimplemented(answer.status())) {
