@@ -1,4 +1,7 @@
-"""Coordinators and partition leaders on different brokers, and coordinators that move: broker 1 is Java, 2 gyred."""
+"""Coordinators and partition leaders on different brokers, coordinators that move, and brokers that fail them.
+
+In the cluster that the cases share, broker 1 is Java and broker 2 is gyred.
+"""
 import base64
 import contextlib
 import subprocess
@@ -11,13 +14,14 @@ import raw_clients
 from calls import succeeded, wait_until
 from cluster.formatting import RELEASES, UNSERVED_FEATURES
 from cluster.rig import TOPIC
+from cluster.scripted_controller import scripted_cluster
 from coordinators.remote import Remote
 from harness import check, check_equal
 
 JAVA, GYRED = 1, 2
 GROUPS, TRANSACTIONS, SHARES = 0, 1, 2  # key types of FindCoordinator
 TOPICS = {GROUPS: "__consumer_offsets", TRANSACTIONS: "__transaction_state", SHARES: "__share_group_state"}
-NOT_COORDINATOR, INCONSISTENT_GROUP_PROTOCOL, INVALID_REQUEST = 16, 23, 42
+COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, INCONSISTENT_GROUP_PROTOCOL, INVALID_REQUEST = 15, 16, 23, 42
 NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND, TRANSACTION_ABORTABLE = 68, 69, 120
 SETTINGS = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
             "share.coordinator.state.topic.num.partitions": 4, "share.coordinator.state.topic.min.isr": 1,
@@ -65,6 +69,11 @@ class Clients(contextlib.ExitStack):
             error, offset = raw_clients.stable_offset(self.raw[broker_id], group, topic)
             return not error and [offset]
         return wait_until(answered, f"a stable offset of {group}")[0]
+
+
+def commit_error(client, topic, offset, **fields):
+    answer = client.call("OffsetCommit", 9, **calls.commit_fields(topic, {0: offset}, **fields))
+    return answer["topics"][0]["partitions"][0]["error_code"]
 
 
 def other_than(broker_id):
@@ -216,8 +225,7 @@ def a_share_group_outlasts_a_time_under_gyred(cluster):
         check_equal(joined["error_code"], INCONSISTENT_GROUP_PROTOCOL, "JoinGroup")
         member = raw_clients.Member(client, "queue", "m", subscribed_topic_names=["shared"])
         check_equal(member.join()["error_code"], GROUP_ID_NOT_FOUND, "ConsumerGroupHeartbeat")
-        commit = client.call("OffsetCommit", 9, **calls.commit_fields("shared", {0: 1}, "queue"))
-        check_equal(commit["topics"][0]["partitions"][0]["error_code"], GROUP_ID_NOT_FOUND, "OffsetCommit")
+        check_equal(commit_error(client, "shared", 1, group_id="queue"), GROUP_ID_NOT_FOUND, "OffsetCommit")
         deleted = client.call("DeleteGroups", 2, groups_names=["queue"])
         check_equal(deleted["results"][0]["error_code"], NON_EMPTY_GROUP, "DeleteGroups")
         clients.place(GROUPS, JAVA)
@@ -254,6 +262,47 @@ def gyred_leads_with_the_offsets_that_it_compacted_as_a_follower(cluster):
         check_equal(clients.stable_offset(GYRED, "pending", "compacted"), 9, "the offset after its commit")
 
 
+def a_group_outlasts_a_lack_of_replicas(site):
+    with scripted_cluster(site, "gyred gyred") as (controller, cluster), cluster[1].client() as client:
+        controller.create_topic(TOPICS[GROUPS], [[1, 2]], {"min.insync.replicas": 2, "cleanup.policy": "compact"})
+        controller.create_topic("orders", [[1]])
+        controller.await_applied(*cluster.brokers)
+        calls.await_coordinator(client)
+        member = calls.join_alone(client, "group", "orders")
+        calls.commit(client, "orders", {0: 1}, **member)
+        cluster[2].stop()
+        cluster.await_isr(TOPICS[GROUPS], {1})
+        check_equal(commit_error(client, "orders", 2, **member), COORDINATOR_NOT_AVAILABLE, "the commit")
+        cluster[1].await_log("its coordinator takes no changes")
+        succeeded(client.call("Heartbeat", 4, **member))
+        check_equal(calls.committed(client, "group"), {0: 1}, "the offsets")
+        cluster.start(cluster[2])
+        cluster.await_isr(TOPICS[GROUPS], {1, 2})
+        check_equal(commit_error(client, "orders", 3, **member), 0, "the commit with both replicas")
+
+
+def a_leader_that_hangs_holds_up_only_its_own_markers(site):
+    with scripted_cluster(site, "gyred gyred gyred") as (controller, cluster), Clients(cluster) as clients:
+        controller.create_topic(TOPICS[TRANSACTIONS], [[1]], {"cleanup.policy": "compact"})
+        controller.create_topic("living", [[2]])
+        controller.create_topic("hanging", [[3, 2]])
+        controller.await_applied(*cluster.brokers)
+        raw_clients.await_transaction_coordinator(clients.raw[1])
+        producer = raw_clients.Producer(clients.raw[1], "writer").start()
+        for topic, leader in (("living", 2), ("hanging", 3)):
+            writer = raw_clients.Producer(clients.raw[leader], "writer")
+            writer.id, writer.epoch = producer.id, producer.epoch
+            writer.write(topic)
+        cluster[3].pause()
+        succeeded(producer.ask("EndTxn", None, committed=True, **producer.identity()))
+        wait_until(lambda: raw_clients.last_stable_offset(clients.raw[2], "living") == 2, "the living leader's marker")
+        state = raw_clients.describe_transaction(clients.raw[1], "writer")["transaction_state"]
+        check_equal(state, "PrepareCommit", "the state while a leader hangs")
+        controller.fence(3)
+        producer.await_markers()
+        check_equal(raw_clients.last_stable_offset(clients.raw[2], "hanging"), 2, "the next leader's stable offset")
+
+
 def register(suite):
     def make(site):
         return site.cluster("java gyred", settings=SETTINGS, features=RELEASES["4.4"] | UNSERVED_FEATURES,
@@ -269,3 +318,4 @@ def register(suite):
                        gyred_leads_with_the_offsets_that_it_compacted_as_a_follower],
                 quick=[leaders_ask_the_coordinator_on_the_other_broker],
                 long=[the_java_client_copies_across_the_brokers])
+    suite.add(a_group_outlasts_a_lack_of_replicas, a_leader_that_hangs_holds_up_only_its_own_markers, quick=True)

@@ -1,4 +1,5 @@
 // Groups of both protocols in one coordinator, on the wire.
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -165,6 +166,19 @@ TEST_F(GroupTypesTest, RefusedHeartbeatLeavesTheGroupAsItWas) {
   EXPECT_EQ(Beat(0).error_code, kGroupMaxSizeReached);
   RestartAfter();
   EXPECT_EQ(Describe().protocol_type, "consumer");
+}
+
+TEST_F(GroupTypesTest, RefusedHeartbeatCostsAClassicGroupNoRebalance) {
+  FormClassic();
+  std::vector<std::string> topics(5'000, std::string(240, 't'));  // more than a record holds
+  for (size_t i = 0; i < topics.size(); ++i) topics[i] += std::to_string(i);
+  proto::ConsumerGroupHeartbeatRequest request{"g", "consumer", 0};
+  request.rebalance_timeout_ms = 10'000;
+  request.subscribed_topic_names.emplace(topics.begin(), topics.end());
+  request.topic_partitions.emplace();
+  EXPECT_EQ(Call(request, 1).error_code, kMessageTooLarge);
+  EXPECT_EQ(Type(), "classic");
+  EXPECT_EQ(Heartbeat(a_), kNone);
 }
 
 TEST_F(GroupTypesTest, ClassicMemberCommitsThroughAMigrationAndBack) {
