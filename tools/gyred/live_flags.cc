@@ -23,7 +23,10 @@ constexpr auto kStored = FlagRegistry::Lifetime::kStored;
 
 FlagValues ValuesOf(const FlagRegistry& registry) {
   FlagValues values;
-  for (FlagRegistry::Entry& entry : registry.List()) values[entry.name] = std::move(entry.value);
+  for (FlagRegistry::Entry& entry : registry.List()) {
+    // The list also has the settings of single listeners, whose names have dots and are no flags.
+    if (entry.name.find('.') == std::string::npos) values[entry.name] = std::move(entry.value);
+  }
   return values;
 }
 
