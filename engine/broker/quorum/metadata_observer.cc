@@ -23,6 +23,15 @@ bool IsRecordError(const absl::Status& status) {
   return absl::IsInvalidArgument(status) || absl::IsUnimplemented(status);
 }
 
+absl::Status WithRemedyForRecords(const absl::Status& error) {
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the metadata cannot be applied: ", error.message(),
+      absl::IsUnimplemented(error)
+          ? "; the cluster is newer than this program, so run a newer release of Gyre"
+          : "; remove __cluster_metadata-0 from the data directory to fetch the metadata anew, "
+            "and if that fails too, check the controller's log with kafka-dump-log.sh"));
+}
+
 }  // namespace
 
 MetadataObserver::MetadataObserver(const MetadataObserverOptions& options) : options_(options) {}
@@ -32,7 +41,9 @@ MetadataObserver::~MetadataObserver() = default;
 absl::Status MetadataObserver::Open() {
   LogManager& logs = options_.replicas->logs();
   copy_ = std::make_unique<MetadataCopy>(*options_.config, logs, *options_.file_io);
-  GYRE_ASSIGN_OR_RETURN(FetchedLog log, copy_->Open(), "metadata log");
+  absl::StatusOr<FetchedLog> opened = copy_->Open();
+  if (IsRecordError(opened.status())) return WithRemedyForRecords(opened.status());
+  GYRE_ASSIGN_OR_RETURN(FetchedLog log, std::move(opened), "metadata log");
   high_watermark_ = log.high_watermark();
   fetcher_ = std::make_unique<MetadataFetcher>(
       ObserverState(*options_.config, logs.directory().directory_id(), std::move(log),
@@ -277,12 +288,7 @@ void MetadataObserver::FailToApply(const absl::Status& error) {
     MutexLock lock(mutex_);
     ++(is_publishing_ ? progress_.apply_error_count : progress_.load_error_count);
   }
-  Fail(absl::FailedPreconditionError(absl::StrCat(
-      "the metadata cannot be applied: ", error.message(),
-      absl::IsUnimplemented(error)
-          ? "; the cluster is newer than this program, so run a newer release of Gyre"
-          : "; remove __cluster_metadata-0 from the data directory to fetch the metadata anew, "
-            "and if that fails too, check the controller's log with kafka-dump-log.sh")));
+  Fail(WithRemedyForRecords(error));
 }
 
 void MetadataObserver::Fail(const absl::Status& error) {
