@@ -197,7 +197,8 @@ def broker_configs_and_cordons_of_the_first_image_take_effect(site):
         controller.set_configs(BROKER, 1, {"cordoned.log.dirs": broker.directory})
         broker.start()
         broker.await_log("num.io.threads replaces --num_io_threads")
-        await_heartbeat(controller, lambda request: request.get("cordoned_log_dirs") == controller.brokers[1]["log_dirs"])
+        directories = controller.brokers[1]["log_dirs"]
+        await_heartbeat(controller, lambda request: request.get("cordoned_log_dirs") == directories)
         controller.set_configs(BROKER, 1, {"cordoned.log.dirs": None})
         await_heartbeat(controller, lambda request: request.get("cordoned_log_dirs") == [])
 
@@ -291,8 +292,23 @@ def uncommitted_records_have_no_effect_and_are_dropped(site):
                 broker.start()
             controller.await_applied(broker)
             check_equal(topics_of(broker), set(), "the topics")
-            check_equal(broker.stored_bytes("__cluster_metadata"), b"".join(each.content for each in controller.batches),
-                        "the copy")
+            check_equal(broker.stored_bytes("__cluster_metadata"),
+                        b"".join(each.content for each in controller.batches), "the copy")
+
+
+def transaction_of_metadata_shows_whole_or_not_at_all(site):
+    with one_broker(site) as (controller, cluster):
+        broker = cluster[1]
+        for topic, end in (("aborted", "AbortTransactionRecord"), ("ended", "EndTransactionRecord")):
+            controller.append(record("BeginTransactionRecord"))
+            controller.create_topic(topic, [[1]])
+            controller.set_configs(BROKER, 9, {"behind": f"behind {topic}"})
+            mark = f"behind {topic}".encode()
+            wait_until(lambda mark=mark: mark in broker.stored_bytes("__cluster_metadata"), "the records on the disk")
+            check_equal(topics_of(broker), set(), "the topics")
+            controller.append(record(end))
+            controller.await_applied(broker)
+        check_equal(topics_of(broker), {"ended"}, "the topics")
 
 
 def nonsense_in_the_log_is_ignored_until_it_ends(site):
@@ -326,7 +342,7 @@ def metadata_that_cannot_be_followed_stops_the_broker(site):
         controller.elect(100, keep_below=controller.brokers[1]["broker_epoch"])
     faults = {"has lost metadata": lose_history,
               "type 99 is not known": lambda controller: controller.append(bytes([1, 99, 0, 0])),
-              "which does not exist": lambda controller: controller.append(record("RemoveTopicRecord", topic_id=b"n" * 16)),
+              "does not exist": lambda controller: controller.append(record("RemoveTopicRecord", topic_id=b"n" * 16)),
               "no topic may be named": lambda controller: controller.create_topic("../orders", [[1]])}
     for text, cause in faults.items():
         with one_broker(site) as (controller, cluster):
@@ -436,11 +452,27 @@ def snapshot_replaces_the_image_and_the_copy(site):
               "the log that the metadata does not explain is gone")
 
 
+def own_snapshots_replace_old_history(site):
+    with one_broker(site, SNAPSHOT_AT_STOP | {"metadata.max.retention.bytes": 1}) as (controller, cluster):
+        broker = cluster[1]
+        for topic in ("first", "second"):
+            end_offset = controller.end_offset()
+            controller.create_topic(topic, [[1]])
+            controller.await_applied(broker)
+            broker.stop()
+            [snapshot] = metadata_files(broker, "*.checkpoint")
+            check(int(snapshot.name[:20]) > end_offset, f"{snapshot.name} lacks the topic")
+            broker.start()
+        check_equal(topics_of(broker), {"first", "second"}, "the topics")
+        check("fetched anew" not in broker.log(), "the broker took its copy for damaged")
+
+
 def bad_snapshots_are_ignored_until_a_good_one_comes(site):
     faults = {"this broker accepts": lambda chunk: dict(size=1 << 40),
               "do not continue its snapshot": lambda chunk: dict(size=chunk["position"] + 200),
               ": 0 bytes at position": lambda chunk: dict(unaligned_records=b""),
-              "wrong checksum": lambda chunk: dict(unaligned_records=chunk["unaligned_records"].replace(b"rder", b"ther"))}
+              "wrong checksum": lambda chunk: dict(
+                  unaligned_records=chunk["unaligned_records"].replace(b"rder", b"ther"))}
     with one_broker(site) as (controller, cluster):
         broker, controller.chunk_bytes = cluster[1], 100
         for index, (text, fields) in enumerate(faults.items()):
@@ -485,7 +517,8 @@ def broker_joins_kafka_from_a_snapshot_once_the_features_are_lowered(site, runs_
         if runs_the_command:
             subprocess.run([kafka_tools() / command[0], *command[1:]], check=True, capture_output=True, timeout=180)
         else:
-            updates = [dict(feature=name, max_version_level=0, upgrade_type=SAFE_DOWNGRADE) for name in UNSERVED_FEATURES]
+            updates = [dict(feature=name, max_version_level=0, upgrade_type=SAFE_DOWNGRADE)
+                       for name in UNSERVED_FEATURES]
             succeeded(cluster.ask_controller("UpdateFeatures", 2, feature_updates=updates))
         broker.start()
         users = broker.call("DescribeUserScramCredentials", 0, users=None)["results"]
@@ -544,7 +577,8 @@ def register(suite):
               broker_follows_elections_at_every_version, broker_serves_while_the_controller_is_gone_silent_or_strange,
               disk_that_hangs_in_a_publish_stops_neither_heartbeats_nor_the_search,
               single_nodes_directory_is_left_alone_by_controllers_without_its_history,
-              metadata_waits_for_room_on_a_full_disk,
+              metadata_waits_for_room_on_a_full_disk, transaction_of_metadata_shows_whole_or_not_at_all,
+              own_snapshots_replace_old_history,
               nonsense_in_the_log_is_ignored_until_it_ends, metadata_that_cannot_be_followed_stops_the_broker,
               restart_resumes_from_the_copy_and_replaces_a_damaged_one,
               bad_snapshots_are_ignored_until_a_good_one_comes,

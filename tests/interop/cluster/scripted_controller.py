@@ -66,7 +66,8 @@ class ScriptedController(ScriptedQuorum):
         """`replicas` has a list of broker ids for each partition; the first leads. Returns the topic's id."""
         with self.changed:
             topic_id = self.topic_ids[topic] = b"\x40" + os.urandom(15)
-            records = [record("TopicRecord", name=topic, topic_id=topic_id), *config_records(TOPIC, topic, configs or {})]
+            records = [record("TopicRecord", name=topic, topic_id=topic_id),
+                       *config_records(TOPIC, topic, configs or {})]
             for index, ids in enumerate(replicas):
                 state = self.partitions[topic, index] = dict(
                     partition_id=index, topic_id=topic_id, replicas=list(ids), isr=list(ids), leader=ids[0],
@@ -206,7 +207,8 @@ class ScriptedController(ScriptedQuorum):
             if not broker["fenced"]:
                 self.fence(broker_id)
         elif broker["fenced"] and is_caught_up:
-            orphans = [state for state in self.partitions.values() if state["leader"] < 0 and state["isr"] == [broker_id]]
+            orphans = [state for state in self.partitions.values()
+                       if state["leader"] < 0 and state["isr"] == [broker_id]]
             self.append(self._change_broker(broker_id, fenced=-1),
                         *(self._change(state, leader=broker_id) for state in orphans))
         return dict(is_caught_up=is_caught_up, is_fenced=broker["fenced"], should_shut_down=request["want_shut_down"])
@@ -215,13 +217,15 @@ class ScriptedController(ScriptedQuorum):
         if self._is_stale(request):
             return dict(error_code=STALE_BROKER_EPOCH)
         return dict(topics=[dict(topic_id=topic["topic_id"], partitions=[
-            dict(partition_index=asked["partition_index"], **self._alter(request["broker_id"], topic["topic_id"], asked))
+            dict(partition_index=asked["partition_index"],
+                 **self._alter(request["broker_id"], topic["topic_id"], asked))
             for asked in topic["partitions"]]) for topic in request["topics"]])
 
     def _alter(self, broker_id, topic_id, asked):
         state = self._find(topic_id, asked["partition_index"])
         if state is None:
-            return dict(error_code=UNKNOWN_TOPIC_OR_PARTITION if topic_id in self.topic_ids.values() else UNKNOWN_TOPIC_ID)
+            is_known = topic_id in self.topic_ids.values()
+            return dict(error_code=UNKNOWN_TOPIC_OR_PARTITION if is_known else UNKNOWN_TOPIC_ID)
         epochs = {each["broker_id"]: each["broker_epoch"] for each in asked.get("new_isr_with_epochs", [])}
         isr = asked.get("new_isr", list(epochs))
         refusals = [
@@ -273,7 +277,8 @@ class ScriptedController(ScriptedQuorum):
             return dict(error_code=INVALID_REPLICATION_FACTOR)
         replicas = [each["broker_ids"] for each in topic["assignments"]] or [
             [ids[(index + i) % len(ids)] for i in range(factor)] for index in range(max(topic["num_partitions"], 1))]
-        topic_id = self.create_topic(topic["name"], replicas, {each["name"]: each["value"] for each in topic["configs"]})
+        configs = {each["name"]: each["value"] for each in topic["configs"]}
+        topic_id = self.create_topic(topic["name"], replicas, configs)
         return dict(topic_id=topic_id, num_partitions=len(replicas), replication_factor=len(replicas[0]))
 
     def on_envelope(self, request):
