@@ -1,6 +1,5 @@
 """A gyred leads: for followers that the test plays, for other gyred, and for a Java broker."""
 import contextlib
-import socket
 
 import kafka_wire as wire
 from calls import succeeded, wait_until
@@ -21,9 +20,9 @@ BYTES_TO_CONSUMERS = 'kafka_server_brokertopicmetrics_bytesout_total{topic="orde
 class PlayedFollower:
     """Broker 2, whose fetches the test sends to the leader of orders-0."""
 
-    def __init__(self, controller, client, port):
-        self.controller, self.client, self.port = controller, client, port
-        self.epoch = controller.add_broker(2, port)
+    def __init__(self, controller, client):
+        self.controller, self.client = controller, client
+        self.epoch = controller.add_broker(2)
 
     def fetch(self, offset, max_wait_ms=0, replica_id=2, broker_epoch=None, **fields):
         asked = dict(partition=0, fetch_offset=offset, partition_max_bytes=1 << 20, log_start_offset=0,
@@ -37,9 +36,8 @@ class PlayedFollower:
 
 @contextlib.contextmanager
 def played_follower(site, settings):
-    with (socket.create_server(("127.0.0.1", 0)) as silent,
-          scripted_cluster(site, "gyred", settings=settings) as (controller, cluster), cluster[1].client() as client):
-        follower = PlayedFollower(controller, client, silent.getsockname()[1])
+    with scripted_cluster(site, "gyred", settings=settings) as (controller, cluster), cluster[1].client() as client:
+        follower = PlayedFollower(controller, client)
         controller.create_topic("orders", [[1, 2]])
         controller.await_applied(cluster[1])
         yield controller, cluster, follower
@@ -83,7 +81,7 @@ def acks_all_waits_for_the_follower_and_a_deposed_leader_names_its_successor(sit
 def false_claims_of_followers_move_nothing(site):
     with played_follower(site, NEVER_LAGS) as (controller, cluster, follower):
         cluster.produce("orders", [b"value"], acks=1)
-        stranger_epoch = controller.add_broker(3, follower.port)
+        stranger_epoch = controller.add_broker(3)
         controller.await_applied(cluster[1])
         for reason, fields, error, line in (
                 ("impossible_offset", dict(offset=2), OFFSET_OUT_OF_RANGE, "broker 2 claims the records below offset 2"),
@@ -95,6 +93,20 @@ def false_claims_of_followers_move_nothing(site):
             check(cluster[1].metric(f'gyre_follower_fetches_refused_total{{reason="{reason}"}}'), f"no count of {reason}")
             cluster[1].await_log(line)
         check_equal(cluster.end_offset("orders"), 0, "the high watermark")
+
+
+def delete_first_record(leader, topic, timeout_ms):
+    topics = [dict(name=topic, partitions=[dict(partition_index=0, offset=1)])]
+    return leader.call("DeleteRecords", 2, topics=topics, timeout_ms=timeout_ms)["topics"][0]["partitions"][0]
+
+
+def delete_records_waits_for_the_log_start_of_the_follower(site):
+    with played_follower(site, NEVER_LAGS) as (_, cluster, follower):
+        cluster.produce("orders", [b"value"], acks=1)
+        wait_until(lambda: follower.fetch(1)["high_watermark"] == 1, "the commit")
+        check_equal(delete_first_record(cluster[1], "orders", 50)["error_code"], REQUEST_TIMED_OUT, "the first error")
+        check_equal(follower.fetch(1, log_start_offset=1)["log_start_offset"], 1, "the leader's log start")
+        check_equal(succeeded(delete_first_record(cluster[1], "orders", 50))["low_watermark"], 1, "the low watermark")
 
 
 def a_silent_follower_leaves_the_isr_although_the_controller_refuses_at_first(site):
@@ -175,17 +187,17 @@ def a_paused_java_follower_leaves_the_isr_and_returns(cluster):
     check(cluster[1].metric(REPLICA_MANAGER + "isrexpands_total"), "no expansion was counted")
 
 
-def delete_records_returns_when_both_kinds_of_followers_have_deleted(cluster):
+def both_kinds_of_followers_delete_records(cluster):
     cluster.create_topic("trimmed", [[1, 2, 3]])
     for value in (b"deleted", b"kept"):
         cluster.produce("trimmed", [value])
-    topics = [dict(name="trimmed", partitions=[dict(partition_index=0, offset=1)])]
-    answer = cluster[1].call("DeleteRecords", 2, topics=topics, timeout_ms=100_000)
-    check_equal(succeeded(answer["topics"][0]["partitions"][0])["low_watermark"], 1, "the low watermark")
+    check_equal(succeeded(delete_first_record(cluster.leader("trimmed"), "trimmed", 100_000))["low_watermark"], 1,
+                "the low watermark")
     for follower in (cluster[2], cluster[3]):
-        topics = [dict(name="trimmed", partitions=[dict(partition_index=0, timestamp=-2)])]
-        answer = follower.call("ListOffsets", 7, replica_id=-2, topics=topics)
-        check_equal(succeeded(answer["topics"][0]["partitions"][0])["offset"], 1, f"the log start of {follower}")
+        def has_deleted(follower=follower):
+            topics = [dict(name="trimmed", partitions=[dict(partition_index=0, timestamp=-2)])]
+            return follower.call("ListOffsets", 7, replica_id=-2, topics=topics)["topics"][0]["partitions"][0]["offset"] == 1
+        wait_until(has_deleted, f"{follower} to raise its log start")
         answer = follower.call("DescribeProducers", 0, topics=[dict(name="trimmed", partition_indexes=[0])])
         succeeded(answer["topics"][0]["partitions"][0])
 
@@ -237,11 +249,11 @@ def an_eligible_replica_takes_over_and_an_unclean_leader_is_followed(cluster):
 
 def register(suite):
     suite.add(acks_all_waits_for_the_follower_and_a_deposed_leader_names_its_successor, quick=True)
-    suite.add(false_claims_of_followers_move_nothing,
+    suite.add(false_claims_of_followers_move_nothing, delete_records_waits_for_the_log_start_of_the_follower,
               a_silent_follower_leaves_the_isr_although_the_controller_refuses_at_first,
               a_follower_needs_cluster_action_and_has_no_client_quota, a_consumer_reads_from_the_replica_in_its_rack)
     suite.share(lambda site: site.cluster("gyred java gyred"),
-                [delete_records_returns_when_both_kinds_of_followers_have_deleted,
+                [both_kinds_of_followers_delete_records,
                  a_throttled_reassignment_ends_when_the_throttle_is_lifted,
                  a_paused_java_follower_leaves_the_isr_and_returns,
                  an_eligible_replica_takes_over_and_an_unclean_leader_is_followed])
