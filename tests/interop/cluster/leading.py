@@ -14,6 +14,7 @@ OFFSET_OUT_OF_RANGE, REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS
 TOPIC_AUTHORIZATION_FAILED, UNKNOWN_LEADER_EPOCH, LEADER_NOT_AVAILABLE = 29, 75, 5
 NEVER_LAGS = {"replica.lag.time.max.ms": 3_600_000}
 REPLICA_MANAGER = "kafka_server_replicamanager_"
+THROTTLED_BYTES = "kafka_server_leaderreplication_bytes_total"
 BYTES_TO_CONSUMERS = 'kafka_server_brokertopicmetrics_bytesout_total{topic="orders"}'
 
 
@@ -55,7 +56,7 @@ def produced(answer):
 
 def acks_all_waits_for_the_follower_and_a_deposed_leader_names_its_successor(site):
     with played_follower(site, NEVER_LAGS) as (controller, cluster, follower), cluster[1].client() as producer:
-        check_equal(produced(begin_produce(producer, 50)())["error_code"], REQUEST_TIMED_OUT, "the error without a copy")
+        check_equal(produced(begin_produce(producer, 50)())["error_code"], REQUEST_TIMED_OUT, "the first error")
         check_equal(follower.fetch(0)["records"], cluster[1].stored_bytes("orders"), "the fetched bytes")
         check_equal(cluster.end_offset("orders"), 0, "the high watermark")
         answer = begin_produce(producer)
@@ -84,13 +85,13 @@ def false_claims_of_followers_move_nothing(site):
         stranger_epoch = controller.add_broker(3)
         controller.await_applied(cluster[1])
         for reason, fields, error, line in (
-                ("impossible_offset", dict(offset=2), OFFSET_OUT_OF_RANGE, "broker 2 claims the records below offset 2"),
+                ("impossible_offset", dict(offset=2), OFFSET_OUT_OF_RANGE, "broker 2 claims the records below"),
                 ("old_broker_epoch", dict(offset=1, broker_epoch=follower.epoch - 1), NOT_LEADER_OR_FOLLOWER,
                  "broker 2 fetches with broker epoch"),
                 ("no_replica", dict(offset=1, replica_id=3, broker_epoch=stranger_epoch), UNKNOWN_LEADER_EPOCH,
                  "broker 3 has no replica")):
             check_equal(follower.fetch(**fields)["error_code"], error, f"the error for {reason}")
-            check(cluster[1].metric(f'gyre_follower_fetches_refused_total{{reason="{reason}"}}'), f"no count of {reason}")
+            check(cluster[1].metric(f'gyre_follower_fetches_refused_total{{reason="{reason}"}}'), reason)
             cluster[1].await_log(line)
         check_equal(cluster.end_offset("orders"), 0, "the high watermark")
 
@@ -122,7 +123,7 @@ def a_silent_follower_leaves_the_isr_although_the_controller_refuses_at_first(si
             answer = begin_produce(producer)
             leader.await_log(r"ISR from \[1,2\] to \[1\] was refused with STALE_BROKER_EPOCH")
             controller.intercept("AlterPartition", None)
-            check_equal(produced(answer())["error_code"], NOT_ENOUGH_REPLICAS_AFTER_APPEND, "the waiting record's error")
+            check_equal(produced(answer())["error_code"], NOT_ENOUGH_REPLICAS_AFTER_APPEND, "the first error")
             check_equal(produced(begin_produce(producer)())["error_code"], NOT_ENOUGH_REPLICAS, "the next error")
         cluster.await_isr("orders", {1})
         check_equal(cluster.end_offset("orders"), 0, "the high watermark")
@@ -138,9 +139,9 @@ def a_follower_needs_cluster_action_and_has_no_client_quota(site):
     settings = NEVER_LAGS | {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
 
     def allow(resource_type, name, operation):
-        controller.append(record("AccessControlEntryRecord", id=bytes([resource_type]) * 16, resource_type=resource_type,
-                                 resource_name=name, pattern_type=3, principal="User:ANONYMOUS", host="*",
-                                 operation=operation, permission_type=3))
+        controller.append(record("AccessControlEntryRecord", id=bytes([resource_type]) * 16, permission_type=3,
+                                 resource_type=resource_type, resource_name=name, pattern_type=3,
+                                 principal="User:ANONYMOUS", host="*", operation=operation))
         controller.await_applied(cluster[1])
     with played_follower(site, settings) as (controller, cluster, follower):
         allow(2, "orders", 2)  # everything on the topic
@@ -196,7 +197,8 @@ def both_kinds_of_followers_delete_records(cluster):
     for follower in (cluster[2], cluster[3]):
         def has_deleted(follower=follower):
             topics = [dict(name="trimmed", partitions=[dict(partition_index=0, timestamp=-2)])]
-            return follower.call("ListOffsets", 7, replica_id=-2, topics=topics)["topics"][0]["partitions"][0]["offset"] == 1
+            [topic] = follower.call("ListOffsets", 7, replica_id=-2, topics=topics)["topics"]
+            return topic["partitions"][0]["offset"] == 1
         wait_until(has_deleted, f"{follower} to raise its log start")
         answer = follower.call("DescribeProducers", 0, topics=[dict(name="trimmed", partition_indexes=[0])])
         succeeded(answer["topics"][0]["partitions"][0])
@@ -210,10 +212,10 @@ def a_throttled_reassignment_ends_when_the_throttle_is_lifted(cluster):
     cluster.set_configs(BROKER, 1, {"leader.replication.throttled.rate": 100})
     leader.await_log("leader.replication.throttled.rate is now 100 bytes")
     cluster.reassign("moved", [3, 2])
-    wait_until(lambda: leader.metric("kafka_server_leaderreplication_bytes_total"), "the first throttled batch")
+    wait_until(lambda: leader.metric(THROTTLED_BYTES), "the first throttled batch")
     cluster.create_topic("unthrottled", [[1, 2, 3]])
     cluster.produce("unthrottled", [bytes(batch_bytes)])
-    check(leader.metric("kafka_server_leaderreplication_bytes_total") < 3 * batch_bytes, "the throttle held nothing back")
+    check(leader.metric(THROTTLED_BYTES) < 3 * batch_bytes, "the throttle held nothing back")
     check_equal(leader.metric(REPLICA_MANAGER + "reassigningpartitions"), 1, "the reassigning partitions")
     cluster.set_configs(BROKER, 1, {"leader.replication.throttled.rate": None})
     cluster.await_partition("moved", lambda state: state["replica_nodes"] == [3, 2], "its new replicas")
