@@ -83,6 +83,11 @@ class LogDirectory final : private LogCheckpoints {
   LogRef Find(const TopicPartition& topic_partition) const;
   std::vector<LogRef> All() const;
   size_t log_count() const;
+  // The logs for which this directory was chosen, and which are being made.
+  size_t coming_log_count() const {
+    return static_cast<size_t>(coming_log_count_.load(std::memory_order_relaxed));
+  }
+  void AddComingLogs(int count) { coming_log_count_.fetch_add(count, std::memory_order_relaxed); }
   WriteAheadLog& wal() const { return *wal_; }
 
   // Precondition: the directory has no such log.
@@ -154,6 +159,7 @@ class LogDirectory final : private LogCheckpoints {
   std::atomic<bool> hangs_{false};
   std::atomic<bool> has_refill_failed_{false};
   std::atomic<uint64_t> deletion_count_{0};
+  std::atomic<int> coming_log_count_{0};
 
   // Held over the checkpoint files' I/O; after a log's write lock, and before mutex_.
   Mutex checkpoint_mutex_;

@@ -217,7 +217,8 @@ std::function<Uuid()> LogManager::MakePlacer() const {
   candidates.reserve(directories_.size());
   for (const auto& directory : directories_) {
     candidates.push_back({!directory->failure().ok(), !directory->is_fit_for_new_logs(),
-                          directory->log_count(), directory->data().directory_id()});
+                          directory->log_count() + directory->coming_log_count(),
+                          directory->data().directory_id()});
   }
   return [candidates]() mutable {
     Candidate& best = *absl::c_min_element(candidates, [](const Candidate& a, const Candidate& b) {
@@ -289,14 +290,21 @@ absl::StatusOr<LogRef> LogManager::Create(const TopicPartition& topic_partition,
                                           const Uuid& directory_id) {
   GYRE_ASSIGN_OR_RETURN(LogRef existing, FindOnlyCopy(topic_partition, topic_id, directory_id));
   if (existing == nullptr) {
-    GYRE_ASSIGN_OR_RETURN(LogDirectory* const directory, DirectoryForNewLog(directory_id));
+    LogDirectory* directory = nullptr;
+    {
+      MutexLock lock(placement_mutex_);
+      GYRE_ASSIGN_OR_RETURN(directory, DirectoryForNewLog(directory_id));
+      directory->AddComingLogs(1);
+    }
     LOG_IF(WARNING,
            !NamesNoDirectory(directory_id) && directory->data().directory_id() != directory_id)
         << topic_partition.ToString() << ": begins anew, empty, because "
         << (absl::c_linear_search(options_.lost_directory_ids, directory_id)
                 ? "of --log_dirs_lost"
                 : "this broker no longer has the partition's data directory");
-    return directory->Create(topic_partition, topic_id, config);
+    absl::StatusOr<LogRef> created = directory->Create(topic_partition, topic_id, config);
+    directory->AddComingLogs(-1);
+    return created;
   }
   const bool is_ours = existing->topic_id() == topic_id || existing->topic_id().is_zero();
   for (const auto& directory : directories_) {

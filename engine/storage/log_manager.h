@@ -21,6 +21,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/uuid.h"
 #include "engine/concurrent/continuation.h"
+#include "engine/concurrent/mutex.h"
 #include "engine/fs/file_io.h"
 #include "engine/storage/directory/data_directory.h"
 #include "engine/storage/directory/directory_set.h"
@@ -170,6 +171,8 @@ class LogManager {
   Flusher always_durable_flusher_;
   int recovered_log_count_ = 0;
   std::vector<std::unique_ptr<LogDirectory>> directories_;
+  // Logs are made on several threads at once, and each choice must count the earlier choices.
+  Mutex placement_mutex_;
   std::atomic<bool> closed_{false};  // Relaxed: only lets the first Close through.
 };
 
