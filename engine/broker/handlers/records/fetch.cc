@@ -63,7 +63,7 @@ void HandleFetch(const BrokerServices& services, RequestContext context) {
   if (follower_id >= 0) {
     image = services.metadata.Current();
     const FollowerFetch& made =
-        follower.emplace(services, *image, follower_id, request.replica_state.replica_epoch);
+        follower.emplace(services, image, follower_id, request.replica_state.replica_epoch);
     context.session().is_peer.store(made.is_registered(), std::memory_order_relaxed);
     context.ExemptFromQuotas();
   }

@@ -1,7 +1,10 @@
 #include "engine/broker/handlers/records/follower_fetch.h"
 
 #include <atomic>
+#include <cstddef>
+#include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/base/log_every.h"
@@ -11,19 +14,31 @@
 
 namespace gyre {
 
-FollowerFetch::FollowerFetch(const BrokerServices& services, const MetadataImage& image,
-                             int32_t replica_id, int64_t broker_epoch)
+FollowerFetch::FollowerFetch(const BrokerServices& services,
+                             std::shared_ptr<const MetadataImage> image, int32_t replica_id,
+                             int64_t broker_epoch)
     : services_(services),
+      image_(std::move(image)),
       replica_id_(replica_id),
       broker_epoch_(broker_epoch < 0 ? -1 : broker_epoch),
       now_ms_(services.clock.NowMs()) {
-  const auto found = image.brokers().find(replica_id);
-  if (found == image.brokers().end()) return;
+  const auto found = image_->brokers().find(replica_id);
+  if (found == image_->brokers().end()) return;
   const BrokerImage& broker = found->second;
   is_superseded_ = broker_epoch_ >= 0 && broker_epoch_ < broker.epoch;
   is_registered_ = !is_superseded_;
-  may_join_ = !broker.fenced && !broker.in_controlled_shutdown &&
-              (broker_epoch_ < 0 || broker_epoch_ == broker.epoch);
+  is_eligible_ = !broker.fenced && !broker.in_controlled_shutdown &&
+                 (broker_epoch_ < 0 || broker_epoch_ == broker.epoch);
+}
+
+bool FollowerFetch::MayJoin(const Partition& partition) const {
+  if (!is_eligible_) return false;
+  // A partition follows the metadata ahead of the image. An image that still has the follower in
+  // the ISR may not show yet why the controller has taken the follower out.
+  const MetadataImage::TopicPtr topic = image_->FindTopic(partition.topic_id());
+  const auto index = static_cast<size_t>(partition.topic_partition().partition);
+  return topic != nullptr && index < topic->partitions.size() &&
+         !absl::c_linear_search(topic->partitions[index].isr, replica_id_);
 }
 
 bool FollowerFetch::CheckBrokerEpoch(const Partition& partition) const {
@@ -33,8 +48,9 @@ bool FollowerFetch::CheckBrokerEpoch(const Partition& partition) const {
 
 FollowerStanding FollowerFetch::Report(Partition& partition, int32_t leader_epoch,
                                        Offset fetch_offset, Offset log_start) const {
-  const FollowerStanding standing = partition.OnFollowerFetch(
-      replica_id_, leader_epoch, fetch_offset, now_ms_, {broker_epoch_, log_start, may_join_});
+  const FollowerStanding standing =
+      partition.OnFollowerFetch(replica_id_, leader_epoch, fetch_offset, now_ms_,
+                                {broker_epoch_, log_start, MayJoin(partition)});
   if (standing == FollowerStanding::kOldBrokerEpoch) NoteOldBrokerEpoch(partition);
   if (standing == FollowerStanding::kBeyondLogEnd) {
     NoteImpossibleOffset(partition, fetch_offset, /*last_fetched_epoch=*/-1);

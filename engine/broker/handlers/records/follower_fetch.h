@@ -2,11 +2,12 @@
 // partitions, the throttle, and the counts of its faults.
 //
 // Threads: those of the FetchOperation.
-// Borrows: the services.
+// Owns: a reference to the image of the request's start.  Borrows: the services.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FOLLOWER_FETCH_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_FOLLOWER_FETCH_H_
 
 #include <cstdint>
+#include <memory>
 
 #include "absl/strings/string_view.h"
 #include "engine/broker/api/broker_services.h"
@@ -21,8 +22,8 @@ namespace gyre {
 class FollowerFetch {
  public:
   // `broker_epoch` is -1 when the request names none.
-  FollowerFetch(const BrokerServices& services, const MetadataImage& image, int32_t replica_id,
-                int64_t broker_epoch);
+  FollowerFetch(const BrokerServices& services, std::shared_ptr<const MetadataImage> image,
+                int32_t replica_id, int64_t broker_epoch);
 
   // Whether the image has the broker, and no later registration of it.
   bool is_registered() const { return is_registered_; }
@@ -43,17 +44,19 @@ class FollowerFetch {
   void CountSent(const Partition& partition, int64_t size_bytes) const;
 
  private:
+  bool MayJoin(const Partition& partition) const;
   void NoteFault(FollowerCounts::Fault& fault, const Partition& partition,
                  absl::string_view what) const;
   void NoteOldBrokerEpoch(const Partition& partition) const;
 
   const BrokerServices& services_;
+  const std::shared_ptr<const MetadataImage> image_;
   const int32_t replica_id_;
   const int64_t broker_epoch_;
   const int64_t now_ms_;
   bool is_registered_ = false;
   bool is_superseded_ = false;
-  bool may_join_ = false;
+  bool is_eligible_ = false;
 };
 
 }  // namespace gyre

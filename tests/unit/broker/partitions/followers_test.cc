@@ -15,6 +15,7 @@
 #include "proto/delete_records.h"
 #include "proto/fetch.h"
 #include "proto/list_offsets.h"
+#include "proto/partition_change_record.h"
 #include "tests/unit/broker/nodes/fake_nodes.h"
 #include "tests/unit/broker/partitions/roles_test_util.h"
 
@@ -339,6 +340,21 @@ TEST_F(FollowersTest, AnIdleFollowerReturnsToTheIsrWhenItsRegistrationAllowsIt) 
   controller().Answer(Stored());
   EXPECT_TRUE(FollowerLagsOf(*partition(), 0).at(0).is_in_sync);
   EXPECT_EQ(Metric("kafka_server_replicamanager_isrexpands_total"), 1);
+}
+
+TEST_F(FollowersTest, ARemovedFollowerStaysOutUntilTheImageShowsItsRemoval) {
+  const auto publish_isr = [this](const Ids& isr) {
+    proto::PartitionChangeRecord change{.partition_id = 0, .topic_id = topic_.id};
+    change.isr = isr;
+    Publish(change);
+  };
+  publish_isr({1, 2});
+  Reassign(1, {1, 2}, {1});
+  Ask(AsFollower(0));
+  EXPECT_EQ(WantedIsr(), "");
+  publish_isr({1});
+  Ask(AsFollower(0));
+  EXPECT_EQ(WantedIsr(), "1:10 2:20 ");
 }
 
 TEST_F(FollowersTest, TheHighWatermarkWaitsForAJoiningFollowerUntilThatIsFenced) {
