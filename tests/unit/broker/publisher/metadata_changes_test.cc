@@ -13,6 +13,7 @@
 #include "proto/abort_transaction_record.h"
 #include "proto/begin_transaction_record.h"
 #include "proto/end_transaction_record.h"
+#include "proto/no_op_record.h"
 #include "tests/unit/broker/publisher/records.h"
 
 namespace gyre::records {
@@ -33,11 +34,21 @@ std::string TextOf(const MetadataChanges& changes) {
 
 class MetadataChangesTest : public ::testing::Test {
  protected:
+  MetadataChangesTest() {
+    replayer_.Listen([this](const MetadataDelta& delta, const auto& image) {
+      EXPECT_EQ(delta.base(), image_);
+      image->CheckInvariants();
+      yielded_.push_back(TextOf(MetadataChanges::Of(delta)));
+      image_ = image;
+    });
+  }
+
   // Returns the changes of each delta that the batch yields.
   Texts Commit(const Texts& values) {
     yielded_.clear();
     EXPECT_EQ(replayer_.Apply(BatchAt(next_offset_, values)), absl::OkStatus());
     next_offset_ += std::ssize(values);
+    image_ = replayer_.Finish();
     return yielded_;
   }
   void MakeTopic() {
@@ -50,20 +61,21 @@ class MetadataChangesTest : public ::testing::Test {
   int64_t next_offset_ = 0;
   Texts yielded_;
   MetadataReplayer::ImagePtr image_ = std::make_shared<const MetadataImage>();
-  MetadataReplayer replayer_{image_, [this](const MetadataDelta& delta, const auto& image) {
-                               EXPECT_EQ(delta.base(), image_);
-                               image->CheckInvariants();
-                               yielded_.push_back(TextOf(MetadataChanges::Of(delta)));
-                               image_ = image;
-                             }};
+  MetadataReplayer replayer_{image_};
 };
 
-TEST_F(MetadataChangesTest, EachBatchYieldsADelta) {
-  ASSERT_TRUE(
-      replayer_.Apply(BatchAt(0, {Topic("t"), Replicas(0, {2})}) + BatchAt(2, {Removal()})).ok());
-  EXPECT_EQ(yielded_, (Texts{"t[0]", "-t"}));
-  EXPECT_EQ(image_->offset(), 2);
-  EXPECT_EQ(replayer_.Finish(), image_);
+TEST_F(MetadataChangesTest, BatchesUpToFinishYieldOneDelta) {
+  ASSERT_TRUE(replayer_.Apply(BatchAt(0, {Topic("t")}) + BatchAt(1, {Replicas(0, {2})})).ok());
+  const MetadataReplayer::ImagePtr finished = replayer_.Finish();
+  EXPECT_EQ(yielded_, Texts{"t[0]"});
+  EXPECT_EQ(finished, image_);
+  EXPECT_EQ(image_->offset(), 1);
+}
+
+TEST_F(MetadataChangesTest, NoOpMovesTheOffsetWithoutADelta) {
+  MakeTopic();
+  EXPECT_EQ(Commit({EncodeMetadataRecord(proto::NoOpRecord(), 0)}), Texts{});
+  EXPECT_EQ(image_->offset(), 4);
 }
 
 TEST_F(MetadataChangesTest, DeltaNamesOnlyThePartitionsThatChanged) {
@@ -97,7 +109,7 @@ TEST_F(MetadataChangesTest, TransactionYieldsOneDeltaAtItsEnd) {
 
 TEST_F(MetadataChangesTest, AbortKeepsOnlyTheRecordsBeforeTheTransaction) {
   EXPECT_EQ(Commit({Topic("a", kOtherId), begin_, Topic("t")}), Texts{"a[]"});
-  EXPECT_EQ(Commit({abort_}), Texts{""});
+  EXPECT_EQ(Commit({abort_}), Texts{});
   EXPECT_EQ(image_->topic_count(), 1u);
   EXPECT_EQ(image_->offset(), 3);
 }
