@@ -266,7 +266,9 @@ void Membership::Report(const ObserverStatus& observer, int64_t now_ms) {
   if (status.last_error != logged_error_ || now_ms >= log_wait_at_ms_) {
     uint64_t suppressed = 0;
     if (!status.last_error.empty() && error_log_.TryTake(options_.clock->NowNs(), &suppressed)) {
-      LOG(WARNING) << "this broker is " << MembershipPhaseName(status.phase) << ": "
+      LOG(WARNING) << (status.phase == MembershipPhase::kRegistering
+                           ? "the broker is not registered: "
+                           : "a heartbeat has failed: ")
                    << status.last_error << HeldBackSuffix(suppressed);
     }
     logged_error_ = status.last_error;
