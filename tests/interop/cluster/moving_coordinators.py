@@ -89,12 +89,14 @@ def copy_in_transactions(cluster, coordinator, client="confluent-kafka"):
         clients.place(GROUPS, leader)
         for topic in (source, target):
             cluster.create_topic(topic, [[leader, coordinator]])
-        cluster.produce(source, [b"a", b"b", b"c", b"d"])
-        remote = Remote(clients, client)
-        for outcome, values in (("abort", ""), ("commit", "ab"), ("abort", "ab"), ("commit", "abcd")):
-            remote.do("copy", "classic", name, source, target, 2, outcome)
-            check_equal(clients.committed_values(target), list(values), f"the records after the {outcome}")
-            check_equal(clients.stable_offset(leader, name, source), len(values) or -1, "the group's offset")
+        remote, copied = Remote(clients, client), []
+        for fresh in (["a", "b"], ["c", "d"]):
+            cluster.produce(source, [value.encode() for value in fresh])
+            for outcome in ("abort", "commit"):
+                remote.do("copy", "classic", name, source, target, len(fresh), outcome)
+                copied += fresh if outcome == "commit" else []
+                check_equal(clients.committed_values(target), copied, f"the records after the {outcome}")
+                check_equal(clients.stable_offset(leader, name, source), len(copied) or -1, "the group's offset")
         cluster.await_equal_replicas(target)
 
 

@@ -33,7 +33,7 @@ int32_t LeaderInImage(const MetadataImage& image, const TopicPartition& partitio
 ErrorCode VerdictOfPeer(ErrorCode error) {
   // The coordinator's metadata lacks another partition of the same request.
   if (error == ErrorCode::kOperationNotAttempted) return ErrorCode::kCoordinatorNotAvailable;
-  // As in Kafka, since the producer is not the one that lacks the right.
+  // As in Kafka, since this broker lacks the right and not the producer.
   if (error == ErrorCode::kClusterAuthorizationFailed) return ErrorCode::kInvalidTxnState;
   return error;
 }
