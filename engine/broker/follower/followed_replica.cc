@@ -13,6 +13,8 @@ namespace gyre {
 namespace {
 
 constexpr int64_t kFaultReportIntervalMs = 60'000;
+// No log gets this far, and sums of such offsets would overflow.
+constexpr int64_t kLargestFollowedOffset = INT64_MAX / 2;
 
 }  // namespace
 
@@ -57,7 +59,9 @@ bool FollowedReplica::MustBeDurable(int64_t fetch_offset) const {
 FollowedReplica::Next FollowedReplica::Prepare(int64_t now_ms) {
   if (TryEndWait()) disk_wait_.Cancel();
   if (!partition_ || partition_->CheckUsable() != ErrorCode::kNone) {
-    SetPartition(context_.find_replica(duty_->key().topic_id, duty_->key().partition));
+    // A deletion removes the replica a moment before it ends this duty, which is no lasting fault.
+    PartitionRef found = context_.find_replica(duty_->key().topic_id, duty_->key().partition);
+    if (found) SetPartition(std::move(found));
   }
   if (!partition_) {
     return Fail(Fault::kLasting, "this broker could not make the replica; its log says why",
@@ -108,10 +112,14 @@ FollowedReplica::Next FollowedReplica::OnFetched(const proto::FetchResponse::Par
   if (answer.diverging_epoch.epoch != kNoLeaderEpoch) {
     return OnDivergence(answer.diverging_epoch, now_ms);
   }
-  leader_high_watermark_ = std::max(leader_high_watermark_, answer.high_watermark);
+  // Only the latest value counts: one that was too high would end all waits for the disk.
+  leader_high_watermark_ = answer.high_watermark;
   leader_log_start_ = answer.log_start_offset;
   const absl::string_view records = answer.records.bytes();
   const FetchedBatches batches = TakeBatches(records, duty_->leader_epoch());
+  if (batches.end_offset > kLargestFollowedOffset) {
+    return Fail(Fault::kBadAnswer, absl::StrCat("a batch ends at ", batches.end_offset), now_ms);
+  }
   if (!batches.bytes.empty()) return Append(batches, now_ms);
   if (!records.empty() && batches.rest == BatchShape::kOk) {
     return Fail(Fault::kPassing, "the leader sent a batch of a later leader epoch", now_ms);
@@ -227,7 +235,7 @@ FollowedReplica::Next FollowedReplica::Truncate(int64_t now_ms) {
 FollowedReplica::Next FollowedReplica::OnListedOffset(Next asked, ErrorCode error, int64_t offset,
                                                       int64_t now_ms) {
   if (error != ErrorCode::kNone) return OnError(error, now_ms);
-  if (offset < 0 || offset > INT64_MAX / 2) {
+  if (offset < 0 || offset > kLargestFollowedOffset) {
     return Fail(Fault::kBadAnswer, absl::StrCat("ListOffsets gave the offset ", offset), now_ms);
   }
   if (asked == Next::kAskEnd) {

@@ -19,6 +19,8 @@ constexpr int64_t kLongPollPatienceMs = 5;
 // A leader that keeps answering early without news must not keep this thread busy.
 constexpr int32_t kMaxNeedlessAnswers = 20;
 constexpr int64_t kPauseAfterNeedlessAnswerMs = 20;
+// A NodeClient takes answers of 320 MiB, and a first batch may exceed the request's limit.
+constexpr int32_t kLargestFetchLimitBytes = 200 << 20;
 // From version 4 on ListOffsets checks the leader epoch.
 constexpr int16_t kOldestFollowerListOffsets = 4;
 constexpr int16_t kNewestFollowerListOffsets = 7;
@@ -171,8 +173,8 @@ std::string LeaderFetcher::EncodeFetch(int16_t version) {
     request.replica_state.replica_epoch = context_.contacts.broker_epoch();
   }
   request.min_bytes = config.fetch_min_bytes;
-  request.max_bytes =
-      static_cast<int32_t>(std::min<int64_t>(config.fetch_response_max_bytes, share_bytes));
+  request.max_bytes = static_cast<int32_t>(
+      std::min<int64_t>({config.fetch_response_max_bytes, share_bytes, kLargestFetchLimitBytes}));
   session_.Fill(request, config.fetch_max_bytes);
   request.max_wait_ms = MaxWaitMs();
   is_long_poll_ = request.max_wait_ms > kLongPollPatienceMs;

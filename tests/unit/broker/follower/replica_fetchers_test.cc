@@ -133,6 +133,38 @@ TEST_F(ReplicaFetchersTest, ReplicaFetchesAheadOfItsDiskOnlyBelowTheHighWatermar
             static_cast<double>(model_[0].BytesFrom(0).size()));
 }
 
+TEST_F(ReplicaFetchersTest, NewLeaderHearsOnlyOfDurableRecords) {
+  config_.cluster.replication.fetch_max_bytes = 1;
+  Follow(1);
+  for (int i = 0; i < 3; ++i) model_[0].Add();
+  model_[0].high_watermark = 3;
+  ASSERT_TRUE(Serve());
+  ASSERT_EQ(OffsetsIn(Waiting()), (Offsets{{0, 1}}));
+  ASSERT_EQ(Log(0).durable_offset(), 0);
+  Elect(0, 2, 1);
+  Publish();
+  thread_->AdvanceMs(20);
+  EXPECT_EQ(LinkTo(2), nullptr);
+  RunFor(20);
+  EXPECT_EQ(leaders_.at(2).Find(0).value_or(proto::FetchRequest::Partition()).fetch_offset, 1);
+}
+
+TEST_F(ReplicaFetchersTest, OneHighWatermarkThatIsTooHighDoesNotEndTheWaitsForTheDisk) {
+  Follow(1);
+  FalsifyPartition(0, [](PartitionAnswer& answer) { answer.high_watermark = 1000; });
+  RunFor(10);
+  falsify_ = nullptr;
+  model_[0].Add();
+  ASSERT_TRUE(Serve());
+  EXPECT_FALSE(LinkTo(1)->has_request());
+}
+
+TEST_F(ReplicaFetchersTest, RequestAsksForNoMoreThanALinkTakes) {
+  config_.cluster.replication.fetch_response_max_bytes = INT32_MAX;
+  Follow(1);
+  EXPECT_EQ(Waiting().max_bytes, 200 << 20);
+}
+
 TEST_F(ReplicaFetchersTest, SlowDiskOfOnePartitionDoesNotHoldUpTheOthers) {
   FollowIdle(2);
   model_[0].Add();
@@ -278,6 +310,7 @@ TEST_F(ReplicaFetchersTest, NonsenseIsRefusedAndLeavesTheLogAsItIs) {
       with(batch::kCrcAt, 1),
       with(batch::kBaseOffsetAt, int64_t{1}),
       with(batch::kBaseOffsetAt, int64_t{-9}),
+      with(batch::kBaseOffsetAt, int64_t{INT64_MAX - 1}),
       with(batch::kLengthAt, 3),
       with(batch::kLengthAt, INT32_MAX),
       with(batch::kMagicAt, int8_t{9}),
@@ -362,6 +395,18 @@ TEST_F(ReplicaFetchersTest, ReplicaWithoutRoomOrLogResumesOnceItHasThem) {
   Publish();
   RunFor(1100);
   ExpectEqualLogs();
+}
+
+TEST_F(ReplicaFetchersTest, ReplicaThatIsDeletedBeforeItsDutyEndsHasNotFailed) {
+  FollowIdle(1);
+  const PartitionRef deleted = std::exchange(partitions_[0], PartitionRef());
+  deleted->MarkDeleted();
+  FalsifyPartition(
+      0, [](PartitionAnswer& answer) { answer = {.error_code = ErrorCode::kUnknownTopicId}; });
+  model_[0].Add();
+  RunFor(20);
+  EXPECT_TRUE(ProblemNames(0, "role is changing")) << StatusOf(0).problem;
+  EXPECT_EQ(Metric(kFailedCount, kAllFetchers), 0);
 }
 
 // --- Properties.
