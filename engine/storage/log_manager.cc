@@ -249,7 +249,8 @@ absl::StatusOr<LogDirectory*> LogManager::DirectoryForNewLog(Uuid directory_id) 
     return nullptr;
   };
   if (LogDirectory* assigned = find(directory_id)) return assigned;
-  if (directory_id == kUnassignedDirectoryId ||
+  // Only a member's other replicas make up for records that an offline directory may hold.
+  if ((directory_id == kUnassignedDirectoryId && options_.is_cluster_member) ||
       (!NamesNoDirectory(directory_id) &&
        absl::c_linear_search(options_.lost_directory_ids, directory_id))) {
     return find(MakePlacer()());

@@ -137,6 +137,12 @@ absl::Status PartitionLog::CutFiles(int64_t base_offset, int64_t size_bytes, int
   const std::string path = this->path();
   // A whole batch goes even when the log starts inside that batch.
   SetOffsets(std::min(log_start_offset(), end_offset), end_offset);
+  // Readers must stop at a transaction well before its abort leaves the index. The producers tell
+  // of the transaction only at the end of their replay.
+  for (const AbortedTransaction& each : aborted_transactions().EndingIn(end_offset, INT64_MAX)) {
+    if (each.first_offset >= end_offset) continue;
+    open_transactions_.Begin({each.first_offset, each.producer_id});
+  }
   // The newest segment goes first, so that a crash leaves no hole.
   const std::vector<int64_t> dropped = segments_.RemoveFrom(base_offset + 1);
   for (const int64_t dropped_base : dropped) {

@@ -154,6 +154,18 @@ TEST_F(FollowingTest, TruncationReopensATransactionAndClearingForgetsIt) {
   }
 }
 
+TEST_F(FollowingTest, ReadersStopAtATransactionWhileItsAbortIsTruncated) {
+  StartWith(1);
+  Copy(TransactionalAt(0, 1) + AbortAt(1, 1));
+  ASSERT_EQ(Log(0).SyncNow(), absl::OkStatus());
+  Restart();
+  ASSERT_EQ(Log(0).LastStableOffsetBelow(1), 1);
+  // The fault ends the truncation half way.
+  disk_.InjectFault({Fault::Operation::kWrite, 1, EIO, true, ".log.tmp"});
+  ASSERT_FALSE(Log(0).TruncateTo(1).ok());
+  EXPECT_EQ(Log(0).LastStableOffsetBelow(1), 0);
+}
+
 TEST_F(FollowingTest, TruncationWhoseCheckpointFailsLeavesTheLogOnlineAndWhole) {
   StartWith(1);
   Copy(AsStored(0, 0, MakeBatch("a")) + AsStored(1, 0, MakeBatch("b")));
@@ -216,6 +228,16 @@ TEST_F(FollowingTest, OnlyAMemberBeginsAPartitionOfAnUnknownDirectoryAnew) {
     Start();
     EXPECT_EQ(manager_->Create({"t", 0}, kTopicId, {}, Uuid{8, 8}).ok(), is_member);
     EXPECT_TRUE(manager_->Create({"t", is_member ? 1 : 2}, kTopicId, {}, Uuid{0, 1}).ok());
+    Kill();
+  }
+}
+
+TEST_F(FollowingTest, OnlyAMemberBeginsAnUnassignedPartitionBesideAnOfflineDirectory) {
+  options_.offline_directories = {{"/other", absl::UnavailableError("unmounted")}};
+  for (const bool is_member : {false, true}) {
+    options_.is_cluster_member = is_member;
+    Start();
+    EXPECT_EQ(manager_->Create({"t", 0}, kTopicId, {}, Uuid{0, 1}).ok(), is_member);
     Kill();
   }
 }
