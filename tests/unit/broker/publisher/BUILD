@@ -4,6 +4,7 @@ gyre_cc_library(
     name = "records",
     testonly = True,
     hdrs = ["records.h"],
+    visibility = ["//tests:__subpackages__"],
     deps = [
         "//engine/base:uuid",
         "//engine/broker/config:config_resource",
