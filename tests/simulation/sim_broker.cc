@@ -62,7 +62,10 @@ BrokerAssemblyOptions SimBroker::DrawOptions(const ProcessorOptions& processor) 
 
 void SimBroker::BeginStart() {
   CHECK(!has_process());
-  const SimServerOptions tight = SimServerOptions::Tight(random_.Next());
+  SimServerOptions tight = SimServerOptions::Tight(random_.Next());
+  BrokerAssemblyOptions options = DrawOptions(tight.processor);
+  // A member has many idle connections, whose receives would be given back all the time.
+  if (options.broker.config.cluster.is_member()) tight.ring.unstarted_one_in = 0;
   ActorOptions actors = {.host = address_.host, .check_invariants = [this] {
                            process_->assembly->CheckInvariants();
                            ++check_count_;
@@ -70,8 +73,8 @@ void SimBroker::BeginStart() {
   process_ = std::make_unique<Process>();
   process_->platform = std::make_unique<SimPlatform>(random_.Next(), actors, tight.ring, clock_,
                                                      network_, scheduler_);
-  process_->assembly = std::make_unique<BrokerAssembly>(DrawOptions(tight.processor),
-                                                        *process_->platform, process_->metrics);
+  process_->assembly =
+      std::make_unique<BrokerAssembly>(std::move(options), *process_->platform, process_->metrics);
   process_->assembly->SetGoal(BrokerState::kServing);
   actors.next_deadline_ns = [this] { return process_->assembly->NextDeadlineNs(); };
   scheduler_.Add("main", [this] { return StepMainThread(); }, std::move(actors));
@@ -79,8 +82,8 @@ void SimBroker::BeginStart() {
 
 bool SimBroker::StepMainThread() {
   BrokerAssembly& assembly = *process_->assembly;
-  if (assembly.lifecycle().done()) return false;
-  if (!WaitsForDisk(assembly.lifecycle().next())) return assembly.Step();
+  const BrokerLifecycle& lifecycle = assembly.lifecycle();
+  if (lifecycle.done() || !WaitsForDisk(lifecycle.next())) return assembly.Step();
   process_->platform->RunWaitingForDisk([&assembly] { assembly.Step(); });
   return true;
 }

@@ -46,6 +46,12 @@ class SimClient {
     waiting_ = false;
   }
 
+  // The request of the last Ask goes to `server`, on a new connection if that is another server.
+  void Redirect(Address server) {
+    if (server != std::exchange(server_, server) && fd_ >= 0)
+      network_.Close(std::exchange(fd_, -1));
+  }
+
   bool waiting() const { return waiting_; }
   template <typename Message>
   void Ask(const Message& request, int16_t version) {
@@ -104,7 +110,7 @@ class SimClient {
   }
 
   SimNetwork& network_;
-  const Address server_;
+  Address server_;
   const Host host_;
   int fd_ = -1;
   int32_t correlation_id_ = 0;

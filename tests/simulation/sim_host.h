@@ -28,6 +28,8 @@ inline std::string HostText(Host host) {
 struct Address {
   Host host = kLoopback;
   uint16_t port = 0;
+
+  bool operator==(const Address&) const = default;
 };
 
 }  // namespace gyre::sim

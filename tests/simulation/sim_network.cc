@@ -49,6 +49,8 @@ bool SimNetwork::MayDeliver(const Socket& socket) const {
 void SimNetwork::Deliver(Socket& socket) {
   if (socket.reset) return Reset(socket);
   Socket& peer = *socket.peer;
+  Wake(peer.host);
+  if (socket.outgoing.size() == options_.socket_buffer_bytes) Wake(socket.host);
   if (socket.outgoing.empty()) {
     socket.end_delivered = true;
     peer.end_received = true;
@@ -81,6 +83,7 @@ void SimNetwork::Reset(Socket& socket) {
   for (Socket* end : {&socket, &peer}) {
     if (end == &peer && IsCut(socket.host, peer.host)) return;
     end->reset = true;
+    Wake(end->host);
     end->outgoing.clear();  // what has arrived can still be read
   }
 }
@@ -159,6 +162,7 @@ IoResult SimNetwork::ConnectSocket(int fd, Address to) {
   client->peer = server;
   server->peer = client;
   listener->backlog.push_back(server);
+  Wake(to.host);
   connections_.push_back(client);
   connections_.push_back(server);
   return IoResult::Bytes(0);
@@ -188,6 +192,7 @@ IoResult SimNetwork::Receive(int fd, char* to, size_t size_bytes) {
   if (found == sockets_.end()) return IoResult::Error(EBADF);
   Socket& socket = *found->second;
   if (!socket.incoming.empty()) {
+    if (socket.incoming.size() == options_.socket_buffer_bytes) Wake(kLoopback);
     const size_t count = MaybeShorten(std::min(size_bytes, socket.incoming.size()));
     std::memcpy(to, socket.incoming.data(), count);
     socket.incoming.erase(0, count);
@@ -208,6 +213,7 @@ IoResult SimNetwork::Send(int fd, absl::string_view bytes) {
   if (room == 0) return IoResult::Error(EAGAIN);
   const size_t count = MaybeShorten(std::min(room, bytes.size()));
   socket.outgoing.append(bytes.data(), count);
+  Wake(kLoopback);
   return IoResult::Bytes(static_cast<int32_t>(count));
 }
 
@@ -238,6 +244,7 @@ void SimNetwork::Shutdown(int fd, bool write_side_only) {
   const auto found = sockets_.find(fd);
   if (found == sockets_.end()) return;
   found->second->end_queued = true;
+  Wake(kLoopback);
   if (!write_side_only) found->second->read_shut = true;
 }
 
@@ -249,6 +256,7 @@ void SimNetwork::Close(int fd) {
   const SocketPtr socket = found->second;
   sockets_.erase(found);
   socket->closed = true;
+  Wake(kLoopback);
   if (socket->listening) {
     for (const SocketPtr& waiting : socket->backlog) {
       Reset(*waiting);

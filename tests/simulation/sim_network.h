@@ -58,6 +58,12 @@ class SimNetwork {
   void DropHost(Host host);
   void Cut(Host from, Host to) { cuts_.insert({from, to}); }
   void Heal(Host from, Host to) { cuts_.erase({from, to}); }
+  // For a scheduler whose actors sleep. `wake` gets the host of a socket or a ring that has news,
+  // and kLoopback when the wire may have something to deliver.
+  void SetWaker(std::function<void(Host)> wake) { wake_ = std::move(wake); }
+  void Wake(Host host) const {
+    if (wake_) wake_(host);
+  }
 
   // --- calls on sockets, non-blocking, for either end ---------------------------------
   // Several may listen on a port; a connection goes to any of them.
@@ -139,6 +145,7 @@ class SimNetwork {
   std::map<int, Pipe> pipes_;
   std::vector<SocketPtr> connections_;  // both ends of each
   std::set<std::pair<Host, Host>> cuts_;
+  std::function<void(Host)> wake_;
   int next_pipe_fd_ = 2 * kFirstFd;
   uint16_t next_client_port_ = 40'000;
   int accept_error_ = 0;

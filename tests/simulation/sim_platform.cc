@@ -83,6 +83,10 @@ absl::StatusOr<std::unique_ptr<uring::FileRing>> SimPlatform::MakeLogIo() {
   return log_io;
 }
 
+absl::StatusOr<std::unique_ptr<uring::Ring>> SimPlatform::MakeRing() {
+  return std::make_unique<SimRing>(random_.Next(), rings_, network_, actors_.host);
+}
+
 absl::StatusOr<std::unique_ptr<BrokerNetwork>> SimPlatform::OpenNetwork(
     const SocketServerOptions& options, RequestHandler& handler) {
   const Endpoint& endpoint = options.listeners.front().endpoint;

@@ -28,6 +28,7 @@ class SimPlatform final : public BrokerPlatform, private ThreadFactory, private 
   const Clock& clock() const override { return clock_; }
   ThreadFactory& threads() override { return *this; }
   absl::StatusOr<std::unique_ptr<uring::FileRing>> MakeLogIo() override;
+  absl::StatusOr<std::unique_ptr<uring::Ring>> MakeRing() override;
   FileIo& FileIoOf(uring::FileRing&) override { return *this; }
   // Serves the first listener only.
   absl::StatusOr<std::unique_ptr<BrokerNetwork>> OpenNetwork(const SocketServerOptions& options,

@@ -471,6 +471,7 @@ size_t SimRing::SubmitAndReap(absl::Span<Completion> out, int64_t wait_ns) {
   for (const Operations::iterator target : cancelled_) operations_.erase(target);
   cancelled_.clear();
 
+  if (!ready_.empty()) network_.Wake(host_);
   size_t count = std::min(out.size(), ready_.size());
   if (count > 1 && random_.OneIn(4)) count = random_.Below(count);
   std::copy_n(ready_.begin(), count, out.begin());

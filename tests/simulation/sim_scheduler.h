@@ -14,6 +14,7 @@
 #include <functional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "engine/base/manual_clock.h"
 #include "engine/base/random.h"
@@ -53,10 +54,18 @@ class SimScheduler {
   // The actors of a paused host get no step, as after SIGSTOP. Its sockets still take bytes.
   void Pause(Host host) { paused_.insert(host); }
   void Resume(Host host) { paused_.erase(host); }
+  // Pauses or resumes only the host's present actors of this name.
+  void SetPaused(Host host, const std::string& name, bool is_paused);
 
   // Checks the invariants only after steps that did something. Most steps of a run that waits for
   // timeouts are idle, and a check costs far more than such a step.
   void CheckOnlyAfterWork() { checks_idle_steps_ = false; }
+  // From now on an idle actor gets no step until its deadline, until an actor of its host has
+  // worked, or until Wake. With dozens of actors, that saves most steps of a run.
+  void LetIdleActorsSleep() { lets_actors_sleep_ = true; }
+  void Wake(Host host);
+  // RunUntil begins with this call.
+  void WakeAll();
 
   // Until `done` or `max_steps`; the answer is done's.
   bool RunUntil(const std::function<bool()>& done, uint64_t max_steps);
@@ -68,6 +77,10 @@ class SimScheduler {
     std::function<bool()> step;  // empty: the actor has ended
     ActorOptions options;
     const ThreadBody* body = nullptr;
+    bool is_paused = false;
+    int patience = 1;    // the idle steps after which the actor sleeps
+    int turns_left = 0;  // 0: the actor sleeps, and is not in awake_
+    int64_t alarm_ns = 0;
   };
 
   // Takes the place of an actor that has ended, so that such places do not use up the turns.
@@ -76,6 +89,10 @@ class SimScheduler {
   bool Step(const Actor& actor);
   // The time to the next deadline, and at least 1. Also 1 if no actor has a deadline.
   int64_t IdleMs() const;
+  void StepAnyActor(uint64_t& idle_steps);
+  void StepAwakeActor();
+  void Wake(Actor& actor);
+  void RingAlarms();
 
   Random random_;
   ManualClock& clock_;
@@ -84,6 +101,9 @@ class SimScheduler {
   std::set<Host> paused_;
   uint64_t steps_ = 0;
   bool checks_idle_steps_ = true;
+  bool lets_actors_sleep_ = false;
+  std::vector<Actor*> awake_;
+  int64_t next_alarm_ns_ = 0;  // no sleeping actor has an earlier alarm
 };
 
 }  // namespace gyre::sim

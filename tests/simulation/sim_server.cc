@@ -80,7 +80,10 @@ SimServer::SimServer(uint64_t seed, const SimServerOptions& options, const Clock
   listener_.login = options.login;
 }
 
-SimServer::~SimServer() { Halt(); }
+SimServer::~SimServer() {
+  if (acceptor_ == nullptr) network_.Close(listen_fd_);  // never started
+  Halt();
+}
 
 void SimServer::Halt() {
   if (!std::exchange(running_, false)) return;

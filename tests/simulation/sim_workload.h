@@ -46,6 +46,8 @@ class SimWorker {
   SimClient& client() { return client_; }
 
  private:
+  friend class RoutedClient;  // steps a worker in a cluster
+
   SimClient client_;
 };
 

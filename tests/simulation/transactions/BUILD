@@ -1,6 +1,6 @@
 load("//tools/bazel:defs.bzl", "gyre_cc_library")
 
-package(default_visibility = ["//tests/simulation:__pkg__"])
+package(default_visibility = ["//tests/simulation:__subpackages__"])
 
 gyre_cc_library(
     name = "history",

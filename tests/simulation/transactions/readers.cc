@@ -47,7 +47,8 @@ void RecordsReader::OnAnswer() {
                            absl::StrCat("partition ", partition_, " ends below ", next_offset_));
   }
   if (partition.error_code != ErrorCode::kNone) return RestMs(1);
-  if (partition.last_stable_offset < std::exchange(stable_offset_, partition.last_stable_offset)) {
+  if (partition.last_stable_offset < std::exchange(stable_offset_, partition.last_stable_offset) &&
+      !expects_leader_changes_) {
     history_.Report(Anomaly::kWrongAnswer, absl::StrCat("the stable offset of partition ",
                                                         partition_, " fell to ", stable_offset_));
   }

@@ -46,6 +46,9 @@ class RecordsReader final : public Reader {
         partition_(partition),
         skips_aborted_(skips_aborted) {}
 
+  // A new leader may show a lower stable offset until its followers have fetched.
+  void ExpectLeaderChanges() { expects_leader_changes_ = true; }
+
  private:
   void Ask() override;
   void OnAnswer() override;
@@ -54,6 +57,7 @@ class RecordsReader final : public Reader {
 
   const int32_t partition_;
   const bool skips_aborted_;
+  bool expects_leader_changes_ = false;
   int64_t next_offset_ = 0;
   int64_t stable_offset_ = 0;
 };
