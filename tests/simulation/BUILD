@@ -451,3 +451,14 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "cluster_simulation_test",
+    size = "large",
+    deps = [
+        ":sim_seeds",
+        "//tests:sanitized",
+        "//tests/simulation/cluster:cluster_run",
+        "//tools/third_party:absl",
+    ],
+)
