@@ -200,6 +200,8 @@ void SimRing::ClosePipe(const PipeFds& pipe) {
 }
 
 void SimRing::Shutdown(int socket_fd, bool write_side_only) {
+  // A shutdown wakes the socket's waiters, also after a reset.
+  for (Operation& operation : operations_) operation.misses_reset &= operation.fd != socket_fd;
   network_.Shutdown(socket_fd, write_side_only);
 }
 
