@@ -50,6 +50,13 @@ void ControllerFinder::OnServed(int32_t leader_id) {
   behind_count_ = 0;
   if (leader_id >= 0) leader_id_ = leader_id;
   leader_address_ = target_;
+  const std::optional<NodeAddress> own = AddressOf(leader_id_);
+  if (!own.has_value()) return;
+  if (*own == target_) {
+    working_own_address_ = target_;
+  } else if (*own == working_own_address_ || *own != tried_own_address_) {
+    target_ = tried_own_address_ = *own;
+  }
 }
 
 bool ControllerFinder::OnRedirected(int32_t leader_id, int32_t epoch, int64_t now_ms) {

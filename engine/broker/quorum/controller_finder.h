@@ -41,7 +41,9 @@ class ControllerFinder {
   // Makes room for a new set of voters.
   void ForgetLearntAddresses() { learnt_.clear(); }
 
-  // The target has answered as the leader of epoch().
+  // The target has answered as the leader of epoch(). A bootstrap address may be shared by all
+  // controllers, and would lead heartbeats astray, so the leader's own address is asked next. An
+  // own address that has never worked is tried only once.
   void OnServed(int32_t leader_id);
   // The target has refused, and believes that `leader_id` (-1: nobody) leads `epoch`. True when the
   // epoch is news, so that the next request need not wait.
@@ -70,6 +72,8 @@ class ControllerFinder {
   size_t behind_count_ = 0;  // answers in a row from nodes whose epoch is below epoch_
   int32_t leader_id_ = -1;   // of epoch_, as last named
   std::optional<NodeAddress> leader_address_;
+  NodeAddress tried_own_address_;
+  NodeAddress working_own_address_;
   bool needs_addresses_ = false;
   NodeAddress left_out_;
   int64_t left_out_until_ms_ = INT64_MIN;

@@ -219,6 +219,28 @@ TEST_F(ObserverStateTest, LeaderThatTimedOutIsLeftOutWhileOthersStillNameIt) {
   EXPECT_EQ(target_id(), 0);
 }
 
+TEST_F(ObserverStateTest, LeadersOwnAddressIsPreferredUnlessItHasNeverWorked) {
+  const auto host_after_exchange = [this] {
+    Exchange();
+    return state->finder().target().host;
+  };
+  const auto fail = [this] { Take(state->OnCallFailed(absl::UnavailableError(""), now_ms)); };
+  const auto fail_until_bootstrap = [&] {
+    for (int i = 0; i < 2 && state->finder().target().host != "host"; ++i) fail();
+  };
+  state->finder().Learn(0, "unreachable", 1);
+  EXPECT_EQ(host_after_exchange(), "unreachable");
+  fail_until_bootstrap();
+  EXPECT_EQ(host_after_exchange(), "host");
+
+  state->finder().Learn(0, "own", 1);
+  EXPECT_EQ(host_after_exchange(), "own");
+  Exchange();
+  EXPECT_EQ(state->finder().leader_address(), (NodeAddress{"own", 1}));
+  fail_until_bootstrap();
+  EXPECT_EQ(host_after_exchange(), "own");
+}
+
 TEST_F(ObserverStateTest, EpochThatNoControllerKnowsIsGivenUp) {
   proto::FetchResponse answer = NextAnswer();
   answer.responses[0].partitions[0] = {.error_code = ErrorCode::kFencedLeaderEpoch,
