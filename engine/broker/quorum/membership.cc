@@ -139,6 +139,7 @@ void Membership::Follow(const MetadataImage& image, int64_t now_ms) {
   published_offset_ = image.offset();
   unfenced_epoch_ = -1;
   for (const auto& [id, broker] : image.brokers()) {
+    if (id == options_.config->node_id) state_->SetDirectoriesKnown(!broker.directories.empty());
     if (broker.fenced) continue;
     if (id == options_.config->node_id) {
       unfenced_epoch_ = broker.epoch;
@@ -200,6 +201,7 @@ void Membership::Send(Make make, Take take) {
       },
       [this, take](const absl::StatusOr<Answered<typename Request::Response>>& answer) {
         is_call_sent_ = false;
+        has_link_failed_ = !answer.ok();
         if (answer.ok()) {
           take(answer->response, options_.clock->NowMs());
         } else {
@@ -265,7 +267,8 @@ void Membership::Report(const ObserverStatus& observer, int64_t now_ms) {
   if (state_->is_over()) return;
   if (status.last_error != logged_error_ || now_ms >= log_wait_at_ms_) {
     uint64_t suppressed = 0;
-    if (!status.last_error.empty() && error_log_.TryTake(options_.clock->NowNs(), &suppressed)) {
+    if (!status.last_error.empty() && !has_link_failed_ &&
+        error_log_.TryTake(options_.clock->NowNs(), &suppressed)) {
       LOG(WARNING) << (status.phase == MembershipPhase::kRegistering
                            ? "the broker is not registered: "
                            : "a heartbeat has failed: ")

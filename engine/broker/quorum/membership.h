@@ -104,6 +104,7 @@ class Membership final : public MetricCollector {
   const std::unique_ptr<MembershipState> state_;
   BrokerRegistration registration_;
   bool is_call_sent_ = false;
+  bool has_link_failed_ = false;  // in the last call; the link logs that itself
   int64_t published_offset_ = -1;
   int64_t unfenced_epoch_ = -1;  // under which the published image has this broker unfenced
   int64_t wake_at_ms_ = INT64_MAX;

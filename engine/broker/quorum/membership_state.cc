@@ -46,8 +46,24 @@ void MembershipState::OnDirectoriesFailed(const std::vector<Uuid>& ids, int64_t 
         std::min(report_deadline_ms_, now_ms + config_.log_dir_failure_timeout_ms);
     Hurry(now_ms);
   }
-  if (!online_directories_.empty() || failed_directories_.empty()) return;
-  Fail(absl::DataLossError("all data directories have failed; mend or replace the disks"));
+  FailIfDirectoriesAreLost();
+}
+
+void MembershipState::SetDirectoriesKnown(bool are_known) {
+  are_directories_known_ = are_known;
+  FailIfDirectoriesAreLost();
+}
+
+void MembershipState::FailIfDirectoriesAreLost() {
+  if (failed_directories_.empty()) return;
+  if (online_directories_.empty()) {
+    Fail(absl::DataLossError("all data directories have failed; mend or replace the disks"));
+  } else if (!are_directories_known_) {
+    Fail(absl::DataLossError(
+        "a data directory has failed, and the controller knows no directories of a broker that "
+        "registered before metadata.version 3.7, so the broker stops to give up the directory's "
+        "partitions; mend or replace the disk"));
+  }
 }
 
 void MembershipState::SetCordoned(std::optional<std::set<Uuid>> ids, int64_t now_ms) {

@@ -42,6 +42,9 @@ class MembershipState {
   void OnObserver(const ObserverStatus& observer);
   void SetReady(int64_t now_ms);
   void OnDirectoriesFailed(const std::vector<Uuid>& ids, int64_t now_ms);
+  // A registration from before metadata.version 3.7 has no directories, and the controller then
+  // accepts the report of a failed directory without moving a leadership.
+  void SetDirectoriesKnown(bool are_known);
   // Null while the cluster knows no cordons.
   void SetCordoned(std::optional<std::set<Uuid>> ids, int64_t now_ms);
   // Makes a heartbeat due, to report a new offset.
@@ -75,6 +78,7 @@ class MembershipState {
   void CheckInvariants() const;
 
  private:
+  void FailIfDirectoriesAreLost();
   void FailIfOverdue(int64_t now_ms);
   // False when the answer no longer matters.
   bool EndCall();
@@ -103,6 +107,7 @@ class MembershipState {
   std::set<Uuid> online_directories_;
   std::set<Uuid> failed_directories_;
   std::optional<std::set<Uuid>> cordoned_directories_;
+  bool are_directories_known_ = true;
   size_t sent_failure_count_ = 0;  // by the heartbeat under way
   int64_t report_deadline_ms_ = kNeverMs;
 };

@@ -107,6 +107,7 @@ void MetadataFetcher::Log(const ObserverState::Outcome& outcome) {
   // A frequent fault must not hide the first line about another.
   const bool is_repeated =
       std::exchange(is_fault_logged_[static_cast<size_t>(*outcome.fault)], true);
+  if (*outcome.fault == QuorumFault::kUnreachable) return;  // The link logs its failures.
   if (!(is_repeated ? repeated_fault_log_ : new_fault_log_).TryTake(clock_.NowNs(), &suppressed))
     return;
   LOG(WARNING) << "the metadata cannot be fetched: " << outcome.message

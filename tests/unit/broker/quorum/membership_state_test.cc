@@ -130,6 +130,14 @@ TEST_F(MembershipStateTest, FailedDirectoryMustBeHeardOfInTime) {
   EXPECT_TRUE(HasFailedWith("failed data directory"));
 }
 
+TEST_F(MembershipStateTest, FailedDirectoryThatTheControllerDoesNotKnowIsFatal) {
+  Join();
+  state.SetDirectoriesKnown(false);
+  EXPECT_EQ(phase(), Phase::kRunning);
+  state.OnDirectoriesFailed({kSecondDisk}, now_ms);
+  EXPECT_TRUE(HasFailedWith("knows no directories"));
+}
+
 TEST_F(MembershipStateTest, OnlyOnlineDirectoriesAreCordonedAndRegistered) {
   Join();
   EXPECT_EQ(AnswerHeartbeat(kUnfenced).cordoned_log_dirs, std::nullopt);
