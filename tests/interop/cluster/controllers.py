@@ -8,6 +8,7 @@ from pathlib import Path
 import kafka_wire as wire
 from calls import succeeded, wait_until
 from cluster.formatting import RELEASES, UNSERVED_FEATURES, format_directory
+from cluster.joining import status_of
 from cluster.nodes import GYRED, JAVA
 from cluster.scripted_controller import BROKER, ScriptedController, scripted_cluster
 from cluster.scripted_quorum import record
@@ -150,8 +151,9 @@ def stop_without_a_controller_keeps_the_clean_marker(site):
         broker.stop()
         controller.take_down()
         broker.launch()
-        broker.await_log("does not answer")
+        broker.await_log("metadata: .*check that a controller listens")
         broker.stop()
+        check("cannot be fetched" not in broker.log(), "the failure is logged twice")
         controller.bring_up()
         broker.start()
         check_equal(controller.requests("BrokerRegistration")[-1]["previous_broker_epoch"], epoch, "the previous epoch")
@@ -224,13 +226,25 @@ def broker_follows_elections_at_every_version(site):
             check(all(each["min_supported_version"] for each in registration["features"]), "a range begins with 0")
 
 
+def broker_leaves_a_shared_address_for_the_leaders_own(site):
+    """A restart knows the epoch, so a first connection that reaches the leader gets no redirection."""
+    next_nodes = []
+    with (ScriptedController(node_count=2) as controller,
+          controller.shared_address(lambda: next_nodes.pop() if next_nodes else 101) as address,
+          unstarted_broker(site, address, {"initial.broker.registration.timeout.ms": 30_000}) as broker):
+        broker.start()
+        broker.stop()
+        next_nodes.append(controller.leader_id)
+        broker.start()
+
+
 def broker_serves_while_the_controller_is_gone_silent_or_strange(site):
     with one_broker(site, {"controller.quorum.request.timeout.ms": 300}) as (controller, cluster):
         broker, cluster_id = cluster[1], controller.cluster_id
         controller.create_topic("orders", [[1]])
         cluster.produce("orders", [b"before"])
         controller.intercept("Fetch", lambda _request, _serve: None)
-        await_fault(broker, "unreachable", "does not answer.*check that the controllers run")
+        await_fault(broker, "unreachable", "metadata: .*no answer to .*check the load")
         controller.intercept("Fetch", None)
         controller.cluster_id = "b3RoZXJvdGhlcm90aGVyMQ"
         await_fault(broker, "other_cluster", "belongs to another cluster")
@@ -239,7 +253,7 @@ def broker_serves_while_the_controller_is_gone_silent_or_strange(site):
         check_equal(broker.metric(RAFT + "current_leader"), -1, "the leader")
         controller.versions["Fetch"] = (4, 12)
         controller.take_down()
-        await_fault(broker, "unreachable", "does not answer")
+        await_fault(broker, "unreachable", "metadata: ")
         controller.bring_up()
         await_fault(broker, "unsupported_version", "is too old")
         check_equal(cluster.produce("orders", [b"meanwhile"]), 1, "the offset")
@@ -395,6 +409,7 @@ def metadata_waits_for_room_on_a_full_disk(site):
         wait_until(is_refused, "the disk to refuse metadata", seconds=20, pause=0.2)
         broker.await_log("cannot be stored.*until there is room")
         await_heartbeat(controller)
+        wait_until(lambda: status_of(broker, "/health")[0] == 503, "the health check to fail")
         volume.outside("filler").unlink()
         controller.await_applied(broker)
 
@@ -439,7 +454,7 @@ def snapshot_replaces_the_image_and_the_copy(site):
                     "the snapshots")
         cluster.produce("new", [b"value"])
 
-        # A snapshot of Kafka says nothing about the topics that it lacks.
+        # A start cannot tell a deleted topic from a topic that the controllers have lost.
         broker.kill()
         lost_id = controller.topic_ids["unexplained"]
         for each in controller.batches:
@@ -448,8 +463,8 @@ def snapshot_replaces_the_image_and_the_copy(site):
         fall_behind_a_snapshot(controller, lambda: controller.append(record("NoOpRecord")))
         broker.start()
         check_equal((topics_of(broker), cluster.values("kept")), ({"kept", "new"}, [b"value"]), "topics and records")
-        check(any(each.stat().st_size for each in Path(broker.directory).glob("unexplained-0*/*.log")),
-              "the log that the metadata does not explain is gone")
+        check(any(each.stat().st_size for each in Path(broker.directory).glob("unexplained-0*-stray/*.log")),
+              "the log that the metadata does not explain is not set aside")
 
 
 def own_snapshots_replace_old_history(site):
@@ -575,6 +590,7 @@ def register(suite):
               stop_without_a_controller_keeps_the_clean_marker, start_that_cannot_succeed_ends_with_its_remedy,
               unserved_features_are_claimed_only_on_request, broker_configs_and_cordons_of_the_first_image_take_effect,
               broker_follows_elections_at_every_version, broker_serves_while_the_controller_is_gone_silent_or_strange,
+              broker_leaves_a_shared_address_for_the_leaders_own,
               disk_that_hangs_in_a_publish_stops_neither_heartbeats_nor_the_search,
               single_nodes_directory_is_left_alone_by_controllers_without_its_history,
               metadata_waits_for_room_on_a_full_disk, transaction_of_metadata_shows_whole_or_not_at_all,

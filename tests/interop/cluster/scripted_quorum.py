@@ -61,7 +61,7 @@ class ScriptedQuorum:
 
     def __enter__(self):
         for node_id, listener in self._listeners.items():
-            threading.Thread(target=self._accept, args=(node_id, listener), daemon=True).start()
+            threading.Thread(target=self._accept, args=(lambda each=node_id: each, listener), daemon=True).start()
         return self
 
     def __exit__(self, *_):
@@ -73,6 +73,16 @@ class ScriptedQuorum:
     def address(self, node_id=None):
         """One node's address, or all addresses joined by commas."""
         return ",".join(f"{HOST}:{port}" for each, port in self.ports.items() if node_id in (None, each))
+
+    @contextlib.contextmanager
+    def shared_address(self, choose_node):
+        """Yields a load balancer's address. Each new connection goes to the node that `choose_node()` returns."""
+        with socket.create_server((HOST, 0)) as listener:
+            threading.Thread(target=self._accept, args=(choose_node, listener), daemon=True).start()
+            try:
+                yield f"{HOST}:{listener.getsockname()[1]}"
+            finally:
+                listener.shutdown(socket.SHUT_RDWR)
 
     # -- the log --
 
@@ -166,11 +176,11 @@ class ScriptedQuorum:
         return wait_until(lambda: next(filter(condition, self.requests(api)[start:]), None), f"a request {api}",
                           pause=0.01)
 
-    def _accept(self, node_id, listener):
+    def _accept(self, choose_node, listener):
         with contextlib.suppress(OSError):
             while True:
                 connection, _ = listener.accept()
-                threading.Thread(target=self._converse, args=(node_id, connection), daemon=True).start()
+                threading.Thread(target=self._converse, args=(choose_node(), connection), daemon=True).start()
 
     def _converse(self, node_id, connection):
         with connection, connection.makefile("rb") as stream:
