@@ -28,6 +28,7 @@ gyre_cc_library(
     hdrs = ["controller_versions.h"],
     deps = [
         "//engine/base:clock",
+        "//engine/broker/metadata:features",
         "//engine/broker/nodes:cluster_contacts",
         "//engine/broker/nodes:node_link",
         "//proto:api_versions",

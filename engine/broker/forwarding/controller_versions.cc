@@ -1,10 +1,10 @@
 #include "engine/broker/forwarding/controller_versions.h"
 
 #include <cstddef>
-#include <string>
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "engine/broker/metadata/features.h"
 #include "proto/api_versions.h"
 #include "proto/wire/error_code.h"
 
@@ -31,9 +31,13 @@ void ControllerVersions::Refresh() {
   if (std::exchange(is_asking_, true)) return;
   answered_by_.reset();
   const std::optional<ClusterContacts::Controller> asked = contacts_.controller();
-  // Version 0 lists the APIs, and needs no field.
   link_.Ask<proto::ApiVersionsRequest>(
-      {.min_version = 0, .max_version = 0}, [](int16_t) { return std::string(); },
+      {.min_version = 0, .max_version = proto::ApiVersionsRequest::kFirstFlexibleVersion},
+      [](int16_t version) {
+        return EncodeBody(proto::ApiVersionsRequest{.client_software_name = "gyre",
+                                                    .client_software_version = "unknown"},
+                          version);
+      },
       [this, asked](const absl::StatusOr<Answered<proto::ApiVersionsResponse>>& answer) {
         is_asking_ = false;
         if (!answer.ok() || answer->response.error_code != ErrorCode::kNone) return;
@@ -45,6 +49,10 @@ void ControllerVersions::Refresh() {
         }
         for (size_t i = 0; i < ranges.size(); ++i) {
           ranges_[i].store(ranges[i], std::memory_order_relaxed);
+        }
+        for (const auto& feature : answer->response.finalized_features) {
+          if (feature.name != kKraftVersionFeature) continue;
+          kraft_version_.store(feature.max_version_level, std::memory_order_relaxed);
         }
         if (asked) answered_by_ = asked->address;
         stale_at_ms_ = clock_.NowMs() + kControllerVersionsLifeMs;

@@ -40,6 +40,8 @@ class ControllerVersions {
   VersionRange Find(ApiKey api) const {
     return ranges_[static_cast<size_t>(api)].load(std::memory_order_relaxed);
   }
+  // The level of the feature kraft.version, which is not in the image. 0 until the first answer.
+  int16_t kraft_version() const { return kraft_version_.load(std::memory_order_relaxed); }
 
  private:
   void Watch();
@@ -48,7 +50,9 @@ class ControllerVersions {
   NodeThread& nodes_;
   const ClusterContacts& contacts_;
   NodeLink& link_;
-  std::array<std::atomic<VersionRange>, kApiKeyCount> ranges_;  // only values; they order nothing
+  // These atomics are only values; they order nothing.
+  std::array<std::atomic<VersionRange>, kApiKeyCount> ranges_;
+  std::atomic<int16_t> kraft_version_{0};
 
   // The NodeThread's own.
   std::optional<NodeAddress> answered_by_;

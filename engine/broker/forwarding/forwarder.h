@@ -61,8 +61,7 @@ class Forwarder final : public MetricCollector {
   void Shutdown() ABSL_LOCKS_EXCLUDED(mutex_);
 
   void Forward(ForwardedRequest request, Done done) ABSL_LOCKS_EXCLUDED(mutex_);
-  // Takes no lock.
-  VersionRange VersionsOfController(ApiKey api) const { return versions_.Find(api); }
+  const ControllerVersions& controller_versions() const { return versions_; }
   // Logs and counts an answer whose body `done` could not decode. Returns the client's error.
   absl::Status RejectAnswer(const ForwardedRequest& request) ABSL_LOCKS_EXCLUDED(mutex_);
 

@@ -27,7 +27,7 @@ void AddApi(const ServedApi& api, proto::ApiVersionsResponse& response) {
 // A forwarded API has only the versions that the controller serves too.
 void AddForwardedApi(ServedApi api, const Forwarder& forwarder,
                      proto::ApiVersionsResponse& response) {
-  const VersionRange of_controller = forwarder.VersionsOfController(api.key);
+  const VersionRange of_controller = forwarder.controller_versions().Find(api.key);
   api.advertised_min = std::max(api.advertised_min, of_controller.min);
   api.max_version = std::min(api.max_version, of_controller.max);
   if (api.advertised_min <= api.max_version) AddApi(api, response);
@@ -51,6 +51,13 @@ void AddFeatures(absl::Span<const SupportedFeature> supported, const MetadataIma
     response.finalized_features.push_back(
         {.name = feature.name, .max_version_level = level, .min_version_level = level});
   }
+}
+
+void AddKraftVersion(const Forwarder& forwarder, proto::ApiVersionsResponse& response) {
+  const int16_t level = forwarder.controller_versions().kraft_version();
+  if (level <= 0) return;
+  response.finalized_features.push_back(
+      {.name = kKraftVersionFeature, .max_version_level = level, .min_version_level = level});
 }
 
 // A connection keeps both texts as long as it lives, and a client may send any length.
@@ -110,6 +117,7 @@ void HandleApiVersions(const BrokerServices& services, RequestContext context) {
   if (cluster.is_member()) of_member = FeaturesOfMember(cluster.quorum.claims_unserved_features);
   AddFeatures(cluster.is_member() ? absl::MakeConstSpan(of_member) : kSupportedFeatures,
               *services.metadata.Current(), context.version(), response);
+  if (services.forwarder != nullptr) AddKraftVersion(*services.forwarder, response);
   context.Reply(response);
 }
 
