@@ -28,6 +28,14 @@ SMALL_JVM = " ".join(["-Xms96m", "-Xmx384m", "-Xmn48m", "-XX:CompileThresholdSca
                       *(f"-Dorg.slf4j.simpleLogger.log.{name}={level}" for name, level in JAVA_LOGGERS.items())])
 
 
+def without_padding(segment):
+    """After a direct write, zeros follow the batches of gyred's active segment."""
+    end = 0
+    while length := int.from_bytes(segment[end + 8:end + 12], "big"):
+        end += 12 + length
+    return segment if any(segment[end:]) else segment[:end]
+
+
 class Node:
     """A process with a server.properties. Each launch writes that file anew from `settings`."""
 
@@ -184,4 +192,4 @@ class Broker(Node):
     def stored_bytes(self, topic, partition=0):
         """The replica's segments, joined. Replicas may roll their segments at different offsets."""
         paths = [path for each in self.directories() for path in Path(each, f"{topic}-{partition}").glob("*.log")]
-        return b"".join(path.read_bytes() for path in sorted(paths, key=lambda path: path.name))
+        return b"".join(without_padding(path.read_bytes()) for path in sorted(paths, key=lambda path: path.name))
