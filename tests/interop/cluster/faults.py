@@ -83,8 +83,8 @@ class Trial:
 @contextlib.contextmanager
 def new_trial(site):
     kafka_tools()
-    for client in CLIENTS if site.options.long else ["confluent-kafka"]:
-        CLIENTS[client]()  # Fetches the client while the network is still there.
+    for command in CLIENTS.values():
+        command()  # Fetches the client while the network is still there.
     with contextlib.ExitStack() as stack:
         network = no_network = None
         try:
@@ -193,7 +193,7 @@ def a_rolling_restart_causes_only_retriable_errors(trial):
 
 
 def kills_and_pauses_lose_nothing(trial):
-    return trial.run("crashes", "confluent-kafka", CRASHES + (RARER_CRASHES if trial.options.long else []))
+    return trial.run("crashes", "java", CRASHES + (RARER_CRASHES if trial.options.long else []))
 
 
 def cuts_lose_nothing(trial):
@@ -202,10 +202,12 @@ def cuts_lose_nothing(trial):
     return trial.run("cuts", "confluent-kafka", CUTS + (RARER_CUTS if trial.options.long else []))
 
 
-def the_java_client_loses_nothing(trial):
-    return trial.run("java", "java", [restart, *CRASHES, *([] if trial.no_network else CUTS)])
+def each_client_also_survives_the_faults_of_the_other(trial):
+    return "; ".join([trial.run("other-crashes", "confluent-kafka", CRASHES),
+                      trial.run("other-cuts", "java", [restart, *([] if trial.no_network else CUTS)])])
 
 
 def register(suite):
+    long = [each_client_also_survives_the_faults_of_the_other]
     suite.share(new_trial, [a_rolling_restart_causes_only_retriable_errors, kills_and_pauses_lose_nothing,
-                            cuts_lose_nothing, the_java_client_loses_nothing], long=[the_java_client_loses_nothing])
+                            cuts_lose_nothing, *long], long=long)

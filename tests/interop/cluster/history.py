@@ -17,7 +17,8 @@ PARTITIONS = range(3)
 
 
 class History:
-    def __init__(self, name):
+    def __init__(self, name, writers_commit_offsets=True):
+        self._writers_commit_offsets = writers_commit_offsets
         self.plain, self.ledger = f"{name}-plain", f"{name}-ledger"
         self.writers = [f"{name}-writer-{letter}" for letter in "ABC"]
         self.groups = [f"{name}-reader-{letter}" for letter in "ABC"]
@@ -74,7 +75,7 @@ class History:
                 values = [value for value in logs[self.ledger, partition].values() if value.startswith(writer)]
                 check_same(dict(enumerate(values)), dict(enumerate(f"{writer}:{n}" for n in self._committed[writer])),
                            f"{self.ledger}-{partition} and the commits of {writer}")
-        for writer in self.writers:
+        for writer in self.writers if self._writers_commit_offsets else []:
             check_equal(offsets_of(writer), {(self.plain, 0): self._committed[writer][-1]}, f"the offset of {writer}")
         for group in self.groups:
             offsets = offsets_of(group)

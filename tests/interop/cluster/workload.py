@@ -3,7 +3,8 @@
 `PROGRAM BOOTSTRAP NAME` uses the topics NAME-plain and NAME-ledger, of three partitions each:
   - An idempotent producer sends 0, 1, 2, ... to the partitions of NAME-plain in turn.
   - The writers NAME-writer-A to -C run transactions 1, 2, 3, ... and abort every fourth. A transaction writes
-    WRITER:NUMBER to every partition of NAME-ledger, and commits NUMBER as the offset of the group WRITER.
+    WRITER:NUMBER to every partition of NAME-ledger. The Java client also commits NUMBER as the offset of the
+    group WRITER.
   - The groups NAME-reader-A to -C read the committed records of both topics, and commit their offsets.
 The names have consecutive hash codes, so every broker is the coordinator of some. The program prints the
 lines that history.py reads. A first line of input ends the writing, and a second ends the reading.
@@ -31,7 +32,7 @@ class Workload:
 
     def __init__(self, cluster, name, client="confluent-kafka"):
         self.cluster, self.name, self._command = cluster, name, CLIENTS[client]()
-        self.history = History(name)
+        self.history = History(name, writers_commit_offsets=client == "java")
         self.plain, self.ledger = self.history.plain, self.history.ledger
         self.topics = [self.plain, self.ledger, *INTERNAL_TOPICS]
         self._journal, self._errors = Path(cluster.home, f"{name}.journal"), Path(cluster.home, f"{name}.err")

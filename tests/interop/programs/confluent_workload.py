@@ -1,4 +1,8 @@
-"""The workload of ../cluster/workload.py with confluent-kafka."""
+"""The workload of ../cluster/workload.py with confluent-kafka.
+
+The transactions commit no offsets. librdkafka caches the group's coordinator for that call, and waits for ever
+once that broker has left the metadata.
+"""
 import itertools
 import os
 import sys
@@ -35,10 +39,10 @@ def produce():
     producer.flush()
 
 
-def retried(call, *arguments):
+def retried(call):
     while True:
         try:
-            return call(*arguments)
+            return call()
         except KafkaException as error:
             if not error.args[0].retriable():
                 raise
@@ -47,7 +51,6 @@ def retried(call, *arguments):
 
 def transact(name):
     producer = Producer(PRODUCER | {"transactional.id": name, "transaction.timeout.ms": 600_000})
-    group = Consumer({"group.id": name, "log_level": 0})  # Only gives the metadata, and so connects to nothing.
     retried(producer.init_transactions)
     for number in itertools.count(1):
         if stop_writing.wait(0.2):
@@ -56,8 +59,6 @@ def transact(name):
             producer.begin_transaction()
             for partition in PARTITIONS:
                 producer.produce(LEDGER, f"{name}:{number}", partition=partition)
-            retried(producer.send_offsets_to_transaction, [TopicPartition(PLAIN, 0, number)],
-                    group.consumer_group_metadata())
             if number % 4:
                 retried(producer.commit_transaction)
                 note("committed", name, number)
