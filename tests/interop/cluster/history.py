@@ -1,6 +1,7 @@
 """Checks what the clients of workload.py were told against what the cluster holds in the end.
 
-  acked PARTITION OFFSET VALUE              the idempotent producer got an answer
+  acked PARTITION OFFSET VALUE              the idempotent producer got an answer; librdkafka has the offset
+                                            None if only the success of a later batch told it the outcome
   committed WRITER NUMBER                   a transaction ended; `aborted` has the same words
   read GROUP TOPIC PARTITION OFFSET VALUE   a consumer got a record
   saved GROUP TOPIC PARTITION OFFSET        a consumer's commit was acknowledged
@@ -25,6 +26,7 @@ class History:
         self.counts = collections.Counter()  # of lines, by their first two words
         self.disturbances = []
         self._acked = collections.defaultdict(dict)  # partition: {offset: value}
+        self._acked_without_offset = collections.defaultdict(list)  # partition: values
         self._committed = collections.defaultdict(list)  # writer: numbers
         self._read = collections.defaultdict(dict)  # (group, topic, partition): {offset: value}
         self._saved = {}  # (group, topic, partition): offset
@@ -38,6 +40,8 @@ class History:
         words = line.split()
         self.counts[tuple(words[:2])] += 1
         match words:
+            case ["acked", partition, "None", value]:
+                self._acked_without_offset[int(partition)].append(value)
             case ["acked", partition, offset, value]:
                 acked = self._acked[int(partition)]
                 check(int(offset) not in acked, f"two records were acknowledged at one offset: {line}")
@@ -67,7 +71,9 @@ class History:
         """`logs` is {(topic, partition): {offset: value}} of the committed records."""
         for partition in PARTITIONS:
             log = logs[self.plain, partition]
-            check_same(log, self._acked[partition], f"{self.plain}-{partition} and its acknowledgements")
+            offsets = {value: offset for offset, value in log.items()}
+            acked = {offsets.get(value, -1): value for value in self._acked_without_offset[partition]}
+            check_same(log, acked | self._acked[partition], f"{self.plain}-{partition} and its acknowledgements")
             sent = range(partition, len(log) * len(PARTITIONS), len(PARTITIONS))
             check_same(dict(enumerate(log.values())), dict(enumerate(map(str, sent))),
                        f"{self.plain}-{partition} and the order of sending")

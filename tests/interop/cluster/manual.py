@@ -42,8 +42,10 @@ class Reader:
         self._ports = {"9092": self.port, "9093": fixed_port(), "9644": fixed_port()}
         path = f"{Path(site.gyred).parent}:{kafka_tools()}:{os.environ['PATH']}"
         environment = os.environ | {"PATH": path, "no_proxy": "*", "JDK_JAVA_OPTIONS": SMALL_JVM}
-        self._bash = subprocess.Popen(["bash", "-e"], cwd=self.home, env=environment, stdin=subprocess.PIPE, bufsize=0,
-                                      process_group=0)
+        # The shell has its own process group, so it must end its jobs itself if the test is interrupted.
+        self._bash = subprocess.Popen(["setpriv", "--pdeathsig=TERM", "bash", "-e"], cwd=self.home, env=environment,
+                                      stdin=subprocess.PIPE, bufsize=0, process_group=0)
+        self._bash.stdin.write(b"trap 'kill -KILL 0' EXIT\n")
 
     def __enter__(self):
         return self

@@ -40,6 +40,7 @@ def the_checker_finds_every_planted_fault(_):
             ("sound", lambda *_: None),
             ("acknowledgements", lambda _, logs, __: logs["t-plain", 1].pop(1)),
             ("acknowledgements", lambda _, logs, __: logs["t-plain", 1].update({2: "4"})),
+            ("acknowledgements", lambda lines, *_: lines.append("acked 0 None 6")),
             ("order of sending", reorder),
             ("at one offset", lambda lines, *_: lines.append("acked 0 1 6")),
             ("commits of t-writer-A", lambda _, logs, __: logs["t-ledger", 2].pop(0)),
