@@ -15,7 +15,7 @@ import calls
 import kafka_wire as wire
 from brokers import fixed_port
 from cluster.formatting import RELEASES, UNSERVED_FEATURES
-from cluster.nodes import GYRED, SMALL_JVM
+from cluster.nodes import GYRED, JAVA_NOISE, SMALL_JVM
 from harness import Gyred, check, check_equal, run_command
 from installed import kafka_tools
 from messages import ROOT, Client
@@ -42,9 +42,9 @@ class Reader:
         self._ports = {"9092": self.port, "9093": fixed_port(), "9644": fixed_port()}
         path = f"{Path(site.gyred).parent}:{kafka_tools()}:{os.environ['PATH']}"
         environment = os.environ | {"PATH": path, "no_proxy": "*", "JDK_JAVA_OPTIONS": SMALL_JVM}
-        # The shell has its own process group, so it must end its jobs itself if the test is interrupted.
+        # The shell has its own session, so it must end its jobs itself if the test is interrupted.
         self._bash = subprocess.Popen(["setpriv", "--pdeathsig=TERM", "bash", "-e"], cwd=self.home, env=environment,
-                                      stdin=subprocess.PIPE, bufsize=0, process_group=0)
+                                      stdin=subprocess.PIPE, bufsize=0, start_new_session=True)
         self._bash.stdin.write(b"trap 'kill -KILL 0' EXIT\n")
 
     def __enter__(self):
@@ -55,7 +55,8 @@ class Reader:
             os.killpg(self._bash.pid, signal.SIGKILL)
         self._bash.communicate()
         for log in sorted(self.home.glob("*.log")) if kind else []:
-            print("".join(f"  {log.name}: {line[:400]}\n" for line in log.read_text().splitlines()[-8:]), end="")
+            lines = [line for line in log.read_text().splitlines() if not JAVA_NOISE.search(line)]
+            print("".join(f"  {log.name}: {line[:400]}\n" for line in lines[-5:]), end="")
 
     def follow(self, *labels):
         """Returns the output of the last block."""
