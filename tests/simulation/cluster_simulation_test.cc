@@ -49,16 +49,18 @@ TEST(ClusterSimulationTest, TheSameSeedIsTheSameRun) {
 }
 
 TEST(ClusterSimulationTest, FollowersThatReportFromMemoryLoseRecordsWhenAllPowerFails) {
-  const ClusterPlan plan = {
-      .faults = {ClusterFault::kPowerLossEverywhere}, .fault_count = 2, .ack = ReplicaAck::kMemory};
-  std::string messages;
-  for (uint64_t seed = 0; seed < 30 && messages.empty(); ++seed) {
-    ::testing::TestPartResultArray failures;
+  ::testing::TestPartResultArray failures;
+  const ClusterPlan plan = {.faults = {ClusterFault::kPowerLossEverywhere},
+                            .fault_count = 2,
+                            .ack = ReplicaAck::kMemory,
+                            .has_failed = [&failures] { return failures.size() > 0; }};
+  for (uint64_t seed = 0; seed < 30 && !plan.has_failed(); ++seed) {
     const ::testing::ScopedFakeTestPartResultReporter reporter(&failures);
     Outcome total;
     RunCluster(seed, plan, total);
-    for (int i = 0; i < failures.size(); ++i) messages += failures.GetTestPartResult(i).message();
   }
+  std::string messages;
+  for (int i = 0; i < failures.size(); ++i) messages += failures.GetTestPartResult(i).message();
   EXPECT_TRUE(absl::StrContains(messages, "a committed batch is lost")) << messages;
 }
 

@@ -70,6 +70,8 @@ void IdempotentProducer::OnAnswer() {
   const auto& answer = response.responses.at(0).partition_responses.at(0);
   VLOG(2) << clock_.NowMs() << " ms: " << ledger_.name() << " answers sequence " << sequence_
           << " with " << ErrorCodeName(answer.error_code) << ", offset " << answer.base_offset;
+  ASSERT_NE(answer.error_code, ErrorCode::kOutOfOrderSequenceNumber)
+      << "a committed batch is lost: " << ledger_.name() << " refuses the sequence that follows it";
   if (answer.error_code != ErrorCode::kNone) {
     EXPECT_TRUE(IsRetriable(answer.error_code))
         << ledger_.name() << " answers a Produce with " << ErrorCodeName(answer.error_code);

@@ -24,7 +24,9 @@ constexpr char kShortTopic[] = "short";
 class ClusterRun {
  public:
   ClusterRun(uint64_t seed, const ClusterPlan& plan, Outcome& total)
-      : plan_(plan), total_(total), cluster_(seed, plan.ack, total) {}
+      : plan_(plan), total_(total), cluster_(seed, plan.ack, total) {
+    cluster_.has_failed = plan.has_failed;
+  }
 
   void Run() {
     if (!AwaitHealth()) return;

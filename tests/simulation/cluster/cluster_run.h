@@ -8,9 +8,11 @@
 #define GYRE_TESTS_SIMULATION_CLUSTER_CLUSTER_RUN_H_
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "engine/broker/config/cluster_config.h"
+#include "gtest/gtest.h"
 #include "tests/simulation/cluster/faults.h"
 #include "tests/simulation/sim_seeds.h"
 
@@ -20,6 +22,8 @@ struct ClusterPlan {
   std::vector<ClusterFault> faults = AllClusterFaults();
   int fault_count = 6;
   ReplicaAck ack = ReplicaAck::kDisk;
+  // Ends the run early. A test that intercepts its failures replaces this.
+  std::function<bool()> has_failed = ::testing::Test::HasFailure;
 };
 
 // For RunSeeds.

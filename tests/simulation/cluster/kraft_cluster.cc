@@ -93,7 +93,7 @@ void KraftCluster::CreateTopic(absl::string_view name, int32_t partition_count,
 
 bool KraftCluster::AwaitThat(absl::string_view what, const std::function<bool()>& done) {
   const int64_t end_ms = clock.NowMs() + kLongestWaitMs;
-  while (!::testing::Test::HasFailure()) {
+  while (!has_failed()) {
     if (done()) return true;
     if (clock.NowMs() >= end_ms) {
       ADD_FAILURE() << "waited in vain until " << what << "\n" << Describe();

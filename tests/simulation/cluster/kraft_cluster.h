@@ -15,6 +15,7 @@
 
 #include "absl/strings/string_view.h"
 #include "engine/broker/config/cluster_config.h"
+#include "gtest/gtest.h"
 #include "tests/simulation/cluster/ledger.h"
 #include "tests/simulation/cluster/sim_quorum.h"
 #include "tests/simulation/sim_cluster.h"
@@ -47,6 +48,7 @@ class KraftCluster : public Cluster {
   Batches ReadReplica(int32_t broker_id, const std::string& partition_name);
 
   SimQuorum quorum;
+  std::function<bool()> has_failed = ::testing::Test::HasFailure;
 
  private:
   std::string Describe();
