@@ -3,12 +3,14 @@ import contextlib
 import itertools
 import os
 import random
+import sys
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import cache, partial
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import group_suite
 from contenders import KAFKA_SETTINGS, Broker, fill, ours
@@ -20,8 +22,12 @@ from java_clients import find_kafka
 
 # The modules above have put tests/interop on the path.
 import kafka_wire as wire
-from cluster.nodes import GYRED, JAVA, UNREACHABLE
-from cluster.rig import Cluster
+
+# tests/interop has a module `harness` too, and the rig must get that one.
+with mock.patch.dict(sys.modules), mock.patch.object(sys, "path", [str(Path(wire.__file__).parent), *sys.path]):
+    del sys.modules["harness"]
+    from cluster.nodes import GYRED, JAVA, UNREACHABLE
+    from cluster.rig import Cluster
 
 IDS = [1, 2, 3]
 TOPIC_CONFIGS = {"min.insync.replicas": 2, "file.delete.delay.ms": 0}
