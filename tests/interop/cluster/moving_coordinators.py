@@ -6,6 +6,7 @@ import base64
 import contextlib
 import subprocess
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import calls
@@ -305,6 +306,32 @@ def a_leader_that_hangs_holds_up_only_its_own_markers(site):
         check_equal(raw_clients.last_stable_offset(clients.raw[2], "hanging"), 2, "the next leader's stable offset")
 
 
+def a_deposed_coordinator_cannot_end_a_transaction(site):
+    """The old coordinator wakes up to an abort of the transaction that its successor has committed."""
+    with (scripted_cluster(site, "gyred gyred") as (controller, cluster), Clients(cluster) as clients,
+          ThreadPoolExecutor(1) as pool):
+        controller.create_topic(TOPICS[TRANSACTIONS], [[1, 2]], {"cleanup.policy": "compact"})
+        controller.create_topic("orders", [[2]])
+        controller.await_applied(*cluster.brokers)
+        raw_clients.await_transaction_coordinator(clients.raw[1])
+        producer = split_producer(clients, "writer", 2, 1)
+        producer.write("orders")
+        identity = producer.identity()
+        cluster[1].pause()
+        try:
+            aborted = pool.submit(clients.raw[1].call, "EndTxn", 5, committed=False, **identity)
+            controller.change_partition(TOPICS[TRANSACTIONS], leader=2, isr=[2])
+            raw_clients.await_transaction_coordinator(clients.raw[2])
+            succeeded(clients.raw[2].call("EndTxn", 5, committed=True, **identity))
+        finally:
+            cluster[1].resume()
+        check(aborted.result()["error_code"] in (NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE), "the abort is refused")
+        cluster.await_isr(TOPICS[TRANSACTIONS], {1, 2})
+        check_equal(clients.committed_values("orders"), ["value"], "the records")
+        check_equal(cluster.end_offset("orders"), 2, "the end behind the record and its marker")
+        cluster.await_equal_replicas(TOPICS[TRANSACTIONS])
+
+
 def register(suite):
     def make(site):
         return site.cluster("java gyred", settings=SETTINGS, features=RELEASES["4.4"] | UNSERVED_FEATURES,
@@ -319,5 +346,9 @@ def register(suite):
                        the_java_client_copies_across_the_brokers,
                        gyred_leads_with_the_offsets_that_it_compacted_as_a_follower],
                 quick=[leaders_ask_the_coordinator_on_the_other_broker],
-                long=[the_java_client_copies_across_the_brokers])
-    suite.add(a_group_outlasts_a_lack_of_replicas, a_leader_that_hangs_holds_up_only_its_own_markers, quick=True)
+                long=[java_coordinates_transactions_on_gyreds_partitions,
+                      gyred_coordinates_transactions_on_javas_partitions,
+                      the_java_client_copies_across_the_brokers,
+                      gyred_leads_with_the_offsets_that_it_compacted_as_a_follower])
+    suite.add(a_group_outlasts_a_lack_of_replicas, a_leader_that_hangs_holds_up_only_its_own_markers,
+              a_deposed_coordinator_cannot_end_a_transaction, quick=True)
