@@ -89,9 +89,10 @@ class ClusterRun {
         cluster_.random.OneIn(2) ? ledgers_.front() : ledgers_.back(), {.max_pause_ms = 100}));
   }
 
+  // A longer pause would outlast the members' rebalance timeout.
   void AddGroup() {
     for (const int32_t partition : {0, 1}) {
-      members_.push_back(&Add<GroupMember>({.max_pause_ms = 100}, kWholeTopic, partition, 15));
+      members_.push_back(&Add<GroupMember>({.max_pause_ms = 30}, kWholeTopic, partition, 50));
     }
   }
 

@@ -94,7 +94,6 @@ void ClusterFaults::Inject(ClusterFault fault) {
   // The controller then fails while it reacts to the fault.
   if (random_.OneIn(6)) After(DrawDurationMs(), [this] { FailOver(); });
 
-  SimBroker& broker = cluster_.machine(id).broker;
   SimController* const controller = cluster_.quorum.controller();
   switch (fault) {
     case ClusterFault::kOneWayCut:
@@ -111,8 +110,7 @@ void ClusterFaults::Inject(ClusterFault fault) {
     case ClusterFault::kPowerLossEverywhere:
       return LosePowerEverywhere();
     case ClusterFault::kCleanRestart:
-      if (broker.has_process() && stopping_.insert(id).second) broker.BeginStop();
-      return;
+      return Restart(id);
     case ClusterFault::kControllerFailOver:
       return FailOver();
     case ClusterFault::kReassignment:
@@ -165,6 +163,17 @@ void ClusterFaults::SlowDisk(int32_t id) {
   const Host host = cluster_.machine(id).address.host;
   cluster_.scheduler.SetPaused(host, "log-io", true);
   After(DrawDurationMs(), [this, host] { cluster_.scheduler.SetPaused(host, "log-io", false); });
+}
+
+// When all brokers stop, the first to return may be elected from the ELR.
+void ClusterFaults::Restart(int32_t id) {
+  const bool stops_all = random_.OneIn(3);
+  for (int32_t each = 1; each <= cluster_.broker_count(); ++each) {
+    SimBroker& broker = cluster_.machine(each).broker;
+    if ((stops_all || each == id) && broker.has_process() && stopping_.insert(each).second) {
+      broker.BeginStop();
+    }
+  }
 }
 
 // The power fails in the middle of whatever the broker writes next.

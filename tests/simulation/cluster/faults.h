@@ -57,6 +57,7 @@ class ClusterFaults {
   void Cut(int32_t id, bool is_one_way);
   void Pause(int32_t id);
   void SlowDisk(int32_t id);
+  void Restart(int32_t id);
   void LosePowerSoon(int32_t id);
   void LosePowerEverywhere();
   void Crash(int32_t id, PowerLossMode mode);
