@@ -33,8 +33,9 @@ absl::StatusOr<Uuid> ClusterIdIn(const proto::DescribeClusterResponse& response,
       return absl::UnavailableError(
           absl::StrCat("DescribeCluster fails with ", ErrorCodeName(response.error_code)));
   }
-  for (const proto::DescribeClusterResponse::Broker& controller : response.brokers) {
-    if (controller.broker_id != node_id) continue;
+  // The list of controllers also has the nodes that were controllers once. The observer checks the
+  // present voters.
+  if (response.controller_id == node_id) {
     return absl::FailedPreconditionError(absl::StrCat(
         "--node_id=", node_id, " is the id of a controller; give the broker an id that no other ",
         "node has"));

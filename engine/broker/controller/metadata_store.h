@@ -150,7 +150,7 @@ class MetadataStore : public MetadataController {
 
   // Enqueues, appends and waits; start-up and shutdown only.
   absl::Status Write(const std::vector<std::string>& records, bool is_control);
-  // True when the log ends inside a metadata transaction.
+  // True when the log ends inside a metadata transaction. Refuses the log of a cluster's member.
   absl::StatusOr<bool> Replay();
   absl::Status WriteBootstrapRecords();
   absl::Status WriteLeaderChange();

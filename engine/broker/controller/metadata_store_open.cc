@@ -65,13 +65,26 @@ void AdviseFeatureUpgrades(const MetadataImage& image) {
       << "; to raise the levels, run kafka-features.sh --bootstrap-server HOST:PORT " << arguments;
 }
 
-// A combined node is among the registered controllers, and so is a single gyred.
-bool HasOnlyOtherControllers(const MetadataImage& image, int32_t node_id) {
+bool HasOtherControllers(const MetadataImage& image, int32_t node_id) {
   constexpr int16_t kType = proto::RegisterControllerRecord::kRecordType;
   const KeptRecords::Table& table = image.kept_records().table();
-  const auto first = table.lower_bound({kType, ""});
-  return first != table.end() && first->first.first == kType &&
-         !table.contains({kType, absl::StrCat(node_id)});
+  for (auto it = table.lower_bound({kType, ""}); it != table.end(); ++it) {
+    if (it->first.first != kType) break;
+    if (it->first.second != absl::StrCat(node_id)) return true;
+  }
+  return false;
+}
+
+// The registrations of controllers cannot tell, since a single node that has joined a cluster stays
+// among them. `leader_change` is empty if no election followed the snapshot.
+bool RanLastAsController(const MetadataImage& image, absl::string_view leader_change,
+                         int32_t node_id) {
+  if (const auto election = DecodeControlValue<proto::LeaderChangeMessage>(leader_change)) {
+    return election->leader_id == node_id;
+  }
+  const auto own = image.brokers().find(node_id);
+  return own != image.brokers().end() &&
+         own->second.max_feature_levels.contains(std::string(kRetentionFeature));
 }
 
 }  // namespace
@@ -100,6 +113,15 @@ absl::StatusOr<bool> MetadataStore::Replay() {
   const bool in_transaction = replayer.in_transaction();
   quorum_records_ = replayer.quorum_records();
   std::shared_ptr<const MetadataImage> image = replayer.Finish();
+  const int32_t node_id = options_.config->node_id;
+  if (!options_.may_leave_cluster && HasOtherControllers(*image, node_id) &&
+      !RanLastAsController(*image, replayer.leader_change(), node_id)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        journal_->log().path(),
+        " belongs to a broker of a cluster; name the controllers in "
+        "--controller_quorum_bootstrap_servers, or take the broker out of its cluster for good "
+        "with --process_roles=broker,controller"));
+  }
   removed_topic_ids_ = replayer.removed_topic_ids();
   epoch_ = std::max(replayer.last_epoch(), journal_->log().latest_leader_epoch());
   MutexLock lock(mutex_);
@@ -249,13 +271,6 @@ absl::Status MetadataStore::Open(LogRef log) {
       options_.config->metadata_log, *options_.file_system, *options_.clock, journal_->log());
   GYRE_ASSIGN_OR_RETURN(const bool in_transaction, Replay(), "metadata log");
   const std::shared_ptr<const MetadataImage> image = TentativeImage();
-  if (!options_.may_leave_cluster && HasOnlyOtherControllers(*image, node_id)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        journal_->log().path(),
-        " belongs to a broker of a cluster; name the controllers in "
-        "--controller_quorum_bootstrap_servers, or take the broker out of its cluster for good "
-        "with --process_roles=broker,controller"));
-  }
   options_.replicas->RemoveStrayLogs(*image, removed_topic_ids_);
   ++epoch_;
   GYRE_RETURN_IF_ERROR(journal_->partition().Assign(ReplicaAssignment::Alone(node_id, epoch_)),

@@ -4,6 +4,7 @@ import hashlib
 import json
 import os
 import re
+import shutil
 import urllib.error
 from pathlib import Path
 
@@ -11,7 +12,8 @@ from brokers import fixed_port
 from calls import succeeded, wait_until
 from cluster.formatting import CLUSTER_ID
 from cluster.rig import BROKER
-from cluster.scripted_controller import scripted_cluster
+from cluster.scripted_controller import ScriptedController, scripted_cluster
+from cluster.scripted_quorum import FIRST_ID, record
 from harness import Gyred, check, check_equal, run_command
 from secured.harness import Site, check_in
 
@@ -286,7 +288,30 @@ def the_loss_of_the_metadata_directory_ends_the_process(site):
         check_in("gyred: data directory", cluster[1].log().splitlines()[-1])
 
 
+def a_former_controller_joins_as_a_broker_and_stays_one(site):
+    """A single node that has moved into a cluster remains among the registered controllers."""
+    directory = f"{site.scratch}/former-controller"
+    flags = ["--node_id=1", f"--listeners=PLAINTEXT://127.0.0.1:{fixed_port()}"]
+    with ScriptedController() as controller:
+        for node_id in (1, FIRST_ID):
+            controller.append(record("RegisterControllerRecord", controller_id=node_id))
+        listed = [dict(broker_id=node_id, host="127.0.0.1", port=controller.ports[FIRST_ID])
+                  for node_id in (1, FIRST_ID)]
+        controller.intercept("DescribeCluster", lambda _, serve: serve() | dict(brokers=listed))
+        as_member = [*flags, f"--controller_quorum_bootstrap_servers={controller.address()}"]
+        for history in ("an election", "a snapshot"):
+            shutil.rmtree(directory, ignore_errors=True)
+            with Gyred(site.gyred, directory, as_member, start_timeout=180) as broker:
+                check_equal(broker.stop(), 0, "the exit code")
+            code, _, error = run_command([site.gyred, f"--log_dirs={directory}", *flags], ok=False)
+            check_equal(code, 1, f"the exit code of a single node after {history}")
+            check_in("belongs to a broker of a cluster", error)
+            controller.unregister(1)
+            controller.compact()
+
+
 def register(suite):
+    suite.add(a_former_controller_joins_as_a_broker_and_stays_one)
     suite.add(a_crash_stays_visible_until_a_controller_has_heard_of_it, a_fenced_broker_is_not_ready)
     suite.add(a_broker_serves_during_its_controlled_shutdown_and_gives_up_in_time,
               the_loss_of_the_metadata_directory_ends_the_process, quick=True)

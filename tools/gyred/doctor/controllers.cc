@@ -2,14 +2,14 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
+#include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -32,7 +32,7 @@ struct QuorumFacts {
   std::map<std::string, int16_t, std::less<>> feature_levels;
   // Empty if the controller is too old to tell these, or tells them only to administrators.
   std::string cluster_id;
-  std::vector<int32_t> controller_ids;
+  size_t controller_count = 0;  // with the nodes that were controllers once
   int32_t active_id = -1;
 };
 
@@ -43,9 +43,7 @@ void AddDescription(SyncClient& client, QuorumFacts& facts) {
   if (!described.ok() || described->error_code != ErrorCode::kNone) return;
   facts.cluster_id = absl::CEscape(described->cluster_id);
   facts.active_id = described->controller_id;
-  for (const auto& controller : described->brokers) {
-    facts.controller_ids.push_back(controller.broker_id);
-  }
+  facts.controller_count = described->brokers.size();
 }
 
 absl::StatusOr<QuorumFacts> VisitController(const NodeAddress& address, SyncClient& client) {
@@ -97,14 +95,14 @@ Findings JudgeQuorum(const BrokerOptions& broker, const QuorumFacts& quorum) {
   if (const absl::Status own = CheckDirectoriesBelongTo(broker, quorum.cluster_id); !own.ok()) {
     add(Severity::kProblem, std::string(own.message()), kCannotJoin, "");
   }
-  if (absl::c_linear_search(quorum.controller_ids, broker.config.node_id)) {
+  if (quorum.active_id == broker.config.node_id) {
     add(Severity::kProblem, absl::StrCat("a controller has the id ", broker.config.node_id),
         kCannotJoin, "choose a --node_id that no other node has");
   }
   if (quorum.active_id < 0) {
     add(Severity::kProblem, "no controller is active",
         "no broker can join, and no leader is replaced", "start a majority of the controllers");
-  } else if (quorum.controller_ids.size() < 3) {
+  } else if (quorum.controller_count < 3) {
     add(Severity::kWarning, "the cluster has fewer than three controllers",
         "while one of them is down, no broker can join, and no leader is replaced",
         "run three controllers on three machines");
