@@ -106,6 +106,7 @@ gyre_cc_library(
     srcs = ["broker_settings.cc"],
     hdrs = ["broker_settings.h"],
     deps = [
+        ":cluster_flags",
         ":flag_settings",
         ":group_settings",
         ":security_flags",

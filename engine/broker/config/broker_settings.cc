@@ -2,6 +2,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
+#include "engine/broker/config/cluster_flags.h"
 #include "engine/broker/config/flag_settings.h"
 #include "engine/broker/config/group_settings.h"
 #include "engine/broker/config/security_flags.h"
@@ -25,6 +26,9 @@ BrokerSettingsByName CollectSettings() {
       if (row.hidden || NamesSecret(row.name)) continue;
       settings[ConfigNameOfFlag(row.name)] = {.row = &row, .is_flag = true, .read_only = !row.live};
     }
+  }
+  for (const auto& rows : {MembershipFlags(), ReplicationFlags(), NodeSecurityFlags()}) {
+    for (const Setting& row : rows) settings.at(ConfigNameOfFlag(row.name)).of_members = true;
   }
   for (const Setting& row : TopicSettings()) {
     if (row.broker_name == nullptr) continue;

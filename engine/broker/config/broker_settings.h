@@ -21,6 +21,7 @@ struct BrokerSetting {
   const Setting* row = nullptr;
   bool is_flag = false;  // otherwise `row` is a config of topics or groups, or unused
   bool read_only = false;
+  bool of_members = false;                  // a flag on which a single node does not act
   bool is_unused = false;                   // `row` is one of UnusedBrokerSettings
   const Setting* start_flag = nullptr;      // with is_unused: a flag of the same name, if any
   const GroupSetting* of_groups = nullptr;  // set for a dynamic default of groups
