@@ -54,9 +54,7 @@ class BrokerPlatform {
   // because its log-io thread cannot run while a transition waits for the disk.
   virtual FileIo& FileIoOf(uring::FileRing& log_io) { return log_io; }
   // The ring of a thread that calls other nodes. Only a member of a cluster needs any.
-  virtual absl::StatusOr<std::unique_ptr<uring::Ring>> MakeRing() {
-    return absl::UnimplementedError("this platform runs only a single node");
-  }
+  virtual absl::StatusOr<std::unique_ptr<uring::Ring>> MakeRing() = 0;
   // Binds the listeners, as SocketServer::Open does.
   virtual absl::StatusOr<std::unique_ptr<BrokerNetwork>> OpenNetwork(
       const SocketServerOptions& options, RequestHandler& handler) = 0;
