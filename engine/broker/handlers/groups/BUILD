@@ -142,7 +142,6 @@ gyre_cc_library(
         "//engine/broker/groups:group_offsets",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:metadata_image",
-        "//engine/broker/partitions:replica_manager",
         "//engine/broker/security/acl",
         "//proto:group_api",
         "//proto/wire:error_code",

@@ -18,7 +18,6 @@
 #include "engine/broker/handlers/groups/group_call.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/metadata_image.h"
-#include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
 #include "proto/offset_fetch.h"
 #include "proto/wire/error_code.h"
@@ -216,11 +215,9 @@ void HandleOffsetFetch(const BrokerServices& services, RequestContext context) {
                                 call->request.require_stable};
       call->result[i].topics = reader.Read(wanted);
     };
-    auto done = [call, i, is_in_cluster = !services.replicas.is_standalone()](ErrorCode error) {
+    auto done = [call, i](ErrorCode error) {
       // As in Kafka: to older Java consumers, COORDINATOR_NOT_AVAILABLE is fatal in this answer.
-      if (is_in_cluster && error == ErrorCode::kCoordinatorNotAvailable) {
-        error = ErrorCode::kNotCoordinator;
-      }
+      if (error == ErrorCode::kCoordinatorNotAvailable) error = ErrorCode::kNotCoordinator;
       if (error != ErrorCode::kNone) call->result[i] = {error};
     };
     services.groups->Run(groups[i].group_id, std::move(fetch), std::move(done));

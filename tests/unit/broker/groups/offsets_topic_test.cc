@@ -66,8 +66,10 @@ TEST_F(OffsetsTopicTest, AnswersWaitForTheDiskAndShareItsSyncs) {
 TEST_F(OffsetsTopicTest, SlowDiskTimesTheAnswerOutAndKeepsTheRecord) {
   file_io.set_immediate(false);
   const auto commit = Send(a_.CommitRequest(5), 9);
+  const auto fetch = Send(FetchRequest(), 7);
   AdvanceMs(5'000);
   EXPECT_EQ(CommitError(*commit), kCoordinatorNotAvailable);
+  EXPECT_EQ(fetch->As<proto::OffsetFetchResponse>(7).error_code, kNotCoordinator);
   FinishOneSync();
   EXPECT_EQ(Committed(), 5);
 }
