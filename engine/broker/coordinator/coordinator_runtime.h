@@ -66,7 +66,9 @@ class CoordinatorRuntime {
   template <typename Machine, typename Operation>
   void EnqueueEverywhere(const Operation& operation) const {
     for (const ShardPtr& shard : All()) {
-      shard->Enqueue(ShardOperation::Of<Machine>(operation, [](ErrorCode) {}));
+      ShardOperation upkeep = ShardOperation::Of<Machine>(operation, [](ErrorCode) {});
+      upkeep.is_upkeep = true;
+      shard->Enqueue(std::move(upkeep));
     }
   }
 

@@ -173,7 +173,7 @@ void CoordinatorShard::RunTaken() {
   if (!taken_others_.empty()) RunTakenOthers();
   for (ShardOperation& taken : taken_) {
     ShardOperation operation = std::move(taken);
-    if (!Serves()) {
+    if (operation.is_upkeep ? phase() != Phase::kActive : !Serves()) {
       operation.done(Refusal());
       continue;
     }

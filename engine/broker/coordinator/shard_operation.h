@@ -26,11 +26,13 @@ struct ShardOperation {
     return {std::move(run), std::move(done)};
   }
 
-  // Skipped unless the shard is active.
+  // Skipped unless the shard is active, and while its writer is backed up.
   absl::AnyInvocable<void(StateMachine& machine)> run;
   // Gets kNone when all that `run` wrote or saw is committed. Else COORDINATOR_LOAD_IN_PROGRESS,
   // COORDINATOR_NOT_AVAILABLE or NOT_COORDINATOR, after all of which clients try again.
   StateMachineHost::Done done;
+  // The broker's own work, which nobody repeats. A shard that is backed up still runs it.
+  bool is_upkeep = false;
 };
 
 // The transaction in which an operation writes, as the request names it.

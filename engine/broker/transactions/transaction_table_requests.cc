@@ -96,6 +96,7 @@ void TransactionTable::InitProducer(InitProducerRequest request, TransactionAnsw
   if (entry == nullptr) return InitNewId(request, std::move(answer));
   const int64_t time_ms = context_.host.wall_time_ms();
   if (JudgeInit(entry->metadata, request).step == Ruling::Step::kFence) {
+    if (context_.host.lacks_replicas()) return answer({ErrorCode::kCoordinatorNotAvailable});
     TransactionMetadata fenced = AfterFence(entry->metadata, context_.feature_level(), time_ms);
     // A producer that aborts its own transaction in this way stays the owner.
     if (request.producer.has_value()) fenced.previous_epoch = request.producer->epoch;

@@ -111,6 +111,15 @@ class MovingCoordinatorsTest : public GroupTest {
       });
     }
   }
+  // Commits offset 5 with 4,000 bytes of metadata more often than the shard takes without broker 2.
+  void BackUp() {
+    const std::string metadata(4'000, 'm');
+    proto::OffsetCommitRequest request = a_.CommitRequest(5);
+    request.topics[0].partitions[0].committed_metadata = metadata;
+    Send(request, 9);
+    AdvanceMs(5'000);
+    for (int i = 0; i < 100; ++i) Send(request, 9);
+  }
 
   static proto::OffsetFetchResponse Fetched(Exchange& fetch) {
     return fetch.As<proto::OffsetFetchResponse>(7);
@@ -226,17 +235,20 @@ TEST_F(MovingCoordinatorsTest, RecordThatThePartitionTurnedAwayIsWrittenWhenTheR
 
 TEST_F(MovingCoordinatorsTest, RecordsBehindACommitThatNeverComesAreBounded) {
   Elect(1);
-  const std::string metadata(4'000, 'm');
-  proto::OffsetCommitRequest request = a_.CommitRequest(5);
-  request.topics[0].partitions[0].committed_metadata = metadata;
   const int64_t end = LogEnd();
-  Send(request, 9);
-  AdvanceMs(5'000);
-  for (int i = 0; i < 100; ++i) Send(request, 9);
+  BackUp();
   EXPECT_EQ(Commit(a_, 6), kCoordinatorNotAvailable);
   Follow();
   EXPECT_LE(LogEnd() - end, ShardWriter::kMaxOverdueBytes / 4'000 + 2);
   EXPECT_EQ(Committed(), 5);
+}
+
+TEST_F(MovingCoordinatorsTest, ShardThatIsBackedUpDropsTheOffsetsOfADeletedTopic) {
+  Elect(1);
+  BackUp();
+  Publish({EncodeMetadataRecord(proto::RemoveTopicRecord{ChangeOf("t").topic_id}, 0)});
+  Follow();
+  EXPECT_EQ(Committed(), -1);
 }
 
 // --- Transactions.
@@ -264,6 +276,9 @@ TEST_F(MovingCoordinatorsTest, TooFewReplicasRefuseTheStepsOfATransaction) {
   Elect(1, kTransactionsTopicName);
   SetIsr({1}, kTransactionsTopicName);
   EXPECT_EQ(EndError(*EndTransaction()), kCoordinatorNotAvailable);
+  const auto successor = Send(proto::InitProducerIdRequest{"id", 60'000}, 4);
+  ASSERT_TRUE(successor->answered());
+  EXPECT_EQ(successor->As<proto::InitProducerIdResponse>(4).error_code, kCoordinatorNotAvailable);
   SetIsr({1, 2}, kTransactionsTopicName);
   const auto ended = EndTransaction();
   Follow(kTransactionsTopicName);
