@@ -71,13 +71,11 @@ bool ControllerFinder::OnRedirected(int32_t leader_id, int32_t epoch, int64_t no
   behind_count_ = 0;
   epoch_ = epoch;
   if (!leader_address_.has_value()) leader_id_ = leader_id;
-  if (leader_id < 0) {
+  if (leader_id < 0 || (!is_news && AddressOf(leader_id) == target_)) {
     MoveToNextCandidate(now_ms);
   } else if (!AddressOf(leader_id).has_value()) {
     // After news the target is asked again, because the target itself may be the leader.
     needs_addresses_ = !is_news;
-  } else if (!is_news && AddressOf(leader_id) == target_) {
-    MoveToNextCandidate(now_ms);
   } else {
     if (is_news) left_out_until_ms_ = INT64_MIN;
     MoveToNamedLeader(now_ms);
