@@ -122,7 +122,7 @@ std::vector<DescribedConfig> ConfigDescriber::DescribeThisBroker() const {
     if (setting.start_flag != nullptr && config_.server_flags != nullptr &&
         config_.cluster.is_member()) {
       configs.push_back({name, setting.start_flag, FlagValues(name, *setting.start_flag)});
-    } else if (setting.is_unused) {
+    } else if (setting.is_unused || (setting.of_members && !config_.cluster.is_member())) {
       // A listed default would suggest that the broker has the feature.
       std::vector<ConfigValue> values = StoredValues(name, setting.row->type);
       if (!values.empty()) configs.push_back(DescribeBrokerConfig(name, std::move(values)));
