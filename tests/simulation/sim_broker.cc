@@ -63,6 +63,7 @@ BrokerAssemblyOptions SimBroker::DrawOptions(const ProcessorOptions& processor) 
 void SimBroker::BeginStart() {
   CHECK(!has_process());
   SimServerOptions tight = SimServerOptions::Tight(random_.Next());
+  const uint64_t platform_seed = random_.Next();
   BrokerAssemblyOptions options = DrawOptions(tight.processor);
   // A member has many idle connections, whose receives would be given back all the time.
   if (options.broker.config.cluster.is_member()) tight.ring.unstarted_one_in = 0;
@@ -71,7 +72,7 @@ void SimBroker::BeginStart() {
                            ++check_count_;
                          }};
   process_ = std::make_unique<Process>();
-  process_->platform = std::make_unique<SimPlatform>(random_.Next(), actors, tight.ring, clock_,
+  process_->platform = std::make_unique<SimPlatform>(platform_seed, actors, tight.ring, clock_,
                                                      network_, scheduler_);
   process_->assembly =
       std::make_unique<BrokerAssembly>(std::move(options), *process_->platform, process_->metrics);
