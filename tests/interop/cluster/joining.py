@@ -310,8 +310,22 @@ def a_former_controller_joins_as_a_broker_and_stays_one(site):
             controller.compact()
 
 
+def a_single_node_lists_no_config_of_replication(site):
+    broker = site.cluster("gyred", quorum=f"127.0.0.1:{fixed_port()}")[1]
+    broker.settings = {name: broker.settings[name] for name in ("node.id", "log.dirs", "listeners")}
+    broker.start()
+    try:
+        resource = dict(resource_type=BROKER, resource_name="1", configuration_keys=None)
+        [result] = broker.call("DescribeConfigs", 4, resources=[resource])["results"]
+    finally:
+        broker.kill()
+    names = {each["name"] for each in result["configs"]}
+    of_members = {"offsets.topic.replication.factor", "process.roles", "sasl.mechanism.controller.protocol"}
+    check_equal(names & {"num.io.threads", *of_members}, {"num.io.threads"}, "the listed configs")
+
+
 def register(suite):
-    suite.add(a_former_controller_joins_as_a_broker_and_stays_one)
+    suite.add(a_former_controller_joins_as_a_broker_and_stays_one, a_single_node_lists_no_config_of_replication)
     suite.add(a_crash_stays_visible_until_a_controller_has_heard_of_it, a_fenced_broker_is_not_ready)
     suite.add(a_broker_serves_during_its_controlled_shutdown_and_gives_up_in_time,
               the_loss_of_the_metadata_directory_ends_the_process, quick=True)
