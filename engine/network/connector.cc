@@ -273,7 +273,11 @@ void Connector::OnReceive(Slot& slot, uint32_t index, const Completion& completi
     }
   }
   if (completion.buffer_id != uring::kNoBuffer) ring_.ReturnBuffer(completion.buffer_id);
-  if (slot.state != State::kOpen) return;
+  if (slot.state != State::kOpen) {
+    // These bytes may hide a reset and the shutdown, and the receive would then never end.
+    if (completion.more) Cancel(OpKind::kRecv, slot, index);
+    return;
+  }
   // Without a free buffer the receive ended; this turn gives all of them back.
   if (result.bytes() > 0 || result.error() == ENOBUFS || uring::NotBegun(result)) {
     if (!completion.more) return ArmReceive(slot, index);
