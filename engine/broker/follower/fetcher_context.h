@@ -40,7 +40,7 @@ struct FetcherContext {
   std::atomic<int64_t> committed_truncation_count{0};
   std::atomic<int64_t> restart_count{0};
   std::atomic<int64_t> bad_answer_count{0};
-  LogEvery problem_log = LogEvery();
+  LogEvery problem_log{5};
   LogEvery progress_log{1, 30'000'000'000};
 };
 
