@@ -143,6 +143,10 @@ void ReplicaState::OnLagCheck(Offset log_end, int64_t now_ms, int64_t max_lag_ms
       follower.caught_up_at_ms = now_ms;
     }
     follower.is_joining &= !lags(follower.id);
+    // One fetch under an epoch that no controller gave must not lock the real broker out for good.
+    if (!IsInIsr(follower.id) && now_ms - follower.fetched_at_ms > max_lag_ms) {
+      follower.facts.broker_epoch = -1;
+    }
   }
   AdvanceHighWatermark();
   if (wanted_isr_change_.has_value() || absl::c_none_of(assignment_.isr, lags)) return;

@@ -107,6 +107,20 @@ TEST(ReplicaStateTest, AJoiningFollowerThatFallsSilentHoldsTheWatermarkForTheLag
   EXPECT_EQ(state.high_watermark(), Offset(12));
 }
 
+TEST(ReplicaStateTest, AFalseBrokerEpochLocksAFollowerOutOnlyForTheLagTime) {
+  ReplicaState state = LeaderWithIsr({1});
+  const auto fetch = [&state](int64_t broker_epoch, int64_t offset, int64_t now_ms) {
+    state.OnLagCheck(Offset(10), now_ms, kMaxLagMs);
+    return state.OnFollowerFetch(2, 5, Offset(offset), Offset(10), now_ms,
+                                 {.broker_epoch = broker_epoch});
+  };
+  EXPECT_EQ(fetch(INT64_MAX, 0, 0), FollowerStanding::kOutOfSync);
+  EXPECT_EQ(fetch(20, 10, kMaxLagMs), FollowerStanding::kOldBrokerEpoch);
+  EXPECT_EQ(fetch(20, 10, kMaxLagMs + 1), FollowerStanding::kOutOfSync);
+  const IsrChange change{5, 7, {1, 2}, {-1, 20}};
+  EXPECT_EQ(state.wanted_isr_change(), change);
+}
+
 TEST(ReplicaStateTest, NothingIsCommittedBelowMinInsyncReplicas) {
   EXPECT_EQ(LeaderWithIsr({1}, 2).high_watermark(), Offset(0));
   EXPECT_FALSE(LeaderWithIsr({1, 2, 3}, 4).is_under_min_isr());
