@@ -51,9 +51,9 @@ int32_t FollowerIdOf(const BrokerServices& services, const RequestContext& conte
 
 void HandleFetch(const BrokerServices& services, RequestContext context) {
   proto::FetchRequest request;
+  const bool was_peer = context.session().is_peer.load(std::memory_order_relaxed);
   // The requests that hold the memory for items may be waiting for this follower.
-  if (context.session().is_peer.load(std::memory_order_relaxed) &&
-      context.request()->frame().size() <= kMaxUndeferredFollowerBytes) {
+  if (was_peer && context.request()->frame().size() <= kMaxUndeferredFollowerBytes) {
     context.set_item_memory(nullptr);
   }
   if (!context.Decode(request)) return;
@@ -66,6 +66,8 @@ void HandleFetch(const BrokerServices& services, RequestContext context) {
         follower.emplace(services, image, follower_id, request.replica_state.replica_epoch);
     context.session().is_peer.store(made.is_registered(), std::memory_order_relaxed);
     context.ExemptFromQuotas();
+  } else if (was_peer) {
+    context.session().is_peer.store(false, std::memory_order_relaxed);
   }
   if (context.quota()) request.max_bytes = context.quota()->LimitFetchBytes(request.max_bytes);
   const bool uses_topic_ids = context.version() >= FetchOperation::kFirstVersionWithTopicIds;

@@ -248,6 +248,13 @@ TEST_F(FollowersTest, AnOldRegistrationAndAStrangerMoveNothing) {
   EXPECT_EQ(partition()->high_watermark(), Offset(0));
 }
 
+TEST_F(FollowersTest, AConnectionIsAPeersOnlyWhileItFetchesAsAFollower) {
+  Ask(AsFollower(0));
+  EXPECT_TRUE(session.is_peer.load());
+  Ask(MakeFetch(0));
+  EXPECT_FALSE(session.is_peer.load());
+}
+
 TEST_F(FollowersTest, AFetchAheadOfTheElectionWaitsForItAndADeposedLeaderSaysSoAtOnce) {
   Write();
   Reassign(2, {1, 2}, {1, 2});
