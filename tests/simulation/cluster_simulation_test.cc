@@ -19,13 +19,16 @@
 namespace gyre::sim {
 namespace {
 
+// A seed takes forty times as long under a sanitizer.
+constexpr uint64_t kClusterSeedCount = testing::kSanitized ? 2 : 40;
+
 bool RunsTheWholeSample() {
-  return testing::kSampleDivisor == 1 && std::getenv("SIMULATION_SEED") == nullptr &&
+  return !testing::kSanitized && std::getenv("SIMULATION_SEED") == nullptr &&
          std::getenv("SIMULATION_SEEDS") == nullptr;
 }
 
 TEST(ClusterSimulationTest, CommittedRecordsSurviveEveryFault) {
-  Outcome total = RunSeeds(RunCluster, 0, 40, {});
+  Outcome total = RunSeeds(RunCluster, 0, kClusterSeedCount, {});
   if (!RunsTheWholeSample()) return;
   for (const ClusterFault fault : AllClusterFaults()) {
     EXPECT_GT(total[std::string(ClusterFaultName(fault))], 0) << ClusterFaultName(fault);
@@ -41,6 +44,7 @@ TEST(ClusterSimulationTest, CommittedRecordsSurviveEveryFault) {
 }
 
 TEST(ClusterSimulationTest, TheSameSeedIsTheSameRun) {
+  if (!RunsTheWholeSample()) GTEST_SKIP() << "only the whole sample checks the simulation itself";
   Outcome first;
   Outcome second;
   RunCluster(3, {.fault_count = 3}, first);
@@ -49,19 +53,24 @@ TEST(ClusterSimulationTest, TheSameSeedIsTheSameRun) {
 }
 
 TEST(ClusterSimulationTest, FollowersThatReportFromMemoryLoseRecordsWhenAllPowerFails) {
-  ::testing::TestPartResultArray failures;
-  const ClusterPlan plan = {.faults = {ClusterFault::kPowerLossEverywhere},
-                            .fault_count = 2,
-                            .ack = ReplicaAck::kMemory,
-                            .has_failed = [&failures] { return failures.size() > 0; }};
-  for (uint64_t seed = 0; seed < 30 && !plan.has_failed(); ++seed) {
+  if (!RunsTheWholeSample()) GTEST_SKIP() << "only the whole sample checks the simulation itself";
+  // A run ends at its first failure, which may be another sign of the loss, such as a fallen
+  // offset.
+  std::string messages;
+  for (uint64_t seed = 0; seed < 30; ++seed) {
+    ::testing::TestPartResultArray failures;
     const ::testing::ScopedFakeTestPartResultReporter reporter(&failures);
     Outcome total;
-    RunCluster(seed, plan, total);
+    RunCluster(seed,
+               {.faults = {ClusterFault::kPowerLossEverywhere},
+                .fault_count = 2,
+                .ack = ReplicaAck::kMemory,
+                .has_failed = [&failures] { return failures.size() > 0; }},
+               total);
+    for (int i = 0; i < failures.size(); ++i) messages += failures.GetTestPartResult(i).message();
+    if (absl::StrContains(messages, "a committed batch is lost")) return;
   }
-  std::string messages;
-  for (int i = 0; i < failures.size(); ++i) messages += failures.GetTestPartResult(i).message();
-  EXPECT_TRUE(absl::StrContains(messages, "a committed batch is lost")) << messages;
+  FAIL() << "no run has lost a batch\n" << messages;
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // Three KRaft controllers on the simulated network, as brokers see them. The election and the
 // replication between the controllers are not carried out but drawn: a batch commits after a delay,
-// and a new leader keeps any prefix of the uncommitted tail.
+// and a new leader keeps any prefix of the uncommitted tail. All voters learn of an election at
+// once, so no deposed leader goes on answering.
 //
 // A request that a real controller would reject as malformed, or that would unseat the controller,
 // fails the test.
