@@ -20,25 +20,31 @@ RESTART_DELAY_S = 15  # Longer than a broker's session, so that the fail-over ca
 STOP_TIMEOUT_S = 60
 # Ctrl-C must not reach the nodes, since the brokers need the controller for their stop.
 LAUNCHER = [*OWN_SESSION, "env", "JDK_JAVA_OPTIONS=-Xmx512m"]
+_reservations: list[socket.socket] = []
 
 
-def is_free(port: int) -> bool:
+def reserve(port: int) -> bool:
+    """A broker binds its port seconds later. The bound UDP port of the same number keeps another run away."""
+    reservation = socket.socket(type=socket.SOCK_DGRAM)
     try:
+        reservation.bind(("127.0.0.1", port))
         socket.create_server(("127.0.0.1", port)).close()
     except OSError:
+        reservation.close()
         return False
+    _reservations.append(reservation)
     return True
 
 
 def make_cluster(gyred: str, home: Path, count: int, flags: list[str]) -> Cluster:
     factor = min(3, count)
     defaults = {"num.partitions": 3, "default.replication.factor": factor, "min.insync.replicas": max(1, factor - 1)}
-    ports = {index + 1: FIRST_PORT + index for index in range(count) if is_free(FIRST_PORT + index)}
+    ports = {index + 1: FIRST_PORT + index for index in range(count) if reserve(FIRST_PORT + index)}
     # Static voters keep the controller's port out of the metadata log, so the next run may have another.
     cluster = Cluster(home, gyred, "gyred " * count, settings=defaults, controller_settings=defaults, flags=flags,
                       static_voters=True, quick=False, launcher=LAUNCHER, ports=ports)
     for index, broker in enumerate(cluster.brokers):
-        if is_free(FIRST_ADMIN_PORT + index):
+        if reserve(FIRST_ADMIN_PORT + index):
             broker.admin_port = FIRST_ADMIN_PORT + index
     return cluster
 
