@@ -17,9 +17,11 @@ def running_cluster(site):
     """Yields a function that waits for a pattern in the output; ends with Ctrl-C."""
     output = Path(site.scratch, "run.out")
     environment = os.environ | {"GYRE_DATA": f"{site.scratch}/data", "GYRE_PROGRAMS": str(Path(site.gyred).parents[2])}
+    # A signal to the test's process group misses the run, so the run must die with the test.
+    command = ["setpriv", "--pdeathsig=KILL", ROOT / "tools/dev/run", "--cluster=3", *site.flags]
     with output.open("w") as file:
-        run = subprocess.Popen([ROOT / "tools/dev/run", "--cluster=3", *site.flags], env=environment,
-                               stdin=subprocess.DEVNULL, stdout=file, stderr=file, process_group=0)
+        run = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file,
+                               process_group=0)
 
     def printed(pattern):
         def found():

@@ -124,7 +124,7 @@ def work(cluster, leader, value):
     cluster.move_leader("orders", leader)
     run_command(["kcat", "-b", cluster[1].address, "-t", "orders", "-P"], stdin=value.encode())
     check_equal(read_in_a_group(cluster[1].port), [value], "the group's new records")
-    cluster.await_equal_replicas("orders")
+    check(cluster.await_equal_replicas("orders"), "the segments are empty")
 
 
 def feature_levels(broker):

@@ -89,10 +89,10 @@ class Cluster:
         return self
 
     def __exit__(self, kind, *_):
-        if kind and issubclass(kind, Exception):
-            self.print_logs()
         for node in self.nodes():
             node.kill()
+        if kind and issubclass(kind, Exception):
+            self.print_logs()
 
     # -- nodes --
 

@@ -99,7 +99,8 @@ class Workload:
         self.history.verify(logs, self._offsets_of)
         for topic in self.topics:
             for partition in PARTITIONS:
-                self.cluster.await_equal_replicas(topic, partition)
+                size_bytes = self.cluster.await_equal_replicas(topic, partition)
+                check(size_bytes or topic in INTERNAL_TOPICS, f"no replica of {topic}-{partition} has a batch")
 
     def _committed_records(self, topic, partition):
         """{offset: value}. A commit is answered before its markers are written, so open transactions must end."""
