@@ -51,6 +51,7 @@ class StoredAclsTest : public AclBrokerTest {
     options.config.security.Set(key, value);
     LogText log;
     EXPECT_TRUE(Open().ok());
+    broker->WarnAboutAcls({{.name = listener.bound.listener_name}});
     return log.Take();
   }
 };
