@@ -15,10 +15,10 @@ from unittest import mock
 import group_suite
 from contenders import KAFKA_SETTINGS, Broker, fill, ours
 from everyday_suite import CPU_PER_RECORD, LATENCIES, add_behind_row, serving_cpu_seconds, take_turns
-from figures import MB_PER_CPU_SECOND, Figure, Result, add_rows, size
+from figures import MB_PER_CPU_SECOND, Figure, Result, Rounds, add_rows, size
 from file_suite import scratch
 from harness import SERVER_CORE, Suite, Unavailable, pinned
-from java_clients import find_kafka
+from java_clients import RECORDS_PER_SECOND, find_kafka, java_clients
 
 # The modules above have put tests/interop on the path.
 import kafka_wire as wire
@@ -31,6 +31,9 @@ with mock.patch.dict(sys.modules), mock.patch.object(sys, "path", [str(Path(wire
 
 IDS = [1, 2, 3]
 TOPIC_CONFIGS = {"min.insync.replicas": 2, "file.delete.delay.ms": 0}
+# Three brokers on one core are saturated by the everyday rate. Their delays then make the batches larger,
+# which lowers the CPU of a record most for the slowest broker.
+LIGHT_RATE = 1000
 POLL_SECONDS = 0.01
 PATIENCE_SECONDS = 120
 SECONDS = Figure("s", lambda r: r["seconds"])
@@ -93,17 +96,21 @@ def partition_seen_by(client: Any, topic: str) -> Any:
     return client.call("Metadata", 12, topics=[{"name": topic}])["topics"][0]["partitions"][0]
 
 
-def shape(partitions: int) -> Callable[[Suite], None]:
-    def benchmark(suite: Suite) -> None:
-        got = take_turns(suite, dict(trios(suite)), size(suite, min(partitions, 6), partitions, partitions))
-        title = f"three brokers, {partitions} partitions"
-        add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=1 / 2)
-        for name, (figure, _) in LATENCIES.items():
-            add_rows(suite, f"{title}, {name}", figure, got, "", **({"kafka": 1} if name == "ack p99" else {}))
-        add_behind_row(suite, title, got)
+def add_everyday_rows(suite: Suite, title: str, got: Rounds) -> None:
+    add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=1 / 2)
+    for name, (figure, _) in LATENCIES.items():
+        add_rows(suite, f"{title}, {name}", figure, got, "", **({"kafka": 1} if name == "ack p99" else {}))
+    add_behind_row(suite, title, got)
 
-    benchmark.__doc__ = f"""What does the everyday load over {partitions} partitions cost three brokers, with three
-    copies of each record?"""
+
+def shape(partitions: int, rate: int = RECORDS_PER_SECOND) -> Callable[[Suite], None]:
+    def benchmark(suite: Suite) -> None:
+        with java_clients(suite).at_rate(rate):
+            got = take_turns(suite, dict(trios(suite)), size(suite, min(partitions, 6), partitions, partitions))
+        add_everyday_rows(suite, f"three brokers, {partitions} partitions, {rate:,}/s", got)
+
+    benchmark.__doc__ = f"""What does the everyday load cost three brokers, with {rate:,} records a second over
+    {partitions} partitions and three copies of each record?"""
     return benchmark
 
 
@@ -117,6 +124,14 @@ def measured(brokers: Trio, records: int, work: Callable[[], None]) -> Result:
             "server_cpu_us": max(serving_cpu_seconds(brokers) - cpu, 1e-3) * 1e6}
 
 
+def batch_rounds(suite: Suite, run: Callable[[Trio], Result]) -> Rounds:
+    """The rounds of both clusters, once Kafka's compilers have had their time with large batches."""
+    kafka = trios(suite).get("kafka")
+    while kafka and kafka.warmed_seconds.setdefault("batches", 0) < size(suite, 0, 15, 45):
+        kafka.warmed_seconds["batches"] += run(kafka)["seconds"]
+    return suite.rounds({name: partial(run, brokers) for name, brokers in trios(suite).items()})
+
+
 def cluster_full_batches(suite: Suite) -> None:
     """What do librdkafka's full batches cost three brokers, with acks=all and three copies?"""
     def run(brokers: Trio) -> Result:
@@ -124,11 +139,7 @@ def cluster_full_batches(suite: Suite) -> None:
         with brokers.topic() as topic:
             return measured(brokers, records, partial(fill, suite, brokers, topic, records, sync=False))
 
-    if kafka := trios(suite).get("kafka"):
-        warm_at = time.monotonic() + size(suite, 0, 15, 45)
-        while time.monotonic() < warm_at:
-            run(kafka)
-    got = suite.rounds({name: partial(run, brokers) for name, brokers in trios(suite).items()})
+    got = batch_rounds(suite, run)
     add_rows(suite, "three brokers, full batches of 1 KiB", MB_PER_CPU_SECOND, got, kafka=2)
 
 
@@ -146,7 +157,7 @@ def cluster_catch_up(suite: Suite) -> None:
                 poll(lambda: 2 in partition_seen_by(leader, topic)["isr_nodes"], "the new replica")
             return measured(brokers, records, add_replica)
 
-    got = suite.rounds({name: partial(run, brokers) for name, brokers in trios(suite).items()})
+    got = batch_rounds(suite, run)
     add_rows(suite, "a new replica, time", SECONDS, got, kafka=1)
     add_rows(suite, "a new replica, CPU", MB_PER_CPU_SECOND, got)
 
@@ -184,5 +195,6 @@ def cluster_fail_over(suite: Suite) -> None:
 
 # The fail-over comes last, because a Java broker that was killed is cold again.
 BENCHMARKS = {"cluster_everyday_32": shape(32), "cluster_everyday_200": shape(200),
+              "cluster_light_32": shape(32, LIGHT_RATE), "cluster_light_200": shape(200, LIGHT_RATE),
               "cluster_full_batches": cluster_full_batches, "cluster_catch_up": cluster_catch_up,
               "cluster_fail_over": cluster_fail_over}

@@ -5,6 +5,7 @@ import select
 import subprocess
 import tempfile
 import time
+from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
@@ -17,6 +18,7 @@ BENCHMARKS_DIRECTORY = Path(__file__).resolve().parent
 HEAP = ["-Xms512m", "-Xmx512m", "-XX:+AlwaysPreTouch"]
 QUICK_START = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]  # A smoke run ends before the optimiser pays.
 PATIENCE_SECONDS = 900
+RECORDS_PER_SECOND = 10_000
 
 
 class JavaClients(contextlib.ExitStack):
@@ -49,6 +51,14 @@ class JavaClients(contextlib.ExitStack):
         self.close()
         self.process, self.loaded_seconds = None, 0
         raise RuntimeError(f"Java's clients did not answer `{words[0]}`: {said[-700:]}")
+
+    @contextlib.contextmanager
+    def at_rate(self, records_per_second: int) -> Iterator[None]:
+        self._ask("rate", records_per_second)
+        try:
+            yield
+        finally:
+            self._ask("rate", RECORDS_PER_SECOND)
 
     def open(self, port: int, topic: str, lead_in_seconds: float) -> None:
         self._ask("open", f"127.0.0.1:{port}", topic, lead_in_seconds)

@@ -5,6 +5,7 @@
 // makes a topic, prints a line of JSON for each turn, and deletes the topic. Without arguments the
 // program answers each line of its input with a line of JSON, so that one warm JVM serves all brokers:
 //
+//   rate RECORDS                   sets the records a second of later loads; 10,000 at first
 //   open HOST:PORT TOPIC SECONDS   connects new clients, and loads them for SECONDS without a result
 //   run SECONDS                    loads the open clients, closes them, and gives the latencies
 //   performance ARGUMENT...        runs Kafka's ProducerPerformance; tabs separate a line's words
@@ -36,9 +37,9 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.tools.ProducerPerformance;
 
 public class JavaClients {
-  static final int RECORDS_PER_SECOND = 10_000;
   static final int RECORD_BYTES = 1024;
   static final int PATIENCE_SECONDS = 90;
+  static volatile int recordsPerSecond = 10_000;
 
   /** The latencies of one stretch of load, by the records' numbers. Both count from the due time. */
   static final class Load {
@@ -48,14 +49,14 @@ public class JavaClients {
     volatile Exception failure;
 
     Load(double seconds) {
-      int count = Math.max(1, (int) (seconds * RECORDS_PER_SECOND));
+      int count = Math.max(1, (int) (seconds * recordsPerSecond));
       ackNs = new long[count];
       endToEndNs = new long[count];
       unsettled = new CountDownLatch(2 * count);
     }
 
     long dueNs(int number) {
-      return startNs + number * (1_000_000_000L / RECORDS_PER_SECOND);
+      return startNs + number * (1_000_000_000L / recordsPerSecond);
     }
 
     void settle(long[] latenciesNs, int number) {
@@ -79,13 +80,13 @@ public class JavaClients {
 
     /** `final_lag_us` is how far the consumer was behind the acknowledgements in the last second. */
     String json() {
-      int count = ackNs.length, lastSecond = Math.max(0, count - RECORDS_PER_SECOND);
+      int count = ackNs.length, lastSecond = Math.max(0, count - recordsPerSecond);
       return String.format(
           Locale.ROOT,
           "{\"operations\": %d, \"bytes\": %d, \"seconds\": %.4f, \"ack_p50_us\": %.0f, "
               + "\"ack_p99_us\": %.0f, \"end_to_end_p50_us\": %.0f, \"end_to_end_p99_us\": %.0f, "
               + "\"final_lag_us\": %.0f}",
-          count, (long) count * RECORD_BYTES, (double) count / RECORDS_PER_SECOND,
+          count, (long) count * RECORD_BYTES, (double) count / recordsPerSecond,
           percentileUs(ackNs, 0, 50), percentileUs(ackNs, 0, 99),
           percentileUs(endToEndNs, 0, 50), percentileUs(endToEndNs, 0, 99),
           percentileUs(endToEndNs, lastSecond, 50) - percentileUs(ackNs, lastSecond, 50));
@@ -180,6 +181,7 @@ public class JavaClients {
       String[] words = line.split("\t");
       String answer = "{}";
       switch (words[0]) {
+        case "rate" -> recordsPerSecond = Integer.parseInt(words[1]);
         case "open" -> {
           clients = new Clients(words[1], words[2]);
           clients.run(Double.parseDouble(words[3]));
