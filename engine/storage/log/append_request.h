@@ -33,7 +33,8 @@ struct AppendRequest {
   // kClient, kCoordinator: exactly one batch. The log sets offsets and epoch in a copy of the
   // header and never changes these bytes. Append points this view at the bytes to be stored: the
   // batch without trailing bytes, or `rewritten`.
-  // kReplication: one or more whole batches that already carry offsets and epochs.
+  // kReplication: one or more whole batches that already carry offsets and epochs. Unless
+  // must_not_block is set, on_done has run when Append returns.
   absl::string_view records;
   // The epoch of the writer's role; see PartitionLog::FenceEpochsBelow. Unless the batches are
   // replicated, the epoch is written into the batch, and starts if it is above the log's latest.

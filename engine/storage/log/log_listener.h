@@ -1,4 +1,4 @@
-// The observers of one log. In a broker the log's partition is the only one.
+// The observers of one log: in a broker, the log's partition and its follower.
 #ifndef GYRE_ENGINE_STORAGE_LOG_LOG_LISTENER_H_
 #define GYRE_ENGINE_STORAGE_LOG_LOG_LISTENER_H_
 
