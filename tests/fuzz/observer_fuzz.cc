@@ -20,7 +20,7 @@ namespace {
 ObserverState::Outcome AnswerFetch(ObserverState& state, wire::Reader& input) {
   proto::FetchResponse::Partition answer;
   answer.error_code = static_cast<ErrorCode>(input.ReadInt8());
-  answer.high_watermark = input.ReadInt8();
+  answer.high_watermark = input.ReadInt16();
   answer.current_leader = {input.ReadInt8(), input.ReadInt8()};
   answer.diverging_epoch = {input.ReadInt8(), input.ReadInt8()};
   answer.snapshot_id = {input.ReadInt8(), input.ReadInt8()};
@@ -37,7 +37,7 @@ ObserverState::Outcome AnswerFetchSnapshot(ObserverState& state, wire::Reader& i
   proto::FetchSnapshotResponse::Partition chunk;
   chunk.snapshot_id = {input.ReadInt8(), input.ReadInt8()};
   chunk.size = input.ReadInt64();
-  chunk.position = input.ReadInt8();
+  chunk.position = input.ReadInt16();
   chunk.unaligned_records = input.ReadRaw(static_cast<uint8_t>(input.ReadInt8()));
   return state.OnSnapshotFetched({.topics = {{.partitions = {chunk}}}}, /*now_ms=*/0);
 }

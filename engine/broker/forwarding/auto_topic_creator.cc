@@ -55,7 +55,7 @@ std::string WhyNotCreated(absl::string_view name, const proto::CreateTopicsRespo
 
 }  // namespace
 
-absl::Status AutoTopicCreator::CreateInternal(NewTopic topic) {
+absl::Status AutoTopicCreator::CreateInternal(const NewTopic& topic) {
   GYRE_RETURN_IF_ERROR(CheckLiveBrokers(topic));
   absl::Status last_outcome;
   {

@@ -43,7 +43,7 @@ class AutoTopicCreator {
       : clock_(clock), metadata_(metadata), nodes_(nodes), link_(link), forwarder_(forwarder) {}
 
   // An error says why the topic cannot be created now, or why the last attempt failed.
-  absl::Status CreateInternal(NewTopic topic) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status CreateInternal(const NewTopic& topic) ABSL_LOCKS_EXCLUDED(mutex_);
   void CreateFor(Requester client, std::vector<NewTopic> topics) ABSL_LOCKS_EXCLUDED(mutex_);
 
   void Collect(MetricSink& sink) ABSL_LOCKS_EXCLUDED(mutex_);

@@ -43,7 +43,7 @@ class ClusterProvisioner final : public Provisioner, public MetricCollector {
   void Start() { producer_ids_.Start(); }
 
   void CreateInternalTopic(NewTopic topic, TopicDone done) override {
-    done(topics_.CreateInternal(std::move(topic)));
+    done(topics_.CreateInternal(topic));
   }
   void CreateTopicsFor(Requester client, const MutationGate& /*gate*/,
                        std::vector<NewTopic> topics) override {

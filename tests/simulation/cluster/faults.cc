@@ -26,6 +26,7 @@ constexpr absl::string_view kClusterFaultNames[] = {"one-way cuts",
 
 std::vector<ClusterFault> AllClusterFaults() {
   std::vector<ClusterFault> all;
+  all.reserve(std::size(kClusterFaultNames));
   for (size_t i = 0; i < std::size(kClusterFaultNames); ++i) {
     all.push_back(static_cast<ClusterFault>(i));
   }
