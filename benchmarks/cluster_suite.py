@@ -31,7 +31,7 @@ with mock.patch.dict(sys.modules), mock.patch.object(sys, "path", [str(Path(wire
 
 IDS = [1, 2, 3]
 TOPIC_CONFIGS = {"min.insync.replicas": 2, "file.delete.delay.ms": 0}
-# Three brokers on one core are saturated by the everyday rate. Their delays then make the batches larger,
+# Even three gyred on one core are saturated by the everyday rate. Their delays then make the batches larger,
 # which lowers the CPU of a record most for the slowest broker.
 LIGHT_RATE = 1000
 POLL_SECONDS = 0.01
