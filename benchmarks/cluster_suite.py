@@ -22,6 +22,7 @@ from java_clients import RECORDS_PER_SECOND, find_kafka, java_clients
 
 # The modules above have put tests/interop on the path.
 import kafka_wire as wire
+from calls import wait_until
 
 # tests/interop has a module `harness` too, and the rig must get that one.
 with mock.patch.dict(sys.modules), mock.patch.object(sys, "path", [str(Path(wire.__file__).parent), *sys.path]):
@@ -34,8 +35,7 @@ TOPIC_CONFIGS = {"min.insync.replicas": 2, "file.delete.delay.ms": 0}
 # Even three gyred on one core are saturated by the everyday rate. Their delays then make the batches larger,
 # which lowers the CPU of a record most for the slowest broker.
 LIGHT_RATE = 1000
-POLL_SECONDS = 0.01
-PATIENCE_SECONDS = 120
+poll = partial(wait_until, seconds=120, pause=0.01)
 SECONDS = Figure("s", lambda r: r["seconds"])
 _topic_numbers = itertools.count()
 
@@ -82,14 +82,6 @@ def trio(suite: Suite, name: str) -> Trio:
 
 def trios(suite: Suite) -> dict[str, Trio]:
     return {name: trio(suite, name) for name in suite.options.brokers if name in (ours(suite), "kafka")}
-
-
-def poll(condition: Callable[[], Any], what: str) -> None:
-    deadline = time.monotonic() + PATIENCE_SECONDS
-    while not condition():
-        if time.monotonic() > deadline:
-            raise RuntimeError(f"waited {PATIENCE_SECONDS} s for {what}")
-        time.sleep(POLL_SECONDS)
 
 
 def partition_seen_by(client: Any, topic: str) -> Any:
