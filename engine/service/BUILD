@@ -31,8 +31,10 @@ gyre_cc_library(
     deps = [
         ":service_pages",
         ":succession",
+        ":task_scheduler",
         "//engine/admin:admin_server",
         "//engine/admin:host_names",
+        "//engine/base:clock",
         "//engine/base:status_macros",
         "//engine/memory:memory_limit",
         "//engine/metrics:metric_registry",
@@ -41,6 +43,7 @@ gyre_cc_library(
         "//engine/network:socket_server",
         "//engine/network/request:request_handler",
         "//engine/process:stop_signals",
+        "//engine/timer",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
         "//tools/third_party:glog",
@@ -74,6 +77,20 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/network:socket_server",
         "//engine/process:takeover",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "task_scheduler",
+    srcs = ["task_scheduler.cc"],
+    hdrs = ["task_scheduler.h"],
+    deps = [
+        "//engine/base:clock",
+        "//engine/concurrent:mutex",
+        "//engine/concurrent:thread_runner",
+        "//engine/timer",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

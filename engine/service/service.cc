@@ -115,6 +115,7 @@ absl::Status Service::RunServer(RequestHandler& handler, const FrameDecoder& dec
   SocketServer server(options_, handler);
   absl::Status status = Serve(server, hooks);
   server.Stop();
+  tasks_.Stop();
   if (owes_on_stop_ && hooks.on_stop) hooks.on_stop();
   return status;
 }
@@ -140,7 +141,8 @@ absl::Status Service::Serve(SocketServer& server, const ServiceHooks& hooks) {
   GYRE_RETURN_IF_ERROR(server.Start());
 
   // Clients may have come from here on, so a failure drains as well.
-  absl::Status status = admin != nullptr ? admin->Start() : absl::OkStatus();
+  absl::Status status = tasks_.Start();
+  if (status.ok() && admin != nullptr) status = admin->Start();
   if (status.ok()) status = succession.TakeOver();
   if (status.ok()) {
     std::printf("%s: listening on %s\n", program_.c_str(),

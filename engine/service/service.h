@@ -8,16 +8,20 @@
 //   }
 //
 // Threads: the main thread, which makes the process's only Service before any other thread.
-// Owns: the metrics and the stop signals; during Run, the server.
+// Any thread may call After, Every, Cancel and timer.
+// Owns: the metrics, the stop signals and the timers; during Run, the server.
 #ifndef GYRE_ENGINE_SERVICE_SERVICE_H_
 #define GYRE_ENGINE_SERVICE_SERVICE_H_
 
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
+#include "engine/base/clock.h"
 #include "engine/metrics/metric_registry.h"
 #include "engine/network/frame_decoder.h"
 #include "engine/network/request/request_handler.h"
@@ -25,6 +29,8 @@
 #include "engine/network/socket_server.h"
 #include "engine/process/stop_signals.h"
 #include "engine/service/service_pages.h"
+#include "engine/service/task_scheduler.h"
+#include "engine/timer/timer.h"
 
 namespace gyre {
 
@@ -35,8 +41,8 @@ struct ServiceHooks {
   std::function<absl::Status(SocketServer&)> on_start;
   // The drain has begun: answer the requests that wait for an event.
   std::function<void()> on_drain;
-  // No handler runs any more, and the server is about to be destroyed: join the threads that
-  // answer, and drop requests and the server's buffers. Follows every successful on_start.
+  // No handler or timer runs any more, and the server is about to be destroyed: join the threads
+  // that answer, and drop requests and the server's buffers. Follows every successful on_start.
   std::function<void()> on_stop;
   // An error makes /health fail with its message. This hook runs on the admin pages' threads.
   std::function<absl::Status()> health;
@@ -52,6 +58,8 @@ struct ServiceHooks {
 
 class Service {
  public:
+  using Task = TaskScheduler::Task;
+
   // Parses the command line, the program's own gflags included. A wrong flag ends the process.
   Service(int argc, char** argv);
 
@@ -64,6 +72,18 @@ class Service {
   SocketServerOptions& options() { return options_; }
   // The content of /metrics, where the program may add its own.
   MetricRegistry& metrics() { return metrics_; }
+
+  // Runs `task` once, `delay` from now at the earliest. Tasks run one at a time on the `timer`
+  // thread, from the server's start to the end of the drain, so a slow task delays the others. The
+  // tasks that remain then are destroyed before on_stop.
+  TaskId After(absl::Duration delay, Task task) { return tasks_.After(delay, std::move(task)); }
+  // Runs `task` at each multiple of `period` (at least 1 ms) from now, and skips missed runs.
+  TaskId Every(absl::Duration period, Task task) { return tasks_.Every(period, std::move(task)); }
+  // No run of the task begins after this call, which does not wait for a run that has begun.
+  // Returns false when no run was left to prevent.
+  bool Cancel(TaskId id) { return tasks_.Cancel(id); }
+  // The timer behind the tasks, for a purgatory. Its thread has ended before on_stop.
+  Timer& timer() { return tasks_.timer(); }
 
   // Prints the address, serves until a stop signal or a successor comes, and drains. Returns the
   // exit code: 0, or 1 after a line on standard error.
@@ -82,6 +102,7 @@ class Service {
   MetricRegistry metrics_;
   SocketServerOptions options_;
   bool owes_on_stop_ = false;
+  TaskScheduler tasks_{Clock::Real()};
 };
 
 }  // namespace gyre

@@ -5,6 +5,7 @@ package(default_visibility = [
     "//engine/broker:__subpackages__",
     "//engine/network:__subpackages__",
     "//engine/purgatory:__subpackages__",
+    "//engine/service:__subpackages__",
     "//engine/storage:__subpackages__",
     "//tests:__subpackages__",
     "//tools:__subpackages__",

@@ -25,9 +25,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/endian.h"
 #include "engine/base/ref_ptr.h"
-#include "engine/base/status_macros.h"
 #include "engine/concurrent/mutex.h"
-#include "engine/concurrent/thread_runner.h"
 #include "engine/purgatory/delayed_operation_purgatory.h"
 #include "engine/service/service.h"
 #include "engine/timer/timer.h"
@@ -124,18 +122,16 @@ class KvHandler final : public gyre::RequestHandler {
  public:
   explicit KvHandler(Store& store) : store_(store) {}
 
-  absl::Status OnStart(gyre::SocketServer& server) {
-    GYRE_RETURN_IF_ERROR(timer_thread_.Start());
+  absl::Status OnStart(gyre::SocketServer& server, gyre::Timer& timer) {
     server_ = &server;
-    purgatory_ =
-        std::make_unique<gyre::DelayedOperationPurgatory>(clock_, timer_, server.continuations());
+    purgatory_ = std::make_unique<gyre::DelayedOperationPurgatory>(gyre::Clock::Real(), timer,
+                                                                   server.continuations());
     return absl::OkStatus();
   }
   // Answers the requests that wait, or the drain would wait for them.
   void OnDrain() { purgatory_->Shutdown(); }
-  // No handler runs any more, but the timer may still post. The purgatory goes before the server.
+  // No handler or timer runs any more. The purgatory goes before the server.
   void OnStop() {
-    timer_thread_.Stop();
     server_->continuations().DropAll();
     purgatory_.reset();
   }
@@ -174,9 +170,6 @@ class KvHandler final : public gyre::RequestHandler {
 
  private:
   Store& store_;
-  const gyre::Clock& clock_ = gyre::Clock::Real();
-  gyre::Timer timer_{clock_};
-  gyre::ThreadRunner timer_thread_{"timer", timer_, timer_.wakeup(), clock_};
   gyre::SocketServer* server_ = nullptr;
   std::unique_ptr<gyre::DelayedOperationPurgatory> purgatory_;
 };
@@ -246,7 +239,8 @@ int main(int argc, char** argv) {
   Configure(service, control);
   return service.Run(
       handler, gyre::Int32LengthPrefixed(kMaxFrameBytes),
-      {.on_start = [&](gyre::SocketServer& server) { return handler.OnStart(server); },
+      {.on_start =
+           [&](gyre::SocketServer& server) { return handler.OnStart(server, service.timer()); },
        .on_drain = [&] { handler.OnDrain(); },
        .on_stop = [&] { handler.OnStop(); },
        .live_flags = {{"slow_request_log_ms", "ms", GetSlowLog, SetSlowLog}},
