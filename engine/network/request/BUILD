@@ -61,6 +61,17 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "send_buffer",
+    srcs = ["send_buffer.cc"],
+    hdrs = ["send_buffer.h"],
+    deps = [
+        "//engine/base:limits",
+        "//engine/memory:buffer",
+        "//engine/memory:slab_pool",
+    ],
+)
+
+gyre_cc_library(
     name = "request",
     srcs = [
         "request.cc",
@@ -77,6 +88,7 @@ gyre_cc_library(
     deps = [
         ":heap_trim",
         ":network_send",
+        ":send_buffer",
         ":session",
         "//engine/base:clock",
         "//engine/base:fifo",
@@ -89,8 +101,10 @@ gyre_cc_library(
         "//engine/concurrent:mutex",
         "//engine/concurrent:notify_batch",
         "//engine/memory:buffer",
+        "//engine/memory:buffer_allocator",
         "//engine/memory:memory_pool",
         "//engine/network:request_lane",
+        "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
 )

@@ -1,9 +1,12 @@
 #include "engine/network/request/request.h"
 
 #include <algorithm>
+#include <variant>
 
+#include "engine/memory/buffer_allocator.h"
 #include "engine/network/request/request_channel.h"
 #include "engine/network/request/request_run.h"
+#include "engine/network/request/send_buffer.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -67,7 +70,37 @@ void ConnectionRequest::OnPeerFinished() {
   on_peer_finished_(*std::exchange(peer_watcher_, nullptr));
 }
 
+bool Request::TryAnswerInSendBuffer(size_t size_bytes, char** to) {
+  // The processor must see a request that has more to tell than its answer.
+  if (throttled_ || client_software_ != nullptr ||
+      peer_state_.load(std::memory_order_relaxed) != PeerState::kUnwatched ||
+      !SendBuffer::TryAnswer(this, size_bytes, to)) {
+    return false;
+  }
+  marks_.store(kReplied, std::memory_order_relaxed);
+  return true;
+}
+
+bool Request::TryCopyToSendBuffer(const NetworkSend& send) {
+  // A larger copy costs more than the request's way back.
+  constexpr int64_t kMaxCopiedBytes = 2048;
+  if (!SendBuffer::IsOpenFor(this) || send.size_bytes() > kMaxCopiedBytes) return false;
+  for (const NetworkSend::Part& part : send.parts()) {
+    if (!std::holds_alternative<Buffer>(part)) return false;
+  }
+  char* to = nullptr;
+  if (!TryAnswerInSendBuffer(static_cast<size_t>(send.size_bytes()), &to)) return false;
+  for (const NetworkSend::Part& part : send.parts()) {
+    const Buffer& bytes = std::get<Buffer>(part);
+    to = std::copy_n(bytes.data(), bytes.size_bytes(), to);
+  }
+  return true;
+}
+
 void Request::Respond(ResponseKind response_kind, NetworkSend send, Ending ending) {
+  const bool closes =
+      response_kind == ResponseKind::kCloseConnection || ending.closes_after || !send.valid();
+  if (!closes && TryCopyToSendBuffer(send)) return;
   // The watcher usually owns this request's RequestPtr, and so goes last.
   RefPtr<RefCounted> watcher;
   if (peer_state_.load(std::memory_order_relaxed) == PeerState::kWatched &&
@@ -97,6 +130,19 @@ void RequestPtr::Respond(ResponseKind response_kind, NetworkSend send, Request::
     return;
   }
   std::exchange(request_, nullptr)->Respond(response_kind, std::move(send), ending);
+}
+
+void RequestPtr::RespondWithCopy(std::initializer_list<absl::string_view> pieces,
+                                 Request::Ending ending) {
+  size_t size_bytes = 0;
+  for (const absl::string_view piece : pieces) size_bytes += piece.size();
+  if (size_bytes > UINT32_MAX) return CloseConnection("an answer of 4 GiB or more in one buffer");
+  BufferAllocator* const buffers = request_ != nullptr ? request_->answer_buffers_ : nullptr;
+  Buffer bytes = (buffers != nullptr ? *buffers : BufferAllocator::Heap())
+                     .Allocate(static_cast<uint32_t>(size_bytes));
+  char* to = bytes.data();
+  for (const absl::string_view piece : pieces) to = std::copy_n(piece.data(), piece.size(), to);
+  Respond(ResponseKind::kSend, NetworkSend(std::move(bytes)), ending);
 }
 
 void RequestPtr::Forget() {

@@ -11,11 +11,17 @@
 #ifndef GYRE_ENGINE_NETWORK_REQUEST_REQUEST_H_
 #define GYRE_ENGINE_NETWORK_REQUEST_REQUEST_H_
 
+#include <algorithm>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
+#include <type_traits>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/memory/buffer.h"
 #include "engine/network/request/network_send.h"
@@ -25,8 +31,13 @@
 
 namespace gyre {
 
+class BufferAllocator;
 class InlineLane;
 class RequestChannel;
+
+// Text or a number, as absl::StrCat takes them.
+template <typename T>
+concept AnswerPiece = std::is_constructible_v<absl::AlphaNum, const T&>;
 
 // Nanoseconds of the engine's clock; 0 = not reached.
 struct RequestTimes {
@@ -105,6 +116,9 @@ class Request : public ResponseNode {
     const char* close_reason = nullptr;
   };
   void Respond(ResponseKind response_kind, NetworkSend send, Ending ending);
+  // True: the request is answered with the `size_bytes` that the caller now writes at `*to`.
+  bool TryAnswerInSendBuffer(size_t size_bytes, char** to);
+  bool TryCopyToSendBuffer(const NetworkSend& send);
   bool SendThrottleStart(int64_t assigned_ns, int64_t end_ns);
 
   Buffer frame_;
@@ -112,6 +126,7 @@ class Request : public ResponseNode {
   int64_t remaining_body_bytes_ = 0;
   Session* session_ = nullptr;
   RequestChannel* channel_ = nullptr;
+  BufferAllocator* answer_buffers_ = nullptr;  // null: the heap
   RequestTimes times_;
   // What must both have happened before it goes back. They stay up until its next life.
   static constexpr uint8_t kStarted = 1;
@@ -165,12 +180,26 @@ class RequestPtr {
   // frame and its session are used no more. An answer given inside RequestHandler::Start
   // leaves when Start has returned. Of a null one: ends a debug build, else is logged and
   // dropped.
+  //
+  // Answers with a copy of the pieces, joined: Reply("$", value.size(), "\r\n", value, "\r\n").
+  // The pieces may lie in the frame. On the processor, a small answer is written straight into the
+  // connection's send buffer.
+  template <AnswerPiece First, AnswerPiece... Rest>
+  void Reply(const First& first, const Rest&... rest) {
+    Write(absl::AlphaNum(first).Piece(), absl::AlphaNum(rest).Piece()...);
+  }
+  // Answers with buffers and file ranges; the large ones are not copied.
   void Reply(NetworkSend send) { Respond(ResponseKind::kSend, std::move(send), {}); }
   // When this has left no more requests of the connection are taken. Those that were taken
   // before, up to max_in_flight, are handled and answered, and then it is closed: with
   // max_in_flight 1 this is the last thing it sends.
   void ReplyThenClose(NetworkSend send) {
     Respond(ResponseKind::kSend, std::move(send), {true, nullptr});
+  }
+  template <AnswerPiece First, AnswerPiece... Rest>
+  void ReplyThenClose(const First& first, const Rest&... rest) {
+    RespondWithCopy({absl::AlphaNum(first).Piece(), absl::AlphaNum(rest).Piece()...},
+                    {true, nullptr});
   }
   void ReplyNothing() { Respond(ResponseKind::kNoOp, NetworkSend(), {}); }
   // `reason` (static storage) is for the rate-limited log line.
@@ -179,6 +208,17 @@ class RequestPtr {
   }
 
  private:
+  // Inline, so that the copy of a literal is a few stores.
+  template <typename... Views>
+  void Write(Views... pieces) {
+    char* to = nullptr;
+    if (request_ == nullptr || !request_->TryAnswerInSendBuffer((pieces.size() + ...), &to)) {
+      return RespondWithCopy({pieces...}, {});
+    }
+    ((to = std::copy_n(pieces.data(), pieces.size(), to)), ...);
+    request_ = nullptr;
+  }
+  void RespondWithCopy(std::initializer_list<absl::string_view> pieces, Request::Ending ending);
   void Respond(ResponseKind response_kind, NetworkSend send, Request::Ending ending);
   void Forget();
 

@@ -18,6 +18,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "engine/base/intrusive_list.h"
 #include "engine/concurrent/mpsc_queue.h"
 #include "engine/network/request/request.h"
@@ -67,6 +68,13 @@ struct RequestRun : MpscNode, IntrusiveListNode<ParkedTag> {
   bool wants_started_notice = false;
 };
 
+// The number of requests of one API whose answers share a send buffer.
+struct ApiCount {
+  int16_t api = -1;
+  uint16_t count = 0;
+};
+using ApiCounts = absl::InlinedVector<ApiCount, 4>;
+
 class ConnectionRequest final : public Request {
  public:
   ConnectionRequest() = default;
@@ -114,6 +122,26 @@ class ConnectionRequest final : public Request {
     run_notice_pending = false;
     finished = false;
   }
+
+  // Processor: a cheaper Fill for the connection's next frame, after an answer in the send buffer.
+  // The former frame is left in `frame`.
+  void Refill(Buffer& frame, int64_t charged_bytes) {
+    api = -1;
+    api_version = -1;
+    std::swap(frame_, frame);
+    in_flight_bytes = frame_bytes_ = frame_.size_bytes();
+    charged_bytes_ = charged_bytes;
+    client_id.Clear();
+    marks_.store(0, std::memory_order_relaxed);
+  }
+  // Processor: makes a request that no handler has seen carry the answers of a send buffer.
+  void CarryAnswers(Buffer answers, uint64_t pushes_before) {
+    kind = answers.empty() ? ResponseKind::kNoOp : ResponseKind::kSend;
+    response_.Append(std::move(answers));
+    pushes_before_ = pushes_before;
+    marks_.store(kStarted | kReplied, std::memory_order_relaxed);
+  }
+  void set_answer_buffers(BufferAllocator* buffers) { answer_buffers_ = buffers; }
 
   // Processor: what it is charged in the budget is the caller's to give back.
   int64_t TakeCharge() { return std::exchange(charged_bytes_, 0); }
@@ -186,6 +214,7 @@ class ConnectionRequest final : public Request {
   bool finished = false;            // done with, but for the notice
   bool counts_in_budget = false;    // until it is answered
   int64_t budget_bytes = 0;         // what its response holds of the budget
+  ApiCounts carried;                // the requests that a send buffer answers, for the metrics
 
  private:
   // What was marked before. acq_rel: the second marker sees all that the first one wrote.
