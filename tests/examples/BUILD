@@ -22,6 +22,22 @@ sh_test(
     ],
 )
 
+gyre_cc_binary(
+    name = "timers",
+    srcs = ["timers.cc"],
+    deps = ["//:gyre"],
+)
+
+sh_test(
+    name = "timers_test",
+    size = "medium",
+    srcs = ["timers_test.py"],
+    data = [
+        "program.py",
+        ":timers",
+    ],
+)
+
 # The full crowd needs 15,000 descriptors, and runs only when it is named.
 [sh_test(
     name = "chat_%d_test" % clients,

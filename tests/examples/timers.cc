@@ -1,0 +1,95 @@
+// A Service whose requests use its timers. Each command is a line:
+//
+//   ticks     the runs so far of the task that --tick schedules before Run
+//   after MS  "due", from a task that holds the request
+//   cancel    "cancelled" or "too late", for the last `after`; its request is then dropped
+//   drain     "drained", from a task that first waits for the drain
+//   linger    "lingering", from a task that goes on running beyond the drain
+//
+// The exit code is 2 if a task runs or exists at on_stop, or runs before on_start is over.
+#include <atomic>
+#include <cstdlib>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "absl/time/clock.h"
+#include "engine/service/service.h"
+#include "gflags/gflags.h"
+
+DEFINE_bool(tick, false, "schedules a repeating task before Run");
+
+namespace {
+
+constexpr absl::Duration kTick = absl::Milliseconds(1);
+constexpr absl::Duration kLongWork = absl::Milliseconds(100);
+
+void Say(gyre::RequestPtr& request, absl::string_view text) {
+  request.Reply(gyre::NetworkSend(gyre::Buffer::CopyOf(absl::StrCat(text, "\n"))));
+}
+
+class Timers final : public gyre::RequestHandler {
+ public:
+  explicit Timers(gyre::Service& service) : service_(service) {
+    if (FLAGS_tick) service_.Every(kTick, [this, alive = alive_] { ++ticks_; });
+  }
+
+  absl::Status OnStart() {
+    if (FLAGS_tick) absl::SleepFor(kLongWork);
+    if (ticks_ != 0) std::_Exit(2);
+    return absl::OkStatus();
+  }
+  void OnDrain() { draining_ = true; }
+  void OnStop() {
+    if (alive_.use_count() != 1) std::_Exit(2);
+  }
+
+  void Start(gyre::RequestPtr request) override {
+    absl::string_view command = request->frame();
+    int delay_ms = 0;
+    if (command == "ticks") return Say(request, absl::StrCat(ticks_.load()));
+    if (command == "cancel") return Say(request, service_.Cancel(last_) ? "cancelled" : "too late");
+    if (command == "drain") return AwaitDrain(std::move(request));
+    if (command == "linger") return Linger(std::move(request));
+    if (!absl::ConsumePrefix(&command, "after ") || !absl::SimpleAtoi(command, &delay_ms)) {
+      return request.CloseConnection("not a command");
+    }
+    last_ = service_.After(
+        absl::Milliseconds(delay_ms),
+        [request = std::move(request), alive = alive_]() mutable { Say(request, "due"); });
+  }
+
+ private:
+  void AwaitDrain(gyre::RequestPtr request) {
+    last_ = service_.After(kTick, [this, request = std::move(request)]() mutable {
+      draining_ ? Say(request, "drained") : AwaitDrain(std::move(request));
+    });
+  }
+  void Linger(gyre::RequestPtr request) {
+    service_.After(kTick, [this, request = std::move(request), alive = alive_]() mutable {
+      Say(request, "lingering");
+      while (!draining_) absl::SleepFor(kTick);
+      absl::SleepFor(kLongWork);
+      service_.After(kTick, [alive] {});
+    });
+  }
+
+  gyre::Service& service_;
+  const std::shared_ptr<int> alive_ = std::make_shared<int>();  // counts the tasks that hold a copy
+  std::atomic<int> ticks_ = 0;
+  std::atomic<bool> draining_ = false;
+  std::atomic<gyre::TaskId> last_ = {};
+};
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  gyre::Service service(argc, argv);
+  Timers timers(service);
+  return service.Run(timers, gyre::LineDelimited(),
+                     {.on_start = [&](gyre::SocketServer&) { return timers.OnStart(); },
+                      .on_drain = [&] { timers.OnDrain(); },
+                      .on_stop = [&] { timers.OnStop(); }});
+}
