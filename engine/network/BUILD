@@ -191,6 +191,7 @@ gyre_cc_library(
         "//engine/base:limits",
         "//engine/base:status_macros",
         "//engine/memory:large_ranges",
+        "//engine/uring:io_backend",
         "//engine/uring:ring",
         "//tools/third_party:absl",
     ],

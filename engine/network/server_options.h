@@ -25,6 +25,7 @@
 #include "engine/network/login_options.h"
 #include "engine/network/metric_names.h"
 #include "engine/network/request_lane.h"
+#include "engine/uring/io_backend.h"
 #include "engine/uring/ring.h"
 
 namespace gyre {
@@ -158,6 +159,10 @@ struct ConnectionOptions {
   // ahead, each an equal share; beyond it requests wait, and slow readers are closed.
   // SocketServer sets it from its limit, for response_budget_processors.
   int64_t response_budget_bytes = INT64_MAX;  // [1, INT64_MAX]
+  // With Dispatch::kInline: while the handler answers before it returns, the connection's next
+  // request starts at once, whatever the limit of requests in flight, and small answers share a
+  // buffer. A Service sets this.
+  bool pipeline_inline_requests = false;
 };
 
 // Set on the listening socket; accepted ones inherit them, with TCP_NODELAY and
@@ -246,8 +251,8 @@ struct SocketServerOptions {
   int32_t quota_window_num = 11;                              // [2, 1000]
   int32_t quota_window_size_seconds = 1;                      // [1, 3600]
 
-  // Called on the controlling thread. Null: the kernel's ring (uring/uring_ring.h)
-  // with every feature it has.
+  // Called on the controlling thread. Null: rings of `io_backend`, with every
+  // feature that the kernel has.
   RingFactory ring_factory;
   const Clock* clock = nullptr;  // null: the real one
 
@@ -258,6 +263,10 @@ struct SocketServerOptions {
   std::vector<int16_t> api_max_versions;
   // The default keeps existing dashboards working. A Service (engine/service) has plain names.
   MetricNames metric_names = MetricNames::kKafka;
+
+  // Without a ring_factory. None: the process's default (uring/io_backend.h), which falls back to
+  // epoll where io_uring is refused.
+  std::optional<uring::IoBackend> io_backend = std::nullopt;
 };
 
 // INVALID_ARGUMENT names the first option that is out of range, and the range. SocketServer

@@ -30,6 +30,7 @@ gyre_cc_library(
     srcs = ["ring_metrics.cc"],
     hdrs = ["ring_metrics.h"],
     deps = [
+        ":io_backend",
         ":ring",
         "//engine/metrics:exposition",
         "//tools/third_party:absl",
@@ -54,14 +55,40 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "ring_options",
+    hdrs = ["ring_options.h"],
+)
+
+gyre_cc_library(
+    name = "io_backend",
+    srcs = ["io_backend.cc"],
+    hdrs = ["io_backend.h"],
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "locked_memory",
+    srcs = ["locked_memory.cc"],
+    hdrs = ["locked_memory.h"],
+    deps = [
+        ":ring_options",
+        "//engine/base:unique_fd",
+        "//tools/third_party:uring",
+    ],
+)
+
+gyre_cc_library(
     name = "features",
     srcs = ["features.cc"],
     hdrs = ["features.h"],
     deps = [
+        ":io_backend",
         ":kernel_abi",
+        ":locked_memory",
         ":setup_error",
         "//engine/base:unique_fd",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
         "//tools/third_party:uring",
     ],
 )
@@ -97,6 +124,7 @@ gyre_cc_library(
         ":inline_calls",
         ":kernel_abi",
         ":ring",
+        ":ring_options",
         ":setup_error",
         ":writable_waits",
         "//engine/base:io_result",
