@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "engine/network/request/request.h"
+#include "engine/uring/io_backend.h"
 #include "nlohmann/json.hpp"
 
 namespace gyre {
@@ -37,6 +38,10 @@ HttpResponse Text(int status, std::string text) {
   response.status = status;
   response.body = std::move(text);
   return response;
+}
+
+HttpResponse Verdict(const absl::Status& status, absl::string_view if_ok) {
+  return Text(status.ok() ? 200 : 503, absl::StrCat(status.ok() ? if_ok : status.message(), "\n"));
 }
 
 HttpResponse ErrorText(int status, absl::string_view reason) {
@@ -215,11 +220,13 @@ HttpResponse AdminHandler::Answer(const HttpRequest& request, absl::string_view 
     response.content_type = "text/plain; version=0.0.4; charset=utf-8";
     return response;
   }
-  if (path == "/health" || path == "/ready") {
-    const absl::Status status = path == "/health" ? source_.Health() : source_.Ready();
-    if (status.ok()) return Text(200, path == "/health" ? "well\n" : "ready\n");
-    return Text(503, absl::StrCat(status.message(), "\n"));
+  if (path == "/health") {
+    // Probes compare the body, so the back end goes into a header.
+    HttpResponse response = Verdict(source_.Health(), "well");
+    response.io_backend = uring::UsedIoBackendNames();
+    return response;
   }
+  if (path == "/ready") return Verdict(source_.Ready(), "ready");
   if (path == "/connections") return Connections(request);
   if (path == "/version") return Version(request);
   return Text(200, kIndex);
@@ -312,6 +319,7 @@ HttpResponse AdminHandler::Version(const HttpRequest&) {
   return JsonPage(Json{{"program", version.program},
                        {"version", version.version},
                        {"kernel", version.kernel},
+                       {"io_backend", uring::UsedIoBackendNames()},
                        {"io_uring", version.io_uring},
                        {"start_time_unix_ms", version.start_time_unix_ms}});
 }

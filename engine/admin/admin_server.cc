@@ -66,9 +66,10 @@ SocketServerOptions AdminServer::ServerOptions(const AdminServerOptions& options
   // What an unread answer lends to the kernel would hold up its connection's closing.
   connection.zero_copy_min_bytes = -1;
   server.clock = options.clock;
-  server.ring_factory = [hidden = WithoutMultishot(options.hidden_features)](
+  server.ring_factory = [hidden = WithoutMultishot(options.hidden_features),
+                         probe = uring::ProbeOptions{.backend = options.io_backend}](
                             absl::string_view) -> absl::StatusOr<std::unique_ptr<uring::Ring>> {
-    GYRE_ASSIGN_OR_RETURN(const uring::Features features, uring::ProbeFeatures(hidden));
+    GYRE_ASSIGN_OR_RETURN(const uring::Features features, uring::ProbeFeatures(hidden, probe));
     return uring::CreateUringRing(features, uring::RingOptions());
   };
   return server;

@@ -18,6 +18,7 @@
 #include "engine/admin/http_decoder.h"
 #include "engine/network/socket_server.h"
 #include "engine/uring/features.h"
+#include "engine/uring/io_backend.h"
 
 namespace gyre {
 
@@ -35,6 +36,7 @@ struct AdminServerOptions {
   MetricRegistry* metrics = nullptr;  // may be null
   uring::FeatureSet hidden_features;  // of io_uring: what to do without
   AdminAccess access;
+  uring::IoBackend io_backend = uring::DefaultIoBackend();
 };
 
 class AdminServer {

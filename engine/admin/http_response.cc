@@ -67,14 +67,14 @@ Buffer EncodeHttpResponse(const HttpResponse& response, bool head_only, bool kee
       has_content ? absl::StrCat("Content-Type: ", response.content_type,
                                  "\r\nContent-Length: ", response.body.size(), "\r\n")
                   : "";
-  const std::string head =
-      absl::StrCat("HTTP/1.1 ", response.status, " ", HttpReason(response.status),
-                   "\r\nDate: ", date, "\r\n", content_headers, if_set("Allow", response.allow),
-                   if_set("WWW-Authenticate", response.challenge),
-                   if_set("Content-Security-Policy", response.security_policy),
-                   if_set("Gyre-Note", response.note),
-                   "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nConnection: ",
-                   keep_alive ? "keep-alive" : "close", "\r\n\r\n");
+  const std::string head = absl::StrCat(
+      "HTTP/1.1 ", response.status, " ", HttpReason(response.status), "\r\nDate: ", date, "\r\n",
+      content_headers, if_set("Allow", response.allow),
+      if_set("WWW-Authenticate", response.challenge),
+      if_set("Content-Security-Policy", response.security_policy),
+      if_set("Gyre-Note", response.note), if_set("Gyre-Io-Backend", response.io_backend),
+      "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nConnection: ",
+      keep_alive ? "keep-alive" : "close", "\r\n\r\n");
   return Buffer::CopyOf(absl::StrCat(head, head_only || !has_content ? "" : response.body));
 }
 

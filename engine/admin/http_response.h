@@ -20,6 +20,8 @@ struct HttpResponse {
   std::string challenge;        // of a 401: the header WWW-Authenticate
   std::string security_policy;  // of HTML: the header Content-Security-Policy
   std::string note;             // one line for a person: the header Gyre-Note
+  // NOLINTNEXTLINE(readability-redundant-member-init)
+  std::string io_backend = {};  // of /health: the header Gyre-Io-Backend
 };
 
 // `unix_seconds` for the Date header. A HEAD request gets the head alone, with the

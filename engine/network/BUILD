@@ -308,6 +308,7 @@ gyre_cc_library(
         "//engine/network/request:request_handler",
         "//engine/network/request:request_metrics",
         "//engine/uring:features",
+        "//engine/uring:io_backend",
         "//engine/uring:setup_error",
         "//engine/uring:uring_ring",
         "//tools/third_party:absl",

@@ -1,6 +1,7 @@
 #include "engine/network/memory_plan.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/limits.h"
@@ -61,6 +62,11 @@ int64_t ProcessorCount(const SocketServerOptions& options) {
     count += NetworkThreadsOf(options, listener);
   }
   return count;
+}
+
+int64_t RingCount(const SocketServerOptions& options) {
+  const bool has_acceptors = options.accept_mode == AcceptMode::kAcceptor;
+  return ProcessorCount(options) + (has_acceptors ? std::ssize(options.listeners) : 0);
 }
 
 absl::StatusOr<MemoryPlan> PlanMemory(const SocketServerOptions& options) {

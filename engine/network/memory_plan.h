@@ -36,6 +36,8 @@ int64_t LeastMemoryLimit(const SocketServerOptions& options);
 int64_t LargestRequest(const SocketServerOptions& options);
 // Over all listeners, as they start.
 int64_t ProcessorCount(const SocketServerOptions& options);
+// The processors' rings and the acceptors'.
+int64_t RingCount(const SocketServerOptions& options);
 
 // Whether a running server with the planned `options` has memory for so many processors. The limit
 // was divided at the start, and only the answers' part can shrink. A quarter of that part stays.

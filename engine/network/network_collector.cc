@@ -61,6 +61,7 @@ void NetworkCollector::Collect(MetricSink& sink) {
         break;
     }
   });
+  uring::CollectIoBackends(sink);
   sink.Gauge(NameIn(names_, "network_processors_idle_ratio",
                     "kafka_network_socketserver_networkprocessoravgidle_percent"),
              "Share of time that processors waited for work, from 0 to 1; the mean.", "",

@@ -10,6 +10,7 @@
 #include "engine/network/connection/ip_limits.h"
 #include "engine/network/memory_plan.h"
 #include "engine/uring/features.h"
+#include "engine/uring/io_backend.h"
 #include "engine/uring/setup_error.h"
 #include "engine/uring/uring_ring.h"
 #include "glog/logging.h"
@@ -118,7 +119,9 @@ absl::Status SocketServer::State::Open() {
   GYRE_RETURN_IF_ERROR(options_checked);
   make_ring = options.ring_factory;
   if (make_ring == nullptr) {
-    GYRE_ASSIGN_OR_RETURN(uring::Features features, uring::ProbeFeatures(uring::FeatureSet()));
+    const uring::ProbeOptions probe = {options.io_backend.value_or(uring::DefaultIoBackend()),
+                                       RingCount(options)};
+    GYRE_ASSIGN_OR_RETURN(uring::Features features, uring::ProbeFeatures({}, probe));
     make_ring = [features](absl::string_view) {
       return uring::CreateUringRing(features, uring::RingOptions());
     };
@@ -187,9 +190,7 @@ absl::Status SocketServer::State::OpenListener(const ListenerOptions& listener_o
 absl::Status SocketServer::State::WithLockedSum(const absl::Status& status) const {
   if (!uring::IsAboutLockedMemory(status)) return status;
   const int64_t processors = ProcessorCount(options);
-  const int64_t rings = processors + (options.accept_mode == AcceptMode::kReusePort
-                                          ? 0
-                                          : static_cast<int64_t>(options.listeners.size()));
+  const int64_t rings = RingCount(options);
   int64_t slab_bytes = 0;
   for (const iovec& piece : slab->RegisteredBuffers()) {
     slab_bytes += static_cast<int64_t>(piece.iov_len);
@@ -214,7 +215,9 @@ absl::Status SocketServer::State::StartProcessors() {
     if (options.require_registered_buffers) {
       return Annotate(registered, "require_registered_buffers");
     }
-    LOG(INFO) << "going on without registered buffers: " << registered.message();
+    // A ring that has no registered buffers, such as an epoll ring, has refused nothing.
+    LOG_IF(INFO, !absl::IsUnimplemented(registered))
+        << "going on without registered buffers: " << registered.message();
   }
   return absl::OkStatus();
 }

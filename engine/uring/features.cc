@@ -8,6 +8,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <optional>
@@ -19,7 +20,9 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/unique_fd.h"
 #include "engine/uring/kernel_abi.h"
+#include "engine/uring/locked_memory.h"
 #include "engine/uring/setup_error.h"
+#include "glog/logging.h"
 
 namespace gyre::uring {
 namespace {
@@ -317,6 +320,7 @@ uint32_t SetupFlags(FeatureSet available) {
 absl::string_view FeatureName(Feature feature) { return kFeatures[static_cast<int>(feature)].name; }
 
 std::string Features::Describe() const {
+  if (backend == IoBackend::kEpoll) return absl::StrCat("epoll on kernel ", kernel_release);
   std::string line =
       absl::StrCat("io_uring on kernel ", kernel_release, ": ", Rung(available), "; has ",
                    Names([this](Feature feature) { return available.Has(feature); }));
@@ -351,8 +355,7 @@ absl::StatusOr<FeatureSet> ParseDisabled(absl::string_view list) {
 
 namespace {
 
-absl::StatusOr<Features> Probe(FeatureSet hidden) {
-  const SetupEnvironment environment = ReadSetupEnvironment();
+absl::StatusOr<Features> ProbeIoUring(FeatureSet hidden, const SetupEnvironment& environment) {
   Features features;
   features.hidden = hidden;
   features.kernel_release = environment.kernel_release;
@@ -369,10 +372,10 @@ absl::StatusOr<Features> Probe(FeatureSet hidden) {
     if (const int error = buffers.Register(ring.get()); error != 0) {
       return SetupError(error, environment);
     }
-  }
-  {
+    // The ring is still open, so no later trial mistakes a lack of descriptors for an old kernel.
     LoopbackPair pair;
     if (!pair.Open()) {
+      if (errno == EMFILE || errno == ENFILE) return SetupError(errno, environment);
       return absl::InternalError(
           absl::StrCat("io_uring preflight: no TCP connection over 127.0.0.1 (",
                        std::strerror(errno), "): the loopback interface must be up"));
@@ -397,22 +400,49 @@ absl::StatusOr<Features> Probe(FeatureSet hidden) {
   return features;
 }
 
+Features EpollFeatures(FeatureSet hidden, const SetupEnvironment& environment,
+                       absl::Status refusal) {
+  FeatureSet available;
+  if (!hidden.Has(Feature::kCachestat) && HasCachestat()) available.Add(Feature::kCachestat);
+  return {available, hidden, environment.kernel_release, IoBackend::kEpoll, std::move(refusal)};
+}
+
+absl::StatusOr<Features> Probe(FeatureSet hidden, const ProbeOptions& options) {
+  const SetupEnvironment environment = ReadSetupEnvironment();
+  if (options.backend == IoBackend::kIoUring) return ProbeIoUring(hidden, environment);
+  if (options.backend == IoBackend::kEpoll) return EpollFeatures(hidden, environment, {});
+  const bool has_room =
+      environment.memlock_limit_bytes < 0 || HasLockedMemoryForRings(options.ring_count);
+  absl::StatusOr<Features> features =
+      has_room ? ProbeIoUring(hidden, environment)
+               : LockedMemoryError(LockedBytesForRings(options.ring_count), environment);
+  if (!IsLastingRefusal(features.status())) return features;
+  static std::atomic_flag logged;
+  if (options.logs_fallback && !logged.test_and_set(std::memory_order_relaxed)) {
+    LOG(WARNING) << "falling back to epoll: " << features.status().message();
+  }
+  return EpollFeatures(hidden, environment, features.status());
+}
+
 }  // namespace
 
-absl::StatusOr<Features> ProbeFeatures(FeatureSet hidden) {
+absl::StatusOr<Features> ProbeFeatures(FeatureSet hidden) { return ProbeFeatures(hidden, {}); }
+
+absl::StatusOr<Features> ProbeFeatures(FeatureSet hidden, const ProbeOptions& options) {
   // On a thread that then ends: the kernel takes a closed ring apart later, and tells the
   // thread that used it, whose receive with a timeout fails with EINTR.
   struct Turn {
     FeatureSet hidden;
+    ProbeOptions options;
     absl::StatusOr<Features> features;
-  } turn = {hidden, absl::UnknownError("not probed")};
+  } turn = {hidden, options, absl::UnknownError("not probed")};
   const auto run = [](void* argument) -> void* {
     auto* const probed = static_cast<Turn*>(argument);
-    probed->features = Probe(probed->hidden);
+    probed->features = Probe(probed->hidden, probed->options);
     return nullptr;
   };
   pthread_t thread;
-  if (pthread_create(&thread, nullptr, run, &turn) != 0) return Probe(hidden);
+  if (pthread_create(&thread, nullptr, run, &turn) != 0) return Probe(hidden, options);
   pthread_join(thread, nullptr);
   return std::move(turn.features);
 }

@@ -1,6 +1,7 @@
-// What this kernel's io_uring can do, found out once at start: setup flags by
-// trying, opcodes by probe, and the semantics that distributions backport by
-// halves by a preflight on a loopback connection. Never by version number.
+// The back end for this process's rings (io_backend.h), and what this kernel's
+// io_uring can do, found out once at start: setup flags by trying, opcodes by
+// probe, and the semantics that distributions backport by halves by a preflight
+// on a loopback connection. Never by version number.
 //
 // Each optional feature can be hidden by name, so that a test suite runs as on
 // the oldest kernel: with `all`, what is left is the 5.19 rung
@@ -13,8 +14,10 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/uring/io_backend.h"
 
 namespace gyre::uring {
 
@@ -57,9 +60,11 @@ struct Features {
   FeatureSet available;
   FeatureSet hidden;  // as asked for, whether or not the kernel has them
   std::string kernel_release;
+  IoBackend backend = IoBackend::kIoUring;  // never kAuto
+  absl::Status refusal = absl::OkStatus();  // the reason for which kAuto chose epoll
 
   bool Has(Feature feature) const { return available.Has(feature); }
-  // The line to print at start: kernel, rung of setup flags, features found,
+  // The line to print at start: back end, kernel, rung of setup flags, features found,
   // missing and hidden.
   std::string Describe() const;
 };
@@ -72,8 +77,18 @@ uint32_t SetupFlags(FeatureSet available);
 // unknown name is INVALID_ARGUMENT and the message lists the valid ones.
 absl::StatusOr<FeatureSet> ParseDisabled(absl::string_view list);
 
-// Fails, with one actionable line (setup_error.h), when io_uring is absent,
-// forbidden or older than 5.19. A hidden feature is not tried.
+struct ProbeOptions {
+  IoBackend backend = DefaultIoBackend();
+  // kAuto chooses io_uring only where the locked-memory limit has room for so many rings.
+  int64_t ring_count = 4;
+  bool logs_fallback = true;  // false: the caller reports Features::refusal
+};
+
+// Where io_uring is absent, forbidden, older than 5.19 or without locked memory, kAuto chooses
+// epoll and logs the reason, once in a process. kIoUring fails there with one actionable line
+// (setup_error.h). A passing shortage, such as of descriptors, is an error with both. A hidden
+// feature is not tried.
+absl::StatusOr<Features> ProbeFeatures(FeatureSet hidden, const ProbeOptions& options);
 absl::StatusOr<Features> ProbeFeatures(FeatureSet hidden);
 
 }  // namespace gyre::uring

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "engine/uring/io_backend.h"
 
 namespace gyre::uring {
 
@@ -44,12 +45,20 @@ void CollectWorkers(MetricSink& sink) {
              "", WorkerThreadCount());
 }
 
+void CollectIoBackends(MetricSink& sink) {
+  for (const IoBackend backend : UsedIoBackends()) {
+    sink.Gauge("gyre_io_backend_info", "1 for the back end of the rings: io_uring or epoll.",
+               MetricLabel("backend", IoBackendName(backend)), 1);
+  }
+}
+
 void CollectRingStats(const RingStats& stats, absl::string_view thread, MetricSink& sink) {
   const std::string labels = MetricLabel("thread", thread);
   const auto add = [&](const char* name, const char* help, uint64_t value) {
     sink.Counter(name, help, labels, static_cast<double>(value));
   };
-  add("gyre_uring_enters_total", "io_uring_enter calls.", stats.enters);
+  add("gyre_uring_enters_total", "Calls of io_uring_enter, or waits of an epoll ring.",
+      stats.enters);
   add("gyre_uring_submissions_total", "Operations that the kernel took.", stats.submissions);
   add("gyre_uring_completions_total", "Completions; by enters: how many a call brings.",
       stats.completions);

@@ -19,6 +19,9 @@ int WorkerThreadCount();
 // gyre_uring_worker_threads.
 void CollectWorkers(MetricSink& sink);
 
+// gyre_io_backend_info.
+void CollectIoBackends(MetricSink& sink);
+
 }  // namespace gyre::uring
 
 #endif  // GYRE_ENGINE_URING_RING_METRICS_H_

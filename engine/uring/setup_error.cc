@@ -110,6 +110,19 @@ bool IsAboutLockedMemory(const absl::Status& status) {
          absl::StrContains(status.message(), kLockedMemoryLimit);
 }
 
+bool IsLastingRefusal(const absl::Status& status) {
+  return absl::IsPermissionDenied(status) || absl::IsUnimplemented(status) ||
+         IsAboutLockedMemory(status);
+}
+
+absl::Status LockedMemoryError(int64_t size_bytes, const SetupEnvironment& environment) {
+  return absl::ResourceExhaustedError(
+      absl::StrCat("the rings of io_uring need ", size_bytes, " bytes, and the ",
+                   kLockedMemoryLimit, " is ", Limit(environment.memlock_limit_bytes),
+                   " bytes for all processes of this user together; raise it (ulimit -l, systemd "
+                   "LimitMEMLOCK=, docker --ulimit memlock=)"));
+}
+
 absl::Status RegisterBuffersError(int error, uint64_t size_bytes,
                                   const SetupEnvironment& environment) {
   if (error == ENOMEM || error == EPERM) {

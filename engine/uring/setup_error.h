@@ -33,9 +33,16 @@ absl::Status SetupError(int error, const SetupEnvironment& environment);
 absl::Status RegisterBuffersError(int error, uint64_t size_bytes,
                                   const SetupEnvironment& environment);
 
-// Whether one of these two found the limit of locked memory reached, whatever was put in front
+// For rings that need `size_bytes` of locked memory together, which the limit has no room for.
+absl::Status LockedMemoryError(int64_t size_bytes, const SetupEnvironment& environment);
+
+// Whether one of these found the limit of locked memory reached, whatever was put in front
 // of its message since. It names what one ring asked for; whoever knows all rings adds the sum.
 bool IsAboutLockedMemory(const absl::Status& status);
+
+// Whether the error stays until somebody changes the host or the process's limits, so that epoll
+// is the way to start. A lack of descriptors or of memory passes, and would hit epoll too.
+bool IsLastingRefusal(const absl::Status& status);
 
 }  // namespace gyre::uring
 

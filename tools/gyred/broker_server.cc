@@ -17,6 +17,7 @@
 #include "engine/broker/sources/member_health.h"
 #include "engine/fs/file_system.h"
 #include "engine/memory/memory_limit.h"
+#include "engine/network/memory_plan.h"
 #include "engine/network/socket_server.h"
 #include "engine/storage/directory/directory_set.h"
 #include "glog/logging.h"
@@ -90,6 +91,15 @@ std::string MetadataDirectoryOf(const BrokerServerOptions& options) {
   return paths.front();
 }
 
+int64_t RingCountOf(const BrokerServerOptions& options) {
+  int64_t count = RingCount(options.network) + 1;  // and log-io
+  if (options.admin.enabled) count += 2;
+  if (const ClusterConfig& cluster = options.broker.config.cluster; cluster.is_member()) {
+    count += cluster.replication.num_replica_fetchers + 1;  // and the calls to other nodes
+  }
+  return count;
+}
+
 struct BrokerServer::State {
   BrokerServerOptions options;
   MetricRegistry own_metrics;
@@ -117,6 +127,7 @@ MetricRegistry& BrokerServer::metrics() {
 }
 
 Broker& BrokerServer::broker() { return state_->assembly->broker(); }
+const uring::Features& BrokerServer::features() const { return state_->features; }
 SocketServer& BrokerServer::network() { return state_->platform->server(); }
 
 absl::Status BrokerServer::ResizeHandlerThreads(int32_t count) {
@@ -157,7 +168,11 @@ absl::Status BrokerServer::Assemble() {
   BrokerAssemblyOptions options = static_cast<const BrokerAssemblyOptions&>(state.options);
   SocketServerOptions& network = options.network;
   BrokerOptions& broker = options.broker;
-  GYRE_ASSIGN_OR_RETURN(state.features, uring::ProbeFeatures(state.options.uring_hidden));
+  const uring::ProbeOptions probe = {state.options.io_backend, RingCountOf(state.options)};
+  GYRE_ASSIGN_OR_RETURN(state.features, uring::ProbeFeatures(state.options.uring_hidden, probe));
+  if (network.require_registered_buffers && !state.features.refusal.ok()) {
+    return Annotate(state.features.refusal, "--require_registered_buffers needs io_uring");
+  }
   if (network.require_registered_buffers &&
       !state.features.Has(uring::Feature::kRegisteredBuffers)) {
     return absl::FailedPreconditionError(

@@ -23,6 +23,7 @@
 #include "engine/network/endpoint.h"
 #include "engine/network/server_options.h"
 #include "engine/uring/features.h"
+#include "engine/uring/io_backend.h"
 
 namespace gyre {
 
@@ -55,6 +56,7 @@ struct BrokerServerOptions : BrokerAssemblyOptions {
   TakeoverOptions takeover;
   // If true, socket_request_max_bytes is not lowered when memory is short.
   bool keeps_largest_request = false;
+  uring::IoBackend io_backend = uring::IoBackend::kAuto;
   uring::FeatureSet uring_hidden;
   int32_t busy_poll_us = 0;  // of the processors' rings
 
@@ -63,6 +65,9 @@ struct BrokerServerOptions : BrokerAssemblyOptions {
 
 // The data directory that holds the metadata log, or will hold it.
 std::string MetadataDirectoryOf(const BrokerServerOptions& options);
+
+// The rings of the process, those of the admin pages included.
+int64_t RingCountOf(const BrokerServerOptions& options);
 
 // Sets a memory limit if `network` has none. If memory is short, also lowers
 // socket_request_max_bytes (memory_fit.h).
@@ -117,6 +122,9 @@ class BrokerServer {
 
   MetricRegistry& metrics();
   Broker& broker();
+
+  // The back end and the kernel's features. After Prepare.
+  const uring::Features& features() const;
 
   // --- while serving: from one thread at a time --------------------------------
   SocketServer& network();

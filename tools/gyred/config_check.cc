@@ -25,6 +25,7 @@
 #include "engine/process/takeover.h"
 #include "engine/storage/directory/data_directory.h"
 #include "engine/storage/directory/directory_set.h"
+#include "engine/uring/io_backend.h"
 #include "glog/logging.h"
 #include "tools/gyred/exposure.h"
 #include "tools/gyred/node_security.h"
@@ -34,6 +35,12 @@ namespace {
 
 absl::Status CheckNetwork(const BrokerServerOptions& options) {
   SocketServerOptions network = options.network;
+  if (options.io_backend == uring::IoBackend::kEpoll &&
+      (network.require_registered_buffers || options.busy_poll_us != 0)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        network.require_registered_buffers ? "--require_registered_buffers" : "--busy_poll_us",
+        " needs io_uring; leave that flag or --io_backend=epoll out"));
+  }
   GYRE_RETURN_IF_ERROR(SetDefaultMemoryLimit(options, &network));
   GYRE_RETURN_IF_ERROR(CheckOptions(network));
   GYRE_RETURN_IF_ERROR(PlanMemory(network).status());

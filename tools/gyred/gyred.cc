@@ -236,7 +236,7 @@ int Run(const std::string& program, gyre::FlagRegistry& flags,
   server.AdoptListenSockets(std::move(start->sockets.listeners));
   absl::Status status = server.Prepare();
   if (status.ok()) {
-    status = admin.Start(options.admin, options.uring_hidden, std::move(start->sockets.admin),
+    status = admin.Start(options.admin, server.features(), std::move(start->sockets.admin),
                          options.broker.config.security, options.network.listeners);
   }
   if (!status.ok()) return Refuse(gyre::WithHolder(options, std::move(status)));

@@ -56,18 +56,18 @@ GyredAdmin::~GyredAdmin() {
   metrics_.RemoveCallbackGauges(this);
 }
 
-absl::Status GyredAdmin::Start(const AdminListenerOptions& options, uring::FeatureSet hidden,
+absl::Status GyredAdmin::Start(const AdminListenerOptions& options, const uring::Features& features,
                                std::vector<ListenSocket> adopted, const SecuritySettings& security,
                                const std::vector<ListenerOptions>& listeners) {
   if (!options.enabled) return absl::OkStatus();
-  GYRE_ASSIGN_OR_RETURN(const uring::Features features, uring::ProbeFeatures(hidden));
   version_.kernel = features.kernel_release;
   version_.io_uring = features.Describe();
   AdminServerOptions server;
   server.endpoint = options.endpoint;
   server.writes = options.writes;
   server.metrics = &metrics_;
-  server.hidden_features = hidden;
+  server.hidden_features = features.hidden;
+  server.io_backend = features.backend;
   server.max_connections = options.max_connections;
   server.connections_max_idle_ms = options.connections_max_idle_ms;
   security_ = std::make_unique<ListenerSecurity>(security, metrics_);

@@ -35,7 +35,7 @@ class GyredAdmin final : public AdminSource {
 
   // Opens the listener that `options` ask for, or takes `adopted`, the socket of a process
   // that is taken over. An error is one actionable line.
-  absl::Status Start(const AdminListenerOptions& options, uring::FeatureSet hidden,
+  absl::Status Start(const AdminListenerOptions& options, const uring::Features& features,
                      std::vector<ListenSocket> adopted = {}, const SecuritySettings& security = {},
                      const std::vector<ListenerOptions>& listeners = {});
   // To hand over; none without a listener.

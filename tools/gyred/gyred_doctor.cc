@@ -20,6 +20,8 @@
 #include "engine/network/memory_plan.h"
 #include "engine/storage/directory/directory_set.h"
 #include "engine/uring/features.h"
+#include "engine/uring/io_backend.h"
+#include "engine/uring/locked_memory.h"
 #include "engine/uring/uring_ring.h"
 #include "gflags/gflags.h"
 #include "tools/gyred/broker_server.h"
@@ -59,12 +61,9 @@ Needs NeedsOf(const BrokerServerOptions& options) {
   // CheckConfig reports the failures of these two calls.
   SetDefaultMemoryLimit(options, &network).IgnoreError();
   const MemoryPlan plan = PlanMemory(network).value_or(MemoryPlan());
-  // The processors, an acceptor for each listener, and log-io.
-  int64_t ring_count = ProcessorCount(network) + static_cast<int64_t>(network.listeners.size()) + 1;
-  if (const ClusterConfig& cluster = options.broker.config.cluster; cluster.is_member()) {
-    ring_count += cluster.replication.num_replica_fetchers + 1;  // and the calls to other nodes
-  }
-  needs.locked_ring_bytes = ring_count * uring::LockedRingBytes(uring::RingOptions());
+  const int64_t ring_count = RingCountOf(options);
+  needs.io_backend = options.io_backend;
+  needs.locked_ring_bytes = uring::LockedBytesForRings(ring_count);
   if (!options.uring_hidden.Has(uring::Feature::kRegisteredBuffers)) {
     needs.locked_buffer_bytes = ProcessorCount(network) * plan.slab_bytes;
   }
@@ -82,7 +81,7 @@ Facts Gather(const BrokerServerOptions& options) {
   Facts facts;
   facts.config = CheckConfig(options);
   facts.exposures = ExposureWarnings(options);
-  facts.kernel = GatherKernel(options.uring_hidden);
+  facts.kernel = GatherKernel(options.uring_hidden, RingCountOf(options));
   for (const std::string& path : DirectorySet::SplitPaths(options.broker.log_dir)) {
     facts.disks.push_back(GatherDisk(path, options.broker.min_free_bytes));
   }
@@ -100,14 +99,15 @@ Facts Gather(const BrokerServerOptions& options) {
 
 absl::StatusOr<std::unique_ptr<SyncClient>> MakeDoctorsClient(
     std::shared_ptr<const LayerFactory> security) {
+  // Epoll works wherever the doctor runs, and a few requests need no more.
   GYRE_ASSIGN_OR_RETURN(const uring::Features features,
-                        uring::ProbeFeatures(/*hidden=*/uring::FeatureSet::All()));
+                        uring::ProbeFeatures({}, {.backend = uring::IoBackend::kEpoll}));
   GYRE_ASSIGN_OR_RETURN(auto ring, uring::CreateUringRing(features, uring::RingOptions()));
   return SyncClient::Make(std::move(ring), {"gyre-doctor", kStepTimeoutNs, std::move(security)},
                           Clock::Real(), interrupted);
 }
 
-// The findings about the flags and the kernel name the reason for which no client can be made.
+// The findings about the flags name the reason for which no client can be made.
 Findings ExamineCluster(const BrokerOptions& broker) {
   if (!broker.config.cluster.is_member()) return {};
   const absl::StatusOr<NodeSecurity> security = ReadNodeSecurity(broker.config);

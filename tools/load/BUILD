@@ -56,6 +56,7 @@ gyre_cc_library(
         "//engine/config:nearest_name",
         "//engine/record:compression",
         "//engine/record:record_batch",
+        "//engine/uring:io_backend",
         "//tools/third_party:absl",
     ],
 )
@@ -216,6 +217,7 @@ gyre_cc_binary(
         "//tools/load/report:json",
         "//tools/load/report:table",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

@@ -156,6 +156,8 @@ Output
                         rounds) with their spread; runs nothing
 
 This program
+  --io_backend          auto (default), io_uring or epoll; auto takes epoll where io_uring is
+                        refused
   --uring_disable       io_uring features to do without, comma-separated, or all
   --version             print the version
   --help

@@ -10,7 +10,8 @@ absl::StatusOr<std::unique_ptr<uring::Ring>> MakeLoadRing(const Options& options
   GYRE_ASSIGN_OR_RETURN(uring::FeatureSet hidden, uring::ParseDisabled(options.uring_disable),
                         "--uring_disable");
   hidden.Add(uring::Feature::kMinWait);
-  GYRE_ASSIGN_OR_RETURN(const uring::Features features, uring::ProbeFeatures(hidden));
+  GYRE_ASSIGN_OR_RETURN(const uring::Features features,
+                        uring::ProbeFeatures(hidden, {.backend = options.io_backend}));
   uring::RingOptions ring_options;
   ring_options.completion_entries = 16384;
   return uring::CreateUringRing(features, ring_options);

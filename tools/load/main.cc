@@ -13,6 +13,7 @@
 #include "absl/strings/str_format.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/version.h"
+#include "glog/logging.h"
 #include "tools/load/find_max.h"
 #include "tools/load/help.h"
 #include "tools/load/made_topics.h"
@@ -170,6 +171,8 @@ absl::StatusOr<int> Run(const std::vector<std::string>& arguments) {
 }  // namespace gyre::load
 
 int main(int argc, char** argv) {
+  FLAGS_logtostderr = true;
+  google::InitGoogleLogging(argv[0]);
   const absl::StatusOr<int> code = gyre::load::Run(std::vector<std::string>(argv + 1, argv + argc));
   if (code.ok()) return *code;
   absl::FPrintF(stderr, "gyre_load: %s\n", code.status().message());

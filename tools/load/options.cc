@@ -188,6 +188,13 @@ absl::Status SetProgress(absl::string_view value, Options* options) {
   return absl::OkStatus();
 }
 
+absl::Status SetIoBackend(absl::string_view value, Options* options) {
+  const absl::StatusOr<uring::IoBackend> backend = uring::ParseIoBackend(value);
+  if (!backend.ok()) return Expected("auto, io_uring or epoll");
+  options->io_backend = *backend;
+  return absl::OkStatus();
+}
+
 struct Entry {
   absl::string_view name;
   Setter set;
@@ -250,6 +257,7 @@ constexpr Entry kEntries[] = {
     {"report", Text<&Options::report>},
     {"metrics_url", Text<&Options::metrics_url>},
     {"progress", Word<SetProgress>},
+    {"io_backend", Word<SetIoBackend>},
     {"uring_disable", Text<&Options::uring_disable>},
     {"version", Bool<&Options::version>, true},
     {"help", Bool<&Options::help>, true},

@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "engine/record/record_batch.h"
+#include "engine/uring/io_backend.h"
 #include "tools/load/payload.h"
 #include "tools/load/schedule.h"
 
@@ -108,6 +109,7 @@ struct Options {
   std::string metrics_url;
   std::string progress = "auto";
   std::vector<std::string> compare;
+  uring::IoBackend io_backend = uring::IoBackend::kAuto;
   std::string uring_disable;
   bool version = false;
   bool help = false;

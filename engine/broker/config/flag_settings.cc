@@ -236,6 +236,11 @@ std::vector<Setting> TransferFlags() {
   const SocketServerOptions network;
   const ConnectionOptions connection;
   return {
+      StringSetting("io_backend", "auto")
+          .OneOf({"auto", "io_uring", "epoll"})
+          .Text("The kernel interface for sockets and files. With auto, gyred uses io_uring, and "
+                "epoll where io_uring is forbidden, too old or short of locked memory. With "
+                "io_uring, gyred refuses to start there."),
       StringSetting("uring_disable")
           .Text("The io_uring features that gyred must not use, separated by commas. The value all "
                 "leaves only the features of Linux 5.19."),

@@ -79,10 +79,21 @@ TEST_F(JudgementTest, RefusedFlagsAreAProblem) {
   ExpectProblem("flags: not writable");
 }
 
-TEST_F(JudgementTest, TheKernelNeedsIoUringButNotEveryFeature) {
-  machine_.kernel.io_uring = absl::PermissionDeniedError("switched off");
+TEST_F(JudgementTest, ARefusalOfIoUringIsAProblemOnlyWithoutAFallback) {
+  const absl::Status refusal = absl::PermissionDeniedError("switched off");
+  machine_.kernel.io_uring = refusal;
+  ExpectWarning("gyred falls back to epoll");
+  machine_.kernel.io_uring = refusal;
   machine_.kernel.io_uring_disabled = 2;
+  machine_.needs.io_backend = uring::IoBackend::kIoUring;
   ExpectProblem("sysctl -w kernel.io_uring_disabled=0");
+  machine_.kernel.io_uring = refusal;
+  machine_.process.memlock_bytes = 65536;
+  machine_.needs.io_backend = uring::IoBackend::kEpoll;
+  ExpectHealth();
+}
+
+TEST_F(JudgementTest, TheKernelNeedsNotEveryFeature) {
   machine_.kernel.missing_features.Add(uring::Feature::kDeferTaskrun);
   ExpectWarning("Linux 6.1");
   machine_.kernel.missing_features.Add(uring::Feature::kMinWait);
@@ -98,7 +109,10 @@ TEST_F(JudgementTest, LockedMemoryIsComparedWithRingsAndBuffers) {
   machine_.needs.requires_registered_buffers = true;
   ExpectProblem("--require_registered_buffers");
   machine_.process.memlock_bytes = 65536;
-  ExpectProblem("refuse the rings");
+  ExpectWarning("falls back to epoll on Linux 6.14");
+  machine_.process.memlock_bytes = 65536;
+  machine_.needs.io_backend = uring::IoBackend::kIoUring;
+  ExpectProblem("--io_backend=io_uring refuses the start");
 }
 
 TEST_F(JudgementTest, LimitsOfFilesAreComparedWithTheFlags) {
@@ -294,7 +308,7 @@ TEST_F(GatheringTest, SysctlsAndSwapAreRead) {
   Write("/proc/meminfo", "MemTotal:   2048 kB\nSwapTotal:  1024 kB");
   Write("/proc/sys/vm/swappiness", "60");
   Write("/proc/sys/kernel/io_uring_disabled", "2");
-  const KernelFacts facts = GatherKernel(uring::FeatureSet::All(), root_);
+  const KernelFacts facts = GatherKernel(uring::FeatureSet::All(), /*ring_count=*/1, root_);
   EXPECT_EQ(facts.memory_bytes, 2 * kMiB);
   EXPECT_EQ(facts.swap_bytes, kMiB);
   EXPECT_EQ(facts.swappiness, 60);

@@ -121,6 +121,7 @@ TEST(OptionsTest, EveryFlagIsInTheHelp) {
                            "report",
                            "metrics_url",
                            "progress",
+                           "io_backend",
                            "uring_disable",
                            "help"}) {
     EXPECT_TRUE(absl::StrContains(help, std::string("--") + flag)) << flag;

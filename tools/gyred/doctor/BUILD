@@ -12,6 +12,7 @@ gyre_cc_library(
         "//engine/network:endpoint",
         "//engine/network/accept:address_holder",
         "//engine/uring:features",
+        "//engine/uring:io_backend",
         "//tools/third_party:absl",
     ],
 )
@@ -46,6 +47,7 @@ gyre_cc_library(
     deps = [
         ":facts",
         ":finding",
+        "//engine/uring:setup_error",
         "//tools/third_party:absl",
     ],
 )

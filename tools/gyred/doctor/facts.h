@@ -15,12 +15,14 @@
 #include "engine/network/accept/address_holder.h"
 #include "engine/network/endpoint.h"
 #include "engine/uring/features.h"
+#include "engine/uring/io_backend.h"
 
 namespace gyre::doctor {
 
 inline constexpr int64_t kUnlimited = INT64_MAX;
 
 struct Needs {
+  uring::IoBackend io_backend = uring::IoBackend::kAuto;
   int64_t locked_ring_bytes = 0;
   int64_t locked_buffer_bytes = 0;
   bool requires_registered_buffers = false;
@@ -35,7 +37,7 @@ struct Needs {
 
 struct KernelFacts {
   std::string release;
-  absl::Status io_uring;
+  absl::Status io_uring;  // the reason for which this process cannot use it
   uring::FeatureSet missing_features;
   int64_t io_uring_disabled = 0;  // the sysctl
   bool clock_is_synchronised = true;

@@ -137,11 +137,13 @@ absl::Status CheckBindable(Endpoint endpoint) {
 
 }  // namespace
 
-KernelFacts GatherKernel(uring::FeatureSet hidden, const std::string& root) {
+KernelFacts GatherKernel(uring::FeatureSet hidden, int64_t ring_count, const std::string& root) {
   KernelFacts facts;
-  const absl::StatusOr<uring::Features> features = uring::ProbeFeatures(hidden);
-  facts.io_uring = features.status();
-  for (int i = 0; features.ok() && i < uring::kFeatureCount; ++i) {
+  const absl::StatusOr<uring::Features> features = uring::ProbeFeatures(
+      hidden,
+      {.backend = uring::IoBackend::kAuto, .ring_count = ring_count, .logs_fallback = false});
+  facts.io_uring = features.ok() ? features->refusal : features.status();
+  for (int i = 0; facts.io_uring.ok() && i < uring::kFeatureCount; ++i) {
     const auto feature = static_cast<uring::Feature>(i);
     if (!features->Has(feature) && !hidden.Has(feature)) facts.missing_features.Add(feature);
   }

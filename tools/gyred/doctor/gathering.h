@@ -16,7 +16,8 @@
 
 namespace gyre::doctor {
 
-KernelFacts GatherKernel(uring::FeatureSet hidden, const std::string& root = "");
+KernelFacts GatherKernel(uring::FeatureSet hidden, int64_t ring_count,
+                         const std::string& root = "");
 
 // `pid` 0 is this process.
 ProcessFacts GatherProcess(int pid, const std::string& root = "");

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "engine/uring/setup_error.h"
 
 namespace gyre::doctor {
 namespace {
@@ -69,13 +70,37 @@ void JudgeFlags(const Facts& facts, Subject subject) {
   subject.OtherwiseOk("a start accepts them");
 }
 
-void JudgeKernel(const KernelFacts& kernel, Subject subject) {
-  if (!kernel.io_uring.ok()) {
+// For a start that would find io_uring refused.
+void JudgeRefusal(absl::string_view fact, absl::string_view where, const std::string& fix,
+                  const Needs& needs, Subject& subject) {
+  if (needs.io_backend == uring::IoBackend::kIoUring) {
+    subject.Problem(fact, StrCat("--io_backend=io_uring refuses the start", where), fix);
+  } else if (needs.requires_registered_buffers) {
+    subject.Problem(fact, StrCat("--require_registered_buffers refuses the start", where), fix);
+  } else {
+    subject.Warn(fact, StrCat("gyred falls back to epoll", where), fix);
+  }
+}
+
+void JudgeKernel(const KernelFacts& kernel, const Needs& needs, Subject subject) {
+  if (needs.io_backend == uring::IoBackend::kEpoll) {
+    return subject.OtherwiseOk(
+        StrCat("gyred uses epoll on Linux ", kernel.release, ", as --io_backend says"));
+  }
+  // The limit that counts may be a running broker's, which JudgeLockedMemory knows.
+  if (uring::IsAboutLockedMemory(kernel.io_uring)) {
+    return subject.OtherwiseOk(
+        StrCat("Linux ", kernel.release, " allows io_uring within the limit of locked memory"));
+  }
+  if (uring::IsLastingRefusal(kernel.io_uring)) {
     const bool by_sysctl =
         absl::IsPermissionDenied(kernel.io_uring) && kernel.io_uring_disabled > 0;
-    return subject.Problem(kernel.io_uring.message(), "gyred cannot start without io_uring",
-                           by_sysctl ? "sudo sysctl -w kernel.io_uring_disabled=0" : "");
+    return JudgeRefusal(kernel.io_uring.message(), "",
+                        by_sysctl ? "sudo sysctl -w kernel.io_uring_disabled=0" : "", needs,
+                        subject);
   }
+  if (!kernel.io_uring.ok())
+    return subject.Problem(kernel.io_uring.message(), "gyred cannot start");
   if (kernel.missing_features.Has(uring::Feature::kDeferTaskrun) ||
       kernel.missing_features.Has(uring::Feature::kMultishotRecv)) {
     subject.Warn(StrCat("io_uring on Linux ", kernel.release,
@@ -104,7 +129,13 @@ void JudgeProcess(const ProcessFacts& process, Subject subject) {
   }
 }
 
-void JudgeLockedMemory(int64_t limit_bytes, const Needs& needs, Subject subject) {
+void JudgeLockedMemory(const Facts& facts, const Needs& needs, Subject subject) {
+  const absl::Status& refusal = facts.kernel.io_uring;
+  if (needs.io_backend == uring::IoBackend::kEpoll ||
+      (uring::IsLastingRefusal(refusal) && !uring::IsAboutLockedMemory(refusal))) {
+    return subject.OtherwiseOk("epoll needs none");
+  }
+  const int64_t limit_bytes = facts.process.memlock_bytes;
   if (limit_bytes == kUnlimited) return subject.OtherwiseOk("unlimited");
   const int64_t wanted_bytes = needs.locked_ring_bytes + needs.locked_buffer_bytes;
   const std::string fact = StrCat("the limit is ", SizeText(limit_bytes),
@@ -113,8 +144,7 @@ void JudgeLockedMemory(int64_t limit_bytes, const Needs& needs, Subject subject)
   if (limit_bytes >= wanted_bytes) {
     subject.OtherwiseOk(fact);
   } else if (limit_bytes < needs.locked_ring_bytes) {
-    subject.Problem(fact, "Linux 6.14 and newer refuse the rings, so gyred cannot start there",
-                    fix);
+    JudgeRefusal(fact, " on Linux 6.14 and newer, where rings count", fix, needs, subject);
   } else if (needs.requires_registered_buffers) {
     subject.Problem(fact, "--require_registered_buffers refuses the start", fix);
   } else {
@@ -365,9 +395,9 @@ void JudgeListener(const ListenerFacts& listener, Subject subject) {
 Findings Judge(const Facts& facts, const Needs& needs) {
   Findings findings;
   JudgeFlags(facts, {"flags", findings});
-  JudgeKernel(facts.kernel, {"kernel", findings});
+  JudgeKernel(facts.kernel, needs, {"kernel", findings});
   JudgeProcess(facts.process, {"process", findings});
-  JudgeLockedMemory(facts.process.memlock_bytes, needs, {"locked memory", findings});
+  JudgeLockedMemory(facts, needs, {"locked memory", findings});
   JudgeDescriptors(facts.process.descriptor_count, needs, {"descriptors", findings});
   JudgeMemory(facts, needs, {"memory", findings});
   JudgeCpu(facts.process, needs, {"CPUs", findings});

@@ -60,6 +60,7 @@ gyre_cc_library(
         "//engine/network/connection:ip_limits",
         "//engine/storage/directory:directory_set",
         "//engine/uring:features",
+        "//engine/uring:io_backend",
         "//tools/gyred:broker_server",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",

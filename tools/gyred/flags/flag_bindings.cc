@@ -338,6 +338,7 @@ std::vector<FlagBinding> ListedBindings() {
       BindConnection("socket_request_max_bytes", &ConnectionOptions::socket_request_max_bytes),
       BindConnection("receive_ahead_bytes", &ConnectionOptions::receive_ahead_bytes),
 
+      {"io_backend", ApplyIoBackend},
       {"uring_disable", ApplyUringDisable},
       {"busy_poll_us", INTO(busy_poll_us)},
       {"require_registered_buffers", INTO(network.require_registered_buffers)},

@@ -24,6 +24,7 @@
 #include "engine/network/socket_server.h"
 #include "engine/storage/directory/directory_set.h"
 #include "engine/uring/features.h"
+#include "engine/uring/io_backend.h"
 #include "gflags/gflags.h"
 #include "tools/gyred/broker_server.h"
 #include "tools/gyred/flags/flag_registry.h"
@@ -211,6 +212,11 @@ absl::Status ChangeIpRates(const std::string& value, BrokerServer& server) {
   GYRE_ASSIGN_OR_RETURN(IpLimits rates, ParseIpRates(value), kFlag);
   ConnectionQuotas& quotas = server.network().connection_quotas();
   return Annotate(quotas.SetMaxConnectionCreationRatePerIpOverrides(std::move(rates)), kFlag);
+}
+
+absl::Status ApplyIoBackend(const std::string& value, BrokerServerOptions& options) {
+  GYRE_ASSIGN_OR_RETURN(options.io_backend, uring::ParseIoBackend(value), "--io_backend");
+  return absl::OkStatus();
 }
 
 absl::Status ApplyUringDisable(const std::string& value, BrokerServerOptions& options) {

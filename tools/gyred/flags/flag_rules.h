@@ -27,6 +27,7 @@ absl::Status ApplyClusterId(const std::string& value, BrokerServerOptions& optio
 absl::Status ApplyReplicaSelector(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyAssignors(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyLaneWeights(const std::string& value, BrokerServerOptions& options);
+absl::Status ApplyIoBackend(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyUringDisable(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyAdminListener(const std::string& value, BrokerServerOptions& options);
 
