@@ -100,6 +100,7 @@ gyre_cc_library(
     deps = [
         ":ring",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 
@@ -120,9 +121,12 @@ gyre_cc_library(
     hdrs = ["uring_ring.h"],
     deps = [
         ":completion",
+        ":epoll_ring",
         ":features",
         ":inline_calls",
+        ":io_backend",
         ":kernel_abi",
+        ":provided_buffers",
         ":ring",
         ":ring_options",
         ":setup_error",
@@ -132,6 +136,87 @@ gyre_cc_library(
         "//tools/third_party:absl",
         "//tools/third_party:glog",
         "//tools/third_party:uring",
+    ],
+)
+
+gyre_cc_library(
+    name = "provided_buffers",
+    srcs = ["provided_buffers.cc"],
+    hdrs = ["provided_buffers.h"],
+    deps = [
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "epoll_set",
+    srcs = ["epoll_set.cc"],
+    hdrs = ["epoll_set.h"],
+    deps = [
+        "//engine/base:io_result",
+        "//engine/base:unique_fd",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "socket_calls",
+    srcs = ["socket_calls.cc"],
+    hdrs = ["socket_calls.h"],
+    deps = [
+        ":completion",
+        ":provided_buffers",
+        ":ring",
+        "//engine/base:fifo",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "socket_reactor",
+    srcs = ["socket_reactor.cc"],
+    hdrs = ["socket_reactor.h"],
+    deps = [
+        ":epoll_set",
+        ":socket_calls",
+        "//engine/base:intrusive_list",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "file_workers",
+    srcs = ["file_workers.cc"],
+    hdrs = ["file_workers.h"],
+    deps = [
+        ":completion",
+        ":epoll_set",
+        "//engine/base:fifo",
+        "//engine/concurrent:mutex",
+        "//engine/fs:file",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "epoll_ring",
+    srcs = ["epoll_ring.cc"],
+    hdrs = ["epoll_ring.h"],
+    deps = [
+        ":epoll_set",
+        ":file_workers",
+        ":inline_calls",
+        ":provided_buffers",
+        ":ring",
+        ":ring_options",
+        ":socket_calls",
+        ":socket_reactor",
+        "//engine/base:fifo",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

@@ -8,11 +8,28 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
+#include "glog/logging.h"
 
 namespace gyre::uring {
+
+void IgnoreSigpipe() {
+  struct sigaction current = {};
+  if (sigaction(SIGPIPE, nullptr, &current) == 0 && current.sa_handler == SIG_DFL) {
+    signal(SIGPIPE, SIG_IGN);
+  }
+}
+
+void NoteUnstartedOperation(RingStats& stats) {
+  ++stats.unstarted_operations;
+  LOG_EVERY_T(WARNING, 60)
+      << "the kernel can start no worker thread for reads and syncs of files; the threads that "
+         "ask for them do them themselves and wait for the disk. Allow more threads (ulimit -u, "
+         "the container's pids limit, systemd's TasksMax)";
+}
 
 IoResult InlineCalls::SendMessageNow(int socket_fd, const msghdr& message) {
   const ssize_t ret = sendmsg(socket_fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT);

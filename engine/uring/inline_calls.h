@@ -1,4 +1,4 @@
-// The methods of Ring that are plain system calls and never touch the ring.
+// The part of Ring that both back ends share, above all the methods that are plain system calls.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_URING_INLINE_CALLS_H_
@@ -13,6 +13,11 @@ namespace gyre::uring {
 
 // The most that one send, sendfile or splice moves (MAX_RW_COUNT).
 inline constexpr size_t kMaxTransferBytes = 0x7ffff000;
+
+// Unless the process has set an action of its own. sendfile and splice raise the signal.
+void IgnoreSigpipe();
+// Counts a file operation that found no worker thread, and warns now and then.
+void NoteUnstartedOperation(RingStats& stats);
 
 class InlineCalls : public Ring {
  public:

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <liburing.h>
 #include <sched.h>
-#include <signal.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -18,8 +17,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/uring/epoll_ring.h"
 #include "engine/uring/inline_calls.h"
+#include "engine/uring/io_backend.h"
 #include "engine/uring/kernel_abi.h"
+#include "engine/uring/provided_buffers.h"
 #include "engine/uring/setup_error.h"
 #include "engine/uring/writable_waits.h"
 #include "glog/logging.h"
@@ -28,18 +30,10 @@ namespace gyre::uring {
 namespace {
 
 constexpr uint16_t kBufferGroup = 0;
-constexpr uint32_t kMaxProvidedBuffers = 32768;
 constexpr Token kWakeToken = {OpKind::kWake, 0, 0};
 constexpr Token kWritableWaitsToken = {OpKind::kInternal, 1, 0};
 // Batch averages are kept as 28.4 fixed point.
 constexpr uint32_t kBatchUnit = 16;
-
-void IgnoreSigpipe() {
-  struct sigaction current = {};
-  if (sigaction(SIGPIPE, nullptr, &current) == 0 && current.sa_handler == SIG_DFL) {
-    signal(SIGPIPE, SIG_IGN);
-  }
-}
 
 absl::Status StartBusyPolling(int ring_fd, int32_t busy_poll_us) {
   if (busy_poll_us < 0 || busy_poll_us > kMaxBusyPollUs) {
@@ -417,12 +411,8 @@ void UringRing::SyncFile(Token token, const File& file) {
 // --- buffers --------------------------------------------------------------------
 
 absl::Status UringRing::ProvideBuffers(char* base, uint32_t size_bytes, uint32_t count) {
-  if (buffer_ring_ != nullptr) {
-    return absl::FailedPreconditionError("provided buffers: already given to this ring");
-  }
-  if (count == 0 || (count & (count - 1)) != 0 || count > kMaxProvidedBuffers) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "provided buffers: ", count, " is not a power of two up to ", kMaxProvidedBuffers));
+  if (absl::Status status = CheckProvidedBuffers(buffer_ring_ != nullptr, count); !status.ok()) {
+    return status;
   }
   buffer_ring_bytes_ = count * sizeof(io_uring_buf);
   void* memory =
@@ -499,12 +489,7 @@ bool UringRing::Translate(const io_uring_cqe& cqe, Completion* out) {
   }
   out->result = IoResult::FromRes(cqe.res);
   if (cqe.res == -ECANCELED && (token.kind == OpKind::kFile || token.kind == OpKind::kSplice)) {
-    // Nobody cancels these.
-    ++stats_.unstarted_operations;
-    LOG_EVERY_T(WARNING, 60)
-        << "the kernel can start no worker thread for reads and syncs of files; the threads that "
-           "ask for them do them themselves and wait for the disk. Allow more threads (ulimit -u, "
-           "the container's pids limit, systemd's TasksMax)";
+    NoteUnstartedOperation(stats_);  // nobody cancels these
   }
   if (token.kind == OpKind::kRecv && cqe.res == -ENOBUFS) ++stats_.no_buffers;
   return true;
@@ -639,6 +624,15 @@ void UringRing::Wake() {
 
 absl::StatusOr<std::unique_ptr<Ring>> CreateUringRing(const Features& features,
                                                       const RingOptions& options) {
+  RecordUsedIoBackend(features.backend);
+  if (features.backend == IoBackend::kEpoll) {
+    RingOptions possible = options;
+    // A tuning of io_uring does not stop a start that has fallen back.
+    if (!features.refusal.ok() && std::exchange(possible.busy_poll_us, 0) != 0) {
+      LOG_FIRST_N(WARNING, 1) << "going on without busy polling, which needs io_uring";
+    }
+    return CreateEpollRing(possible, !features.hidden.Has(Feature::kMultishotRecv));
+  }
   IgnoreSigpipe();
   auto ring = std::make_unique<UringRing>(features, options);
   if (absl::Status status = ring->Init(); !status.ok()) return status;

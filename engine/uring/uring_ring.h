@@ -14,37 +14,17 @@
 #include "absl/status/statusor.h"
 #include "engine/uring/features.h"
 #include "engine/uring/ring.h"
+#include "engine/uring/ring_options.h"
 
 namespace gyre::uring {
-
-inline constexpr int32_t kMaxBusyPollUs = 10'000;
-
-struct RingOptions {
-  // Powers of two. The completion queue takes at least four times the
-  // submission queue; give it one entry for each operation that may complete
-  // at once (about two per connection).
-  uint32_t submission_entries = 512;
-  uint32_t completion_entries = 4096;
-  // Kernel worker threads for what cannot be done without blocking (cold
-  // reads, splices, syncs). The kernel's own bound is the process limit.
-  uint32_t bounded_workers = 4;
-  uint32_t unbounded_workers = 4;
-  // A wait polls the network card's queues for this long before it sleeps (NAPI, Linux 6.9), which
-  // spends CPU to save the latency of an interrupt. Loopback has no such queue. 0: no polling.
-  int32_t busy_poll_us = 0;  // [0, kMaxBusyPollUs]
-};
-
-// What one ring counts against the limit of locked memory, from Linux 6.14 on: the entries of
-// its queues (64 and 16 bytes) and what the kernel puts beside them.
-constexpr int64_t LockedRingBytes(const RingOptions& options) {
-  return int64_t{options.submission_entries} * (64 + 4) + int64_t{options.completion_entries} * 16 +
-         4096;
-}
 
 inline constexpr uint32_t kBatchThreshold = 4;
 inline constexpr uint32_t kMaxBatch = 16;
 inline constexpr uint32_t kMinWaitUs = 20;
 
+// Every ring of the engine is opened here, on the back end that `features` names: the ring is an
+// epoll ring (epoll_ring.h) where ProbeFeatures chose epoll.
+//
 // Fails with one actionable line (setup_error.h). Ignores SIGPIPE for the
 // process where it still has its default action: sendfile and splice raise it.
 absl::StatusOr<std::unique_ptr<Ring>> CreateUringRing(const Features& features,

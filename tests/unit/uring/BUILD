@@ -9,6 +9,7 @@ gyre_cc_library(
         "//engine/base:unique_fd",
         "//engine/fs:file_system",
         "//engine/uring:features",
+        "//engine/uring:io_backend",
         "//engine/uring:uring_ring",
         "//tools/third_party:absl",
         "//tools/third_party:gtest",

@@ -32,6 +32,7 @@ TEST(BusyPollTest, TheKernelHoldsThePollingTime) {
   if (by_default == -EINVAL || by_default == -EOPNOTSUPP) GTEST_SKIP() << "the kernel lacks NAPI";
   EXPECT_NE(by_default, 73);
   for (const Rung& rung : kRungs) {
+    if (rung.backend != IoBackend::kIoUring) continue;
     EXPECT_EQ(PollingTimeOfRing(rung, {.busy_poll_us = 73}), 73) << rung.name;
   }
 }

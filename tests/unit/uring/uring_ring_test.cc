@@ -95,7 +95,10 @@ TEST_P(UringRingTest, EchoesThroughProvidedBuffers) {
 }
 
 TEST_P(UringRingTest, MultishotIsWhatTheFeaturesSay) {
-  EXPECT_EQ(ring_->recv_is_multishot(), FeaturesOf(GetParam()).Has(Feature::kMultishotRecv));
+  const Features features = FeaturesOf(GetParam());
+  EXPECT_EQ(ring_->recv_is_multishot(), features.backend == IoBackend::kEpoll
+                                            ? !features.hidden.Has(Feature::kMultishotRecv)
+                                            : features.Has(Feature::kMultishotRecv));
 }
 
 TEST_P(UringRingTest, OneReceiveTakesOneBuffer) {
@@ -166,16 +169,18 @@ TEST_P(UringRingTest, EveryReturnedBufferIsUsedAgain) {
   const TcpPair pair;
   Provide(4);
   ring_->RecvProvided(kRecv, pair.server.get());
-  std::set<uint32_t> seen;
-  for (int i = 0; i < 64; ++i) {
-    pair.ClientSends("x");
-    const Completion completion = Next();
-    ASSERT_EQ(completion.result, IoResult::Bytes(1));
-    seen.insert(completion.buffer_id);
-    ring_->ReturnBuffer(completion.buffer_id);
-    if (!completion.more) ring_->RecvProvided(kRecv, pair.server.get());
+  for (int round = 0; round < 16; ++round) {
+    std::set<uint32_t> held;
+    for (int i = 0; i < 4; ++i) {
+      pair.ClientSends("x");
+      const Completion completion = Next();
+      ASSERT_EQ(completion.result, IoResult::Bytes(1));
+      held.insert(completion.buffer_id);
+      if (!completion.more) ring_->RecvProvided(kRecv, pair.server.get());
+    }
+    ASSERT_EQ(held.size(), 4u);
+    for (const uint32_t id : held) ring_->ReturnBuffer(id);
   }
-  EXPECT_EQ(seen.size(), 4u);
 }
 
 TEST_P(UringRingTest, CancelEndsAReceiveThatWaits) {
@@ -590,7 +595,8 @@ TEST_P(UringRingTest, AFullSubmissionQueueIsFlushedByTheCallThatNeedsRoom) {
   EXPECT_EQ(slots.size(), kOperations);
   EXPECT_TRUE(std::all_of(into.begin(), into.end(),
                           [](const std::string& bytes) { return bytes == "content"; }));
-  EXPECT_GT(ring->stats().full_submissions, 0u);
+  // A ring on epoll has no queue that could fill.
+  EXPECT_EQ(ring->stats().full_submissions > 0, GetParam().backend == IoBackend::kIoUring);
 }
 
 TEST_P(UringRingTest, ProvidesBuffersOnceAndAPowerOfTwo) {

@@ -23,15 +23,17 @@
 #include "engine/base/unique_fd.h"
 #include "engine/fs/file_system.h"
 #include "engine/uring/features.h"
+#include "engine/uring/io_backend.h"
 #include "engine/uring/uring_ring.h"
 #include "gtest/gtest.h"
 
 namespace gyre::uring {
 
-// A value of --uring_disable, and a word for test names.
+// A word for test names, a value of --uring_disable, and a back end.
 struct Rung {
   const char* name;
   const char* disabled;
+  IoBackend backend = IoBackend::kIoUring;
 };
 inline constexpr Rung kRungs[] = {
     {"Everything", ""},
@@ -40,13 +42,15 @@ inline constexpr Rung kRungs[] = {
     {"OneShotReceive", "multishot_recv,send_zc_report"},
     {"EventfdWake", "msg_ring_wake"},
     {"Kernel519", "all"},
+    {"Epoll", "", IoBackend::kEpoll},
+    {"EpollOneShotReceive", "multishot_recv", IoBackend::kEpoll},
 };
 inline std::string RungName(const ::testing::TestParamInfo<Rung>& info) { return info.param.name; }
 
 inline Features FeaturesOf(const Rung& rung) {
   const absl::StatusOr<FeatureSet> hidden = ParseDisabled(rung.disabled);
   EXPECT_TRUE(hidden.ok()) << hidden.status();
-  absl::StatusOr<Features> features = ProbeFeatures(*hidden);
+  absl::StatusOr<Features> features = ProbeFeatures(*hidden, {.backend = rung.backend});
   EXPECT_TRUE(features.ok()) << features.status();
   return *std::move(features);
 }
