@@ -44,6 +44,7 @@ gyre_cc_library(
         "//engine/network/request:request_handler",
         "//engine/process:stop_signals",
         "//engine/timer",
+        "//engine/uring:io_backend",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
         "//tools/third_party:glog",

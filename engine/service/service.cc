@@ -15,6 +15,7 @@
 #include "engine/memory/memory_limit.h"
 #include "engine/service/service_pages.h"
 #include "engine/service/succession.h"
+#include "engine/uring/io_backend.h"
 #include "gflags/gflags.h"
 #include "glog/logging.h"
 
@@ -26,6 +27,8 @@ DEFINE_string(takeover_socket, "",
               "path of a Unix socket; a later process with the same path replaces this process");
 DEFINE_int32(network_threads, 2, "threads that own connections");
 DEFINE_int32(handler_threads, 2, "threads that run the requests which do not run inline");
+DEFINE_string(io_backend, "auto",
+              "io_uring, epoll, or auto, which takes epoll where io_uring is refused");
 DEFINE_uint32(drain_timeout_ms, 10'000, "how long a stop waits for the last answers to leave");
 DEFINE_int64(
     memory_limit_bytes, 0,
@@ -81,6 +84,9 @@ void Service::ReadFlags() {
   options_.memory_limit_bytes =
       FLAGS_memory_limit_bytes != 0 ? FLAGS_memory_limit_bytes : DefaultMemoryLimit().bytes;
   if (!FLAGS_admin_listen.empty()) options_.metrics = &metrics_;
+  // The default also reaches rings that the program opens before Run, which reports a wrong name.
+  uring::SetDefaultIoBackend(
+      uring::ParseIoBackend(FLAGS_io_backend).value_or(uring::IoBackend::kAuto));
 }
 
 void Service::SetFlagDefault(const char* name, const std::string& value) {
@@ -103,6 +109,7 @@ int Service::Fail(const absl::Status& status) const {
 absl::Status Service::RunServer(RequestHandler& handler, const FrameDecoder& decoder,
                                 const ServiceHooks& hooks) {
   CHECK(!options_.listeners.empty()) << "a Service needs the first listener of its options";
+  GYRE_RETURN_IF_ERROR(uring::ParseIoBackend(FLAGS_io_backend).status(), "--io_backend");
   Endpoint& first = options_.listeners[0].endpoint;
   if (first.listener_name.empty()) first.listener_name = kListenerName;
   GYRE_ASSIGN_OR_RETURN(first, EndpointOfFlag("--listen", FLAGS_listen, first.listener_name));
