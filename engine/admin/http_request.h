@@ -27,7 +27,7 @@ struct HttpLimits {
   uint32_t max_skipped_body_bytes = 1024 * 1024;
 
   // What a request may take before it is decided: head, chunks and their framing.
-  // The bound is below the engine's own, at which a connection closes without an answer.
+  // The parser begins anew with each piece, so the bound stays small whatever the limits are.
   uint32_t max_undecided_bytes() const {
     return static_cast<uint32_t>(std::min<int64_t>(max_head_bytes + int64_t{2} * max_body_bytes,
                                                    FrameDecoder::kMostUndecidedBytes - 1));

@@ -64,6 +64,33 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "frame_parse",
+    hdrs = ["frame_parse.h"],
+    visibility = USERS,
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "stateful_decoder",
+    srcs = [
+        "connection_decoder.cc",
+        "stateful_decoder.cc",
+    ],
+    hdrs = [
+        "connection_decoder.h",
+        "stateful_decoder.h",
+    ],
+    visibility = USERS,
+    deps = [
+        ":checked_verdict",
+        ":frame_decoder",
+        ":frame_parse",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "memory_plan",
     srcs = ["memory_plan.cc"],
     hdrs = ["memory_plan.h"],

@@ -11,6 +11,10 @@
 
 namespace gyre {
 
+inline constexpr char kFrameTooLarge[] = "a request larger than the limit";
+inline constexpr char kFrameUndecided[] =
+    "no end of the request within the decoder's max_undecided_bytes";
+
 // In the result a frame has 1 to `most_frame_bytes` bytes, and a refusal has a reason.
 constexpr FrameDecoder::Verdict CheckedVerdict(const FrameDecoder::Verdict& verdict,
                                                int64_t most_frame_bytes = INT64_MAX) {

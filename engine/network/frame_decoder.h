@@ -1,9 +1,9 @@
 // Tells where one frame ends and the next begins. The seam for protocols: the
 // engine never looks at a byte except through it.
 //
-// A decoder keeps no state: it looks at the bytes from the start of a frame,
-// which are handed to it contiguous, again with more of them while it cannot
-// tell. So one object serves every connection of a listener.
+// A decoder looks at the contiguous bytes from the start of a frame, and again with more bytes
+// while it cannot tell. One object serves every connection of a listener. A decoder that needs
+// state, or has a parse for the handler, derives from StatefulDecoder.
 //
 // Threads: any; const.
 #ifndef GYRE_ENGINE_NETWORK_FRAME_DECODER_H_
@@ -53,6 +53,7 @@ class FrameDecoder {
 
   static constexpr uint32_t kMostTrailerBytes = UINT16_MAX;
 
+  FrameDecoder() = default;
   virtual ~FrameDecoder() = default;
 
   // `bytes` starts at a frame's first byte and is not empty; the first
@@ -62,9 +63,8 @@ class FrameDecoder {
   // decodes; a decoder needs no limit of its own. It may reach beyond `bytes`.
   virtual Verdict Inspect(absl::string_view bytes, size_t seen_bytes) const = 0;
 
-  // A frame that is still undecided with this many bytes is invalid; so is one that is with
-  // kMostUndecidedBytes, or with more than the largest frame has.
-  static constexpr uint32_t kMostUndecidedBytes = 256 * 1024;
+  // A frame that is still undecided with this many bytes, or with the bytes of the largest frame,
+  // is invalid. With a high limit Inspect must skip `seen_bytes`, or its time is quadratic.
   virtual uint32_t max_undecided_bytes() const = 0;
 
   // Whether a request may want no answer (Kafka's acks=0). Then whole frames are served
@@ -74,6 +74,20 @@ class FrameDecoder {
   // A frame that was not whole within the frame timeout is handed over as far as it
   // came, so that the handler can answer it; else its connection is closed.
   virtual bool hands_over_late_frames() const { return false; }
+
+  // Whether this object is a StatefulDecoder.
+  bool keeps_state() const { return keeps_state_; }
+
+  // A released name. The engine has no such limit.
+  static constexpr uint32_t kMostUndecidedBytes = 256 * 1024;
+
+ private:
+  friend class StatefulDecoderBase;
+
+  struct KeepsState {};
+  explicit FrameDecoder(KeepsState) : keeps_state_(true) {}
+
+  bool keeps_state_ = false;
 };
 
 // Kafka's framing: a signed big-endian int32 with the payload's size, then the
@@ -108,11 +122,11 @@ class Int32LengthPrefixed final : public FrameDecoder {
 // Threads: any; immutable.
 class LineDelimited final : public FrameDecoder {
  public:
-  // A larger limit is lowered to this.
+  // A released name. A line may be as long as the largest request.
   static constexpr uint32_t kMostLineBytes = kMostUndecidedBytes - 2;
 
   explicit constexpr LineDelimited(uint32_t max_line_bytes = 4096)
-      : max_line_bytes_(std::min(max_line_bytes, kMostLineBytes)) {}
+      : max_line_bytes_(std::min(max_line_bytes, UINT32_MAX - 2)) {}
 
   Verdict Inspect(absl::string_view bytes, size_t seen_bytes) const override;
   uint32_t max_undecided_bytes() const override { return max_line_bytes_ + 2; }

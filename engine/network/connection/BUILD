@@ -86,6 +86,8 @@ gyre_cc_library(
         "//engine/memory:memory_pool",
         "//engine/network:checked_verdict",
         "//engine/network:frame_decoder",
+        "//engine/network:frame_parse",
+        "//engine/network:stateful_decoder",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

@@ -25,15 +25,20 @@ constexpr uint32_t kGrowth = 4;
 // An undecided frame gathers so much without being charged: little beside what a
 // connection takes, and a length prefix that came in two pieces waits for nobody.
 constexpr int64_t kFreeBytes = 64;
-constexpr int64_t kMaxFrameBytes = LargeRanges::kMaxRangeBytes;
-static_assert(FrameDecoder::kMostUndecidedBytes == kSlabMaxBytes);
+// An undecided frame takes at least this much at a time, and else as much again as it has. So the
+// frames behind a small frame are not copied with it.
+constexpr int64_t kLeastGatherBytes = 256;
 
-FrameDecoder::Verdict Inspect(const FrameDecoder& decoder, absl::string_view bytes,
-                              size_t seen_bytes, int64_t max_frame_bytes) {
-  using Verdict = FrameDecoder::Verdict;
-  const Verdict verdict = CheckedVerdict(decoder.Inspect(bytes, seen_bytes), kMaxFrameBytes);
+int64_t MostFrameBytes(const ReceiveMemory& memory) {
+  return std::min<int64_t>(memory.max_frame_bytes, LargeRanges::kMaxRangeBytes);
+}
+
+FrameDecoder::Verdict InspectStateless(const FrameDecoder& decoder, absl::string_view bytes,
+                                       size_t seen_bytes, int64_t max_frame_bytes) {
+  const FrameDecoder::Verdict verdict =
+      CheckedVerdict(decoder.Inspect(bytes, seen_bytes), LargeRanges::kMaxRangeBytes);
   if (verdict.kind == FrameDecoder::Kind::kFrame && verdict.frame_bytes() > max_frame_bytes) {
-    return Verdict::Invalid("a request larger than the limit");
+    return FrameDecoder::Verdict::Invalid(kFrameTooLarge);
   }
   return verdict;
 }
@@ -64,8 +69,10 @@ void NetworkReceive::Append(Buffer bytes, ReceiveMemory& memory) {
 bool NetworkReceive::MayHoldFrame(const FrameDecoder& decoder) const {
   if (!has_unseen()) return false;
   if (in_body()) return true;
-  if (assembling_) return total_bytes_ == 0 || assembled_bytes_ + pending_bytes_ >= total_bytes_;
-  const FrameDecoder::Verdict verdict = Inspect(decoder, front().view(), 0, INT64_MAX);
+  if (assembling_) return missing_bytes() == 0;
+  // Asking a decoder that keeps state would advance it.
+  if (decoder.keeps_state()) return true;
+  const FrameDecoder::Verdict verdict = InspectStateless(decoder, front().view(), 0, INT64_MAX);
   switch (verdict.kind) {
     case FrameDecoder::Kind::kNeedMore:
       return front().size_bytes() < pending_bytes_;
@@ -89,41 +96,68 @@ void NetworkReceive::PushFront(Buffer bytes, ReceiveMemory& memory) {
   pending_.PushFront({std::move(bytes), 0}, memory);
 }
 
+inline FrameDecoder::Verdict NetworkReceive::Inspect(const FrameDecoder& decoder,
+                                                     absl::string_view bytes, int64_t seen_bytes,
+                                                     const ReceiveMemory& memory) {
+  int64_t max_bytes = MostFrameBytes(memory);
+  // A limit that was raised does not apply to a frame that has declared its need.
+  if (in_large_undecided_frame()) max_bytes = std::min<int64_t>(max_bytes, assembly_.size_bytes());
+  if (!decoder.keeps_state()) {
+    return InspectStateless(decoder, bytes, static_cast<size_t>(seen_bytes), max_bytes);
+  }
+  if (decoder_ == nullptr) decoder_ = std::make_unique<ConnectionDecoder>(decoder);
+  return decoder_->Inspect(bytes, max_bytes);
+}
+
+inline NetworkReceive::Status NetworkReceive::TakeFront(const FrameDecoder::Verdict& verdict,
+                                                        ReceiveMemory& memory, Frame* frame) {
+  const int64_t charge_bytes = verdict.frame_bytes() + parse_bytes();
+  if (!memory.TryCharge(charge_bytes, MemoryUse::kWhole)) return Refused();
+  large_ = false;
+  const auto payload_bytes = static_cast<uint32_t>(verdict.payload_bytes);
+  const char* const payload = front().data() + verdict.skip_bytes;
+  if (frame->payload.block() == front().block()) {
+    // Moving the window of the previous frame spares two atomic operations.
+    frame->payload.RemovePrefix(static_cast<uint32_t>(payload - frame->payload.data()));
+    frame->payload.Truncate(payload_bytes);
+  } else if (memory.lent_too_many()) {
+    frame->payload = memory.Allocate(payload_bytes);
+    std::memcpy(frame->payload.data(), payload, payload_bytes);
+  } else {
+    frame->payload = front().Slice(verdict.skip_bytes, payload_bytes);
+  }
+  frame->charged_bytes = charge_bytes;
+  frame->is_body_piece = in_body();
+  frame->remaining_body_bytes = remaining_body_bytes_ = verdict.body_bytes;
+  frame->parse = decoder_ == nullptr ? nullptr : &decoder_->EndFrame();
+  DropFront(static_cast<uint32_t>(verdict.frame_bytes()));
+  return Status::kFrame;
+}
+
 NetworkReceive::Status NetworkReceive::Next(const FrameDecoder& decoder, ReceiveMemory& memory,
                                             Frame* frame, const char** reason) {
-  if (!assembling_) {
-    if (pending_bytes_ == 0) return Status::kNeedMore;
-    const Buffer& bytes = front();
-    const FrameDecoder::Verdict verdict =
-        in_body() ? NextBodyPiece(memory.max_frame_bytes)
-                  : Inspect(decoder, bytes.view(), 0, memory.max_frame_bytes);
-    switch (verdict.kind) {
-      case FrameDecoder::Kind::kInvalid:
-        *reason = verdict.reason;
-        return Status::kInvalid;
-      case FrameDecoder::Kind::kNeedMore:
-        // Undecided: gather bytes in an assembly until the decoder can tell, so
-        // that a slow peer holds no receive buffer.
-        total_bytes_ = 0;
-        skip_bytes_ = 0;
-        large_ = false;
-        assembling_ = true;
-        break;
-      case FrameDecoder::Kind::kFrame:
-        if (verdict.frame_bytes() <= bytes.size_bytes()) return TakeFront(verdict, memory, frame);
-        if (const Status status = StartAssembly(verdict, memory); status != Status::kFrame) {
-          return status;
-        }
-        break;
-    }
+  owed_bytes_ = 0;
+  if (assembling_) return Assemble(decoder, memory, frame, reason);
+  if (pending_bytes_ == 0) return Status::kNeedMore;
+  const Buffer& bytes = front();
+  const FrameDecoder::Verdict verdict =
+      in_body() ? NextBodyPiece(memory.max_frame_bytes) : Inspect(decoder, bytes.view(), 0, memory);
+  switch (verdict.kind) {
+    case FrameDecoder::Kind::kInvalid:
+      *reason = verdict.reason;
+      return Status::kInvalid;
+    case FrameDecoder::Kind::kNeedMore:
+      // The bytes are gathered, so that a slow peer holds no receive buffer.
+      assembling_ = true;
+      large_ = false;
+      AwaitMore(bytes.size_bytes());
+      break;
+    case FrameDecoder::Kind::kFrame:
+      if (verdict.frame_bytes() <= bytes.size_bytes()) return TakeFront(verdict, memory, frame);
+      if (!TryStartAssembly(verdict, memory)) return Refused();
+      break;
   }
-  if (total_bytes_ == 0) {
-    const Status status = DecideAssembly(decoder, memory, reason);
-    if (status != Status::kFrame) return status;
-  }
-  const Status status = FillAssembly(memory);
-  if (status == Status::kFrame) TakeAssembly(frame);
-  return status;
+  return Assemble(decoder, memory, frame, reason);
 }
 
 FrameDecoder::Verdict NetworkReceive::NextBodyPiece(int64_t max_bytes) const {
@@ -132,137 +166,140 @@ FrameDecoder::Verdict NetworkReceive::NextBodyPiece(int64_t max_bytes) const {
   return FrameDecoder::Verdict::Frame(0, piece_bytes).WithBody(remaining_body_bytes_ - piece_bytes);
 }
 
-NetworkReceive::Status NetworkReceive::TakeFront(const FrameDecoder::Verdict& verdict,
-                                                 ReceiveMemory& memory, Frame* frame) {
-  if (!memory.TryCharge(verdict.frame_bytes(), MemoryUse::kWhole)) return Status::kNoMemory;
-  large_ = false;
-  const auto payload_bytes = static_cast<uint32_t>(verdict.payload_bytes);
-  if (memory.lent_too_many()) {
-    frame->payload = memory.Allocate(payload_bytes);
-    std::memcpy(frame->payload.data(), front().data() + verdict.skip_bytes, payload_bytes);
-  } else {
-    frame->payload = front().Slice(verdict.skip_bytes, payload_bytes);
-  }
-  frame->charged_bytes = verdict.frame_bytes();
-  frame->is_body_piece = in_body();
-  frame->remaining_body_bytes = remaining_body_bytes_ = verdict.body_bytes;
-  DropFront(static_cast<uint32_t>(verdict.frame_bytes()));
-  return Status::kFrame;
+NetworkReceive::Status NetworkReceive::Assemble(const FrameDecoder& decoder, ReceiveMemory& memory,
+                                                Frame* frame, const char** reason) {
+  Status status = decided_ ? Status::kFrame : Gather(decoder, memory, reason);
+  if (status == Status::kFrame) status = FillAssembly(memory);
+  if (status == Status::kFrame) TakeAssembly(frame);
+  return status == Status::kNoMemory ? Refused() : status;
 }
 
-// kFrame: the assembly is ready to be filled.
-NetworkReceive::Status NetworkReceive::StartAssembly(const FrameDecoder::Verdict& verdict,
-                                                     ReceiveMemory& memory) {
-  const int64_t total_bytes = verdict.frame_bytes();
-  if (total_bytes > kSlabMaxBytes) {
-    Buffer range = memory.TryAllocateLarge(static_cast<uint32_t>(total_bytes));
-    if (range.empty() || !memory.TryOpenLarge(range, assembled_bytes_)) return Status::kNoMemory;
-    if (assembled_bytes_ > 0) {
-      std::memcpy(range.data(), assembly_.data(), static_cast<size_t>(assembled_bytes_));
+NetworkReceive::Status NetworkReceive::Refused() {
+  const int64_t held_bytes = (HeldBytes() == 0 ? 0 : assembled_bytes_) + parse_bytes();
+  owed_bytes_ =
+      static_cast<int32_t>(std::clamp<int64_t>(held_bytes - charged_bytes_, 0, INT32_MAX));
+  return Status::kNoMemory;
+}
+
+NetworkReceive::Status NetworkReceive::Gather(const FrameDecoder& decoder, ReceiveMemory& memory,
+                                              const char** reason) {
+  const int64_t most_bytes =
+      std::min<int64_t>(decoder.max_undecided_bytes(), MostFrameBytes(memory));
+  while (pending_bytes_ > 0) {
+    // A large frame pays for each piece before it takes the next, and a head pays at the end.
+    if (large_ && !TryChargeUpTo(HeldBytes(), memory)) return Status::kNoMemory;
+    const int64_t max_bytes =
+        large_ ? std::min<int64_t>(most_bytes, assembly_.size_bytes()) : most_bytes;
+    if (assembled_bytes_ >= max_bytes) {
+      *reason = max_bytes < decoder.max_undecided_bytes() ? kFrameTooLarge : kFrameUndecided;
+      return Status::kInvalid;
     }
-    assembly_ = std::move(range);
-    large_ = true;
-  } else {
-    large_ = false;
+    const int64_t step_bytes =
+        std::max<int64_t>({total_bytes_ - assembled_bytes_, assembled_bytes_, kLeastGatherBytes});
+    int64_t end =
+        std::min(assembled_bytes_ + std::min<int64_t>(front().size_bytes(), step_bytes), max_bytes);
+    // The bytes of later frames must not make a head large.
+    if (assembled_bytes_ < kMostHeadBytes) end = std::min(end, kMostHeadBytes);
+    if (!TryMakeRoom(end, max_bytes, memory)) return Status::kNoMemory;
+    std::memcpy(assembly_.data() + assembled_bytes_, front().data(),
+                static_cast<size_t>(end - assembled_bytes_));
+    FrameDecoder::Verdict verdict;
+    if (end >= total_bytes_) {
+      verdict =
+          Inspect(decoder, {assembly_.data(), static_cast<size_t>(end)}, total_bytes_ - 1, memory);
+      if (verdict.kind == FrameDecoder::Kind::kNeedMore) AwaitMore(end);
+    }
+    if (verdict.kind == FrameDecoder::Kind::kInvalid) {
+      *reason = verdict.reason;
+      return Status::kInvalid;
+    }
+    const bool is_decided = verdict.kind == FrameDecoder::Kind::kFrame;
+    if (is_decided) end = std::clamp<int64_t>(verdict.frame_bytes(), assembled_bytes_, end);
+    DropFront(static_cast<uint32_t>(end - assembled_bytes_));
+    assembled_bytes_ = static_cast<int32_t>(end);
+    if (is_decided) return Decide(verdict, memory);
   }
-  total_bytes_ = total_bytes;
+  const int64_t held_bytes = std::min(HeldBytes(), MostFrameBytes(memory) - parse_bytes());
+  if (!large_ && held_bytes + parse_bytes() > charged_bytes_) UnchargeDownTo(0, memory);
+  return TryChargeUpTo(held_bytes, memory) ? Status::kNeedMore : Status::kNoMemory;
+}
+
+void NetworkReceive::AwaitMore(int64_t seen_bytes) {
+  total_bytes_ =
+      static_cast<int32_t>(decoder_ == nullptr ? seen_bytes + 1 : decoder_->wanted_bytes());
+}
+
+bool NetworkReceive::TryMakeRoom(int64_t needed_bytes, int64_t max_bytes, ReceiveMemory& memory) {
+  // A frame that is known to become large waits for memory early, while it owes little.
+  if (!large_ && std::max<int64_t>(needed_bytes, total_bytes_) > kMostHeadBytes) {
+    UnchargeDownTo(0, memory);
+    if (!TryMoveToRange(MostFrameBytes(memory), memory)) return false;
+  }
+  if (large_) return memory.TryOpenLarge(assembly_, needed_bytes);
+  if (needed_bytes > assembly_.size_bytes()) {
+    const int64_t grown = std::max({2 * int64_t{assembly_.size_bytes()}, kFreeBytes, needed_bytes});
+    Grow(static_cast<uint32_t>(std::min({grown, max_bytes, kMostHeadBytes})), memory);
+  }
+  return true;
+}
+
+NetworkReceive::Status NetworkReceive::Decide(const FrameDecoder::Verdict& verdict,
+                                              ReceiveMemory& memory) {
+  const auto frame_bytes = static_cast<int32_t>(verdict.frame_bytes());
+  if (frame_bytes < assembled_bytes_) {
+    // The decoder has looked beyond its frame to find the frame's end.
+    PushFront(assembly_.Slice(static_cast<uint32_t>(frame_bytes),
+                              static_cast<uint32_t>(assembled_bytes_ - frame_bytes)),
+              memory);
+    assembled_bytes_ = frame_bytes;
+  }
+  // A head has declared no need, and so may keep its charge only if it needs no more.
+  const int64_t needed_bytes = frame_bytes + parse_bytes();
+  UnchargeDownTo(large_ || needed_bytes <= charged_bytes_ ? needed_bytes : 0, memory);
+  if (TryStartAssembly(verdict, memory)) return Status::kFrame;
+  // The decoder is asked again later, about the bytes that are gathered.
+  PushFront(assembly_.Slice(0, static_cast<uint32_t>(assembled_bytes_)), memory);
+  assembly_.Reset();
+  assembling_ = false;
+  assembled_bytes_ = total_bytes_ = 0;
+  return Status::kNoMemory;
+}
+
+bool NetworkReceive::TryStartAssembly(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory) {
+  if (!in_large_undecided_frame()) {
+    if (verdict.frame_bytes() <= kSlabMaxBytes) {
+      large_ = false;
+    } else if (!TryMoveToRange(verdict.frame_bytes(), memory)) {
+      return false;
+    }
+  }
+  total_bytes_ = static_cast<int32_t>(verdict.frame_bytes());
   skip_bytes_ = verdict.skip_bytes;
   trailer_bytes_ = static_cast<uint16_t>(verdict.trailer_bytes);
   remaining_body_bytes_ = verdict.body_bytes;
-  assembling_ = true;
-  return Status::kFrame;
-}
-
-void NetworkReceive::Grow(uint32_t capacity_bytes, ReceiveMemory& memory) {
-  Buffer larger = memory.Allocate(capacity_bytes);
-  if (assembled_bytes_ > 0) {
-    std::memcpy(larger.data(), assembly_.data(), static_cast<size_t>(assembled_bytes_));
-  }
-  assembly_ = std::move(larger);
-}
-
-// kFrame: decided.
-NetworkReceive::Status NetworkReceive::DecideAssembly(const FrameDecoder& decoder,
-                                                      ReceiveMemory& memory, const char** reason) {
-  // More than the largest frame is none, and could wait for memory for ever.
-  const int64_t max_bytes =
-      std::min({int64_t{decoder.max_undecided_bytes()}, int64_t{FrameDecoder::kMostUndecidedBytes},
-                memory.max_frame_bytes});
-  while (total_bytes_ == 0) {
-    if (pending_bytes_ == 0) return Status::kNeedMore;
-    const auto take = static_cast<uint32_t>(
-        std::min<int64_t>(front().size_bytes(), max_bytes - assembled_bytes_));
-    if (take == 0) {
-      *reason = max_bytes < decoder.max_undecided_bytes()
-                    ? "no end of the request's head within 256 KiB and the largest request"
-                    : "no end of the request's head within the limit";
-      return Status::kInvalid;
-    }
-    const int64_t needed_bytes = assembled_bytes_ + take;
-    if (needed_bytes > assembly_.size_bytes()) {
-      int64_t grown = std::max<int64_t>(int64_t{assembly_.size_bytes()} * kGrowth, kFreeBytes);
-      grown = std::min(std::max(grown, needed_bytes), max_bytes);
-      if (grown > kFreeBytes && !TryChargeUpTo(grown, memory)) return Status::kNoMemory;
-      Grow(static_cast<uint32_t>(grown), memory);
-    }
-    std::memcpy(assembly_.data() + assembled_bytes_, front().data(), take);
-    assembled_bytes_ += take;
-    DropFront(take);
-    const FrameDecoder::Verdict verdict =
-        Inspect(decoder, assembly_.view().substr(0, static_cast<size_t>(assembled_bytes_)),
-                static_cast<size_t>(assembled_bytes_ - take), memory.max_frame_bytes);
-    switch (verdict.kind) {
-      case FrameDecoder::Kind::kInvalid:
-        *reason = verdict.reason;
-        return Status::kInvalid;
-      case FrameDecoder::Kind::kNeedMore:
-        break;
-      case FrameDecoder::Kind::kFrame: {
-        const int64_t total_bytes = verdict.frame_bytes();
-        if (total_bytes < assembled_bytes_) {
-          // More was gathered than the frame has: the rest goes back.
-          const auto surplus = static_cast<uint32_t>(assembled_bytes_ - total_bytes);
-          PushFront(assembly_.Slice(static_cast<uint32_t>(total_bytes), surplus), memory);
-          assembled_bytes_ = total_bytes;
-        }
-        if (charged_bytes_ > total_bytes) {
-          memory.Uncharge(std::exchange(charged_bytes_, total_bytes) - total_bytes,
-                          MemoryUse::kPartial);
-        }
-        const Status status = StartAssembly(verdict, memory);
-        if (status != Status::kFrame) {
-          // Asked again later, from the bytes that are gathered.
-          PushFront(assembly_.Slice(0, static_cast<uint32_t>(assembled_bytes_)), memory);
-          memory.Uncharge(std::exchange(charged_bytes_, 0), MemoryUse::kPartial);
-          assembled_bytes_ = 0;
-          assembly_.Reset();
-          assembling_ = false;
-          return status;
-        }
-        break;
-      }
-    }
-  }
-  return Status::kFrame;
+  assembling_ = decided_ = true;
+  return true;
 }
 
 NetworkReceive::Status NetworkReceive::FillAssembly(ReceiveMemory& memory) {
-  const int64_t here_bytes = std::min(assembled_bytes_ + pending_bytes_, total_bytes_);
+  const int64_t here_bytes = total_bytes_ - missing_bytes();
   const bool whole = here_bytes == total_bytes_;
   // Before anything is charged for them.
   if (large_ && !memory.TryOpenLarge(assembly_, here_bytes)) return Status::kNoMemory;
   if (whole) {
     // All of it is here. What it lacks is charged at once, so that nothing that counts as
     // whole ever waits.
-    const int64_t lacking_bytes = total_bytes_ - charged_bytes_;
+    const int64_t lacking_bytes = uncharged_bytes();
     if (lacking_bytes > 0 && !memory.TryCharge(lacking_bytes, MemoryUse::kWhole)) {
       return Status::kNoMemory;
     }
     memory.MakeWhole(std::exchange(charged_bytes_, 0));
+  } else if (!TryChargeUpTo(HeldBytes(), memory)) {
+    return Status::kNoMemory;
   }
   while (assembled_bytes_ < total_bytes_) {
     if (pending_bytes_ == 0) return Status::kNeedMore;
-    const auto take = static_cast<uint32_t>(
+    const auto take = static_cast<int32_t>(
         std::min<int64_t>(front().size_bytes(), total_bytes_ - assembled_bytes_));
     const int64_t needed_bytes = assembled_bytes_ + take;
     if (large_ && !whole && !TryChargeUpTo(InRange(needed_bytes), memory)) {
@@ -272,44 +309,32 @@ NetworkReceive::Status NetworkReceive::FillAssembly(ReceiveMemory& memory) {
       int64_t grown =
           std::max<int64_t>(int64_t{assembly_.size_bytes()} * kGrowth, kFirstAssemblyBytes);
       // Whatever is here already came: no more than the whole frame is ever taken.
-      grown = whole ? total_bytes_ : std::min(std::max(grown, needed_bytes), total_bytes_);
+      grown = whole ? total_bytes_ : std::min<int64_t>(std::max(grown, needed_bytes), total_bytes_);
       if (!whole && !TryChargeUpTo(grown, memory)) return Status::kNoMemory;
       Grow(static_cast<uint32_t>(grown), memory);
     }
-    std::memcpy(assembly_.data() + assembled_bytes_, front().data(), take);
+    std::memcpy(assembly_.data() + assembled_bytes_, front().data(), static_cast<size_t>(take));
     assembled_bytes_ += take;
     memory.assembled_bytes += take;
-    DropFront(take);
+    DropFront(static_cast<uint32_t>(take));
   }
   return Status::kFrame;
 }
 
-int64_t NetworkReceive::InRange(int64_t bytes) const {
-  const int64_t pages_bytes = (bytes + kPageBytes - 1) / kPageBytes * kPageBytes;
-  return std::min(pages_bytes, total_bytes_);
-}
-
-bool NetworkReceive::TryChargeUpTo(int64_t bytes, ReceiveMemory& memory) {
-  if (bytes <= charged_bytes_) return true;
-  if (!memory.TryCharge(bytes - charged_bytes_, MemoryUse::kPartial)) return false;
-  charged_bytes_ = bytes;
-  return true;
-}
-
 void NetworkReceive::TakeAssembly(Frame* frame) {
   frame->payload = assembly_.Slice(
-      skip_bytes_, static_cast<uint32_t>(total_bytes_ - skip_bytes_ - trailer_bytes_));
+      skip_bytes_, static_cast<uint32_t>(total_bytes_) - skip_bytes_ - trailer_bytes_);
   frame->is_body_piece = false;
   frame->remaining_body_bytes = remaining_body_bytes_;
-  frame->charged_bytes = total_bytes_;
+  frame->charged_bytes = total_bytes_ + parse_bytes();
+  frame->parse = decoder_ == nullptr ? nullptr : &decoder_->EndFrame();
   assembly_.Reset();
-  assembling_ = false;
-  assembled_bytes_ = 0;
-  total_bytes_ = 0;
+  assembling_ = decided_ = false;
+  assembled_bytes_ = total_bytes_ = 0;
 }
 
 bool NetworkReceive::TakeUnfinished(Frame* frame, ReceiveMemory& memory) {
-  if (!assembling_ || large_ || assembled_bytes_ == 0) return false;
+  if (!assembling_ || in_large_frame() || assembled_bytes_ == 0) return false;
   total_bytes_ = assembled_bytes_;
   skip_bytes_ = 0;
   trailer_bytes_ = 0;
@@ -320,24 +345,68 @@ bool NetworkReceive::TakeUnfinished(Frame* frame, ReceiveMemory& memory) {
   return true;
 }
 
+void NetworkReceive::Grow(uint32_t capacity_bytes, ReceiveMemory& memory) {
+  Buffer larger = memory.Allocate(capacity_bytes);
+  std::copy_n(assembly_.data(), assembled_bytes_, larger.data());
+  assembly_ = std::move(larger);
+}
+
+bool NetworkReceive::TryMoveToRange(int64_t size_bytes, ReceiveMemory& memory) {
+  Buffer range = memory.TryAllocateLarge(static_cast<uint32_t>(size_bytes));
+  if (range.empty() || !memory.TryOpenLarge(range, assembled_bytes_)) return false;
+  std::copy_n(assembly_.data(), assembled_bytes_, range.data());
+  assembly_ = std::move(range);
+  large_ = true;
+  return true;
+}
+
+int64_t NetworkReceive::ClaimedBytes() const {
+  if (decided_) return total_bytes_ + parse_bytes();
+  return in_large_undecided_frame() ? assembly_.size_bytes() : 0;
+}
+
+int64_t NetworkReceive::HeldBytes() const {
+  if (assembly_.size_bytes() <= kFreeBytes) return 0;
+  if (large_) return InRange(assembled_bytes_);
+  return decided_ ? std::min<int64_t>(assembly_.size_bytes(), total_bytes_)
+                  : assembly_.size_bytes();
+}
+
+int64_t NetworkReceive::InRange(int64_t bytes) const {
+  const int64_t pages_bytes = (bytes + kPageBytes - 1) / kPageBytes * kPageBytes;
+  return std::min(pages_bytes, ClaimedBytes() - parse_bytes());
+}
+
+bool NetworkReceive::TryChargeUpTo(int64_t bytes, ReceiveMemory& memory) {
+  bytes += parse_bytes();
+  if (bytes <= charged_bytes_) return true;
+  if (!memory.TryCharge(bytes - charged_bytes_, MemoryUse::kPartial)) return false;
+  charged_bytes_ = static_cast<int32_t>(bytes);
+  return true;
+}
+
+void NetworkReceive::UnchargeDownTo(int64_t bytes, ReceiveMemory& memory) {
+  if (bytes >= charged_bytes_) return;
+  memory.Uncharge(std::exchange(charged_bytes_, static_cast<int32_t>(bytes)) - bytes,
+                  MemoryUse::kPartial);
+}
+
 NetworkReceive::Target NetworkReceive::direct_target(size_t max_bytes) const {
   return Target{assembly_.data() + assembled_bytes_,
                 std::min(max_bytes, static_cast<size_t>(total_bytes_ - assembled_bytes_))};
 }
 
 int64_t NetworkReceive::TryChargeDirect(int64_t max_bytes, ReceiveMemory& memory) {
-  const int64_t end = std::min(assembled_bytes_ + max_bytes, total_bytes_);
+  const int64_t end = std::min<int64_t>(assembled_bytes_ + max_bytes, total_bytes_);
   if (!memory.TryOpenLarge(assembly_, end)) return 0;
   if (TryChargeUpTo(InRange(end), memory)) return end - assembled_bytes_;
   // The rest of the last page is charged already.
-  return charged_bytes_ - assembled_bytes_;
+  return std::max<int64_t>(0, charged_bytes_ - parse_bytes() - assembled_bytes_);
 }
 
 void NetworkReceive::OnDirectDone(int64_t bytes, ReceiveMemory& memory) {
-  assembled_bytes_ += bytes;
-  const int64_t held_bytes = InRange(assembled_bytes_);
-  if (held_bytes >= charged_bytes_) return;
-  memory.Uncharge(std::exchange(charged_bytes_, held_bytes) - held_bytes, MemoryUse::kPartial);
+  assembled_bytes_ += static_cast<int32_t>(bytes);
+  UnchargeDownTo(InRange(assembled_bytes_) + parse_bytes(), memory);
 }
 
 void NetworkReceive::MoveTo(NetworkReceive* to, ReceiveMemory& memory) {
@@ -369,24 +438,26 @@ void NetworkReceive::MoveTo(NetworkReceive* to, ReceiveMemory& memory) {
   to->assembled_bytes_ = assembled_bytes_;
   to->total_bytes_ = total_bytes_;
   to->charged_bytes_ = charged_bytes_;
+  to->owed_bytes_ = owed_bytes_;
+  to->decoder_ = std::move(decoder_);
   to->skip_bytes_ = skip_bytes_;
   to->trailer_bytes_ = trailer_bytes_;
   to->assembling_ = assembling_;
+  to->decided_ = decided_;
   to->large_ = large_;
   charged_bytes_ = 0;
   Clear(memory);
 }
 
 void NetworkReceive::Clear(ReceiveMemory& memory) {
-  if (charged_bytes_ > 0) memory.Uncharge(std::exchange(charged_bytes_, 0), MemoryUse::kPartial);
+  UnchargeDownTo(0, memory);
   pending_.Clear();
   pending_bytes_ = 0;
   remaining_body_bytes_ = 0;
+  decoder_.reset();
   assembly_.Reset();
-  assembling_ = false;
-  large_ = false;
-  assembled_bytes_ = 0;
-  total_bytes_ = 0;
+  assembling_ = decided_ = large_ = false;
+  assembled_bytes_ = total_bytes_ = owed_bytes_ = 0;
 }
 
 }  // namespace gyre

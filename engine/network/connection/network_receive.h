@@ -7,10 +7,18 @@
 //
 // The size a peer announces reserves nothing but address space. A frame that is not
 // whole is charged for the memory it lies in as that grows (MemoryUse::kPartial); one
-// that is, for its size, all at once.
+// that is, for its size, all at once. A frame's parse is charged with the frame.
+//
+// A frame is undecided until its decoder knows its size. Such a frame is gathered and inspected
+// first, and charged afterwards. Bytes whose charge was refused count as received ahead. The budget
+// avoids deadlock only if it knows what each holder still needs, so an undecided frame
+//   - up to kMostHeadBytes gives back its charge before it asks for more, and never holds and
+//   waits;
+//   - beyond that size lies in a range for the largest frame, and declares that size as its need.
 //
 // Threads: owner (the connection's processor).
-// Owns: bytes not yet given out.  Borrows: decoder and memory, per call.
+// Owns: bytes not yet given out, and a stateful decoder's state.
+// Borrows: the memory, per call; the decoder, which is the same in every call.
 // Invariant: bytes come out in the order they were appended, each exactly once,
 // less the framing.
 #ifndef GYRE_ENGINE_NETWORK_CONNECTION_NETWORK_RECEIVE_H_
@@ -19,11 +27,14 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 
 #include "engine/memory/buffer.h"
 #include "engine/memory/memory_pool.h"
 #include "engine/network/connection/received_pieces.h"
+#include "engine/network/connection_decoder.h"
 #include "engine/network/frame_decoder.h"
+#include "engine/network/frame_parse.h"
 
 namespace gyre {
 
@@ -66,11 +77,15 @@ class NetworkReceive {
     int64_t charged_bytes = 0;  // as whole; the taker uncharges them
     int64_t remaining_body_bytes = 0;
     bool is_body_piece = false;
+    // Null unless the decoder keeps state. The taker takes the fields before the next call.
+    FrameParse* parse = nullptr;
   };
   struct Target {
     char* to = nullptr;
     size_t size_bytes = 0;
   };
+
+  static constexpr int64_t kMostHeadBytes = int64_t{64} * 1024;
 
   NetworkReceive() = default;
   NetworkReceive(const NetworkReceive&) = delete;
@@ -79,24 +94,23 @@ class NetworkReceive {
   // Received bytes, in order. Small pieces that must wait are packed together.
   void Append(Buffer bytes, ReceiveMemory& memory);
 
-  // The next whole frame. On kInvalid `*reason` says why.
+  // The next whole frame. On kInvalid `*reason` says why. `*frame` may hold an earlier frame.
   Status Next(const FrameDecoder& decoder, ReceiveMemory& memory, Frame* frame,
               const char** reason);
 
-  // Bytes appended and not yet looked at (a partial frame's are not counted).
-  int64_t unparsed_bytes() const { return pending_bytes_; }
+  // The bytes that are held and not charged: those not yet looked at, and those that are owed.
+  int64_t unparsed_bytes() const { return pending_bytes_ + owed_bytes_; }
   // What the frame under way holds of the budget, as partial.
   int64_t charged_bytes() const { return charged_bytes_; }
-  // What it will still be charged until it is whole; 0 while its size is not known.
-  int64_t uncharged_bytes() const { return std::max<int64_t>(0, total_bytes_ - charged_bytes_); }
+  // The most that the frame may still be charged while it holds a charge.
+  int64_t uncharged_bytes() const { return std::max<int64_t>(0, ClaimedBytes() - charged_bytes_); }
   // What its peer has still to send of it, as far as can be told.
   int64_t missing_bytes() const {
     return std::max<int64_t>(0, total_bytes_ - assembled_bytes_ - pending_bytes_);
   }
   // There is something for Next() to look at.
   bool has_unseen() const {
-    return pending_bytes_ > 0 || (assembling_ && total_bytes_ > 0 && !in_large_frame() &&
-                                  assembled_bytes_ == total_bytes_);
+    return unparsed_bytes() > 0 || (decided_ && assembled_bytes_ == total_bytes_);
   }
   // False: what came cannot hold a whole frame.
   bool MayHoldFrame(const FrameDecoder& decoder) const;
@@ -106,11 +120,13 @@ class NetworkReceive {
   bool in_body() const { return remaining_body_bytes_ > 0 && !assembling_; }
 
   // A large frame is under way and nothing is pending: receive into direct_target.
-  bool wants_direct() const { return in_large_frame() && pending_bytes_ == 0; }
-  // A large frame is under way and not whole yet.
-  bool in_large_frame() const { return assembling_ && large_ && assembled_bytes_ < total_bytes_; }
+  bool wants_direct() const { return in_large_frame() && unparsed_bytes() == 0; }
+  // A large frame of a known size is under way and not whole yet.
+  bool in_large_frame() const { return decided_ && large_ && assembled_bytes_ < total_bytes_; }
+  // An undecided frame needs more than kMostHeadBytes.
+  bool in_large_undecided_frame() const { return undecided() && large_; }
   // The frame under way, or else the last frame, is large. The next frame is likely to be so too.
-  bool expects_large_frames() const { return large_; }
+  bool expects_large_frames() const { return large_ && !undecided(); }
   Target direct_target(size_t max_bytes) const;
   // Charges for up to `max_bytes` ahead of a direct receive whose data is known to be
   // waiting, and says for how many; 0: refused.
@@ -130,35 +146,67 @@ class NetworkReceive {
   void Clear(ReceiveMemory& memory);
 
  private:
+  bool undecided() const { return assembling_ && !decided_; }
+  int64_t parse_bytes() const {
+    return decoder_ == nullptr ? 0 : decoder_->parse().charged_bytes();
+  }
   const Buffer& front() const { return pending_.front().bytes; }
   void DropFront(uint32_t bytes);
   void PushFront(Buffer bytes, ReceiveMemory& memory);
-  // For a frame that lies whole in the front buffer.
-  Status TakeFront(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory, Frame* frame);
+
+  // A checked verdict on the frame that begins with `bytes`.
+  FrameDecoder::Verdict Inspect(const FrameDecoder& decoder, absl::string_view bytes,
+                                int64_t seen_bytes, const ReceiveMemory& memory);
   // The next piece of the body, described as the head of the rest of the body.
   FrameDecoder::Verdict NextBodyPiece(int64_t max_bytes) const;
-  Status StartAssembly(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory);
-  void Grow(uint32_t capacity_bytes, ReceiveMemory& memory);
+  // For a frame that lies whole in the front buffer.
+  Status TakeFront(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory, Frame* frame);
+  // Goes on with the assembly, as far as the bytes and the memory reach.
+  Status Assemble(const FrameDecoder& decoder, ReceiveMemory& memory, Frame* frame,
+                  const char** reason);
+  // Notes the bytes that stay without a charge, and returns kNoMemory.
+  Status Refused();
+
+  // --- an undecided frame. kFrame: the frame is decided ------------------------------
+  Status Gather(const FrameDecoder& decoder, ReceiveMemory& memory, const char** reason);
+  // Notes the size at which the decoder, having seen `seen_bytes`, is asked again.
+  void AwaitMore(int64_t seen_bytes);
+  bool TryMakeRoom(int64_t needed_bytes, int64_t max_bytes, ReceiveMemory& memory);
+  Status Decide(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory);
+
+  // --- a decided frame ---------------------------------------------------------------
+  bool TryStartAssembly(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory);
   Status FillAssembly(ReceiveMemory& memory);
-  Status DecideAssembly(const FrameDecoder& decoder, ReceiveMemory& memory, const char** reason);
   void TakeAssembly(Frame* frame);
+
+  void Grow(uint32_t capacity_bytes, ReceiveMemory& memory);
+  bool TryMoveToRange(int64_t size_bytes, ReceiveMemory& memory);
+  // The most that the frame under way, with its parse, can be charged; 0: not declared.
+  int64_t ClaimedBytes() const;
+  // The memory that the assembly takes now, without the parse.
+  int64_t HeldBytes() const;
   // What the first `bytes` of the frame take of a large range.
   int64_t InRange(int64_t bytes) const;
-  // Charges until the frame holds `bytes` of the budget.
+  // Charges until the frame holds `bytes` of the budget, and the charge of its parse.
   bool TryChargeUpTo(int64_t bytes, ReceiveMemory& memory);
+  void UnchargeDownTo(int64_t bytes, ReceiveMemory& memory);
 
   ReceivedPieces pending_;
   int64_t pending_bytes_ = 0;
-  int64_t remaining_body_bytes_ = 0;  // behind the assembly, if there is one
+  int64_t remaining_body_bytes_ = 0;            // behind the assembly, if there is one
+  std::unique_ptr<ConnectionDecoder> decoder_;  // null unless the decoder keeps state
   uint32_t skip_bytes_ = 0;
   uint16_t trailer_bytes_ = 0;
-  bool assembling_ = false;
-  bool large_ = false;
+  bool assembling_ : 1 = false;
+  bool decided_ : 1 = false;  // the size of the assembly's frame is known
+  bool large_ : 1 = false;
 
+  // A frame has at most LargeRanges::kMaxRangeBytes, so 32 bits keep the slot small.
   Buffer assembly_;  // its size is its capacity
-  int64_t assembled_bytes_ = 0;
-  int64_t total_bytes_ = 0;  // framing and payload; 0 while undecided
-  int64_t charged_bytes_ = 0;
+  int32_t assembled_bytes_ = 0;
+  int32_t total_bytes_ = 0;  // framing and payload; while undecided, the least that can decide
+  int32_t charged_bytes_ = 0;
+  int32_t owed_bytes_ = 0;  // of the assembly and the parse, since their charge was refused
 };
 
 }  // namespace gyre

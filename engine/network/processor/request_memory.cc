@@ -89,6 +89,7 @@ void RequestMemory::Wait(ConnectionSlot& slot, const Account& memory) {
   shortage_.Note();
   const bool completes_frame =
       memory.refused_use == MemoryUse::kPartial && !slot.receive.in_large_frame() &&
+      !slot.receive.in_large_undecided_frame() &&
       slot.receive.missing_bytes() + slot.receive.unparsed_bytes() <= limits_.complete_ahead_bytes;
   slot.connection.SetWaitingForMemory(true, completes_frame);
   if (memory.refused_bytes == 0) {

@@ -483,18 +483,20 @@ TEST_F(NetworkReceiveTest, AHeadThatCouldNeverFitDoesNotWaitForMemory) {
   EXPECT_EQ(TakeAll(&frames), Status::kNeedMore);
   Append("x");
   EXPECT_EQ(TakeAll(&frames), Status::kInvalid);
-  EXPECT_STREQ(reason_, "no end of the request's head within 256 KiB and the largest request");
+  EXPECT_STREQ(reason_, "a request larger than the limit");
 }
 
-TEST_F(NetworkReceiveTest, AHeadOfMoreThanCanBeGatheredSaysWhy) {
+TEST_F(NetworkReceiveTest, AFrameStaysUndecidedUpToItsDecodersLimit) {
   const Undecided undecided;
   decoder_ = &undecided;
+  memory_.max_frame_bytes = 2 << 20;
   std::vector<std::string> frames;
-  Append(std::string(FrameDecoder::kMostUndecidedBytes, 'x'));
+  Append(std::string(undecided.max_undecided_bytes(), 'x'));
   EXPECT_EQ(TakeAll(&frames), Status::kNeedMore);
+  EXPECT_EQ(memory_.partial, undecided.max_undecided_bytes());
   Append("x");
   EXPECT_EQ(TakeAll(&frames), Status::kInvalid);
-  EXPECT_STREQ(reason_, "no end of the request's head within 256 KiB and the largest request");
+  EXPECT_STREQ(reason_, "no end of the request within the decoder's max_undecided_bytes");
 }
 
 TEST_F(NetworkReceiveTest, FewBytesThatWaitTakeLittleMemory) {
