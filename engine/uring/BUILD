@@ -30,6 +30,7 @@ gyre_cc_library(
     srcs = ["ring_metrics.cc"],
     hdrs = ["ring_metrics.h"],
     deps = [
+        ":file_workers",
         ":io_backend",
         ":ring",
         "//engine/metrics:exposition",
