@@ -89,8 +89,9 @@ struct FrameParse {
     if (fields.capacity() > kFreeFieldCount) fields = std::vector<FieldPlace>();
     fields.clear();
   }
-  // Takes the fields of `other`, and copies its state. This parse has no fields before.
+  // Takes the fields of `other`, and copies its state.
   void TakeFrom(FrameParse& other) {
+    ClearFields();
     fields.swap(other.fields);
     state = other.state;
   }

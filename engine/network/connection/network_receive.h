@@ -98,6 +98,13 @@ class NetworkReceive {
   Status Next(const FrameDecoder& decoder, ReceiveMemory& memory, Frame* frame,
               const char** reason);
 
+  // The oldest received buffer, if it begins with a frame that Next has not begun; else null.
+  const Buffer* PeekFront() const {
+    return assembling_ || in_body() || pending_bytes_ == 0 ? nullptr : &front();
+  }
+  // Drops whole frames of a stateless decoder from the start of that buffer.
+  void SkipFront(uint32_t bytes) { DropFront(bytes); }
+
   // The bytes that are held and not charged: those not yet looked at, and those that are owed.
   int64_t unparsed_bytes() const { return pending_bytes_ + owed_bytes_; }
   // What the frame under way holds of the budget, as partial.
