@@ -44,13 +44,11 @@ class Handler final : public gyre::RequestHandler {
   void SetBuffers(gyre::BufferAllocator* buffers) { buffers_ = buffers; }
 
  private:
-  void Echo(gyre::RequestPtr request) const {
+  static void Echo(gyre::RequestPtr request) {
     const absl::string_view frame = request->frame();
-    const auto size_bytes = static_cast<uint32_t>(frame.size());
-    gyre::Buffer answer = buffers_->Allocate(sizeof(int32_t) + size_bytes);
-    gyre::StoreBigEndian<int32_t>(answer.data(), static_cast<int32_t>(size_bytes));
-    std::memcpy(answer.data() + sizeof(int32_t), frame.data(), size_bytes);
-    request.Reply(gyre::NetworkSend(std::move(answer)));
+    char length[sizeof(int32_t)];
+    gyre::StoreBigEndian<int32_t>(length, static_cast<int32_t>(frame.size()));
+    request.Reply(absl::string_view(length, sizeof(length)), frame);
   }
 
   void Range(gyre::RequestPtr request) const {
@@ -94,6 +92,7 @@ absl::Status Run() {
   options.num_network_threads = FLAGS_num_network_threads;
   options.num_io_threads = FLAGS_num_io_threads;
   options.processor.connection.max_in_flight_requests_per_connection = FLAGS_max_in_flight;
+  options.processor.connection.pipeline_inline_requests = true;  // As a Service does.
   options.sockets.congestion_control = FLAGS_congestion;
   options.sockets.listen_backlog_size = 1024;  // As the peers have.
   if (!gyre::ParseAcceptMode(FLAGS_accept_mode, &options.accept_mode) ||

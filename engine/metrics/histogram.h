@@ -79,10 +79,11 @@ class Histogram {
   Histogram() = default;
   Histogram(ThreadCells* cells, uint32_t first) : cells_(cells), first_(first) {}
 
-  void Record(int64_t value) {
+  void Record(int64_t value) { RecordMany(value, 1); }
+  void RecordMany(int64_t value, int64_t count) {
     if (cells_ == nullptr) return;
-    cells_->Add(first_ + HistogramBuckets::IndexOf(value), 1);
-    cells_->Add(first_ + HistogramBuckets::kCount, value);
+    cells_->Add(first_ + HistogramBuckets::IndexOf(value), count);
+    cells_->Add(first_ + HistogramBuckets::kCount, value * count);
   }
   HistogramSnapshot Snapshot() const;
 

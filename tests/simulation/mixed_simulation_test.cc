@@ -310,6 +310,8 @@ void RunSeed(uint64_t seed, const World& world, Outcome& total) {
   connection.max_in_flight_requests_per_connection = static_cast<int32_t>(random.Between(1, 6));
   connection.max_in_flight_bytes_per_connection = random.Between(100, 20'000);
   connection.dispatch_quantum_bytes = random.Between(256, 4'096);
+  connection.pipeline_inline_requests = seed % 2 == 1;
+  if (connection.pipeline_inline_requests) connection.dispatch = Dispatch::kInline;
   if (world.short_memory) {
     connection.socket_request_max_bytes = 2'000;
     options.queued_max_request_bytes = random.Between(2'100, 4'000);

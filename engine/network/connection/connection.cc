@@ -160,7 +160,7 @@ void Connection::CheckInvariants() const {
   CHECK(unparsed_bytes_ >= 0 && in_flight_bytes_ >= 0 && in_flight_ >= 0 && ready_ >= 0 &&
         zero_copy_pending_ >= 0 && throttles_ >= 0 && operations_ >= 0);
   CHECK(in_flight_ > 0 || (in_flight_bytes_ == 0 && !parked_ && !response_pending()));
-  CHECK(!alone_in_flight_ || in_flight_ == 1);
+  CHECK(!alone_in_flight_ || in_flight_ > 0);
   CHECK(pushes_ != Pushes::kNone || (ready_ <= in_flight_ && peer_ <= Peer::kFinished));
   CHECK(pushes_ <= Pushes::kOpen || closing());
 
@@ -190,7 +190,7 @@ void Connection::MuteUntilAnswered() {
 
 void Connection::OnRunDispatched(int32_t count, int64_t bytes, bool wants_started_notice,
                                  bool alone, bool in_body) {
-  DCHECK(!alone || (count == 1 && in_flight_ == 0));
+  DCHECK(!alone || count == 1);
   if (pipelining_ == Pipelining::kSuspended && in_flight_ == 0) pipelining_ = Pipelining::kOnTrial;
   alone_in_flight_ = alone;
   in_flight_ += count;
@@ -206,7 +206,7 @@ void Connection::OnResponseSent(int64_t bytes) {
   --in_flight_;
   --ready_;
   in_flight_bytes_ -= bytes;
-  alone_in_flight_ = false;
+  if (in_flight_ == 0) alone_in_flight_ = false;
   if (pipelining_ == Pipelining::kOnTrial && in_flight_ == 0) pipelining_ = Pipelining::kOn;
   MaybeEndPending();
 }

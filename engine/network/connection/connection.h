@@ -141,8 +141,9 @@ class Connection {
   bool has_byte_room(int64_t run_bytes) const {
     return in_flight_bytes_ + run_bytes < limits_->max_in_flight_bytes;
   }
-  // A run of `count` <= run_room() requests was handed over.
-  // `alone`: the run is the connection's only request in flight until its response has left.
+  // A run of `count` <= run_room() requests was handed over. A pipelined run is reported response
+  // by response, and may exceed the room.
+  // `alone`: no other run follows until the responses have left.
   // `in_body`: more pieces of a streamed frame follow, and a drain waits for those.
   void OnRunDispatched(int32_t count, int64_t bytes, bool wants_started_notice, bool alone,
                        bool in_body = false);

@@ -296,6 +296,7 @@ gyre_cc_library(
         ":request_memory",
         ":responder",
         ":response_memory",
+        ":run_clock",
         ":run_handover",
         ":slot_steps",
         ":turn",
@@ -307,6 +308,7 @@ gyre_cc_library(
         "//engine/network/connection:network_receive",
         "//engine/network/request",
         "//engine/network/request:request_handler",
+        "//engine/network/request:send_buffer",
         "//tools/third_party:absl",
     ],
 )
@@ -455,6 +457,7 @@ gyre_cc_library(
         ":turn",
         "//engine/base:intrusive_list",
         "//engine/base:object_pool",
+        "//engine/memory:buffer_allocator",
         "//engine/memory:slab_pool",
         "//engine/network:network_metrics",
         "//engine/network:server_options",
@@ -463,12 +466,19 @@ gyre_cc_library(
         "//engine/network/connection:response_sender",
         "//engine/network/request",
         "//engine/network/request:request_metrics",
+        "//engine/network/request:send_buffer",
         "//engine/network/request:slow_request_log",
         "//engine/uring:completion",
         "//engine/uring:ring",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
+)
+
+gyre_cc_library(
+    name = "run_clock",
+    hdrs = ["run_clock.h"],
+    deps = ["//engine/base:clock"],
 )
 
 gyre_cc_library(

@@ -6,9 +6,21 @@
 #include "absl/strings/str_cat.h"
 #include "engine/network/frame_decoder.h"
 #include "engine/network/processor/login_limits.h"
+#include "engine/network/processor/run_clock.h"
 #include "engine/network/processor/slot_steps.h"
+#include "engine/network/request/send_buffer.h"
 
 namespace gyre {
+
+namespace {
+
+// In a connection's share of a turn, a request of a pipelined run counts at least so much.
+constexpr int64_t kPipelinedRequestBytes = ConnectionOptions::kSmallRequestBytes / 4;
+// An answer outside the send buffer keeps a request object, so a run has 16 such answers at most.
+constexpr int64_t kSeparateAnswerBytes = SendBuffer::kMaxBytes / 16;
+constexpr int64_t kEndsRun = SendBuffer::kMaxBytes;
+
+}  // namespace
 
 Dispatcher::Dispatcher(ConnectionDriver& driver, const Turn& turn, ProcessorSeat& seat,
                        const ProcessorOptions& options, const Connection::Limits& limits,
@@ -34,14 +46,18 @@ Dispatcher::Dispatcher(ConnectionDriver& driver, const Turn& turn, ProcessorSeat
 
 void Dispatcher::DispatchFrames(ConnectionSlot& slot) {
   if (!response_memory_.TryAdmit(slot)) return;
+  if (MayPipeline(slot)) {
+    const bool started = StartPipelined(slot);
+    if (started || slot.next_request == nullptr) {
+      AfterTaking(slot);
+      if (started && draining_) slot.connection.BeginDrain();
+      return;
+    }
+  }
   RequestRun run;
   int64_t bytes = 0;
   ConnectionRequest* const first = TakeRun(slot, &run, &bytes);
-  request_memory_.ReturnGrant(slot);
-  receiver_.ReportInput(slot, false);
-  if (!slot.receive.has_unseen() && slot.next_request == nullptr) {
-    slot.connection.OnInputExhausted();
-  }
+  AfterTaking(slot);
   if (first == nullptr) return;
   response_memory_.CountRequests(slot, first);
   for (ConnectionRequest* request = first; request != nullptr; request = request->next_in_run) {
@@ -62,13 +78,21 @@ void Dispatcher::DispatchFrames(ConnectionSlot& slot) {
   SendRun(slot, first);
 }
 
+void Dispatcher::AfterTaking(ConnectionSlot& slot) {
+  request_memory_.ReturnGrant(slot);
+  receiver_.ReportInput(slot, false);
+  if (!slot.receive.has_unseen() && slot.next_request == nullptr) {
+    slot.connection.OnInputExhausted();
+  }
+}
+
 ConnectionRequest* Dispatcher::TakeRun(ConnectionSlot& slot, RequestRun* run, int64_t* bytes) {
   const auto room = static_cast<uint32_t>(slot.connection.run_room());
   ConnectionRequest* first = nullptr;
   ConnectionRequest* last = nullptr;
   while (run->count < room && (first == nullptr || slot.connection.has_byte_room(*bytes))) {
     ConnectionRequest* request = std::exchange(slot.next_request, nullptr);
-    if (request == nullptr && MayTakeMore(slot)) request = TakeFrame(slot);
+    if (request == nullptr && MayTakeMore(slot)) request = TakeRequest(slot);
     if (request == nullptr) break;
     const bool must_wait = request->alone && (first != nullptr || slot.connection.in_flight() > 0);
     if (must_wait || (first != nullptr && request->lane != first->lane)) {
@@ -91,14 +115,25 @@ ConnectionRequest* Dispatcher::TakeRun(ConnectionSlot& slot, RequestRun* run, in
   return first;
 }
 
-ConnectionRequest* Dispatcher::TakeFrame(ConnectionSlot& slot) {
+ConnectionRequest* Dispatcher::TakeRequest(ConnectionSlot& slot) {
   RequestMemory::Account memory(request_memory_, slot);
   NetworkReceive::Frame frame;
+  if (!TryTakeFrame(slot, memory, &frame)) return nullptr;
+  ConnectionRequest* request = MakeRequest(slot, frame);
+  slot.dispatch_bytes += std::max(
+      {int64_t{request->frame_bytes()}, ConnectionOptions::kSmallRequestBytes, inline_request_ns_});
+  return request;
+}
+
+bool Dispatcher::TryTakeFrame(ConnectionSlot& slot, RequestMemory::Account& memory,
+                              NetworkReceive::Frame* frame) {
   const char* reason = nullptr;
-  NetworkReceive::Status status = slot.receive.Next(slot.decoder(), memory, &frame, &reason);
-  if (memory.assembled_bytes > 0) metrics_.receive_assembled_bytes.Add(memory.assembled_bytes);
+  NetworkReceive::Status status = slot.receive.Next(slot.decoder(), memory, frame, &reason);
+  if (memory.assembled_bytes > 0) {
+    metrics_.receive_assembled_bytes.Add(std::exchange(memory.assembled_bytes, 0));
+  }
   if (slot.frame_late && status == NetworkReceive::Status::kNeedMore &&
-      slot.receive.TakeUnfinished(&frame, memory)) {
+      slot.receive.TakeUnfinished(frame, memory)) {
     status = NetworkReceive::Status::kFrame;
   }
   if (status == NetworkReceive::Status::kNoMemory) request_memory_.Wait(slot, memory);
@@ -106,14 +141,11 @@ ConnectionRequest* Dispatcher::TakeFrame(ConnectionSlot& slot) {
     RefuseFrame(slot, reason);
     slot.receive.Clear(memory);
   }
-  if (status != NetworkReceive::Status::kFrame) return nullptr;
-  ConnectionRequest* request = MakeRequest(slot, frame);
-  slot.dispatch_bytes += std::max(
-      {int64_t{request->frame_bytes()}, ConnectionOptions::kSmallRequestBytes, inline_request_ns_});
+  if (status != NetworkReceive::Status::kFrame) return false;
   ++slot.traffic.requests;
   ++thread_.requests;
   metrics_.frames_received.Increment();
-  return request;
+  return true;
 }
 
 void Dispatcher::RefuseFrame(ConnectionSlot& slot, const char* reason) {
@@ -133,21 +165,31 @@ void Dispatcher::RefuseFrame(ConnectionSlot& slot, const char* reason) {
 }
 
 ConnectionRequest* Dispatcher::MakeRequest(ConnectionSlot& slot, NetworkReceive::Frame& frame) {
-  ConnectionRequest* request = responder_.AcquireRequest();
-  request->Fill(&channel_, &seat_, &slot.session, slot.index, slot.generation,
-                std::move(frame.payload), request_memory_.bounded() ? frame.charged_bytes : 0,
-                turn_.now_ns);
+  ConnectionRequest* request = NewRequest(slot, std::move(frame.payload),
+                                          request_memory_.bounded() ? frame.charged_bytes : 0);
   request->SetBody(frame.is_body_piece, frame.remaining_body_bytes);
+  Classify(slot, request);
+  return request;
+}
+
+ConnectionRequest* Dispatcher::NewRequest(ConnectionSlot& slot, Buffer frame,
+                                          int64_t charged_bytes) {
+  ConnectionRequest* request = responder_.AcquireRequest();
+  request->Fill(&channel_, &seat_, &slot.session, slot.index, slot.generation, std::move(frame),
+                charged_bytes, turn_.now_ns);
+  return request;
+}
+
+void Dispatcher::Classify(ConnectionSlot& slot, ConnectionRequest* request) {
   if (channel_.lane_count() > 1) {
     const int lane = handler_.LaneOf(*request);
-    if (lane > 0 && lane < channel_.lane_count()) request->lane = static_cast<uint8_t>(lane);
+    request->lane = lane > 0 && lane < channel_.lane_count() ? static_cast<uint8_t>(lane) : 0;
   }
   // A request taken under a limit of one stays alone when the limit is raised meanwhile.
   request->alone = limits_.max_in_flight == 1 || AwaitsLogin(slot) || handler_.RunsAlone(*request);
   if (limits_.max_in_flight > 1) {
     request->in_flight_bytes = std::max<int64_t>(request->in_flight_bytes, slot.answer_bytes);
   }
-  return request;
 }
 
 void Dispatcher::DropNextRequest(ConnectionSlot& slot) {
@@ -195,6 +237,113 @@ void Dispatcher::StartInline(ConnectionSlot& slot, ConnectionRequest* first) {
   inline_request_ns_ += (each_ns - inline_request_ns_) / 4;
   slot.connection.OnRunStarted();
 }
+
+// --- pipelined runs ----------------------------------------------------------------
+
+bool Dispatcher::MayPipeline(const ConnectionSlot& slot) const {
+  return options_.connection.pipeline_inline_requests &&
+         options_.connection.dispatch == Dispatch::kInline && slot.next_request == nullptr &&
+         slot.output.oldest_unanswered() == nullptr && !AwaitsLogin(slot);
+}
+
+bool Dispatcher::StartPipelined(ConnectionSlot& slot) {
+  RequestMemory::Account memory(request_memory_, slot);
+  NetworkReceive::Frame frame;
+  ConnectionRequest* spare = nullptr;
+  ConnectionRequest* request = TakeInlineRequest(slot, memory, frame, &spare);
+  if (request == nullptr) return false;
+
+  SendBuffer& send_buffer = responder_.send_buffer();
+  // The log of slow requests needs the times of each request.
+  const bool shares_buffer = options_.connection.slow_request_log_ms < 0;
+  // While memory is short, a connection gets one answer at a time.
+  int64_t room_bytes = response_memory_.budget().HasRoomAhead()
+                           ? std::min<int64_t>(limits_.max_in_flight_bytes,
+                                               SendBuffer::kMaxBytes - SendBuffer::kMaxAnswerBytes)
+                           : 0;
+  RunClock clock(channel_.clock());
+  int64_t buffer_begin_ns = clock.last_ns();
+  while (request != nullptr) {
+    request->times().dequeued_ns = clock.last_ns();
+    if (shares_buffer) send_buffer.Open(request);
+    handler_.StartInline(RequestPtr(request));
+    clock.OnRequest();
+    if (shares_buffer && send_buffer.Close()) [[likely]] {
+      responder_.OnAnswerInSendBuffer(slot, *request);
+      request_memory_.KeepAsGrant(slot, request->TakeCharge());
+      spare = request;
+    } else {
+      room_bytes -= send_buffer.size_bytes();
+      QueueSendBuffer(slot, buffer_begin_ns, request->times().dequeued_ns);
+      buffer_begin_ns = clock.Read();
+      room_bytes -= QueueStarted(slot, request, buffer_begin_ns);
+    }
+    // The rest of the connection's share of this turn is gone.
+    if (clock.is_over()) slot.dispatch_bytes += ConnectionOptions::kInlineQuantumBytes;
+    if (send_buffer.size_bytes() >= room_bytes || !slot.receive.has_unseen()) break;
+    request = TakeInlineRequest(slot, memory, frame, &spare);
+  }
+  if (spare != nullptr) {
+    spare->ReleaseFrame();
+    responder_.ReleaseRequest(spare);
+  }
+  QueueSendBuffer(slot, buffer_begin_ns, clock.Read());
+  return true;
+}
+
+ConnectionRequest* Dispatcher::TakeInlineRequest(ConnectionSlot& slot,
+                                                 RequestMemory::Account& memory,
+                                                 NetworkReceive::Frame& frame,
+                                                 ConnectionRequest** spare) {
+  if (!MayTakeMore(slot) || !TryTakeFrame(slot, memory, &frame)) return nullptr;
+  ConnectionRequest* request = std::exchange(*spare, nullptr);
+  if (request == nullptr) {
+    request = MakeRequest(slot, frame);
+  } else {
+    request->Refill(frame.payload, request_memory_.bounded() ? frame.charged_bytes : 0);
+    request->SetBody(frame.is_body_piece, frame.remaining_body_bytes);
+    Classify(slot, request);
+  }
+  if (!handler_.RunsInline(*request)) {
+    slot.dispatch_bytes +=
+        std::max<int64_t>(request->frame_bytes(), ConnectionOptions::kSmallRequestBytes);
+    slot.next_request = request;
+    return nullptr;
+  }
+  slot.dispatch_bytes += std::max<int64_t>(request->frame_bytes(), kPipelinedRequestBytes);
+  return request;
+}
+
+void Dispatcher::QueueSendBuffer(ConnectionSlot& slot, int64_t begin_ns, int64_t end_ns) {
+  if (responder_.send_buffer().answer_count() == 0) return;
+  ConnectionRequest* const carrier = NewRequest(slot, Buffer(), 0);
+  slot.output.Push(carrier);
+  slot.connection.OnRunDispatched(1, 0, /*wants_started_notice=*/false, /*alone=*/false,
+                                  slot.receive.in_body());
+  responder_.OnSendBuffer(carrier, begin_ns, end_ns);
+}
+
+int64_t Dispatcher::QueueStarted(ConnectionSlot& slot, ConnectionRequest* request,
+                                 int64_t started_ns) {
+  slot.dispatch_bytes += ConnectionOptions::kSmallRequestBytes - kPipelinedRequestBytes;
+  response_memory_.CountRequests(slot, request);
+  slot.output.Push(request);
+  slot.connection.OnRunDispatched(1, request->in_flight_bytes, /*wants_started_notice=*/false,
+                                  request->alone, slot.receive.in_body());
+  if (!request->MarkStarted(started_ns)) return kEndsRun;
+  if (request->throttled()) {
+    seat_.EnqueueResponse(request);
+    return kEndsRun;
+  }
+  const bool closes =
+      request->closes_after() || request->response_kind() == ResponseKind::kCloseConnection;
+  const int64_t bytes = std::max(request->response().size_bytes(), kSeparateAnswerBytes);
+  responder_.OnResponse(request, started_ns);
+  // An answer that waits behind pushes slows its client down.
+  return closes || slot.output.oldest_unanswered() != nullptr ? kEndsRun : bytes;
+}
+
+// --- shares of a turn --------------------------------------------------------------
 
 bool Dispatcher::MayTakeMore(ConnectionSlot& slot) {
   if (slot.dispatch_turn != turn_.number) {

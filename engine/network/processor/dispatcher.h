@@ -1,6 +1,9 @@
 // Turns a connection's whole frames into a run of requests, and starts the run inline or hands it
 // to the handlers. A connection that has had its share of a turn yields to the others.
 //
+// With pipeline_inline_requests, a run is not taken in advance. Each frame is taken when the
+// request before it is answered, and the run lasts while the handler answers before it returns.
+//
 // Threads: owner (the processor).
 // Owns: the line of connections that yielded.
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_DISPATCHER_H_
@@ -54,13 +57,33 @@ class Dispatcher {
  private:
   // False: the connection has had its share of this turn, and now waits in line.
   bool MayTakeMore(ConnectionSlot& slot);
+  // False: the connection has no whole frame now.
+  bool TryTakeFrame(ConnectionSlot& slot, RequestMemory::Account& memory,
+                    NetworkReceive::Frame* frame);
   // The next whole frame as a request, or null.
-  ConnectionRequest* TakeFrame(ConnectionSlot& slot);
+  ConnectionRequest* TakeRequest(ConnectionSlot& slot);
+  void AfterTaking(ConnectionSlot& slot);
   void RefuseFrame(ConnectionSlot& slot, const char* reason);
   // The first of a run's linked requests, or null.
   ConnectionRequest* TakeRun(ConnectionSlot& slot, RequestRun* run, int64_t* bytes);
   void SendRun(ConnectionSlot& slot, ConnectionRequest* first);
   void StartInline(ConnectionSlot& slot, ConnectionRequest* first);
+  ConnectionRequest* NewRequest(ConnectionSlot& slot, Buffer frame, int64_t charged_bytes);
+  // Asks the handler how the request may run.
+  void Classify(ConnectionSlot& slot, ConnectionRequest* request);
+
+  // --- pipelined runs --------------------------------------------------------------
+  bool MayPipeline(const ConnectionSlot& slot) const;
+  // False: no request was started. A request for the handlers is left in slot.next_request.
+  bool StartPipelined(ConnectionSlot& slot);
+  // The next request that runs inline, or null. Uses `*spare` up, if there is such a request.
+  ConnectionRequest* TakeInlineRequest(ConnectionSlot& slot, RequestMemory::Account& memory,
+                                       NetworkReceive::Frame& frame, ConnectionRequest** spare);
+  // Queues the send buffer's answers as one response. Their requests ran in the given time.
+  void QueueSendBuffer(ConnectionSlot& slot, int64_t begin_ns, int64_t end_ns);
+  // Queues a started request whose answer is not in the send buffer. Returns what the answer
+  // counts towards the run's bytes, which is kEndsRun if the next request must wait.
+  int64_t QueueStarted(ConnectionSlot& slot, ConnectionRequest* request, int64_t started_ns);
 
   ConnectionDriver& driver_;
   const Turn& turn_;

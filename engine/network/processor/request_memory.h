@@ -80,6 +80,13 @@ class RequestMemory {
     if (slot.granted_bytes != 0)
       pool_.Release(std::exchange(slot.granted_bytes, 0), slot.granted_use);
   }
+  // Keeps an answered request's charge for the connection's next frame, which then need not go to
+  // the shared pool. ReturnGrant must follow within the step.
+  void KeepAsGrant(ConnectionSlot& slot, int64_t whole_bytes) {
+    if (slot.granted_use != MemoryUse::kWhole) ReturnGrant(slot);
+    slot.granted_use = MemoryUse::kWhole;
+    slot.granted_bytes += static_cast<int32_t>(whole_bytes);
+  }
   // Leaves the lines. A grant that is already on its way still comes.
   void StopWaiting(ConnectionSlot& slot);
   // Leaves the line for the budget when the thread ends, even with a grant on its way.

@@ -27,6 +27,8 @@ Responder::Responder(ConnectionDriver& driver, const Turn& turn, uring::Ring& ri
       close_log_(close_log),
       request_metrics_(request_metrics),
       metrics_(metrics),
+      answer_buffers_(&slab),
+      send_buffer_(slab, sink.letters_posted),
       sender_(*this, ring, slab, options, metrics) {
   if (notices == nullptr) return;
   PushSender::Host& host = *this;
@@ -89,21 +91,29 @@ void Responder::DropRun(ConnectionSlot& slot, ConnectionRequest* first) {
 void Responder::Finish(ConnectionSlot& slot, ConnectionRequest* request, bool sent) {
   slot.last_progress_ns = turn_.now_ns;
   if (request->is_parcel) return push_sender_->FinishBatch(slot, request, sent);
-  // A request without a client id leaves the session's cache line untouched.
-  if (!request->client_id.view().empty()) slot.session.client_id = request->client_id;
+  NoteClientId(slot, *request);
   request->times().sent_ns = sent ? turn_.now_ns : request->times().response_dequeued_ns;
+  RecordTimes(slot, request);
+  if (request->closes_after()) slot.connection.CloseAfterFlush(CloseReason::kClosedByHandler);
+  slot.connection.OnResponseSent(request->in_flight_bytes);
+  // A frame that came meanwhile had to wait: its time begins now.
+  RestartFrameClock(slot, turn_.now_ns);
+  ReleaseRequest(request);
+}
+
+void Responder::RecordTimes(ConnectionSlot& slot, ConnectionRequest* request) {
   const RequestSpans spans = RequestSpans::Of(request->times());
+  if (!request->carried.empty()) {
+    for (const auto [api, count] : request->carried)
+      request_metrics_.RecordTimes(api, spans, count);
+    return request->carried.clear();
+  }
   request_metrics_.Record(request->api, request->api_version, spans, request->frame_bytes());
   if (const int64_t slow_ms = options_.connection.slow_request_log_ms;
       slow_ms >= 0 && spans.total_ns >= slow_ms * 1'000'000) [[unlikely]] {
     slow_log_.Log(request_metrics_.NameOf(request->api), *request, spans, slot.session,
                   turn_.now_ns);
   }
-  if (request->closes_after()) slot.connection.CloseAfterFlush(CloseReason::kClosedByHandler);
-  slot.connection.OnResponseSent(request->in_flight_bytes);
-  // A frame that came meanwhile had to wait: its time begins now.
-  RestartFrameClock(slot, turn_.now_ns);
-  ReleaseRequest(request);
 }
 
 void Responder::ReleaseRequest(ConnectionRequest* request) {
@@ -121,10 +131,34 @@ int64_t Responder::requests_awaiting_answer() const {
   return count;
 }
 
+// --- answers in the send buffer ------------------------------------------------------
+
+void Responder::CountInSendBuffer(const ConnectionRequest& request) {
+  request_metrics_.Count(request.api, request.api_version, request.frame_bytes());
+  const auto known = std::ranges::find(send_buffer_apis_, request.api, &ApiCount::api);
+  if (known == send_buffer_apis_.end()) return send_buffer_apis_.push_back({request.api, 1});
+  ++known->count;
+}
+
+void Responder::OnSendBuffer(ConnectionRequest* carrier, int64_t begin_ns, int64_t end_ns) {
+  // The times are those of an average request in the middle of the run.
+  const int64_t each_ns = (end_ns - begin_ns) / send_buffer_.answer_count();
+  RequestTimes& times = carrier->times();
+  times.dequeued_ns = begin_ns + (end_ns - begin_ns - each_ns) / 2;
+  times.local_complete_ns = times.dequeued_ns + each_ns;
+  if (!send_buffer_apis_.empty()) carrier->carried.swap(send_buffer_apis_);
+  const uint64_t pushes_before = send_buffer_.pushes_before();
+  carrier->CarryAnswers(send_buffer_.Take(), pushes_before);
+  OnResponse(carrier, end_ns);
+}
+
 // --- sending ---------------------------------------------------------------------
 
 void Responder::SendLastWords(ConnectionSlot& slot, absl::string_view text) {
-  if (slot.stream != nullptr || slot.traffic.sent_bytes > 0 || !slot.output.empty()) return;
+  if (slot.stream != nullptr || slot.traffic.sent_bytes > 0 || !slot.output.empty() ||
+      send_buffer_.answer_count() > 0) {
+    return;
+  }
   iovec part = {const_cast<char*>(text.data()), text.size()};
   msghdr message = {};
   message.msg_iov = &part;

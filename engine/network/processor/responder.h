@@ -2,8 +2,8 @@
 // ResponseSender send it, records the request's times and recycles the request.
 //
 // Threads: owner (the processor).
-// Owns: the requests, the sender, the push sender, and the line of connections that used up
-// their send quantum.
+// Owns: the requests, the send buffer, the sender, the push sender, and the line of connections
+// that used up their send quantum.
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_RESPONDER_H_
 #define GYRE_ENGINE_NETWORK_PROCESSOR_RESPONDER_H_
 
@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/intrusive_list.h"
 #include "engine/base/object_pool.h"
+#include "engine/memory/buffer_allocator.h"
 #include "engine/memory/slab_pool.h"
 #include "engine/network/connection/connection_table.h"
 #include "engine/network/connection/push_sender.h"
@@ -24,6 +25,7 @@
 #include "engine/network/processor/turn.h"
 #include "engine/network/request/request_metrics.h"
 #include "engine/network/request/request_run.h"
+#include "engine/network/request/send_buffer.h"
 #include "engine/network/request/slow_request_log.h"
 #include "engine/network/server_options.h"
 #include "engine/uring/completion.h"
@@ -44,7 +46,11 @@ class Responder final : private ResponseSender::Host, private PushSender::Host {
   PushSender* courier() const { return push_sender(); }  // the released name
 
   // --- requests ------------------------------------------------------------------
-  ConnectionRequest* AcquireRequest() { return requests_.Acquire(); }
+  ConnectionRequest* AcquireRequest() {
+    ConnectionRequest* const request = requests_.Acquire();
+    request->set_answer_buffers(&answer_buffers_);
+    return request;
+  }
   void ReleaseRequest(ConnectionRequest* request);
   // `taken_ns`: when the answer left the mailbox. The turn may have begun long before.
   void OnResponse(ConnectionRequest* request, int64_t taken_ns);
@@ -52,6 +58,17 @@ class Responder final : private ResponseSender::Host, private PushSender::Host {
   // Ends a run that no handler has seen, as if each request had an empty answer.
   void DropRun(ConnectionSlot& slot, ConnectionRequest* first);
   int64_t requests_awaiting_answer() const;
+
+  // --- answers in the send buffer --------------------------------------------------
+  SendBuffer& send_buffer() { return send_buffer_; }
+  // Ends the request, whose object is then free for the next frame.
+  void OnAnswerInSendBuffer(ConnectionSlot& slot, const ConnectionRequest& request) {
+    NoteClientId(slot, request);
+    if (request_metrics_.enabled()) CountInSendBuffer(request);
+  }
+  // Makes the send buffer the answer of `carrier`, which is in flight. The handler took the time
+  // from `begin_ns` to `end_ns` for all these answers.
+  void OnSendBuffer(ConnectionRequest* carrier, int64_t begin_ns, int64_t end_ns);
 
   // --- sending -------------------------------------------------------------------
   void Send(ConnectionSlot& slot) {
@@ -98,6 +115,12 @@ class Responder final : private ResponseSender::Host, private PushSender::Host {
   void OnDelivered(ConnectionSlot& slot) override;
 
   void Finish(ConnectionSlot& slot, ConnectionRequest* request, bool sent);
+  void RecordTimes(ConnectionSlot& slot, ConnectionRequest* request);
+  void CountInSendBuffer(const ConnectionRequest& request);
+  static void NoteClientId(ConnectionSlot& slot, const ConnectionRequest& request) {
+    // A request without a client id leaves the session's cache line untouched.
+    if (!request.client_id.view().empty()) slot.session.client_id = request.client_id;
+  }
   // `sent_bytes`: the connection's count before the step.
   void AfterStep(ConnectionSlot& slot, int64_t sent_bytes) {
     if (slot.traffic.sent_bytes != sent_bytes) slot.last_progress_ns = turn_.now_ns;
@@ -115,6 +138,9 @@ class Responder final : private ResponseSender::Host, private PushSender::Host {
   RequestMetrics& request_metrics_;
   NetworkMetrics& metrics_;
 
+  SlabAllocator answer_buffers_;
+  SendBuffer send_buffer_;
+  ApiCounts send_buffer_apis_;
   ResponseSender sender_;
   std::unique_ptr<PushSender> push_sender_;
   ObjectPool<ConnectionRequest, 32> requests_;

@@ -98,6 +98,11 @@ absl::string_view RequestMetrics::NameOf(int16_t api) const {
 void RequestMetrics::Record(int16_t api, int16_t version, const RequestSpans& spans,
                             int64_t request_bytes) {
   if (!enabled_) return;
+  Count(api, version, request_bytes);
+  RecordTimes(api, spans, 1);
+}
+
+void RequestMetrics::Count(int16_t api, int16_t version, int64_t request_bytes) {
   PerApi& metrics = apis_[IndexOf(api)];
   if (!metrics.requests_by_version.empty()) {
     const size_t other = metrics.requests_by_version.size() - 1;
@@ -106,13 +111,17 @@ void RequestMetrics::Record(int16_t api, int16_t version, const RequestSpans& sp
         .Increment();
   }
   metrics.request_bytes.Record(request_bytes);
-  metrics.request_queue_ns.Record(spans.request_queue_ns);
-  metrics.local_ns.Record(spans.local_ns);
-  metrics.remote_ns.Record(spans.remote_ns);
-  metrics.throttle_ns.Record(spans.throttle_ns);
-  metrics.response_queue_ns.Record(spans.response_queue_ns);
-  metrics.response_send_ns.Record(spans.response_send_ns);
-  metrics.total_ns.Record(spans.total_ns);
+}
+
+void RequestMetrics::RecordTimes(int16_t api, const RequestSpans& spans, int64_t count) {
+  PerApi& metrics = apis_[IndexOf(api)];
+  metrics.request_queue_ns.RecordMany(spans.request_queue_ns, count);
+  metrics.local_ns.RecordMany(spans.local_ns, count);
+  metrics.remote_ns.RecordMany(spans.remote_ns, count);
+  metrics.throttle_ns.RecordMany(spans.throttle_ns, count);
+  metrics.response_queue_ns.RecordMany(spans.response_queue_ns, count);
+  metrics.response_send_ns.RecordMany(spans.response_send_ns, count);
+  metrics.total_ns.RecordMany(spans.total_ns, count);
 }
 
 }  // namespace gyre

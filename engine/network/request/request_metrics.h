@@ -43,7 +43,11 @@ class RequestMetrics {
                  const std::vector<int16_t>& api_max_versions = {},
                  MetricNames names = MetricNames::kKafka);
 
+  bool enabled() const { return enabled_; }
   void Record(int16_t api, int16_t version, const RequestSpans& spans, int64_t request_bytes);
+  // The halves of Record, for `count` requests that were timed together. Both require enabled().
+  void Count(int16_t api, int16_t version, int64_t request_bytes);
+  void RecordTimes(int16_t api, const RequestSpans& spans, int64_t count);
   // "Fetch"; "unknown" for what is none of ours.
   absl::string_view NameOf(int16_t api) const;
 
