@@ -168,6 +168,7 @@ ConnectionRequest* Dispatcher::MakeRequest(ConnectionSlot& slot, NetworkReceive:
   ConnectionRequest* request = NewRequest(slot, std::move(frame.payload),
                                           request_memory_.bounded() ? frame.charged_bytes : 0);
   request->SetBody(frame.is_body_piece, frame.remaining_body_bytes);
+  request->TakeParse(frame.parse);
   Classify(slot, request);
   return request;
 }
@@ -302,6 +303,7 @@ ConnectionRequest* Dispatcher::TakeInlineRequest(ConnectionSlot& slot,
   } else {
     request->Refill(frame.payload, request_memory_.bounded() ? frame.charged_bytes : 0);
     request->SetBody(frame.is_body_piece, frame.remaining_body_bytes);
+    request->TakeParse(frame.parse);
     Classify(slot, request);
   }
   if (!handler_.RunsInline(*request)) {
@@ -335,12 +337,11 @@ int64_t Dispatcher::QueueStarted(ConnectionSlot& slot, ConnectionRequest* reques
     seat_.EnqueueResponse(request);
     return kEndsRun;
   }
-  const bool closes =
-      request->closes_after() || request->response_kind() == ResponseKind::kCloseConnection;
+  const bool goes_on = request->lets_next_start();
   const int64_t bytes = std::max(request->response().size_bytes(), kSeparateAnswerBytes);
   responder_.OnResponse(request, started_ns);
   // An answer that waits behind pushes slows its client down.
-  return closes || slot.output.oldest_unanswered() != nullptr ? kEndsRun : bytes;
+  return goes_on && slot.output.oldest_unanswered() == nullptr ? bytes : kEndsRun;
 }
 
 // --- shares of a turn --------------------------------------------------------------

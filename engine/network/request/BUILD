@@ -103,6 +103,7 @@ gyre_cc_library(
         "//engine/memory:buffer",
         "//engine/memory:buffer_allocator",
         "//engine/memory:memory_pool",
+        "//engine/network:frame_parse",
         "//engine/network:request_lane",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

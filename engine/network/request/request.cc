@@ -13,6 +13,7 @@ namespace gyre {
 
 void Request::ReleaseFrame() {
   frame_.Reset();
+  if (parse_ != nullptr) parse_->ClearFields();
   if (charged_bytes_ == 0) return;
   channel_->memory().Release(charged_bytes_, MemoryUse::kWhole);
   charged_bytes_ = 0;

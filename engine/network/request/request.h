@@ -24,6 +24,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/memory/buffer.h"
+#include "engine/network/frame_parse.h"
 #include "engine/network/request/network_send.h"
 #include "engine/network/request/response.h"
 #include "engine/network/request/session.h"
@@ -61,6 +62,17 @@ class Request : public ResponseNode {
   Buffer frame_buffer() const {
     DCHECK(!is_gone()) << "the frame of a request that was answered";
     return frame_;
+  }
+  // The fields that a StatefulDecoder has marked in frame(); valid as long as frame() is. Empty
+  // with other decoders, and for a piece of a body.
+  Fields fields() const {
+    return parse_ == nullptr ? Fields() : Fields(frame().data(), parse_->fields);
+  }
+  // A copy of a StatefulDecoder<State>'s state at the end of this frame.
+  template <typename State>
+  State decoder_state() const {
+    CHECK(parse_ != nullptr) << "decoder_state() needs a StatefulDecoder on the listener";
+    return parse_->StateAs<State>();
   }
   // Gives the frame's memory (and its bytes in the memory budget) back early.
   // Delayed operations call it before they wait.
@@ -122,7 +134,8 @@ class Request : public ResponseNode {
   bool SendThrottleStart(int64_t assigned_ns, int64_t end_ns);
 
   Buffer frame_;
-  int64_t charged_bytes_ = 0;  // in the memory budget, until ReleaseFrame()
+  std::unique_ptr<FrameParse> parse_;  // null until a decoder hands one over; kept for later lives
+  int64_t charged_bytes_ = 0;          // in the memory budget, until ReleaseFrame()
   int64_t remaining_body_bytes_ = 0;
   Session* session_ = nullptr;
   RequestChannel* channel_ = nullptr;

@@ -66,6 +66,11 @@ struct RequestRun : MpscNode, IntrusiveListNode<ParkedTag> {
   uint8_t lane = 0;
   // With N = 1 the response says it all, and the run is not looked at again.
   bool wants_started_notice = false;
+  // The bytes of the frames behind the first, if the processor has only peeked at those. Each of
+  // them starts only if the request before it is answered. Such a run always gets its own notice.
+  uint32_t peeked_bytes = 0;
+  // Set by the handler before the notice: the first request that did not start, or null.
+  ConnectionRequest* unstarted = nullptr;
 };
 
 // The number of requests of one API whose answers share a send buffer.
@@ -86,6 +91,17 @@ class ConnectionRequest final : public Request {
     is_body_piece_ = is_piece;
     remaining_body_bytes_ = remaining_bytes;
   }
+
+  // Processor, before the handler sees the request. Null: the frame has no parse.
+  void TakeParse(FrameParse* parse) {
+    if (parse == nullptr) {
+      if (parse_ != nullptr) parse_->ClearFields();
+      return;
+    }
+    if (parse_ == nullptr) parse_ = std::make_unique<FrameParse>();
+    parse_->TakeFrom(*parse);
+  }
+  FrameParse* parse() { return parse_.get(); }
 
   // Processor: makes a pooled object ready for a new life.
   void Fill(RequestChannel* channel, ResponseSink* sink, Session* session, uint32_t slot,
@@ -184,6 +200,10 @@ class ConnectionRequest final : public Request {
   bool response_empty() const { return response_.empty(); }
   const char* close_reason() const { return close_reason_; }
   bool closes_after() const { return closes_after_; }
+  // Of an answered request: whether the connection may go on with the next request at once.
+  bool lets_next_start() const {
+    return !throttled_ && !closes_after_ && kind != ResponseKind::kCloseConnection;
+  }
   // Null: it was not told.
   std::unique_ptr<const ClientSoftware> TakeClientSoftware() { return std::move(client_software_); }
   void ReleaseResponse() { response_ = NetworkSend(); }
@@ -203,8 +223,9 @@ class ConnectionRequest final : public Request {
 
   // The processor's own, never touched by another thread.
   uint8_t lane = 0;
-  bool alone = false;           // nothing else of its connection is in flight with it
-  int64_t in_flight_bytes = 0;  // of the connection's budget
+  bool alone = false;                // nothing else of its connection is in flight with it
+  uint32_t peeked_offset_bytes = 0;  // of its frame, in RequestRun::peeked_bytes
+  int64_t in_flight_bytes = 0;       // of the connection's budget
   ConnectionRequest* next_in_order = nullptr;
   ConnectionRequest* previous_in_order = nullptr;  // stale in the oldest request
   bool is_parcel = false;           // a push batch (connection/push_sender.h); released name
