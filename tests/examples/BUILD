@@ -22,6 +22,17 @@ sh_test(
     ],
 )
 
+# Needs Debian's redis-tools.
+sh_test(
+    name = "redis_test",
+    size = "medium",
+    srcs = ["redis_test.py"],
+    data = [
+        "program.py",
+        "//tools/examples:redis_server",
+    ],
+)
+
 gyre_cc_binary(
     name = "timers",
     srcs = ["timers.cc"],

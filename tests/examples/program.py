@@ -5,6 +5,7 @@ import re
 import socket
 import struct
 import subprocess
+import time
 
 TIMEOUT_S = 60
 
@@ -67,6 +68,13 @@ class Client:
     def close(self):
         self.input.close()
         self.socket.close()
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + TIMEOUT_S
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.005)
 
 
 def reset_on_close(connection):

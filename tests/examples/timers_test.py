@@ -1,19 +1,11 @@
 #!/usr/bin/python3 -B
 """Service's timers, in the program timers.cc."""
-import time
 import unittest
 from pathlib import Path
 
-from program import TIMEOUT_S, Program
+from program import TIMEOUT_S, Program, wait_until
 
 TIMERS = "tests/examples/timers"
-
-
-def wait_until(condition):
-    deadline = time.monotonic() + TIMEOUT_S
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.005)
 
 
 def answer(client, command):

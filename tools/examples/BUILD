@@ -17,6 +17,7 @@ load("//tools/bazel:defs.bzl", "gyre_cc_binary")
     "kv_server": [],
     "proxy_server": [],
     "pubsub_server": [],
+    "redis_server": [],
 }.items()]
 
 filegroup(
