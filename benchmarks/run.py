@@ -24,6 +24,7 @@ import messaging_suite  # noqa: E402
 import micro_suite  # noqa: E402
 import network_suite  # noqa: E402
 import produce_suite  # noqa: E402
+import redis_suite  # noqa: E402
 import tls_suite  # noqa: E402
 import transaction_suite  # noqa: E402
 from figures import TITLES  # noqa: E402
@@ -37,7 +38,7 @@ GROUPS = {"everyday": everyday_suite.EVERYDAY, "cluster": cluster_suite.BENCHMAR
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,
               **before_suite.BENCHMARKS, **messaging_suite.BENCHMARKS, **kernel_suite.BENCHMARKS,
-              **tls_suite.BENCHMARKS, **BESIDE_KAFKA}
+              **redis_suite.BENCHMARKS, **tls_suite.BENCHMARKS, **BESIDE_KAFKA}
 
 
 def question(function):
