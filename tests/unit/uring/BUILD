@@ -42,11 +42,16 @@ gyre_cc_test(
     name = "uring_ring_test",
     srcs = [
         "busy_poll_test.cc",
+        "epoll_ring_test.cc",
+        "ring_edges_test.cc",
+        "ring_fixture.h",
         "uring_ring_test.cc",
     ],
     deps = [
         ":uring_test_util",
+        "//engine/uring:epoll_ring",
         "//engine/uring:kernel_abi",
+        "//engine/uring:ring_metrics",
         "//engine/uring:uring_ring",
         "//tools/third_party:absl",
     ],

@@ -122,12 +122,12 @@ int FileOperationsDone(FileRing& ring, const FileRef& file) {
   return right;
 }
 
-TEST(KernelShortageTest, AFileIsSyncedWithoutAWorkerThread) {
+void ExpectSyncWithoutWorkerThread(const Rung& rung) {
   EXPECT_EXIT(
       {
         const TemporaryDirectory directory;
         const FileRef file = NewFile(directory, "");
-        FileRing ring(MakeRing(kRungs[0]), 4);
+        FileRing ring(MakeRing(rung), 4);
         ForbidThreads();
         ring.OnThreadStart();
         const int right = FileOperationsDone(ring, file);
@@ -137,6 +137,11 @@ TEST(KernelShortageTest, AFileIsSyncedWithoutAWorkerThread) {
         _exit(right == 3 && ring.ring_stats().unstarted_operations > 0 ? 0 : 1);
       },
       ::testing::ExitedWithCode(0), "");
+}
+
+TEST(KernelShortageTest, AFileIsSyncedWithoutAWorkerThread) {
+  ExpectSyncWithoutWorkerThread(kRungs[0]);
+  ExpectSyncWithoutWorkerThread({"Epoll", "", IoBackend::kEpoll});
 }
 
 }  // namespace

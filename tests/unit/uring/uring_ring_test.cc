@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/unit/uring/ring_fixture.h"
 #include "tests/unit/uring/uring_test_util.h"
 
 namespace gyre::uring {
@@ -18,52 +19,6 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
-
-constexpr int64_t kMs = 1'000'000;
-constexpr uint32_t kBufferBytes = 64;
-constexpr Token kRecv = {OpKind::kRecv, 1, 7};
-constexpr Token kSend = {OpKind::kSend, 1, 7};
-constexpr Token kAccept = {OpKind::kAccept, 2, 0};
-constexpr Token kFile = {OpKind::kFile, 3, 9};
-constexpr Token kPoll = {OpKind::kPoll, 4, 1};
-constexpr Token kCancel = {OpKind::kCancel, 5, 2};
-
-class UringRingTest : public ::testing::TestWithParam<Rung> {
- protected:
-  UringRingTest() : ring_(MakeRing(GetParam())) { EXPECT_TRUE(ring_->Attach().ok()); }
-
-  void Provide(uint32_t count) {
-    buffers_.resize(static_cast<size_t>(count) * kBufferBytes);
-    const absl::Status provided = ring_->ProvideBuffers(buffers_.data(), kBufferBytes, count);
-    ASSERT_TRUE(provided.ok()) << provided;
-  }
-  std::string BytesOf(const Completion& completion) const {
-    return buffers_.substr(static_cast<size_t>(completion.buffer_id) * kBufferBytes,
-                           static_cast<size_t>(completion.result.bytes()));
-  }
-  // The next completion, within five seconds.
-  Completion Next() {
-    const auto deadline = steady_clock::now() + milliseconds(5000);
-    while (pending_.empty() && steady_clock::now() < deadline) {
-      Completion batch[16];
-      const size_t count = ring_->SubmitAndReap(absl::MakeSpan(batch), 100 * kMs);
-      pending_.insert(pending_.end(), batch, batch + count);
-    }
-    EXPECT_FALSE(pending_.empty()) << "no completion";
-    if (pending_.empty()) return Completion{};
-    const Completion next = pending_.front();
-    pending_.erase(pending_.begin());
-    return next;
-  }
-  size_t CountWithin(int64_t wait_ns) {
-    Completion batch[16];
-    return ring_->SubmitAndReap(absl::MakeSpan(batch), wait_ns);
-  }
-
-  std::string buffers_;
-  std::unique_ptr<Ring> ring_;
-  std::vector<Completion> pending_;
-};
 
 INSTANTIATE_TEST_SUITE_P(Rungs, UringRingTest, ::testing::ValuesIn(kRungs), RungName);
 
@@ -168,15 +123,14 @@ TEST_P(UringRingTest, ReportsNoBuffersAndGoesOnWhenTheyComeBack) {
 TEST_P(UringRingTest, EveryReturnedBufferIsUsedAgain) {
   const TcpPair pair;
   Provide(4);
-  ring_->RecvProvided(kRecv, pair.server.get());
   for (int round = 0; round < 16; ++round) {
     std::set<uint32_t> held;
     for (int i = 0; i < 4; ++i) {
+      ring_->RecvProvidedOnce(kRecv, pair.server.get());
       pair.ClientSends("x");
       const Completion completion = Next();
       ASSERT_EQ(completion.result, IoResult::Bytes(1));
       held.insert(completion.buffer_id);
-      if (!completion.more) ring_->RecvProvided(kRecv, pair.server.get());
     }
     ASSERT_EQ(held.size(), 4u);
     for (const uint32_t id : held) ring_->ReturnBuffer(id);
@@ -493,9 +447,15 @@ TEST_P(UringRingTest, SetsSocketOptions) {
 }
 
 TEST_P(UringRingTest, AWaitEndsAfterItsTime) {
-  const auto start = steady_clock::now();
-  EXPECT_EQ(CountWithin(30 * kMs), 0u);
-  EXPECT_GE(steady_clock::now() - start, milliseconds(29));
+  const std::unique_ptr<Ring> ring = MakeRing(GetParam());
+  // On a new thread, because the clean-up after an earlier ring would interrupt the wait.
+  std::thread([&ring] {
+    ASSERT_TRUE(ring->Attach().ok());
+    const auto start = steady_clock::now();
+    Completion completion;
+    EXPECT_EQ(ring->SubmitAndReap(absl::MakeSpan(&completion, 1), 30 * kMs), 0u);
+    EXPECT_GE(steady_clock::now() - start, milliseconds(29));
+  }).join();
 }
 
 TEST_P(UringRingTest, AWakeFromAnotherThreadEndsAnUnlimitedWait) {
