@@ -6,7 +6,7 @@ import select
 import subprocess
 import time
 
-from harness import CLIENT_CORE, Unavailable, per_operation, pinned
+from harness import CLIENT_CORE, Suite, Unavailable, per_operation, pinned
 
 ECHO_UNIT = "server CPU us per 128-byte echo"
 MANY = 10000
@@ -48,6 +48,22 @@ def echo(suite):
                   "peers/asio_echo", "what io_uring alone makes of the row above; `ours` is peers/uring_echo")
     suite.add("echo: the epoll peer vs itself", ECHO_UNIT, cost["epoll_echo again"], cost["epoll_echo"], None, True,
               "peers/epoll_echo", "how far from 1 is how far to trust the rows above")
+
+
+def epoll(suite: Suite) -> None:
+    """What does a framed echo cost on the engine's epoll back end beside a minimal epoll server, and beside
+    the engine on io_uring?"""
+    on_uring = suite.engine(dispatch="inline")
+    on_uring.name = "io_uring"
+    servers = [suite.peer("epoll_echo"), suite.engine(dispatch="inline", io_backend="epoll"), on_uring]
+    got = with_servers(servers, lambda named: suite.rounds({
+        name: functools.partial(suite.client, "echo_client", server, seconds=suite.seconds())
+        for name, server in named.items()}))
+    cost = {name: per_operation(results) for name, results in got.items()}
+    suite.add("echo on epoll vs minimal epoll", ECHO_UNIT, cost["ours"], cost["epoll_echo"], 1.15, True,
+              "peers/epoll_echo")
+    suite.add("echo on epoll vs io_uring", ECHO_UNIT, cost["ours"], cost["io_uring"], None, True,
+              "the engine, --io_backend=io_uring")
 
 
 def dispatch(suite):
@@ -169,5 +185,5 @@ def accept(suite):
                   "the better mode" if mode == best else "")
 
 
-BENCHMARKS = {"echo": echo, "dispatch": dispatch, "latency": latency, "connections": connections, "memory": memory,
-              "accept": accept}
+BENCHMARKS = {"echo": echo, "epoll": epoll, "dispatch": dispatch, "latency": latency, "connections": connections,
+              "memory": memory, "accept": accept}

@@ -55,6 +55,7 @@ gyre_cc_binary(
         "//engine/memory:buffer_allocator",
         "//engine/network:socket_server",
         "//engine/process:stop_signals",
+        "//engine/uring:io_backend",
         "//tools/third_party:absl",
         "//tools/third_party:gflags",
         "//tools/third_party:glog",
