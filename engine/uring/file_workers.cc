@@ -10,7 +10,7 @@
 namespace gyre::uring {
 namespace {
 
-// Returns as the system call does.
+// Makes the job's system call, and returns as that call does.
 ssize_t CallFor(FileJob& job) {
   const int fd = job.file->fd();
   const auto part_count = static_cast<int>(job.parts.size());

@@ -1,12 +1,13 @@
-// One io_uring instance, seen without a liburing type: typed submissions, a
-// batch of completions back. Every socket call the engine makes is a method
-// here, the inline ones too, so that a processor runs unchanged on the
-// simulated ring of tests/simulation.
+// Asynchronous I/O for one thread: typed submissions, a batch of completions
+// back. The back end is io_uring (uring_ring.h) or epoll (epoll_ring.h). Every
+// socket call the engine makes is a method here, the inline ones too, so that
+// a processor runs unchanged on the simulated ring of tests/simulation.
 //
 // Submissions are queued and leave with the next SubmitAndReap; a full
 // submission queue is flushed by the call that needs room, so none fails.
 // What an operation points to (buffers, iovecs, msghdr) stays valid until it
-// is retired: a completion without `more`.
+// is retired: a completion without `more`. Until then its descriptor stays
+// open, and no other operation on a socket has its token.
 //
 // Threads: the one that called Attach(), except Wake().
 // Owns: the ring, its provided-buffer ring and its wake-up descriptor.
@@ -45,8 +46,8 @@ constexpr bool OnlyPeerFinished(IoResult polled) { return polled.bytes() == POLL
 
 // What a ring did so far. Only grows; counted by the owner, read by anyone.
 struct RingStats {
-  OwnerCounter enters;                // io_uring_enter calls
-  OwnerCounter submissions;           // sqes taken by the kernel
+  OwnerCounter enters;                // io_uring_enter calls, or waits of epoll
+  OwnerCounter submissions;           // operations submitted
   OwnerCounter completions;           // cqes, internal ones included
   OwnerCounter batched_waits;         // waits that asked for more than one completion
   OwnerCounter receive_arms;          // RecvProvided calls; with multishot: re-arms
@@ -54,7 +55,7 @@ struct RingStats {
   OwnerCounter no_buffers;            // receives that ended with -ENOBUFS
   OwnerCounter wakes;                 // wake-ups that reached the owner
   OwnerCounter full_submissions;      // the submission queue had to be flushed early
-  OwnerCounter worker_operations;     // of kinds that the kernel hands to its workers: splice, sync
+  OwnerCounter worker_operations;     // of kinds that go to worker threads, such as splice and sync
   OwnerCounter overflows;             // the completion queue was found overflown
   OwnerCounter unstarted_operations;  // on files, given back for want of a worker
 };
