@@ -38,6 +38,7 @@ gyre_cc_library(
         ":endpoint",
         ":frame_decoder",
         ":lead_segment",
+        ":stateful_decoder",
         "//engine/base:clock",
         "//engine/base:fifo",
         "//engine/base:status_macros",

@@ -366,7 +366,7 @@ bool Connector::Deliver(uint32_t index, absl::string_view bytes) {
       if (!Assemble(index, &bytes)) return false;
       continue;
     }
-    const FrameDecoder::Verdict verdict = CheckedVerdict(decoder_.Inspect(bytes, 0));
+    const FrameDecoder::Verdict verdict = Inspect(slot, bytes, 0);
     const auto whole_bytes = static_cast<size_t>(verdict.frame_bytes());
     if (verdict.kind == FrameDecoder::Kind::kFrame && whole_bytes <= bytes.size()) {
       if (!DeliverFrame(index, verdict, bytes)) return false;
@@ -376,9 +376,16 @@ bool Connector::Deliver(uint32_t index, absl::string_view bytes) {
     slot.frame_bytes = 0;
     slot.partial.push_back(bytes[0]);
     bytes.remove_prefix(1);
+    slot.verdict = Inspect(slot, slot.partial, 0);
     if (!Assemble(index, &bytes)) return false;
   }
   return true;
+}
+
+FrameDecoder::Verdict Connector::Inspect(Slot& slot, absl::string_view bytes, size_t seen_bytes) {
+  if (!decoder_.keeps_state()) return CheckedVerdict(decoder_.Inspect(bytes, seen_bytes));
+  if (slot.decoder == nullptr) slot.decoder = std::make_unique<ConnectionDecoder>(decoder_);
+  return slot.decoder->Inspect(bytes, std::min<int64_t>(slot.max_payload_bytes, INT32_MAX));
 }
 
 bool Connector::DeliverFrame(uint32_t index, const FrameDecoder::Verdict& verdict,
@@ -386,6 +393,7 @@ bool Connector::DeliverFrame(uint32_t index, const FrameDecoder::Verdict& verdic
   Slot& slot = *slots_[index];
   const ConnectionHandle connection = {index, slot.generation};
   slot.remaining_body_bytes = verdict.body_bytes;
+  if (slot.decoder != nullptr) slot.decoder->EndFrame().ClearFields();
   const absl::string_view payload =
       bytes.substr(verdict.skip_bytes, static_cast<size_t>(verdict.payload_bytes));
   if (slot.layer != nullptr && slot.layer->TakeFrame(payload)) return FollowLayer(slot, index);
@@ -396,7 +404,7 @@ bool Connector::DeliverFrame(uint32_t index, const FrameDecoder::Verdict& verdic
 bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
   Slot& slot = *slots_[index];
   // Byte by byte until the decoder knows: it may see none beyond its frame's first ones.
-  FrameDecoder::Verdict verdict = CheckedVerdict(decoder_.Inspect(slot.partial, 0));
+  FrameDecoder::Verdict& verdict = slot.verdict;
   while (slot.frame_bytes == 0) {
     if (verdict.payload_bytes > slot.max_payload_bytes) {
       verdict = FrameDecoder::Verdict::Invalid("its size is above the limit");
@@ -416,7 +424,7 @@ bool Connector::Assemble(uint32_t index, absl::string_view* bytes) {
     if (bytes->empty()) return true;
     slot.partial.push_back(bytes->front());
     bytes->remove_prefix(1);
-    verdict = CheckedVerdict(decoder_.Inspect(slot.partial, slot.partial.size() - 1));
+    verdict = Inspect(slot, slot.partial, slot.partial.size() - 1);
   }
   const size_t missing_bytes = slot.frame_bytes - std::min(slot.frame_bytes, slot.partial.size());
   const size_t taken = std::min(missing_bytes, bytes->size());
@@ -507,6 +515,7 @@ void Connector::FreeIfQuiet(Slot& slot, uint32_t index) {
   slot.state = State::kFree;
   slot.sending = false;
   slot.partial = std::string();
+  slot.decoder.reset();
   slot.remaining_body_bytes = 0;
   slot.frame_bytes = 0;
   slot.output = {};

@@ -29,6 +29,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
 #include "engine/base/fifo.h"
+#include "engine/network/connection_decoder.h"
 #include "engine/network/connector_layer.h"
 #include "engine/network/connector_output.h"
 #include "engine/network/endpoint.h"
@@ -141,9 +142,11 @@ class Connector {
     uint32_t in_flight_count = 0;  // operations that the kernel holds
     SocketAddress peer;
     std::unique_ptr<ConnectorLayer> layer;
-    bool awaits_layer = false;  // OnConnected is still owed
-    std::string partial;        // the start of a frame
-    size_t frame_bytes = 0;     // of the whole frame in `partial`; 0: not known yet
+    bool awaits_layer = false;      // OnConnected is still owed
+    std::string partial;            // the start of a frame
+    size_t frame_bytes = 0;         // of the whole frame in `partial`; 0: not known yet
+    FrameDecoder::Verdict verdict;  // on `partial`
+    std::unique_ptr<ConnectionDecoder> decoder;  // null unless the decoder keeps state
     int64_t max_payload_bytes = 0;
     int64_t remaining_body_bytes = 0;
     ConnectorOutput output;
@@ -178,6 +181,8 @@ class Connector {
   bool FollowLayer(Slot& slot, uint32_t index);
   // Cuts frames from what came. False: the connection was closed meanwhile.
   bool Deliver(uint32_t index, absl::string_view bytes);
+  // A checked verdict on the frame that begins with `bytes`.
+  FrameDecoder::Verdict Inspect(Slot& slot, absl::string_view bytes, size_t seen_bytes);
   // Adds to slot.partial until it is a frame, which is delivered. `bytes` moves on.
   bool Assemble(uint32_t index, absl::string_view* bytes);
   // `bytes` begins with the whole frame that `verdict` describes.
