@@ -46,6 +46,7 @@ gyre_cc_library(
         "//engine/concurrent:mutex",
         "//engine/memory:buffer",
         "//engine/network:endpoint",
+        "//engine/network:frame_parse",
         "//engine/network:lead_segment",
         "//engine/network:listener",
         "//engine/network/request:session",

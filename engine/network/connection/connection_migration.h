@@ -16,6 +16,7 @@
 #include "engine/network/connection/connection.h"
 #include "engine/network/connection/network_receive.h"
 #include "engine/network/connection/slot_stream.h"
+#include "engine/network/frame_parse.h"
 #include "engine/network/lead_segment.h"
 #include "engine/network/request/session.h"
 
@@ -38,6 +39,7 @@ struct ConnectionMigration {
   // A frame that was taken and waits to start alone or in another lane.
   bool has_next_frame = false;
   NetworkReceive::Frame next_frame;
+  FrameParse next_parse;  // of that frame, if its decoder keeps state
   Session session;
   int64_t last_progress_ns = 0;
   ConnectionTraffic traffic;

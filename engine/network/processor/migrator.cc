@@ -103,6 +103,10 @@ void Migrator::PackInput(ConnectionSlot& slot, ConnectionMigration& migration) {
     migration.next_frame.charged_bytes = next->TakeCharge();
     migration.next_frame.remaining_body_bytes = next->remaining_body_bytes();
     migration.next_frame.is_body_piece = next->is_body_piece();
+    if (slot.decoder().keeps_state()) {
+      migration.next_parse.TakeFrom(*next->parse());
+      migration.next_frame.parse = &migration.next_parse;
+    }
     dispatcher_.DropNextRequest(slot);
   }
 }
