@@ -236,10 +236,14 @@ gyre_cc_library(
     name = "framing_check",
     testonly = True,
     srcs = ["framing_check.cc"],
-    hdrs = ["framing_check.h"],
+    hdrs = [
+        "command_decoder.h",
+        "framing_check.h",
+    ],
     visibility = ["//tests/integration/framing:__pkg__"],
     deps = [
         "//engine/network:frame_decoder",
+        "//engine/network:stateful_decoder",
         "//engine/network/connection:network_receive",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

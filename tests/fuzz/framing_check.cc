@@ -1,5 +1,6 @@
 #include "tests/fuzz/framing_check.h"
 
+#include <algorithm>
 #include <random>
 #include <string>
 
@@ -7,13 +8,17 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "engine/network/connection/network_receive.h"
+#include "engine/network/connection_decoder.h"
 #include "glog/logging.h"
+#include "tests/fuzz/command_decoder.h"
 
 namespace gyre {
 namespace {
 
 using Status = NetworkReceive::Status;
 constexpr char kInvalid[] = "<invalid>";
+constexpr int64_t kMostFrameBytes = 5 * kTildeBytes - 1000;
+constexpr int kMostTildes = 8;
 
 int64_t BodyBytesOf(absl::string_view line) {
   int64_t size_bytes = 0;
@@ -34,14 +39,41 @@ std::string Expected(absl::string_view input) {
   return input.size() >= LinesWithBodies::kMaxLineBytes + 2 ? text + kInvalid : text;
 }
 
+std::string Describe(absl::string_view payload, const FrameParse& parse) {
+  std::string text = absl::StrCat("[", parse.StateAs<testing::CommandState>().frame_number);
+  for (absl::string_view field : Fields(payload.data(), parse.fields)) {
+    absl::StrAppend(&text, "|", field);
+  }
+  return text + "]";
+}
+
+// The oracle for commands: the decoder sees all the bytes at once.
+std::string ExpectedCommands(const FrameDecoder& commands, absl::string_view input) {
+  ConnectionDecoder decoder(commands);
+  std::string text;
+  while (!input.empty()) {
+    const FrameDecoder::Verdict verdict = decoder.Inspect(input, kMostFrameBytes);
+    if (verdict.kind == FrameDecoder::Kind::kInvalid) return text + kInvalid;
+    if (verdict.kind == FrameDecoder::Kind::kNeedMore) break;
+    FrameParse& parse = decoder.EndFrame();
+    const absl::string_view body = input.substr(verdict.frame_bytes(), verdict.body_bytes);
+    absl::StrAppend(&text, Describe(input.substr(verdict.skip_bytes), parse), body);
+    parse.ClearFields();
+    input.remove_prefix(verdict.frame_bytes() + body.size());
+  }
+  return text;
+}
+
 class Receiver final : private ReceiveMemory {
  public:
-  explicit Receiver(uint32_t seed) : random_(seed) {}
+  Receiver(const FrameDecoder& decoder, uint32_t seed) : decoder_(decoder), random_(seed) {
+    max_frame_bytes = kMostFrameBytes;
+  }
 
   std::string Receive(absl::string_view input) {
     Status status = Status::kNeedMore;
     while (!input.empty() && status != Status::kInvalid) {
-      const size_t most_bytes = OneIn(2) ? 4 : 300;
+      const size_t most_bytes = OneIn(2) ? 4 : std::max<size_t>(300, input.size() / 4);
       const absl::string_view bytes = input.substr(0, 1 + random_() % most_bytes);
       input.remove_prefix(bytes.size());
       receive_.Append(Buffer::CopyOf(bytes), *this);
@@ -55,24 +87,40 @@ class Receiver final : private ReceiveMemory {
 
  private:
   Status TakeFrames() {
+    NetworkReceive::Frame frame;
     for (;;) {
-      NetworkReceive::Frame frame;
       const char* reason = nullptr;
       const Status status = receive_.Next(decoder_, *this, &frame, &reason);
-      if (status == Status::kNoMemory) continue;
-      if (status != Status::kFrame) return status;
-      const absl::string_view payload = frame.payload.view();
-      CHECK_EQ(frame.is_body_piece, remaining_bytes_ > 0);
-      if (frame.is_body_piece) {
-        absl::StrAppend(&text_, payload);
-        remaining_bytes_ -= frame.payload.size_bytes();
-      } else {
-        absl::StrAppend(&text_, "[", payload, "]");
-        remaining_bytes_ = BodyBytesOf(payload);
+      CHECK_EQ(partial_bytes_, receive_.charged_bytes());
+      if (status == Status::kNoMemory) {
+        CHECK(receive_.has_unseen()) << "no call would follow the wait";
+        CHECK(partial_bytes_ == 0 || receive_.uncharged_bytes() > 0)
+            << "a frame holds memory and waits, and has not declared its need";
+        if (OneIn(4)) Migrate();
+        continue;
       }
-      CHECK_EQ(frame.remaining_body_bytes, remaining_bytes_);
+      if (status != Status::kFrame) return status;
+      Note(frame);
+      CHECK_LE(frame.charged_bytes, kMostFrameBytes);
       charged_bytes_ -= frame.charged_bytes;
     }
+  }
+  void Note(const NetworkReceive::Frame& frame) {
+    const absl::string_view payload = frame.payload.view();
+    CHECK_EQ(frame.is_body_piece, remaining_bytes_ > 0);
+    if (frame.is_body_piece) {
+      absl::StrAppend(&text_, payload);
+      remaining_bytes_ -= frame.payload.size_bytes();
+    } else if (frame.parse == nullptr) {
+      absl::StrAppend(&text_, "[", payload, "]");
+      remaining_bytes_ = BodyBytesOf(payload);
+    } else {
+      CHECK_GE(frame.charged_bytes, frame.payload.size_bytes() + frame.parse->charged_bytes());
+      parse_.TakeFrom(*frame.parse);
+      text_ += Describe(payload, parse_);
+      remaining_bytes_ = frame.remaining_body_bytes;
+    }
+    CHECK_EQ(frame.remaining_body_bytes, remaining_bytes_);
   }
   void Migrate() {
     NetworkReceive travelling;
@@ -81,24 +129,34 @@ class Receiver final : private ReceiveMemory {
   }
   bool OneIn(uint32_t count) const { return random_() % count == 0; }
 
-  bool TryCharge(int64_t bytes, MemoryUse) override {
+  bool TryCharge(int64_t bytes, MemoryUse use) override {
+    CHECK_LE(charged_bytes_ + std::max(bytes, receive_.uncharged_bytes()), kMostFrameBytes)
+        << "the smallest budget could never serve this frame";
     if (OneIn(4)) return false;
-    charged_bytes_ += bytes;
+    Count(bytes, use);
     return true;
   }
-  void Uncharge(int64_t bytes, MemoryUse) override { charged_bytes_ -= bytes; }
-  void MakeWhole(int64_t) override {}
+  void Uncharge(int64_t bytes, MemoryUse use) override { Count(-bytes, use); }
+  void Count(int64_t bytes, MemoryUse use) {
+    charged_bytes_ += bytes;
+    if (use == MemoryUse::kPartial) partial_bytes_ += bytes;
+  }
+  void MakeWhole(int64_t bytes) override { partial_bytes_ -= bytes; }
   Buffer Allocate(uint32_t size_bytes) override { return Buffer::Allocate(size_bytes); }
-  Buffer TryAllocateLarge(uint32_t size_bytes) override { return Buffer::Allocate(size_bytes); }
+  Buffer TryAllocateLarge(uint32_t size_bytes) override {
+    return OneIn(4) ? Buffer() : Buffer::Allocate(size_bytes);
+  }
   bool TryOpenLarge(const Buffer&, int64_t) override { return true; }
   bool lent_too_many() const override { return OneIn(4); }
 
-  const LinesWithBodies decoder_;
+  const FrameDecoder& decoder_;
   mutable std::minstd_rand random_;
   NetworkReceive receive_;
+  FrameParse parse_;
   std::string text_;
   int64_t remaining_bytes_ = 0;
   int64_t charged_bytes_ = 0;
+  int64_t partial_bytes_ = 0;  // of those
 };
 
 }  // namespace
@@ -109,7 +167,19 @@ FrameDecoder::Verdict LinesWithBodies::Inspect(absl::string_view bytes, size_t s
 }
 
 void CheckFraming(absl::string_view input, uint32_t seed) {
-  CHECK_EQ(Receiver(seed).Receive(input), Expected(input)) << "seed " << seed;
+  const LinesWithBodies decoder;
+  CHECK_EQ(Receiver(decoder, seed).Receive(input), Expected(input)) << "seed " << seed;
+}
+
+void CheckCommands(absl::string_view input, uint32_t seed) {
+  std::string bytes;
+  int tilde_count = 0;
+  for (const char byte : input) {
+    bytes.append(byte == '~' && ++tilde_count <= kMostTildes ? kTildeBytes : 1, byte);
+  }
+  const testing::CommandDecoder decoder;
+  CHECK(Receiver(decoder, seed).Receive(bytes) == ExpectedCommands(decoder, bytes))
+      << "seed " << seed;
 }
 
 }  // namespace gyre

@@ -1,5 +1,5 @@
-// The property behind framing_fuzz: frames and bodies come out the same however the bytes are
-// cut, memory is refused and the connection is moved.
+// The property behind framing_fuzz: frames, parses and bodies come out the same however the bytes
+// are cut, memory is refused and the connection is moved.
 #ifndef GYRE_TESTS_FUZZ_FRAMING_CHECK_H_
 #define GYRE_TESTS_FUZZ_FRAMING_CHECK_H_
 
@@ -25,6 +25,9 @@ class LinesWithBodies final : public FrameDecoder {
 
 // CHECKs the property for `input`; `seed` chooses the cuts, the refusals and the moves.
 void CheckFraming(absl::string_view input, uint32_t seed);
+// The same for a CommandDecoder. In `input`, each of the first few '~' stands for kTildeBytes.
+void CheckCommands(absl::string_view input, uint32_t seed);
+inline constexpr size_t kTildeBytes = 70'000;
 
 }  // namespace gyre
 

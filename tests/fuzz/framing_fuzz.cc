@@ -1,4 +1,4 @@
-// Lines, trailers and streamed bodies from arbitrary bytes. The first byte seeds the cuts.
+// Lines, commands and streamed bodies from arbitrary bytes. The first byte seeds the cuts.
 //
 //   tools/dev/fuzz 60 //tests/fuzz:framing_fuzz
 #include <cstddef>
@@ -7,6 +7,9 @@
 #include "tests/fuzz/framing_check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  if (size > 0) gyre::CheckFraming({reinterpret_cast<const char*>(data) + 1, size - 1}, data[0]);
+  if (size == 0) return 0;
+  const absl::string_view input(reinterpret_cast<const char*>(data) + 1, size - 1);
+  gyre::CheckFraming(input, data[0]);
+  gyre::CheckCommands(input, data[0]);
   return 0;
 }

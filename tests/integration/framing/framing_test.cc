@@ -15,6 +15,7 @@
 #include "engine/network/memory_plan.h"
 #include "engine/uring/uring_ring.h"
 #include "gtest/gtest.h"
+#include "tests/fuzz/command_decoder.h"
 #include "tests/fuzz/framing_check.h"
 #include "tests/integration/network_harness.h"
 
@@ -44,11 +45,49 @@ TEST(FramingTest, FramesDoNotDependOnCutsRefusalsOrMoves) {
   }
 }
 
+TEST(FramingTest, ParsesDoNotDependOnCutsRefusalsOrMoves) {
+  const std::string large = absl::StrCat("$", kTildeBytes, "\r\n~\r\n");
+  const std::vector<std::string> frames = {
+      "GET k\r\n",
+      "\n",
+      "+3\nabc",
+      "*0\r\n",
+      "*2\r\n$3\r\nGET\r\n$0\r\n\r\n",
+      "<\nEN EEN\nEND",
+      std::string(40, ' ') + "\n",
+      "*3\r\n$1\r\nk\r\n" + large + "$2\r\nPX\r\n",
+      "~ a" + std::string(40, ' ') + "\n",
+      "<\n~~~~END",
+      "*5\n" + large + large + large + large + large,  // too large
+      "*1\n",                                          // takes the next frame for a size
+  };
+  for (uint32_t seed = 1; seed <= 500; ++seed) {
+    std::minstd_rand random(seed);
+    // Most inputs are small, and stay valid.
+    const size_t kind_count = seed % 5 == 0 ? frames.size() - seed % 3 : 7;
+    std::string input;
+    for (int i = 0; i < 10; ++i) input += frames[random() % kind_count];
+    CheckCommands(input, seed);
+  }
+}
+
 TEST(FramingTest, LinesLoseTheirEndingsAndALongLineClosesTheConnection) {
   const TestServer server("", Mirror, UseLines);
   Client client(server.port());
   client.Send("a\nb\r\n\nc\rd\n" + std::string(101, 'x') + "\n");
   EXPECT_EQ(client.Read(100), "[a][b][][c\rd]");
+  EXPECT_EQ(server.Metric("network_frames_invalid_total"), 1);
+}
+
+TEST(FramingTest, ALineMayBeAsLongAsItsDecoderSays) {
+  const LineDelimited decoder(1'000'000);
+  const TestServer server("", Mirror, [&](SocketServerOptions& options) {
+    options.listeners[0].frame_decoder = &decoder;
+  });
+  Client client(server.port());
+  const std::string line(1'000'000, 'x');
+  client.SendInBackground(absl::StrCat(line, "\r\nb\n", line, "x\n"));
+  EXPECT_TRUE(client.Read(3'000'000) == absl::StrCat("[", line, "][b]"));
   EXPECT_EQ(server.Metric("network_frames_invalid_total"), 1);
 }
 
@@ -171,6 +210,11 @@ class UpToTheNextMark final : public FrameDecoder {
 TEST(FramingTest, AConnectorKeepsTheBytesThatItsDecoderSawBeyondAFrame) {
   EXPECT_EQ(ReadByConnector(UpToTheNextMark(), ">straddling>a>b>last>"),
             "[straddling][a][b][last]");
+}
+
+TEST(FramingTest, AConnectorRunsAStatefulDecoder) {
+  EXPECT_EQ(ReadByConnector(CommandDecoder(), "a\n*2\n$1\nb\r\n$9\nstraddles\r\n+2\ncd<\neEND"),
+            "[a\n][*2\n$1\nb\r\n$9\nstraddles\r\n][2\n]cd.[<\neEND]");
 }
 
 TEST(FramingTest, AConnectorClosesAtAnImpossibleFrame) {
