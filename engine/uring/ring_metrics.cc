@@ -3,10 +3,11 @@
 #include <dirent.h>
 
 #include <cstdio>
-#include <cstring>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/uring/file_workers.h"
 #include "engine/uring/io_backend.h"
 
 namespace gyre::uring {
@@ -19,10 +20,10 @@ constexpr char kWorkerName[] = "iou-wrk-";
 bool IsWorker(const char* thread_id) {
   std::FILE* file = std::fopen(absl::StrCat("/proc/self/task/", thread_id, "/comm").c_str(), "re");
   if (file == nullptr) return false;  // it has ended
-  char name[sizeof(kWorkerName)] = {};
-  const bool read = std::fread(name, 1, sizeof(name) - 1, file) == sizeof(name) - 1;
+  char name[16] = {};
+  const absl::string_view read(name, std::fread(name, 1, sizeof(name), file));
   std::fclose(file);
-  return read && std::strcmp(name, kWorkerName) == 0;
+  return absl::StartsWith(read, kWorkerName) || absl::StartsWith(read, kFileWorkerName);
 }
 
 }  // namespace
@@ -40,8 +41,8 @@ int WorkerThreadCount() {
 
 void CollectWorkers(MetricSink& sink) {
   sink.Gauge("gyre_uring_worker_threads",
-             "Threads that the kernel keeps for operations that would block (io-wq), of all rings; "
-             "an idle one ends after some seconds.",
+             "Threads for file operations that would block, of all rings. With io_uring they are "
+             "the kernel's (io-wq), and an idle one ends after some seconds.",
              "", WorkerThreadCount());
 }
 
