@@ -163,6 +163,10 @@ struct ConnectionOptions {
   // request starts at once, whatever the limit of requests in flight, and small answers share a
   // buffer. A Service sets this.
   bool pipeline_inline_requests = false;
+  // The same on a handler thread, where one request may be in flight: the thread gets the frames
+  // that have come, and gives back those behind a request that it has not answered. The decoder
+  // then sees these frames again. Has no effect with a StatefulDecoder. A Service sets this.
+  bool pipeline_pool_requests = false;
 };
 
 // Set on the listening socket; accepted ones inherit them, with TCP_NODELAY and
