@@ -112,10 +112,12 @@ bool ZeroCopySends::OnSent(const Completion& completion) {
 void ZeroCopySends::OnNotification(const Completion& completion) {
   Record& record = *Find(completion.token);
   ConnectionSlot& slot = *record.slot;
+  // The kernel also reports a copy for a send that took no byte, as into a full socket.
+  if (record.bytes == 0) return Free(record);
   if (completion.zero_copy_copied) {
     metrics_.zero_copy_copied.Increment();
     if (++slot.zero_copy_copied >= kMaxCopied) slot.zero_copy_off = true;
-  } else if (record.bytes > 0) {
+  } else {
     slot.zero_copy_copied = 0;
   }
   Free(record);

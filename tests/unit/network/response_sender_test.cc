@@ -407,6 +407,22 @@ TEST_F(ResponseSenderTest, CopiesNowAndThenDoNotSwitchItOff) {
   }
 }
 
+// The kernel flags the notification of a send that took no byte as copied.
+TEST_F(ResponseSenderTest, SendsIntoAFullSocketDoNotCountAsCopied) {
+  Respond({4000});
+  for (int i = 0; i < ZeroCopySends::kMaxCopied; ++i) {
+    const Submission send = ring_.Take();
+    Sent(send, -EAGAIN);
+    Notify(send, /*copied=*/true);
+    Polled(POLLOUT);
+  }
+  EXPECT_EQ(registry_.Value("network_zero_copy_copied_total"), 0);
+  const Submission send = ring_.Take();
+  ASSERT_EQ(send.kind, Kind::kSendZeroCopy);
+  Sent(send, 4000);
+  Notify(send);
+}
+
 TEST_F(ResponseSenderTest, ARefusedZeroCopyIsSentPlainly) {
   for (const int error : {ENOMEM, EOPNOTSUPP, ENOBUFS}) {
     slot_->zero_copy_off = false;
