@@ -24,7 +24,7 @@ from messages import Client
 
 KAFKA_SETTINGS = {"log.segment.delete.delay.ms": 100, "log.initial.task.delay.ms": 100, "log.cleaner.backoff.ms": 1000}
 GYRED_FLAGS: dict[str, list[str]] = {"default": [], "direct": ["--log_io=direct"], "buffered": ["--log_io=buffered"],
-                                     "unsynced": ["--log_flush=none"]}
+                                     "unsynced": ["--log_flush=none"], "epoll": ["--io_backend=epoll"]}
 PROMPT_GROUPS = as_flags(group_suite.SETTINGS)  # A turn's new consumer would else wait 3 s before the turn begins.
 _topic_numbers = itertools.count()
 

@@ -159,6 +159,17 @@ def shape(partitions: int) -> Callable[[Suite], None]:
     return benchmark
 
 
+def everyday_epoll(suite: Suite) -> None:
+    """What does the everyday load over 32 partitions cost on epoll, as in a container that refuses io_uring?"""
+    java_clients(suite)
+    peers = [name for name in suite.options.everyday_brokers if name == "kafka"]
+    got = take_turns(suite, brokers(suite, ["epoll", "default", *peers]), 32)
+    add_rows(suite, "epoll, CPU", CPU_PER_RECORD, got, kafka=1)
+    for name, (figure, target) in LATENCIES.items():
+        add_rows(suite, f"epoll, {name}", figure, got, kafka=target)
+    add_behind_row(suite, "epoll", got)
+
+
 def everyday_limited(suite: Suite) -> None:
     """How much later are the records of 200 partitions acknowledged on a disk of 3,000 writes a second?"""
     java_clients(suite)
@@ -221,5 +232,5 @@ def producer_performance(suite: Suite) -> None:
 
 # The largest shape comes last, because a broker may go on removing its partitions for a while.
 EVERYDAY = {**{f"everyday_{partitions}": shape(partitions) for partitions in (4, 32, 200)},
-            "everyday_limited": everyday_limited, "everyday_2000": shape(2000)}
+            "everyday_epoll": everyday_epoll, "everyday_limited": everyday_limited, "everyday_2000": shape(2000)}
 BENCHMARKS = {"producer_performance": producer_performance, **EVERYDAY}

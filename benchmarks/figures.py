@@ -9,7 +9,8 @@ from harness import Suite
 Result = dict[str, float]
 Rounds = dict[str, list[Result]]
 TITLES = {"default": "gyred", "direct": "--log_io=direct", "buffered": "--log_io=buffered",
-          "unsynced": "--log_flush=none", "before": "the earlier build", "kafka": "Apache Kafka"}
+          "unsynced": "--log_flush=none", "epoll": "--io_backend=epoll", "before": "the earlier build",
+          "kafka": "Apache Kafka"}
 
 
 def size(suite: Suite, smoke: float, quick: float, full: float) -> Any:
