@@ -21,6 +21,11 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "endpoint_type",
+    hdrs = ["endpoint_type.h"],
+)
+
+gyre_cc_library(
     name = "api_key",
     srcs = ["api_key.cc"],
     hdrs = ["api_key.h"],

@@ -132,6 +132,7 @@ gyre_cc_library(
         "//engine/broker/nodes:node_link",
         "//engine/concurrent:mutex",
         "//proto:describe_cluster",
+        "//proto/wire:endpoint_type",
         "//tools/third_party:absl",
     ],
 )

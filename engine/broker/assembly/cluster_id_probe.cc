@@ -4,11 +4,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/describe_cluster.h"
+#include "proto/wire/endpoint_type.h"
 
 namespace gyre {
 namespace {
 
-constexpr int8_t kProbedEndpointType = 2;  // controllers
 constexpr int64_t kProbePauseMs = 100;
 constexpr char kGiveClusterId[] =
     "; give the cluster.id of a controller's meta.properties as --cluster_id";
@@ -62,7 +62,8 @@ ClusterIdProbe::ClusterIdProbe(const BrokerConfig& config, const Clock& clock, N
 
 void ClusterIdProbe::Ask() {
   const auto encode = [](int16_t version) {
-    return EncodeBody(proto::DescribeClusterRequest{.endpoint_type = kProbedEndpointType}, version);
+    return EncodeBody(proto::DescribeClusterRequest{.endpoint_type = kControllerEndpoints},
+                      version);
   };
   const auto done = [this](absl::StatusOr<Answered<proto::DescribeClusterResponse>> answer) {
     if (absl::IsUnimplemented(answer.status())) {

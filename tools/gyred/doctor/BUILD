@@ -93,6 +93,7 @@ gyre_cc_library(
         "//engine/storage/directory:directory_set",
         "//proto:api_versions",
         "//proto:describe_cluster",
+        "//proto/wire:endpoint_type",
         "//tools/third_party:absl",
     ],
 )

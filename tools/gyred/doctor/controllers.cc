@@ -22,6 +22,7 @@
 #include "engine/storage/directory/directory_set.h"
 #include "proto/api_versions.h"
 #include "proto/describe_cluster.h"
+#include "proto/wire/endpoint_type.h"
 
 namespace gyre::doctor {
 namespace {
@@ -37,7 +38,6 @@ struct QuorumFacts {
 };
 
 void AddDescription(SyncClient& client, QuorumFacts& facts) {
-  constexpr int8_t kControllerEndpoints = 2;
   const auto described =
       client.Call(proto::DescribeClusterRequest{.endpoint_type = kControllerEndpoints}, 1);
   if (!described.ok() || described->error_code != ErrorCode::kNone) return;

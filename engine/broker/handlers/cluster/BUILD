@@ -56,6 +56,7 @@ gyre_cc_library(
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/security/acl",
         "//proto:describe_cluster",
+        "//proto/wire:endpoint_type",
     ],
 )
 

@@ -7,15 +7,9 @@
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/security/acl/acl.h"
 #include "proto/describe_cluster.h"
+#include "proto/wire/endpoint_type.h"
 
 namespace gyre {
-
-namespace {
-
-constexpr int8_t kBrokerEndpoints = 1;
-constexpr int8_t kControllerEndpoints = 2;
-
-}  // namespace
 
 void HandleDescribeCluster(const BrokerServices& services, RequestContext context) {
   proto::DescribeClusterRequest request;
