@@ -75,18 +75,6 @@ bool HasOtherControllers(const MetadataImage& image, int32_t node_id) {
   return false;
 }
 
-// The registrations of controllers cannot tell, since a single node that has joined a cluster stays
-// among them. `leader_change` is empty if no election followed the snapshot.
-bool RanLastAsController(const MetadataImage& image, absl::string_view leader_change,
-                         int32_t node_id) {
-  if (const auto election = DecodeControlValue<proto::LeaderChangeMessage>(leader_change)) {
-    return election->leader_id == node_id;
-  }
-  const auto own = image.brokers().find(node_id);
-  return own != image.brokers().end() &&
-         own->second.max_feature_levels.contains(std::string(kRetentionFeature));
-}
-
 }  // namespace
 
 absl::Status MetadataStore::Write(const std::vector<std::string>& records, bool is_control) {
@@ -114,8 +102,10 @@ absl::StatusOr<bool> MetadataStore::Replay() {
   quorum_records_ = replayer.quorum_records();
   std::shared_ptr<const MetadataImage> image = replayer.Finish();
   const int32_t node_id = options_.config->node_id;
+  const auto election = DecodeControlValue<proto::LeaderChangeMessage>(replayer.leader_change());
+  const auto leader_id = election ? std::optional(election->leader_id) : std::nullopt;
   if (!options_.may_leave_cluster && HasOtherControllers(*image, node_id) &&
-      !RanLastAsController(*image, replayer.leader_change(), node_id)) {
+      !WasOwnController(node_id, leader_id, *image)) {
     return absl::FailedPreconditionError(absl::StrCat(
         journal_->log().path(),
         " belongs to a broker of a cluster; name the controllers in "

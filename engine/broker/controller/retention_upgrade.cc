@@ -36,6 +36,14 @@ void Announce(const std::string& topic, const TopicConfig& before, const TopicCo
 
 }  // namespace
 
+bool WasOwnController(int32_t node_id, std::optional<int32_t> leader_id,
+                      const MetadataImage& image) {
+  if (leader_id.has_value()) return *leader_id == node_id;
+  const auto own = image.brokers().find(node_id);
+  return own != image.brokers().end() &&
+         own->second.max_feature_levels.contains(std::string(kRetentionFeature));
+}
+
 std::vector<std::string> PlanRetentionUpgrade(const MetadataImage& image,
                                               const BrokerConfig& config) {
   std::vector<std::string> records;

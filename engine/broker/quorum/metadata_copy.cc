@@ -23,15 +23,6 @@ void NoteControlBatches(absl::string_view batches, MetadataReplayer& replayer) {
   }
 }
 
-// `leader_id` is that of the last election behind the snapshot that gave `image`.
-bool WasOwnController(int32_t node_id, std::optional<int32_t> leader_id,
-                      const MetadataImage& image) {
-  if (leader_id.has_value()) return *leader_id == node_id;
-  const auto own = image.brokers().find(node_id);
-  return own != image.brokers().end() &&
-         own->second.max_feature_levels.contains(std::string(kRetentionFeature));
-}
-
 }  // namespace
 
 absl::StatusOr<FetchedLog> MetadataCopy::Open() {
