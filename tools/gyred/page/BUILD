@@ -135,6 +135,7 @@ gyre_cc_library(
     hdrs = ["group_reader.h"],
     deps = [
         ":group_facts",
+        ":topic_facts",
         "//engine/base:clock",
         "//engine/broker/api:broker_services",
         "//engine/broker/groups:group_table",

@@ -9,6 +9,7 @@
 #include "engine/base/clock.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "tools/gyred/page/topic_facts.h"
 
 namespace gyre {
 namespace {
@@ -58,7 +59,7 @@ class GroupReader {
     const bool is_usable = partition && partition->CheckUsable() == ErrorCode::kNone;
     const int32_t leader = is_usable ? partition->leader().id : LeaderInImage(topic, index);
     facts.is_followed = is_usable && leader != broker_.config.node_id;
-    facts.is_offline = leader == kNoLeader || (!is_usable && leader == broker_.config.node_id);
+    facts.is_offline = IsOffline(leader, broker_.config.node_id, is_usable);
     facts.is_elsewhere = !is_usable && !facts.is_offline;
     if (!facts.knows_end()) return facts;
     facts.start_offset = partition->log().log_start_offset();

@@ -44,6 +44,11 @@ struct TopicFacts {
   std::vector<ReplicationFacts> partitions;  // empty: no such topic
 };
 
+// Whether no broker serves a partition. `is_usable_here`: this broker has a replica that works.
+inline bool IsOffline(int32_t leader, int32_t own_id, bool is_usable_here) {
+  return leader < 0 || (leader == own_id && !is_usable_here);
+}
+
 // Gives the reason for which this broker cannot fetch a partition; empty if it can.
 using FetchErrorOf = std::function<std::string(const Uuid& topic_id, int32_t partition)>;
 

@@ -20,6 +20,7 @@
 #include "engine/metrics/histogram.h"
 #include "tools/gyred/page/diagnosis.h"
 #include "tools/gyred/page/topic_diagnosis.h"
+#include "tools/gyred/page/topic_facts.h"
 
 namespace gyre {
 namespace {
@@ -55,7 +56,7 @@ struct TopicSums {
   void Add(const PartitionImage& image, const PartitionRef& partition, const BrokerConfig& config) {
     ++partition_count;
     const bool is_usable = partition && partition->CheckUsable() == ErrorCode::kNone;
-    if (image.leader == kNoLeader || (image.leader == config.node_id && !is_usable)) {
+    if (IsOffline(image.leader, config.node_id, is_usable)) {
       ++offline_count;
     } else if (config.cluster.is_member() &&
                image.isr.size() + image.adding_replicas.size() < image.replicas.size()) {
