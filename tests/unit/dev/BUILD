@@ -6,6 +6,7 @@
     srcs = ["python.sh"],
     args = ["$(location %s.py)" % name],
     data = [name + ".py"] + data,
+    tags = ["nosan"],  # No C++ of the tree runs.
 ) for name, data in {
     "lint_test": [
         "//:.clang-format",

@@ -22,13 +22,13 @@ def run(*command: str, environment: dict[str, str] | None = None) -> subprocess.
 
 
 def clang_format(changes: list[Change]) -> list[str]:
-    findings = []
-    for change in changes:
-        lines = [f"--lines={first}:{last}" for first, last in change.ranges]
-        result = run("clang-format-19", "--dry-run", "--Werror", "--ferror-limit=3", *lines, change.path)
-        if result.returncode:
-            findings.append(result.stderr.rstrip())
-    return findings
+    # One process reads all new files, but a process takes ranges of lines for only one file.
+    runs = [[change.path for change in changes if not change.before]]
+    runs += [[*(f"--lines={first}:{last}" for first, last in change.ranges), change.path]
+             for change in changes if change.before]
+    results = [run("clang-format-19", "--dry-run", "--Werror", "--ferror-limit=3", *arguments)
+               for arguments in runs if arguments]
+    return [result.stderr.rstrip() for result in results if result.returncode]
 
 
 def ruff(changes: list[Change]) -> list[str]:

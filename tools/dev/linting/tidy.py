@@ -69,7 +69,8 @@ class _Pass:
 
     def _tidy(self, sources: list[str]) -> list[str]:
         print(f"  reading {sources[0]}" + (f" and {len(sources) - 1} more" if sources[1:] else ""), flush=True)
-        command = ["clang-tidy-19", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*"]
+        # This version skips other libraries' headers, and needs a third of the time of version 19.
+        command = ["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*"]
         if _is_test(sources[0]):  # The analyzer spends a test's whole budget inside GoogleTest's macros.
             command.append("--checks=-clang-analyzer-*")
         failed, output, errors = self._run(sources, command, ["--"])

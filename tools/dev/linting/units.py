@@ -1,6 +1,6 @@
 """Chooses the sources that clang-tidy must read, and joins them into few translation units.
 
-clang-tidy spends most of its time on a source in the headers of other libraries, and a unit pays
+clang-tidy spends most of its time on a source in the source's headers, and a unit pays
 for those once. The sources are pasted rather than included, since the analyzer and some checks
 look only at the main file.
 """
