@@ -200,6 +200,12 @@ _LIBRARIES = {
     ],
 }
 
+# No program uses these libraries.
+_UNUSED = [
+    "remote_log_records",
+    "share_api",
+]
+
 _ALL = sorted([schema for schemas in _LIBRARIES.values() for schema in schemas])
 
 _API = [schema for schema in _ALL if schema.startswith("api/")]
@@ -208,6 +214,7 @@ _RECORDS = [schema for schema in _ALL if not schema.startswith("api/")]
 
 [gyre_message_library(
     name = name,
+    testonly = name in _UNUSED,
     schemas = ["schemas/%s.schema" % schema for schema in schemas],
 ) for name, schemas in _LIBRARIES.items()]
 

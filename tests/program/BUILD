@@ -1,4 +1,10 @@
-load("//tools/bazel:defs.bzl", "gyre_cc_library")
+load("//tools/bazel:defs.bzl", "gyre_cc_library", "gyre_test_program")
+load(":programs.bzl", "PROGRAMS")
+
+[gyre_test_program(
+    name = name + "_tests",
+    folders = folders,
+) for name, folders in PROGRAMS.items()]
 
 gyre_cc_library(
     name = "run_target",

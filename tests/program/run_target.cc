@@ -12,7 +12,7 @@ int RunTestsOfTarget(const std::map<std::string, std::string>& target_of_file, i
                      char** argv) {
   const std::string target = basename(argv[0]);
   testing::InitGoogleTest(&argc, argv);
-  if (target == "joined_tests") return RUN_ALL_TESTS();
+  if (target.ends_with("_tests")) return RUN_ALL_TESTS();
 
   // The other targets' tests are excluded by name, so that a --gtest_filter still applies.
   std::string filter = GTEST_FLAG_GET(filter);
@@ -35,7 +35,7 @@ int RunTestsOfTarget(const std::map<std::string, std::string>& target_of_file, i
   }
   for (const std::string& name : others) {
     if (own.contains(name)) {
-      std::fprintf(stderr, "two files of this folder have a test %s: rename one\n", name.c_str());
+      std::fprintf(stderr, "two files of this program have a test %s: rename one\n", name.c_str());
       return 1;
     }
     filter.append(name).append(":");

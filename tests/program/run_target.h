@@ -1,4 +1,4 @@
-// The main function of a folder's joined test program (tools/bazel/joined.bzl).
+// The main function of a joined test program (tools/bazel/joined.bzl).
 #ifndef GYRE_TESTS_PROGRAM_RUN_TARGET_H_
 #define GYRE_TESTS_PROGRAM_RUN_TARGET_H_
 

@@ -37,6 +37,11 @@ genrule(
     tags = ["manual"],
 )
 
+filegroup(
+    name = "ignorelists",
+    srcs = glob(["*_ignorelist.txt"]),
+)
+
 HEADERS = [
     "algorithm",
     "array",

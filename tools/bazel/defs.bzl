@@ -10,7 +10,8 @@ a library or a test out of those: one that defines flags or replaces the allocat
 """
 
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
-load(":joined.bzl", "joined_library", "joined_tests", "program_test", "test_part")
+load("//tests/program:programs.bzl", "PROGRAMS")
+load(":joined.bzl", "joined_library", "joined_tests", "program_test", "test_folder", "test_part")
 
 COPTS = [
     "-std=c++20",
@@ -39,6 +40,8 @@ COPTS = [
     ],
 })
 
+_JOINED = ("engine/", "proto", "tools/")
+
 # These tests, and proto's tables for tests, run little and compile long, so they are not optimised.
 _UNOPTIMISED = ("tests/unit", "tests/integration", "tests/stress", "tests/crash", "tests/compat")
 
@@ -64,11 +67,11 @@ _UNOPTIMISED_UNDER_SANITIZERS = (
 # Another project chooses the compiler, whose warnings about Gyre are not that project's concern.
 _DEPENDENCY_COPTS = ["-std=c++20", "-fno-exceptions", "-w"]
 
-def _compile(rule, copts, deps, **kwargs):
+def _compile(rule, copts, deps, folder = None, **kwargs):
     if native.repository_name() != "@":
         rule(copts = _DEPENDENCY_COPTS + copts, deps = deps, **kwargs)
         return
-    package = native.package_name()
+    package = folder or native.package_name()
     is_unoptimised = package.startswith(_UNOPTIMISED) or (package == "proto" and kwargs.get("testonly"))
     usual = _options(is_unoptimised, copts)
     sanitized = _options(package.startswith(_UNOPTIMISED_UNDER_SANITIZERS), copts)
@@ -99,9 +102,11 @@ def _if_joined(joined, otherwise):
     return select({"//tools/bazel:join": joined, "//conditions:default": otherwise})
 
 def gyre_cc_library(name, srcs = [], copts = [], deps = [], joined = True, **kwargs):
-    if joined and not copts and not kwargs.get("testonly") and native.package_name().startswith(("engine/", "tools/")):
+    if joined and not copts and not kwargs.get("testonly") and native.package_name().startswith(_JOINED):
         kwargs["textual_hdrs"] = _if_joined(srcs, [])
         srcs = _if_joined([], srcs)
+    if native.package_name().startswith("tests/"):
+        kwargs["tags"] = ["manual"]  # A test program compiles these sources itself.
 
     # Programs and tests are linked statically, so nobody needs a shared library. One for each
     # unit would also lose what --as-needed finds unneeded in a test itself.
@@ -145,17 +150,28 @@ def gyre_cc_fuzz(name, deps = [], **kwargs):
 
 _ONLY_FOR_TESTS = {"tags": ["manual"], "testonly": True}
 
+def gyre_test_program(name, folders):
+    """The program with every *_test.cc of the folders of tests/."""
+    source = name + "_source"
+    parts = ["//tests/%s:test_folder" % each for each in folders]
+    joined_tests(name = source, out = name + ".cc", parts = parts, **_ONLY_FOR_TESTS)
+    visible = {"visibility": ["//tests:__subpackages__"]}
+    deps = [source, "//tests/program:run_target"]
+    _program(name, [], deps, srcs = [name + ".cc"], folder = "tests/" + folders[0], **dict(visible, **_ONLY_FOR_TESTS))
+
 def _folder_program():
-    """Declares, once, the program with every *_test.cc of the folder."""
-    if not native.existing_rule("joined_tests"):
+    """The program that holds the folder's tests. The first call declares the folder's share."""
+    folder = native.package_name()[len("tests/"):]
+    shared = [name for name, folders in PROGRAMS.items() if folder in folders]
+    if not native.existing_rule("test_folder"):
         parts = [source + ".part" for source in native.glob(["*_test.cc"])]
-        joined_tests(name = "joined_source", out = "joined_tests.cc", parts = parts, **_ONLY_FOR_TESTS)
-        deps = parts + ["//tests/program:run_target"]
-        _program("joined_tests", [], deps, srcs = ["joined_tests.cc"], **_ONLY_FOR_TESTS)
-    return ":joined_tests"
+        test_folder(name = "test_folder", parts = parts, visibility = ["//tests/program:__pkg__"], **_ONLY_FOR_TESTS)
+        if not shared:
+            gyre_test_program("joined_tests", [folder])
+    return "//tests/program:%s_tests" % shared[0] if shared else ":joined_tests"
 
 def _share(labels, joined, test):
-    """A test's share of its folder's program."""
+    """A test's share of its program."""
     if not joined:
         return []
     if "notsan" in test.get("tags", []):
@@ -174,5 +190,6 @@ def gyre_cc_test(name, srcs = None, deps = [], size = "small", joined = True, **
     for source in tests:
         share = {"deps": _share([support], joined, kwargs), "srcs": _share([source], joined, kwargs)}
         test_part(name = source + ".part", test = name, **dict(share, **_ONLY_FOR_TESTS))
-    program = _if_joined(_folder_program(), own) if joined else own
+    shared = _folder_program()
+    program = _if_joined(shared, own) if joined else own
     program_test(name = name, program = program, size = size, **kwargs)

@@ -4,7 +4,8 @@ engine/docs/decisions/0048-sources-compile-in-joined-units.md gives the reasons 
 """
 
 _SourcesInfo = provider(fields = {"sources": "The joinable sources of a library and its dependencies."})
-_PartInfo = provider(fields = {"sources": "A test's source, or none.", "test": "The name of its target."})
+_SupportInfo = provider(fields = {"sources": "Pairs of a library of tests/ and a source of that library."})
+_PartInfo = provider(fields = {"support": "As _SupportInfo's.", "tests": "Pairs of a source and its target's name."})
 
 def _collect_sources(target, ctx):
     attributes = ctx.rule.attr
@@ -84,25 +85,56 @@ joined_library = rule(
     fragments = ["cpp"],
 )
 
+def _collect_support(target, ctx):
+    attributes = ctx.rule.attr
+    is_support = ctx.rule.kind == "cc_library" and target.label.package.startswith("tests/")
+    own = [(target.label, file) for file in ctx.rule.files.srcs if file.extension == "cc"] if is_support else []
+    below = [each[_SupportInfo].sources for each in getattr(attributes, "deps", [])]
+    return [_SupportInfo(sources = depset(own, transitive = below))]
+
+_support = aspect(implementation = _collect_support, attr_aspects = ["deps"])
+
+def _merge_parts(parts):
+    return struct(
+        cc_info = cc_common.merge_cc_infos(cc_infos = [each[CcInfo] for each in parts]),
+        support = depset(transitive = [each[_PartInfo].support for each in parts]),
+        tests = [test for each in parts for test in each[_PartInfo].tests],
+    )
+
 def _test_part(ctx):
+    support = depset(transitive = [each[_SupportInfo].sources for each in ctx.attr.deps])
     return [
-        _PartInfo(sources = ctx.files.srcs, test = ctx.attr.test),
+        _PartInfo(support = support, tests = [(file, ctx.attr.test) for file in ctx.files.srcs]),
         cc_common.merge_cc_infos(cc_infos = [each[CcInfo] for each in ctx.attr.deps]),
     ]
 
 test_part = rule(
-    doc = "The share of one source in the test program of its folder.",
+    doc = "The share of one source in a test program.",
     implementation = _test_part,
     attrs = {
-        "deps": attr.label_list(providers = [CcInfo]),
+        "deps": attr.label_list(aspects = [_support], providers = [CcInfo]),
         "srcs": attr.label_list(allow_files = True),
         "test": attr.string(),
     },
 )
 
+def _test_folder(ctx):
+    merged = _merge_parts(ctx.attr.parts)
+    return [_PartInfo(support = merged.support, tests = merged.tests), merged.cc_info]
+
+test_folder = rule(
+    doc = "The share of one folder in a test program.",
+    implementation = _test_folder,
+    attrs = {"parts": attr.label_list(providers = [_PartInfo])},
+)
+
 # A test lies wholly in one anonymous namespace. A named one around that keeps the files' names apart.
 _PASTE = """echo '#line 1 "{path}"'
 sed -e 's,^namespace {{$,namespace part{number} {{ &,' -e 's,^}}  // namespace$,}} &,' {path}
+"""
+
+# Some fixtures lie in gyre::testing, which would hide GoogleTest's namespace from the later files.
+_HEAD = """echo 'namespace testing {} namespace gyre::testing { using namespace ::testing; }'
 """
 _MAIN = """cat <<'END'
 #include "tests/program/run_target.h"
@@ -110,19 +142,41 @@ int main(int argc, char** argv) { return gyre::RunTestsOfTarget({%s}, argc, argv
 END
 """
 
+def _without_support(cc_info, support):
+    """The program compiles the sources of `support` itself, so it reads them and does not link them."""
+    owners = {label: True for label, _ in support}
+    linked = [each for each in cc_info.linking_context.linker_inputs.to_list() if each.owner not in owners]
+    sources = cc_common.create_compilation_context(headers = depset([file for _, file in support]))
+    return cc_common.merge_cc_infos(cc_infos = [
+        CcInfo(compilation_context = cc_info.compilation_context),
+        CcInfo(
+            compilation_context = sources,
+            linking_context = cc_common.create_linking_context(linker_inputs = depset(linked)),
+        ),
+    ])
+
 def _joined_tests(ctx):
-    parts = [(file, each[_PartInfo].test) for each in ctx.attr.parts for file in each[_PartInfo].sources]
-    script = [_PASTE.format(path = file.path, number = number) for number, (file, _) in enumerate(parts)]
-    script.append(_MAIN % ", ".join(['{"%s", "%s"}' % (file.path, test) for file, test in parts]))
+    merged = _merge_parts(ctx.attr.parts)
+    folders = {}
+    for file, test in merged.tests:
+        if folders.setdefault(test, file.dirname) != file.dirname:
+            fail("%s and %s share a program, and each has a %s: rename one" % (folders[test], file.dirname, test))
+    support = merged.support.to_list()
+    script = [_HEAD] + [_PASTE.format(path = file.path, number = number) for number, (file, _) in enumerate(merged.tests)]
+
+    # The support comes last, so that no test sees its file-local names.
+    script += ["echo '#include \"%s\"'\n" % file.short_path for _, file in support]
+    script.append(_MAIN % ", ".join(['{"%s", "%s"}' % (file.path, test) for file, test in merged.tests]))
     ctx.actions.run_shell(
         command = "set -e\nexec >%s\n%s" % (ctx.outputs.out.path, "".join(script)),
-        inputs = [file for file, _ in parts],
+        inputs = [file for file, _ in merged.tests],
         outputs = [ctx.outputs.out],
         use_default_shell_env = True,
     )
+    return [_without_support(merged.cc_info, support)]
 
 joined_tests = rule(
-    doc = "The source of a folder's test program.",
+    doc = "The source of a test program, with its libraries of tests/, and the other libraries to link.",
     implementation = _joined_tests,
     attrs = {"out": attr.output(), "parts": attr.label_list(providers = [_PartInfo])},
 )
@@ -136,7 +190,7 @@ def _program_test(ctx):
     return [DefaultInfo(executable = link, runfiles = runfiles)]
 
 program_test = rule(
-    doc = "Runs a program under the test's name, by which a folder's program knows the tests to run.",
+    doc = "Runs a program under the test's name, by which the program knows the tests to run.",
     implementation = _program_test,
     attrs = {
         "data": attr.label_list(allow_files = True),

@@ -31,14 +31,14 @@ def _precompiled_headers(ctx):
     ctx.actions.run(
         executable = cc_common.get_tool_for_action(feature_configuration = features, action_name = "c++-compile"),
         arguments = [arguments],
-        inputs = ctx.files.versions,
+        inputs = ctx.files.versions + ctx.files._ignorelists,
         outputs = [output],
         mnemonic = "PrecompileHeaders",
         use_default_shell_env = True,
     )
     return [
         DefaultInfo(files = depset([output])),
-        CcInfo(compilation_context = cc_common.create_compilation_context(headers = depset([output]))),
+        CcInfo(compilation_context = cc_common.create_compilation_context(headers = depset([output] + ctx.files._ignorelists))),
     ]
 
 precompiled_headers = rule(
@@ -47,6 +47,10 @@ precompiled_headers = rule(
         "copts": attr.string_list(),
         "headers": attr.string_list(doc = "System headers, as an #include names them."),
         "versions": attr.label(doc = "A file that changes whenever those headers do."),
+        "_ignorelists": attr.label(
+            doc = "Files that --config=asan names. Through this target they are inputs of every compilation.",
+            default = "//tools/bazel:ignorelists",
+        ),
         "_cc_toolchain": attr.label(default = "@bazel_tools//tools/cpp:current_cc_toolchain"),
     },
     fragments = ["cpp"],

@@ -1,4 +1,4 @@
-# The code of engine/ and tools/ in joined units. A library that none of these targets reaches
+# The code of engine/, proto/ and tools/ in joined units. A library that none of these targets reaches
 # needs `joined = False`, or its functions are undefined when a test is linked.
 load("//tools/bazel:defs.bzl", "gyre_joined_library")
 
@@ -19,10 +19,12 @@ gyre_joined_library(
 gyre_joined_library(
     name = "programs",
     # The whole broker in one unit would keep one core busy while the other waits. Sanitizers
-    # optimise gyre_load, but not its reports.
+    # optimise gyre_load, but not its reports. Inlining proto/wire into every codec would take long.
     units = [
         "engine/broker/handlers",
         "engine/broker/security",
+        "proto",
+        "proto/wire",
         "tools/load/report",
     ],
     without = [
