@@ -66,6 +66,12 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "residency_map",
+    srcs = ["residency_map.cc"],
+    hdrs = ["residency_map.h"],
+)
+
+gyre_cc_library(
     name = "posix_file",
     srcs = ["posix_file.cc"],
     hdrs = ["posix_file.h"],
@@ -75,6 +81,7 @@ gyre_cc_library(
         ":file",
         ":file_error",
         ":page_cache",
+        ":residency_map",
         ":sync_gate",
         "//engine/concurrent:blocking",
         "//tools/third_party:absl",

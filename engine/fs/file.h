@@ -69,6 +69,11 @@ class File {
   // True when every page of [position, position + size) is in the page cache
   // (cachestat, else mincore). A hint: it may be stale at once.
   virtual bool IsResident(int64_t position, size_t size_bytes) const = 0;
+  // 0 unless IsResident(position, min_bytes). Else a count of resident bytes from `position` on,
+  // which exceeds `min_bytes`, up to `max_bytes`, where the same system call can tell.
+  virtual size_t ResidentBytes(int64_t position, size_t min_bytes, size_t max_bytes) const {
+    return IsResident(position, min_bytes) ? min_bytes : 0;
+  }
 
   // Loops over short calls until everything is read or written; a file that
   // ends early is OUT_OF_RANGE.

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <climits>
+#include <optional>
 #include <vector>
 
 #include "engine/concurrent/blocking.h"
@@ -148,6 +149,15 @@ bool PosixFile::IsResident(int64_t position, size_t size_bytes) const {
   // system call and no copy worth mentioning.
   char byte;
   return !ReadNoWait(position + static_cast<int64_t>(size_bytes) - 1, &byte, 1).would_block();
+}
+
+size_t PosixFile::ResidentBytes(int64_t position, size_t min_bytes, size_t max_bytes) const {
+  DCHECK_LE(min_bytes, max_bytes);
+  const std::optional<size_t> bytes = min_bytes <= ResidencyMap::kMaxBytes
+                                          ? residency_.ResidentBytes(fd_, position, max_bytes)
+                                          : std::nullopt;
+  if (!bytes.has_value()) return File::ResidentBytes(position, min_bytes, max_bytes);
+  return *bytes >= min_bytes ? *bytes : 0;
 }
 
 }  // namespace gyre

@@ -10,12 +10,13 @@
 
 #include "engine/fs/direct_descriptor.h"
 #include "engine/fs/file.h"
+#include "engine/fs/residency_map.h"
 #include "engine/fs/sync_gate.h"
 
 namespace gyre {
 
 // Asks the kernel which pages of a file are cached: cachestat(2) where there is
-// one (6.5), else mincore(2) over a mapping. Both count pages that are still being read, and
+// one (6.5), else mincore(2) over a mapping. The first counts pages that are still being read, and
 // mincore counts all of them where the process neither owns the file nor may write it, so a
 // yes is worth a look at a page. One per file system, shared by its files.
 class ResidencyProbe {
@@ -59,6 +60,7 @@ class PosixFile final : public File {
   bool DropCached(int64_t position) override;
   absl::StatusOr<int64_t> SizeBytes() const override;
   bool IsResident(int64_t position, size_t size_bytes) const override;
+  size_t ResidentBytes(int64_t position, size_t min_bytes, size_t max_bytes) const override;
 
  private:
   // preadv2(2) with RWF_NOWAIT. EOPNOTSUPP, at once from the second time on, where the file
@@ -70,6 +72,7 @@ class PosixFile final : public File {
   ResidencyProbe* const probe_;
   // Relaxed: as the probe's.
   mutable std::atomic<bool> nowait_works_{true};
+  mutable ResidencyMap residency_;
   SyncGate sync_gate_;
   DirectDescriptor direct_;
 };

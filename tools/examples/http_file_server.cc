@@ -144,6 +144,8 @@ absl::Status Configure(gyre::Service& service, gyre::TlsListeners& tls, FileHand
   options.listeners[0].endpoint.listener_name = "HTTP";
   options.sockets.congestion_control = FLAGS_socket_congestion_control;
   options.sockets.listen_backlog_size = 1024;
+  // Each turn's sendfile ends with a short segment, so longer turns send fewer segments.
+  options.processor.connection.send_quantum_bytes = 1 << 20;
   options.processor.connection.frame_timeout_ms = 10'000;
   options.processor.connection.socket_request_max_bytes = kLimits.max_request_bytes();
   return gyre::SecureByFlags(tls, options.listeners[0]);

@@ -175,11 +175,19 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "resident_ranges",
+    srcs = ["resident_ranges.cc"],
+    hdrs = ["resident_ranges.h"],
+    deps = ["//engine/fs:file"],
+)
+
+gyre_cc_library(
     name = "response_sender",
     srcs = ["response_sender.cc"],
     hdrs = ["response_sender.h"],
     deps = [
         ":connection_table",
+        ":resident_ranges",
         ":slice_copier",
         ":stream_gatherer",
         ":zero_copy",
@@ -222,6 +230,7 @@ gyre_cc_library(
     name = "slot_stream",
     hdrs = ["slot_stream.h"],
     deps = [
+        "//engine/base:intrusive_list",
         "//engine/concurrent:mpsc_queue",
         "//engine/memory:buffer",
         "//engine/network/stream",

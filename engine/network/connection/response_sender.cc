@@ -49,18 +49,19 @@ ResponseSender::ResponseSender(Host& host, uring::Ring& ring, SlabPool& slab,
           ring, static_cast<size_t>(std::max(1, options.splice_pipe_count)),
           options.splice_pipe_bytes)) {}
 
-void ResponseSender::Continue(ConnectionSlot& slot) {
+void ResponseSender::Continue(ConnectionSlot& slot, std::optional<uint32_t> turn) {
   if (slot.stream != nullptr && !ContinueStream(slot)) return;
   while (ConnectionRequest* request = slot.output.front()) {
     if (request->response_kind() == ResponseKind::kCloseConnection) return OnCloseResponse(slot);
     if (slot.output.front_done()) {
       host_.OnFrontSent(slot);
+      turn.reset();  // The next response may have become ready during this turn.
       continue;
     }
     if (slot.connection.MovesWithPushes()) return;
     DCHECK(slot.stream == nullptr || slot.stream->offloaded);
     const bool is_buffer = std::holds_alternative<Buffer>(slot.output.front_part());
-    if (!(is_buffer ? SendBuffers(slot) : ContinueSlice(slot))) return;
+    if (!(is_buffer ? SendBuffers(slot) : ContinueSlice(slot, turn))) return;
   }
   ReleaseTransfer(slot);
 }
@@ -219,7 +220,7 @@ void ResponseSender::StartSend(ConnectionSlot& slot, iovec* parts, int count, in
              more_follows);
 }
 
-bool ResponseSender::ContinueSlice(ConnectionSlot& slot) {
+bool ResponseSender::ContinueSlice(ConnectionSlot& slot, std::optional<uint32_t> turn) {
   if (slot.transfer != nullptr && slot.transfer->pipe_bytes > 0) return DrainPipe(slot);
   const FileSlice& slice = std::get<FileSlice>(slot.output.front_part());
   const int64_t position = slice.position + slot.output.part_offset();
@@ -227,44 +228,36 @@ bool ResponseSender::ContinueSlice(ConnectionSlot& slot) {
   const int64_t quantum_left = options_.connection.send_quantum_bytes - slot.turn_bytes;
   if (YieldsTurn(slot)) return false;
   const int64_t chunk_bytes = std::min(left_bytes, quantum_left);
-  switch (Choose(slot, slice, position, chunk_bytes)) {
-    case Method::kCopySmall:
-      if (!copier_.CopySmallSlices(slot.output, slot.output.part_index())) {
-        Fail(slot, kFileEnded);
-        return false;
-      }
-      if (std::holds_alternative<Buffer>(slot.output.front_part())) return true;
-      // Not all of it is in the page cache.
-      StartRead(slot, std::get<FileSlice>(slot.output.front_part()), position, chunk_bytes);
-      return false;
-    case Method::kSendfile:
-      return Sendfile(slot, slice, position, slot.lead.Limit(chunk_bytes));
-    case Method::kSplice:
-      return StartSplice(slot, slice, position, left_bytes);
-    case Method::kRead:
-      StartRead(slot, slice, position, chunk_bytes);
-      return false;
-  }
-  return false;
-}
-
-ResponseSender::Method ResponseSender::Choose(const ConnectionSlot& slot, const FileSlice& slice,
-                                              int64_t position, int64_t chunk_bytes) const {
-  const bool small =
+  const bool is_small =
       slice.size_bytes <= options_.connection.file_copy_max_bytes && slot.output.part_offset() == 0;
-  if (small && CopyParts()) return Method::kCopySmall;
+  if (is_small && CopyParts()) return CopySmallSlice(slot, position, chunk_bytes);
+  int64_t hot_bytes = 0;
   switch (options_.connection.file_transfer) {
     case FileTransfer::kCopy:
-      return Method::kRead;
+      StartRead(slot, slice, position, chunk_bytes);
+      return false;
     case FileTransfer::kSendfile:
-      return Method::kSendfile;
+      hot_bytes = chunk_bytes;
+      break;
     case FileTransfer::kSplice:
-      return Method::kSplice;
+      break;
     case FileTransfer::kAuto:
-      return slice.file->IsResident(position, static_cast<size_t>(chunk_bytes)) ? Method::kSendfile
-                                                                                : Method::kSplice;
+      hot_bytes = resident_.Find(*slice.file, position, chunk_bytes, turn);
+      break;
   }
-  return Method::kRead;
+  if (hot_bytes == 0) return StartSplice(slot, slice, position, left_bytes);
+  return Sendfile(slot, slice, position, slot.lead.Limit(hot_bytes));
+}
+
+bool ResponseSender::CopySmallSlice(ConnectionSlot& slot, int64_t position, int64_t chunk_bytes) {
+  if (!copier_.CopySmallSlices(slot.output, slot.output.part_index())) {
+    Fail(slot, kFileEnded);
+    return false;
+  }
+  if (std::holds_alternative<Buffer>(slot.output.front_part())) return true;
+  // Not all of it is in the page cache.
+  StartRead(slot, std::get<FileSlice>(slot.output.front_part()), position, chunk_bytes);
+  return false;
 }
 
 bool ResponseSender::Sendfile(ConnectionSlot& slot, const FileSlice& slice, int64_t position,
@@ -376,12 +369,15 @@ IoResult ResponseSender::ReadHere(ConnectionSlot& slot) {
 }
 
 void ResponseSender::OnCompletion(ConnectionSlot& slot, Operation operation,
-                                  const uring::Completion& completion) {
+                                  const uring::Completion& completion,
+                                  std::optional<uint32_t> turn) {
   SetIdle(slot);
   const IoResult result = completion.result;
   switch (operation) {
     case Operation::kSend:
-      return OnSendCompletion(slot, result, result.bytes() < slot.send_bytes);
+      // A stream's send may belong to responses that have left the queue.
+      if (slot.stream != nullptr) turn.reset();
+      return OnSendCompletion(slot, result, result.bytes() < slot.send_bytes, turn);
     case Operation::kWritable:
       return OnWritable(slot, result);
     case Operation::kSplice:
@@ -427,18 +423,20 @@ ConnectionSlot* ResponseSender::OnZeroCopy(const uring::Completion& completion) 
   const bool is_short = zero_copy_.IsShort(completion);
   const bool is_refused = zero_copy_.OnSent(completion);
   SetIdle(*slot);
-  OnSendCompletion(*slot, is_refused ? IoResult::Error(EINTR) : completion.result, is_short);
+  OnSendCompletion(*slot, is_refused ? IoResult::Error(EINTR) : completion.result, is_short,
+                   std::nullopt);
   return slot;
 }
 
-void ResponseSender::OnSendCompletion(ConnectionSlot& slot, IoResult result, bool is_short) {
+void ResponseSender::OnSendCompletion(ConnectionSlot& slot, IoResult result, bool is_short,
+                                      std::optional<uint32_t> turn) {
   OnSendDone(slot, result.bytes());
   if (slot.connection.shutdown_done()) return;
   if (uring::NotBegun(result) || (result.ok() && is_short)) return WaitWritable(slot);
   if (!result.ok() && result.error() != EINTR) {
     return Fail(slot, IsPeerGone(result.error()) ? nullptr : kSendFailed);
   }
-  Continue(slot);
+  Continue(slot, turn);
 }
 
 void ResponseSender::OnWritable(ConnectionSlot& slot, IoResult polled) {

@@ -29,11 +29,13 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "engine/base/object_pool.h"
 #include "engine/memory/buffer_allocator.h"
 #include "engine/memory/slab_pool.h"
 #include "engine/network/connection/connection_table.h"
+#include "engine/network/connection/resident_ranges.h"
 #include "engine/network/connection/slice_copier.h"
 #include "engine/network/connection/stream_gatherer.h"
 #include "engine/network/connection/zero_copy.h"
@@ -78,11 +80,13 @@ class ResponseSender {
 
   // Sends from where the front response stands until an operation is in flight,
   // the quantum is used up, or nothing is ready.
-  void Continue(ConnectionSlot& slot);
+  void Continue(ConnectionSlot& slot) { Continue(slot, std::nullopt); }
   // Queues the goodbye of the connection's stream.
   static void EndStream(ConnectionSlot& slot);
-  // An operation of the sending side was retired.
-  void OnCompletion(ConnectionSlot& slot, Operation operation, const uring::Completion& completion);
+  // An operation of the sending side was retired. The completions of one `turn` were reaped
+  // together, and share their probes of the page cache.
+  void OnCompletion(ConnectionSlot& slot, Operation operation, const uring::Completion& completion,
+                    std::optional<uint32_t> turn = std::nullopt);
   // A completion of OpKind::kSendZeroCopy: whose connection it moved on; null when
   // it names none.
   ConnectionSlot* OnZeroCopy(const uring::Completion& completion);
@@ -101,8 +105,8 @@ class ResponseSender {
   void Stop() { pipes_.reset(); }
 
  private:
-  enum class Method : uint8_t { kCopySmall, kSendfile, kSplice, kRead };
-
+  // `turn`, here and below: as ResidentRanges::Find has it, for the front response.
+  void Continue(ConnectionSlot& slot, std::optional<uint32_t> turn);
   void OnCloseResponse(ConnectionSlot& slot);
   // True: the stream has nothing left to do, and the front of the output goes the plain way.
   bool ContinueStream(ConnectionSlot& slot);
@@ -112,11 +116,10 @@ class ResponseSender {
   // True, for these three: go on at once.
   bool SendBuffers(ConnectionSlot& slot);
   bool SendNow(ConnectionSlot& slot, iovec* parts, int count);
-  bool ContinueSlice(ConnectionSlot& slot);
+  bool ContinueSlice(ConnectionSlot& slot, std::optional<uint32_t> turn);
   // True: the quantum is used up, and the connection now waits for its next turn.
   bool YieldsTurn(ConnectionSlot& slot);
-  Method Choose(const ConnectionSlot& slot, const FileSlice& slice, int64_t position,
-                int64_t chunk_bytes) const;
+  bool CopySmallSlice(ConnectionSlot& slot, int64_t position, int64_t chunk_bytes);
   bool Sendfile(ConnectionSlot& slot, const FileSlice& slice, int64_t position,
                 int64_t chunk_bytes);
   bool StartSplice(ConnectionSlot& slot, const FileSlice& slice, int64_t position,
@@ -136,7 +139,8 @@ class ResponseSender {
   bool CopyParts() const;
   void OnShortSend(ConnectionSlot& slot);
   // `is_short`: the send has left some of its bytes behind.
-  void OnSendCompletion(ConnectionSlot& slot, IoResult result, bool is_short);
+  void OnSendCompletion(ConnectionSlot& slot, IoResult result, bool is_short,
+                        std::optional<uint32_t> turn);
   void OnWritable(ConnectionSlot& slot, IoResult polled);
   void WaitWritable(ConnectionSlot& slot);
   uring::Token BeginWait(ConnectionSlot& slot);
@@ -152,6 +156,7 @@ class ResponseSender {
   const ProcessorOptions& options_;
   NetworkMetrics& metrics_;
   SliceCopier copier_;
+  ResidentRanges resident_;
   ZeroCopySends zero_copy_;
   StreamGatherer gatherer_;
   std::unique_ptr<uring::SplicePipePool> pipes_;

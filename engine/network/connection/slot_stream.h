@@ -10,11 +10,20 @@
 #include <cstdint>
 #include <memory>
 
+#include "engine/base/intrusive_list.h"
 #include "engine/concurrent/mpsc_queue.h"
 #include "engine/memory/buffer.h"
 #include "engine/network/stream/stream.h"
 
 namespace gyre {
+
+// A socket's low-water mark, which the processor's ReceiveMarks sets.
+struct ReceiveMark : IntrusiveListNode<> {
+  int64_t deadline_ns = 0;
+  int fd = -1;
+  int32_t bytes = 0;         // 0: the socket has no mark
+  bool has_expired = false;  // during the frame under way
+};
 
 struct SlotStream final : MpscNode, Stream::StepListener {
   class StepSink {
@@ -43,6 +52,7 @@ struct SlotStream final : MpscNode, Stream::StepListener {
   // A direct receive lands here, and is decoded into so many bytes of the large frame.
   Buffer direct_wire;
   size_t direct_room_bytes = 0;
+  ReceiveMark mark;
 
   Buffer unsent;                     // encoded, and so bound to leave next
   int64_t counted_unsent_bytes = 0;  // in the response budget
