@@ -392,6 +392,19 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "receive_marks",
+    srcs = ["receive_marks.cc"],
+    hdrs = ["receive_marks.h"],
+    deps = [
+        ":turn",
+        "//engine/base:intrusive_list",
+        "//engine/concurrent:thread_runner",
+        "//engine/network/connection:slot_stream",
+        "//engine/uring:ring",
+    ],
+)
+
+gyre_cc_library(
     name = "receiver",
     srcs = ["receiver.cc"],
     hdrs = ["receiver.h"],
@@ -400,6 +413,7 @@ gyre_cc_library(
         ":login_limits",
         ":receive_buffers",
         ":receive_gate",
+        ":receive_marks",
         ":request_memory",
         ":response_budget",
         ":response_memory",

@@ -93,7 +93,8 @@ absl::StatusOr<size_t> SslEngine::Open(absl::string_view record, char* to) {
   DCHECK_EQ(RecordBytes(record), record.size()) << "Open takes one whole record";
   input_ = record;
   size_t plain_bytes = 0;
-  ERR_clear_error();
+  // Clearing even an empty queue costs a sixth of opening a small record.
+  if (ERR_peek_error() != 0) ERR_clear_error();
   const int result = SSL_read_ex(ssl_.get(), to, record.size() - kHeaderBytes, &plain_bytes);
   input_ = {};
   if (result == 1) return plain_bytes;
