@@ -1,5 +1,5 @@
 """Whole servers of Debian beside the engine: nginx for files over HTTP, Redis for small requests.
-They do more than the engine's examples do; the rows inform."""
+They do more than the engine's examples do."""
 import grp
 import http.client
 import json
@@ -176,7 +176,7 @@ def http_files(suite):
         for name, got in with_servers([ours, peer], body).items():
             middle = lambda who: sorted(r["operations"] / r["seconds"] for r in got[who])[len(got[who]) // 2]
             suite.add("HTTP file, %s, vs nginx" % titles[name], "server CPU us per request", per_operation(got["ours"]),
-                      per_operation(got["nginx"]), None, True, "nginx, one worker, sendfile, open files cached",
+                      per_operation(got["nginx"]), 0.95, True, "nginx, one worker, sendfile, open files cached",
                       "%.0f and %.0f requests/s" % (middle("ours"), middle("nginx")))
 
 

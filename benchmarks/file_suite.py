@@ -8,6 +8,17 @@ import time
 from harness import CLIENT_CORE, Unavailable, per_operation, pinned
 from network_suite import with_servers
 
+METHODS = {"pread": "pread + sendmsg", "sendfile": "header + sendfile", "probed": "mincore + header + sendfile"}
+# A row's title, the bare loop's method, the target and the client's flags.
+RANGES: list[tuple[str, str, float | None, dict[str, int]]] = [
+    ("4 KiB", "pread", 1.0, {"range_bytes": 4 << 10}),
+    ("64 KiB", "sendfile", 1.05, {"range_bytes": 64 << 10}),
+    ("1 MiB", "sendfile", 1.2, {"range_bytes": 1 << 20}),
+    ("64 KiB, scattered", "sendfile", None, {"range_bytes": 64 << 10, "scattered": 1}),
+    ("64 KiB, scattered", "probed", 1.05, {"range_bytes": 64 << 10, "scattered": 1}),
+    ("4 KiB, 4 connections", "pread", None, {"range_bytes": 4 << 10, "connections": 4}),
+    ("64 KiB, 4 connections", "sendfile", None, {"range_bytes": 64 << 10, "connections": 4})]
+
 
 def make_file(directory, size):
     """A clean file of bytes that do not repeat from page to page."""
@@ -28,21 +39,18 @@ def scratch(suite):
 def files(suite):
     """What does a range of a file in the page cache cost, behind the same header, beside a header
     and sendfile (64 KiB, 1 MiB) or pread and sendmsg (4 KiB)? 64 connections, each with a request
-    under way; with 4 the server is not busy, and answers in batches leave it idle in between."""
+    under way; with 4 the server is not busy, and answers in batches leave it idle in between.
+    Neighbouring ranges share the engine's probes of the page cache; scattered ranges cannot."""
     with scratch(suite) as directory:
         path = make_file(directory, 64 << 20)
-        for size, title, method, connections, target in (
-                (4 << 10, "4 KiB", "pread", 64, 1.0), (64 << 10, "64 KiB", "sendfile", 64, 1.2),
-                (1 << 20, "1 MiB", "sendfile", 64, 1.2), (4 << 10, "4 KiB, 4 connections", "pread", 4, None),
-                (64 << 10, "64 KiB, 4 connections", "sendfile", 4, None)):
+        for title, method, target, load in RANGES:
             peer = suite.peer("sendfile_server", method=method, file=path)
             got = with_servers([suite.engine(file=path, dispatch="inline"), peer], lambda named: suite.rounds({
-                name: lambda server=server: suite.client("range_client", server, file=path, range_bytes=size,
-                                                         connections=connections, seconds=suite.seconds(1.0))
+                name: lambda server=server: suite.client("range_client", server, file=path,
+                                                         seconds=suite.seconds(1.0), **{"connections": 64, **load})
                 for name, server in named.items()}))
             rate = lambda name: sorted(r["bytes"] / r["seconds"] for r in got[name])[len(got[name]) // 2] / 1e6
-            suite.add("hot file range, %s, vs %s" % (title, "pread + sendmsg" if method == "pread" else
-                                                     "header + sendfile"),
+            suite.add("hot file range, %s, vs %s" % (title, METHODS[method]),
                       "server CPU us per response", per_operation(got["ours"]), per_operation(got["sendfile_server"]),
                       target, True, "peers/sendfile_server --method=" + method,
                       "%.0f and %.0f MB/s" % (rate("ours"), rate("sendfile_server")))

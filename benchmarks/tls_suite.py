@@ -14,8 +14,8 @@ from pathlib import Path
 from typing import Any
 
 import group_suite
-from contenders import KAFKA_SETTINGS, Broker, fill, own_gyred, produce
-from debian_suite import installed, nginx, wrk
+from contenders import KAFKA_SETTINGS, Broker, await_quiet, fill, own_gyred, produce
+from debian_suite import cpu_us, installed, nginx, wrk
 from figures import P99, Figure, Result, Rounds, add_rows, median, size
 from file_suite import scratch
 from harness import CLIENT_CORE, Server, Suite, accounted, pinned
@@ -26,6 +26,7 @@ from produce_suite import status_megabytes
 from brokers import as_flags, fixed_port
 
 CPU_PER_MB = Figure("server CPU us per MB", lambda r: r["server_cpu_us"] / r["bytes"] * 1e6)
+BARE_LOOP = "a bare loop"
 API_VERSIONS_REQUEST = struct.pack(">ihhih", 10, 18, 0, 1, -1)
 
 
@@ -57,8 +58,34 @@ def secured_gyred(suite: Suite) -> Iterator[SecuredBroker]:
         yield SecuredBroker(broker, port)
 
 
+def write_like_librdkafka(suite: Suite, server: Server, frames: int) -> Result:
+    """Sends frames of 1 MB as librdkafka sends a batch of 1 KiB records: four fifths in full TLS records, and the
+    rest as one record for each value and one for its header. Each frame's answer is awaited after the next frame."""
+    pieces = [bytes(10), bytes(1024)] * 200 + [bytes(16_384)] * 48
+    frame_bytes = sum(map(len, pieces))
+    with contextlib.ExitStack() as stack:
+        stack.callback(os.sched_setaffinity, 0, os.sched_getaffinity(0))
+        os.sched_setaffinity(0, {CLIENT_CORE})
+        plain = socket.create_connection(("127.0.0.1", server.port), 30)
+        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_CONGESTION, b"reno")
+        context = ssl.create_default_context(cafile=key_store(suite))
+        connection = stack.enter_context(context.wrap_socket(plain, server_hostname="127.0.0.1"))
+        began, before_us = time.monotonic(), cpu_us(server.pid)
+        for number in range(frames + 1):
+            for piece in [struct.pack(">i", frame_bytes), *pieces] if number < frames else []:
+                connection.sendall(piece)
+            if number > 0 and not connection.recv(1 << 14):
+                raise RuntimeError(f"{server.name} closed a TLS connection without an answer")
+        result = {"operations": frames, "bytes": frames * frame_bytes, "seconds": time.monotonic() - began,
+                  "server_cpu_us": cpu_us(server.pid) - before_us}
+    await_quiet(server.pid)
+    return result
+
+
 def tls_records(suite: Suite) -> None:
-    """What do librdkafka's produces and fetches of 1 MB cost over TLS 1.3, beside Apache Kafka?"""
+    """What do librdkafka's produces and fetches of 1 MB cost over TLS 1.3, beside Apache Kafka and a loop that
+    only decrypts and writes?"""
     records = size(suite, 3000, 200_000, 1_000_000)
 
     def write(record_bytes: int, broker: SecuredBroker) -> Result:
@@ -71,19 +98,25 @@ def tls_records(suite: Suite) -> None:
             return suite.client("rdkafka_client", broker.plain, tls_port=broker.tls_port, mode="consume",
                                 topic=topic, records=records)
 
-    def take_turns(run: Callable[[SecuredBroker], Result]) -> Rounds:
+    def take_turns(run: Callable[[SecuredBroker], Result], **peers: Callable[[], Result]) -> Rounds:
         warm_at = time.monotonic() + size(suite, 0, 25, 60)
         while "kafka" in brokers and time.monotonic() < warm_at:
             run(brokers["kafka"])
-        return suite.rounds({name: partial(run, broker) for name, broker in brokers.items()})
+        return suite.rounds({name: partial(run, broker) for name, broker in brokers.items()} | peers)
 
     with scratch(suite) as directory, contextlib.ExitStack() as running:
         brokers = {"default": running.enter_context(secured_gyred(suite))}
         if kafka := group_suite.kafka(suite, directory, KAFKA_SETTINGS | tls_settings(suite)):
             running.enter_context(kafka)
             brokers["kafka"] = SecuredBroker(Broker(kafka.port, kafka.pid, Path(kafka.directory)), kafka.tls_port)
-        for title, record_bytes in (("1 MB records", 990_000), ("1 MB batches of 1 KiB", 1024)):
-            add_rows(suite, f"TLS produce, {title}", CPU_PER_MB, take_turns(partial(write, record_bytes)), kafka=0.5)
+        add_rows(suite, "TLS produce, 1 MB records", CPU_PER_MB, take_turns(partial(write, 990_000)), kafka=0.5)
+        with suite.peer("log_writer", key_store=key_store(suite), directory=suite.options.scratch) as loop:
+            bare = partial(accounted, partial(write_like_librdkafka, suite, loop, records // 1000))
+            got = take_turns(partial(write, 1024), **{BARE_LOOP: bare})
+        add_rows(suite, "TLS produce, 1 MB batches of 1 KiB", CPU_PER_MB, got, kafka=0.6)
+        if "kafka" in got:
+            add_rows(suite, "TLS produce of 1 KiB, the bare loop", CPU_PER_MB,
+                     {name: got[name] for name in (BARE_LOOP, "kafka")})
         add_rows(suite, "TLS consume, 1 MiB fetches", CPU_PER_MB, take_turns(read), kafka=0.5)
 
 

@@ -24,6 +24,7 @@ DEFINE_int32(connections, 4, "connections, each with one request under way");
 DEFINE_string(file, "", "the file that the server serves");
 DEFINE_int64(range_bytes, 65536, "bytes of one answer");
 DEFINE_bool(cold, false, "ask for ranges that are not in the page cache");
+DEFINE_bool(scattered, false, "ask in an order that jumps, as --cold does");
 DEFINE_double(megabytes_per_second, 0, "not faster than this; 0: as fast as answers come");
 DEFINE_double(warmup_seconds, 0.3, "before the figures start");
 DEFINE_double(seconds, 1.5, "how long the figures are taken; < 0: until killed");
@@ -41,7 +42,7 @@ class RangeLoad {
     file_bytes_ = Checked64(lseek(file_, 0, SEEK_END), "lseek");
     if (file_bytes_ < FLAGS_range_bytes) Die("the file is smaller than a range");
     range_count_ = file_bytes_ / FLAGS_range_bytes;
-    if (FLAGS_cold) {
+    if (FLAGS_cold || FLAGS_scattered) {
       stride_ = range_count_ * 5 / 13 + 1;
       while (std::gcd(stride_, range_count_) != 1) ++stride_;
     }

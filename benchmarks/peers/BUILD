@@ -12,6 +12,15 @@ gyre_cc_library(
     ],
 )
 
+gyre_cc_library(
+    name = "tls_server",
+    hdrs = ["tls_server.h"],
+    deps = [
+        "//benchmarks:sockets",
+        "//tools/third_party:openssl",
+    ],
+)
+
 # The least programs that do the same job as the engine: benchmarks/README.md.
 [gyre_cc_binary(
     name = name,
@@ -26,9 +35,15 @@ gyre_cc_library(
         "//benchmarks/macro:measurement",
         "//engine/base:crc32c",
     ],
-    "log_writer": [],
+    "log_writer": [
+        ":tls_server",
+        "//tools/third_party:openssl",
+    ],
     "sendfile_server": [],
-    "tls_holder": ["//tools/third_party:openssl"],
+    "tls_holder": [
+        ":tls_server",
+        "//tools/third_party:openssl",
+    ],
     "uring_echo": [
         ":ring_parts",
         "//engine/uring:kernel_abi",

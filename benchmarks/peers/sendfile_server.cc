@@ -2,11 +2,13 @@
 // thread, blocking sockets, each connection served in its poll turn: a request frame (int32 length
 // 12, int64 position, int32 bytes) is answered by an 80-byte header and that range.
 //   --method=sendfile   send(header, MSG_MORE), then sendfile
+//   --method=probed     the same after one mincore, the cheapest way to know that it will not block
 //   --method=pread      pread into a buffer, then one sendmsg of header and bytes
 #include <fcntl.h>
 #include <gflags/gflags.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/uio.h>
 
@@ -19,7 +21,7 @@
 DEFINE_int32(port, 0, "port on 127.0.0.1; 0 picks one and prints it");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
 DEFINE_string(file, "", "the file to serve");
-DEFINE_string(method, "sendfile", "sendfile or pread");
+DEFINE_string(method, "sendfile", "sendfile, probed or pread");
 
 namespace gyre::bench {
 namespace {
@@ -49,25 +51,43 @@ bool CopyRange(int client, int file, off_t position, size_t size, std::vector<ch
   return sent == static_cast<ssize_t>(sizeof(header) + size);
 }
 
-// False when the client is gone.
-bool Serve(int client, int file, std::vector<char>& buffer) {
+// Only the question's cost matters here, so a cold range is sent all the same.
+void Probe(char* mapping, off_t position, size_t size, std::vector<char>& buffer) {
+  constexpr size_t kPageBytes = 4096;
+  const size_t skipped = static_cast<size_t>(position) % kPageBytes;
+  buffer.resize(size / kPageBytes + 2);
+  auto* const pages = reinterpret_cast<unsigned char*>(buffer.data());
+  Checked(mincore(mapping + position - skipped, skipped + size, pages), "mincore");
+}
+
+char* MapWithoutAccess(int file) {
+  const auto size = static_cast<size_t>(lseek(file, 0, SEEK_END));
+  void* const mapping = mmap(nullptr, size, PROT_NONE, MAP_PRIVATE, file, 0);
+  if (mapping == MAP_FAILED) Die("mmap");
+  return static_cast<char*>(mapping);
+}
+
+// False when the client is gone. `mapping` null: no probe.
+bool Serve(int client, int file, char* mapping, std::vector<char>& buffer) {
   char request[kRangeRequestBytes];
   if (!ReadAll(client, request, sizeof(request))) return false;
   const off_t position = static_cast<off_t>(GetInt32(request + 4)) << 32 | GetInt32(request + 8);
   const size_t size = GetInt32(request + 12);
+  if (mapping != nullptr) Probe(mapping, position, size, buffer);
   return FLAGS_method == "pread" ? CopyRange(client, file, position, size, buffer)
                                  : SendRange(client, file, position, size);
 }
 
 [[noreturn]] void Run() {
   const int file = Checked(open(FLAGS_file.c_str(), O_RDONLY | O_CLOEXEC), FLAGS_file.c_str());
+  char* const mapping = FLAGS_method == "probed" ? MapWithoutAccess(file) : nullptr;
   const int listener = Listen("sendfile_server", FLAGS_port, FLAGS_congestion);
   std::vector<char> buffer;
   std::vector<pollfd> watched = {{listener, POLLIN, 0}};
   for (;;) {
     Checked(poll(watched.data(), watched.size(), -1), "poll");
     for (size_t i = watched.size(); i-- > 1;) {
-      if (watched[i].revents == 0 || Serve(watched[i].fd, file, buffer)) continue;
+      if (watched[i].revents == 0 || Serve(watched[i].fd, file, mapping, buffer)) continue;
       close(watched[i].fd);
       watched.erase(watched.begin() + static_cast<std::ptrdiff_t>(i));
     }
