@@ -49,7 +49,8 @@ Receiver::Receiver(ConnectionDriver& driver, const Turn& turn, uring::Ring& ring
       response_memory_(response_memory),
       streams_(streams),
       metrics_(metrics),
-      gate_(driver, turn, options, request_memory, response_memory, metrics) {}
+      gate_(driver, turn, options, request_memory, response_memory, metrics),
+      marks_(turn, ring) {}
 
 void Receiver::Receive(ConnectionSlot& slot) {
   // A multishot receive empties the socket before a cancel can stop it, and may fill every buffer.
@@ -217,7 +218,8 @@ void Receiver::OnReceiveDirect(ConnectionSlot& slot, const Completion& completio
   if (connection.shutdown_done()) return;
   if (result.bytes() > 0) {
     CountReceived(slot, result.bytes());
-    slot.socket_readable = completion.socket_nonempty;
+    const bool is_marked = slot.stream != nullptr && MarkSocket(slot, result.bytes());
+    slot.socket_readable = completion.socket_nonempty && !is_marked;
     ReportInput(slot, true);
     return;
   }
@@ -226,6 +228,14 @@ void Receiver::OnReceiveDirect(ConnectionSlot& slot, const Completion& completio
   } else if (result.error() != EAGAIN && result.error() != EINTR && !result.cancelled()) {
     OnPeerLost(slot);
   }
+}
+
+bool Receiver::MarkSocket(ConnectionSlot& slot, int64_t received_bytes) {
+  // A record on the wire is longer than its plain bytes.
+  const auto begun_bytes = static_cast<int64_t>(slot.stream->protocol->undecoded_bytes());
+  const int64_t missing_bytes =
+      slot.receive.wants_direct() ? slot.receive.missing_bytes() - begun_bytes : 0;
+  return marks_.OnReceived(slot.stream->mark, slot.fd, received_bytes, missing_bytes);
 }
 
 void Receiver::WatchHangup(ConnectionSlot& slot) {
@@ -295,6 +305,7 @@ void Receiver::RearmStarved() {
 
 void Receiver::StopWaiting(ConnectionSlot& slot) {
   LeaveLine<StarvedTag>(slot);
+  if (slot.stream != nullptr) marks_.Remove(slot.stream->mark);
   slot.connection.SetStarved(false);
   NoteStarved();
 }

@@ -2,10 +2,11 @@
 // buffers, or straight into the range of a large frame. Also notices the peer's end.
 //
 // Threads: owner (the processor).
-// Owns: the line of connections that found no provided buffer, and the gate.
+// Owns: the line of connections that found no provided buffer, the gate and the marks.
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_RECEIVER_H_
 #define GYRE_ENGINE_NETWORK_PROCESSOR_RECEIVER_H_
 
+#include <algorithm>
 #include <cstdint>
 
 #include "engine/base/intrusive_list.h"
@@ -15,6 +16,7 @@
 #include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/receive_buffers.h"
 #include "engine/network/processor/receive_gate.h"
+#include "engine/network/processor/receive_marks.h"
 #include "engine/network/processor/request_memory.h"
 #include "engine/network/processor/response_memory.h"
 #include "engine/network/processor/stream_receiver.h"
@@ -53,6 +55,10 @@ class Receiver {
   // Gives released buffers back to the ring, and lets starved connections receive again.
   void RunOnce() {
     if (receive_buffers_.ReturnReleased() > 0 || !starved_.empty()) RearmStarved();
+    marks_.RunOnce();
+  }
+  int64_t NextDeadlineNs() const {
+    return std::min(gate_.NextDeadlineNs(), marks_.NextDeadlineNs());
   }
   ReceiveGate& gate() { return gate_; }
   bool HasWork() const { return wants_buffers() && receive_buffers_.has_released(); }
@@ -64,6 +70,8 @@ class Receiver {
   void OnBytes(ConnectionSlot& slot, Buffer bytes);
   void CountReceived(ConnectionSlot& slot, int64_t bytes);
   void StartDirect(ConnectionSlot& slot);
+  // As ReceiveMarks::OnReceived.
+  bool MarkSocket(ConnectionSlot& slot, int64_t received_bytes);
   void OnPeerLost(ConnectionSlot& slot);
   void RearmStarved();
   void NoteStarved() { receive_buffers_.SetStarved(wants_buffers()); }
@@ -80,6 +88,7 @@ class Receiver {
   NetworkMetrics& metrics_;
 
   ReceiveGate gate_;
+  ReceiveMarks marks_;
   IntrusiveList<ConnectionSlot, StarvedTag> starved_;
   bool awaits_all_buffers_ = false;
 };
