@@ -23,6 +23,7 @@ CONSUMER_GROUPS = {"group.consumer.session.timeout.ms": calls.LONG_TIMEOUT_MS,
                    "group.consumer.max.session.timeout.ms": calls.LONG_TIMEOUT_MS,
                    "group.consumer.assignment.interval.ms": 0}
 CLEANING = SETTINGS | CONSUMER_GROUPS | {"log.cleaner.backoff.ms": 200}
+SMALL_CLEANER = {"log.cleaner.dedupe.buffer.size": 4 << 20}  # Kafka clears the whole buffer for each cleaning.
 # A busy disk must not send the large batches through the page cache.
 DIRECT = {"log.io": "direct", "log.direct.patience.ms": 60000}
 OUT_OF_ORDER_SEQUENCE_NUMBER = 45
@@ -118,12 +119,12 @@ def with_second_disk(directory):
 def a_directory_of_gyred_goes_to_kafka_and_back(binary, tools, directory):
     settings = with_second_disk(directory)
     gyred = Gyred(binary, directory, as_flags(settings | DIRECT))
-    take_turns(gyred, ApacheKafka(tools, directory, settings), gyred)
+    take_turns(gyred, ApacheKafka(tools, directory, settings | SMALL_CLEANER), gyred)
 
 
 def a_directory_of_kafka_goes_to_gyred_and_back_after_a_kill(binary, tools, directory):
     settings = with_second_disk(directory)
-    kafka = ApacheKafka(tools, directory, settings)
+    kafka = ApacheKafka(tools, directory, settings | SMALL_CLEANER)
     gyred = Gyred(binary, directory, as_flags(settings | DIRECT))
     # The last broker meets the entries of the killed broker, in logs that Kafka has continued and compacted.
     take_turns(kafka, gyred, kafka, Gyred(binary, directory, gyred.flags), killed=gyred)

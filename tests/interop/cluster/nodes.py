@@ -22,7 +22,7 @@ OWN_SESSION = ["setsid", "setpriv", "--pdeathsig=KILL"]
 JAVA_LOGGERS = {"kafka": "warn", "org.apache.kafka": "warn", "org.apache.kafka.clients": "error",
                 "org.apache.kafka.controller": "info", "kafka.cluster": "info", "kafka.server.ControllerApis": "off"}
 JAVA_NOISE = re.compile(r"^\t|^NOTE: Picked up|\] Replayed |EventPerformanceMonitor")
-SMALL_JVM = " ".join(["-Xms96m", "-Xmx384m", "-Xmn48m", "-XX:CompileThresholdScaling=4",
+SMALL_JVM = " ".join(["-Xms96m", "-Xmx384m", "-Xmn48m",
                       "-Dorg.slf4j.simpleLogger.showDateTime=true",
                       "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS",
                       *(f"-Dorg.slf4j.simpleLogger.log.{name}={level}" for name, level in JAVA_LOGGERS.items())])
