@@ -170,6 +170,9 @@ class SanitizerReports:
         for variable, defaults in self.OPTIONS.items():
             options = [defaults, os.environ.get(variable), f"log_path={self._directory}/report"]
             os.environ[variable] = ":".join(filter(None, options))
+        # Without TZ, each log line frees glibc's name of the zone (see tsan_suppressions.txt). To suppress that
+        # report, TSan starts a symbolizer, which costs more than the start of gyred.
+        os.environ.setdefault("TZ", ":/etc/localtime")
 
     def take(self):
         """Prints the reports since the last call, and returns the first line of one."""
