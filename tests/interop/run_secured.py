@@ -9,6 +9,7 @@ from pathlib import Path
 
 from harness import Runner
 from secured.harness import Site
+from secured.sasl_tokens import make_shared_keys
 
 
 def parse(label, description):
@@ -36,6 +37,7 @@ def start_cases(runner, new_site, cases):
 
 def main():
     runner, new_site = parse("secured", __doc__)
+    make_shared_keys()
     start_cases(runner, new_site, cases_of("secured"))
     return runner.finish()
 

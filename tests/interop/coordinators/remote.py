@@ -26,10 +26,10 @@ from messages import Client
 PROGRAMS = Path(__file__).resolve().parents[1] / "programs"
 
 
-def java_command(main_class):
+def java_command(main_class, *options):
     # This class path replaces the script's own.
     libraries = kafka_tools().parent / "libs"
-    return [kafka_tools() / "kafka-run-class.sh", "-cp", f"{libraries}/*:{client_home('java')}", main_class]
+    return [kafka_tools() / "kafka-run-class.sh", *options, "-cp", f"{libraries}/*:{client_home('java')}", main_class]
 
 
 COMMANDS = {

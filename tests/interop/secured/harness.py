@@ -130,6 +130,7 @@ class Site:
 
     def tls_context(self, certificate=None):
         context = ssl.create_default_context(cafile=self.ca.certificate)
+        context.set_ecdh_curve("prime256v1")  # An openssl.cnf may prefer P-384, which takes 4 ms on each side.
         if certificate:
             context.load_cert_chain(certificate.store)
         return context

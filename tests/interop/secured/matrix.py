@@ -1,7 +1,7 @@
 """Each real client with each mechanism, over SASL_SSL and under ACLs.
 
-A program of programs/secured/ has the arguments BOOTSTRAP AUTHORITY_FILE. Each line of its input is an
-attempt as alice, `ACTION MECHANISM SECRET_FILE TOPIC`, and all attempts run side by side:
+A program of programs/secured/, like programs/java/Attempts.java, has the arguments BOOTSTRAP AUTHORITY_FILE.
+Each line of its input is an attempt as alice, `ACTION MECHANISM SECRET_FILE TOPIC`, and all run side by side:
   produce   writes the values 0 to 99
   consume   reads 100 values in the group that has the topic's name, and commits
   renew     does both until the sessions have been renewed (Java only)
@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import calls
+from coordinators.remote import java_command
 from harness import check, check_equal, run_command
 from installed import client_home, kafka_tools
 from kafka.admin import ACLOperation, ResourceType
@@ -121,8 +122,8 @@ def kafkajs_uses_every_mechanism(site):
 
 def java_uses_every_mechanism_and_renews_sessions_under_load(site):
     deployment = Deployment(site)
-    command = [*deployment.java_environment(), kafka_tools() / "kafka-run-class.sh",
-               "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", PROGRAMS / "Attempts.java"]
+    command = [*deployment.java_environment(),
+               *java_command("Attempts", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off")]
     attempts = usual_attempts("SaslAuthenticationException", "TopicAuthorizationException")
     attempts += [Attempt("renew", mechanism, f"{OWN_PREFIX}renewed-{mechanism}") for mechanism in MECHANISMS]
     with deployment.gyred({"connections.max.reauth.ms": 2000}) as gyred:

@@ -28,6 +28,12 @@ def rsa_key(_key_id):
     return run_command(["openssl", "genrsa", "2048"])[1]
 
 
+def make_shared_keys():
+    """The processes of a Runner's cases inherit the keys that exist before they start."""
+    for key_id in ("old", "new"):
+        rsa_key(key_id)
+
+
 class Issuer:
     def __init__(self, site, key_id):
         self.key, self.key_id = write_secret(site.home / f"{key_id}.key", rsa_key(key_id)), key_id
