@@ -108,7 +108,7 @@ def many_messages_in_and_out_by_kcat(port, scale, scratch):
 
 def each_codec_both_clients(port, scale, scratch, codec):
     """kcat and python-kafka write to one topic, each of them reads what both wrote."""
-    count, python_count = 50000, 50000 if scale > 50000 else 5000
+    count, python_count = 20000, 5000  # Each client fills several batches, and the plain records several fetches.
     topic = "codec-" + codec
     create(port, topic)
     path = os.path.join(scratch, topic)

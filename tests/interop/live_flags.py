@@ -25,9 +25,13 @@ def put(server, flag, value):
                 (200, "%s=%s\n" % (flag, value)), "PUT")
 
 
-def value_of(server, flag):
+def flag_values(server):
     flags = json.loads(ask(server, "GET", "/flags", headers={"Accept": "application/json"})[1])
-    return next(entry["value"] for entry in flags if entry["name"] == flag)
+    return {entry["name"]: entry["value"] for entry in flags}
+
+
+def value_of(server, flag):
+    return flag_values(server)[flag]
 
 
 @contextlib.contextmanager
@@ -40,10 +44,14 @@ def changed(server, flag, value):
         put(server, flag, before)
 
 
-def metric(server, name):
-    """The sum over all labels."""
+def metrics(server, *names):
+    """The sum of each metric over all labels."""
     text = ask(server, "GET", "/metrics")[1]
-    return sum(float(found) for found in re.findall(r"(?m)^%s(?:\{[^}]*\})? (\S+)$" % re.escape(name), text))
+    return [sum(map(float, re.findall(r"\n%s(?:\{[^}]*\})? (\S+)(?=\n)" % re.escape(name), text))) for name in names]
+
+
+def metric(server, name):
+    return metrics(server, name)[0]
 
 
 def nobody_is_there(server):
@@ -234,7 +242,7 @@ def request_lane_weights(server):
 
 def sync_count(server):
     """A write to the write-ahead log is durable, and takes the place of a segment's sync."""
-    return metric(server, "gyre_log_syncs") + metric(server, "gyre_log_wal_writes_total")
+    return sum(metrics(server, "gyre_log_syncs", "gyre_log_wal_writes_total"))
 
 
 def syncs_of_produces(server, count=48):
@@ -320,14 +328,14 @@ def ways_of_a_fetch(server):
         if connection.create_topic(topic) == wire.NONE:
             content = wire.batch([(None, b"x" * TRANSFER_BYTES)])
             check_equal(connection.produce(topic, 0, content), (0, 0), "produce")
-    count = lambda: {way: metric(server, "network_file_%s_bytes_total" % way) for way in WAYS}
-    before = count()
+    names = ["network_file_%s_bytes_total" % way for way in WAYS]
+    before = metrics(server, *names)
     # A connection of its own: one on which the kernel copied sends no more by zero copy.
     with connect(server) as connection:
         check(len(connection.fetch(topic, 0, 0)[2]) > TRANSFER_BYTES, "the fetch brings less")
         connection.api_versions()
-    after = count()
-    return {way for way in WAYS if after[way] - before[way] >= TRANSFER_BYTES}
+    after = metrics(server, *names)
+    return {way for way, old, new in zip(WAYS, before, after, strict=True) if new - old >= TRANSFER_BYTES}
 
 
 def file_transfer(server):
@@ -428,14 +436,15 @@ def each_live_flag_has_a_test(server):
 
 
 def each_live_flag_refuses_what_is_bad(server):
+    before = flag_values(server)
     for test in OF_A_RUNNING_SERVER + [drain_timeout_ms]:
         flag = test.__name__
-        before = value_of(server, flag)
         for bad in ("carrier pigeon", "-9", "99999999999999999999"):
             status, text = ask(server, "PUT", "/flags/" + flag, bad)
             check_equal(status, 400, "PUT of %s to %s" % (bad, flag))
             check(flag in text and text.count("\n") == 1, "not one clear line: %r" % text)
-        check_equal(value_of(server, flag), before, flag)
+    changes = {flag: value for flag, value in flag_values(server).items() if value != before[flag]}
+    check_equal(changes, {}, "flags that the refusals changed")
 
 
 def run_all(runner, binary, flags, scratch):

@@ -18,8 +18,15 @@ from clients import create, kcat
 from harness import Gyred, Runner, Skip, TemporaryDirectory, check, check_equal, run_command
 from installed import kafka_tools
 
-COMPLAINTS = re.compile(r"mismatch|corrupt|exception|invalid|isvalid: false|not found|error|could not|"
-                        r"non-consecutive|out of order|is empty\.$", re.I)
+COMPLAINTS = ("mismatch", "corrupt", "exception", "invalid", "isvalid: false", "not found", "error", "could not",
+              "non-consecutive", "out of order", "is empty.\n")
+
+
+def complaint_in(text):
+    """The first words of COMPLAINTS with their surroundings. A regular expression takes seconds for a dump."""
+    text = text.lower() + "\n"
+    positions = [text.find(words) for words in COMPLAINTS]
+    return next((text[max(0, position - 200):position + 100] for position in positions if position >= 0), None)
 
 
 def dump(tool, *arguments):
@@ -27,10 +34,9 @@ def dump(tool, *arguments):
     err = "\n".join(line for line in err.splitlines() if not line.startswith("SLF4J"))
     # Of a segment that does not start at 0 the tool always says that its first offset follows -1.
     err = re.sub(r"Non-consecutive offsets in \S*?0*(\d+)\.log\s+-1 is followed by \1(?!\d)", "", err)
-    text = re.sub(r"\bpayload: .*", "payload", out)  # What users wrote is no complaint.
-    found = COMPLAINTS.search(text) or COMPLAINTS.search(err)
-    check(code == 0 and not found and not err.strip(), "kafka-dump-log %s: exit %d, complaint %r, stderr %s" %
-          (" ".join(arguments), code, found and text[max(0, found.start() - 200):found.end() + 100], err[-300:]))
+    complaint = complaint_in(re.sub(r"payload: .*", "payload", out))  # A user's words are no complaint.
+    check(code == 0 and not complaint and not err.strip(), "kafka-dump-log %s: exit %d, complaint %r, stderr %s" %
+          (" ".join(arguments), code, complaint, err[-300:]))
     return out
 
 
@@ -45,13 +51,12 @@ def segments_are_read(tool, topic_directory, records=None):
     total = 0
     logs = sorted(glob.glob(os.path.join(topic_directory, "*.log")))
     check(logs, "no segment in " + topic_directory)
-    outputs = [dump_each(tool, logs, flag) for flag in ("--print-data-log", "--deep-iteration")]
-    for path, *dumps in zip(logs, *outputs, strict=True):
+    # This flag implies --deep-iteration.
+    for path, out in zip(logs, dump_each(tool, logs, "--print-data-log"), strict=True):
         with open(path, "rb") as file:
             batches = list(wire.split_batches(file.read()))
-        for out in dumps:
-            check_equal(len(re.findall(r"(?m)^baseOffset: .*isvalid: true", out)), len(batches), "valid batches")
-            check_equal(len(re.findall(r"(?m)^\| offset: ", out)), sum(b.count for b in batches), "records")
+        check_equal(len(re.findall(r"(?m)^baseOffset: .*isvalid: true", out)), len(batches), "valid batches")
+        check_equal(out.count("\n| offset: "), sum(b.count for b in batches), "records")
         total += sum(b.count for b in batches)
     if records is not None:
         check_equal(total, records, "records in all segments")
