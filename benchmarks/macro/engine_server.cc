@@ -11,6 +11,7 @@
 #include "engine/memory/buffer_allocator.h"
 #include "engine/network/socket_server.h"
 #include "engine/process/stop_signals.h"
+#include "engine/uring/io_backend.h"
 #include "gflags/gflags.h"
 #include "glog/logging.h"
 
@@ -21,6 +22,7 @@ DEFINE_int32(max_in_flight, 1, "requests of one connection that are in flight at
 DEFINE_string(dispatch, "inline", "where the handler runs: inline (on the processor) or pool");
 DEFINE_string(accept_mode, "acceptor",
               "who accepts: acceptor (a thread) or reuseport (processors)");
+DEFINE_string(io_backend, "io_uring", "io_uring, epoll or auto");
 DEFINE_string(file, "", "the file to serve ranges of");
 DEFINE_string(file_transfer, "auto", "auto, sendfile, splice or copy");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
@@ -86,6 +88,9 @@ absl::Status Run() {
     if (!size.ok()) return size.status();
     file_bytes = *size;
   }
+  const auto backend = gyre::uring::ParseIoBackend(FLAGS_io_backend);
+  if (!backend.ok()) return backend.status();
+  gyre::uring::SetDefaultIoBackend(*backend);
   gyre::SocketServerOptions options;
   options.listeners.resize(1);
   options.listeners[0].endpoint = {"BENCH", "127.0.0.1", static_cast<uint16_t>(FLAGS_port)};
