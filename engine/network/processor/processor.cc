@@ -175,7 +175,7 @@ bool Processor::RunOnce(int64_t now_ns) {
   next_deadline_ns_ =
       std::min({deadlines_.NextDeadlineNs(), intakes_.NextDeadlineNs(), drain_.NextDeadlineNs(),
                 shortage_.NextDeadlineNs(), request_memory_.NextDeadlineNs(),
-                response_memory_.NextDeadlineNs(), receiver_.gate().NextDeadlineNs()});
+                response_memory_.NextDeadlineNs(), receiver_.NextDeadlineNs()});
   if (options_.reap_every_turn) return worked;
   return HasLines() || !MailboxesEmpty() || response_memory_.CanServeWaiters();
 }

@@ -78,7 +78,8 @@ class Responder final : private ResponseSender::Host, private PushSender::Host {
   }
   void OnCompletion(ConnectionSlot& slot, const uring::Completion& completion) {
     const int64_t sent_bytes = slot.traffic.sent_bytes;
-    sender_.OnCompletion(slot, ConnectionTable::OperationOf(completion.token), completion);
+    sender_.OnCompletion(slot, ConnectionTable::OperationOf(completion.token), completion,
+                         turn_.number);
     AfterStep(slot, sent_bytes);
   }
   // Counts the bytes that a peer has taken out of a full socket as progress. Call before judging
