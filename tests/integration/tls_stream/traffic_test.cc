@@ -1,6 +1,9 @@
 // Requests, files and pushes over TLS, through resizes and drains.
+#include <netinet/in.h>
 #include <openssl/ssl.h>
+#include <sys/socket.h>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -27,6 +30,27 @@ constexpr int kMegabyte = 1'000'000;
 const std::string& Content() {
   static const std::string kContent = Pattern(kMegabyte, 1);
   return kContent;
+}
+
+// The server runs in this process.
+int ServerSocketOf(const TlsClient& client) {
+  sockaddr_in own = {};
+  socklen_t size = sizeof(own);
+  getsockname(client.socket.fd(), reinterpret_cast<sockaddr*>(&own), &size);
+  for (int fd = 0; fd < 1024; ++fd) {
+    sockaddr_in peer = {};
+    size = sizeof(peer);
+    if (getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &size) != 0) continue;
+    if (peer.sin_family == AF_INET && peer.sin_port == own.sin_port) return fd;
+  }
+  return -1;
+}
+
+int LowWaterMark(int fd) {
+  int bytes = 0;
+  socklen_t size = sizeof(bytes);
+  getsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &bytes, &size);
+  return bytes;
 }
 
 class TlsTrafficTest : public TlsServerTest {
@@ -85,6 +109,40 @@ TEST_P(TlsTrafficTest, LargeFrameIsDecryptedIntoPlace) {
   const int64_t copied_bytes = server_->Metric("network_receive_assembled_bytes_total");
   ASSERT_TRUE(client.Ask(Content()) == Content());
   EXPECT_LT(server_->Metric("network_receive_assembled_bytes_total") - copied_bytes, kMegabyte / 8);
+}
+
+TEST_P(TlsTrafficTest, SmallRecordsOfALargeFrameGatherInTheSocket) {
+  Start();
+  TlsClient client = Connect();
+  const int server_fd = ServerSocketOf(client);
+  const std::string frame = Framed(Content());
+  // A server that lags behind the client needs no mark, so a frame may pass without one.
+  EXPECT_TRUE(AwaitTrue([&] {
+    bool was_marked = false;
+    for (size_t at = 0; at < frame.size(); at += 1000) {
+      client.socket.Send(client.Seal(frame.substr(at, 1000)));
+      if (at < 100'000 && !was_marked) std::this_thread::sleep_for(std::chrono::microseconds(100));
+      was_marked |= LowWaterMark(server_fd) > 1;
+    }
+    EXPECT_TRUE(client.ReadFrame() == Content());
+    return was_marked;
+  }));
+  EXPECT_EQ(LowWaterMark(server_fd), 1);
+}
+
+TEST_P(TlsTrafficTest, SlowPeersBytesAreReceivedBelowTheMarkAndAfterAMove) {
+  Start();
+  TlsClient client = Connect();
+  ASSERT_EQ(client.Ask("first"), "first");
+  const std::string frame = Framed(Content());
+  size_t at = 0;
+  for (const int threads : {3, 1}) {
+    for (int i = 0; i < 4; ++i, at += 1000) SendApart(client, client.Seal(frame.substr(at, 1000)));
+    Resize(threads);
+  }
+  client.socket.Send(client.Seal(frame.substr(at)));
+  EXPECT_TRUE(client.ReadFrame() == Content());
+  EXPECT_EQ(client.Ask("small"), "small");
 }
 
 TEST_P(TlsTrafficTest, ReadyAnswersShareOneRecord) {

@@ -22,6 +22,7 @@ gyre_cc_test(
     deps = [
         "//engine/fs:direct_descriptor",
         "//engine/fs:file_system",
+        "//engine/fs:residency_map",
         "//tools/third_party:absl",
     ],
 )

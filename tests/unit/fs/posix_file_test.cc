@@ -6,6 +6,8 @@
 
 #include <cerrno>
 #include <cstdlib>
+#include <fstream>
+#include <iterator>
 #include <memory>
 #include <string>
 #include <vector>
@@ -15,10 +17,21 @@
 #include "engine/fs/direct_descriptor.h"
 #include "engine/fs/file_system.h"
 #include "engine/fs/posix_file.h"
+#include "engine/fs/residency_map.h"
 #include "gtest/gtest.h"
 
 namespace gyre {
 namespace {
+
+// Makes a ResidencyMap map its file, or test its mapping.
+void AskOften(const File& file) {
+  for (uint32_t i = 0; i < ResidencyMap::kReviewInterval; ++i) file.ResidentBytes(0, 1, 1);
+}
+
+bool IsMapped(const std::string& path) {
+  std::ifstream maps("/proc/self/maps");
+  return absl::StrContains(std::string(std::istreambuf_iterator<char>(maps), {}), path);
+}
 
 class PosixFileTest : public ::testing::TestWithParam<bool> {
  protected:
@@ -79,6 +92,22 @@ TEST_P(PosixFileTest, DroppedPagesAreNotResident) {
   EXPECT_FALSE(file->IsResident(512 * 1024 - 1, 2)) << "the page before is not there";
 }
 
+TEST_P(PosixFileTest, AFileThatIsAskedOftenTellsWhereItsResidentPagesEnd) {
+  constexpr int64_t kBytes = 8 << 20;
+  FileRef file = NewFile(kBytes);
+  EXPECT_EQ(file->ResidentBytes(100, 1000, 500'000), 1000);
+  AskOften(*file);
+  EXPECT_EQ(file->ResidentBytes(100, 1000, 500'000), 500'000);
+  EXPECT_EQ(file->ResidentBytes(kBytes * 10, 1, 1), 0) << "behind the mapping";
+  if (!file->DropCached(kBytes / 2)) GTEST_SKIP() << "this file system keeps its pages";
+  EXPECT_EQ(file->ResidentBytes(kBytes / 2 - 5001, 1000, 500'000), 5001);
+  EXPECT_EQ(file->ResidentBytes(kBytes / 2 - 5001, 5002, 500'000), 0);
+  EXPECT_EQ(file->ResidentBytes(kBytes / 2 + 1, 1, 500'000), 0);
+  EXPECT_TRUE(IsMapped(root_));
+  file = FileRef();
+  EXPECT_FALSE(IsMapped(root_)) << "a mapping would keep a deleted file's blocks";
+}
+
 TEST_P(PosixFileTest, AReadOfResidentPagesIsWholeAndOneOfOthersDoesNotWait) {
   const FileRef file = NewFile(1 << 20);
   std::string read(8192, 0);
@@ -101,13 +130,16 @@ TEST_P(PosixFileTest, AReadOfResidentPagesIsWholeAndOneOfOthersDoesNotWait) {
 TEST_P(PosixFileTest, PagesThatAreStillBeingReadAreNotResident) {
   constexpr int64_t kBytes = 4 << 20;
   const FileRef file = NewFile(kBytes);
+  AskOften(*file);
   char byte;
   for (int i = 0; i < 50; ++i) {
     ASSERT_EQ(posix_fadvise(file->fd(), 0, kBytes, POSIX_FADV_DONTNEED), 0);
     // The kernel makes the pages, asks the disk for them and returns.
     ASSERT_EQ(posix_fadvise(file->fd(), 0, kBytes, POSIX_FADV_WILLNEED), 0);
     for (int64_t end = 64 * 1024; end <= kBytes; end += 64 * 1024) {
-      if (!file->IsResident(end - 64 * 1024, 64 * 1024)) continue;
+      const bool is_resident = i % 2 == 0 ? file->IsResident(end - 64 * 1024, 64 * 1024)
+                                          : file->ResidentBytes(end - 1, 1, 1) > 0;
+      if (!is_resident) continue;
       ASSERT_EQ(file->ReadResident(end - 1, &byte, 1), IoResult::Bytes(1)) << "a read would wait";
     }
   }
@@ -127,18 +159,27 @@ TEST_P(PosixFileTest, DroppedPagesOfAFileThatIsNotOursAreNotResident) {
   const pid_t child = fork();
   if (child == 0) {
     constexpr uid_t kNobody = 65534;
+    AskOften(*own);
     if (setresgid(kNobody, kNobody, kNobody) != 0 || setresuid(kNobody, kNobody, kNobody) != 0) {
       _exit(3);
     }
     ResidencyProbe probe(GetParam());
     const auto* const file = new PosixFile(fd, own->path(), &probe);
+    AskOften(*file);
+    AskOften(*own);
     // Asked for 50 times: the disk may be faster than the call now and then.
-    int refused = 0;
-    for (int i = 0; i < 50; ++i) {
-      posix_fadvise(fd, 0, kBytes, POSIX_FADV_DONTNEED);
-      if (!file->IsResident(0, kBytes)) ++refused;
-    }
-    _exit(refused > 0 ? 0 : 1);
+    const auto refuses = [&](const auto& is_resident) {
+      for (int i = 0; i < 50; ++i) {
+        posix_fadvise(fd, 0, kBytes, POSIX_FADV_DONTNEED);
+        if (!is_resident()) return true;
+      }
+      return false;
+    };
+    constexpr size_t kPart = ResidencyMap::kMaxBytes;
+    const bool all_refuse = refuses([&] { return file->IsResident(0, kBytes); }) &&
+                            refuses([&] { return file->ResidentBytes(0, kPart, kPart) > 0; }) &&
+                            refuses([&] { return own->ResidentBytes(0, kPart, kPart) > 0; });
+    _exit(all_refuse ? 0 : 1);
   }
   close(fd);
   int status = -1;

@@ -164,16 +164,25 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "response_sender_test",
+    srcs = [
+        "receive_marks_test.cc",
+        "resident_ranges_test.cc",
+        "response_sender_test.cc",
+    ],
     tags = ["notsan"],
     deps = [
         ":fake_ring",
         "//engine/base:clock",
+        "//engine/base:random",
+        "//engine/concurrent:thread_runner",
         "//engine/fs:fault_injecting_file_system",
         "//engine/memory:memory_pool",
         "//engine/memory:slab_pool",
         "//engine/metrics:metric_registry",
         "//engine/network/request:request",
+        "//engine/network/connection:resident_ranges",
         "//engine/network/connection:response_sender",
+        "//engine/network/processor:receive_marks",
         "//engine/uring:ring",
         "//tools/third_party:absl",
     ],
