@@ -147,7 +147,7 @@ def get(port, name):
 
 def http_files(suite):
     """What does a file in the page cache cost over HTTP (64 KiB and 1 MiB, 64 connections of wrk)
-    on tools/examples/http_file_server beside nginx, one worker each?"""
+    on tools/examples/http_file_server beside nginx, one worker each, and what does a bare loop cost?"""
     program = installed("wrk", "wrk")
     with scratch(suite) as work:
         files = os.path.join(work, "files")
@@ -170,14 +170,21 @@ def http_files(suite):
                 for name, content in contents.items():
                     if get(server.port, name) != content:
                         raise RuntimeError("%s answers with other bytes than the file's" % server.name)
-            return {name: suite.rounds({
-                who: lambda server=server: accounted(lambda: wrk(suite, program, server, name, len(contents[name])))
-                for who, server in named.items()}) for name in contents}
+            return {name: take_turns(named, name) for name in contents}
+
+        def take_turns(named, name):
+            with suite.peer("sendfile_server", method="http", file=os.path.join(files, name)) as bare:
+                return suite.rounds({
+                    who: lambda server=server: accounted(lambda: wrk(suite, program, server, name, len(contents[name])))
+                    for who, server in {**named, "bare": bare}.items()})
         for name, got in with_servers([ours, peer], body).items():
             middle = lambda who: sorted(r["operations"] / r["seconds"] for r in got[who])[len(got[who]) // 2]
             suite.add("HTTP file, %s, vs nginx" % titles[name], "server CPU us per request", per_operation(got["ours"]),
                       per_operation(got["nginx"]), 0.95, True, "nginx, one worker, sendfile, open files cached",
                       "%.0f and %.0f requests/s" % (middle("ours"), middle("nginx")))
+            suite.add("HTTP file, %s, the bare loop vs nginx" % titles[name], "server CPU us per request",
+                      per_operation(got["bare"]), per_operation(got["nginx"]), None, True, "the same nginx",
+                      "peers/sendfile_server --method=http, which parses nothing and would block on a cold file")
 
 
 def redis_server(work):

@@ -61,7 +61,7 @@ def secured_gyred(suite: Suite) -> Iterator[SecuredBroker]:
 def write_like_librdkafka(suite: Suite, server: Server, frames: int) -> Result:
     """Sends frames of 1 MB as librdkafka sends a batch of 1 KiB records: four fifths in full TLS records, and the
     rest as one record for each value and one for its header. Each frame's answer is awaited after the next frame."""
-    pieces = [bytes(10), bytes(1024)] * 200 + [bytes(16_384)] * 48
+    pieces = ([bytes(10), bytes(1024)] * 50 + [bytes(16_384)] * 12) * 4
     frame_bytes = sum(map(len, pieces))
     with contextlib.ExitStack() as stack:
         stack.callback(os.sched_setaffinity, 0, os.sched_getaffinity(0))

@@ -4,6 +4,7 @@
 //   --method=sendfile   send(header, MSG_MORE), then sendfile
 //   --method=probed     the same after one mincore, the cheapest way to know that it will not block
 //   --method=pread      pread into a buffer, then one sendmsg of header and bytes
+//   --method=http       answers whatever one recv brings with an HTTP head and the whole file
 #include <fcntl.h>
 #include <gflags/gflags.h>
 #include <poll.h>
@@ -14,6 +15,7 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "benchmarks/sockets.h"
@@ -21,21 +23,33 @@
 DEFINE_int32(port, 0, "port on 127.0.0.1; 0 picks one and prints it");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
 DEFINE_string(file, "", "the file to serve");
-DEFINE_string(method, "sendfile", "sendfile, probed or pread");
+DEFINE_string(method, "sendfile", "sendfile, probed, pread or http");
 
 namespace gyre::bench {
 namespace {
 
-bool SendRange(int client, int file, off_t position, size_t left) {
-  char header[kRangeHeaderBytes] = {};
-  PutInt32(header, static_cast<uint32_t>(kRangeHeaderBytes - 4 + left));
-  if (send(client, header, sizeof(header), MSG_MORE | MSG_NOSIGNAL) < 0) return false;
+bool SendBehind(std::string_view header, int client, int file, off_t position, size_t left) {
+  if (send(client, header.data(), header.size(), MSG_MORE | MSG_NOSIGNAL) < 0) return false;
   while (left > 0) {
     const ssize_t n = sendfile(client, file, &position, left);
     if (n <= 0) return false;
     left -= static_cast<size_t>(n);
   }
   return true;
+}
+
+bool SendRange(int client, int file, off_t position, size_t size) {
+  char header[kRangeHeaderBytes] = {};
+  PutInt32(header, static_cast<uint32_t>(kRangeHeaderBytes - 4 + size));
+  return SendBehind({header, sizeof(header)}, client, file, position, size);
+}
+
+bool ServeHttp(int client, int file) {
+  static const auto kSize = static_cast<size_t>(lseek(file, 0, SEEK_END));
+  static const std::string kHead =
+      "HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(kSize) + "\r\n\r\n";
+  char request[1024];
+  return recv(client, request, sizeof(request), 0) > 0 && SendBehind(kHead, client, file, 0, kSize);
 }
 
 bool CopyRange(int client, int file, off_t position, size_t size, std::vector<char>& buffer) {
@@ -69,6 +83,7 @@ char* MapWithoutAccess(int file) {
 
 // False when the client is gone. `mapping` null: no probe.
 bool Serve(int client, int file, char* mapping, std::vector<char>& buffer) {
+  if (FLAGS_method == "http") return ServeHttp(client, file);
   char request[kRangeRequestBytes];
   if (!ReadAll(client, request, sizeof(request))) return false;
   const off_t position = static_cast<off_t>(GetInt32(request + 4)) << 32 | GetInt32(request + 8);
