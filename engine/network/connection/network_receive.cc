@@ -28,10 +28,11 @@ constexpr int64_t kFreeBytes = 64;
 // An undecided frame takes at least this much at a time, and else as much again as it has. So the
 // frames behind a small frame are not copied with it.
 constexpr int64_t kLeastGatherBytes = 256;
-
-int64_t MostFrameBytes(const ReceiveMemory& memory) {
-  return std::min<int64_t>(memory.max_frame_bytes, LargeRanges::kMaxRangeBytes);
-}
+// A larger undecided frame lies in a range of its claim's size, and so never moves again.
+constexpr int64_t kMostGatheredBytes = int64_t{64} * 1024;
+// A head that may need a range makes its claim at this size. Its charge then turns into bytes
+// received ahead, of which a crowd of connections must not have many.
+constexpr int64_t kMostHeadBytes = 1024;
 
 FrameDecoder::Verdict InspectStateless(const FrameDecoder& decoder, absl::string_view bytes,
                                        size_t seen_bytes, int64_t max_frame_bytes) {
@@ -96,12 +97,16 @@ void NetworkReceive::PushFront(Buffer bytes, ReceiveMemory& memory) {
   pending_.PushFront({std::move(bytes), 0}, memory);
 }
 
+inline int64_t NetworkReceive::MostFrameBytes(const ReceiveMemory& memory) const {
+  // A limit that was raised does not apply to a frame that has made its claim.
+  return std::min<int64_t>(memory.max_frame_bytes,
+                           has_claim() ? claimed_bytes_ : LargeRanges::kMaxRangeBytes);
+}
+
 inline FrameDecoder::Verdict NetworkReceive::Inspect(const FrameDecoder& decoder,
                                                      absl::string_view bytes, int64_t seen_bytes,
                                                      const ReceiveMemory& memory) {
-  int64_t max_bytes = MostFrameBytes(memory);
-  // A limit that was raised does not apply to a frame that has declared its need.
-  if (in_large_undecided_frame()) max_bytes = std::min<int64_t>(max_bytes, assembly_.size_bytes());
+  const int64_t max_bytes = MostFrameBytes(memory);
   if (!decoder.keeps_state()) {
     return InspectStateless(decoder, bytes, static_cast<size_t>(seen_bytes), max_bytes);
   }
@@ -150,6 +155,7 @@ NetworkReceive::Status NetworkReceive::Next(const FrameDecoder& decoder, Receive
       // The bytes are gathered, so that a slow peer holds no receive buffer.
       assembling_ = true;
       large_ = false;
+      claimed_bytes_ = 0;
       AwaitMore(bytes.size_bytes());
       break;
     case FrameDecoder::Kind::kFrame:
@@ -183,23 +189,21 @@ NetworkReceive::Status NetworkReceive::Refused() {
 
 NetworkReceive::Status NetworkReceive::Gather(const FrameDecoder& decoder, ReceiveMemory& memory,
                                               const char** reason) {
-  const int64_t most_bytes =
-      std::min<int64_t>(decoder.max_undecided_bytes(), MostFrameBytes(memory));
+  const int64_t max_undecided_bytes = decoder.max_undecided_bytes();
+  const int64_t max_bytes = std::min(max_undecided_bytes, MostFrameBytes(memory));
   while (pending_bytes_ > 0) {
-    // A large frame pays for each piece before it takes the next, and a head pays at the end.
+    // A large frame pays for each piece before it takes the next, and a small one pays at the end.
     if (large_ && !TryChargeUpTo(HeldBytes(), memory)) return Status::kNoMemory;
-    const int64_t max_bytes =
-        large_ ? std::min<int64_t>(most_bytes, assembly_.size_bytes()) : most_bytes;
     if (assembled_bytes_ >= max_bytes) {
-      *reason = max_bytes < decoder.max_undecided_bytes() ? kFrameTooLarge : kFrameUndecided;
+      *reason = max_bytes < max_undecided_bytes ? kFrameTooLarge : kFrameUndecided;
       return Status::kInvalid;
     }
     const int64_t step_bytes =
         std::max<int64_t>({total_bytes_ - assembled_bytes_, assembled_bytes_, kLeastGatherBytes});
     int64_t end =
         std::min(assembled_bytes_ + std::min<int64_t>(front().size_bytes(), step_bytes), max_bytes);
-    // The bytes of later frames must not make a head large.
-    if (assembled_bytes_ < kMostHeadBytes) end = std::min(end, kMostHeadBytes);
+    // The bytes of later frames must not push this frame into a range.
+    if (assembled_bytes_ < kMostGatheredBytes) end = std::min(end, kMostGatheredBytes);
     if (!TryMakeRoom(end, max_bytes, memory)) return Status::kNoMemory;
     std::memcpy(assembly_.data() + assembled_bytes_, front().data(),
                 static_cast<size_t>(end - assembled_bytes_));
@@ -219,8 +223,11 @@ NetworkReceive::Status NetworkReceive::Gather(const FrameDecoder& decoder, Recei
     assembled_bytes_ = static_cast<int32_t>(end);
     if (is_decided) return Decide(verdict, memory);
   }
+  if (max_undecided_bytes > kMostGatheredBytes && total_bytes_ + parse_bytes() > kMostHeadBytes) {
+    Claim(memory);
+  }
   const int64_t held_bytes = std::min(HeldBytes(), MostFrameBytes(memory) - parse_bytes());
-  if (!large_ && held_bytes + parse_bytes() > charged_bytes_) UnchargeDownTo(0, memory);
+  if (!has_claim() && held_bytes + parse_bytes() > charged_bytes_) UnchargeDownTo(0, memory);
   return TryChargeUpTo(held_bytes, memory) ? Status::kNeedMore : Status::kNoMemory;
 }
 
@@ -229,16 +236,21 @@ void NetworkReceive::AwaitMore(int64_t seen_bytes) {
       static_cast<int32_t>(decoder_ == nullptr ? seen_bytes + 1 : decoder_->wanted_bytes());
 }
 
+void NetworkReceive::Claim(ReceiveMemory& memory) {
+  if (has_claim()) return;
+  UnchargeDownTo(0, memory);
+  claimed_bytes_ = static_cast<uint32_t>(MostFrameBytes(memory));
+}
+
 bool NetworkReceive::TryMakeRoom(int64_t needed_bytes, int64_t max_bytes, ReceiveMemory& memory) {
-  // A frame that is known to become large waits for memory early, while it owes little.
-  if (!large_ && std::max<int64_t>(needed_bytes, total_bytes_) > kMostHeadBytes) {
-    UnchargeDownTo(0, memory);
-    if (!TryMoveToRange(MostFrameBytes(memory), memory)) return false;
+  if (!large_ && std::max<int64_t>(needed_bytes, total_bytes_) > kMostGatheredBytes) {
+    Claim(memory);
+    if (!TryMoveToRange(claimed_bytes_, memory)) return false;
   }
   if (large_) return memory.TryOpenLarge(assembly_, needed_bytes);
   if (needed_bytes > assembly_.size_bytes()) {
     const int64_t grown = std::max({2 * int64_t{assembly_.size_bytes()}, kFreeBytes, needed_bytes});
-    Grow(static_cast<uint32_t>(std::min({grown, max_bytes, kMostHeadBytes})), memory);
+    Grow(static_cast<uint32_t>(std::min({grown, max_bytes, kMostGatheredBytes})), memory);
   }
   return true;
 }
@@ -253,11 +265,12 @@ NetworkReceive::Status NetworkReceive::Decide(const FrameDecoder::Verdict& verdi
               memory);
     assembled_bytes_ = frame_bytes;
   }
-  // A head has declared no need, and so may keep its charge only if it needs no more.
+  // A head has made no claim, and so may keep its charge only if it needs no more.
   const int64_t needed_bytes = frame_bytes + parse_bytes();
-  UnchargeDownTo(large_ || needed_bytes <= charged_bytes_ ? needed_bytes : 0, memory);
+  UnchargeDownTo(has_claim() || needed_bytes <= charged_bytes_ ? needed_bytes : 0, memory);
   if (TryStartAssembly(verdict, memory)) return Status::kFrame;
   // The decoder is asked again later, about the bytes that are gathered.
+  UnchargeDownTo(0, memory);
   PushFront(assembly_.Slice(0, static_cast<uint32_t>(assembled_bytes_)), memory);
   assembly_.Reset();
   assembling_ = false;
@@ -266,7 +279,7 @@ NetworkReceive::Status NetworkReceive::Decide(const FrameDecoder::Verdict& verdi
 }
 
 bool NetworkReceive::TryStartAssembly(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory) {
-  if (!in_large_undecided_frame()) {
+  if (!in_range()) {
     if (verdict.frame_bytes() <= kSlabMaxBytes) {
       large_ = false;
     } else if (!TryMoveToRange(verdict.frame_bytes(), memory)) {
@@ -360,9 +373,9 @@ bool NetworkReceive::TryMoveToRange(int64_t size_bytes, ReceiveMemory& memory) {
   return true;
 }
 
-int64_t NetworkReceive::ClaimedBytes() const {
+int64_t NetworkReceive::NeededBytes() const {
   if (decided_) return total_bytes_ + parse_bytes();
-  return in_large_undecided_frame() ? assembly_.size_bytes() : 0;
+  return has_claim() ? claimed_bytes_ : 0;
 }
 
 int64_t NetworkReceive::HeldBytes() const {
@@ -374,7 +387,7 @@ int64_t NetworkReceive::HeldBytes() const {
 
 int64_t NetworkReceive::InRange(int64_t bytes) const {
   const int64_t pages_bytes = (bytes + kPageBytes - 1) / kPageBytes * kPageBytes;
-  return std::min(pages_bytes, ClaimedBytes() - parse_bytes());
+  return std::min(pages_bytes, NeededBytes() - parse_bytes());
 }
 
 bool NetworkReceive::TryChargeUpTo(int64_t bytes, ReceiveMemory& memory) {
@@ -440,7 +453,8 @@ void NetworkReceive::MoveTo(NetworkReceive* to, ReceiveMemory& memory) {
   to->charged_bytes_ = charged_bytes_;
   to->owed_bytes_ = owed_bytes_;
   to->decoder_ = std::move(decoder_);
-  to->skip_bytes_ = skip_bytes_;
+  if (decided_) to->skip_bytes_ = skip_bytes_;
+  if (undecided()) to->claimed_bytes_ = claimed_bytes_;
   to->trailer_bytes_ = trailer_bytes_;
   to->assembling_ = assembling_;
   to->decided_ = decided_;

@@ -11,10 +11,9 @@
 //
 // A frame is undecided until its decoder knows its size. Such a frame is gathered and inspected
 // first, and charged afterwards. Bytes whose charge was refused count as received ahead. The budget
-// avoids deadlock only if it knows what each holder still needs, so an undecided frame
-//   - up to kMostHeadBytes gives back its charge before it asks for more, and never holds and
-//   waits;
-//   - beyond that size lies in a range for the largest frame, and declares that size as its need.
+// avoids deadlock only if it knows what each holder still needs. So an undecided frame is either
+// a head, which is small and gives back its charge before it asks for more, or it has claimed
+// the size of the largest frame as its need.
 //
 // Threads: owner (the connection's processor).
 // Owns: bytes not yet given out, and a stateful decoder's state.
@@ -85,8 +84,6 @@ class NetworkReceive {
     size_t size_bytes = 0;
   };
 
-  static constexpr int64_t kMostHeadBytes = int64_t{64} * 1024;
-
   NetworkReceive() = default;
   NetworkReceive(const NetworkReceive&) = delete;
   NetworkReceive& operator=(const NetworkReceive&) = delete;
@@ -110,7 +107,7 @@ class NetworkReceive {
   // What the frame under way holds of the budget, as partial.
   int64_t charged_bytes() const { return charged_bytes_; }
   // The most that the frame may still be charged while it holds a charge.
-  int64_t uncharged_bytes() const { return std::max<int64_t>(0, ClaimedBytes() - charged_bytes_); }
+  int64_t uncharged_bytes() const { return std::max<int64_t>(0, NeededBytes() - charged_bytes_); }
   // What its peer has still to send of it, as far as can be told.
   int64_t missing_bytes() const {
     return std::max<int64_t>(0, total_bytes_ - assembled_bytes_ - pending_bytes_);
@@ -130,8 +127,10 @@ class NetworkReceive {
   bool wants_direct() const { return in_large_frame() && unparsed_bytes() == 0; }
   // A large frame of a known size is under way and not whole yet.
   bool in_large_frame() const { return decided_ && large_ && assembled_bytes_ < total_bytes_; }
-  // An undecided frame needs more than kMostHeadBytes.
-  bool in_large_undecided_frame() const { return undecided() && large_; }
+  // An undecided frame has claimed the size of the largest frame.
+  bool has_claim() const { return undecided() && claimed_bytes_ > 0; }
+  // The frame under way lies in a large range, decided or not.
+  bool in_range() const { return assembling_ && large_; }
   // The frame under way, or else the last frame, is large. The next frame is likely to be so too.
   bool expects_large_frames() const { return large_ && !undecided(); }
   Target direct_target(size_t max_bytes) const;
@@ -178,6 +177,9 @@ class NetworkReceive {
   Status Gather(const FrameDecoder& decoder, ReceiveMemory& memory, const char** reason);
   // Notes the size at which the decoder, having seen `seen_bytes`, is asked again.
   void AwaitMore(int64_t seen_bytes);
+  void Claim(ReceiveMemory& memory);
+  // The most that the frame may have, with its parse.
+  int64_t MostFrameBytes(const ReceiveMemory& memory) const;
   bool TryMakeRoom(int64_t needed_bytes, int64_t max_bytes, ReceiveMemory& memory);
   Status Decide(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory);
 
@@ -188,8 +190,8 @@ class NetworkReceive {
 
   void Grow(uint32_t capacity_bytes, ReceiveMemory& memory);
   bool TryMoveToRange(int64_t size_bytes, ReceiveMemory& memory);
-  // The most that the frame under way, with its parse, can be charged; 0: not declared.
-  int64_t ClaimedBytes() const;
+  // The most that the frame under way, with its parse, can be charged; 0 for a head.
+  int64_t NeededBytes() const;
   // The memory that the assembly takes now, without the parse.
   int64_t HeldBytes() const;
   // What the first `bytes` of the frame take of a large range.
@@ -202,7 +204,10 @@ class NetworkReceive {
   int64_t pending_bytes_ = 0;
   int64_t remaining_body_bytes_ = 0;            // behind the assembly, if there is one
   std::unique_ptr<ConnectionDecoder> decoder_;  // null unless the decoder keeps state
-  uint32_t skip_bytes_ = 0;
+  union {
+    uint32_t skip_bytes_ = 0;  // of a decided frame
+    uint32_t claimed_bytes_;   // of an undecided frame; 0: it is a head
+  };
   uint16_t trailer_bytes_ = 0;
   bool assembling_ : 1 = false;
   bool decided_ : 1 = false;  // the size of the assembly's frame is known

@@ -49,7 +49,7 @@ size_t ReceiveGate::AdmitPlain(ConnectionSlot& slot) {
     return options_.receive_buffer_bytes;
   }
   if (!has_room && slot.connection.waiting_for_memory() &&
-      receive.missing_bytes() > kSmallRestBytes) {
+      (receive.missing_bytes() > kSmallRestBytes || receive.has_claim())) {
     slot.connection.SetWaitingForMemory(true, /*completes_frame=*/false);
     return 0;
   }

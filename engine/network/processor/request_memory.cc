@@ -88,8 +88,7 @@ void RequestMemory::Wait(ConnectionSlot& slot, const Account& memory) {
   metrics_.memory_waits.Increment();
   shortage_.Note();
   const bool completes_frame =
-      memory.refused_use == MemoryUse::kPartial && !slot.receive.in_large_frame() &&
-      !slot.receive.in_large_undecided_frame() &&
+      memory.refused_use == MemoryUse::kPartial && !slot.receive.in_range() &&
       slot.receive.missing_bytes() + slot.receive.unparsed_bytes() <= limits_.complete_ahead_bytes;
   slot.connection.SetWaitingForMemory(true, completes_frame);
   if (memory.refused_bytes == 0) {

@@ -156,19 +156,22 @@ TEST_P(StatefulDecoderTest, AHalfSentRequestIsChargedWithItsFields) {
   EXPECT_EQ(client.ReadFrame(), Summary(1, empty_fields));
 }
 
-// Each request takes most of the budget, and no argument is large enough to tell that early.
-TEST_P(StatefulDecoderTest, HalfSentRequestsDoNotBlockEachOther) {
-  Start();
-  const Arguments arguments(30, Pattern(30'000, 2));
+// The requests together far exceed both budgets, and no argument is large enough to tell that
+// early.
+TEST_P(StatefulDecoderTest, HalfSentRequestsNeitherBlockEachOtherNorAreClosed) {
+  Start([](SocketServerOptions& options) {
+    options.num_network_threads = 1;
+    options.processor.connection.response_budget_bytes = 2 << 20;
+  });
+  const Arguments arguments(12, Pattern(10'000, 2));
   const std::string bytes = Command(arguments);
-  constexpr size_t kFirstBytes = 40'000;
+  constexpr size_t kFirstBytes = 2000;
   std::vector<Client> clients;
-  for (int i = 0; i < 12; ++i) {
-    SendApart(clients.emplace_back(server_->port()), bytes.substr(0, kFirstBytes));
-  }
+  for (int i = 0; i < 64; ++i) clients.emplace_back(server_->port());
+  for (Client& client : clients) client.Send(bytes.substr(0, kFirstBytes));
+  ASSERT_TRUE(server_->AwaitMetric("network_memory_waits_total", 1));
   for (Client& client : clients) client.SendInBackground(bytes.substr(kFirstBytes));
   for (Client& client : clients) EXPECT_EQ(client.ReadFrame(), Summary(1, arguments));
-  EXPECT_GT(server_->Metric("network_memory_waits_total"), 0);
 }
 
 TEST_P(StatefulDecoderTest, AConnectionMovesWithItsStateAndHalfARequest) {
