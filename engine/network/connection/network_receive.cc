@@ -121,11 +121,7 @@ inline NetworkReceive::Status NetworkReceive::TakeFront(const FrameDecoder::Verd
   large_ = false;
   const auto payload_bytes = static_cast<uint32_t>(verdict.payload_bytes);
   const char* const payload = front().data() + verdict.skip_bytes;
-  if (frame->payload.block() == front().block()) {
-    // Moving the window of the previous frame spares two atomic operations.
-    frame->payload.RemovePrefix(static_cast<uint32_t>(payload - frame->payload.data()));
-    frame->payload.Truncate(payload_bytes);
-  } else if (memory.lent_too_many()) {
+  if (memory.lent_too_many()) {
     frame->payload = memory.Allocate(payload_bytes);
     std::memcpy(frame->payload.data(), payload, payload_bytes);
   } else {

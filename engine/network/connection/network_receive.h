@@ -99,8 +99,11 @@ class NetworkReceive {
   const Buffer* PeekFront() const {
     return assembling_ || in_body() || pending_bytes_ == 0 ? nullptr : &front();
   }
-  // Drops whole frames of a stateless decoder from the start of that buffer.
+  // Drops whole frames from the start of that buffer.
   void SkipFront(uint32_t bytes) { DropFront(bytes); }
+  // For a caller that inspects that buffer itself, and calls EndFrame for each frame that it skips.
+  // Null unless the decoder keeps state and Next has used it.
+  ConnectionDecoder* connection_decoder() { return decoder_.get(); }
 
   // The bytes that are held and not charged: those not yet looked at, and those that are owed.
   int64_t unparsed_bytes() const { return pending_bytes_ + owed_bytes_; }
