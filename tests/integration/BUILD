@@ -74,6 +74,18 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "pipelined_run_test",
+    deps = [
+        ":network_harness",
+        ":network_modes",
+        "//engine/base:clock",
+        "//engine/network:frame_decoder",
+        "//engine/network:socket_server",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
     name = "large_frame_test",
     deps = [":network_harness"],
 )

@@ -239,6 +239,7 @@ void RunSeed(uint64_t seed, const World& world, Outcome& total) {
   SimServerOptions options = SimServerOptions::Tight(random.Next());
   options.port = kPort;
   options.processor.connection.pipeline_inline_requests = seed % 2 == 1;
+  options.processor.connection.pipeline_pool_requests = seed % 2 == 1;
   const bool large_frames = random.OneIn(16);
   if (random.OneIn(2)) {
     // Partial frames of all clients fit, unless one may be closed to let the others go.

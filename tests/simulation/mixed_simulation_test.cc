@@ -312,6 +312,8 @@ void RunSeed(uint64_t seed, const World& world, Outcome& total) {
   connection.dispatch_quantum_bytes = random.Between(256, 4'096);
   connection.pipeline_inline_requests = seed % 2 == 1;
   if (connection.pipeline_inline_requests) connection.dispatch = Dispatch::kInline;
+  connection.pipeline_pool_requests = seed % 4 >= 2;
+  if (connection.pipeline_pool_requests) connection.max_in_flight_requests_per_connection = 1;
   if (world.short_memory) {
     connection.socket_request_max_bytes = 2'000;
     options.queued_max_request_bytes = random.Between(2'100, 4'000);

@@ -206,6 +206,7 @@ void RunSeed(uint64_t seed, Totals* totals) {
   options.processor.zero_copy_close_timeout_ms = 3'600'000;
   options.processor.connection.response_budget_bytes = int64_t{64'000} << run.random.Below(6);
   options.processor.connection.pipeline_inline_requests = seed % 2 == 1;
+  options.processor.connection.pipeline_pool_requests = seed % 2 == 1;
   ModelHandler handler(run.random, int64_t{8000} << run.random.Below(6));
   SimServer server(run.random.Next(), options, run.clock, run.network);
   handler.SetBuffers(&server.response_buffers());

@@ -190,7 +190,6 @@ void Connection::MuteUntilAnswered() {
 
 void Connection::OnRunDispatched(int32_t count, int64_t bytes, bool wants_started_notice,
                                  bool alone, bool in_body) {
-  DCHECK(!alone || count == 1);
   if (pipelining_ == Pipelining::kSuspended && in_flight_ == 0) pipelining_ = Pipelining::kOnTrial;
   alone_in_flight_ = alone;
   in_flight_ += count;
@@ -201,10 +200,14 @@ void Connection::OnRunDispatched(int32_t count, int64_t bytes, bool wants_starte
 }
 
 void Connection::OnResponseSent(int64_t bytes) {
-  DCHECK_GT(in_flight_, 0);
   DCHECK_GT(ready_, 0);
-  --in_flight_;
   --ready_;
+  OnRequestWithdrawn(bytes);
+}
+
+void Connection::OnRequestWithdrawn(int64_t bytes) {
+  DCHECK_GT(in_flight_, 0);
+  --in_flight_;
   in_flight_bytes_ -= bytes;
   if (in_flight_ == 0) alone_in_flight_ = false;
   if (pipelining_ == Pipelining::kOnTrial && in_flight_ == 0) pipelining_ = Pipelining::kOn;

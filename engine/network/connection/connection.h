@@ -141,8 +141,7 @@ class Connection {
   bool has_byte_room(int64_t run_bytes) const {
     return in_flight_bytes_ + run_bytes < limits_->max_in_flight_bytes;
   }
-  // A run of `count` <= run_room() requests was handed over. A pipelined run is reported response
-  // by response, and may exceed the room.
+  // A run of `count` <= run_room() requests was handed over. A pipelined run may exceed the room.
   // `alone`: no other run follows until the responses have left.
   // `in_body`: more pieces of a streamed frame follow, and a drain waits for those.
   void OnRunDispatched(int32_t count, int64_t bytes, bool wants_started_notice, bool alone,
@@ -156,6 +155,8 @@ class Connection {
   void OnInFlightBytes(int64_t change) { in_flight_bytes_ += change; }
   // A ready response was sent or dropped, or had no bytes.
   void OnResponseSent(int64_t bytes);
+  // A request leaves the flight without a response, because it has not started.
+  void OnRequestWithdrawn(int64_t bytes);
   // The next request must start alone.
   void SetNextAlone(bool alone) { next_alone_ = alone; }
   // The connection has had its share of this turn.

@@ -168,6 +168,12 @@ void OutputQueue::Remove(ConnectionRequest* request) {
   (next == nullptr ? last_ : next->previous_in_order) = request->previous_in_order;
 }
 
+void OutputQueue::RemoveFrom(ConnectionRequest* request) {
+  last_ = request == first_ ? nullptr : request->previous_in_order;
+  (last_ == nullptr ? first_ : last_->next_in_order) = nullptr;
+  if (first_unready_ == request) first_unready_ = nullptr;
+}
+
 ConnectionRequest* OutputQueue::Pop() {
   ConnectionRequest* request = first_;
   first_ = request->next_in_order;

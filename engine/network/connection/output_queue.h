@@ -85,6 +85,8 @@ class OutputQueue {
   void TrimFront();
   // Takes out a ready request that has no bytes and is not the front.
   void Remove(ConnectionRequest* request);
+  // Takes out `request` and all behind it. None of them has started.
+  void RemoveFrom(ConnectionRequest* request);
   // Takes out the front request.
   ConnectionRequest* Pop();
 

@@ -290,6 +290,7 @@ gyre_cc_library(
     deps = [
         ":close_log",
         ":connection_driver",
+        ":frame_cursor",
         ":login_limits",
         ":processor_seat",
         ":receiver",
@@ -302,6 +303,7 @@ gyre_cc_library(
         ":turn",
         "//engine/base:intrusive_list",
         "//engine/network:frame_decoder",
+        "//engine/network:frame_parse",
         "//engine/network:network_metrics",
         "//engine/network:server_options",
         "//engine/network/connection:connection_table",
@@ -326,6 +328,20 @@ gyre_cc_library(
         "//engine/concurrent:thread_runner",
         "//engine/network:network_metrics",
         "//engine/network/connection:connection_table",
+    ],
+)
+
+gyre_cc_library(
+    name = "frame_cursor",
+    hdrs = ["frame_cursor.h"],
+    deps = [
+        "//engine/memory:buffer",
+        "//engine/memory:large_ranges",
+        "//engine/network:stateful_decoder",
+        "//engine/network:frame_decoder",
+        "//engine/network:frame_parse",
+        "//engine/network/connection:connection_table",
+        "//tools/third_party:absl",
     ],
 )
 

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/network/frame_decoder.h"
 #include "engine/network/processor/login_limits.h"
-#include "engine/network/processor/run_clock.h"
 #include "engine/network/processor/slot_steps.h"
 #include "engine/network/request/send_buffer.h"
 
@@ -17,8 +16,10 @@ namespace {
 // In a connection's share of a turn, a request of a pipelined run counts at least so much.
 constexpr int64_t kPipelinedRequestBytes = ConnectionOptions::kSmallRequestBytes / 4;
 // An answer outside the send buffer keeps a request object, so a run has 16 such answers at most.
-constexpr int64_t kSeparateAnswerBytes = SendBuffer::kMaxBytes / 16;
-constexpr int64_t kEndsRun = SendBuffer::kMaxBytes;
+constexpr int64_t kSeparateAnswerBytes = SendBuffer::kRunBytes / 16;
+constexpr int64_t kEndsRun = SendBuffer::kRunBytes;
+// A handler that answers later makes the peeking useless, so the waste must be small.
+constexpr uint32_t kMaxPeekedRunRequests = 16;
 
 }  // namespace
 
@@ -57,6 +58,7 @@ void Dispatcher::DispatchFrames(ConnectionSlot& slot) {
   RequestRun run;
   int64_t bytes = 0;
   ConnectionRequest* const first = TakeRun(slot, &run, &bytes);
+  if (first != nullptr && MayPeek(slot, *first)) PeekFrames(slot, first, &run, &bytes);
   AfterTaking(slot);
   if (first == nullptr) return;
   response_memory_.CountRequests(slot, first);
@@ -67,9 +69,11 @@ void Dispatcher::DispatchFrames(ConnectionSlot& slot) {
   first->run.sink = &seat_;
   first->run.count = run.count;
   first->run.lane = first->lane;
+  first->run.peeked_bytes = run.peeked_bytes;
   // The answer of a lone request shows that the request started. Notices cannot wait for that
   // answer.
-  first->run.wants_started_notice = !first->alone || responder_.push_sender() != nullptr;
+  first->run.wants_started_notice =
+      run.count > 1 || !first->alone || responder_.push_sender() != nullptr;
   slot.connection.OnRunDispatched(static_cast<int32_t>(run.count), bytes,
                                   first->run.wants_started_notice, first->alone,
                                   slot.receive.in_body());
@@ -92,7 +96,10 @@ ConnectionRequest* Dispatcher::TakeRun(ConnectionSlot& slot, RequestRun* run, in
   ConnectionRequest* last = nullptr;
   while (run->count < room && (first == nullptr || slot.connection.has_byte_room(*bytes))) {
     ConnectionRequest* request = std::exchange(slot.next_request, nullptr);
-    if (request == nullptr && MayTakeMore(slot)) request = TakeRequest(slot);
+    if (request == nullptr && MayTakeMore(slot)) {
+      request =
+          TakeFrame(slot, std::max(ConnectionOptions::kSmallRequestBytes, inline_request_ns_));
+    }
     if (request == nullptr) break;
     const bool must_wait = request->alone && (first != nullptr || slot.connection.in_flight() > 0);
     if (must_wait || (first != nullptr && request->lane != first->lane)) {
@@ -115,25 +122,14 @@ ConnectionRequest* Dispatcher::TakeRun(ConnectionSlot& slot, RequestRun* run, in
   return first;
 }
 
-ConnectionRequest* Dispatcher::TakeRequest(ConnectionSlot& slot) {
+ConnectionRequest* Dispatcher::TakeFrame(ConnectionSlot& slot, int64_t least_bytes) {
   RequestMemory::Account memory(request_memory_, slot);
   NetworkReceive::Frame frame;
-  if (!TryTakeFrame(slot, memory, &frame)) return nullptr;
-  ConnectionRequest* request = MakeRequest(slot, frame);
-  slot.dispatch_bytes += std::max(
-      {int64_t{request->frame_bytes()}, ConnectionOptions::kSmallRequestBytes, inline_request_ns_});
-  return request;
-}
-
-bool Dispatcher::TryTakeFrame(ConnectionSlot& slot, RequestMemory::Account& memory,
-                              NetworkReceive::Frame* frame) {
   const char* reason = nullptr;
-  NetworkReceive::Status status = slot.receive.Next(slot.decoder(), memory, frame, &reason);
-  if (memory.assembled_bytes > 0) {
-    metrics_.receive_assembled_bytes.Add(std::exchange(memory.assembled_bytes, 0));
-  }
+  NetworkReceive::Status status = slot.receive.Next(slot.decoder(), memory, &frame, &reason);
+  if (memory.assembled_bytes > 0) metrics_.receive_assembled_bytes.Add(memory.assembled_bytes);
   if (slot.frame_late && status == NetworkReceive::Status::kNeedMore &&
-      slot.receive.TakeUnfinished(frame, memory)) {
+      slot.receive.TakeUnfinished(&frame, memory)) {
     status = NetworkReceive::Status::kFrame;
   }
   if (status == NetworkReceive::Status::kNoMemory) request_memory_.Wait(slot, memory);
@@ -141,11 +137,17 @@ bool Dispatcher::TryTakeFrame(ConnectionSlot& slot, RequestMemory::Account& memo
     RefuseFrame(slot, reason);
     slot.receive.Clear(memory);
   }
-  if (status != NetworkReceive::Status::kFrame) return false;
-  ++slot.traffic.requests;
-  ++thread_.requests;
-  metrics_.frames_received.Increment();
-  return true;
+  if (status != NetworkReceive::Status::kFrame) return nullptr;
+  ConnectionRequest* request = MakeRequest(slot, frame);
+  slot.dispatch_bytes += std::max<int64_t>(request->frame_bytes(), least_bytes);
+  CountFrames(slot, 1);
+  return request;
+}
+
+void Dispatcher::CountFrames(ConnectionSlot& slot, int64_t count) {
+  slot.traffic.requests += count;
+  thread_.requests += count;
+  metrics_.frames_received.Add(count);
 }
 
 void Dispatcher::RefuseFrame(ConnectionSlot& slot, const char* reason) {
@@ -195,13 +197,16 @@ void Dispatcher::Classify(ConnectionSlot& slot, ConnectionRequest* request) {
 
 void Dispatcher::DropNextRequest(ConnectionSlot& slot) {
   ConnectionRequest* const request = std::exchange(slot.next_request, nullptr);
-  if (request == nullptr) return;
+  if (request != nullptr) Discard(request);
+}
+
+void Dispatcher::Discard(ConnectionRequest* request) {
   request->ReleaseFrame();
   responder_.ReleaseRequest(request);
 }
 
 void Dispatcher::SendRun(ConnectionSlot& slot, ConnectionRequest* first) {
-  if (options_.connection.dispatch == Dispatch::kInline) {
+  if (options_.connection.dispatch == Dispatch::kInline && first->run.peeked_bytes == 0) {
     bool all_inline = true;
     for (ConnectionRequest* request = first; request != nullptr; request = request->next_in_run) {
       all_inline = all_inline && handler_.RunsInline(*request);
@@ -247,73 +252,96 @@ bool Dispatcher::MayPipeline(const ConnectionSlot& slot) const {
          slot.output.oldest_unanswered() == nullptr && !AwaitsLogin(slot);
 }
 
-bool Dispatcher::StartPipelined(ConnectionSlot& slot) {
-  RequestMemory::Account memory(request_memory_, slot);
-  NetworkReceive::Frame frame;
-  ConnectionRequest* spare = nullptr;
-  ConnectionRequest* request = TakeInlineRequest(slot, memory, frame, &spare);
-  if (request == nullptr) return false;
+int64_t Dispatcher::RoomForAnswers() const {
+  if (!response_memory_.budget().HasRoomAhead() || !request_memory_.HasRoomAhead()) return 0;
+  return std::min<int64_t>(limits_.max_in_flight_bytes, SendBuffer::kRunBytes);
+}
 
-  SendBuffer& send_buffer = responder_.send_buffer();
-  // The log of slow requests needs the times of each request.
-  const bool shares_buffer = options_.connection.slow_request_log_ms < 0;
-  // While memory is short, a connection gets one answer at a time.
-  int64_t room_bytes = response_memory_.budget().HasRoomAhead()
-                           ? std::min<int64_t>(limits_.max_in_flight_bytes,
-                                               SendBuffer::kMaxBytes - SendBuffer::kMaxAnswerBytes)
-                           : 0;
+bool Dispatcher::StartPipelined(ConnectionSlot& slot) {
+  ConnectionRequest* request = TakeInlineRequest(slot);
+  if (request == nullptr) return false;
+  const SendBuffer& send_buffer = responder_.send_buffer();
+  int64_t room_bytes = RoomForAnswers();
   RunClock clock(channel_.clock());
   int64_t buffer_begin_ns = clock.last_ns();
   while (request != nullptr) {
-    request->times().dequeued_ns = clock.last_ns();
-    if (shares_buffer) send_buffer.Open(request);
-    handler_.StartInline(RequestPtr(request));
-    clock.OnRequest();
-    if (shares_buffer && send_buffer.Close()) [[likely]] {
-      responder_.OnAnswerInSendBuffer(slot, *request);
-      request_memory_.KeepAsGrant(slot, request->TakeCharge());
-      spare = request;
-    } else {
+    if (ConnectionRequest* const separate = StartIntoSendBuffer(slot, request, room_bytes, clock)) {
       room_bytes -= send_buffer.size_bytes();
-      QueueSendBuffer(slot, buffer_begin_ns, request->times().dequeued_ns);
+      QueueSendBuffer(slot, buffer_begin_ns, separate->times().dequeued_ns);
       buffer_begin_ns = clock.Read();
-      room_bytes -= QueueStarted(slot, request, buffer_begin_ns);
+      room_bytes -= QueueStarted(slot, separate, buffer_begin_ns);
     }
     // The rest of the connection's share of this turn is gone.
     if (clock.is_over()) slot.dispatch_bytes += ConnectionOptions::kInlineQuantumBytes;
-    if (send_buffer.size_bytes() >= room_bytes || !slot.receive.has_unseen()) break;
-    request = TakeInlineRequest(slot, memory, frame, &spare);
-  }
-  if (spare != nullptr) {
-    spare->ReleaseFrame();
-    responder_.ReleaseRequest(spare);
+    const bool goes_on = send_buffer.size_bytes() < room_bytes && slot.receive.has_unseen() &&
+                         slot.next_request == nullptr;
+    request = goes_on ? TakeInlineRequest(slot) : nullptr;
   }
   QueueSendBuffer(slot, buffer_begin_ns, clock.Read());
   return true;
 }
 
-ConnectionRequest* Dispatcher::TakeInlineRequest(ConnectionSlot& slot,
-                                                 RequestMemory::Account& memory,
-                                                 NetworkReceive::Frame& frame,
-                                                 ConnectionRequest** spare) {
-  if (!MayTakeMore(slot) || !TryTakeFrame(slot, memory, &frame)) return nullptr;
-  ConnectionRequest* request = std::exchange(*spare, nullptr);
-  if (request == nullptr) {
-    request = MakeRequest(slot, frame);
-  } else {
-    request->Refill(frame.payload, request_memory_.bounded() ? frame.charged_bytes : 0);
-    request->SetBody(frame.is_body_piece, frame.remaining_body_bytes);
-    request->TakeParse(frame.parse);
-    Classify(slot, request);
+ConnectionRequest* Dispatcher::TakeInlineRequest(ConnectionSlot& slot) {
+  if (!MayTakeMore(slot)) return nullptr;
+  ConnectionRequest* const request = TakeFrame(slot, kPipelinedRequestBytes);
+  if (request == nullptr || handler_.RunsInline(*request)) return request;
+  slot.next_request = request;
+  return nullptr;
+}
+
+ConnectionRequest* Dispatcher::StartIntoSendBuffer(ConnectionSlot& slot, ConnectionRequest* request,
+                                                   int64_t room_bytes, RunClock& clock) {
+  SendBuffer& send_buffer = responder_.send_buffer();
+  // The log of slow requests needs the times of each request.
+  const bool opens_buffer = options_.connection.slow_request_log_ms < 0;
+  const int64_t quantum_bytes = QuantumBytes();
+  FrameCursor frames(slot);
+  int64_t refills = 0;
+  for (;;) {
+    request->times().dequeued_ns = clock.last_ns();
+    if (opens_buffer) send_buffer.Open(request);
+    handler_.StartInline(RequestPtr(request));
+    clock.OnRequest();
+    if (!opens_buffer || !send_buffer.Close()) break;
+    responder_.OnAnswerInSendBuffer(slot, *request);
+    if (send_buffer.size_bytes() >= room_bytes || slot.dispatch_bytes >= quantum_bytes ||
+        clock.is_over() || !TryRefill(slot, frames, *request)) {
+      Discard(std::exchange(request, nullptr));
+      break;
+    }
+    ++refills;
+    if (!handler_.RunsInline(*request)) {
+      Classify(slot, request);
+      slot.next_request = std::exchange(request, nullptr);
+      break;
+    }
+    if (limits_.max_in_flight > 1) Classify(slot, request);
   }
-  if (!handler_.RunsInline(*request)) {
-    slot.dispatch_bytes +=
-        std::max<int64_t>(request->frame_bytes(), ConnectionOptions::kSmallRequestBytes);
-    slot.next_request = request;
-    return nullptr;
+  if (refills > 0) {
+    slot.receive.SkipFront(frames.offset_bytes());
+    CountFrames(slot, refills);
   }
-  slot.dispatch_bytes += std::max<int64_t>(request->frame_bytes(), kPipelinedRequestBytes);
   return request;
+}
+
+inline bool Dispatcher::TryRefill(ConnectionSlot& slot, FrameCursor& frames,
+                                  ConnectionRequest& request) {
+  FrameCursor::Frame frame;
+  // The last piece of a body would pass its mark on.
+  if (request.frame_block() != frames.block() || request.is_body_piece() || !frames.Peek(&frame)) {
+    return false;
+  }
+  if (request_memory_.bounded() && frame.charge_bytes > request.charged_bytes()) {
+    RequestMemory::Account memory(request_memory_, slot);
+    if (!memory.TryCharge(frame.charge_bytes - request.charged_bytes(), MemoryUse::kWhole)) {
+      return false;
+    }
+    request.set_charged_bytes(frame.charge_bytes);
+  }
+  request.Refill(frame.payload, frame.payload_bytes);
+  if (FrameParse* const parse = frames.Pass(frame)) request.TakeParse(parse);
+  slot.dispatch_bytes += std::max<int64_t>(frame.payload_bytes, kPipelinedRequestBytes);
+  return true;
 }
 
 void Dispatcher::QueueSendBuffer(ConnectionSlot& slot, int64_t begin_ns, int64_t end_ns) {
@@ -344,18 +372,72 @@ int64_t Dispatcher::QueueStarted(ConnectionSlot& slot, ConnectionRequest* reques
   return goes_on && slot.output.oldest_unanswered() == nullptr ? bytes : kEndsRun;
 }
 
+bool Dispatcher::MayPeek(const ConnectionSlot& slot, const ConnectionRequest& first) const {
+  return options_.connection.pipeline_pool_requests && limits_.max_in_flight == 1 &&
+         slot.receive.PeekFront() != nullptr && !slot.decoder().keeps_state() &&
+         !AwaitsLogin(slot) && !slot.large_responses && RoomForAnswers() > 0 && !RunsInline(first);
+}
+
+void Dispatcher::PeekFrames(ConnectionSlot& slot, ConnectionRequest* first, RequestRun* run,
+                            int64_t* bytes) {
+  RequestMemory::Account memory(request_memory_, slot);
+  if (memory.lent_too_many()) return;
+  const Buffer& front = *slot.receive.PeekFront();
+  FrameCursor frames(slot);
+  FrameCursor::Frame peeked;
+  ConnectionRequest* last = first;
+  while (run->count < kMaxPeekedRunRequests && frames.Peek(&peeked) &&
+         memory.TryCharge(peeked.charge_bytes, MemoryUse::kWhole)) {
+    NetworkReceive::Frame frame = {
+        .payload =
+            front.Slice(static_cast<uint32_t>(peeked.payload - front.data()), peeked.payload_bytes),
+        .charged_bytes = peeked.charge_bytes};
+    ConnectionRequest* const request = MakeRequest(slot, frame);
+    if (request->lane != first->lane || RunsInline(*request)) return Discard(request);
+    request->peeked_offset_bytes = frames.offset_bytes();
+    frames.Pass(peeked);
+    last = last->next_in_run = request;
+    run->peeked_bytes = frames.offset_bytes();
+    ++run->count;
+    *bytes += request->in_flight_bytes;
+  }
+}
+
+void Dispatcher::OnRunStarted(ConnectionSlot& slot, ConnectionRequest* first) {
+  if (first->run.peeked_bytes > 0) {
+    ConnectionRequest* request = first->run.unstarted;
+    const uint32_t served_bytes =
+        request == nullptr ? first->run.peeked_bytes : request->peeked_offset_bytes;
+    int64_t served_count = first->run.count - 1;
+    if (request != nullptr) slot.output.RemoveFrom(request);
+    for (; request != nullptr; --served_count) {
+      slot.connection.OnRequestWithdrawn(request->in_flight_bytes);
+      Discard(std::exchange(request, request->next_in_run));
+    }
+    CountFrames(slot, served_count);
+    // A closed connection has dropped its input.
+    if (!slot.connection.closed()) {
+      slot.receive.SkipFront(served_bytes);
+      AfterTaking(slot);
+    }
+  }
+  responder_.OnRunStarted(first);
+}
+
 // --- shares of a turn --------------------------------------------------------------
+
+int64_t Dispatcher::QuantumBytes() const {
+  const int64_t bytes = options_.connection.dispatch_quantum_bytes;
+  if (options_.connection.dispatch != Dispatch::kInline) return bytes;
+  return std::min(bytes, ConnectionOptions::kInlineQuantumBytes);
+}
 
 bool Dispatcher::MayTakeMore(ConnectionSlot& slot) {
   if (slot.dispatch_turn != turn_.number) {
     slot.dispatch_turn = turn_.number;
     slot.dispatch_bytes = 0;
   }
-  int64_t quantum_bytes = options_.connection.dispatch_quantum_bytes;
-  if (options_.connection.dispatch == Dispatch::kInline) {
-    quantum_bytes = std::min(quantum_bytes, ConnectionOptions::kInlineQuantumBytes);
-  }
-  if (slot.dispatch_bytes < quantum_bytes) return true;
+  if (slot.dispatch_bytes < QuantumBytes()) return true;
   slot.connection.SetYielded(true);
   yielded_.PushBack(&slot);
   metrics_.requests_yielded.Increment();

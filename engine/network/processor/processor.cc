@@ -319,7 +319,7 @@ bool Processor::DrainMailboxes() {
   while (RequestRun* run = seat_.PopRunStarted()) {
     ConnectionRequest* const first = run->first;
     ConnectionSlot& slot = table_.At(first->slot());
-    responder_.OnRunStarted(first);
+    dispatcher_.OnRunStarted(slot, first);
     Advance(slot);
     any = true;
   }

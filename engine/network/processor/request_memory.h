@@ -66,6 +66,13 @@ class RequestMemory {
   // False: the budget has no limit, and nothing is charged.
   bool bounded() const { return bounded_; }
   bool has_waiters() const { return !waiters_.empty(); }
+  // Whether a frame may be taken before the answers ahead of it have left. A peer that reads
+  // nothing keeps such a frame's charge, so these frames get a small part of the budget.
+  bool HasRoomAhead() const {
+    constexpr int64_t kAheadPart = 16;
+    return !bounded_ ||
+           pool_.used_bytes() - pool_.partial_bytes() <= pool_.capacity_bytes() / kAheadPart;
+  }
 
   // Puts the connection in line for the amount that `memory` refused.
   void Wait(ConnectionSlot& slot, const Account& memory);
@@ -79,13 +86,6 @@ class RequestMemory {
   void ReturnGrant(ConnectionSlot& slot) {
     if (slot.granted_bytes != 0)
       pool_.Release(std::exchange(slot.granted_bytes, 0), slot.granted_use);
-  }
-  // Keeps an answered request's charge for the connection's next frame, which then need not go to
-  // the shared pool. ReturnGrant must follow within the step.
-  void KeepAsGrant(ConnectionSlot& slot, int64_t whole_bytes) {
-    if (slot.granted_use != MemoryUse::kWhole) ReturnGrant(slot);
-    slot.granted_use = MemoryUse::kWhole;
-    slot.granted_bytes += static_cast<int32_t>(whole_bytes);
   }
   // Leaves the lines. A grant that is already on its way still comes.
   void StopWaiting(ConnectionSlot& slot);

@@ -128,6 +128,7 @@ gyre_cc_library(
         ":request",
         ":request_handler",
         ":resize_rule",
+        ":send_buffer",
         "//engine/base:clock",
         "//engine/base:status_macros",
         "//engine/concurrent:mutex",

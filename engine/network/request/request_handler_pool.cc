@@ -10,9 +10,41 @@
 #include "engine/concurrent/poll_until.h"
 #include "engine/memory/headroom.h"
 #include "engine/network/request/resize_rule.h"
+#include "engine/network/request/send_buffer.h"
 #include "glog/logging.h"
 
 namespace gyre {
+
+namespace {
+
+// A pipelined run ends after this time, so that other connections get the thread.
+constexpr int64_t kMaxPipelinedRunNs = 250'000;
+
+// Starts each request of a run of peeked frames only if the request before it is answered.
+void StartWhileAnswered(RequestRun* run, RequestHandler& handler, const Clock& clock,
+                        HandlerTurn& turn) {
+  int64_t now_ns = clock.NowNs();
+  const int64_t end_ns = now_ns + kMaxPipelinedRunNs;
+  int64_t answer_bytes = 0;
+  ConnectionRequest* next = run->first;
+  bool goes_on = true;
+  while (next != nullptr && goes_on) {
+    ConnectionRequest* const request = std::exchange(next, next->next_in_run);
+    request->times().dequeued_ns = now_ns;
+    turn.BeginRequest(run->lane, handler.ApiOf(*request), now_ns);
+    handler.Start(RequestPtr(request));
+    now_ns = clock.NowNs();
+    if (!request->MarkStarted(now_ns)) break;
+    answer_bytes += request->response().size_bytes();
+    goes_on = request->lets_next_start() && answer_bytes < SendBuffer::kRunBytes && now_ns < end_ns;
+    run->sink->EnqueueResponse(request);
+  }
+  run->unstarted = next;
+  run->sink->EnqueueRunStarted(run);
+  turn.End();
+}
+
+}  // namespace
 
 bool HandlerWorker::RunOnce(int64_t now_ns) {
   if (Continuation* continuation = channel_.TryTakeContinuation()) {
@@ -33,6 +65,7 @@ bool HandlerWorker::RunOnce(int64_t now_ns) {
 
 void HandlerWorker::StartRun(RequestRun* run, RequestHandler& handler, const Clock& clock,
                              HandlerTurn& turn) {
+  if (run->peeked_bytes > 0) return StartWhileAnswered(run, handler, clock, turn);
   // The run lives in its first request, which may be gone once that was started,
   // unless a notice is wanted: then the processor keeps it until the notice.
   ResponseSink* const sink = run->sink;

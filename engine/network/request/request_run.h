@@ -139,17 +139,21 @@ class ConnectionRequest final : public Request {
     finished = false;
   }
 
-  // Processor: a cheaper Fill for the connection's next frame, after an answer in the send buffer.
-  // The former frame is left in `frame`.
-  void Refill(Buffer& frame, int64_t charged_bytes) {
+  // Processor: a cheap Fill for a later frame in the same block, after an answer in the send
+  // buffer. The request keeps its reference to the block, and its charge.
+  void Refill(const char* frame, uint32_t frame_bytes) {
     api = -1;
     api_version = -1;
-    std::swap(frame_, frame);
-    in_flight_bytes = frame_bytes_ = frame_.size_bytes();
-    charged_bytes_ = charged_bytes;
+    frame_.RemovePrefix(static_cast<uint32_t>(frame - frame_.data()));
+    frame_.Truncate(frame_bytes);
+    in_flight_bytes = frame_bytes_ = frame_bytes;
     client_id.Clear();
     marks_.store(0, std::memory_order_relaxed);
   }
+  // Null after ReleaseFrame.
+  const BufferBlock* frame_block() const { return frame_.block(); }
+  int64_t charged_bytes() const { return charged_bytes_; }
+  void set_charged_bytes(int64_t bytes) { charged_bytes_ = bytes; }
   // Processor: makes a request that no handler has seen carry the answers of a send buffer.
   void CarryAnswers(Buffer answers, uint64_t pushes_before) {
     kind = answers.empty() ? ResponseKind::kNoOp : ResponseKind::kSend;

@@ -23,6 +23,8 @@ class SendBuffer {
  public:
   static constexpr uint32_t kMaxAnswerBytes = 16 * 1024;
   static constexpr uint32_t kMaxBytes = 64 * 1024;
+  // A pipelined run ends once its answers have so many bytes, so its last small answer still fits.
+  static constexpr uint32_t kRunBytes = kMaxBytes - kMaxAnswerBytes;
 
   SendBuffer(SlabPool& slab, const std::atomic<uint64_t>& pushes_posted)
       : slab_(slab), pushes_posted_(pushes_posted) {}
