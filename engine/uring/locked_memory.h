@@ -1,6 +1,6 @@
-// Whether the locked-memory limit has room for a program's rings. Rings count against the limit
-// from Linux 6.14 on, over all processes of a user, unless the process has CAP_IPC_LOCK. No call
-// reports the count, so the answer comes from trying.
+// Whether the locked-memory limit has room for a program's rings. Some kernels, the first being
+// Linux 6.14, count rings against the limit, over all processes of a user that lack CAP_IPC_LOCK.
+// No call reports the count, so the answer comes from trying.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_URING_LOCKED_MEMORY_H_

@@ -179,14 +179,18 @@ def a_locked_memory_limit_of_64_kib_stops_no_start(programs, scratch):
     frame = kafka_wire.data(b"hello")
     with Example(programs, "echo") as echo:
         echo.ask(frame, frame)
+    return "on " + serve_a_record(programs, scratch)[0]
+
+
+def rings_that_the_locked_memory_limit_refuses_are_replaced(programs, scratch):
+    limit_locked_memory(64 << 10)
+    forbid_io_uring(errno.ENOMEM)  # Only some kernels count rings, and the filter answers as they do.
     backend, log = serve_a_record(programs, scratch)
-    if backend == "epoll":  # Before Linux 6.14 rings do not count.
-        check_one_fallback(log, "ulimit -l")
-        check_one_fallback(echo.log, "ulimit -l")
-        refused(programs.gyred, gyred_flags(scratch, "--io_backend=io_uring"), "io_uring")
+    check_equal(backend, "epoll", "the back end")
+    check_one_fallback(log, "ulimit -l")
+    refused(programs.gyred, gyred_flags(scratch, "--io_backend=io_uring"), "locked-memory limit")
     findings = examine(programs, scratch)
-    check(re.search(r"WARNING  locked memory: the limit is 64 KiB.*\n.*falls back to epoll", findings), findings)
-    return "on " + backend
+    check(re.search(r"WARNING  locked memory: the limit is 64 KiB.*\n.*falls back to epoll\n", findings), findings)
 
 
 def the_usual_locked_memory_limit_keeps_io_uring(programs, scratch):
@@ -221,7 +225,7 @@ def the_clients_run_under_a_seccomp_filter(programs, scratch):
         address = f"127.0.0.1:{server.port}"
         run_command([programs.gyred, "--doctor", "--bootstrap=" + address])
         load = [programs.gyre_load, "--brokers=" + address, "--duration=300ms", "--warmup=0s", "--rate=200",
-                "--progress=off", f"--json={scratch}/result.json"]
+                "--workload=produce", "--progress=off", f"--json={scratch}/result.json"]
         code, _, log = run_command(load, ok=False)
         check(code in (0, 1), f"exit code {code}: {log}")  # On crowded cores a run may miss its rate.
         check_one_fallback(log, "seccomp")
@@ -241,7 +245,7 @@ def the_examples_start_under_a_seccomp_filter(programs, scratch):
                 ("kv", [], frame, kafka_wire.data(b"+")),
                 ("pubsub", [], b"SUB news\n", b"OK\n"),
                 ("redis", [], b"*1\r\n$4\r\nPING\r\n", b"+PONG\r\n"),
-                ("chat", [], b"ada lobby\n", b"* welcome\n"),
+                ("chat", [], b"ada lobby\n", b"* name and room?\n* welcome\n"),
                 ("json_api", [], b"GET /notes HTTP/1.1\r\nHost: localhost\r\n\r\n", b"HTTP/1.1 200"),
                 ("http_file", ["--directory=" + scratch], b"GET /file HTTP/1.1\r\nHost: localhost\r\n\r\n",
                  b"HTTP/1.1 200")):
@@ -263,8 +267,8 @@ def the_flag_of_a_service_reaches_every_ring(programs, _):
 ALL = [the_examples_start_under_a_seccomp_filter, a_takeover_changes_the_back_end,
        gyred_takes_io_uring_unless_the_flag_says_epoll, gyred_starts_under_a_seccomp_filter,
        flags_that_need_io_uring_are_refused_without_it, a_locked_memory_limit_of_64_kib_stops_no_start,
-       the_usual_locked_memory_limit_keeps_io_uring, the_clients_run_under_a_seccomp_filter,
-       the_flag_of_a_service_reaches_every_ring]
+       rings_that_the_locked_memory_limit_refuses_are_replaced, the_usual_locked_memory_limit_keeps_io_uring,
+       the_clients_run_under_a_seccomp_filter, the_flag_of_a_service_reaches_every_ring]
 
 
 def main():

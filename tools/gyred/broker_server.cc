@@ -168,7 +168,9 @@ absl::Status BrokerServer::Assemble() {
   BrokerAssemblyOptions options = static_cast<const BrokerAssemblyOptions&>(state.options);
   SocketServerOptions& network = options.network;
   BrokerOptions& broker = options.broker;
-  const uring::ProbeOptions probe = {state.options.io_backend, RingCountOf(state.options)};
+  const uring::ProbeOptions probe = {.backend = state.options.io_backend,
+                                     .ring_count = RingCountOf(state.options),
+                                     .logs_fallback = !network.require_registered_buffers};
   GYRE_ASSIGN_OR_RETURN(state.features, uring::ProbeFeatures(state.options.uring_hidden, probe));
   if (network.require_registered_buffers && !state.features.refusal.ok()) {
     return Annotate(state.features.refusal, "--require_registered_buffers needs io_uring");

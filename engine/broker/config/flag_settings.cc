@@ -103,7 +103,7 @@ std::vector<Setting> ThreadFlags() {
       IntSetting("num_network_threads", network.num_network_threads)
           .Between(1, kMaxNetworkThreads)
           .Live()
-          .Text("The number of network threads (processors). Each thread has its own io_uring."),
+          .Text("The number of network threads (processors). Each thread has its own ring."),
       IntSetting("num_io_threads", network.num_io_threads)
           .Between(1, kMaxIoThreads)
           .Live()

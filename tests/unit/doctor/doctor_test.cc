@@ -8,6 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "engine/client/host_names.h"
+#include "engine/uring/setup_error.h"
 #include "gtest/gtest.h"
 #include "tools/gyred/doctor/facts.h"
 #include "tools/gyred/doctor/finding.h"
@@ -109,8 +110,12 @@ TEST_F(JudgementTest, LockedMemoryIsComparedWithRingsAndBuffers) {
   machine_.needs.requires_registered_buffers = true;
   ExpectProblem("--require_registered_buffers");
   machine_.process.memlock_bytes = 65536;
-  ExpectWarning("falls back to epoll on Linux 6.14");
+  ExpectWarning("without registered buffers");
   machine_.process.memlock_bytes = 65536;
+  machine_.process.pid = 7;
+  ExpectWarning("falls back to epoll if the kernel counts rings");
+  machine_.process.memlock_bytes = 65536;
+  machine_.kernel.io_uring = uring::LockedMemoryError(1 << 20, {.memlock_limit_bytes = 65536});
   machine_.needs.io_backend = uring::IoBackend::kIoUring;
   ExpectProblem("--io_backend=io_uring refuses the start");
 }

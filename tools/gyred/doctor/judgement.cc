@@ -141,10 +141,13 @@ void JudgeLockedMemory(const Facts& facts, const Needs& needs, Subject subject) 
   const std::string fact = StrCat("the limit is ", SizeText(limit_bytes),
                                   ", and rings and buffers want ", SizeText(wanted_bytes));
   const std::string fix = InUnitOrShell("LimitMEMLOCK=infinity", "-l unlimited");
-  if (limit_bytes >= wanted_bytes) {
+  // The doctor has tried its own limit, and can only compare a running broker's.
+  const bool is_own_limit = facts.process.pid == 0;
+  if (is_own_limit ? uring::IsAboutLockedMemory(refusal) : limit_bytes < needs.locked_ring_bytes) {
+    JudgeRefusal(fact, is_own_limit ? "" : " if the kernel counts rings, as Linux 6.14 does", fix,
+                 needs, subject);
+  } else if (limit_bytes >= wanted_bytes) {
     subject.OtherwiseOk(fact);
-  } else if (limit_bytes < needs.locked_ring_bytes) {
-    JudgeRefusal(fact, " on Linux 6.14 and newer, where rings count", fix, needs, subject);
   } else if (needs.requires_registered_buffers) {
     subject.Problem(fact, "--require_registered_buffers refuses the start", fix);
   } else {
