@@ -53,10 +53,11 @@ int64_t OfListener(const TestServer& server, absl::string_view name) {
 INSTANTIATE_TEST_SUITE_P(
     Modes, ConnectionQuotaTest,
     ::testing::Values(Mode{"", AcceptMode::kAcceptor}, Mode{"", AcceptMode::kReusePort},
-                      Mode{"all", AcceptMode::kAcceptor}, Mode{"all", AcceptMode::kReusePort}),
+                      Mode{"all", AcceptMode::kAcceptor}, Mode{"all", AcceptMode::kReusePort},
+                      Mode{"epoll", AcceptMode::kAcceptor}),
     [](const ::testing::TestParamInfo<Mode>& info) {
       return absl::StrCat(
-          info.param.disabled[0] == '\0' ? "Full" : "Rung519",
+          NameOfRung(info.param.disabled),
           info.param.accept_mode == AcceptMode::kAcceptor ? "Acceptor" : "ReusePort");
     });
 

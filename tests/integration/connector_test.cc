@@ -15,7 +15,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/unique_fd.h"
-#include "engine/uring/features.h"
 #include "engine/uring/uring_ring.h"
 #include "gtest/gtest.h"
 #include "tests/integration/network_harness.h"
@@ -64,10 +63,7 @@ class ConnectorTest : public ::testing::TestWithParam<const char*>, public Conne
   void SetUp() override { Make({}); }
   void Make(const ConnectorOptions& options) {
     connector_.reset();
-    const absl::StatusOr<uring::Features> features =
-        uring::ProbeFeatures(*uring::ParseDisabled(GetParam()));
-    ASSERT_TRUE(features.ok()) << features.status();
-    ring_ = *uring::CreateUringRing(*features, uring::RingOptions());
+    ring_ = *uring::CreateUringRing(FeaturesWithout(GetParam()), uring::RingOptions());
     connector_ = std::make_unique<Connector>(*ring_, Clock::Real(), decoder_, *this, options);
     ASSERT_TRUE(connector_->Attach().ok());
   }
@@ -121,7 +117,7 @@ class ConnectorTest : public ::testing::TestWithParam<const char*>, public Conne
   size_t connected_ = 0, frame_count_ = 0;
 };
 
-INSTANTIATE_TEST_SUITE_P(Kernel, ConnectorTest, ::testing::Values("", "all"));
+INSTANTIATE_TEST_SUITE_P(Kernel, ConnectorTest, ::testing::Values("", "all", "epoll"));
 
 TEST_P(ConnectorTest, FramesOfAllSizesComeBackWholeAndInOrder) {
   TestServer server(GetParam(), Echo, [](SocketServerOptions& options) {

@@ -95,7 +95,7 @@ class FileTransferTest : public ::testing::TestWithParam<Mode> {
 
 std::string NameOf(const ::testing::TestParamInfo<Mode>& info) {
   const char* names[] = {"Auto", "Sendfile", "Splice", "Copy"};
-  return absl::StrCat(info.param.disabled[0] == '\0' ? "Full" : "Rung519",
+  return absl::StrCat(NameOfRung(info.param.disabled),
                       names[static_cast<int>(info.param.transfer)]);
 }
 
@@ -104,7 +104,8 @@ INSTANTIATE_TEST_SUITE_P(
     ::testing::Values(Mode{"", FileTransfer::kAuto}, Mode{"", FileTransfer::kSendfile},
                       Mode{"", FileTransfer::kSplice}, Mode{"", FileTransfer::kCopy},
                       Mode{"all", FileTransfer::kAuto}, Mode{"all", FileTransfer::kSplice},
-                      Mode{"all", FileTransfer::kCopy}),
+                      Mode{"all", FileTransfer::kCopy}, Mode{"epoll", FileTransfer::kAuto},
+                      Mode{"epoll", FileTransfer::kSplice}),
     NameOf);
 
 const char* const kRequests[] = {"0:1",

@@ -24,9 +24,9 @@ class ListenerTest : public ::testing::TestWithParam<const char*> {
   }
 };
 
-INSTANTIATE_TEST_SUITE_P(Rungs, ListenerTest, ::testing::Values("", "all"),
+INSTANTIATE_TEST_SUITE_P(Rungs, ListenerTest, ::testing::Values("", "all", "epoll"),
                          [](const ::testing::TestParamInfo<const char*>& info) {
-                           return info.param[0] == '\0' ? "Full" : "Rung519";
+                           return NameOfRung(info.param);
                          });
 
 ListenerOptions Named(const char* endpoint) {

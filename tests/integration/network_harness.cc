@@ -234,13 +234,24 @@ std::vector<RequestPtr> Held::TakeAll() {
 
 // --- TestServer ---------------------------------------------------------------------
 
+uring::Features FeaturesWithout(absl::string_view disabled) {
+  const bool is_epoll = disabled == "epoll";
+  const absl::StatusOr<uring::FeatureSet> hidden = uring::ParseDisabled(is_epoll ? "" : disabled);
+  CHECK(hidden.ok()) << hidden.status();
+  const absl::StatusOr<uring::Features> features = uring::ProbeFeatures(
+      *hidden, {.backend = is_epoll ? uring::IoBackend::kEpoll : uring::IoBackend::kIoUring});
+  CHECK(features.ok()) << features.status();
+  return *features;
+}
+
+std::string NameOfRung(absl::string_view disabled) {
+  if (disabled.empty()) return "Full";
+  return disabled == "epoll" ? "Epoll" : "Rung519";
+}
+
 TestServer::TestServer(const std::string& disabled, std::function<void(RequestPtr)> start,
                        const std::function<void(SocketServerOptions&)>& change)
     : handler_(std::move(start)) {
-  const absl::StatusOr<uring::FeatureSet> hidden = uring::ParseDisabled(disabled);
-  CHECK(hidden.ok()) << hidden.status();
-  const absl::StatusOr<uring::Features> features = uring::ProbeFeatures(*hidden);
-  CHECK(features.ok()) << features.status();
   SocketServerOptions options;
   options.listeners.resize(1);
   options.listeners[0].endpoint = *ParseEndpoint("TEST://127.0.0.1:0");
@@ -249,7 +260,7 @@ TestServer::TestServer(const std::string& disabled, std::function<void(RequestPt
   options.metrics = &metrics_;
   options.slab_bytes = 8 << 20;
   options.api_names = {"Echo"};
-  options.ring_factory = [features = *features](absl::string_view) {
+  options.ring_factory = [features = FeaturesWithout(disabled)](absl::string_view) {
     return uring::CreateUringRing(features, uring::RingOptions());
   };
   if (change) change(options);

@@ -19,6 +19,7 @@
 #include "engine/metrics/metric_registry.h"
 #include "engine/network/request/request_handler.h"
 #include "engine/network/socket_server.h"
+#include "engine/uring/features.h"
 
 namespace gyre::testing {
 
@@ -119,9 +120,15 @@ class Held {
   std::vector<RequestPtr> requests_ ABSL_GUARDED_BY(mutex_);
 };
 
+// `disabled` lists the features of io_uring to do without, or is "all", or is "epoll" for that back
+// end. There is no fallback, so that a test of io_uring never passes on epoll.
+uring::Features FeaturesWithout(absl::string_view disabled);
+// "Full", "Rung519" or "Epoll", for the names of tests.
+std::string NameOfRung(absl::string_view disabled);
+
 class TestServer {
  public:
-  // `disabled`: features of io_uring to do without, or "all".
+  // For `disabled` see FeaturesWithout.
   TestServer(const std::string& disabled, std::function<void(RequestPtr)> start,
              const std::function<void(SocketServerOptions&)>& change = {});
 

@@ -1,5 +1,5 @@
 // The ways in which every behaviour of engine/network is tested: with all that the
-// kernel has and with nothing optional, on handlers and on the processor.
+// kernel has and with nothing optional, on handlers and on the processor, and on epoll.
 #ifndef GYRE_TESTS_INTEGRATION_NETWORK_MODES_H_
 #define GYRE_TESTS_INTEGRATION_NETWORK_MODES_H_
 
@@ -20,13 +20,14 @@ struct NetworkMode {
 };
 
 inline auto AllNetworkModes() {
-  return ::testing::Values(NetworkMode{"", Dispatch::kPool}, NetworkMode{"", Dispatch::kInline},
-                           NetworkMode{"all", Dispatch::kPool},
-                           NetworkMode{"all", Dispatch::kInline});
+  return ::testing::Values(
+      NetworkMode{"", Dispatch::kPool}, NetworkMode{"", Dispatch::kInline},
+      NetworkMode{"all", Dispatch::kPool}, NetworkMode{"all", Dispatch::kInline},
+      NetworkMode{"epoll", Dispatch::kPool}, NetworkMode{"epoll", Dispatch::kInline});
 }
 
 inline std::string NameOfMode(const ::testing::TestParamInfo<NetworkMode>& info) {
-  return absl::StrCat(info.param.disabled[0] == '\0' ? "Full" : "Rung519",
+  return absl::StrCat(NameOfRung(info.param.disabled),
                       info.param.dispatch == Dispatch::kPool ? "Pool" : "Inline");
 }
 

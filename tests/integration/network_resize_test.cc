@@ -28,8 +28,8 @@ class NetworkResizeTest : public ::testing::TestWithParam<const char*> {
   std::string disabled() const { return GetParam(); }
 };
 
-INSTANTIATE_TEST_SUITE_P(Rungs, NetworkResizeTest, ::testing::Values("", "all"),
-                         [](const auto& info) { return *info.param == '\0' ? "Full" : "Rung519"; });
+INSTANTIATE_TEST_SUITE_P(Rungs, NetworkResizeTest, ::testing::Values("", "all", "epoll"),
+                         [](const auto& info) { return NameOfRung(info.param); });
 
 // Four of them: two on each of the two processors.
 std::vector<Client> FourClients(const TestServer& server) {

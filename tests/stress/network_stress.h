@@ -25,7 +25,7 @@ struct StressMode {
 
 inline std::string NameOfStressMode(const ::testing::TestParamInfo<StressMode>& info) {
   const StressMode& mode = info.param;
-  return absl::StrCat(mode.disabled[0] == '\0' ? "Full" : "Rung519",
+  return absl::StrCat(NameOfRung(mode.disabled),
                       mode.dispatch == Dispatch::kPool ? "Pool" : "Inline", mode.in_flight,
                       mode.accept_mode == AcceptMode::kReusePort ? "Reuse" : "");
 }

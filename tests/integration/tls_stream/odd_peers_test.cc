@@ -19,7 +19,8 @@ namespace {
 using TlsPeerTest = TlsServerTest;
 INSTANTIATE_TEST_SUITE_P(Modes, TlsPeerTest,
                          ::testing::Values(NetworkMode{"", Dispatch::kPool},
-                                           NetworkMode{"all", Dispatch::kInline}),
+                                           NetworkMode{"all", Dispatch::kInline},
+                                           NetworkMode{"epoll", Dispatch::kPool}),
                          NameOfMode);
 
 void TellPrincipal(RequestPtr request) {

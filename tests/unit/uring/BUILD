@@ -26,6 +26,7 @@ gyre_cc_test(
     deps = [
         ":uring_test_util",
         "//engine/uring:features",
+        "//engine/uring:io_backend",
         "//tools/third_party:absl",
     ],
 )

@@ -11,6 +11,8 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/uring/io_backend.h"
 #include "gtest/gtest.h"
 #include "tests/unit/uring/uring_test_util.h"
 
@@ -99,16 +101,19 @@ TEST(FeaturesTest, DescribesWhatItHasLacksAndHides) {
             "msg_ring_wake,min_wait,cachestat; hidden send_zc");
 }
 
-// Runs ProbeFeatures in a child after `prepare`; the status text comes back
-// through a pipe, because what is prepared cannot be undone.
+// Runs ProbeFeatures in a child after `prepare`; the error, or the back end and the refusal, come
+// back through a pipe, because what is prepared cannot be undone.
 template <typename Prepare>
-std::string ProbeFailureInChild(Prepare prepare) {
+std::string ProbeInChild(IoBackend backend, Prepare prepare) {
   int fds[2];
   EXPECT_EQ(pipe(fds), 0);
   const pid_t child = fork();
   if (child == 0) {
     prepare();
-    const std::string text = ProbeFeatures(FeatureSet()).status().ToString();
+    const absl::StatusOr<Features> features = ProbeFeatures({}, {.backend = backend});
+    const std::string text = features.ok() ? absl::StrCat("took ", IoBackendName(features->backend),
+                                                          ": ", features->refusal.ToString())
+                                           : features.status().ToString();
     const ssize_t written = write(fds[1], text.data(), text.size());
     _exit(written == static_cast<ssize_t>(text.size()) ? 0 : 1);
   }
@@ -129,29 +134,48 @@ std::string ProbeFailureInChild(Prepare prepare) {
 void FilterSetup(unsigned error) { RefuseSystemCall(__NR_io_uring_setup, error); }
 
 TEST(FeaturesTest, ASeccompFilterThatForbidsItIsNamed) {
-  const std::string text = ProbeFailureInChild([] { FilterSetup(EPERM); });
+  const std::string text = ProbeInChild(IoBackend::kIoUring, [] { FilterSetup(EPERM); });
   EXPECT_TRUE(absl::StrContains(text, "PERMISSION_DENIED")) << text;
   EXPECT_TRUE(absl::StrContains(text, "seccomp=<profile.json>")) << text;
 }
 
 TEST(FeaturesTest, ASeccompFilterThatHidesItIsNamed) {
-  const std::string text = ProbeFailureInChild([] { FilterSetup(ENOSYS); });
+  const std::string text = ProbeInChild(IoBackend::kIoUring, [] { FilterSetup(ENOSYS); });
   EXPECT_TRUE(absl::StrContains(text, "UNIMPLEMENTED")) << text;
   EXPECT_TRUE(absl::StrContains(text, "container runtime")) << text;
 }
 
 TEST(FeaturesTest, AKernelThatKnowsNoneOfTheFlagsIsTooOld) {
-  const std::string text = ProbeFailureInChild([] { FilterSetup(EINVAL); });
+  const std::string text = ProbeInChild(IoBackend::kIoUring, [] { FilterSetup(EINVAL); });
   EXPECT_TRUE(absl::StrContains(text, "Linux 5.19 or newer")) << text;
 }
 
 TEST(FeaturesTest, AProcessWithoutDescriptorsIsToldSo) {
-  const std::string text = ProbeFailureInChild([] {
+  const std::string text = ProbeInChild(IoBackend::kAuto, [] {
     const rlimit limit = {3, 3};
     setrlimit(RLIMIT_NOFILE, &limit);
   });
-  EXPECT_TRUE(absl::StrContains(text, "RESOURCE_EXHAUSTED")) << text;
+  EXPECT_TRUE(absl::StartsWith(text, "RESOURCE_EXHAUSTED")) << text;
   EXPECT_TRUE(absl::StrContains(text, "now 3")) << text;
+}
+
+TEST(FeaturesTest, AutoTakesEpollAfterALastingRefusal) {
+  for (const unsigned error : {EPERM, EACCES, ENOSYS, EINVAL}) {
+    const auto refuse = [error] { FilterSetup(error); };
+    EXPECT_EQ(ProbeInChild(IoBackend::kAuto, refuse),
+              "took epoll: " + ProbeInChild(IoBackend::kIoUring, refuse));
+  }
+}
+
+TEST(FeaturesTest, NoShortageOfDescriptorsIsTakenForARefusal) {
+  for (rlim_t count = 4; count < 16; ++count) {
+    const std::string text = ProbeInChild(IoBackend::kAuto, [count] {
+      const rlimit limit = {count, count};
+      setrlimit(RLIMIT_NOFILE, &limit);
+    });
+    EXPECT_TRUE(absl::StartsWith(text, "RESOURCE_EXHAUSTED") || text == "took io_uring: OK")
+        << text;
+  }
 }
 
 }  // namespace
