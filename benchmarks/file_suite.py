@@ -4,6 +4,7 @@ import statistics
 import subprocess
 import tempfile
 import time
+from functools import partial
 
 from harness import CLIENT_CORE, Unavailable, per_operation, pinned
 from network_suite import with_servers
@@ -44,11 +45,11 @@ def files(suite):
     with scratch(suite) as directory:
         path = make_file(directory, 64 << 20)
         for title, method, target, load in RANGES:
+            flags = {"file": path, "seconds": suite.seconds(1.0), "connections": 64, **load}
             peer = suite.peer("sendfile_server", method=method, file=path)
-            got = with_servers([suite.engine(file=path, dispatch="inline"), peer], lambda named: suite.rounds({
-                name: lambda server=server: suite.client("range_client", server, file=path,
-                                                         seconds=suite.seconds(1.0), **{"connections": 64, **load})
-                for name, server in named.items()}))
+            with peer, suite.engine(file=path, dispatch="inline") as ours:
+                got = suite.rounds({server.name: partial(suite.client, "range_client", server, **flags)
+                                    for server in (ours, peer)})
             rate = lambda name: sorted(r["bytes"] / r["seconds"] for r in got[name])[len(got[name]) // 2] / 1e6
             suite.add("hot file range, %s, vs %s" % (title, METHODS[method]),
                       "server CPU us per response", per_operation(got["ours"]), per_operation(got["sendfile_server"]),

@@ -26,6 +26,7 @@ from produce_suite import status_megabytes
 from brokers import as_flags, fixed_port
 
 CPU_PER_MB = Figure("server CPU us per MB", lambda r: r["server_cpu_us"] / r["bytes"] * 1e6)
+TCP_CONGESTION = 13  # The type stubs of `socket` lack it.
 BARE_LOOP = "a bare loop"
 API_VERSIONS_REQUEST = struct.pack(">ihhih", 10, 18, 0, 1, -1)
 
@@ -68,7 +69,7 @@ def write_like_librdkafka(suite: Suite, server: Server, frames: int) -> Result:
         os.sched_setaffinity(0, {CLIENT_CORE})
         plain = socket.create_connection(("127.0.0.1", server.port), 30)
         plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_CONGESTION, b"reno")
+        plain.setsockopt(socket.IPPROTO_TCP, TCP_CONGESTION, b"reno")
         context = ssl.create_default_context(cafile=key_store(suite))
         connection = stack.enter_context(context.wrap_socket(plain, server_hostname="127.0.0.1"))
         began, before_us = time.monotonic(), cpu_us(server.pid)
