@@ -24,6 +24,7 @@ DEFINE_string(uring_disable, "", "io_uring features to do without, or \"all\"");
 namespace {
 
 constexpr int64_t kMaxFrameBytes = 100 << 20;
+constexpr size_t kMaxCopiedBytes = 4096;
 
 class EchoHandler final : public gyre::RequestHandler {
  public:
@@ -33,15 +34,16 @@ class EchoHandler final : public gyre::RequestHandler {
   }
   void Start(gyre::RequestPtr request) override {
     const absl::string_view frame = request->frame();
-    const auto size_bytes = static_cast<uint32_t>(frame.size());
-    // A small frame is copied behind its length; a large one is sent from where it
-    // was received.
-    const uint32_t copied_bytes = size_bytes <= 4096 ? size_bytes : 0;
-    gyre::Buffer head = buffers_->Allocate(sizeof(int32_t) + copied_bytes);
-    gyre::StoreBigEndian<int32_t>(head.data(), static_cast<int32_t>(size_bytes));
-    std::memcpy(head.data() + sizeof(int32_t), frame.data(), copied_bytes);
+    char length[sizeof(int32_t)];
+    gyre::StoreBigEndian<int32_t>(length, static_cast<int32_t>(frame.size()));
+    if (frame.size() <= kMaxCopiedBytes) {
+      return request.Reply(absl::string_view(length, sizeof(length)), frame);
+    }
+    // A large frame is sent from where it was received.
+    gyre::Buffer head = buffers_->Allocate(sizeof(length));
+    std::memcpy(head.data(), length, sizeof(length));
     gyre::NetworkSend send(std::move(head));
-    if (copied_bytes < size_bytes) send.Append(request->frame_buffer());
+    send.Append(request->frame_buffer());
     request.Reply(std::move(send));
   }
   bool RunsInline(const gyre::Request&) const override { return true; }

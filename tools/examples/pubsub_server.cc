@@ -59,8 +59,7 @@ class PubSub final : public gyre::ConnectionHandler<Client> {
     if (request->frame().empty()) return request.ReplyNothing();
     // The reply is made under the lock, so that the OK of a SUB precedes the first MSG.
     gyre::MutexLock lock(mutex_);
-    const std::string answer = Execute(client, request->frame());
-    request.Reply(gyre::NetworkSend(gyre::Buffer::CopyOf(answer)));
+    request.Reply(Execute(client, request->frame()));
   }
   void OnDrain(const Handle& client) override { client.Send("BYE\n"); }
   void OnClose(const Handle& client, gyre::CloseReason) override {
