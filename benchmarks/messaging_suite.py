@@ -37,7 +37,7 @@ def pipelined(suite: Suite) -> None:
 
     peer = partial(suite.peer, congestion="")  # Redis cannot be told a congestion control.
     with scratch(suite) as directory, started(suite, "pipelined echo", {
-        "ours": partial(suite.engine, dispatch="inline", max_in_flight=16, congestion=""),
+        "ours": partial(suite.engine, dispatch="inline", congestion=""),
         "Redis": partial(redis_server, directory),
         "Asio": partial(peer, "asio_echo", "libasio-dev"),
         "Asio with a write for each answer": partial(peer, "asio_echo", "libasio-dev", write_each=True),
@@ -45,7 +45,7 @@ def pipelined(suite: Suite) -> None:
         "minimal io_uring": partial(peer, "uring_echo"),
     }) as servers:
         got = suite.rounds({name: partial(run, name, server) for name, server in servers.items()})
-    add_rows(suite, "pipelined echo", CPU_PER_MESSAGE, got, "", **{"Redis": 0.5, "minimal io_uring": 1.25})
+    add_rows(suite, "pipelined echo", CPU_PER_MESSAGE, got, "", **{"Redis": 0.5, "minimal io_uring": 1.2})
 
 
 def broadcasters(suite: Suite) -> dict[str, Callable[[], Any]]:

@@ -18,7 +18,6 @@
 DEFINE_int32(port, 0, "TCP port on 127.0.0.1; 0 = the kernel chooses");
 DEFINE_int32(num_network_threads, 1, "processors, each with its own ring");
 DEFINE_int32(num_io_threads, 1, "handler threads (--dispatch=pool)");
-DEFINE_int32(max_in_flight, 1, "requests of one connection that are in flight at once");
 DEFINE_string(dispatch, "inline", "where the handler runs: inline (on the processor) or pool");
 DEFINE_string(accept_mode, "acceptor",
               "who accepts: acceptor (a thread) or reuseport (processors)");
@@ -96,8 +95,9 @@ absl::Status Run() {
   options.listeners[0].endpoint = {"BENCH", "127.0.0.1", static_cast<uint16_t>(FLAGS_port)};
   options.num_network_threads = FLAGS_num_network_threads;
   options.num_io_threads = FLAGS_num_io_threads;
-  options.processor.connection.max_in_flight_requests_per_connection = FLAGS_max_in_flight;
-  options.processor.connection.pipeline_inline_requests = true;  // As a Service does.
+  // As a Service does.
+  options.processor.connection.pipeline_inline_requests = true;
+  options.processor.connection.pipeline_pool_requests = true;
   options.sockets.congestion_control = FLAGS_congestion;
   options.sockets.listen_backlog_size = 1024;  // As the peers have.
   if (!gyre::ParseAcceptMode(FLAGS_accept_mode, &options.accept_mode) ||
