@@ -80,12 +80,14 @@ absl::Status Damaged(absl::string_view fault) {
       absl::StrCat("the JKS store is damaged: ", fault, "; copy the file again, as binary data"));
 }
 
+void FreeBytes(unsigned char* bytes) { OPENSSL_free(bytes); }
+
 Secret Utf16(const std::string& password) {
   int size_bytes = 0;
   unsigned char* units =
       OPENSSL_utf82uni(password.data(), static_cast<int>(password.size()), nullptr, &size_bytes);
   if (units == nullptr) return {};
-  const OpenSslPtr<unsigned char, +[](unsigned char* each) { OPENSSL_free(each); }> owner(units);
+  const OpenSslPtr<unsigned char, FreeBytes> owner(units);
   // OpenSSL appends a null character, which Java lacks.
   return {std::string(units, units + size_bytes - 2)};
 }
