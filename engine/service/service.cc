@@ -74,6 +74,7 @@ Service::Service(int argc, char** argv) {
   options_.processor.connection.socket_request_max_bytes = kMaxRequestBytes;
   options_.processor.connection.dispatch = Dispatch::kInline;
   options_.processor.connection.pipeline_inline_requests = true;
+  options_.processor.connection.pipeline_pool_requests = true;
   options_.metric_names = MetricNames::kPlain;
   ReadFlags();
 }
