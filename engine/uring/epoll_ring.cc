@@ -1,6 +1,7 @@
 #include "engine/uring/epoll_ring.h"
 
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/uio.h>
 
 #include <algorithm>
@@ -132,6 +133,9 @@ void EpollRing::Submit(const SocketOperation& operation) {
 
 void EpollRing::Accept(Token token, int listen_fd, bool multishot) {
   ++stats_.accept_arms;
+  // io_uring accepts from a blocking socket too, and accept4 has no MSG_DONTWAIT.
+  const int on = 1;
+  ioctl(listen_fd, FIONBIO, &on);
   Submit({.kind = Kind::kAccept,
           .multishot = multishot,
           .token = token,
@@ -220,6 +224,7 @@ void EpollRing::Close(int fd) {
 void EpollRing::Submit(FileJob job) {
   NoteSubmission();
   ++stats_.worker_operations;
+  job.fd = job.file->fd();
   const Token token = job.token;
   if (workers_.TrySubmit(std::move(job))) return;
   NoteUnstartedOperation(stats_);

@@ -2,7 +2,8 @@
 //
 // A socket joins the epoll set once, edge-triggered, and SubmitAndReap carries out the operations
 // whose sockets are ready. File operations run on worker threads, which start when first needed.
-// Zero-copy sends and registered buffers are not available.
+// Zero-copy sends and registered buffers are not available. An accept makes its listening socket
+// non-blocking.
 #ifndef GYRE_ENGINE_URING_EPOLL_RING_H_
 #define GYRE_ENGINE_URING_EPOLL_RING_H_
 

@@ -12,7 +12,7 @@ namespace {
 
 // Makes the job's system call, and returns as that call does.
 ssize_t CallFor(FileJob& job) {
-  const int fd = job.file->fd();
+  const int fd = job.fd;
   const auto part_count = static_cast<int>(job.parts.size());
   loff_t position = job.position;
   switch (job.kind) {

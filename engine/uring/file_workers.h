@@ -36,6 +36,7 @@ struct FileJob {
   Kind kind = Kind::kSync;
   Token token;
   FileRef file;
+  int fd = -1;  // of `file`, whose fd() may be for the ring's thread only
   int64_t position = 0;
   absl::InlinedVector<iovec, 1> parts = {};  // reads and writes
   int pipe_fd = -1;                          // kSplice

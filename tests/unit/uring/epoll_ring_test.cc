@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
 #include <chrono>
 #include <string>
@@ -134,6 +135,27 @@ TEST_P(EpollRingTest, AWorkerLeavesTheMemoryOfAnAbandonedReadAlone) {
     ring_.reset();
     EXPECT_EQ(head + tail, "content....");
   });
+}
+
+// Else the worker would write the file's bytes to whatever gets the pipe's number next.
+TEST_P(EpollRingTest, ClosingAPipeWaitsForTheSpliceIntoIt) {
+  const TemporaryDirectory directory;
+  const FileRef file = NewFile(directory, "content");
+  const absl::StatusOr<PipeFds> pipe = ring_->OpenPipe(4096);
+  ASSERT_TRUE(pipe.ok()) << pipe.status();
+  const UniqueFd reader(dup(pipe->read_fd));
+  // The syncs keep the workers busy.
+  for (uint32_t i = 0; i < 8; ++i) ring_->SyncFile({OpKind::kFile, i, 0}, *file);
+  constexpr Token kSplice = {OpKind::kSplice, 1, 1};
+  ring_->SpliceFileToPipe(kSplice, *file, 0, *pipe, 7);
+  ring_->ClosePipe(*pipe);
+  std::string bytes(7, '.');
+  EXPECT_EQ(read(reader.get(), bytes.data(), bytes.size()), 7);
+  EXPECT_EQ(bytes, "content");
+  Completion spliced = Next();
+  while (spliced.token.kind == OpKind::kFile) spliced = Next();
+  EXPECT_EQ(spliced.token, kSplice);
+  EXPECT_EQ(spliced.result, IoResult::Bytes(7));
 }
 
 TEST_P(EpollRingTest, RefusesBusyPolling) {

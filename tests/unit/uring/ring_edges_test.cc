@@ -1,5 +1,6 @@
 // The parts of Ring's contract that an edge-triggered back end could miss: events that come only
 // once, descriptors that change hands, and operations that compete.
+#include <fcntl.h>
 #include <poll.h>
 
 #include <array>
@@ -66,6 +67,40 @@ TEST_P(UringRingTest, APollWithoutAMaskIgnoresBytesAndReportsAReset) {
   // The event has passed, but its cause lasts.
   ring_->Poll(kPoll, pair.server.get(), 0);
   EXPECT_NE(Next().result.bytes() & POLLHUP, 0);
+}
+
+TEST_P(UringRingTest, ALowerMarkEndsTheWaitForBytesThatAreThere) {
+  const TcpPair pair;
+  Provide(4);
+  const auto set_mark = [&](int bytes) {
+    EXPECT_TRUE(
+        ring_->SetSocketOption(pair.server.get(), SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof(bytes))
+            .ok());
+  };
+  // As in a processor, a watch for the hang-up keeps the socket registered.
+  ring_->Poll({OpKind::kPoll, 9, 0}, pair.server.get(), 0);
+  set_mark(8192);
+  ring_->Poll(kPoll, pair.server.get(), POLLIN);
+  EXPECT_EQ(CountWithin(0), 0u);
+  pair.ClientSends("few");
+  EXPECT_EQ(CountWithin(kMs), 0u);
+  set_mark(1);
+  EXPECT_EQ(Next().token, kPoll);
+  ring_->RecvProvidedOnce(kRecv, pair.server.get());
+  EXPECT_EQ(BytesOf(Next()), "few");
+}
+
+// A server may adopt a socket that somebody else has opened.
+TEST_P(UringRingTest, AcceptsFromABlockingSocket) {
+  const TcpListener listener;
+  ASSERT_EQ(fcntl(listener.fd.get(), F_SETFL, 0), 0);
+  ring_->AcceptMultishot(kAccept, listener.fd.get());
+  for (int i = 0; i < 2; ++i) {
+    const UniqueFd client = listener.Connect();
+    const Completion accepted = Next();
+    ASSERT_TRUE(accepted.result.ok() && accepted.more);
+    ring_->Close(accepted.result.bytes());
+  }
 }
 
 TEST_P(UringRingTest, AConnectReportsARefusal) {
