@@ -353,7 +353,7 @@ def file_copy_max_bytes(server):
 
 
 def has_zero_copy(server):
-    return "send_zc" in re.search(r"io_uring on kernel.*; has ([^;\n]*)", server.stderr()).group(1)
+    return "send_zc" in re.search(r"(io_uring|epoll) on kernel[^;\n]*(; has [^;\n]*)?", server.stderr())[0]
 
 
 def zero_copy_min_bytes(server):
