@@ -12,6 +12,7 @@ a library or a test out of those: one that defines flags or replaces the allocat
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
 load("//tests/program:programs.bzl", "PROGRAMS")
 load(":joined.bzl", "joined_library", "joined_tests", "program_test", "test_folder", "test_part")
+load("//tools/bazel/public:units.bzl", "joined_units")
 
 COPTS = [
     "-std=c++20",
@@ -107,10 +108,20 @@ def gyre_cc_library(name, srcs = [], copts = [], deps = [], joined = True, **kwa
         srcs = _if_joined([], srcs)
     if native.package_name().startswith("tests/"):
         kwargs["tags"] = ["manual"]  # A test program compiles these sources itself.
+    if not joined:
+        kwargs["tags"] = kwargs.get("tags", []) + ["unjoined"]
 
     # Programs and tests are linked statically, so nobody needs a shared library. One for each
     # unit would also lose what --as-needed finds unneeded in a test itself.
     _compile(cc_library, copts, deps, name = name, srcs = srcs, linkstatic = True, **kwargs)
+
+def gyre_public_library(name, deps, base = []):
+    """A target for other projects, which get it as NAME.joined. `base` has the code that it shares."""
+    gyre_cc_library(name, deps = deps)
+    if native.repository_name() != "@":
+        units = name + ".units"
+        joined_units(name = units, library = name, without = base)
+        gyre_cc_library(name + ".joined", srcs = [units], deps = [each + ".joined" for each in base] + [units])
 
 def gyre_joined_library(name, **kwargs):
     joined_library(

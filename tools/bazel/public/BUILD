@@ -1,9 +1,9 @@
-load("//tools/bazel:defs.bzl", "gyre_cc_library")
+load("//tools/bazel:defs.bzl", "gyre_public_library")
 
 package(default_visibility = ["//:__pkg__"])
 
 # The server, its decoders, connection handles and the connector.
-gyre_cc_library(
+gyre_public_library(
     name = "network",
     deps = [
         "//engine/base:version",
@@ -15,8 +15,9 @@ gyre_cc_library(
 )
 
 # The network with Service, HTTP, files, timers and delayed operations.
-gyre_cc_library(
+gyre_public_library(
     name = "gyre",
+    base = [":network"],
     deps = [
         ":network",
         "//engine/admin:http_handler",
@@ -30,7 +31,8 @@ gyre_cc_library(
 )
 
 # TLS for listeners. Only this target needs OpenSSL and RE2.
-gyre_cc_library(
+gyre_public_library(
     name = "tls",
+    base = [":gyre"],
     deps = ["//engine/tls/server:tls_flags"],
 )
