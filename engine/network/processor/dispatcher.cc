@@ -324,8 +324,8 @@ ConnectionRequest* Dispatcher::StartIntoSendBuffer(ConnectionSlot& slot, Connect
   return request;
 }
 
-inline bool Dispatcher::TryRefill(ConnectionSlot& slot, FrameCursor& frames,
-                                  ConnectionRequest& request) {
+[[gnu::always_inline]] inline bool Dispatcher::TryRefill(ConnectionSlot& slot, FrameCursor& frames,
+                                                         ConnectionRequest& request) {
   FrameCursor::Frame frame;
   // The last piece of a body would pass its mark on.
   if (request.frame_block() != frames.block() || request.is_body_piece() || !frames.Peek(&frame)) {

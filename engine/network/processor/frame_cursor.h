@@ -46,7 +46,7 @@ class FrameCursor {
   uint32_t offset_bytes() const { return offset_bytes_; }
 
   // False: no whole frame lies at the cursor.
-  bool Peek(Frame* frame) {
+  [[gnu::always_inline]] bool Peek(Frame* frame) {
     const absl::string_view rest(bytes_.data() + offset_bytes_, bytes_.size() - offset_bytes_);
     if (rest.empty()) return false;
     if (stateful_ == nullptr) return Describe(decoder_.Inspect(rest, 0), rest, frame);

@@ -6,7 +6,6 @@
 #include "engine/memory/buffer_allocator.h"
 #include "engine/network/request/request_channel.h"
 #include "engine/network/request/request_run.h"
-#include "engine/network/request/send_buffer.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -69,17 +68,6 @@ void ConnectionRequest::OnPeerFinished() {
   if (peer_state_.exchange(PeerState::kFinished, std::memory_order_acq_rel) != PeerState::kWatched)
     return;
   on_peer_finished_(*std::exchange(peer_watcher_, nullptr));
-}
-
-bool Request::TryAnswerInSendBuffer(size_t size_bytes, char** to) {
-  // The processor must see a request that has more to tell than its answer.
-  if (throttled_ || client_software_ != nullptr ||
-      peer_state_.load(std::memory_order_relaxed) != PeerState::kUnwatched ||
-      !SendBuffer::TryAnswer(this, size_bytes, to)) {
-    return false;
-  }
-  marks_.store(kReplied, std::memory_order_relaxed);
-  return true;
 }
 
 bool Request::TryCopyToSendBuffer(const NetworkSend& send) {

@@ -27,6 +27,7 @@
 #include "engine/network/frame_parse.h"
 #include "engine/network/request/network_send.h"
 #include "engine/network/request/response.h"
+#include "engine/network/request/send_buffer.h"
 #include "engine/network/request/session.h"
 #include "glog/logging.h"
 
@@ -129,7 +130,16 @@ class Request : public ResponseNode {
   };
   void Respond(ResponseKind response_kind, NetworkSend send, Ending ending);
   // True: the request is answered with the `size_bytes` that the caller now writes at `*to`.
-  bool TryAnswerInSendBuffer(size_t size_bytes, char** to);
+  bool TryAnswerInSendBuffer(size_t size_bytes, char** to) {
+    // The processor must see a request that has more to tell than its answer.
+    if (throttled_ || client_software_ != nullptr ||
+        peer_state_.load(std::memory_order_relaxed) != PeerState::kUnwatched ||
+        !SendBuffer::TryAnswer(this, size_bytes, to)) {
+      return false;
+    }
+    marks_.store(kReplied, std::memory_order_relaxed);
+    return true;
+  }
   bool TryCopyToSendBuffer(const NetworkSend& send);
   bool SendThrottleStart(int64_t assigned_ns, int64_t end_ns);
 
@@ -198,7 +208,7 @@ class RequestPtr {
   // The pieces may lie in the frame. On the processor, a small answer is written straight into the
   // connection's send buffer.
   template <AnswerPiece First, AnswerPiece... Rest>
-  void Reply(const First& first, const Rest&... rest) {
+  [[gnu::always_inline]] void Reply(const First& first, const Rest&... rest) {
     Write(absl::AlphaNum(first).Piece(), absl::AlphaNum(rest).Piece()...);
   }
   // Answers with buffers and file ranges; the large ones are not copied.
@@ -223,7 +233,7 @@ class RequestPtr {
  private:
   // Inline, so that the copy of a literal is a few stores.
   template <typename... Views>
-  void Write(Views... pieces) {
+  [[gnu::always_inline]] void Write(Views... pieces) {
     char* to = nullptr;
     if (request_ == nullptr || !request_->TryAnswerInSendBuffer((pieces.size() + ...), &to)) {
       return RespondWithCopy({pieces...}, {});

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "engine/base/limits.h"
+#include "engine/memory/slab_pool.h"
 
 namespace gyre {
 

@@ -13,11 +13,11 @@
 #include <utility>
 
 #include "engine/memory/buffer.h"
-#include "engine/memory/slab_pool.h"
 
 namespace gyre {
 
 class Request;
+class SlabPool;
 
 class SendBuffer {
  public:
