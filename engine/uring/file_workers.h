@@ -38,12 +38,12 @@ struct FileJob {
   FileRef file;
   int fd = -1;  // of `file`, whose fd() may be for the ring's thread only
   int64_t position = 0;
-  absl::InlinedVector<iovec, 1> parts = {};  // reads and writes
-  int pipe_fd = -1;                          // kSplice
-  size_t size_bytes = 0;                     // kRead and kSplice
+  absl::InlinedVector<iovec, 1> parts;  // reads and writes
+  int pipe_fd = -1;                     // kSplice
+  size_t size_bytes = 0;                // kRead and kSplice
 
-  IoResult result = {};
-  std::vector<char> read_bytes = {};
+  IoResult result;
+  std::vector<char> read_bytes;
 };
 
 class FileWorkers {
