@@ -47,6 +47,7 @@ gyre_cc_library(
     "uring_echo": [
         ":ring_parts",
         "//engine/uring:kernel_abi",
+        "//engine/uring:wait_batching",
         "//tools/third_party:uring",
     ],
     "zero_copy_probe": [

@@ -24,6 +24,7 @@
 #include "benchmarks/peers/newer_abi.h"
 #include "benchmarks/sockets.h"
 #include "engine/uring/kernel_abi.h"
+#include "engine/uring/wait_batching.h"
 
 DEFINE_int32(port, 0, "port on 127.0.0.1; 0 picks one and prints it");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
@@ -47,10 +48,6 @@ namespace {
 constexpr uint32_t kMaxFrameBytes = 1 << 20;
 constexpr unsigned kMaxParts = 64;
 constexpr __kernel_timespec kTimeout = {1, 0};
-// As engine/uring/uring_ring.h has them.
-constexpr unsigned kBatchThreshold = 4;
-constexpr unsigned kMaxBatch = 16;
-constexpr unsigned kMinWaitUs = 20;
 
 // The frames of a send, for --gather and --send_bundles.
 struct Parts {
@@ -106,10 +103,12 @@ class UringEcho {
       io_uring_cqe* cqe;
       io_uring_for_each_cqe(&ring_, head, cqe) {
         ++count;
+        if (cqe->user_data >> 32 == kReceive)
+          batching_.OnReceive(static_cast<uint32_t>(cqe->user_data));
         On(*cqe);
       }
       io_uring_cq_advance(&ring_, count);
-      sixteenths_per_wait_ = (sixteenths_per_wait_ * 7 + count * 16) / 8;
+      batching_.OnBatch(count);
     }
   }
 
@@ -137,9 +136,9 @@ class UringEcho {
   }
 
   int SubmitAndWait() {
-    unsigned wanted = std::min(sixteenths_per_wait_ / 16, kMaxBatch);
-    if (wanted < kBatchThreshold || !(ring_.features & uring::abi::kFeatMinTimeout)) wanted = 1;
-    const unsigned min_wait_us = wanted > 1 ? kMinWaitUs : 0;
+    const bool has_min_wait = (ring_.features & uring::abi::kFeatMinTimeout) != 0;
+    const auto [wanted, min_wait_us] =
+        has_min_wait ? batching_.target() : uring::WaitBatching::Target();
     if (registered_wait_ != nullptr) {
       registered_wait_->min_wait_us = min_wait_us;
       return Enter(wanted, kEnterRegisteredWait, nullptr, sizeof(RegisteredWait));
@@ -358,7 +357,7 @@ class UringEcho {
   }
 
   io_uring ring_ = {};
-  unsigned sixteenths_per_wait_ = 0;
+  uring::WaitBatching batching_;
   int listener_ = -1;
   RegisteredWait* registered_wait_ = nullptr;
   std::unique_ptr<BufferRing> buffer_ring_;

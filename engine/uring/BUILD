@@ -131,6 +131,7 @@ gyre_cc_library(
         ":ring",
         ":ring_options",
         ":setup_error",
+        ":wait_batching",
         ":writable_waits",
         "//engine/base:io_result",
         "//engine/fs:file",
@@ -246,4 +247,9 @@ gyre_cc_library(
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
+)
+
+gyre_cc_library(
+    name = "wait_batching",
+    hdrs = ["wait_batching.h"],
 )

@@ -32,8 +32,6 @@ namespace {
 constexpr uint16_t kBufferGroup = 0;
 constexpr Token kWakeToken = {OpKind::kWake, 0, 0};
 constexpr Token kWritableWaitsToken = {OpKind::kInternal, 1, 0};
-// Batch averages are kept as 28.4 fixed point.
-constexpr uint32_t kBatchUnit = 16;
 
 absl::Status StartBusyPolling(int ring_fd, int32_t busy_poll_us) {
   if (busy_poll_us < 0 || busy_poll_us > kMaxBusyPollUs) {
@@ -106,7 +104,7 @@ class UringRing final : public InlineCalls {
   void PublishBuffers();
   // One io_uring_enter. `wait_for` completions at least, at most `wait_ns`
   // (< 0: no limit); 0 does not wait.
-  int Enter(unsigned to_submit, unsigned wait_for, int64_t wait_ns);
+  int Enter(unsigned to_submit, unsigned wait_for, int64_t wait_ns, uint32_t min_wait_us = 0);
   // Makes room in a full submission queue.
   void FlushSubmissions();
   size_t CopyCompletions(absl::Span<Completion> out);
@@ -114,8 +112,8 @@ class UringRing final : public InlineCalls {
   bool Translate(const io_uring_cqe& cqe, Completion* out);
   void StashCompletions();
   size_t TakeStashed(absl::Span<Completion> out);
-  unsigned WaitTarget(int64_t wait_ns) const;
-  void NoteBatch(size_t completions);
+  WaitBatching::Target WaitTarget(int64_t wait_ns) const;
+  void NoteBatch(absl::Span<const Completion> batch);
   bool KernelHasWork() const;
   // True when a wake-up has not ended a wait yet.
   bool TakeWake();
@@ -155,7 +153,7 @@ class UringRing final : public InlineCalls {
   std::vector<Completion> stash_;
   size_t stash_begin_ = 0;
 
-  uint32_t batch_average_ = 0;
+  WaitBatching batching_;
 };
 
 UringRing::~UringRing() {
@@ -235,7 +233,7 @@ void UringRing::PublishBuffers() {
   unpublished_buffers_ = 0;
 }
 
-int UringRing::Enter(unsigned to_submit, unsigned wait_for, int64_t wait_ns) {
+int UringRing::Enter(unsigned to_submit, unsigned wait_for, int64_t wait_ns, uint32_t min_wait_us) {
   ++stats_.enters;
   // GETEVENTS even without a wait: it runs the deferred task work and flushes
   // an overflow list.
@@ -249,7 +247,7 @@ int UringRing::Enter(unsigned to_submit, unsigned wait_for, int64_t wait_ns) {
     arg.sigmask_sz = _NSIG / 8;
     if (wait_ns >= 0) arg.ts = reinterpret_cast<uint64_t>(&timeout);
     if (wait_for > 1) {
-      abi::SetMinWait(&arg, kMinWaitUs);
+      abi::SetMinWait(&arg, min_wait_us);
       ++stats_.batched_waits;
     }
     flags |= IORING_ENTER_EXT_ARG;
@@ -534,17 +532,17 @@ bool UringRing::KernelHasWork() const {
   return (__atomic_load_n(ring_.sq.kflags, __ATOMIC_RELAXED) & kWork) != 0;
 }
 
-unsigned UringRing::WaitTarget(int64_t wait_ns) const {
-  const uint32_t average = batch_average_ / kBatchUnit;
-  const bool time_for_it = wait_ns < 0 || wait_ns > int64_t{2'000} * kMinWaitUs;
-  if (!features_.Has(Feature::kMinWait) || average < kBatchThreshold || !time_for_it) return 1;
-  return std::min(average, kMaxBatch);
+WaitBatching::Target UringRing::WaitTarget(int64_t wait_ns) const {
+  const WaitBatching::Target target = batching_.target();
+  const bool time_for_it = wait_ns < 0 || wait_ns > int64_t{2'000} * target.min_wait_us;
+  return features_.Has(Feature::kMinWait) && time_for_it ? target : WaitBatching::Target();
 }
 
-void UringRing::NoteBatch(size_t completions) {
-  // An exponential average over about eight waits.
-  const auto sample = static_cast<uint32_t>(std::min<size_t>(completions, 1024)) * kBatchUnit;
-  batch_average_ = (batch_average_ * 7 + sample) / 8;
+void UringRing::NoteBatch(absl::Span<const Completion> batch) {
+  for (const Completion& completion : batch) {
+    if (completion.token.kind == OpKind::kRecv) batching_.OnReceive(completion.token.slot);
+  }
+  batching_.OnBatch(batch.size());
 }
 
 size_t UringRing::SubmitAndReap(absl::Span<Completion> out, int64_t wait_ns) {
@@ -556,7 +554,8 @@ size_t UringRing::SubmitAndReap(absl::Span<Completion> out, int64_t wait_ns) {
   const bool wait = wait_ns != 0 && !TakeWake() && stash_.empty() && io_uring_cq_ready(&ring_) == 0;
   const unsigned to_submit = PublishSubmissions();
   if (wait) {
-    Enter(to_submit, WaitTarget(wait_ns), wait_ns);
+    const WaitBatching::Target target = WaitTarget(wait_ns);
+    Enter(to_submit, target.completion_count, wait_ns, target.min_wait_us);
   } else if (to_submit > 0 || KernelHasWork()) {
     if (Enter(to_submit, 0, 0) == -EBUSY) StashCompletions();
   }
@@ -566,7 +565,7 @@ size_t UringRing::SubmitAndReap(absl::Span<Completion> out, int64_t wait_ns) {
     writable_waits_.TakeReady(&stash_);
     count += TakeStashed(out.subspan(count));
   }
-  if (wait || count > 0) NoteBatch(count);
+  if (wait || count > 0) NoteBatch(out.first(count));
   if (wait_ns != 0) woken_ = false;
   return count;
 }

@@ -1,10 +1,7 @@
 // The kernel's ring behind Ring. Made on any thread, used by the one that
 // attaches to it: with SINGLE_ISSUER it starts disabled and is enabled there.
 //
-// Waits are batched under load only: where the kernel has a minimum wait and
-// recent batches average at least kBatchThreshold completions, a wait asks for
-// about as many, but settles for one after kMinWaitUs. A lightly loaded ring
-// waits for one completion and answers it at once.
+// Waits are batched under load (wait_batching.h), where the kernel has a minimum wait.
 #ifndef GYRE_ENGINE_URING_URING_RING_H_
 #define GYRE_ENGINE_URING_URING_RING_H_
 
@@ -15,12 +12,9 @@
 #include "engine/uring/features.h"
 #include "engine/uring/ring.h"
 #include "engine/uring/ring_options.h"
+#include "engine/uring/wait_batching.h"
 
 namespace gyre::uring {
-
-inline constexpr uint32_t kBatchThreshold = 4;
-inline constexpr uint32_t kMaxBatch = 16;
-inline constexpr uint32_t kMinWaitUs = 20;
 
 // Every ring of the engine is opened here, on the back end that `features` names: the ring is an
 // epoll ring (epoll_ring.h) where ProbeFeatures chose epoll.

@@ -85,3 +85,8 @@ gyre_cc_test(
         "//engine/uring:ring_metrics",
     ],
 )
+
+gyre_cc_test(
+    name = "wait_batching_test",
+    deps = ["//engine/uring:wait_batching"],
+)

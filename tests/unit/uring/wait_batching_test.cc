@@ -1,0 +1,30 @@
+#include "engine/uring/wait_batching.h"
+
+#include "gtest/gtest.h"
+
+namespace gyre::uring {
+namespace {
+
+WaitBatching::Target TargetAfter(WaitBatching& batching, uint32_t sender_count, size_t batch_size) {
+  for (uint32_t i = 0; i < 256; ++i) {
+    batching.OnReceive(i % sender_count);
+    batching.OnBatch(batch_size);
+  }
+  return batching.target();
+}
+
+TEST(WaitBatchingTest, LightLoadWaitsForOneCompletionHoweverManySend) {
+  WaitBatching batching;
+  EXPECT_EQ(TargetAfter(batching, 1000, 2), WaitBatching::Target());
+}
+
+TEST(WaitBatchingTest, WaitIsLongerOnlyWhileManySend) {
+  WaitBatching batching;
+  EXPECT_EQ(TargetAfter(batching, 50, 8), (WaitBatching::Target{kMaxBatch, kManySendersWaitUs}));
+  const WaitBatching::Target few = TargetAfter(batching, 12, 8);
+  EXPECT_EQ(few.min_wait_us, kMinWaitUs);
+  EXPECT_LE(few.completion_count, 8u);
+}
+
+}  // namespace
+}  // namespace gyre::uring
