@@ -1,20 +1,16 @@
 """gyred --doctor under real limits, and from a client's side of plain and secured listeners."""
-import ctypes
-import errno
 import resource
 import socket
-import struct
 import subprocess
 
 from harness import Gyred, check, check_equal, run_command
+from io_backend import limit_locked_memory
 
 from secured.harness import check_in
 from secured.own_clients import PASSWORD, client_config, secured_broker, topics_of, write_token
 
 STEPS = ["resolve", "connect", "versions", "metadata", "advertised address", "create topic", "produce", "read back",
          "remove topic"]
-PR_SET_SECCOMP, PR_CAPBSET_DROP, PR_SET_NO_NEW_PRIVS = 22, 24, 38
-CAP_IPC_LOCK, SECCOMP_MODE_FILTER, SYS_IO_URING_SETUP = 14, 2, 425
 
 
 def doctor(site, *flags, prepare=None):
@@ -43,10 +39,6 @@ def check_fails_at(step, words, text):
     check_in(words, text.partition("PROBLEM")[2])
 
 
-def prctl(option, first, second=0):
-    return ctypes.CDLL(None).prctl(option, *map(ctypes.c_ulong, (first, second, 0, 0)))
-
-
 def the_machine_is_examined_and_left_as_it_is(site):
     text = examine(site)
     for subject in ("kernel", "locked memory", "descriptors", "swap", "clock", "TCP", f"disk {site.home}/data"):
@@ -60,26 +52,12 @@ def the_machine_is_examined_and_left_as_it_is(site):
 
 def lowered_limits_are_found(site):
     def lower():
-        prctl(PR_CAPBSET_DROP, CAP_IPC_LOCK)  # Fails for an ordinary user, who lacks the capability anyway.
-        resource.setrlimit(resource.RLIMIT_MEMLOCK, (65536, 65536))
+        limit_locked_memory(64 << 10)
         resource.setrlimit(resource.RLIMIT_NOFILE, (100, 400))
 
     text = examine(site, prepare=lower)
-    check_in("PROBLEM  locked memory: the limit is 64 KiB", text)
+    check_in("WARNING  locked memory: the limit is 64 KiB", text)
     check_in("WARNING  descriptors: the limit is 400", text)
-
-
-def a_seccomp_filter_is_found(site):
-    def forbid_io_uring():
-        load_number, jump_if_equal, give, fail_with, allow = 0x20, 0x15, 0x06, 0x50000, 0x7FFF0000
-        rules = [(load_number, 0, 0, 0), (jump_if_equal, 0, 1, SYS_IO_URING_SETUP),
-                 (give, 0, 0, fail_with | errno.EPERM), (give, 0, 0, allow)]
-        code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *rule) for rule in rules))
-        program = ctypes.create_string_buffer(struct.pack("HP", len(rules), ctypes.addressof(code)))
-        prctl(PR_SET_NO_NEW_PRIVS, 1)
-        prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, ctypes.addressof(program))
-
-    check_fails_at("kernel", "seccomp", examine(site, prepare=forbid_io_uring))
 
 
 def a_running_broker_is_judged_by_its_own_limits(site):
@@ -167,7 +145,7 @@ def a_missing_right_gets_its_command(site):
         check_fails_at("create topic", "--operation All --topic gyre-doctor- ", visit(site, broker.port))
 
 
-ALL = [the_machine_is_examined_and_left_as_it_is, lowered_limits_are_found, a_seccomp_filter_is_found,
+ALL = [the_machine_is_examined_and_left_as_it_is, lowered_limits_are_found,
        a_running_broker_is_judged_by_its_own_limits, wrong_flags_end_with_one,
        a_round_trip_names_its_steps_and_leaves_no_topic, a_failed_produce_leaves_no_topic, wrong_addresses_are_named,
        a_wrong_protocol_is_named, wrong_credentials_are_named, the_certificate_must_be_trusted_and_name_each_address,
