@@ -26,17 +26,16 @@ int64_t BodyBytesOf(absl::string_view line) {
 }
 
 // The oracle: each line in brackets, followed by its body.
-std::string Expected(absl::string_view input) {
+std::string Expected(absl::string_view input, uint32_t max_line_bytes) {
   std::string text;
   for (size_t end = input.find('\n'); end != absl::string_view::npos; end = input.find('\n')) {
     const absl::string_view line = absl::StripSuffix(input.substr(0, end), "\r");
-    if (line.size() > LinesWithBodies::kMaxLineBytes || BodyBytesOf(line) < 0)
-      return text + kInvalid;
+    if (line.size() > max_line_bytes || BodyBytesOf(line) < 0) return text + kInvalid;
     const absl::string_view body = input.substr(end + 1, static_cast<size_t>(BodyBytesOf(line)));
     absl::StrAppend(&text, "[", line, "]", body);
     input.remove_prefix(end + 1 + body.size());
   }
-  return input.size() >= LinesWithBodies::kMaxLineBytes + 2 ? text + kInvalid : text;
+  return input.size() >= max_line_bytes + 2 ? text + kInvalid : text;
 }
 
 std::string Describe(absl::string_view payload, const FrameParse& parse) {
@@ -130,8 +129,10 @@ class Receiver final : private ReceiveMemory {
   bool OneIn(uint32_t count) const { return random_() % count == 0; }
 
   bool TryCharge(int64_t bytes, MemoryUse use) override {
-    CHECK_LE(charged_bytes_ + std::max(bytes, receive_.uncharged_bytes()), kMostFrameBytes)
-        << "the smallest budget could never serve this frame";
+    const int64_t need_bytes = charged_bytes_ + std::max(bytes, receive_.uncharged_bytes());
+    CHECK_LE(need_bytes, kMostFrameBytes) << "the smallest budget could never serve this frame";
+    CHECK(partial_bytes_ == 0 || need_bytes <= declared_bytes_) << "a holder's need has grown";
+    declared_bytes_ = need_bytes;
     if (OneIn(4)) return false;
     Count(bytes, use);
     return true;
@@ -156,7 +157,8 @@ class Receiver final : private ReceiveMemory {
   std::string text_;
   int64_t remaining_bytes_ = 0;
   int64_t charged_bytes_ = 0;
-  int64_t partial_bytes_ = 0;  // of those
+  int64_t partial_bytes_ = 0;   // of those
+  int64_t declared_bytes_ = 0;  // the need at the last charge
 };
 
 }  // namespace
@@ -168,18 +170,26 @@ FrameDecoder::Verdict LinesWithBodies::Inspect(absl::string_view bytes, size_t s
 
 void CheckFraming(absl::string_view input, uint32_t seed) {
   const LinesWithBodies decoder;
-  CHECK_EQ(Receiver(decoder, seed).Receive(input), Expected(input)) << "seed " << seed;
+  CHECK_EQ(Receiver(decoder, seed).Receive(input), Expected(input, LinesWithBodies::kMaxLineBytes))
+      << "seed " << seed;
 }
 
 void CheckCommands(absl::string_view input, uint32_t seed) {
+  const testing::CommandDecoder decoder;
+  CHECK(Receiver(decoder, seed).Receive(input) == ExpectedCommands(decoder, input))
+      << "seed " << seed;
+}
+
+void CheckLargeFrames(absl::string_view input, uint32_t seed) {
   std::string bytes;
   int tilde_count = 0;
   for (const char byte : input) {
     bytes.append(byte == '~' && ++tilde_count <= kMostTildes ? kTildeBytes : 1, byte);
   }
-  const testing::CommandDecoder decoder;
-  CHECK(Receiver(decoder, seed).Receive(bytes) == ExpectedCommands(decoder, bytes))
-      << "seed " << seed;
+  CheckCommands(bytes, seed);
+  constexpr uint32_t kLongLineBytes = 2 * kTildeBytes;
+  const LinesWithBodies lines(kLongLineBytes);
+  CHECK(Receiver(lines, seed).Receive(bytes) == Expected(bytes, kLongLineBytes)) << "seed " << seed;
 }
 
 }  // namespace gyre

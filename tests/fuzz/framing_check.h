@@ -11,22 +11,26 @@
 
 namespace gyre {
 
-// Lines of up to 100 bytes. A line that is a number announces a body of that size.
+// Lines, by default of up to 100 bytes. A line that is a number announces a body of that size.
 class LinesWithBodies final : public FrameDecoder {
  public:
+  explicit LinesWithBodies(uint32_t max_line_bytes = kMaxLineBytes) : lines_(max_line_bytes) {}
+
   Verdict Inspect(absl::string_view bytes, size_t seen_bytes) const override;
   uint32_t max_undecided_bytes() const override { return lines_.max_undecided_bytes(); }
 
   static constexpr uint32_t kMaxLineBytes = 100;
 
  private:
-  const LineDelimited lines_{kMaxLineBytes};
+  const LineDelimited lines_;
 };
 
 // CHECKs the property for `input`; `seed` chooses the cuts, the refusals and the moves.
 void CheckFraming(absl::string_view input, uint32_t seed);
-// The same for a CommandDecoder. In `input`, each of the first few '~' stands for kTildeBytes.
+// The same for a CommandDecoder.
 void CheckCommands(absl::string_view input, uint32_t seed);
+// The same for long lines and for commands. Each of the first few '~' stands for kTildeBytes.
+void CheckLargeFrames(absl::string_view input, uint32_t seed);
 inline constexpr size_t kTildeBytes = 70'000;
 
 }  // namespace gyre

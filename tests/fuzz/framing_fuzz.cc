@@ -3,6 +3,7 @@
 //   tools/dev/fuzz 60 //tests/fuzz:framing_fuzz
 #include <cstddef>
 #include <cstdint>
+#include <numeric>
 
 #include "tests/fuzz/framing_check.h"
 
@@ -11,5 +12,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const absl::string_view input(reinterpret_cast<const char*>(data) + 1, size - 1);
   gyre::CheckFraming(input, data[0]);
   gyre::CheckCommands(input, data[0]);
+  // Large frames take a hundred times as long. All bytes choose, so that few mutations inherit
+  // them.
+  if (std::accumulate(data, data + size, 0U) % 128 == 0) gyre::CheckLargeFrames(input, data[0]);
   return 0;
 }

@@ -28,10 +28,10 @@ constexpr int64_t kFreeBytes = 64;
 // An undecided frame takes at least this much at a time, and else as much again as it has. So the
 // frames behind a small frame are not copied with it.
 constexpr int64_t kLeastGatherBytes = 256;
-// A larger undecided frame lies in a range of its claim's size, and so never moves again.
+// A larger undecided frame lies in a range of its claim's size, and so grows without moving.
 constexpr int64_t kMostGatheredBytes = int64_t{64} * 1024;
-// A head that may need a range makes its claim at this size. Its charge then turns into bytes
-// received ahead, of which a crowd of connections must not have many.
+// A head makes its claim at this size. Its charge then turns into bytes received ahead, of which a
+// crowd of connections must not have many.
 constexpr int64_t kMostHeadBytes = 1024;
 
 FrameDecoder::Verdict InspectStateless(const FrameDecoder& decoder, absl::string_view bytes,
@@ -106,12 +106,12 @@ inline int64_t NetworkReceive::MostFrameBytes(const ReceiveMemory& memory) const
 inline FrameDecoder::Verdict NetworkReceive::Inspect(const FrameDecoder& decoder,
                                                      absl::string_view bytes, int64_t seen_bytes,
                                                      const ReceiveMemory& memory) {
-  const int64_t max_bytes = MostFrameBytes(memory);
   if (!decoder.keeps_state()) {
-    return InspectStateless(decoder, bytes, static_cast<size_t>(seen_bytes), max_bytes);
+    return InspectStateless(decoder, bytes, static_cast<size_t>(seen_bytes),
+                            memory.max_frame_bytes);
   }
   if (decoder_ == nullptr) decoder_ = std::make_unique<ConnectionDecoder>(decoder);
-  return decoder_->Inspect(bytes, max_bytes);
+  return decoder_->Inspect(bytes, MostFrameBytes(memory));
 }
 
 inline NetworkReceive::Status NetworkReceive::TakeFront(const FrameDecoder::Verdict& verdict,
@@ -219,9 +219,9 @@ NetworkReceive::Status NetworkReceive::Gather(const FrameDecoder& decoder, Recei
     assembled_bytes_ = static_cast<int32_t>(end);
     if (is_decided) return Decide(verdict, memory);
   }
-  if (max_undecided_bytes > kMostGatheredBytes && total_bytes_ + parse_bytes() > kMostHeadBytes) {
-    Claim(memory);
-  }
+  // A parse would claim the largest request, which is too much for a frame that stays small.
+  const bool stays_head = decoder_ != nullptr && max_undecided_bytes <= kMostGatheredBytes;
+  if (!stays_head && total_bytes_ + parse_bytes() > kMostHeadBytes) Claim(max_bytes, memory);
   const int64_t held_bytes = std::min(HeldBytes(), MostFrameBytes(memory) - parse_bytes());
   if (!has_claim() && held_bytes + parse_bytes() > charged_bytes_) UnchargeDownTo(0, memory);
   return TryChargeUpTo(held_bytes, memory) ? Status::kNeedMore : Status::kNoMemory;
@@ -232,15 +232,16 @@ void NetworkReceive::AwaitMore(int64_t seen_bytes) {
       static_cast<int32_t>(decoder_ == nullptr ? seen_bytes + 1 : decoder_->wanted_bytes());
 }
 
-void NetworkReceive::Claim(ReceiveMemory& memory) {
+void NetworkReceive::Claim(int64_t max_bytes, ReceiveMemory& memory) {
   if (has_claim()) return;
   UnchargeDownTo(0, memory);
-  claimed_bytes_ = static_cast<uint32_t>(MostFrameBytes(memory));
+  // Only the largest request bounds a parse.
+  claimed_bytes_ = static_cast<uint32_t>(decoder_ == nullptr ? max_bytes : MostFrameBytes(memory));
 }
 
 bool NetworkReceive::TryMakeRoom(int64_t needed_bytes, int64_t max_bytes, ReceiveMemory& memory) {
   if (!large_ && std::max<int64_t>(needed_bytes, total_bytes_) > kMostGatheredBytes) {
-    Claim(memory);
+    Claim(max_bytes, memory);
     if (!TryMoveToRange(claimed_bytes_, memory)) return false;
   }
   if (large_) return memory.TryOpenLarge(assembly_, needed_bytes);
@@ -256,14 +257,16 @@ NetworkReceive::Status NetworkReceive::Decide(const FrameDecoder::Verdict& verdi
   const auto frame_bytes = static_cast<int32_t>(verdict.frame_bytes());
   if (frame_bytes < assembled_bytes_) {
     // The decoder has looked beyond its frame to find the frame's end.
-    PushFront(assembly_.Slice(static_cast<uint32_t>(frame_bytes),
-                              static_cast<uint32_t>(assembled_bytes_ - frame_bytes)),
-              memory);
+    const Buffer surplus = assembly_.Slice(static_cast<uint32_t>(frame_bytes),
+                                           static_cast<uint32_t>(assembled_bytes_ - frame_bytes));
+    // A slice would keep the whole range after the frame's charge is gone.
+    PushFront(large_ ? Buffer::CopyOf(surplus.view()) : surplus, memory);
     assembled_bytes_ = frame_bytes;
   }
-  // A head has made no claim, and so may keep its charge only if it needs no more.
+  // The frame may keep its charge only if it needs no more than it has or has claimed.
   const int64_t needed_bytes = frame_bytes + parse_bytes();
-  UnchargeDownTo(has_claim() || needed_bytes <= charged_bytes_ ? needed_bytes : 0, memory);
+  const bool is_covered = needed_bytes <= std::max<int64_t>(charged_bytes_, NeededBytes());
+  UnchargeDownTo(is_covered ? needed_bytes : 0, memory);
   if (TryStartAssembly(verdict, memory)) return Status::kFrame;
   // The decoder is asked again later, about the bytes that are gathered.
   UnchargeDownTo(0, memory);
@@ -275,12 +278,11 @@ NetworkReceive::Status NetworkReceive::Decide(const FrameDecoder::Verdict& verdi
 }
 
 bool NetworkReceive::TryStartAssembly(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory) {
-  if (!in_range()) {
-    if (verdict.frame_bytes() <= kSlabMaxBytes) {
-      large_ = false;
-    } else if (!TryMoveToRange(verdict.frame_bytes(), memory)) {
-      return false;
-    }
+  const int64_t room_bytes = in_range() ? assembly_.size_bytes() : kSlabMaxBytes;
+  if (verdict.frame_bytes() <= room_bytes) {
+    large_ = in_range();
+  } else if (!TryMoveToRange(verdict.frame_bytes(), memory)) {
+    return false;
   }
   total_bytes_ = static_cast<int32_t>(verdict.frame_bytes());
   skip_bytes_ = verdict.skip_bytes;

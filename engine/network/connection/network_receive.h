@@ -13,7 +13,7 @@
 // first, and charged afterwards. Bytes whose charge was refused count as received ahead. The budget
 // avoids deadlock only if it knows what each holder still needs. So an undecided frame is either
 // a head, which is small and gives back its charge before it asks for more, or it has claimed
-// the size of the largest frame as its need.
+// the most that it can take while undecided as its need.
 //
 // Threads: owner (the connection's processor).
 // Owns: bytes not yet given out, and a stateful decoder's state.
@@ -130,7 +130,7 @@ class NetworkReceive {
   bool wants_direct() const { return in_large_frame() && unparsed_bytes() == 0; }
   // A large frame of a known size is under way and not whole yet.
   bool in_large_frame() const { return decided_ && large_ && assembled_bytes_ < total_bytes_; }
-  // An undecided frame has claimed the size of the largest frame.
+  // An undecided frame has declared its need.
   bool has_claim() const { return undecided() && claimed_bytes_ > 0; }
   // The frame under way lies in a large range, decided or not.
   bool in_range() const { return assembling_ && large_; }
@@ -180,8 +180,9 @@ class NetworkReceive {
   Status Gather(const FrameDecoder& decoder, ReceiveMemory& memory, const char** reason);
   // Notes the size at which the decoder, having seen `seen_bytes`, is asked again.
   void AwaitMore(int64_t seen_bytes);
-  void Claim(ReceiveMemory& memory);
-  // The most that the frame may have, with its parse.
+  // `max_bytes` is the most that the frame can gather.
+  void Claim(int64_t max_bytes, ReceiveMemory& memory);
+  // The most that the undecided frame may have, with its parse.
   int64_t MostFrameBytes(const ReceiveMemory& memory) const;
   bool TryMakeRoom(int64_t needed_bytes, int64_t max_bytes, ReceiveMemory& memory);
   Status Decide(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory);

@@ -67,7 +67,7 @@ TEST(FramingTest, ParsesDoNotDependOnCutsRefusalsOrMoves) {
     const size_t kind_count = seed % 5 == 0 ? frames.size() - seed % 3 : 7;
     std::string input;
     for (int i = 0; i < 10; ++i) input += frames[random() % kind_count];
-    CheckCommands(input, seed);
+    CheckLargeFrames(input, seed);
   }
 }
 
@@ -89,6 +89,26 @@ TEST(FramingTest, ALineMayBeAsLongAsItsDecoderSays) {
   client.SendInBackground(absl::StrCat(line, "\r\nb\n", line, "x\n"));
   EXPECT_TRUE(client.Read(3'000'000) == absl::StrCat("[", line, "][b]"));
   EXPECT_EQ(server.Metric("network_frames_invalid_total"), 1);
+}
+
+TEST(FramingTest, AHalfSentLineKeepsNoOtherLineWaiting) {
+  const LineDelimited decoder(200'000);
+  const TestServer server("", Mirror, [&](SocketServerOptions& options) {
+    options.listeners[0].frame_decoder = &decoder;
+    options.queued_max_request_bytes = LargestRequest(options);
+  });
+  const std::string half(2000, 'h');
+  Client idle(server.port());
+  idle.Send(half);
+  ASSERT_TRUE(server.AwaitMetric("kafka_network_socketserver_memorypoolused", 1));
+
+  const std::string line(200'000, 'x');
+  Client client(server.port());
+  client.SendInBackground(line + "\n");
+  EXPECT_TRUE(client.Read(line.size() + 2) == "[" + line + "]");
+  EXPECT_EQ(server.Metric("network_memory_waits_total"), 0);
+  idle.Send("\n");
+  EXPECT_TRUE(idle.Read(half.size() + 2) == "[" + half + "]");
 }
 
 TEST(FramingTest, ABodyLargerThanTheMemoryLimitWaitsForItsHandlerAndArrivesWhole) {

@@ -499,6 +499,50 @@ TEST_F(NetworkReceiveTest, AFrameStaysUndecidedUpToItsDecodersLimit) {
   EXPECT_STREQ(reason_, "no end of the request within the decoder's max_undecided_bytes");
 }
 
+// A frame ends before the next ">>", or 300,000 bytes behind the start of a "+".
+class Marked final : public FrameDecoder {
+ public:
+  Verdict Inspect(absl::string_view bytes, size_t) const override {
+    if (const size_t plus = bytes.find('+'); plus != absl::string_view::npos) {
+      return Verdict::Frame(0, static_cast<int64_t>(plus) + 300'000);
+    }
+    const size_t mark = bytes.find(">>", 1);
+    if (mark == absl::string_view::npos) return Verdict::NeedMore();
+    return Verdict::Frame(0, static_cast<int64_t>(mark));
+  }
+  uint32_t max_undecided_bytes() const override { return 100'000; }
+};
+
+TEST_F(NetworkReceiveTest, AFrameThatOutgrowsItsClaimGivesBackItsChargeBeforeItWaits) {
+  const Marked marked;
+  decoder_ = &marked;
+  const std::string bytes = std::string(70'000, 'x') + "+" + std::string(299'999, 'y');
+  std::vector<std::string> frames;
+  Append(bytes.substr(0, 70'000));
+  EXPECT_EQ(TakeAll(&frames), Status::kNeedMore);
+  EXPECT_EQ(receive_.charged_bytes() + receive_.uncharged_bytes(), marked.max_undecided_bytes());
+
+  memory_.partial_capacity = 0;
+  Append("+");
+  EXPECT_EQ(TakeAll(&frames), Status::kNoMemory);
+  EXPECT_EQ(memory_.used, 0);
+  Append(bytes.substr(70'001));
+  EXPECT_EQ(TakeAll(&frames), Status::kNeedMore);
+  EXPECT_TRUE(frames == std::vector{bytes});
+}
+
+TEST_F(NetworkReceiveTest, BytesSeenBeyondALargeFrameDoNotKeepItsRange) {
+  const Marked marked;
+  Append(std::string(70'000, 'x') + ">");
+  NetworkReceive::Frame frame;
+  ASSERT_EQ(receive_.Next(marked, memory_, &frame, &reason_), Status::kNeedMore);
+  Append(">");
+  ASSERT_EQ(receive_.Next(marked, memory_, &frame, &reason_), Status::kFrame);
+  memory_.Uncharge(frame.charged_bytes, MemoryUse::kWhole);
+  EXPECT_EQ(receive_.unparsed_bytes(), 2);
+  EXPECT_EQ(frame.payload.block()->references.load(), 1);
+}
+
 TEST_F(NetworkReceiveTest, FewBytesThatWaitTakeLittleMemory) {
   for (int i = 0; i < 3; ++i) Append("x");
   EXPECT_EQ(receive_.unparsed_bytes(), 3);
