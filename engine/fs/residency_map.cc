@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace gyre {
 namespace {
@@ -14,8 +15,27 @@ constexpr size_t kLeastPageBytes = 4096;
 // The mapping ends this far behind the file, which is more than a large folio sticks out.
 constexpr size_t kMarginBytes = size_t{8} << 20;
 
-// Relaxed: no data hangs on the count.
-std::atomic<int> mapping_count{0};
+// The sum of the mappings' charges. Relaxed: no data hangs on it.
+std::atomic<size_t> charged_mapping_bytes{0};
+
+// The least charge bounds the count of mappings.
+size_t MappingCharge(size_t size_bytes) {
+  return std::max(size_bytes, ResidencyMap::kMaxMappedBytes / ResidencyMap::kMaxMappings);
+}
+
+bool TryChargeMapping(size_t size_bytes) {
+  const size_t charge = MappingCharge(size_bytes);
+  size_t sum = charged_mapping_bytes.load(std::memory_order_relaxed);
+  do {
+    if (charge > ResidencyMap::kMaxMappedBytes - sum) return false;
+  } while (
+      !charged_mapping_bytes.compare_exchange_weak(sum, sum + charge, std::memory_order_relaxed));
+  return true;
+}
+
+void RefundMapping(size_t size_bytes) {
+  charged_mapping_bytes.fetch_sub(MappingCharge(size_bytes), std::memory_order_relaxed);
+}
 
 size_t MappedPageBytes() {
   static const auto kBytes = static_cast<size_t>(sysconf(_SC_PAGESIZE));
@@ -29,11 +49,7 @@ bool AddressSpaceIsLimited() {
 
 }  // namespace
 
-ResidencyMap::~ResidencyMap() {
-  if (mapping_ == nullptr) return;
-  munmap(mapping_, mapping_bytes_);
-  mapping_count.fetch_sub(1, std::memory_order_relaxed);
-}
+ResidencyMap::~ResidencyMap() { Unmap(); }
 
 std::optional<size_t> ResidencyMap::ResidentBytes(int fd, int64_t position, size_t size_bytes) {
   const uint32_t count = question_count_.load(std::memory_order_relaxed) + 1;
@@ -60,6 +76,7 @@ void ResidencyMap::Review(int fd) {
   State state = State::kUnmapped;
   if (state_.compare_exchange_strong(state, State::kMapping, std::memory_order_acquire)) {
     const bool is_usable = TryMap(fd) && KernelTellsTheTruth();
+    if (!is_usable) Unmap();
     state_.store(is_usable ? State::kMapped : State::kUseless, std::memory_order_release);
   } else if (state == State::kMapped && !KernelTellsTheTruth()) {
     // Other threads may be asking, so the mapping stays.
@@ -72,16 +89,21 @@ bool ResidencyMap::TryMap(int fd) {
   if (AddressSpaceIsLimited() || fstat(fd, &info) != 0) return false;
   const size_t size_bytes =
       (static_cast<size_t>(info.st_size) / MappedPageBytes()) * MappedPageBytes() + kMarginBytes;
-  void* const mapping = mapping_count.fetch_add(1, std::memory_order_relaxed) < kMaxMappings
-                            ? mmap(nullptr, size_bytes, PROT_NONE, MAP_PRIVATE, fd, 0)
-                            : MAP_FAILED;
+  if (!TryChargeMapping(size_bytes)) return false;
+  void* const mapping = mmap(nullptr, size_bytes, PROT_NONE, MAP_PRIVATE, fd, 0);
   if (mapping == MAP_FAILED) {
-    mapping_count.fetch_sub(1, std::memory_order_relaxed);
+    RefundMapping(size_bytes);
     return false;
   }
   mapping_ = static_cast<char*>(mapping);
   mapping_bytes_ = size_bytes;
   return true;
+}
+
+void ResidencyMap::Unmap() {
+  if (mapping_ == nullptr) return;
+  munmap(std::exchange(mapping_, nullptr), mapping_bytes_);
+  RefundMapping(mapping_bytes_);
 }
 
 // The kernel calls every page resident if the process neither owns the file nor may write it. The

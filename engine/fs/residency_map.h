@@ -18,8 +18,10 @@ class ResidencyMap {
  public:
   // The most that one question covers.
   static constexpr size_t kMaxBytes = size_t{1} << 20;
-  // In the whole process. Far below vm.max_map_count, which its memory needs too.
+  // These two bound the whole process, whose memory needs mappings and addresses too. The bounds
+  // are far below vm.max_map_count, and a quarter of the smallest address space (39 bits on arm64).
   static constexpr int kMaxMappings = 1024;
+  static constexpr size_t kMaxMappedBytes = size_t{128} << 30;
   // The mapping is made at the first multiple of this count of questions, and tested at each.
   static constexpr uint32_t kReviewInterval = 64;
 
@@ -37,6 +39,7 @@ class ResidencyMap {
 
   void Review(int fd);
   bool TryMap(int fd);
+  void Unmap();
   bool KernelTellsTheTruth() const;
 
   // Relaxed, and threads may lose each other's counts.

@@ -1,13 +1,14 @@
 // What only the kernel's files have: descriptors, and pages that leave memory.
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <fstream>
-#include <iterator>
 #include <memory>
 #include <string>
 #include <vector>
@@ -28,9 +29,11 @@ void AskOften(const File& file) {
   for (uint32_t i = 0; i < ResidencyMap::kReviewInterval; ++i) file.ResidentBytes(0, 1, 1);
 }
 
-bool IsMapped(const std::string& path) {
+int CountMappings(const std::string& path) {
   std::ifstream maps("/proc/self/maps");
-  return absl::StrContains(std::string(std::istreambuf_iterator<char>(maps), {}), path);
+  int count = 0;
+  for (std::string line; std::getline(maps, line);) count += absl::StrContains(line, path) ? 1 : 0;
+  return count;
 }
 
 class PosixFileTest : public ::testing::TestWithParam<bool> {
@@ -103,9 +106,33 @@ TEST_P(PosixFileTest, AFileThatIsAskedOftenTellsWhereItsResidentPagesEnd) {
   EXPECT_EQ(file->ResidentBytes(kBytes / 2 - 5001, 1000, 500'000), 5001);
   EXPECT_EQ(file->ResidentBytes(kBytes / 2 - 5001, 5002, 500'000), 0);
   EXPECT_EQ(file->ResidentBytes(kBytes / 2 + 1, 1, 500'000), 0);
-  EXPECT_TRUE(IsMapped(root_));
+  EXPECT_EQ(CountMappings(root_), 1);
   file = FileRef();
-  EXPECT_FALSE(IsMapped(root_)) << "a mapping would keep a deleted file's blocks";
+  EXPECT_EQ(CountMappings(root_), 0) << "a mapping would keep a deleted file's blocks";
+}
+
+TEST_P(PosixFileTest, MappingsAreBoundedInCountAndInAddressSpace) {
+  const FileRef file = NewFile(1);
+  const auto gets_mapping = [&](ResidencyMap& map) {
+    for (uint32_t i = 1; i < ResidencyMap::kReviewInterval; ++i)
+      map.ResidentBytes(file->fd(), 0, 1);
+    return map.ResidentBytes(file->fd(), 0, 1).has_value();
+  };
+  const auto count_mappings = [&](size_t tries) {
+    std::vector<ResidencyMap> maps(tries);
+    return std::count_if(maps.begin(), maps.end(), gets_mapping);
+  };
+  EXPECT_EQ(count_mappings(ResidencyMap::kMaxMappings + 1), ResidencyMap::kMaxMappings);
+
+  ASSERT_TRUE(file->Truncate(ResidencyMap::kMaxMappedBytes * 2 / 5).ok());
+  EXPECT_EQ(count_mappings(3), 2);
+
+  rlimit limit = {};
+  ASSERT_EQ(getrlimit(RLIMIT_AS, &limit), 0);
+  const rlimit lower = {RLIM_INFINITY - 1, limit.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_AS, &lower), 0);
+  EXPECT_EQ(count_mappings(1), 0);
+  ASSERT_EQ(setrlimit(RLIMIT_AS, &limit), 0);
 }
 
 TEST_P(PosixFileTest, AReadOfResidentPagesIsWholeAndOneOfOthersDoesNotWait) {
@@ -179,7 +206,8 @@ TEST_P(PosixFileTest, DroppedPagesOfAFileThatIsNotOursAreNotResident) {
     const bool all_refuse = refuses([&] { return file->IsResident(0, kBytes); }) &&
                             refuses([&] { return file->ResidentBytes(0, kPart, kPart) > 0; }) &&
                             refuses([&] { return own->ResidentBytes(0, kPart, kPart) > 0; });
-    _exit(all_refuse ? 0 : 1);
+    if (!all_refuse) _exit(1);
+    _exit(CountMappings(root_) == 1 ? 0 : 2);  // Only `own` got a mapping while it was ours.
   }
   close(fd);
   int status = -1;
