@@ -318,6 +318,11 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "shared_probes_test",
+    deps = [":network_harness"],
+)
+
+gyre_cc_test(
     name = "examples_test",
     data = [
         "//tools/examples:echo_server",

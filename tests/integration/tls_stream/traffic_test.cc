@@ -145,6 +145,25 @@ TEST_P(TlsTrafficTest, SlowPeersBytesAreReceivedBelowTheMarkAndAfterAMove) {
   EXPECT_EQ(client.Ask("small"), "small");
 }
 
+TEST_P(TlsTrafficTest, PeersEndAndServersStopMayComeUnderAMark) {
+  Start();
+  const std::string frame = Framed(Content());
+  const auto connect_marked = [&] {
+    TlsClient client = Connect();
+    EXPECT_EQ(client.Ask("first"), "first");
+    // The second part is a direct receive, which leaves a mark.
+    for (const size_t at : {0, 1000}) SendApart(client, client.Seal(frame.substr(at, 1000)));
+    return client;
+  };
+  connect_marked().socket.Reset();
+  TlsClient finishing = connect_marked();
+  finishing.socket.FinishSending();
+  EXPECT_TRUE(server_->AwaitConnections(0));
+
+  const TlsClient staying = connect_marked();
+  server_.reset();
+}
+
 TEST_P(TlsTrafficTest, ReadyAnswersShareOneRecord) {
   Held held;
   Start([&](RequestPtr request) { held.Add(std::move(request)); });
