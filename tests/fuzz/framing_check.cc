@@ -39,7 +39,7 @@ std::string Expected(absl::string_view input, uint32_t max_line_bytes) {
 }
 
 std::string Describe(absl::string_view payload, const FrameParse& parse) {
-  std::string text = absl::StrCat("[", parse.StateAs<testing::CommandState>().frame_number);
+  std::string text = absl::StrCat("[", parse.StateAs<int32_t>());
   for (absl::string_view field : Fields(payload.data(), parse.fields)) {
     absl::StrAppend(&text, "|", field);
   }
@@ -174,10 +174,13 @@ void CheckFraming(absl::string_view input, uint32_t seed) {
       << "seed " << seed;
 }
 
-void CheckCommands(absl::string_view input, uint32_t seed) {
-  const testing::CommandDecoder decoder;
+void CheckStateful(const FrameDecoder& decoder, absl::string_view input, uint32_t seed) {
   CHECK(Receiver(decoder, seed).Receive(input) == ExpectedCommands(decoder, input))
       << "seed " << seed;
+}
+
+void CheckCommands(absl::string_view input, uint32_t seed) {
+  CheckStateful(testing::CommandDecoder(), input, seed);
 }
 
 void CheckLargeFrames(absl::string_view input, uint32_t seed) {

@@ -27,6 +27,8 @@ class LinesWithBodies final : public FrameDecoder {
 
 // CHECKs the property for `input`; `seed` chooses the cuts, the refusals and the moves.
 void CheckFraming(absl::string_view input, uint32_t seed);
+// The same for a StatefulDecoder. The first four bytes of its state are compared too.
+void CheckStateful(const FrameDecoder& decoder, absl::string_view input, uint32_t seed);
 // The same for a CommandDecoder.
 void CheckCommands(absl::string_view input, uint32_t seed);
 // The same for long lines and for commands. Each of the first few '~' stands for kTildeBytes.

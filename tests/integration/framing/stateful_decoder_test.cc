@@ -167,7 +167,7 @@ TEST_P(StatefulDecoderTest, HalfSentRequestsNeitherBlockEachOtherNorAreClosed) {
   const std::string bytes = Command(arguments);
   constexpr size_t kFirstBytes = 2000;
   std::vector<Client> clients;
-  for (int i = 0; i < 64; ++i) clients.emplace_back(server_->port());
+  while (clients.size() < 64) clients.emplace_back(server_->port());
   for (Client& client : clients) client.Send(bytes.substr(0, kFirstBytes));
   ASSERT_TRUE(server_->AwaitMetric("network_memory_waits_total", 1));
   for (Client& client : clients) client.SendInBackground(bytes.substr(kFirstBytes));
