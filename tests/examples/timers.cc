@@ -13,7 +13,6 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "engine/service/service.h"
@@ -25,10 +24,6 @@ namespace {
 
 constexpr absl::Duration kTick = absl::Milliseconds(1);
 constexpr absl::Duration kLongWork = absl::Milliseconds(100);
-
-void Say(gyre::RequestPtr& request, absl::string_view text) {
-  request.Reply(gyre::NetworkSend(gyre::Buffer::CopyOf(absl::StrCat(text, "\n"))));
-}
 
 class Timers final : public gyre::RequestHandler {
  public:
@@ -46,11 +41,15 @@ class Timers final : public gyre::RequestHandler {
     if (alive_.use_count() != 1) std::_Exit(2);
   }
 
+  // A connection's next command then starts only after `last_` has been set.
+  bool RunsInline(const gyre::Request&) const override { return true; }
   void Start(gyre::RequestPtr request) override {
     absl::string_view command = request->frame();
     int delay_ms = 0;
-    if (command == "ticks") return Say(request, absl::StrCat(ticks_.load()));
-    if (command == "cancel") return Say(request, service_.Cancel(last_) ? "cancelled" : "too late");
+    if (command == "ticks") return request.Reply(ticks_.load(), "\n");
+    if (command == "cancel") {
+      return request.Reply(service_.Cancel(last_) ? "cancelled\n" : "too late\n");
+    }
     if (command == "drain") return AwaitDrain(std::move(request));
     if (command == "linger") return Linger(std::move(request));
     if (!absl::ConsumePrefix(&command, "after ") || !absl::SimpleAtoi(command, &delay_ms)) {
@@ -58,18 +57,18 @@ class Timers final : public gyre::RequestHandler {
     }
     last_ = service_.After(
         absl::Milliseconds(delay_ms),
-        [request = std::move(request), alive = alive_]() mutable { Say(request, "due"); });
+        [request = std::move(request), alive = alive_]() mutable { request.Reply("due\n"); });
   }
 
  private:
   void AwaitDrain(gyre::RequestPtr request) {
-    last_ = service_.After(kTick, [this, request = std::move(request)]() mutable {
-      draining_ ? Say(request, "drained") : AwaitDrain(std::move(request));
+    service_.After(kTick, [this, request = std::move(request)]() mutable {
+      draining_ ? request.Reply("drained\n") : AwaitDrain(std::move(request));
     });
   }
   void Linger(gyre::RequestPtr request) {
     service_.After(kTick, [this, request = std::move(request), alive = alive_]() mutable {
-      Say(request, "lingering");
+      request.Reply("lingering\n");
       while (!draining_) absl::SleepFor(kTick);
       absl::SleepFor(kLongWork);
       service_.After(kTick, [alive] {});
