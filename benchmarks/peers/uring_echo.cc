@@ -1,8 +1,8 @@
 // What does a framed echo cost with io_uring and nothing else? The least server that does the
 // same job as tools/examples/echo_server: one thread, one ring (single issuer, deferred task
 // work), multishot accept, multishot receive into provided buffers, frames checked against a
-// limit, whole frames echoed with one send, and the engine's wait batching: under load a wait
-// asks for about as many completions as recent waits brought, but settles for one after 20 us.
+// limit, whole frames echoed with one send, and the engine's own rule for batched waits
+// (engine/uring/wait_batching.h).
 //
 // Each switch tries a newer feature of the kernel. A kernel that lacks the feature ends the program
 // with 1 and its answer.
@@ -103,8 +103,9 @@ class UringEcho {
       io_uring_cqe* cqe;
       io_uring_for_each_cqe(&ring_, head, cqe) {
         ++count;
-        if (cqe->user_data >> 32 == kReceive)
+        if (cqe->user_data >> 32 == kReceive) {
           batching_.OnReceive(static_cast<uint32_t>(cqe->user_data));
+        }
         On(*cqe);
       }
       io_uring_cq_advance(&ring_, count);

@@ -35,14 +35,13 @@ class WaitBatching {
 
   constexpr void OnReceive(uint32_t slot) {
     senders_ |= uint64_t{1} << slot % 64;
-    if (++receive_count_ < kWindowReceives) return;
-    has_many_senders_ = std::popcount(senders_) >= kManySenders;
-    senders_ = receive_count_ = 0;
+    if (++receive_count_ == kWindowReceives) EndWindow();
   }
   constexpr void OnBatch(size_t completion_count) {
     // An exponential average over about eight waits.
     const auto sample = static_cast<uint32_t>(std::min<size_t>(completion_count, 1024));
     average_sixteenths_ = (average_sixteenths_ * 7 + sample * 16) / 8;
+    if (++batch_count_ == kWindowBatches) EndWindow();
   }
 
   constexpr Target target() const {
@@ -54,10 +53,17 @@ class WaitBatching {
 
  private:
   static constexpr uint32_t kWindowReceives = 128;
+  static constexpr uint32_t kWindowBatches = 256;  // ends the window of a ring that only sends
   static constexpr int kManySenders = 2 * kMaxBatch;
+
+  constexpr void EndWindow() {
+    has_many_senders_ = std::popcount(senders_) >= kManySenders;
+    senders_ = receive_count_ = batch_count_ = 0;
+  }
 
   uint32_t average_sixteenths_ = 0;
   uint32_t receive_count_ = 0;  // in this window
+  uint32_t batch_count_ = 0;    // in this window
   uint64_t senders_ = 0;        // a bit for each slot of this window, modulo 64
   bool has_many_senders_ = false;
 };

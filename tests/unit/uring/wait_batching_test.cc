@@ -26,5 +26,19 @@ TEST(WaitBatchingTest, WaitIsLongerOnlyWhileManySend) {
   EXPECT_LE(few.completion_count, 8u);
 }
 
+TEST(WaitBatchingTest, ALoneClientIsSoonAnsweredAtOnceAfterAnyLoad) {
+  WaitBatching batching;
+  TargetAfter(batching, 1000, 100'000);
+  for (int i = 0; i < 50; ++i) batching.OnBatch(1);
+  EXPECT_EQ(batching.target(), WaitBatching::Target());
+}
+
+TEST(WaitBatchingTest, SendersAreForgottenWhileTheRingOnlySends) {
+  WaitBatching batching;
+  TargetAfter(batching, 50, 8);
+  for (int i = 0; i < 1000; ++i) batching.OnBatch(4);
+  EXPECT_EQ(batching.target(), (WaitBatching::Target{4, kMinWaitUs}));
+}
+
 }  // namespace
 }  // namespace gyre::uring
