@@ -253,7 +253,10 @@ gyre_cc_library(
 gyre_cc_fuzz(
     name = "framing_fuzz",
     srcs = ["framing_fuzz.cc"],
-    deps = [":framing_check"],
+    deps = [
+        ":framing_check",
+        "//tools/examples:redis_server_source",
+    ],
 )
 
 gyre_cc_fuzz(

@@ -1,4 +1,4 @@
-load("//tools/bazel:defs.bzl", "gyre_cc_binary")
+load("//tools/bazel:defs.bzl", "gyre_cc_binary", "gyre_cc_library")
 
 # The examples use the public targets, as a program outside the tree does.
 [gyre_cc_binary(
@@ -19,6 +19,15 @@ load("//tools/bazel:defs.bzl", "gyre_cc_binary")
     "pubsub_server": [],
     "redis_server": [],
 }.items()]
+
+# The fuzz target includes the source to reach its decoder.
+gyre_cc_library(
+    name = "redis_server_source",
+    testonly = True,
+    textual_hdrs = ["redis_server.cc"],
+    visibility = ["//tests/fuzz:__pkg__"],
+    deps = ["//:gyre"],
+)
 
 filegroup(
     name = "sources",

@@ -55,7 +55,7 @@ class CommandDecoder final : public gyre::StatefulDecoder<Progress> {
         error = "invalid multibulk length";
       }
     }
-    for (; missing_words > 0; --missing_words, word_bytes = -1) {
+    for (; missing_words > 0 && error == nullptr; --missing_words, word_bytes = -1) {
       if (word_bytes < 0) {
         if (!reader.TryReadLine(&text)) return Verdict::NeedMore();
         word_bytes = absl::ConsumePrefix(&text, "$") ? Number(text) : -1;
