@@ -78,6 +78,7 @@ gyre_cc_library(
         ":admin_source",
         ":http_decoder",
         "//engine/base:status_macros",
+        "//engine/network:memory_plan",
         "//engine/network:socket_server",
         "//engine/uring:features",
         "//engine/uring:io_backend",

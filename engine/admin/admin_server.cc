@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/base/status_macros.h"
+#include "engine/network/memory_plan.h"
 #include "engine/uring/uring_ring.h"
 
 namespace gyre {
@@ -17,6 +18,17 @@ constexpr uint32_t kReceiveBufferBytes = 1024;
 uring::FeatureSet WithoutMultishot(uring::FeatureSet hidden) {
   hidden.Add(uring::Feature::kMultishotRecv);
   return hidden;
+}
+
+// The first ring probes for all. An earlier probe would miss the locked memory that the program's
+// own server takes meanwhile.
+RingFactory AdminRingFactory(uring::FeatureSet hidden, const uring::ProbeOptions& probe) {
+  return [hidden, probe, features = std::make_shared<absl::StatusOr<uring::Features>>()](
+             absl::string_view) -> absl::StatusOr<std::unique_ptr<uring::Ring>> {
+    if (!features->ok()) *features = uring::ProbeFeatures(hidden, probe);
+    GYRE_RETURN_IF_ERROR(features->status());
+    return uring::CreateUringRing(**features, uring::RingOptions());
+  };
 }
 
 const Clock& ClockOf(const AdminServerOptions& options) {
@@ -66,12 +78,8 @@ SocketServerOptions AdminServer::ServerOptions(const AdminServerOptions& options
   // What an unread answer lends to the kernel would hold up its connection's closing.
   connection.zero_copy_min_bytes = -1;
   server.clock = options.clock;
-  server.ring_factory = [hidden = WithoutMultishot(options.hidden_features),
-                         probe = uring::ProbeOptions{.backend = options.io_backend}](
-                            absl::string_view) -> absl::StatusOr<std::unique_ptr<uring::Ring>> {
-    GYRE_ASSIGN_OR_RETURN(const uring::Features features, uring::ProbeFeatures(hidden, probe));
-    return uring::CreateUringRing(features, uring::RingOptions());
-  };
+  server.ring_factory = AdminRingFactory(WithoutMultishot(options.hidden_features),
+                                         {options.io_backend, RingCount(server)});
   return server;
 }
 
