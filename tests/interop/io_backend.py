@@ -32,6 +32,7 @@ from startup import listen_flag, refused
 TIMEOUT_S = 60
 PR_SET_SECCOMP, PR_CAPBSET_DROP, PR_SET_NO_NEW_PRIVS = 22, 24, 38
 CAP_IPC_LOCK, SECCOMP_MODE_FILTER = 14, 2
+FAIL_WITH, KILL_PROCESS = 0x50000, 0x80000000  # Actions of a filter.
 SYS_IO_URING_SETUP, SYS_IO_URING_REGISTER = 425, 427  # io_uring_enter lies between them.
 FALLBACK = "falling back to epoll: "
 
@@ -40,11 +41,11 @@ def prctl(option, first, second=0):
     return ctypes.CDLL(None).prctl(option, *map(ctypes.c_ulong, (first, second, 0, 0)))
 
 
-def forbid_io_uring(error=errno.EPERM):
+def forbid_io_uring(action=FAIL_WITH | errno.EPERM):
     """As the default seccomp profile of a container runtime does."""
-    load_number, jump_if_at_least, jump_if_above, give, fail_with, allow = 0x20, 0x35, 0x25, 0x06, 0x50000, 0x7FFF0000
+    load_number, jump_if_at_least, jump_if_above, give, allow = 0x20, 0x35, 0x25, 0x06, 0x7FFF0000
     rules = [(load_number, 0, 0, 0), (jump_if_at_least, 0, 2, SYS_IO_URING_SETUP),
-             (jump_if_above, 1, 0, SYS_IO_URING_REGISTER), (give, 0, 0, fail_with | error), (give, 0, 0, allow)]
+             (jump_if_above, 1, 0, SYS_IO_URING_REGISTER), (give, 0, 0, action), (give, 0, 0, allow)]
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *rule) for rule in rules))
     program = ctypes.create_string_buffer(struct.pack("HP", len(rules), ctypes.addressof(code)))
     prctl(PR_SET_NO_NEW_PRIVS, 1)
@@ -147,6 +148,11 @@ def gyred_takes_io_uring_unless_the_flag_says_epoll(programs, scratch):
         backend, log = serve_a_record(programs, os.path.join(scratch, expected), *flags)
         check_equal(backend, expected, "the back end")
         check(f"{expected} on kernel" in log and FALLBACK not in log, log)
+
+
+def epoll_makes_no_io_uring_call(programs, scratch):
+    forbid_io_uring(KILL_PROCESS)
+    check_equal(serve_a_record(programs, scratch, "--io_backend=epoll")[0], "epoll", "the back end")
     check("gyred uses epoll" in examine(programs, scratch, "--io_backend=epoll"), "the doctor names no back end")
 
 
@@ -184,7 +190,7 @@ def a_locked_memory_limit_of_64_kib_stops_no_start(programs, scratch):
 
 def rings_that_the_locked_memory_limit_refuses_are_replaced(programs, scratch):
     limit_locked_memory(64 << 10)
-    forbid_io_uring(errno.ENOMEM)  # Only some kernels count rings, and the filter answers as they do.
+    forbid_io_uring(FAIL_WITH | errno.ENOMEM)  # Only some kernels count rings, and the filter answers as they do.
     backend, log = serve_a_record(programs, scratch)
     check_equal(backend, "epoll", "the back end")
     check_one_fallback(log, "ulimit -l")
@@ -255,6 +261,7 @@ def the_examples_start_under_a_seccomp_filter(programs, scratch):
 
 
 def the_flag_of_a_service_reaches_every_ring(programs, _):
+    forbid_io_uring(KILL_PROCESS)
     frame = kafka_wire.data(b"hello")
     with (Example(programs, "echo", "--io_backend=epoll") as echo,
           Example(programs, "proxy", "--io_backend=epoll", f"--upstream=127.0.0.1:{echo.port}") as proxy):
@@ -268,7 +275,7 @@ ALL = [the_examples_start_under_a_seccomp_filter, a_takeover_changes_the_back_en
        gyred_takes_io_uring_unless_the_flag_says_epoll, gyred_starts_under_a_seccomp_filter,
        flags_that_need_io_uring_are_refused_without_it, a_locked_memory_limit_of_64_kib_stops_no_start,
        rings_that_the_locked_memory_limit_refuses_are_replaced, the_usual_locked_memory_limit_keeps_io_uring,
-       the_clients_run_under_a_seccomp_filter, the_flag_of_a_service_reaches_every_ring]
+       epoll_makes_no_io_uring_call, the_clients_run_under_a_seccomp_filter, the_flag_of_a_service_reaches_every_ring]
 
 
 def main():

@@ -81,7 +81,7 @@ Facts Gather(const BrokerServerOptions& options) {
   Facts facts;
   facts.config = CheckConfig(options);
   facts.exposures = ExposureWarnings(options);
-  facts.kernel = GatherKernel(options.uring_hidden, RingCountOf(options));
+  facts.kernel = GatherKernel(options.uring_hidden, options.io_backend, RingCountOf(options));
   for (const std::string& path : DirectorySet::SplitPaths(options.broker.log_dir)) {
     facts.disks.push_back(GatherDisk(path, options.broker.min_free_bytes));
   }

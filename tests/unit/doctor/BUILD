@@ -4,6 +4,7 @@ gyre_cc_test(
     name = "doctor_test",
     deps = [
         "//engine/client:host_names",
+        "//engine/uring:io_backend",
         "//engine/uring:setup_error",
         "//tools/gyred/doctor:facts",
         "//tools/gyred/doctor:finding",

@@ -313,7 +313,8 @@ TEST_F(GatheringTest, SysctlsAndSwapAreRead) {
   Write("/proc/meminfo", "MemTotal:   2048 kB\nSwapTotal:  1024 kB");
   Write("/proc/sys/vm/swappiness", "60");
   Write("/proc/sys/kernel/io_uring_disabled", "2");
-  const KernelFacts facts = GatherKernel(uring::FeatureSet::All(), /*ring_count=*/1, root_);
+  const KernelFacts facts =
+      GatherKernel(uring::FeatureSet::All(), uring::IoBackend::kAuto, /*ring_count=*/1, root_);
   EXPECT_EQ(facts.memory_bytes, 2 * kMiB);
   EXPECT_EQ(facts.swap_bytes, kMiB);
   EXPECT_EQ(facts.swappiness, 60);

@@ -36,6 +36,7 @@ gyre_cc_library(
         "//engine/network:endpoint",
         "//engine/storage/directory:disk_reserve",
         "//engine/uring:features",
+        "//engine/uring:io_backend",
         "//tools/third_party:absl",
     ],
 )

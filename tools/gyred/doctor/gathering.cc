@@ -137,11 +137,13 @@ absl::Status CheckBindable(Endpoint endpoint) {
 
 }  // namespace
 
-KernelFacts GatherKernel(uring::FeatureSet hidden, int64_t ring_count, const std::string& root) {
+KernelFacts GatherKernel(uring::FeatureSet hidden, uring::IoBackend backend, int64_t ring_count,
+                         const std::string& root) {
   KernelFacts facts;
+  // Only kAuto tries the locked-memory limit.
+  if (backend == uring::IoBackend::kIoUring) backend = uring::IoBackend::kAuto;
   const absl::StatusOr<uring::Features> features = uring::ProbeFeatures(
-      hidden,
-      {.backend = uring::IoBackend::kAuto, .ring_count = ring_count, .logs_fallback = false});
+      hidden, {.backend = backend, .ring_count = ring_count, .logs_fallback = false});
   facts.io_uring = features.ok() ? features->refusal : features.status();
   for (int i = 0; facts.io_uring.ok() && i < uring::kFeatureCount; ++i) {
     const auto feature = static_cast<uring::Feature>(i);

@@ -12,11 +12,13 @@
 #include "engine/client/host_names.h"
 #include "engine/network/endpoint.h"
 #include "engine/uring/features.h"
+#include "engine/uring/io_backend.h"
 #include "tools/gyred/doctor/facts.h"
 
 namespace gyre::doctor {
 
-KernelFacts GatherKernel(uring::FeatureSet hidden, int64_t ring_count,
+// With kEpoll, io_uring is not tried: a seccomp filter may kill for that.
+KernelFacts GatherKernel(uring::FeatureSet hidden, uring::IoBackend backend, int64_t ring_count,
                          const std::string& root = "");
 
 // `pid` 0 is this process.
