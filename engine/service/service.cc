@@ -27,8 +27,6 @@ DEFINE_string(takeover_socket, "",
               "path of a Unix socket; a later process with the same path replaces this process");
 DEFINE_int32(network_threads, 2, "threads that own connections");
 DEFINE_int32(handler_threads, 2, "threads that run the requests which do not run inline");
-DEFINE_string(io_backend, "auto",
-              "io_uring, epoll, or auto, which takes epoll where io_uring is refused");
 DEFINE_uint32(drain_timeout_ms, 10'000, "how long a stop waits for the last answers to leave");
 DEFINE_int64(
     memory_limit_bytes, 0,
@@ -40,6 +38,26 @@ namespace {
 // The memory limit must have room for the largest request, also in a small container.
 constexpr int64_t kMaxRequestBytes = int64_t{16} << 20;
 constexpr char kListenerName[] = "MAIN";
+
+// A program of an earlier release may have its own --io_backend, so the flag is defined only at run
+// time. Null if the name is the program's.
+const std::string* DefineIoBackendFlag() {
+  gflags::CommandLineFlagInfo existing;
+  if (gflags::GetCommandLineFlagInfo("io_backend", &existing)) return nullptr;
+  static auto* const value = new std::string(uring::IoBackendName(uring::DefaultIoBackend()));
+  static auto* const default_value = new std::string(*value);
+  const gflags::FlagRegisterer flag(
+      "io_backend", "io_uring, epoll, or auto, which takes epoll where io_uring is refused",
+      __FILE__, value, default_value);
+  return value;
+}
+
+// The first call defines the flag.
+absl::StatusOr<uring::IoBackend> IoBackendOfFlag() {
+  static const std::string* const name = DefineIoBackendFlag();
+  if (name == nullptr) return uring::DefaultIoBackend();
+  return uring::ParseIoBackend(*name);
+}
 
 absl::StatusOr<Endpoint> EndpointOfFlag(const char* flag, const std::string& text,
                                         const std::string& listener_name) {
@@ -66,6 +84,7 @@ std::string AddressesOf(const SocketServer& server, const AdminServer* admin,
 Service::Service(int argc, char** argv) {
   FLAGS_logtostderr = true;
   gflags::SetUsageMessage("--helpon=service lists the server's flags");
+  IoBackendOfFlag().IgnoreError();  // Defines the flag.
   gflags::ParseCommandLineFlags(&argc, &argv, /*remove_flags=*/false);
   if (!google::IsGoogleLoggingInitialized()) google::InitGoogleLogging(argv[0]);
   program_ = gflags::ProgramInvocationShortName();
@@ -86,8 +105,7 @@ void Service::ReadFlags() {
       FLAGS_memory_limit_bytes != 0 ? FLAGS_memory_limit_bytes : DefaultMemoryLimit().bytes;
   if (!FLAGS_admin_listen.empty()) options_.metrics = &metrics_;
   // The default also reaches rings that the program opens before Run, which reports a wrong name.
-  uring::SetDefaultIoBackend(
-      uring::ParseIoBackend(FLAGS_io_backend).value_or(uring::IoBackend::kAuto));
+  uring::SetDefaultIoBackend(IoBackendOfFlag().value_or(uring::IoBackend::kAuto));
 }
 
 void Service::SetFlagDefault(const char* name, const std::string& value) {
@@ -110,7 +128,7 @@ int Service::Fail(const absl::Status& status) const {
 absl::Status Service::RunServer(RequestHandler& handler, const FrameDecoder& decoder,
                                 const ServiceHooks& hooks) {
   CHECK(!options_.listeners.empty()) << "a Service needs the first listener of its options";
-  GYRE_RETURN_IF_ERROR(uring::ParseIoBackend(FLAGS_io_backend).status(), "--io_backend");
+  GYRE_RETURN_IF_ERROR(IoBackendOfFlag().status(), "--io_backend");
   Endpoint& first = options_.listeners[0].endpoint;
   if (first.listener_name.empty()) first.listener_name = kListenerName;
   GYRE_ASSIGN_OR_RETURN(first, EndpointOfFlag("--listen", FLAGS_listen, first.listener_name));

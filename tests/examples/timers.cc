@@ -19,6 +19,7 @@
 #include "gflags/gflags.h"
 
 DEFINE_bool(tick, false, "schedules a repeating task before Run");
+DEFINE_string(io_backend, "", "unused; a program of release 0.2.0 may have a flag of this name");
 
 namespace {
 

@@ -29,6 +29,10 @@ class TimersTest(unittest.TestCase):
             program.connect().ask(b"after 1\n", b"due\n")
             self.assertTrue(has_timer_thread(program))
 
+    def test_a_program_keeps_its_own_flag_io_backend(self):
+        with Program(TIMERS, "--io_backend=disk") as program:
+            program.connect().ask(b"ticks\n", b"0\n")
+
     def test_only_a_pending_task_is_cancelled(self):
         with Program(TIMERS) as program:
             waiting, other = program.connect(), program.connect()
