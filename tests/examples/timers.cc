@@ -80,7 +80,7 @@ class Timers final : public gyre::RequestHandler {
   const std::shared_ptr<int> alive_ = std::make_shared<int>();  // counts the tasks that hold a copy
   std::atomic<int> ticks_ = 0;
   std::atomic<bool> draining_ = false;
-  std::atomic<gyre::TaskId> last_ = {};
+  std::atomic<gyre::TaskId> last_;
 };
 
 }  // namespace
