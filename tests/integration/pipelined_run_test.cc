@@ -1,5 +1,6 @@
 // Requests that are pipelined while their handler answers before it returns, with the limit of one
 // request in flight that a Service has. Random orders of events are the simulations' subject.
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -23,15 +24,16 @@
 namespace gyre::testing {
 namespace {
 
-// Counts its readings on one thread, and stands still so that no run ends for its time.
+// Counts its readings on one thread. Only the test moves it, so that no run ends for its time.
 class CountingClock final : public Clock {
  public:
   int64_t NowNs() const override {
     ++readings;
-    return 1'000'000'000;
+    return now_ns;
   }
   int64_t WallTimeMs() const override { return 0; }
   static inline thread_local int64_t readings = 0;
+  std::atomic<int64_t> now_ns{1'000'000'000};
 };
 
 class PipelinedRunTest : public NetworkModeTest {
@@ -59,7 +61,7 @@ class PipelinedRunTest : public NetworkModeTest {
   }
 
   const LineDelimited lines_;
-  const CountingClock clock_;
+  CountingClock clock_;
   std::atomic<int> started_{0};
   Held held_;
 };
@@ -191,6 +193,35 @@ TEST_P(PipelinedRunTest, AClientThatDoesNotReadGetsFewAnswersMade) {
   EXPECT_EQ(client.Read(500 * value.size()).size(), 500 * value.size());
 }
 
+TEST_P(PipelinedRunTest, ATypeThatConvertsToANetworkSendIsNoPiece) {
+  struct Answer {
+    operator NetworkSend() const { return NetworkSend(Buffer::CopyOf("send\n")); }
+    operator absl::string_view() const { return "text\n"; }
+  };
+  auto server = ServeLines([](RequestPtr request) {
+    if (request->frame() == "empty") return request.Reply({});
+    request->frame() == "quit" ? request.ReplyThenClose(Answer()) : request.Reply(Answer());
+  });
+  Client client(server->port());
+  client.Send("a\nempty\nquit\n");
+  EXPECT_EQ(client.Read(100), "send\nsend\n");
+}
+
+TEST_P(PipelinedRunTest, TheNextRequestFindsTheClientsSoftwareInTheSession) {
+  auto server = ServeLines(
+      [](RequestPtr request) {
+        const std::string known(request->session().software_name());
+        request->SetClientSoftware({std::string(request->frame()), "1"});
+        request.Reply(known, "\n");
+      },
+      [&](SocketServerOptions& options) { options.clock = &clock_; });
+  Client client(server->port());
+  client.Send(Lines(50));
+  const std::string expected = "unknown\n" + Lines(49);
+  client.FinishSending();
+  EXPECT_EQ(client.Read(expected.size()), expected);
+}
+
 TEST_P(PipelinedRunTest, TheMetricsCountEveryRequestUnderItsApi) {
   auto server = ServeLines(
       [&](RequestPtr request) {
@@ -213,6 +244,28 @@ TEST_P(PipelinedRunTest, TheMetricsCountEveryRequestUnderItsApi) {
       EXPECT_TRUE(AwaitTrue([&] { return absl::StrContains(server->Exposition(), line); })) << line;
     }
   }
+}
+
+using PoolRunTest = PipelinedRunTest;
+INSTANTIATE_TEST_SUITE_P(Pool, PoolRunTest, ::testing::Values(NetworkMode{"", Dispatch::kPool}),
+                         NameOfMode);
+
+TEST_P(PoolRunTest, TheObjectsOfPeekedRequestsCountTowardsTheMemoryLimit) {
+  constexpr char kUsed[] = "kafka_network_socketserver_memorypoolused";
+  std::promise<void> measured;
+  auto server = ServeLines(
+      [&](RequestPtr request) {
+        if (started_ == 1) measured.get_future().wait();
+        EchoLine(std::move(request));
+      },
+      [](SocketServerOptions& options) { options.queued_max_request_bytes = 1 << 30; });
+  Client client(server->port());
+  client.Send(Lines(16, ""));
+  EXPECT_TRUE(AwaitTrue([&] { return started_ == 1; }));
+  EXPECT_GE(server->Metric(kUsed), 15 * sizeof(Request));
+  measured.set_value();
+  EXPECT_EQ(client.Read(Lines(16, "").size()), Lines(16, ""));
+  EXPECT_TRUE(AwaitTrue([&] { return server->Metric(kUsed) == 0; }));
 }
 
 using InlineRunTest = PipelinedRunTest;
@@ -242,6 +295,43 @@ TEST_P(InlineRunTest, ARunOfSmallAnswersTakesOneBufferAndFewReadingsOfTheClock) 
   ASSERT_EQ(client.Read(Lines(100).size()), Lines(100));
   EXPECT_EQ(other_objects, 0);
   EXPECT_LE(readings, 4);
+}
+
+TEST_P(InlineRunTest, NoRequestStartsBehindACloseUnderAHigherLimit) {
+  auto server = ServeLines(
+      [](RequestPtr request) {
+        if (request->frame() == "quit") return request.ReplyThenClose("bye\n");
+        EchoLine(std::move(request));
+      },
+      [&](SocketServerOptions& options) {
+        options.clock = &clock_;
+        options.processor.connection.max_in_flight_requests_per_connection = 8;
+      });
+  Client client(server->port());
+  client.Send("a\nquit\n" + Lines(100));
+  client.FinishSending();
+  EXPECT_EQ(client.Read(10'000), "a\nbye\n");
+}
+
+TEST_P(InlineRunTest, ShortRunsAddUpToTheConnectionsShareOfATurn) {
+  constexpr int64_t kRequestNs = 15'000;
+  // Three such answers end a run before its time is over.
+  const std::string value(20'000, 'v');
+  std::atomic<int64_t> longest_turn_ns{0};
+  auto server = ServeLines(
+      [&](RequestPtr request) {
+        const int64_t turn_ns = (clock_.now_ns += kRequestNs) - request->times().received_ns;
+        longest_turn_ns = std::max(longest_turn_ns.load(), turn_ns);
+        request.Reply(value);
+      },
+      [&](SocketServerOptions& options) {
+        options.clock = &clock_;
+        options.processor.connection.max_in_flight_requests_per_connection = 64;
+      });
+  Client client(server->port());
+  client.Send(Lines(30));
+  ASSERT_EQ(client.Read(30 * value.size()).size(), 30 * value.size());
+  EXPECT_LE(longest_turn_ns, 6 * kRequestNs);
 }
 
 }  // namespace

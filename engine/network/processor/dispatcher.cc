@@ -271,13 +271,14 @@ bool Dispatcher::StartPipelined(ConnectionSlot& slot) {
       buffer_begin_ns = clock.Read();
       room_bytes -= QueueStarted(slot, separate, buffer_begin_ns);
     }
-    // The rest of the connection's share of this turn is gone.
-    if (clock.is_over()) slot.dispatch_bytes += ConnectionOptions::kInlineQuantumBytes;
-    const bool goes_on = send_buffer.size_bytes() < room_bytes && slot.receive.has_unseen() &&
-                         slot.next_request == nullptr;
+    const bool goes_on = send_buffer.size_bytes() < room_bytes && !clock.is_over() &&
+                         slot.receive.has_unseen() && slot.next_request == nullptr;
     request = goes_on ? TakeInlineRequest(slot) : nullptr;
   }
   QueueSendBuffer(slot, buffer_begin_ns, clock.Read());
+  // The time of a full run is the connection's share of a turn, and shorter runs add up.
+  slot.dispatch_bytes += std::min(clock.used_ns(), RunClock::kMaxRunNs) *
+                         ConnectionOptions::kInlineQuantumBytes / RunClock::kMaxRunNs;
   return true;
 }
 
@@ -358,14 +359,17 @@ int64_t Dispatcher::QueueStarted(ConnectionSlot& slot, ConnectionRequest* reques
   slot.dispatch_bytes += ConnectionOptions::kSmallRequestBytes - kPipelinedRequestBytes;
   response_memory_.CountRequests(slot, request);
   slot.output.Push(request);
+  const bool is_answered = request->MarkStarted(started_ns);
+  const bool goes_on = is_answered && request->lets_next_start();
+  // Under a higher limit of requests in flight, whole runs would follow a closing answer.
+  const bool alone = request->alone || (is_answered && !goes_on);
   slot.connection.OnRunDispatched(1, request->in_flight_bytes, /*wants_started_notice=*/false,
-                                  request->alone, slot.receive.in_body());
-  if (!request->MarkStarted(started_ns)) return kEndsRun;
+                                  alone, slot.receive.in_body());
+  if (!is_answered) return kEndsRun;
   if (request->throttled()) {
     seat_.EnqueueResponse(request);
     return kEndsRun;
   }
-  const bool goes_on = request->lets_next_start();
   const int64_t bytes = std::max(request->response().size_bytes(), kSeparateAnswerBytes);
   responder_.OnResponse(request, started_ns);
   // An answer that waits behind pushes slows its client down.
@@ -386,12 +390,14 @@ void Dispatcher::PeekFrames(ConnectionSlot& slot, ConnectionRequest* first, Requ
   FrameCursor frames(slot);
   FrameCursor::Frame peeked;
   ConnectionRequest* last = first;
-  while (run->count < kMaxPeekedRunRequests && frames.Peek(&peeked) &&
-         memory.TryCharge(peeked.charge_bytes, MemoryUse::kWhole)) {
+  while (run->count < kMaxPeekedRunRequests && frames.Peek(&peeked)) {
+    // The limit of requests in flight does not bound these objects.
+    const int64_t charge_bytes = peeked.charge_bytes + int64_t{sizeof(ConnectionRequest)};
+    if (!memory.TryCharge(charge_bytes, MemoryUse::kWhole)) return;
     NetworkReceive::Frame frame = {
         .payload =
             front.Slice(static_cast<uint32_t>(peeked.payload - front.data()), peeked.payload_bytes),
-        .charged_bytes = peeked.charge_bytes};
+        .charged_bytes = charge_bytes};
     ConnectionRequest* const request = MakeRequest(slot, frame);
     if (request->lane != first->lane || RunsInline(*request)) return Discard(request);
     request->peeked_offset_bytes = frames.offset_bytes();

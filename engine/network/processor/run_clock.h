@@ -24,8 +24,8 @@ class RunClock {
   // A request has returned from its handler.
   void OnRequest() {
     if (++count_ < next_reading_) return;
-    const int64_t used_ns = std::max<int64_t>(1, Read() - begin_ns_);
-    const int64_t fitting = (kMaxRunNs - used_ns) * count_ / used_ns;
+    Read();
+    const int64_t fitting = (kMaxRunNs - used_ns()) * count_ / std::max<int64_t>(1, used_ns());
     next_reading_ = count_ + std::clamp<int64_t>(fitting, 1, kMaxUntimedRequests);
   }
   // The time after the last request.
@@ -35,7 +35,9 @@ class RunClock {
     return last_ns_;
   }
   int64_t last_ns() const { return last_ns_; }
-  bool is_over() const { return last_ns_ - begin_ns_ >= kMaxRunNs; }
+  // As of the last reading.
+  int64_t used_ns() const { return last_ns_ - begin_ns_; }
+  bool is_over() const { return used_ns() >= kMaxRunNs; }
 
  private:
   const Clock& clock_;

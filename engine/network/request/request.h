@@ -37,9 +37,11 @@ class BufferAllocator;
 class InlineLane;
 class RequestChannel;
 
-// Text or a number, as absl::StrCat takes them.
+// Text or a number, as absl::StrCat takes them. A type that also converts to a NetworkSend is
+// answered as that.
 template <typename T>
-concept AnswerPiece = std::is_constructible_v<absl::AlphaNum, const T&>;
+concept AnswerPiece =
+    std::is_constructible_v<absl::AlphaNum, const T&> && !std::is_convertible_v<T, NetworkSend>;
 
 // Nanoseconds of the engine's clock; 0 = not reached.
 struct RequestTimes {

@@ -204,9 +204,11 @@ class ConnectionRequest final : public Request {
   bool response_empty() const { return response_.empty(); }
   const char* close_reason() const { return close_reason_; }
   bool closes_after() const { return closes_after_; }
-  // Of an answered request: whether the connection may go on with the next request at once.
+  // Of an answered request: whether the next request may start before the processor has seen this
+  // answer. The processor writes the client's software into the session, which a handler may read.
   bool lets_next_start() const {
-    return !throttled_ && !closes_after_ && kind != ResponseKind::kCloseConnection;
+    return !throttled_ && !closes_after_ && kind != ResponseKind::kCloseConnection &&
+           client_software_ == nullptr;
   }
   // Null: it was not told.
   std::unique_ptr<const ClientSoftware> TakeClientSoftware() { return std::move(client_software_); }
