@@ -49,6 +49,22 @@ sh_test(
     ],
 )
 
+gyre_cc_binary(
+    name = "pipelining",
+    srcs = ["pipelining.cc"],
+    deps = ["//:gyre"],
+)
+
+sh_test(
+    name = "pipelining_test",
+    size = "medium",
+    srcs = ["pipelining_test.py"],
+    data = [
+        "program.py",
+        ":pipelining",
+    ],
+)
+
 # The full crowd needs 15,000 descriptors, and runs only when it is named.
 [sh_test(
     name = "chat_%d_test" % clients,
