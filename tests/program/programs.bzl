@@ -23,6 +23,7 @@ PROGRAMS = {
         "unit/network",
         "unit/process",
         "unit/purgatory",
+        "unit/service",
         "unit/timer",
         "unit/tls",
         "unit/uring",
@@ -30,7 +31,6 @@ PROGRAMS = {
     "integration": _with("integration", "configs framing load_group push tls_stream"),
     "simulation": _with("simulation", "nodes"),
     "others": _with("unit/client", "security") + [
-        "compat",
         "crash",
         "fuzz",
         "unit/admin",

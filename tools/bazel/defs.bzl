@@ -107,7 +107,8 @@ def gyre_cc_library(name, srcs = [], copts = [], deps = [], joined = True, **kwa
         kwargs["textual_hdrs"] = _if_joined(srcs, [])
         srcs = _if_joined([], srcs)
     if native.package_name().startswith("tests/"):
-        kwargs["tags"] = ["manual"]  # A test program compiles these sources itself.
+        # A test program compiles these sources itself.
+        kwargs["tags"] = kwargs.get("tags", []) + ["manual"]
     if not joined:
         kwargs["tags"] = kwargs.get("tags", []) + ["unjoined"]
 

@@ -181,13 +181,20 @@ joined_tests = rule(
     attrs = {"out": attr.output(), "parts": attr.label_list(providers = [_PartInfo])},
 )
 
+# Bazel would hash the whole program again for each symbolic link to it.
+_LAUNCHER = """#!/bin/bash
+exec -a "$0" "$(dirname "$0")/{root}{program}" "$@"
+"""
+
 def _program_test(ctx):
-    link = ctx.actions.declare_file(ctx.label.name)
-    ctx.actions.symlink(output = link, target_file = ctx.executable.program, is_executable = True)
-    runfiles = ctx.runfiles(ctx.files.data)
+    launcher = ctx.actions.declare_file(ctx.label.name)
+    program = ctx.executable.program
+    root = "../" * launcher.short_path.count("/")
+    ctx.actions.write(launcher, _LAUNCHER.format(program = program.short_path, root = root), is_executable = True)
+    runfiles = ctx.runfiles(ctx.files.data + [program])
     for each in ctx.attr.data:
         runfiles = runfiles.merge(each[DefaultInfo].default_runfiles)
-    return [DefaultInfo(executable = link, runfiles = runfiles)]
+    return [DefaultInfo(executable = launcher, runfiles = runfiles)]
 
 program_test = rule(
     doc = "Runs a program under the test's name, by which the program knows the tests to run.",
