@@ -103,7 +103,7 @@ TEST_P(NetworkResizeStressTest, NoClientNoticesAndNothingIsLeft) {
   const std::string content = Pattern(kFileBytes, 5);
   std::atomic<int64_t> right{0};
   std::atomic<int> wrong{0};
-  int resizes = 0;
+  std::atomic<int> resizes{0};
   {
     TempFile file(content);
     Handler handler(file);
@@ -113,7 +113,11 @@ TEST_P(NetworkResizeStressTest, NoClientNoticesAndNothingIsLeft) {
     const uint32_t seed = std::random_device()();
     RecordProperty("seed", static_cast<int>(seed));
     const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(1'500);
-    const auto before_end = [end] { return std::chrono::steady_clock::now() < end; };
+    // On crowded cores the least counts take longer.
+    const auto before_end = [&] {
+      return std::chrono::steady_clock::now() < end ||
+             (wrong == 0 && (right <= 20 || resizes <= 3));
+    };
     std::vector<std::thread> threads;
     for (uint32_t t = 0; t < 12; ++t) {
       threads.emplace_back([&, t] {
@@ -158,7 +162,7 @@ TEST_P(NetworkResizeStressTest, NoClientNoticesAndNothingIsLeft) {
   EXPECT_GT(right, 20);
   EXPECT_GT(resizes, 3);
   EXPECT_EQ(OpenDescriptors(), descriptors_before);
-  std::printf("%d resizes, %lld bursts\n", resizes, static_cast<long long>(right.load()));
+  std::printf("%d resizes, %lld bursts\n", resizes.load(), static_cast<long long>(right.load()));
 }
 
 }  // namespace
