@@ -11,6 +11,7 @@
 #include <cstring>
 #include <ctime>
 
+#include "absl/base/attributes.h"
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
 
@@ -53,7 +54,10 @@ IoResult EpollSet::Watch(int fd, bool is_likely_member) {
   return result;
 }
 
-void EpollSet::Unwatch(int fd) { epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, fd, nullptr); }
+// tools/dev/tsan_suppressions.txt needs this frame.
+ABSL_ATTRIBUTE_NOINLINE void EpollSet::Unwatch(int fd) {
+  epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, fd, nullptr);
+}
 
 absl::Span<const epoll_event> EpollSet::Wait(int64_t wait_ns) {
   const int count = wait_ns > 0 ? WaitNs(wait_ns) : WaitMs(wait_ns < 0 ? -1 : 0);
