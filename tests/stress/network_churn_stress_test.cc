@@ -194,7 +194,8 @@ TEST_P(NetworkChurnTest, NothingIsLeftAndEveryAnswerWasRight) {
     for (uint32_t t = 0; t < 16; ++t) {
       threads.emplace_back([&, t] {
         std::mt19937 random(seed + t);
-        while (std::chrono::steady_clock::now() < end) {
+        // On crowded cores the least count takes longer.
+        while (std::chrono::steady_clock::now() < end || (wrong == 0 && right <= 100)) {
           const int result = LiveAndLeave(server.port(), random, content);
           if (result < 0) {
             ++wrong;
