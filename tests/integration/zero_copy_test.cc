@@ -171,9 +171,9 @@ TEST(ZeroCopyTest, APeerThatDoesNotAcknowledgeIsResetAtTheCloseDeadline) {
     options.sockets.send_buffer_bytes = 1 << 20;
   });
   // The answer fits into the socket's buffer but not into the peer's window: it is
-  // sent, and pinned until the peer reads.
+  // sent, and pinned until the peer reads. Older kernels grant a buffer of only 208 KiB.
   Client client(pattern.server.port(), /*receive_buffer_bytes=*/4096);
-  client.SendFrame("200000");
+  client.SendFrame("40000");
   client.FinishSending();
   ASSERT_TRUE(pattern.server.AwaitMetric(kResets, 1));
   EXPECT_TRUE(pattern.server.AwaitConnections(0));
