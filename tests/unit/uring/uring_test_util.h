@@ -9,6 +9,7 @@
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -89,6 +90,10 @@ struct TcpPair {
   TcpPair() {
     const TcpListener listener;
     client = listener.Connect();
+    // A busy kernel may handle the handshake's last packet after connect has returned.
+    pollfd pending = {listener.fd.get(), POLLIN, 0};
+    while (poll(&pending, 1, 60'000) < 0 && errno == EINTR) {
+    }
     server.Reset(accept4(listener.fd.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
     EXPECT_TRUE(server.valid());
   }
