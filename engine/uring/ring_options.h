@@ -23,8 +23,8 @@ struct RingOptions {
   int32_t busy_poll_us = 0;  // [0, kMaxBusyPollUs]
 };
 
-// What one ring counts against the limit of locked memory, from Linux 6.14 on: the entries of
-// its queues (64 and 16 bytes) and what the kernel puts beside them.
+// The bytes that one ring counts against the limit of locked memory, from Linux 6.14 on: the
+// entries of its queues (64 and 16 bytes) and what the kernel puts beside them.
 constexpr int64_t LockedRingBytes(const RingOptions& options) {
   return int64_t{options.submission_entries} * (64 + 4) + int64_t{options.completion_entries} * 16 +
          4096;
