@@ -142,16 +142,13 @@ int main(int argc, char** argv) { return gyre::RunTestsOfTarget({%s}, argc, argv
 END
 """
 
-def _without_support(cc_info, support):
-    """The program compiles the sources of `support` itself, so it reads them and does not link them."""
-    owners = {label: True for label, _ in support}
-    linked = [each for each in cc_info.linking_context.linker_inputs.to_list() if each.owner not in owners]
-    sources = cc_common.create_compilation_context(headers = depset([file for _, file in support]))
+def for_including(cc_info, sources, linker_inputs):
+    """`cc_info` for a unit that includes `sources`, and links only `linker_inputs`."""
     return cc_common.merge_cc_infos(cc_infos = [
         CcInfo(compilation_context = cc_info.compilation_context),
         CcInfo(
-            compilation_context = sources,
-            linking_context = cc_common.create_linking_context(linker_inputs = depset(linked)),
+            compilation_context = cc_common.create_compilation_context(headers = depset(sources)),
+            linking_context = cc_common.create_linking_context(linker_inputs = depset(linker_inputs)),
         ),
     ])
 
@@ -173,7 +170,9 @@ def _joined_tests(ctx):
         outputs = [ctx.outputs.out],
         use_default_shell_env = True,
     )
-    return [_without_support(merged.cc_info, support)]
+    owners = {label: True for label, _ in support}
+    linked = [each for each in merged.cc_info.linking_context.linker_inputs.to_list() if each.owner not in owners]
+    return [for_including(merged.cc_info, [file for _, file in support], linked)]
 
 joined_tests = rule(
     doc = "The source of a test program, with its libraries of tests/, and the other libraries to link.",

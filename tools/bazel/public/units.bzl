@@ -3,6 +3,8 @@
 engine/docs/decisions/0048-sources-compile-in-joined-units.md gives the reasons and the rules.
 """
 
+load("//tools/bazel:joined.bzl", "for_including")
+
 _SourcesInfo = provider(fields = {"sources": "(file, unit) of each source of a library and its dependencies."})
 
 def _path_of(source):
@@ -35,14 +37,8 @@ def _joined_units(ctx):
     # Without the archives of the single libraries, Bazel never compiles a source alone.
     library = ctx.attr.library[CcInfo]
     system = [each for each in library.linking_context.linker_inputs.to_list() if not each.libraries]
-    included = depset([source for sources in members.values() for source in sources])
-    return [DefaultInfo(files = depset(units)), cc_common.merge_cc_infos(cc_infos = [
-        CcInfo(compilation_context = library.compilation_context),
-        CcInfo(
-            compilation_context = cc_common.create_compilation_context(headers = included),
-            linking_context = cc_common.create_linking_context(linker_inputs = depset(system)),
-        ),
-    ])]
+    included = [source for sources in members.values() for source in sources]
+    return [DefaultInfo(files = depset(units)), for_including(library, included, system)]
 
 joined_units = rule(
     doc = "The units of `library`, for `srcs`; its headers and system libraries, for `deps`.",
