@@ -203,7 +203,6 @@ _LIBRARIES = {
 # No program uses these libraries.
 _UNUSED = [
     "remote_log_records",
-    "share_api",
 ]
 
 _ALL = sorted([schema for schemas in _LIBRARIES.values() for schema in schemas])
