@@ -165,6 +165,7 @@ void Closer::CloseSocket(ConnectionSlot& slot) {
 
 void Closer::Free(ConnectionSlot& slot) {
   if (push_sender_ != nullptr) PushSender::Release(slot.session);
+  dispatcher_.MaybeTellClosed(slot.session);
   table_.Release(&slot);
 }
 
@@ -197,6 +198,7 @@ void Closer::Drop(NewConnection connection, CloseReason reason) {
   if (connection.migration != nullptr) {
     if (push_sender_ != nullptr) push_sender_->Drop(*connection.migration, reason);
     request_memory_.Release(*connection.migration);
+    dispatcher_.MaybeTellClosed(connection.migration->session);
     metrics_.connections_closed.Increment();
     metrics_.connections.Decrement();
   }

@@ -52,6 +52,10 @@ class Dispatcher {
   ConnectionRequest* MakeRequest(ConnectionSlot& slot, NetworkReceive::Frame& frame);
   // Releases slot.next_request, if there is such a request.
   void DropNextRequest(ConnectionSlot& slot);
+  // Tells the handler that the session's connection has ended, if the handler has asked for that.
+  void MaybeTellClosed(const Session& session) {
+    if (session.close_tag != 0) handler_.OnTaggedConnectionClosed(session.close_tag);
+  }
 
   bool has_yielded() const { return !yielded_.empty(); }
   void ServeYielded();

@@ -6,6 +6,7 @@
 #ifndef GYRE_ENGINE_NETWORK_REQUEST_REQUEST_HANDLER_H_
 #define GYRE_ENGINE_NETWORK_REQUEST_REQUEST_HANDLER_H_
 
+#include <cstdint>
 #include <utility>
 
 #include "engine/network/request/request.h"
@@ -46,6 +47,10 @@ class RequestHandler {
   // Null: the handler only answers. Derive from ConnectionHandler (push/connection_handler.h) to
   // push, to keep a state for each connection, and to get notices of open and close.
   virtual ConnectionNotices* connection_notices() { return nullptr; }
+
+  // A connection with a Session::close_tag has ended, and all its requests are answered. Unlike
+  // notices, tags cost other connections nothing. On the processor, so the call must not block.
+  virtual void OnTaggedConnectionClosed(uint32_t close_tag) {}
 };
 
 }  // namespace gyre

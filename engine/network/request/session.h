@@ -12,6 +12,7 @@
 #define GYRE_ENGINE_NETWORK_REQUEST_SESSION_H_
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -63,6 +64,9 @@ struct Session {
 
   // The processor's own.
   ClientId client_id;  // of the last request that was answered
+  // The exception: set by the handler of a request that runs alone, before the answer. Unless the
+  // tag is 0, RequestHandler::OnTaggedConnectionClosed gets it at the connection's end.
+  uint32_t close_tag = 0;
   // Made by the handler that was told; null: it was not.
   std::unique_ptr<const ClientSoftware> software;
   ConnectionLink* link = nullptr;  // the engine's; null unless a ConnectionHandler serves
