@@ -26,7 +26,7 @@ bool Limits(QuotaType type, ApiKey api) {
     case kProduceQuota:
       return api == ApiKey::kProduce;
     case kFetchQuota:
-      return api == ApiKey::kFetch;
+      return api == ApiKey::kFetch || api == ApiKey::kShareFetch;
     case kRequestQuota:
       return true;
     case kMutationQuota:
