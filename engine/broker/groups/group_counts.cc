@@ -1,7 +1,7 @@
 #include "engine/broker/groups/group_counts.h"
 
+#include <initializer_list>
 #include <string>
-#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -13,35 +13,45 @@ void GroupCounts::Collect(MetricSink& sink) const {
   const std::string manager = "kafka_coordinator_group_groupmetadatamanager_";
   const std::string coordinator = "kafka_server_group_coordinator_metrics_";
   using enum GroupState;
-  double classic_count = 0;
+  using enum GroupType;
+  const auto count_of = [this](GroupType type, GroupState state) {
+    return groups[static_cast<size_t>(type)][static_cast<size_t>(state)].value();
+  };
+  const auto total_of = [this](GroupType type) {
+    double total = 0;
+    for (const Count& count : groups[static_cast<size_t>(type)]) total += count.value();
+    return total;
+  };
   for (const GroupState state :
        {kEmpty, kPreparingRebalance, kCompletingRebalance, kStable, kDead}) {
     const absl::string_view name = GroupStateName(state);
-    const double count = classic_groups[static_cast<size_t>(state)].value();
     sink.Gauge(absl::StrCat(manager, "numgroups", absl::AsciiStrToLower(name)),
-               absl::StrCat("Classic groups in state ", name, "."), "", count);
-    classic_count += count;
+               absl::StrCat("Classic groups in state ", name, "."), "", count_of(kClassic, state));
   }
-  sink.Gauge(manager + "numgroups", "Classic groups in any state.", "", classic_count);
+  sink.Gauge(manager + "numgroups", "Classic groups in any state.", "", total_of(kClassic));
   sink.Gauge(manager + "numoffsets", "Committed offsets that groups hold.", "", offsets.value());
 
-  double consumer_count = 0;
-  for (const GroupState state : {kEmpty, kAssigning, kReconciling, kStable, kDead}) {
-    const double count = consumer_groups[static_cast<size_t>(state)].value();
-    sink.Add(MetricType::kUntyped, coordinator + "consumer_group_count",
-             "Groups of the consumer protocol by state.",
-             MetricLabel("state", GroupStateName(state)), count);
-    consumer_count += count;
-  }
-  for (const auto& [type, count] :
-       {std::pair(GroupType::kClassic, classic_count), {GroupType::kConsumer, consumer_count}}) {
+  const auto collect_type = [&](GroupType type, std::initializer_list<GroupState> states,
+                                const Count& rebalances) {
+    const absl::string_view name = GroupTypeName(type);
+    for (const GroupState state : states) {
+      sink.Add(MetricType::kUntyped, absl::StrCat(coordinator, name, "_group_count"),
+               absl::StrCat("Groups of the ", name, " protocol by state."),
+               MetricLabel("state", GroupStateName(state)), count_of(type, state));
+    }
+    sink.Counter(absl::StrCat(coordinator, name, "_group_rebalance_total"),
+                 absl::StrCat("Epochs that groups of the ", name, " protocol have begun."), "",
+                 rebalances.value());
+  };
+  collect_type(kConsumer, {kEmpty, kAssigning, kReconciling, kStable, kDead}, consumer_rebalances);
+  collect_type(kShare, {kEmpty, kStable, kDead}, share_rebalances);
+  collect_type(kStreams, {kEmpty, kNotReady, kAssigning, kReconciling, kStable, kDead},
+               streams_rebalances);
+  for (const GroupType type : {kClassic, kConsumer, kShare, kStreams}) {
     sink.Add(MetricType::kUntyped, coordinator + "group_count", "Groups by protocol.",
-             MetricLabel("protocol", GroupTypeName(type)), count);
+             MetricLabel("protocol", GroupTypeName(type)), total_of(type));
   }
 
-  sink.Counter(coordinator + "consumer_group_rebalance_total",
-               "Epochs that groups of the consumer protocol have begun.", "",
-               consumer_rebalances.value());
   sink.Counter(coordinator + "group_completed_rebalance_total",
                "Rebalances of classic groups that ended with an assignment.", "",
                completed_rebalances.value());

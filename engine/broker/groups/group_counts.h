@@ -26,19 +26,19 @@ struct GroupCounts {
   };
 
   Count& groups_in(GroupType type, GroupState state) {
-    return (type == GroupType::kClassic ? classic_groups
-                                        : consumer_groups)[static_cast<size_t>(state)];
+    return groups[static_cast<size_t>(type)][static_cast<size_t>(state)];
   }
   // Tells the counts under the names that jmx_exporter gives to Kafka's metrics.
   void Collect(MetricSink& sink) const;
 
   using ByState = std::array<Count, kGroupStateNames.size()>;
 
-  ByState classic_groups;
-  ByState consumer_groups;
+  std::array<ByState, kGroupTypeNames.size()> groups;
   Count offsets;
   Count completed_rebalances;
   Count consumer_rebalances;
+  Count share_rebalances;
+  Count streams_rebalances;
   Count offset_commits;
   Count offset_expirations;
   Count offset_deletions;

@@ -21,11 +21,15 @@
 
 namespace gyre {
 
-// The protocol of a group: Kafka's first one, or that of KIP-848.
-enum class GroupType : uint8_t { kClassic, kConsumer };
+// The protocol of a group: Kafka's first one, or that of KIP-848, of KIP-932 or of KIP-1071.
+enum class GroupType : uint8_t { kClassic, kConsumer, kShare, kStreams };
+
+// Indexed by GroupType.
+inline constexpr std::array<absl::string_view, 4> kGroupTypeNames = {"classic", "consumer", "share",
+                                                                     "streams"};
 
 constexpr absl::string_view GroupTypeName(GroupType type) {
-  return type == GroupType::kClassic ? "classic" : "consumer";
+  return kGroupTypeNames[static_cast<size_t>(type)];
 }
 
 enum class GroupState : uint8_t {
@@ -34,14 +38,15 @@ enum class GroupState : uint8_t {
   kCompletingRebalance,  // of classic groups only
   kStable,
   kDead,
-  kAssigning,    // of consumer groups only
-  kReconciling,  // of consumer groups only
+  kAssigning,    // of consumer groups and streams groups
+  kReconciling,  // of consumer groups and streams groups
+  kNotReady,     // of streams groups only
 };
 
 // Indexed by GroupState.
-inline constexpr std::array<absl::string_view, 7> kGroupStateNames = {
+inline constexpr std::array<absl::string_view, 8> kGroupStateNames = {
     "Empty", "PreparingRebalance", "CompletingRebalance", "Stable",
-    "Dead",  "Assigning",          "Reconciling"};
+    "Dead",  "Assigning",          "Reconciling",         "NotReady"};
 
 // The protocol type of consumers, under either protocol.
 inline constexpr absl::string_view kConsumerProtocolType = "consumer";
@@ -73,6 +78,12 @@ struct MemberClaim {
   absl::string_view member_id;
   std::optional<absl::string_view> instance_id;
   int32_t generation = -1;
+};
+
+enum class CommitKind : uint8_t {
+  kPlain,
+  kPlainBeforeVersion9,  // from a client that cannot know member epochs
+  kTransactional,
 };
 
 // The topics that the members of a group read. Points into the group.
@@ -107,7 +118,7 @@ struct MemberDescription {
   std::string metadata;
   std::string assignment;
 
-  // Only in a consumer group.
+  // Only in a group with epochs.
   int32_t epoch = -1;
   std::optional<std::string> rack_id;
   std::vector<std::string> topic_names;
@@ -134,7 +145,7 @@ struct GroupDescription {
   // The time until the group gives up on an awaited member.
   int64_t rebalance_time_left_ms = 0;
 
-  // Only in a consumer group.
+  // Only in a group with epochs.
   int32_t group_epoch = -1;
   int32_t assignment_epoch = -1;
 

@@ -65,9 +65,9 @@ int64_t ExpireTimeMs(int64_t now_ms, int64_t retention_ms) {
   return now_ms + std::clamp<int64_t>(retention_ms, 0, INT64_MAX - now_ms);
 }
 
-ConsumerGroup::CommitKind CommitKindOf(bool is_transactional, int16_t version) {
+CommitKind CommitKindOf(bool is_transactional, int16_t version) {
   constexpr int16_t kFirstVersionWithMemberEpoch = 9;
-  using enum ConsumerGroup::CommitKind;
+  using enum CommitKind;
   if (is_transactional) return kTransactional;
   return version >= kFirstVersionWithMemberEpoch ? kPlain : kPlainBeforeVersion9;
 }

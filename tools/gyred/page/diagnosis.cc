@@ -287,6 +287,12 @@ std::vector<WhyFinding> DiagnoseGroup(const GroupFacts& group) {
     case GroupState::kReconciling:
       findings.push_back(OfReconciliation(group));
       break;
+    case GroupState::kNotReady:
+      findings.push_back({Level::kProblem, "Topics are not ready",
+                          "The streams group assigns no tasks while a topic of its topology is "
+                          "missing or has the wrong number of partitions.",
+                          "Read the application's log, which names the topic."});
+      break;
     case GroupState::kStable:
       break;
   }

@@ -14,9 +14,9 @@ gyre_cc_library(
     deps = [
         ":consumer_member",
         ":consumer_records",
-        ":partition_set",
         "//engine/broker/coordinator:record_codec",
         "//engine/broker/groups:group_messages",
+        "//engine/broker/groups/epochs:partition_set",
         "//engine/broker/metadata:metadata_image",
         "//proto:data_messages",
         "//proto/wire:codec",
@@ -52,6 +52,11 @@ gyre_cc_library(
         "//engine/broker/groups:group_messages",
         "//engine/broker/groups:log_words",
         "//engine/broker/groups/assignors",
+        "//engine/broker/groups/epochs:group_record",
+        "//engine/broker/groups/epochs:heartbeat",
+        "//engine/broker/groups/epochs:member_rules",
+        "//engine/broker/groups/epochs:noted_state",
+        "//engine/broker/groups/epochs:rebalance_trigger",
         "//engine/broker/metadata:group_configs",
         "//engine/broker/metadata:metadata_image",
         "//engine/broker/metadata:topic_name",
@@ -67,23 +72,19 @@ gyre_cc_library(
     name = "consumer_member",
     hdrs = ["consumer_member.h"],
     deps = [
-        ":epoch_group",
-        ":partition_set",
-        ":subscription_table",
         "//engine/broker/groups:group_messages",
+        "//engine/broker/groups/epochs:epoch_group",
+        "//engine/broker/groups/epochs:partition_set",
+        "//engine/broker/groups/epochs:subscription_table",
     ],
 )
 
 gyre_cc_library(
     name = "consumer_messages",
-    srcs = ["consumer_messages.cc"],
     hdrs = ["consumer_messages.h"],
     deps = [
-        "//engine/broker/coordinator:quoted_for_log",
+        "//engine/broker/groups/epochs:heartbeat",
         "//proto:group_api",
-        "//proto/wire:error_code",
-        "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 
@@ -93,9 +94,9 @@ gyre_cc_library(
     hdrs = ["consumer_records.h"],
     deps = [
         ":consumer_member",
-        ":partition_set",
-        ":subscription_table",
-        "//engine/broker/coordinator:record_codec",
+        "//engine/broker/groups/epochs:group_record",
+        "//engine/broker/groups/epochs:partition_set",
+        "//engine/broker/groups/epochs:subscription_table",
         "//proto:coordinator_records",
         "//tools/third_party:absl",
     ],
@@ -108,11 +109,11 @@ gyre_cc_library(
     deps = [
         ":consumer_member",
         ":consumer_records",
-        ":epoch_group",
-        ":partition_set",
-        ":subscription_table",
-        ":tally",
-        "//engine/broker/coordinator:record_codec",
+        "//engine/broker/groups/epochs:epoch_group",
+        "//engine/broker/groups/epochs:group_record",
+        "//engine/broker/groups/epochs:partition_set",
+        "//engine/broker/groups/epochs:subscription_table",
+        "//engine/broker/groups/epochs:tally",
         "//proto:coordinator_records",
         "//proto/wire:codec",
         "//tools/third_party:absl",
@@ -121,31 +122,13 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "epoch_group",
-    hdrs = ["epoch_group.h"],
-    deps = [
-        "//engine/broker/coordinator:state_machine",
-        "//engine/broker/groups:group_messages",
-        "//proto/wire:error_code",
-        "//tools/third_party:absl",
-        "//tools/third_party:glog",
-    ],
-)
-
-gyre_cc_library(
-    name = "partition_set",
-    hdrs = ["partition_set.h"],
-    deps = ["//engine/base:uuid"],
-)
-
-gyre_cc_library(
     name = "reconciliation",
     srcs = ["reconciliation.cc"],
     hdrs = ["reconciliation.h"],
     deps = [
         ":consumer_member",
-        ":partition_set",
         "//engine/base:uuid",
+        "//engine/broker/groups/epochs:partition_set",
         "//tools/third_party:absl",
     ],
 )
@@ -156,8 +139,8 @@ gyre_cc_library(
     hdrs = ["regex_resolver.h"],
     deps = [
         ":regex_scan",
-        ":subscription_table",
         "//engine/broker/groups:group_context",
+        "//engine/broker/groups/epochs:subscription_table",
         "//engine/broker/metadata:metadata_image",
         "//tools/third_party:absl",
     ],
@@ -168,8 +151,8 @@ gyre_cc_library(
     srcs = ["regex_scan.cc"],
     hdrs = ["regex_scan.h"],
     deps = [
-        ":subscription_table",
         "//engine/broker/coordinator:quoted_for_log",
+        "//engine/broker/groups/epochs:subscription_table",
         "//engine/broker/metadata:metadata_image",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
@@ -178,33 +161,16 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "subscription_table",
-    srcs = ["subscription_table.cc"],
-    hdrs = ["subscription_table.h"],
-    deps = [
-        ":tally",
-        "//tools/third_party:absl",
-    ],
-)
-
-gyre_cc_library(
-    name = "tally",
-    hdrs = ["tally.h"],
-    deps = ["//tools/third_party:absl"],
-)
-
-gyre_cc_library(
     name = "target_assignment",
     srcs = ["target_assignment.cc"],
     hdrs = ["target_assignment.h"],
     deps = [
         ":consumer_state",
-        ":partition_set",
-        ":tally",
-        "//engine/base:random",
         "//engine/broker/config:group_config",
         "//engine/broker/groups/assignors",
         "//engine/broker/groups/assignors:assignor",
+        "//engine/broker/groups/epochs:partition_set",
+        "//engine/broker/groups/epochs:tally",
         "//engine/broker/metadata:metadata_image",
     ],
 )

@@ -11,7 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/broker/groups/consumer/consumer_member.h"
 #include "engine/broker/groups/consumer/consumer_records.h"
-#include "engine/broker/groups/consumer/partition_set.h"
+#include "engine/broker/groups/epochs/partition_set.h"
 #include "engine/broker/groups/group_messages.h"
 #include "engine/broker/metadata/metadata_image.h"
 

@@ -30,6 +30,10 @@
 #include "engine/broker/groups/consumer/consumer_state.h"
 #include "engine/broker/groups/consumer/reconciliation.h"
 #include "engine/broker/groups/consumer/regex_resolver.h"
+#include "engine/broker/groups/epochs/group_record.h"
+#include "engine/broker/groups/epochs/heartbeat.h"
+#include "engine/broker/groups/epochs/noted_state.h"
+#include "engine/broker/groups/epochs/rebalance_trigger.h"
 #include "engine/broker/groups/group_context.h"
 #include "engine/broker/groups/group_messages.h"
 #include "engine/broker/metadata/group_configs.h"
@@ -43,11 +47,8 @@ namespace gyre {
 
 class ConsumerGroup {
  public:
-  enum class CommitKind : uint8_t {
-    kPlain,
-    kPlainBeforeVersion9,  // from a client that cannot know member epochs
-    kTransactional,
-  };
+  static constexpr GroupType kType = GroupType::kConsumer;
+  static constexpr int16_t kEpochRecordType = 3;
 
   ConsumerGroup(GroupContext& context, absl::string_view id);
   ConsumerGroup(const ConsumerGroup&) = delete;
@@ -113,7 +114,7 @@ class ConsumerGroup {
   // Gives every restored member whole timeouts.
   void OnLoaded();
   // False for a new group whose first heartbeat was refused. Such a group needs no tombstones.
-  bool is_stored() const { return stored_.has_group_record() || !empty(); }
+  bool is_stored() const { return stored_.epochs().has_group_record || !empty(); }
   // Ends the group in the log. The group must be destroyed next.
   void WriteTombstones();
 
@@ -121,9 +122,7 @@ class ConsumerGroup {
 
   GroupState state() const { return members().state(); }
   bool empty() const { return members().empty(); }
-  // The wall time of the last change of state. A load restores it only for an empty group, and
-  // else leaves -1.
-  int64_t state_time_ms() const { return state_time_ms_; }
+  int64_t state_time_ms() const { return noted_.time_ms(); }
   // The memory outside the object. Takes constant time.
   int64_t size_bytes() const { return stored_.size_bytes() + resolver_.size_bytes(); }
   GroupSubscription ReadSubscription() const;
@@ -141,15 +140,9 @@ class ConsumerGroup {
     std::string member_id;
     // Null for a new member. Has another id, or the same, when `takes_over`.
     ConsumerMember* known = nullptr;
-    bool takes_over = false;                // A static member's instance has started again.
-    std::optional<ConsumerRecord> profile;  // null: unchanged
+    bool takes_over = false;             // A static member's instance has started again.
+    std::optional<GroupRecord> profile;  // null: unchanged
     bool has_new_subscription = false;
-  };
-  // A hash over the subscribed topics, with the versions of its two inputs.
-  struct TopicsHash {
-    int64_t image_offset;
-    int64_t topics_version;
-    int64_t value;
   };
 
   Members& members() { return stored_.members(); }
@@ -176,7 +169,7 @@ class ConsumerGroup {
 
   // consumer_group_members.cc
   std::string NewMemberId();
-  ConsumerHeartbeatResult CheckRoomForMember() const;
+  GroupVerdict CheckRoomForMember() const;
   // Checks the bounds, and completes the applicant. Changes nothing in the group.
   ConsumerHeartbeatResult ProposeProfile(ProfileValue profile, const MetadataImage& image,
                                          Applicant& applicant);
@@ -189,9 +182,6 @@ class ConsumerGroup {
   void StartRebalanceTimer(ConsumerMember& member);
 
   // consumer_group_assignment.cc
-  // The target no longer fits the group, so UpdateGroupEpoch must begin a new epoch.
-  void Invalidate(absl::string_view reason);
-  int64_t HashOfTopics(const MetadataImage& image);
   void UpdateGroupEpoch(const MetadataImage& image);
   void MaybeRepeatLostEpoch(const MetadataImage& image);
   void MaybeAssign(const MetadataImage& image);
@@ -206,9 +196,8 @@ class ConsumerGroup {
   // Also brings durations_ up to date.
   Image ReadMetadata();
   // Writes the record and applies it.
-  void Store(const ConsumerRecord& record);
-  // Ends each call that may have changed state().
-  void NoteState();
+  void Store(const GroupRecord& record) { StoreGroupRecord(record, context_.host, stored_); }
+  void NoteState() { noted_.Note(state(), context_.host.wall_time_ms()); }
 
   GroupContext& context_;
   const absl::string_view id_;
@@ -218,13 +207,10 @@ class ConsumerGroup {
 
   std::optional<int64_t> durations_offset_;  // of the image from which durations_ comes
   GroupDurations durations_;
-  std::optional<TopicsHash> topics_hash_;
-  bool needs_new_epoch_ = false;    // false between two calls
-  std::string assignment_reason_;   // the first change since the last assignment, for the log
+  RebalanceTrigger trigger_;        // not pending between two calls
   int64_t next_assignment_ms_ = 0;  // after a target that did not fit
   bool should_become_classic_ = false;
-  GroupState noted_state_ = GroupState::kEmpty;
-  int64_t state_time_ms_ = -1;
+  NotedState noted_;
 };
 
 }  // namespace gyre

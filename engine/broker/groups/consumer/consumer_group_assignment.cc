@@ -1,10 +1,8 @@
 // The three steps of a rebalance: a new group epoch, a new target, and each member's way there.
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "engine/broker/coordinator/quoted_for_log.h"
@@ -15,26 +13,11 @@
 
 namespace gyre {
 
-void ConsumerGroup::Invalidate(absl::string_view reason) {
-  needs_new_epoch_ = true;
-  if (assignment_reason_.empty()) assignment_reason_ = std::string(reason);
-}
-
-int64_t ConsumerGroup::HashOfTopics(const MetadataImage& image) {
-  const Tally& topics = stored_.subscriptions().topics();
-  if (!topics_hash_.has_value() || topics_hash_->image_offset != image.offset() ||
-      topics_hash_->topics_version != topics.version()) {
-    topics_hash_ = {image.offset(), topics.version(), HashTopicMetadata(topics, image)};
-  }
-  return topics_hash_->value;
-}
-
 void ConsumerGroup::UpdateGroupEpoch(const MetadataImage& image) {
-  const int64_t hash = HashOfTopics(image);
-  if (!stored_.has_group_record()) Invalidate("the group is new");
-  if (hash != stored_.epochs().metadata_hash) Invalidate("its topics changed");
-  if (!std::exchange(needs_new_epoch_, false)) return;
-  Store(records_.GroupEpoch(std::min(stored_.epochs().group, INT32_MAX - 1) + 1, hash));
+  const int64_t hash = trigger_.HashOf(stored_.subscriptions().topics(), image);
+  const std::optional<int32_t> epoch = trigger_.TakeNextEpoch(stored_.epochs(), hash);
+  if (!epoch.has_value()) return;
+  Store(records_.GroupEpoch(*epoch, hash));
   context_.counts.consumer_rebalances.Add(1);
 }
 
@@ -43,14 +26,16 @@ void ConsumerGroup::UpdateGroupEpoch(const MetadataImage& image) {
 void ConsumerGroup::MaybeRepeatLostEpoch(const MetadataImage& image) {
   const GroupEpochs& epochs = stored_.epochs();
   // In both cases a heartbeat will assign anyway.
-  if (epochs.assignment < epochs.group || epochs.metadata_hash != HashOfTopics(image)) return;
+  if (epochs.assignment < epochs.group ||
+      epochs.metadata_hash != trigger_.HashOf(stored_.subscriptions().topics(), image))
+    return;
   int64_t partition_count = 0;
   for (const auto& [name, count] : stored_.subscriptions().topics()) {
     const MetadataImage::TopicPtr topic = image.FindTopic(name);
     if (topic != nullptr) partition_count += std::ssize(topic->partitions);
   }
   if (stored_.target_partition_count() >= partition_count) return;
-  Invalidate("some partitions had no owner after the load");
+  trigger_.Invalidate("some partitions had no owner after the load");
   UpdateGroupEpoch(image);
 }
 
@@ -58,7 +43,7 @@ void ConsumerGroup::MaybeAssign(const MetadataImage& image) {
   const int64_t wall_time_ms = context_.host.wall_time_ms();
   // The first member of an empty group need not wait.
   const int32_t interval_ms =
-      noted_state_ == GroupState::kEmpty ? 0 : durations_.assignment_interval_ms;
+      noted_.state() == GroupState::kEmpty ? 0 : durations_.assignment_interval_ms;
   if (!stored_.epochs().IsAssignmentDue(wall_time_ms, interval_ms) ||
       context_.host.now_ms() < next_assignment_ms_) {
     return;
@@ -81,11 +66,11 @@ void ConsumerGroup::MaybeAssign(const MetadataImage& image) {
   }
   // Last, so that the assignor runs again after a crash that kept only some of many batches.
   Store(records_.AssignmentEpoch(stored_.epochs().group, wall_time_ms));
-  const std::string reason = std::exchange(assignment_reason_, "");
+  const std::string reason = trigger_.TakeReason();
   LOG(INFO) << "group " << QuotedForLog(id_) << " assigns " << stored_.target_partition_count()
             << " partitions in epoch " << stored_.epochs().group << " with " << assignor.name
             << ", which changes " << changed_count << " of " << members().size() << " members"
-            << (reason.empty() ? "" : ", because ") << reason;
+            << reason;
 }
 
 bool ConsumerGroup::AdmitsTargets(const std::vector<PartitionSet>& targets) {

@@ -71,7 +71,7 @@ ErrorCode ConsumerGroup::IdentifyJoiner(const JoinRequest& request, Applicant& a
   const absl::string_view why =
       WhyJoinerDoesNotFit(request, context_.config.consumer.migration_policy, stored_);
   if (!why.empty()) {
-    return RefuseConsumer(id_, ErrorCode::kInconsistentGroupProtocol, std::string(why)).error;
+    return RefuseMember(id_, ErrorCode::kInconsistentGroupProtocol, std::string(why)).error;
   }
   const bool needs_id = !has_id && !instance_id.has_value() && request.knows_member_id_required;
   return needs_id ? ErrorCode::kMemberIdRequired : ErrorCode::kNone;
@@ -87,8 +87,8 @@ JoinResult ConsumerGroup::JoinNow(const JoinRequest& request) {
       ReadClassicSubscription(request.profile, *image);
   error = subscription.has_value()
               ? ProposeProfile(std::move(subscription->profile), *image, applicant).error
-              : RefuseConsumer(id_, ErrorCode::kInconsistentGroupProtocol,
-                               "The metadata of its JoinGroup is not a consumer's subscription.")
+              : RefuseMember(id_, ErrorCode::kInconsistentGroupProtocol,
+                             "The metadata of its JoinGroup is not a consumer's subscription.")
                     .error;
   if (error != ErrorCode::kNone) return {error, request.member_id};
 
@@ -167,7 +167,7 @@ std::vector<ErrorCode> ConsumerGroup::Leave(const proto::LeaveGroupRequest& requ
     errors.push_back(member == nullptr ? error : ErrorCode::kNone);
     if (member != nullptr) Remove(*member, "left");
   }
-  if (needs_new_epoch_) AfterRemoval(*ReadMetadata());
+  if (trigger_.is_pending()) AfterRemoval(*ReadMetadata());
   NoteState();
   return errors;
 }

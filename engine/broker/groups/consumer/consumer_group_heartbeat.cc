@@ -11,6 +11,7 @@
 #include "engine/broker/groups/assignors/assignors.h"
 #include "engine/broker/groups/consumer/consumer_group.h"
 #include "engine/broker/groups/consumer/regex_scan.h"
+#include "engine/broker/groups/epochs/member_rules.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "glog/logging.h"
 
@@ -19,12 +20,6 @@ namespace gyre {
 namespace {
 
 using ConsumerRequest = proto::ConsumerGroupHeartbeatRequest;
-
-// Kafka takes white space for nothing.
-bool IsBlankField(std::optional<absl::string_view> text) {
-  return text.has_value() &&
-         std::all_of(text->begin(), text->end(), [](unsigned char c) { return c <= ' '; });
-}
 
 bool NamesSubscription(const ConsumerRequest& request) {
   return request.subscribed_topic_names.has_value() || request.subscribed_topic_regex.has_value();
@@ -36,15 +31,8 @@ absl::string_view WhyHeartbeatIsMalformed(const ConsumerRequest& request, int16_
   // In version 0 the broker chooses the id of a new member.
   const bool needs_member_id = version >= 1 || epoch > kJoinEpoch || epoch == kLeaveEpoch;
   if (needs_member_id && IsBlankField(request.member_id)) return "The member id is empty.";
-  if (IsBlankField(request.group_id)) return "The group id is empty. Set group.id.";
-  if (IsBlankField(request.instance_id)) return "group.instance.id is empty. Set or omit it.";
-  if (IsBlankField(request.rack_id)) return "client.rack is empty. Set or omit it.";
-  if (epoch < kStaticLeaveEpoch) return "The member epoch is below -2.";
-  if (epoch == kStaticLeaveEpoch && !request.instance_id.has_value()) {
-    return "The member epoch -2 needs an instance id.";
-  }
+  if (const absl::string_view why = WhyMemberIsMalformed(request); !why.empty()) return why;
   if (epoch != kJoinEpoch) return "";
-  if (request.rebalance_timeout_ms == -1) return "A joining member must give a rebalance timeout.";
   if (!request.topic_partitions.has_value() || !request.topic_partitions->empty()) {
     return "A joining member must give an empty list of owned partitions.";
   }
@@ -96,38 +84,17 @@ ProfileValue ProfileAfter(const ConsumerRequest& request, const HeartbeatSender&
   return profile;
 }
 
-ConsumerHeartbeatResult RefuseStranger(absl::string_view group_id, ErrorCode error) {
-  if (error == ErrorCode::kUnknownMemberId) {
-    return {error, "The group has no such member. The member must join again."};
-  }
-  return RefuseConsumer(group_id, error,
-                        "Another member has this group.instance.id. Give each consumer its own.");
-}
-
-ConsumerHeartbeatResult CheckMemberEpoch(const ConsumerMember& member, int32_t epoch,
-                                         const MemberReport& report) {
-  if (epoch == kJoinEpoch || epoch == member.progress.epoch) return {};
-  // The member has missed the answer with its new epoch, and owns nothing that it has lost.
-  if (epoch < member.progress.epoch && epoch == member.progress.previous_epoch &&
-      report.owned.has_value() && member.assigned.ContainsAll(*report.owned)) {
-    return {};
-  }
-  return {ErrorCode::kFencedMemberEpoch,
-          absl::StrCat("The member's epoch is ", member.progress.epoch, ", not ", epoch,
-                       ". The member must give up its partitions and join again.")};
-}
-
 }  // namespace
 
 ConsumerHeartbeatResult ConsumerGroup::CheckHeartbeat(const GroupConfig& config,
                                                       const ConsumerRequest& request,
                                                       int16_t version) {
   if (const absl::string_view why = WhyHeartbeatIsMalformed(request, version); !why.empty()) {
-    return RefuseConsumer(request.group_id, ErrorCode::kInvalidRequest, std::string(why));
+    return RefuseMember(request.group_id, ErrorCode::kInvalidRequest, std::string(why));
   }
   const std::optional<absl::string_view> assignor = request.server_assignor;
   if (assignor.has_value() && !IsAssignorOffered(config.consumer, *assignor)) {
-    return RefuseConsumer(
+    return RefuseMember(
         request.group_id, ErrorCode::kUnsupportedAssignor,
         absl::StrCat("The broker has no assignor ", QuotedForLog(*assignor),
                      ". Set group.remote.assignor to one of ", config.consumer.assignors, "."));
@@ -136,7 +103,7 @@ ConsumerHeartbeatResult ConsumerGroup::CheckHeartbeat(const GroupConfig& config,
   if (regex.empty() || request.member_epoch < kJoinEpoch) return {};
   std::string why = WhyRegexIsRefused(regex);
   if (why.empty()) return {};
-  return RefuseConsumer(request.group_id, ErrorCode::kInvalidRegularExpression, std::move(why));
+  return RefuseMember(request.group_id, ErrorCode::kInvalidRegularExpression, std::move(why));
 }
 
 ConsumerHeartbeatResult ConsumerGroup::Heartbeat(const ConsumerRequest& request,
@@ -188,32 +155,15 @@ ConsumerHeartbeatResult ConsumerGroup::CheckNewcomer(const ConsumerRequest& requ
 ConsumerHeartbeatResult ConsumerGroup::Identify(const ConsumerRequest& request,
                                                 const MemberReport& report, Applicant& applicant) {
   applicant.member_id = request.member_id.empty() ? NewMemberId() : std::string(request.member_id);
-  applicant.known = members().Find(applicant.member_id);
-  ConsumerMember* holder = members().FindInstance(request.instance_id);
-  if (applicant.known == nullptr && holder == nullptr) {
-    ConsumerHeartbeatResult refusal = CheckRoomForMember();
-    if (refusal.error != ErrorCode::kNone) return refusal;
-  }
-  if (request.member_epoch != kJoinEpoch) {
-    const auto [member, error] = members().Identify(request.member_id, request.instance_id);
-    if (member == nullptr) return RefuseStranger(id_, error);
-    return CheckMemberEpoch(*member, request.member_epoch, report);
-  }
-  if (holder == nullptr) return {};
-  // A member of the classic protocol has no way to release its instance id.
-  if (holder->progress.epoch != kStaticLeaveEpoch && !holder->is_classic()) {
-    return RefuseConsumer(
-        id_, ErrorCode::kUnreleasedInstanceId,
-        absl::StrCat("Member ", QuotedForLog(holder->id), " still has the group.instance.id ",
-                     QuotedForLog(request.instance_id.value_or("")),
-                     ". Close that consumer, or wait for its session to time out."));
-  }
-  if (applicant.known != nullptr && applicant.known != holder) {
-    return RefuseStranger(id_, ErrorCode::kFencedInstanceId);
-  }
-  applicant.known = holder;
-  applicant.takes_over = true;
-  return {};
+  const Heartbeater<ConsumerMember> found = IdentifyHeartbeater(
+      members(), id_, kType, context_.config.consumer.max_size,
+      {applicant.member_id, request.instance_id, request.member_epoch},
+      [&](const ConsumerMember& member) {
+        return report.owned.has_value() && member.assigned.ContainsAll(*report.owned);
+      });
+  applicant.known = found.known;
+  applicant.takes_over = found.takes_over;
+  return found.verdict;
 }
 
 ConsumerHeartbeatResult ConsumerGroup::LeaveByHeartbeat(const ConsumerRequest& request,
@@ -245,7 +195,7 @@ void ConsumerGroup::ResolveRegex(const ConsumerMember& member, const HeartbeatSe
   const TopicNames* old_topics = stored_.subscriptions().FindMatches(regex);
   if (old_topics != nullptr && *old_topics == topics) return;
 
-  const ConsumerRecord record =
+  const GroupRecord record =
       records_.Matches(regex, topics, found->image_offset, context_.host.wall_time_ms());
   if (record.size_bytes() > context_.host.max_record_bytes()) {
     LOG_EVERY_T(ERROR, 10) << "group " << QuotedForLog(id_) << " ignores the " << topics.size()
@@ -258,7 +208,7 @@ void ConsumerGroup::ResolveRegex(const ConsumerMember& member, const HeartbeatSe
       (old_topics == nullptr ? 0 : SubscriptionTable::BytesOf(*old_topics, regex));
   if (!context_.counts.memory.AdmitsGrowth(id_, added_bytes)) return;
   Store(record);
-  Invalidate(absl::StrCat(QuotedForLog(regex), " matches ", topics.size(), " topics"));
+  trigger_.Invalidate(absl::StrCat(QuotedForLog(regex), " matches ", topics.size(), " topics"));
 }
 
 }  // namespace gyre

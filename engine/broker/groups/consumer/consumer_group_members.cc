@@ -10,7 +10,6 @@
 #include "engine/broker/groups/consumer/consumer_group.h"
 #include "engine/broker/groups/consumer/target_assignment.h"
 #include "engine/broker/groups/log_words.h"
-#include "engine/broker/metadata/topic_name.h"
 
 namespace gyre {
 
@@ -39,12 +38,8 @@ std::string ConsumerGroup::NewMemberId() {
   return Uuid{context_.random.Next(), context_.random.Next()}.ToString();
 }
 
-ConsumerHeartbeatResult ConsumerGroup::CheckRoomForMember() const {
-  const int32_t max_size = context_.config.consumer.max_size;
-  if (members().size() < static_cast<size_t>(max_size)) return {};
-  return RefuseConsumer(id_, ErrorCode::kGroupMaxSizeReached,
-                        absl::StrCat("The group is full. Raise group_consumer_max_size=", max_size,
-                                     " on the broker, or run fewer consumers."));
+GroupVerdict ConsumerGroup::CheckRoomForMember() const {
+  return CheckGroupSize(id_, kType, members().size(), context_.config.consumer.max_size);
 }
 
 ConsumerHeartbeatResult ConsumerGroup::ProposeProfile(ProfileValue profile,
@@ -68,23 +63,14 @@ ConsumerHeartbeatResult ConsumerGroup::ProposeProfile(ProfileValue profile,
 
   if (!subscription.regex.empty() && table.regexes().size() >= kMaxRegexesOfGroup &&
       table.regexes().CountOf(subscription.regex) == 0) {
-    return RefuseConsumer(id_, ErrorCode::kInvalidRegularExpression,
-                          absl::StrCat("The group already has ", kMaxRegexesOfGroup,
-                                       " different regular expressions. Let members share one."));
+    return RefuseMember(id_, ErrorCode::kInvalidRegularExpression,
+                        absl::StrCat("The group already has ", kMaxRegexesOfGroup,
+                                     " different regular expressions. Let members share one."));
   }
-  ConsumerRecord record = records_.Profile(applicant.member_id, profile);
-  if (record.size_bytes() > context_.host.max_record_bytes()) {
-    return RefuseConsumer(
-        id_, ErrorCode::kMessageTooLarge,
-        absl::StrCat("The subscription takes ", record.size_bytes(), " bytes, and a record holds ",
-                     context_.host.max_record_bytes(), ". Raise max.message.bytes of ",
-                     kOffsetsTopicName, "."));
-  }
-  if (!context_.counts.memory.AdmitsGrowth(id_, added_bytes)) {
-    return {ErrorCode::kGroupMaxSizeReached,
-            "The broker has no memory left for groups. Delete unused groups, or raise the "
-            "broker's memory_limit_bytes."};
-  }
+  GroupRecord record = records_.Profile(applicant.member_id, profile);
+  GroupVerdict verdict = CheckRecordFits(id_, "The subscription", record, context_.host);
+  if (!verdict.refuses()) verdict = CheckGroupGrowth(id_, added_bytes, context_.counts.memory);
+  if (verdict.refuses()) return verdict;
   applicant.profile = std::move(record);
   return {};
 }
@@ -98,13 +84,13 @@ ConsumerMember& ConsumerGroup::Accept(const Applicant& applicant) {
       known == nullptr ? ConsumerSubscription() : *known->profile.subscription;
 
   if (applicant.takes_over && known != nullptr) {
-    std::optional<ConsumerRecord> target;
+    std::optional<GroupRecord> target;
     if (known->has_target) target = records_.Target(member_id, known->target);
-    const ConsumerRecord current =
+    const GroupRecord current =
         records_.Current(member_id, {{kJoinEpoch, kJoinEpoch, known->progress.state},
                                      known->assigned.AtEpoch(0),
                                      known->revoking.AtEpoch(0)});
-    for (const ConsumerRecord& tombstone : records_.MemberTombstones(known->id)) Store(tombstone);
+    for (const GroupRecord& tombstone : records_.MemberTombstones(known->id)) Store(tombstone);
     Store(*applicant.profile);
     if (target.has_value()) Store(*target);
     Store(current);
@@ -122,34 +108,31 @@ ConsumerMember& ConsumerGroup::Accept(const Applicant& applicant) {
       (subscription.regex != old_subscription.regex &&
        (is_resolved(subscription.regex) || is_resolved(old_subscription.regex)))) {
     const absl::string_view event = known == nullptr ? "joined" : "changed its subscription";
-    Invalidate(MemberEventForLog(member_id, event, ""));
+    trigger_.Invalidate(MemberEventForLog(member_id, event, ""));
   }
   if (&ElectAssignor(context_.config.consumer, stored_) != old_assignor) {
-    Invalidate("the members chose another assignor");
+    trigger_.Invalidate("the members chose another assignor");
   }
   ForgetRegexIfUnused(old_subscription.regex);
   return member;
 }
 
 void ConsumerGroup::Remove(ConsumerMember& member, absl::string_view event) {
-  Invalidate(MemberEventForLog(member.id, event, ""));
+  trigger_.Invalidate(MemberEventForLog(member.id, event, ""));
   const std::string regex = member.profile.subscription->regex;
-  for (const ConsumerRecord& tombstone : records_.MemberTombstones(member.id)) Store(tombstone);
+  for (const GroupRecord& tombstone : records_.MemberTombstones(member.id)) Store(tombstone);
   ForgetRegexIfUnused(regex);
 }
 
 void ConsumerGroup::AfterRemoval(const MetadataImage& image) {
   should_become_classic_ = MayBecomeClassic();
   // The classic group's generation must be the epoch that the members know.
-  if (should_become_classic_) {
-    needs_new_epoch_ = false;
-    return;
-  }
+  if (should_become_classic_) return trigger_.Cancel();
   UpdateGroupEpoch(image);
   if (!empty()) return;
   // The retention of the offsets counts from this time, also after a load.
   Store(records_.AssignmentEpoch(stored_.epochs().group, context_.host.wall_time_ms()));
-  assignment_reason_.clear();
+  trigger_.TakeReason();
 }
 
 void ConsumerGroup::ForgetRegexIfUnused(const std::string& regex) {

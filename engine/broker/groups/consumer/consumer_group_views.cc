@@ -57,7 +57,7 @@ GroupDescription ConsumerGroup::Describe() const {
       .type = GroupType::kConsumer,
       .protocol_name = std::string(ElectAssignor(context_.config.consumer, stored_).name),
       .knows_assigned = true,
-      .state_time_ms = state_time_ms_,
+      .state_time_ms = noted_.time_ms(),
       .group_epoch = stored_.epochs().group,
       .assignment_epoch = stored_.epochs().assignment};
   std::vector<std::string>& topics = group.subscribed_topics.emplace();

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "engine/broker/groups/consumer/epoch_group.h"
-#include "engine/broker/groups/consumer/partition_set.h"
-#include "engine/broker/groups/consumer/subscription_table.h"
+#include "engine/broker/groups/epochs/epoch_group.h"
+#include "engine/broker/groups/epochs/partition_set.h"
+#include "engine/broker/groups/epochs/subscription_table.h"
 #include "engine/broker/groups/group_messages.h"
 
 namespace gyre {

@@ -1,6 +1,5 @@
 #include "engine/broker/groups/consumer/consumer_records.h"
 
-#include "engine/broker/coordinator/record_codec.h"
 #include "proto/consumer_group_current_member_assignment_record.h"
 #include "proto/consumer_group_metadata_record.h"
 #include "proto/consumer_group_partition_metadata_record.h"
@@ -11,16 +10,6 @@
 namespace gyre {
 
 namespace {
-
-template <typename Key, typename Value>
-ConsumerRecord ConsumerRecordOf(const Key& key, const Value& value) {
-  return {EncodeRecordKey(key), EncodeRecordValue(value, 0)};
-}
-
-template <typename Key, typename... Fields>
-ConsumerRecord ConsumerTombstone(Fields... fields) {
-  return {EncodeRecordKey(Key{fields...}), std::nullopt};
-}
 
 auto TopicsWithEpochs(const PartitionSet& partitions) {
   using Topic = proto::ConsumerGroupCurrentMemberAssignmentValue::TopicPartitions;
@@ -69,74 +58,75 @@ ProfileValue ValueOfProfile(const ConsumerProfile& profile) {
   return value;
 }
 
-ConsumerRecord ConsumerRecords::GroupEpoch(int32_t epoch, int64_t metadata_hash) const {
-  return ConsumerRecordOf(proto::ConsumerGroupMetadataKey{group_id_},
-                          proto::ConsumerGroupMetadataValue{epoch, metadata_hash});
+GroupRecord ConsumerRecords::GroupEpoch(int32_t epoch, int64_t metadata_hash) const {
+  return GroupRecord::Of(proto::ConsumerGroupMetadataKey{group_id_},
+                         proto::ConsumerGroupMetadataValue{epoch, metadata_hash});
 }
 
-ConsumerRecord ConsumerRecords::AssignmentEpoch(int32_t epoch, int64_t wall_time_ms) const {
-  return ConsumerRecordOf(proto::ConsumerGroupTargetAssignmentMetadataKey{group_id_},
-                          proto::ConsumerGroupTargetAssignmentMetadataValue{epoch, wall_time_ms});
+GroupRecord ConsumerRecords::AssignmentEpoch(int32_t epoch, int64_t wall_time_ms) const {
+  return GroupRecord::Of(proto::ConsumerGroupTargetAssignmentMetadataKey{group_id_},
+                         proto::ConsumerGroupTargetAssignmentMetadataValue{epoch, wall_time_ms});
 }
 
-ConsumerRecord ConsumerRecords::Profile(absl::string_view member_id,
-                                        const ProfileValue& profile) const {
-  return ConsumerRecordOf(proto::ConsumerGroupMemberMetadataKey{group_id_, member_id}, profile);
+GroupRecord ConsumerRecords::Profile(absl::string_view member_id,
+                                     const ProfileValue& profile) const {
+  return GroupRecord::Of(proto::ConsumerGroupMemberMetadataKey{group_id_, member_id}, profile);
 }
 
-ConsumerRecord ConsumerRecords::Target(absl::string_view member_id,
-                                       const PartitionSet& target) const {
+GroupRecord ConsumerRecords::Target(absl::string_view member_id, const PartitionSet& target) const {
   using Value = proto::ConsumerGroupTargetAssignmentMemberValue;
-  return ConsumerRecordOf(proto::ConsumerGroupTargetAssignmentMemberKey{group_id_, member_id},
-                          Value{target.ToTopics<Value::TopicPartition>()});
+  return GroupRecord::Of(proto::ConsumerGroupTargetAssignmentMemberKey{group_id_, member_id},
+                         Value{target.ToTopics<Value::TopicPartition>()});
 }
 
-ConsumerRecord ConsumerRecords::Current(absl::string_view member_id,
-                                        const CurrentAssignment& current) const {
-  return ConsumerRecordOf(proto::ConsumerGroupCurrentMemberAssignmentKey{group_id_, member_id},
-                          proto::ConsumerGroupCurrentMemberAssignmentValue{
-                              .member_epoch = current.progress.epoch,
-                              .previous_member_epoch = current.progress.previous_epoch,
-                              .state = static_cast<int8_t>(current.progress.state),
-                              .assigned_partitions = TopicsWithEpochs(current.assigned),
-                              .partitions_pending_revocation = TopicsWithEpochs(current.revoking)});
+GroupRecord ConsumerRecords::Current(absl::string_view member_id,
+                                     const CurrentAssignment& current) const {
+  return GroupRecord::Of(proto::ConsumerGroupCurrentMemberAssignmentKey{group_id_, member_id},
+                         proto::ConsumerGroupCurrentMemberAssignmentValue{
+                             .member_epoch = current.progress.epoch,
+                             .previous_member_epoch = current.progress.previous_epoch,
+                             .state = static_cast<int8_t>(current.progress.state),
+                             .assigned_partitions = TopicsWithEpochs(current.assigned),
+                             .partitions_pending_revocation = TopicsWithEpochs(current.revoking)});
 }
 
-ConsumerRecord ConsumerRecords::Matches(absl::string_view regex, const TopicNames& topics,
-                                        int64_t image_offset, int64_t wall_time_ms) const {
-  return ConsumerRecordOf(
+GroupRecord ConsumerRecords::Matches(absl::string_view regex, const TopicNames& topics,
+                                     int64_t image_offset, int64_t wall_time_ms) const {
+  return GroupRecord::Of(
       proto::ConsumerGroupRegularExpressionKey{group_id_, regex},
       proto::ConsumerGroupRegularExpressionValue{.topics = {topics.begin(), topics.end()},
                                                  .version = image_offset,
                                                  .timestamp = wall_time_ms});
 }
 
-ConsumerRecord ConsumerRecords::MatchesTombstone(absl::string_view regex) const {
-  return ConsumerTombstone<proto::ConsumerGroupRegularExpressionKey>(group_id_, regex);
+GroupRecord ConsumerRecords::MatchesTombstone(absl::string_view regex) const {
+  return GroupRecord::Tombstone<proto::ConsumerGroupRegularExpressionKey>(group_id_, regex);
 }
 
-std::vector<ConsumerRecord> ConsumerRecords::MemberTombstones(absl::string_view member_id) const {
-  return {ConsumerTombstone<proto::ConsumerGroupCurrentMemberAssignmentKey>(group_id_, member_id),
-          ConsumerTombstone<proto::ConsumerGroupTargetAssignmentMemberKey>(group_id_, member_id),
-          ConsumerTombstone<proto::ConsumerGroupMemberMetadataKey>(group_id_, member_id)};
+std::vector<GroupRecord> ConsumerRecords::MemberTombstones(absl::string_view member_id) const {
+  return {
+      GroupRecord::Tombstone<proto::ConsumerGroupCurrentMemberAssignmentKey>(group_id_, member_id),
+      GroupRecord::Tombstone<proto::ConsumerGroupTargetAssignmentMemberKey>(group_id_, member_id),
+      GroupRecord::Tombstone<proto::ConsumerGroupMemberMetadataKey>(group_id_, member_id)};
 }
 
-std::vector<ConsumerRecord> ConsumerRecords::GroupTombstones(
+std::vector<GroupRecord> ConsumerRecords::GroupTombstones(
     const std::vector<absl::string_view>& member_ids,
     const std::vector<absl::string_view>& regexes) const {
-  std::vector<ConsumerRecord> records;
+  std::vector<GroupRecord> records;
   const auto add_for_members = [&]<typename Key>(const Key&) {
     for (const absl::string_view member_id : member_ids) {
-      records.push_back(ConsumerTombstone<Key>(group_id_, member_id));
+      records.push_back(GroupRecord::Tombstone<Key>(group_id_, member_id));
     }
   };
   add_for_members(proto::ConsumerGroupCurrentMemberAssignmentKey());
   add_for_members(proto::ConsumerGroupTargetAssignmentMemberKey());
-  records.push_back(ConsumerTombstone<proto::ConsumerGroupTargetAssignmentMetadataKey>(group_id_));
+  records.push_back(
+      GroupRecord::Tombstone<proto::ConsumerGroupTargetAssignmentMetadataKey>(group_id_));
   add_for_members(proto::ConsumerGroupMemberMetadataKey());
   for (const absl::string_view regex : regexes) records.push_back(MatchesTombstone(regex));
-  records.push_back(ConsumerTombstone<proto::ConsumerGroupPartitionMetadataKey>(group_id_));
-  records.push_back(ConsumerTombstone<proto::ConsumerGroupMetadataKey>(group_id_));
+  records.push_back(GroupRecord::Tombstone<proto::ConsumerGroupPartitionMetadataKey>(group_id_));
+  records.push_back(GroupRecord::Tombstone<proto::ConsumerGroupMetadataKey>(group_id_));
   return records;
 }
 

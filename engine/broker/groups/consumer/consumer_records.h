@@ -12,24 +12,16 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
-#include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
 #include "engine/broker/groups/consumer/consumer_member.h"
-#include "engine/broker/groups/consumer/partition_set.h"
-#include "engine/broker/groups/consumer/subscription_table.h"
+#include "engine/broker/groups/epochs/group_record.h"
+#include "engine/broker/groups/epochs/partition_set.h"
+#include "engine/broker/groups/epochs/subscription_table.h"
 #include "proto/consumer_group_member_metadata_record.h"
 
 namespace gyre {
-
-struct ConsumerRecord {
-  size_t size_bytes() const { return key.size() + (value.has_value() ? value->size() : 0); }
-
-  std::string key;
-  std::optional<std::string> value;  // null: a tombstone
-};
 
 // A profile that borrows its strings, from a member or from a request.
 using ProfileValue = proto::ConsumerGroupMemberMetadataValue;
@@ -44,19 +36,19 @@ class ConsumerRecords {
  public:
   explicit ConsumerRecords(absl::string_view group_id) : group_id_(group_id) {}
 
-  ConsumerRecord GroupEpoch(int32_t epoch, int64_t metadata_hash) const;
-  ConsumerRecord AssignmentEpoch(int32_t epoch, int64_t wall_time_ms) const;
-  ConsumerRecord Profile(absl::string_view member_id, const ProfileValue& profile) const;
-  ConsumerRecord Target(absl::string_view member_id, const PartitionSet& target) const;
-  ConsumerRecord Current(absl::string_view member_id, const CurrentAssignment& current) const;
-  ConsumerRecord Matches(absl::string_view regex, const TopicNames& topics, int64_t image_offset,
-                         int64_t wall_time_ms) const;
+  GroupRecord GroupEpoch(int32_t epoch, int64_t metadata_hash) const;
+  GroupRecord AssignmentEpoch(int32_t epoch, int64_t wall_time_ms) const;
+  GroupRecord Profile(absl::string_view member_id, const ProfileValue& profile) const;
+  GroupRecord Target(absl::string_view member_id, const PartitionSet& target) const;
+  GroupRecord Current(absl::string_view member_id, const CurrentAssignment& current) const;
+  GroupRecord Matches(absl::string_view regex, const TopicNames& topics, int64_t image_offset,
+                      int64_t wall_time_ms) const;
 
   // Kafka refuses to load tombstones in another order than that of these two.
-  std::vector<ConsumerRecord> MemberTombstones(absl::string_view member_id) const;
-  std::vector<ConsumerRecord> GroupTombstones(const std::vector<absl::string_view>& member_ids,
-                                              const std::vector<absl::string_view>& regexes) const;
-  ConsumerRecord MatchesTombstone(absl::string_view regex) const;
+  std::vector<GroupRecord> MemberTombstones(absl::string_view member_id) const;
+  std::vector<GroupRecord> GroupTombstones(const std::vector<absl::string_view>& member_ids,
+                                           const std::vector<absl::string_view>& regexes) const;
+  GroupRecord MatchesTombstone(absl::string_view regex) const;
 
   // The most that any record of a member takes while the member has, or gives up, this target.
   size_t MaxAssignmentBytes(absl::string_view member_id, const PartitionSet& target) const;

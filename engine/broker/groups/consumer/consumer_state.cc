@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/broker/coordinator/record_codec.h"
+#include "engine/broker/groups/epochs/group_record.h"
 #include "glog/logging.h"
 #include "proto/consumer_group_current_member_assignment_record.h"
 #include "proto/consumer_group_member_metadata_record.h"
@@ -22,18 +22,6 @@ namespace {
 
 using CurrentValue = proto::ConsumerGroupCurrentMemberAssignmentValue;
 using TargetValue = proto::ConsumerGroupTargetAssignmentMemberValue;
-
-// Calls `apply(key, value)`, with a null value for a tombstone, if both are readable.
-template <typename Key, typename Value, typename Function>
-bool DecodeConsumerRecord(wire::Reader& key_reader, std::optional<absl::string_view> bytes,
-                          Function apply) {
-  Key key;
-  Value value;
-  if (!key.Decode(key_reader, 0)) return false;
-  if (bytes.has_value() && !DecodeRecordValue(*bytes, value)) return false;
-  apply(key, bytes.has_value() ? &value : nullptr);
-  return true;
-}
 
 // Kafka before 4.3 stored no epochs, and a partition then counts as held since `member_epoch`.
 PartitionSet PartitionsWithEpochs(const std::vector<CurrentValue::TopicPartitions>& topics,
@@ -97,35 +85,30 @@ bool ConsumerState::TryApply(int16_t type, wire::Reader& key_reader,
   GroupEpochs& epochs = members_.epochs();
   switch (type) {
     case EpochKey::kRecordType:
-      return DecodeConsumerRecord<EpochKey, proto::ConsumerGroupMetadataValue>(
-          key_reader, bytes, [&](const EpochKey&, const auto* value) {
-            has_group_record_ = value != nullptr;
-            epochs.group = value == nullptr ? GroupEpochs::kFirst : value->epoch;
-            epochs.metadata_hash = value == nullptr ? 0 : value->metadata_hash;
-          });
+      return DecodeGroupRecord<EpochKey, proto::ConsumerGroupMetadataValue>(
+          key_reader, bytes,
+          [&](const EpochKey&, const auto* value) { ApplyGroupEpoch(value, epochs); });
     case TopicsKey::kRecordType:  // The hash in the group's record has replaced this record.
-      return DecodeConsumerRecord<TopicsKey, proto::ConsumerGroupPartitionMetadataValue>(
+      return DecodeGroupRecord<TopicsKey, proto::ConsumerGroupPartitionMetadataValue>(
           key_reader, bytes, [](const TopicsKey&, const auto*) {});
     case ProfileKey::kRecordType:
-      return DecodeConsumerRecord<ProfileKey, ProfileValue>(
+      return DecodeGroupRecord<ProfileKey, ProfileValue>(
           key_reader, bytes,
           [&](const ProfileKey& key, const auto* value) { ApplyProfile(key.member_id, value); });
     case AssignmentKey::kRecordType:
-      return DecodeConsumerRecord<AssignmentKey, proto::ConsumerGroupTargetAssignmentMetadataValue>(
-          key_reader, bytes, [&](const AssignmentKey&, const auto* value) {
-            epochs.assignment = value == nullptr ? GroupEpochs::kFirst : value->assignment_epoch;
-            epochs.assignment_time_ms = value == nullptr ? 0 : value->assignment_timestamp;
-          });
+      return DecodeGroupRecord<AssignmentKey, proto::ConsumerGroupTargetAssignmentMetadataValue>(
+          key_reader, bytes,
+          [&](const AssignmentKey&, const auto* value) { ApplyAssignmentEpoch(value, epochs); });
     case TargetKey::kRecordType:
-      return DecodeConsumerRecord<TargetKey, TargetValue>(
+      return DecodeGroupRecord<TargetKey, TargetValue>(
           key_reader, bytes,
           [&](const TargetKey& key, const auto* value) { ApplyTarget(key.member_id, value); });
     case CurrentKey::kRecordType:
-      return DecodeConsumerRecord<CurrentKey, CurrentValue>(
+      return DecodeGroupRecord<CurrentKey, CurrentValue>(
           key_reader, bytes,
           [&](const CurrentKey& key, const auto* value) { ApplyCurrent(key.member_id, value); });
     case RegexKey::kRecordType:
-      return DecodeConsumerRecord<RegexKey, proto::ConsumerGroupRegularExpressionValue>(
+      return DecodeGroupRecord<RegexKey, proto::ConsumerGroupRegularExpressionValue>(
           key_reader, bytes, [&](const RegexKey& key, const auto* value) {
             std::optional<TopicNames> topics;
             if (value != nullptr) topics = SortedTopicNames(value->topics);

@@ -18,10 +18,10 @@
 #include "absl/strings/string_view.h"
 #include "engine/broker/groups/consumer/consumer_member.h"
 #include "engine/broker/groups/consumer/consumer_records.h"
-#include "engine/broker/groups/consumer/epoch_group.h"
-#include "engine/broker/groups/consumer/partition_set.h"
-#include "engine/broker/groups/consumer/subscription_table.h"
-#include "engine/broker/groups/consumer/tally.h"
+#include "engine/broker/groups/epochs/epoch_group.h"
+#include "engine/broker/groups/epochs/partition_set.h"
+#include "engine/broker/groups/epochs/subscription_table.h"
+#include "engine/broker/groups/epochs/tally.h"
 #include "proto/wire/reader.h"
 
 namespace gyre {
@@ -48,7 +48,6 @@ class ConsumerState {
   EpochGroup<ConsumerMember>& members() { return members_; }
   const EpochGroup<ConsumerMember>& members() const { return members_; }
   const GroupEpochs& epochs() const { return members_.epochs(); }
-  bool has_group_record() const { return has_group_record_; }
   const SubscriptionTable& subscriptions() const { return subscriptions_; }
 
   bool IsHeld(const GroupPartition& partition) const { return holder_counts_.contains(partition); }
@@ -97,7 +96,6 @@ class ConsumerState {
   static void CountHeld(const ConsumerMember& member, int32_t delta, HolderCounts& counts);
 
   EpochGroup<ConsumerMember> members_;
-  bool has_group_record_ = false;
   SubscriptionTable subscriptions_;
   HolderCounts holder_counts_;
   Counts counts_;

@@ -12,7 +12,7 @@
 #include "absl/functional/function_ref.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/groups/consumer/consumer_member.h"
-#include "engine/broker/groups/consumer/partition_set.h"
+#include "engine/broker/groups/epochs/partition_set.h"
 
 namespace gyre {
 

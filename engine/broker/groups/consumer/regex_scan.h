@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "engine/broker/groups/consumer/subscription_table.h"
+#include "engine/broker/groups/epochs/subscription_table.h"
 #include "engine/broker/metadata/metadata_image.h"
 
 namespace re2 {

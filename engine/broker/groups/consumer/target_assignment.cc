@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/random.h"
 #include "engine/broker/groups/assignors/assignor.h"
+#include "engine/broker/groups/epochs/tally.h"
 
 namespace gyre {
 
@@ -69,19 +69,6 @@ std::vector<PartitionSet> ComputeTargets(const NamedAssignor& assignor, const Co
     targets.emplace_back(std::move(partitions));
   }
   return targets;
-}
-
-int64_t HashTopicMetadata(const Tally& topic_names, const MetadataImage& image) {
-  // A topic keeps its name, and no assignor looks at racks.
-  uint64_t hash = 0;
-  for (const auto& [name, count] : topic_names) {
-    const MetadataImage::TopicPtr topic = image.FindTopic(name);
-    if (topic == nullptr) continue;
-    for (const uint64_t word : {topic->id.hi, topic->id.lo, uint64_t{topic->partitions.size()}}) {
-      hash = Random(hash ^ word).Next();
-    }
-  }
-  return static_cast<int64_t>(hash);
 }
 
 }  // namespace gyre

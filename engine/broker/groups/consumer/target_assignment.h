@@ -4,14 +4,12 @@
 #ifndef GYRE_ENGINE_BROKER_GROUPS_CONSUMER_TARGET_ASSIGNMENT_H_
 #define GYRE_ENGINE_BROKER_GROUPS_CONSUMER_TARGET_ASSIGNMENT_H_
 
-#include <cstdint>
 #include <vector>
 
 #include "engine/broker/config/group_config.h"
 #include "engine/broker/groups/assignors/assignors.h"
 #include "engine/broker/groups/consumer/consumer_state.h"
-#include "engine/broker/groups/consumer/partition_set.h"
-#include "engine/broker/groups/consumer/tally.h"
+#include "engine/broker/groups/epochs/partition_set.h"
 #include "engine/broker/metadata/metadata_image.h"
 
 namespace gyre {
@@ -22,10 +20,6 @@ const NamedAssignor& ElectAssignor(const ConsumerGroupConfig& config, const Cons
 // The target of each member, in the order of the members.
 std::vector<PartitionSet> ComputeTargets(const NamedAssignor& assignor, const ConsumerState& group,
                                          const MetadataImage& image);
-
-// Changes when one of the topics is created, deleted or given more partitions; 0 when none exists.
-// The hash is stored, so it must be the same in every process and release.
-int64_t HashTopicMetadata(const Tally& topic_names, const MetadataImage& image);
 
 }  // namespace gyre
 

@@ -129,7 +129,7 @@ TEST_F(ClassicMemberTest, RequestsMustNameAClassicMemberInItsGenerationAndProtoc
   EXPECT_EQ(Sync("Y", 3).error, ErrorCode::kUnknownMemberId);
   EXPECT_EQ(Sync({"X", std::nullopt, 3, "consumer", "range"}).error,
             ErrorCode::kInconsistentGroupProtocol);
-  constexpr auto kOldCommit = ConsumerGroup::CommitKind::kPlainBeforeVersion9;
+  constexpr auto kOldCommit = CommitKind::kPlainBeforeVersion9;
   EXPECT_EQ(group_->AdmitCommit({"X", std::nullopt, 3}, kOldCommit), ErrorCode::kNone);
   EXPECT_EQ(group_->AdmitCommit({"X", std::nullopt, 4}, kOldCommit), ErrorCode::kIllegalGeneration);
 }

@@ -29,7 +29,7 @@ class ConsumerHeartbeatTest : public ConsumerGroupFixture {
 
   // The first error of a commit of one partition of "t".
   ErrorCode Commit(absl::string_view member_id, int32_t epoch, int32_t partition,
-                   ConsumerGroup::CommitKind kind = ConsumerGroup::CommitKind::kPlain) {
+                   CommitKind kind = CommitKind::kPlain) {
     const MemberClaim claim{member_id, std::nullopt, epoch};
     const ErrorCode error = group_->AdmitCommit(claim, kind);
     if (error != ErrorCode::kNone) return error;
@@ -319,17 +319,15 @@ TEST_F(ConsumerHeartbeatTest, OlderEpochMayCommitOnlyPartitionsHeldSinceThen) {
   EXPECT_EQ(Commit("A", 1, 0), ErrorCode::kStaleMemberEpoch);
   EXPECT_EQ(Commit("A", 4, 0), ErrorCode::kStaleMemberEpoch);
   EXPECT_EQ(Commit("B", 2, 5), ErrorCode::kStaleMemberEpoch);
-  EXPECT_EQ(Commit("A", 3, 0, ConsumerGroup::CommitKind::kPlainBeforeVersion9),
-            ErrorCode::kUnsupportedVersion);
+  EXPECT_EQ(Commit("A", 3, 0, CommitKind::kPlainBeforeVersion9), ErrorCode::kUnsupportedVersion);
 }
 
 TEST_F(ConsumerHeartbeatTest, OutsiderCommitsOnlyToAnEmptyGroupOrInATransaction) {
   EXPECT_EQ(Commit("", -1, 0), ErrorCode::kNone);
   FormPair();
   EXPECT_EQ(Commit("", -1, 0), ErrorCode::kUnknownMemberId);
-  EXPECT_EQ(Commit("", -1, 0, ConsumerGroup::CommitKind::kTransactional), ErrorCode::kNone);
-  EXPECT_EQ(Commit("C", 3, 0, ConsumerGroup::CommitKind::kTransactional),
-            ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(Commit("", -1, 0, CommitKind::kTransactional), ErrorCode::kNone);
+  EXPECT_EQ(Commit("C", 3, 0, CommitKind::kTransactional), ErrorCode::kUnknownMemberId);
 }
 
 TEST_F(ConsumerHeartbeatTest, MemberFetchesOffsetsOnlyInItsEpoch) {

@@ -3,8 +3,8 @@
 //
 // Threads: the shard's turn.
 // Invariant: topics() counts the names of each subscription and the matches of each expression.
-#ifndef GYRE_ENGINE_BROKER_GROUPS_CONSUMER_SUBSCRIPTION_TABLE_H_
-#define GYRE_ENGINE_BROKER_GROUPS_CONSUMER_SUBSCRIPTION_TABLE_H_
+#ifndef GYRE_ENGINE_BROKER_GROUPS_EPOCHS_SUBSCRIPTION_TABLE_H_
+#define GYRE_ENGINE_BROKER_GROUPS_EPOCHS_SUBSCRIPTION_TABLE_H_
 
 #include <compare>
 #include <cstdint>
@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "engine/broker/groups/consumer/tally.h"
+#include "engine/broker/groups/epochs/tally.h"
 
 namespace gyre {
 
@@ -74,4 +74,4 @@ class SubscriptionTable {
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_BROKER_GROUPS_CONSUMER_SUBSCRIPTION_TABLE_H_
+#endif  // GYRE_ENGINE_BROKER_GROUPS_EPOCHS_SUBSCRIPTION_TABLE_H_

@@ -2,14 +2,14 @@
 // and by instance id, the three epochs, and the members' timers. The core does not know the work
 // that is assigned, so every type of group with such a protocol can use it.
 //
-// `Member` derives from EpochMember and has an optional string `profile.instance_id`. Only a walk
-// over the members takes more than logarithmic time, and a heartbeat's calls take constant time.
+// `Member` derives from EpochMember and may have an optional string `profile.instance_id`. Only a
+// walk over the members takes more than logarithmic time. A heartbeat's calls take constant time.
 //
 // Threads: the shard's turn.
 // Owns: the members. A member keeps its address until it is removed.
 // Invariant: each member with a deadline has one entry in timers_, at that deadline or before it.
-#ifndef GYRE_ENGINE_BROKER_GROUPS_CONSUMER_EPOCH_GROUP_H_
-#define GYRE_ENGINE_BROKER_GROUPS_CONSUMER_EPOCH_GROUP_H_
+#ifndef GYRE_ENGINE_BROKER_GROUPS_EPOCHS_EPOCH_GROUP_H_
+#define GYRE_ENGINE_BROKER_GROUPS_EPOCHS_EPOCH_GROUP_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -51,6 +51,8 @@ struct MemberProgress {
 };
 
 struct EpochMember {
+  // A consumer group hides this, since it may have members of the classic protocol.
+  bool is_classic() const { return false; }
   int64_t deadline_ms() const { return std::min(session_deadline_ms, rebalance_deadline_ms); }
 
   // Only EpochGroup, and a function given to its Change, may write these.
@@ -71,6 +73,7 @@ struct GroupEpochs {
                                   wall_time_ms - assignment_time_ms >= interval_ms);
   }
 
+  bool has_group_record = false;
   int32_t group = kFirst;
   int64_t metadata_hash = 0;  // of the subscribed topics, at the last change of `group`
   int32_t assignment = kFirst;
@@ -188,7 +191,7 @@ class EpochGroup {
     CHECK_EQ(timer_count, timers_.size());
     CHECK(stable_counts == stable_counts_);
     for (const auto& [instance_id, member] : by_instance_id_) {
-      CHECK(member->profile.instance_id == instance_id) << member->id;
+      CHECK(InstanceIdOf(*member) == instance_id) << member->id;
     }
   }
 
@@ -199,9 +202,14 @@ class EpochGroup {
     return found == table.end() ? nullptr : found->second;
   }
 
+  static std::optional<absl::string_view> InstanceIdOf(const Member& member) {
+    if constexpr (requires { member.profile.instance_id; }) return member.profile.instance_id;
+    return std::nullopt;
+  }
+
   void Index(Member& member) {
     if (member.progress.state == MemberState::kStable) ++stable_counts_[member.progress.epoch];
-    const std::optional<std::string>& instance_id = member.profile.instance_id;
+    const std::optional<absl::string_view> instance_id = InstanceIdOf(member);
     if (instance_id.has_value()) by_instance_id_[*instance_id] = &member;
   }
 
@@ -211,7 +219,7 @@ class EpochGroup {
       stable_counts_.erase(epoch);
     }
     // A partly compacted log may give one instance id to two members for a while.
-    const std::optional<std::string>& instance_id = member.profile.instance_id;
+    const std::optional<absl::string_view> instance_id = InstanceIdOf(member);
     if (instance_id.has_value() && FindInstance(*instance_id) == &member) {
       by_instance_id_.erase(*instance_id);
     }
@@ -234,4 +242,4 @@ class EpochGroup {
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_BROKER_GROUPS_CONSUMER_EPOCH_GROUP_H_
+#endif  // GYRE_ENGINE_BROKER_GROUPS_EPOCHS_EPOCH_GROUP_H_

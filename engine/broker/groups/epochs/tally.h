@@ -1,8 +1,8 @@
 // Counts how often each name is in use, and forgets a name that is no longer used.
 //
 // Threads: one at a time.
-#ifndef GYRE_ENGINE_BROKER_GROUPS_CONSUMER_TALLY_H_
-#define GYRE_ENGINE_BROKER_GROUPS_CONSUMER_TALLY_H_
+#ifndef GYRE_ENGINE_BROKER_GROUPS_EPOCHS_TALLY_H_
+#define GYRE_ENGINE_BROKER_GROUPS_EPOCHS_TALLY_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -56,4 +56,4 @@ class Tally {
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_BROKER_GROUPS_CONSUMER_TALLY_H_
+#endif  // GYRE_ENGINE_BROKER_GROUPS_EPOCHS_TALLY_H_

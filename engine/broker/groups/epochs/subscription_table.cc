@@ -1,4 +1,4 @@
-#include "engine/broker/groups/consumer/subscription_table.h"
+#include "engine/broker/groups/epochs/subscription_table.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,0 +1,117 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library")
+
+package(default_visibility = [
+    "//benchmarks:__subpackages__",
+    "//engine/broker:__subpackages__",
+    "//tests:__subpackages__",
+    "//tools:__subpackages__",
+])
+
+gyre_cc_library(
+    name = "epoch_group",
+    hdrs = ["epoch_group.h"],
+    deps = [
+        "//engine/broker/coordinator:state_machine",
+        "//engine/broker/groups:group_messages",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "group_record",
+    hdrs = ["group_record.h"],
+    deps = [
+        ":epoch_group",
+        "//engine/broker/coordinator:record_codec",
+        "//engine/broker/coordinator:state_machine",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "heartbeat",
+    srcs = ["heartbeat.cc"],
+    hdrs = ["heartbeat.h"],
+    deps = [
+        ":epoch_group",
+        ":group_record",
+        "//engine/broker/coordinator:coordinator_memory",
+        "//engine/broker/coordinator:quoted_for_log",
+        "//engine/broker/coordinator:state_machine",
+        "//engine/broker/groups:group_messages",
+        "//engine/broker/metadata:topic_name",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "member_rules",
+    hdrs = ["member_rules.h"],
+    deps = [
+        ":epoch_group",
+        ":heartbeat",
+        "//engine/broker/coordinator:quoted_for_log",
+        "//engine/broker/groups:group_messages",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "noted_state",
+    hdrs = ["noted_state.h"],
+    deps = [
+        ":epoch_group",
+        "//engine/broker/groups:group_messages",
+    ],
+)
+
+gyre_cc_library(
+    name = "partition_set",
+    hdrs = ["partition_set.h"],
+    deps = [
+        ":sorted_set",
+        "//engine/base:uuid",
+    ],
+)
+
+gyre_cc_library(
+    name = "rebalance_trigger",
+    srcs = ["rebalance_trigger.cc"],
+    hdrs = ["rebalance_trigger.h"],
+    deps = [
+        ":epoch_group",
+        ":tally",
+        "//engine/base:random",
+        "//engine/broker/metadata:metadata_image",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "sorted_set",
+    hdrs = ["sorted_set.h"],
+)
+
+gyre_cc_library(
+    name = "subscription_table",
+    srcs = ["subscription_table.cc"],
+    hdrs = ["subscription_table.h"],
+    deps = [
+        ":tally",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "tally",
+    hdrs = ["tally.h"],
+    deps = ["//tools/third_party:absl"],
+)
