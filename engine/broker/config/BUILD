@@ -210,11 +210,25 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "group_range_flags",
+    srcs = ["group_range_flags.cc"],
+    hdrs = ["group_range_flags.h"],
+    deps = [
+        ":group_config",
+        ":group_settings",
+        ":setting",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "coordinator_flags",
     srcs = ["coordinator_flags.cc"],
     hdrs = ["coordinator_flags.h"],
     deps = [
         ":group_config",
+        ":group_range_flags",
+        ":group_settings",
         ":setting",
         ":transaction_config",
     ],

@@ -65,6 +65,7 @@ struct BrokerConfig {
   CleanerConfig cleaner;
   TopicConfigDefaults topic_defaults;
   GroupConfig groups;
+  ShareCoordinatorConfig share_coordinator;
   TransactionConfig transactions;
   SecuritySettings security;
   MetadataLogSettings metadata_log;

@@ -36,10 +36,14 @@ BrokerSettingsByName CollectSettings() {
     if (row.only_stored && settings.contains(row.broker_name)) continue;
     settings[row.broker_name] = {.row = &row, .read_only = IsOfTieredStorage(row)};
   }
-  for (const GroupSetting& setting : GroupSettings()) {
-    if (!setting.has_dynamic_default) continue;
+  const auto add_dynamic = [&settings](const GroupSetting& setting) {
     settings[setting.row.broker_name] = {.row = &setting.row, .of_groups = &setting};
+  };
+  for (const GroupSetting& setting : GroupSettings()) {
+    if (setting.has_dynamic_default) add_dynamic(setting);
   }
+  add_dynamic(DeadLetterPrefixSetting());
+  add_dynamic(DeadLetterCreationSetting());
   for (const Setting& row : UnusedBrokerSettings()) {
     BrokerSetting& setting = settings[row.name];
     setting = {.row = &row, .is_unused = true, .start_flag = setting.row};

@@ -27,8 +27,6 @@ struct QuorumConfig {
   int32_t initial_registration_timeout_ms = 60'000;
   int32_t log_dir_failure_timeout_ms = 30'000;
   bool controlled_shutdown_enable = true;
-  // Gyre's own: the registration claims share groups and streams groups, which Gyre does not serve.
-  bool claims_unserved_features = false;
 };
 
 // The offset that a follower reports to its leader.

@@ -30,10 +30,6 @@ std::vector<Setting> MembershipFlags() {
       StringSetting("broker_rack")
           .Text("The rack or zone of this broker. The controller spreads the replicas of a "
                 "partition over racks."),
-      BoolSetting("claim_unserved_features", quorum.claims_unserved_features)
-          .Text("Join a cluster that has share groups or streams groups turned on, although gyred "
-                "serves neither. Such groups fail when gyred is their coordinator, and share "
-                "groups cannot read the partitions that gyred leads."),
       IntSetting("broker_heartbeat_interval_ms", quorum.heartbeat_interval_ms)
           .AtLeast(1)
           .Text("The time between two heartbeats to the active controller. The controller fences a "

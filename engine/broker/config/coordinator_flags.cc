@@ -1,6 +1,10 @@
 #include "engine/broker/config/coordinator_flags.h"
 
+#include <utility>
+
 #include "engine/broker/config/group_config.h"
+#include "engine/broker/config/group_range_flags.h"
+#include "engine/broker/config/group_settings.h"
 #include "engine/broker/config/transaction_config.h"
 
 namespace gyre {
@@ -41,39 +45,7 @@ std::vector<Setting> GroupFlags() {
 
 std::vector<Setting> ConsumerProtocolFlags() {
   const ConsumerGroupConfig groups;
-  return {
-      IntSetting("group_consumer_session_timeout_ms", groups.session_timeout.default_ms)
-          .AtLeast(1)
-          .Text("A member is removed after this long without a heartbeat. The group config "
-                "consumer.session.timeout.ms replaces the flag for one group."),
-      IntSetting("group_consumer_min_session_timeout_ms", groups.session_timeout.min_ms)
-          .AtLeast(1)
-          .Text("The shortest session timeout, for the flag and for group configs."),
-      IntSetting("group_consumer_max_session_timeout_ms", groups.session_timeout.max_ms)
-          .AtLeast(1)
-          .Text("The longest session timeout, for the flag and for group configs."),
-      IntSetting("group_consumer_heartbeat_interval_ms", groups.heartbeat_interval.default_ms)
-          .AtLeast(1)
-          .Text("The time between two heartbeats of a member, by which the member learns of a new "
-                "assignment. The group config consumer.heartbeat.interval.ms replaces the flag for "
-                "one group."),
-      IntSetting("group_consumer_min_heartbeat_interval_ms", groups.heartbeat_interval.min_ms)
-          .AtLeast(1)
-          .Text("The shortest heartbeat interval, for the flag and for group configs."),
-      IntSetting("group_consumer_max_heartbeat_interval_ms", groups.heartbeat_interval.max_ms)
-          .AtLeast(1)
-          .Text("The longest heartbeat interval, for the flag and for group configs."),
-      IntSetting("group_consumer_assignment_interval_ms", groups.assignment_interval.default_ms)
-          .AtLeast(0)
-          .Text("The shortest time between two assignments that the broker computes for a group. "
-                "Members that join meanwhile share one assignment. The group config "
-                "consumer.assignment.interval.ms replaces the flag for one group."),
-      IntSetting("group_consumer_min_assignment_interval_ms", groups.assignment_interval.min_ms)
-          .AtLeast(0)
-          .Text("The shortest assignment interval, for the flag and for configs."),
-      IntSetting("group_consumer_max_assignment_interval_ms", groups.assignment_interval.max_ms)
-          .AtLeast(0)
-          .Text("The longest assignment interval, for the flag and for configs."),
+  std::vector<Setting> others = {
       IntSetting("group_consumer_max_size", groups.max_size)
           .AtLeast(1)
           .Text("The most members of one group."),
@@ -86,6 +58,62 @@ std::vector<Setting> ConsumerProtocolFlags() {
           .Text("The directions in which a group with members may change its protocol. An upgrade "
                 "leads from classic to consumer, and a downgrade leads back."),
   };
+  return GroupRangeFlagRows("consumer.", std::move(others));
+}
+
+std::vector<Setting> ShareGroupFlags() {
+  const ShareGroupConfig groups;
+  const ShareCoordinatorConfig coordinator;
+  const Setting& prefix = DeadLetterPrefixSetting().row;
+  std::vector<Setting> others = {
+      IntSetting("group_share_max_size", groups.max_size)
+          .AtLeast(1)
+          .Text("The most members of one share group."),
+      IntSetting("group_share_max_share_sessions", groups.max_share_sessions)
+          .AtLeast(1)
+          .Text("The most share consumers, of all groups, that may fetch from this broker."),
+      IntSetting("group_share_initialize_retry_interval_ms", groups.initialize_retry_interval_ms)
+          .AtLeast(1)
+          .Text("A group asks again for a new partition's state if the state is still missing "
+                "after this long."),
+      StringSetting("errors_deadletterqueue_topic_name_prefix", prefix.default_value.c_str())
+          .Text(prefix.text),
+      BoolSetting("errors_deadletterqueue_auto_create_topics_enable",
+                  groups.creates_dead_letter_topics)
+          .Text(DeadLetterCreationSetting().row.text),
+      IntSetting("share_coordinator_snapshot_update_records_per_snapshot",
+                 coordinator.updates_per_snapshot)
+          .AtLeast(0)
+          .Text("The share coordinator writes the whole state of a group's partition after this "
+                "many updates."),
+      IntSetting("share_coordinator_write_timeout_ms", coordinator.write_timeout_ms)
+          .AtLeast(1)
+          .Text("How long a write of the share coordinator waits for the disk and the replicas "
+                "before it fails."),
+      IntSetting("share_coordinator_state_topic_prune_interval_ms", coordinator.prune_interval_ms)
+          .AtLeast(1)
+          .Text("The time between two deletions of needless records in __share_group_state."),
+      IntSetting("share_coordinator_cold_partition_snapshot_interval_ms",
+                 coordinator.cold_snapshot_interval_ms)
+          .AtLeast(1)
+          .Text("The state of an idle partition is written again after this long, so that its "
+                "older records can be deleted."),
+  };
+  return GroupRangeFlagRows("share.", std::move(others));
+}
+
+std::vector<Setting> StreamsGroupFlags() {
+  const StreamsGroupConfig groups;
+  std::vector<Setting> others = {
+      IntSetting("group_streams_max_size", groups.max_size)
+          .AtLeast(1)
+          .Text("The most members of one streams group. Each stream thread is a member."),
+      StringSetting("group_streams_rack_aware_assignment_tags")
+          .Text("The client tags that every member should have, separated by commas. A member "
+                "without one of them is warned. The group config "
+                "streams.rack.aware.assignment.tags replaces the flag for one group."),
+  };
+  return GroupRangeFlagRows("streams.", std::move(others));
 }
 
 std::vector<Setting> TransactionFlags() {

@@ -12,6 +12,8 @@ namespace gyre {
 
 std::vector<Setting> GroupFlags();
 std::vector<Setting> ConsumerProtocolFlags();
+std::vector<Setting> ShareGroupFlags();
+std::vector<Setting> StreamsGroupFlags();
 std::vector<Setting> TransactionFlags();
 
 }  // namespace gyre

@@ -377,6 +377,8 @@ absl::Span<const FlagSubject> FlagSettings() {
       {"Retention and compaction", CleanerFlags()},
       {"Consumer groups", GroupFlags()},
       {"Groups with group.protocol=consumer", ConsumerProtocolFlags()},
+      {"Share groups", ShareGroupFlags()},
+      {"Streams groups", StreamsGroupFlags()},
       {"Transactions", TransactionFlags()},
       {"Threads and queues", ThreadFlags()},
       {"Connections", ConnectionFlags()},

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
@@ -137,6 +138,8 @@ TopicConfig EffectiveTopicConfig(const TopicConfigOverrides& overrides,
   ReadCompression(values, config.compression);
   ReadCleanup(values, config);
   config.log_append_time = values.Text("message.timestamp.type") == "LogAppendTime";
+  config.takes_dead_letters =
+      absl::EqualsIgnoreCase(values.Text("errors.deadletterqueue.group.enable"), "true");
   return config;
 }
 

@@ -52,6 +52,7 @@ absl::Status ValidateTogether(const TopicConfigOverrides& configs,
 // every field.
 struct TopicConfig : LogConfig {
   int32_t min_insync_replicas = 0;
+  bool takes_dead_letters = false;
 
   bool operator==(const TopicConfig&) const = default;
 };

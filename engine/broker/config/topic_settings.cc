@@ -210,7 +210,6 @@ std::vector<Setting> TieredStorageConfigs() {
 std::vector<Setting> ShareGroupConfigs() {
   return {
       BoolSetting("errors.deadletterqueue.group.enable", false)
-          .OnlyStored()
           .Text("Allow share groups to use the topic as a dead-letter queue."),
   };
 }

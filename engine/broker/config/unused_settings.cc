@@ -48,24 +48,12 @@ std::vector<Setting> InternalConfigs() {
 }
 
 std::vector<Setting> GroupConfigs() {
-  std::vector<Setting> rows = {
-      BoolSetting("errors.deadletterqueue.auto.create.topics.enable", false)
-          .Text("Create the dead-letter topics of share groups."),
-      StringSetting("errors.deadletterqueue.topic.name.prefix", "dlq.")
-          .Text("The prefix that a dead-letter topic's name must have."),
-  };
+  std::vector<Setting> rows;
   for (const char* name :
        {"group.coordinator.cached.buffer.max.bytes", "share.coordinator.cached.buffer.max.bytes"}) {
     rows.push_back(IntSetting(name, 1'048'588)
                        .AtLeast(512 << 10)
                        .Text("The largest buffer that the coordinator keeps for reuse."));
-  }
-  for (const char* name :
-       {"group.share.assignment.interval.ms", "group.streams.assignment.interval.ms"}) {
-    rows.push_back(
-        IntSetting(name, 1000)
-            .Between(0, 15'000)
-            .Text("The time between two assignments that the broker makes for a group."));
   }
   return rows;
 }

@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
@@ -104,29 +105,38 @@ std::optional<ConfigRefusal> CheckMinInSync(const ConfigResource& resource,
                 "no single broker.");
 }
 
-std::optional<ConfigRefusal> CheckGroupValue(const ConsumerGroupConfig& config,
-                                             const std::string& key, const std::string& value) {
+std::optional<ConfigRefusal> CheckGroupValue(const GroupConfig& config, const std::string& key,
+                                             const std::string& value) {
   const GroupSetting* setting = FindGroupSetting(key);
   if (setting == nullptr) {
     return Refuse(ErrorCode::kInvalidConfig, "Unknown group config name: ", key,
-                  ". This broker has no share or streams groups. The configs of a group are ",
-                  kSessionTimeoutConfig, ", ", kHeartbeatIntervalConfig, " and ",
-                  kAssignmentIntervalConfig, ".");
+                  ". Describe all configs of a group to see the names.");
   }
   return RefuseIfFailed(ErrorCode::kInvalidConfig,
                         setting->Validate(config, setting->row.name, value));
 }
 
-std::optional<ConfigRefusal> CheckHeartbeatsKeepSession(const ConsumerGroupConfig& config,
+// The value of a group without regard to the dynamic configs of brokers.
+std::string OwnOrStaticValue(const GroupConfig& config, const TopicConfigOverrides& configs,
+                             absl::string_view name) {
+  const GroupSetting& setting = *CHECK_NOTNULL(FindGroupSetting(name));
+  return StoredGroupValue(setting, config, configs, name).value_or(setting.StaticDefault(config));
+}
+
+std::optional<ConfigRefusal> CheckHeartbeatsKeepSession(const GroupConfig& config,
                                                         const TopicConfigOverrides& configs) {
-  const auto effective = [&configs](absl::string_view name, const GroupDuration& duration) {
-    return StoredGroupDuration(configs, name, duration).value_or(duration.default_ms);
-  };
-  const int32_t heartbeat_ms = effective(kHeartbeatIntervalConfig, config.heartbeat_interval);
-  const int32_t session_ms = effective(kSessionTimeoutConfig, config.session_timeout);
-  if (heartbeat_ms < session_ms) return std::nullopt;
-  return Refuse(ErrorCode::kInvalidConfig, kHeartbeatIntervalConfig, " (", heartbeat_ms,
-                ") must be less than ", kSessionTimeoutConfig, " (", session_ms, ").");
+  for (const absl::string_view prefix : kGroupConfigPrefixes) {
+    const std::string heartbeat = absl::StrCat(prefix, "heartbeat.interval.ms");
+    const std::string session = absl::StrCat(prefix, "session.timeout.ms");
+    int64_t heartbeat_ms = 0;
+    int64_t session_ms = 0;
+    CHECK(absl::SimpleAtoi(OwnOrStaticValue(config, configs, heartbeat), &heartbeat_ms));
+    CHECK(absl::SimpleAtoi(OwnOrStaticValue(config, configs, session), &session_ms));
+    if (heartbeat_ms < session_ms) continue;
+    return Refuse(ErrorCode::kInvalidConfig, heartbeat, " (", heartbeat_ms, ") must be less than ",
+                  session, " (", session_ms, ").");
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -242,7 +252,7 @@ ConfigPlanner::Refusal ConfigPlanner::CheckValue(const ConfigResource& resource,
     return RefuseIfFailed(ErrorCode::kInvalidConfig, ValidateTopicConfig(key, value));
   }
   if (resource.type == ConfigResourceType::kGroup) {
-    return CheckGroupValue(config_.groups.consumer, key, value);
+    return CheckGroupValue(config_.groups, key, value);
   }
   if (resource == AllBrokersResource() && IsOfOneBroker(key)) {
     return Refuse(ErrorCode::kInvalidRequest, "Cannot set ", key, " for all brokers: name broker ",
@@ -275,8 +285,7 @@ ConfigPlanner::Refusal ConfigPlanner::CheckBrokerValue(const std::string& key,
   }
   if (setting->is_flag) return std::nullopt;
   if (setting->of_groups != nullptr) {
-    return RefuseIfFailed(
-        kError, setting->of_groups->Validate(config_.groups.consumer, key.c_str(), value));
+    return RefuseIfFailed(kError, setting->of_groups->Validate(config_.groups, key.c_str(), value));
   }
   if (setting->is_unused) return RefuseIfFailed(kError, ValidateConfigValue(*setting->row, value));
   return RefuseIfFailed(kError, ValidateTopicDefault(*setting->row, value));
@@ -288,7 +297,7 @@ ConfigPlanner::Refusal ConfigPlanner::CheckTogether(const ConfigResource& resour
     return RefuseIfFailed(ErrorCode::kInvalidConfig, ValidateTogether(configs, defaults_));
   }
   if (resource.type == ConfigResourceType::kGroup) {
-    return CheckHeartbeatsKeepSession(config_.groups.consumer, configs);
+    return CheckHeartbeatsKeepSession(config_.groups, configs);
   }
   if (resource.type != ConfigResourceType::kBroker) return std::nullopt;
   // With defaults that contradict each other, no plain topic could be created.
@@ -320,6 +329,9 @@ std::string ConfigPlanner::EffectiveValue(const ConfigResource& resource,
                                           const Setting& row) const {
   if (resource.type == ConfigResourceType::kTopic) {
     return TopicConfigValues(row, image_.ConfigsOf(resource), defaults_).front().value;
+  }
+  if (resource.type == ConfigResourceType::kGroup) {
+    return OwnOrStaticValue(config_.groups, image_.ConfigsOf(resource), row.name);
   }
   TopicConfigDefaults defaults = defaults_;
   if (resource.name == kAllBrokersName) defaults.of_broker.clear();

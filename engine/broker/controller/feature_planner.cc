@@ -15,8 +15,8 @@ namespace gyre {
 namespace {
 
 // Kafka's other features. Their range on this broker is 0 to 0.
-constexpr absl::string_view kFeaturesOfKafkaOnly[] = {kEligibleLeadersFeature, kKraftVersionFeature,
-                                                      kShareVersionFeature, kStreamsVersionFeature};
+constexpr absl::string_view kFeaturesOfKafkaOnly[] = {kEligibleLeadersFeature,
+                                                      kKraftVersionFeature};
 
 // The levels of metadata.version that brought new records or fields. No downgrade may pass such a
 // level. That also keeps the only dependency between features: eligible leader replicas need 23.

@@ -215,12 +215,15 @@ gyre_cc_library(
     srcs = ["group_configs.cc"],
     hdrs = ["group_configs.h"],
     deps = [
+        ":features",
         ":metadata_image",
         "//engine/broker/config:config_resource",
         "//engine/broker/config:group_config",
         "//engine/broker/config:group_settings",
         "//engine/broker/config:topic_config",
+        "//engine/broker/config:topic_config_keys",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

@@ -86,14 +86,15 @@ std::vector<DescribedConfig> ConfigDescriber::DescribeTopic(const TopicConfigOve
 }
 
 std::vector<DescribedConfig> ConfigDescriber::DescribeGroup(const TopicConfigOverrides& own) const {
-  // Kafka may have stored configs of share and streams groups.
+  // A newer Kafka may have stored further configs.
   std::vector<DescribedConfig> configs = DescribeOwn(own, ConfigValue::kGroup);
   std::erase_if(configs, [](const DescribedConfig& each) { return FindGroupSetting(each.name); });
   for (const GroupSetting& setting : GroupSettings()) {
     const char* name = setting.row.name;
+    if (setting.row.hidden && !own.contains(name)) continue;
     std::vector<ConfigValue> values = GroupDefaultValues(setting);
-    if (const auto ms = StoredGroupDuration(own, name, config_.groups.consumer.*setting.duration)) {
-      values.insert(values.begin(), {name, absl::StrCat(*ms), ConfigValue::kGroup});
+    if (auto value = StoredGroupValue(setting, config_.groups, own, name)) {
+      values.insert(values.begin(), {name, *std::move(value), ConfigValue::kGroup});
     }
     configs.push_back({.name = name, .row = &setting.row, .values = std::move(values)});
   }
@@ -101,18 +102,18 @@ std::vector<DescribedConfig> ConfigDescriber::DescribeGroup(const TopicConfigOve
 }
 
 std::vector<ConfigValue> ConfigDescriber::GroupDefaultValues(const GroupSetting& setting) const {
-  const char* name = setting.row.broker_name;
-  const GroupDuration& duration = config_.groups.consumer.*setting.duration;
+  const Setting& row = setting.row;
+  const char* name = row.broker_name != nullptr ? row.broker_name : row.name;
   std::vector<ConfigValue> values;
   for (const auto& [layer, source] : {std::pair(&of_broker_, ConfigValue::kThisBroker),
                                       std::pair(&of_cluster_, ConfigValue::kAllBrokers)}) {
-    const std::optional<int32_t> ms = StoredGroupDuration(*layer, name, duration);
-    if (ms && setting.has_dynamic_default) values.push_back({name, absl::StrCat(*ms), source});
+    auto value = StoredGroupValue(setting, config_.groups, *layer, name);
+    if (value && setting.has_dynamic_default) values.push_back({name, *std::move(value), source});
   }
-  if (std::string given = absl::StrCat(duration.default_ms); given != setting.row.default_value) {
+  if (std::string given = setting.StaticDefault(config_.groups); given != row.default_value) {
     values.push_back({name, std::move(given), ConfigValue::kStaticBroker});
   }
-  values.push_back({name, setting.row.default_value, ConfigValue::kDefault});
+  values.push_back({name, row.default_value, ConfigValue::kDefault});
   return values;
 }
 

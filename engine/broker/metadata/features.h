@@ -17,13 +17,15 @@ inline constexpr char kMetadataVersionFeature[] = "metadata.version";
 inline constexpr char kTransactionVersionFeature[] = "transaction.version";
 // Level 1 allows the consumer groups of KIP-848.
 inline constexpr char kGroupVersionFeature[] = "group.version";
+// Level 1 allows share groups (KIP-932), and level 2 their dead letters (KIP-1191).
+inline constexpr char kShareVersionFeature[] = "share.version";
+inline constexpr int16_t kShareVersionWithDeadLetters = 2;
+// Level 1 allows streams groups (KIP-1071).
+inline constexpr char kStreamsVersionFeature[] = "streams.version";
 // Only Kafka turns these two on: eligible leader replicas (KIP-966), and a quorum whose voters are
 // in the metadata log (KIP-853).
 inline constexpr char kEligibleLeadersFeature[] = "eligible.leader.replicas.version";
 inline constexpr char kKraftVersionFeature[] = "kraft.version";
-// Share groups (KIP-932) and streams groups (KIP-1071), which Gyre does not serve.
-inline constexpr char kShareVersionFeature[] = "share.version";
-inline constexpr char kStreamsVersionFeature[] = "streams.version";
 
 struct SupportedFeature {
   absl::string_view name;
@@ -37,21 +39,17 @@ struct SupportedFeature {
 // write exists there, and the tools of that release and later ones read it. The
 // records of 33, 4.4's, are understood.
 inline constexpr SupportedFeature kSupportedFeatures[] = {
-    {kMetadataVersionFeature, 7, 33, 25},
-    {kGroupVersionFeature, 0, 1, 1},
-    {kTransactionVersionFeature, 0, 2, 2},
+    {kMetadataVersionFeature, 7, 33, 25},  {kGroupVersionFeature, 0, 1, 1},
+    {kTransactionVersionFeature, 0, 2, 2}, {kShareVersionFeature, 0, 2, 2},
+    {kStreamsVersionFeature, 0, 1, 1},
 };
 
 // The ranges that a member of a cluster claims. A feature that is not listed has the range 0 to 0.
-inline std::vector<SupportedFeature> FeaturesOfMember(bool claims_unserved_features) {
+inline std::vector<SupportedFeature> FeaturesOfMember() {
   std::vector<SupportedFeature> features(std::begin(kSupportedFeatures),
                                          std::end(kSupportedFeatures));
   features.push_back({kEligibleLeadersFeature, 0, 1, 0});
   features.push_back({kKraftVersionFeature, 0, 1, 0});
-  if (claims_unserved_features) {
-    features.push_back({kShareVersionFeature, 0, 2, 0});
-    features.push_back({kStreamsVersionFeature, 0, 1, 0});
-  }
   return features;
 }
 

@@ -20,20 +20,17 @@ SupportedFeature ClaimedRange(const std::vector<SupportedFeature>& claims, absl:
 }  // namespace
 
 std::string DescribeLackingLevels(const MetadataImage& image, const QuorumRecords& quorum,
-                                  bool claims_unserved_features,
                                   absl::string_view controller_address) {
   auto levels = image.features();
   levels[kKraftVersionFeature] = KraftVersionOf(quorum);
-  return DescribeLackingLevels(levels, claims_unserved_features, controller_address);
+  return DescribeLackingLevels(levels, controller_address);
 }
 
 std::string DescribeLackingLevels(const std::map<std::string, int16_t, std::less<>>& levels,
-                                  bool claims_unserved_features,
                                   absl::string_view controller_address) {
-  const std::vector<SupportedFeature> claims = FeaturesOfMember(claims_unserved_features);
+  const std::vector<SupportedFeature> claims = FeaturesOfMember();
   std::vector<std::string> lacks;
   std::string downgrades;
-  bool flag_helps = true;
   bool is_cluster_too_old = false;
   for (const auto& [name, level] : levels) {
     const SupportedFeature range = ClaimedRange(claims, name);
@@ -41,7 +38,6 @@ std::string DescribeLackingLevels(const std::map<std::string, int16_t, std::less
     lacks.push_back(absl::StrCat(name, "=", level, " (this broker has ", range.min_level, " to ",
                                  range.max_level, ")"));
     absl::StrAppend(&downgrades, " --feature ", name, "=", range.max_level);
-    flag_helps &= level <= ClaimedRange(FeaturesOfMember(true), name).max_level;
     is_cluster_too_old |= level < range.min_level;
   }
   if (lacks.empty()) return "";
@@ -49,10 +45,7 @@ std::string DescribeLackingLevels(const std::map<std::string, int16_t, std::less
   if (is_cluster_too_old) return lack + "; upgrade the cluster to Kafka 3.3 or later";
   return absl::StrCat(lack, "; if no client needs these levels, run kafka-features.sh ",
                       "--bootstrap-controller ", controller_address, " downgrade", downgrades,
-                      flag_helps
-                          ? "; or start with --claim_unserved_features, and share groups and "
-                            "streams groups then fail on the partitions that this broker leads"
-                          : "; or run a newer release of Gyre");
+                      "; or run a newer release of Gyre");
 }
 
 }  // namespace gyre

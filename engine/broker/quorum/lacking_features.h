@@ -18,11 +18,9 @@ namespace gyre {
 // Names each level that this broker lacks, and the remedies; empty if there is none. The command in
 // the text goes to `controller_address`.
 std::string DescribeLackingLevels(const std::map<std::string, int16_t, std::less<>>& levels,
-                                  bool claims_unserved_features,
                                   absl::string_view controller_address);
 // The same for the levels of a metadata log.
 std::string DescribeLackingLevels(const MetadataImage& image, const QuorumRecords& quorum,
-                                  bool claims_unserved_features,
                                   absl::string_view controller_address);
 
 }  // namespace gyre

@@ -230,7 +230,7 @@ void Membership::SendRegistration() {
     for (const BrokerEndpointImage& each : registration_.endpoints) {
       request.listeners.push_back({each.name, each.host, each.port, each.security_protocol});
     }
-    for (const SupportedFeature& each : FeaturesOfMember(cluster.quorum.claims_unserved_features)) {
+    for (const SupportedFeature& each : FeaturesOfMember()) {
       if (each.min_level == 0 && version < kRegistrationWithLevelZero) continue;
       request.features.push_back({each.name, each.min_level, each.max_level});
     }

@@ -260,7 +260,6 @@ bool MetadataObserver::TryAccept(const MetadataImage& image,
 std::string MetadataObserver::LackingLevelsOf(const MetadataImage& image) {
   const std::string address = fetcher_->status().controller_address;
   return DescribeLackingLevels(image, copy_->replayer().quorum_records(),
-                               options_.config->cluster.quorum.claims_unserved_features,
                                address.empty() ? "HOST:PORT" : address);
 }
 

@@ -85,8 +85,7 @@ Findings JudgeQuorum(const BrokerOptions& broker, const QuorumFacts& quorum) {
                                const char* fix) {
     findings.push_back({severity, "cluster", std::move(fact), why, fix});
   };
-  const std::string lacks = DescribeLackingLevels(
-      quorum.feature_levels, broker.config.cluster.quorum.claims_unserved_features, quorum.address);
+  const std::string lacks = DescribeLackingLevels(quorum.feature_levels, quorum.address);
   if (!lacks.empty()) add(Severity::kProblem, lacks, kCannotJoin, "");
   if (quorum.cluster_id.empty()) {
     add(Severity::kOk, "the controller does not describe its cluster to this broker", "", "");

@@ -9,6 +9,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/cluster_config.h"
 #include "engine/broker/config/group_config.h"
+#include "engine/broker/config/group_range_flags.h"
 #include "engine/broker/config/security_flags.h"
 #include "engine/broker/config/topic_config.h"
 #include "engine/broker/config/topic_config_keys.h"
@@ -163,6 +164,12 @@ FlagBinding BindTopicDefault(const TopicDefaultFlag& flag) {
   return {flag.name.c_str(), apply};
 }
 
+FlagBinding BindGroupRange(const GroupRangeFlag& flag) {
+  return {flag.name.c_str(), [&flag](const std::string& value, BrokerServerOptions& options) {
+            return Store(value, flag.ValueIn(options.broker.config.groups));
+          }};
+}
+
 std::vector<FlagBinding> ListedBindings() {
   return {
       {"listeners", ApplyListeners},
@@ -233,7 +240,6 @@ std::vector<FlagBinding> ListedBindings() {
       {"controller_listener_names"},
       {"security_inter_broker_protocol"},
       {"broker_rack", INTO(broker.config.cluster.rack)},
-      {"claim_unserved_features", INTO(broker.config.cluster.quorum.claims_unserved_features)},
       {"broker_heartbeat_interval_ms", INTO(broker.config.cluster.quorum.heartbeat_interval_ms)},
       {"initial_broker_registration_timeout_ms",
        INTO(broker.config.cluster.quorum.initial_registration_timeout_ms)},
@@ -275,27 +281,30 @@ std::vector<FlagBinding> ListedBindings() {
       {"offsets_retention_check_interval_ms",
        INTO(broker.config.groups.offsets_retention_check_interval_ms)},
 
-      {"group_consumer_session_timeout_ms",
-       INTO(broker.config.groups.consumer.session_timeout.default_ms)},
-      {"group_consumer_min_session_timeout_ms",
-       INTO(broker.config.groups.consumer.session_timeout.min_ms)},
-      {"group_consumer_max_session_timeout_ms",
-       INTO(broker.config.groups.consumer.session_timeout.max_ms)},
-      {"group_consumer_heartbeat_interval_ms",
-       INTO(broker.config.groups.consumer.heartbeat_interval.default_ms)},
-      {"group_consumer_min_heartbeat_interval_ms",
-       INTO(broker.config.groups.consumer.heartbeat_interval.min_ms)},
-      {"group_consumer_max_heartbeat_interval_ms",
-       INTO(broker.config.groups.consumer.heartbeat_interval.max_ms)},
-      {"group_consumer_assignment_interval_ms",
-       INTO(broker.config.groups.consumer.assignment_interval.default_ms)},
-      {"group_consumer_min_assignment_interval_ms",
-       INTO(broker.config.groups.consumer.assignment_interval.min_ms)},
-      {"group_consumer_max_assignment_interval_ms",
-       INTO(broker.config.groups.consumer.assignment_interval.max_ms)},
       {"group_consumer_max_size", INTO(broker.config.groups.consumer.max_size)},
       {"group_consumer_assignors", ApplyAssignors},
       {"group_consumer_migration_policy", INTO(broker.config.groups.consumer.migration_policy)},
+
+      {"group_share_max_size", INTO(broker.config.groups.share.max_size)},
+      {"group_share_max_share_sessions", INTO(broker.config.groups.share.max_share_sessions)},
+      {"group_share_initialize_retry_interval_ms",
+       INTO(broker.config.groups.share.initialize_retry_interval_ms)},
+      {"errors_deadletterqueue_topic_name_prefix",
+       INTO(broker.config.groups.share.dead_letter_topic_prefix)},
+      {"errors_deadletterqueue_auto_create_topics_enable",
+       INTO(broker.config.groups.share.creates_dead_letter_topics)},
+      {"share_coordinator_snapshot_update_records_per_snapshot",
+       INTO(broker.config.share_coordinator.updates_per_snapshot)},
+      {"share_coordinator_write_timeout_ms",
+       INTO(broker.config.share_coordinator.write_timeout_ms)},
+      {"share_coordinator_state_topic_prune_interval_ms",
+       INTO(broker.config.share_coordinator.prune_interval_ms)},
+      {"share_coordinator_cold_partition_snapshot_interval_ms",
+       INTO(broker.config.share_coordinator.cold_snapshot_interval_ms)},
+
+      {"group_streams_max_size", INTO(broker.config.groups.streams.max_size)},
+      {"group_streams_rack_aware_assignment_tags",
+       INTO(broker.config.groups.streams.rack_aware_assignment_tags)},
 
       {"transaction_max_timeout_ms", INTO(broker.config.transactions.max_timeout_ms)},
       {"transactional_id_expiration_ms", INTO(broker.config.transactions.id_expiration_ms)},
@@ -375,6 +384,7 @@ std::vector<FlagBinding> FlagBindings() {
   for (const TopicDefaultFlag& flag : TopicDefaultFlags()) {
     bindings.push_back(BindTopicDefault(flag));
   }
+  for (const GroupRangeFlag& flag : GroupRangeFlags()) bindings.push_back(BindGroupRange(flag));
   // SecurityFromFlags reads these flags once. A binding would run again at every live change.
   for (const Setting& row : SecurityFlags()) bindings.push_back({row.name});
   return bindings;

@@ -14,7 +14,9 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/api/broker_lanes.h"
+#include "engine/broker/config/broker_settings.h"
 #include "engine/broker/config/group_config.h"
+#include "engine/broker/config/group_settings.h"
 #include "engine/broker/groups/assignors/assignors.h"
 #include "engine/network/connection/connection_quotas.h"
 #include "engine/network/connection/ip_limits.h"
@@ -63,19 +65,22 @@ absl::Status ParseLaneWeights(absl::string_view text, std::vector<RequestLaneOpt
 }
 
 // `name` is the end of the three flags' names.
-absl::Status CheckGroupDuration(absl::string_view name, const GroupDuration& duration) {
-  const std::string min_flag = absl::StrCat("group_consumer_min_", name);
-  const std::string max_flag = absl::StrCat("group_consumer_max_", name);
-  if (duration.max_ms < duration.min_ms) {
-    return BadFlagValue(max_flag, absl::StrCat(duration.max_ms),
-                        absl::StrCat("at least ", duration.min_ms, " (", min_flag, ")"));
+// A bound with the flag that sets it, if it has one: "45000 (group_share_min_session_timeout_ms)".
+std::string DescribeGroupBound(int64_t bound, const char* config_name) {
+  if (config_name == nullptr) return absl::StrCat(bound);
+  return absl::StrCat(bound, " (", FlagNameOfConfig(config_name), ")");
+}
+
+absl::Status CheckGroupRange(const GroupSetting& setting, const GroupRange& range) {
+  const std::string min = DescribeGroupBound(range.min, setting.min_name);
+  if (range.max < range.min && setting.max_name != nullptr) {
+    return BadFlagValue(FlagNameOfConfig(setting.max_name), absl::StrCat(range.max),
+                        absl::StrCat("at least ", min));
   }
-  if (duration.default_ms >= duration.min_ms && duration.default_ms <= duration.max_ms) {
-    return absl::OkStatus();
-  }
-  return BadFlagValue(absl::StrCat("group_consumer_", name), absl::StrCat(duration.default_ms),
-                      absl::StrCat("from ", duration.min_ms, " (", min_flag, ") to ",
-                                   duration.max_ms, " (", max_flag, ")"));
+  if (range.default_value >= range.min && range.default_value <= range.max) return absl::OkStatus();
+  return BadFlagValue(
+      FlagNameOfConfig(setting.row.broker_name), absl::StrCat(range.default_value),
+      absl::StrCat("from ", min, " to ", DescribeGroupBound(range.max, setting.max_name)));
 }
 
 }  // namespace
@@ -233,15 +238,17 @@ absl::Status ApplyAdminListener(const std::string& value, BrokerServerOptions& o
   return absl::OkStatus();
 }
 
-absl::Status CheckConsumerGroupFlags(const ConsumerGroupConfig& groups) {
-  GYRE_RETURN_IF_ERROR(CheckGroupDuration("session_timeout_ms", groups.session_timeout));
-  GYRE_RETURN_IF_ERROR(CheckGroupDuration("heartbeat_interval_ms", groups.heartbeat_interval));
-  GYRE_RETURN_IF_ERROR(CheckGroupDuration("assignment_interval_ms", groups.assignment_interval));
-  const int32_t session_ms = groups.session_timeout.default_ms;
-  if (groups.heartbeat_interval.default_ms < session_ms) return absl::OkStatus();
-  return BadFlagValue(
-      "group_consumer_heartbeat_interval_ms", absl::StrCat(groups.heartbeat_interval.default_ms),
-      absl::StrCat("less than ", session_ms, " (group_consumer_session_timeout_ms)"));
+absl::Status CheckGroupRangeFlags(const GroupConfig& groups, absl::string_view prefix) {
+  for (const GroupSetting& setting : GroupSettings()) {
+    if (setting.range == nullptr || !absl::StartsWith(setting.row.name, prefix)) continue;
+    GYRE_RETURN_IF_ERROR(CheckGroupRange(setting, setting.range(groups)));
+  }
+  const GroupSetting& heartbeat = *FindGroupSetting(absl::StrCat(prefix, "heartbeat.interval.ms"));
+  const GroupSetting& session = *FindGroupSetting(absl::StrCat(prefix, "session.timeout.ms"));
+  const int64_t session_ms = session.range(groups).default_value;
+  if (heartbeat.range(groups).default_value < session_ms) return absl::OkStatus();
+  return BadFlagValue(FlagNameOfConfig(heartbeat.row.broker_name), heartbeat.StaticDefault(groups),
+                      "less than " + DescribeGroupBound(session_ms, session.row.broker_name));
 }
 
 absl::Status CheckFlagsTogether(const BrokerServerOptions& options) {
@@ -257,7 +264,9 @@ absl::Status CheckFlagsTogether(const BrokerServerOptions& options) {
                         absl::StrCat("from ", groups.min_session_timeout_ms,
                                      " (group_min_session_timeout_ms) to ", INT32_MAX));
   }
-  GYRE_RETURN_IF_ERROR(CheckConsumerGroupFlags(groups.consumer));
+  for (const absl::string_view prefix : kGroupConfigPrefixes) {
+    GYRE_RETURN_IF_ERROR(CheckGroupRangeFlags(groups, prefix));
+  }
   // The budget must hold the largest request and its length.
   const int64_t least_bytes = network.processor.connection.socket_request_max_bytes + kLengthBytes;
   if (network.queued_max_request_bytes > 0 && network.queued_max_request_bytes < least_bytes) {

@@ -14,7 +14,7 @@ namespace gyre {
 
 class BrokerServer;
 struct BrokerServerOptions;
-struct ConsumerGroupConfig;
+struct GroupConfig;
 
 absl::Status ApplyListeners(const std::string& value, BrokerServerOptions& options);
 absl::Status ApplyAdvertisedListeners(const std::string& value, BrokerServerOptions& options);
@@ -39,8 +39,9 @@ absl::Status ChangeIpRates(const std::string& value, BrokerServer& server);
 // Refuses flags that contradict each other. A rule may relate only flags of one subject,
 // because a live change fills only the options of its flag's subject.
 absl::Status CheckFlagsTogether(const BrokerServerOptions& options);
-// The part of CheckFlagsTogether that relates the durations of consumer groups.
-absl::Status CheckConsumerGroupFlags(const ConsumerGroupConfig& groups);
+// The part of CheckFlagsTogether that relates the defaults and bounds of one type of group.
+// `prefix` is one of kGroupConfigPrefixes.
+absl::Status CheckGroupRangeFlags(const GroupConfig& groups, absl::string_view prefix);
 
 }  // namespace gyre
 

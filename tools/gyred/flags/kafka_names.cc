@@ -74,10 +74,12 @@ constexpr AbsentSettings kAbsent[] = {
     {"transaction.two.phase.commit.enable",
      "gyred has no two-phase commit; check that no producer needs it"},
     {"group.coordinator.rebalance.protocols",
-     "gyred serves the protocols classic and consumer; to refuse the latter, disable group.version "
-     "with kafka-features.sh"},
-    {"group.share.* group.streams.* share.* errors.deadletterqueue.*",
-     "gyred has no share or streams groups; check that no client needs them"},
+     "gyred serves every protocol; to refuse one, disable group.version, share.version or "
+     "streams.version with kafka-features.sh"},
+    {"group.share.assignors group.streams.assignors",
+     "gyred has only the assignors simple and sticky, and loads no Java class"},
+    {"group.streams.topology.description.*", "gyred stores no descriptions of topologies"},
+    {"group.streams.*.warmup.replicas", "the assignor sticky has no warm-up tasks; nothing to do"},
     {"remote.* log.remote.* log.local.* rsm.config.* rlmm.config.*",
      "gyred has no tiered storage; only log.retention.* limits the disk"},
     {"metric.reporters kafka.metrics.* metrics.num.samples metrics.recording.level "
@@ -100,7 +102,8 @@ constexpr AbsentSettings kAbsent[] = {
      "metadata.max.idle.interval.ms offsets.load.buffer.size offsets.topic.compression.codec "
      "producer.id.expiration.check.interval.ms server.max.startup.time.ms unstable.* "
      "add.partitions.to.txn.* transaction.state.log.load.buffer.size "
-     "group.consumer.assignor.offload.enable group.consumer.regex.refresh.interval.ms",
+     "group.*.assignor.offload.enable group.consumer.regex.refresh.interval.ms "
+     "share.coordinator.*",
      "the setting tunes Kafka's internals; nothing to do"},
     {"ssl.keystore.filename ssl.truststore.filename ssl.*.credentials",
      "only the start script of a Kafka image reads this line; gyred reads the stores' .location "

@@ -29,6 +29,8 @@ gyre_cc_library(
         "//engine/broker/config:broker_settings",
         "//engine/broker/config:coordinator_flags",
         "//engine/broker/config:group_config",
+        "//engine/broker/config:group_range_flags",
+        "//engine/broker/config:group_settings",
         "//engine/broker/config:setting",
         "//engine/broker/groups/assignors",
         "//engine/config:properties",

@@ -1,17 +1,19 @@
 #include "tools/gyred/kafka_config/coordinator_settings.h"
 
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/broker/config/broker_settings.h"
 #include "engine/broker/config/coordinator_flags.h"
 #include "engine/broker/config/group_config.h"
+#include "engine/broker/config/group_range_flags.h"
+#include "engine/broker/config/group_settings.h"
 #include "engine/broker/config/setting.h"
 #include "engine/broker/groups/assignors/assignors.h"
 #include "engine/config/properties.h"
@@ -43,28 +45,25 @@ void KeepValidValues(const std::vector<Setting>& rows, const FlagRegistry& flags
   }
 }
 
-// The durations bound each other, so the file's durations apply all or none.
-void KeepConsistentDurations(const FlagValues& given, ServerProperties& file) {
-  ConsumerGroupConfig groups;
+// The numbers of a type of group bound each other, so the file's numbers apply all or none.
+void KeepConsistentRanges(absl::string_view prefix, const FlagValues& given,
+                          ServerProperties& file) {
+  GroupConfig groups;
   std::vector<Property> settings;
-  for (const auto& [name, duration] :
-       {std::pair("session.timeout.ms", &groups.session_timeout),
-        std::pair("heartbeat.interval.ms", &groups.heartbeat_interval),
-        std::pair("assignment.interval.ms", &groups.assignment_interval)}) {
-    for (const auto& [bound, ms] :
-         {std::pair("", &duration->default_ms), std::pair("min.", &duration->min_ms),
-          std::pair("max.", &duration->max_ms)}) {
-      const Property setting = file.Get(absl::StrCat("group.consumer.", bound, name));
-      // No earlier release had such a flag, so a contradiction may stop the start.
-      if (given.contains(FlagNameOfConfig(setting.key))) return;
-      if (setting.line != 0 && absl::SimpleAtoi(setting.value, ms)) settings.push_back(setting);
+  for (const GroupRangeFlag& flag : GroupRangeFlags()) {
+    if (!absl::StartsWith(flag.group_config->row.name, prefix)) continue;
+    // No earlier release had such a flag, so a contradiction may stop the start.
+    if (given.contains(flag.name)) return;
+    const Property setting = file.Get(ConfigNameOfFlag(flag.name));
+    if (setting.line != 0 && absl::SimpleAtoi(setting.value, &flag.ValueIn(groups))) {
+      settings.push_back(setting);
     }
   }
-  const absl::Status status = CheckConsumerGroupFlags(groups);
+  const absl::Status status = CheckGroupRangeFlags(groups, prefix);
   if (status.ok()) return;
   for (const Property& setting : settings) {
     file.Ignore(setting, absl::StrCat(status.message(),
-                                      "; until then the defaults of all these durations apply"));
+                                      "; until then the defaults of all these numbers apply"));
   }
 }
 
@@ -76,9 +75,13 @@ void KeepUsableCoordinatorSettings(const FlagRegistry& flags, ServerProperties& 
     file.Put({policy.key, absl::AsciiStrToLower(policy.value), policy.line});
   }
   KeepKnownAssignors(file);
-  KeepValidValues(ConsumerProtocolFlags(), flags, file);
-  KeepValidValues(TransactionFlags(), flags, file);
-  KeepConsistentDurations(flags.Given(), file);
+  for (const auto& rows :
+       {ConsumerProtocolFlags(), ShareGroupFlags(), StreamsGroupFlags(), TransactionFlags()}) {
+    KeepValidValues(rows, flags, file);
+  }
+  for (const absl::string_view prefix : kGroupConfigPrefixes) {
+    KeepConsistentRanges(prefix, flags.Given(), file);
+  }
 }
 
 }  // namespace gyre

@@ -114,7 +114,7 @@ void HandleApiVersions(const BrokerServices& services, RequestContext context) {
   }
   const ClusterConfig& cluster = services.config.cluster;
   std::vector<SupportedFeature> of_member;
-  if (cluster.is_member()) of_member = FeaturesOfMember(cluster.quorum.claims_unserved_features);
+  if (cluster.is_member()) of_member = FeaturesOfMember();
   AddFeatures(cluster.is_member() ? absl::MakeConstSpan(of_member) : kSupportedFeatures,
               *services.metadata.Current(), context.version(), response);
   if (services.forwarder != nullptr) AddKraftVersion(*services.forwarder, response);

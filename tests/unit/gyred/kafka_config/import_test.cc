@@ -215,9 +215,9 @@ group.consumer.assignors=org.apache.kafka.coordinator.group.assignor.RangeAssign
   EXPECT_EQ(config.transactions.id_expiration_ms, 5);
   const auto& groups = config.groups.consumer;
   const auto& session = groups.session_timeout;
-  EXPECT_EQ(absl::StrCat(session.min_ms, " ", session.default_ms, " ", session.max_ms), "10 20 30");
-  EXPECT_EQ(groups.heartbeat_interval.default_ms, 2);
-  EXPECT_EQ(groups.assignment_interval.default_ms, 0);
+  EXPECT_EQ(absl::StrCat(session.min, " ", session.default_value, " ", session.max), "10 20 30");
+  EXPECT_EQ(groups.heartbeat_interval.default_value, 2);
+  EXPECT_EQ(groups.assignment_interval.default_value, 0);
   EXPECT_EQ(groups.max_size, 7);
   EXPECT_EQ(groups.migration_policy, MigrationPolicy::kDisabled);
   EXPECT_TRUE(Has(groups.assignors, "RangeAssignor"));
@@ -243,7 +243,7 @@ TEST(ImportTest, SettingsOfCoordinatorsThatCannotHoldAreListedWithTheFix) {
     const Configured result = FromProperties(text);
     EXPECT_EQ(result.error, "");
     EXPECT_TRUE(Has(result.printed, fix));
-    EXPECT_EQ(result.options.broker.config.groups.consumer.session_timeout.default_ms, 45'000);
+    EXPECT_EQ(result.options.broker.config.groups.consumer.session_timeout.default_value, 45'000);
   }
 }
 
