@@ -56,6 +56,7 @@ class ApacheKafka:
             "controller.listener.names": "CONTROLLER", "controller.quorum.voters": f"1@{controller}",
             "offsets.topic.replication.factor": 1,
             "transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1,
+            "share.coordinator.state.topic.replication.factor": 1, "share.coordinator.state.topic.min.isr": 1,
         } | settings
         if "ssl.keystore.location" in settings:
             self.tls_port = fixed_port()

@@ -160,22 +160,21 @@ class Batch:
 
     def records(self):
         """(offset, key, value) of each."""
+        return (each[:3] for each in self.records_with_headers())
+
+    def records_with_headers(self):
+        """(offset, key, value, [(name, value)]) of each."""
+        def sized():
+            size = reader.varint()
+            return None if size < 0 else reader.take(size)
+
         reader = Reader(self.payload)
         for _ in range(self.count):
             reader.varint()
             reader.int8()
             reader.varint()
             offset = self.base_offset + reader.varint()
-            size = reader.varint()
-            key = None if size < 0 else reader.take(size)
-            size = reader.varint()
-            value = None if size < 0 else reader.take(size)
-            for _ in range(reader.varint()):
-                reader.take(reader.varint())
-                size = reader.varint()
-                if size > 0:
-                    reader.take(size)
-            yield offset, key, value
+            yield offset, sized(), sized(), [(sized(), sized()) for _ in range(reader.varint())]
 
 
 def split_batches(buffer):
