@@ -41,6 +41,7 @@ gyre_cc_library(
         "//engine/broker/security/acl:acl_settings",
         "//engine/broker/security/acl:authorizer",
         "//engine/broker/security/sasl:authenticator",
+        "//engine/broker/share/dead_letters:dead_letter_sender",
         "//engine/broker/sources:cluster_member",
         "//engine/broker/sources:metadata_source",
         "//engine/broker/sources:single_node",

@@ -13,6 +13,7 @@
 #include "engine/broker/partitions/storage_health.h"
 #include "engine/broker/security/acl/authorizer.h"
 #include "engine/broker/security/sasl/authenticator.h"
+#include "engine/broker/share/dead_letters/dead_letter_sender.h"
 #include "engine/broker/sources/cluster_member.h"
 #include "engine/broker/sources/single_node.h"
 #include "engine/broker/transactions/channel/local_transaction_channel.h"
@@ -107,6 +108,10 @@ void Broker::MakeCoordinators() {
   services_.groups = groups_.get();
   services_.transaction_channel = &channel;
   services_.transactions = transactions_.get();
+  dead_letters_ = std::make_unique<DeadLetterSender>(DeadLetterSenderOptions{
+      services_, *options_.timer, *options_.lane, member_ != nullptr ? options_.nodes : nullptr,
+      member_ != nullptr ? &member_->contacts() : nullptr});
+  services_.dead_letters = dead_letters_.get();
 }
 
 std::unique_ptr<LogCleaner> Broker::MakeCleaner() {
@@ -141,6 +146,7 @@ Broker::~Broker() {
   metrics_->RemoveCollector(cleaner_.get());
   metrics_->RemoveCollector(groups_.get());
   metrics_->RemoveCollector(transactions_.get());
+  metrics_->RemoveCollector(dead_letters_.get());
   if (authenticator_ != nullptr) metrics_->RemoveCollector(authenticator_.get());
 }
 
@@ -265,6 +271,7 @@ void Broker::DropDelayed() {
   produce_purgatory_.Shutdown();
   fetch_purgatory_.Shutdown();
   if (authenticator_ != nullptr) authenticator_->delayed_answers().Shutdown();
+  dead_letters_->Stop();
   transactions_->runtime().Stop();
   groups_->runtime().Stop();
   // The lane holds the operations that were ready to complete.
@@ -308,6 +315,7 @@ void Broker::AddMetrics(MetricRegistry& metrics) {
   metrics.AddCollector(cleaner_.get());
   metrics.AddCollector(groups_.get());
   metrics.AddCollector(transactions_.get());
+  metrics.AddCollector(dead_letters_.get());
   if (authenticator_ != nullptr) metrics.AddCollector(authenticator_.get());
   if (authorizer_ != nullptr) authorizer_->AddMetrics(metrics);
   const auto add = [&](absl::string_view name, absl::string_view help,

@@ -52,6 +52,7 @@
 namespace gyre {
 
 class ClusterMember;
+class DeadLetterSender;
 class GroupCoordinator;
 class LogCleaner;
 class MetricRegistry;
@@ -168,6 +169,7 @@ class Broker {
   std::unique_ptr<GroupCoordinator> groups_;
   std::unique_ptr<TransactionChannel> transaction_channel_;
   std::unique_ptr<TransactionCoordinator> transactions_;
+  std::unique_ptr<DeadLetterSender> dead_letters_;
   std::unique_ptr<LogCleaner> cleaner_;
   std::unique_ptr<BrokerCollector> collector_;
   MetricRegistry* metrics_ = nullptr;

@@ -14,6 +14,7 @@ class Authorizer;
 class ClientQuotas;
 class Clock;
 class CodecMemory;
+class DeadLetterSender;
 class FetchSessionCache;
 class Forwarder;
 class GroupCoordinator;
@@ -52,6 +53,7 @@ struct BrokerServices {
   // Null on a single node.
   Forwarder* forwarder = nullptr;
   ReplicationThrottle* leader_throttle = nullptr;
+  DeadLetterSender* dead_letters = nullptr;  // never null while requests are served
 };
 
 }  // namespace gyre

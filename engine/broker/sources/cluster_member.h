@@ -34,6 +34,7 @@ class ClusterMember final : public MetadataSource {
 
   MetadataObserver& observer() { return observer_; }
   Membership& membership() { return membership_; }
+  const ClusterContacts& contacts() const { return contacts_; }
   const ReplicaFetchers& fetchers() const { return fetchers_; }
 
   // The reason why the broker cannot stay in its cluster, or OK. Never waits for a disk.
