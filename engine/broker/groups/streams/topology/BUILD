@@ -9,6 +9,7 @@ package(default_visibility = [
 
 gyre_cc_library(
     name = "resolved_topology",
+    srcs = ["resolved_topology.cc"],
     hdrs = ["resolved_topology.h"],
     deps = [
         ":topology",
@@ -20,6 +21,7 @@ gyre_cc_library(
 
 gyre_cc_library(
     name = "sticky_assignor",
+    srcs = ["sticky_assignor.cc"],
     hdrs = ["sticky_assignor.h"],
     deps = [
         ":resolved_topology",
@@ -36,8 +38,11 @@ gyre_cc_library(
 
 gyre_cc_library(
     name = "topology",
+    srcs = ["topology.cc"],
     hdrs = ["topology.h"],
     deps = [
+        ":task",
+        "//engine/broker/metadata:topic_name",
         "//proto:coordinator_records",
         "//proto:group_api",
         "//tools/third_party:absl",
