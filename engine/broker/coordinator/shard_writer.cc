@@ -133,6 +133,13 @@ void ShardWriter::WhenCommitted(Done done) {
   held_.push_back({batch_count(), now_ms_ + timeout_ms_, std::move(done)});
 }
 
+void ShardWriter::DeleteRecordsBefore(int64_t offset) {
+  if (partition_->DeleteRecordsBefore(Offset(offset)) != ErrorCode::kPolicyViolation) return;
+  LOG_EVERY_T(WARNING, 600) << partition_->topic_partition().ToString()
+                            << " is compacted, which loses records that its coordinator needs; "
+                               "set the topic's cleanup.policy to delete";
+}
+
 void ShardWriter::SendUnsent() {
   sent_at_ms_ = now_ms_;
   unsent_.TakeAll([this](std::string batch) {

@@ -64,6 +64,12 @@ class StateMachineHost {
   // Runs `done` once every record written so far is committed, which may be now.
   virtual void WhenCommitted(Done done) = 0;
 
+  // For a log that is not compacted. No record that is written from now on gets a lower offset.
+  virtual int64_t log_end_offset() const { return 0; }
+  // Raises the log's start, unless the disk or a change of leader prevents that. Blocks on the
+  // disk. Precondition: committed records from `offset` on give the whole state.
+  virtual void DeleteRecordsBefore(int64_t /*offset*/) {}
+
   // Brings the results of outside work back to the present state machine.
   virtual Poster poster() const = 0;
 };

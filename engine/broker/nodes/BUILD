@@ -72,3 +72,25 @@ gyre_cc_library(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_library(
+    name = "peer_queue",
+    hdrs = ["peer_queue.h"],
+    deps = ["//tools/third_party:glog"],
+)
+
+gyre_cc_library(
+    name = "peer_sender",
+    hdrs = ["peer_sender.h"],
+    deps = [
+        ":cluster_contacts",
+        ":node_link",
+        ":peer_queue",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/concurrent:mutex",
+        "//engine/metrics:exposition",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)

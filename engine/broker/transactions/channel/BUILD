@@ -38,45 +38,17 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "peer_queue",
-    hdrs = ["peer_queue.h"],
-    deps = [
-        ":transaction_channel",
-        "//engine/storage/directory:topic_partition",
-        "//tools/third_party:glog",
-    ],
-)
-
-gyre_cc_library(
     name = "channel_protocols",
     srcs = ["channel_protocols.cc"],
     hdrs = ["channel_protocols.h"],
     deps = [
-        ":peer_queue",
+        ":transaction_channel",
         "//engine/broker/nodes:node_link",
         "//engine/record:transaction_marker",
+        "//engine/storage/directory:topic_partition",
         "//proto:transaction_api",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
-    ],
-)
-
-gyre_cc_library(
-    name = "peer_sender",
-    srcs = ["peer_sender.cc"],
-    hdrs = ["peer_sender.h"],
-    deps = [
-        ":channel_protocols",
-        ":peer_queue",
-        "//engine/broker/metadata:metadata_cache",
-        "//engine/broker/metadata:metadata_image",
-        "//engine/broker/nodes:cluster_contacts",
-        "//engine/broker/nodes:node_link",
-        "//engine/concurrent:mutex",
-        "//engine/metrics:exposition",
-        "//proto/wire:error_code",
-        "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 
@@ -86,11 +58,11 @@ gyre_cc_library(
     hdrs = ["cluster_transaction_channel.h"],
     deps = [
         ":channel_protocols",
-        ":peer_sender",
         ":transaction_channel",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:metadata_image",
         "//engine/broker/nodes:node_link",
+        "//engine/broker/nodes:peer_sender",
         "//engine/metrics:exposition",
         "//engine/record:transaction_marker",
         "//engine/storage/directory:topic_partition",

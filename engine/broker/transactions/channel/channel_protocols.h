@@ -1,12 +1,10 @@
-// The two requests that brokers exchange for transactions, as PeerQueue and PeerSender need them.
-//
-// Encode takes a batch of PeerQueue::TakeBatch. Read returns, for each message of the batch, the
-// errors of its partitions; none if the answer leaves out a partition.
+// The two requests that brokers exchange for transactions, as PeerSender needs them.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_BROKER_TRANSACTIONS_CHANNEL_CHANNEL_PROTOCOLS_H_
 #define GYRE_ENGINE_BROKER_TRANSACTIONS_CHANNEL_CHANNEL_PROTOCOLS_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <iterator>
 #include <optional>
@@ -15,8 +13,9 @@
 
 #include "absl/strings/string_view.h"
 #include "engine/broker/nodes/node_link.h"
-#include "engine/broker/transactions/channel/peer_queue.h"
+#include "engine/broker/transactions/channel/transaction_channel.h"
 #include "engine/record/transaction_marker.h"
+#include "engine/storage/directory/topic_partition.h"
 #include "proto/add_partitions_to_txn.h"
 #include "proto/wire/error_code.h"
 #include "proto/write_txn_markers.h"
@@ -25,14 +24,48 @@ namespace gyre {
 
 using ErrorsByMessage = std::vector<std::vector<ErrorCode>>;
 
+template <typename Protocol>
+struct ChannelMessage {
+  // An estimate of the message's memory, which exceeds its size in a request.
+  int64_t size_bytes() const {
+    int64_t bytes = int64_t{sizeof(*this)} + Protocol::ExtraBytesOf(subject);
+    for (const TopicPartition& each : partitions) {
+      bytes += int64_t{sizeof(each)} + std::ssize(each.topic);
+    }
+    return bytes;
+  }
+
+  typename Protocol::Subject subject;
+  std::vector<TopicPartition> partitions;
+  TransactionChannel::Done done;
+};
+
+// The part that both protocols share. A message's result has an error for each of its partitions.
+template <typename Protocol>
+struct TransactionProtocol {
+  using Message = ChannelMessage<Protocol>;
+  using Batch = std::vector<Message>;
+  using Result = std::vector<ErrorCode>;
+
+  static constexpr absl::string_view kMetricPrefix = "gyre_transaction_channel_";
+
+  static bool MayShareRequest(const auto& /*one*/, const auto& /*other*/) { return true; }
+  static Result Unanswered(const Message& message) {
+    return Result(message.partitions.size(), ErrorCode::kNetworkException);
+  }
+  static bool IsRefusal(const Result& errors) {
+    return std::ranges::count(errors, ErrorCode::kClusterAuthorizationFailed) > 0;
+  }
+};
+
 // From a transaction's coordinator to the leaders of the transaction's partitions.
-struct MarkerProtocol {
+struct MarkerProtocol : TransactionProtocol<MarkerProtocol> {
   using Request = proto::WriteTxnMarkersRequest;
   using Subject = TransactionMarker;
   using Key = int64_t;
-  using Batch = std::vector<ChannelMessage<MarkerProtocol>>;
 
   static constexpr absl::string_view kPurpose = "markers";
+  static constexpr absl::string_view kDescription = "markers of transactions";
   // A leader gives up on a commit after 30 s, and its answer is worth waiting for.
   static constexpr CallOptions kCall = {.min_version = 1, .max_version = 2, .timeout_ms = 40'000};
 
@@ -43,7 +76,7 @@ struct MarkerProtocol {
 };
 
 // From the leader of a partition to the coordinator of a transaction that writes there.
-struct VerificationProtocol {
+struct VerificationProtocol : TransactionProtocol<VerificationProtocol> {
   using Request = proto::AddPartitionsToTxnRequest;
   struct Subject {
     std::string transactional_id;
@@ -53,9 +86,9 @@ struct VerificationProtocol {
     bool operator==(const Subject&) const = default;
   };
   using Key = std::string;
-  using Batch = std::vector<ChannelMessage<VerificationProtocol>>;
 
   static constexpr absl::string_view kPurpose = "verifications";
+  static constexpr absl::string_view kDescription = "verifications of transactions";
   // A producer waits for the answer, by default for 30 s.
   static constexpr CallOptions kCall = {.min_version = 4, .max_version = 5, .timeout_ms = 20'000};
 

@@ -10,8 +10,8 @@
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/nodes/node_link.h"
+#include "engine/broker/nodes/peer_sender.h"
 #include "engine/broker/transactions/channel/channel_protocols.h"
-#include "engine/broker/transactions/channel/peer_sender.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {

@@ -88,7 +88,7 @@ gyre_cc_test(
         "//engine/broker/nodes:cluster_contacts",
         "//engine/broker/transactions/channel:channel_protocols",
         "//engine/broker/transactions/channel:cluster_transaction_channel",
-        "//engine/broker/transactions/channel:peer_queue",
+        "//engine/broker/nodes:peer_queue",
         "//proto:metadata_records",
         "//tests/unit/broker/nodes:fake_nodes",
         "//tools/third_party:absl",

@@ -1,4 +1,4 @@
-// The messages of a transaction channel that wait for one other broker. The queue decides which
+// The messages of one protocol that wait for one other broker. The queue decides which
 // messages share a request.
 //
 // An answer names an entry only by its key, such as a producer id. A request therefore has one
@@ -7,39 +7,20 @@
 //
 // Threads: a plain value, without clock, lock or I/O.
 // Owns: the waiting messages.
-#ifndef GYRE_ENGINE_BROKER_TRANSACTIONS_CHANNEL_PEER_QUEUE_H_
-#define GYRE_ENGINE_BROKER_TRANSACTIONS_CHANNEL_PEER_QUEUE_H_
+#ifndef GYRE_ENGINE_BROKER_NODES_PEER_QUEUE_H_
+#define GYRE_ENGINE_BROKER_NODES_PEER_QUEUE_H_
 
+#include <cstddef>
 #include <cstdint>
-#include <iterator>
 #include <list>
 #include <map>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "engine/broker/transactions/channel/transaction_channel.h"
-#include "engine/storage/directory/topic_partition.h"
 #include "glog/logging.h"
 
 namespace gyre {
-
-// `Protocol` is one of channel_protocols.h.
-template <typename Protocol>
-struct ChannelMessage {
-  // An estimate of the message's memory, which exceeds its size in a request.
-  int64_t size_bytes() const {
-    int64_t bytes = int64_t{sizeof(*this)} + Protocol::ExtraBytesOf(subject);
-    for (const TopicPartition& each : partitions) {
-      bytes += int64_t{sizeof(each)} + std::ssize(each.topic);
-    }
-    return bytes;
-  }
-
-  typename Protocol::Subject subject;
-  std::vector<TopicPartition> partitions;
-  TransactionChannel::Done done;
-};
 
 struct PeerQueueLimits {
   // A single message may exceed either bound.
@@ -47,10 +28,11 @@ struct PeerQueueLimits {
   int64_t request_bytes = 512 << 10;
 };
 
+// PeerSender describes `Protocol`.
 template <typename Protocol>
 class PeerQueue {
  public:
-  using Message = ChannelMessage<Protocol>;
+  using Message = typename Protocol::Message;
   using Batch = std::vector<Message>;
 
   explicit PeerQueue(PeerQueueLimits limits = {}) : limits_(limits) {}
@@ -69,10 +51,15 @@ class PeerQueue {
     Batch batch;
     int64_t batch_bytes = 0;
     std::map<Key, size_t> joinable;  // positions in the batch
-    for (auto next = waiting_.begin(); next != waiting_.end();) {
+    size_t passed_count = 0;
+    for (auto next = waiting_.begin(); next != waiting_.end() && passed_count < kMaxPassed;) {
       const auto message = next++;
       const int64_t bytes = message->size_bytes();
       if (!batch.empty() && batch_bytes + bytes > limits_.request_bytes) break;
+      if (!batch.empty() && !Protocol::MayShareRequest(batch.front().subject, message->subject)) {
+        ++passed_count;
+        continue;
+      }
       const Key& key = Protocol::KeyOf(message->subject);
       if (busy_keys_.insert(key).second) {
         joinable.emplace(key, batch.size());
@@ -114,6 +101,9 @@ class PeerQueue {
  private:
   using Key = typename Protocol::Key;
 
+  // Bounds the search for a request's messages among those that need other requests.
+  static constexpr size_t kMaxPassed = 1'000;
+
   const PeerQueueLimits limits_;
   std::list<Message> waiting_;
   int64_t waiting_bytes_ = 0;
@@ -122,4 +112,4 @@ class PeerQueue {
 
 }  // namespace gyre
 
-#endif  // GYRE_ENGINE_BROKER_TRANSACTIONS_CHANNEL_PEER_QUEUE_H_
+#endif  // GYRE_ENGINE_BROKER_NODES_PEER_QUEUE_H_
