@@ -185,9 +185,11 @@ absl::Status Broker::MakeAuthorizer() {
 }
 
 absl::Status Broker::MakeAuthenticator() {
-  if (options_.sasl == nullptr || options_.sasl->listeners.empty()) return absl::OkStatus();
+  if (options_.sasl == nullptr) return absl::OkStatus();
+  const DelegationTokenSettings& tokens = options_.sasl->delegation_tokens;
+  if (options_.sasl->listeners.empty() && !tokens.enabled()) return absl::OkStatus();
   GYRE_ASSIGN_OR_RETURN(std::string decoy_key, LoadDecoyKey(*options_.sasl, directory()));
-  authenticator_ = std::make_unique<Authenticator>(std::move(decoy_key), *options_.clock,
+  authenticator_ = std::make_unique<Authenticator>(std::move(decoy_key), tokens, *options_.clock,
                                                    *options_.timer, *options_.lane);
   services_.authenticator = authenticator_.get();
   return absl::OkStatus();

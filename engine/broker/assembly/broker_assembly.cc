@@ -283,6 +283,11 @@ void BrokerAssembly::StartPeriodicWork() {
     add(handlers, broker_->config().cluster.replication.high_watermark_checkpoint_interval_ms,
         [this] { broker_->WriteHighWatermarks(); });
   }
+  const SaslSettings* const sasl = options_.broker.sasl.get();
+  if (member_ == nullptr && sasl != nullptr && sasl->delegation_tokens.enabled()) {
+    add(handlers, sasl->delegation_tokens.expiry_check_interval_ms,
+        [this] { broker_->metadata_store().RemoveExpiredTokens(); });
+  }
   if (options_.broker.flush_mode == FlushMode::kInterval) {
     add(handlers, options_.flush_interval_ms, [this] { broker_->RequestFlushAll(); });
   }

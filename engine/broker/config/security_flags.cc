@@ -205,6 +205,19 @@ std::vector<Setting> SaslFlags() {
           .Text("The claim of a token that names the user."),
       BoolSetting("sasl_oauthbearer_insecure_accept_unsigned_tokens", false)
           .Text("Accept tokens without a signature, with which any client can log in as any user."),
+      StringSetting("delegation_token_secret_key_file")
+          .Text("A file with the key that turns delegation tokens on. All nodes of a cluster need "
+                "the same key, and another key voids all tokens."),
+      Secret("delegation_token_secret_key"),
+      LongSetting("delegation_token_expiry_time_ms", 24 * kMsPerHour)
+          .AtLeast(1)
+          .Text("The time after which a delegation token expires unless it is renewed."),
+      LongSetting("delegation_token_max_lifetime_ms", 168 * kMsPerHour)
+          .AtLeast(1)
+          .Text("The time after which a delegation token cannot be renewed."),
+      LongSetting("delegation_token_expiry_check_interval_ms", kMsPerHour)
+          .AtLeast(1)
+          .Text("The time between two removals of expired delegation tokens."),
   };
 }
 

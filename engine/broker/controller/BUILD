@@ -65,6 +65,7 @@ gyre_cc_library(
         ":quota_planner",
         ":retention_upgrade",
         ":scram_planner",
+        ":token_planner",
         ":topic_planner",
         "//engine/base:clock",
         "//engine/base:random",
@@ -293,6 +294,24 @@ gyre_cc_library(
         "//proto:data_messages",
         "//proto:metadata_records",
         "//proto/wire:codec",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "token_planner",
+    srcs = ["token_planner.cc"],
+    hdrs = ["token_planner.h"],
+    deps = [
+        ":metadata_controller",
+        ":planned_batch",
+        ":topic_planner",
+        "//engine/base:random",
+        "//engine/base:uuid",
+        "//engine/broker/metadata:features",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:security_records",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],

@@ -127,6 +127,27 @@ struct ScramChangeResult {
   std::string message;
 };
 
+// The periods of the two token operations are in milliseconds from now.
+struct NewToken {
+  std::string owner;
+  std::string requester;
+  std::vector<std::string> renewers;
+  int64_t expiry_period_ms = 0;
+  int64_t max_period_ms = 0;
+};
+
+struct TokenExpiryChange {
+  std::string token_id;
+  std::string requester;
+  std::optional<int64_t> period_ms;  // null removes the token
+};
+
+struct TokenResult {
+  ErrorCode error = ErrorCode::kNone;
+  std::string message;
+  DelegationToken token;  // valid when `error` is kNone
+};
+
 struct FeatureUpdate {
   // The protocol's numbers. A request may carry any other number.
   enum class Type : int8_t { kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3 };
@@ -151,6 +172,7 @@ class MetadataController : public Provisioner {
   using AlterQuotasDone = absl::AnyInvocable<void(std::vector<QuotaChangeResult>)>;
   using ChangeAclsDone = absl::AnyInvocable<void(std::vector<AclChangeResult>)>;
   using AlterScramDone = absl::AnyInvocable<void(std::vector<ScramChangeResult>)>;
+  using TokenDone = absl::AnyInvocable<void(TokenResult)>;
   using UpdateFeaturesDone = absl::AnyInvocable<void(FeatureUpdateResult)>;
 
   // One result per topic, in order; topics fail one by one, or all where the request is
@@ -177,6 +199,9 @@ class MetadataController : public Provisioner {
   virtual void DeleteAcls(std::vector<AclFilter> filters, ChangeAclsDone done) = 0;
   // One result per distinct user name. A user who is named twice stays unchanged.
   virtual void AlterScramCredentials(std::vector<ScramChange> changes, AlterScramDone done) = 0;
+  virtual void CreateToken(NewToken token, TokenDone done) = 0;
+  // The expiry stays within the token's maximum lifetime.
+  virtual void ChangeTokenExpiry(TokenExpiryChange change, TokenDone done) = 0;
   // Makes all updates or none.
   virtual void UpdateFeatures(FeatureUpdates updates, bool validate_only,
                               UpdateFeaturesDone done) = 0;

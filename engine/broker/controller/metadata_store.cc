@@ -18,6 +18,7 @@
 #include "engine/broker/controller/metadata_snapshots.h"
 #include "engine/broker/controller/quota_planner.h"
 #include "engine/broker/controller/scram_planner.h"
+#include "engine/broker/controller/token_planner.h"
 #include "engine/broker/controller/topic_planner.h"
 #include "engine/broker/metadata/control_record.h"
 #include "engine/broker/metadata/metadata_record.h"
@@ -40,7 +41,7 @@ constexpr int64_t kSpareProducerIds = kProducerIdBlockSize / 10;
 bool DependsOnImage(ErrorCode error) {
   return error == ErrorCode::kNone || error == ErrorCode::kTopicAlreadyExists ||
          error == ErrorCode::kUnknownTopicOrPartition || error == ErrorCode::kUnknownTopicId ||
-         error == ErrorCode::kResourceNotFound;
+         error == ErrorCode::kResourceNotFound || error == ErrorCode::kDelegationTokenNotFound;
 }
 
 template <typename Result>
@@ -89,6 +90,8 @@ Planner MakePlanner(const MetadataStoreOptions& options, const MetadataImage& im
     return Planner(*image.acls(), *options.random);
   } else if constexpr (std::is_same_v<Planner, ScramPlanner>) {
     return Planner(image.scram_credentials());
+  } else if constexpr (std::is_same_v<Planner, TokenPlanner>) {
+    return Planner(image, options.clock->WallTimeMs(), *options.random);
   } else if constexpr (std::is_same_v<Planner, FeaturePlanner>) {
     return Planner(image);
   } else {
@@ -278,6 +281,21 @@ void MetadataStore::DeleteAcls(std::vector<AclFilter> filters, ChangeAclsDone do
 void MetadataStore::AlterScramCredentials(std::vector<ScramChange> changes, AlterScramDone done) {
   Change<ScramPlanner>([&](ScramPlanner& planner) { return planner.AlterAll(changes); }, false,
                        std::move(done));
+}
+
+void MetadataStore::CreateToken(NewToken token, TokenDone done) {
+  Change<TokenPlanner>([&](TokenPlanner& planner) { return planner.Create(std::move(token)); },
+                       false, std::move(done));
+}
+
+void MetadataStore::ChangeTokenExpiry(TokenExpiryChange change, TokenDone done) {
+  Change<TokenPlanner>([&](TokenPlanner& planner) { return planner.ChangeExpiry(change); }, false,
+                       std::move(done));
+}
+
+void MetadataStore::RemoveExpiredTokens() {
+  Change<TokenPlanner>([](TokenPlanner& planner) { return planner.RemoveExpired(); }, false,
+                       [](const TokenResult&) {});
 }
 
 void MetadataStore::UpdateFeatures(FeatureUpdates updates, bool validate_only,

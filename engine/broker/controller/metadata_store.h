@@ -103,6 +103,9 @@ class MetadataStore : public MetadataController {
   // Gives partitions that could not be made or deleted another chance; blocks on the disk.
   void RetryUnmadePartitions();
 
+  // Begins to remove the delegation tokens that have expired.
+  void RemoveExpiredTokens();
+
   // Writes a snapshot if one is due, and removes old history. Blocks on the disk while changes go
   // on; one call at a time. A failure is logged, and the next call tries again.
   void MaintainSnapshots();
@@ -127,6 +130,8 @@ class MetadataStore : public MetadataController {
   void CreateAcls(std::vector<Acl> acls, ChangeAclsDone done) override;
   void DeleteAcls(std::vector<AclFilter> filters, ChangeAclsDone done) override;
   void AlterScramCredentials(std::vector<ScramChange> changes, AlterScramDone done) override;
+  void CreateToken(NewToken token, TokenDone done) override;
+  void ChangeTokenExpiry(TokenExpiryChange change, TokenDone done) override;
   void UpdateFeatures(FeatureUpdates updates, bool validate_only, UpdateFeaturesDone done) override;
   void AllocateProducerId(ProducerIdDone done) override;
 

@@ -125,6 +125,7 @@ void AddImage(const MetadataImage& image, SnapshotBuilder& snapshot) {
   for (const auto& [user, credential] : image.scram_credentials()) {
     snapshot.Add(EncodeScramRecord(user, credential));
   }
+  for (const auto& [id, token] : image.delegation_tokens()) snapshot.Add(EncodeTokenRecord(token));
   if (image.next_producer_id() == 0) return;
   const proto::ProducerIdsRecord ids{.broker_id = -1, .next_producer_id = image.next_producer_id()};
   snapshot.Add(EncodeMetadataRecord(ids, 0));

@@ -8,11 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "proto/broker_registration_change_record.h"
-#include "proto/delegation_token_record.h"
 #include "proto/fence_broker_record.h"
 #include "proto/register_broker_record.h"
 #include "proto/register_controller_record.h"
-#include "proto/remove_delegation_token_record.h"
 #include "proto/unfence_broker_record.h"
 #include "proto/unregister_broker_record.h"
 #include "proto/unregister_controller_record.h"
@@ -30,8 +28,6 @@ std::string IdentityOf(const Record& record) {
     return absl::StrCat(record.broker_id);
   } else if constexpr (requires { record.controller_id; }) {
     return absl::StrCat(record.controller_id);
-  } else if constexpr (requires { record.token_id; }) {
-    return std::string(record.token_id);
   } else {
     return absl::StrCat(record.id);
   }
@@ -103,8 +99,6 @@ constexpr Effect kEffects[] = {
     kErases<proto::UnregisterBrokerRecord, Registration>,
     kPuts<proto::RegisterControllerRecord>,
     kErases<proto::UnregisterControllerRecord, proto::RegisterControllerRecord>,
-    kPuts<proto::DelegationTokenRecord>,
-    kErases<proto::RemoveDelegationTokenRecord, proto::DelegationTokenRecord>,
 };
 
 }  // namespace

@@ -1,6 +1,6 @@
 // The metadata that this broker uses only in part or not at all, and that a snapshot must not lose:
-// registrations of brokers and controllers, and delegation tokens. Each living item is kept as the
-// record that would create the item in its present state.
+// registrations of brokers and controllers. Each living item is kept as the record that would
+// create the item in its present state.
 //
 // Threads: one at a time; immutable within an image.
 #ifndef GYRE_ENGINE_BROKER_METADATA_KEPT_RECORDS_H_

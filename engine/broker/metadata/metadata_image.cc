@@ -18,6 +18,7 @@
 #include "proto/clear_elr_record.h"
 #include "proto/client_quota_record.h"
 #include "proto/config_record.h"
+#include "proto/delegation_token_record.h"
 #include "proto/end_transaction_record.h"
 #include "proto/feature_level_record.h"
 #include "proto/fence_broker_record.h"
@@ -27,6 +28,7 @@
 #include "proto/producer_ids_record.h"
 #include "proto/register_broker_record.h"
 #include "proto/remove_access_control_entry_record.h"
+#include "proto/remove_delegation_token_record.h"
 #include "proto/remove_topic_record.h"
 #include "proto/remove_user_scram_credential_record.h"
 #include "proto/topic_record.h"
@@ -488,6 +490,9 @@ absl::Status MetadataDelta::Interpret(const MetadataRecordFrame& frame) {
     case UserScramCredentialRecord::kRecordType:
     case RemoveUserScramCredentialRecord::kRecordType:
       return ApplyScramRecord(frame, Copy(next_->scram_credentials_, scram_credentials_));
+    case DelegationTokenRecord::kRecordType:
+    case RemoveDelegationTokenRecord::kRecordType:
+      return ApplyTokenRecord(frame, Copy(next_->delegation_tokens_, delegation_tokens_));
     case ClearElrRecord::kRecordType:
       return DecodeAndApply<ClearElrRecord>(
           frame, [this](const auto& record) { return ClearEligibleReplicas(record.topic_name); });

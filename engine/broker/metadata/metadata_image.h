@@ -131,6 +131,7 @@ class MetadataImage {
   // Never null. Images share the object until an ACL changes.
   const std::shared_ptr<const AclTable>& acls() const { return acls_; }
   const ScramTable& scram_credentials() const { return *scram_credentials_; }
+  const DelegationTokenTable& delegation_tokens() const { return *delegation_tokens_; }
   const KeptRecords& kept_records() const { return *kept_records_; }
   // One past the highest producer id that any block handed out; 0 = none yet.
   int64_t next_producer_id() const { return next_producer_id_; }
@@ -162,6 +163,8 @@ class MetadataImage {
   std::shared_ptr<const QuotaRules> quotas_ = std::make_shared<const QuotaRules>();
   std::shared_ptr<const AclTable> acls_ = std::make_shared<const AclTable>();
   std::shared_ptr<const ScramTable> scram_credentials_ = std::make_shared<const ScramTable>();
+  std::shared_ptr<const DelegationTokenTable> delegation_tokens_ =
+      std::make_shared<const DelegationTokenTable>();
   std::shared_ptr<const KeptRecords> kept_records_ = std::make_shared<const KeptRecords>();
   int64_t next_producer_id_ = 0;
   int64_t offset_ = -1;
@@ -235,6 +238,7 @@ class MetadataDelta {
   std::shared_ptr<QuotaRules> quotas_;
   std::shared_ptr<AclTable> acls_;
   std::shared_ptr<ScramTable> scram_credentials_;
+  std::shared_ptr<DelegationTokenTable> delegation_tokens_;
   std::shared_ptr<KeptRecords> kept_records_;
 };
 

@@ -17,12 +17,12 @@ from cluster.rig import BROKER, TOPIC
 from cluster.scripted_controller import scripted_cluster
 from harness import check, check_equal
 from live_flags import value_of
+from secured import delegation_tokens as tokens
 from secured.logins import LISTENER, LOGIN_TIMES, PASSWORD, SaslClient, scram_login
 
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
               "super.users": "User:ANONYMOUS"}
 REQUEST_TIMED_OUT, TOPIC_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST = 7, 29, 31, 42
-DELEGATION_TOKEN_AUTH_DISABLED = 61
 ANY, LITERAL, ALLOW, CREATE = 1, 3, 3, 5  # numbers of ACLs
 SCRAM_SHA_512, SAFE_DOWNGRADE = 2, 2
 ALL_ACLS = dict(resource_type_filter=ANY, resource_name_filter=None, pattern_type_filter=ANY, principal_filter=None,
@@ -31,7 +31,8 @@ ALL_ACLS = dict(resource_type_filter=ANY, resource_name_filter=None, pattern_typ
 
 @contextlib.contextmanager
 def mixed_cluster(site):
-    cluster = site.cluster("java gyred", settings=AUTHORIZER, controller_settings=AUTHORIZER)
+    cluster = site.cluster("java gyred", settings=AUTHORIZER | tokens.WITH_KEY,
+                           controller_settings=AUTHORIZER | tokens.WITH_KEY)
     gyred, port = cluster[2], fixed_port()
     gyred.logins = SimpleNamespace(ports={LISTENER: port})
     gyred.settings |= (LOGIN_TIMES if gyred.kind == GYRED else {}) | {
@@ -135,7 +136,8 @@ def descriptions_of_the_cluster_equal_those_of_java(cluster):
                             include_cluster_authorized_operations=True)
     check(described["controller_id"] in (1, 2), f"the controller id is no broker's: {described}")
     await_equal(cluster, "ListConfigResources", 1, resource_types=[BROKER, TOPIC])
-    await_equal(cluster, "ApiVersions", 4, lambda answer: answer["finalized_features"],
+    await_equal(cluster, "ApiVersions", 4,
+                lambda answer: (answer["finalized_features"], sorted(map(repr, answer["api_keys"]))),
                 client_software_name="test", client_software_version="1")
     await_equal(cluster, "DescribeConfigs", 4, include_synonyms=True, resources=[
         dict(resource_type=TOPIC, resource_name="described",
@@ -165,9 +167,21 @@ def the_controller_judges_the_principal_and_the_address_of_a_client(cluster):
                     CLUSTER_AUTHORIZATION_FAILED, "a broker's config")
         check_equal(stranger.call("UnregisterBroker", 0, broker_id=1)["error_code"], CLUSTER_AUTHORIZATION_FAILED,
                     "UnregisterBroker")
-        check_equal(stranger.call("CreateDelegationToken", 2)["error_code"], DELEGATION_TOKEN_AUTH_DISABLED,
-                    "CreateDelegationToken")
     await_equal(cluster, "DescribeUserScramCredentials", 0, users=None)
+
+
+def a_token_of_the_controller_logs_in_at_gyred(cluster):
+    logins = cluster[2].logins
+    with add_user(cluster, "holder") as holder:
+        token = succeeded(tokens.create(holder))
+        wait_until(lambda: token["token_id"] in tokens.described(holder), "gyred to know the token")
+        with SaslClient(logins, "SCRAM-SHA-512") as client:
+            succeeded(tokens.log_in(client, token))
+            check_equal(tokens.errors_of_all_requests(client), {tokens.NOT_ALLOWED}, "the requests with a token")
+        check_equal(tokens.create(holder, "another")["error_code"], tokens.UNAUTHORIZED, "a token for another user")
+        succeeded(tokens.renew(holder, token))
+        succeeded(tokens.expire(holder, token))
+        wait_until(lambda: tokens.login_error(logins, token) != 0, "the token's end")
 
 
 def quotas_and_configs_that_java_stores_take_effect_on_gyred(cluster):
@@ -284,6 +298,7 @@ def register(suite):
         forwarded_requests_get_the_answers_that_java_relays,
         descriptions_of_the_cluster_equal_those_of_java,
         the_controller_judges_the_principal_and_the_address_of_a_client,
+        a_token_of_the_controller_logs_in_at_gyred,
         quotas_and_configs_that_java_stores_take_effect_on_gyred,
         topics_and_producer_ids_come_on_first_use,
         a_feature_is_lowered_and_raised_while_gyred_runs,

@@ -42,9 +42,9 @@ class SaslClient(Client):
     def token(self, text):
         return self.call("SaslAuthenticate", 2, auth_bytes=text)
 
-    def begin_scram(self, user, password=PASSWORD):
+    def begin_scram(self, user, password=PASSWORD, extension=""):
         """Returns the fields of the server's first SCRAM-SHA-512 message, and the client's final message."""
-        bare = f"n={user},r=nonce"
+        bare = f"n={user},r=nonce{extension}"
         first = succeeded(self.token("n,," + bare))["auth_bytes"].decode()
         fields = dict(field.split("=", 1) for field in first.split(","))
         salted = hashlib.pbkdf2_hmac("sha512", password.encode(), base64.b64decode(fields["s"]), int(fields["i"]))

@@ -32,7 +32,7 @@ std::string Header(int16_t key, int16_t version) {
 
 TEST_F(ApisTest, UnknownApisAndVersionsAndShortFramesClose) {
   for (const std::string& frame :
-       {Header(999, 0), Header(-1, 0), Header(76, 0), Header(0, 2), Header(0, 14), Header(1, 3),
+       {Header(999, 0), Header(-1, 0), Header(71, 0), Header(0, 2), Header(0, 14), Header(1, 3),
         Header(1, 19), Header(3, -1), Header(3, 14), Header(22, 6), std::string(),
         Header(3, 1).substr(0, 7), Header(3, 9).substr(0, 8)}) {
     const auto exchange = SendFrame(frame);
@@ -43,7 +43,7 @@ TEST_F(ApisTest, UnknownApisAndVersionsAndShortFramesClose) {
 
 TEST_F(ApisTest, ARefusalNamesTheApiAndTheVersionsThatAreServed) {
   const std::pair<std::string, const char*> cases[] = {
-      {Header(76, 1), "a request of an api that is not served: ShareGroupHeartbeat"},
+      {Header(72, 0), "a request of an api that is not served: PushTelemetry"},
       {Header(1, 19), "a version of Fetch that is not served; versions 4 to 18 are"},
       {Header(999, 0), "a request of an api that Kafka does not have"},
       {Header(-1, 0), "a request of an api that Kafka does not have"},
@@ -105,10 +105,6 @@ TEST_F(ApisTest, ApiVersionsListsWhatIsServed) {
     EXPECT_EQ(response.api_keys[0].api_key, 0);
     EXPECT_EQ(response.api_keys[0].min_version, 0) << "librdkafka looks for Produce 0";
     EXPECT_EQ(response.api_keys[0].max_version, 13);
-    for (const auto& api : response.api_keys) {
-      EXPECT_NE(api.api_key, 76) << "share groups are not served";
-      EXPECT_NE(api.api_key, 88) << "streams groups are not served";
-    }
   }
   EXPECT_EQ(session.software_name(), "librdkafka");
 }

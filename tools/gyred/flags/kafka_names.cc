@@ -42,8 +42,7 @@ constexpr AbsentSettings kAbsent[] = {
      "gyred has no tiered storage and cannot serve remote records; remove the line once no topic "
      "has such records",
      "false"},
-    {"delegation.token.secret.key delegation.token.master.key",
-     "gyred has no delegation tokens; give their users SCRAM credentials and remove the line", ""},
+    {"delegation.token.master.key", "the key's name is now delegation.token.secret.key", ""},
 
     {"controller.quorum.* controller.quota.* controller.performance.* controller.socket.* "
      "early.start.listeners broker.session.* leader.imbalance.* unclean.leader.* auto.leader.*",
@@ -61,8 +60,7 @@ constexpr AbsentSettings kAbsent[] = {
      "gyred logs in to other nodes only with the username and password of a JAAS line"},
     {"ssl.provider ssl.*manager.algorithm ssl.secure.random.implementation security.providers",
      "gyred uses OpenSSL; choose providers in openssl.cnf"},
-    {"sasl.kerberos.* delegation.token.*",
-     "gyred has neither Kerberos nor delegation tokens; use SCRAM"},
+    {"sasl.kerberos.*", "gyred has no Kerberos; use SCRAM"},
     {"sasl.oauthbearer.scope.claim.name", "scopes grant no rights; use ACLs"},
     {"sasl.oauthbearer.jwks.endpoint.retry.*", "gyred paces its own retries; nothing to do"},
     {"config.providers config.providers.*",

@@ -1,22 +1,19 @@
 #include "engine/broker/handlers/forwarded/forwarded_apis.h"
 
 #include <string>
-#include <type_traits>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
-#include "engine/broker/api/rights.h"
 #include "engine/broker/controller/requester.h"
 #include "engine/broker/forwarding/envelope.h"
 #include "engine/broker/forwarding/forwarder.h"
 #include "engine/broker/handlers/controller/alter_configs.h"
 #include "engine/broker/handlers/forwarded/failure_answers.h"
 #include "engine/broker/handlers/forwarded/forwarding_failure.h"
-#include "engine/broker/security/acl/acl.h"
+#include "engine/broker/handlers/sasl/token_requests.h"
 #include "proto/add_raft_voter.h"
 #include "proto/alter_configs.h"
 #include "proto/alter_partition_reassignments.h"
@@ -36,28 +33,19 @@ namespace gyre {
 
 namespace {
 
-// The controller sees only the broker's connection, so the broker judges the client's: a token
-// stands for a login, and an anonymous client has none.
+// The controller sees only the broker's connection, so the broker judges the client's.
 template <typename Request>
-ErrorCode CheckTokenRequest(const BrokerServices& services, const RequestContext& context,
+ErrorCode AdmitToForwarding([[maybe_unused]] const BrokerServices& services,
+                            [[maybe_unused]] const RequestContext& context,
                             [[maybe_unused]] const Request& request) {
-  const absl::string_view principal = context.session().principal();
-  if (principal == Session::kAnonymous) return ErrorCode::kDelegationTokenRequestNotAllowed;
-  if constexpr (std::is_same_v<Request, proto::CreateDelegationTokenRequest>) {
-    const absl::string_view name = request.owner_principal_name.value_or("");
-    const std::string owner = absl::StrCat(request.owner_principal_type.value_or(""), ":", name);
-    if (!name.empty() && owner != principal &&
-        !Rights(services, context)
-             .Allows(AclOperation::kCreateTokens, {AclResourceType::kUser, owner})) {
-      return ErrorCode::kDelegationTokenAuthorizationFailed;
-    }
+  if constexpr (Request::kApiKey == ApiKey::kCreateDelegationToken) {
+    return AdmitTokenCreation(services, context, request);
+  } else if constexpr (Request::kApiKey == ApiKey::kRenewDelegationToken ||
+                       Request::kApiKey == ApiKey::kExpireDelegationToken) {
+    return AdmitTokenRequest(context.session());
+  } else {
+    return ErrorCode::kNone;
   }
-  return ErrorCode::kNone;
-}
-
-constexpr bool IsAboutTokens(ApiKey api) {
-  return api == ApiKey::kCreateDelegationToken || api == ApiKey::kRenewDelegationToken ||
-         api == ApiKey::kExpireDelegationToken;
 }
 
 template <typename Request>
@@ -85,10 +73,8 @@ void HandleByForwarding(const BrokerServices& services, RequestContext context) 
   // A malformed request never reaches the controller.
   Request request;
   if (!context.Decode(request)) return;
-  if constexpr (IsAboutTokens(Request::kApiKey)) {
-    const ErrorCode error = CheckTokenRequest(services, context, request);
-    if (error != ErrorCode::kNone) return context.Reply(FailureAnswer(request, {error, ""}));
-  }
+  const ErrorCode error = AdmitToForwarding(services, context, request);
+  if (error != ErrorCode::kNone) return context.Reply(FailureAnswer(request, {error, ""}));
   ForwardedRequest forwarded{Requester::Of(context.session(), context.client_id()), context.api(),
                              context.version(), context.correlation_id(),
                              std::string(context.body())};

@@ -35,6 +35,7 @@ gyre_cc_library(
     hdrs = ["sasl_apis.h"],
     deps = [
         ":scram_credentials",
+        ":token_requests",
         ":unexpected_sasl",
         "//engine/broker/api:served_api",
     ],
@@ -69,5 +70,28 @@ gyre_cc_library(
         "//engine/broker/api:request_context",
         "//proto:admin_api",
         "//proto/wire:error_code",
+    ],
+)
+
+gyre_cc_library(
+    name = "token_requests",
+    srcs = ["token_requests.cc"],
+    hdrs = ["token_requests.h"],
+    deps = [
+        ":login_gate",
+        "//engine/base:log_every",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
+        "//engine/broker/controller:metadata_controller",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:security_records",
+        "//engine/broker/security/acl:acl_text",
+        "//engine/broker/security/sasl:authenticator",
+        "//engine/broker/security/sasl:delegation_tokens",
+        "//proto:admin_api",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )

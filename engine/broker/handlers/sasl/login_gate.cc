@@ -228,6 +228,11 @@ class Passage {
 
 }  // namespace
 
+bool IsLoggedInByDelegationToken(const Session& session) {
+  const SaslState* const state = HasLoginGate(session) ? StateOf(session, nullptr) : nullptr;
+  return state != nullptr && state->session.is_by_delegation_token();
+}
+
 bool TryPassLoginGate(const BrokerServices& services, BufferAllocator& allocator,
                       RequestPtr& request) {
   SaslState* const state = StateOf(request->session(), services.authenticator);

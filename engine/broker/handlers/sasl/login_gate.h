@@ -21,6 +21,9 @@ inline bool AwaitsLogin(const Session& session) {
   return HasLoginGate(session) && !session.login()->complete();
 }
 
+// Precondition: the caller holds a request of the session.
+bool IsLoggedInByDelegationToken(const Session& session);
+
 // True if the caller is to serve the request. Otherwise the gate has taken the request over.
 // Precondition: HasLoginGate.
 bool TryPassLoginGate(const BrokerServices& services, BufferAllocator& allocator,

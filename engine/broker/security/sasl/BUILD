@@ -12,6 +12,7 @@ gyre_cc_library(
     srcs = ["authenticator.cc"],
     hdrs = ["authenticator.h"],
     deps = [
+        ":delegation_tokens",
         ":sasl_listener",
         ":sasl_settings",
         ":scram_users",
@@ -93,6 +94,7 @@ gyre_cc_library(
     srcs = ["sasl_listener.cc"],
     hdrs = ["sasl_listener.h"],
     deps = [
+        ":delegation_tokens",
         ":oauth_exchange",
         ":plain_exchange",
         ":sasl_session",
@@ -128,6 +130,7 @@ gyre_cc_library(
     srcs = ["sasl_settings.cc"],
     hdrs = ["sasl_settings.h"],
     deps = [
+        ":delegation_tokens",
         ":initial_users",
         ":plain_exchange",
         "//engine/base:status_macros",
@@ -148,6 +151,7 @@ gyre_cc_library(
     srcs = ["scram_exchange.cc"],
     hdrs = ["scram_exchange.h"],
     deps = [
+        ":delegation_tokens",
         ":exchange",
         ":scram_users",
         "//engine/sasl:scram",
@@ -161,6 +165,19 @@ gyre_cc_library(
     hdrs = ["scram_users.h"],
     deps = [
         ":salt_shape",
+        "//engine/broker/metadata:security_records",
+        "//engine/concurrent:mutex",
+        "//engine/sasl:scram",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "delegation_tokens",
+    srcs = ["delegation_tokens.cc"],
+    hdrs = ["delegation_tokens.h"],
+    deps = [
+        "//engine/base:clock",
         "//engine/broker/metadata:security_records",
         "//engine/concurrent:mutex",
         "//engine/sasl:scram",

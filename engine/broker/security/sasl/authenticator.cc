@@ -59,14 +59,18 @@ absl::Status AddInitialUsers(const SaslSettings& settings, MetadataStore& store)
   return absl::OkStatus();
 }
 
-Authenticator::Authenticator(std::string decoy_key, const Clock& clock, Timer& timer,
-                             ContinuationLane& lane)
-    : clock_(clock), scram_users_(std::move(decoy_key)), delayed_answers_(clock, timer, lane) {}
+Authenticator::Authenticator(std::string decoy_key, DelegationTokenSettings tokens,
+                             const Clock& clock, Timer& timer, ContinuationLane& lane)
+    : clock_(clock),
+      scram_users_(std::move(decoy_key)),
+      delegation_tokens_(std::move(tokens), clock),
+      delayed_answers_(clock, timer, lane) {}
 
 absl::Status Authenticator::Start(const SaslSettings& settings, const MetadataImage& image) {
   for (const std::string& warning : settings.warnings) LOG(WARNING) << warning;
   for (const SaslListenerSettings& each : settings.listeners) {
-    SaslListener& listener = listeners_.emplace_back(each, scram_users_, clock_);
+    SaslListener& listener =
+        listeners_.emplace_back(each, scram_users_, delegation_tokens_, clock_);
     GYRE_RETURN_IF_ERROR(listener.Start(), "listener " + each.name);
     // A member of a cluster has no image yet.
     LOG_IF(WARNING, image.offset() >= 0 && !CanAnybodyLogIn(listener, image.scram_credentials()))
@@ -79,6 +83,7 @@ absl::Status Authenticator::Start(const SaslSettings& settings, const MetadataIm
 
 void Authenticator::OnMetadataPublished(const std::shared_ptr<const MetadataImage>& image) {
   scram_users_.Set({image, &image->scram_credentials()});
+  delegation_tokens_.Set({image, &image->delegation_tokens()});
 }
 
 SaslListener* Authenticator::FindListener(absl::string_view name) {

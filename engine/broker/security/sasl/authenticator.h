@@ -1,5 +1,5 @@
-// The broker's side of SASL: the listeners that demand a login, the SCRAM users, and the place
-// where failures wait for their answers.
+// The broker's side of SASL: the listeners that demand a login, the SCRAM users, the delegation
+// tokens, and the place where failures wait for their answers.
 //
 // Threads: Start one controlling thread, before any request; the rest any.
 // Borrows: clock, timer and lane.
@@ -16,6 +16,7 @@
 #include "engine/base/clock.h"
 #include "engine/broker/controller/metadata_store.h"
 #include "engine/broker/metadata/metadata_image.h"
+#include "engine/broker/security/sasl/delegation_tokens.h"
 #include "engine/broker/security/sasl/sasl_listener.h"
 #include "engine/broker/security/sasl/sasl_settings.h"
 #include "engine/broker/security/sasl/scram_users.h"
@@ -37,7 +38,8 @@ absl::Status AddInitialUsers(const SaslSettings& settings, MetadataStore& store)
 
 class Authenticator final : public MetricCollector {
  public:
-  Authenticator(std::string decoy_key, const Clock& clock, Timer& timer, ContinuationLane& lane);
+  Authenticator(std::string decoy_key, DelegationTokenSettings tokens, const Clock& clock,
+                Timer& timer, ContinuationLane& lane);
 
   // Sets the listeners up and logs the warnings; blocks.
   absl::Status Start(const SaslSettings& settings, const MetadataImage& image);
@@ -45,6 +47,7 @@ class Authenticator final : public MetricCollector {
 
   // Null if the listener has no SASL.
   SaslListener* FindListener(absl::string_view name);
+  const DelegationTokens& delegation_tokens() const { return delegation_tokens_; }
   DelayedOperationPurgatory& delayed_answers() { return delayed_answers_; }
 
   void Collect(MetricSink& sink) override;
@@ -52,6 +55,7 @@ class Authenticator final : public MetricCollector {
  private:
   const Clock& clock_;
   ScramUsers scram_users_;
+  DelegationTokens delegation_tokens_;
   std::list<SaslListener> listeners_;
   DelayedOperationPurgatory delayed_answers_;
 };

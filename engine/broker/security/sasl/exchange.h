@@ -36,6 +36,7 @@ struct SaslStep {
   int64_t lifetime_ms = 0;  // of the credential; 0 = unlimited
   // Why the attempt has failed, without secrets. A challenge has a reason if it announces failure.
   std::string reason;
+  bool is_by_delegation_token = false;
 };
 
 class ServerExchange {

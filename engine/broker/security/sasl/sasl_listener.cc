@@ -27,8 +27,8 @@ double ValueOf(const std::atomic<int64_t>& count) {
 }  // namespace
 
 SaslListener::SaslListener(SaslListenerSettings settings, const ScramUsers& scram_users,
-                           const Clock& clock)
-    : settings_(std::move(settings)), scram_users_(scram_users), clock_(clock) {
+                           const DelegationTokens& tokens, const Clock& clock)
+    : settings_(std::move(settings)), scram_users_(scram_users), tokens_(tokens), clock_(clock) {
   counts_.try_emplace(std::nullopt);
   for (const SaslListenerSettings::Mechanism enabled : settings_.mechanisms) {
     offers_.push_back({enabled.mechanism, enabled.max_lifetime_ms,
@@ -44,8 +44,10 @@ absl::Status SaslListener::Start() {
 }
 
 std::unique_ptr<ServerExchange> SaslListener::Begin(SaslMechanism mechanism) const {
-  if (IsScram(mechanism))
-    return std::make_unique<ScramExchange>(ScramHashOf(mechanism), scram_users_, MakeScramNonce());
+  if (IsScram(mechanism)) {
+    return std::make_unique<ScramExchange>(ScramHashOf(mechanism), scram_users_, tokens_,
+                                           MakeScramNonce());
+  }
   if (mechanism == SaslMechanism::kPlain)
     return std::make_unique<PlainExchange>(settings_.passwords);
   return std::make_unique<OAuthExchange>(

@@ -1,7 +1,7 @@
 // The parts of SASL that a listener's connections share: mechanisms, keys, counts and the log.
 //
 // Threads: any.
-// Owns: the source of keys.  Borrows: the SCRAM users and the clock.
+// Owns: the source of keys.  Borrows: the SCRAM users, the delegation tokens and the clock.
 #ifndef GYRE_ENGINE_BROKER_SECURITY_SASL_SASL_LISTENER_H_
 #define GYRE_ENGINE_BROKER_SECURITY_SASL_SASL_LISTENER_H_
 
@@ -19,6 +19,7 @@
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
 #include "engine/base/log_every.h"
+#include "engine/broker/security/sasl/delegation_tokens.h"
 #include "engine/broker/security/sasl/sasl_session.h"
 #include "engine/broker/security/sasl/sasl_settings.h"
 #include "engine/broker/security/sasl/scram_users.h"
@@ -30,7 +31,8 @@ namespace gyre {
 
 class SaslListener {
  public:
-  SaslListener(SaslListenerSettings settings, const ScramUsers& scram_users, const Clock& clock);
+  SaslListener(SaslListenerSettings settings, const ScramUsers& scram_users,
+               const DelegationTokens& tokens, const Clock& clock);
   SaslListener(const SaslListener&) = delete;
   SaslListener& operator=(const SaslListener&) = delete;
 
@@ -62,6 +64,7 @@ class SaslListener {
 
   const SaslListenerSettings settings_;
   const ScramUsers& scram_users_;
+  const DelegationTokens& tokens_;
   const Clock& clock_;
   std::vector<SaslOffer> offers_;
   std::unique_ptr<KeySource> key_source_;

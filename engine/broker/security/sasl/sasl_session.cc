@@ -112,6 +112,7 @@ SaslAnswer SaslSession::Accept(SaslStep step, int64_t now_ms) {
   const int64_t lifetime_ms = ShorterLifetime(step.lifetime_ms, offer_->max_lifetime_ms);
   expires_ms_ = lifetime_ms == 0 ? kNever : now_ms + lifetime_ms;
   user_ = std::move(step.user);
+  is_by_delegation_token_ |= step.is_by_delegation_token;
   exchange_.reset();
   state_ = State::kLoggedIn;
   return {.kind = SaslAnswer::Kind::kLoggedIn,

@@ -80,6 +80,8 @@ class SaslSession {
 
   // "" before the first login.
   const std::string& user() const { return user_; }
+  // True if any login of the session has used a token.
+  bool is_by_delegation_token() const { return is_by_delegation_token_; }
   std::optional<SaslMechanism> mechanism() const {
     return offer_ == nullptr ? std::nullopt : std::optional(offer_->mechanism);
   }
@@ -100,6 +102,7 @@ class SaslSession {
   int64_t next_renewal_ms_ = INT64_MIN;
   State state_ = State::kNew;
   bool has_given_reason_ = false;
+  bool is_by_delegation_token_ = false;
 };
 
 }  // namespace gyre

@@ -215,6 +215,15 @@ absl::StatusOr<SaslListenerSettings> ReadListener(const Scope& scope) {
   return listener;
 }
 
+absl::Status ReadDelegationTokens(const Scope& scope, DelegationTokenSettings& tokens) {
+  tokens.secret_key = scope.Text("delegation.token.secret.key");
+  GYRE_RETURN_IF_ERROR(
+      scope.ReadTime("delegation.token.max.lifetime.ms", 1, tokens.max_lifetime_ms));
+  GYRE_RETURN_IF_ERROR(scope.ReadTime("delegation.token.expiry.time.ms", 1, tokens.expiry_time_ms));
+  return scope.ReadTime("delegation.token.expiry.check.interval.ms", 1,
+                        tokens.expiry_check_interval_ms);
+}
+
 void AddWarnings(const SaslListenerSettings& listener, bool has_tls,
                  std::vector<std::string>& warnings) {
   const auto warn = [&](const auto&... parts) {
@@ -241,12 +250,8 @@ absl::StatusOr<JaasModule> ReadJaasModule(const SecuritySettings& settings,
 
 absl::StatusOr<SaslSettings> ReadSaslSettings(const SecuritySettings& settings,
                                               const std::vector<ListenerOptions>& listeners) {
-  if (settings.Find("delegation.token.secret.key") != nullptr) {
-    return Invalid(
-        "delegation tokens are not supported; remove delegation.token.secret.key and give those "
-        "clients SCRAM users");
-  }
   SaslSettings sasl;
+  GYRE_RETURN_IF_ERROR(ReadDelegationTokens({settings}, sasl.delegation_tokens));
   GYRE_ASSIGN_OR_RETURN(sasl.initial_users, ParseInitialUsers(settings.Text(kInitialUsersKey)),
                         kInitialUsersKey);
   for (const ListenerOptions& options : listeners) {

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/broker/config/security_settings.h"
+#include "engine/broker/security/sasl/delegation_tokens.h"
 #include "engine/broker/security/sasl/initial_users.h"
 #include "engine/broker/security/sasl/jwt/key_source.h"
 #include "engine/broker/security/sasl/jwt/token_check.h"
@@ -38,6 +39,7 @@ struct SaslSettings {
   std::vector<SaslListenerSettings> listeners;  // only those with SASL
   std::vector<InitialUser> initial_users;
   std::vector<std::string> warnings;
+  DelegationTokenSettings delegation_tokens;
 };
 
 // The login module of a listener and a mechanism, from their JAAS line or from the JAAS file. Empty

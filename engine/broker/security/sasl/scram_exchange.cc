@@ -48,12 +48,17 @@ SaslStep ScramExchange::OnFirstMessage(absl::string_view message) {
   if (user_.empty()) return SaslStep::Malformed("the user name is empty or wrongly escaped");
   if (!authorization_id->empty() && *authorization_id != user_)
     return SaslStep::ForeignAuthorizationId();
-  if (std::any_of(fields.begin() + 2, fields.end(), AsksForDelegationToken)) {
-    return SaslStep::Malformed("delegation tokens are not supported; log in as a SCRAM user");
+  is_token_ = std::any_of(fields.begin() + 2, fields.end(), AsksForDelegationToken);
+  if (is_token_ && !tokens_.settings().enabled()) {
+    return SaslStep::Malformed(
+        "delegation tokens are off; give this broker the cluster's delegation.token.secret.key");
   }
   gs2_header_ = std::string(message.substr(0, message.size() - bare.size()));
   client_nonce_ = std::string(fields[1]);
-  const StoredScramCredential credential = users_.Find(hash_, user_).credential;
+  const StoredScramCredential credential =
+      is_token_
+          ? StoredScramCredential{.salt = tokens_.SaltOf(user_), .iterations = kMinScramIterations}
+          : users_.Find(hash_, user_).credential;
   std::string reply =
       absl::StrCat("r=", client_nonce_, server_nonce_, ",s=", absl::Base64Escape(credential.salt),
                    ",i=", credential.iterations);
@@ -81,13 +86,35 @@ SaslStep ScramExchange::OnFinalMessage(absl::string_view message) const {
   }
   const std::string auth_message =
       absl::StrCat(first_messages_, ",", message.substr(0, message.rfind(',')));
+  return is_token_ ? CheckToken(auth_message, proof) : CheckUser(auth_message, proof);
+}
+
+SaslStep ScramExchange::CheckUser(absl::string_view auth_message, absl::string_view proof) const {
   // A second look-up, so that an exchange that was left open does not outlive its credential.
   const auto [credential, exists] = users_.Find(hash_, user_);
   if (!IsValidScramProof(hash_, credential.stored_key, auth_message, proof) || !exists) {
     return SaslStep::WrongPassword(user_, exists);
   }
-  const std::string signature = ScramServerSignature(hash_, credential.server_key, auth_message);
-  return SaslStep::Accepted(user_, absl::StrCat("v=", absl::Base64Escape(signature)));
+  return SaslStep::Accepted(user_, Verifier(credential.server_key, auth_message));
+}
+
+SaslStep ScramExchange::CheckToken(absl::string_view auth_message, absl::string_view proof) const {
+  const absl::StatusOr<DelegationTokens::Login> login = tokens_.FindLogin(hash_, user_);
+  if (!login.ok()) return SaslStep::Refused(std::string(login.status().message()));
+  if (!IsValidScramProof(hash_, login->keys.stored_key, auth_message, proof)) {
+    return SaslStep::Refused(
+        absl::StrCat("wrong HMAC for delegation token ", user_,
+                     "; all nodes must have the same delegation.token.secret.key"));
+  }
+  SaslStep step = SaslStep::Accepted(login->user, Verifier(login->keys.server_key, auth_message),
+                                     login->lifetime_ms);
+  step.is_by_delegation_token = true;
+  return step;
+}
+
+std::string ScramExchange::Verifier(absl::string_view server_key,
+                                    absl::string_view auth_message) const {
+  return "v=" + absl::Base64Escape(ScramServerSignature(hash_, server_key, auth_message));
 }
 
 }  // namespace gyre

@@ -22,6 +22,7 @@
 #include "proto/consumer_group_describe.h"
 #include "proto/consumer_group_heartbeat.h"
 #include "proto/create_acls.h"
+#include "proto/create_delegation_token.h"
 #include "proto/create_partitions.h"
 #include "proto/delete_acls.h"
 #include "proto/delete_groups.h"
@@ -31,6 +32,7 @@
 #include "proto/describe_client_quotas.h"
 #include "proto/describe_cluster.h"
 #include "proto/describe_configs.h"
+#include "proto/describe_delegation_token.h"
 #include "proto/describe_groups.h"
 #include "proto/describe_log_dirs.h"
 #include "proto/describe_producers.h"
@@ -40,6 +42,7 @@
 #include "proto/describe_user_scram_credentials.h"
 #include "proto/elect_leaders.h"
 #include "proto/end_txn.h"
+#include "proto/expire_delegation_token.h"
 #include "proto/fetch.h"
 #include "proto/find_coordinator.h"
 #include "proto/heartbeat.h"
@@ -58,6 +61,7 @@
 #include "proto/offset_fetch.h"
 #include "proto/offset_for_leader_epoch.h"
 #include "proto/produce.h"
+#include "proto/renew_delegation_token.h"
 #include "proto/sasl_authenticate.h"
 #include "proto/sasl_handshake.h"
 #include "proto/sync_group.h"
@@ -224,6 +228,15 @@ class EveryApiTest : public AclBrokerTest {
     Row(proto::SaslAuthenticateRequest(), {});
     Row(proto::DescribeUserScramCredentialsRequest{.users = std::nullopt}, {OnCluster(kDescribe)});
     Row(proto::AlterUserScramCredentialsRequest{.deletions = {{"bob", 1}}}, {OnCluster(kAlter)});
+    Row(proto::CreateDelegationTokenRequest{.owner_principal_type = "User",
+                                            .owner_principal_name = "bob"},
+        {{kCreateTokens,
+          {AclResourceType::kUser, "User:bob"},
+          ErrorCode::kDelegationTokenAuthorizationFailed}},
+        3);
+    Row(proto::RenewDelegationTokenRequest(), {});
+    Row(proto::ExpireDelegationTokenRequest(), {});
+    Row(proto::DescribeDelegationTokenRequest(), {});  // the list is filtered
   }
 
   // The last two rows run with "t" and without "t", and a refused client sees no difference.

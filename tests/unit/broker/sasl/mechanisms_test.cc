@@ -43,7 +43,7 @@ class ScramTest : public ::testing::Test {
     SetUsers({{{"al,i=ce", 1}, user.MakeCredential()}});
   }
   void SetUsers(const ScramTable& table) { users_.Set(std::make_shared<ScramTable>(table)); }
-  ScramExchange Begin() { return {kHash, users_, "snonce"}; }
+  ScramExchange Begin() { return {kHash, users_, tokens_, "snonce"}; }
 
   // The proof is right for the altered message, so only the check of the fields can refuse.
   Kind Finish(const std::string& without_proof, const std::string& header = "n,,") {
@@ -58,6 +58,7 @@ class ScramTest : public ::testing::Test {
   const std::string salt_ = absl::HexStringToBytes("000102030405060708090a0b0c0d0e0f");
   const std::string final_ = "c=biws,r=cnoncesnonce,p=+eQiptj6r3Npa6UYSZluwkAiLZLv5rbM9L/WY1vk0Uw=";
   ScramUsers users_{"key"};
+  DelegationTokens tokens_{{}, Clock::Real()};
 };
 
 TEST_F(ScramTest, MessagesMatchAKnownExchange) {

@@ -73,7 +73,10 @@ void CheckSaslInput(absl::string_view input) {
     case 'P':
       return CheckExchange(PlainExchange(PlainPasswords{{"alice", "secret"}}), text);
     case 'S':
-      return CheckExchange(ScramExchange(ScramHash::kSha256, ScramUsers("key"), "s"), text);
+      return CheckExchange(
+          ScramExchange(ScramHash::kSha256, ScramUsers("key"),
+                        DelegationTokens({.secret_key = "key"}, Clock::Real()), "s"),
+          text);
     case 'O':
       return CheckExchange(OAuthExchange(OwnerOf), text);
     case 'T':
@@ -91,6 +94,7 @@ std::vector<std::string> SaslSeeds() {
   const std::string claims = R"(|{"sub":"u","iss":"i","aud":["a"],"exp":9.5,"iat":0,"nbf":1}|)";
   return {
       "Palice\0alice\0secret"s,
+      "Sn,,n=id,r=c,tokenauth=true|c=biws,r=cs,p=" + absl::Base64Escape(std::string(32, 'p')),
       "Sn,,n=al=2Ci,r=c,x=y|c=biws,r=cs,p=" + absl::Base64Escape(std::string(32, 'p')),
       "On,a=alice,\1auth=Bearer secret\1k=v\1\1|\1",
       R"(T{"alg":"none"})" + claims,

@@ -115,7 +115,8 @@ TEST(SaslSettingsTest, RefusalsNameTheFixButNoSecret) {
   const std::vector<std::pair<std::string, Entries>> cases = {
       {"GSSAPI, Kafka's default, is not supported", {}},
       {"GSSAPI is not supported", {{kMechanisms, "SCRAM-SHA-256,GSSAPI"}}},
-      {"delegation tokens are not supported", {{"delegation.token.secret.key", "S3CRET"}}},
+      {"delegation.token.expiry.time.ms must be",
+       {{"delegation.token.secret.key", "S3CRET"}, {"delegation.token.expiry.time.ms", "0"}}},
       {"PLAIN has no users", {{kMechanisms, "PLAIN"}}},
       {"sasl.plain.allow.without.tls",
        {{kMechanisms, "PLAIN"}, {"listener.security.protocol.map", "A:SASL_PLAINTEXT"}}},
