@@ -50,30 +50,11 @@ void GroupCoordinator::OnMetadataPublished(bool topics_were_removed) {
   // A shard that is not active skips this, and catches up at the end of its load.
   if (topics_were_removed)
     runtime_.EnqueueEverywhere<GroupTable>(&GroupTable::DeleteOffsetsOfDeletedTopics);
-  if (const int64_t count = CountLedShareState(); count > 0) {
-    LOG_EVERY_T(WARNING, 600) << "this broker leads " << count << " partitions of "
-                              << kShareGroupsTopicName << " and cannot serve them, so share groups "
-                              << "stop on the data partitions whose state is there; reassign "
-                              << kShareGroupsTopicName << " and " << kOffsetsTopicName
-                              << " to Kafka brokers";
-  }
-}
-
-int64_t GroupCoordinator::CountLedShareState() const {
-  if (options_.replicas.is_standalone()) return 0;
-  const auto topic = options_.metadata.Current()->FindTopic(kShareGroupsTopicName);
-  if (topic == nullptr) return 0;
-  return std::ranges::count(topic->partitions, options_.node_id.value_or(0),
-                            &PartitionImage::leader);
 }
 
 void GroupCoordinator::Collect(MetricSink& sink) {
   counts_.Collect(sink);
   runtime_.CollectShardStates("kafka_server_group_coordinator_metrics_num_partitions", sink);
-  if (options_.replicas.is_standalone()) return;
-  sink.Gauge("gyre_share_group_state_led_partitions",
-             "Partitions of __share_group_state that this broker leads and cannot serve.", "",
-             static_cast<double>(CountLedShareState()));
 }
 
 }  // namespace gyre

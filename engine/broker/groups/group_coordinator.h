@@ -43,6 +43,8 @@ class GroupCoordinator final : public MetricCollector {
 
   CoordinatorRuntime& runtime() { return runtime_; }
   const CoordinatorRuntime& runtime() const { return runtime_; }
+  // The share coordinator counts its state here too.
+  CoordinatorMemory& memory() { return counts_.memory; }
 
   // Calls `operation(GroupTable&)` in the group's shard, and then `done` as ShardOperation says.
   template <typename Operation>
@@ -63,8 +65,6 @@ class GroupCoordinator final : public MetricCollector {
  private:
   ShardOptions MakeShardOptions();
   uint64_t NextSeed(int32_t leader_epoch);
-  // The partitions of `__share_group_state` that this broker leads in a cluster.
-  int64_t CountLedShareState() const;
 
   const GroupCoordinatorOptions options_;
   GroupCounts counts_;

@@ -14,7 +14,7 @@ ConsumerGroup::ConsumerGroup(GroupContext& context, absl::string_view id)
 ConsumerGroup::Image ConsumerGroup::ReadMetadata() {
   Image image = context_.metadata.Current();
   if (std::exchange(durations_offset_, image->offset()) != image->offset()) {
-    durations_ = EffectiveGroupDurations(context_.config.consumer, context_.node_id, *image, id_);
+    durations_ = EffectiveConsumerGroupValues(context_.config, context_.node_id, *image, id_);
   }
   return image;
 }

@@ -112,7 +112,7 @@ TEST_F(ConsumerHeartbeatTest, DroppedTopicIsRevokedBeforeTheNextAssignment) {
 }
 
 TEST_F(ConsumerHeartbeatTest, AssignmentFollowsTheTopics) {
-  config_.consumer.assignment_interval.default_ms = 0;
+  config_.consumer.assignment_interval.default_value = 0;
   Request request = Joining("A");
   request.subscribed_topic_names = {"u"};
   EXPECT_EQ(Send(request), "2 {}");

@@ -34,7 +34,7 @@ class ConsumerModelRun {
   ConsumerModelRun(uint64_t seed, ConsumerModelTotals& totals)
       : world_{Random(seed)}, has_classic_consumers_(seed % 3 != 0), totals_(totals) {
     host_.time_ms = 1'000'000;
-    if (seed % 5 == 0) world_.config.consumer.assignment_interval.default_ms = 0;
+    if (seed % 5 == 0) world_.config.consumer.assignment_interval.default_value = 0;
     for (const char* name : {"t0", "t1"}) world_.topics.AddPartitions(name, 4);
     Restart();
   }

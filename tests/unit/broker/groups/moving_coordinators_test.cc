@@ -384,22 +384,6 @@ TEST_F(ForeignGroupsTest, SingleNodeTakesTheIdOver) {
   EXPECT_EQ(Commit(a_, 5), kNone);
 }
 
-TEST_F(ForeignGroupsTest, GaugeCountsTheLedPartitionsOfTheShareCoordinator) {
-  constexpr Uuid kId{9, 9};
-  std::vector<std::string> records = {
-      EncodeMetadataRecord(proto::TopicRecord{kShareGroupsTopicName, kId}, 0)};
-  for (const int32_t leader : {1, 2}) {
-    proto::PartitionRecord partition{leader - 1, kId, {leader}, {leader}};
-    partition.leader = leader;
-    partition.leader_epoch = partition.partition_epoch = 0;
-    records.push_back(EncodeMetadataRecord(partition, 0));
-  }
-  Publish(records);
-  MetricSink sink;
-  broker->services().groups->Collect(sink);
-  EXPECT_EQ(sink.Value("gyre_share_group_state_led_partitions", ""), 1);
-}
-
 }  // namespace
 
 }  // namespace gyre
