@@ -25,6 +25,9 @@ class ProduceOrder;
 class Provisioner;
 class ReplicaManager;
 class ReplicationThrottle;
+class ShareCoordinator;
+class SharePeers;
+class ShareStateChannel;
 class TransactionChannel;
 class TransactionCoordinator;
 struct BrokerConfig;
@@ -53,7 +56,10 @@ struct BrokerServices {
   // Null on a single node.
   Forwarder* forwarder = nullptr;
   ReplicationThrottle* leader_throttle = nullptr;
-  DeadLetterSender* dead_letters = nullptr;  // never null while requests are served
+  DeadLetterSender* dead_letters = nullptr;       // never null while requests are served
+  ShareCoordinator* share_coordinator = nullptr;  // never null while requests are served
+  ShareStateChannel* share_state = nullptr;       // never null while requests are served
+  SharePeers* share_peers = nullptr;              // null on a single node
 };
 
 }  // namespace gyre

@@ -20,3 +20,76 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "state_fields",
+    hdrs = ["state_fields.h"],
+    deps = [":share_state"],
+)
+
+gyre_cc_library(
+    name = "state_merge",
+    srcs = ["state_merge.cc"],
+    hdrs = ["state_merge.h"],
+    deps = [
+        ":share_state",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "share_records",
+    srcs = ["share_records.cc"],
+    hdrs = ["share_records.h"],
+    deps = [
+        ":share_state",
+        ":state_fields",
+        "//engine/broker/coordinator:record_codec",
+        "//proto:coordinator_records",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "share_state_table",
+    srcs = ["share_state_table.cc"],
+    hdrs = ["share_state_table.h"],
+    deps = [
+        ":share_records",
+        ":share_state",
+        ":share_state_messages",
+        ":state_merge",
+        "//engine/base:uuid",
+        "//engine/broker/config:group_config",
+        "//engine/broker/coordinator:coordinator_memory",
+        "//engine/broker/coordinator:quoted_for_log",
+        "//engine/broker/coordinator:state_machine",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "share_coordinator",
+    srcs = ["share_coordinator.cc"],
+    hdrs = ["share_coordinator.h"],
+    deps = [
+        ":share_state_messages",
+        ":share_state_table",
+        "//engine/base:clock",
+        "//engine/base:uuid",
+        "//engine/broker/config:group_config",
+        "//engine/broker/coordinator:coordinator_memory",
+        "//engine/broker/coordinator:coordinator_runtime",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:topic_name",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/concurrent:continuation",
+        "//engine/metrics:exposition",
+        "//engine/timer",
+        "//proto/wire:error_code",
+    ],
+)
