@@ -248,7 +248,7 @@ TEST_P(UringRingTest, PollWritableOutlastsThePeersFin) {
     ASSERT_TRUE(sent.ok() || sent.would_block());
     sent_bytes += static_cast<size_t>(sent.bytes());
     if (sent.ok()) continue;
-    ring_->Poll(kPoll, fd, POLLOUT);
+    ring_->Poll(kPoll, fd, POLLOUT | POLLRDHUP);  // Linux 6.1 does not add POLLRDHUP by itself.
     polled = Next().result;
   }
 
