@@ -46,7 +46,7 @@ def the_quorum_the_brokers_and_the_features_are_described(cluster):
     expect = scripts_of(cluster).expect
     expect("kafka-metadata-quorum.sh describe --status", "LeaderId: 100", *(f'"id": {each},' for each in (1, 2, 3)))
     expect("kafka-features.sh describe", r"metadata.version .*FinalizedVersionLevel: 4\.4")
-    expect("kafka-features.sh upgrade --feature share.version=1", "does not support|only supports", refused=True)
+    expect("kafka-features.sh upgrade --feature share.version=3", "does not support|only supports", refused=True)
     expect("BrokerApiVersionsCommand", *(f"{each.address} .id: {each.id} " for each in cluster.brokers))
 
 

@@ -243,8 +243,8 @@ def a_feature_is_lowered_and_raised_while_gyred_runs(cluster):
         update = dict(feature="transaction.version", max_version_level=wanted, upgrade_type=kind)
         succeeded(cluster[2].call("UpdateFeatures", 2, feature_updates=[update]))
         wait_until(lambda wanted=wanted: level() == wanted, f"transaction.version {wanted}")
-    refused = cluster[2].call("UpdateFeatures", 2, feature_updates=[dict(feature="share.version", max_version_level=1)])
-    check(refused["error_code"], "the controller turned on share groups, which gyred lacks")
+    refused = cluster[2].call("UpdateFeatures", 2, feature_updates=[dict(feature="share.version", max_version_level=3)])
+    check(refused["error_code"], "the controller took a level that gyred lacks")
 
 
 def a_failed_directory_costs_only_its_leaderships_and_an_empty_disk_refills(cluster):

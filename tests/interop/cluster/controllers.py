@@ -1,20 +1,17 @@
 """A broker follows the metadata log and keeps its registration, whatever the controllers do."""
 import contextlib
 import json
-import re
-import subprocess
 from pathlib import Path
 
 import kafka_wire as wire
 from calls import succeeded, wait_until
-from cluster.formatting import RELEASES, UNSERVED_FEATURES, format_directory
+from cluster.formatting import RELEASES, format_directory
 from cluster.joining import status_of
 from cluster.nodes import GYRED, JAVA
 from cluster.scripted_controller import BROKER, ScriptedController, scripted_cluster
 from cluster.scripted_quorum import record
 from harness import check, check_equal
 from held_calls import HeldCalls
-from installed import kafka_tools
 from volumes import Volume
 
 FAULTS = 'gyre_quorum_fetch_faults_total{fault="%s"}'
@@ -24,7 +21,6 @@ RAFT = "kafka_server_raft_metrics_"
 QUICK_HEARTBEATS = {"broker.heartbeat.interval.ms": 100, "controller.quorum.request.timeout.ms": 60_000}
 SNAPSHOT_AT_STOP = {"metadata.log.max.record.bytes.between.snapshots": 1}
 CLUSTER_AUTHORIZATION_FAILED, NOT_CONTROLLER, DUPLICATE_REGISTRATION, INVALID_REGISTRATION = 31, 41, 101, 119
-SAFE_DOWNGRADE = 2
 
 
 def one_broker(site, settings=None, **options):
@@ -180,14 +176,14 @@ def start_that_cannot_succeed_ends_with_its_remedy(site):
     check(not registrations and not any("replica_state" in each for each in fetches), "the voter's id was used")
 
 
-def unserved_features_are_claimed_only_on_request(site):
-    with (ScriptedController(RELEASES["4.4"] | UNSERVED_FEATURES) as controller,
+def level_that_gyred_lacks_is_refused_with_the_command_that_lowers_it(site):
+    with (ScriptedController(RELEASES["4.4"] | {"share.version": 3}) as controller,
           unstarted_broker(site, controller.address()) as broker):
         broker.launch()
-        check_fails(broker, "share.version=2", "streams.version=1", "--claim_unserved_features",
+        check_fails(broker, "share.version=3",
                     f"kafka-features.sh --bootstrap-controller {controller.address()} downgrade "
-                    "--feature share.version=0 --feature streams.version=0")
-        broker.flags.append("--claim_unserved_features")
+                    "--feature share.version=2")
+        controller.set_features({"share.version": 2})
         broker.start()
         controller.set_features({"group.version": 2})
         check_fails(broker, "group.version=2 (this broker has 0 to 1)")
@@ -514,8 +510,8 @@ def write_records_of_many_types(cluster):
     cluster.set_configs(BROKER, "", {"min.insync.replicas": 2})
 
 
-def broker_joins_kafka_from_a_snapshot_once_the_features_are_lowered(site, runs_the_command=False):
-    cluster = site.cluster("gyred", features=RELEASES["4.4"] | UNSERVED_FEATURES, controller_settings={
+def broker_joins_kafka_from_a_snapshot(site):
+    cluster = site.cluster("gyred", controller_settings={
         "metadata.log.max.record.bytes.between.snapshots": 100, "metadata.max.idle.interval.ms": 200,
         "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
         "super.users": "User:ANONYMOUS"})
@@ -526,16 +522,8 @@ def broker_joins_kafka_from_a_snapshot_once_the_features_are_lowered(site, runs_
         wait_until(lambda: len(metadata_files(controller, "*.checkpoint")) > 1, "a snapshot of the controller")
         cluster.brokers.append(broker)
         cluster.format()
-        broker.launch()
-        command = re.search(r"kafka-features\.sh [^;]*", check_fails(broker, "share.version=2"))[0].split()
-        broker.await_log("snapshot up to offset .* replaces the copy")
-        if runs_the_command:
-            subprocess.run([kafka_tools() / command[0], *command[1:]], check=True, capture_output=True, timeout=180)
-        else:
-            updates = [dict(feature=name, max_version_level=0, upgrade_type=SAFE_DOWNGRADE)
-                       for name in UNSERVED_FEATURES]
-            succeeded(cluster.ask_controller("UpdateFeatures", 2, feature_updates=updates))
         broker.start()
+        broker.await_log("snapshot up to offset .* replaces the copy")
         users = broker.call("DescribeUserScramCredentials", 0, users=None)["results"]
         check_equal([each["user"] for each in users], ["ann"], "the users")
         cluster.create_topic("orders", [[1]], {"min.insync.replicas": 1})
@@ -546,10 +534,6 @@ def broker_joins_kafka_from_a_snapshot_once_the_features_are_lowered(site, runs_
         broker.stop()
         check_equal(cluster.ask_controller("DescribeQuorum", 1, topics=[asked])["topics"][0]["partitions"][0]
                     ["leader_epoch"], quorum["leader_epoch"], "the controller's epoch")
-
-
-def command_that_lowers_the_features_works_as_printed(site):
-    broker_joins_kafka_from_a_snapshot_once_the_features_are_lowered(site, runs_the_command=True)
 
 
 def broker_outlasts_the_loss_of_each_active_controller(site):
@@ -588,7 +572,8 @@ def register(suite):
               uncommitted_records_have_no_effect_and_are_dropped, quick=True)
     suite.add(broker_rejoins_when_it_is_fenced_or_forgotten, registration_waits_for_the_old_session_and_for_its_rights,
               stop_without_a_controller_keeps_the_clean_marker, start_that_cannot_succeed_ends_with_its_remedy,
-              unserved_features_are_claimed_only_on_request, broker_configs_and_cordons_of_the_first_image_take_effect,
+              level_that_gyred_lacks_is_refused_with_the_command_that_lowers_it,
+              broker_configs_and_cordons_of_the_first_image_take_effect,
               broker_follows_elections_at_every_version, broker_serves_while_the_controller_is_gone_silent_or_strange,
               broker_leaves_a_shared_address_for_the_leaders_own,
               disk_that_hangs_in_a_publish_stops_neither_heartbeats_nor_the_search,
@@ -598,6 +583,6 @@ def register(suite):
               nonsense_in_the_log_is_ignored_until_it_ends, metadata_that_cannot_be_followed_stops_the_broker,
               restart_resumes_from_the_copy_and_replaces_a_damaged_one,
               bad_snapshots_are_ignored_until_a_good_one_comes,
-              broker_joins_kafka_from_a_snapshot_once_the_features_are_lowered)
-    suite.add(command_that_lowers_the_features_works_as_printed, broker_outlasts_the_loss_of_each_active_controller,
-              java_and_gyred_resume_from_each_others_copy, long=True)
+              broker_joins_kafka_from_a_snapshot)
+    suite.add(broker_outlasts_the_loss_of_each_active_controller, java_and_gyred_resume_from_each_others_copy,
+              long=True)

@@ -10,12 +10,11 @@ CLUSTER_ID = "R3lyZUJlc2lkZUthZmthIQ"
 CONTROL_BATCH = 0x20
 SNAPSHOT_HEADER, SNAPSHOT_FOOTER, KRAFT_VERSION, KRAFT_VOTERS = 3, 4, 5, 6  # types of control records
 
-# The features that --release-version gives, without share groups and streams groups.
+# The features that --release-version gives.
 RELEASES = {"3.9": {"metadata.version": 21},
             "4.0": {"metadata.version": 25, "group.version": 1, "transaction.version": 2},
             "4.4": {"metadata.version": 33, "eligible.leader.replicas.version": 1, "group.version": 1,
-                    "transaction.version": 2}}
-UNSERVED_FEATURES = {"share.version": 2, "streams.version": 1}  # Kafka 4.4 adds these by default.
+                    "share.version": 2, "streams.version": 1, "transaction.version": 2}}
 
 
 def new_directory_id():

@@ -14,7 +14,6 @@ from pathlib import Path
 import calls
 import kafka_wire as wire
 from brokers import fixed_port
-from cluster.formatting import RELEASES, UNSERVED_FEATURES
 from cluster.nodes import GYRED, JAVA_NOISE, SMALL_JVM
 from harness import Gyred, check, check_equal, run_command
 from installed import kafka_tools
@@ -29,7 +28,7 @@ def blocks_of(page):
 BLOCKS = blocks_of("cluster.md") | blocks_of("moving-a-cluster.md")
 RUNNING = ["id", "controllers", "start-controllers", "brokers", "use", "kill"]
 OPERATING = ["restart", "add", "reassign", "remove", "stop"]
-IN_PLACE = ["features", "check", "move", "back", "features-back"]
+IN_PLACE = ["check", "move", "back", "features-back"]
 OTHERS = ["new", "single-id", "single-copy", "single-replicas"]
 
 
@@ -127,14 +126,8 @@ def work(cluster, leader, value):
     check(cluster.await_equal_replicas("orders"), "the segments are empty")
 
 
-def feature_levels(broker):
-    features = broker.call("ApiVersions", 3, client_software_name="test", client_software_version="1")
-    return {each["name"]: each["max_version_level"] for each in features["finalized_features"]}
-
-
 def a_broker_moves_to_gyred_in_place_and_back(site):
-    with (site.cluster("java java", features=RELEASES["4.4"] | UNSERVED_FEATURES) as cluster,
-          Reader(site, cluster[1].port) as reader):
+    with site.cluster("java java") as cluster, Reader(site, cluster[1].port) as reader:
         (reader.home / "server.properties").symlink_to(cluster[2].properties)
         cluster.create_topic("orders", [[2, 1]])
         work(cluster, 2, "java")
@@ -144,8 +137,6 @@ def a_broker_moves_to_gyred_in_place_and_back(site):
             reader.follow(label)
             work(cluster, 2, value)
         check_equal(reader.values(), ["gyred", "java", "java-again"], "records")
-        reader.follow("features-back")
-        calls.wait_until(lambda: UNSERVED_FEATURES.items() <= feature_levels(cluster[1]).items(), "the features")
 
 
 def a_broker_moves_to_gyred_by_reassignment(site):

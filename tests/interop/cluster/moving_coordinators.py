@@ -13,7 +13,6 @@ import calls
 import kafka_wire as wire
 import raw_clients
 from calls import succeeded, wait_until
-from cluster.formatting import RELEASES, UNSERVED_FEATURES
 from cluster.rig import TOPIC
 from cluster.scripted_controller import scripted_cluster
 from coordinators.remote import Remote
@@ -334,8 +333,7 @@ def a_deposed_coordinator_cannot_end_a_transaction(site):
 
 def register(suite):
     def make(site):
-        return site.cluster("java gyred", settings=SETTINGS, features=RELEASES["4.4"] | UNSERVED_FEATURES,
-                            flags=["--claim_unserved_features"])
+        return site.cluster("java gyred", settings=SETTINGS)
     suite.share(make, [java_coordinates_transactions_on_gyreds_partitions,
                        gyred_coordinates_transactions_on_javas_partitions,
                        leaders_ask_the_coordinator_on_the_other_broker,

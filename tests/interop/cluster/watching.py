@@ -106,9 +106,9 @@ def the_doctor_visits_the_controllers_and_counts_replicas(site):
         lines = [line for line in meta.read_text().splitlines() if not line.startswith("cluster.id")]
         meta.write_text("\n".join([*lines, "cluster.id=QW5vdGhlckNsdXN0ZXIhIQ", ""]))
         check_says(doctor(site, own), "PROBLEM cluster: data directory")
-        share_groups = {"name": "share.version", "min_version_level": 1, "max_version_level": 1}
+        share_groups = {"name": "share.version", "min_version_level": 3, "max_version_level": 3}
         controller.intercept("ApiVersions", lambda _, serve: serve() | {"finalized_features": [share_groups]})
-        check_says(doctor(site, own), "downgrade --feature share.version=0")
+        check_says(doctor(site, own), "downgrade --feature share.version=2")
         controller.take_down()
         result = doctor(site, own)
         check_says(result, "PROBLEM cluster: no controller answers")

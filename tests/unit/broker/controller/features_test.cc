@@ -21,7 +21,8 @@ namespace {
 
 using Update = proto::UpdateFeaturesRequest::FeatureUpdate;
 
-constexpr char kNewLevels[] = "metadata.version=25 group.version=1 transaction.version=2";
+constexpr char kNewLevels[] =
+    "metadata.version=25 group.version=1 transaction.version=2 share.version=2 streams.version=1";
 
 Update Raise(absl::string_view name, int16_t level) { return {name, level, false, 1}; }
 Update Lower(absl::string_view name, int16_t level) { return {name, level, true, 2}; }
@@ -56,7 +57,7 @@ class FeaturesTest : public TopicsTest {
   const MetadataImage& Image() { return *broker->metadata().Current(); }
 };
 
-TEST_F(FeaturesTest, ANewDirectoryHasTransactionsAndConsumerGroupsOn) {
+TEST_F(FeaturesTest, ANewDirectoryHasTransactionsAndEveryTypeOfGroupOn) {
   EXPECT_EQ(Levels(), kNewLevels);
   EXPECT_EQ(MissingFeatureUpgrades(Image()), "");
   const auto& registered = Image().brokers().at(1).max_feature_levels;
@@ -73,16 +74,22 @@ TEST_F(FeaturesTest, RangesThatStartAtZeroAreToldFromVersionFourOn) {
     return text;
   };
   EXPECT_EQ(ranges(3), "metadata.version 7-33;");
-  EXPECT_EQ(ranges(4), "metadata.version 7-33;group.version 0-1;transaction.version 0-2;");
+  EXPECT_EQ(ranges(4),
+            "metadata.version 7-33;group.version 0-1;transaction.version 0-2;"
+            "share.version 0-2;streams.version 0-1;");
 }
 
 TEST_F(FeaturesTest, AnUpgradedDirectoryKeepsItsLevelsUntilAClientRaisesThem) {
-  RestartWith({Lower("group.version", 0), Lower("transaction.version", 0)});
+  RestartWith({Lower("group.version", 0), Lower("transaction.version", 0),
+               Lower("share.version", 0), Lower("streams.version", 0)});
   EXPECT_EQ(Levels(), "metadata.version=25");
   EXPECT_EQ(MissingFeatureUpgrades(Image()),
-            "upgrade --feature group.version=1 --feature transaction.version=2");
+            "upgrade --feature group.version=1 --feature transaction.version=2 "
+            "--feature share.version=2 --feature streams.version=1");
   const int64_t epoch = Versions(3).finalized_features_epoch;
-  EXPECT_EQ(Change({Raise("group.version", 1), Raise("transaction.version", 2)}), ErrorCode::kNone);
+  EXPECT_EQ(Change({Raise("group.version", 1), Raise("transaction.version", 2),
+                    Raise("share.version", 2), Raise("streams.version", 1)}),
+            ErrorCode::kNone);
   EXPECT_GT(Versions(3).finalized_features_epoch, epoch);
   Crash();
   disk.PowerLoss(PowerLossMode::kDropUnsynced);
@@ -97,7 +104,8 @@ TEST_F(FeaturesTest, EveryVersionLowersAndRaisesAndTheOldOnesListTheFeatures) {
     const auto response = Call(request, version);
     EXPECT_EQ(response.error_code, ErrorCode::kNone);
     EXPECT_EQ(response.results.size(), version < 2 ? 2u : 0u);
-    EXPECT_EQ(Levels(), "metadata.version=25 transaction.version=1");
+    EXPECT_EQ(Levels(),
+              "metadata.version=25 transaction.version=1 share.version=2 streams.version=1");
     request.feature_updates = {Raise("group.version", 1), Raise("transaction.version", 2)};
     EXPECT_EQ(Call(request, version).error_code, ErrorCode::kNone);
     EXPECT_EQ(Levels(), kNewLevels);
@@ -115,7 +123,7 @@ TEST_F(FeaturesTest, OneBadUpdateRefusesAllAndSaysWhy) {
       {{"transaction.version", 2, false, 4}, "type 4 is unknown"},
       {Lower("metadata.version", 26), "ask for an upgrade"},
       {Lower("metadata.version", 0), "the levels 7 to 33"},
-      {Raise("share.version", 1), "lacks the feature"},
+      {Raise("eligible.leader.replicas.version", 1), "lacks the feature"},
       {Raise("kraft.version", 1), "with --feature"},
       {Lower("no.such.version", 0), "no such feature"},
       {Raise(long_name, 1), "no such feature"},
@@ -147,13 +155,14 @@ TEST_F(FeaturesTest, TheMetadataVersionIsNeverLoweredAcrossNewRecords) {
 }
 
 TEST_F(FeaturesTest, AFeatureOfKafkaIsHiddenAndMayStayOrBeTurnedOff) {
-  RestartWith({Raise("share.version", 2)});
+  constexpr char kName[] = "eligible.leader.replicas.version";
+  RestartWith({Raise(kName, 1)});
   EXPECT_EQ(Levels(), kNewLevels);
-  EXPECT_EQ(Change({Raise("share.version", 2), Lower("streams.version", 0)}), ErrorCode::kNone);
-  EXPECT_EQ(Change({Lower("share.version", 1)}), ErrorCode::kInvalidUpdateVersion);
-  EXPECT_EQ(Image().FeatureLevel("share.version"), 2);
-  EXPECT_EQ(Change({Lower("share.version", 0)}), ErrorCode::kNone);
-  EXPECT_EQ(Image().FeatureLevel("share.version"), 0);
+  EXPECT_EQ(Change({Raise(kName, 1)}), ErrorCode::kNone);
+  EXPECT_EQ(Change({Raise(kName, 2)}), ErrorCode::kInvalidUpdateVersion);
+  EXPECT_EQ(Image().FeatureLevel(kName), 1);
+  EXPECT_EQ(Change({Lower(kName, 0)}), ErrorCode::kNone);
+  EXPECT_EQ(Image().FeatureLevel(kName), 0);
 }
 
 TEST_F(FeaturesTest, TheKraftVersionOfKafkasQuorumStaysAndGetsNoRecord) {

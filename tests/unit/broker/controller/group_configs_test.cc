@@ -1,4 +1,4 @@
-// Describing, altering and listing the configs of groups, and the durations that follow from them.
+// Describing, altering and listing the configs of groups, and the values that follow from them.
 #include "engine/broker/metadata/group_configs.h"
 
 #include <cstddef>
@@ -18,6 +18,7 @@ namespace gyre {
 namespace {
 
 constexpr Target kGroupG = {32, "g"};
+constexpr size_t kListedGroupConfigCount = 21;  // as in Kafka 4.4
 constexpr char kBrokersInterval[] = "group.consumer.assignment.interval.ms";
 
 class GroupConfigsTest : public TopicsTest, public ConfigCalls<GroupConfigsTest> {
@@ -25,8 +26,16 @@ class GroupConfigsTest : public TopicsTest, public ConfigCalls<GroupConfigsTest>
   GroupConfigsTest() : ConfigCalls(this) {}
 
   GroupDurations Durations(absl::string_view group_id = "g") {
-    return EffectiveGroupDurations(broker->config().groups.consumer, 1,
-                                   *broker->metadata().Current(), group_id);
+    return EffectiveConsumerGroupValues(broker->config().groups, 1, *broker->metadata().Current(),
+                                        group_id);
+  }
+  ShareGroupValues Share(absl::string_view group_id = "g") {
+    return EffectiveShareGroupValues(broker->config().groups, 1, *broker->metadata().Current(),
+                                     group_id);
+  }
+  StreamsGroupValues Streams() {
+    return EffectiveStreamsGroupValues(broker->config().groups, 1, *broker->metadata().Current(),
+                                       "g");
   }
   void RestartWith(const ConsumerGroupConfig& config) {
     ASSERT_TRUE(Close().ok());
@@ -64,7 +73,7 @@ TEST_F(GroupConfigsTest, AConfigActsOnItsGroupAloneAndSurvivesAPowerLoss) {
 }
 
 TEST_F(GroupConfigsTest, AGroupThatDoesNotExistIsDescribedWithTheDefaults) {
-  EXPECT_EQ(Describe(kGroupG).configs.size(), 3u);
+  EXPECT_EQ(Describe(kGroupG).configs.size(), kListedGroupConfigCount);
   EXPECT_EQ(Value(kGroupG, kSessionTimeoutConfig), "45000 (5)");
   EXPECT_FALSE(Entry(kGroupG, kSessionTimeoutConfig).read_only);
 }
@@ -85,11 +94,75 @@ TEST_F(GroupConfigsTest, TheAssignmentIntervalFallsBackThroughTheBrokersConfigs)
   ExpectRefused(kAllBrokers, Set(kBrokersInterval, "101"), ErrorCode::kInvalidRequest);
 }
 
+TEST_F(GroupConfigsTest, AShareGroupHasKafkasDefaultsUntilItHasConfigs) {
+  ASSERT_EQ(Alter(kGroupG, {Set("share.session.timeout.ms", "50000"),
+                            Set("share.record.lock.duration.ms", "20000"),
+                            Set("share.delivery.count.limit", "3"),
+                            Set("share.partition.max.record.locks", "100"),
+                            Set("share.auto.offset.reset", " by_duration:PT2S"),
+                            Set("share.isolation.level", "read_committed"),
+                            Set("share.renew.acknowledge.enable", "FALSE"),
+                            Set("errors.deadletterqueue.topic.name", "dlq.g"),
+                            Set("errors.deadletterqueue.copy.record.enable", "true")}),
+            ErrorCode::kNone);
+  const ShareOffsetReset reset = {ShareOffsetReset::Kind::kByDuration, 2'000};
+  EXPECT_EQ(Share(), (ShareGroupValues{{50'000, 5'000, 1'000},
+                                       20'000,
+                                       3,
+                                       100,
+                                       reset,
+                                       true,
+                                       false,
+                                       {"dlq.g", true, "dlq.", false}}));
+  EXPECT_EQ(
+      Share("other"),
+      (ShareGroupValues{
+          {45'000, 5'000, 1'000}, 30'000, 5, 2'000, {}, false, true, {"", false, "dlq.", false}}));
+}
+
+TEST_F(GroupConfigsTest, TheRulesForDeadLetterTopicsChangeWithoutARestart) {
+  ASSERT_EQ(Alter(kAllBrokers, {Set("errors.deadletterqueue.topic.name.prefix", "dead-"),
+                                Set("errors.deadletterqueue.auto.create.topics.enable", "true")}),
+            ErrorCode::kNone);
+  EXPECT_EQ(Share().dead_letters, (DeadLetterValues{"", false, "dead-", true}));
+  EXPECT_EQ(Value(kThisBroker, "errors.deadletterqueue.topic.name.prefix"), "dead- (3)");
+}
+
+TEST_F(GroupConfigsTest, AStreamsGroupTakesItsConfigsAndItsTagsAreAList) {
+  constexpr char kTags[] = "streams.rack.aware.assignment.tags";
+  ASSERT_EQ(Alter(kGroupG, {Set("streams.num.standby.replicas", "2"),
+                            Set("streams.initial.rebalance.delay.ms", "0"), Set(kTags, "zone")}),
+            ErrorCode::kNone);
+  ASSERT_EQ(Alter(kGroupG, {AddItems(kTags, "rack")}), ErrorCode::kNone);
+  EXPECT_EQ(Streams(),
+            (StreamsGroupValues{{45'000, 5'000, 1'000}, 0, 2, 60'000, 10'000, {"zone", "rack"}}));
+}
+
+TEST(ShareOffsetResetTest, ADurationIsReadAsIso8601) {
+  const auto ms = [](const std::string& text) {
+    return ParseShareOffsetReset("by_duration:" + text)
+        .value_or(ShareOffsetReset{.duration_ms = -1})
+        .duration_ms;
+  };
+  EXPECT_EQ(ms("P1DT2H3M4.5S"), 93'784'500);
+  EXPECT_EQ(ms("pt0s"), 0);
+  EXPECT_EQ(ms("PT1H-5M"), 3'300'000);
+  for (const char* bad : {"", "P", "PT", "P1DT", "P1H", "PT1M1H", "PT1.5M", "PT-1S", "PT1e3S",
+                          "PT.5S", "P1Dx", "P999999999999999999D"}) {
+    EXPECT_EQ(ms(bad), -1) << bad;
+  }
+}
+
 TEST_F(GroupConfigsTest, ABadConfigIsRefusedByName) {
   for (const Edit& edit :
        {Set(kSessionTimeoutConfig, "44999"), Set(kSessionTimeoutConfig, "60001"),
         Set(kHeartbeatIntervalConfig, "soon"), Set(kAssignmentIntervalConfig, "-1"),
-        Set("share.isolation.level", ""), AddItems(kSessionTimeoutConfig, "50000")}) {
+        Set("share.isolation.level", ""), Set("share.delivery.count.limit", "11"),
+        Set("share.auto.offset.reset", "none"), Set("errors.deadletterqueue.topic.name", "__x"),
+        Set("streams.num.standby.replicas", "3"), Set("streams.assignor.name", "x"),
+        Set("streams.rack.aware.assignment.tags", "a, a"),
+        Set("streams.rack.aware.assignment.tags", "a,,b"),
+        AddItems(kSessionTimeoutConfig, "50000")}) {
     ExpectRefused(kGroupG, edit, ErrorCode::kInvalidConfig);
   }
   EXPECT_EQ(Alter({32, ""}, {Set(kSessionTimeoutConfig, "50000")}), ErrorCode::kInvalidRequest);
@@ -111,8 +184,8 @@ TEST_F(GroupConfigsTest, AStoredConfigOutsideNewBoundsCountsAsTheNearestBound) {
   EXPECT_EQ(Value(kGroupG, kSessionTimeoutConfig), "50000 (8)");
 }
 
-TEST_F(GroupConfigsTest, AConfigOfAShareGroupThatKafkaStoredStaysUntilItIsDeleted) {
-  constexpr char kKey[] = "share.isolation.level";
+TEST_F(GroupConfigsTest, AnUnknownConfigThatKafkaStoredStaysUntilItIsDeleted) {
+  constexpr char kKey[] = "share.of.a.later.release";
   ASSERT_TRUE(Close().ok());
   AppendToMetadataLog(
       EncodeConfigRecord({ConfigResourceType::kGroup, "g"}, kKey, "read_committed"));
@@ -120,7 +193,7 @@ TEST_F(GroupConfigsTest, AConfigOfAShareGroupThatKafkaStoredStaysUntilItIsDelete
   ASSERT_EQ(Alter(kGroupG, {Set(kSessionTimeoutConfig, "50000")}), ErrorCode::kNone);
   EXPECT_EQ(Value(kGroupG, kKey), "read_committed (8)");
   ASSERT_EQ(Alter(kGroupG, {Unset(kKey)}), ErrorCode::kNone);
-  EXPECT_EQ(Describe(kGroupG).configs.size(), 3u);
+  EXPECT_EQ(Describe(kGroupG).configs.size(), kListedGroupConfigCount);
 }
 
 TEST_F(GroupConfigsTest, BeyondTheMostGroupsOnlyADeletionMakesRoom) {
