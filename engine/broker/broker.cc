@@ -13,7 +13,10 @@
 #include "engine/broker/partitions/storage_health.h"
 #include "engine/broker/security/acl/authorizer.h"
 #include "engine/broker/security/sasl/authenticator.h"
+#include "engine/broker/share/channel/broker_share_channel.h"
+#include "engine/broker/share/channel/share_peers.h"
 #include "engine/broker/share/dead_letters/dead_letter_sender.h"
+#include "engine/broker/share/state/share_coordinator.h"
 #include "engine/broker/sources/cluster_member.h"
 #include "engine/broker/sources/single_node.h"
 #include "engine/broker/transactions/channel/local_transaction_channel.h"
@@ -62,12 +65,15 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
   request_handler_.Attach(services_, *options.response_allocator);
   config_.cluster_id = directory().cluster_id();
   MakeSource();
+  MakeShareChannel();
   MakeCoordinators();
   cleaner_ = MakeCleaner();
   publisher_.AddListener([this](const MetadataChanges& changes, const auto& image) {
     if (authorizer_ != nullptr) authorizer_->SetAcls(image->acls());
     if (authenticator_ != nullptr) authenticator_->OnMetadataPublished(image);
     quotas_.SetRules(image->quotas());
+    if (share_peers_ != nullptr) share_peers_->OnMetadataPublished(*image);
+    share_coordinator_->OnMetadataPublished(!changes.removed_topics.empty());
     groups_->OnMetadataPublished(!changes.removed_topics.empty());
     transactions_->runtime().Reconcile();
   });
@@ -92,10 +98,25 @@ void Broker::MakeSource() {
   }
 }
 
+void Broker::MakeShareChannel() {
+  if (member_ != nullptr) {
+    share_peers_ = std::make_unique<SharePeers>(*options_.nodes, member_->contacts(), metadata_);
+  }
+  share_channel_ = std::make_unique<BrokerShareChannel>(
+      BrokerShareChannelOptions{config_, metadata_, *services_.provisioner, *options_.clock,
+                                *options_.timer, *options_.lane, share_peers_.get()});
+  services_.share_peers = share_peers_.get();
+  services_.share_state = share_channel_.get();
+}
+
 void Broker::MakeCoordinators() {
   groups_ = std::make_unique<GroupCoordinator>(GroupCoordinatorOptions{
       config_.groups, metadata_, replicas_, *options_.clock, *options_.timer, *options_.lane,
       options_.seed, options_.memory.groups, config_.node_id});
+  share_coordinator_ = std::make_unique<ShareCoordinator>(
+      ShareCoordinatorOptions{config_.share_coordinator, metadata_, replicas_, *options_.clock,
+                              *options_.timer, *options_.lane, groups_->memory(), config_.node_id});
+  share_channel_->Attach(*share_coordinator_);
   transaction_channel_ = std::make_unique<LocalTransactionChannel>(
       replicas_, groups_->runtime(), *options_.clock,
       [this](Verification verification, TransactionChannel::Done done) {
@@ -106,6 +127,7 @@ void Broker::MakeCoordinators() {
       config_.transactions, metadata_, replicas_, channel, *options_.clock, *options_.timer,
       *options_.lane, options_.memory.transactions, config_.node_id});
   services_.groups = groups_.get();
+  services_.share_coordinator = share_coordinator_.get();
   services_.transaction_channel = &channel;
   services_.transactions = transactions_.get();
   dead_letters_ = std::make_unique<DeadLetterSender>(DeadLetterSenderOptions{
@@ -145,6 +167,8 @@ Broker::~Broker() {
   metrics_->RemoveCollector(collector_.get());
   metrics_->RemoveCollector(cleaner_.get());
   metrics_->RemoveCollector(groups_.get());
+  metrics_->RemoveCollector(share_coordinator_.get());
+  metrics_->RemoveCollector(share_channel_.get());
   metrics_->RemoveCollector(transactions_.get());
   metrics_->RemoveCollector(dead_letters_.get());
   if (authenticator_ != nullptr) metrics_->RemoveCollector(authenticator_.get());
@@ -234,6 +258,7 @@ absl::Status Broker::OpenSource() {
 
 absl::Status Broker::Register(std::vector<BrokerEndpointImage> endpoints) {
   GYRE_RETURN_IF_ERROR(source_->Register(std::move(endpoints)));
+  share_coordinator_->runtime().Start();
   groups_->runtime().Start();
   transactions_->runtime().Start();
   return absl::OkStatus();
@@ -253,6 +278,7 @@ void Broker::WriteCompletedTransactions() { transactions_->WriteCompletions(); }
 void Broker::RetryUnmadePartitions() {
   source_->RetryUnmadePartitions();
   groups_->runtime().Reconcile();
+  share_coordinator_->runtime().Reconcile();
   transactions_->runtime().Reconcile();
 }
 
@@ -274,6 +300,8 @@ void Broker::DropDelayed() {
   fetch_purgatory_.Shutdown();
   if (authenticator_ != nullptr) authenticator_->delayed_answers().Shutdown();
   dead_letters_->Stop();
+  share_channel_->Stop();
+  share_coordinator_->runtime().Stop();
   transactions_->runtime().Stop();
   groups_->runtime().Stop();
   // The lane holds the operations that were ready to complete.
@@ -294,6 +322,7 @@ absl::Status Broker::Health() const {
   GYRE_RETURN_IF_ERROR(StorageHealth(*logs_, replicas_));
   GYRE_RETURN_IF_ERROR(source_->Health());
   GYRE_RETURN_IF_ERROR(groups_->runtime().Health());
+  GYRE_RETURN_IF_ERROR(share_coordinator_->runtime().Health());
   GYRE_RETURN_IF_ERROR(transactions_->runtime().Health());
   return cleaner_->Health();
 }
@@ -302,6 +331,7 @@ void Broker::CheckInvariants() const {
   replicas_.CheckInvariants();
   source_->CheckInvariants();
   groups_->runtime().CheckInvariants();
+  share_coordinator_->runtime().CheckInvariants();
   transactions_->runtime().CheckInvariants();
 }
 
@@ -316,6 +346,8 @@ void Broker::AddMetrics(MetricRegistry& metrics) {
   metrics.AddCollector(collector_.get());
   metrics.AddCollector(cleaner_.get());
   metrics.AddCollector(groups_.get());
+  metrics.AddCollector(share_coordinator_.get());
+  metrics.AddCollector(share_channel_.get());
   metrics.AddCollector(transactions_.get());
   metrics.AddCollector(dead_letters_.get());
   if (authenticator_ != nullptr) metrics.AddCollector(authenticator_.get());

@@ -51,11 +51,14 @@
 
 namespace gyre {
 
+class BrokerShareChannel;
 class ClusterMember;
 class DeadLetterSender;
 class GroupCoordinator;
 class LogCleaner;
 class MetricRegistry;
+class ShareCoordinator;
+class SharePeers;
 class TransactionChannel;
 class TransactionCoordinator;
 
@@ -132,6 +135,7 @@ class Broker {
   Broker(const BrokerOptions& options, DirectorySet directories);
 
   void MakeSource();
+  void MakeShareChannel();
   void MakeCoordinators();
   absl::Status MakeAuthorizer();
   absl::Status MakeAuthenticator();
@@ -166,7 +170,10 @@ class Broker {
   BrokerServices services_;
   std::unique_ptr<ApiRequestHandler> own_request_handler_;  // null if the options name a handler
   ApiRequestHandler& request_handler_;
+  std::unique_ptr<SharePeers> share_peers_;  // null on a single node
+  std::unique_ptr<BrokerShareChannel> share_channel_;
   std::unique_ptr<GroupCoordinator> groups_;
+  std::unique_ptr<ShareCoordinator> share_coordinator_;
   std::unique_ptr<TransactionChannel> transaction_channel_;
   std::unique_ptr<TransactionCoordinator> transactions_;
   std::unique_ptr<DeadLetterSender> dead_letters_;

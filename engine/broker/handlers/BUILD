@@ -43,6 +43,7 @@ gyre_cc_library(
         "//engine/broker/handlers/logs:log_apis",
         "//engine/broker/handlers/records:record_apis",
         "//engine/broker/handlers/sasl:sasl_apis",
+        "//engine/broker/handlers/share_state:share_state_apis",
         "//engine/broker/handlers/transactions:transaction_apis",
         "//tools/third_party:absl",
     ],

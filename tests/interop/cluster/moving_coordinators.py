@@ -211,8 +211,7 @@ def both_brokers_name_the_same_share_coordinators(cluster):
         check_equal(wait_until(lambda: coordinators(JAVA), "Java to know the topic"), named, "Java's coordinators")
         for key in ("group", f" :{topic_id}:0", f"group:{topic_id}:x"):
             check_equal(clients.find(GYRED, SHARES, key)[0]["error_code"], INVALID_REQUEST, f"the error of '{key}'")
-        cluster[GYRED].await_log("leads 2 partitions of __share_group_state")
-        check_equal(cluster[GYRED].metric("gyre_share_group_state_led_partitions"), 2, "the gauge")
+        check_equal(cluster[GYRED].metric("gyre_share_group_state_led_partitions"), 0, "the unserved partitions")
 
 
 def a_share_group_outlasts_a_time_under_gyred(cluster):

@@ -27,6 +27,7 @@ gyre_cc_library(
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:topic_name",
         "//engine/broker/security/acl",
+        "//engine/broker/share/state:share_coordinator",
         "//engine/broker/transactions:transaction_coordinator",
         "//proto:find_coordinator",
         "//proto/wire:error_code",

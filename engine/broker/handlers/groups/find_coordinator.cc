@@ -20,12 +20,12 @@
 #include "engine/broker/controller/internal_topics.h"
 #include "engine/broker/controller/provisioner.h"
 #include "engine/broker/coordinator/coordinator_runtime.h"
-#include "engine/broker/coordinator/java_string.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/metadata/listener_brokers.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/security/acl/acl.h"
+#include "engine/broker/share/state/share_coordinator.h"
 #include "engine/broker/transactions/transaction_coordinator.h"
 #include "proto/find_coordinator.h"
 #include "proto/wire/error_code.h"
@@ -81,8 +81,7 @@ std::optional<std::string> NormalizeShareKey(absl::string_view key) {
 }
 
 // The answer for a key until its coordinator is found: a refusal, or COORDINATOR_NOT_AVAILABLE.
-Coordinator CheckKey(const FindCall& call, const Rights& rights, bool is_in_cluster,
-                     absl::string_view key) {
+Coordinator CheckKey(const FindCall& call, const Rights& rights, absl::string_view key) {
   const auto refuse = [key](ErrorCode error, absl::string_view message) {
     return Coordinator{
         .key = key, .node_id = -1, .port = -1, .error_code = error, .error_message = message};
@@ -100,7 +99,7 @@ Coordinator CheckKey(const FindCall& call, const Rights& rights, bool is_in_clus
     return refuse(ErrorCode::kInvalidRequest, "Unknown coordinator key type.");
   } else if (!rights.Allows(AclOperation::kClusterAction, kClusterResource)) {
     return refuse(ErrorCode::kClusterAuthorizationFailed, kClusterRefusal);
-  } else if (is_in_cluster && !NormalizeShareKey(key).has_value()) {
+  } else if (!NormalizeShareKey(key).has_value()) {
     return refuse(ErrorCode::kInvalidRequest, "A share key has the form group:topicId:partition.");
   }
   return refuse(ErrorCode::kCoordinatorNotAvailable, "");
@@ -108,27 +107,6 @@ Coordinator CheckKey(const FindCall& call, const Rights& rights, bool is_in_clus
 
 bool AwaitsCoordinator(const Coordinator& answer) {
   return answer.error_code == ErrorCode::kCoordinatorNotAvailable;
-}
-
-int32_t LeaderOfShareKey(const MetadataImage& image, absl::string_view key) {
-  const MetadataImage::TopicPtr topic = image.FindTopic(kShareGroupsTopicName);
-  if (topic == nullptr || topic->partitions.empty()) return kNoLeader;
-  const int32_t index = PartitionOfKey(NormalizeShareKey(key).value_or(""),
-                                       static_cast<int32_t>(topic->partitions.size()));
-  return topic->partitions[static_cast<size_t>(index)].leader;
-}
-
-// `runtime` is null for the share coordinator, which only Kafka's brokers have.
-void LocateCoordinators(const CoordinatorRuntime* runtime, int32_t node_id, Search& search) {
-  for (Coordinator& each : search.coordinators) {
-    if (!AwaitsCoordinator(each)) continue;
-    const int32_t leader = runtime == nullptr ? LeaderOfShareKey(search.brokers->image(), each.key)
-                                              : runtime->LeaderOf(each.key);
-    const BrokerAddress* const broker = search.brokers->FindLive(leader);
-    if (broker == nullptr) continue;
-    if (leader == node_id && runtime != nullptr && !runtime->Coordinates(each.key)) continue;
-    each = {.key = each.key, .node_id = broker->id, .host = broker->host, .port = broker->port};
-  }
 }
 
 struct CoordinatorKind {
@@ -139,8 +117,23 @@ struct CoordinatorKind {
 
 CoordinatorKind KindOfKeys(const BrokerServices& services, int8_t key_type) {
   if (key_type == kGroupKey) return {"group", kOffsetsTopicName, &services.groups->runtime()};
-  if (key_type == kShareGroupKey) return {"share key", kShareGroupsTopicName, nullptr};
+  if (key_type == kShareGroupKey) {
+    return {"share key", kShareGroupsTopicName, &services.share_coordinator->runtime()};
+  }
   return {"transactional id", kTransactionsTopicName, &services.transactions->runtime()};
+}
+
+void LocateCoordinators(const CoordinatorKind& kind, int32_t node_id, Search& search) {
+  const bool has_share_keys = kind.topic == kShareGroupsTopicName;
+  for (Coordinator& each : search.coordinators) {
+    if (!AwaitsCoordinator(each)) continue;
+    const std::string share_key = has_share_keys ? NormalizeShareKey(each.key).value_or("") : "";
+    const absl::string_view key = has_share_keys ? absl::string_view(share_key) : each.key;
+    const int32_t leader = kind.runtime->LeaderOf(key);
+    const BrokerAddress* const broker = search.brokers->FindLive(leader);
+    if (broker == nullptr || (leader == node_id && !kind.runtime->Coordinates(key))) continue;
+    each = {.key = each.key, .node_id = broker->id, .host = broker->host, .port = broker->port};
+  }
 }
 
 }  // namespace
@@ -154,14 +147,10 @@ void HandleFindCoordinator(const BrokerServices& services, RequestContext contex
   const Rights rights(services, call->context());
   const bool is_in_cluster = services.config.cluster.is_member();
   for (const absl::string_view key : request.coordinator_keys) {
-    search.coordinators.push_back(CheckKey(*call, rights, is_in_cluster, key));
+    search.coordinators.push_back(CheckKey(*call, rights, key));
   }
   // A client without any right must not cause the creation of a topic.
   if (std::ranges::none_of(search.coordinators, AwaitsCoordinator)) return;
-  if (request.key_type == kShareGroupKey && !is_in_cluster) {
-    search.why_unavailable = "This broker has no share groups.";
-    return;
-  }
 
   const CoordinatorKind kind = KindOfKeys(services, request.key_type);
   const int32_t node_id = services.config.node_id;
@@ -171,12 +160,12 @@ void HandleFindCoordinator(const BrokerServices& services, RequestContext contex
   search.brokers = std::make_unique<const ListenerBrokers>(
       services.metadata.Current(), call->context().session().listener->bound.listener_name);
   if (search.brokers->image().FindTopic(kind.topic) != nullptr) {
-    return LocateCoordinators(kind.runtime, node_id, search);
+    return LocateCoordinators(kind, node_id, search);
   }
   services.provisioner->CreateInternalTopic(
       AutoCreatedTopic(kind.topic, services.config),
-      [call, runtime = kind.runtime, node_id](const absl::Status& created) {
-        if (created.ok()) return LocateCoordinators(runtime, node_id, call->result);
+      [call, kind, node_id](const absl::Status& created) {
+        if (created.ok()) return LocateCoordinators(kind, node_id, call->result);
         call->result.why_unavailable = std::string(created.message());
       });
 }

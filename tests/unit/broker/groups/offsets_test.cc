@@ -143,7 +143,7 @@ TEST_F(OffsetsTest, OffsetsGoWithTheirTopic) {
   EXPECT_EQ(Committed(), -1);
 }
 
-TEST_F(AdministrationTest, GroupsAndTransactionsHaveACoordinator) {
+TEST_F(AdministrationTest, EachKindOfKeyHasACoordinator) {
   proto::FindCoordinatorRequest request{.coordinator_keys = {"a", "b"}};
   EXPECT_EQ(Call(request, 0).port, 9092);
   EXPECT_EQ(Call(request, 6).coordinators.at(1).host, "127.0.0.1");
@@ -151,7 +151,9 @@ TEST_F(AdministrationTest, GroupsAndTransactionsHaveACoordinator) {
   EXPECT_EQ(Call(request, 1).error_code, kNone);
   request.key_type = 2;
   EXPECT_EQ(Call(request, 5).coordinators.at(0).error_code, kInvalidRequest);
-  EXPECT_EQ(Call(request, 6).coordinators.at(0).error_code, kCoordinatorNotAvailable);
+  EXPECT_EQ(Call(request, 6).coordinators.at(0).error_code, kInvalidRequest);
+  request.coordinator_keys = {"g:AAAAAAAAAAAAAAAAAAAAAQ:0"};
+  EXPECT_EQ(Call(request, 6).coordinators.at(0).port, 9092);
 }
 
 TEST_F(AdministrationTest, ListFiltersIgnoreCase) {
