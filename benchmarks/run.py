@@ -25,6 +25,7 @@ import micro_suite  # noqa: E402
 import network_suite  # noqa: E402
 import produce_suite  # noqa: E402
 import redis_suite  # noqa: E402
+import share_suite  # noqa: E402
 import tls_suite  # noqa: E402
 import transaction_suite  # noqa: E402
 from figures import TITLES  # noqa: E402
@@ -33,7 +34,8 @@ from report import page  # noqa: E402
 
 # These come last, because their brokers stay until the run ends.
 BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS, **lifetime_suite.BENCHMARKS,
-                **everyday_suite.BENCHMARKS, **transaction_suite.BENCHMARKS, **cluster_suite.BENCHMARKS}
+                **everyday_suite.BENCHMARKS, **transaction_suite.BENCHMARKS, **share_suite.BENCHMARKS,
+                **cluster_suite.BENCHMARKS}
 GROUPS = {"everyday": everyday_suite.EVERYDAY, "cluster": cluster_suite.BENCHMARKS}
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,

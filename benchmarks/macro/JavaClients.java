@@ -9,6 +9,7 @@
 //   open HOST:PORT TOPIC SECONDS   connects new clients, and loads them for SECONDS without a result
 //   run SECONDS                    loads the open clients, closes them, and gives the latencies
 //   performance ARGUMENT...        runs Kafka's ProducerPerformance; tabs separate a line's words
+//   share ARGUMENT...              runs Kafka's ShareConsumerPerformance
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
@@ -35,6 +36,7 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.tools.ProducerPerformance;
+import org.apache.kafka.tools.ShareConsumerPerformance;
 
 public class JavaClients {
   static final int RECORD_BYTES = 1024;
@@ -174,7 +176,7 @@ public class JavaClients {
 
   static void serveCommands() throws Exception {
     PrintStream answers = System.out;
-    System.setOut(new PrintStream(OutputStream.nullOutputStream())); // ProducerPerformance's progress
+    System.setOut(new PrintStream(OutputStream.nullOutputStream())); // The tools' progress
     BufferedReader commands = new BufferedReader(new InputStreamReader(System.in));
     Clients clients = null;
     for (String line; (line = commands.readLine()) != null; ) {
@@ -191,6 +193,7 @@ public class JavaClients {
           clients.close();
         }
         case "performance" -> runProducerPerformance(Arrays.copyOfRange(words, 1, words.length));
+        case "share" -> ShareConsumerPerformance.main(Arrays.copyOfRange(words, 1, words.length));
         default -> throw new IllegalArgumentException("no command " + words[0]);
       }
       answers.println(answer);
