@@ -14,23 +14,26 @@ import calls
 import changing_hands
 import handed_acls
 import raw_clients
-from answers import configs, consumer_groups, differences, groups, offsets, quotas, records, topics, transactions
+import share_clients
+from answers import (configs, consumer_groups, differences, groups, offsets, quotas, records, share_groups,
+                     share_records, topics, transactions)
 from answers.conversation import Conversation
 from brokers import ApacheKafka, as_flags
 from harness import Gyred, Runner, Skip, check, check_equal
 from installed import kafka_tools
 from messages import Client
 
-SETTINGS = (changing_hands.SETTINGS | changing_hands.CONSUMER_GROUPS |
-            {"group.max.size": 3, "group.consumer.max.size": 3})
+SETTINGS = (changing_hands.SETTINGS | changing_hands.CONSUMER_GROUPS | share_clients.SETTINGS |
+            {"group.max.size": 3, "group.consumer.max.size": 3, "group.share.max.size": 3})
 CONVERSATIONS = (groups.ALL + offsets.ALL + records.ALL + topics.ALL + configs.ALL + transactions.ALL +
-                 consumer_groups.ALL + quotas.ALL)
+                 consumer_groups.ALL + share_groups.ALL + share_records.ALL + quotas.ALL)
 
 
 def prepare(broker):
     with Client(broker.port) as client:
         calls.create_topic(client, "barrier")  # See Conversation.settle.
         raw_clients.await_coordinators(client)
+        share_clients.await_share_coordinator(client)
 
 
 def answers_of(broker, conversation):

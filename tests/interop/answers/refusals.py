@@ -70,6 +70,23 @@ def ask_about_consumer_groups(talk):
     talk.ask("ConsumerGroupDescribe", 1, group_ids=["open", *FORBIDDEN], include_authorized_operations=True)
 
 
+def ask_about_share_groups(talk, ids):
+    for group, topic in (("hidden", "open"), ("open", "hidden"), ("open", "absent")):
+        talk.ask("ShareGroupHeartbeat", 1, group_id=group, member_id="a", subscribed_topic_names=["open", topic])
+    talk.ask("ShareGroupDescribe", 1, group_ids=["open", *FORBIDDEN], include_authorized_operations=True)
+    accepted = [dict(acknowledgement_batches=[dict(acknowledge_types=[1])])]
+    for group in ("open", "hidden"):
+        session = dict(group_id=group, member_id="a")
+        talk.ask("ShareFetch", 2, **session, max_records=1, topics=each([ids["hidden"]], "topic_id", partitions=[{}]))
+        for epoch, api in enumerate(("ShareFetch", "ShareAcknowledge"), start=1):
+            talk.ask(api, 2, **session, share_session_epoch=epoch,
+                     topics=each([ids["hidden"]], "topic_id", partitions=accepted))
+        talk.ask("DescribeShareGroupOffsets", 1,
+                 groups=[dict(group_id=group, topics=each(FORBIDDEN, "topic_name", partitions=[0]))])
+        talk.ask("AlterShareGroupOffsets", 0, group_id=group, topics=each(FORBIDDEN, "topic_name", partitions=[{}]))
+        talk.ask("DeleteShareGroupOffsets", 0, group_id=group, topics=each(["open"], "topic_name"))
+
+
 def ask_about_transactions(talk):
     batch = [dict(records=wire.batch([(None, b"x")], attributes=TRANSACTIONAL, producer_id=1, producer_epoch=0,
                                      base_sequence=0))]
@@ -110,5 +127,6 @@ def ask_beyond_rights(talk, ids, acl_filter):
     ask_about_topics(talk, ids)
     ask_about_groups(talk, ids)
     ask_about_consumer_groups(talk)
+    ask_about_share_groups(talk, ids)
     ask_about_transactions(talk)
     ask_about_the_cluster(talk, acl_filter)
