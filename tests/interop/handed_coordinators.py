@@ -1,8 +1,10 @@
-"""Open transactions and a KIP-848 group, which changing_hands.py hands from one broker to the next."""
+"""Open transactions, a KIP-848 group and a share group, which changing_hands.py hands from broker to broker."""
 import calls
 import raw_clients
+import share_clients
 from harness import check_equal
 from raw_clients import UNSTABLE_OFFSET_COMMIT, Member, Producer
+from share_clients import ACCEPT, REJECT, RELEASE, ShareMember
 
 
 class OpenTransactions:
@@ -90,3 +92,37 @@ class ConsumerGroup:
             answer = calls.succeeded(member.acknowledge())
             check_equal((member.partitions(), answer["heartbeat_interval_ms"]), (before, self.HEARTBEAT_INTERVAL_MS),
                         f"{self.name}: partitions and heartbeat interval of {member.name}")
+
+
+class ShareGroup:
+    """Every broker adds a member, which finishes the records that the member before released, and releases others."""
+
+    def __init__(self, client, name):
+        self.name, self.members, self.released = name, [], []
+        self.topic_id = calls.create_topic(client, name)
+        share_clients.configure(client, name, share_clients.EARLIEST)
+
+    def _described(self, client):
+        group = share_clients.describe(client, self.name)
+        return group | dict(members={member["member_id"]: member for member in group["members"]})
+
+    def work(self, client, port):
+        member = ShareMember(client, self.name, f"member{len(self.members)}", self.name, self.topic_id).enter()
+        self.members.append(member)
+        first = client.list_offset(self.name, 0, -1)[2]
+        share_clients.append(client, self.name, 6)
+        check_equal(share_clients.acquired(member.fetch()),
+                    dict.fromkeys(self.released, 2) | dict.fromkeys(range(first, first + 6), 1),
+                    f"{self.name}: the delivery counts")
+        old = [(offset, offset, ACCEPT) for offset in self.released]
+        new = first, first + 5, ACCEPT, RELEASE, REJECT, ACCEPT, RELEASE, ACCEPT
+        calls.succeeded(*share_clients.partitions_of(member.close(*old, new)))
+        self.released = [first + 1, first + 4]
+        self.description = self._described(client)
+        self.check_kept(client, port)
+
+    def check_kept(self, client, _port):
+        calls.await_topic(client, self.name, 1)
+        share_clients.await_share_coordinator(client)
+        check_equal(self._described(client), self.description, f"{self.name}: the group")
+        check_equal(share_clients.offsets(client, self.name)[0][1], len(self.released), f"{self.name}: the lag")

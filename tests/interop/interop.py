@@ -29,6 +29,7 @@ import listening
 import live_flags
 import memory_limit
 import newest_versions
+import queues
 import released_state
 import server_properties
 import setting_checks
@@ -48,7 +49,7 @@ from harness import IS_SANITIZED, Gyred, Runner, TemporaryDirectory, check_equal
 WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_disks, short_memory, startup,
                           server_properties, starting, listening, stopping, data_health, tail_consumers,
                           topic_settings, alert_rules, takeover, standby, released_state, compacted_topics,
-                          coordinator_state, newest_versions, setting_checks)
+                          coordinator_state, newest_versions, setting_checks, queues)
 
 
 def run_clients(runner, port, scale, scratch):

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Transactions and the consumer groups of KIP-848, with real clients, Kafka Streams and Kafka's scripts.
+"""Transactions, the consumer groups of KIP-848 and share groups, with real clients, Kafka Streams and Kafka's scripts.
 
   run_coordinators.py GYRED [--only TEXT] [gyred flags...]
   run_coordinators.py --kafka [--only TEXT]      against Apache Kafka, to know that the tests are right
@@ -12,7 +12,7 @@ import sys
 
 import released_state
 from brokers import ApacheKafka, as_flags, fixed_listener
-from coordinators import consumers, producers, scripts, word_count
+from coordinators import consumers, producers, scripts, shares, word_count
 from coordinators.remote import COMMANDS, Remote, Site
 from harness import Gyred, Runner
 from installed import kafka_tools
@@ -31,7 +31,7 @@ RELEASED_DIRECTORY = "gyre-2-clean.tar.gz"
 def new_site(options, flags, age, scratch):
     if age == UPGRADED:
         released_state.unpack(RELEASED_DIRECTORY, scratch)
-    settings = SETTINGS | (released_state.SETTINGS if age == UPGRADED else {})
+    settings = SETTINGS | shares.SETTINGS | (released_state.SETTINGS if age == UPGRADED else {})
     if options.kafka:
         return Site(ApacheKafka(kafka_tools(), f"{scratch}/data", settings))
     return Site(Gyred(options.gyred, f"{scratch}/data", [fixed_listener(), *as_flags(settings), *flags]))
@@ -40,6 +40,7 @@ def new_site(options, flags, age, scratch):
 def run_client(runner, make_site, client, age, scratch):
     """The cases share a broker and the client's process, because a JVM starts slowly."""
     tests = producers.ALL + (consumers.ALL if age == NEW else [])
+    tests += shares.ALL if age == NEW and client in shares.CLIENTS else []
     names = {test: f"{client}/{age}/{test.__name__}" for test in tests}
     if not any(map(runner.wants, names.values())):
         return
@@ -76,6 +77,7 @@ def main():
             runner.start_series(run_client, make_site, client, age)
     for age, test in ((NEW, scripts.a_hanging_transaction_is_found_and_aborted),
                       (NEW, scripts.a_consumer_group_is_described_and_configured),
+                      (NEW, scripts.the_page_of_share_groups_is_followed),
                       (UPGRADED, scripts.features_of_an_earlier_release_are_raised)):
         runner.start(f"scripts/{age}/{test.__name__}", run_script, test, make_site, age)
     return runner.finish()

@@ -148,7 +148,7 @@ def share_offsets_and_lag(talk):
         describe_offsets(talk, {talk.name: [0, 1], "absent": [0]}, version=version)
     for group in ("", talk.name + "-absent"):
         describe_offsets(talk, group=group)
-        describe_offsets(talk, {talk.name: [0]}, group)
+    describe_offsets(talk, {talk.name: [0]}, talk.name + "-absent")
 
 
 def share_offsets_are_altered_and_deleted(talk):

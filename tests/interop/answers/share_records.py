@@ -114,12 +114,18 @@ def whole_batches_are_acquired(talk):
 
 
 def a_record_limit_splits_batches(talk):
+    def fetch(member, count):
+        """gyred joins neighbouring ranges in this mode, so the offsets are compared."""
+        answer = member.unrecorded(member.fetch, share_acquire_mode=RECORD_LIMIT, max_records=count, batch_size=1)
+        [partition] = partitions_of(answer)
+        talk.note("ShareFetch", 2, partition | dict(acquired_records=sorted(acquired(answer).items())))
+
     first, second = two_members(talk, 4, 4, 4)
     for member, count in ((first, 1), (second, 2), (first, 6)):
-        member.fetch(share_acquire_mode=RECORD_LIMIT, max_records=count, batch_size=1)
+        fetch(member, count)
     first.acknowledge((0, 0, RELEASE), (3, 8, RELEASE))
-    second.fetch(share_acquire_mode=RECORD_LIMIT, max_records=3)
-    second.fetch(share_acquire_mode=RECORD_LIMIT, max_records=100)
+    fetch(second, 3)
+    fetch(second, 100)
 
 
 def every_type_of_acknowledgement(talk):

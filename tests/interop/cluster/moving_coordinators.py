@@ -3,6 +3,7 @@
 In the cluster that the cases share, broker 1 is Java and broker 2 is gyred.
 """
 import base64
+import collections
 import contextlib
 import subprocess
 import tempfile
@@ -12,20 +13,23 @@ from pathlib import Path
 import calls
 import kafka_wire as wire
 import raw_clients
+import share_clients
 from calls import succeeded, wait_until
 from cluster.rig import TOPIC
 from cluster.scripted_controller import scripted_cluster
+from coordinators import shares
 from coordinators.remote import Remote
 from harness import check, check_equal
 
 JAVA, GYRED = 1, 2
 GROUPS, TRANSACTIONS, SHARES = 0, 1, 2  # key types of FindCoordinator
 TOPICS = {GROUPS: "__consumer_offsets", TRANSACTIONS: "__transaction_state", SHARES: "__share_group_state"}
-COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, INCONSISTENT_GROUP_PROTOCOL, INVALID_REQUEST = 15, 16, 23, 42
-NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND, TRANSACTION_ABORTABLE = 68, 69, 120
-SETTINGS = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
-            "share.coordinator.state.topic.num.partitions": 4, "share.coordinator.state.topic.min.isr": 1,
-            "share.coordinator.state.topic.replication.factor": 2, "log.cleaner.backoff.ms": 500,
+COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, INVALID_REQUEST, TRANSACTION_ABORTABLE = 15, 16, 42, 120
+SHARE_STATE_PARTITIONS = 2
+SETTINGS = {**shares.SETTINGS, "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
+            "share.coordinator.state.topic.num.partitions": SHARE_STATE_PARTITIONS,
+            "share.coordinator.state.topic.min.isr": 1, "share.coordinator.state.topic.replication.factor": 2,
+            "log.cleaner.backoff.ms": 500,
             "group.consumer.heartbeat.interval.ms": 300, "group.consumer.min.heartbeat.interval.ms": 300}
 
 
@@ -214,24 +218,50 @@ def both_brokers_name_the_same_share_coordinators(cluster):
         check_equal(cluster[GYRED].metric("gyre_share_group_state_led_partitions"), 0, "the unserved partitions")
 
 
-def a_share_group_outlasts_a_time_under_gyred(cluster):
-    with Clients(cluster) as clients:
+def idempotent_producer(clients, topic):
+    """Returns `produce(partition, values)`, which stores a batch once although its leader moves."""
+    producer_id, sequences = calls.new_producer_id(clients.raw[GYRED]), collections.Counter()
+
+    def produce(partition, values):
+        batch = wire.batch([(None, value) for value in values], producer_id=producer_id, producer_epoch=0,
+                           base_sequence=sequences[partition])
+        wait_until(lambda: any(not client.produce(topic, partition, batch)[0] for client in clients.raw.values()),
+                   f"a leader of {topic}-{partition}")
+        sequences[partition] += len(values)
+    return produce
+
+
+def a_queue_is_finished_while_its_coordinators_and_leaders_move(cluster):
+    """The group coordinator, the share coordinator and the leader take all eight places on the two brokers."""
+    def move(topic):
+        places[topic] = other_than(places[topic])
+        for partition in range(partitions[topic]):
+            cluster.move_leader(topic, places[topic], partition)
+
+    groups, states = TOPICS[GROUPS], TOPICS[SHARES]
+    partitions = {groups: 1, states: SHARE_STATE_PARTITIONS, "queue": shares.PARTITIONS}
+    places = {groups: JAVA, states: GYRED, "queue": JAVA}
+    with Clients(cluster) as clients, ThreadPoolExecutor(1) as pool:
+        cluster.create_topic("queue", [[JAVA, GYRED]] * shares.PARTITIONS)
         clients.place(GROUPS, JAVA)
-        cluster.create_topic("shared", [[JAVA]])
-        succeeded(clients.raw[JAVA].call("ShareGroupHeartbeat", 1, group_id="queue", member_id="m", member_epoch=0,
-                                         subscribed_topic_names=["shared"]))
-        clients.place(GROUPS, GYRED)
-        client = clients.raw[GYRED]
-        joined = client.call("JoinGroup", 5, **calls.join_fields("queue", "shared"))
-        check_equal(joined["error_code"], INCONSISTENT_GROUP_PROTOCOL, "JoinGroup")
-        member = raw_clients.Member(client, "queue", "m", subscribed_topic_names=["shared"])
-        check_equal(member.join()["error_code"], GROUP_ID_NOT_FOUND, "ConsumerGroupHeartbeat")
-        check_equal(commit_error(client, "shared", 1, group_id="queue"), GROUP_ID_NOT_FOUND, "OffsetCommit")
-        deleted = client.call("DeleteGroups", 2, groups_names=["queue"])
-        check_equal(deleted["results"][0]["error_code"], NON_EMPTY_GROUP, "DeleteGroups")
-        clients.place(GROUPS, JAVA)
-        listed = succeeded(clients.raw[JAVA].call("ListGroups", 5))["groups"]
-        check(("queue", "share") in [(each["group_id"], each["group_type"]) for each in listed], f"Java lists {listed}")
+        shares.Queue.configure(clients.raw[JAVA], "queue")
+        queue, remote = shares.Queue("queue", idempotent_producer(clients, "queue")), Remote(clients, "java")
+        for worker in ("first", "second", "third"):
+            queue.add_worker(remote, worker)
+        queue.keep_all_workers_busy()
+        members = {each["member_id"] for each in share_clients.describe(clients.raw[JAVA], "queue")["members"]}
+        for topic in (states, "queue", states, groups, states, "queue", states, groups):
+            moved = pool.submit(move, topic)
+            queue.write_until(moved.done, f"{topic} to move")
+            moved.result()
+            queue.keep_all_workers_busy()
+            queue.check_drains(clients.raw[places[groups]])
+        check_equal({each["member_id"] for each in share_clients.describe(clients.raw[JAVA], "queue")["members"]},
+                    members, "the members after the moves")
+        queue.close()
+        for partition in range(SHARE_STATE_PARTITIONS):
+            cluster.await_equal_replicas(states, partition)
+        return queue.summary()
 
 
 def gyred_leads_with_the_offsets_that_it_compacted_as_a_follower(cluster):
@@ -339,7 +369,7 @@ def register(suite):
                        a_transaction_ends_although_its_partitions_move_or_go,
                        groups_and_an_open_transaction_move_from_java_to_gyred_and_back,
                        both_brokers_name_the_same_share_coordinators,
-                       a_share_group_outlasts_a_time_under_gyred,
+                       a_queue_is_finished_while_its_coordinators_and_leaders_move,
                        the_java_client_copies_across_the_brokers,
                        gyred_leads_with_the_offsets_that_it_compacted_as_a_follower],
                 quick=[leaders_ask_the_coordinator_on_the_other_broker],

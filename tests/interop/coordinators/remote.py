@@ -11,6 +11,15 @@
   received NAME                             answers with all values of the consumer
   leave NAME
 All consumers read committed records only, and begin at the start of a topic.
+
+Clients with a share consumer also obey these commands:
+  work NAME GROUP TOPIC                     makes a worker. It rejects values that begin with `reject`, releases
+                                            those with `release` at their first delivery, and accepts the others
+  events NAME                               answers with the new events, whose times are of CLOCK_MONOTONIC:
+                                            polled,NS (the start of a poll with records), got,VALUE,DELIVERY_COUNT,
+                                            finished,VALUE,NS (the broker has answered), holds,VALUE
+  stall NAME                                has the worker hold its next records for ever
+  retire NAME
 """
 import contextlib
 import select
@@ -75,10 +84,15 @@ class Site(contextlib.ExitStack):
 
 
 class Remote:
-    def __init__(self, site, name):
+    def __init__(self, site, name, title=None):
+        """`title` tells the files of several processes of one client apart."""
         self.name = name
-        self._process, self._errors = site.run([*COMMANDS[name](), "obey", site.bootstrap], name,
+        self._process, self._errors = site.run([*COMMANDS[name](), "obey", site.bootstrap], title or name,
                                                stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+    def kill(self):
+        self._process.kill()
+        self._process.wait()
 
     def _answer(self, words):
         print(*words, file=self._process.stdin, flush=True)

@@ -1,4 +1,6 @@
-"""Apache Kafka's scripts for transactions, features and the groups of KIP-848."""
+"""Apache Kafka's scripts for transactions, features, the groups of KIP-848 and share groups."""
+import os
+import re
 import shutil
 import time
 from pathlib import Path
@@ -6,7 +8,9 @@ from pathlib import Path
 import calls
 import kafka_wire as wire
 import raw_clients
-from harness import check, check_equal
+import share_clients
+from harness import check, check_equal, run_command
+from messages import ROOT
 from raw_clients import Member, Producer
 
 
@@ -65,6 +69,28 @@ def a_consumer_group_is_described_and_configured(site, scripts):
     scripts.expect("kafka-consumer-groups.sh --list --type consumer", "billing Consumer")
     scripts.expect(group, "billing orders 0 4 10 6 clerk /127.0.0.1 gyre-test")
     scripts.expect(f"{group} --members --verbose", f"clerk .* 2 {member.epoch} orders:0,1 {member.epoch} orders:0,1")
+
+
+def the_page_of_share_groups_is_followed(site, scripts):
+    def follow(label, *patterns):
+        commands = blocks.pop(label).replace("127.0.0.1:9092", site.bootstrap)
+        _, out, err = run_command(["env", f"PATH={scripts.tools}:{os.environ['PATH']}", "bash", "-ec", commands], 400)
+        text = " ".join((err + out).split())
+        for pattern in patterns:
+            check(re.search(pattern, text) and "Exception" not in text, f"'{label}' lacks '{pattern}': {text[-600:]}")
+
+    blocks = dict(re.findall(r"(?s)```sh (\S+)\n(.*?)```", (ROOT / "engine/docs/share-groups.md").read_text()))
+    follow("first", "resize encode upload")
+    share_clients.append(site.client, "jobs", 2)
+    follow("describe", r"workers jobs 0 \d 2")
+    member = share_clients.ShareMember(site.client, "workers", "clerk", "jobs", None).enter()
+    scripts.expect("kafka-share-groups.sh --describe --group workers --members --verbose --timeout 120000",
+                   f"workers clerk /127.0.0.1 gyre-test 1 {member.epoch} jobs:0")
+    calls.succeeded(member.leave())
+    follow("reset", "workers jobs 0 0")
+    follow("dead-letters", r"upload __dlq.errors.topic=jobs,\S+offset=2,__dlq.errors.group=workers")
+    follow("delete", "was successful")
+    check_equal((site.client.call("ListGroups", 5)["groups"], blocks), ([], {}), "the remaining groups and blocks")
 
 
 def features_of_an_earlier_release_are_raised(site, scripts):

@@ -1,10 +1,13 @@
 """Obeys the commands of ../coordinators/remote.py with confluent-kafka."""
+import collections
 import concurrent.futures
 import contextlib
 import os
 import sys
+import threading
+import time
 
-from confluent_kafka import Consumer, KafkaException, Producer
+from confluent_kafka import AcknowledgeType, Consumer, KafkaException, Producer, ShareConsumer
 
 BOOTSTRAP = sys.argv[2]
 producers, members = {}, {}
@@ -55,6 +58,52 @@ class Member:
         self.task.result()
 
 
+class Worker:
+    def __init__(self, group, topic):
+        self.events, self.is_leaving, self.is_stalling = collections.deque(), False, False
+        self.task = concurrent.futures.ThreadPoolExecutor(1).submit(self._consume, group, topic)
+
+    def _consume(self, group, topic):
+        with ShareConsumer({"bootstrap.servers": BOOTSTRAP, "group.id": group, "max.poll.records": 10,
+                            "share.acknowledgement.mode": "explicit"}) as consumer:
+            consumer.subscribe([topic])
+            while not self.is_leaving:
+                began = time.monotonic_ns()
+                if records := list(consumer.poll(0.2)):
+                    self._work(consumer, records, began)
+
+    def _work(self, consumer, records, began):
+        if self.is_stalling:
+            self.events.extend(f"holds,{record.value().decode()}" for record in records)
+            threading.Event().wait()
+        self.events.append(f"polled,{began}")
+        final = []
+        for record in records:
+            if record.error():
+                raise KafkaException(record.error())
+            value = record.value().decode()
+            self.events.append(f"got,{value},{record.delivery_count()}")
+            if value.startswith("release") and record.delivery_count() == 1:
+                consumer.acknowledge(record, AcknowledgeType.RELEASE)
+                continue
+            consumer.acknowledge(record, AcknowledgeType["REJECT" if value.startswith("reject") else "ACCEPT"])
+            final.append((record.partition(), value))
+        answered = {each.partition for each, error in consumer.commit_sync().items() if error is None}
+        self.events.extend(f"finished,{value},{time.monotonic_ns()}" for where, value in final if where in answered)
+
+    def take_events(self):
+        if self.task.done():
+            self.task.result()
+        return " ".join(self.events.popleft() for _ in range(len(self.events)))
+
+    def stall(self):
+        self.is_stalling = True
+
+    def leave(self):
+        self.is_leaving = True
+        self.task.result()
+
+
 def send(producer, topic, *values):
     errors = []
     for value in values:
@@ -87,6 +136,10 @@ COMMANDS = {
     "join": lambda name, *arguments: members.update({name: Member(*arguments)}),
     "received": lambda name: members[name].received(),
     "leave": lambda name: members[name].leave(),
+    "work": lambda name, *arguments: members.update({name: Worker(*arguments)}),
+    "events": lambda name: members[name].take_events(),
+    "stall": lambda name: members[name].stall(),
+    "retire": lambda name: members[name].leave(),
 }
 
 for command, *words in map(str.split, sys.stdin):

@@ -25,6 +25,7 @@ public class Remote {
   private final String bootstrap;
   private final Map<String, KafkaProducer<String, String>> producers = new HashMap<>();
   private final Map<String, Member> members = new HashMap<>();
+  private final Map<String, ShareWorker> workers = new HashMap<>();
 
   private static class Member {
     final Queue<String> values = new ConcurrentLinkedQueue<>();
@@ -121,6 +122,12 @@ public class Remote {
         members.get(name).isLeaving = true;
         members.get(name).task.get();
       }
+      case "work" -> workers.put(name, new ShareWorker(bootstrap, words.get(2), words.get(3)));
+      case "events" -> {
+        return workers.get(name).takeEvents();
+      }
+      case "stall" -> workers.get(name).stall();
+      case "retire" -> workers.get(name).leave();
       default -> throw new IllegalArgumentException("unknown command");
     }
     return "";
