@@ -39,6 +39,7 @@ gyre_cc_library(
     deps = [
         ":follower_fetch",
         ":leader_hints",
+        ":outgoing_records",
         "//engine/base:uuid",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
@@ -57,14 +58,28 @@ gyre_cc_library(
         "//engine/concurrent:blocking",
         "//engine/concurrent:notify_batch",
         "//engine/fs:file_slice",
-        "//engine/memory:buffer",
         "//engine/network/request:network_send",
         "//engine/purgatory:delayed_operation_purgatory",
-        "//engine/storage/direct:tail_window",
         "//engine/storage/index:aborted_transactions",
         "//engine/storage/log:offset",
         "//engine/storage/log:partition_log",
         "//proto:fetch",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "outgoing_records",
+    srcs = ["outgoing_records.cc"],
+    hdrs = ["outgoing_records.h"],
+    deps = [
+        "//engine/concurrent:blocking",
+        "//engine/fs:file_slice",
+        "//engine/memory:buffer",
+        "//engine/network/request:network_send",
+        "//engine/storage/direct:tail_window",
+        "//proto/wire:records_view",
+        "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
 )

@@ -13,8 +13,8 @@
 #include "engine/broker/security/acl/acl.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/concurrent/notify_batch.h"
+#include "engine/fs/file_slice.h"
 #include "engine/network/request/network_send.h"
-#include "glog/logging.h"
 
 namespace gyre {
 
@@ -380,23 +380,7 @@ void FetchOperation::Describe(const PartitionState& state,
   }
   if (state.slice.size_bytes == 0) return;
   if (!state.aborted.empty()) TellAborted(state.aborted, partition);
-  partition.records = state.slice.file
-                          ? wire::RecordsView::External(static_cast<size_t>(state.slice.size_bytes))
-                          : wire::RecordsView(state.copy.view());
-}
-
-void FetchOperation::PinOrCopy(PartitionState& state) {
-  FileSlice& slice = state.slice;
-  const FileRef file = std::exchange(slice.file, slice.file->Pin());
-  if (slice.file) return;
-  AssertMayBlock("copies records from a file");
-  state.copy = Buffer::Allocate(static_cast<uint32_t>(slice.size_bytes));
-  const absl::Status read =
-      file->ReadExactly(slice.position, state.copy.data(), state.copy.size_bytes());
-  if (read.ok()) return;
-  LOG_EVERY_N(ERROR, 100) << read;
-  state.error = ErrorCode::kKafkaStorageError;
-  slice = FileSlice();
+  partition.records = state.view();
 }
 
 void FetchOperation::MaybeTellLeader(const TopicState& topic, const PartitionState& state,
@@ -430,7 +414,6 @@ void FetchOperation::Answer() {
   proto::FetchResponse response;
   std::vector<NetworkSend::Part> records;
   records.reserve(partition_count_);
-  const auto add = [&records](auto part) { records.emplace_back(std::move(part)); };
   response.responses.resize(topics_.size());
   size_t place = 0;  // in the expanded request
   for (size_t t = 0; t < topics_.size(); ++t) {
@@ -441,16 +424,16 @@ void FetchOperation::Answer() {
     for (size_t p = 0; p < topic.partitions.size(); ++p, ++place) {
       PartitionState& state = topics_[t].partitions[p];
       auto& partition = topic.partitions[p];
-      if (state.slice.size_bytes > 0) PinOrCopy(state);
+      if (state.slice.size_bytes > 0 && !state.TryPinOrCopy()) {
+        state.error = ErrorCode::kKafkaStorageError;
+      }
       Describe(state, partition);
       MaybeTellLeader(topics_[t], state, hints, partition, response);
       CountAnswer(state);
       if (follower_.has_value() && session_ != nullptr && !state.may_rest) {
         session_->KeepAwake(place);
       }
-      if (state.slice.file && state.slice.size_bytes > 0) {
-        state.recent.Split(std::move(state.slice), add, add);
-      }
+      state.MoveTo(records);
     }
   }
   // The session must be back in the cache before the client can send its next request.

@@ -2,10 +2,9 @@
 // error. Otherwise it waits in purgatory until the partitions together hold min_bytes or
 // max_wait_ms have passed, and reads again.
 //
-// Records are ranges of segment files or blocks of the window, and are copied here only while
-// descriptors are short. Consumers see whole batches below the high watermark only, and readers of
-// committed records only those below the last stable offset. Followers read to the log end, ahead
-// of the leader's own sync; fetch_operation_follower.cc has their part.
+// Consumers see whole batches below the high watermark only, and readers of committed records only
+// those below the last stable offset. Followers read to the log end, ahead of the leader's own
+// sync; fetch_operation_follower.cc has their part.
 //
 // Threads: handoff between handlers and the connection's processor. The processor reads only what
 // needs no disk, and leaves every other read to a handler.
@@ -25,13 +24,11 @@
 #include "engine/broker/fetch_sessions/fetch_session.h"
 #include "engine/broker/handlers/records/follower_fetch.h"
 #include "engine/broker/handlers/records/leader_hints.h"
+#include "engine/broker/handlers/records/outgoing_records.h"
 #include "engine/broker/leader/nearest_replica.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/broker/partitions/partition_watch.h"
-#include "engine/fs/file_slice.h"
-#include "engine/memory/buffer.h"
 #include "engine/purgatory/delayed_operation.h"
-#include "engine/storage/direct/tail_window.h"
 #include "engine/storage/index/aborted_transactions.h"
 #include "engine/storage/log/offset.h"
 #include "engine/storage/log/partition_log.h"
@@ -60,7 +57,7 @@ class FetchOperation final : public DelayedOperation {
   void Start();
 
  private:
-  struct PartitionState {
+  struct PartitionState : OutgoingRecords {
     // From the request.
     int32_t index = 0;
     int32_t current_leader_epoch = -1;
@@ -84,9 +81,6 @@ class FetchOperation final : public DelayedOperation {
     int32_t preferred_replica = NearestReplica::kNone;
     EpochEndOffset diverging;
     bool has_diverged = false;
-    Buffer copy;  // the records of a slice that has no file any more
-    FileSlice slice;
-    RecentBytes recent;
     int64_t next_offset = -1;                 // after the slice
     std::vector<AbortedTransaction> aborted;  // that reach into the slice; for read_committed
     // The bytes that the slice counts towards min_bytes.
@@ -150,8 +144,6 @@ class FetchOperation final : public DelayedOperation {
   bool MustAnswer() const;
   bool is_content_with_one_batch() const { return min_bytes_ <= 1; }
   void Answer();
-  // Gives the slice a descriptor for the send. Without a spare descriptor the records are copied.
-  static void PinOrCopy(PartitionState& state);
   void Describe(const PartitionState& state, proto::FetchResponse::Partition& partition) const;
   void MaybeTellLeader(const TopicState& topic, const PartitionState& state, LeaderHints& hints,
                        proto::FetchResponse::Partition& partition,
