@@ -44,6 +44,7 @@ gyre_cc_library(
         "//engine/broker/share/channel:broker_share_channel",
         "//engine/broker/share/channel:share_peers",
         "//engine/broker/share/dead_letters:dead_letter_sender",
+        "//engine/broker/share/leader:share_leader",
         "//engine/broker/share/state:share_coordinator",
         "//engine/broker/sources:cluster_member",
         "//engine/broker/sources:metadata_source",

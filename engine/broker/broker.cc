@@ -16,6 +16,7 @@
 #include "engine/broker/share/channel/broker_share_channel.h"
 #include "engine/broker/share/channel/share_peers.h"
 #include "engine/broker/share/dead_letters/dead_letter_sender.h"
+#include "engine/broker/share/leader/share_leader.h"
 #include "engine/broker/share/state/share_coordinator.h"
 #include "engine/broker/sources/cluster_member.h"
 #include "engine/broker/sources/single_node.h"
@@ -74,6 +75,7 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
     quotas_.SetRules(image->quotas());
     if (share_peers_ != nullptr) share_peers_->OnMetadataPublished(*image);
     share_coordinator_->OnMetadataPublished(!changes.removed_topics.empty());
+    share_leader_->OnMetadataPublished(image);
     groups_->OnMetadataPublished(!changes.removed_topics.empty());
     transactions_->runtime().Reconcile();
   });
@@ -134,6 +136,10 @@ void Broker::MakeCoordinators() {
       services_, *options_.timer, *options_.lane, member_ != nullptr ? options_.nodes : nullptr,
       member_ != nullptr ? &member_->contacts() : nullptr});
   services_.dead_letters = dead_letters_.get();
+  share_leader_ = std::make_unique<ShareLeader>(
+      ShareLeaderOptions{config_.groups, *share_channel_, *dead_letters_, *options_.clock,
+                         *options_.timer, *options_.lane, groups_->memory(), config_.node_id});
+  services_.share_leader = share_leader_.get();
 }
 
 std::unique_ptr<LogCleaner> Broker::MakeCleaner() {
@@ -171,6 +177,7 @@ Broker::~Broker() {
   metrics_->RemoveCollector(share_channel_.get());
   metrics_->RemoveCollector(transactions_.get());
   metrics_->RemoveCollector(dead_letters_.get());
+  metrics_->RemoveCollector(share_leader_.get());
   if (authenticator_ != nullptr) metrics_->RemoveCollector(authenticator_.get());
 }
 
@@ -299,6 +306,7 @@ void Broker::DropDelayed() {
   produce_purgatory_.Shutdown();
   fetch_purgatory_.Shutdown();
   if (authenticator_ != nullptr) authenticator_->delayed_answers().Shutdown();
+  share_leader_->DropAll();
   dead_letters_->Stop();
   share_channel_->Stop();
   share_coordinator_->runtime().Stop();
@@ -331,6 +339,7 @@ void Broker::CheckInvariants() const {
   replicas_.CheckInvariants();
   source_->CheckInvariants();
   groups_->runtime().CheckInvariants();
+  share_leader_->CheckInvariants();
   share_coordinator_->runtime().CheckInvariants();
   transactions_->runtime().CheckInvariants();
 }
@@ -350,6 +359,7 @@ void Broker::AddMetrics(MetricRegistry& metrics) {
   metrics.AddCollector(share_channel_.get());
   metrics.AddCollector(transactions_.get());
   metrics.AddCollector(dead_letters_.get());
+  metrics.AddCollector(share_leader_.get());
   if (authenticator_ != nullptr) metrics.AddCollector(authenticator_.get());
   if (authorizer_ != nullptr) authorizer_->AddMetrics(metrics);
   const auto add = [&](absl::string_view name, absl::string_view help,

@@ -58,6 +58,7 @@ class GroupCoordinator;
 class LogCleaner;
 class MetricRegistry;
 class ShareCoordinator;
+class ShareLeader;
 class SharePeers;
 class TransactionChannel;
 class TransactionCoordinator;
@@ -177,6 +178,7 @@ class Broker {
   std::unique_ptr<TransactionChannel> transaction_channel_;
   std::unique_ptr<TransactionCoordinator> transactions_;
   std::unique_ptr<DeadLetterSender> dead_letters_;
+  std::unique_ptr<ShareLeader> share_leader_;
   std::unique_ptr<LogCleaner> cleaner_;
   std::unique_ptr<BrokerCollector> collector_;
   MetricRegistry* metrics_ = nullptr;

@@ -26,6 +26,7 @@ class Provisioner;
 class ReplicaManager;
 class ReplicationThrottle;
 class ShareCoordinator;
+class ShareLeader;
 class SharePeers;
 class ShareStateChannel;
 class TransactionChannel;
@@ -60,6 +61,7 @@ struct BrokerServices {
   ShareCoordinator* share_coordinator = nullptr;  // never null while requests are served
   ShareStateChannel* share_state = nullptr;       // never null while requests are served
   SharePeers* share_peers = nullptr;              // null on a single node
+  ShareLeader* share_leader = nullptr;            // never null while requests are served
 };
 
 }  // namespace gyre

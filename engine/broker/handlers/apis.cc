@@ -14,6 +14,7 @@
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/quotas/client_quotas.h"
 #include "engine/broker/quotas/quota_ticket.h"
+#include "engine/broker/share/leader/share_leader.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/record/codec_memory.h"
 
@@ -121,6 +122,10 @@ int16_t ApiRequestHandler::ApiOf(const Request& request) const {
 bool ApiRequestHandler::RunsAlone(const Request& request) const {
   const ServedApi* api = ServedApiOf(request);
   return api == nullptr || api->pipelining == Pipelining::kAlone;
+}
+
+void ApiRequestHandler::OnTaggedConnectionClosed(uint32_t close_tag) {
+  services_->share_leader->EnqueueConnectionEnd(close_tag);
 }
 
 void ApiRequestHandler::Start(RequestPtr request) {

@@ -40,6 +40,8 @@ class ApiRequestHandler : public RequestHandler {
   int LaneOf(const Request& request) const override;
   int16_t ApiOf(const Request& request) const override;
   bool RunsAlone(const Request& request) const override;
+  // Only connections that open share sessions have tags.
+  void OnTaggedConnectionClosed(uint32_t close_tag) override;
 
   // Calls the handler of a request that ItemMemory has deferred.
   void Resume(RequestContext context) const;

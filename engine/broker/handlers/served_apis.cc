@@ -11,6 +11,7 @@
 #include "engine/broker/handlers/logs/log_apis.h"
 #include "engine/broker/handlers/records/record_apis.h"
 #include "engine/broker/handlers/sasl/sasl_apis.h"
+#include "engine/broker/handlers/share/share_apis.h"
 #include "engine/broker/handlers/share_state/share_state_apis.h"
 #include "engine/broker/handlers/transactions/transaction_apis.h"
 
@@ -27,7 +28,7 @@ constexpr auto Merge(const ServedApi (&... tables)[kSizes]) {
 }
 
 constexpr auto kAll = Merge(kClusterApis, kControllerApis, kGroupApis, kLogApis, kRecordApis,
-                            kSaslApis, kShareStateApis, kTransactionApis);
+                            kSaslApis, kShareApis, kShareStateApis, kTransactionApis);
 static_assert(std::ranges::adjacent_find(kAll, {}, &ServedApi::key) == kAll.end(),
               "an API stands in two rows");
 

@@ -1,0 +1,14 @@
+// ShareAcknowledge (KIP-932): stores a share consumer's acknowledgements, then answers.
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_SHARE_SHARE_ACKNOWLEDGE_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_SHARE_SHARE_ACKNOWLEDGE_H_
+
+#include "engine/broker/api/broker_services.h"
+#include "engine/broker/api/request_context.h"
+
+namespace gyre {
+
+void HandleShareAcknowledge(const BrokerServices& services, RequestContext context);
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_SHARE_SHARE_ACKNOWLEDGE_H_

@@ -1,0 +1,217 @@
+#include "engine/broker/handlers/share/share_fetch_operation.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/types/span.h"
+#include "engine/base/clock.h"
+#include "engine/broker/metrics/broker_metrics.h"
+#include "engine/broker/partitions/replica_manager.h"
+#include "engine/purgatory/delayed_operation_purgatory.h"
+
+namespace gyre {
+namespace {
+
+// A long run of aborted batches is passed in steps, between which the deadline is checked.
+constexpr int kMaxAcquireRoundsPerTurn = 16;
+
+}  // namespace
+
+ShareFetchOperation::ShareFetchOperation(RefPtr<ShareCall> call, const Wish& wish,
+                                         const ShareLeader::Visit& visit)
+    : DelayedOperation(std::max<int64_t>(wish.deadline_ms - call->services().clock.NowMs(), 0)),
+      call_(std::move(call)),
+      wish_(wish),
+      lock_duration_ms_(visit.lock_duration_ms),
+      sources_(visit.partitions.size()) {
+  const bool wants_records =
+      wish.limits.max_records > 0 && wish.max_bytes > 0 && !call_->context().abandoned();
+  ShareLeader& leader = *call_->services().share_leader;
+  for (size_t i = 0; i < sources_.size(); ++i) {
+    Source& source = sources_[i];
+    source.id = visit.partitions[i].first;
+    source.must_answer = visit.partitions[i].second;
+    source.waiter.operation = this;
+    source.waiter.may_decline = wish.min_bytes > 1;
+    source.error = {call_->FindLedPartition(source.id, source.partition)};
+    if (source.error.ok() && wants_records) {
+      source.error = leader.FindOrLoad(call_->key().group_id, source.partition, source.loaded);
+    }
+  }
+}
+
+int64_t ShareFetchOperation::NowMs() const { return call_->services().clock.NowMs(); }
+
+void ShareFetchOperation::Start() {
+  RequestContext& context = call_->context();
+  if (TryAcquire(wish_.min_bytes)) return Answer();
+  const int64_t wait_ms = wish_.deadline_ms - NowMs();
+  if (wait_ms <= 0 || !context.TryWait(sources_.size(), wait_ms)) return AnswerWithLess();
+  // A client that has closed would keep its connection, and so its records, until max_wait_ms.
+  context.request()->WatchPeer(RefPtr<RefCounted>(this), [](RefCounted& self) {
+    static_cast<ShareFetchOperation&>(self).RequestComplete();
+  });
+  DelayedOperationPurgatory& purgatory = call_->services().replicas.fetch_purgatory();
+  purgatory.TryCompleteElseWatch(RefPtr<DelayedOperation>(this), {});
+}
+
+bool ShareFetchOperation::TryComplete() {
+  return (call_->context().abandoned() || TryAcquire(wish_.min_bytes)) && ForceComplete();
+}
+
+void ShareFetchOperation::OnComplete() {
+  // A wait that a close or a drain has cut short acquires nothing.
+  const bool has_expired = NowMs() >= wish_.deadline_ms && !call_->context().abandoned();
+  if (has_expired && !has_records_) return AnswerWithLess();
+  Answer();
+}
+
+void ShareFetchOperation::OnDrop() {
+  LeaveQueues();
+  call_->context().Close("the broker stops");
+}
+
+// --- Acquiring.
+
+bool ShareFetchOperation::TryAcquire(int64_t min_bytes) {
+  for (int round = 0; round < kMaxAcquireRoundsPerTurn; ++round) {
+    const int64_t offer_count = PollAll();
+    const bool is_urgent = HasUrgentError();
+    if (offer_count == 0 || !(is_urgent || HasReadyBytes(min_bytes))) return is_urgent;
+    AcquireOffered(offer_count);
+    if (has_records_) return true;
+  }
+  RequestCheck();
+  return false;
+}
+
+int64_t ShareFetchOperation::PollAll() {
+  int64_t offer_count = 0;
+  for (Source& source : sources_) {
+    source.offer = {};
+    if (!source.loaded || !source.error.ok()) continue;
+    source.offer = source.loaded->Poll(source.waiter);
+    if (source.offer.has_records()) ++offer_count;
+    if (!source.offer.error.ok()) Fail(source, source.offer.error);
+  }
+  return offer_count;
+}
+
+void ShareFetchOperation::Fail(Source& source, const ShareError& error) {
+  source.error = error;
+  source.loaded->Leave(source.waiter);
+}
+
+bool ShareFetchOperation::HasUrgentError() const {
+  // Other errors last, and the client would ask again at once. They wait for the other partitions.
+  bool can_get_records = false;
+  for (const Source& source : sources_) {
+    if (source.error.code == ErrorCode::kNotLeaderOrFollower) return true;
+    can_get_records |= source.loaded && source.error.ok();
+  }
+  return !can_get_records;
+}
+
+bool ShareFetchOperation::HasReadyBytes(int64_t min_bytes) const {
+  if (min_bytes <= 1) return true;
+  for (const Source& source : sources_) {
+    if (!source.offer.has_records()) continue;
+    min_bytes -= source.loaded->CountReadyBytes(source.offer, min_bytes);
+    if (min_bytes <= 0) return true;
+  }
+  return false;
+}
+
+void ShareFetchOperation::AcquireOffered(int64_t offer_count) {
+  AcquireLimits limits = wish_.limits;
+  int64_t bytes_left = wish_.max_bytes;
+  for (size_t i = 0; i < sources_.size() && limits.max_records > 0 && bytes_left > 0; ++i) {
+    Source& source = sources_[(i + static_cast<size_t>(wish_.epoch)) % sources_.size()];
+    if (!source.offer.has_records()) continue;
+    // The answer's first batch is given whole, so that a small limit cannot stop the client.
+    LoadedSharePartition::Delivery delivery =
+        source.loaded->Acquire(source.offer, call_->key().member_id, limits,
+                               bytes_left / offer_count--, /*min_one_batch=*/!has_records_);
+    if (delivery.error != ErrorCode::kNone) Fail(source, {delivery.error});
+    if (delivery.ranges.empty()) continue;
+    has_records_ = true;
+    bytes_left -= delivery.slice.size_bytes;
+    for (const AcquiredRange& range : delivery.ranges) {
+      limits.max_records -= static_cast<int32_t>(range.last_offset - range.first_offset + 1);
+    }
+    source.acquired = std::move(delivery.ranges);
+    source.records = {.slice = std::move(delivery.slice), .recent = delivery.recent};
+  }
+}
+
+void ShareFetchOperation::LeaveQueues() {
+  for (Source& source : sources_) {
+    if (source.loaded) source.loaded->Leave(source.waiter);
+  }
+}
+
+// --- Answering.
+
+void ShareFetchOperation::AnswerWithLess() {
+  if (wish_.min_bytes > 1) TryAcquire(/*min_bytes=*/0);
+  Answer();
+}
+
+void ShareFetchOperation::Answer() {
+  LeaveQueues();
+  proto::ShareFetchResponse response{.acquisition_lock_timeout_ms = lock_duration_ms_};
+  std::vector<NetworkSend::Part> parts;
+  std::vector<TopicIdPartition> failed;
+  // A client may acknowledge records of a partition that has left its session.
+  auto result = call_->results().begin();
+  const auto results_end = call_->results().end();
+  for (Source& source : sources_) {
+    for (; result != results_end && result->id < source.id; ++result) {
+      AddAcknowledged(*result, response);
+    }
+    if (!source.acquired.empty() && !source.records.TryPinOrCopy()) {
+      source.error = {ErrorCode::kKafkaStorageError};
+      source.acquired.clear();
+    }
+    if (result != results_end && result->id == source.id) {
+      Describe(source, AddAcknowledged(*result++, response), parts);
+    } else if (source.must_answer || !source.error.ok() || !source.acquired.empty()) {
+      Describe(source, AddSharePartition(source.id, response), parts);
+    }
+    if (source.error.ok()) continue;
+    failed.push_back(source.id);
+    call_->MaybeTellLeader(source.error.code, response);
+  }
+  for (; result != results_end; ++result) AddAcknowledged(*result, response);
+  if (!failed.empty()) call_->services().share_leader->NoteErrors(call_->key(), failed);
+  call_->context().Reply(response, absl::MakeSpan(parts));
+}
+
+proto::ShareFetchResponse::Partition& ShareFetchOperation::AddAcknowledged(
+    const ShareCall::Result& result, proto::ShareFetchResponse& response) {
+  proto::ShareFetchResponse::Partition& partition = AddSharePartition(result.id, response);
+  partition.acknowledge_error_code = result.error.code;
+  partition.acknowledge_error_message = MessageOf(result.error);
+  call_->MaybeTellLeader(result.error.code, response);
+  return partition;
+}
+
+void ShareFetchOperation::Describe(Source& source, proto::ShareFetchResponse::Partition& partition,
+                                   std::vector<NetworkSend::Part>& parts) const {
+  partition.error_code = source.error.code;
+  partition.error_message = MessageOf(source.error);
+  call_->services().metrics.topics.CountFetch(
+      source.partition ? &source.partition->counts() : nullptr, source.error.code,
+      source.records.slice.size_bytes);
+  if (source.acquired.empty()) return;
+  partition.acquired_records.reserve(source.acquired.size());
+  for (const AcquiredRange& range : source.acquired) {
+    partition.acquired_records.push_back({.first_offset = range.first_offset,
+                                          .last_offset = range.last_offset,
+                                          .delivery_count = range.delivery_count});
+  }
+  partition.records = source.records.view();
+  source.records.MoveTo(parts);
+}
+
+}  // namespace gyre

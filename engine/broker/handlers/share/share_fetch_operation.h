@@ -1,0 +1,95 @@
+// The fetching half of one ShareFetch. The operation acquires at once if its share-partitions have
+// min_bytes to offer. Otherwise it waits in their queues, and in purgatory for its deadline.
+//
+// Records are acquired only in the turn that answers, and only from the batches that the answer
+// carries. So a client that leaves during the wait costs no record a delivery.
+//
+// Threads: handoff between handlers.
+// Owns: the call, until the answer.
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_SHARE_SHARE_FETCH_OPERATION_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_SHARE_SHARE_FETCH_OPERATION_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "engine/base/ref_ptr.h"
+#include "engine/broker/handlers/records/outgoing_records.h"
+#include "engine/broker/handlers/share/share_call.h"
+#include "engine/broker/partitions/partition.h"
+#include "engine/broker/share/leader/loaded_share_partition.h"
+#include "engine/broker/share/leader/share_leader.h"
+#include "engine/broker/share/partition/share_partition_messages.h"
+#include "engine/network/request/network_send.h"
+#include "engine/purgatory/delayed_operation.h"
+#include "proto/share_fetch.h"
+
+namespace gyre {
+
+class ShareFetchOperation final : public DelayedOperation {
+ public:
+  // The limits are those of all partitions together.
+  struct Wish {
+    AcquireLimits limits;
+    int32_t min_bytes = 0;
+    int32_t max_bytes = 0;
+    int64_t deadline_ms = 0;
+    int32_t epoch = 0;  // of the session; chooses the partition that is asked first
+  };
+
+  // Precondition: the call's acknowledgements have their results.
+  ShareFetchOperation(RefPtr<ShareCall> call, const Wish& wish, const ShareLeader::Visit& visit);
+
+  // Leads to the answer, now or later. Call once.
+  void Start();
+
+ private:
+  // One partition of the session.
+  struct Source {
+    TopicIdPartition id;
+    bool must_answer = false;
+    ShareError error;
+    PartitionRef partition;
+    ShareLeader::PartitionPtr loaded;  // null: nothing is fetched
+    LoadedSharePartition::Waiter waiter;
+    LoadedSharePartition::Offer offer;  // of the latest poll
+    std::vector<AcquiredRange> acquired;
+    OutgoingRecords records;
+  };
+
+  ~ShareFetchOperation() override = default;
+  bool TryComplete() override;
+  void OnComplete() override;
+  void OnDrop() override;
+
+  int64_t NowMs() const;
+  // Acquires if at least `min_bytes` are ready. Returns whether there are records, or errors that
+  // should not wait.
+  bool TryAcquire(int64_t min_bytes);
+  // Returns the number of sources that offer records.
+  int64_t PollAll();
+  bool HasReadyBytes(int64_t min_bytes) const;
+  bool HasUrgentError() const;
+  void AcquireOffered(int64_t offer_count);
+  // The source offers nothing from now on, and passes a wake-up on.
+  static void Fail(Source& source, const ShareError& error);
+  void LeaveQueues();
+
+  // Acquires the records that are too few for min_bytes, and answers.
+  void AnswerWithLess();
+  void Answer();
+  proto::ShareFetchResponse::Partition& AddAcknowledged(const ShareCall::Result& result,
+                                                        proto::ShareFetchResponse& response);
+  void Describe(Source& source, proto::ShareFetchResponse::Partition& partition,
+                std::vector<NetworkSend::Part>& parts) const;
+
+  const RefPtr<ShareCall> call_;
+  const Wish wish_;
+  const int32_t lock_duration_ms_;
+  std::vector<Source> sources_;  // ascending
+  bool has_records_ = false;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_SHARE_SHARE_FETCH_OPERATION_H_

@@ -1,0 +1,122 @@
+#include "engine/broker/share/leader/share_sessions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/broker/coordinator/quoted_for_log.h"
+#include "glog/logging.h"
+
+namespace gyre {
+namespace {
+
+// With the session's entries in the tables, and with the leader's entry for the group.
+constexpr int64_t kShareSessionBytes = 768;
+constexpr int64_t kShareSessionPartitionBytes = 80;
+
+int64_t BytesOfSession(const ShareSession& session) {
+  return kShareSessionBytes + 2 * std::ssize(session.group_id) +
+         kShareSessionPartitionBytes * std::ssize(session.partitions);
+}
+
+}  // namespace
+
+bool ShareSession::TryAdvance(int32_t epoch) {
+  if (epoch != next_epoch) return epoch == kClosingShareEpoch;
+  next_epoch = epoch == INT32_MAX ? 1 : epoch + 1;
+  return true;
+}
+
+ShareSession* ShareSessions::TryOpen(const ShareSessionKey& key, uint32_t& close_tag) {
+  if (ShareSession* const old = Find(key)) {
+    Remove(*old);
+  } else if (count() >= max_sessions_) {
+    LOG_EVERY_T(WARNING, 10) << "a member of share group " << QuotedForLog(key.group_id)
+                             << " gets no share session, because this broker has " << count()
+                             << "; run fewer share consumers, or raise "
+                                "group_share_max_share_sessions";
+    return nullptr;
+  } else if (!memory_.AdmitsGrowth(key.group_id, kShareSessionBytes)) {
+    return nullptr;
+  }
+  if (close_tag == 0) close_tag = NewTag();
+  auto owned = std::make_unique<ShareSession>();
+  ShareSession* const session = owned.get();
+  session->group_id = std::string(key.group_id);
+  session->member_id = std::string(key.member_id);
+  session->close_tag = close_tag;
+  sessions_.emplace(ShareSessionKey{session->group_id, session->member_id}, std::move(owned));
+  by_tag_[close_tag].PushBack(session);
+  memory_.Add(BytesOfSession(*session));
+  return session;
+}
+
+uint32_t ShareSessions::NewTag() {
+  ++last_tag_;
+  while (last_tag_ == 0 || by_tag_.contains(last_tag_)) ++last_tag_;
+  return last_tag_;
+}
+
+bool ShareSessions::TryChange(ShareSession& session, absl::Span<const TopicIdPartition> added,
+                              absl::Span<const TopicIdPartition> forgotten) {
+  auto& partitions = session.partitions;
+  // Every acknowledgement names a partition again.
+  const int64_t new_count = std::ranges::count_if(
+      added, [&](const TopicIdPartition& id) { return !partitions.contains(id); });
+  if (!memory_.AdmitsGrowth(session.group_id, new_count * kShareSessionPartitionBytes)) {
+    return false;
+  }
+  const int64_t old_count = std::ssize(partitions);
+  for (const TopicIdPartition& id : added) partitions.try_emplace(id, true);
+  for (const TopicIdPartition& id : forgotten) partitions.erase(id);
+  const int64_t growth = std::ssize(partitions) - old_count;
+  partition_count_ += growth;
+  memory_.Add(growth * kShareSessionPartitionBytes);
+  return true;
+}
+
+std::unique_ptr<ShareSession> ShareSessions::Remove(ShareSession& session) {
+  memory_.Add(-BytesOfSession(session));
+  partition_count_ -= std::ssize(session.partitions);
+  session.Unlink();
+  if (by_tag_.at(session.close_tag).empty()) by_tag_.erase(session.close_tag);
+  return std::move(sessions_.extract({session.group_id, session.member_id}).mapped());
+}
+
+void ShareSessions::Clear() {
+  while (!sessions_.empty()) Remove(*sessions_.begin()->second);
+}
+
+ShareSession* ShareSessions::Find(const ShareSessionKey& key) {
+  const auto found = sessions_.find(key);
+  return found == sessions_.end() ? nullptr : found->second.get();
+}
+
+ShareSession* ShareSessions::FindOpenedBy(uint32_t close_tag) {
+  const auto found = by_tag_.find(close_tag);
+  return found == by_tag_.end() ? nullptr : found->second.front();
+}
+
+bool ShareSessions::HasSessionOf(absl::string_view group_id) const {
+  const auto first = sessions_.lower_bound({group_id, ""});
+  return first != sessions_.end() && first->first.group_id == group_id;
+}
+
+void ShareSessions::CheckInvariants() const {
+  CHECK_LE(count(), max_sessions_);
+  int64_t partitions = 0;
+  for (const auto& [key, session] : sessions_) {
+    CHECK(key.group_id == session->group_id && key.member_id == session->member_id);
+    CHECK(session->linked() && by_tag_.contains(session->close_tag));
+    CHECK_GT(session->next_epoch, 0);
+    partitions += std::ssize(session->partitions);
+  }
+  CHECK_EQ(partitions, partition_count_);
+  size_t listed_count = 0;
+  for (const auto& [tag, list] : by_tag_) {
+    CHECK(tag != 0 && !list.empty());
+    listed_count += list.CountSlow();
+  }
+  CHECK_EQ(listed_count, sessions_.size());
+}
+
+}  // namespace gyre
