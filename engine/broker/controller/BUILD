@@ -18,9 +18,20 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "creation_attempts",
+    srcs = ["creation_attempts.cc"],
+    hdrs = ["creation_attempts.h"],
+    deps = [
+        "//engine/concurrent:mutex",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "provisioner",
     hdrs = ["provisioner.h"],
     deps = [
+        ":creation_attempts",
         ":requester",
         "//engine/broker/quotas:mutation_gate",
         "//tools/third_party:absl",

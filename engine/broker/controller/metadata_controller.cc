@@ -21,7 +21,13 @@ void MetadataController::CreateInternalTopic(NewTopic topic, TopicDone done) {
 void MetadataController::CreateTopicsFor(Requester /*client*/, const MutationGate& gate,
                                          std::vector<NewTopic> topics) {
   CreateTopics(std::move(topics), /*validate_only=*/false, gate,
-               [](const std::vector<NewTopicResult>&) {});
+               [attempts = attempts()](const std::vector<NewTopicResult>& results) {
+                 for (const NewTopicResult& result : results) {
+                   const bool exists = result.error == ErrorCode::kNone ||
+                                       result.error == ErrorCode::kTopicAlreadyExists;
+                   attempts->End(result.name, exists ? "" : result.message);
+                 }
+               });
 }
 
 }  // namespace gyre

@@ -8,6 +8,7 @@
 #define GYRE_ENGINE_BROKER_CONTROLLER_PROVISIONER_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,6 +16,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "engine/broker/controller/creation_attempts.h"
 #include "engine/broker/controller/requester.h"
 #include "engine/broker/quotas/mutation_gate.h"
 
@@ -50,6 +52,13 @@ class Provisioner {
                                std::vector<NewTopic> topics) = 0;
   // Yields an id that the cluster has never given out, or null if no id can be reserved now.
   virtual void AllocateProducerId(ProducerIdDone done) = 0;
+
+  // Learns the outcomes of CreateTopicsFor. It is shared because an outcome may arrive during a
+  // stop.
+  const std::shared_ptr<CreationAttempts>& attempts() const { return attempts_; }
+
+ private:
+  const std::shared_ptr<CreationAttempts> attempts_ = std::make_shared<CreationAttempts>();
 };
 
 }  // namespace gyre

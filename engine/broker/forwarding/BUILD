@@ -86,6 +86,7 @@ gyre_cc_library(
         "//engine/base:clock",
         "//engine/base:log_every",
         "//engine/base:status_macros",
+        "//engine/broker/controller:creation_attempts",
         "//engine/broker/controller:provisioner",
         "//engine/broker/controller:requester",
         "//engine/broker/metadata:metadata_cache",

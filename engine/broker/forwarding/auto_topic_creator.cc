@@ -117,6 +117,7 @@ void AutoTopicCreator::OnAnswer(std::vector<std::string> names,
     for (const std::string& name : names) {
       const std::string why =
           answer.ok() ? WhyNotCreated(name, *answer) : std::string(answer.status().message());
+      if (why.empty()) attempts_.End(name, "");
       const absl::Status outcome = why.empty() ? absl::OkStatus() : Report(name, why);
       const auto internal = internal_outcomes_.find(name);
       if (internal != internal_outcomes_.end()) internal->second = outcome;
@@ -131,6 +132,7 @@ void AutoTopicCreator::OnAnswer(std::vector<std::string> names,
 
 absl::Status AutoTopicCreator::Report(absl::string_view name, absl::string_view why) {
   ++failure_count_;
+  attempts_.End(name, why);
   const std::string message = absl::StrCat(name, " cannot be made: ", why);
   if (uint64_t suppressed; failure_log_.TryTake(clock_.NowNs(), &suppressed)) {
     LOG(WARNING) << "the topic " << message << HeldBackSuffix(suppressed);

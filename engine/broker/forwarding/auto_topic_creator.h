@@ -18,6 +18,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/clock.h"
 #include "engine/base/log_every.h"
+#include "engine/broker/controller/creation_attempts.h"
 #include "engine/broker/controller/provisioner.h"
 #include "engine/broker/controller/requester.h"
 #include "engine/broker/forwarding/forwarder.h"
@@ -39,8 +40,13 @@ class AutoTopicCreator {
   static constexpr int64_t kRestMs = 1000;
 
   AutoTopicCreator(const Clock& clock, const MetadataCache& metadata, NodeThread& nodes,
-                   NodeLink& link, Forwarder& forwarder)
-      : clock_(clock), metadata_(metadata), nodes_(nodes), link_(link), forwarder_(forwarder) {}
+                   NodeLink& link, Forwarder& forwarder, CreationAttempts& attempts)
+      : clock_(clock),
+        metadata_(metadata),
+        nodes_(nodes),
+        link_(link),
+        forwarder_(forwarder),
+        attempts_(attempts) {}
 
   // An error says why the topic cannot be created now, or why the last attempt failed.
   absl::Status CreateInternal(const NewTopic& topic) ABSL_LOCKS_EXCLUDED(mutex_);
@@ -62,6 +68,7 @@ class AutoTopicCreator {
   NodeThread& nodes_;
   NodeLink& link_;
   Forwarder& forwarder_;
+  CreationAttempts& attempts_;
   LogEvery failure_log_{2};
 
   Mutex mutex_;

@@ -36,7 +36,8 @@ class ClusterProvisioner final : public Provisioner, public MetricCollector {
  public:
   explicit ClusterProvisioner(const ClusterProvisionerOptions& options)
       : link_(options.nodes->Open(options.contacts->ToController("provisioning"))),
-        topics_(*options.clock, *options.metadata, *options.nodes, *link_, *options.forwarder),
+        topics_(*options.clock, *options.metadata, *options.nodes, *link_, *options.forwarder,
+                *attempts()),
         producer_ids_(options.node_id, *options.clock, *options.nodes, *options.contacts, *link_) {}
 
   // Once, at any time. Fetches the first producer ids ahead of the first producer.

@@ -171,3 +171,20 @@ gyre_cc_library(
         "//proto/wire:error_code",
     ],
 )
+
+gyre_cc_library(
+    name = "topology_topics",
+    srcs = ["topology_topics.cc"],
+    hdrs = ["topology_topics.h"],
+    deps = [
+        "//engine/base:clock",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
+        "//engine/broker/controller:creation_attempts",
+        "//engine/broker/controller:provisioner",
+        "//engine/broker/controller:requester",
+        "//engine/broker/security/acl",
+        "//tools/third_party:absl",
+    ],
+)
