@@ -103,6 +103,7 @@ gyre_cc_library(
     name = "test_topics",
     testonly = True,
     hdrs = ["test_topics.h"],
+    visibility = ["//tests:__subpackages__"],
     deps = [
         "//engine/base:uuid",
         "//engine/broker/metadata:metadata_cache",

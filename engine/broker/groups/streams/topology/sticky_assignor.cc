@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <numeric>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
@@ -12,31 +15,12 @@ namespace gyre {
 
 namespace {
 
-// The number of tasks up to which a member keeps its former tasks. It falls as members reach it, so
-// that the remaining members get their part too.
-class TaskQuota {
- public:
-  TaskQuota(size_t task_count, size_t member_count)
-      : low_(task_count / member_count), spare_count_(task_count % member_count) {}
-
-  bool Allows(size_t held_count) const {
-    return held_count < low_ || (held_count == low_ && spare_count_ > 0);
-  }
-  void OnGiven(size_t former_count) {
-    if (former_count == low_ && spare_count_ > 0) --spare_count_;
-  }
-
- private:
-  size_t low_;
-  size_t spare_count_;  // the members that may still get low_ + 1 tasks
-};
-
 // The state of one assignment. Members, processes and tasks are indexes.
 class StickyTaskAssignment {
  public:
   StickyTaskAssignment(const TasksBySubtopology& subtopologies,
                        absl::Span<const TaskApplicant> members)
-      : shares_(members.size()) {
+      : held_counts_(members.size()) {
     ListTasks(subtopologies, members);
     absl::flat_hash_map<absl::string_view, size_t> process_by_id;
     for (size_t member = 0; member < members.size(); ++member) {
@@ -46,83 +30,83 @@ class StickyTaskAssignment {
       process_of_.push_back(found->second);
       processes_[found->second].members.emplace(0, member);
     }
-    for (size_t process = 0; process < processes_.size(); ++process) by_load_.emplace(0, process);
+    for (size_t process = 0; process < processes_.size(); ++process) by_load_.insert(Rank(process));
   }
 
+  // A member keeps tasks up to its part. The parts differ by at most one task.
   void AssignActives() {
-    TaskQuota quota(tasks_.size(), shares_.size());
+    const size_t part = tasks_.size() / held_counts_.size();
+    size_t larger_part_count = tasks_.size() % held_counts_.size();
     for (const auto formers : {&Task::former_owners, &Task::former_standbys}) {
       for (Task& task : tasks_) {
-        if (task.processes.empty()) TryKeep(task, task.*formers, quota);
+        if (!task.holders.empty()) continue;
+        const size_t member = LeastLoadedOf(task.*formers, task);
+        if (member == kNobody || held_counts_[member] > part) continue;
+        if (held_counts_[member] == part) {
+          if (larger_part_count == 0) continue;
+          --larger_part_count;
+        }
+        Give(task, member);
       }
     }
-    // Only members below the quota take part, since a process's load says nothing about one member.
-    std::set<std::pair<size_t, size_t>> members;  // of a count of tasks and a member
-    for (size_t member = 0; member < shares_.size(); ++member) {
-      members.emplace(HeldCount(member), member);
-    }
     for (Task& task : tasks_) {
-      if (!task.processes.empty()) continue;
-      size_t member = LeastLoadedMember(by_load_.begin()->second);
-      if (!quota.Allows(HeldCount(member))) member = members.begin()->second;
-      members.erase({HeldCount(member), member});
-      Give(task, member, quota);
-      members.emplace(HeldCount(member), member);
+      if (task.holders.empty()) Give(task, LeastLoadedWithout(task));
     }
   }
 
+  // Every former copy stays at first, and moves only if the move evens out the load. So an
+  // assignment without a change moves no state.
   void AssignStandbys(size_t standby_count) {
     const size_t copy_count = std::min(standby_count + 1, processes_.size());
-    const auto stateful_count =
-        static_cast<size_t>(std::ranges::count(tasks_, true, &Task::has_changelog));
-    TaskQuota quota(tasks_.size() + stateful_count * (copy_count - 1), shares_.size());
-    for (size_t member = 0; member < shares_.size(); ++member) {
-      if (HeldCount(member) > 0) quota.OnGiven(HeldCount(member) - 1);
-    }
-    const auto lacks_copy = [copy_count](const Task& task) {
-      return task.has_changelog && task.processes.size() < copy_count;
-    };
-    for (const auto formers : {&Task::former_owners, &Task::former_standbys}) {
+    const auto fill = [&](const auto& choose) {
       for (Task& task : tasks_) {
-        while (lacks_copy(task) && TryKeep(task, task.*formers, quota)) {
+        while (task.has_changelog && task.holders.size() < copy_count) {
+          const size_t member = choose(task);
+          if (member == kNobody) break;
+          Give(task, member);
         }
       }
-    }
-    for (Task& task : tasks_) {
-      while (lacks_copy(task)) {
-        const auto least = std::ranges::find_if(
-            by_load_, [&task](const auto& entry) { return !task.IsIn(entry.second); });
-        Give(task, LeastLoadedMember(least->second), quota);
-      }
+    };
+    fill([this](const Task& task) { return LeastLoadedOf(task.former_owners, task); });
+    fill([this](const Task& task) { return LeastLoadedOf(task.former_standbys, task); });
+    fill([this](const Task& task) { return LeastLoadedWithout(task); });
+
+    // Members above the average give first, so that no other member gives a copy and takes another.
+    const size_t held_count = std::accumulate(held_counts_.begin(), held_counts_.end(), size_t{0});
+    SpreadStandbys(/*kept_count=*/(held_count + held_counts_.size() - 1) / held_counts_.size());
+    // Two or three passes suffice in practice. The bound keeps the time linear.
+    constexpr int kMaxPassCount = 8;
+    for (int pass = 0; pass < kMaxPassCount; ++pass) {
+      if (!SpreadStandbys(/*kept_count=*/0)) break;
     }
   }
 
-  std::vector<TaskShare> Finish() && {
-    for (TaskShare& share : shares_) {
-      std::sort(share.active.begin(), share.active.end());
-      std::sort(share.standby.begin(), share.standby.end());
+  std::vector<TaskShare> Shares() const {
+    std::vector<TaskShare> shares(held_counts_.size());
+    for (const Task& task : tasks_) {
+      shares[task.holders.front()].active.push_back(task.id);
+      for (size_t copy = 1; copy < task.holders.size(); ++copy) {
+        shares[task.holders[copy]].standby.push_back(task.id);
+      }
     }
-    return std::move(shares_);
+    return shares;
   }
 
  private:
-  using Indexes = absl::InlinedVector<uint32_t, 4>;
+  using Members = absl::InlinedVector<uint32_t, 4>;
+  // The count of a process's least loaded member, its tasks a member, and the process.
+  using ProcessRank = std::tuple<size_t, double, size_t>;
+  static constexpr size_t kNobody = SIZE_MAX;
 
   struct Task {
-    bool IsIn(size_t process) const { return std::ranges::count(processes, process) > 0; }
-
     StreamsTask id;
     bool has_changelog = false;
-    Indexes former_owners = {};
-    Indexes former_standbys = {};
-    Indexes processes = {};  // with a copy; the first has the active task
+    Members former_owners = {};
+    Members former_standbys = {};
+    Members holders = {};  // The first holder has the active task.
   };
 
   struct Process {
-    double load() const {
-      return static_cast<double>(task_count) / static_cast<double>(members.size());
-    }
-
     size_t task_count = 0;
     std::set<std::pair<size_t, size_t>> members;  // of a count of tasks and a member
   };
@@ -141,7 +125,7 @@ class StickyTaskAssignment {
       }
       by_id[id] = absl::MakeSpan(tasks_).last(static_cast<size_t>(each.task_count));
     }
-    const auto note = [&by_id](const StreamsTask& task, Indexes Task::* formers, size_t member) {
+    const auto note = [&by_id](const StreamsTask& task, Members Task::* formers, size_t member) {
       const auto found = by_id.find(task.subtopology_id);
       const auto partition = static_cast<size_t>(task.partition);
       if (found == by_id.end() || partition >= found->second.size()) return;
@@ -154,42 +138,76 @@ class StickyTaskAssignment {
     }
   }
 
-  size_t HeldCount(size_t member) const {
-    return shares_[member].active.size() + shares_[member].standby.size();
-  }
-  size_t LeastLoadedMember(size_t process) const {
-    return processes_[process].members.begin()->second;
+  ProcessRank Rank(size_t index) const {
+    const Process& process = processes_[index];
+    return {process.members.begin()->first,
+            static_cast<double>(process.task_count) / static_cast<double>(process.members.size()),
+            index};
   }
 
-  // Gives a copy to the least loaded of `formers` that may take it.
-  bool TryKeep(Task& task, const Indexes& formers, TaskQuota& quota) {
-    const uint32_t* best = nullptr;
-    for (const uint32_t& member : formers) {
-      if (task.IsIn(process_of_[member]) || !quota.Allows(HeldCount(member))) continue;
-      if (best == nullptr || HeldCount(member) < HeldCount(*best)) best = &member;
+  bool HasCopy(size_t process, const Task& task) const {
+    return std::ranges::any_of(task.holders,
+                               [&](size_t holder) { return process_of_[holder] == process; });
+  }
+
+  // These two consider only members whose process has no copy of the task.
+  size_t LeastLoadedOf(const Members& members, const Task& task) const {
+    size_t best = kNobody;
+    for (const size_t member : members) {
+      if (HasCopy(process_of_[member], task)) continue;
+      if (best == kNobody || held_counts_[member] < held_counts_[best]) best = member;
     }
-    if (best != nullptr) Give(task, *best, quota);
-    return best != nullptr;
+    return best;
+  }
+  size_t LeastLoadedWithout(const Task& task) const {
+    for (const auto& [count, load, process] : by_load_) {
+      if (!HasCopy(process, task)) return processes_[process].members.begin()->second;
+    }
+    return kNobody;
   }
 
-  void Give(Task& task, size_t member, TaskQuota& quota) {
-    const size_t index = process_of_[member];
-    Process& process = processes_[index];
-    quota.OnGiven(HeldCount(member));
-    by_load_.erase({process.load(), index});
-    process.members.erase({HeldCount(member), member});
-    (task.processes.empty() ? shares_[member].active : shares_[member].standby).push_back(task.id);
-    task.processes.push_back(static_cast<uint32_t>(index));
-    ++process.task_count;
-    process.members.emplace(HeldCount(member), member);
-    by_load_.emplace(process.load(), index);
+  // Takes standbys from members with more than `kept_count` tasks. True if a standby has moved.
+  bool SpreadStandbys(size_t kept_count) {
+    bool has_moved = false;
+    for (Task& task : tasks_) {
+      for (size_t copy = 1; copy < task.holders.size(); ++copy) {
+        const size_t holder = task.holders[copy];
+        if (held_counts_[holder] <= kept_count) continue;
+        // A move within the process keeps the state on its disk.
+        const size_t neighbour = processes_[process_of_[holder]].members.begin()->second;
+        for (const size_t taker : {neighbour, LeastLoadedWithout(task)}) {
+          if (taker == kNobody || held_counts_[taker] + 2 > held_counts_[holder]) continue;
+          SetHeldCount(holder, held_counts_[holder] - 1);
+          SetHeldCount(taker, held_counts_[taker] + 1);
+          task.holders[copy] = static_cast<uint32_t>(taker);
+          has_moved = true;
+          break;
+        }
+      }
+    }
+    return has_moved;
   }
 
-  std::vector<Task> tasks_;
-  std::vector<TaskShare> shares_;
-  std::vector<size_t> process_of_;  // by member
+  void Give(Task& task, size_t member) {
+    task.holders.push_back(static_cast<uint32_t>(member));
+    SetHeldCount(member, held_counts_[member] + 1);
+  }
+
+  void SetHeldCount(size_t member, size_t count) {
+    const size_t former_count = std::exchange(held_counts_[member], count);
+    Process& process = processes_[process_of_[member]];
+    by_load_.erase(Rank(process_of_[member]));
+    process.members.erase({former_count, member});
+    process.members.emplace(count, member);
+    process.task_count = process.task_count + count - former_count;
+    by_load_.insert(Rank(process_of_[member]));
+  }
+
+  std::vector<Task> tasks_;          // sorted
+  std::vector<size_t> held_counts_;  // by member, of active and standby tasks
+  std::vector<size_t> process_of_;   // by member
   std::vector<Process> processes_;
-  std::set<std::pair<double, size_t>> by_load_;  // of tasks a member and a process
+  std::set<ProcessRank> by_load_;
 };
 
 }  // namespace
@@ -201,7 +219,7 @@ std::vector<TaskShare> AssignTasksStickily(const TasksBySubtopology& subtopologi
   StickyTaskAssignment assignment(subtopologies, members);
   assignment.AssignActives();
   if (standby_count > 0) assignment.AssignStandbys(static_cast<size_t>(standby_count));
-  return std::move(assignment).Finish();
+  return assignment.Shares();
 }
 
 }  // namespace gyre
