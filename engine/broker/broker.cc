@@ -114,7 +114,7 @@ void Broker::MakeShareChannel() {
 void Broker::MakeCoordinators() {
   groups_ = std::make_unique<GroupCoordinator>(GroupCoordinatorOptions{
       config_.groups, metadata_, replicas_, *options_.clock, *options_.timer, *options_.lane,
-      options_.seed, options_.memory.groups, config_.node_id});
+      options_.seed, options_.memory.groups, config_.node_id, share_channel_.get()});
   share_coordinator_ = std::make_unique<ShareCoordinator>(
       ShareCoordinatorOptions{config_.share_coordinator, metadata_, replicas_, *options_.clock,
                               *options_.timer, *options_.lane, groups_->memory(), config_.node_id});

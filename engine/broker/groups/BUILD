@@ -52,20 +52,6 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
-    name = "foreign_groups",
-    srcs = ["foreign_groups.cc"],
-    hdrs = ["foreign_groups.h"],
-    deps = [
-        "//engine/broker/coordinator:coordinator_memory",
-        "//engine/broker/coordinator:quoted_for_log",
-        "//proto:coordinator_records",
-        "//proto/wire:codec",
-        "//tools/third_party:absl",
-        "//tools/third_party:glog",
-    ],
-)
-
-gyre_cc_library(
     name = "group_coordinator",
     srcs = ["group_coordinator.cc"],
     hdrs = ["group_coordinator.h"],
@@ -74,8 +60,10 @@ gyre_cc_library(
         ":group_table",
         "//engine/base:clock",
         "//engine/base:random",
+        "//engine/base:uuid",
         "//engine/broker/config:group_config",
         "//engine/broker/coordinator:coordinator_runtime",
+        "//engine/broker/groups/share:share_messages",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:topic_name",
         "//engine/broker/partitions:replica_manager",
@@ -83,7 +71,6 @@ gyre_cc_library(
         "//engine/metrics:exposition",
         "//engine/timer",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 
@@ -114,6 +101,8 @@ gyre_cc_library(
         "//engine/broker/coordinator:quoted_for_log",
         "//engine/broker/groups/consumer:consumer_group",
         "//engine/broker/groups/consumer:consumer_messages",
+        "//engine/broker/groups/share:share_group",
+        "//engine/broker/groups/streams:streams_group",
         "//proto:coordinator_records",
         "//proto:group_api",
         "//proto/wire:codec",
@@ -178,13 +167,13 @@ gyre_cc_library(
     name = "group_table",
     srcs = [
         "group_table.cc",
+        "group_table_epochs.cc",
         "group_table_offsets.cc",
         "group_table_replay.cc",
     ],
     hdrs = ["group_table.h"],
     deps = [
         ":classic_group",
-        ":foreign_groups",
         ":group_context",
         ":group_entry",
         ":group_messages",
@@ -197,9 +186,17 @@ gyre_cc_library(
         "//engine/broker/coordinator:state_machine",
         "//engine/broker/groups/consumer:consumer_group",
         "//engine/broker/groups/consumer:consumer_messages",
+        "//engine/broker/groups/epochs:epoch_group",
+        "//engine/broker/groups/epochs:heartbeat",
+        "//engine/broker/groups/share:share_group",
+        "//engine/broker/groups/share:share_messages",
+        "//engine/broker/groups/streams:streams_group",
+        "//engine/broker/groups/streams:streams_messages",
         "//engine/broker/metadata:topic_name",
+        "//engine/broker/share/channel:share_state_channel",
         "//proto:coordinator_records",
         "//proto:group_api",
+        "//proto:share_api",
         "//proto:transaction_api",
         "//proto/wire:codec",
         "//proto/wire:error_code",

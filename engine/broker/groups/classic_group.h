@@ -32,6 +32,8 @@ namespace gyre {
 
 class ClassicGroup {
  public:
+  static constexpr GroupType kType = GroupType::kClassic;
+
   ClassicGroup(GroupContext& context, absl::string_view id) : context_(context), id_(id) {}
   ClassicGroup(const ClassicGroup&) = delete;
   ClassicGroup& operator=(const ClassicGroup&) = delete;

@@ -1,7 +1,7 @@
 // The surroundings that all groups of one shard share.
 //
 // Threads: the shard's turn.
-// Borrows: config, host, counts and metadata.
+// Borrows: config, host, counts, metadata and the channel.
 #ifndef GYRE_ENGINE_BROKER_GROUPS_GROUP_CONTEXT_H_
 #define GYRE_ENGINE_BROKER_GROUPS_GROUP_CONTEXT_H_
 
@@ -15,6 +15,8 @@
 
 namespace gyre {
 
+class ShareStateChannel;
+
 struct GroupContext {
   const GroupConfig& config;
   StateMachineHost& host;
@@ -25,9 +27,10 @@ struct GroupContext {
   // The shard's place in the offsets topic.
   int32_t partition = 0;
   int32_t partition_count = 1;
-  int32_t node_id = 0;  // for the configs that are set on this broker
-  // In a cluster a Kafka broker may load the partition next; see foreign_groups.h.
-  bool keeps_foreign_groups = false;
+  int32_t node_id = 0;                       // for the configs that are set on this broker
+  ShareStateChannel* share_state = nullptr;  // Only share groups need the channel.
+  // Names the calls of all share groups of the shard, since a call may outlive its group.
+  int64_t last_state_call_id = 0;
   // Paces the matching of regular expressions in all groups of the shard.
   int64_t next_regex_slice_ms = 0;
 };

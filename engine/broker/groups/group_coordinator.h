@@ -10,13 +10,16 @@
 #include <cstdint>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
+#include "engine/base/uuid.h"
 #include "engine/broker/config/group_config.h"
 #include "engine/broker/coordinator/coordinator_runtime.h"
 #include "engine/broker/groups/group_counts.h"
 #include "engine/broker/groups/group_table.h"
+#include "engine/broker/groups/share/share_messages.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/concurrent/continuation.h"
@@ -35,6 +38,7 @@ struct GroupCoordinatorOptions {
   uint64_t seed;  // of member ids
   CoordinatorMemoryLimits memory = {};
   std::optional<int32_t> node_id = std::nullopt;  // see ShardOptions
+  ShareStateChannel* share_state = nullptr;
 };
 
 class GroupCoordinator final : public MetricCollector {
@@ -52,6 +56,14 @@ class GroupCoordinator final : public MetricCollector {
     runtime_.Run<GroupTable>(group_id, std::move(operation), std::move(done));
   }
 
+  // These run the GroupTable's functions of the same names. The answer runs exactly once, on any
+  // thread, and may have an error of the shard.
+  void AlterShareOffsets(absl::string_view group_id, std::vector<ShareStartOffset> offsets,
+                         ShareAnswer answer);
+  void DeleteShareOffsets(absl::string_view group_id, std::vector<Uuid> topic_ids,
+                          ShareAnswer answer);
+  void DeleteWithState(absl::string_view group_id, ShareAnswer answer);
+
   // True when the group's shard serves, or will serve after its load.
   bool Coordinates(absl::string_view group_id) const { return runtime_.Coordinates(group_id); }
 
@@ -63,6 +75,9 @@ class GroupCoordinator final : public MetricCollector {
   void Collect(MetricSink& sink) override;
 
  private:
+  // Runs `operation(table, group id, answer)`.
+  template <typename Operation>
+  void RunWithAnswer(absl::string_view group_id, Operation operation, ShareAnswer answer);
   ShardOptions MakeShardOptions();
   uint64_t NextSeed(int32_t leader_epoch);
 

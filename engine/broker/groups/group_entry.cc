@@ -6,7 +6,6 @@
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/groups/group_records.h"
 #include "glog/logging.h"
-#include "proto/consumer_group_metadata_record.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
@@ -14,7 +13,7 @@ namespace gyre {
 GroupEntry::GroupEntry(GroupContext& context, GroupsByProducer& index, absl::string_view id)
     : context_(context),
       id_(id),
-      classic_(std::make_unique<ClassicGroup>(context, id_)),
+      membership_(std::make_unique<ClassicGroup>(context, id_)),
       offsets_(context, index, id_) {
   Recount();
 }
@@ -29,7 +28,9 @@ GroupState GroupEntry::state() const {
 }
 
 absl::string_view GroupEntry::protocol_type() const {
-  return consumer_ != nullptr ? kConsumerProtocolType : classic_->protocol_type();
+  const ClassicGroup* classic = As<ClassicGroup>();
+  if (classic == nullptr) return GroupTypeName(type());
+  return classic->protocol_type();
 }
 
 GroupSubscription GroupEntry::ReadSubscription() const {
@@ -39,10 +40,11 @@ GroupSubscription GroupEntry::ReadSubscription() const {
 int64_t GroupEntry::size_bytes() const {
   constexpr int64_t kNodeBytes = 192;  // in the table's groups and deadlines
   const auto bytes_of = [](const auto& group) {
-    return group == nullptr ? 0 : int64_t{sizeof(*group)} + group->size_bytes();
+    return int64_t{sizeof(group)} + group.size_bytes();
   };
-  return int64_t{sizeof(GroupEntry)} + kNodeBytes + std::ssize(id_) + bytes_of(classic_) +
-         bytes_of(consumer_) + bytes_of(stale_consumer_);
+  int64_t bytes = int64_t{sizeof(GroupEntry)} + kNodeBytes + std::ssize(id_) + Visit(bytes_of);
+  for (const Membership& old : replaced_) bytes += VisitMembership(old, bytes_of);
+  return bytes;
 }
 
 void GroupEntry::Recount() {
@@ -57,22 +59,17 @@ void GroupEntry::Recount() {
 
 // --- Changes of the type.
 
-void GroupEntry::BecomeClassic() {
-  consumer_.reset();
-  classic_ = std::make_unique<ClassicGroup>(context_, id_);
-}
-
 void GroupEntry::ReplaceByClassic() {
-  consumer_->WriteTombstones();
-  BecomeClassic();
+  WriteTombstones();
+  membership_ = std::make_unique<ClassicGroup>(context_, id_);
 }
 
 ConsumerHeartbeatResult GroupEntry::Upgrade(const proto::ConsumerGroupHeartbeatRequest& request,
-                                            const HeartbeatSender& sender, bool is_new) {
-  if (classic_->members().empty()) return UpgradeEmpty(request, sender, is_new);
-  const ClassicSnapshot snapshot = classic_->Snapshot();
+                                            const HeartbeatSender& sender) {
+  ClassicGroup& classic = *As<ClassicGroup>();
+  const ClassicSnapshot snapshot = classic.Snapshot();
   const std::string obstacle =
-      classic_->is_of_consumers()
+      classic.is_of_consumers()
           ? ConsumerGroup::WhyNotConvertible(context_, snapshot)
           : absl::StrCat("its members are no consumers but of the type ",
                          QuotedForLog(protocol_type()), "; choose another group.id");
@@ -88,104 +85,76 @@ ConsumerHeartbeatResult GroupEntry::Upgrade(const proto::ConsumerGroupHeartbeatR
   if (refusal.error != ErrorCode::kNone) return refusal;
   LOG(INFO) << "group " << QuotedForLog(id_) << " moves to the consumer protocol with its "
             << snapshot.members.size() << " classic members";
-  classic_->RefuseAllWaiting(ErrorCode::kRebalanceInProgress);
+  classic.RefuseAllWaiting(ErrorCode::kRebalanceInProgress);
   WriteClassicTombstone();
-  classic_.reset();
-  consumer_ = std::move(consumer);
-  consumer_->Adopt(snapshot);
-  return consumer_->Heartbeat(request, sender);
-}
-
-ConsumerHeartbeatResult GroupEntry::UpgradeEmpty(
-    const proto::ConsumerGroupHeartbeatRequest& request, const HeartbeatSender& sender,
-    bool is_new) {
-  if (!is_new) WriteClassicTombstone();
-  auto consumer = std::make_unique<ConsumerGroup>(context_, id_);
-  ConsumerHeartbeatResult result = consumer->Heartbeat(request, sender);
-  if (consumer->is_stored()) {
-    classic_.reset();
-    consumer_ = std::move(consumer);
-  } else if (!protocol_type().empty()) {
-    classic_->TryStore();  // The retention of the offsets depends on the record.
-  }
-  return result;
+  ConsumerGroup& adopter = *consumer;
+  membership_ = std::move(consumer);
+  adopter.Adopt(snapshot);
+  return adopter.Heartbeat(request, sender);
 }
 
 void GroupEntry::AfterChange() {
-  if (consumer_ != nullptr && consumer_->ShouldBecomeClassic()) {
-    ClassicSnapshot snapshot = consumer_->ToClassic();
+  const ConsumerGroup* consumer = As<ConsumerGroup>();
+  if (consumer != nullptr && consumer->ShouldBecomeClassic()) {
+    ClassicSnapshot snapshot = consumer->ToClassic();
     ReplaceByClassic();
-    classic_->Adopt(std::move(snapshot));
+    As<ClassicGroup>()->Adopt(std::move(snapshot));
   }
   Recount();
 }
 
 // --- Records.
 
-void GroupEntry::ReplayClassic(const proto::GroupMetadataValue* value, bool ends_migration) {
-  if (consumer_ != nullptr) stale_consumer_ = std::move(consumer_);
-  BecomeClassic();
-  if (value != nullptr) classic_->Restore(*value, ends_migration);
-  Recount();
+void GroupEntry::ReplayChangeTo(Membership next) {
+  // A classic group has one record, which any later one ends.
+  if (type() != GroupType::kClassic) replaced_.push_back(std::move(membership_));
+  membership_ = std::move(next);
 }
 
-bool GroupEntry::TryReplayConsumer(int16_t type, wire::Reader& key,
-                                   std::optional<absl::string_view> value) {
-  std::unique_ptr<ConsumerGroup>& held = consumer_ != nullptr ? consumer_ : stale_consumer_;
-  // Compaction may have removed the records that a tombstone ends.
-  if (held == nullptr && !value.has_value()) return true;
-  if (held == nullptr) {
-    auto made = std::make_unique<ConsumerGroup>(context_, id_);
-    if (!made->TryReplay(type, key, value)) return false;
-    held = std::move(made);
-  } else if (!held->TryReplay(type, key, value)) {
-    return false;
-  }
-  if (value.has_value() && consumer_ == nullptr) {
-    classic_.reset();
-    consumer_ = std::move(stale_consumer_);
-  } else if (!value.has_value() && type == proto::ConsumerGroupMetadataKey::kRecordType) {
-    stale_consumer_.reset();
-    if (consumer_ != nullptr) BecomeClassic();
-  }
+void GroupEntry::ReplayClassic(const proto::GroupMetadataValue* value, bool ends_migration) {
+  ReplayChangeTo(std::make_unique<ClassicGroup>(context_, id_));
+  if (value != nullptr) As<ClassicGroup>()->Restore(*value, ends_migration);
   Recount();
-  return true;
 }
 
 bool GroupEntry::is_blank() const {
-  return offsets_.empty() && stale_consumer_ == nullptr && protocol_type().empty() &&
+  return offsets_.empty() && replaced_.empty() && protocol_type().empty() &&
          state() == GroupState::kEmpty;
 }
 
-bool GroupEntry::MaybeEndStaleConsumerGroup() {
-  if (stale_consumer_ == nullptr) return false;
+bool GroupEntry::MaybeEndReplacedGroups() {
+  if (replaced_.empty()) return false;
   LOG(INFO) << "group " << QuotedForLog(id_)
-            << " drops the records of the consumer group that it has replaced";
+            << " drops the records of the group of another type that it has replaced";
   // The records keep the order of a change of type, since Kafka may load them.
-  WriteClassicTombstone();
-  std::exchange(stale_consumer_, nullptr)->WriteTombstones();
-  if (!protocol_type().empty()) classic_->TryStore();
+  ClassicGroup* classic = As<ClassicGroup>();
+  if (classic != nullptr) WriteClassicTombstone();
+  for (const Membership& old : std::exchange(replaced_, {})) WriteTombstonesOf(old);
+  if (classic != nullptr && !protocol_type().empty()) classic->TryStore();
   Recount();
   return true;
-}
-
-void GroupEntry::ForgetMembership() {
-  stale_consumer_.reset();
-  BecomeClassic();
-  Recount();
 }
 
 void GroupEntry::WriteClassicTombstone() { context_.host.Write(EncodeGroupKey(id_), std::nullopt); }
 
-void GroupEntry::WriteTombstones() {
-  if (consumer_ != nullptr) return consumer_->WriteTombstones();
-  WriteClassicTombstone();
+void GroupEntry::WriteTombstonesOf(const Membership& membership) {
+  VisitMembership(membership, [this]<typename Group>(Group& group) {
+    if constexpr (FollowsEpochs<Group>) {
+      group.WriteTombstones();
+    } else {
+      WriteClassicTombstone();
+    }
+  });
 }
 
+void GroupEntry::WriteTombstones() { WriteTombstonesOf(membership_); }
+
 void GroupEntry::CheckInvariants() const {
-  CHECK_NE(classic_ != nullptr, consumer_ != nullptr) << id_;
-  CHECK(consumer_ == nullptr || stale_consumer_ == nullptr) << id_;
-  Visit([](const auto& group) { group.CheckInvariants(); });
+  Visit([this](const auto& group) {
+    CHECK(group.kType == type()) << id_;
+    group.CheckInvariants();
+  });
+  for (const Membership& old : replaced_) CHECK_NE(old.index(), membership_.index()) << id_;
   offsets_.CheckInvariants();
   CHECK_EQ(counted_bytes_, size_bytes()) << id_;
   CHECK_EQ(counted_state_, &context_.counts.groups_in(type(), state())) << id_;

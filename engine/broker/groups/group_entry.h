@@ -1,21 +1,27 @@
-// One group of a GroupTable: its offsets, and its members under one of the two protocols. The
+// One group of a GroupTable: its offsets, and its membership, which is of one of four types. The
 // offsets stay when the group changes its type.
 //
 //   classic  -> consumer    a member of KIP-848 joins
+//   classic  -> streams     a member of KIP-1071 joins the empty group
 //   consumer -> classic     a classic member joins the empty group, or only classic members remain
+//   streams  -> classic     a classic member joins the empty group
 //
-// A change writes the tombstones of the old type before the records of the new type.
+// A share group neither replaces a group nor is replaced. A change writes the tombstones of the old
+// type before the records of the new type.
 //
 // Threads: the shard's turn.
 // Owns: the membership and the offsets.  Borrows: the context and the shard's index.
-// Invariant: exactly one of classic() and consumer() is not null.
 #ifndef GYRE_ENGINE_BROKER_GROUPS_GROUP_ENTRY_H_
 #define GYRE_ENGINE_BROKER_GROUPS_GROUP_ENTRY_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
+#include <variant>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "engine/broker/groups/classic_group.h"
@@ -26,11 +32,21 @@
 #include "engine/broker/groups/group_messages.h"
 #include "engine/broker/groups/group_offsets.h"
 #include "engine/broker/groups/pending_offsets.h"
+#include "engine/broker/groups/share/share_group.h"
+#include "engine/broker/groups/streams/streams_group.h"
 #include "proto/consumer_group_heartbeat.h"
 #include "proto/group_metadata_record.h"
 #include "proto/wire/reader.h"
 
 namespace gyre {
+
+// The types whose members follow epochs; ConsumerGroup describes the functions that they share.
+template <typename Group>
+concept FollowsEpochs = Group::kType != GroupType::kClassic;
+
+template <typename Group>
+concept TakesClassicMembers =
+    Group::kType == GroupType::kClassic || Group::kType == GroupType::kConsumer;
 
 class GroupEntry {
  public:
@@ -43,22 +59,28 @@ class GroupEntry {
   const std::string& id() const { return id_; }
   GroupOffsets& offsets() { return offsets_; }
   const GroupOffsets& offsets() const { return offsets_; }
-  ClassicGroup* classic() const { return classic_.get(); }
-  ConsumerGroup* consumer() const { return consumer_.get(); }
 
-  // Calls `function` with the ClassicGroup or the ConsumerGroup. AfterChange follows a change.
-  template <typename Function>
-  auto Visit(Function function) {
-    return consumer_ != nullptr ? function(*consumer_) : function(*classic_);
+  // Null when the group is of another type. AfterChange follows a change, here and below.
+  template <typename Group>
+  Group* As() const {
+    const auto* held = std::get_if<std::unique_ptr<Group>>(&membership_);
+    return held == nullptr ? nullptr : held->get();
   }
+  // Calls `function` with the group of whichever type.
   template <typename Function>
   auto Visit(Function function) const {
-    return const_cast<GroupEntry*>(this)->Visit([&](const auto& group) { return function(group); });
+    return VisitMembership(membership_, function);
+  }
+  // As Visit. False, without a call, for a group that has no room for classic members.
+  template <typename Function>
+  bool TryVisitForClassicMember(Function function) const {
+    return Visit([&]<typename Group>(Group& group) {
+      if constexpr (TakesClassicMembers<Group>) function(group);
+      return TakesClassicMembers<Group>;
+    });
   }
 
-  GroupType type() const {
-    return consumer_ != nullptr ? GroupType::kConsumer : GroupType::kClassic;
-  }
+  GroupType type() const { return static_cast<GroupType>(membership_.index()); }
   GroupState state() const;
   // Empty for a group that only stores offsets.
   absl::string_view protocol_type() const;
@@ -66,12 +88,26 @@ class GroupEntry {
 
   // --- Changes of the type.
 
-  // Turns a consumer group without members into a new classic group.
+  // Ends a group with epochs in the log, and begins a new classic group.
   void ReplaceByClassic();
-  // Lets a member of KIP-848 join a classic group, which becomes a consumer group or refuses.
-  // `is_new`: the log has no record of the group.
+  // Makes `call(Group&)` on a new group, which replaces the empty classic group if the call has
+  // stored anything. `is_new`: the log has no record of the classic group.
+  template <FollowsEpochs Group, typename Function>
+  auto ReplaceEmptyClassic(bool is_new, Function call) {
+    if (!is_new) WriteClassicTombstone();
+    auto group = std::make_unique<Group>(context_, id_);
+    auto result = call(*group);
+    if (group->is_stored()) {
+      membership_ = std::move(group);
+    } else if (!protocol_type().empty()) {
+      As<ClassicGroup>()->TryStore();  // The retention of the offsets depends on the record.
+    }
+    return result;
+  }
+  // Lets a member of KIP-848 join a classic group with members, which becomes a consumer group or
+  // refuses.
   ConsumerHeartbeatResult Upgrade(const proto::ConsumerGroupHeartbeatRequest& request,
-                                  const HeartbeatSender& sender, bool is_new);
+                                  const HeartbeatSender& sender);
   // Turns a consumer group with only classic members back, and counts the memory and the state.
   void AfterChange();
 
@@ -80,13 +116,12 @@ class GroupEntry {
   // Null is a tombstone. See ClassicGroup::Restore.
   void ReplayClassic(const proto::GroupMetadataValue* value, bool ends_migration);
   // `key` stands behind the record type. False: the record is unreadable and has changed nothing.
-  bool TryReplayConsumer(int16_t type, wire::Reader& key, std::optional<absl::string_view> value);
+  template <FollowsEpochs Group>
+  bool TryReplay(int16_t type, wire::Reader& key, std::optional<absl::string_view> value);
   // True when the entry holds nothing that a new entry would not.
   bool is_blank() const;
   // Writes the tombstones that an earlier release left out. False: none was missing.
-  bool MaybeEndStaleConsumerGroup();
-  // Leaves only the offsets, and writes nothing.
-  void ForgetMembership();
+  bool MaybeEndReplacedGroups();
   // Ends the membership in the log. The entry must be destroyed next.
   void WriteTombstones();
 
@@ -95,9 +130,19 @@ class GroupEntry {
   int64_t scheduled_ms = kNoDeadline;  // the group's place among the table's deadlines
 
  private:
-  ConsumerHeartbeatResult UpgradeEmpty(const proto::ConsumerGroupHeartbeatRequest& request,
-                                       const HeartbeatSender& sender, bool is_new);
-  void BecomeClassic();
+  // In the order of GroupType, and never null. On the heap, since most of a large table are groups
+  // that only store offsets.
+  using Membership = std::variant<std::unique_ptr<ClassicGroup>, std::unique_ptr<ConsumerGroup>,
+                                  std::unique_ptr<ShareGroup>, std::unique_ptr<StreamsGroup>>;
+
+  template <typename Function>
+  static auto VisitMembership(const Membership& membership, Function function) {
+    return std::visit([&](const auto& group) { return function(*group); }, membership);
+  }
+
+  // A replayed record of another type sets the present group aside.
+  void ReplayChangeTo(Membership next);
+  void WriteTombstonesOf(const Membership& membership);
   void WriteClassicTombstone();
   // The offsets count their own memory.
   int64_t size_bytes() const;
@@ -105,16 +150,41 @@ class GroupEntry {
 
   GroupContext& context_;
   const std::string id_;
-  std::unique_ptr<ClassicGroup> classic_;
-  // On the heap, since most of a large table are groups that only store offsets.
-  std::unique_ptr<ConsumerGroup> consumer_;
-  // Only during a load. Releases without KIP-848 wrote classic records over a consumer group of
-  // Kafka and left its records, which would count again once compaction had removed the others.
-  std::unique_ptr<ConsumerGroup> stale_consumer_;
+  Membership membership_;
+  // Only during a load, and at most one of a type. A release that did not know a type wrote over
+  // such a group of Kafka and left its records, which would count again once compaction had removed
+  // the others.
+  std::vector<Membership> replaced_;
   GroupOffsets offsets_;
   int64_t counted_bytes_ = 0;
   GroupCounts::Count* counted_state_ = nullptr;
 };
+
+template <FollowsEpochs Group>
+bool GroupEntry::TryReplay(int16_t type, wire::Reader& key,
+                           std::optional<absl::string_view> value) {
+  const auto is_of_type = [](const Membership& membership) {
+    return std::holds_alternative<std::unique_ptr<Group>>(membership);
+  };
+  const bool ends_group = !value.has_value() && type == Group::kEpochRecordType;
+  if (Group* present = As<Group>()) {
+    if (!present->TryReplay(type, key, value)) return false;
+    if (ends_group) membership_ = std::make_unique<ClassicGroup>(context_, id_);
+  } else if (const auto old = std::ranges::find_if(replaced_, is_of_type); old != replaced_.end()) {
+    if (!std::get<std::unique_ptr<Group>>(*old)->TryReplay(type, key, value)) return false;
+    if (ends_group || value.has_value()) {
+      Membership group = std::move(*old);
+      replaced_.erase(old);
+      if (!ends_group) ReplayChangeTo(std::move(group));
+    }
+  } else if (value.has_value()) {  // Compaction may have removed the records that a tombstone ends.
+    auto group = std::make_unique<Group>(context_, id_);
+    if (!group->TryReplay(type, key, value)) return false;
+    ReplayChangeTo(std::move(group));
+  }
+  Recount();
+  return true;
+}
 
 }  // namespace gyre
 

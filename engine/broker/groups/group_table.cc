@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "absl/strings/str_cat.h"
-#include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/groups/classic_group.h"
 #include "engine/broker/groups/group_entry.h"
+#include "engine/broker/groups/share/share_group.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -51,17 +50,21 @@ void GroupTable::AfterChange(GroupEntry& group) {
 // --- Members.
 
 void GroupTable::Join(absl::string_view group_id, JoinRequest request, JoinAnswer answer) {
-  if (foreign_groups_.Refuses(group_id)) {
-    return answer({.error = ErrorCode::kInconsistentGroupProtocol, .member_id = request.member_id});
-  }
   const GroupEntry* known = Find(group_id);
-  const bool replaces =
-      known != nullptr && known->consumer() != nullptr && known->consumer()->empty();
+  const GroupType type = known == nullptr ? GroupType::kClassic : known->type();
+  const bool replaces = (type == GroupType::kConsumer || type == GroupType::kStreams) &&
+                        known->state() == GroupState::kEmpty;
   const bool is_new = known == nullptr || replaces;
   ErrorCode error = ClassicGroup::CheckJoin(context_, group_id, request);
   // Kafka checks the session timeout first, then the member id, then the protocols.
   if (error != ErrorCode::kInvalidSessionTimeout && is_new && !request.member_id.empty()) {
     error = ErrorCode::kUnknownMemberId;
+  }
+  if (error == ErrorCode::kNone && !replaces &&
+      (type == GroupType::kShare || type == GroupType::kStreams)) {
+    error = RefuseMember(group_id, ErrorCode::kInconsistentGroupProtocol,
+                         OtherTypeMessage(group_id, type, GroupType::kClassic))
+                .error;
   }
   if (error == ErrorCode::kNone && known == nullptr &&
       !context_.counts.memory.AdmitsNewEntry(group_id)) {
@@ -73,23 +76,28 @@ void GroupTable::Join(absl::string_view group_id, JoinRequest request, JoinAnswe
   if (error != ErrorCode::kNone) return answer({.error = error, .member_id = request.member_id});
   GroupEntry& group = FindOrAdd(group_id);
   if (replaces) group.ReplaceByClassic();
-  if (is_new) group.classic()->TryStore();  // CheckJoin has made sure of the room.
-  group.Visit([&](auto& membership) { membership.Join(std::move(request), std::move(answer)); });
+  if (is_new) group.As<ClassicGroup>()->TryStore();  // CheckJoin has made sure of the room.
+  group.TryVisitForClassicMember(
+      [&](auto& membership) { membership.Join(std::move(request), std::move(answer)); });
   AfterChange(group);
 }
 
 void GroupTable::Sync(absl::string_view group_id, SyncRequest request, SyncAnswer answer) {
   GroupEntry* group = Find(group_id);
   if (group == nullptr) return answer({.error = ErrorCode::kUnknownMemberId});
-  group->Visit([&](auto& membership) { membership.Sync(std::move(request), std::move(answer)); });
-  AfterChange(*group);
+  const auto sync = [&](auto& membership) {
+    membership.Sync(std::move(request), std::move(answer));
+  };
+  if (group->TryVisitForClassicMember(sync)) return AfterChange(*group);
+  answer({.error = group->state() == GroupState::kEmpty ? ErrorCode::kUnknownMemberId
+                                                        : ErrorCode::kInconsistentGroupProtocol});
 }
 
 ErrorCode GroupTable::Heartbeat(absl::string_view group_id, const MemberClaim& claim) {
   GroupEntry* group = Find(group_id);
   if (group == nullptr) return ErrorCode::kUnknownMemberId;
-  const ErrorCode error =
-      group->Visit([&](auto& membership) { return membership.Heartbeat(claim); });
+  ErrorCode error = ErrorCode::kUnknownMemberId;
+  group->TryVisitForClassicMember([&](auto& membership) { error = membership.Heartbeat(claim); });
   AfterChange(*group);
   return error;
 }
@@ -98,57 +106,17 @@ std::vector<ErrorCode> GroupTable::Leave(const proto::LeaveGroupRequest& request
   GroupEntry* group = Find(request.group_id);
   std::vector<ErrorCode> errors(request.members.size(), ErrorCode::kUnknownMemberId);
   if (group == nullptr) return errors;
-  errors = group->Visit([&](auto& membership) { return membership.Leave(request); });
+  group->TryVisitForClassicMember([&](auto& membership) { errors = membership.Leave(request); });
   AfterChange(*group);
   return errors;
 }
 
-ConsumerHeartbeatResult GroupTable::Heartbeat(const proto::ConsumerGroupHeartbeatRequest& request,
-                                              const HeartbeatSender& sender) {
-  if (foreign_groups_.Refuses(request.group_id)) {
-    return {ErrorCode::kGroupIdNotFound,
-            absl::StrCat("The group ", QuotedForLog(request.group_id),
-                         " is a share group or a streams group; choose another group.id")};
-  }
-  if (request.member_epoch == 0 && context_.host.lacks_replicas()) {
-    return {ErrorCode::kCoordinatorNotAvailable,
-            "The group's partition of __consumer_offsets has too few replicas in sync."};
-  }
-  const std::optional<GroupType> type = TypeOf(request.group_id);
-  if (type == GroupType::kClassic && request.member_epoch != 0) {
-    // The group may have turned classic because this member timed out. Kafka answers
-    // GROUP_ID_NOT_FOUND, which is fatal to a Java consumer.
-    return {ErrorCode::kUnknownMemberId,
-            "The group is now a classic group. The member must join again."};
-  }
-  const bool is_new = !type.has_value();
-  if (is_new && request.member_epoch != 0) {
-    return {ErrorCode::kGroupIdNotFound,
-            absl::StrCat("There is no consumer group ", QuotedForLog(request.group_id),
-                         "; join with the member epoch 0")};
-  }
-  if (is_new && !context_.counts.memory.AdmitsNewEntry(request.group_id)) {
-    return {ErrorCode::kGroupMaxSizeReached,
-            "The broker has no memory for another group; delete unused groups, or raise "
-            "memory_limit_bytes"};
-  }
-  GroupEntry& group = FindOrAdd(request.group_id);
-  ConsumerHeartbeatResult result = type == GroupType::kConsumer
-                                       ? group.consumer()->Heartbeat(request, sender)
-                                       : group.Upgrade(request, sender, is_new);
-  if (is_new && group.is_blank()) {
-    Erase(group);
-  } else {
-    AfterChange(group);
-  }
-  return result;
-}
-
 void GroupTable::DismissWaiting() {
   for (const auto& [id, group] : groups_) {
-    // No request waits in a consumer group.
-    if (group->classic() == nullptr) continue;
-    group->classic()->RefuseAllWaiting(ErrorCode::kNotCoordinator);
+    // Requests wait only in a classic group.
+    ClassicGroup* classic = group->As<ClassicGroup>();
+    if (classic == nullptr) continue;
+    classic->RefuseAllWaiting(ErrorCode::kNotCoordinator);
     AfterChange(*group);
   }
 }
@@ -159,7 +127,6 @@ std::vector<GroupDescription> GroupTable::List() const {
   std::vector<GroupDescription> listed;
   listed.reserve(groups_.size());
   for (const auto& [id, group] : groups_) {
-    if (foreign_groups_.Contains(id)) continue;
     listed.push_back(
         {group->id(), group->state(), std::string(group->protocol_type()), group->type()});
   }
@@ -174,15 +141,16 @@ GroupDescription GroupTable::Describe(absl::string_view group_id) const {
 
 std::optional<GroupType> GroupTable::TypeOf(absl::string_view group_id) const {
   const GroupEntry* group = Find(group_id);
-  if (group == nullptr || foreign_groups_.Contains(group_id)) return std::nullopt;
+  if (group == nullptr) return std::nullopt;
   return group->type();
 }
 
 ErrorCode GroupTable::Delete(absl::string_view group_id) {
-  if (foreign_groups_.Refuses(group_id)) return ErrorCode::kNonEmptyGroup;
   GroupEntry* group = Find(group_id);
   if (group == nullptr) return ErrorCode::kGroupIdNotFound;
   if (group->state() != GroupState::kEmpty) return ErrorCode::kNonEmptyGroup;
+  const ShareGroup* share = group->As<ShareGroup>();
+  if (share != nullptr && !share->topics().empty()) return ErrorCode::kNonEmptyGroup;
   if (context_.host.lacks_replicas()) return ErrorCode::kCoordinatorNotAvailable;
   context_.counts.offset_deletions.Add(group->offsets().DeleteAll());
   group->WriteTombstones();

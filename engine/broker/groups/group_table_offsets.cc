@@ -9,9 +9,9 @@
 #include "engine/broker/coordinator/java_string.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/groups/classic_group.h"
-#include "engine/broker/groups/consumer/consumer_group.h"
 #include "engine/broker/groups/group_entry.h"
 #include "engine/broker/groups/group_table.h"
+#include "engine/broker/groups/share/share_group.h"
 #include "glog/logging.h"
 #include "proto/offset_commit.h"
 #include "proto/offset_commit_record.h"
@@ -73,9 +73,11 @@ CommitKind CommitKindOf(bool is_transactional, int16_t version) {
 }
 
 // One partition that the member may not commit refuses the whole request.
-template <typename Request>
-ErrorCode AdmitPartitions(const GroupContext& context, const ConsumerGroup& group,
-                          const MemberClaim& claim, const Request& request) {
+template <typename Group, typename Request>
+ErrorCode AdmitCommitTo(const Group& group, const GroupContext& context, const MemberClaim& claim,
+                        CommitKind kind, const Request& request) {
+  const ErrorCode of_member = group.AdmitCommit(claim, kind);
+  if (of_member != ErrorCode::kNone) return of_member;
   for (const auto& topic : request.topics) {
     const KnownTopic known = FindKnownTopic(context, topic.name);
     for (const auto& partition : topic.partitions) {
@@ -181,7 +183,6 @@ GroupTable::PartitionErrors GroupTable::Commit(const Request& request, int16_t v
 
 template <typename Request>
 ErrorCode GroupTable::AdmitCommit(const Request& request, int16_t version) {
-  if (foreign_groups_.Refuses(request.group_id)) return ErrorCode::kGroupIdNotFound;
   if (context_.host.lacks_replicas()) return ErrorCode::kCoordinatorNotAvailable;
   const size_t max_bytes = MaxCommitBytes(context_.counts.memory);
   if (!FitsInLog(request, context_.host.max_record_bytes(), max_bytes)) {
@@ -201,29 +202,39 @@ ErrorCode GroupTable::AdmitCommit(const Request& request, int16_t version) {
   }
   const MemberClaim claim{request.member_id, request.group_instance_id, generation};
   constexpr bool kIsTransactional = std::is_same_v<Request, proto::TxnOffsetCommitRequest>;
-  if (const ConsumerGroup* consumer = group->consumer()) {
-    const ErrorCode error = consumer->AdmitCommit(claim, CommitKindOf(kIsTransactional, version));
-    return error != ErrorCode::kNone ? error : AdmitPartitions(context_, *consumer, claim, request);
-  }
-  if (kIsTransactional) return group->classic()->AdmitTransactionalCommit(claim);
-  const ErrorCode error = group->classic()->AdmitCommit(claim);
-  AfterChange(*group);
-  return error;
+  return group->Visit([&]<typename Group>(Group& membership) {
+    if constexpr (Group::kType == GroupType::kShare) {
+      return ErrorCode::kGroupIdNotFound;
+    } else if constexpr (FollowsEpochs<Group>) {
+      return AdmitCommitTo(membership, context_, claim, CommitKindOf(kIsTransactional, version),
+                           request);
+    } else if constexpr (kIsTransactional) {
+      return membership.AdmitTransactionalCommit(claim);
+    } else {
+      const ErrorCode error = membership.AdmitCommit(claim);
+      AfterChange(*group);
+      return error;
+    }
+  });
 }
 
 ErrorCode GroupTable::AdmitFetch(absl::string_view group_id, const MemberClaim& claim) const {
   const GroupEntry* group = Find(group_id);
-  if (group == nullptr || group->consumer() == nullptr) return ErrorCode::kNone;
-  return group->consumer()->AdmitFetch(claim);
+  if (group == nullptr) return ErrorCode::kNone;
+  return group->Visit([&](const auto& membership) {
+    if constexpr (requires { membership.AdmitFetch(claim); }) return membership.AdmitFetch(claim);
+    return ErrorCode::kNone;
+  });
 }
 
 GroupTable::PartitionErrors GroupTable::DeleteOffsets(const proto::OffsetDeleteRequest& request) {
   GroupEntry* group = Find(request.group_id);
-  if (foreign_groups_.Refuses(request.group_id) || group == nullptr) {
+  if (group == nullptr || group->type() == GroupType::kShare) {
     return {.of_group = ErrorCode::kGroupIdNotFound};
   }
   if (context_.host.lacks_replicas()) return {.of_group = ErrorCode::kCoordinatorNotAvailable};
-  if (group->state() != GroupState::kEmpty && group->protocol_type() != kConsumerProtocolType) {
+  if (group->type() == GroupType::kClassic && group->state() != GroupState::kEmpty &&
+      group->protocol_type() != kConsumerProtocolType) {
     return {.of_group = ErrorCode::kNonEmptyGroup};
   }
   const GroupSubscription subscription = group->ReadSubscription();
@@ -247,7 +258,10 @@ GroupTable::PartitionErrors GroupTable::DeleteOffsets(const proto::OffsetDeleteR
 
 void GroupTable::DeleteOffsetsOfDeletedTopics() {
   for (const auto& [id, group] : groups_) {
-    if (foreign_groups_.Contains(id)) continue;
+    if (ShareGroup* share = group->As<ShareGroup>()) {
+      share->ForgetDeletedTopics();
+      AfterChange(*group);
+    }
     context_.counts.offset_deletions.Add(group->offsets().DeleteThoseOfDeletedTopics());
     context_.host.EndAtomicWrite();
   }
@@ -279,11 +293,12 @@ void GroupTable::ExpireOffsets(GroupEntry& group) {
 void GroupTable::ExpireOffsetsAndGroups() {
   for (auto next = groups_.begin(); next != groups_.end();) {
     GroupEntry& group = *(next++)->second;
-    if (foreign_groups_.Contains(group.id())) continue;
     ExpireOffsets(group);
-    const bool expects_members = group.classic() != nullptr && group.classic()->expects_members();
-    // Delete refuses a group that has members.
-    if (group.offsets().empty() && !expects_members) Delete(group.id());
+    const ClassicGroup* classic = group.As<ClassicGroup>();
+    // A share group never expires, and Delete refuses a group that has members.
+    const bool stays =
+        group.type() == GroupType::kShare || (classic != nullptr && classic->expects_members());
+    if (group.offsets().empty() && !stays) Delete(group.id());
     context_.host.EndAtomicWrite();
   }
 }

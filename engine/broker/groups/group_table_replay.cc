@@ -12,6 +12,8 @@
 #include "engine/broker/groups/consumer/consumer_group.h"
 #include "engine/broker/groups/group_entry.h"
 #include "engine/broker/groups/group_table.h"
+#include "engine/broker/groups/share/share_group.h"
+#include "engine/broker/groups/streams/streams_group.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "glog/logging.h"
 #include "proto/consumer_group_metadata_record.h"
@@ -41,11 +43,12 @@ bool GroupTable::TryReplay(absl::string_view key, std::optional<absl::string_vie
   if (!reader.ok()) return false;
   if (type == proto::GroupMetadataKey::kRecordType) return TryReplayClassic(reader, value);
   if (IsOffsetRecordType(type)) return TryReplayOffset(reader, value, std::nullopt);
-  if (ConsumerGroup::IsRecordType(type)) return TryReplayConsumer(type, reader, value);
-  if (context_.keeps_foreign_groups && ForeignGroups::IsRecordType(type)) {
-    return foreign_groups_.TryReplay(key, /*is_tombstone=*/!value.has_value());
-  }
-  // A single node drops share groups and streams groups, whose offsets are ordinary records.
+  if (ConsumerGroup::IsRecordType(type))
+    return TryReplayWithEpochs<ConsumerGroup>(type, reader, value);
+  if (ShareGroup::IsRecordType(type)) return TryReplayWithEpochs<ShareGroup>(type, reader, value);
+  if (StreamsGroup::IsRecordType(type))
+    return TryReplayWithEpochs<StreamsGroup>(type, reader, value);
+  // Kafka too skips the types that it does not know.
   return type >= 0 && type <= kMaxPlausibleRecordType;
 }
 
@@ -100,18 +103,19 @@ bool GroupTable::TryReplayClassic(wire::Reader& key_reader,
   return true;
 }
 
-bool GroupTable::TryReplayConsumer(int16_t type, wire::Reader& key_reader,
-                                   std::optional<absl::string_view> bytes) {
+template <typename Group>
+bool GroupTable::TryReplayWithEpochs(int16_t type, wire::Reader& key_reader,
+                                     std::optional<absl::string_view> bytes) {
   // The key of every type begins with the group's id.
   wire::Reader id_reader = key_reader;
   proto::ConsumerGroupMetadataKey key;
   if (!key.Decode(id_reader, 0)) return false;
-  const bool ends_group =
-      type == proto::ConsumerGroupMetadataKey::kRecordType && !bytes.has_value();
-  if (ends_group) ended_consumer_group_id_ = std::string(key.group_id);
+  const bool ends_group = type == Group::kEpochRecordType && !bytes.has_value();
+  if (ends_group && Group::kType == GroupType::kConsumer)
+    ended_consumer_group_id_ = std::string(key.group_id);
   const bool was_known = Find(key.group_id) != nullptr;
   GroupEntry& group = FindOrAdd(key.group_id);
-  const bool is_readable = group.TryReplayConsumer(type, key_reader, bytes);
+  const bool is_readable = group.TryReplay<Group>(type, key_reader, bytes);
   if ((ends_group || !was_known) && group.is_blank()) Erase(group);
   return is_readable;
 }
@@ -126,9 +130,7 @@ void GroupTable::OnLoaded() {
       << " groups are ignored, because they were written when the topic had fewer partitions";
   for (auto next = groups_.begin(); next != groups_.end();) {
     GroupEntry& group = *(next++)->second;
-    // Members of another type would write under the id when they expire.
-    if (foreign_groups_.Contains(group.id())) group.ForgetMembership();
-    if (group.MaybeEndStaleConsumerGroup() && group.is_blank()) {
+    if (group.MaybeEndReplacedGroups() && group.is_blank()) {
       Erase(group);
     } else {
       group.Visit([](auto& membership) { membership.OnLoaded(); });
@@ -136,11 +138,6 @@ void GroupTable::OnLoaded() {
     }
     context_.host.EndAtomicWrite();
   }
-  foreign_groups_.OnLoaded();
-  LOG_IF(WARNING, foreign_groups_.count() > 0)
-      << kOffsetsTopicName << "-" << context_.partition << " holds " << foreign_groups_.count()
-      << " share groups or streams groups, which stop while this broker leads the partition; "
-         "reassign the partition to Kafka brokers if the groups are in use";
   // A crash may have come between the deletion of a topic and the tombstones of its offsets.
   DeleteOffsetsOfDeletedTopics();
   context_.counts.memory.OnLoaded();

@@ -52,6 +52,7 @@ gyre_cc_library(
         "//engine/broker/groups:group_messages",
         "//engine/broker/groups:log_words",
         "//engine/broker/groups/assignors",
+        "//engine/broker/groups/epochs:described_partitions",
         "//engine/broker/groups/epochs:group_record",
         "//engine/broker/groups/epochs:heartbeat",
         "//engine/broker/groups/epochs:member_rules",

@@ -7,21 +7,11 @@
 
 #include "engine/broker/groups/consumer/consumer_group.h"
 #include "engine/broker/groups/consumer/target_assignment.h"
+#include "engine/broker/groups/epochs/described_partitions.h"
 
 namespace gyre {
 
 namespace {
-
-std::vector<DescribedPartitions> DescribePartitionSet(const PartitionSet& partitions,
-                                                      const MetadataImage& image) {
-  std::vector<DescribedPartitions> topics = partitions.ToTopics<DescribedPartitions>();
-  for (DescribedPartitions& described : topics) {
-    const MetadataImage::TopicPtr topic = image.FindTopic(described.topic_id);
-    if (topic != nullptr) described.topic = topic->name;
-  }
-  std::erase_if(topics, [](const DescribedPartitions& topic) { return topic.topic.empty(); });
-  return topics;
-}
 
 MemberDescription DescribeConsumer(const ConsumerMember& member, const MetadataImage& image) {
   const ConsumerProfile& profile = member.profile;

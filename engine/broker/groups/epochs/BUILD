@@ -115,3 +115,13 @@ gyre_cc_library(
     hdrs = ["tally.h"],
     deps = ["//tools/third_party:absl"],
 )
+
+gyre_cc_library(
+    name = "described_partitions",
+    hdrs = ["described_partitions.h"],
+    deps = [
+        ":partition_set",
+        "//engine/broker/groups:group_messages",
+        "//engine/broker/metadata:metadata_image",
+    ],
+)

@@ -30,6 +30,12 @@ GroupVerdict RefuseStranger(absl::string_view group_id, ErrorCode error) {
                       "Another member has this group.instance.id. Give each consumer its own.");
 }
 
+std::string OtherTypeMessage(absl::string_view group_id, GroupType found, GroupType wanted) {
+  return absl::StrCat("The group ", QuotedForLog(group_id), " is a ", GroupTypeName(found),
+                      " group, not a ", GroupTypeName(wanted),
+                      " group. Choose another group.id, or delete the group.");
+}
+
 GroupVerdict CheckMemberEpoch(const MemberProgress& progress, int32_t epoch,
                               absl::FunctionRef<bool()> owns_only_assigned) {
   if (epoch == kJoinEpoch || epoch == progress.epoch) return {};

@@ -64,6 +64,9 @@ GroupVerdict RefuseMember(absl::string_view group_id, ErrorCode error, std::stri
 // `error` comes from EpochGroup::Identify.
 GroupVerdict RefuseStranger(absl::string_view group_id, ErrorCode error);
 
+// Says that the group is of the type `found`, and what a client of the type `wanted` can do.
+std::string OtherTypeMessage(absl::string_view group_id, GroupType found, GroupType wanted);
+
 // The previous epoch passes if the member has only missed the answer with its new epoch.
 // `owns_only_assigned` says whether the member reports no work that it has lost since.
 GroupVerdict CheckMemberEpoch(const MemberProgress& progress, int32_t epoch,

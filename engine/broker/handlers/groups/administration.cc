@@ -18,6 +18,7 @@
 #include "engine/broker/coordinator/shard_operation.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/groups/group_messages.h"
+#include "engine/broker/groups/share/share_messages.h"
 #include "engine/broker/handlers/groups/group_call.h"
 #include "engine/broker/security/acl/acl.h"
 #include "proto/delete_groups.h"
@@ -62,9 +63,10 @@ std::vector<GroupDescription> ListVisible(const GroupTable& table, const Rights&
 
 proto::ListGroupsResponse MakeListResponse(const ListCall& call) {
   proto::ListGroupsResponse response;
-  const bool wants_classic = Passes(call.request.types_filter, GroupTypeName(GroupType::kClassic));
-  const bool wants_consumer =
-      Passes(call.request.types_filter, GroupTypeName(GroupType::kConsumer));
+  absl::flat_hash_set<absl::string_view> wanted_types;
+  for (absl::string_view type : kGroupTypeNames) {
+    if (Passes(call.request.types_filter, type)) wanted_types.insert(type);
+  }
   absl::flat_hash_set<absl::string_view> wanted_states;
   for (absl::string_view state : kGroupStateNames) {
     if (Passes(call.request.states_filter, state)) wanted_states.insert(state);
@@ -74,10 +76,9 @@ proto::ListGroupsResponse MakeListResponse(const ListCall& call) {
     if (shard.error != ErrorCode::kNone) return {.error_code = shard.error};
     for (const GroupDescription& group : shard.groups) {
       const absl::string_view state = GroupStateName(group.state);
-      const bool wants_type = group.type == GroupType::kClassic ? wants_classic : wants_consumer;
-      if (!wants_type || !wanted_states.contains(state)) continue;
-      response.groups.push_back(
-          {group.group_id, group.protocol_type, state, GroupTypeName(group.type)});
+      const absl::string_view type = GroupTypeName(group.type);
+      if (!wanted_types.contains(type) || !wanted_states.contains(state)) continue;
+      response.groups.push_back({group.group_id, group.protocol_type, state, type});
     }
   }
   return response;
@@ -178,9 +179,8 @@ void HandleDeleteGroups(const BrokerServices& services, RequestContext context) 
   for (size_t i = 0; i < call->result.size(); ++i) {
     const absl::string_view id = call->request.groups_names[i];
     if (!CheckGroupRight(rights, AclOperation::kDelete, id, call->result[i])) continue;
-    services.groups->Run(
-        id, [call, i, id](GroupTable& table) { call->result[i] = table.Delete(id); },
-        ReplaceOnError(call, call->result[i]));
+    services.groups->DeleteWithState(
+        id, [call, i](const ShareOutcome& outcome) { call->result[i] = outcome.error; });
   }
 }
 

@@ -9,6 +9,7 @@
 #include "engine/broker/handlers/groups/membership.h"
 #include "engine/broker/handlers/groups/offset_fetch.h"
 #include "engine/broker/handlers/groups/offsets.h"
+#include "engine/broker/handlers/groups/share_groups.h"
 
 namespace gyre {
 
@@ -19,6 +20,7 @@ inline constexpr ServedApi kGroupApis[] = {
     {ApiKey::kHeartbeat, HandleHeartbeat, 0, 0, 4, BrokerLane::kControl},
     {ApiKey::kLeaveGroup, HandleLeaveGroup, 0, 0, 5, BrokerLane::kControl},
     {ApiKey::kConsumerGroupHeartbeat, HandleConsumerGroupHeartbeat, 0, 0, 1, BrokerLane::kControl},
+    {ApiKey::kShareGroupHeartbeat, HandleShareGroupHeartbeat, 1, 1, 1, BrokerLane::kControl},
     // A consumer that commits without waiting would otherwise get one commit through for each sync,
     // and its heartbeats would queue behind the rest. A shard keeps the order of the commits.
     {ApiKey::kOffsetCommit, HandleOffsetCommit, 2, 2, 10, BrokerLane::kOther,
@@ -29,6 +31,7 @@ inline constexpr ServedApi kGroupApis[] = {
     {ApiKey::kListGroups, HandleListGroups, 0, 0, 5},
     {ApiKey::kDescribeGroups, HandleDescribeGroups, 0, 0, 6},
     {ApiKey::kConsumerGroupDescribe, HandleConsumerGroupDescribe, 0, 0, 1},
+    {ApiKey::kShareGroupDescribe, HandleShareGroupDescribe, 1, 1, 1},
     {ApiKey::kDeleteGroups, HandleDeleteGroups, 0, 0, 3},
 };
 

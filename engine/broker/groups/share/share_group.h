@@ -1,0 +1,184 @@
+// The membership of one share group (KIP-932). The group follows epochs as a consumer group does,
+// but a member takes its whole target at once, since members may share a partition.
+//
+// A partition is assigned only after the share coordinator has state for it. The group makes no
+// call itself: it returns a StateCall, which the table sends once the records are committed. Calls
+// are not ordered, so the group has one at a time, and admits no member during an administrator's.
+//
+// Threads: the shard's turn; CheckHeartbeat any.
+// Owns: the members.  Borrows: the context and the id.
+// Invariant: replaying the written records gives the same members, epochs, assignments and topics.
+#ifndef GYRE_ENGINE_BROKER_GROUPS_SHARE_SHARE_GROUP_H_
+#define GYRE_ENGINE_BROKER_GROUPS_SHARE_SHARE_GROUP_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "engine/base/uuid.h"
+#include "engine/broker/groups/epochs/epoch_group.h"
+#include "engine/broker/groups/epochs/group_record.h"
+#include "engine/broker/groups/epochs/heartbeat.h"
+#include "engine/broker/groups/epochs/noted_state.h"
+#include "engine/broker/groups/epochs/partition_set.h"
+#include "engine/broker/groups/epochs/rebalance_trigger.h"
+#include "engine/broker/groups/group_context.h"
+#include "engine/broker/groups/group_messages.h"
+#include "engine/broker/groups/share/share_messages.h"
+#include "engine/broker/groups/share/share_records.h"
+#include "engine/broker/groups/share/share_topics.h"
+#include "engine/broker/groups/share/stored_share_group.h"
+#include "engine/broker/metadata/group_configs.h"
+#include "engine/broker/metadata/metadata_image.h"
+#include "engine/broker/share/state/share_state_messages.h"
+#include "proto/share_group_heartbeat.h"
+#include "proto/wire/error_code.h"
+#include "proto/wire/reader.h"
+
+namespace gyre {
+
+class ShareGroup {
+ public:
+  static constexpr GroupType kType = GroupType::kShare;
+  static constexpr int16_t kEpochRecordType = 11;
+
+  // Requests for the share coordinator, and all that Finish needs besides their results.
+  struct StateCall {
+    enum class Purpose : uint8_t { kInitialize, kAlter, kDelete };
+    struct Part {
+      GroupPartition partition;
+      size_t item;  // the place in `items`
+    };
+
+    // With an error, the call is refused and must not be sent.
+    ErrorCode error = ErrorCode::kNone;
+    std::string message;
+
+    Purpose purpose = Purpose::kInitialize;
+    int64_t id = 0;
+    std::vector<GroupVerdict> items;  // become ShareOutcome::of_items
+    std::vector<ShareStateRequest> requests;
+    std::vector<Part> parts;  // for each request
+  };
+
+  ShareGroup(GroupContext& context, absl::string_view id);
+  ShareGroup(const ShareGroup&) = delete;
+  ShareGroup& operator=(const ShareGroup&) = delete;
+
+  // --- Members.
+
+  // The checks that need no group. Passing them is the precondition of Heartbeat.
+  static GroupVerdict CheckHeartbeat(const proto::ShareGroupHeartbeatRequest& request);
+  // A refused heartbeat changes nothing.
+  ShareHeartbeatResult Heartbeat(const proto::ShareGroupHeartbeatRequest& request,
+                                 const HeartbeatSender& sender);
+
+  // --- The state of share-partitions.
+
+  // Follows a heartbeat. Null, in constant time, while no subscribed partition can lack state.
+  std::optional<StateCall> MaybeBeginInitialization();
+  // These two need a group without members.
+  StateCall BeginAlteration(const std::vector<ShareStartOffset>& offsets);
+  StateCall BeginDeletion(const std::vector<Uuid>& topic_ids);
+  // Takes the result of each request. A call that the group has given up on changes nothing.
+  ShareOutcome Finish(StateCall call, const std::vector<ShareStateResult>& results);
+  // The share coordinator drops the state of deleted topics by itself.
+  void ForgetDeletedTopics();
+  const ShareTopics& topics() const { return stored_.topics(); }
+
+  // --- Time.
+
+  // May be too early, since a heartbeat moves only the deadline of its member.
+  int64_t next_deadline_ms() const { return members().next_deadline_ms(); }
+  void OnDeadline();
+
+  // --- Records; see ConsumerGroup.
+
+  static bool IsRecordType(int16_t type) { return StoredShareGroup::IsRecordType(type); }
+  bool TryReplay(int16_t type, wire::Reader& key, std::optional<absl::string_view> value) {
+    return stored_.TryApply(type, key, value);
+  }
+  void OnLoaded();
+  bool is_stored() const { return stored_.epochs().has_group_record || !empty(); }
+  void WriteTombstones();
+
+  // --- Views.
+
+  GroupState state() const { return empty() ? GroupState::kEmpty : GroupState::kStable; }
+  bool empty() const { return members().empty(); }
+  int64_t state_time_ms() const { return noted_.time_ms(); }
+  // The memory outside the object. Takes constant time.
+  int64_t size_bytes() const { return stored_.size_bytes(); }
+  // Empty, since the members need no committed offset.
+  GroupSubscription ReadSubscription() const { return {}; }
+  GroupDescription Describe() const;
+
+  // Ends the process if the members, the indexes and the deadlines contradict each other.
+  void CheckInvariants() const;
+
+ private:
+  using Image = std::shared_ptr<const MetadataImage>;
+
+  struct OpenCall {
+    int64_t id = 0;
+    StateCall::Purpose purpose = StateCall::Purpose::kInitialize;
+    int64_t give_up_ms = INT64_MIN;
+  };
+
+  EpochGroup<ShareMember>& members() { return stored_.members(); }
+  const EpochGroup<ShareMember>& members() const { return stored_.members(); }
+
+  // share_group_heartbeat.cc
+  // Stores a changed profile if it keeps the bounds. `known` is null for a new member.
+  GroupVerdict UpdateProfile(const proto::ShareGroupHeartbeatRequest& request,
+                             const HeartbeatSender& sender, const ShareMember* known);
+  // AfterRemoval must follow.
+  void Remove(ShareMember& member, absl::string_view event);
+  void AfterRemoval(const MetadataImage& image);
+  void UpdateGroupEpoch(const MetadataImage& image);
+  // The subscribed partitions that exist and have state.
+  PartitionSet AssignablePartitions(const MetadataImage& image) const;
+  bool TargetsLackPartitions(const MetadataImage& image) const;
+  void MaybeAssign(const MetadataImage& image);
+  std::vector<PartitionSet> ComputeTargets(const MetadataImage& image) const;
+  // True when the member's assigned partitions have changed.
+  bool Reconcile(ShareMember& member, const MetadataImage& image);
+
+  // share_group_state.cc
+  bool has_open_call() const { return context_.host.now_ms() < call_.give_up_ms; }
+  GroupVerdict CheckAdministration() const;
+  // Stores `topics`, and makes `call` the open call unless that fails.
+  StateCall Open(StateCall call, const ShareTopics& topics);
+  GroupVerdict StoreTopics(const ShareTopics& topics);
+
+  // share_group.cc
+  // Also brings durations_ up to date.
+  Image ReadMetadata();
+  void Store(const GroupRecord& record) { StoreGroupRecord(record, context_.host, stored_); }
+  void RestartSession(ShareMember& member);
+  void NoteState() { noted_.Note(state(), context_.host.wall_time_ms()); }
+
+  GroupContext& context_;
+  const absl::string_view id_;
+  const ShareRecords records_;
+  StoredShareGroup stored_;
+
+  std::optional<int64_t> durations_offset_;  // of the image from which durations_ comes
+  GroupDurations durations_;
+  RebalanceTrigger trigger_;  // not pending between two calls
+  NotedState noted_;
+  int64_t next_assignment_ms_ = 0;  // after a target that did not fit
+  // The targets are older than the list of topics, or than the load.
+  bool may_lack_partitions_ = true;
+  // From this time on, the subscribed partitions must be compared with the list of topics.
+  int64_t next_initialization_ms_ = 0;
+  OpenCall call_;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_GROUPS_SHARE_SHARE_GROUP_H_

@@ -1,0 +1,200 @@
+// The calls with which a share group initializes, replaces and deletes the state of its partitions.
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "engine/broker/coordinator/quoted_for_log.h"
+#include "engine/broker/groups/share/share_group.h"
+#include "engine/broker/metadata/topic_name.h"
+#include "engine/broker/share/state/share_state.h"
+#include "glog/logging.h"
+
+namespace gyre {
+
+namespace {
+
+using StatePurpose = ShareGroup::StateCall::Purpose;
+
+// Adds a request that belongs to the call's last item.
+void AddStateRequest(ShareStateRequest request, ShareGroup::StateCall& call) {
+  call.parts.push_back({{request.key.topic_id, request.key.partition}, call.items.size() - 1});
+  call.requests.push_back(std::move(request));
+}
+
+void ListAsInitializing(const TopicImage& topic, int32_t index, ShareTopics& topics) {
+  ShareTopic& listed = topics[topic.id];
+  listed.name = topic.name;
+  listed.is_deleting = false;
+  if (!listed.initialized.contains(index)) listed.initializing.insert(index);
+}
+
+}  // namespace
+
+std::optional<ShareGroup::StateCall> ShareGroup::MaybeBeginInitialization() {
+  if (context_.host.now_ms() < next_initialization_ms_ || has_open_call()) return std::nullopt;
+  const Image image = context_.metadata.Current();
+  StateCall call{.purpose = StatePurpose::kInitialize};
+  ShareTopics next = topics();
+  for (const auto& [name, count] : stored_.subscriptions().topics()) {
+    const MetadataImage::TopicPtr topic = image->FindTopic(name);
+    if (topic == nullptr) continue;
+    // The partitions of a topic are one item, so only added partitions can lack state beside others
+    // that have it. Their records must not be skipped under share.auto.offset.reset=latest.
+    const ShareTopic& listed = next[topic->id];
+    const int64_t start_offset = listed.initialized.empty() ? kUndecidedStartOffset : 0;
+    call.items.emplace_back();
+    for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
+      if (listed.initialized.contains(index)) continue;
+      ListAsInitializing(*topic, index, next);
+      AddStateRequest(ShareStateRequest::Initialize({std::string(id_), topic->id, index},
+                                                    stored_.epochs().group, start_offset),
+                      call);
+    }
+  }
+  next_initialization_ms_ = kNoDeadline;
+  if (call.requests.empty()) return std::nullopt;
+  call = Open(std::move(call), next);
+  if (call.error == ErrorCode::kNone) {
+    next_initialization_ms_ = call_.give_up_ms;
+    return call;
+  }
+  next_initialization_ms_ = context_.host.now_ms() + durations_.heartbeat_interval_ms;
+  return std::nullopt;
+}
+
+GroupVerdict ShareGroup::CheckAdministration() const {
+  if (!empty()) return {ErrorCode::kNonEmptyGroup, "The group has members. Stop them first."};
+  if (!has_open_call()) return {};
+  return {ErrorCode::kCoordinatorLoadInProgress,
+          "Another change of the group's offsets is under way. Try again."};
+}
+
+ShareGroup::StateCall ShareGroup::BeginAlteration(const std::vector<ShareStartOffset>& offsets) {
+  if (const GroupVerdict verdict = CheckAdministration(); verdict.refuses()) return verdict;
+  const Image image = context_.metadata.Current();
+  StateCall call{.purpose = StatePurpose::kAlter};
+  ShareTopics next = topics();
+  for (const auto& [topic_id, index, start_offset] : offsets) {
+    GroupVerdict& item = call.items.emplace_back();
+    const MetadataImage::TopicPtr topic = image->FindTopic(topic_id);
+    if (topic == nullptr || index < 0 || index >= std::ssize(topic->partitions)) {
+      item = {ErrorCode::kUnknownTopicOrPartition, "There is no such partition."};
+      continue;
+    }
+    ListAsInitializing(*topic, index, next);
+    AddStateRequest(ShareStateRequest::Initialize({std::string(id_), topic_id, index},
+                                                  stored_.epochs().group, start_offset),
+                    call);
+  }
+  call = Open(std::move(call), next);
+  if (call.error == ErrorCode::kNone && !is_stored()) {
+    Store(records_.GroupEpoch(stored_.epochs().group, /*metadata_hash=*/0));
+  }
+  return call;
+}
+
+ShareGroup::StateCall ShareGroup::BeginDeletion(const std::vector<Uuid>& topic_ids) {
+  if (const GroupVerdict verdict = CheckAdministration(); verdict.refuses()) return verdict;
+  const Image image = context_.metadata.Current();
+  StateCall call{.purpose = StatePurpose::kDelete};
+  ShareTopics next = topics();
+  absl::flat_hash_set<Uuid> seen;
+  for (const Uuid& topic_id : topic_ids) {
+    GroupVerdict& item = call.items.emplace_back();
+    const MetadataImage::TopicPtr topic = image->FindTopic(topic_id);
+    if (topic == nullptr || !next.contains(topic_id)) {
+      item = {ErrorCode::kUnknownTopicOrPartition, "The group has no offsets for the topic."};
+    } else if (!seen.insert(topic_id).second) {
+      item = {ErrorCode::kInvalidRequest, "The request names the topic twice."};
+    } else {
+      next[topic_id] = {.name = topic->name, .is_deleting = true};
+      // The record lists no partitions for a topic whose deletion is resumed.
+      for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
+        AddStateRequest(ShareStateRequest::Delete({std::string(id_), topic_id, index}), call);
+      }
+    }
+  }
+  return Open(std::move(call), next);
+}
+
+ShareGroup::StateCall ShareGroup::Open(StateCall call, const ShareTopics& topics) {
+  // Each request has a copy of the group's id.
+  const int64_t call_bytes =
+      std::ssize(call.requests) * (int64_t{sizeof(ShareStateRequest)} + std::ssize(id_));
+  GroupVerdict verdict;
+  if (call.purpose != StatePurpose::kDelete)
+    verdict = CheckGroupGrowth(id_, call_bytes, context_.counts.memory);
+  if (!verdict.refuses()) verdict = StoreTopics(topics);
+  if (verdict.refuses()) return verdict;
+  call.id = ++context_.last_state_call_id;
+  call_ = {call.id, call.purpose,
+           context_.host.now_ms() + context_.config.share.initialize_retry_interval_ms};
+  return call;
+}
+
+GroupVerdict ShareGroup::StoreTopics(const ShareTopics& topics) {
+  if (topics == stored_.topics()) return {};
+  const GroupRecord record = records_.Topics(topics);
+  GroupVerdict verdict =
+      CheckRecordFits(id_, "The list of the group's partitions", record, context_.host);
+  if (verdict.refuses()) return verdict;
+  verdict = CheckGroupGrowth(id_, BytesOfShareTopics(topics) - stored_.topics_bytes(),
+                             context_.counts.memory);
+  if (verdict.refuses()) return verdict;
+  Store(record);
+  may_lack_partitions_ = true;
+  return {};
+}
+
+ShareOutcome ShareGroup::Finish(StateCall call, const std::vector<ShareStateResult>& results) {
+  // An administrator's call that is late may have overlapped with members or with another call.
+  if (call.id != call_.id || (call.purpose != StatePurpose::kInitialize && !empty())) {
+    return {ErrorCode::kCoordinatorNotAvailable, "The share coordinator took too long. Try again."};
+  }
+  call_ = {};
+  std::vector<GroupVerdict>& items = call.items;
+  bool has_failed = false;
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (results[i].error == ErrorCode::kNone) continue;
+    items[call.parts[i].item] = {results[i].error, std::string(results[i].message)};
+    LOG_IF(WARNING, !std::exchange(has_failed, true))
+        << "share group " << QuotedForLog(id_) << " cannot change the state of a partition (error "
+        << static_cast<int>(results[i].error) << " " << results[i].message << "); check that all "
+        << "partitions of " << kShareGroupsTopicName << " have a leader and enough replicas";
+  }
+  ShareTopics next = topics();
+  for (const auto& [partition, item] : call.parts) {
+    const auto listed = next.find(partition.topic_id);
+    if (listed == next.end() || items[item].refuses()) continue;
+    if (call.purpose == StatePurpose::kDelete) {
+      next.erase(listed);
+    } else {
+      listed->second.initializing.erase(partition.index);
+      listed->second.initialized.insert(partition.index);
+    }
+  }
+  const GroupVerdict verdict = StoreTopics(next);
+  // The topics may have changed during the call.
+  next_initialization_ms_ = context_.host.now_ms();
+  if (has_failed || verdict.refuses()) next_initialization_ms_ += durations_.heartbeat_interval_ms;
+  if (verdict.refuses()) return verdict;
+  return {.of_items = std::move(items)};
+}
+
+void ShareGroup::ForgetDeletedTopics() {
+  const Image image = context_.metadata.Current();
+  const auto is_deleted = [&](const auto& listed) {
+    return image->FindTopic(listed.first) == nullptr;
+  };
+  if (std::ranges::none_of(topics(), is_deleted)) return;
+  ShareTopics next = topics();
+  std::erase_if(next, is_deleted);
+  StoreTopics(next);
+}
+
+}  // namespace gyre
