@@ -9,7 +9,10 @@ package(default_visibility = [
 
 gyre_cc_library(
     name = "log_manager",
-    srcs = ["log_manager.cc"],
+    srcs = [
+        "log_manager.cc",
+        "log_manager_move.cc",
+    ],
     hdrs = ["log_manager.h"],
     deps = [
         ":log_directory",
@@ -23,10 +26,13 @@ gyre_cc_library(
         "//engine/fs:file_io",
         "//engine/storage/directory:data_directory",
         "//engine/storage/directory:directory_set",
+        "//engine/storage/directory:future_name",
+        "//engine/storage/directory:partition_metadata",
         "//engine/storage/directory:topic_partition",
         "//engine/storage/log:flusher",
         "//engine/storage/log:log_config",
         "//engine/storage/log:partition_log",
+        "//engine/storage/moving:future_log",
         "//engine/storage/producers:producer_budget",
         "//engine/storage/wal:wal_config",
         "//tools/third_party:absl",
@@ -38,6 +44,7 @@ gyre_cc_library(
     name = "log_directory",
     srcs = [
         "log_directory.cc",
+        "log_directory_move.cc",
         "log_directory_open.cc",
     ],
     hdrs = ["log_directory.h"],
@@ -52,12 +59,14 @@ gyre_cc_library(
         "//engine/fs:file_error",
         "//engine/storage/directory:data_directory",
         "//engine/storage/directory:foreign_entry",
+        "//engine/storage/directory:future_name",
         "//engine/storage/directory:offset_checkpoint",
         "//engine/storage/directory:retired_name",
         "//engine/storage/directory:topic_partition",
         "//engine/storage/log:log_checkpoints",
         "//engine/storage/log:log_config",
         "//engine/storage/log:partition_log",
+        "//engine/storage/moving:future_log",
         "//engine/storage/recovery:log_summary",
         "//engine/storage/wal:write_ahead_log",
         "//tools/third_party:absl",

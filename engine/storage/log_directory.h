@@ -33,6 +33,8 @@
 
 namespace gyre {
 
+class FutureLog;
+
 // The broker's partition holds a LogRef for its whole life, so hot paths need not copy one.
 using LogRef = std::shared_ptr<PartitionLog>;
 
@@ -96,6 +98,17 @@ class LogDirectory final : private LogCheckpoints {
   absl::Status Delete(absl::Span<const LogRef> logs);
   absl::Status SetAside(const LogRef& log);
 
+  // --- A move; see LogManager::FinishMove.
+
+  // The "-future" directories that Scan has found.
+  const std::vector<std::string>& found_futures() const { return found_futures_; }
+  // Moves `log` here from `source`. `lookup_mutex` is held while the log changes between the two
+  // tables. Returns the path of the old files.
+  absl::StatusOr<std::string> MoveHere(const LogRef& log, FutureLog& future, LogDirectory& source,
+                                       Mutex& lookup_mutex);
+  // Removes the checkpoints of a partition that is not in this directory.
+  void ForgetMovedAway(const TopicPartition& topic_partition);
+
   absl::Status WriteCheckpoints();
   absl::Status WriteLogStarts();
   absl::Status WriteHighWatermarks();
@@ -131,6 +144,12 @@ class LogDirectory final : private LogCheckpoints {
   // Renames the directories of `logs` and forgets the logs.
   absl::Status Retire(absl::Span<const LogRef> logs, absl::string_view suffix);
   void Forget(absl::Span<const LogRef> logs);
+  absl::Status AddToCheckpoints(const PartitionLog& log)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  // Gives a complete `future` its partition's name, durably, and opens its segments.
+  absl::StatusOr<std::vector<LogSegmentRef>> Promote(PartitionLog& log, FutureLog& future);
+  // Renames the files that `log` has left here, durably, and returns their path.
+  std::string RetireMovedAway(const PartitionLog& log);
   absl::Status RemoveFromCheckpoints(absl::Span<const TopicPartition> partitions);
   absl::Status ReplaceRecoveryPoints(OffsetMap recovery_points)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
@@ -151,8 +170,9 @@ class LogDirectory final : private LogCheckpoints {
   const std::shared_ptr<WriteAheadLog> wal_;
   PartitionLogOptions log_options_;
   const int thread_count_;
-  bool is_wal_kept_ = false;          // set by the start
-  int64_t probed_offline_count_ = 0;  // Only CheckDisk uses this count.
+  std::vector<std::string> found_futures_;  // set by the start
+  bool is_wal_kept_ = false;                // set by the start
+  int64_t probed_offline_count_ = 0;        // Only CheckDisk uses this count.
   // Relaxed: no other data depends on these values.
   std::atomic<bool> needs_probe_{false};
   std::atomic<bool> is_there_{true};

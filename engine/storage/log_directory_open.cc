@@ -12,6 +12,7 @@
 #include "engine/fs/ballast.h"
 #include "engine/fs/file_error.h"
 #include "engine/storage/directory/foreign_entry.h"
+#include "engine/storage/directory/future_name.h"
 #include "engine/storage/directory/retired_name.h"
 #include "engine/storage/log_directory.h"
 #include "engine/storage/parallel_for.h"
@@ -75,6 +76,7 @@ absl::StatusOr<LogDirectory::Contents> LogDirectory::Scan() {
   }
   std::vector<std::string> deleted;
   for (const std::string& name : names) {
+    if (ParseFutureName(name).has_value()) found_futures_.push_back(PathOf(name));
     const bool is_deleted =
         absl::EndsWith(name, kDeletedSuffix) && name.find('.') != std::string::npos;
     std::optional<TopicPartition> partition = TopicPartition::Parse(name);

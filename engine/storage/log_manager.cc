@@ -159,6 +159,7 @@ void LogManager::OpenLogs(const std::vector<LogDirectory::Contents>& contents) {
 }
 
 LogRef LogManager::Find(const TopicPartition& topic_partition) const {
+  MutexLock lock(lookup_mutex_);
   for (const auto& directory : directories_) {
     if (LogRef log = directory->Find(topic_partition)) return log;
   }
@@ -167,6 +168,7 @@ LogRef LogManager::Find(const TopicPartition& topic_partition) const {
 
 std::vector<LogRef> LogManager::All() const {
   std::vector<LogRef> all;
+  MutexLock lock(lookup_mutex_);
   for (const auto& directory : directories_) {
     const std::vector<LogRef> logs = directory->All();
     const auto added = all.insert(all.end(), logs.begin(), logs.end());
@@ -177,9 +179,22 @@ std::vector<LogRef> LogManager::All() const {
   return all;
 }
 
-DataDirectory* LogManager::DirectoryOf(const PartitionLog& log) const {
+LogDirectory* LogManager::HomeOf(const PartitionLog& log) const {
   for (const auto& directory : directories_) {
-    if (directory->Find(log.topic_partition()).get() == &log) return &directory->data();
+    if (directory->Find(log.topic_partition()).get() == &log) return directory.get();
+  }
+  return nullptr;
+}
+
+DataDirectory* LogManager::DirectoryOf(const PartitionLog& log) const {
+  MutexLock lock(lookup_mutex_);
+  const LogDirectory* const home = HomeOf(log);
+  return home == nullptr ? nullptr : &home->data();
+}
+
+LogDirectory* LogManager::FindDirectory(const Uuid& directory_id) const {
+  for (const auto& directory : directories_) {
+    if (directory->data().directory_id() == directory_id) return directory.get();
   }
   return nullptr;
 }
@@ -235,32 +250,30 @@ bool LogManager::MayBeOffline(const Uuid& directory_id) const {
       absl::c_linear_search(options_.lost_directory_ids, directory_id)) {
     return false;
   }
-  for (const auto& directory : directories_) {
-    if (directory->data().directory_id() == directory_id) return !directory->failure().ok();
-  }
+  if (const LogDirectory* directory = FindDirectory(directory_id))
+    return !directory->failure().ok();
   return !options_.offline_directories.empty();
 }
 
-absl::StatusOr<LogDirectory*> LogManager::DirectoryForNewLog(Uuid directory_id) const {
-  const auto find = [this](const Uuid& id) -> LogDirectory* {
-    for (const auto& directory : directories_) {
-      if (directory->data().directory_id() == id) return directory.get();
-    }
-    return nullptr;
+absl::StatusOr<LogDirectory*> LogManager::DirectoryForNewLog(const TopicPartition& topic_partition,
+                                                             Uuid directory_id) {
+  if (LogDirectory* assigned = FindDirectory(directory_id)) return assigned;
+  const auto place = [&] {
+    LogDirectory* const preferred = TakePreferredDirectory(topic_partition);
+    return preferred != nullptr ? preferred : FindDirectory(MakePlacer()());
   };
-  if (LogDirectory* assigned = find(directory_id)) return assigned;
   // Only a member's other replicas make up for records that an offline directory may hold.
   if ((directory_id == kUnassignedDirectoryId && options_.is_cluster_member) ||
       (!NamesNoDirectory(directory_id) &&
        absl::c_linear_search(options_.lost_directory_ids, directory_id))) {
-    return find(MakePlacer()());
+    return place();
   }
   if (!NamesNoDirectory(directory_id) && !options_.is_cluster_member) {
     return RecordsAreAbsent(directory_id);
   }
   // Any offline directory may hold the partition.
   for (const DirectoryState& state : DirectoryStates()) GYRE_RETURN_IF_ERROR(state.status);
-  return find(MakePlacer()());
+  return place();
 }
 
 absl::StatusOr<LogRef> LogManager::FindOnlyCopy(const TopicPartition& topic_partition,
@@ -291,10 +304,11 @@ absl::StatusOr<LogRef> LogManager::Create(const TopicPartition& topic_partition,
                                           const Uuid& directory_id) {
   GYRE_ASSIGN_OR_RETURN(LogRef existing, FindOnlyCopy(topic_partition, topic_id, directory_id));
   if (existing == nullptr) {
+    GYRE_RETURN_IF_ERROR(CheckNoFuture(topic_partition, topic_id, directory_id));
     LogDirectory* directory = nullptr;
     {
       MutexLock lock(placement_mutex_);
-      GYRE_ASSIGN_OR_RETURN(directory, DirectoryForNewLog(directory_id));
+      GYRE_ASSIGN_OR_RETURN(directory, DirectoryForNewLog(topic_partition, directory_id));
       directory->AddComingLogs(1);
     }
     LOG_IF(WARNING,
@@ -335,6 +349,8 @@ absl::Status LogManager::Delete(const TopicPartition& topic_partition) {
 
 absl::Status LogManager::DeleteLogs(absl::Span<const LogRef> logs) {
   absl::Status status;
+  if (logs.empty()) return status;
+  MutexLock lock(removal_mutex_);
   for (const auto& directory : directories_) {
     std::vector<LogRef> own;
     for (const LogRef& log : logs) {
@@ -346,6 +362,7 @@ absl::Status LogManager::DeleteLogs(absl::Span<const LogRef> logs) {
 }
 
 absl::Status LogManager::SetAside(const TopicPartition& topic_partition) {
+  MutexLock lock(removal_mutex_);
   for (const auto& directory : directories_) {
     if (const LogRef log = directory->Find(topic_partition)) return directory->SetAside(log);
   }

@@ -11,10 +11,12 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
@@ -64,6 +66,14 @@ struct DirectoryState {
   WalStats wal;
 };
 
+// A "-future" directory that an earlier process has left, be it Gyre or Kafka.
+struct FoundFuture {
+  TopicPartition topic_partition;
+  Uuid topic_id;  // zero: unknown
+  DataDirectory* directory = nullptr;
+  std::string path;
+};
+
 class LogManager {
  public:
   // Opens every partition directory with default_config and finishes interrupted deletions. After
@@ -104,6 +114,25 @@ class LogManager {
   // As Delete, but the files stay, in a directory that ends in "-stray", which
   // no start looks into.
   absl::Status SetAside(const TopicPartition& topic_partition);
+
+  // --- Moves between directories (decision 0069).
+
+  // Names the directory for a replica that a cluster may give this broker later. Only the newest
+  // wishes are kept.
+  void PreferDirectory(const TopicPartition& topic_partition, const Uuid& directory_id);
+  // Reads the directories that the start has found, and leaves out those that are gone.
+  std::vector<FoundFuture> FoundFutures() const;
+  // Makes `target` the directory that the metadata should name for `log`. Null: the log's own.
+  void SetNextDirectory(const PartitionLog& log, DataDirectory* target);
+  // That directory, or else DirectoryOf.
+  DataDirectory* NextDirectoryOf(const PartitionLog& log) const;
+  // Completes `future`, and has its log go on with the copied files. Returns the path of the old
+  // files, which the caller removes before it calls ForgetMovedAway. After an error the log is
+  // where it was; after ABORTED the copy may go on. Precondition: the metadata names the target, so
+  // that a start which finds the partition in both directories takes the target's.
+  absl::StatusOr<std::string> FinishMove(FutureLog& future);
+  // Repeats the step of FinishMove that a full disk may have prevented.
+  void ForgetMovedAway(const DataDirectory& source, const TopicPartition& topic_partition);
 
   // The broker calls this periodically in FlushMode::kInterval.
   void RequestFlushAll();
@@ -162,7 +191,16 @@ class LogManager {
                                       const Uuid& directory_id);
   // True when the directory is not given up and may be one of the offline directories.
   bool MayBeOffline(const Uuid& directory_id) const;
-  absl::StatusOr<LogDirectory*> DirectoryForNewLog(Uuid directory_id) const;
+  absl::StatusOr<LogDirectory*> DirectoryForNewLog(const TopicPartition& topic_partition,
+                                                   Uuid directory_id);
+  // Null when there is no such directory.
+  LogDirectory* FindDirectory(const Uuid& directory_id) const;
+  LogDirectory* HomeOf(const PartitionLog& log) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(lookup_mutex_);
+  // UNAVAILABLE when the directory has an unfinished copy of a partition whose log is absent.
+  absl::Status CheckNoFuture(const TopicPartition& topic_partition, const Uuid& topic_id,
+                             const Uuid& directory_id) const;
+  // Forgets the wish. Null without a wish, or when the wished directory takes no new logs.
+  LogDirectory* TakePreferredDirectory(const TopicPartition& topic_partition);
   // Calls `write` for every directory that has not failed, and returns the first error.
   absl::Status WriteEach(absl::Status (LogDirectory::*write)());
 
@@ -173,6 +211,12 @@ class LogManager {
   std::vector<std::unique_ptr<LogDirectory>> directories_;
   // Logs are made on several threads at once, and each choice must count the earlier choices.
   Mutex placement_mutex_;
+  // Keeps deletions and the last step of a move apart. Before the locks of logs.
+  Mutex removal_mutex_;
+  // A lookup in several directories must not miss a log that moves. Never held over I/O.
+  mutable Mutex lookup_mutex_;
+  std::map<const PartitionLog*, DataDirectory*> next_directories_ ABSL_GUARDED_BY(lookup_mutex_);
+  std::map<TopicPartition, Uuid> preferred_directories_ ABSL_GUARDED_BY(lookup_mutex_);
   std::atomic<bool> closed_{false};  // Relaxed: only lets the first Close through.
 };
 

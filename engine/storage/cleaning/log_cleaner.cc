@@ -175,7 +175,9 @@ bool LogCleaner::CompactDueLogs(const PaceFunction& pace) {
   bool has_compacted = false;
   for (const Log& log : FindDueLogs(pace)) {
     if (!pace(0).ok()) return false;
-    if (IsUsable(*log) && TryCompact(log, pace)) has_compacted = true;
+    if (!IsUsable(*log) || !log->TryBeginCompaction()) continue;
+    has_compacted |= TryCompact(log, pace);
+    log->EndCompaction();
   }
   if (has_compacted) options_.write_checkpoints();
   return has_compacted;
@@ -201,6 +203,7 @@ bool LogCleaner::TryCompact(const Log& log, const PaceFunction& pace) {
   round.pace = [&](int64_t size_bytes) {
     io_bytes += size_bytes;
     if (!IsUsable(*log) || was_truncated()) return absl::AbortedError("the log has changed");
+    if (log->is_compaction_paused()) return absl::AbortedError("the log is being moved");
     return pace(size_bytes);
   };
   round.on_retired = [&](const std::vector<std::string>& paths) {

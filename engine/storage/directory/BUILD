@@ -106,3 +106,14 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "future_name",
+    srcs = ["future_name.cc"],
+    hdrs = ["future_name.h"],
+    deps = [
+        ":topic_partition",
+        "//engine/base:uuid",
+        "//tools/third_party:absl",
+    ],
+)

@@ -43,16 +43,17 @@ PartitionLog::PartitionLog(std::string path, const TopicPartition& topic_partiti
                            const Uuid& topic_id, const PartitionLogOptions& options)
     : topic_partition_(topic_partition),
       topic_id_(topic_id),
-      file_system_(*options.file_system),
-      reserve_(options.reserve),
+      file_system_(options.file_system),
+      reserve_(options.reserve.get()),
+      wal_(options.wal),
       clock_(*options.clock),
       flusher_(options.flusher),
-      wal_(options.wal),
       write_path_(options.write_path),
-      checkpoints_(options.checkpoints),
       lane_(options.lane),
       config_(options.config),
-      producers_(file_system_, path, clock_, segments_, options.producer_budget),
+      checkpoints_(options.checkpoints),
+      owned_reserve_(options.reserve),
+      producers_(file_system(), path, clock_, segments_, options.producer_budget),
       open_transactions_(producers_.open_transactions()),
       path_(std::move(path)) {
   continuation_.run = &PartitionLog::ContinueWriting;
@@ -70,7 +71,7 @@ std::string PartitionLog::path() const {
 
 std::string PartitionLog::EpochPath() const { return LeaderEpochCache::PathIn(path()); }
 
-absl::Status PartitionLog::SyncDirectory() { return file_system_.SyncDirectory(path()); }
+absl::Status PartitionLog::SyncDirectory() { return file_system().SyncDirectory(path()); }
 
 int64_t PartitionLog::committable_offset() const {
   return flusher_->mode() == FlushMode::kGroup ? durable_offset() : log_end_offset();
@@ -105,11 +106,11 @@ void PartitionLog::RememberRefusal(const absl::Status& status) {
 }
 
 absl::Status PartitionLog::AdmitChange(int64_t size_bytes) const {
-  return reserve_ == nullptr ? absl::OkStatus() : reserve_->AdmitChange(size_bytes);
+  return reserve() == nullptr ? absl::OkStatus() : reserve()->AdmitChange(size_bytes);
 }
 
 Ballast::Permit PartitionLog::AllowBallast(Ballast::Share share) const {
-  return reserve_ == nullptr ? Ballast::Permit() : reserve_->AllowBallast(share);
+  return reserve() == nullptr ? Ballast::Permit() : reserve()->AllowBallast(share);
 }
 
 LogConfig PartitionLog::config() const {
@@ -165,7 +166,7 @@ void PartitionLog::GoOffline(const absl::Status& reason) {
   }
   offline_.store(true, std::memory_order_release);
   LOG(ERROR) << "partition " << topic_partition_.ToString() << " is offline: " << reason;
-  if (wal_ != nullptr) wal_->OnOffline(*this);
+  if (wal() != nullptr) wal()->OnOffline(*this);
   listeners_.Tell(&LogListener::OnOffline, *this);
 }
 
@@ -185,7 +186,7 @@ absl::Status PartitionLog::StartLeaderEpoch(int32_t epoch) {
   }
   epochs_.Assign(epoch, log_end_offset());
   epochs_changed_ = true;
-  const absl::Status written = epochs_.Persist(file_system_, EpochPath());
+  const absl::Status written = epochs_.Persist(file_system(), EpochPath());
   epochs_changed_ = !written.ok();
   return IsOutOfSpace(written) ? absl::OkStatus() : written;
 }
@@ -203,9 +204,9 @@ absl::Status PartitionLog::DropLeaderEpochsAbove(int32_t epoch) {
 absl::Status PartitionLog::MarkDeleted(const std::string& new_path, bool keeps_files) {
   MutexLock files_lock(files_mutex_);
   MutexLock write_lock(write_mutex_);
-  absl::Status renamed = file_system_.Rename(path(), new_path);
+  absl::Status renamed = file_system().Rename(path(), new_path);
   if (absl::IsUnimplemented(renamed))
-    renamed = MoveFileByFile(file_system_, path(), new_path, keeps_files);
+    renamed = MoveFileByFile(file_system(), path(), new_path, keeps_files);
   if (!renamed.ok() && !absl::IsNotFound(renamed)) return renamed;
   deleted_.store(true, std::memory_order_release);
   MutexLock lock(mutex_);
@@ -213,6 +214,6 @@ absl::Status PartitionLog::MarkDeleted(const std::string& new_path, bool keeps_f
   return absl::OkStatus();
 }
 
-absl::Status PartitionLog::RemoveFiles() { return file_system_.RemoveRecursively(path()); }
+absl::Status PartitionLog::RemoveFiles() { return file_system().RemoveRecursively(path()); }
 
 }  // namespace gyre

@@ -102,6 +102,13 @@ struct TimestampResult {
 // The outcome of replaying one entry of the write-ahead log into a log.
 enum class EntryFate : uint8_t { kPresent, kAppended, kUnmatched };
 
+// A log's files at a moment when no truncation, retention or compaction is half done.
+struct LogFiles {
+  std::string path;
+  std::vector<LogSegmentRef> segments;
+  int64_t truncation_count = 0;
+};
+
 class PartitionLog : public Flushable,
                      public wal::Client,
                      public std::enable_shared_from_this<PartitionLog> {
@@ -137,7 +144,7 @@ class PartitionLog : public Flushable,
   // log. Precondition: no other thread uses the log yet.
   void SetFlusher(Flusher& flusher) {
     flusher_ = &flusher;
-    wal_ = nullptr;
+    wal_.store(nullptr, std::memory_order_release);
   }
 
   // Validates on this thread (config(), Kafka's rules), then queues. on_done
@@ -306,7 +313,7 @@ class PartitionLog : public Flushable,
   // deleted or offline.
 
   std::vector<LogSegmentRef> Segments() const { return segments_.All(); }
-  FileSystem& file_system() const { return file_system_; }
+  FileSystem& file_system() const { return *file_system_.load(std::memory_order_acquire); }
   bool is_deleted() const { return deleted_.load(std::memory_order_acquire); }
   // Rises before a truncation changes the log. Decisions that rest on earlier records are void.
   int64_t truncation_count() const { return truncation_count_.load(std::memory_order_seq_cst); }
@@ -328,6 +335,26 @@ class PartitionLog : public Flushable,
   // A failure among the renames takes the log offline.
   absl::Status SwapInCleaned(absl::Span<const LogSegmentRef> old, int64_t truncation_count,
                              std::vector<std::string>* retired);
+  // False while a move has paused compaction. EndCompaction follows a true result.
+  bool TryBeginCompaction() ABSL_LOCKS_EXCLUDED(mutex_);
+  void EndCompaction() ABSL_LOCKS_EXCLUDED(mutex_);
+  bool is_compaction_paused() const ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // --- For storage/moving, beside all other calls.
+
+  // Lets no compaction begin until ResumeCompaction. False while a compaction has yet to end.
+  bool TryPauseCompaction() ABSL_LOCKS_EXCLUDED(mutex_);
+  void ResumeCompaction() ABSL_LOCKS_EXCLUDED(mutex_);
+  LogFiles Files() ABSL_LOCKS_EXCLUDED(files_mutex_);
+  // Writes the checkpoint of the leader epochs into a copy's directory.
+  absl::Status CopyEpochsTo(FileSystem& file_system, const std::string& path);
+  // Goes on with the segments that `replace_files` returns: synced copies of all files, at `path`
+  // in the data directory of `home`. Appends wait meanwhile, and reads go on. After an error the
+  // log is where it was. Precondition: compaction is paused.
+  using ReplaceFiles =
+      absl::FunctionRef<absl::StatusOr<std::vector<LogSegmentRef>>(const LogFiles&)>;
+  absl::Status Relocate(const std::string& path, const PartitionLogOptions& home,
+                        ReplaceFiles replace_files) ABSL_LOCKS_EXCLUDED(files_mutex_, write_mutex_);
 
   // --- Flushable.
   Sync NextSync(int64_t wanted_offset) override;
@@ -457,16 +484,19 @@ class PartitionLog : public Flushable,
 
   void CheckOffsets() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::string EpochPath() const;
+  DiskReserve* reserve() const { return reserve_.load(std::memory_order_acquire); }
+  WriteAheadLog* wal() const { return wal_.load(std::memory_order_acquire); }
 
   const TopicPartition topic_partition_;
   Uuid topic_id_;
-  FileSystem& file_system_;
-  const std::shared_ptr<DiskReserve> reserve_;
+  // The parts of the data directory. Relocate stores them under files_mutex_ and write_mutex_. A
+  // thread without these locks may still use those of the old directory, which ignore the log.
+  std::atomic<FileSystem*> file_system_;
+  std::atomic<DiskReserve*> reserve_;
+  std::atomic<WriteAheadLog*> wal_;
   const Clock& clock_;
   Flusher* flusher_;
-  WriteAheadLog* wal_;
   WritePath* const write_path_;
-  LogCheckpoints* const checkpoints_;
   LogListeners listeners_;
   ContinuationLane* const lane_;
   LoadFindings findings_;  // set once, before the log is handed out
@@ -524,6 +554,8 @@ class PartitionLog : public Flushable,
   // The base offset of a segment that a failed roll may have left, or that has to follow a segment
   // which a truncation has cut; -1: none.
   int64_t unfinished_roll_ ABSL_GUARDED_BY(write_mutex_) = -1;
+  LogCheckpoints* checkpoints_ ABSL_GUARDED_BY(write_mutex_);
+  std::shared_ptr<DiskReserve> owned_reserve_ ABSL_GUARDED_BY(write_mutex_);
   ProducerStateManager producers_ ABSL_GUARDED_BY(write_mutex_);
   OpenTransactions& open_transactions_;  // the part of producers_ that needs no write_mutex_
 
@@ -531,6 +563,8 @@ class PartitionLog : public Flushable,
   std::string path_ ABSL_GUARDED_BY(mutex_);
   absl::Status offline_reason_ ABSL_GUARDED_BY(mutex_);
   absl::Status refusal_ ABSL_GUARDED_BY(mutex_);
+  bool is_compacting_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_compaction_paused_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace gyre

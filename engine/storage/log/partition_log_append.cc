@@ -195,9 +195,9 @@ bool PartitionLog::Prepare(AppendRequest* request) {
     request->rewritten = std::string();
   }
   // The reserve is kept for the coordinators: offset commits and metadata changes.
-  request->awaits_room = reserve_ != nullptr && request->origin != AppendOrigin::kCoordinator &&
+  request->awaits_room = reserve() != nullptr && request->origin != AppendOrigin::kCoordinator &&
                          !request->may_use_reserve &&
-                         !reserve_->TryAdmit(std::ssize(request->records));
+                         !reserve()->TryAdmit(std::ssize(request->records));
   if (is_replication) return true;
   const RecordBatchView view(request->records);
   request->records = request->records.substr(0, static_cast<size_t>(view.size_bytes()));
@@ -314,7 +314,7 @@ void PartitionLog::RunWriter() {
 
 bool PartitionLog::Admit(AppendRequest* request) {
   if (!std::exchange(request->awaits_room, false)) return true;
-  const absl::Status room = reserve_->Admit(std::ssize(request->records));
+  const absl::Status room = reserve()->Admit(std::ssize(request->records));
   if (!room.ok()) Refuse(request, ErrorCode::kKafkaStorageError, std::string(room.message()));
   return room.ok();
 }
@@ -360,7 +360,7 @@ bool PartitionLog::PlaceReplicated(AppendRequest* request, int64_t next_offset) 
   // This broker has led an epoch without records. A recovery would give these batches to that
   // epoch, so the epoch leaves its file first.
   epochs_.TruncateFromEnd(next_offset);
-  const absl::Status written = epochs_.Persist(file_system_, EpochPath());
+  const absl::Status written = epochs_.Persist(file_system(), EpochPath());
   if (written.ok()) return true;
   epochs_.Assign(latest_epoch, next_offset);
   Refuse(request, ErrorCode::kKafkaStorageError, std::string(written.message()));
@@ -428,8 +428,8 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
       .is_awaited = run.is_awaited && flusher_->mode() == FlushMode::kGroup};
   std::optional<uint32_t> previous_crc;
   // Runs that gather count together, because one sync would serve them all.
-  if (wal_ != nullptr && run.is_replayable &&
-      wal_->Takes(run.size_bytes + gathered_bytes_.load(std::memory_order_relaxed))) {
+  if (wal() != nullptr && run.is_replayable &&
+      wal()->Takes(run.size_bytes + gathered_bytes_.load(std::memory_order_relaxed))) {
     if (const absl::StatusOr<uint32_t> crc = segment.LastCrc(); crc.ok()) previous_crc = *crc;
   }
   const absl::Status status = segment.Write(extent.size_bytes, run.parts, run.part_count, route);
@@ -463,10 +463,10 @@ void PartitionLog::AddToWal(const Run& run, std::optional<uint32_t> previous_crc
       .generation = on_disk_.generation()};
   const std::optional<uint64_t> end_entry =
       previous_crc.has_value()
-          ? wal_->TryAdd(shared_from_this(), {{run.parts, static_cast<size_t>(run.part_count)},
-                                              run.size_bytes,
-                                              *previous_crc,
-                                              coverage})
+          ? wal()->TryAdd(shared_from_this(), {{run.parts, static_cast<size_t>(run.part_count)},
+                                               run.size_bytes,
+                                               *previous_crc,
+                                               coverage})
           : std::nullopt;
   if (end_entry.has_value()) {
     wal_end_entry_.store(*end_entry, std::memory_order_relaxed);
@@ -510,7 +510,7 @@ PartitionLog::Written PartitionLog::WriteAll(AppendRequest* list) {
                         : "the partition is offline");
     }
   } else if (std::exchange(epochs_changed_, false)) {
-    const absl::Status status = epochs_.Persist(file_system_, EpochPath());
+    const absl::Status status = epochs_.Persist(file_system(), EpochPath());
     // The epochs are in the batches too: recovery finds them there.
     if (!status.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << status;
   }

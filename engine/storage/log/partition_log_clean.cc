@@ -20,6 +20,22 @@ absl::Status PartitionLog::CheckCleanable() const {
   return absl::AbortedError(absl::StrCat(path(), ": the log is closed, deleted or offline"));
 }
 
+bool PartitionLog::TryBeginCompaction() {
+  MutexLock lock(mutex_);
+  is_compacting_ = !is_compaction_paused_;
+  return is_compacting_;
+}
+
+void PartitionLog::EndCompaction() {
+  MutexLock lock(mutex_);
+  is_compacting_ = false;
+}
+
+bool PartitionLog::is_compaction_paused() const {
+  MutexLock lock(mutex_);
+  return is_compaction_paused_;
+}
+
 absl::Status PartitionLog::MaybeRollAt(int64_t end_offset) {
   if (log_end_offset() != end_offset) return absl::OkStatus();
   // The slow sync comes before the lock. The file remembers a failure for the sync below.
@@ -65,7 +81,7 @@ absl::Status PartitionLog::RetireFiles(absl::Span<const LogSegmentRef> segments,
                                        std::vector<std::string>* retired) {
   // The oldest segment goes first, so that a crash leaves no hole.
   for (const LogSegmentRef& segment : segments) {
-    GYRE_RETURN_IF_ERROR(RenameSegmentFiles(file_system_, path(), segment->base_offset(), "",
+    GYRE_RETURN_IF_ERROR(RenameSegmentFiles(file_system(), path(), segment->base_offset(), "",
                                             kDeletedSegmentSuffix, retired));
   }
   return SyncDirectory();
@@ -112,13 +128,13 @@ absl::StatusOr<LogSegmentRef> PartitionLog::SwapFiles(absl::Span<const LogSegmen
   const std::string path = this->path();
   const int64_t base_offset = old.front()->base_offset();
   GYRE_RETURN_IF_ERROR(
-      RenameSegmentFiles(file_system_, path, base_offset, kCleanedSuffix, kSwapSuffix));
+      RenameSegmentFiles(file_system(), path, base_offset, kCleanedSuffix, kSwapSuffix));
   GYRE_RETURN_IF_ERROR(SyncDirectory());
   // From here on FinishInterruptedCompaction completes the swap after a crash.
   GYRE_RETURN_IF_ERROR(RetireFiles(old, retired));
-  GYRE_RETURN_IF_ERROR(RenameSegmentFiles(file_system_, path, base_offset, kSwapSuffix, ""));
+  GYRE_RETURN_IF_ERROR(RenameSegmentFiles(file_system(), path, base_offset, kSwapSuffix, ""));
   GYRE_RETURN_IF_ERROR(SyncDirectory());
-  GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Open(file_system_, path, base_offset));
+  GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Open(file_system(), path, base_offset));
   GYRE_RETURN_IF_ERROR(MakeLoader().LoadSealed(*segment, next_base, IndexCheck::kQuick));
   // The entries go before their markers do. Without its marker an entry would hide the producer's
   // later records.

@@ -36,8 +36,8 @@ std::shared_ptr<PartitionLog> PartitionLog::Open(const std::string& path,
 }
 
 LogLoader PartitionLog::MakeLoader() {
-  return {file_system_, path(), topic_partition_, config().index_interval_bytes,
-          segments_,    epochs_};
+  return {file_system(), path(), topic_partition_, config().index_interval_bytes,
+          segments_,     epochs_};
 }
 
 absl::Status PartitionLog::Load(LogLoader& loader, bool clean, int64_t recovery_point,
@@ -45,7 +45,7 @@ absl::Status PartitionLog::Load(LogLoader& loader, bool clean, int64_t recovery_
   if (summary != nullptr && loader.Restore(*summary, recovery_point).ok()) {
     topic_id_ = summary->topic_id;
   } else {
-    GYRE_ASSIGN_OR_RETURN(topic_id_, ReadTopicId(file_system_, path()));
+    GYRE_ASSIGN_OR_RETURN(topic_id_, ReadTopicId(file_system(), path()));
     GYRE_RETURN_IF_ERROR(loader.Load(clean, recovery_point, log_start_offset));
   }
   const int64_t end_offset = segments_.Active()->extent().end_offset;
@@ -62,7 +62,7 @@ absl::Status PartitionLog::Load(LogLoader& loader, bool clean, int64_t recovery_
 
 absl::Status PartitionLog::AdoptTopicId(const Uuid& topic_id) {
   DCHECK(topic_id_.is_zero());
-  GYRE_RETURN_IF_ERROR(WriteTopicId(file_system_, path(), topic_id));
+  GYRE_RETURN_IF_ERROR(WriteTopicId(file_system(), path(), topic_id));
   topic_id_ = topic_id;
   return absl::OkStatus();
 }

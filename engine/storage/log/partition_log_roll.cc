@@ -31,7 +31,7 @@ void PartitionLog::MaybePrepareRoll(int64_t size_bytes, const LogConfig& config)
       config.segment_bytes - size_bytes > std::min(config.segment_bytes / 4, kMaxLeadBytes)) {
     return;
   }
-  spare_files_ = MakeRef<SpareFiles>(file_system_, path());
+  spare_files_ = MakeRef<SpareFiles>(file_system(), path());
   spare_files_->MakeOn(*lane_);
   // The syncs of a roll wait for all bytes in the disk's cache, so most bytes leave beforehand.
   roll_sync_offset_ = log_end_offset();
@@ -63,15 +63,16 @@ absl::Status PartitionLog::Roll(int64_t base_offset) {
   if (!sealed.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << sealed;
   const std::string path = this->path();
   if (unfinished_roll_ >= 0 && unfinished_roll_ != base_offset) {
-    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path, unfinished_roll_));
+    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system(), path, unfinished_roll_));
     GYRE_RETURN_IF_ERROR(producers_.RemoveSnapshotsOutsideLog());
   }
   unfinished_roll_ = base_offset;
   // The snapshot comes first: a start takes a segment without one to begin without producers.
   GYRE_RETURN_IF_ERROR(producers_.MaybeSnapshot(base_offset));
   if (spare_files_ && spare_files_->TryUse(base_offset)) spare_files_ = nullptr;
-  GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Create(file_system_, path, base_offset));
-  GYRE_RETURN_IF_ERROR(file_system_.SyncDirectory(path));
+  GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment,
+                        LogSegment::Create(file_system(), path, base_offset));
+  GYRE_RETURN_IF_ERROR(file_system().SyncDirectory(path));
   unfinished_roll_ = -1;
   // A finished segment is synced in every mode, as in Kafka.
   roll_sync_offset_ = base_offset;

@@ -45,20 +45,20 @@ absl::StatusOr<LogSummary> PartitionLog::Summarize() const {
   const std::string path = this->path();
   LogSummary summary;
   for (const LogSegmentRef& segment : Segments()) {
-    if (!MatchesItsFiles(file_system_, path, *segment))
+    if (!MatchesItsFiles(file_system(), path, *segment))
       return absl::AbortedError("a segment differs from its files");
     const LogSegment::Extent extent = segment->extent();
     summary.segments.push_back({segment->base_offset(), extent.size_bytes, extent.end_offset,
                                 segment->offset_index().summary(),
                                 segment->time_index().summary()});
   }
-  GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system_.List(path));
+  GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system().List(path));
   const auto is_segment = [](const std::string& name) { return absl::EndsWith(name, ".log"); };
   if (absl::c_any_of(names, IsLeftover) || !absl::c_linear_search(names, "partition.metadata") ||
       absl::c_count_if(names, is_segment) != std::ssize(summary.segments)) {
     return absl::AbortedError("the next start has to tidy up");
   }
-  GYRE_ASSIGN_OR_RETURN(summary.fingerprint, Fingerprint(file_system_, path, names));
+  GYRE_ASSIGN_OR_RETURN(summary.fingerprint, Fingerprint(file_system(), path, names));
   summary.topic_id = topic_id_;
   summary.epochs = epochs_.entries();
   return summary;

@@ -49,11 +49,14 @@ void PartitionLog::RequestDurability() {
   if (gathered_bytes_.exchange(0, std::memory_order_seq_cst) == 0) return;
   const int64_t bypassed_offset = bypassed_offset_.load(std::memory_order_relaxed);
   if (bypassed_offset > synced_offset()) flusher_->RequestFlush(*this, bypassed_offset);
-  if (wal_ != nullptr) wal_->RequestWrite(wal_end_entry_.load(std::memory_order_relaxed));
+  // The WAL is loaded first, so that it never gets a number of the WAL before a move.
+  if (WriteAheadLog* const log = wal()) {
+    log->RequestWrite(wal_end_entry_.load(std::memory_order_relaxed));
+  }
 }
 
 void PartitionLog::StartWalWrite() {
-  if (wal_ != nullptr) wal_->StartWrite();
+  if (wal() != nullptr) wal()->StartWrite();
 }
 
 void PartitionLog::SyncGathered() {
@@ -89,7 +92,7 @@ void PartitionLog::OnSynced(int64_t end_offset, uint64_t generation) {
     if (DCHECK_IS_ON()) CheckOffsets();
   }
   TellIfCommittable(has_risen);
-  if (wal_ != nullptr) wal_->OnSynced(*this);
+  if (wal() != nullptr) wal()->OnSynced(*this);
 }
 
 void PartitionLog::OnEntryWritten(const wal::Coverage& coverage) {
@@ -170,7 +173,7 @@ absl::Status PartitionLog::SyncEverything() {
   }
   GYRE_RETURN_IF_ERROR(SyncDirectory());
   if (epochs_.latest_epoch() < 0) return absl::OkStatus();
-  return epochs_.Persist(file_system_, EpochPath());
+  return epochs_.Persist(file_system(), EpochPath());
 }
 
 }  // namespace gyre

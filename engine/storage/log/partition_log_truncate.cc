@@ -98,14 +98,14 @@ absl::Status PartitionLog::DropRecords(int64_t kept_offset,
   const Ballast::Permit permit = AllowBallast(Ballast::Share::kHalf);
   // No start may replay the dropped records, and the kept records must then do without the WAL.
   GYRE_RETURN_IF_ERROR(SyncUpTo(log_end_offset()));
-  if (wal_ != nullptr) GYRE_RETURN_IF_ERROR(wal_->Retire({this}));
+  if (wal() != nullptr) GYRE_RETURN_IF_ERROR(wal()->Retire({this}));
   bool has_begun = false;
   const auto drop = [&]() -> absl::Status {
     write_mutex_.AssertHeld();
     has_begun = true;
     truncation_count_.fetch_add(1, std::memory_order_seq_cst);
     if (const int64_t unfinished = std::exchange(unfinished_roll_, -1); unfinished >= 0) {
-      GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path(), unfinished));
+      GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system(), path(), unfinished));
     }
     const absl::Status changed = change_files();
     set_cleaned_offset(std::min(cleaned_offset(), kept_offset));
@@ -146,7 +146,7 @@ absl::Status PartitionLog::CutFiles(int64_t base_offset, int64_t size_bytes, int
   // The newest segment goes first, so that a crash leaves no hole.
   const std::vector<int64_t> dropped = segments_.RemoveFrom(base_offset + 1);
   for (const int64_t dropped_base : dropped) {
-    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path, dropped_base));
+    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system(), path, dropped_base));
   }
   if (!dropped.empty()) GYRE_RETURN_IF_ERROR(SyncDirectory());
 
@@ -155,17 +155,17 @@ absl::Status PartitionLog::CutFiles(int64_t base_offset, int64_t size_bytes, int
   old->FlushIndexes().IgnoreError();
   old->Publish({size_bytes, end_offset, old->extent().max_timestamp});
   if (size_bytes <= kMaxCopiedPrefixBytes) {
-    GYRE_RETURN_IF_ERROR(ReplaceByPrefix(file_system_, path, *old, size_bytes));
+    GYRE_RETURN_IF_ERROR(ReplaceByPrefix(file_system(), path, *old, size_bytes));
   } else {
     GYRE_RETURN_IF_ERROR(old->file()->Truncate(size_bytes));
     GYRE_RETURN_IF_ERROR(old->file()->Sync());
     unfinished_roll_ = end_offset;
   }
-  GYRE_ASSIGN_OR_RETURN(LogSegmentRef kept, LogSegment::Open(file_system_, path, base_offset));
+  GYRE_ASSIGN_OR_RETURN(LogSegmentRef kept, LogSegment::Open(file_system(), path, base_offset));
   const int64_t position =
-      CutIndexesAtResumePoint(file_system_, path, *kept, end_offset).value_or(0);
-  GYRE_RETURN_IF_ERROR(position > 0 ? kept->ResumeIndexes(file_system_, path, position)
-                                    : kept->ResetIndexes(file_system_, path));
+      CutIndexesAtResumePoint(file_system(), path, *kept, end_offset).value_or(0);
+  GYRE_RETURN_IF_ERROR(position > 0 ? kept->ResumeIndexes(file_system(), path, position)
+                                    : kept->ResetIndexes(file_system(), path));
   GYRE_ASSIGN_OR_RETURN(
       const SegmentScan scan,
       ScanAndIndexSegment(*kept, config().index_interval_bytes, epochs_, position));
@@ -180,21 +180,21 @@ absl::Status PartitionLog::CutFiles(int64_t base_offset, int64_t size_bytes, int
   const bool has_producers = !producers_.state().producers().empty();
   GYRE_RETURN_IF_ERROR(producers_.Load(has_producers ? 0 : base_offset));
   epochs_.TruncateFromEnd(end_offset);
-  return epochs_.Persist(file_system_, EpochPath());
+  return epochs_.Persist(file_system(), EpochPath());
 }
 
 absl::Status PartitionLog::ClearFiles(int64_t offset) {
   const std::string path = this->path();
   // A crash leaves the first records of the old log, or an empty log at the old start.
   for (std::vector<LogSegmentRef> left = Segments(); !left.empty(); left.pop_back()) {
-    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path, left.back()->base_offset()));
+    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system(), path, left.back()->base_offset()));
   }
   GYRE_RETURN_IF_ERROR(SyncDirectory());
   GYRE_RETURN_IF_ERROR(producers_.RemoveSnapshots(0, INT64_MAX));
   epochs_.TruncateFromEnd(0);
-  GYRE_RETURN_IF_ERROR(epochs_.Persist(file_system_, EpochPath()));
+  GYRE_RETURN_IF_ERROR(epochs_.Persist(file_system(), EpochPath()));
   GYRE_RETURN_IF_ERROR(SyncDirectory());
-  GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Create(file_system_, path, offset));
+  GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment, LogSegment::Create(file_system(), path, offset));
   GYRE_RETURN_IF_ERROR(SyncDirectory());
   segments_.Reset({std::move(segment)});
   active_since_ms_ = clock_.WallTimeMs();
@@ -250,7 +250,7 @@ absl::Status PartitionLog::RemoveSegmentsBelowStart(std::vector<LogSegmentRef>* 
   // The oldest segment goes first, so that a crash leaves no hole.
   for (size_t i = 1; i < segments.size() && segments[i]->base_offset() <= log_start_offset(); ++i) {
     const LogSegmentRef& oldest = segments[i - 1];
-    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system_, path(), oldest->base_offset()));
+    GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system(), path(), oldest->base_offset()));
     removed->push_back(oldest);
     segments_.RemoveOldest(1);
   }

@@ -20,7 +20,7 @@ constexpr int64_t kLogBytesPerSnapshotByte = 20;
 ProducerStateManager::ProducerStateManager(FileSystem& file_system, std::string directory,
                                            const Clock& clock, const LogSegments& segments,
                                            std::shared_ptr<ProducerBudget> budget)
-    : file_system_(file_system),
+    : file_system_(&file_system),
       directory_(std::move(directory)),
       clock_(clock),
       segments_(segments),
@@ -100,12 +100,19 @@ absl::Status ProducerStateManager::RemoveSnapshotsOutsideLog() {
   const int64_t end_offset = LogEndOffset();
   const auto is_outside = [&](int64_t at) { return at < first_base || at > end_offset; };
   GYRE_ASSIGN_OR_RETURN(const bool has_removed, snapshots_.RemoveIf(is_outside));
-  return has_removed ? file_system_.SyncDirectory(directory_) : absl::OkStatus();
+  return has_removed ? file_system_->SyncDirectory(directory_) : absl::OkStatus();
 }
 
 absl::Status ProducerStateManager::RemoveSnapshots(int64_t from_offset, int64_t end_offset) {
   return snapshots_.RemoveIf([&](int64_t at) { return at >= from_offset && at < end_offset; })
       .status();
+}
+
+void ProducerStateManager::Relocate(FileSystem& file_system, const std::string& directory) {
+  file_system_ = &file_system;
+  directory_ = directory;
+  snapshots_.Relocate(file_system, directory);
+  index_.Relocate(file_system, directory);
 }
 
 absl::Status ProducerStateManager::Load(int64_t first_unsaved_offset) {

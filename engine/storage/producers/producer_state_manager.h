@@ -60,6 +60,8 @@ class ProducerStateManager {
   absl::Status RemoveSnapshotsOutsideLog();
   // Removes the snapshots in [from_offset, end_offset), without a sync.
   absl::Status RemoveSnapshots(int64_t from_offset, int64_t end_offset);
+  // Goes on in `directory`, which has copies of the snapshots and a whole transaction index.
+  void Relocate(FileSystem& file_system, const std::string& directory);
 
  private:
   int64_t LogEndOffset() const { return segments_.Active()->extent().end_offset; }
@@ -68,8 +70,8 @@ class ProducerStateManager {
   // them.
   absl::Status Replay(int64_t from_offset, int64_t end_offset);
 
-  FileSystem& file_system_;
-  const std::string directory_;
+  FileSystem* file_system_;
+  std::string directory_;
   const Clock& clock_;
   const LogSegments& segments_;
   ProducerState state_;

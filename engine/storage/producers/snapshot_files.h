@@ -30,8 +30,13 @@ class SnapshotFiles {
   };
 
   SnapshotFiles(FileSystem& file_system, std::string directory)
-      : file_system_(file_system), directory_(std::move(directory)) {}
+      : file_system_(&file_system), directory_(std::move(directory)) {}
 
+  // Precondition: `directory` has copies of all snapshots.
+  void Relocate(FileSystem& file_system, std::string directory) {
+    file_system_ = &file_system;
+    directory_ = std::move(directory);
+  }
   // Notes the snapshots among the directory's entries `names`.
   void Discover(const std::vector<std::string>& names);
   // Reads the newest readable snapshot, and logs the unreadable snapshots above it.
@@ -56,8 +61,8 @@ class SnapshotFiles {
  private:
   std::string PathOf(int64_t offset) const;
 
-  FileSystem& file_system_;
-  const std::string directory_;
+  FileSystem* file_system_;
+  std::string directory_;
   std::set<int64_t> offsets_;
   int64_t newest_intact_offset_ = -1;
   int64_t written_bytes_ = 0;

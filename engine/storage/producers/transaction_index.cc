@@ -51,7 +51,7 @@ int64_t TransactionIndex::Load(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const std::optional<int64_t> base = LogSegment::ParseFileName(name, kAbortedFileSuffix);
     if (!base.has_value() || !HasSegment(*base)) continue;
-    const absl::Status loaded = entries_.Load(file_system_, PathOf(*base), *base, NextBase(*base));
+    const absl::Status loaded = entries_.Load(*file_system_, PathOf(*base), *base, NextBase(*base));
     LOG_IF(WARNING, !loaded.ok()) << loaded << "; rebuilding it from the log";
     if (!loaded.ok() || entries_.CountEndingIn(*base, NextBase(*base)) == 0)
       outdated_.insert(*base);
@@ -68,7 +68,7 @@ absl::Status TransactionIndex::CutAtLogEnd() {
   Recount();
   outdated_.insert(active->base_offset());
   const absl::StatusOr<FileRef> file =
-      file_system_.Open(PathOf(active->base_offset()), OpenMode::kReadWrite);
+      file_system_->Open(PathOf(active->base_offset()), OpenMode::kReadWrite);
   if (absl::IsNotFound(file.status())) return absl::OkStatus();
   GYRE_RETURN_IF_ERROR(file.status());
   GYRE_ASSIGN_OR_RETURN(const int64_t size_bytes, (*file)->SizeBytes());
@@ -120,10 +120,10 @@ absl::Status TransactionIndex::Rewrite(int64_t base_offset) {
   const std::string bytes =
       EncodeAbortedTransactions(entries_.EndingIn(base_offset, NextBase(base_offset)));
   // Atomic, because a file that a crash has left short would look whole.
-  if (!bytes.empty()) return file_system_.WriteFileAtomically(PathOf(base_offset), bytes);
-  absl::Status removed = file_system_.Remove(PathOf(base_offset));
+  if (!bytes.empty()) return file_system_->WriteFileAtomically(PathOf(base_offset), bytes);
+  absl::Status removed = file_system_->Remove(PathOf(base_offset));
   if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
-  return file_system_.SyncDirectory(directory_);
+  return file_system_->SyncDirectory(directory_);
 }
 
 absl::Status TransactionIndex::AppendUnsaved() {
@@ -134,14 +134,14 @@ absl::Status TransactionIndex::AppendUnsaved() {
   const int64_t position =
       entries_.CountEndingIn(base_offset, first_unsaved_offset_) * kAbortedEntryBytes;
   GYRE_ASSIGN_OR_RETURN(const FileRef file,
-                        file_system_.Open(PathOf(base_offset), OpenMode::kCreate));
+                        file_system_->Open(PathOf(base_offset), OpenMode::kCreate));
   GYRE_RETURN_IF_ERROR(file->WriteAll(position, bytes.data(), bytes.size()));
   if (absl::Status synced = file->Sync(); !synced.ok()) {
     // The kernel may have given up the page that the new entries share with older entries.
     outdated_.insert(base_offset);
     return synced;
   }
-  return position == 0 ? file_system_.SyncDirectory(directory_) : absl::OkStatus();
+  return position == 0 ? file_system_->SyncDirectory(directory_) : absl::OkStatus();
 }
 
 void TransactionIndex::ForgetRemovedSegments() {
@@ -153,13 +153,20 @@ void TransactionIndex::ForgetRemovedSegments() {
 
 absl::Status TransactionIndex::Reload(int64_t base_offset, int64_t end_offset) {
   if (entries_.CountEndingIn(base_offset, end_offset) == 0) return absl::OkStatus();
-  absl::Status loaded = entries_.Load(file_system_, PathOf(base_offset), base_offset, end_offset);
+  absl::Status loaded = entries_.Load(*file_system_, PathOf(base_offset), base_offset, end_offset);
   if (absl::IsNotFound(loaded)) {
     entries_.Replace(base_offset, end_offset, {});
     loaded = absl::OkStatus();
   }
   Recount();
   return loaded;
+}
+
+void TransactionIndex::Relocate(FileSystem& file_system, std::string directory) {
+  file_system_ = &file_system;
+  directory_ = std::move(directory);
+  first_unsaved_offset_ = INT64_MAX;
+  outdated_.clear();
 }
 
 }  // namespace gyre

@@ -30,7 +30,7 @@ class TransactionIndex {
   // Without a budget the number of entries is unbounded.
   TransactionIndex(FileSystem& file_system, std::string directory, const LogSegments& segments,
                    std::shared_ptr<ProducerBudget> budget)
-      : file_system_(file_system),
+      : file_system_(&file_system),
         directory_(std::move(directory)),
         segments_(segments),
         budget_(std::move(budget)) {}
@@ -60,6 +60,8 @@ class TransactionIndex {
   void ForgetRemovedSegments();
   // Takes the entries of a segment that compaction has written from its file.
   absl::Status Reload(int64_t base_offset, int64_t end_offset);
+  // Precondition: the files in `directory` equal the entries.
+  void Relocate(FileSystem& file_system, std::string directory);
 
  private:
   std::string PathOf(int64_t base_offset) const;
@@ -71,8 +73,8 @@ class TransactionIndex {
   void SetCount(int64_t count);
   void Recount() { SetCount(entries_.CountEndingIn(0, INT64_MAX)); }
 
-  FileSystem& file_system_;
-  const std::string directory_;
+  FileSystem* file_system_;
+  std::string directory_;
   const LogSegments& segments_;
   const std::shared_ptr<ProducerBudget> budget_;
   AbortedTransactions entries_;

@@ -25,11 +25,11 @@ bool HasPeriodEnded(int64_t since, int64_t now, int64_t period, double phase) {
 void LazySyncs::Add(const std::shared_ptr<Client>& log, const Mark& mark, int64_t end_offset,
                     int64_t size_bytes) {
   if (!Contains(*log)) {
-    log->list_index_ = logs_.size();
+    log->list_index_.store(logs_.size(), std::memory_order_relaxed);
     logs_.push_back(
         {.log = log, .phase = PhaseOf(log->wal_id()), .oldest = mark, .since_ns = reviewed_at_ns_});
   }
-  Listed& listed = logs_[log->list_index_];
+  Listed& listed = logs_[IndexOf(*log)];
   DCHECK_GT(end_offset, listed.end_offset);
   listed.end_offset = end_offset;
   listed.own_bytes += size_bytes;
@@ -37,7 +37,7 @@ void LazySyncs::Add(const std::shared_ptr<Client>& log, const Mark& mark, int64_
 
 void LazySyncs::OnSynced(Client& log) {
   if (!Contains(log)) return;
-  Listed& listed = logs_[log.list_index_];
+  Listed& listed = logs_[IndexOf(log)];
   const int64_t synced_offset = log.synced_offset();
   if (synced_offset >= listed.end_offset) return Remove(log);
   if (listed.state != State::kSyncing || synced_offset < listed.sync_offset) return;
@@ -48,12 +48,11 @@ void LazySyncs::OnSynced(Client& log) {
 
 void LazySyncs::Remove(Client& log) {
   if (!Contains(log)) return;
-  const size_t index = log.list_index_;
+  const size_t index = IndexOf(log);
   if (logs_[index].state == State::kSyncing) --running_count_;
   DCHECK_GE(running_count_, 0);
   std::swap(logs_[index], logs_.back());
-  logs_[index].log->list_index_ = index;
-  log.list_index_ = Client::kNotListed;
+  logs_[index].log->list_index_.store(index, std::memory_order_relaxed);
   logs_.pop_back();
 }
 
@@ -89,8 +88,8 @@ void LazySyncs::TakeDue(const Mark& head, std::vector<Sync>& syncs) {
     const std::shared_ptr<Client>& log = queue_.front();
     // A sync may have overtaken the log's last Add.
     OnSynced(*log);
-    if (!Contains(*log) || logs_[log->list_index_].state != State::kQueued) continue;
-    Listed& listed = logs_[log->list_index_];
+    if (!Contains(*log) || logs_[IndexOf(*log)].state != State::kQueued) continue;
+    Listed& listed = logs_[IndexOf(*log)];
     listed.state = State::kSyncing;
     listed.sync_offset = listed.end_offset;
     listed.after_sync = head;
@@ -102,10 +101,7 @@ void LazySyncs::TakeDue(const Mark& head, std::vector<Sync>& syncs) {
 }
 
 void LazySyncs::TakeAll(std::vector<Sync>& syncs) {
-  for (Listed& listed : logs_) {
-    listed.log->list_index_ = Client::kNotListed;
-    syncs.push_back({std::move(listed.log), listed.end_offset});
-  }
+  for (Listed& listed : logs_) syncs.push_back({std::move(listed.log), listed.end_offset});
   logs_.clear();
   queue_.clear();
   running_count_ = 0;

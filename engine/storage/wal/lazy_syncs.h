@@ -10,6 +10,7 @@
 #ifndef GYRE_ENGINE_STORAGE_WAL_LAZY_SYNCS_H_
 #define GYRE_ENGINE_STORAGE_WAL_LAZY_SYNCS_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -45,7 +46,10 @@ class LazySyncs {
   // Drops every reference to `logs`, which the caller keeps alive.
   void Forget(absl::Span<Client* const> logs);
   size_t size() const { return logs_.size(); }
-  bool Contains(const Client& log) const { return log.list_index_ != Client::kNotListed; }
+  bool Contains(const Client& log) const {
+    const size_t index = IndexOf(log);
+    return index < logs_.size() && logs_[index].log.get() == &log;
+  }
   bool AreAllSynced() const;
 
   // Queues the logs whose period has ended, and returns the oldest mark that a log needs, or
@@ -74,6 +78,9 @@ class LazySyncs {
     Mark after_sync;
   };
 
+  static size_t IndexOf(const Client& log) {
+    return log.list_index_.load(std::memory_order_relaxed);
+  }
   void Remove(Client& log);
 
   std::vector<Listed> logs_;

@@ -4,6 +4,7 @@
 #ifndef GYRE_ENGINE_STORAGE_WAL_WAL_CLIENT_H_
 #define GYRE_ENGINE_STORAGE_WAL_WAL_CLIENT_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 
@@ -34,8 +35,9 @@ class Client {
 
  private:
   friend class LazySyncs;
-  static constexpr size_t kNotListed = SIZE_MAX;
-  size_t list_index_ = kNotListed;
+  // The log's place in a list, if that place holds the log. Relaxed: a list changes the index under
+  // its WAL's lock, but a late call may ask the WAL of the directory that the log has left.
+  std::atomic<size_t> list_index_{0};
 };
 
 }  // namespace gyre::wal
