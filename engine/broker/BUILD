@@ -24,6 +24,7 @@ gyre_cc_library(
         "//engine/broker/config:security_protocol",
         "//engine/broker/controller:metadata_store",
         "//engine/broker/controller:topic_planner",
+        "//engine/broker/directories:replica_mover",
         "//engine/broker/fetch_sessions:fetch_session_cache",
         "//engine/broker/groups:group_coordinator",
         "//engine/broker/handlers:apis",

@@ -7,6 +7,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/security_protocol.h"
 #include "engine/broker/controller/topic_planner.h"
+#include "engine/broker/directories/replica_mover.h"
 #include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metadata/metadata_log.h"
@@ -69,10 +70,13 @@ Broker::Broker(const BrokerOptions& options, DirectorySet directories)
   MakeShareChannel();
   MakeCoordinators();
   cleaner_ = MakeCleaner();
+  mover_ = MakeMover();
+  services_.mover = mover_.get();
   publisher_.AddListener([this](const MetadataChanges& changes, const auto& image) {
     if (authorizer_ != nullptr) authorizer_->SetAcls(image->acls());
     if (authenticator_ != nullptr) authenticator_->OnMetadataPublished(image);
     quotas_.SetRules(image->quotas());
+    mover_->Wake();
     if (share_peers_ != nullptr) share_peers_->OnMetadataPublished(*image);
     share_coordinator_->OnMetadataPublished(!changes.removed_topics.empty());
     share_leader_->OnMetadataPublished(image);
@@ -161,6 +165,14 @@ std::unique_ptr<LogCleaner> Broker::MakeCleaner() {
   return std::make_unique<LogCleaner>(std::move(options));
 }
 
+std::unique_ptr<ReplicaMover> Broker::MakeMover() {
+  const auto record_directory = [this](const Uuid& topic_id, int32_t index) {
+    source_->RecordDirectory(topic_id, index);
+  };
+  return std::make_unique<ReplicaMover>(ReplicaMoverOptions{
+      &config_, options_.clock, &metadata_, &replicas_, record_directory, ~options_.seed});
+}
+
 Broker::~Broker() {
   // The last syncs of log-io, or a start that failed, may have left work in the lane.
   DropDelayed();
@@ -172,6 +184,7 @@ Broker::~Broker() {
   metrics_->RemoveCollector(&fetch_sessions_);
   metrics_->RemoveCollector(collector_.get());
   metrics_->RemoveCollector(cleaner_.get());
+  metrics_->RemoveCollector(mover_.get());
   metrics_->RemoveCollector(groups_.get());
   metrics_->RemoveCollector(share_coordinator_.get());
   metrics_->RemoveCollector(share_channel_.get());
@@ -319,6 +332,7 @@ void Broker::DropDelayed() {
 absl::Status Broker::Close() {
   DropDelayed();
   source_->Close();
+  mover_->Close();
   // No controller has heard of the crash before this start, so the next start must see it too.
   if (member_ != nullptr && source_->broker_epoch() < 0 && !directories_.was_clean_stop()) {
     return absl::OkStatus();
@@ -354,6 +368,7 @@ void Broker::AddMetrics(MetricRegistry& metrics) {
   metrics.AddCollector(&fetch_sessions_);
   metrics.AddCollector(collector_.get());
   metrics.AddCollector(cleaner_.get());
+  metrics.AddCollector(mover_.get());
   metrics.AddCollector(groups_.get());
   metrics.AddCollector(share_coordinator_.get());
   metrics.AddCollector(share_channel_.get());

@@ -57,6 +57,7 @@ class DeadLetterSender;
 class GroupCoordinator;
 class LogCleaner;
 class MetricRegistry;
+class ReplicaMover;
 class ShareCoordinator;
 class ShareLeader;
 class SharePeers;
@@ -129,6 +130,8 @@ class Broker {
   LogManager& logs() { return *logs_; }
   // The server runs its steps between Register and Close.
   LogCleaner& cleaner() { return *cleaner_; }
+  // The same.
+  ReplicaMover& mover() { return *mover_; }
   // The directory of the metadata log.
   const DataDirectory& directory() const { return *directories_.online.front(); }
 
@@ -143,6 +146,7 @@ class Broker {
   absl::Status OpenLogs();
   absl::Status OpenSource();
   std::unique_ptr<LogCleaner> MakeCleaner();
+  std::unique_ptr<ReplicaMover> MakeMover();
 
   const BrokerOptions options_;
   BrokerConfig config_;
@@ -180,6 +184,7 @@ class Broker {
   std::unique_ptr<DeadLetterSender> dead_letters_;
   std::unique_ptr<ShareLeader> share_leader_;
   std::unique_ptr<LogCleaner> cleaner_;
+  std::unique_ptr<ReplicaMover> mover_;
   std::unique_ptr<BrokerCollector> collector_;
   MetricRegistry* metrics_ = nullptr;
 };

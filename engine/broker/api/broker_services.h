@@ -24,6 +24,7 @@ class MetadataController;
 class ProduceOrder;
 class Provisioner;
 class ReplicaManager;
+class ReplicaMover;
 class ReplicationThrottle;
 class ShareCoordinator;
 class ShareLeader;
@@ -62,6 +63,7 @@ struct BrokerServices {
   ShareStateChannel* share_state = nullptr;       // never null while requests are served
   SharePeers* share_peers = nullptr;              // null on a single node
   ShareLeader* share_leader = nullptr;            // never null while requests are served
+  ReplicaMover* mover = nullptr;                  // never null while requests are served
 };
 
 }  // namespace gyre

@@ -71,6 +71,7 @@ gyre_cc_library(
         "//engine/broker",
         "//engine/broker/api:broker_lanes",
         "//engine/broker/config:security_protocol",
+        "//engine/broker/directories:replica_mover",
         "//engine/broker/handlers:apis",
         "//engine/broker/handlers:served_apis",
         "//engine/broker/quotas:quota_rules",

@@ -10,6 +10,7 @@
 #include "engine/broker/api/broker_lanes.h"
 #include "engine/broker/assembly/member_driver.h"
 #include "engine/broker/config/security_protocol.h"
+#include "engine/broker/directories/replica_mover.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/quotas/quota_rules.h"
 #include "engine/broker/security/sasl/sasl_settings.h"
@@ -259,6 +260,10 @@ absl::Status BrokerAssembly::Serve() {
   broker_->WarnAboutAcls(AdvertisedEndpoints());
   cleaner_threads_ = std::make_unique<CleanerThreads>(broker_->cleaner(), clock_);
   GYRE_RETURN_IF_ERROR(cleaner_threads_->Start(platform_.threads()));
+  if (ReplicaMover& mover = broker_->mover(); mover.Start()) {
+    GYRE_ASSIGN_OR_RETURN(mover_thread_,
+                          platform_.threads().Start("log-mover", mover, mover.wakeup()));
+  }
   GYRE_RETURN_IF_ERROR(network_->Start());
   StartPeriodicWork();
   return absl::OkStatus();
@@ -334,6 +339,7 @@ bool BrokerAssembly::TryFinishDrain() {
 // The log-io thread stays for the last syncs.
 void BrokerAssembly::Halt() {
   cleaner_threads_.reset();
+  mover_thread_.reset();
   // The handlers outlast the member's threads, whose last work may need the handlers' lane.
   if (member_ != nullptr) member_->Stop();
   if (network_ != nullptr) network_->Stop();

@@ -56,6 +56,12 @@ void DirectoryAssigner::OnMetadataPublished(const MetadataChanges& changes,
       [this, image, topic_ids = std::move(topic_ids)] { Follow(image, topic_ids); });
 }
 
+void DirectoryAssigner::OnDirectoryChanged(const Uuid& topic_id) {
+  options_.nodes->Post([this, topic_id] {
+    if (topics_to_compare_.insert(topic_id).second && image_ != nullptr) MaybeSend();
+  });
+}
+
 void DirectoryAssigner::Follow(std::shared_ptr<const MetadataImage> image,
                                const std::vector<Uuid>& topic_ids) {
   const bool is_first = std::exchange(image_, std::move(image)) == nullptr;
@@ -118,9 +124,9 @@ std::optional<ReplicaPlace> DirectoryAssigner::PlaceOf(const TopicImage& topic,
       return std::nullopt;
     return ReplicaPlace();
   }
-  const DataDirectory* directory = replicas.logs().DirectoryOf(partition->log());
-  if (directory == nullptr) return std::nullopt;
   const bool is_offline = partition->log().is_offline();
+  const DataDirectory* directory = replicas.logs().NextDirectoryOf(partition->log());
+  if (directory == nullptr) return std::nullopt;
   // A directory fails before its logs do, so this order misses no failure.
   const bool has_failed =
       is_offline && !absl::c_linear_search(replicas.logs().directories(), directory);

@@ -55,6 +55,8 @@ class DirectoryAssigner final : public MetricCollector {
   // The first image starts the work. Precondition: the replicas follow the image already.
   void OnMetadataPublished(const MetadataChanges& changes,
                            const std::shared_ptr<const MetadataImage>& image);
+  // Compares the topic's replicas with the metadata again, after a change of NextDirectoryOf.
+  void OnDirectoryChanged(const Uuid& topic_id);
 
   // True once the metadata has been right about every replica. A broker should be unfenced only
   // then, because the controller elects no replica that it takes for offline.

@@ -4,6 +4,8 @@
 #include <cstdint>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/strip.h"
+#include "engine/broker/config/topic_config_keys.h"
 
 namespace gyre {
 
@@ -44,6 +46,14 @@ std::optional<Uuid> DirectoryToAssign(const PartitionImage& partition, const Bro
       recorded.is_zero() || recorded == kUnassignedDirectoryId || is_registered(recorded);
   if (!counts_as_online || !CanAnotherReplicaLead(partition, broker.id)) return std::nullopt;
   return kLostDirectoryId;
+}
+
+bool IsCordoned(const TopicConfigOverrides& configs, absl::string_view path) {
+  const auto cordoned = configs.find("cordoned.log.dirs");
+  return cordoned != configs.end() &&
+         absl::c_any_of(SplitConfigList(cordoned->second), [&](absl::string_view each) {
+           return each == "*" || absl::StripSuffix(each, "/") == absl::StripSuffix(path, "/");
+         });
 }
 
 }  // namespace gyre

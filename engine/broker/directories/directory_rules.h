@@ -8,6 +8,7 @@
 
 #include <optional>
 
+#include "absl/strings/string_view.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/metadata/metadata_image.h"
 
@@ -26,6 +27,9 @@ struct ReplicaPlace {
 // Null when the metadata needs no change. `broker` is this broker's current registration.
 std::optional<Uuid> DirectoryToAssign(const PartitionImage& partition, const BrokerImage& broker,
                                       const ReplicaPlace& place);
+
+// Whether cordoned.log.dirs among a broker's `configs` names the data directory at `path`.
+bool IsCordoned(const TopicConfigOverrides& configs, absl::string_view path);
 
 }  // namespace gyre
 

@@ -369,7 +369,7 @@ std::optional<std::vector<Uuid>> ReplicaManager::CorrectedDirectories(const Topi
                                                                       int32_t index) const {
   const PartitionImage& image = topic.partitions[static_cast<size_t>(index)];
   const PartitionRef partition = Find(topic.name, index);
-  const DataDirectory* actual = partition ? logs_->DirectoryOf(partition->log()) : nullptr;
+  const DataDirectory* actual = partition ? logs_->NextDirectoryOf(partition->log()) : nullptr;
   const size_t replica = ReplicaIndex(image, config_.node_id);
   if (actual == nullptr || replica >= image.directories.size() ||
       image.directories[replica] == actual->directory_id()) {

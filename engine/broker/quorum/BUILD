@@ -195,6 +195,7 @@ gyre_cc_library(
         "//engine/broker/config:broker_config",
         "//engine/broker/config:topic_config",
         "//engine/broker/config:topic_config_keys",
+        "//engine/broker/directories:directory_rules",
         "//engine/broker/metadata:features",
         "//engine/broker/metadata:metadata_changes",
         "//engine/broker/metadata:metadata_image",

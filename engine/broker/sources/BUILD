@@ -12,6 +12,7 @@ gyre_cc_library(
     hdrs = ["metadata_source.h"],
     deps = [
         "//engine/base:random",
+        "//engine/base:uuid",
         "//engine/broker:broker_options",
         "//engine/broker/api:broker_services",
         "//engine/broker/config:broker_config",

@@ -52,6 +52,9 @@ class ClusterMember final : public MetadataSource {
   int64_t broker_epoch() const override;
   void MaintainSnapshots() override { observer_.MaintainSnapshots(); }
   void RetryUnmadePartitions() override { observer_.RetryUnmadePartitions(); }
+  void RecordDirectory(const Uuid& topic_id, int32_t /*index*/) override {
+    directory_assigner_.OnDirectoryChanged(topic_id);
+  }
   absl::Status Health() const override;
   std::vector<MetricCollector*> Collectors() override;
   void CheckInvariants() const override;

@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "engine/base/random.h"
+#include "engine/base/uuid.h"
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/broker_options.h"
 #include "engine/broker/config/broker_config.h"
@@ -56,6 +57,9 @@ class MetadataSource {
   // The broker calls these two periodically, on a thread that may block.
   virtual void MaintainSnapshots() = 0;
   virtual void RetryUnmadePartitions() = 0;
+
+  // Has the metadata name the replica's LogManager::NextDirectoryOf, without waiting for that.
+  virtual void RecordDirectory(const Uuid& /*topic_id*/, int32_t /*index*/) {}
 
   // Says in one line why the metadata may be outdated.
   virtual absl::Status Health() const = 0;

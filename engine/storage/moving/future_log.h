@@ -44,6 +44,8 @@ class FutureLog {
   DataDirectory& target() const { return target_; }
   const std::string& path() const { return path_; }
   int64_t size_bytes() const { return size_bytes_.load(std::memory_order_relaxed); }
+  // False while the directory has only its partition.metadata. One thread at a time.
+  bool has_begun() const { return !segments_.empty(); }
   // The number of offsets by which the copy is behind the log.
   int64_t offset_lag() const;
 

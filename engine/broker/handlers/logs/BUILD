@@ -26,6 +26,7 @@ gyre_cc_library(
     name = "log_apis",
     hdrs = ["log_apis.h"],
     deps = [
+        ":alter_replica_log_dirs",
         ":delete_records",
         ":describe_log_dirs",
         ":describe_producers",
@@ -61,9 +62,11 @@ gyre_cc_library(
     srcs = ["describe_log_dirs.cc"],
     hdrs = ["describe_log_dirs.h"],
     deps = [
+        ":listed_directories",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/api:rights",
+        "//engine/broker/directories:replica_mover",
         "//engine/broker/partitions:replica_manager",
         "//engine/broker/security/acl",
         "//engine/fs:file_system",
@@ -136,6 +139,40 @@ gyre_cc_library(
         "//engine/broker/security/acl",
         "//engine/storage/producers:producer_state",
         "//proto:transaction_api",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "alter_replica_log_dirs",
+    srcs = ["alter_replica_log_dirs.cc"],
+    hdrs = ["alter_replica_log_dirs.h"],
+    deps = [
+        ":listed_directories",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
+        "//engine/broker/directories:replica_mover",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/broker/security/acl",
+        "//engine/storage/directory:future_name",
+        "//proto:admin_api",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "listed_directories",
+    srcs = ["listed_directories.cc"],
+    hdrs = ["listed_directories.h"],
+    deps = [
+        "//engine/broker/api:broker_services",
+        "//engine/broker/directories:directory_rules",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/metadata:stored_configs",
+        "//engine/broker/partitions:replica_manager",
+        "//engine/storage:log_manager",
+        "//engine/storage/directory:data_directory",
         "//tools/third_party:absl",
     ],
 )

@@ -1,15 +1,16 @@
 #include "engine/broker/handlers/logs/describe_log_dirs.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
-#include <filesystem>
-#include <string>
-#include <system_error>
+#include <map>
 #include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
 #include "engine/broker/api/rights.h"
+#include "engine/broker/directories/replica_mover.h"
+#include "engine/broker/handlers/logs/listed_directories.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
 #include "engine/fs/file_system.h"
@@ -39,30 +40,30 @@ std::vector<PartitionRef> Select(const ReplicaManager& replicas,
   return selected;
 }
 
-std::string AbsolutePath(const std::string& path) {
-  std::error_code error;
-  const std::filesystem::path absolute = std::filesystem::absolute(path, error);
-  return error ? path : absolute.string();
+// Adds a partition to the result of `directory`, unless that directory is offline.
+void AddTo(const DataDirectory* directory, const std::vector<ListedDirectory>& listed,
+           const TopicPartition& name, proto::DescribeLogDirsResponse::Partition partition,
+           proto::DescribeLogDirsResponse& response) {
+  const auto found = std::ranges::find(listed, directory, &ListedDirectory::directory);
+  if (directory == nullptr || found == listed.end()) return;
+  auto& topics = response.results[static_cast<size_t>(found - listed.begin())].topics;
+  if (topics.empty() || topics.back().name != name.topic) topics.emplace_back().name = name.topic;
+  partition.partition_index = name.partition;
+  topics.back().partitions.push_back(partition);
 }
 
-// The result points into `partitions`.
-proto::DescribeLogDirsResponse::Result Describe(const LogManager& logs, const DirectoryState& state,
-                                                const std::vector<PartitionRef>& partitions) {
-  if (!state.status.ok()) return {.error_code = ErrorCode::kKafkaStorageError};
-  const DataDirectory& directory = *state.directory;
+proto::DescribeLogDirsResponse::Result Describe(const ListedDirectory& listed) {
   proto::DescribeLogDirsResponse::Result result;
-  if (const auto space = directory.file_system().Space(directory.path()); space.ok()) {
+  result.log_dir = listed.path;
+  const DataDirectory* const directory = listed.directory;
+  if (directory == nullptr) {
+    result.error_code = ErrorCode::kKafkaStorageError;
+    return result;
+  }
+  result.is_cordoned = listed.is_cordoned;
+  if (const auto space = directory->file_system().Space(directory->path()); space.ok()) {
     result.total_bytes = space->total_bytes;
     result.usable_bytes = space->usable_bytes;
-  }
-  for (const PartitionRef& partition : partitions) {
-    if (logs.DirectoryOf(partition->log()) != &directory) continue;
-    const auto& [topic, index] = partition->topic_partition();
-    if (result.topics.empty() || result.topics.back().name != topic) {
-      result.topics.emplace_back().name = topic;
-    }
-    result.topics.back().partitions.push_back(
-        {.partition_index = index, .partition_size = partition->log().size_bytes()});
   }
   return result;
 }
@@ -79,11 +80,22 @@ void HandleDescribeLogDirs(const BrokerServices& services, RequestContext contex
   proto::DescribeLogDirsResponse response;
   const LogManager& logs = services.replicas.logs();
   const std::vector<PartitionRef> partitions = Select(services.replicas, request);
-  std::vector<DirectoryState> states = logs.DirectoryStates();
-  for (DirectoryState& state : states) {
-    state.path = AbsolutePath(state.path);
-    response.results.push_back(Describe(logs, state, partitions));
-    response.results.back().log_dir = state.path;
+  const std::vector<ListedDirectory> listed = ListDirectories(services);
+  for (const ListedDirectory& each : listed) response.results.push_back(Describe(each));
+  // The copies are read first, or a move that ends meanwhile would look cancelled.
+  const std::map<TopicPartition, FutureReplica> futures = services.mover->Futures();
+  for (const PartitionRef& partition : partitions) {
+    const TopicPartition& name = partition->topic_partition();
+    const DataDirectory* const home = logs.DirectoryOf(partition->log());
+    AddTo(home, listed, name, {.partition_size = partition->log().size_bytes()}, response);
+    const auto found = futures.find(name);
+    if (found == futures.end() || found->second.directory == home) continue;
+    const FutureReplica& future = found->second;
+    AddTo(future.directory, listed, name,
+          {.partition_size = future.size_bytes,
+           .offset_lag = future.offset_lag,
+           .is_future_key = true},
+          response);
   }
   context.Reply(response);
 }

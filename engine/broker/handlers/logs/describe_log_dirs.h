@@ -1,4 +1,5 @@
-// DescribeLogDirs (35): each data directory, its free space, and the size of each partition.
+// DescribeLogDirs (35): each data directory, its free space, and the size of each partition and
+// of each copy that a move is making.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_LOGS_DESCRIBE_LOG_DIRS_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_LOGS_DESCRIBE_LOG_DIRS_H_
 
