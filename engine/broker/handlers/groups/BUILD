@@ -21,7 +21,6 @@ gyre_cc_library(
         "//engine/broker/controller:internal_topics",
         "//engine/broker/controller:provisioner",
         "//engine/broker/coordinator:coordinator_runtime",
-        "//engine/broker/coordinator:java_string",
         "//engine/broker/groups:group_coordinator",
         "//engine/broker/metadata:listener_brokers",
         "//engine/broker/metadata:metadata_cache",
