@@ -78,7 +78,8 @@ void RecordWindow::Compact() {
     }
   }
   runs_.resize(kept_count);
-  if (runs_.capacity() > std::max(kKeptRunCount, 4 * kept_count)) runs_.shrink_to_fit();
+  // shrink_to_fit does nothing in a build without exceptions.
+  if (runs_.capacity() > std::max(kKeptRunCount, 4 * kept_count)) runs_ = std::vector(runs_);
 }
 
 void RecordWindow::CheckInvariants() const {

@@ -20,6 +20,11 @@ uint64_t HolderOf(absl::string_view member_id) {
   return absl::Hash<absl::string_view>()(member_id) | 1;
 }
 
+void AddSplits(int64_t first_offset, int64_t last_offset, SplitOffsets& splits) {
+  if (splits.empty() || splits.back() != first_offset) splits.push_back(first_offset);
+  splits.push_back(last_offset + 1);
+}
+
 int32_t SaturatedSize(int64_t size) {
   return static_cast<int32_t>(std::min<int64_t>(size, INT32_MAX));
 }
@@ -148,7 +153,7 @@ std::vector<AcquiredRange> SharePartition::Acquire(absl::string_view member_id,
   if (plan.empty()) return acquired;
   SplitOffsets splits;
   for (const AcquisitionStep& step : plan) {
-    splits.insert(splits.end(), {step.first_offset, step.last_offset + 1});
+    AddSplits(step.first_offset, step.last_offset, splits);
   }
   window_.ExtendTo(splits.back());
   window_.SplitAt(splits);
@@ -195,7 +200,7 @@ AcknowledgeResult SharePartition::Acknowledge(absl::string_view member_id,
   bool renews = false;
   ForEachStretch(acknowledgements, start_offset(),
                  [&](int64_t first_offset, int64_t last_offset, AcknowledgeType type) {
-                   splits.insert(splits.end(), {first_offset, last_offset + 1});
+                   AddSplits(first_offset, last_offset, splits);
                    renews |= type == AcknowledgeType::kRenew;
                  });
   if (renews && !rules_.allows_renewal) {
@@ -366,7 +371,7 @@ void SharePartition::OnDeadLettersDone() {
   const std::vector<DeadLetterRange> letters = std::exchange(letters_under_way_, {});
   SplitOffsets splits;
   for (const DeadLetterRange& each : letters) {
-    splits.insert(splits.end(), {each.first_offset, each.last_offset + 1});
+    AddSplits(each.first_offset, each.last_offset, splits);
   }
   window_.SplitAt(splits);
   for (const DeadLetterRange& each : letters) {

@@ -94,7 +94,7 @@ class SharePartition {
   void CheckInvariants() const;
 
  private:
-  // The state of `run` after a release or a reject.
+  // These three change a run's state and leave its lock.
   void Release(RecordRun& run);
   void GiveUp(RecordRun& run, DeadLetterCause cause) const;
   void Apply(AcknowledgeType type, int64_t now_ms, RecordRun& run);
