@@ -118,6 +118,7 @@ TEST_F(ApisTest, TransactionsAndConsumerGroupsAreServedInAllVersionsOfKafka) {
       {kDescribeProducers, 0, 0},     {kDescribeTransactions, 0, 0},
       {kListTransactions, 0, 2},      {kConsumerGroupHeartbeat, 0, 1},
       {kConsumerGroupDescribe, 0, 1}, {kUpdateFeatures, 0, 2},
+      {kStreamsGroupHeartbeat, 0, 1}, {kStreamsGroupDescribe, 0, 1},
   };
   const auto told = Call(proto::ApiVersionsRequest(), 0).api_keys;
   for (const auto& [key, min_version, max_version] : ranges) {

@@ -45,6 +45,7 @@ gyre_cc_library(
         ":offset_fetch",
         ":offsets",
         ":share_groups",
+        ":streams_groups",
         "//engine/broker/api:served_api",
     ],
 )
@@ -167,6 +168,31 @@ gyre_cc_library(
         "//proto:group_api",
         "//proto:transaction_api",
         "//proto/wire:error_code",
+    ],
+)
+
+gyre_cc_library(
+    name = "streams_groups",
+    srcs = ["streams_groups.cc"],
+    hdrs = ["streams_groups.h"],
+    deps = [
+        ":group_call",
+        ":topology_topics",
+        "//engine/broker/api:broker_services",
+        "//engine/broker/api:request_context",
+        "//engine/broker/api:rights",
+        "//engine/broker/api:shared_call",
+        "//engine/broker/groups:group_coordinator",
+        "//engine/broker/groups/epochs:heartbeat",
+        "//engine/broker/groups/streams:streams_group",
+        "//engine/broker/groups/streams:streams_messages",
+        "//engine/broker/groups/streams/topology",
+        "//engine/broker/metadata:features",
+        "//engine/broker/metadata:metadata_cache",
+        "//engine/broker/security/acl",
+        "//proto:group_api",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
     ],
 )
 

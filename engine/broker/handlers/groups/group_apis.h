@@ -10,6 +10,7 @@
 #include "engine/broker/handlers/groups/offset_fetch.h"
 #include "engine/broker/handlers/groups/offsets.h"
 #include "engine/broker/handlers/groups/share_groups.h"
+#include "engine/broker/handlers/groups/streams_groups.h"
 
 namespace gyre {
 
@@ -21,6 +22,7 @@ inline constexpr ServedApi kGroupApis[] = {
     {ApiKey::kLeaveGroup, HandleLeaveGroup, 0, 0, 5, BrokerLane::kControl},
     {ApiKey::kConsumerGroupHeartbeat, HandleConsumerGroupHeartbeat, 0, 0, 1, BrokerLane::kControl},
     {ApiKey::kShareGroupHeartbeat, HandleShareGroupHeartbeat, 1, 1, 1, BrokerLane::kControl},
+    {ApiKey::kStreamsGroupHeartbeat, HandleStreamsGroupHeartbeat, 0, 0, 1, BrokerLane::kControl},
     // A consumer that commits without waiting would otherwise get one commit through for each sync,
     // and its heartbeats would queue behind the rest. A shard keeps the order of the commits.
     {ApiKey::kOffsetCommit, HandleOffsetCommit, 2, 2, 10, BrokerLane::kOther,
@@ -32,6 +34,9 @@ inline constexpr ServedApi kGroupApis[] = {
     {ApiKey::kDescribeGroups, HandleDescribeGroups, 0, 0, 6},
     {ApiKey::kConsumerGroupDescribe, HandleConsumerGroupDescribe, 0, 0, 1},
     {ApiKey::kShareGroupDescribe, HandleShareGroupDescribe, 1, 1, 1},
+    {ApiKey::kStreamsGroupDescribe, HandleStreamsGroupDescribe, 0, 0, 1},
+    {ApiKey::kStreamsGroupTopologyDescriptionUpdate, HandleStreamsGroupTopologyDescriptionUpdate, 0,
+     0, 0},
     {ApiKey::kDeleteGroups, HandleDeleteGroups, 0, 0, 3},
 };
 
