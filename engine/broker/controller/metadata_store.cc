@@ -361,6 +361,20 @@ void MetadataStore::CheckInvariants() const {
       << "the metadata up to offset " << tentative_->offset() << " was never published";
 }
 
+void MetadataStore::RecordDirectory(const Uuid& topic_id, int32_t index) {
+  {
+    MutexLock lock(mutex_);
+    if (!PrepareForChange()) return;
+    const MetadataImage::TopicPtr topic = tentative_->FindTopic(topic_id);
+    if (topic == nullptr || index >= std::ssize(topic->partitions)) return;
+    const std::optional<std::string> record = DirectoryRecord(*topic, index);
+    if (!record.has_value()) return;
+    // The partition may be leaving the full disk of the metadata log.
+    Enqueue({*record}, false, Journal::Priority::kHigh, [](bool, const absl::Status&) {});
+  }
+  journal_->AppendQueued();
+}
+
 void MetadataStore::RetryUnmadePartitions() {
   if (!options_.replicas->needs_retry() || !journal_->idle()) return;
   // As a callback of the journal, the retry never runs beside the application of a batch.

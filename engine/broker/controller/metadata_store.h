@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -106,6 +107,9 @@ class MetadataStore : public MetadataController {
   // Begins to remove the delegation tokens that have expired.
   void RemoveExpiredTokens();
 
+  // Records the directory of a partition that is moving, unless the metadata names it already.
+  void RecordDirectory(const Uuid& topic_id, int32_t index) ABSL_LOCKS_EXCLUDED(mutex_);
+
   // Writes a snapshot if one is due, and removes old history. Blocks on the disk while changes go
   // on; one call at a time. A failure is logged, and the next call tries again.
   void MaintainSnapshots();
@@ -166,6 +170,8 @@ class MetadataStore : public MetadataController {
   absl::Status MendConfigs();
   // Records the directory of every partition that is not where the metadata says.
   absl::Status MendDirectories();
+  // None when the metadata is right about the partition's directory.
+  std::optional<std::string> DirectoryRecord(const TopicImage& topic, int32_t index) const;
 
   const MetadataStoreOptions options_;
   MetadataPublisher& publisher_;

@@ -233,17 +233,23 @@ absl::Status MetadataStore::MendConfigs() {
   return records.empty() ? absl::OkStatus() : Write(records, false);
 }
 
+std::optional<std::string> MetadataStore::DirectoryRecord(const TopicImage& topic,
+                                                          int32_t index) const {
+  proto::PartitionChangeRecord change;
+  change.partition_id = index;
+  change.topic_id = topic.id;
+  change.directories = options_.replicas->CorrectedDirectories(topic, index);
+  if (!change.directories.has_value()) return std::nullopt;
+  return EncodeMetadataRecord(change, kPartitionChangeWithDirectoriesVersion);
+}
+
 absl::Status MetadataStore::MendDirectories() {
   const std::shared_ptr<const MetadataImage> image = TentativeImage();
   std::vector<std::string> records;
   for (const MetadataImage::TopicPtr& topic : image->Topics()) {
-    for (size_t i = 0; i < topic->partitions.size(); ++i) {
-      proto::PartitionChangeRecord change;
-      change.partition_id = static_cast<int32_t>(i);
-      change.topic_id = topic->id;
-      change.directories = options_.replicas->CorrectedDirectories(*topic, change.partition_id);
-      if (!change.directories.has_value()) continue;
-      records.push_back(EncodeMetadataRecord(change, kPartitionChangeWithDirectoriesVersion));
+    for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
+      std::optional<std::string> record = DirectoryRecord(*topic, index);
+      if (record.has_value()) records.push_back(*std::move(record));
       if (records.size() < PlannedBatch::kMaxRecords) continue;
       GYRE_RETURN_IF_ERROR(Write(std::exchange(records, {}), false));
     }

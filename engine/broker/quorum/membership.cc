@@ -6,9 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "engine/broker/config/topic_config.h"
-#include "engine/broker/config/topic_config_keys.h"
+#include "engine/broker/directories/directory_rules.h"
 #include "engine/broker/metadata/features.h"
 #include "engine/broker/metadata/stored_configs.h"
 #include "engine/broker/quorum/membership_state.h"
@@ -50,16 +49,11 @@ std::string WhyRegistrationIsUnsafe(const BrokerRegistration& registration) {
   return "";
 }
 
-// `paths` is the value of cordoned.log.dirs.
 std::set<Uuid> CordonedAmong(const std::vector<BrokerRegistration::Directory>& directories,
-                             absl::string_view paths) {
+                             const TopicConfigOverrides& configs) {
   std::set<Uuid> ids;
-  for (const auto& path : SplitConfigList(paths)) {
-    for (const BrokerRegistration::Directory& directory : directories) {
-      if (path == "*" || absl::StripSuffix(path, "/") == absl::StripSuffix(directory.path, "/")) {
-        ids.insert(directory.id);
-      }
-    }
+  for (const BrokerRegistration::Directory& directory : directories) {
+    if (IsCordoned(configs, directory.path)) ids.insert(directory.id);
   }
   return ids;
 }
@@ -150,11 +144,7 @@ void Membership::Follow(const MetadataImage& image, int64_t now_ms) {
   }
   if (image.FeatureLevel(kMetadataVersionFeature) < kMetadataVersionWithCordons) return;
   const TopicConfigOverrides& configs = image.ConfigsOf(ThisBrokerResource(*options_.config));
-  const auto paths = configs.find("cordoned.log.dirs");
-  state_->SetCordoned(paths == configs.end()
-                          ? std::set<Uuid>()
-                          : CordonedAmong(registration_.directories, paths->second),
-                      now_ms);
+  state_->SetCordoned(CordonedAmong(registration_.directories, configs), now_ms);
 }
 
 void Membership::Step() {

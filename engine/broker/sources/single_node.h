@@ -30,6 +30,9 @@ class SingleNode final : public MetadataSource {
   int64_t broker_epoch() const override { return store_.broker_epoch(); }
   void MaintainSnapshots() override { store_.MaintainSnapshots(); }
   void RetryUnmadePartitions() override { store_.RetryUnmadePartitions(); }
+  void RecordDirectory(const Uuid& topic_id, int32_t index) override {
+    store_.RecordDirectory(topic_id, index);
+  }
   absl::Status Health() const override { return absl::OkStatus(); }
   std::vector<MetricCollector*> Collectors() override { return {}; }
   void CheckInvariants() const override { store_.CheckInvariants(); }
