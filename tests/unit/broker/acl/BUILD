@@ -36,6 +36,7 @@ gyre_cc_test(
         "//proto:metadata",
         "//proto:metadata_records",
         "//proto:produce",
+        "//proto:share_api",
         "//proto:transaction_api",
         "//proto/wire:error_code",
         "//tools/third_party:absl",

@@ -17,6 +17,7 @@
 #include "proto/alter_client_quotas.h"
 #include "proto/alter_configs.h"
 #include "proto/alter_partition_reassignments.h"
+#include "proto/alter_replica_log_dirs.h"
 #include "proto/alter_user_scram_credentials.h"
 #include "proto/api_versions.h"
 #include "proto/consumer_group_describe.h"
@@ -64,6 +65,11 @@
 #include "proto/renew_delegation_token.h"
 #include "proto/sasl_authenticate.h"
 #include "proto/sasl_handshake.h"
+#include "proto/share_acknowledge.h"
+#include "proto/share_fetch.h"
+#include "proto/streams_group_describe.h"
+#include "proto/streams_group_heartbeat.h"
+#include "proto/streams_group_topology_description_update.h"
 #include "proto/sync_group.h"
 #include "proto/txn_offset_commit.h"
 #include "proto/update_features.h"
@@ -131,6 +137,12 @@ class EveryApiTest : public AclBrokerTest {
     Row(producer, {{kWrite, TopicResource("t"), ErrorCode::kClusterAuthorizationFailed}});
   }
 
+  void RowsOfShareSessions() {
+    Row(proto::ShareFetchRequest{.group_id = "g", .member_id = "m", .topics = {{IdOf("t"), {{0}}}}},
+        {OnGroup(kRead), OnTopic(kRead)});
+    Row(proto::ShareAcknowledgeRequest{.group_id = "g", .member_id = "m"}, {OnGroup(kRead)});
+  }
+
   void RowsOfGroups() {
     Row(proto::FindCoordinatorRequest{.key = "g", .coordinator_keys = {"g"}}, {OnGroup(kDescribe)});
     Row(proto::FindCoordinatorRequest{.key_type = 2, .coordinator_keys = {"g"}},
@@ -156,6 +168,11 @@ class EveryApiTest : public AclBrokerTest {
     heartbeat.subscribed_topic_names.emplace().push_back("t");
     Row(heartbeat, {OnGroup(kRead), OnTopic(kDescribe)});
     Row(proto::ConsumerGroupDescribeRequest{.group_ids = {"g"}}, {OnGroup(kDescribe)});
+    proto::StreamsGroupHeartbeatRequest streams_heartbeat{.group_id = "g"};
+    streams_heartbeat.topology.emplace().subtopologies.push_back({.source_topics = {"t"}});
+    Row(streams_heartbeat, {OnGroup(kRead), OnTopic(kDescribe)});
+    Row(proto::StreamsGroupDescribeRequest{.group_ids = {"g"}}, {OnGroup(kDescribe)});
+    Row(proto::StreamsGroupTopologyDescriptionUpdateRequest{.group_id = "g"}, {OnGroup(kRead)});
   }
 
   void RowsOfTransactionalProducers() {
@@ -203,6 +220,7 @@ class EveryApiTest : public AclBrokerTest {
   }
 
   void RowsOfTheCluster() {
+    Row(proto::AlterReplicaLogDirsRequest{.dirs = {{"/data", {{"t", {0}}}}}}, {OnCluster(kAlter)});
     Row(proto::ApiVersionsRequest(), {});
     Row(proto::DescribeClusterRequest(), {});
     Row(proto::DescribeLogDirsRequest(), {OnCluster(kDescribe)}, 3);
@@ -306,6 +324,7 @@ class EveryApiTest : public AclBrokerTest {
 TEST_F(EveryApiTest, EachServedApiHasARowAndNeedsExactlyItsRightsInEveryVersion) {
   RowsOfRecords();
   RowsOfGroups();
+  RowsOfShareSessions();
   RowsOfTransactionalProducers();
   RowsOfTransactionTools();
   RowsOfConfigs<proto::DescribeConfigsRequest>(kDescribeConfigs);
