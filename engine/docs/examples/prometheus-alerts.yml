@@ -180,8 +180,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: gyred leads partitions of __share_group_state, so some share groups cannot work.
-          description: Reassign that topic and __consumer_offsets to Java brokers.
+          summary: gyred cannot load partitions of __share_group_state, so some share groups cannot work.
+          description: The broker's /health names the partition and the remedy.
 
   - name: gyre-load
     rules:

@@ -18,6 +18,7 @@
 #include "proto/alter_configs.h"
 #include "proto/alter_partition_reassignments.h"
 #include "proto/alter_replica_log_dirs.h"
+#include "proto/alter_share_group_offsets.h"
 #include "proto/alter_user_scram_credentials.h"
 #include "proto/api_versions.h"
 #include "proto/consumer_group_describe.h"
@@ -28,6 +29,8 @@
 #include "proto/delete_acls.h"
 #include "proto/delete_groups.h"
 #include "proto/delete_records.h"
+#include "proto/delete_share_group_offsets.h"
+#include "proto/delete_share_group_state.h"
 #include "proto/delete_topics.h"
 #include "proto/describe_acls.h"
 #include "proto/describe_client_quotas.h"
@@ -38,6 +41,7 @@
 #include "proto/describe_log_dirs.h"
 #include "proto/describe_producers.h"
 #include "proto/describe_quorum.h"
+#include "proto/describe_share_group_offsets.h"
 #include "proto/describe_topic_partitions.h"
 #include "proto/describe_transactions.h"
 #include "proto/describe_user_scram_credentials.h"
@@ -49,6 +53,7 @@
 #include "proto/heartbeat.h"
 #include "proto/incremental_alter_configs.h"
 #include "proto/init_producer_id.h"
+#include "proto/initialize_share_group_state.h"
 #include "proto/join_group.h"
 #include "proto/leave_group.h"
 #include "proto/list_config_resources.h"
@@ -62,6 +67,8 @@
 #include "proto/offset_fetch.h"
 #include "proto/offset_for_leader_epoch.h"
 #include "proto/produce.h"
+#include "proto/read_share_group_state.h"
+#include "proto/read_share_group_state_summary.h"
 #include "proto/renew_delegation_token.h"
 #include "proto/sasl_authenticate.h"
 #include "proto/sasl_handshake.h"
@@ -74,6 +81,7 @@
 #include "proto/txn_offset_commit.h"
 #include "proto/update_features.h"
 #include "proto/wire/error_code.h"
+#include "proto/write_share_group_state.h"
 #include "proto/write_txn_markers.h"
 #include "tests/unit/broker/acl/acl_test_util.h"
 
@@ -173,6 +181,26 @@ class EveryApiTest : public AclBrokerTest {
     Row(streams_heartbeat, {OnGroup(kRead), OnTopic(kDescribe)});
     Row(proto::StreamsGroupDescribeRequest{.group_ids = {"g"}}, {OnGroup(kDescribe)});
     Row(proto::StreamsGroupTopologyDescriptionUpdateRequest{.group_id = "g"}, {OnGroup(kRead)});
+  }
+
+  void RowsOfShareState() {
+    const Uuid id = IdOf("t");
+    const Need of_broker = OnCluster(kClusterAction);
+    Row(proto::InitializeShareGroupStateRequest{"s", {{id, {{0}}}}}, {of_broker});
+    Row(proto::ReadShareGroupStateRequest{"s", {{id, {{0}}}}}, {of_broker});
+    Row(proto::WriteShareGroupStateRequest{"s", {{id, {{0}}}}}, {of_broker});
+    Row(proto::DeleteShareGroupStateRequest{"s", {{id, {{0}}}}}, {of_broker});
+    Row(proto::ReadShareGroupStateSummaryRequest{"s", {{id, {{0}}}}}, {of_broker});
+    const auto on_group = [](AclOperation operation) {
+      return Need{operation, GroupResource("s"), ErrorCode::kGroupAuthorizationFailed};
+    };
+    proto::DescribeShareGroupOffsetsRequest describe{{{"s"}}};
+    describe.groups[0].topics.emplace().push_back({"t", {0}});
+    Row(describe, {on_group(kDescribe), OnTopic(kDescribe)});
+    // The partition does not exist, so that no answer waits for the share coordinator.
+    Row(proto::AlterShareGroupOffsetsRequest{"s", {{"t", {{99}}}}},
+        {on_group(kRead), OnTopic(kRead)});
+    Row(proto::DeleteShareGroupOffsetsRequest{"s", {{"t"}}}, {on_group(kDelete), OnTopic(kRead)});
   }
 
   void RowsOfTransactionalProducers() {
@@ -325,6 +353,7 @@ TEST_F(EveryApiTest, EachServedApiHasARowAndNeedsExactlyItsRightsInEveryVersion)
   RowsOfRecords();
   RowsOfGroups();
   RowsOfShareSessions();
+  RowsOfShareState();
   RowsOfTransactionalProducers();
   RowsOfTransactionTools();
   RowsOfConfigs<proto::DescribeConfigsRequest>(kDescribeConfigs);
