@@ -9,9 +9,11 @@ from pathlib import Path
 import calls
 import kafka_wire as wire
 import share_clients
+import streams_clients
 from brokers import ApacheKafka, as_flags
 from handed_coordinators import ConsumerGroup, OpenTransactions, ShareGroup
 from handed_logs import CompactedLog, LargeBatches
+from handed_streams import StreamsGroup
 from harness import Gyred, check, check_equal
 from log_dump import dump
 from messages import Client
@@ -23,7 +25,8 @@ SETTINGS = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partit
 CONSUMER_GROUPS = {"group.consumer.session.timeout.ms": calls.LONG_TIMEOUT_MS,
                    "group.consumer.max.session.timeout.ms": calls.LONG_TIMEOUT_MS,
                    "group.consumer.assignment.interval.ms": 0}
-CLEANING = SETTINGS | CONSUMER_GROUPS | share_clients.SETTINGS | {"log.cleaner.backoff.ms": 200}
+CLEANING = (SETTINGS | CONSUMER_GROUPS | share_clients.SETTINGS | streams_clients.SETTINGS |
+            {"log.cleaner.backoff.ms": 200})
 SMALL_CLEANER = {"log.cleaner.dedupe.buffer.size": 4 << 20}  # Kafka clears the whole buffer for each cleaning.
 # A busy disk must not send the large batches through the page cache.
 DIRECT = {"log.io": "direct", "log.direct.patience.ms": 60000}
@@ -103,8 +106,8 @@ def take_turns(*brokers, killed=None):
                 for log in logs:
                     log.check_kept(client, broker.port)
                 logs = logs or [OpenTransactions(client, "payments"), ConsumerGroup(client, "modern"),
-                                ShareGroup(client, "queue"), CompactedLog(client, "compacted"),
-                                LargeBatches(client, "large")]
+                                ShareGroup(client, "queue"), StreamsGroup(client, "counter"),
+                                CompactedLog(client, "compacted"), LargeBatches(client, "large")]
                 for log in logs:
                     log.work(client, broker.port)
                 end_turn(broker, logs[-1], broker is killed)

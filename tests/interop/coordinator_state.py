@@ -4,16 +4,22 @@ import os
 import calls
 import kafka_wire as wire
 import raw_clients
+import streams_clients
 from brokers import as_flags
 from changing_hands import CONSUMER_GROUPS, SETTINGS
+from handed_acls import ALL_OPERATIONS, AUTHORIZING, CLUSTER, PREFIXED, READ, allow
+from handed_acls import TOPIC as TOPIC_RESOURCE
 from handed_coordinators import ConsumerGroup, OpenTransactions
+from handed_streams import StreamsGroup
 from harness import Gyred, check, check_equal
 from limited import LimitedGyred
 from messages import Client
 from raw_clients import LEAVE, LONGEST_TRANSACTION_MS, Member, Producer
+from streams_clients import MISSING_INTERNAL_TOPICS, MISSING_SOURCE_TOPICS, WRONG_PARTITION_COUNTS, StreamsMember
 
-FLAGS = as_flags(SETTINGS | CONSUMER_GROUPS)
+FLAGS = as_flags(SETTINGS | CONSUMER_GROUPS | streams_clients.SETTINGS)
 POLICY_VIOLATION, INVALID_TRANSACTION_TIMEOUT, GROUP_MAX_SIZE_REACHED, INVALID_REGULAR_EXPRESSION = 44, 50, 81, 128
+ALTER = 7  # an operation of ACLs
 TOPIC = "t"
 LONG_NAME_BYTES = 30_000
 
@@ -35,6 +41,40 @@ def open_transactions_are_ended_after_a_kill(binary, scratch):
 
 def consumers_keep_their_partitions_through_a_kill(binary, scratch):
     check_kept_through_kills(ConsumerGroup, binary, scratch)
+
+
+def streams_keep_their_tasks_through_a_kill(binary, scratch):
+    check_kept_through_kills(StreamsGroup, binary, scratch)
+
+
+def the_status_of_a_streams_group_says_why_its_topics_are_not_ready(binary, scratch):
+    def join(name, **changelog):
+        member = StreamsMember(client, name, "member", streams_clients.counting_topology(name, **changelog))
+        calls.succeeded(member.join())
+        return member
+
+    flags = as_flags(AUTHORIZING | streams_clients.SETTINGS)
+    with Gyred(binary, os.path.join(scratch, "topology"), flags) as server, Client(server.port) as client:
+        calls.await_coordinator(client)
+        member = join("copied", replication_factor=3)
+        member.await_status(MISSING_SOURCE_TOPICS, "copied")
+        for topic in ("copied", "guarded"):
+            calls.create_topic(client, topic, 2)
+        member.await_status(MISSING_INTERNAL_TOPICS, "The creation of copied-changelog has failed")
+
+        allow(client, "127.0.0.1", READ, TOPIC_RESOURCE, "guarded-", PREFIXED)
+        allow(client, "127.0.0.1", ALTER, CLUSTER, "kafka-cluster")
+        member = join("guarded")
+        member.await_status(MISSING_INTERNAL_TOPICS, "grant it CREATE")
+        allow(client, "127.0.0.1", ALL_OPERATIONS, TOPIC_RESOURCE, "guarded-", PREFIXED)
+        streams_clients.reconcile([member], 4)
+        changelog = dict(resource_type=2, resource_name="guarded-changelog", configuration_keys=["cleanup.policy"])
+        [policy] = client.call("DescribeConfigs", 4, resources=[changelog])["results"][0]["configs"]
+        check_equal(policy["value"], "compact", "the changelog's policy")
+
+        grown = client.call("CreatePartitions", 3, topics=[dict(name="guarded", count=3, assignments=None)])
+        calls.succeeded(grown["results"][0])
+        member.await_status(WRONG_PARTITION_COUNTS, "expected 3, found 2")
 
 
 def prepare(client):
@@ -123,4 +163,5 @@ def new_consumers_are_refused_while_old_consumers_go_on(binary, scratch):
 
 ALL = [new_transactional_ids_are_refused_while_old_ids_go_on, new_consumers_are_refused_while_old_consumers_go_on,
        ids_timeouts_and_regular_expressions_are_bounded, open_transactions_are_ended_after_a_kill,
-       consumers_keep_their_partitions_through_a_kill, a_waiting_fetch_is_answered_by_the_commit]
+       consumers_keep_their_partitions_through_a_kill, a_waiting_fetch_is_answered_by_the_commit,
+       streams_keep_their_tasks_through_a_kill, the_status_of_a_streams_group_says_why_its_topics_are_not_ready]

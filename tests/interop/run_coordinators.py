@@ -11,6 +11,7 @@ import functools
 import sys
 
 import released_state
+import streams_clients
 from brokers import ApacheKafka, as_flags, fixed_listener
 from coordinators import consumers, producers, scripts, shares, word_count
 from coordinators.remote import COMMANDS, Remote, Site
@@ -31,7 +32,8 @@ RELEASED_DIRECTORY = "gyre-2-clean.tar.gz"
 def new_site(options, flags, age, scratch):
     if age == UPGRADED:
         released_state.unpack(RELEASED_DIRECTORY, scratch)
-    settings = SETTINGS | shares.SETTINGS | (released_state.SETTINGS if age == UPGRADED else {})
+    settings = SETTINGS | shares.SETTINGS | streams_clients.SETTINGS
+    settings |= released_state.SETTINGS if age == UPGRADED else {}
     if options.kafka:
         return Site(ApacheKafka(kafka_tools(), f"{scratch}/data", settings))
     return Site(Gyred(options.gyred, f"{scratch}/data", [fixed_listener(), *as_flags(settings), *flags]))
@@ -50,9 +52,9 @@ def run_client(runner, make_site, client, age, scratch):
             runner.run(name, lambda case: case(site, remote(), case.__name__), test)
 
 
-def run_streams(make_site, scratch):
+def run_streams(test, make_site, scratch):
     with make_site(NEW, scratch) as site:
-        return word_count.counts_stay_exact_through_kills_of_the_broker_and_an_instance(site)
+        return test(site)
 
 
 def run_script(test, make_site, age, scratch):
@@ -71,13 +73,16 @@ def main():
     runner.only = options.only
     make_site = functools.partial(new_site, options, flags)
 
-    runner.start("streams/counts_stay_exact_through_kills_of_the_broker_and_an_instance", run_streams, make_site)
+    for test in (word_count.counts_stay_exact_through_kills_of_the_broker_and_an_instance,
+                 word_count.a_standby_takes_over_with_the_streams_protocol):
+        runner.start(f"streams/{test.__name__}", run_streams, test, make_site)
     for age in (NEW, UPGRADED):
         for client in COMMANDS:
             runner.start_series(run_client, make_site, client, age)
     for age, test in ((NEW, scripts.a_hanging_transaction_is_found_and_aborted),
                       (NEW, scripts.a_consumer_group_is_described_and_configured),
                       (NEW, scripts.the_page_of_share_groups_is_followed),
+                      (NEW, scripts.the_page_of_streams_groups_is_followed),
                       (UPGRADED, scripts.features_of_an_earlier_release_are_raised)):
         runner.start(f"scripts/{age}/{test.__name__}", run_script, test, make_site, age)
     return runner.finish()

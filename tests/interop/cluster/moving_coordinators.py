@@ -14,11 +14,13 @@ import calls
 import kafka_wire as wire
 import raw_clients
 import share_clients
+import streams_clients
 from calls import succeeded, wait_until
 from cluster.rig import TOPIC
 from cluster.scripted_controller import scripted_cluster
 from coordinators import shares
-from coordinators.remote import Remote
+from coordinators.remote import Remote, java_command
+from handed_streams import StreamsGroup
 from harness import check, check_equal
 
 JAVA, GYRED = 1, 2
@@ -26,7 +28,8 @@ GROUPS, TRANSACTIONS, SHARES = 0, 1, 2  # key types of FindCoordinator
 TOPICS = {GROUPS: "__consumer_offsets", TRANSACTIONS: "__transaction_state", SHARES: "__share_group_state"}
 COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, INVALID_REQUEST, TRANSACTION_ABORTABLE = 15, 16, 42, 120
 SHARE_STATE_PARTITIONS = 2
-SETTINGS = {**shares.SETTINGS, "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
+SETTINGS = {**shares.SETTINGS, **streams_clients.SETTINGS,
+            "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
             "share.coordinator.state.topic.num.partitions": SHARE_STATE_PARTITIONS,
             "share.coordinator.state.topic.min.isr": 1, "share.coordinator.state.topic.replication.factor": 2,
             "log.cleaner.backoff.ms": 500,
@@ -264,6 +267,46 @@ def a_queue_is_finished_while_its_coordinators_and_leaders_move(cluster):
         return queue.summary()
 
 
+def a_streams_group_moves_from_gyred_to_java_and_back(cluster):
+    with Clients(cluster) as clients:
+        cluster.create_topic("counter", [[JAVA]] * StreamsGroup.PARTITIONS)
+        group = StreamsGroup(None, "counter", creates_source=False)
+        for coordinator in (GYRED, JAVA, GYRED):
+            clients.place(GROUPS, coordinator)
+            if group.members:
+                group.check_kept(clients.raw[coordinator])
+            group.work(clients.raw[coordinator])
+        refused = streams_clients.StreamsMember(clients.raw[GYRED], "refused", "member",
+                                                streams_clients.counting_topology("counter"))
+        refused.topology["subtopologies"][1]["state_changelog_topics"] = [dict(name="copied", replication_factor=9)]
+        succeeded(refused.join())
+        refused.await_status(streams_clients.MISSING_INTERNAL_TOPICS, "its replication factor is 9")
+
+
+def kafka_streams_counts_on_while_its_coordinator_moves(cluster):
+    def write():
+        cluster.produce("lines", [b"word"])
+        counts.append(f"word={len(counts) + 1}")
+
+    counts, members = [], set()
+    with Clients(cluster) as clients, ThreadPoolExecutor(1) as pool:
+        for topic in ("lines", "counts"):
+            cluster.create_topic(topic, [[GYRED, JAVA]])
+        clients.place(GROUPS, JAVA)
+        clients.run([*java_command("WordCount"), clients.bootstrap, Path(cluster.home, "word-count"), "streams"],
+                    "word-count", stdin=subprocess.DEVNULL)
+        for coordinator in (JAVA, GYRED, JAVA):
+            moved = pool.submit(clients.place, GROUPS, coordinator)
+            wait_until(lambda moved=moved: write() or moved.done(), "the coordinator to move", pause=0.2)
+            moved.result()
+            write()
+            wait_until(lambda: len(calls.stored_values(cluster[GYRED].port, "counts")[0]) >= len(counts),
+                       f"the counts under broker {coordinator}", pause=0.5)
+            check_equal(calls.stored_values(cluster[GYRED].port, "counts")[0], counts, "the counts")
+            members |= streams_clients.assignments(clients.raw[coordinator], "word-count").keys()
+        check_equal(len(members), 1, "the members under all coordinators")
+
+
 def gyred_leads_with_the_offsets_that_it_compacted_as_a_follower(cluster):
     """The replicas of __consumer_offsets differ afterwards, so this case comes last."""
     with Clients(cluster) as clients:
@@ -370,12 +413,15 @@ def register(suite):
                        groups_and_an_open_transaction_move_from_java_to_gyred_and_back,
                        both_brokers_name_the_same_share_coordinators,
                        a_queue_is_finished_while_its_coordinators_and_leaders_move,
+                       a_streams_group_moves_from_gyred_to_java_and_back,
+                       kafka_streams_counts_on_while_its_coordinator_moves,
                        the_java_client_copies_across_the_brokers,
                        gyred_leads_with_the_offsets_that_it_compacted_as_a_follower],
                 quick=[leaders_ask_the_coordinator_on_the_other_broker],
                 long=[java_coordinates_transactions_on_gyreds_partitions,
                       gyred_coordinates_transactions_on_javas_partitions,
                       the_java_client_copies_across_the_brokers,
+                      kafka_streams_counts_on_while_its_coordinator_moves,
                       gyred_leads_with_the_offsets_that_it_compacted_as_a_follower])
     suite.add(a_group_outlasts_a_lack_of_replicas, a_leader_that_hangs_holds_up_only_its_own_markers,
               a_deposed_coordinator_cannot_end_a_transaction, quick=True)

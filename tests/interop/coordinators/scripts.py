@@ -9,6 +9,7 @@ import calls
 import kafka_wire as wire
 import raw_clients
 import share_clients
+import streams_clients
 from harness import check, check_equal, run_command
 from messages import ROOT
 from raw_clients import Member, Producer
@@ -71,7 +72,8 @@ def a_consumer_group_is_described_and_configured(site, scripts):
     scripts.expect(f"{group} --members --verbose", f"clerk .* 2 {member.epoch} orders:0,1 {member.epoch} orders:0,1")
 
 
-def the_page_of_share_groups_is_followed(site, scripts):
+def page_follower(site, scripts, page):
+    """Returns `follow(label, *patterns)`, which runs a block of the page, and the blocks that have not run yet."""
     def follow(label, *patterns):
         commands = blocks.pop(label).replace("127.0.0.1:9092", site.bootstrap)
         _, out, err = run_command(["env", f"PATH={scripts.tools}:{os.environ['PATH']}", "bash", "-ec", commands], 400)
@@ -79,7 +81,12 @@ def the_page_of_share_groups_is_followed(site, scripts):
         for pattern in patterns:
             check(re.search(pattern, text) and "Exception" not in text, f"'{label}' lacks '{pattern}': {text[-600:]}")
 
-    blocks = dict(re.findall(r"(?s)```sh (\S+)\n(.*?)```", (ROOT / "engine/docs/share-groups.md").read_text()))
+    blocks = dict(re.findall(r"(?s)```sh (\S+)\n(.*?)```", (ROOT / "engine/docs" / page).read_text()))
+    return follow, blocks
+
+
+def the_page_of_share_groups_is_followed(site, scripts):
+    follow, blocks = page_follower(site, scripts, "share-groups.md")
     follow("first", "resize encode upload")
     share_clients.append(site.client, "jobs", 2)
     follow("describe", r"workers jobs 0 \d 2")
@@ -90,6 +97,27 @@ def the_page_of_share_groups_is_followed(site, scripts):
     follow("reset", "workers jobs 0 0")
     follow("dead-letters", r"upload __dlq.errors.topic=jobs,\S+offset=2,__dlq.errors.group=workers")
     follow("delete", "was successful")
+    check_equal((site.client.call("ListGroups", 5)["groups"], blocks), ([], {}), "the remaining groups and blocks")
+
+
+def the_page_of_streams_groups_is_followed(site, scripts):
+    follow, blocks = page_follower(site, scripts, "streams-groups.md")
+    follow("standbys", "Completed")
+    calls.create_topic(site.client, "counter-lines")
+    topology = streams_clients.counting_topology("counter-lines")
+    members = [streams_clients.StreamsMember(site.client, "counter", name, topology) for name in "abc"]
+    for member in members:
+        calls.succeeded(member.join())
+    streams_clients.reconcile(members, 2)
+    check_equal(sum(len(member.tasks["standby_tasks"]) for member in members), 2, "the standbys")
+    site.client.produce("counter-lines", 0, wire.batch([(None, b"line")] * 3))
+    members[0].commit("counter-lines", {0: 1})
+    follow("describe", "counter counter-lines 0 2", "ACTIVE: 1:.0.", "STANDBY: 1:.0.")
+    for member in members:
+        calls.succeeded(member.heartbeat(member_epoch=-1))
+    follow("delete", "was successful")
+    topics = {each["name"] for each in site.client.call("Metadata", 12, topics=None)["topics"]}
+    check_equal({name for name in topics if name.startswith("counter")}, {"counter-lines"}, "the remaining topics")
     check_equal((site.client.call("ListGroups", 5)["groups"], blocks), ([], {}), "the remaining groups and blocks")
 
 

@@ -6,21 +6,23 @@ import subprocess
 import calls
 import kafka_wire as wire
 import raw_clients
+import streams_clients
 from harness import check, check_equal
 
 from coordinators.remote import java_command
 
-PARTITIONS = 2
+GROUP, PARTITIONS = "word-count", 2
 WORDS = [f"word{n}" for n in range(16)]
 
 
 class WordCount:
-    def __init__(self, site):
+    def __init__(self, site, protocol):
         self.site, self.counts, self.random = site, collections.Counter(), random.Random(1)
         for topic in ("lines", "counts"):
             calls.create_topic(site.client, topic, PARTITIONS)
-        self.instances = [site.run([*java_command("WordCount"), site.bootstrap, f"{site.broker.directory}.{name}"],
-                                   name, stdin=subprocess.DEVNULL) for name in ("first", "second")]
+        command = [*java_command("WordCount"), site.bootstrap]
+        self.instances = [site.run([*command, f"{site.broker.directory}.{name}", protocol], name,
+                                   stdin=subprocess.DEVNULL) for name in ("first", "second")]
 
     def wait(self, condition, what):
         def while_instances_run():
@@ -59,7 +61,7 @@ class WordCount:
 
 
 def counts_stay_exact_through_kills_of_the_broker_and_an_instance(site):
-    application = WordCount(site)
+    application = WordCount(site, "classic")
     application.await_open_transactions()
     site.kill_and_restart()
     for topic in ("lines", "counts"):
@@ -67,5 +69,36 @@ def counts_stay_exact_through_kills_of_the_broker_and_an_instance(site):
     application.check_exact("after the broker's kill")
     application.await_open_transactions()
     application.instances.pop()[0].kill()
+    application.check_exact("after the instance's kill")
+    return f"{application.counts.total()} words"
+
+
+def a_standby_takes_over_with_the_streams_protocol(site):
+    def shares():
+        """The active and the standby tasks of each member of a stable group."""
+        if streams_clients.describe(site.client, GROUP)["group_state"] != "Stable":
+            return []
+        return [tasks for _, *tasks in streams_clients.assignments(site.client, GROUP).values()]
+
+    def stores(tasks):
+        return [partition for subtopology, partition in tasks if subtopology == "1"]
+
+    def back_each_other_up():
+        return sorted((stores(active), stores(standby)) for active, standby in shares()) == [([0], [1]), ([1], [0])]
+
+    short_session = dict(resource_type=32, resource_name=GROUP,
+                         configs=[dict(name="streams.session.timeout.ms", value="6000")])
+    calls.succeeded(site.client.call("IncrementalAlterConfigs", 1, resources=[short_session])["responses"][0])
+    application = WordCount(site, "streams")
+    application.wait(back_each_other_up, "each instance to run one store and the standby of the other")
+    application.await_open_transactions()
+    site.kill_and_restart()
+    for topic in ("lines", "counts"):
+        calls.await_topic(site.client, topic, PARTITIONS)
+    application.check_exact("after the broker's kill")
+    application.await_open_transactions()
+    application.instances.pop()[0].kill()
+    application.wait(lambda: [(len(active), standby) for active, standby in shares()] == [(2 * PARTITIONS, [])],
+                     "the survivor to run all tasks")
     application.check_exact("after the instance's kill")
     return f"{application.counts.total()} words"

@@ -1,3 +1,4 @@
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.serialization.Serdes;
@@ -7,7 +8,7 @@ import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.state.Stores;
 
-/** WordCount BOOTSTRAP STATE_DIRECTORY: writes WORD=COUNT to `counts` for each word in `lines`. */
+/** WordCount BOOTSTRAP STATE_DIRECTORY PROTOCOL: writes WORD=COUNT to `counts` for each word in `lines`. */
 public class WordCount {
   public static void main(String[] arguments) {
     var builder = new StreamsBuilder();
@@ -18,13 +19,16 @@ public class WordCount {
         .toStream()
         .mapValues((word, count) -> word + "=" + count)
         .to("counts");
-    var config = new StreamsConfig(Map.of(
+    var config = new HashMap<String, Object>(Map.of(
         "bootstrap.servers", arguments[0], "state.dir", arguments[1], "application.id", "word-count",
         "processing.guarantee", "exactly_once_v2",
         "default.key.serde", Serdes.StringSerde.class, "default.value.serde", Serdes.StringSerde.class,
         // Without a cache every single count is written, so a lost or repeated word shows.
         "statestore.cache.max.bytes", 0,
-        "commit.interval.ms", 1000, "session.timeout.ms", 6000, "heartbeat.interval.ms", 500));
-    new KafkaStreams(builder.build(), config).start();
+        "commit.interval.ms", 1000, "group.protocol", arguments[2]));
+    if (arguments[2].equals("classic")) {
+      config.putAll(Map.of("session.timeout.ms", 6000, "heartbeat.interval.ms", 500));
+    }
+    new KafkaStreams(builder.build(), new StreamsConfig(config)).start();
   }
 }

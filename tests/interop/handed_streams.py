@@ -1,0 +1,45 @@
+"""A streams group that goes from one coordinator to the next: in a directory, through a kill, or in a cluster."""
+import calls
+import streams_clients
+from harness import check_equal
+from streams_clients import StreamsMember, tasks_in
+
+
+class StreamsGroup:
+    """A group with internal topics and standbys. Every coordinator adds a member, which commits an offset."""
+
+    PARTITIONS = 6
+
+    def __init__(self, client, name, creates_source=True):
+        self.name, self.members = name, []
+        if creates_source:
+            calls.create_topic(client, name, self.PARTITIONS)
+
+    def _described(self, client):
+        group = streams_clients.describe(client, self.name)
+        topology = sorted(group["topology"]["subtopologies"], key=lambda each: each["subtopology_id"])
+        return group["group_state"], group["group_epoch"], topology, streams_clients.assignments(client, self.name)
+
+    def work(self, client, _port=None):
+        member = StreamsMember(client, self.name, f"member{len(self.members)}",
+                               streams_clients.counting_topology(self.name))
+        self.members.append(member)
+        calls.succeeded(member.join())
+        streams_clients.reconcile(self.members, 2 * self.PARTITIONS)
+        check_equal({len(tasks_in(each.tasks["active_tasks"])) for each in self.members},
+                    {2 * self.PARTITIONS // len(self.members)}, f"{self.name}: the active tasks of a member")
+        check_equal(sum(len(tasks_in(each.tasks["standby_tasks"])) for each in self.members),
+                    self.PARTITIONS if len(self.members) > 1 else 0, f"{self.name}: the standby tasks")
+        member.commit(self.name, {0: len(self.members)})
+        self.description = self._described(client)
+
+    def check_kept(self, client, _port=None):
+        for member in self.members:
+            member.client = client
+        check_equal(self._described(client), self.description, f"{self.name}: the group")
+        check_equal(calls.committed(client, self.name), {0: len(self.members)}, f"{self.name}: the offsets")
+        for member in self.members:
+            before = [tasks_in(each) for each in member.tasks.values()]
+            calls.succeeded(member.heartbeat())
+            check_equal([tasks_in(each) for each in member.tasks.values()], before,
+                        f"{self.name}: the tasks of {member.name}")
