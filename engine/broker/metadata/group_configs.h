@@ -69,12 +69,6 @@ StreamsGroupValues EffectiveStreamsGroupValues(const GroupConfig& config, int32_
                                                const MetadataImage& image,
                                                absl::string_view group_id);
 
-inline GroupDurations EffectiveGroupDurations(const ConsumerGroupConfig& config, int32_t node_id,
-                                              const MetadataImage& image,
-                                              absl::string_view group_id) {
-  return EffectiveConsumerGroupValues({.consumer = config}, node_id, image, group_id);
-}
-
 // The value that `configs` holds for `setting` under `name`. Null if there is no valid value.
 std::optional<std::string> StoredGroupValue(const GroupSetting& setting, const GroupConfig& config,
                                             const TopicConfigOverrides& configs,

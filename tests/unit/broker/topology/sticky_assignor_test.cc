@@ -39,7 +39,7 @@ class StickyAssignorTest : public ::testing::Test {
     std::map<StreamsTask, std::set<absl::string_view>> holders;
     std::multiset<StreamsTask> actives;
     std::set<size_t> active_counts;
-    for (const auto& [process, share] : members_) {
+    for (const auto& [process, share, on_disk] : members_) {
       processes.insert(process);
       actives.insert(share.active.begin(), share.active.end());
       active_counts.insert(share.active.size());
@@ -93,6 +93,13 @@ TEST_F(StickyAssignorTest, ALostTaskGoesToItsStandby) {
   EXPECT_EQ(members_[2].previous.active, (std::vector<StreamsTask>{{"0", 1}}));
 }
 
+TEST_F(StickyAssignorTest, ARestartedInstanceGetsTheTaskThatIsOnItsDisk) {
+  tasks_ = {{"0", {2, true}}};
+  members_[2].on_disk = {{"0", 0}};
+  Assign();
+  EXPECT_EQ(members_[2].previous.active, members_[2].on_disk);
+}
+
 TEST_F(StickyAssignorTest, FormerTasksThatDoNotExistAreDropped) {
   members_[0].previous = {.active = {{"0", -1}, {"0", 6}, {"gone", 0}}, .standby = {{"0", 1}}};
   EXPECT_EQ(Assign(), 12u);
@@ -115,7 +122,7 @@ TEST_F(StickyAssignorTest, EveryHistoryIsCompleteBalancedAndAtRestWithoutAChange
       if (change == 0) standby_count_ = below(3);
       if (change == 1 || change == 2) tasks_[kIds[below(3)]] = {1 + below(9), below(3) > 0};
       if (change == 3 && members_.size() > 1) members_.erase(members_.begin());
-      if (change > 4) members_.push_back({kIds[below(5)]});
+      if (change > 4) members_.push_back({kIds[below(5)], {}, {{"0", below(9)}}});
       Assign();
       const auto standbys = Standbys();
       EXPECT_EQ(Assign(), 0u);

@@ -37,7 +37,7 @@ class StickyTaskAssignment {
   void AssignActives() {
     const size_t part = tasks_.size() / held_counts_.size();
     size_t larger_part_count = tasks_.size() % held_counts_.size();
-    for (const auto formers : {&Task::former_owners, &Task::former_standbys}) {
+    for (const auto formers : {&Task::former_owners, &Task::former_standbys, &Task::with_state}) {
       for (Task& task : tasks_) {
         if (!task.holders.empty()) continue;
         const size_t member = LeastLoadedOf(task.*formers, task);
@@ -69,6 +69,7 @@ class StickyTaskAssignment {
     };
     fill([this](const Task& task) { return LeastLoadedOf(task.former_owners, task); });
     fill([this](const Task& task) { return LeastLoadedOf(task.former_standbys, task); });
+    fill([this](const Task& task) { return LeastLoadedOf(task.with_state, task); });
     fill([this](const Task& task) { return LeastLoadedWithout(task); });
 
     // Members above the average give first, so that no other member gives a copy and takes another.
@@ -103,6 +104,7 @@ class StickyTaskAssignment {
     bool has_changelog = false;
     Members former_owners = {};
     Members former_standbys = {};
+    Members with_state = {};
     Members holders = {};  // The first holder has the active task.
   };
 
@@ -135,6 +137,7 @@ class StickyTaskAssignment {
       const TaskShare& previous = members[member].previous;
       for (const StreamsTask& task : previous.active) note(task, &Task::former_owners, member);
       for (const StreamsTask& task : previous.standby) note(task, &Task::former_standbys, member);
+      for (const StreamsTask& task : members[member].on_disk) note(task, &Task::with_state, member);
     }
   }
 
