@@ -279,7 +279,7 @@ void StreamsGroup::NotePositions(const std::optional<std::vector<Request::TaskOf
     if (part != nullptr) positions.push_back({{part->subtopology_id, each.partition}, each.offset});
   }
   const int64_t added_count = std::ssize(positions) - std::ssize(field);
-  if (!context_.counts.memory.HasRoomFor(added_count * int64_t{sizeof(TaskPosition)})) {
+  if (!context_.counts.memory.HasRoomFor(added_count * StreamsState::kPositionBytes)) {
     positions.clear();
   }
   stored_.SetPositions(field, std::move(positions));

@@ -39,6 +39,8 @@ class StreamsState {
  public:
   // The memory of one copy of a task in a target, in a member's tasks and in the table of holders.
   static constexpr int64_t kTaskBytes = 192;
+  // Includes the id, which a description repeats for each position.
+  static constexpr int64_t kPositionBytes = sizeof(TaskPosition) + kMaxSubtopologyIdBytes;
 
   StreamsState() = default;
   StreamsState(const StreamsState&) = delete;

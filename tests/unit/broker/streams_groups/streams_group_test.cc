@@ -201,6 +201,13 @@ TEST_F(StreamsGroupTest, StoredWarmUpTaskIsGivenUpOrBecomesActive) {
 
 // --- Bounds.
 
+TEST_F(StreamsGroupTest, FullGroupRefusesOnlyNewMembers) {
+  config.streams.max_size = 1;
+  Send(Joining("a"));
+  EXPECT_EQ(Send(Joining("b")), "error 81");
+  EXPECT_EQ(Send(Joining("a")), "2 {0,1,2,3|}");
+}
+
 TEST_F(StreamsGroupTest, TopologyMustFitIntoARecordAndIntoTheMemory) {
   const std::string large(2'000, 'x');
   Request::Topology topology = Counting();
