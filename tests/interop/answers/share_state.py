@@ -1,9 +1,8 @@
 """Conversations with the share coordinator, in the role of another broker."""
-import base64
-
 import calls
 
 SHARE_KEY = 2
+ANY_KEY = "group:AAAAAAAAAAAAAAAAAAAAAQ:0"
 AVAILABLE, ACKNOWLEDGED, ARCHIVED = 0, 2, 4
 LOADING = {14, 15, 16}
 
@@ -13,12 +12,11 @@ class Caller:
 
     def __init__(self, talk):
         self.talk = talk
-        self.topic, self.topic_id = talk.topic(partitions=2)
-        self.key = f"{talk.name}:{base64.urlsafe_b64encode(self.topic_id).decode().rstrip('=')}:0"
+        _, self.topic_id = talk.topic(partitions=2)
         calls.wait_until(self._is_served, "the share coordinator")
 
     def _is_served(self):
-        self.talk.client.call("FindCoordinator", 6, key_type=SHARE_KEY, coordinator_keys=[self.key])
+        self.talk.client.call("FindCoordinator", 6, key_type=SHARE_KEY, coordinator_keys=[ANY_KEY])
         asked = self._fields([dict(partition=index) for index in (-1, 0, 1, 2)])
         results = self.talk.client.call("ReadShareGroupStateSummary", 1, **asked)["results"]
         return not LOADING & {each["error_code"] for each in results[0]["partitions"]}
@@ -54,7 +52,7 @@ class Caller:
 
 def share_state_is_merged(talk):
     caller = Caller(talk)
-    talk.ask("FindCoordinator", 6, key_type=SHARE_KEY, coordinator_keys=[caller.key, "malformed"])
+    talk.ask("FindCoordinator", 6, key_type=SHARE_KEY, coordinator_keys=[ANY_KEY, "malformed"])
     caller.initialize(1, -1)
     caller.summarize(0, 1)
     for start, complete, ranges in (

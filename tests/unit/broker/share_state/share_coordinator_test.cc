@@ -107,6 +107,7 @@ TEST_F(ShareCoordinatorTest, DeletedTopicTakesItsStateAlong) {
 TEST_F(ShareCoordinatorTest, ChannelGivesUpInTimeAndAtAStop) {
   Crash();
   options.memory.groups.share_bytes = 1;
+  ++options.seed;  // The same seed would give the next topic the id of "t".
   ASSERT_TRUE(Open().ok());
   const int64_t began_ms = clock.NowMs();
   EXPECT_EQ(Ask(Request::Initialize(key_, 1, 0)).error, kCoordinatorNotAvailable);
