@@ -28,8 +28,10 @@ LogFiles PartitionLog::Files() {
 }
 
 absl::Status PartitionLog::CopyEpochsTo(FileSystem& file_system, const std::string& path) {
-  if (epochs_.latest_epoch() < 0) return absl::OkStatus();
-  return epochs_.Persist(file_system, LeaderEpochCache::PathIn(path));
+  // The log's own cache writes only when its own file is outdated.
+  LeaderEpochCache copy;
+  for (const auto& [epoch, start_offset] : epochs_.entries()) copy.Assign(epoch, start_offset);
+  return copy.Persist(file_system, LeaderEpochCache::PathIn(path));
 }
 
 absl::Status PartitionLog::Relocate(const std::string& path, const PartitionLogOptions& home,
@@ -56,6 +58,7 @@ absl::Status PartitionLog::Relocate(const std::string& path, const PartitionLogO
   owned_reserve_ = home.reserve;
   checkpoints_ = home.checkpoints;
   producers_.Relocate(*home.file_system, path);
+  epochs_.Adopt(epochs_.entries());
   refused_at_ns_.store(-1, std::memory_order_relaxed);
   MutexLock lock(mutex_);
   path_ = path;
