@@ -43,9 +43,7 @@ void LogStateFailure(const char* action, absl::string_view group_id, const Parti
                      const ShareStateResult& result) {
   LOG_EVERY_T(WARNING, 10) << "share group " << QuotedForLog(group_id) << " cannot " << action
                            << " its state of " << partition.topic_partition().ToString() << ": "
-                           << ErrorCodeName(result.error) << " " << result.message
-                           << "; if this lasts, check that the partitions of __share_group_state "
-                              "have leaders and enough replicas in sync";
+                           << ErrorCodeName(result.error) << ". " << result.message;
 }
 
 }  // namespace

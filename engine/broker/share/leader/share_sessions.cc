@@ -35,7 +35,7 @@ ShareSession* ShareSessions::TryOpen(const ShareSessionKey& key, uint32_t& close
                              << "; run fewer share consumers, or raise "
                                 "group_share_max_share_sessions";
     return nullptr;
-  } else if (!memory_.AdmitsGrowth(key.group_id, kShareSessionBytes)) {
+  } else if (!HasRoomFor(key.group_id, kShareSessionBytes)) {
     return nullptr;
   }
   if (close_tag == 0) close_tag = NewTag();
@@ -50,6 +50,17 @@ ShareSession* ShareSessions::TryOpen(const ShareSessionKey& key, uint32_t& close
   return session;
 }
 
+bool ShareSessions::HasRoomFor(absl::string_view group_id, int64_t bytes) const {
+  // Anybody who may read a group can open sessions, so they leave room for offsets and for locks.
+  if (memory_.HasRoomFor(bytes + memory_.share_bytes() / 8)) return true;
+  LOG_EVERY_T(WARNING, 10)
+      << "a share session of group " << QuotedForLog(group_id)
+      << " is refused, because groups take " << memory_.used_bytes() << " of "
+      << memory_.share_bytes() << " bytes, with " << partition_count_
+      << " partitions in share sessions; run fewer share consumers, or raise memory_limit_bytes";
+  return false;
+}
+
 uint32_t ShareSessions::NewTag() {
   ++last_tag_;
   while (last_tag_ == 0 || by_tag_.contains(last_tag_)) ++last_tag_;
@@ -62,7 +73,7 @@ bool ShareSessions::TryChange(ShareSession& session, absl::Span<const TopicIdPar
   // Every acknowledgement names a partition again.
   const int64_t new_count = std::ranges::count_if(
       added, [&](const TopicIdPartition& id) { return !partitions.contains(id); });
-  if (!memory_.AdmitsGrowth(session.group_id, new_count * kShareSessionPartitionBytes)) {
+  if (new_count > 0 && !HasRoomFor(session.group_id, new_count * kShareSessionPartitionBytes)) {
     return false;
   }
   const int64_t old_count = std::ssize(partitions);

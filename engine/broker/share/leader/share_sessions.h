@@ -82,6 +82,8 @@ class ShareSessions {
   void CheckInvariants() const;
 
  private:
+  // Logs a refusal.
+  bool HasRoomFor(absl::string_view group_id, int64_t bytes) const;
   uint32_t NewTag();
 
   const int32_t max_sessions_;
