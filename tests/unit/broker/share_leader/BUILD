@@ -1,0 +1,31 @@
+load("//tools/bazel:defs.bzl", "gyre_cc_library", "gyre_cc_test")
+
+gyre_cc_library(
+    name = "share_fetch_test_util",
+    testonly = True,
+    hdrs = ["share_fetch_test_util.h"],
+    deps = [
+        "//engine/broker/share/channel:share_state_channel",
+        "//engine/broker/share/leader:share_leader",
+        "//engine/metrics:exposition",
+        "//proto:admin_api",
+        "//proto:share_api",
+        "//tests/unit/broker:topics_test_util",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
+    name = "share_fetch_model_test",
+    tags = ["notsan"],
+)
+
+gyre_cc_test(
+    name = "share_fetch_test",
+    tags = ["notsan"],
+)
+
+gyre_cc_test(
+    name = "share_sessions_test",
+    tags = ["notsan"],
+)
