@@ -18,14 +18,31 @@ gyre_cc_library(
 gyre_cc_test(
     name = "share_fetch_model_test",
     tags = ["notsan"],
+    deps = [
+        ":share_fetch_test_util",
+        "//engine/base:random",
+    ],
 )
 
 gyre_cc_test(
     name = "share_fetch_test",
     tags = ["notsan"],
+    deps = [
+        ":share_fetch_test_util",
+        "//engine/broker/groups:group_coordinator",
+        "//engine/broker/security/acl",
+        "//engine/record:marker_batch",
+        "//proto:admin_api",
+        "//proto:controller_api",
+        "//tests/unit/broker/quotas:quota_calls",
+    ],
 )
 
 gyre_cc_test(
     name = "share_sessions_test",
     tags = ["notsan"],
+    deps = [
+        "//engine/base:random",
+        "//engine/broker/share/leader:share_sessions",
+    ],
 )
