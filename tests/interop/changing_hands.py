@@ -17,6 +17,7 @@ from handed_streams import StreamsGroup
 from harness import Gyred, check, check_equal
 from log_dump import dump
 from messages import Client
+from moving_replicas import UnfinishedMove
 from power_cut import aside_files, is_closed
 
 SETTINGS = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3,
@@ -107,7 +108,8 @@ def take_turns(*brokers, killed=None):
                     log.check_kept(client, broker.port)
                 logs = logs or [OpenTransactions(client, "payments"), ConsumerGroup(client, "modern"),
                                 ShareGroup(client, "queue"), StreamsGroup(client, "counter"),
-                                CompactedLog(client, "compacted"), LargeBatches(client, "large")]
+                                CompactedLog(client, "compacted"), UnfinishedMove(client, "moving"),
+                                LargeBatches(client, "large")]
                 for log in logs:
                     log.work(client, broker.port)
                 end_turn(broker, logs[-1], broker is killed)

@@ -5,6 +5,7 @@ import shutil
 import stat
 
 import kafka_wire as wire
+import moving_replicas
 import several_disks
 from admin_pages import AdminGyred, ask
 from harness import check, check_equal, skip_if_sanitized
@@ -85,6 +86,7 @@ def a_socket_that_a_killed_process_left_is_no_partition(binary, scratch):
 
 ALL = [
     *several_disks.ALL,
+    *moving_replicas.ALL,
     a_socket_that_a_killed_process_left_is_no_partition,
     a_topic_has_more_partitions_than_there_are_descriptors,
     a_partition_whose_directory_is_gone_is_not_empty,

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import calls
 import kafka_wire as wire
+import moving_replicas
 from answers import quotas
 from brokers import ApacheKafka
 from harness import Skip, check, check_equal, run_command
@@ -151,6 +152,41 @@ def a_reassignment_sets_and_clears_its_throttle(scripts, client):
     calls.wait_until(lambda: not throttles(), "the throttles to go")
 
 
+def a_partition_is_reassigned_to_another_disk_and_back(scripts, _):
+    broker = scripts.broker
+    if isinstance(broker, ApacheKafka):
+        raise Skip("the broker has one directory")
+    directories = [broker.directory, broker.directory + "-b"]
+    check_equal(broker.stop(), 0, "exit code")
+    broker.flags.append("--log_dirs=" + ",".join(directories))
+    broker.start()
+    plan = Path(f"{broker.directory}.json")
+    tool = f"reassign.ReassignPartitionsCommand --reassignment-json-file {plan}"
+    with Client(broker.port) as client:
+        calls.create_topic(client, "orders", 2)
+        calls.await_coordinator(client)
+        writer = moving_replicas.Writer(client)
+        writer.write(client)
+        source = moving_replicas.places(client, "orders")[0]
+        [target] = set(directories) - {source}
+        # Partition 1 is in the target already.
+        plan.write_text(json.dumps(dict(version=1, partitions=[
+            dict(topic="orders", partition=index, replicas=[1], log_dirs=[target]) for index in (0, 1)])))
+        with writer.running(broker.port, pause=0.05):
+            out = scripts.expect(f"{tool} --execute --replica-alter-log-dirs-throttle 10",
+                                 "Successfully started moving log directory")
+            scripts.expect(f"{tool} --verify", "replica orders-0-1 is still in progress",
+                           "replica orders-1-1 completed successfully")
+            moving_replicas.throttle(client, 1 << 30)
+            moving_replicas.await_moved(client, "orders", target)
+            plan.write_text(next(line for line in out.splitlines() if line.startswith("{")))  # the rollback
+            scripts.expect(f"{tool} --execute", "Successfully started moving log directory")
+            moving_replicas.await_moved(client, "orders", source)
+            scripts.expect(f"{tool} --verify", "replica orders-0-1 completed successfully",
+                           "replica orders-1-1 completed successfully", "Clearing broker-level throttles")
+        writer.check_kept(client)
+
+
 def replicas_are_verified(scripts, client):
     fill(client)
     command = [*scripts.command("ReplicaVerificationTool"), "--broker-list", f"127.0.0.1:{scripts.broker.port}",
@@ -168,4 +204,5 @@ def replicas_are_verified(scripts, client):
 ALL = [topics_are_created_grown_described_and_deleted, configs_of_a_topic_are_changed_and_act,
        configs_of_the_broker_are_changed, groups_are_listed_described_reset_and_deleted,
        offsets_and_log_dirs_are_shown, quotas_are_set_and_throttle_kcat, a_quota_limits_the_connections_of_an_address,
-       a_reassignment_sets_and_clears_its_throttle, replicas_are_verified]
+       a_reassignment_sets_and_clears_its_throttle, a_partition_is_reassigned_to_another_disk_and_back,
+       replicas_are_verified]

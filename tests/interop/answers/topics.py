@@ -61,6 +61,19 @@ def describe_log_dirs(talk):
     talk.ask("DescribeLogDirs", 5, topics=[])
 
 
+def alter_replica_log_dirs(talk):
+    """Each broker has one directory, so nothing moves."""
+    topic, _ = talk.topic()
+    own = talk.broker.directory
+    topics = [dict(name=name, partitions=[0, 1, -1]) for name in (topic, "absent", "", "__cluster_metadata")]
+    topics += [dict(name="n" * 213, partitions=[9, 10]), dict(name="without-partitions", partitions=[])]
+    for version in (1, 2):
+        for path in (own, own + "/", own + "-absent", "relative", ""):
+            talk.ask("AlterReplicaLogDirs", version, dirs=[dict(path=path, topics=topics)])
+    for paths in ((own, "/absent"), ("/absent", own), ()):
+        talk.ask("AlterReplicaLogDirs", 2, dirs=[dict(path=path, topics=topics[:1]) for path in paths])
+
+
 def elect_leaders(talk):
     topic, _ = talk.topic()
     partitions = [dict(topic=name, partitions=[0, 1]) for name in (topic, "absent")]
@@ -88,5 +101,5 @@ def describe_quorum(talk):
     talk.ask("DescribeQuorum", 2, topics=[])
 
 
-ALL = [metadata, create_partitions, describe_topic_partitions, describe_log_dirs, elect_leaders, reassignments,
-       describe_quorum, api_versions_for_another_broker]
+ALL = [metadata, create_partitions, describe_topic_partitions, describe_log_dirs, alter_replica_log_dirs,
+       elect_leaders, reassignments, describe_quorum, api_versions_for_another_broker]

@@ -17,12 +17,14 @@ from cluster.rig import BROKER, TOPIC
 from cluster.scripted_controller import scripted_cluster
 from harness import check, check_equal
 from live_flags import value_of
+from moving_replicas import await_moved, move, move_to_other, places
 from secured import delegation_tokens as tokens
 from secured.logins import LISTENER, LOGIN_TIMES, PASSWORD, SaslClient, scram_login
 
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
               "super.users": "User:ANONYMOUS"}
 REQUEST_TIMED_OUT, TOPIC_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST = 7, 29, 31, 42
+REPLICA_NOT_AVAILABLE = 9
 ANY, LITERAL, ALLOW, CREATE = 1, 3, 3, 5  # numbers of ACLs
 SCRAM_SHA_512, SAFE_DOWNGRADE = 2, 2
 ALL_ACLS = dict(resource_type_filter=ANY, resource_name_filter=None, pattern_type_filter=ANY, principal_filter=None,
@@ -247,6 +249,31 @@ def a_feature_is_lowered_and_raised_while_gyred_runs(cluster):
     check(refused["error_code"], "the controller took a level that gyred lacks")
 
 
+def replicas_move_between_disks_and_begin_on_the_disk_that_was_wished(cluster):
+    gyred, directories = cluster[2], cluster[2].directories()
+    with gyred.client() as client:
+        for topic, replicas in (("moved-leader", [2, 1]), ("moved-follower", [1, 2])):
+            cluster.create_topic(topic, [replicas])
+            cluster.produce(topic, [b"before"])
+            state = cluster.await_isr(topic, {1, 2})
+            # The broker swaps only when the controller's record has come back.
+            await_moved(client, topic, move_to_other(client, topic, directories))
+            cluster.produce(topic, [b"after"])
+            cluster.await_equal_replicas(topic)
+            check_equal(cluster.values(topic), [b"before", b"after"], f"the records of {topic}")
+            check_equal(cluster.state(topic), state, f"leader, epoch and ISR of {topic}")
+
+        cluster.create_topic("wished", [[1]] * 3)
+        cluster.await_leader("wished", 1, 2)
+        for partition in range(3):
+            check_equal(move(client, "wished", directories[1], partition), REPLICA_NOT_AVAILABLE, "the error")
+            cluster.reassign("wished", [1, 2], partition)
+            cluster.await_isr("wished", {1, 2}, partition)
+            check_equal(places(client, "wished", partition), (directories[1], None), "the new replica's directory")
+    for topic in ("moved-leader", "moved-follower", "wished"):
+        cluster.delete_topic(topic)
+
+
 def a_failed_directory_costs_only_its_leaderships_and_an_empty_disk_refills(cluster):
     gyred, partitions = cluster[2], range(8)
     cluster.create_topic("disks", [[2, 1]] * len(partitions))
@@ -303,6 +330,7 @@ def register(suite):
         topics_and_producer_ids_come_on_first_use,
         a_feature_is_lowered_and_raised_while_gyred_runs,
         live_flags_are_set_for_one_broker_and_outlast_its_restart,
+        replicas_move_between_disks_and_begin_on_the_disk_that_was_wished,
         a_failed_directory_costs_only_its_leaderships_and_an_empty_disk_refills,
     ])
     suite.add(a_stop_ends_the_requests_that_wait_for_a_controller,

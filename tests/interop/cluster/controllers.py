@@ -12,6 +12,7 @@ from cluster.scripted_controller import BROKER, ScriptedController, scripted_clu
 from cluster.scripted_quorum import record
 from harness import check, check_equal
 from held_calls import HeldCalls
+from moving_replicas import move
 from volumes import Volume
 
 FAULTS = 'gyre_quorum_fetch_faults_total{fault="%s"}'
@@ -197,6 +198,9 @@ def broker_configs_and_cordons_of_the_first_image_take_effect(site):
         broker.await_log("num.io.threads replaces --num_io_threads")
         directories = controller.brokers[1]["log_dirs"]
         await_heartbeat(controller, lambda request: request.get("cordoned_log_dirs") == directories)
+        with broker.client() as client:
+            check_equal(move(client, "any", broker.directory), 39, "the error of a move: INVALID_REPLICA_ASSIGNMENT")
+            check(client.call("DescribeLogDirs", 5, topics=[])["results"][0]["is_cordoned"], "no cordon is shown")
         controller.set_configs(BROKER, 1, {"cordoned.log.dirs": None})
         await_heartbeat(controller, lambda request: request.get("cordoned_log_dirs") == [])
 

@@ -1,4 +1,4 @@
-load("//tools/bazel:defs.bzl", "gyre_cc_test")
+load("//tools/bazel:defs.bzl", "gyre_cc_library", "gyre_cc_test")
 
 gyre_cc_test(
     name = "directory_assigner_test",
@@ -13,4 +13,24 @@ gyre_cc_test(
         "//tests/unit/broker/nodes:fake_nodes",
         "//tools/third_party:absl",
     ],
+)
+
+gyre_cc_library(
+    name = "moving_broker",
+    testonly = True,
+    hdrs = ["moving_broker.h"],
+    deps = [
+        "//engine/broker/directories:replica_mover",
+        "//engine/record:batch_walker",
+        "//engine/record:marker_batch",
+        "//proto:admin_api",
+        "//tests/unit/broker:broker_test_util",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
+    name = "replica_mover_test",
+    tags = ["notsan"],
+    deps = [":moving_broker"],
 )

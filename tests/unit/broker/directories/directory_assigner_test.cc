@@ -181,5 +181,21 @@ TEST_F(DirectoryAssignerTest, AFailedDirectoryIsReportedOnceAndItsReplicasKeepIt
   EXPECT_EQ(Asked(), "");
 }
 
+TEST_F(DirectoryAssignerTest, TheTargetOfAMoveIsAssignedUntilTheMoveIsCancelled) {
+  Settle();
+  const PartitionLog& log = broker->replicas().Find("t", 0)->log();
+  broker->logs().SetNextDirectory(log, broker->logs().directories().front());
+  assigner_->OnDirectoryChanged(topic_id_);
+  thread_.Run();
+  EXPECT_EQ(Asked(), "0=a ");
+  link().Answer(Answer());
+  broker->logs().SetNextDirectory(log, nullptr);
+  assigner_->OnDirectoryChanged(topic_id_);
+  thread_.AdvanceMs(DirectoryAssigner::kCheckIntervalMs);
+  // The controller's record comes after the cancellation.
+  Publish({Place(0, a_)});
+  EXPECT_EQ(Asked(), "0=b ");
+}
+
 }  // namespace
 }  // namespace gyre

@@ -22,3 +22,8 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "moving_log_test",
+    deps = ["//engine/storage:log_manager"],
+)
