@@ -86,7 +86,7 @@ constexpr AbsentSettings kAbsent[] = {
     {"log.flush.interval.messages log.flush.scheduler.*",
      "by default gyred syncs before it acknowledges; see --log_flush"},
     {"cordoned.log.dirs alter.log.dirs.*",
-     "gyred puts new partitions into all of log.dirs and moves none; check their free space"},
+     "gyred puts new partitions into all of log.dirs; kafka-reassign-partitions.sh moves them"},
     {"port host.name advertised.port advertised.host.name",
      "Kafka 3.0 dropped this setting too; use listeners and advertised.listeners"},
     {"log.message.timestamp.difference.max.ms",
