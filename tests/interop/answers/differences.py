@@ -31,9 +31,15 @@ INTENDED = [
     Intended(r"InitProducerId v5 (error_code: 51, 0|producer_id: -1, <producer 0>|producer_epoch: -1, 2)",
              "gyred answers once the predecessor's transaction is aborted; Kafka tells the client to ask again.",
              conversation="the_first_request_of_a_successor"),
-    Intended(r"ConsumerGroupHeartbeat v1 assignment: None, <present>",
-             "gyred repeats the assignment to a member that shows its previous epoch, since an answer was lost.",
-             conversation="partitions_move_between_members"),
+    *(Intended(r"(Consumer|Share)GroupHeartbeat v1 assignment: None, <present>",
+               "gyred repeats the assignment to a member that shows its previous epoch, since an answer was lost.",
+               conversation)
+      for conversation in ("partitions_move_between_members", "a_share_group_lives_and_is_deleted")),
+    *(Intended(rf"DescribeShareGroupOffsets v1 \S+ \S+ \S+\.start_offset: {offsets}",
+               "Kafka stores the start offset from before an acknowledgement, and gyred the one after it.",
+               conversation)
+      for conversation, offsets in (("share_offsets_and_lag", "0, 2"), ("suspects_travel_in_smaller_company", "7, 8"),
+                                    ("the_log_start_passes_a_share_group", "8, 12"))),
     *(Intended(r"Produce v\d+ \S+\.log_start_offset: (-1, 0|0, -1)",
                "A refused batch may or may not be answered with the log's start, depending on the step that refuses "
                "it. Clients read the field only with UNKNOWN_PRODUCER_ID.", conversation)

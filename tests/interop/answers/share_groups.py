@@ -195,7 +195,7 @@ def share_group_configs(talk):
     configs.describe(talk, group, list(values), include_synonyms=True)
     member = new_member(talk, "a", talk.topic())
     member.join()
-    member.await_partitions().poll()
+    member.await_partitions().poll(topics=[])  # The answer has the lock's duration.
 
 
 ALL = [a_share_group_lives_and_is_deleted, refused_share_heartbeats, share_subscriptions_and_topics_change,

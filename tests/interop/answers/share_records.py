@@ -109,7 +109,7 @@ def whole_batches_are_acquired(talk):
         first.fetch(**nothing)
     first.acknowledge((1, 2, RELEASE), (12, 27, RELEASE))
     second.fetch(max_records=1)
-    second.fetch()
+    second.fetch(batch_size=5)
     second.poll()
 
 
@@ -124,7 +124,7 @@ def a_record_limit_splits_batches(talk):
     for member, count in ((first, 1), (second, 2), (first, 6)):
         fetch(member, count)
     first.acknowledge((0, 0, RELEASE), (3, 8, RELEASE))
-    fetch(second, 3)
+    fetch(second, 2)
     fetch(second, 100)
 
 
@@ -175,6 +175,7 @@ def suspects_travel_in_smaller_company(talk):
 def a_stuck_record_closes_the_window(talk):
     first, second = two_members(talk, 60, 60, 60, 60, settings={"share.partition.max.record.locks": 100})
     first.fetch()
+    second.unrecorded(second.poll)  # Kafka does not name a new partition whose window is closed.
     second.poll()
     first.poll((1, 119, ACCEPT))
     first.acknowledge((0, 0, RELEASE))
@@ -207,7 +208,7 @@ def share_groups_start_where_their_config_says(talk):
     recent, latest = (new_member(talk, "a", topic, f"{talk.name}-{name}") for name in ("recent", "latest"))
     configure(talk, {"share.auto.offset.reset": "by_duration:PT1H"}, recent.group)
     recent.enter().fetch()
-    latest.enter().poll()
+    latest.enter().unrecorded(latest.poll)
 
     def is_loaded():  # An offset below the start may be acknowledged by anybody.
         [result] = partitions_of(latest.unrecorded(latest.acknowledge, (0, 0, ACCEPT)))
