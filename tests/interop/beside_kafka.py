@@ -16,7 +16,7 @@ import handed_acls
 import raw_clients
 import share_clients
 from answers import (configs, consumer_groups, differences, groups, offsets, quotas, records, share_groups,
-                     share_records, share_state, topics, transactions)
+                     share_records, share_state, streams_groups, topics, transactions)
 from answers.conversation import Conversation
 from brokers import ApacheKafka, as_flags
 from harness import Gyred, Runner, Skip, check, check_equal
@@ -24,9 +24,11 @@ from installed import kafka_tools
 from messages import Client
 
 SETTINGS = (changing_hands.SETTINGS | changing_hands.CONSUMER_GROUPS | share_clients.SETTINGS |
-            {"group.max.size": 3, "group.consumer.max.size": 3, "group.share.max.size": 3})
+            {"group.max.size": 3, "group.consumer.max.size": 3, "group.share.max.size": 3,
+             "group.streams.max.size": 3})
 CONVERSATIONS = (groups.ALL + offsets.ALL + records.ALL + topics.ALL + configs.ALL + transactions.ALL +
-                 consumer_groups.ALL + share_groups.ALL + share_records.ALL + share_state.ALL + quotas.ALL)
+                 consumer_groups.ALL + share_groups.ALL + share_records.ALL + share_state.ALL + streams_groups.ALL +
+                 quotas.ALL)
 
 
 def prepare(broker):

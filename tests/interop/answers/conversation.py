@@ -18,7 +18,7 @@ ID_KINDS = {"member_id": "member", "leader": "member", "topic_id": "topic", "ses
             "producer_id": "producer", "cluster_id": "cluster"}
 MEASURED = {"total_bytes", "usable_bytes", "last_fetch_timestamp", "last_caught_up_timestamp",
             "last_timestamp", "transaction_start_time_ms"}
-PROSE = {"error_message", "batch_index_error_message", "acknowledge_error_message", "documentation"}
+PROSE = {"error_message", "batch_index_error_message", "acknowledge_error_message", "documentation", "status_detail"}
 UNORDERED = {"partitions", "subscribed_topic_names"}
 # Kafka fills many arrays from hash maps, so elements are matched by these fields and not by position.
 NAMING_FIELDS = ("resource_type", "resource_name", "name", "topic", "topic_name", "topic_id", "group_id", "key",
@@ -107,7 +107,7 @@ class Conversation(contextlib.ExitStack):
         if field == "records":
             return [(batch.base_offset, batch.leader_epoch, self._content(batch))
                     for batch in wire.split_batches(value)]
-        return sorted(value) if field in UNORDERED else value
+        return sorted(value) if field in UNORDERED and isinstance(value, list) else value
 
     def _content(self, batch):
         """The checksum of a transaction's batch covers a producer id, and that of a marker also a time."""

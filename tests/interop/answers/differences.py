@@ -40,6 +40,9 @@ INTENDED = [
                conversation)
       for conversation, offsets in (("share_offsets_and_lag", "0, 2"), ("suspects_travel_in_smaller_company", "7, 8"),
                                     ("the_log_start_passes_a_share_group", "8, 12"))),
+    Intended(r"StreamsGroupHeartbeat v1 (active|standby|warmup)_tasks: None, \d",
+             "gyred repeats the tasks to a member that reports other tasks, since an answer may have been lost.",
+             conversation="tasks_move_between_members"),
     *(Intended(r"Produce v\d+ \S+\.log_start_offset: (-1, 0|0, -1)",
                "A refused batch may or may not be answered with the log's start, depending on the step that refuses "
                "it. Clients read the field only with UNKNOWN_PRODUCER_ID.", conversation)
