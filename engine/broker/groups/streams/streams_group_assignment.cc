@@ -52,6 +52,9 @@ std::vector<TasksByRole> ComputeTaskTargets(const EpochGroup<StreamsMember>& mem
     applicants.push_back(
         {member.profile.process_id,
          {{old.active.begin(), old.active.end()}, {old.standby.begin(), old.standby.end()}}});
+    for (const TaskPosition& each : member.positions) {
+      applicants.back().on_disk.push_back(each.task);
+    }
   }
   std::vector<TasksByRole> targets;
   for (TaskShare& share : AssignTasksStickily(subtopologies, applicants, standby_count)) {

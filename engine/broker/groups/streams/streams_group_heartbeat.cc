@@ -269,7 +269,8 @@ StreamsMember& StreamsGroup::Accept(absl::string_view member_id, const Applicant
   return member;
 }
 
-// Positions only serve StreamsGroupDescribe, so the group drops those that it has no room for.
+// Positions are only hints for the assignor and for descriptions, so a group without room drops
+// them.
 void StreamsGroup::NotePositions(const std::optional<std::vector<Request::TaskOffset>>& reported,
                                  std::vector<TaskPosition>& field) {
   if (!reported.has_value()) return;

@@ -212,16 +212,14 @@ bool StreamsState::IsFreeFor(const StreamsMember& member, const StreamsTask& tas
 
 void StreamsState::SetPositions(std::vector<TaskPosition>& field,
                                 std::vector<TaskPosition> positions) {
-  counts_.member_bytes +=
-      kPositionBytes * (std::ssize(positions) - std::ssize(field));
+  counts_.member_bytes += kPositionBytes * (std::ssize(positions) - std::ssize(field));
   field = std::move(positions);
   field.shrink_to_fit();
 }
 
 void StreamsState::Counts::Add(const StreamsMember& member, int64_t delta) {
   const int64_t position_count = std::ssize(member.positions) + std::ssize(member.end_positions);
-  member_bytes +=
-      delta * (BytesOf(member.id, member.profile) + kPositionBytes * position_count);
+  member_bytes += delta * (BytesOf(member.id, member.profile) + kPositionBytes * position_count);
   target_tasks += delta * std::ssize(member.target);
   held_tasks += delta * (std::ssize(member.assigned) + std::ssize(member.revoking));
 }

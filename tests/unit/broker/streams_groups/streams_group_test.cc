@@ -104,6 +104,16 @@ TEST_F(StreamsGroupTest, MembersThatStartTogetherGetOneAssignmentAfterTheInitial
   EXPECT_EQ(group->state(), GroupState::kStable);
 }
 
+TEST_F(StreamsGroupTest, RestartedMemberGetsTheTasksWhoseStateItReports) {
+  Configure("streams.initial.rebalance.delay.ms", "3000");
+  Request restarted = Joining("b");
+  restarted.task_offsets = {{{"0", 0, 7}, {"0", 2, 7}}};
+  Send(Joining("a"));
+  Send(restarted);
+  AdvanceMs(3'000);
+  EXPECT_EQ(Send(Beat("b", 1)), "3 {0,2|}");
+}
+
 TEST_F(StreamsGroupTest, AssignmentsKeepTheirInterval) {
   Configure("streams.assignment.interval.ms", "1000");
   EXPECT_EQ(Send(Joining("a")), "2 {0,1,2,3|}");
