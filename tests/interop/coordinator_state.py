@@ -7,7 +7,7 @@ import raw_clients
 import streams_clients
 from brokers import as_flags
 from changing_hands import CONSUMER_GROUPS, SETTINGS
-from handed_acls import ALL_OPERATIONS, AUTHORIZING, CLUSTER, PREFIXED, READ, allow
+from handed_acls import ALL_OPERATIONS, AUTHORIZING, CLUSTER, GUEST, PREFIXED, READ, allow
 from handed_acls import TOPIC as TOPIC_RESOURCE
 from handed_coordinators import ConsumerGroup, OpenTransactions
 from handed_streams import StreamsGroup
@@ -19,6 +19,7 @@ from streams_clients import MISSING_INTERNAL_TOPICS, MISSING_SOURCE_TOPICS, WRON
 
 FLAGS = as_flags(SETTINGS | CONSUMER_GROUPS | streams_clients.SETTINGS)
 POLICY_VIOLATION, INVALID_TRANSACTION_TIMEOUT, GROUP_MAX_SIZE_REACHED, INVALID_REGULAR_EXPRESSION = 44, 50, 81, 128
+TOPIC_AUTHORIZATION_FAILED = 29
 ALTER = 7  # an operation of ACLs
 TOPIC = "t"
 LONG_NAME_BYTES = 30_000
@@ -75,6 +76,11 @@ def the_status_of_a_streams_group_says_why_its_topics_are_not_ready(binary, scra
         grown = client.call("CreatePartitions", 3, topics=[dict(name="guarded", count=3, assignments=None)])
         calls.succeeded(grown["results"][0])
         member.await_status(WRONG_PARTITION_COUNTS, "expected 3, found 2")
+
+        allow(client, GUEST, READ, TOPIC_RESOURCE, "guarded")  # The first ACL of a topic excludes all other hosts.
+        hidden = streams_clients.describe(client, "guarded")
+        check_equal((hidden["error_code"], hidden["topology"], hidden["members"]),
+                    (TOPIC_AUTHORIZATION_FAILED, None, []), "a group with a topic that the client may not describe")
 
 
 def prepare(client):
