@@ -17,8 +17,10 @@ class StreamsGroup:
 
     def _described(self, client):
         group = streams_clients.describe(client, self.name)
-        topology = sorted(group["topology"]["subtopologies"], key=lambda each: each["subtopology_id"])
-        return group["group_state"], group["group_epoch"], topology, streams_clients.assignments(client, self.name)
+        # Kafka describes the derived partition counts only after a heartbeat.
+        changelogs = sorted((each["subtopology_id"], [topic["name"] for topic in each["state_changelog_topics"]])
+                            for each in group["topology"]["subtopologies"])
+        return group["group_state"], group["group_epoch"], changelogs, streams_clients.assignments(client, self.name)
 
     def work(self, client, _port=None):
         member = StreamsMember(client, self.name, f"member{len(self.members)}",
@@ -34,12 +36,15 @@ class StreamsGroup:
         self.description = self._described(client)
 
     def check_kept(self, client, _port=None):
-        for member in self.members:
-            member.client = client
+        def active_tasks():
+            return [tasks_in(member.tasks["active_tasks"]) for member in self.members]
+
         check_equal(self._described(client), self.description, f"{self.name}: the group")
         check_equal(calls.committed(client, self.name), {0: len(self.members)}, f"{self.name}: the offsets")
+        # Kafka and gyred hash the topics differently, so the other kind of broker begins an epoch.
+        before = active_tasks()
         for member in self.members:
-            before = [tasks_in(each) for each in member.tasks.values()]
-            calls.succeeded(member.heartbeat())
-            check_equal([tasks_in(each) for each in member.tasks.values()], before,
-                        f"{self.name}: the tasks of {member.name}")
+            member.client = client
+        streams_clients.reconcile(self.members, 2 * self.PARTITIONS)
+        check_equal(active_tasks(), before, f"{self.name}: the active tasks")
+        self.description = self._described(client)
