@@ -19,9 +19,6 @@ std::vector<Setting> UnusedReplicationConfigs() {
       LongSetting("follower.replication.throttled.rate", INT64_MAX)
           .AtLeast(0)
           .Text("In a cluster: the bytes a second that throttled replicas fetch."),
-      LongSetting("replica.alter.log.dirs.io.max.bytes.per.second", INT64_MAX)
-          .AtLeast(0)
-          .Text("The bytes a second that move between data directories."),
       IntSetting("num.replica.fetchers", 1)
           .AtLeast(1)
           .Text("The threads that fetch from each other broker."),
@@ -124,6 +121,9 @@ std::vector<Setting> AllRows() {
     rows.insert(rows.end(), subject.begin(), subject.end());
   }
   for (Setting& row : rows) row.OnlyStored();
+  rows.push_back(LongSetting("replica.alter.log.dirs.io.max.bytes.per.second", INT64_MAX)
+                     .AtLeast(0)
+                     .Text("The bytes a second that move between data directories."));
   return rows;
 }
 
