@@ -71,7 +71,7 @@ class GroupEntry {
   auto Visit(Function function) const {
     return VisitMembership(membership_, function);
   }
-  // As Visit. False, without a call, for a group that has no room for classic members.
+  // As Visit. False, without a call, for a type that takes no classic members.
   template <typename Function>
   bool TryVisitForClassicMember(Function function) const {
     return Visit([&]<typename Group>(Group& group) {

@@ -23,7 +23,8 @@ class SortedSet {
   explicit SortedSet(std::vector<Item> items) : sorted_(std::move(items)) {
     if (!std::is_sorted(sorted_.begin(), sorted_.end())) std::sort(sorted_.begin(), sorted_.end());
     sorted_.erase(std::unique(sorted_.begin(), sorted_.end()), sorted_.end());
-    sorted_.shrink_to_fit();
+    // shrink_to_fit does nothing in a build without exceptions.
+    if (sorted_.capacity() > sorted_.size()) sorted_ = std::vector(sorted_);
   }
 
   auto begin() const { return sorted_.begin(); }

@@ -51,7 +51,8 @@ class ShareGroup {
     enum class Purpose : uint8_t { kInitialize, kAlter, kDelete };
     struct Part {
       GroupPartition partition;
-      size_t item;  // the place in `items`
+      size_t item;               // the place in `items`
+      int64_t start_offset = 0;  // not for a deletion
     };
 
     // With an error, the call is refused and must not be sent.
@@ -61,8 +62,8 @@ class ShareGroup {
     Purpose purpose = Purpose::kInitialize;
     int64_t id = 0;
     std::vector<GroupVerdict> items;  // become ShareOutcome::of_items
-    std::vector<ShareStateRequest> requests;
-    std::vector<Part> parts;  // for each request
+    std::vector<Part> parts;
+    std::vector<ShareStateRequest> requests;  // for each part
   };
 
   ShareGroup(GroupContext& context, absl::string_view id);
@@ -151,7 +152,7 @@ class ShareGroup {
   // share_group_state.cc
   bool has_open_call() const { return context_.host.now_ms() < call_.give_up_ms; }
   GroupVerdict CheckAdministration() const;
-  // Stores `topics`, and makes `call` the open call unless that fails.
+  // Stores `topics`, adds the requests, and makes `call` the open call; or refuses.
   StateCall Open(StateCall call, const ShareTopics& topics);
   GroupVerdict StoreTopics(const ShareTopics& topics);
 

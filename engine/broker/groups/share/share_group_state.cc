@@ -20,10 +20,10 @@ namespace {
 
 using StatePurpose = ShareGroup::StateCall::Purpose;
 
-// Adds a request that belongs to the call's last item.
-void AddStateRequest(ShareStateRequest request, ShareGroup::StateCall& call) {
-  call.parts.push_back({{request.key.topic_id, request.key.partition}, call.items.size() - 1});
-  call.requests.push_back(std::move(request));
+// Adds a part to the call's last item.
+void AddStatePart(const GroupPartition& partition, int64_t start_offset,
+                  ShareGroup::StateCall& call) {
+  call.parts.push_back({partition, call.items.size() - 1, start_offset});
 }
 
 void ListAsInitializing(const TopicImage& topic, int32_t index, ShareTopics& topics) {
@@ -51,13 +51,11 @@ std::optional<ShareGroup::StateCall> ShareGroup::MaybeBeginInitialization() {
     for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
       if (listed.initialized.contains(index)) continue;
       ListAsInitializing(*topic, index, next);
-      AddStateRequest(ShareStateRequest::Initialize({std::string(id_), topic->id, index},
-                                                    stored_.epochs().group, start_offset),
-                      call);
+      AddStatePart({topic->id, index}, start_offset, call);
     }
   }
   next_initialization_ms_ = kNoDeadline;
-  if (call.requests.empty()) return std::nullopt;
+  if (call.parts.empty()) return std::nullopt;
   call = Open(std::move(call), next);
   if (call.error == ErrorCode::kNone) {
     next_initialization_ms_ = call_.give_up_ms;
@@ -87,9 +85,7 @@ ShareGroup::StateCall ShareGroup::BeginAlteration(const std::vector<ShareStartOf
       continue;
     }
     ListAsInitializing(*topic, index, next);
-    AddStateRequest(ShareStateRequest::Initialize({std::string(id_), topic_id, index},
-                                                  stored_.epochs().group, start_offset),
-                    call);
+    AddStatePart({topic_id, index}, start_offset, call);
   }
   call = Open(std::move(call), next);
   if (call.error == ErrorCode::kNone && !is_stored()) {
@@ -115,7 +111,7 @@ ShareGroup::StateCall ShareGroup::BeginDeletion(const std::vector<Uuid>& topic_i
       next[topic_id] = {.name = topic->name, .is_deleting = true};
       // The record lists no partitions for a topic whose deletion is resumed.
       for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
-        AddStateRequest(ShareStateRequest::Delete({std::string(id_), topic_id, index}), call);
+        AddStatePart({topic_id, index}, /*start_offset=*/0, call);
       }
     }
   }
@@ -123,14 +119,22 @@ ShareGroup::StateCall ShareGroup::BeginDeletion(const std::vector<Uuid>& topic_i
 }
 
 ShareGroup::StateCall ShareGroup::Open(StateCall call, const ShareTopics& topics) {
-  // Each request has a copy of the group's id.
+  // Each request has a copy of the group's id. A deletion must work while the memory is full.
+  const bool deletes = call.purpose == StatePurpose::kDelete;
+  CoordinatorMemory& memory = context_.counts.memory;
   const int64_t call_bytes =
-      std::ssize(call.requests) * (int64_t{sizeof(ShareStateRequest)} + std::ssize(id_));
+      std::ssize(call.parts) * (int64_t{sizeof(ShareStateRequest)} + std::ssize(id_));
   GroupVerdict verdict;
-  if (call.purpose != StatePurpose::kDelete)
-    verdict = CheckGroupGrowth(id_, call_bytes, context_.counts.memory);
+  if (!deletes || call_bytes > memory.share_bytes())
+    verdict = CheckGroupGrowth(id_, call_bytes, memory);
   if (!verdict.refuses()) verdict = StoreTopics(topics);
   if (verdict.refuses()) return verdict;
+  for (const auto& [partition, item, start_offset] : call.parts) {
+    SharePartitionKey key{std::string(id_), partition.topic_id, partition.index};
+    call.requests.push_back(deletes ? ShareStateRequest::Delete(std::move(key))
+                                    : ShareStateRequest::Initialize(
+                                          std::move(key), stored_.epochs().group, start_offset));
+  }
   call.id = ++context_.last_state_call_id;
   call_ = {call.id, call.purpose,
            context_.host.now_ms() + context_.config.share.initialize_retry_interval_ms};
@@ -168,7 +172,7 @@ ShareOutcome ShareGroup::Finish(StateCall call, const std::vector<ShareStateResu
         << "partitions of " << kShareGroupsTopicName << " have a leader and enough replicas";
   }
   ShareTopics next = topics();
-  for (const auto& [partition, item] : call.parts) {
+  for (const auto& [partition, item, start_offset] : call.parts) {
     const auto listed = next.find(partition.topic_id);
     if (listed == next.end() || items[item].refuses()) continue;
     if (call.purpose == StatePurpose::kDelete) {
