@@ -37,6 +37,13 @@ TEST(DiagnosisTest, LagIsAProblemOnceTheCommitIsOld) {
   EXPECT_EQ(Titles(group), "Reading");
 }
 
+TEST(DiagnosisTest, ShareGroupIsNotJudgedByCommits) {
+  GroupFacts group = LaggingGroup();
+  group.partitions.clear();
+  group.is_share_group = true;
+  EXPECT_EQ(Titles(group), "Share group");
+}
+
 TEST(DiagnosisTest, NewOwnerGetsTimeToCommit) {
   GroupFacts group = LaggingGroup();
   --group.state_age_ms;

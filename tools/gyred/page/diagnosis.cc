@@ -205,7 +205,8 @@ WhyFinding OfEmptyGroup(const GroupFacts& group) {
     return partition.has_commit() &&
            partition.commit_age_ms < std::min(kStaleCommitMs, group.state_age_ms);
   });
-  const std::string lag = absl::StrCat(" The lag is ", ShownRecords(group.lag()), ".");
+  const std::string lag =
+      group.is_share_group ? "" : absl::StrCat(" The lag is ", ShownRecords(group.lag()), ".");
   if (is_committing) {
     return {
         Level::kNote, "Commits without members",
@@ -253,6 +254,10 @@ WhyFinding OfReconciliation(const GroupFacts& group) {
 }
 
 WhyFinding OfUnhinderedGroup(const GroupFacts& group) {
+  if (group.is_share_group) {
+    return {Level::kWell, "Share group", "The members acknowledge records and commit no offsets.",
+            "kafka-share-groups.sh --describe shows the lag."};
+  }
   if (!group.knows_owners) {
     return {Level::kWell, "Stable",
             "The members share their work in a format that the broker does not read, as Kafka "

@@ -89,6 +89,8 @@ struct GroupFacts {
   // By producer id, without the ids that no coordinator knows. None: the coordinators were not
   // asked.
   std::optional<std::map<int64_t, TransactionFacts>> transactions;
+  // A share group commits no offsets, so its facts have no partitions.
+  bool is_share_group = false;
 
   int64_t lag() const {
     int64_t sum = 0;

@@ -29,7 +29,9 @@ class GroupReader {
     facts_.knows_owners = group.knows_assigned && group.subscribed_topics.has_value() &&
                           group.state == GroupState::kStable;
     facts_.pending_producer_ids = offsets.PendingProducers();
+    facts_.is_share_group = group.type == GroupType::kShare;
     ReadSubscription(group);
+    if (facts_.is_share_group) partitions_.clear();
     // Consumers that have left read whole topics, unlike consumers that assign partitions
     // themselves.
     ReadOffsets(offsets, group.members.empty() && group.protocol_type == kConsumerProtocolType);
