@@ -74,6 +74,8 @@
 #include "proto/sasl_handshake.h"
 #include "proto/share_acknowledge.h"
 #include "proto/share_fetch.h"
+#include "proto/share_group_describe.h"
+#include "proto/share_group_heartbeat.h"
 #include "proto/streams_group_describe.h"
 #include "proto/streams_group_heartbeat.h"
 #include "proto/streams_group_topology_description_update.h"
@@ -176,6 +178,11 @@ class EveryApiTest : public AclBrokerTest {
     heartbeat.subscribed_topic_names.emplace().push_back("t");
     Row(heartbeat, {OnGroup(kRead), OnTopic(kDescribe)});
     Row(proto::ConsumerGroupDescribeRequest{.group_ids = {"g"}}, {OnGroup(kDescribe)});
+    proto::ShareGroupHeartbeatRequest share_heartbeat{
+        .group_id = "g", .member_id = "m", .member_epoch = 1};
+    share_heartbeat.subscribed_topic_names.emplace().push_back("t");
+    Row(share_heartbeat, {OnGroup(kRead), OnTopic(kDescribe)});
+    Row(proto::ShareGroupDescribeRequest{.group_ids = {"g"}}, {OnGroup(kDescribe)});
     proto::StreamsGroupHeartbeatRequest streams_heartbeat{.group_id = "g"};
     streams_heartbeat.topology.emplace().subtopologies.push_back({.source_topics = {"t"}});
     Row(streams_heartbeat, {OnGroup(kRead), OnTopic(kDescribe)});

@@ -32,6 +32,7 @@ gyre_cc_test(
         "//proto:group_api",
         "//proto:init_producer_id",
         "//proto:metadata_records",
+        "//proto:share_api",
         "//proto:transaction_api",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
@@ -131,5 +132,45 @@ gyre_cc_test(
         "//engine/broker/coordinator:coordinator_memory",
         "//proto:group_api",
         "//proto:transaction_api",
+    ],
+)
+
+gyre_cc_library(
+    name = "share_host",
+    testonly = True,
+    hdrs = ["share_host.h"],
+    deps = [
+        "//engine/base:random",
+        "//engine/broker/groups:group_table",
+        "//engine/broker/groups/share:share_messages",
+        "//engine/broker/share/channel:share_state_channel",
+        "//proto:share_api",
+        "//proto/wire:error_code",
+        "//tests/unit/broker/consumer_groups:test_topics",
+        "//tests/unit/broker/coordinator:fake_host",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_test(
+    name = "share_membership_test",
+    srcs = [
+        "share_group_test.cc",
+        "share_model_test.cc",
+    ],
+    tags = ["notsan"],
+    deps = [
+        ":record_check",
+        ":share_host",
+        "//engine/base:random",
+        "//engine/broker/groups:group_records",
+        "//engine/broker/groups/share:share_group",
+        "//engine/broker/groups/share:simple_assignor",
+        "//proto:coordinator_records",
+        "//proto:group_api",
+        "//proto/wire:error_code",
+        "//tests/simulation:sim_seeds",
+        "//tools/third_party:absl",
     ],
 )

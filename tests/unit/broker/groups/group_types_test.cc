@@ -1,4 +1,4 @@
-// Groups of both protocols in one coordinator, on the wire.
+// Groups of several types in one coordinator, on the wire.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "engine/broker/coordinator/record_codec.h"
+#include "engine/broker/groups/group_coordinator.h"
 #include "engine/metrics/exposition.h"
 #include "engine/metrics/metric_registry.h"
 #include "gtest/gtest.h"
@@ -19,6 +20,8 @@
 #include "proto/list_groups.h"
 #include "proto/offset_delete.h"
 #include "proto/offset_fetch.h"
+#include "proto/share_group_describe.h"
+#include "proto/share_group_heartbeat.h"
 #include "proto/update_features.h"
 #include "proto/wire/error_code.h"
 #include "tests/unit/broker/groups/group_test_broker.h"
@@ -235,6 +238,40 @@ TEST_F(GroupTypesTest, MetricsCountGroupsByProtocolAndState) {
   EXPECT_EQ(metrics.Value(prefix + "consumer_group_count", MetricLabel("state", "Stable")), 1);
   EXPECT_EQ(metrics.Value(prefix + "consumer_group_rebalance_total"), 1);
   Crash();  // The registry must outlive the broker.
+}
+
+TEST_F(GroupTypesTest, ShareGroupGetsStateIsDescribedAndListedAndIsDeleted) {
+  proto::ShareGroupHeartbeatRequest request{"g", "0123456789012345678901234567890123456"};
+  request.subscribed_topic_names = {{"t"}};
+  EXPECT_EQ(Call(request, 1).error_code, kInvalidRequest);
+  request.member_id = "m";
+  const auto described = [&] {
+    return Call(proto::ShareGroupDescribeRequest{{"g"}}, 1).groups.at(0);
+  };
+  for (int i = 0; i < 10 && request.member_epoch < 3; ++i) {
+    request.member_epoch = Call(request, 1).member_epoch;
+    AdvanceMs(1'000);
+  }
+  RestartAfter();
+  const auto group = described();
+  EXPECT_EQ(group.group_state, "Stable");
+  EXPECT_EQ(group.assignor_name, "simple");
+  EXPECT_EQ(group.members.at(0).assignment.topic_partitions.at(0).partitions, (std::vector{0, 1}));
+  EXPECT_EQ(DescribeConsumers().error_code, kGroupIdNotFound);
+  EXPECT_EQ(Describe().group_state, "Dead");
+  EXPECT_EQ(Call(proto::ListGroupsRequest{.types_filter = {"Share"}}, 5).groups.size(), 1u);
+  EXPECT_TRUE(Call(proto::ListGroupsRequest{.types_filter = {"consumer"}}, 5).groups.empty());
+  MetricSink sink;
+  broker->services().groups->Collect(sink);
+  EXPECT_EQ(sink.Value("kafka_server_group_coordinator_metrics_share_group_count",
+                       MetricLabel("state", "Stable")),
+            1);
+
+  EXPECT_EQ(DeleteGroup(), kNonEmptyGroup);
+  request.member_epoch = -1;
+  EXPECT_EQ(Call(request, 1).member_epoch, -1);
+  EXPECT_EQ(DeleteGroup(), kNone);
+  EXPECT_EQ(described().error_code, kGroupIdNotFound);
 }
 
 }  // namespace
