@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -74,6 +75,33 @@ BatchRun WalkBatchHeaders(const PartitionLog& log, const BatchRunLimits& limits)
   return run;
 }
 
+// None if the batches must be told apart after all.
+std::optional<BatchRun> TryJoinBatches(const PartitionLog& log, const BatchRunLimits& limits) {
+  // The holes that compaction leaves would be delivered, instead of being archived at once.
+  if (!limits.may_join || log.config().is_compacted) return std::nullopt;
+  const int64_t from_offset = limits.from_offset;
+  int64_t end_offset = limits.bound_offset;
+  if (limits.offset_count < end_offset - from_offset) {
+    const ReadResult last = log.Read(from_offset + limits.offset_count - 1, /*max_bytes=*/0,
+                                     end_offset, /*min_one_batch=*/true);
+    if (last.slice.size_bytes == 0) return std::nullopt;
+    end_offset = last.next_offset;
+  }
+  const ReadResult read = log.Read(from_offset, limits.max_bytes, end_offset, limits.min_one_batch);
+  const FileSlice& slice = read.slice;
+  if (slice.size_bytes == 0 ||
+      (limits.marks_aborted &&
+       !log.aborted_transactions().Overlapping(from_offset, read.next_offset).empty())) {
+    return std::nullopt;
+  }
+  return BatchRun{.from_offset = from_offset,
+                  .end_offset = read.next_offset,
+                  .batches = {{from_offset, read.next_offset - 1}},
+                  .positions = {slice.position, slice.position + slice.size_bytes},
+                  .file = slice.file,
+                  .recent = read.recent};
+}
+
 }  // namespace
 
 FileSlice BatchRun::SliceOf(int64_t first_offset, int64_t last_offset) const {
@@ -89,7 +117,8 @@ FileSlice BatchRun::SliceOf(int64_t first_offset, int64_t last_offset) const {
 BatchRun ReadBatchRun(const PartitionLog& log, const BatchRunLimits& limits) {
   while (true) {
     const uint64_t removal_count = log.aborted_transactions().removal_count();
-    BatchRun run = WalkBatchHeaders(log, limits);
+    std::optional<BatchRun> joined = TryJoinBatches(log, limits);
+    BatchRun run = joined.has_value() ? *std::move(joined) : WalkBatchHeaders(log, limits);
     // A file outlives the cleaning of its segment, but the segment's aborted transactions do not.
     if (log.aborted_transactions().removal_count() == removal_count) return run;
   }

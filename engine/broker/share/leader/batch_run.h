@@ -1,5 +1,5 @@
-// Reads the headers of the batches from which one share fetch acquires. The walk ends as soon as
-// the batches hold enough offsets, so its cost follows the answer and not the client's max_bytes.
+// Finds the batches from which one share fetch acquires. The search ends as soon as the batches
+// hold enough offsets, so its cost follows the answer and not the client's max_bytes.
 //
 // Threads: any that may block.
 #ifndef GYRE_ENGINE_BROKER_SHARE_LEADER_BATCH_RUN_H_
@@ -24,6 +24,9 @@ struct BatchRunLimits {
   int64_t max_bytes = 0;
   bool min_one_batch = false;  // whatever its size
   bool marks_aborted = false;
+  // The caller will acquire the whole run as one range, so the run may pose as one batch. The log's
+  // index then finds its end, and the headers in between are not read.
+  bool may_join = false;
 };
 
 // Consecutive batches of one segment.
@@ -36,10 +39,10 @@ struct BatchRun {
   // The two are equal if the first batch is larger than max_bytes.
   int64_t from_offset = 0;
   int64_t end_offset = 0;
-  absl::InlinedVector<LogBatch, 8> batches;
-  absl::InlinedVector<int64_t, 9> positions;  // of each batch, then of the last one's end
-  FileRef file;
-  RecentBytes recent;
+  absl::InlinedVector<LogBatch, 8> batches = {};
+  absl::InlinedVector<int64_t, 9> positions = {};  // of each batch, then of the last one's end
+  FileRef file = {};
+  RecentBytes recent = {};
 };
 
 BatchRun ReadBatchRun(const PartitionLog& log, const BatchRunLimits& limits);

@@ -69,9 +69,12 @@ LoadedSharePartition::Offer LoadedSharePartition::MakeOffer() const {
   if (!next_offset.has_value()) return {};
   const Offset bound =
       values_->reads_committed ? partition_->last_stable_offset() : partition_->high_watermark();
+  const bool is_new = *next_offset >= records_->end_offset();
+  const int64_t used = is_new ? *next_offset - records_->start_offset() : 0;
   return {.from_offset = *next_offset,
           .bound_offset = bound.value(),
-          .max_record_locks = records_->rules().max_record_locks,
+          .room = records_->rules().max_record_locks - used,
+          .is_new = is_new,
           .reads_committed = values_->reads_committed};
 }
 
@@ -82,7 +85,7 @@ LoadedSharePartition::Offer LoadedSharePartition::Poll(Waiter& waiter) {
     if (!waiter.linked()) fetches_.PushBack(&waiter);
     offer = MakeOffer();
   }
-  if (offer.max_record_locks > 0 && Offset(offer.from_offset) >= partition_->high_watermark()) {
+  if (offer.is_new && Offset(offer.from_offset) >= partition_->high_watermark()) {
     partition_->log().OnReaderAtEnd();
   }
   return offer;
@@ -114,13 +117,15 @@ LoadedSharePartition::Delivery LoadedSharePartition::Acquire(const Offer& offer,
                                                              int64_t max_bytes,
                                                              bool min_one_batch) {
   const PartitionLog& log = partition_->log();
-  const BatchRun run =
-      ReadBatchRun(log, {.from_offset = offer.from_offset,
-                         .bound_offset = offer.bound_offset,
-                         .offset_count = std::min(limits.max_records, offer.max_record_locks),
-                         .max_bytes = max_bytes,
-                         .min_one_batch = min_one_batch,
-                         .marks_aborted = offer.reads_committed});
+  const int64_t offset_count = std::min<int64_t>(limits.max_records, offer.room);
+  const BatchRun run = ReadBatchRun(
+      log, {.from_offset = offer.from_offset,
+            .bound_offset = offer.bound_offset,
+            .offset_count = offset_count,
+            .max_bytes = max_bytes,
+            .min_one_batch = min_one_batch,
+            .marks_aborted = offer.reads_committed,
+            .may_join = offer.is_new && (limits.is_exact || limits.batch_size >= offset_count)});
   const bool is_deleted = run.error == ErrorCode::kOffsetOutOfRange;
   if (run.error != ErrorCode::kNone && !is_deleted) return {.error = run.error};
   // The log of a former leader may have been truncated during the read.

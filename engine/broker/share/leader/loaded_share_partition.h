@@ -92,7 +92,8 @@ class LoadedSharePartition final : public RefCounted,
     ShareError error = {};
     int64_t from_offset = 0;
     int64_t bound_offset = 0;
-    int32_t max_record_locks = 0;
+    int64_t room = 0;     // the offsets from from_offset on that fit into the window
+    bool is_new = false;  // None of the offsets was delivered before.
     bool reads_committed = false;
   };
   struct Delivery {

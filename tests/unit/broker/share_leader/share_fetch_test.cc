@@ -167,6 +167,22 @@ TEST_F(ShareFetchTest, TheAnswerCarriesExactlyTheBatchesOfTheAcquiredRecords) {
   EXPECT_EQ(batches_of(c), (std::vector<int64_t>{0}));
 }
 
+TEST_F(ShareFetchTest, LimitsAreRoundedUpToTheEndOfALogBatch) {
+  Configure("share.partition.max.record.locks", "100");
+  for (int i = 0; i < 20; ++i) Add(7);
+  const auto take = [&](int32_t max_records, int32_t batch_size) {
+    proto::ShareFetchRequest request = FetchOf(a);
+    request.max_records = max_records;
+    request.batch_size = batch_size;
+    return Take(request);
+  };
+  EXPECT_EQ(take(14, 14), "0-13");
+  EXPECT_EQ(take(15, 15), "14-34");
+  EXPECT_EQ(take(28, 8), "35-48 49-62");
+  EXPECT_EQ(take(500, 500), "63-104");
+  EXPECT_EQ(take(500, 500), "");
+}
+
 TEST_F(ShareFetchTest, PartitionsShareTheBytesAndTakeTurnsToBeFirst) {
   int32_t batch_bytes = 0;
   for (int i = 0; i < 20; ++i) batch_bytes = Add(1, i % 2);
