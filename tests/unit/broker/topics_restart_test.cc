@@ -104,8 +104,8 @@ TEST_F(TopicsTest, TheBrokerIsRegisteredAndItsEpochIsTheRecordsOffset) {
   EXPECT_FALSE(brokers.at(1).fenced);
   EXPECT_EQ(brokers.at(1).epoch, broker->metadata_store().broker_epoch());
   EXPECT_EQ(brokers.at(1).endpoints.at(0).host, "127.0.0.1");
-  // LeaderChange, 5 bootstrap records, RegisterController, RegisterBroker.
-  EXPECT_EQ(brokers.at(1).epoch, 7);
+  // LeaderChange, 7 bootstrap records, RegisterController, RegisterBroker.
+  EXPECT_EQ(brokers.at(1).epoch, 9);
 }
 
 TEST_F(TopicsTest, ATopicThatACrashLeftHalfMadeIsThereAfterTheRestart) {
