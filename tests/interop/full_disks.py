@@ -9,6 +9,7 @@ from pathlib import Path
 
 import calls
 import kafka_wire as wire
+import moving_replicas
 import power_cut
 from admin_pages import ask
 from harness import Skip, check, check_equal, run_command
@@ -190,6 +191,28 @@ def a_full_second_disk_serves_reads_without_any_ballast(binary, scratch):
         check_equal(server.stop(), 0, "exit code")
 
 
+def a_partition_moves_off_a_full_volume_and_not_back_without_room(binary, scratch):
+    """The full volume also holds the metadata log, which has to record the move."""
+    with SmallVolume(scratch, 32) as volume:
+        small, large = str(volume.path / "data"), tempfile.mkdtemp(dir=scratch)
+        with power_cut.broker(volume.enter(binary), [small, large]) as server, Client(server.port) as client:
+            calls.create_topic(client, "orders")
+            check_equal(moving_replicas.move(client, "orders", small), 0, "the error of a move")
+            moving_replicas.await_moved(client, "orders", small)
+            count = produce_until_refused(client, "orders")
+            volume.take_blocks()
+            check_equal(moving_replicas.move(client, "orders", large), 0, "the error of a move")
+            moving_replicas.await_moved(client, "orders", large)
+            await_free(volume, 20 << 20, "the move")
+            for offset in range(count, count + 30):
+                check_equal(client.produce("orders", 0, LARGE_BATCH), (0, offset), "produce after the move")
+            check_equal(moving_replicas.move(client, "orders", small), 0, "the error of a move")
+            calls.wait_until(lambda: "the directory has room for" in server.stderr(), "the move back to fail")
+            moving_replicas.await_moved(client, "orders", large)
+            await_well(server)
+            check_equal(server.stop(), 0, "exit code")
+
+
 def a_small_replay_on_a_full_volume_is_served_at_once(binary, scratch):
     with SmallVolume(scratch, 64) as volume, volume.broker(binary) as server:
         orders = power_cut.Orders(server)
@@ -339,6 +362,7 @@ ALL = [
     a_start_on_a_full_ext4_serves_and_frees,
     the_ballast_outlasts_many_starts_with_many_partitions,
     a_full_second_disk_serves_reads_without_any_ballast,
+    a_partition_moves_off_a_full_volume_and_not_back_without_room,
     a_small_replay_on_a_full_volume_is_served_at_once,
     a_replay_that_finds_no_room_is_finished_when_a_deletion_makes_room,
     commits_and_config_changes_leave_half_of_the_reserve,

@@ -176,6 +176,8 @@ absl::Status ReplicaMover::Begin(const PartitionRef& partition, DataDirectory& t
   }
   LOG(INFO) << name.ToString() << ": moving " << partition->log().size_bytes() << " bytes to "
             << target.path();
+  // The throttle is not read while nothing moves.
+  if (transfers_.empty()) reviewed_at_ns_ = options_.clock->NowNs() - kMoveReviewIntervalNs;
   auto transfer = std::make_shared<Transfer>();
   *transfer = {partition, *std::move(future), Stage::kCopying, options_.clock->NowMs()};
   MutexLock lock(mutex_);
