@@ -57,11 +57,15 @@ absl::Status Refused(const PartitionLog& log) {
 // directory before (decision 0053).
 void AdviseFeatureUpgrades(const MetadataImage& image) {
   const std::string arguments = MissingFeatureUpgrades(image);
+  const auto served = [&image](absl::string_view feature) {
+    return image.FeatureLevel(feature) == 0 ? "refused" : "served";
+  };
   LOG_IF(INFO, !arguments.empty())
       << "the data directory keeps its feature levels: transactions work in version "
       << (image.FeatureLevel(kTransactionVersionFeature) < 2 ? 1 : 2)
-      << ", and consumers with group.protocol=consumer are "
-      << (image.FeatureLevel(kGroupVersionFeature) == 0 ? "refused" : "served")
+      << ", consumers with group.protocol=consumer are " << served(kGroupVersionFeature)
+      << ", share groups are " << served(kShareVersionFeature) << ", and streams groups are "
+      << served(kStreamsVersionFeature)
       << "; to raise the levels, run kafka-features.sh --bootstrap-server HOST:PORT " << arguments;
 }
 
