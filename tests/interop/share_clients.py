@@ -23,14 +23,19 @@ SETTINGS = {"share.coordinator.state.topic.num.partitions": 3, "group.share.assi
             "group.share.min.record.lock.duration.ms": SHORTEST_LOCK_MS}
 
 
+def state_key(group, topic_id, partition):
+    """The key for FindCoordinator."""
+    return f"{group}:{base64.urlsafe_b64encode(topic_id).decode().rstrip('=')}:{partition}"
+
+
 def await_share_coordinator(client):
     """Waits until every partition of __share_group_state is loaded, if there are no more than 10."""
     [topic, *_] = client.call("Metadata", 12, topics=None)["topics"]
-    text = base64.urlsafe_b64encode(topic["topic_id"]).decode().rstrip("=")
     wanted = [dict(topic_id=topic["topic_id"], partitions=[dict(partition=0)])]
 
     def is_loaded(group):
-        found = client.call("FindCoordinator", 6, key_type=SHARE_KEYS, coordinator_keys=[f"{group}:{text}:0"])
+        key = state_key(group, topic["topic_id"], 0)
+        found = client.call("FindCoordinator", 6, key_type=SHARE_KEYS, coordinator_keys=[key])
         if found["coordinators"][0]["error_code"]:
             return False
         [result] = client.call("ReadShareGroupStateSummary", 1, group_id=group, topics=wanted)["results"]

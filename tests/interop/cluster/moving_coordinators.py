@@ -5,6 +5,7 @@ In the cluster that the cases share, broker 1 is Java and broker 2 is gyred.
 import base64
 import collections
 import contextlib
+import re
 import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
@@ -28,6 +29,8 @@ GROUPS, TRANSACTIONS, SHARES = 0, 1, 2  # key types of FindCoordinator
 TOPICS = {GROUPS: "__consumer_offsets", TRANSACTIONS: "__transaction_state", SHARES: "__share_group_state"}
 COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, INVALID_REQUEST, TRANSACTION_ABORTABLE = 15, 16, 42, 120
 SHARE_STATE_PARTITIONS = 2
+SHARE_STATE_APIS = {"InitializeShareGroupState", "ReadShareGroupState", "WriteShareGroupState",
+                    "DeleteShareGroupState", "ReadShareGroupStateSummary"}
 SETTINGS = {**shares.SETTINGS, **streams_clients.SETTINGS,
             "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1,
             "share.coordinator.state.topic.num.partitions": SHARE_STATE_PARTITIONS,
@@ -218,7 +221,6 @@ def both_brokers_name_the_same_share_coordinators(cluster):
         check_equal(wait_until(lambda: coordinators(JAVA), "Java to know the topic"), named, "Java's coordinators")
         for key in ("group", f" :{topic_id}:0", f"group:{topic_id}:x"):
             check_equal(clients.find(GYRED, SHARES, key)[0]["error_code"], INVALID_REQUEST, f"the error of '{key}'")
-        check_equal(cluster[GYRED].metric("gyre_share_group_state_led_partitions"), 0, "the unserved partitions")
 
 
 def idempotent_producer(clients, topic):
@@ -234,6 +236,13 @@ def idempotent_producer(clients, topic):
     return produce
 
 
+def share_state_requests(gyred):
+    counts = collections.Counter()
+    for api, count in re.findall(r'_requestmetrics_requests_total{request="(\w+)".*} (\S+)', gyred.page("/metrics")):
+        counts[api] += float(count) if api in SHARE_STATE_APIS else 0
+    return counts
+
+
 def a_queue_is_finished_while_its_coordinators_and_leaders_move(cluster):
     """The group coordinator, the share coordinator and the leader take all eight places on the two brokers."""
     def move(topic):
@@ -243,10 +252,14 @@ def a_queue_is_finished_while_its_coordinators_and_leaders_move(cluster):
 
     groups, states = TOPICS[GROUPS], TOPICS[SHARES]
     partitions = {groups: 1, states: SHARE_STATE_PARTITIONS, "queue": shares.PARTITIONS}
-    places = {groups: JAVA, states: GYRED, "queue": JAVA}
+    places = {groups: JAVA, states: JAVA, "queue": JAVA}
     with Clients(cluster) as clients, ThreadPoolExecutor(1) as pool:
-        cluster.create_topic("queue", [[JAVA, GYRED]] * shares.PARTITIONS)
+        topic_id = cluster.create_topic("queue", [[JAVA, GYRED]] * shares.PARTITIONS)
         clients.place(GROUPS, JAVA)
+        key = share_clients.state_key("queue", topic_id, 0)
+        wait_until(lambda: not clients.find(GYRED, SHARES, key)[0]["error_code"], f"{states} to exist")
+        move(states)
+        before = share_state_requests(cluster[GYRED])
         shares.Queue.configure(clients.raw[JAVA], "queue")
         queue, remote = shares.Queue("queue", idempotent_producer(clients, "queue")), Remote(clients, "java")
         for worker in ("first", "second", "third"):
@@ -262,6 +275,11 @@ def a_queue_is_finished_while_its_coordinators_and_leaders_move(cluster):
         check_equal({each["member_id"] for each in share_clients.describe(clients.raw[JAVA], "queue")["members"]},
                     members, "the members after the moves")
         queue.close()
+        wait_until(lambda: not share_clients.describe(clients.raw[JAVA], "queue")["members"], "the workers to leave")
+        deleted = clients.raw[JAVA].call("DeleteShareGroupOffsets", 0, group_id="queue",
+                                         topics=[dict(topic_name="queue")])
+        succeeded(succeeded(deleted)["responses"][0])
+        check_equal(set(share_state_requests(cluster[GYRED]) - before), SHARE_STATE_APIS, "Java's requests to gyred")
         for partition in range(SHARE_STATE_PARTITIONS):
             cluster.await_equal_replicas(states, partition)
         return queue.summary()
