@@ -42,6 +42,14 @@ groups:
           summary: Some groups cannot join or commit.
           description: The page /health names the cause and the remedy.
 
+      - alert: GyreShareCoordinatorFailed
+        expr: kafka_server_share_coordinator_metrics_num_partitions{job="gyre", state="failed"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Some share groups cannot fetch or acknowledge.
+          description: The page /health names the cause and the remedy.
+
   - name: gyre-storage
     rules:
       - alert: GyrePartitionsOffline
@@ -174,14 +182,6 @@ groups:
         annotations:
           summary: The broker reaches no active controller.
           description: Check the controllers and the network. The broker's log has the last error.
-
-      - alert: GyreShareGroupsStalled
-        expr: gyre_share_group_state_led_partitions{job="gyre"} > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: gyred cannot load partitions of __share_group_state, so some share groups cannot work.
-          description: The broker's /health names the partition and the remedy.
 
   - name: gyre-load
     rules:

@@ -1,6 +1,5 @@
 #include "engine/broker/share/state/share_coordinator.h"
 
-#include <algorithm>
 #include <atomic>
 #include <iterator>
 #include <memory>
@@ -77,15 +76,6 @@ void ShareCoordinator::Collect(MetricSink& sink) {
   sink.Counter("gyre_share_coordinator_prunings_total",
                "Deletions of outdated records from a partition of __share_group_state.", "",
                read(counts_.prunings));
-  if (options_.replicas.is_standalone()) return;
-  const auto serving_count = std::ranges::count_if(runtime_.All(), [](const auto& shard) {
-    return shard->phase() != CoordinatorShard::Phase::kBroken;
-  });
-  sink.Gauge(
-      "gyre_share_group_state_led_partitions",
-      "Partitions of __share_group_state that this broker leads and cannot serve.", "",
-      std::max(static_cast<double>(runtime_.led_count()) - static_cast<double>(serving_count),
-               0.0));
 }
 
 }  // namespace gyre
