@@ -66,6 +66,7 @@ class PeerQueue {
       } else if (const auto first = joinable.find(key);
                  first == joinable.end() || batch[first->second].subject != message->subject) {
         joinable.erase(key);
+        ++passed_count;
         continue;
       }
       batch_bytes += bytes;

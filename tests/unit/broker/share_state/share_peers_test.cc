@@ -92,6 +92,15 @@ TEST_F(SharePeersTest, ARequestHoldsTheWaitingPartitionsOfOneGroup) {
   EXPECT_EQ(request.topics[0].partitions[1].partition, 12);
 }
 
+TEST_F(SharePeersTest, SearchForARequestEndsAmongManyWritesOfABusyPartition) {
+  for (int count = 0; count <= 1'000; ++count) Write("g", 0);
+  Write("g", 1);
+  ASSERT_EQ(thread_.Links("share-write").size(), 1u);
+  FakeNodeLink& link = thread_.Link("share-write");
+  AnswerWrite(link, 0);
+  EXPECT_EQ(link.Request<WriteRequest>().topics.at(0).partitions.size(), 2u);
+}
+
 TEST_F(SharePeersTest, RangesOfAPeerArriveInOrder) {
   const auto& read = Call(ShareStateRequest::Read({"g", kTopicId, 0}, 3));
   proto::ReadShareGroupStateResponse::Partition answer{
