@@ -12,6 +12,7 @@ from secured.logins import SASL_AUTHENTICATION_FAILED, SaslClient, plain_client,
 
 KEY = "the S3CRET of all nodes"
 WITH_KEY = {"delegation.token.secret.key": KEY}
+WITH_ACLS = WITH_KEY | {"authorizer.class.name": "StandardAuthorizer", "super.users": "User:ANONYMOUS"}
 POLICY_VIOLATION = 44
 DISABLED, NOT_FOUND, OWNER_MISMATCH, NOT_ALLOWED, UNAUTHORIZED, EXPIRED, INVALID_PRINCIPAL_TYPE = range(61, 68)
 DAY_MS = 86_400_000
@@ -103,32 +104,43 @@ def an_expired_token_is_refused_and_then_removed(site):
             wait_until(lambda: list(described(alice)) == [lasting["token_id"]], "the removal")
 
 
-def acls_decide_about_the_tokens_of_others(site):
-    def allow_bob(operation, resource_type, name):
-        acl = dict(resource_type=resource_type, resource_name=name, resource_pattern_type=3, principal="User:bob",
-                   host="*", operation=operation, permission_type=3)
-        succeeded(admin.call("CreateAcls", 3, creations=[acl])["results"][0])
+def allow(admin, user_name, operation, resource_type, name):
+    acl = dict(resource_type=resource_type, resource_name=name, resource_pattern_type=3, principal="User:" + user_name,
+               host="*", operation=operation, permission_type=3)
+    succeeded(admin.call("CreateAcls", 3, creations=[acl])["results"][0])
 
-    settings = WITH_KEY | {"authorizer.class.name": "StandardAuthorizer", "super.users": "User:ANONYMOUS"}
-    with (sasl_gyred(site, settings) as gyred, Client(gyred.port) as admin, plain_client(gyred) as alice,
+
+def acls_decide_about_the_tokens_of_others(site):
+    with (sasl_gyred(site, WITH_ACLS) as gyred, Client(gyred.port) as admin, plain_client(gyred) as alice,
           plain_client(gyred, "bob") as bob):
         first, second = succeeded(create(alice)), succeeded(create(alice))
         check_equal(described(bob), {}, "the tokens of a stranger")
         check_equal([renew(bob, first)["error_code"], expire(bob, first)["error_code"]], [OWNER_MISMATCH] * 2,
                     "the changes of a stranger")
-        allow_bob(DESCRIBE, TOKEN_RESOURCE, first["token_id"])
+        allow(admin, "bob", DESCRIBE, TOKEN_RESOURCE, first["token_id"])
         check_equal(list(described(bob)), [first["token_id"]], "the tokens with Describe")
-        allow_bob(DESCRIBE_TOKENS, USER_RESOURCE, "User:alice")
+        allow(admin, "bob", DESCRIBE_TOKENS, USER_RESOURCE, "User:alice")
         check_equal(set(described(bob)), {first["token_id"], second["token_id"]}, "the tokens with DescribeTokens")
         check_equal([described(bob, owners) for owners in ([], [user("bob")])], [{}, {}], "the tokens of no owner")
 
         check_equal(create(bob, "alice")["error_code"], UNAUTHORIZED, "a token for another user")
-        allow_bob(CREATE_TOKENS, USER_RESOURCE, "*")
+        allow(admin, "bob", CREATE_TOKENS, USER_RESOURCE, "*")
         check_equal(create(bob, "alice", "Group")["error_code"], INVALID_PRINCIPAL_TYPE, "a token for a group")
         with SaslClient(gyred, "SCRAM-SHA-512") as client:
             succeeded(log_in(client, succeeded(create(bob, "alice"))))
             client.call("DescribeAcls", 3)
         gyred.await_log("audit: denied DESCRIBE on Cluster:LITERAL:kafka-cluster for User:alice")
+
+
+def two_acls_close_the_tokens_of_an_open_broker(site):
+    with (sasl_gyred(site, WITH_ACLS | {"allow.everyone.if.no.acl.found": "true"}) as gyred,
+          Client(gyred.port) as admin, plain_client(gyred) as alice, plain_client(gyred, "bob") as bob):
+        token = succeeded(create(alice))
+        check_equal(described(bob)[token["token_id"]]["hmac"], token["hmac"], "the HMAC without ACLs")
+        succeeded(expire(bob, succeeded(create(bob, "alice"))))
+        allow(admin, "alice", CREATE_TOKENS, USER_RESOURCE, "*")
+        allow(admin, "alice", DESCRIBE, TOKEN_RESOURCE, "*")
+        check_equal([create(bob, "alice")["error_code"], described(bob)], [UNAUTHORIZED, {}], "the answers with ACLs")
 
 
 def tokens_need_a_key_a_login_and_room(site):
@@ -145,4 +157,5 @@ def tokens_need_a_key_a_login_and_room(site):
 
 
 ALL = [a_token_logs_in_as_its_owner_until_it_is_removed, an_expired_token_is_refused_and_then_removed,
-       acls_decide_about_the_tokens_of_others, tokens_need_a_key_a_login_and_room]
+       acls_decide_about_the_tokens_of_others, two_acls_close_the_tokens_of_an_open_broker,
+       tokens_need_a_key_a_login_and_room]
