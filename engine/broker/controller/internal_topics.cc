@@ -37,9 +37,11 @@ NewTopic AutoCreatedTopic(absl::string_view name, const BrokerConfig& config) {
                      {"unclean.leader.election.enable", "false"}};
     Describe(config.transactions_topic, in_cluster, topic);
   } else if (name == kShareGroupsTopicName) {
+    // Kafka leaves retention.bytes to the broker's default, which would delete needed snapshots.
     topic.configs = {{"cleanup.policy", "delete"},
                      {"compression.type", "producer"},
                      {"min.insync.replicas", min_isr(config.share_groups_topic)},
+                     {"retention.bytes", "-1"},
                      {"retention.ms", "-1"}};
     Describe(config.share_groups_topic, in_cluster, topic);
   } else if (in_cluster) {

@@ -162,6 +162,7 @@ TEST_F(TopicsTest, InternalTopicsAreMadeAsKafkaMakesThem) {
   EXPECT_EQ(shares->configs, (TopicConfigOverrides{{"cleanup.policy", "delete"},
                                                    {"compression.type", "producer"},
                                                    {"min.insync.replicas", "1"},
+                                                   {"retention.bytes", "-1"},
                                                    {"retention.ms", "-1"},
                                                    {"segment.bytes", "104857600"}}));
   proto::MetadataRequest all;

@@ -75,7 +75,9 @@ proto::DeleteShareGroupOffsetsResponse MakeDeleteShareResponse(const DeleteShare
   size_t next_item = 0;
   for (size_t i = 0; i < topics.size(); ++i) {
     response.responses.push_back({call.request.topics[i].topic_name, topics[i].id});
-    SetShareVerdict(topics[i], outcome, next_item, response.responses.back());
+    auto& answer = response.responses.back();
+    SetShareVerdict(topics[i], outcome, next_item, answer);
+    if (answer.error_code != ErrorCode::kNone) answer.topic_id = Uuid();  // as in Kafka
   }
   return response;
 }

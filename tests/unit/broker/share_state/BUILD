@@ -39,6 +39,7 @@ gyre_cc_test(
         "//engine/broker/share/state:share_state_table",
         "//engine/broker/share/state:state_fields",
         "//engine/broker/share/state:state_merge",
+        "//engine/storage/cleaning:log_cleaner",
         "//proto:delete_topics",
         "//proto:find_coordinator",
         "//proto:list_offsets",

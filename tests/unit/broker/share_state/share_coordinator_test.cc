@@ -5,10 +5,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/share/channel/broker_share_channel.h"
 #include "engine/broker/share/state/share_state_messages.h"
+#include "engine/storage/cleaning/log_cleaner.h"
 #include "gtest/gtest.h"
 #include "proto/alter_share_group_offsets.h"
 #include "proto/delete_share_group_offsets.h"
@@ -96,6 +98,19 @@ TEST_F(ShareCoordinatorTest, PrunedLogGivesTheSameStateAfterAPowerLoss) {
   EXPECT_TRUE(broker->Health().ok());
 }
 
+TEST_F(ShareCoordinatorTest, RetentionOfTheBrokerSparesTheState) {
+  Crash();
+  options.config.topic_defaults.of_flags = {{"retention.bytes", "0"}};
+  ++options.seed;
+  ASSERT_TRUE(Open().ok());
+  ASSERT_EQ(Ask(Request::Initialize(key_, 1, 7)).error, kNone);
+  broker->cleaner().ApplyRetention([](int64_t) { return absl::OkStatus(); });
+  Pump();
+  ASSERT_TRUE(Close().ok());
+  ASSERT_TRUE(Open().ok());
+  EXPECT_EQ(Ask(Request::Summarize(key_)).state.start_offset, 7);
+}
+
 TEST_F(ShareCoordinatorTest, DeletedTopicTakesItsStateAlong) {
   Ask(Request::Initialize(key_, 1, 0));
   Call(proto::DeleteTopicsRequest{.topic_names = {"t"}}, 5);
@@ -148,6 +163,9 @@ TEST_F(ShareCoordinatorTest, AlteredOffsetsAreDescribedWithTheirLagUntilTheyAreD
   const auto deleted = Await(proto::DeleteShareGroupOffsetsRequest{"g", {{"absent"}, {"t"}}}, 0);
   EXPECT_EQ(deleted.responses.at(0).error_code, kUnknownTopicOrPartition);
   EXPECT_EQ(deleted.responses.at(1).error_code, kNone);
+  const auto again = Await(proto::DeleteShareGroupOffsetsRequest{"g", {{"t"}}}, 0).responses.at(0);
+  EXPECT_EQ(std::pair(again.error_code, again.topic_id),
+            std::pair(kUnknownTopicOrPartition, Uuid()));
   EXPECT_TRUE(Await(all, 1).groups.at(0).topics.empty());
   EXPECT_EQ(Ask(Request::Summarize(key_)).state.start_offset, kUndecidedStartOffset);
 }
