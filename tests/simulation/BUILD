@@ -453,6 +453,21 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "groups_simulation_test",
+    size = "medium",
+    deps = [
+        ":sim_cluster",
+        ":sim_seeds",
+        "//engine/broker/config:config_resource",
+        "//proto:admin_api",
+        "//tests:sanitized",
+        "//tests/simulation/groups:groups_workload",
+        "//tests/simulation/groups:share_clients",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
     name = "cluster_simulation_test",
     size = "large",
     deps = [

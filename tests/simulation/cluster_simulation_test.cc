@@ -43,6 +43,17 @@ TEST(ClusterSimulationTest, CommittedRecordsSurviveEveryFault) {
   }
 }
 
+// groups_simulation_test.cc lists the checks.
+TEST(ClusterSimulationTest, ShareAndStreamsGroupsSurviveEveryFault) {
+  Outcome total =
+      RunSeeds(RunCluster, 0, testing::kSanitized ? 1 : 6, {.has_share_and_streams_groups = true});
+  if (!RunsTheWholeSample()) return;
+  for (const char* name : {"answered acknowledgements", "later deliveries", "dead letters",
+                           "assigned active tasks", "elections from the ISR"}) {
+    EXPECT_GT(total[name], 0) << name;
+  }
+}
+
 TEST(ClusterSimulationTest, TheSameSeedIsTheSameRun) {
   if (!RunsTheWholeSample()) GTEST_SKIP() << "only the whole sample checks the simulation itself";
   Outcome first;

@@ -99,6 +99,12 @@ absl::Status SimBroker::AwaitMainThread() {
 
 BrokerState SimBroker::state() const { return process_->assembly->lifecycle().state(); }
 
+std::optional<int32_t> SimBroker::LeaderEpochOf(absl::string_view topic) const {
+  if (!has_process() || state() != BrokerState::kServing) return std::nullopt;
+  const PartitionRef partition = process_->assembly->broker().replicas().Find(topic, 0);
+  return partition ? std::optional(partition->leader_epoch()) : std::nullopt;
+}
+
 absl::Status SimBroker::Start() {
   BeginStart();
   return AwaitMainThread();

@@ -11,8 +11,10 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "engine/base/manual_clock.h"
 #include "engine/base/random.h"
 #include "engine/broker/assembly/assembly_options.h"
@@ -52,6 +54,8 @@ class SimBroker {
   bool has_process() const { return process_ != nullptr; }
   // Precondition: has_process().
   BrokerState state() const;
+  // The leader epoch of the topic's partition 0. None unless the broker serves and has a replica.
+  std::optional<int32_t> LeaderEpochOf(absl::string_view topic) const;
   // How often the invariants were checked, over all processes.
   uint64_t check_count() const { return check_count_; }
 

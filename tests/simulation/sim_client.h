@@ -31,6 +31,7 @@ class SimClient {
   SimClient(SimNetwork& network, Address server, Host host = kLoopback)
       : network_(network), server_(server), host_(host) {}
 
+  Address server() const { return server_; }
   bool connected() const { return fd_ >= 0; }
   // False when nobody listens, or the way is cut.
   bool Connect() {

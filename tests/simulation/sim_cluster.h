@@ -50,6 +50,7 @@ class Machine {
     Schedule(std::move(owned));
     return worker;
   }
+  void Schedule(std::unique_ptr<SimWorker> owned);
   // True when every client is done.
   bool done() const;
   Cluster& cluster() const { return cluster_; }
@@ -59,8 +60,6 @@ class Machine {
   SimBroker broker;
 
  private:
-  void Schedule(std::unique_ptr<SimWorker> owned);
-
   Cluster& cluster_;
   std::vector<std::unique_ptr<SimWorker>> workers_;
 };

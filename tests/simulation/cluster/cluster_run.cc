@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <list>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -11,6 +12,8 @@
 #include "tests/simulation/cluster/kraft_cluster.h"
 #include "tests/simulation/cluster/ledger.h"
 #include "tests/simulation/cluster/routed_client.h"
+#include "tests/simulation/groups/groups_workload.h"
+#include "tests/simulation/groups/share_clients.h"
 #include "tests/simulation/transactions/producer.h"
 #include "tests/simulation/transactions/readers.h"
 
@@ -30,15 +33,13 @@ class ClusterRun {
 
   void Run() {
     if (!AwaitHealth()) return;
-    AddProducersAndConsumers();
-    const uint64_t extra = cluster_.random.Below(3);
-    if (extra == 1) AddGroup();
-    if (extra == 2) AddTransactions();
+    AddClients();
     if (!cluster_.AwaitThat("the topics exist", [this] { return cluster_.IsHealthy(); })) return;
 
     ClusterFaults faults(cluster_, plan_.faults, plan_.fault_count, total_);
     if (!cluster_.AwaitThat("the faults end", [&] { return faults.done(); })) return;
     if (!AwaitHealth() || !FinishClients() || !AuditGroup() || !AuditTransactions()) return;
+    if (!AuditShareAndStreamsGroups()) return;
     // The followers have then fetched the last records, and removed replicas are deleted.
     cluster_.PassMs(KraftCluster::kSessionTimeoutMs);
     if (!AwaitHealth()) return;
@@ -58,17 +59,29 @@ class ClusterRun {
   Worker& Add(const RouteOptions& options, Arguments&&... arguments) {
     auto owned = std::make_unique<Worker>(NewConnection(), std::forward<Arguments>(arguments)...);
     Worker& worker = *owned;
+    Schedule(std::move(owned), options);
+    return worker;
+  }
+
+  void Schedule(std::unique_ptr<SimWorker> owned, const RouteOptions& options) {
     RoutedClient& client = clients_.emplace_back(cluster_.random.Next(), std::move(owned), options,
                                                  cluster_.clock, cluster_.quorum.log());
     cluster_.scheduler.Add(
         "client", [&client] { return client.Step(); },
         {.host = kClientsHost, .next_deadline_ns = [&client] { return client.NextDeadlineNs(); }});
-    return worker;
   }
 
   template <typename Client>
   PartitionClient* AddFor(Ledger& ledger, const RouteOptions& options) {
     return &Add<Client>(options, cluster_.random.Next(), cluster_.clock, ledger, total_);
+  }
+
+  void AddClients() {
+    if (plan_.has_share_and_streams_groups) return AddShareAndStreamsGroups();
+    AddProducersAndConsumers();
+    const uint64_t extra = cluster_.random.Below(3);
+    if (extra == 1) AddGroup();
+    if (extra == 2) AddTransactions();
   }
 
   void AddProducersAndConsumers() {
@@ -120,6 +133,34 @@ class ClusterRun {
     }
   }
 
+  void AddShareAndStreamsGroups() {
+    SimController& controller = *cluster_.quorum.controller();
+    controller.EnableShareAndStreamsGroups();
+    for (const auto& [name, value] : GroupsWorkload::ShareGroupConfigs()) {
+      controller.SetGroupConfig(kShareGroup, name, value);
+    }
+    for (const GroupsWorkload::Topic& topic : GroupsWorkload::Topics()) {
+      cluster_.CreateTopic(topic.name, topic.partition_count, topic.configs);
+    }
+    // The scripted quorum takes no forwarded requests.
+    cluster_.CreateTopic(kStreamsChangelogTopic, kStreamsTaskCount, {});
+    if (!AwaitHealth()) return;
+    const auto leader_epochs = [this](absl::string_view topic) {
+      std::map<Host, int32_t> epochs;
+      for (int32_t id = 1; id <= cluster_.broker_count(); ++id) {
+        const Machine& machine = cluster_.machine(id);
+        if (const auto epoch = machine.broker.LeaderEpochOf(topic))
+          epochs[machine.address.host] = *epoch;
+      }
+      return epochs;
+    };
+    groups_ = std::make_unique<GroupsWorkload>(
+        GroupsWorld{cluster_, total_, leader_epochs}, Address(),
+        [this](std::unique_ptr<SimWorker> worker) { Schedule(std::move(worker), {}); });
+    groups_->Produce(80);
+    cluster_.PassMs(KraftCluster::kSessionTimeoutMs);
+  }
+
   // --- The end.
 
   bool AwaitHealth() {
@@ -144,6 +185,18 @@ class ClusterRun {
     if (!AwaitDone("the members have fetched their offsets", members_)) return false;
     for (const GroupMember* member : members_) total_["fetched commits"] += member->fetch_count();
     return true;
+  }
+
+  bool AuditShareAndStreamsGroups() {
+    if (groups_ == nullptr) return true;
+    groups_->Produce(2);
+    groups_->Calm();
+    const bool are_settled =
+        cluster_.AwaitThat("the groups settle", [this] { return groups_->Unfinished().empty(); });
+    EXPECT_EQ(groups_->Unfinished(), "");
+    EXPECT_EQ(groups_->anomalies(), "");
+    groups_->Stop();
+    return are_settled;
   }
 
   // A deposed coordinator may show old offsets, as in Kafka, so offsets are read only now.
@@ -199,6 +252,7 @@ class ClusterRun {
   std::vector<GroupMember*> members_;
   std::vector<TransactionalProducer*> transactional_producers_;
   std::vector<Reader*> readers_;
+  std::unique_ptr<GroupsWorkload> groups_;
 };
 
 }  // namespace

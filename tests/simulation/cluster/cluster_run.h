@@ -22,6 +22,8 @@ struct ClusterPlan {
   std::vector<ClusterFault> faults = AllClusterFaults();
   int fault_count = 6;
   ReplicaAck ack = ReplicaAck::kDisk;
+  // The clients are a share group and a streams group, and no others.
+  bool has_share_and_streams_groups = false;
   // Ends the run early. A test that intercepts its failures replaces this.
   std::function<bool()> has_failed = ::testing::Test::HasFailure;
 };

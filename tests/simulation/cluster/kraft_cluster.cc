@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "glog/logging.h"
 #include "gtest/gtest.h"
+#include "tests/simulation/groups/groups_workload.h"
 
 namespace gyre::sim {
 namespace {
@@ -34,6 +35,7 @@ void ConfigureMember(int32_t id, ReplicaAck ack, BrokerAssemblyOptions& options)
   BrokerConfig& config = options.broker.config;
   config.node_id = id;
   config.transactions_topic.num_partitions = 1;
+  GroupsWorkload::Configure(config);
   config.topic_defaults.of_flags["max.compaction.lag.ms"] = "500";
   config.cleaner.retention_check_interval_ms = config.cleaner.backoff_ms = 300;
   config.metadata_log = {

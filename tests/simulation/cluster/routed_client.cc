@@ -12,6 +12,8 @@
 #include "proto/init_producer_id.h"
 #include "proto/list_offsets.h"
 #include "proto/produce.h"
+#include "proto/share_acknowledge.h"
+#include "proto/share_fetch.h"
 
 namespace gyre::sim {
 namespace {
@@ -25,7 +27,8 @@ Request DecodeToRoute(wire::Reader& body, int16_t version) {
 
 bool IsForGroupCoordinator(ApiKey api) {
   return api == ApiKey::kJoinGroup || api == ApiKey::kSyncGroup || api == ApiKey::kOffsetCommit ||
-         api == ApiKey::kOffsetFetch || api == ApiKey::kTxnOffsetCommit;
+         api == ApiKey::kOffsetFetch || api == ApiKey::kTxnOffsetCommit ||
+         api == ApiKey::kShareGroupHeartbeat || api == ApiKey::kStreamsGroupHeartbeat;
 }
 
 }  // namespace
@@ -82,6 +85,14 @@ void RoutedClient::GiveUp() {
   due_ms_ = clock_.NowMs() + random_.Between(1, 2 * options_.max_pause_ms);
 }
 
+template <typename Request>
+int32_t RoutedClient::RouteById(wire::Reader& body, int16_t version) const {
+  const auto asked = DecodeToRoute<Request>(body, version).topics.at(0);
+  const MetadataImage::TopicPtr topic = metadata_->FindTopic(asked.topic_id);
+  return topic == nullptr ? kNoLeader
+                          : Find(topic->name, asked.partitions.at(0).partition_index).leader;
+}
+
 int32_t RoutedClient::Route() {
   const std::string frame = client_.unsent();
   wire::Reader body(absl::string_view(frame).substr(proto::kFrameSizePrefix));
@@ -95,6 +106,9 @@ int32_t RoutedClient::Route() {
     const auto topic = DecodeToRoute<proto::ProduceRequest>(body, version).topic_data.at(0);
     return Find(topic.name, topic.partition_data.at(0).index).leader;
   }
+  if (api == ApiKey::kShareFetch) return RouteById<proto::ShareFetchRequest>(body, version);
+  if (api == ApiKey::kShareAcknowledge)
+    return RouteById<proto::ShareAcknowledgeRequest>(body, version);
   if (api == ApiKey::kFindCoordinator ||
       (api == ApiKey::kInitProducerId &&
        !DecodeToRoute<proto::InitProducerIdRequest>(body, version).transactional_id.has_value())) {

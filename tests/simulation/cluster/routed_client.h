@@ -49,6 +49,8 @@ class RoutedClient {
   int32_t Route();
   int32_t RouteFetch(wire::Reader& body, int16_t version);
   int32_t RouteListOffsets(wire::Reader& body, int16_t version);
+  template <typename Request>
+  int32_t RouteById(wire::Reader& body, int16_t version) const;
   // Has no leader if the client does not know the partition.
   const PartitionImage& Find(absl::string_view topic, int32_t index) const;
   void GiveUp();

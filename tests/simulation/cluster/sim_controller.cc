@@ -27,6 +27,7 @@ namespace {
 constexpr char kMinIsrConfig[] = "min.insync.replicas";
 constexpr int8_t kTopicResourceType = 2;
 constexpr int8_t kBrokerResourceType = 4;
+constexpr int8_t kGroupResourceType = 32;
 constexpr int32_t kProducerIdsInBlock = 1000;
 
 std::string FenceRecord(const BrokerImage& broker, int8_t fenced) {
@@ -93,6 +94,17 @@ void SimController::Bootstrap() {
   records.push_back(EncodeMetadataRecord(
       proto::ConfigRecord{kBrokerResourceType, "", kMinIsrConfig, min_isr}, 0));
   log_.Append(records);
+}
+
+void SimController::EnableShareAndStreamsGroups() {
+  log_.Append({EncodeMetadataRecord(proto::FeatureLevelRecord{kShareVersionFeature, 2}, 0),
+               EncodeMetadataRecord(proto::FeatureLevelRecord{kStreamsVersionFeature, 1}, 0)});
+}
+
+void SimController::SetGroupConfig(absl::string_view group_id, absl::string_view name,
+                                   absl::string_view value) {
+  log_.Append(
+      {EncodeMetadataRecord(proto::ConfigRecord{kGroupResourceType, group_id, name, value}, 0)});
 }
 
 int64_t SimController::NextExpiryMs() const {

@@ -59,6 +59,8 @@ class SimController {
 
   // --- Requests of an operator.
 
+  void EnableShareAndStreamsGroups();
+  void SetGroupConfig(absl::string_view group_id, absl::string_view name, absl::string_view value);
   void ElectPreferredLeaders();
   // Does nothing while the partition is being reassigned. Precondition: the brokers are registered.
   void Reassign(const TopicImage& topic, int32_t index, const BrokerIds& replicas);
