@@ -12,7 +12,8 @@ PROGRAMS = {
         "unit/broker",
         "acl assembly assignors cluster consumer_groups controller coordinator directories disks " +
         "fetch_sessions follower forwarding groups logs metadata_snapshots partitions publisher " +
-        "quorum quotas sasl share_leader share_state streams_groups topology transactions writes",
+        "quorum quotas sasl share_leader share_partition share_state streams_groups topology " +
+        "transactions writes",
     ),
     "engine": _with("unit/storage", "cleaning disks producers wal writes") + [
         "stress",
