@@ -61,8 +61,7 @@ ShareFetchOperation::Wish WishOf(ShareCall& call, const proto::ShareFetchRequest
                      .is_exact = request.share_acquire_mode == kRecordLimitMode},
           .min_bytes = std::min(request.min_bytes, max_bytes),
           .max_bytes = max_bytes,
-          .deadline_ms = services.clock.NowMs() + request.max_wait_ms,
-          .epoch = request.share_session_epoch};
+          .deadline_ms = services.clock.NowMs() + request.max_wait_ms};
 }
 
 }  // namespace

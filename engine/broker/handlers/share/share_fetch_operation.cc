@@ -23,6 +23,7 @@ ShareFetchOperation::ShareFetchOperation(RefPtr<ShareCall> call, const Wish& wis
       call_(std::move(call)),
       wish_(wish),
       lock_duration_ms_(visit.lock_duration_ms),
+      fetch_number_(visit.fetch_number),
       sources_(visit.partitions.size()) {
   const bool wants_records =
       wish.limits.max_records > 0 && wish.max_bytes > 0 && !call_->context().abandoned();
@@ -75,26 +76,26 @@ void ShareFetchOperation::OnDrop() {
 
 bool ShareFetchOperation::TryAcquire(int64_t min_bytes) {
   for (int round = 0; round < kMaxAcquireRoundsPerTurn; ++round) {
-    const int64_t offer_count = PollAll();
+    const bool has_offer = PollAll();
     const bool is_urgent = HasUrgentError();
-    if (offer_count == 0 || !(is_urgent || HasReadyBytes(min_bytes))) return is_urgent;
-    AcquireOffered(offer_count);
+    if (!has_offer || !(is_urgent || HasReadyBytes(min_bytes))) return is_urgent;
+    AcquireOffered();
     if (has_records_) return true;
   }
   RequestCheck();
   return false;
 }
 
-int64_t ShareFetchOperation::PollAll() {
-  int64_t offer_count = 0;
+bool ShareFetchOperation::PollAll() {
+  bool has_offer = false;
   for (Source& source : sources_) {
     source.offer = {};
     if (!source.loaded || !source.error.ok()) continue;
     source.offer = source.loaded->Poll(source.waiter);
-    if (source.offer.has_records()) ++offer_count;
+    has_offer |= source.offer.has_records();
     if (!source.offer.error.ok()) Fail(source, source.offer.error);
   }
-  return offer_count;
+  return has_offer;
 }
 
 void ShareFetchOperation::Fail(Source& source, const ShareError& error) {
@@ -122,16 +123,17 @@ bool ShareFetchOperation::HasReadyBytes(int64_t min_bytes) const {
   return false;
 }
 
-void ShareFetchOperation::AcquireOffered(int64_t offer_count) {
+// Each partition in an answer costs a read now and a write later. So one partition may fill the
+// answer, and the partitions take turns to be first.
+void ShareFetchOperation::AcquireOffered() {
   AcquireLimits limits = wish_.limits;
   int64_t bytes_left = wish_.max_bytes;
   for (size_t i = 0; i < sources_.size() && limits.max_records > 0 && bytes_left > 0; ++i) {
-    Source& source = sources_[(i + static_cast<size_t>(wish_.epoch)) % sources_.size()];
+    Source& source = sources_[(i + fetch_number_) % sources_.size()];
     if (!source.offer.has_records()) continue;
     // The answer's first batch is given whole, so that a small limit cannot stop the client.
-    LoadedSharePartition::Delivery delivery =
-        source.loaded->Acquire(source.offer, call_->key().member_id, limits,
-                               bytes_left / offer_count--, /*min_one_batch=*/!has_records_);
+    LoadedSharePartition::Delivery delivery = source.loaded->Acquire(
+        source.offer, call_->key().member_id, limits, bytes_left, /*min_one_batch=*/!has_records_);
     if (delivery.error != ErrorCode::kNone) Fail(source, {delivery.error});
     if (delivery.ranges.empty()) continue;
     has_records_ = true;

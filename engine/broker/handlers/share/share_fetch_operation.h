@@ -34,7 +34,6 @@ class ShareFetchOperation final : public DelayedOperation {
     int32_t min_bytes = 0;
     int32_t max_bytes = 0;
     int64_t deadline_ms = 0;
-    int32_t epoch = 0;  // of the session; chooses the partition that is asked first
   };
 
   // Precondition: the call's acknowledgements have their results.
@@ -66,11 +65,11 @@ class ShareFetchOperation final : public DelayedOperation {
   // Acquires if at least `min_bytes` are ready. Returns whether there are records, or errors that
   // should not wait.
   bool TryAcquire(int64_t min_bytes);
-  // Returns the number of sources that offer records.
-  int64_t PollAll();
+  // Returns whether any source offers records.
+  bool PollAll();
   bool HasReadyBytes(int64_t min_bytes) const;
   bool HasUrgentError() const;
-  void AcquireOffered(int64_t offer_count);
+  void AcquireOffered();
   // The source offers nothing from now on, and passes a wake-up on.
   static void Fail(Source& source, const ShareError& error);
   void LeaveQueues();
@@ -86,6 +85,7 @@ class ShareFetchOperation final : public DelayedOperation {
   const RefPtr<ShareCall> call_;
   const Wish wish_;
   const int32_t lock_duration_ms_;
+  const uint32_t fetch_number_;  // chooses the partition that is asked first
   std::vector<Source> sources_;  // ascending
   bool has_records_ = false;
 };

@@ -101,6 +101,7 @@ ShareLeader::Visit ShareLeader::BeginFetch(const ShareSessionKey& key, int32_t e
     if (!opens && !session->TryAdvance(epoch)) return {kWrongShareEpoch};
     Visit visit{.lock_duration_ms = GroupOf(key.group_id).values->record_lock_duration_ms};
     if (sessions_.TryChange(*session, named, forgotten)) {
+      visit.fetch_number = session->fetch_count++;
       visit.partitions.reserve(session->partitions.size());
       for (auto& [id, must_answer] : session->partitions) {
         visit.partitions.emplace_back(id, std::exchange(must_answer, false));

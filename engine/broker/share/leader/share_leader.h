@@ -64,6 +64,7 @@ class ShareLeader final : public MetricCollector, private Continuation {
   struct Visit {
     ShareError error = {};  // of the whole request
     int32_t lock_duration_ms = 0;
+    uint32_t fetch_number = 0;  // in the session
     // ShareSession::partitions, ascending; only for a fetch that does not close the session.
     std::vector<std::pair<TopicIdPartition, bool>> partitions = {};
   };

@@ -183,7 +183,7 @@ TEST_F(ShareFetchTest, LimitsAreRoundedUpToTheEndOfALogBatch) {
   EXPECT_EQ(take(500, 500), "");
 }
 
-TEST_F(ShareFetchTest, PartitionsShareTheBytesAndTakeTurnsToBeFirst) {
+TEST_F(ShareFetchTest, PartitionsTakeTurnsToFillTheAnswer) {
   int32_t batch_bytes = 0;
   for (int i = 0; i < 20; ++i) batch_bytes = Add(1, i % 2);
   const auto take = [&](int32_t max_bytes) {
@@ -193,8 +193,10 @@ TEST_F(ShareFetchTest, PartitionsShareTheBytesAndTakeTurnsToBeFirst) {
     return Take(request);
   };
   EXPECT_EQ(take(1), "0-0");
+  EXPECT_EQ(Acknowledge(a, {{0, 0}}), ErrorCode::kNone);  // uses an epoch, but no turn
   EXPECT_EQ(take(1), "1:0-0");
-  EXPECT_EQ(take(4 * batch_bytes), "1-2 1:1-2");
+  EXPECT_EQ(take(4 * batch_bytes), "1-4");
+  EXPECT_EQ(take(11 * batch_bytes), "5-6 1:1-9");
   EXPECT_EQ(take(0), "");
 }
 
