@@ -9,7 +9,7 @@
 namespace gyre {
 
 ConsumerGroup::ConsumerGroup(GroupContext& context, absl::string_view id)
-    : context_(context), id_(id), records_(id), resolver_(context, id) {}
+    : EpochGroupBase(context, id), resolver_(context, id) {}
 
 ConsumerGroup::Image ConsumerGroup::ReadMetadata() {
   Image image = context_.metadata.Current();
@@ -36,13 +36,9 @@ void ConsumerGroup::OnLoaded() {
 }
 
 void ConsumerGroup::WriteTombstones() {
-  std::vector<absl::string_view> member_ids;
-  for (const auto& [id, member] : members()) member_ids.push_back(id);
   std::vector<absl::string_view> regexes;
   for (const auto& [regex, topics] : stored_.subscriptions().matches()) regexes.push_back(regex);
-  for (const GroupRecord& record : records_.GroupTombstones(member_ids, regexes)) {
-    context_.host.Write(record.key, std::nullopt);
-  }
+  WriteGroupTombstones(regexes);
 }
 
 // --- Time.

@@ -17,7 +17,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,10 +29,9 @@
 #include "engine/broker/groups/consumer/consumer_state.h"
 #include "engine/broker/groups/consumer/reconciliation.h"
 #include "engine/broker/groups/consumer/regex_resolver.h"
+#include "engine/broker/groups/epochs/epoch_group_base.h"
 #include "engine/broker/groups/epochs/group_record.h"
 #include "engine/broker/groups/epochs/heartbeat.h"
-#include "engine/broker/groups/epochs/noted_state.h"
-#include "engine/broker/groups/epochs/rebalance_trigger.h"
 #include "engine/broker/groups/group_context.h"
 #include "engine/broker/groups/group_messages.h"
 #include "engine/broker/metadata/group_configs.h"
@@ -41,18 +39,15 @@
 #include "proto/consumer_group_heartbeat.h"
 #include "proto/leave_group.h"
 #include "proto/wire/error_code.h"
-#include "proto/wire/reader.h"
 
 namespace gyre {
 
-class ConsumerGroup {
+class ConsumerGroup : public EpochGroupBase<ConsumerMember, ConsumerState, ConsumerRecords> {
  public:
   static constexpr GroupType kType = GroupType::kConsumer;
   static constexpr int16_t kEpochRecordType = 3;
 
   ConsumerGroup(GroupContext& context, absl::string_view id);
-  ConsumerGroup(const ConsumerGroup&) = delete;
-  ConsumerGroup& operator=(const ConsumerGroup&) = delete;
 
   // --- Members of the consumer protocol.
 
@@ -106,11 +101,6 @@ class ConsumerGroup {
 
   // --- Records.
 
-  static bool IsRecordType(int16_t type) { return ConsumerState::IsRecordType(type); }
-  // `key` stands behind the record type. False: the record is unreadable and has changed nothing.
-  bool TryReplay(int16_t type, wire::Reader& key, std::optional<absl::string_view> value) {
-    return stored_.TryApply(type, key, value);
-  }
   // Gives every restored member whole timeouts.
   void OnLoaded();
   // False for a new group whose first heartbeat was refused. Such a group needs no tombstones.
@@ -121,8 +111,6 @@ class ConsumerGroup {
   // --- Views.
 
   GroupState state() const { return members().state(); }
-  bool empty() const { return members().empty(); }
-  int64_t state_time_ms() const { return noted_.time_ms(); }
   // The memory outside the object. Takes constant time.
   int64_t size_bytes() const { return stored_.size_bytes() + resolver_.size_bytes(); }
   GroupSubscription ReadSubscription() const;
@@ -132,9 +120,6 @@ class ConsumerGroup {
   void CheckInvariants() const;
 
  private:
-  using Members = EpochGroup<ConsumerMember>;
-  using Image = std::shared_ptr<const MetadataImage>;
-
   // The member for which a heartbeat or a Join speaks.
   struct Applicant {
     std::string member_id;
@@ -144,9 +129,6 @@ class ConsumerGroup {
     std::optional<GroupRecord> profile;  // null: unchanged
     bool has_new_subscription = false;
   };
-
-  Members& members() { return stored_.members(); }
-  const Members& members() const { return stored_.members(); }
 
   // consumer_group_heartbeat.cc
   ConsumerHeartbeatResult Identify(const proto::ConsumerGroupHeartbeatRequest& request,
@@ -179,7 +161,6 @@ class ConsumerGroup {
   void AfterRemoval(const MetadataImage& image);
   void ForgetRegexIfUnused(const std::string& regex);
   void RestartSession(ConsumerMember& member);
-  void StartRebalanceTimer(ConsumerMember& member);
 
   // consumer_group_assignment.cc
   void UpdateGroupEpoch(const MetadataImage& image);
@@ -195,22 +176,13 @@ class ConsumerGroup {
   // consumer_group.cc
   // Also brings durations_ up to date.
   Image ReadMetadata();
-  // Writes the record and applies it.
-  void Store(const GroupRecord& record) { StoreGroupRecord(record, context_.host, stored_); }
   void NoteState() { noted_.Note(state(), context_.host.wall_time_ms()); }
 
-  GroupContext& context_;
-  const absl::string_view id_;
-  const ConsumerRecords records_;
-  ConsumerState stored_;
   RegexResolver resolver_;
 
   std::optional<int64_t> durations_offset_;  // of the image from which durations_ comes
   GroupDurations durations_;
-  RebalanceTrigger trigger_;        // not pending between two calls
-  int64_t next_assignment_ms_ = 0;  // after a target that did not fit
   bool should_become_classic_ = false;
-  NotedState noted_;
 };
 
 }  // namespace gyre

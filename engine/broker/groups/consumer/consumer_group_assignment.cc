@@ -1,5 +1,4 @@
 // The three steps of a rebalance: a new group epoch, a new target, and each member's way there.
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -8,7 +7,6 @@
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/groups/consumer/consumer_group.h"
 #include "engine/broker/groups/consumer/target_assignment.h"
-#include "engine/broker/metadata/topic_name.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -40,52 +38,24 @@ void ConsumerGroup::MaybeRepeatLostEpoch(const MetadataImage& image) {
 }
 
 void ConsumerGroup::MaybeAssign(const MetadataImage& image) {
-  const int64_t wall_time_ms = context_.host.wall_time_ms();
   // The first member of an empty group need not wait.
   const int32_t interval_ms =
       noted_.state() == GroupState::kEmpty ? 0 : durations_.assignment_interval_ms;
-  if (!stored_.epochs().IsAssignmentDue(wall_time_ms, interval_ms) ||
-      context_.host.now_ms() < next_assignment_ms_) {
-    return;
-  }
+  if (!stored_.epochs().IsAssignmentDue(context_.host.wall_time_ms(), interval_ms)) return;
+  if (is_assignor_paused()) return;
   const NamedAssignor& assignor = ElectAssignor(context_.config.consumer, stored_);
   const std::vector<PartitionSet> targets = ComputeTargets(assignor, stored_, image);
-  if (!AdmitsTargets(targets)) {
-    // The members keep the old target, and must not each pay for another attempt.
-    next_assignment_ms_ = context_.host.now_ms() + durations_.heartbeat_interval_ms;
-    return;
-  }
-  size_t changed_count = 0;
-  auto target = targets.begin();
-  for (const auto& [id, member] : members()) {
-    if (!member.has_target || member.target != *target) {
-      Store(records_.Target(id, *target));
-      ++changed_count;
-    }
-    ++target;
-  }
-  // Last, so that the assignor runs again after a crash that kept only some of many batches.
-  Store(records_.AssignmentEpoch(stored_.epochs().group, wall_time_ms));
-  const std::string reason = trigger_.TakeReason();
+  if (!AdmitsTargets(targets)) return PauseAssignor(durations_.heartbeat_interval_ms);
+  const std::string changes = StoreTargets(targets);
   LOG(INFO) << "group " << QuotedForLog(id_) << " assigns " << stored_.target_partition_count()
             << " partitions in epoch " << stored_.epochs().group << " with " << assignor.name
-            << ", which changes " << changed_count << " of " << members().size() << " members"
-            << reason;
+            << changes;
 }
 
 bool ConsumerGroup::AdmitsTargets(const std::vector<PartitionSet>& targets) {
+  if (!FitIntoRecords(targets, "partitions")) return false;
   int64_t partition_count = 0;
-  auto target = targets.begin();
-  for (const auto& [id, member] : members()) {
-    if (records_.MaxAssignmentBytes(id, *target) > context_.host.max_record_bytes()) {
-      LOG_EVERY_T(ERROR, 10) << "group " << QuotedForLog(id_) << " keeps its old assignment: the "
-                             << target->size() << " partitions of member " << QuotedForLog(id)
-                             << " do not fit into a record; add members, or raise "
-                             << "max.message.bytes of " << kOffsetsTopicName;
-      return false;
-    }
-    partition_count += std::ssize(*target++);
-  }
+  for (const PartitionSet& target : targets) partition_count += std::ssize(target);
   const int64_t added_count = partition_count - stored_.counted_partition_count();
   return context_.counts.memory.AdmitsGrowth(id_, added_count * ConsumerState::kPartitionBytes);
 }
@@ -104,15 +74,7 @@ std::optional<CurrentAssignment> ConsumerGroup::NextAssignmentOf(const ConsumerM
 
 bool ConsumerGroup::Reconcile(ConsumerMember& member, const MemberReport& report,
                               const MetadataImage& image) {
-  const std::optional<CurrentAssignment> next = NextAssignmentOf(member, report, image);
-  const bool has_changed = next.has_value() && next->assigned != member.assigned;
-  if (next.has_value()) Store(records_.Current(member.id, *next));
-  if (member.revoking.empty()) {
-    members().SetRebalanceDeadline(member, kNoDeadline);
-  } else if (next.has_value() || member.rebalance_deadline_ms == kNoDeadline) {
-    StartRebalanceTimer(member);
-  }
-  return has_changed;
+  return StoreStep(member, NextAssignmentOf(member, report, image));
 }
 
 }  // namespace gyre

@@ -90,7 +90,7 @@ ConsumerMember& ConsumerGroup::Accept(const Applicant& applicant) {
         records_.Current(member_id, {{kJoinEpoch, kJoinEpoch, known->progress.state},
                                      known->assigned.AtEpoch(0),
                                      known->revoking.AtEpoch(0)});
-    for (const GroupRecord& tombstone : records_.MemberTombstones(known->id)) Store(tombstone);
+    StoreMemberTombstones(*known);
     Store(*applicant.profile);
     if (target.has_value()) Store(*target);
     Store(current);
@@ -120,7 +120,7 @@ ConsumerMember& ConsumerGroup::Accept(const Applicant& applicant) {
 void ConsumerGroup::Remove(ConsumerMember& member, absl::string_view event) {
   trigger_.Invalidate(MemberEventForLog(member.id, event, ""));
   const std::string regex = member.profile.subscription->regex;
-  for (const GroupRecord& tombstone : records_.MemberTombstones(member.id)) Store(tombstone);
+  StoreMemberTombstones(member);
   ForgetRegexIfUnused(regex);
 }
 
@@ -129,10 +129,7 @@ void ConsumerGroup::AfterRemoval(const MetadataImage& image) {
   // The classic group's generation must be the epoch that the members know.
   if (should_become_classic_) return trigger_.Cancel();
   UpdateGroupEpoch(image);
-  if (!empty()) return;
-  // The retention of the offsets counts from this time, also after a load.
-  Store(records_.AssignmentEpoch(stored_.epochs().group, context_.host.wall_time_ms()));
-  trigger_.TakeReason();
+  if (empty()) StoreEmptyAssignment();
 }
 
 void ConsumerGroup::ForgetRegexIfUnused(const std::string& regex) {
@@ -146,11 +143,6 @@ void ConsumerGroup::RestartSession(ConsumerMember& member) {
   const int32_t timeout_ms =
       member.is_classic() ? member.profile.session_timeout_ms : durations_.session_timeout_ms;
   members().SetSessionDeadline(member, context_.host.now_ms() + std::max(timeout_ms, 0));
-}
-
-void ConsumerGroup::StartRebalanceTimer(ConsumerMember& member) {
-  const int32_t timeout_ms = std::max(member.profile.rebalance_timeout_ms, 0);
-  members().SetRebalanceDeadline(member, context_.host.now_ms() + timeout_ms);
 }
 
 }  // namespace gyre

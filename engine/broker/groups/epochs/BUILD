@@ -20,6 +20,24 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "epoch_group_base",
+    hdrs = ["epoch_group_base.h"],
+    deps = [
+        ":epoch_group",
+        ":group_record",
+        ":noted_state",
+        ":rebalance_trigger",
+        "//engine/broker/coordinator:quoted_for_log",
+        "//engine/broker/groups:group_context",
+        "//engine/broker/metadata:metadata_image",
+        "//engine/broker/metadata:topic_name",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "group_record",
     hdrs = ["group_record.h"],
     deps = [

@@ -11,8 +11,7 @@
 
 namespace gyre {
 
-ShareGroup::ShareGroup(GroupContext& context, absl::string_view id)
-    : context_(context), id_(id), records_(id) {}
+ShareGroup::ShareGroup(GroupContext& context, absl::string_view id) : EpochGroupBase(context, id) {}
 
 ShareGroup::Image ShareGroup::ReadMetadata() {
   Image image = context_.metadata.Current();
@@ -33,13 +32,7 @@ void ShareGroup::OnLoaded() {
   noted_.OnLoaded(state(), stored_.epochs());
 }
 
-void ShareGroup::WriteTombstones() {
-  std::vector<absl::string_view> member_ids;
-  for (const auto& [id, member] : members()) member_ids.push_back(id);
-  for (const GroupRecord& record : records_.GroupTombstones(member_ids)) {
-    context_.host.Write(record.key, std::nullopt);
-  }
-}
+void ShareGroup::WriteTombstones() { WriteGroupTombstones(); }
 
 void ShareGroup::OnDeadline() {
   RemoveExpiredMembers(

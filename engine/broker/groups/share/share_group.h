@@ -13,7 +13,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,11 +20,9 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/groups/epochs/epoch_group.h"
-#include "engine/broker/groups/epochs/group_record.h"
+#include "engine/broker/groups/epochs/epoch_group_base.h"
 #include "engine/broker/groups/epochs/heartbeat.h"
-#include "engine/broker/groups/epochs/noted_state.h"
 #include "engine/broker/groups/epochs/partition_set.h"
-#include "engine/broker/groups/epochs/rebalance_trigger.h"
 #include "engine/broker/groups/group_context.h"
 #include "engine/broker/groups/group_messages.h"
 #include "engine/broker/groups/share/share_messages.h"
@@ -37,11 +34,10 @@
 #include "engine/broker/share/state/share_state_messages.h"
 #include "proto/share_group_heartbeat.h"
 #include "proto/wire/error_code.h"
-#include "proto/wire/reader.h"
 
 namespace gyre {
 
-class ShareGroup {
+class ShareGroup : public EpochGroupBase<ShareMember, StoredShareGroup, ShareRecords> {
  public:
   static constexpr GroupType kType = GroupType::kShare;
   static constexpr int16_t kEpochRecordType = 11;
@@ -67,8 +63,6 @@ class ShareGroup {
   };
 
   ShareGroup(GroupContext& context, absl::string_view id);
-  ShareGroup(const ShareGroup&) = delete;
-  ShareGroup& operator=(const ShareGroup&) = delete;
 
   // --- Members.
 
@@ -99,10 +93,6 @@ class ShareGroup {
 
   // --- Records; see ConsumerGroup.
 
-  static bool IsRecordType(int16_t type) { return StoredShareGroup::IsRecordType(type); }
-  bool TryReplay(int16_t type, wire::Reader& key, std::optional<absl::string_view> value) {
-    return stored_.TryApply(type, key, value);
-  }
   void OnLoaded();
   bool is_stored() const { return stored_.epochs().has_group_record || !empty(); }
   void WriteTombstones();
@@ -110,8 +100,6 @@ class ShareGroup {
   // --- Views.
 
   GroupState state() const { return empty() ? GroupState::kEmpty : GroupState::kStable; }
-  bool empty() const { return members().empty(); }
-  int64_t state_time_ms() const { return noted_.time_ms(); }
   // The memory outside the object. Takes constant time.
   int64_t size_bytes() const { return stored_.size_bytes(); }
   // Empty, since the members need no committed offset.
@@ -122,16 +110,11 @@ class ShareGroup {
   void CheckInvariants() const;
 
  private:
-  using Image = std::shared_ptr<const MetadataImage>;
-
   struct OpenCall {
     int64_t id = 0;
     StateCall::Purpose purpose = StateCall::Purpose::kInitialize;
     int64_t give_up_ms = INT64_MIN;
   };
-
-  EpochGroup<ShareMember>& members() { return stored_.members(); }
-  const EpochGroup<ShareMember>& members() const { return stored_.members(); }
 
   // share_group_heartbeat.cc
   // Stores a changed profile if it keeps the bounds. `known` is null for a new member.
@@ -159,20 +142,11 @@ class ShareGroup {
   // share_group.cc
   // Also brings durations_ up to date.
   Image ReadMetadata();
-  void Store(const GroupRecord& record) { StoreGroupRecord(record, context_.host, stored_); }
   void RestartSession(ShareMember& member);
   void NoteState() { noted_.Note(state(), context_.host.wall_time_ms()); }
 
-  GroupContext& context_;
-  const absl::string_view id_;
-  const ShareRecords records_;
-  StoredShareGroup stored_;
-
   std::optional<int64_t> durations_offset_;  // of the image from which durations_ comes
   GroupDurations durations_;
-  RebalanceTrigger trigger_;  // not pending between two calls
-  NotedState noted_;
-  int64_t next_assignment_ms_ = 0;  // after a target that did not fit
   // The targets are older than the list of topics, or than the load.
   bool may_lack_partitions_ = true;
   // From this time on, the subscribed partitions must be compared with the list of topics.

@@ -140,15 +140,13 @@ GroupVerdict ShareGroup::UpdateProfile(const ShareHeartbeatRequest& request,
 
 void ShareGroup::Remove(ShareMember& member, absl::string_view event) {
   trigger_.Invalidate(MemberEventForLog(member.id, event, ""));
-  for (const GroupRecord& tombstone : records_.MemberTombstones(member.id)) Store(tombstone);
+  StoreMemberTombstones(member);
 }
 
 void ShareGroup::AfterRemoval(const MetadataImage& image) {
   UpdateGroupEpoch(image);
   NoteState();
-  if (!empty()) return;
-  Store(records_.AssignmentEpoch(stored_.epochs().group, context_.host.wall_time_ms()));
-  trigger_.TakeReason();
+  if (empty()) StoreEmptyAssignment();
 }
 
 // --- Epochs and targets.
@@ -203,18 +201,14 @@ void ShareGroup::MaybeAssign(const MetadataImage& image) {
   // The first member of an empty group need not wait.
   const int32_t interval_ms =
       noted_.state() == GroupState::kEmpty ? 0 : durations_.assignment_interval_ms;
-  if (!stored_.epochs().IsAssignmentDue(host.wall_time_ms(), interval_ms) ||
-      host.now_ms() < next_assignment_ms_) {
-    return;
-  }
+  if (!stored_.epochs().IsAssignmentDue(host.wall_time_ms(), interval_ms)) return;
+  if (is_assignor_paused()) return;
   const std::vector<PartitionSet> targets = ComputeTargets(image);
-  std::vector<GroupRecord> changes;
   int64_t added_count = -stored_.counted_partition_count();
   bool fits = true;
   auto target = targets.begin();
   for (const auto& [id, member] : members()) {
     if (!member.has_target || member.target != *target) {
-      changes.push_back(records_.Target(id, *target));
       // The current assignment is the larger of the member's two records.
       const GroupRecord current = records_.Current(id, member.progress, *target);
       fits = fits && !CheckRecordFits(id_, "A member's assignment", current, host).refuses();
@@ -223,18 +217,12 @@ void ShareGroup::MaybeAssign(const MetadataImage& image) {
   }
   if (!fits ||
       !context_.counts.memory.AdmitsGrowth(id_, added_count * StoredShareGroup::kPartitionBytes)) {
-    // The members keep the old target, and must not each pay for another attempt.
-    next_assignment_ms_ = host.now_ms() + durations_.heartbeat_interval_ms;
-    return;
+    return PauseAssignor(durations_.heartbeat_interval_ms);
   }
-  for (const GroupRecord& change : changes) Store(change);
-  // Last, so that the assignor runs again after a crash that kept only some of many batches.
-  Store(records_.AssignmentEpoch(stored_.epochs().group, host.wall_time_ms()));
+  const std::string changes = StoreTargets(targets);
   may_lack_partitions_ = false;
-  const std::string reason = trigger_.TakeReason();
   LOG(INFO) << "share group " << QuotedForLog(id_) << " assigns in epoch " << stored_.epochs().group
-            << ", which changes " << changes.size() << " of " << members().size() << " members"
-            << reason;
+            << changes;
 }
 
 bool ShareGroup::Reconcile(ShareMember& member, const MetadataImage& image) {

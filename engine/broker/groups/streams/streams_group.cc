@@ -1,7 +1,6 @@
 // The group's records, its timeouts, and the checks of requests about offsets.
 #include "engine/broker/groups/streams/streams_group.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "engine/broker/groups/epochs/member_rules.h"
@@ -11,7 +10,7 @@
 namespace gyre {
 
 StreamsGroup::StreamsGroup(GroupContext& context, absl::string_view id)
-    : context_(context), id_(id), records_(id) {}
+    : EpochGroupBase(context, id) {}
 
 StreamsGroup::Image StreamsGroup::ReadMetadata() {
   Image image = context_.metadata.Current();
@@ -39,13 +38,7 @@ void StreamsGroup::OnLoaded() {
   noted_.OnLoaded(state(), stored_.epochs());
 }
 
-void StreamsGroup::WriteTombstones() {
-  std::vector<absl::string_view> member_ids;
-  for (const auto& [id, member] : members()) member_ids.push_back(id);
-  for (const GroupRecord& record : records_.GroupTombstones(member_ids)) {
-    context_.host.Write(record.key, std::nullopt);
-  }
-}
+void StreamsGroup::WriteTombstones() { WriteGroupTombstones(); }
 
 // --- The end of members.
 
@@ -58,11 +51,9 @@ void StreamsGroup::BeginEpochWithout(const StreamsMember& member, absl::string_v
 
 void StreamsGroup::Remove(StreamsMember& member) {
   if (member.profile.user_endpoint.has_value()) NoteNewEndpoints();
-  for (const GroupRecord& tombstone : records_.MemberTombstones(member.id)) Store(tombstone);
+  StoreMemberTombstones(member);
   if (!empty()) return;
-  // The retention of the offsets counts from this time, also after a load.
-  Store(records_.AssignmentEpoch(stored_.epochs().group, context_.host.wall_time_ms()));
-  trigger_.TakeReason();
+  StoreEmptyAssignment();
   shutdown_request_.clear();
   initial_delay_end_ms_ = kNoDeadline;
 }
@@ -72,11 +63,6 @@ void StreamsGroup::Remove(StreamsMember& member) {
 void StreamsGroup::RestartSession(StreamsMember& member) {
   members().SetSessionDeadline(member,
                                context_.host.now_ms() + values_.durations.session_timeout_ms);
-}
-
-void StreamsGroup::StartRebalanceTimer(StreamsMember& member) {
-  const int32_t timeout_ms = std::max(member.profile.rebalance_timeout_ms, 0);
-  members().SetRebalanceDeadline(member, context_.host.now_ms() + timeout_ms);
 }
 
 void StreamsGroup::OnDeadline() {

@@ -17,7 +17,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,10 +24,9 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/groups/epochs/epoch_group.h"
+#include "engine/broker/groups/epochs/epoch_group_base.h"
 #include "engine/broker/groups/epochs/group_record.h"
 #include "engine/broker/groups/epochs/heartbeat.h"
-#include "engine/broker/groups/epochs/noted_state.h"
-#include "engine/broker/groups/epochs/rebalance_trigger.h"
 #include "engine/broker/groups/group_context.h"
 #include "engine/broker/groups/group_messages.h"
 #include "engine/broker/groups/streams/streams_member.h"
@@ -41,11 +39,10 @@
 #include "engine/broker/metadata/metadata_image.h"
 #include "proto/streams_group_heartbeat.h"
 #include "proto/wire/error_code.h"
-#include "proto/wire/reader.h"
 
 namespace gyre {
 
-class StreamsGroup {
+class StreamsGroup : public EpochGroupBase<StreamsMember, StreamsState, StreamsRecords> {
  public:
   static constexpr GroupType kType = GroupType::kStreams;
   static constexpr int16_t kEpochRecordType = StreamsEpoch::kRecordType;
@@ -53,8 +50,6 @@ class StreamsGroup {
   static constexpr int64_t kMaxInputPartitions = 250'000;
 
   StreamsGroup(GroupContext& context, absl::string_view id);
-  StreamsGroup(const StreamsGroup&) = delete;
-  StreamsGroup& operator=(const StreamsGroup&) = delete;
 
   // --- Members.
 
@@ -83,11 +78,6 @@ class StreamsGroup {
 
   // --- Records.
 
-  static bool IsRecordType(int16_t type) { return StreamsState::IsRecordType(type); }
-  // `key` stands behind the record type. False: the record is unreadable and has changed nothing.
-  bool TryReplay(int16_t type, wire::Reader& key, std::optional<absl::string_view> value) {
-    return stored_.TryApply(type, key, value);
-  }
   // Gives every restored member whole timeouts.
   void OnLoaded();
   // False for a new group whose first heartbeat was refused. Such a group needs no tombstones.
@@ -100,9 +90,6 @@ class StreamsGroup {
   // --- Views.
 
   GroupState state() const;
-  bool empty() const { return members().empty(); }
-  // See NotedState.
-  int64_t state_time_ms() const { return noted_.time_ms(); }
   // The memory outside the object. Takes constant time.
   int64_t size_bytes() const { return stored_.size_bytes() + std::ssize(shutdown_request_); }
   GroupSubscription ReadSubscription() const;
@@ -115,8 +102,6 @@ class StreamsGroup {
 
  private:
   using Request = proto::StreamsGroupHeartbeatRequest;
-  using Members = EpochGroup<StreamsMember>;
-  using Image = std::shared_ptr<const MetadataImage>;
 
   // The member for which a heartbeat speaks, and the records that the heartbeat asks for.
   struct Applicant {
@@ -134,9 +119,6 @@ class StreamsGroup {
     int64_t metadata_hash = 0;  // of the topics on which the result rests
     ResolvedTopology topology;
   };
-
-  Members& members() { return stored_.members(); }
-  const Members& members() const { return stored_.members(); }
 
   // streams_group_heartbeat.cc. The first three change nothing in the group.
   GroupVerdict Examine(const Request& request, const StreamsSender& sender,
@@ -163,7 +145,7 @@ class StreamsGroup {
   absl::string_view MaybeAssign(const MetadataImage& image, int32_t interval_ms);
   // A target for each member. Null when the memory or a record has no room for them.
   std::optional<std::vector<TasksByRole>> ProposeTargets(const ResolvedTopology& topology);
-  void StoreTargets(const std::vector<TasksByRole>& targets);
+  void Assign(const std::vector<TasksByRole>& targets);
   // True when the member's assigned tasks have changed.
   bool Reconcile(StreamsMember& member, const std::optional<TasksByRole>& owned);
 
@@ -176,27 +158,17 @@ class StreamsGroup {
   // streams_group.cc
   // Also brings values_ up to date.
   Image ReadMetadata();
-  void Store(const GroupRecord& record) { StoreGroupRecord(record, context_.host, stored_); }
   // Precondition: a new epoch has begun for the removal.
   void Remove(StreamsMember& member);
   void BeginEpochWithout(const StreamsMember& member, absl::string_view event);
   void RestartSession(StreamsMember& member);
-  void StartRebalanceTimer(StreamsMember& member);
   void NoteNewEndpoints() { endpoints_epoch_ = endpoints_epoch_ % INT32_MAX + 1; }
-
-  GroupContext& context_;
-  const absl::string_view id_;
-  const StreamsRecords records_;
-  StreamsState stored_;
-  RebalanceTrigger trigger_;
-  NotedState noted_;
 
   std::optional<int64_t> values_offset_;  // of the image from which values_ comes
   StreamsGroupValues values_;
   std::optional<Resolution> resolution_;
   // The members that start together get their tasks in one assignment.
   int64_t initial_delay_end_ms_ = kNoDeadline;
-  int64_t next_assignment_ms_ = 0;  // after a target that did not fit
   // Rises when an endpoint changes, or the tasks behind it. Kafka does not store this either.
   int32_t endpoints_epoch_ = 0;
   std::string shutdown_request_;  // the text of the status; empty unless a member has asked

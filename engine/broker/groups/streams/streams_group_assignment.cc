@@ -14,7 +14,6 @@
 #include "engine/broker/groups/streams/streams_group.h"
 #include "engine/broker/groups/streams/task_reconciliation.h"
 #include "engine/broker/groups/streams/topology/sticky_assignor.h"
-#include "engine/broker/metadata/topic_name.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -129,13 +128,12 @@ absl::string_view StreamsGroup::MaybeAssign(const MetadataImage& image, int32_t 
   if (!epochs.IsAssignmentDue(context_.host.wall_time_ms(), interval_ms)) {
     return "The next assignment waits until streams.assignment.interval.ms has passed.";
   }
-  if (context_.host.now_ms() >= next_assignment_ms_) {
+  if (!is_assignor_paused()) {
     if (const auto targets = ProposeTargets(Resolve(image))) {
-      StoreTargets(*targets);
+      Assign(*targets);
       return "";
     }
-    // The members keep the old target, and must not each pay for another attempt.
-    next_assignment_ms_ = context_.host.now_ms() + values_.durations.heartbeat_interval_ms;
+    PauseAssignor(values_.durations.heartbeat_interval_ms);
   }
   return "The assignment does not fit into the broker's memory or into a record. The broker's log "
          "names the setting to raise.";
@@ -153,56 +151,27 @@ std::optional<std::vector<TasksByRole>> StreamsGroup::ProposeTargets(
   }
   std::vector<TasksByRole> targets =
       ComputeTaskTargets(members(), topology.subtopologies, standby_count);
-  auto target = targets.begin();
-  for (const auto& [id, member] : members()) {
-    if (records_.MaxAssignmentBytes(id, *target) > context_.host.max_record_bytes()) {
-      LOG_EVERY_T(ERROR, 10) << "group " << QuotedForLog(id_) << " keeps its old assignment: the "
-                             << target->size() << " tasks of member " << QuotedForLog(id)
-                             << " do not fit into a record; add members, or raise "
-                             << "max.message.bytes of " << kOffsetsTopicName;
-      return std::nullopt;
-    }
-    ++target;
-  }
+  if (!FitIntoRecords(targets, "tasks")) return std::nullopt;
   return targets;
 }
 
-void StreamsGroup::StoreTargets(const std::vector<TasksByRole>& targets) {
-  size_t changed_count = 0;
+void StreamsGroup::Assign(const std::vector<TasksByRole>& targets) {
   size_t active_count = 0;
   size_t standby_count = 0;
-  auto target = targets.begin();
-  for (const auto& [id, member] : members()) {
-    if (!member.has_target || member.target != *target) {
-      Store(records_.Target(id, *target));
-      ++changed_count;
-    }
-    active_count += target->active.size();
-    standby_count += target->standby.size();
-    ++target;
+  for (const TasksByRole& target : targets) {
+    active_count += target.active.size();
+    standby_count += target.standby.size();
   }
-  // Last, so that the assignor runs again after a crash that kept only some of many batches.
-  Store(records_.AssignmentEpoch(stored_.epochs().group, context_.host.wall_time_ms()));
-  const std::string reason = trigger_.TakeReason();
+  const std::string changes = StoreTargets(targets);
   LOG(INFO) << "group " << QuotedForLog(id_) << " assigns " << active_count << " active and "
-            << standby_count << " standby tasks in epoch " << stored_.epochs().group
-            << ", which changes " << changed_count << " of " << members().size() << " members"
-            << reason;
+            << standby_count << " standby tasks in epoch " << stored_.epochs().group << changes;
 }
 
 bool StreamsGroup::Reconcile(StreamsMember& member, const std::optional<TasksByRole>& owned) {
-  const std::optional<CurrentTasks> next = NextTasks(member, owned, stored_.epochs().assignment,
-                                                     [&](const StreamsTask& task, TaskRole role) {
-                                                       return stored_.IsFreeFor(member, task, role);
-                                                     });
-  const bool has_changed = next.has_value() && next->assigned != member.assigned;
-  if (next.has_value()) Store(records_.Current(member.id, *next));
-  if (member.revoking.empty()) {
-    members().SetRebalanceDeadline(member, kNoDeadline);
-  } else if (next.has_value() || member.rebalance_deadline_ms == kNoDeadline) {
-    StartRebalanceTimer(member);
-  }
-  return has_changed;
+  const auto is_free = [&](const StreamsTask& task, TaskRole role) {
+    return stored_.IsFreeFor(member, task, role);
+  };
+  return StoreStep(member, NextTasks(member, owned, stored_.epochs().assignment, is_free));
 }
 
 }  // namespace gyre

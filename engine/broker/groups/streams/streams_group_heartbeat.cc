@@ -256,7 +256,7 @@ StreamsMember& StreamsGroup::Accept(absl::string_view member_id, const Applicant
     if (known->has_target) inherited.push_back(records_.Target(member_id, known->target));
     inherited.push_back(records_.Current(
         member_id, {{kJoinEpoch, kJoinEpoch, known->progress.state}, known->assigned}));
-    for (const GroupRecord& tombstone : records_.MemberTombstones(known->id)) Store(tombstone);
+    StoreMemberTombstones(*known);
   }
   if (applicant.profile.has_value()) Store(*applicant.profile);
   for (const GroupRecord& record : inherited) Store(record);
