@@ -9,8 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/groups/streams/streams_group.h"
 #include "engine/broker/groups/streams/topology/sticky_assignor.h"
+#include "glog/logging.h"
 
 namespace gyre {
 
@@ -176,11 +178,20 @@ void StreamsGroup::TellStatus(const StreamsMember& member, const StreamsSender& 
                    absl::StrJoin(missing_tags, ", "), ". Set client.tag.NAME for each."));
 }
 
+// The list repeats the names of the topics for each member, so the group's memory does not bound
+// it.
 void StreamsGroup::TellEndpoints(const MetadataImage& image, StreamsHeartbeatResult& result) const {
+  constexpr int64_t kMaxListBytes = 16 << 20;
+  constexpr int64_t kItemBytes = 128;  // of an endpoint or a topic, without its name
+  const int64_t max_bytes = std::min(kMaxListBytes, context_.counts.memory.share_bytes() / 8);
+  int64_t bytes = 0;
+  KeptStrings strings;
   const auto inputs_of = [&](const TaskSet& tasks) {
     std::vector<proto::StreamsGroupHeartbeatResponse::TopicPartition> told;
     for (DescribedPartitions& input : InputsOfTasks(tasks, stored_, image)) {
-      told.push_back({result.strings.Keep(input.topic), std::move(input.partitions)});
+      bytes += kItemBytes + std::ssize(input.topic) +
+               int64_t{sizeof(int32_t)} * std::ssize(input.partitions);
+      told.push_back({strings.Keep(input.topic), std::move(input.partitions)});
     }
     return told;
   };
@@ -188,10 +199,22 @@ void StreamsGroup::TellEndpoints(const MetadataImage& image, StreamsHeartbeatRes
   for (const auto& [id, member] : members()) {
     const auto& endpoint = member.profile.user_endpoint;
     if (!endpoint.has_value()) continue;
-    endpoints.push_back({{result.strings.Keep(endpoint->host), endpoint->port},
+    endpoints.push_back({{strings.Keep(endpoint->host), endpoint->port},
                          inputs_of(member.assigned.active),
                          inputs_of(member.assigned.standby.With(member.assigned.warmup))});
+    bytes += kItemBytes + std::ssize(endpoint->host);
+    if (bytes <= max_bytes) continue;
+    LOG_EVERY_T(ERROR, 10) << "group " << QuotedForLog(id_)
+                           << " tells its members no endpoints, so "
+                           << "queries find no other instance: the list takes more than "
+                           << max_bytes << " bytes; run fewer stream threads, or "
+                           << (max_bytes < kMaxListBytes ? "raise memory_limit_bytes"
+                                                         : "split the application");
+    // A null list would leave the member with endpoints that are no longer true.
+    endpoints.clear();
+    return;
   }
+  result.strings.Adopt(std::move(strings));
 }
 
 // --- Descriptions.

@@ -27,6 +27,7 @@ class KeptStrings {
   KeptStrings& operator=(KeptStrings&&) = default;
 
   absl::string_view Keep(absl::string_view text) { return strings_.emplace_front(text); }
+  void Adopt(KeptStrings other) { strings_.splice_after(strings_.before_begin(), other.strings_); }
 
  private:
   std::forward_list<std::string> strings_;

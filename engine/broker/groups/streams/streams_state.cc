@@ -214,7 +214,6 @@ void StreamsState::SetPositions(std::vector<TaskPosition>& field,
                                 std::vector<TaskPosition> positions) {
   counts_.member_bytes += kPositionBytes * (std::ssize(positions) - std::ssize(field));
   field = std::move(positions);
-  field.shrink_to_fit();
 }
 
 void StreamsState::Counts::Add(const StreamsMember& member, int64_t delta) {

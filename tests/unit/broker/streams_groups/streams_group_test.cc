@@ -259,6 +259,27 @@ TEST_F(StreamsGroupTest, TopologyWithTooManyInputPartitionsIsRefused) {
   EXPECT_EQ(Send(Joining("a", topology)), "2 {|} status 3");
 }
 
+// The group holds a topic's name once, but the list repeats the name for each member.
+TEST_F(StreamsGroupTest, ListOfEndpointsThatOutgrowsItsBoundIsEmpty) {
+  std::vector<std::string> names;
+  for (int i = 0; i < 50; ++i) topics.AddPartitions(names.emplace_back(absl::StrCat("in-", i)), 4);
+  Request::Topology topology = Counting();
+  topology.subtopologies[0].source_topics.assign(names.begin(), names.end());
+  const auto endpoint_count_after = [&](Request request) {
+    request.user_endpoint = {"host", 80};
+    request.endpoint_information_epoch = -1;
+    const auto list = ResultOf(request).response.partitions_by_user_endpoint;
+    return list.has_value() ? std::ssize(*list) : -1;
+  };
+  counts.memory.SetLimits({.share_bytes = 80'000});
+  EXPECT_EQ(endpoint_count_after(Joining("a", topology)), 1);
+  EXPECT_EQ(endpoint_count_after(Joining("b", topology)), 2);
+  ASSERT_EQ(Send(Owning("a", 2, {})), "3 {0,1|}");
+  EXPECT_EQ(endpoint_count_after(Beat("b", 3)), 0);
+  counts.memory.SetLimits({});
+  EXPECT_EQ(endpoint_count_after(Beat("b", 3)), 2);
+}
+
 TEST_F(StreamsGroupTest, ReportedOffsetsCountAsMemoryAndAreDroppedWithoutRoom) {
   Send(Joining("a"));
   const int64_t bytes = group->size_bytes();
