@@ -98,7 +98,7 @@ void CreateMissingTopics(const BrokerServices& services, StreamsHeartbeatCall& c
   if (obstacle.empty() || !result.response.status.has_value()) return;
   for (auto& status : *result.response.status) {
     if (status.status_code != static_cast<int8_t>(StreamsStatus::kMissingInternalTopics)) continue;
-    status.status_detail = result.strings.Keep(absl::StrCat(status.status_detail, " ", obstacle));
+    status.status_detail = result.strings.Keep(absl::StrCat(status.status_detail, ". ", obstacle));
   }
 }
 
