@@ -86,6 +86,15 @@ TEST_F(StickyAssignorTest, ANewMemberTakesOnlyItsPart) {
   EXPECT_EQ(Assign(), 3u);
 }
 
+TEST_F(StickyAssignorTest, ASecondMemberTakesHalfOfEachSubtopology) {
+  tasks_ = {{"0", {12, false}}, {"1", {4, true}}};
+  members_ = {{"a"}};
+  Assign();
+  members_.push_back({"b"});
+  EXPECT_EQ(Assign(), 8u);
+  EXPECT_EQ(std::ranges::count(members_[1].previous.active, "1", &StreamsTask::subtopology_id), 2);
+}
+
 TEST_F(StickyAssignorTest, ALostTaskGoesToItsStandby) {
   tasks_ = {{"0", {2, true}}};
   members_ = {{"a", {.active = {{"0", 0}}}}, {"b"}, {"c", {.standby = {{"0", 1}}}}};

@@ -37,8 +37,10 @@ class StickyTaskAssignment {
   void AssignActives() {
     const size_t part = tasks_.size() / held_counts_.size();
     size_t larger_part_count = tasks_.size() % held_counts_.size();
+    const std::vector<Task*> interleaved = InterleavedTasks();
     for (const auto formers : {&Task::former_owners, &Task::former_standbys, &Task::with_state}) {
-      for (Task& task : tasks_) {
+      for (Task* const each : interleaved) {
+        Task& task = *each;
         if (!task.holders.empty()) continue;
         const size_t member = LeastLoadedOf(task.*formers, task);
         if (member == kNobody || held_counts_[member] > part) continue;
@@ -102,6 +104,7 @@ class StickyTaskAssignment {
   struct Task {
     StreamsTask id;
     bool has_changelog = false;
+    double position = 0;  // within the subtopology, from 0 to 1
     Members former_owners = {};
     Members former_standbys = {};
     Members with_state = {};
@@ -123,7 +126,8 @@ class StickyTaskAssignment {
     tasks_.reserve(total_count);  // The spans must stay valid.
     for (const auto& [id, each] : subtopologies) {
       for (int32_t partition = 0; partition < each.task_count; ++partition) {
-        tasks_.push_back({{id, partition}, each.has_changelog});
+        const double position = static_cast<double>(partition) / each.task_count;
+        tasks_.push_back({{id, partition}, each.has_changelog, position});
       }
       by_id[id] = absl::MakeSpan(tasks_).last(static_cast<size_t>(each.task_count));
     }
@@ -139,6 +143,15 @@ class StickyTaskAssignment {
       for (const StreamsTask& task : previous.standby) note(task, &Task::former_standbys, member);
       for (const StreamsTask& task : members[member].on_disk) note(task, &Task::with_state, member);
     }
+  }
+
+  // A member that keeps only its first tasks in this order gives up some of each subtopology.
+  std::vector<Task*> InterleavedTasks() {
+    std::vector<Task*> order;
+    order.reserve(tasks_.size());
+    for (Task& task : tasks_) order.push_back(&task);
+    std::ranges::sort(order, {}, [](const Task* task) { return std::pair(task->position, task); });
+    return order;
   }
 
   ProcessRank Rank(size_t index) const {
