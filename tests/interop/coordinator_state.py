@@ -63,6 +63,14 @@ def the_status_of_a_streams_group_says_why_its_topics_are_not_ready(binary, scra
             calls.create_topic(client, topic, 2)
         member.await_status(MISSING_INTERNAL_TOPICS, "The creation of copied-changelog has failed")
 
+        # The two missing topics are too large for one request, and only the second is too large by itself.
+        member = StreamsMember(client, "wide", "member", streams_clients.counting_topology("copied", name="narrow"))
+        member.topology["subtopologies"].append(
+            dict(subtopology_id="2", repartition_source_topics=[dict(name="wide", partitions=10_001)]))
+        calls.succeeded(member.join())
+        member.await_status(MISSING_INTERNAL_TOPICS, "The creation of wide has failed")
+        calls.await_topic(client, "narrow", 2)
+
         allow(client, "127.0.0.1", READ, TOPIC_RESOURCE, "guarded-", PREFIXED)
         allow(client, "127.0.0.1", ALTER, CLUSTER, "kafka-cluster")
         member = join("guarded")

@@ -206,6 +206,7 @@ gyre_cc_library(
         "//engine/broker/api:request_context",
         "//engine/broker/api:rights",
         "//engine/broker/controller:creation_attempts",
+        "//engine/broker/controller:planned_batch",
         "//engine/broker/controller:provisioner",
         "//engine/broker/controller:requester",
         "//engine/broker/security/acl",
