@@ -28,7 +28,7 @@ def blocks_of(page):
 BLOCKS = blocks_of("cluster.md") | blocks_of("moving-a-cluster.md")
 RUNNING = ["id", "controllers", "start-controllers", "brokers", "use", "kill"]
 OPERATING = ["restart", "add", "reassign", "remove", "stop"]
-IN_PLACE = ["check", "move", "back", "features-back"]
+IN_PLACE = ["check", "move", "back"]
 OTHERS = ["new", "single-id", "single-copy", "single-replicas"]
 
 
@@ -131,7 +131,7 @@ def a_broker_moves_to_gyred_in_place_and_back(site):
         (reader.home / "server.properties").symlink_to(cluster[2].properties)
         cluster.create_topic("orders", [[2, 1]])
         work(cluster, 2, "java")
-        reader.follow("features", "check")
+        reader.follow("check")
         cluster[2].stop()
         for label, value in (("move", "gyred"), ("back", "java-again")):
             reader.follow(label)
