@@ -151,7 +151,8 @@ TransactionMetadata AfterAdd(TransactionMetadata metadata, const AddPartitionsRe
   std::sort(added, partitions.end());
   std::ranges::inplace_merge(partitions, added);
   partitions.erase(std::ranges::unique(partitions).begin(), partitions.end());
-  partitions.shrink_to_fit();
+  // Spare capacity is not counted, and shrink_to_fit does nothing in a build without exceptions.
+  if (partitions.capacity() > partitions.size()) partitions = std::vector(partitions);
   return metadata;
 }
 

@@ -14,6 +14,7 @@
 #include "absl/strings/str_replace.h"
 #include "engine/broker/transactions/transaction_messages.h"
 #include "engine/broker/transactions/transaction_metadata.h"
+#include "engine/broker/transactions/transaction_rules.h"
 #include "engine/metrics/exposition.h"
 #include "gtest/gtest.h"
 #include "proto/wire/error_code.h"
@@ -492,6 +493,12 @@ TEST_F(TransactionTableTest, RecordStaysWithinTheSizeThatEveryLogTakes) {
   topics.reserve(4100);
   for (int i = 0; i < 4100; ++i) topics.push_back({absl::StrCat(std::string(245, 't'), i), 0});
   EXPECT_EQ(*Add({0, 0}, topics), "error 44");
+}
+
+TEST_F(TransactionTableTest, RepeatedPartitionsLeaveNoUncountedCapacity) {
+  AddPartitionsRequest request;
+  request.partitions.assign(1000, {"t1", 0});
+  EXPECT_EQ(AfterAdd({}, request, 0).partitions.capacity(), 1u);
 }
 
 TEST_F(TransactionTableTest, TransactionAtABoundTakesNoPartitionButEnds) {
