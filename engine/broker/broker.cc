@@ -136,9 +136,10 @@ void Broker::MakeCoordinators() {
   services_.share_coordinator = share_coordinator_.get();
   services_.transaction_channel = &channel;
   services_.transactions = transactions_.get();
-  dead_letters_ = std::make_unique<DeadLetterSender>(DeadLetterSenderOptions{
-      services_, *options_.timer, *options_.lane, member_ != nullptr ? options_.nodes : nullptr,
-      member_ != nullptr ? &member_->contacts() : nullptr});
+  dead_letters_ = std::make_unique<DeadLetterSender>(
+      DeadLetterSenderOptions{services_, *options_.timer, *options_.lane, groups_->memory(),
+                              member_ != nullptr ? options_.nodes : nullptr,
+                              member_ != nullptr ? &member_->contacts() : nullptr});
   services_.dead_letters = dead_letters_.get();
   share_leader_ = std::make_unique<ShareLeader>(
       ShareLeaderOptions{config_.groups, *share_channel_, *dead_letters_, *options_.clock,

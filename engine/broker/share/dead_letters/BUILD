@@ -68,6 +68,7 @@ gyre_cc_library(
         "//engine/broker/config:broker_config",
         "//engine/broker/config:topic_config",
         "//engine/broker/controller:provisioner",
+        "//engine/broker/coordinator:coordinator_memory",
         "//engine/broker/metadata:group_configs",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:metadata_image",

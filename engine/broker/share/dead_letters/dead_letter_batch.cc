@@ -14,7 +14,7 @@ namespace {
 
 // Only a single letter makes a batch larger.
 constexpr int64_t kUsualLetterBatchBytes = 512 << 10;
-// A batch ends once it has cost this much reading, so that the handler is free again soon.
+// After this much reading a batch begins no further read, so that the handler is free again soon.
 constexpr int64_t kLetterWorkBytes = 8 << 20;
 // The most that the lengths and deltas of a letter take.
 constexpr int64_t kLetterFramingBytes = 48;
@@ -37,7 +37,9 @@ class DeadLetterBatchBuilder {
 
   // False: the batch is full.
   bool TryAdd(const DeadLetterRange& range, int64_t offset) {
-    if (finder_ && finder_->work_bytes() >= kLetterWorkBytes) return false;
+    if (finder_ && finder_->MustRead(offset) && finder_->work_bytes() >= kLetterWorkBytes) {
+      return false;
+    }
     const absl::AlphaNum partition(options_.partition);
     const absl::AlphaNum offset_text(offset);
     const absl::AlphaNum count(range.delivery_count);

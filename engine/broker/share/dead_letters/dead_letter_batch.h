@@ -21,7 +21,7 @@ struct DeadLetterBatchOptions {
   int32_t partition = 0;
   // The log from which keys and values are copied. Null: the letters have only headers.
   const PartitionLog* log = nullptr;
-  int64_t max_batch_bytes = 0;  // the max.message.bytes of the dead-letter topic
+  int64_t max_batch_bytes = 0;  // that the dead-letter topic takes
   int64_t timestamp_ms = 0;
 };
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -15,6 +15,7 @@
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/config/topic_config.h"
 #include "engine/broker/controller/provisioner.h"
+#include "engine/broker/coordinator/coordinator_memory.h"
 #include "engine/broker/metadata/group_configs.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/metadata_image.h"
@@ -45,24 +46,22 @@ class LetterPause final : public DelayedOperation {
   absl::AnyInvocable<void()> then_;
 };
 
-// Says why the topic takes no letters, with the remedy; empty if it does. `topic` may be null.
-std::string WhyTopicTakesNoLetters(const DeadLetterValues& values, const TopicImage* topic) {
+// Says why the topic takes no letters, with the remedy; empty if it does. `topic` is none if the
+// topic does not exist.
+std::string WhyTopicTakesNoLetters(const DeadLetterValues& values,
+                                   const std::optional<TopicConfig>& topic) {
   if (absl::StartsWith(values.topic, "__") ||
       !absl::StartsWith(values.topic, values.required_prefix)) {
     return absl::StrCat("the name must begin with \"", values.required_prefix,
                         "\" and not with \"__\"; change the group's "
                         "errors.deadletterqueue.topic.name");
   }
-  if (topic == nullptr) {
+  if (!topic.has_value()) {
     if (values.creates_topic) return "";
     return absl::StrCat("the topic does not exist; create it with ", kAcceptsDeadLetters,
                         "=true, or set errors.deadletterqueue.auto.create.topics.enable");
   }
-  const auto config = topic->configs.find(kAcceptsDeadLetters);
-  if (config != topic->configs.end() &&
-      absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(config->second), "true")) {
-    return "";
-  }
+  if (topic->takes_dead_letters) return "";
   return absl::StrCat("the topic does not accept them; set its ", kAcceptsDeadLetters, " to true");
 }
 
@@ -91,6 +90,7 @@ struct DeadLetterSender::Job : Continuation {
   SharePartitionKey key;
   std::vector<DeadLetterRange> ranges;  // those without a committed letter
   Done done;
+  int64_t counted_bytes = 0;
   size_t failure_count = 0;  // since the last success
   std::string route;         // "from orders-3 to dlq.orders", for log lines
 };
@@ -98,6 +98,7 @@ struct DeadLetterSender::Job : Continuation {
 DeadLetterSender::DeadLetterSender(const DeadLetterSenderOptions& options)
     : services_(options.services),
       lane_(options.lane),
+      memory_(options.memory),
       producer_({services_.config.node_id, services_.replicas, services_.metrics, options.thread,
                  options.contacts}),
       pauses_(services_.clock, options.timer, options.lane) {}
@@ -111,6 +112,9 @@ void DeadLetterSender::Send(SharePartitionKey key, std::vector<DeadLetterRange> 
   job->key = std::move(key);
   job->ranges = std::move(ranges);
   job->done = std::move(done);
+  job->counted_bytes = static_cast<int64_t>(sizeof(Job) + job->key.group_id.size() +
+                                            job->ranges.capacity() * sizeof(DeadLetterRange));
+  memory_.Add(job->counted_bytes);
   Enqueue(std::move(job));
 }
 
@@ -160,10 +164,14 @@ void DeadLetterSender::RunRound(JobPtr job) {
                             absl::CHexEscape(values.topic));
 
   const MetadataImage::TopicPtr target = image->FindTopic(values.topic);
-  if (const std::string why = WhyTopicTakesNoLetters(values, target.get()); !why.empty()) {
+  std::optional<TopicConfig> target_config;
+  if (target != nullptr) {
+    target_config = EffectiveTopicConfig(target->configs, TopicDefaults(config, *image));
+  }
+  if (const std::string why = WhyTopicTakesNoLetters(values, target_config); !why.empty()) {
     return GiveUp(std::move(job), why);
   }
-  if (target == nullptr || target->partitions.empty()) {
+  if (!target_config.has_value() || target->partitions.empty()) {
     NewTopic topic;
     topic.name = values.topic;
     topic.configs.emplace_back(kAcceptsDeadLetters, "true");
@@ -172,7 +180,7 @@ void DeadLetterSender::RunRound(JobPtr job) {
     return Retry(std::move(job), "the topic could not be created; an earlier line says why");
   }
   Produce(std::move(job), values, *source, *target,
-          EffectiveTopicConfig(target->configs, TopicDefaults(config, *image)).max_message_bytes);
+          std::min<int64_t>(target_config->max_message_bytes, target_config->segment_bytes));
 }
 
 void DeadLetterSender::Produce(JobPtr job, const DeadLetterValues& values, const TopicImage& source,
@@ -191,30 +199,31 @@ void DeadLetterSender::Produce(JobPtr job, const DeadLetterValues& values, const
   if (values.copies_record && !partition) batch.uncopied_count = batch.letter_count;
   const int32_t target_partition = key.partition % static_cast<int32_t>(target.partitions.size());
   std::string bytes = std::move(batch.bytes);
-  auto on_produced = [this, job = std::move(job),
-                      batch = std::move(batch)](ErrorCode error) mutable {
-    {
-      MutexLock lock(mutex_);
-      ++counts_.attempts;
-      if (error == ErrorCode::kNone) {
-        counts_.written += batch.letter_count;
-        counts_.uncopied += batch.uncopied_count;
-      } else {
-        ++counts_.failed_attempts;
-      }
-    }
-    if (error != ErrorCode::kNone) {
-      if (IsRetriable(error)) return Retry(std::move(job), WhyLettersFailed(error));
-      return GiveUp(std::move(job), WhyLettersFailed(error));
-    }
-    if (batch.uncopied_count > 0) {
-      LOG_EVERY_T(WARNING, 10) << batch.uncopied_count << " dead letters " << job->route
-                               << " lack key and value: the records are gone or unreadable, or "
-                                  "need a larger max.message.bytes on the dead-letter topic";
-    }
-    job->DropBelow(batch.end_offset);
-    Continue(std::move(job));
-  };
+  auto on_produced =
+      [this, job = std::move(job), batch = std::move(batch)](ErrorCode error) mutable {
+        {
+          MutexLock lock(mutex_);
+          ++counts_.attempts;
+          if (error == ErrorCode::kNone) {
+            counts_.written += batch.letter_count;
+            counts_.uncopied += batch.uncopied_count;
+          } else {
+            ++counts_.failed_attempts;
+          }
+        }
+        if (error != ErrorCode::kNone) {
+          if (IsRetriable(error)) return Retry(std::move(job), WhyLettersFailed(error));
+          return GiveUp(std::move(job), WhyLettersFailed(error));
+        }
+        if (batch.uncopied_count > 0) {
+          LOG_EVERY_T(WARNING, 10)
+              << batch.uncopied_count << " dead letters " << job->route
+              << " lack key and value: the records are gone or unreadable, or "
+                 "exceed the dead-letter topic's max.message.bytes or segment.bytes";
+        }
+        job->DropBelow(batch.end_offset);
+        Continue(std::move(job));
+      };
   producer_.Produce(target, target_partition, std::move(bytes), std::move(on_produced));
 }
 
@@ -250,6 +259,7 @@ void DeadLetterSender::GiveUp(JobPtr job, absl::string_view why) {
 void DeadLetterSender::Finish(JobPtr job) {
   PassTurn();
   if (MutexLock lock(mutex_); is_stopped_) return;
+  memory_.Add(-job->counted_bytes);
   job->done();
 }
 

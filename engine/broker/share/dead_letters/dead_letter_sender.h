@@ -5,7 +5,8 @@
 // batch in 15 s of pauses, the letters are given up, counted and logged, as Kafka gives them up:
 // a broken dead-letter topic must not stop the group.
 //
-// A call waits as a list of ranges. Only kMaxRounds batches exist at a time, and calls take turns.
+// A call waits as a list of ranges, which counts towards the groups' memory: it may outlast its
+// share-partition. Only kMaxRounds batches exist at a time, and calls take turns.
 //
 // Threads: any; Send never blocks. Handlers read the records and build the batches.
 // Borrows: all that the options refer to.
@@ -32,12 +33,14 @@
 
 namespace gyre {
 
+class CoordinatorMemory;
 struct DeadLetterValues;
 
 struct DeadLetterSenderOptions {
   const BrokerServices& services;
   Timer& timer;
   ContinuationLane& lane;
+  CoordinatorMemory& memory;  // of the groups
   // Both are null on a single node.
   NodeThread* thread;
   const ClusterContacts* contacts;
@@ -53,8 +56,8 @@ class DeadLetterSender final : public MetricCollector {
   ~DeadLetterSender();
 
   // `done` runs when each letter is committed or given up: on any thread, but never within the
-  // call. After Stop, `done` is destroyed instead, possibly within the call. The caller
-  // counts the memory of the ranges until then. Precondition: there are ranges, and they ascend.
+  // call. After Stop, `done` is destroyed instead, possibly within the call.
+  // Precondition: there are ranges, and they ascend.
   void Send(SharePartitionKey key, std::vector<DeadLetterRange> ranges, Done done);
   // Drops the waiting calls. The next leader finds their records in the stored state.
   // Precondition: no handler runs, and the lane is dropped afterwards.
@@ -89,6 +92,7 @@ class DeadLetterSender final : public MetricCollector {
 
   const BrokerServices& services_;
   ContinuationLane& lane_;
+  CoordinatorMemory& memory_;
   BatchProducer producer_;
   DelayedOperationPurgatory pauses_;
 

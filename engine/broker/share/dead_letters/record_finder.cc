@@ -12,7 +12,7 @@
 namespace gyre {
 
 const Record* RecordFinder::Find(int64_t offset) {
-  if (offset >= batch_end_offset_) LoadBatchOf(offset);
+  if (MustRead(offset)) LoadBatchOf(offset);
   while (reader_ && record_.offset < offset) {
     if (!reader_->Next(&record_)) reader_.reset();
   }

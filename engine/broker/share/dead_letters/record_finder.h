@@ -26,6 +26,8 @@ class RecordFinder {
   // Null if the log no longer has the record, or its batch cannot be read or expands beyond the
   // codecs' memory. The record is valid until the next call.
   const Record* Find(int64_t offset);
+  // Whether Find would read another batch.
+  bool MustRead(int64_t offset) const { return offset >= batch_end_offset_; }
   // The bytes that were read and decompressed so far.
   int64_t work_bytes() const { return work_bytes_; }
 

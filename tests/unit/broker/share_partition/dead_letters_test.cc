@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/broker/coordinator/coordinator_memory.h"
+#include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/share/dead_letters/dead_letter_sender.h"
 #include "engine/metrics/exposition.h"
 #include "engine/record/batch_builder.h"
@@ -144,6 +146,45 @@ TEST_F(DeadLettersTest, BatchesFitTheTopicAndARecordThatCannotBeCopiedKeepsItsHe
     EXPECT_EQ(letters[i].value.has_value(), i != 10 && i != 20) << i;
   }
   EXPECT_EQ(Metric("gyre_share_dead_letters_uncopied_total"), 2);
+}
+
+TEST_F(DeadLettersTest, RecordBeyondTheTopicsSegmentSizeCostsNoOtherLetter) {
+  CreateLetterTopic({{"max.message.bytes", "4000000"}, {"segment.bytes", "1048576"}});
+  CopyRecords();
+  ProduceValues({std::string(2 << 20, 'x'), "b"}, Codec::kZstd);
+  SendLetters({{0, 1, 1}});
+  const std::vector<Letter> letters = ReadLetters();
+  ASSERT_EQ(letters.size(), 2u);
+  EXPECT_EQ(letters[0].value, std::nullopt);
+  EXPECT_EQ(letters[1].value, "b");
+}
+
+TEST_F(DeadLettersTest, LargeBatchIsNotExpandedAgainForEachLetter) {
+  CreateLetterTopic();
+  CopyRecords();
+  ProduceValues({"a", "b", "c", std::string(9 << 20, 'x')}, Codec::kZstd);
+  ProduceValues({"e"});
+  SendLetters({{0, 2, 1}, {4, 4, 1}});
+  EXPECT_EQ(ReadLetters().size(), 4u);
+  EXPECT_EQ(Metric("kafka_server_sharegroupmetrics_deadletterqueuetotalproducerequests_total"), 2);
+}
+
+TEST_F(DeadLettersTest, WaitingCallCountsTowardsTheGroupsMemory) {
+  CreateLetterTopic();
+  const CoordinatorMemory& memory = broker->services().groups->memory();
+  const int64_t idle_bytes = memory.used_bytes();
+  std::vector<DeadLetterRange> ranges(1000);
+  for (int64_t offset = 0; DeadLetterRange & range : ranges) {
+    range = {offset, offset, 1};
+    offset += 2;
+  }
+  file_io.set_immediate(false);
+  SendLetters(ranges);
+  EXPECT_GT(memory.used_bytes() - idle_bytes, 1000 * int64_t{sizeof(DeadLetterRange)});
+  file_io.set_immediate(true);
+  file_io.RunAll();
+  Pump();
+  EXPECT_EQ(memory.used_bytes(), idle_bytes);
 }
 
 TEST_F(DeadLettersTest, CallEndsOnlyWhenItsLettersAreDurableAndCallsTakeTurns) {
