@@ -4,6 +4,8 @@ gyre_cc_test(
     name = "dead_letters_test",
     tags = ["notsan"],
     deps = [
+        "//engine/broker/coordinator:coordinator_memory",
+        "//engine/broker/groups:group_coordinator",
         "//engine/broker/share/dead_letters:dead_letter_sender",
         "//engine/metrics:exposition",
         "//engine/record",

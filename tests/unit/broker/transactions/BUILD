@@ -59,6 +59,7 @@ gyre_cc_test(
         ":test_coordinator",
         "//engine/broker/transactions:transaction_messages",
         "//engine/broker/transactions:transaction_metadata",
+        "//engine/broker/transactions:transaction_rules",
         "//engine/broker/transactions:transaction_table",
         "//engine/metrics:exposition",
         "//proto/wire:error_code",
