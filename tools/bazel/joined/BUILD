@@ -21,6 +21,7 @@ gyre_joined_library(
     # The whole broker in one unit would keep one core busy while the other waits. Sanitizers
     # optimise gyre_load, but not its reports. Inlining proto/wire into every codec would take long.
     units = [
+        "engine/broker/groups",
         "engine/broker/handlers",
         "engine/broker/security",
         "proto",
