@@ -29,8 +29,6 @@ struct GroupContext {
   int32_t partition_count = 1;
   int32_t node_id = 0;                       // for the configs that are set on this broker
   ShareStateChannel* share_state = nullptr;  // Only share groups need the channel.
-  // Names the calls of all share groups of the shard, since a call may outlive its group.
-  int64_t last_state_call_id = 0;
   // Paces the matching of regular expressions in all groups of the shard.
   int64_t next_regex_slice_ms = 0;
 };

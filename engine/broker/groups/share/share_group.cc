@@ -1,6 +1,7 @@
 // The group's records, its timeouts and its description.
 #include "engine/broker/groups/share/share_group.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -30,6 +31,11 @@ void ShareGroup::OnLoaded() {
   ReadMetadata();
   for (auto& [id, member] : members()) RestartSession(member);
   noted_.OnLoaded(state(), stored_.epochs());
+  // No epoch fences a deletion, and the channel repeats a call for 15 seconds.
+  constexpr int64_t kLongestCallMs = 20'000;
+  if (std::ranges::any_of(topics(), [](const auto& listed) { return listed.second.is_deleting; })) {
+    first_call_ms_ = context_.host.now_ms() + kLongestCallMs;
+  }
 }
 
 void ShareGroup::WriteTombstones() { WriteGroupTombstones(); }
@@ -71,7 +77,7 @@ GroupDescription ShareGroup::Describe() const {
 void ShareGroup::CheckInvariants() const {
   stored_.CheckInvariants();
   CHECK(!trigger_.is_pending()) << id_;
-  CHECK(!has_open_call() || call_.purpose == StateCall::Purpose::kInitialize || empty()) << id_;
+  CHECK(!is_administered() || empty()) << id_;
 }
 
 }  // namespace gyre

@@ -4,6 +4,7 @@
 // A partition is assigned only after the share coordinator has state for it. The group makes no
 // call itself: it returns a StateCall, which the table sends once the records are committed. Calls
 // are not ordered, so the group has one at a time, and admits no member during an administrator's.
+// The group never gives up on a call, since the channel ends each one.
 //
 // Threads: the shard's turn; CheckHeartbeat any.
 // Owns: the members.  Borrows: the context and the id.
@@ -56,7 +57,6 @@ class ShareGroup : public EpochGroupBase<ShareMember, StoredShareGroup, ShareRec
     std::string message;
 
     Purpose purpose = Purpose::kInitialize;
-    int64_t id = 0;
     std::vector<GroupVerdict> items;  // become ShareOutcome::of_items
     std::vector<Part> parts;
     std::vector<ShareStateRequest> requests;  // for each part
@@ -79,7 +79,7 @@ class ShareGroup : public EpochGroupBase<ShareMember, StoredShareGroup, ShareRec
   // These two need a group without members.
   StateCall BeginAlteration(const std::vector<ShareStartOffset>& offsets);
   StateCall BeginDeletion(const std::vector<Uuid>& topic_ids);
-  // Takes the result of each request. A call that the group has given up on changes nothing.
+  // Ends the open call with the result of each request.
   ShareOutcome Finish(StateCall call, const std::vector<ShareStateResult>& results);
   // The share coordinator drops the state of deleted topics by itself.
   void ForgetDeletedTopics();
@@ -110,12 +110,6 @@ class ShareGroup : public EpochGroupBase<ShareMember, StoredShareGroup, ShareRec
   void CheckInvariants() const;
 
  private:
-  struct OpenCall {
-    int64_t id = 0;
-    StateCall::Purpose purpose = StateCall::Purpose::kInitialize;
-    int64_t give_up_ms = INT64_MIN;
-  };
-
   // share_group_heartbeat.cc
   // Stores a changed profile if it keeps the bounds. `known` is null for a new member.
   GroupVerdict UpdateProfile(const proto::ShareGroupHeartbeatRequest& request,
@@ -133,7 +127,14 @@ class ShareGroup : public EpochGroupBase<ShareMember, StoredShareGroup, ShareRec
   bool Reconcile(ShareMember& member, const MetadataImage& image);
 
   // share_group_state.cc
-  bool has_open_call() const { return context_.host.now_ms() < call_.give_up_ms; }
+  bool may_call() const {
+    return !open_call_.has_value() && context_.host.now_ms() >= first_call_ms_;
+  }
+  bool is_administered() const {
+    return open_call_.has_value() && open_call_ != StateCall::Purpose::kInitialize;
+  }
+  // True when an earlier call, which may yet arrive, has asked for the state of one of the parts.
+  bool RepeatsInitialization(const StateCall& call) const;
   GroupVerdict CheckAdministration() const;
   // Stores `topics`, adds the requests, and makes `call` the open call; or refuses.
   StateCall Open(StateCall call, const ShareTopics& topics);
@@ -151,7 +152,9 @@ class ShareGroup : public EpochGroupBase<ShareMember, StoredShareGroup, ShareRec
   bool may_lack_partitions_ = true;
   // From this time on, the subscribed partitions must be compared with the list of topics.
   int64_t next_initialization_ms_ = 0;
-  OpenCall call_;
+  std::optional<StateCall::Purpose> open_call_;
+  // Until this time, a deletion that the previous coordinator began may still arrive.
+  int64_t first_call_ms_ = INT64_MIN;
 };
 
 }  // namespace gyre

@@ -75,7 +75,7 @@ ShareHeartbeatResult ShareGroup::Heartbeat(const ShareHeartbeatRequest& request,
                           {.member_id = request.member_id, .generation = request.member_epoch},
                           [](const ShareMember&) { return true; });
   if (found.verdict.refuses()) return found.verdict;
-  if (has_open_call() && call_.purpose != StateCall::Purpose::kInitialize) {
+  if (is_administered()) {
     return {ErrorCode::kCoordinatorLoadInProgress,
             "An administrator is changing the group's offsets. The member must try again."};
   }

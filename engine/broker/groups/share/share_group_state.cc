@@ -36,7 +36,7 @@ void ListAsInitializing(const TopicImage& topic, int32_t index, ShareTopics& top
 }  // namespace
 
 std::optional<ShareGroup::StateCall> ShareGroup::MaybeBeginInitialization() {
-  if (context_.host.now_ms() < next_initialization_ms_ || has_open_call()) return std::nullopt;
+  if (context_.host.now_ms() < next_initialization_ms_ || !may_call()) return std::nullopt;
   const Image image = context_.metadata.Current();
   StateCall call{.purpose = StatePurpose::kInitialize};
   ShareTopics next = topics();
@@ -58,7 +58,8 @@ std::optional<ShareGroup::StateCall> ShareGroup::MaybeBeginInitialization() {
   if (call.parts.empty()) return std::nullopt;
   call = Open(std::move(call), next);
   if (call.error == ErrorCode::kNone) {
-    next_initialization_ms_ = call_.give_up_ms;
+    next_initialization_ms_ =
+        context_.host.now_ms() + context_.config.share.initialize_retry_interval_ms;
     return call;
   }
   next_initialization_ms_ = context_.host.now_ms() + durations_.heartbeat_interval_ms;
@@ -67,7 +68,7 @@ std::optional<ShareGroup::StateCall> ShareGroup::MaybeBeginInitialization() {
 
 GroupVerdict ShareGroup::CheckAdministration() const {
   if (!empty()) return {ErrorCode::kNonEmptyGroup, "The group has members. Stop them first."};
-  if (!has_open_call()) return {};
+  if (may_call()) return {};
   return {ErrorCode::kCoordinatorLoadInProgress,
           "Another change of the group's offsets is under way. Try again."};
 }
@@ -118,9 +119,17 @@ ShareGroup::StateCall ShareGroup::BeginDeletion(const std::vector<Uuid>& topic_i
   return Open(std::move(call), next);
 }
 
+bool ShareGroup::RepeatsInitialization(const StateCall& call) const {
+  return std::ranges::any_of(call.parts, [this](const StateCall::Part& part) {
+    const auto listed = topics().find(part.partition.topic_id);
+    return listed != topics().end() && listed->second.initializing.contains(part.partition.index);
+  });
+}
+
 ShareGroup::StateCall ShareGroup::Open(StateCall call, const ShareTopics& topics) {
   // Each request has a copy of the group's id. A deletion must work while the memory is full.
   const bool deletes = call.purpose == StatePurpose::kDelete;
+  const bool repeats = !deletes && RepeatsInitialization(call);
   CoordinatorMemory& memory = context_.counts.memory;
   const int64_t call_bytes =
       std::ssize(call.parts) * (int64_t{sizeof(ShareStateRequest)} + std::ssize(id_));
@@ -129,15 +138,20 @@ ShareGroup::StateCall ShareGroup::Open(StateCall call, const ShareTopics& topics
     verdict = CheckGroupGrowth(id_, call_bytes, memory);
   if (!verdict.refuses()) verdict = StoreTopics(topics);
   if (verdict.refuses()) return verdict;
+  if (repeats) {
+    // In the same state epoch, a late initialization would wipe the acknowledgements since this
+    // one.
+    const GroupEpochs& epochs = stored_.epochs();
+    Store(records_.GroupEpoch(std::min(epochs.group, INT32_MAX - 1) + 1, epochs.metadata_hash));
+    context_.counts.share_rebalances.Add(1);
+  }
   for (const auto& [partition, item, start_offset] : call.parts) {
     SharePartitionKey key{std::string(id_), partition.topic_id, partition.index};
     call.requests.push_back(deletes ? ShareStateRequest::Delete(std::move(key))
                                     : ShareStateRequest::Initialize(
                                           std::move(key), stored_.epochs().group, start_offset));
   }
-  call.id = ++context_.last_state_call_id;
-  call_ = {call.id, call.purpose,
-           context_.host.now_ms() + context_.config.share.initialize_retry_interval_ms};
+  open_call_ = call.purpose;
   return call;
 }
 
@@ -156,11 +170,8 @@ GroupVerdict ShareGroup::StoreTopics(const ShareTopics& topics) {
 }
 
 ShareOutcome ShareGroup::Finish(StateCall call, const std::vector<ShareStateResult>& results) {
-  // An administrator's call that is late may have overlapped with members or with another call.
-  if (call.id != call_.id || (call.purpose != StatePurpose::kInitialize && !empty())) {
-    return {ErrorCode::kCoordinatorNotAvailable, "The share coordinator took too long. Try again."};
-  }
-  call_ = {};
+  DCHECK(open_call_ == call.purpose) << id_;
+  open_call_.reset();
   std::vector<GroupVerdict>& items = call.items;
   bool has_failed = false;
   for (size_t i = 0; i < results.size(); ++i) {
@@ -183,10 +194,9 @@ ShareOutcome ShareGroup::Finish(StateCall call, const std::vector<ShareStateResu
     }
   }
   const GroupVerdict verdict = StoreTopics(next);
-  // The topics may have changed during the call.
-  next_initialization_ms_ = context_.host.now_ms();
-  if (has_failed || verdict.refuses()) next_initialization_ms_ += durations_.heartbeat_interval_ms;
   if (verdict.refuses()) return verdict;
+  // The topics may have changed during the call. After a failure the retry interval holds.
+  if (!has_failed) next_initialization_ms_ = 0;
   return {.of_items = std::move(items)};
 }
 

@@ -64,8 +64,7 @@ class ShareModelRun : public ShareHost {
     } else if (dice < 65) {
       Beat(member, kLeaveEpoch);
     } else if (dice < 78) {
-      // The group relies on the channel to end a call within the retry interval.
-      if (channel.calls.empty()) AdvanceMs(dice < 68 ? 45'000 : 5'000);
+      AdvanceMs(dice < 68 ? 45'000 : 5'000);
     } else if (dice < 82) {
       topics.AddPartitions(name, 1);
     } else if (dice < 84) {
@@ -138,7 +137,7 @@ class ShareModelRun : public ShareHost {
 
   // Without faults, every partition gets a member.
   void CheckConvergence() {
-    for (int round = 0; round < 6; ++round) {
+    for (int round = 0; round < 12; ++round) {
       AnswerAll();
       AdvanceMs(5'000);
       for (const char* member : {"m0", "m1", "m2"}) BeatAs(member, {"t", "u"}, round == 0);
