@@ -89,8 +89,7 @@ void GroupTable::Sync(absl::string_view group_id, SyncRequest request, SyncAnswe
     membership.Sync(std::move(request), std::move(answer));
   };
   if (group->TryVisitForClassicMember(sync)) return AfterChange(*group);
-  answer({.error = group->state() == GroupState::kEmpty ? ErrorCode::kUnknownMemberId
-                                                        : ErrorCode::kInconsistentGroupProtocol});
+  answer({.error = ErrorCode::kUnknownMemberId});
 }
 
 ErrorCode GroupTable::Heartbeat(absl::string_view group_id, const MemberClaim& claim) {

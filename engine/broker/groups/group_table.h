@@ -87,8 +87,9 @@ class GroupTable final : public StateMachine {
   void DeleteOffsetsOfDeletedTopics();
 
   // --- The state of share groups, which lies at the share coordinator. An answer is dropped
-  // without running if the table ends first. The partitions that have state. Null unless the group
-  // is a share group.
+  // without running if the table ends first.
+
+  // The partitions that have state. Null unless the group is a share group.
   std::optional<std::vector<DescribedPartitions>> ListSharePartitions(
       absl::string_view group_id) const;
   // Makes the group if it is unknown.

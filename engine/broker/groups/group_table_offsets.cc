@@ -193,21 +193,24 @@ ErrorCode GroupTable::AdmitCommit(const Request& request, int16_t version) {
     return ErrorCode::kInvalidCommitOffsetSize;
   }
   const int32_t generation = request.generation_id_or_member_epoch;
+  constexpr bool kIsTransactional = std::is_same_v<Request, proto::TxnOffsetCommitRequest>;
+  const CommitKind kind = CommitKindOf(kIsTransactional, version);
   GroupEntry* group = Find(request.group_id);
   if (group == nullptr) {
-    if (generation >= 0) return ErrorCode::kGroupIdNotFound;
+    if (generation >= 0) {
+      return kind == CommitKind::kPlainBeforeVersion9 ? ErrorCode::kIllegalGeneration
+                                                      : ErrorCode::kGroupIdNotFound;
+    }
     return context_.counts.memory.AdmitsNewEntry(request.group_id)
                ? ErrorCode::kNone
                : ErrorCode::kInvalidCommitOffsetSize;
   }
   const MemberClaim claim{request.member_id, request.group_instance_id, generation};
-  constexpr bool kIsTransactional = std::is_same_v<Request, proto::TxnOffsetCommitRequest>;
   return group->Visit([&]<typename Group>(Group& membership) {
     if constexpr (Group::kType == GroupType::kShare) {
       return ErrorCode::kGroupIdNotFound;
     } else if constexpr (FollowsEpochs<Group>) {
-      return AdmitCommitTo(membership, context_, claim, CommitKindOf(kIsTransactional, version),
-                           request);
+      return AdmitCommitTo(membership, context_, claim, kind, request);
     } else if constexpr (kIsTransactional) {
       return membership.AdmitTransactionalCommit(claim);
     } else {

@@ -74,7 +74,10 @@ bool GroupTable::TryReplayOffset(wire::Reader& key_reader, std::optional<absl::s
   if (bytes.has_value()) {
     proto::OffsetCommitValue value;
     if (!DecodeRecordValue(*bytes, value)) return false;
-    GroupOffsets& offsets = FindOrAdd(key.group).offsets();
+    GroupEntry& group = FindOrAdd(key.group);
+    // A share group takes no commits, so a release that did not know the type has reused the id.
+    if (group.type() == GroupType::kShare) group.ReplayClassic(nullptr, /*ends_migration=*/false);
+    GroupOffsets& offsets = group.offsets();
     if (producer_id.has_value()) {
       offsets.ApplyPending(*producer_id, key.topic, key.partition, value);
     } else {

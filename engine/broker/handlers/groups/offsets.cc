@@ -25,7 +25,6 @@ namespace gyre {
 
 namespace {
 
-constexpr int16_t kFirstCommitWithGroupIdNotFound = 9;
 constexpr int16_t kFirstCommitWithIds = 10;
 constexpr int16_t kFirstTxnCommitWithLoading = 2;
 constexpr int16_t kFirstTxnCommitWithAbortable = 4;
@@ -103,11 +102,7 @@ typename Request::Response AnswerEachPartition(const ChangeCall<Request>& call, 
 }
 
 proto::OffsetCommitResponse MakeCommitResponse(const CommitCall& call) {
-  const bool is_old = call.version() < kFirstCommitWithGroupIdNotFound;
-  return AnswerEachPartition(call, [&](size_t index) {
-    const ErrorCode error = call.result.errors.Of(index);
-    return is_old && error == ErrorCode::kGroupIdNotFound ? ErrorCode::kIllegalGeneration : error;
-  });
+  return AnswerEachPartition(call, [&](size_t index) { return call.result.errors.Of(index); });
 }
 
 // The error that a client of this version of TxnOffsetCommit acts on rightly.

@@ -164,6 +164,7 @@ gyre_cc_test(
         ":record_check",
         ":share_host",
         "//engine/base:random",
+        "//engine/broker/coordinator:record_codec",
         "//engine/broker/groups:group_records",
         "//engine/broker/groups/share:share_group",
         "//engine/broker/groups/share:simple_assignor",

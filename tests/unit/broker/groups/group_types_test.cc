@@ -22,6 +22,7 @@
 #include "proto/offset_fetch.h"
 #include "proto/share_group_describe.h"
 #include "proto/share_group_heartbeat.h"
+#include "proto/sync_group.h"
 #include "proto/update_features.h"
 #include "proto/wire/error_code.h"
 #include "tests/unit/broker/groups/group_test_broker.h"
@@ -259,6 +260,8 @@ TEST_F(GroupTypesTest, ShareGroupGetsStateIsDescribedAndListedAndIsDeleted) {
   EXPECT_EQ(group.members.at(0).assignment.topic_partitions.at(0).partitions, (std::vector{0, 1}));
   EXPECT_EQ(DescribeConsumers().error_code, kGroupIdNotFound);
   EXPECT_EQ(Describe().group_state, "Dead");
+  EXPECT_EQ(CommitError(*Send(TestMember().CommitRequest(1), 8), 8), kGroupIdNotFound);
+  EXPECT_EQ(Call(proto::SyncGroupRequest{"g", 3, "m"}, 3).error_code, kUnknownMemberId);
   EXPECT_EQ(Call(proto::ListGroupsRequest{.types_filter = {"Share"}}, 5).groups.size(), 1u);
   EXPECT_TRUE(Call(proto::ListGroupsRequest{.types_filter = {"consumer"}}, 5).groups.empty());
   MetricSink sink;

@@ -9,11 +9,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "engine/broker/coordinator/record_codec.h"
 #include "engine/broker/groups/group_records.h"
 #include "engine/broker/groups/share/share_group.h"
 #include "gtest/gtest.h"
 #include "proto/consumer_group_heartbeat.h"
 #include "proto/offset_commit.h"
+#include "proto/offset_commit_record.h"
 #include "proto/offset_delete.h"
 #include "proto/streams_group_metadata_record.h"
 #include "proto/wire/error_code.h"
@@ -202,26 +204,34 @@ TEST_F(ShareMembershipTest, PartlyFailedInitializationIsRepeatedWithTheSameStart
   Beat("a", 0, Names{"t"});
   channel.Answer(0, kNone);
   AnswerAll(kCoordinatorNotAvailable);
+  AdvanceMs(29'999);
   EXPECT_EQ(Shown(Beat("a", 2)), "epoch 2");
   EXPECT_TRUE(channel.calls.empty());
-  AdvanceMs(5'000);
+  AdvanceMs(1);
   Beat("a", 2);
   AnswerAll();
   EXPECT_EQ(Shown(Beat("a", 2)), "epoch 3: 0 1");
   EXPECT_EQ(StartOffsets(), (std::vector<int64_t>{-1, -1}));
 }
 
-TEST_F(ShareMembershipTest, UnansweredInitializationIsRepeatedAfterTheIntervalAndAfterALoad) {
+TEST_F(ShareMembershipTest, RepeatedInitializationFencesThatOfTheEarlierCoordinator) {
   Beat("a", 0, Names{"t"});
-  channel.calls.clear();
-  AdvanceMs(29'999);
-  Beat("a", 2);
-  EXPECT_TRUE(channel.calls.empty());
-  AdvanceMs(1);
-  Beat("a", 2);
-  EXPECT_EQ(channel.calls.size(), 2u);
+  const int32_t earlier_epoch = channel.calls.at(0).first.state.state_epoch;
   Load();
   Beat("a", 2);
+  ASSERT_EQ(channel.calls.size(), 2u);
+  EXPECT_GT(channel.calls[0].first.state.state_epoch, earlier_epoch);
+}
+
+TEST_F(ShareMembershipTest, DeletionOfTheEarlierCoordinatorEndsBeforeAnInitialization) {
+  FormAndLeave();
+  table->DeleteShareOffsets("g", {topics.Find("t")->id}, Note());
+  Load();
+  AdvanceMs(19'999);
+  const int32_t epoch = Beat("a", 0, Names{"t"}).member_epoch;
+  EXPECT_TRUE(channel.calls.empty());
+  AdvanceMs(1);
+  Beat("a", epoch);
   EXPECT_EQ(channel.calls.size(), 2u);
 }
 
@@ -271,6 +281,7 @@ TEST_F(ShareMembershipTest, GroupIsDeletedOnlyAfterItsStateAndARepeatResumes) {
   EXPECT_EQ(outcome_.error, kCoordinatorNotAvailable);
   EXPECT_EQ(NewRecords(), "15");
   Load();
+  AdvanceMs(20'000);
   table->DeleteWithState("g", Note());
   AnswerAll();
   EXPECT_EQ(outcome_.error, kNone);
@@ -284,6 +295,7 @@ TEST_F(ShareMembershipTest, DeletionNeverOvertakesAnInitialization) {
   table->DeleteWithState("g", Note());
   EXPECT_EQ(outcome_.error, kNonEmptyGroup);
   Beat("a", -1);
+  AdvanceMs(3'600'000);
   table->DeleteWithState("g", Note());
   EXPECT_EQ(outcome_.error, kCoordinatorLoadInProgress);
 }
@@ -329,6 +341,19 @@ TEST_F(ShareMembershipTest, LoadEndsTheGroupsThatAnEarlierReleaseOverwrote) {
   Load();
   EXPECT_EQ(NewRecords(), "");
   EXPECT_EQ(table->TypeOf("g"), GroupType::kClassic);
+}
+
+TEST_F(ShareMembershipTest, OffsetsThatAnEarlierReleaseCommittedOverAShareGroupStayInUse) {
+  Form();
+  log.Write(EncodeRecordKey(proto::OffsetCommitKey{"g", "t", 1}),
+            EncodeRecordValue(proto::OffsetCommitValue{.offset = 9}, 3));
+  NewRecords();
+  Load();
+  EXPECT_EQ(NewRecords(), "-2 -14 -13 -12 -10 -15 -11");
+  Load();
+  EXPECT_EQ(NewRecords(), "");
+  EXPECT_NE(table->FindOffsets("g")->Find("t", 1), nullptr);
+  EXPECT_EQ(Commit(), kNone);
 }
 
 TEST_F(ShareMembershipTest, DamagedRecordsAreSkippedOrHarmless) {
