@@ -140,6 +140,7 @@ struct TokenExpiryChange {
   std::string token_id;
   std::string requester;
   std::optional<int64_t> period_ms;  // null removes the token
+  bool is_renewal = false;
 };
 
 struct TokenResult {

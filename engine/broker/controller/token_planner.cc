@@ -62,6 +62,7 @@ TokenResult TokenPlanner::ChangeExpiry(const TokenExpiryChange& change) {
   const auto found = image_.delegation_tokens().find(change.token_id);
   if (found == image_.delegation_tokens().end()) return {ErrorCode::kDelegationTokenNotFound};
   DelegationToken token = found->second;
+  if (change.is_renewal && token.HasExpired(now_ms_)) return {ErrorCode::kDelegationTokenExpired};
   if (!token.IsManagedBy(change.requester)) return {ErrorCode::kDelegationTokenOwnerMismatch};
   if (!change.period_ms.has_value()) {
     token.expiry_time_ms = now_ms_;

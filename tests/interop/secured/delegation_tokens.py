@@ -99,6 +99,9 @@ def an_expired_token_is_refused_and_then_removed(site):
         gyred.await_log(f"delegation token {token['token_id']} has expired")
         check_equal([renew(alice, token)["error_code"], expire(alice, token, DAY_MS)["error_code"]], [EXPIRED] * 2,
                     "the renewals")
+        with plain_client(gyred, "bob") as bob:
+            check_equal([renew(bob, token)["error_code"], expire(bob, token, DAY_MS)["error_code"]],
+                        [EXPIRED, OWNER_MISMATCH], "the renewals of a stranger")
     with sasl_gyred(site, WITH_KEY | {"delegation.token.expiry.check.interval.ms": 20}) as gyred:
         with plain_client(gyred) as alice:
             wait_until(lambda: list(described(alice)) == [lasting["token_id"]], "the removal")

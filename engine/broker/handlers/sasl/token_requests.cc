@@ -102,6 +102,7 @@ void ChangeExpiry(const BrokerServices& services, RequestContext context, const 
     return context.Reply(Response{.error_code = ErrorCode::kDelegationTokenNotFound});
   TokenExpiryChange change{*id, std::string(context.session().principal()),
                            period_of(tokens->settings())};
+  change.is_renewal = Request::kApiKey == ApiKey::kRenewDelegationToken;
   services.controller->ChangeTokenExpiry(
       std::move(change),
       [&services, verb, context = std::move(context)](const TokenResult& result) mutable {
