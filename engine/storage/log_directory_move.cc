@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/fs/ballast.h"
@@ -14,6 +15,24 @@
 #include "glog/logging.h"
 
 namespace gyre {
+namespace {
+
+// Moves the ".aside" files of the partition at `path` up into its data directory, because they may
+// hold records that exist nowhere else.
+absl::Status KeepAsideFiles(DataDirectory& directory, const std::string& path) {
+  FileSystem& file_system = directory.file_system();
+  GYRE_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system.List(path));
+  for (const std::string& name : names) {
+    if (!absl::EndsWith(name, ".aside")) continue;
+    const std::string kept = absl::StrCat(path, ".", name);
+    GYRE_RETURN_IF_ERROR(file_system.Rename(absl::StrCat(path, "/", name), kept));
+    GYRE_RETURN_IF_ERROR(file_system.SyncDirectory(directory.path()));
+    LOG(INFO) << path << "/" << name << " is kept as " << kept;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
 
 absl::StatusOr<std::string> LogDirectory::MoveHere(const LogRef& log, FutureLog& future,
                                                    LogDirectory& source, Mutex& lookup_mutex) {
@@ -88,6 +107,9 @@ absl::StatusOr<std::vector<LogSegmentRef>> LogDirectory::Promote(PartitionLog& l
 std::string LogDirectory::RetireMovedAway(const PartitionLog& log) {
   FileSystem& file_system = directory_.file_system();
   const std::string path = PathOf(log.topic_partition().ToString());
+  // A start would remove these files with the "-delete" directory.
+  const absl::Status kept = KeepAsideFiles(directory_, path);
+  LOG_IF(WARNING, !kept.ok()) << kept;
   const uint64_t number = deletion_count_.fetch_add(1, std::memory_order_relaxed) + 1;
   std::string old_path =
       PathOf(RetiredName(log.topic_partition(), log.topic_id(), number, kDeletedSuffix));

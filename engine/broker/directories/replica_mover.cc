@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/metadata/features.h"
-#include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/metadata/stored_configs.h"
 #include "glog/logging.h"
 
@@ -23,6 +22,8 @@ constexpr int64_t kMoveReportIntervalNs = 10'000'000'000;
 // The wait for a request to take the lock, or for a compaction to end.
 constexpr int64_t kMovePauseNs = 2'000'000;
 constexpr int64_t kThrottledStepsPerSecond = 10;
+// An announcement that has not shown in the metadata by then was lost, or was never sent.
+constexpr int64_t kMaxAnnouncementDelayMs = 60'000;
 
 constexpr char kMoveRateName[] = "replica.alter.log.dirs.io.max.bytes.per.second";
 
@@ -39,26 +40,26 @@ int64_t MoveRateIn(const MetadataImage& image, const BrokerConfig& config) {
   return 0;
 }
 
+struct RecordedDirectory {
+  Uuid id;
+  int32_t partition_epoch = -1;  // rises with every change of the directory
+};
+
 // None when the metadata keeps no directory for the replica.
-std::optional<Uuid> RecordedDirectory(const MetadataImage& image, const Partition& partition,
-                                      int32_t node_id) {
-  const MetadataImage::TopicPtr topic = image.FindTopic(partition.topic_id());
+std::optional<RecordedDirectory> FindRecorded(const MetadataImage& image, const FutureLog& future) {
+  const MetadataImage::TopicPtr topic = image.FindTopic(future.log()->topic_id());
   if (topic == nullptr ||
       image.FeatureLevel(kMetadataVersionFeature) < kMetadataVersionWithDirectories) {
     return std::nullopt;
   }
-  const auto index = static_cast<size_t>(partition.topic_partition().partition);
+  const auto index = static_cast<size_t>(future.log()->topic_partition().partition);
   if (index >= topic->partitions.size()) return std::nullopt;
   const PartitionImage& replicas = topic->partitions[index];
+  const int32_t node_id = future.target().node_id();
   const auto place =
       static_cast<size_t>(absl::c_find(replicas.replicas, node_id) - replicas.replicas.begin());
   if (place >= replicas.directories.size()) return std::nullopt;
-  return replicas.directories[place];
-}
-
-bool NamesTarget(const MetadataImage& image, const Partition& partition, const FutureLog& future) {
-  const DataDirectory& target = future.target();
-  return RecordedDirectory(image, partition, target.node_id()) == target.directory_id();
+  return RecordedDirectory{replicas.directories[place], replicas.partition_epoch};
 }
 
 // A copy that cannot fit would only take the room of the target's producers for a while.
@@ -111,7 +112,7 @@ void ReplicaMover::Close() {
     // Kafka replaces a log by a copy in the directory that the metadata names, so such a copy has
     // to be whole. Kafka also trusts the files of any other copy after a clean stop.
     const bool may_be_named =
-        transfer->stage != Stage::kCopying || NamesTarget(*image, *transfer->partition, future);
+        transfer->stage != Stage::kCopying || MayNameTarget(*image, *transfer);
     const bool is_usable = transfer->partition->CheckUsable() == ErrorCode::kNone;
     if (is_usable && may_be_named && log->Close().ok() && future.Complete(log->Files()).ok())
       continue;
@@ -199,7 +200,7 @@ std::shared_ptr<ReplicaMover::Transfer> ReplicaMover::End(const Transfer& transf
 void ReplicaMover::Cancel(const Transfer& transfer) {
   std::shared_ptr<Transfer> ended = End(transfer);
   if (std::exchange(ended->stage, Stage::kCopying) != Stage::kCopying) Announce(*ended, nullptr);
-  if (NamesTarget(*options_.metadata->Current(), *ended->partition, *ended->future)) {
+  if (MayNameTarget(*options_.metadata->Current(), *ended)) {
     return cancelled_.push_back(std::move(ended));
   }
   Discard(*ended->future);
@@ -226,6 +227,7 @@ void ReplicaMover::Discard(DataDirectory& directory, const TopicPartition& name,
 
 void ReplicaMover::Discard(const FutureLog& future) {
   DataDirectory& target = future.target();
+  if (future.log()->is_offline() && future.size_bytes() > 0) return future.SetAside();
   // Requests that keep changing their target must not pile up work for the thread.
   if (!future.has_begun() && target.file_system().RemoveRecursively(future.path()).ok() &&
       target.file_system().SyncDirectory(target.path()).ok()) {
@@ -234,10 +236,23 @@ void ReplicaMover::Discard(const FutureLog& future) {
   Discard(target, future.log()->topic_partition(), future.path());
 }
 
-void ReplicaMover::Announce(const Transfer& transfer, DataDirectory* directory) {
+void ReplicaMover::Announce(Transfer& transfer, DataDirectory* directory) {
   const Partition& partition = *transfer.partition;
+  const auto recorded = FindRecorded(*options_.metadata->Current(), *transfer.future);
+  if (directory != nullptr && recorded.has_value()) {
+    transfer.announced_in_epoch = recorded->partition_epoch;
+    transfer.announced_at_ms = options_.clock->NowMs();
+  }
   logs().SetNextDirectory(partition.log(), directory);
   options_.record_directory(partition.topic_id(), partition.topic_partition().partition);
+}
+
+bool ReplicaMover::MayNameTarget(const MetadataImage& image, const Transfer& transfer) const {
+  const auto recorded = FindRecorded(image, *transfer.future);
+  if (!recorded.has_value()) return false;
+  return recorded->id == transfer.future->target().directory_id() ||
+         (recorded->partition_epoch == transfer.announced_in_epoch &&
+          options_.clock->NowMs() - transfer.announced_at_ms < kMaxAnnouncementDelayMs);
 }
 
 // --- The thread.
@@ -290,8 +305,8 @@ void ReplicaMover::Review(int64_t now_ns) {
     } else if (!absl::c_linear_search(working, &target)) {
       Fail(*transfer, absl::UnavailableError("the directory has failed"));
     } else if (transfer->stage == Stage::kAnnounced) {
-      const std::optional<Uuid> recorded = RecordedDirectory(*image, partition, target.node_id());
-      if (recorded.value_or(target.directory_id()) != target.directory_id()) {
+      const auto recorded = FindRecorded(*image, *transfer->future);
+      if (recorded.has_value() && recorded->id != target.directory_id()) {
         Announce(*transfer, &target);
         continue;
       }
@@ -303,7 +318,7 @@ void ReplicaMover::Review(int64_t now_ns) {
     work_mutex_.AssertHeld();
     const Partition& partition = *transfer->partition;
     // A later move to the same target has its own copy, or has brought the log there.
-    const bool is_needed = NamesTarget(*image, partition, *transfer->future) &&
+    const bool is_needed = MayNameTarget(*image, *transfer) &&
                            logs().NextDirectoryOf(partition.log()) != &transfer->future->target();
     if (is_needed) {
       options_.record_directory(partition.topic_id(), partition.topic_partition().partition);

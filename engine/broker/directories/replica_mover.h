@@ -30,6 +30,7 @@
 #include "engine/base/uuid.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/metadata/metadata_cache.h"
+#include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/concurrent/event_count.h"
 #include "engine/concurrent/mutex.h"
@@ -95,6 +96,9 @@ class ReplicaMover final : public ThreadBody, public MetricCollector {
     int64_t begun_at_ms = 0;
     // The bytes after which the other moves come first; -1 between two turns.
     int64_t turn_bytes = -1;
+    // The partition's epoch and the time at the last announcement of the target.
+    std::optional<int32_t> announced_in_epoch = std::nullopt;
+    int64_t announced_at_ms = 0;
   };
   using Transfers = std::map<TopicPartition, std::shared_ptr<Transfer>>;
 
@@ -111,7 +115,9 @@ class ReplicaMover final : public ThreadBody, public MetricCollector {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(work_mutex_);
   void Discard(const FutureLog& future) ABSL_EXCLUSIVE_LOCKS_REQUIRED(work_mutex_);
   // Has the metadata name `directory`; null: the log's own.
-  void Announce(const Transfer& transfer, DataDirectory* directory);
+  void Announce(Transfer& transfer, DataDirectory* directory);
+  // Also true while a record that names the target may be on its way into the metadata.
+  bool MayNameTarget(const MetadataImage& image, const Transfer& transfer) const;
 
   // Compares the moves with the partitions and the metadata, and reads the throttle.
   void Review(int64_t now_ns) ABSL_EXCLUSIVE_LOCKS_REQUIRED(work_mutex_);
@@ -138,7 +144,7 @@ class ReplicaMover final : public ThreadBody, public MetricCollector {
   // The copying moves take their turns in the order of their names, from this name on.
   TopicPartition next_name_ ABSL_GUARDED_BY(work_mutex_);
   std::deque<std::weak_ptr<Transfer>> confirmed_ ABSL_GUARDED_BY(work_mutex_);
-  // Cancelled moves whose target the metadata still names.
+  // Cancelled moves whose target the metadata may still name.
   std::vector<std::shared_ptr<Transfer>> cancelled_ ABSL_GUARDED_BY(work_mutex_);
   std::deque<OldFiles> old_files_ ABSL_GUARDED_BY(work_mutex_);
   int64_t bytes_per_second_ ABSL_GUARDED_BY(work_mutex_) = 0;  // 0: no limit

@@ -37,8 +37,8 @@ std::optional<TopicPartition> ParseFutureName(absl::string_view name) {
   return TopicPartition::Parse(name.substr(0, dot));
 }
 
-std::string DiscardedFuturePath(absl::string_view future_path) {
-  return absl::StrCat(absl::StripSuffix(future_path, kFutureSuffix), "-delete");
+std::string RetiredFuturePath(absl::string_view future_path, absl::string_view suffix) {
+  return absl::StrCat(absl::StripSuffix(future_path, kFutureSuffix), suffix);
 }
 
 }  // namespace gyre

@@ -22,8 +22,8 @@ bool HasFutureName(absl::string_view topic, int32_t partition);
 std::string FutureName(const TopicPartition& topic_partition, const Uuid& unique);
 // None for any other name.
 std::optional<TopicPartition> ParseFutureName(absl::string_view name);
-// The path under which a start removes the copy at `future_path`.
-std::string DiscardedFuturePath(absl::string_view future_path);
+// The path of a copy that no move needs. `suffix` is "-delete" or "-stray".
+std::string RetiredFuturePath(absl::string_view future_path, absl::string_view suffix);
 
 }  // namespace gyre
 

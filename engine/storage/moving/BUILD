@@ -37,6 +37,5 @@ gyre_cc_library(
         "//engine/storage/directory:future_name",
         "//engine/storage/directory:topic_partition",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )

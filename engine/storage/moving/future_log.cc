@@ -56,6 +56,20 @@ int64_t FutureLog::offset_lag() const {
   return std::max<int64_t>(log_->log_end_offset() - end_offset, 0);
 }
 
+void FutureLog::SetAside() const {
+  const std::string stray = RetiredFuturePath(path_, "-stray");
+  absl::Status kept = file_system_.Rename(path_, stray);
+  if (kept.ok()) kept = file_system_.SyncDirectory(target_.path());
+  // The last segment is not synced yet.
+  for (const Segment& segment : segments_) {
+    if (segment.copy) kept.Update(segment.copy->SyncAll());
+  }
+  LOG_IF(WARNING, !kept.ok()) << kept;
+  LOG_IF(WARNING, kept.ok()) << log_->topic_partition().ToString()
+                             << " is offline, so its unfinished copy is kept in " << stray
+                             << "; remove that directory once the partition serves again";
+}
+
 absl::Status FutureLog::Remove(const Segment& segment) {
   if (!segment.copy) return absl::OkStatus();
   size_bytes_.fetch_sub(segment.copied_bytes, std::memory_order_relaxed);

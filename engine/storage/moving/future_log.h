@@ -48,6 +48,9 @@ class FutureLog {
   bool has_begun() const { return !segments_.empty(); }
   // The number of offsets by which the copy is behind the log.
   int64_t offset_lag() const;
+  // Renames the directory to "-stray", which no start looks into, and logs the outcome. For a log
+  // that has gone offline: the copy may be all that is left of its records.
+  void SetAside() const;
 
   // --- After an error other than ABORTED the copy is of no more use. Precondition of these calls:
   // the log's compaction is paused.

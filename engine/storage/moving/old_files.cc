@@ -1,11 +1,9 @@
 #include "engine/storage/moving/old_files.h"
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/fs/ballast.h"
 #include "engine/storage/directory/future_name.h"
-#include "glog/logging.h"
 
 namespace gyre {
 
@@ -13,7 +11,7 @@ absl::StatusOr<OldFiles> OldFiles::OfFuture(DataDirectory& directory,
                                             const TopicPartition& topic_partition,
                                             const std::string& path) {
   const Ballast::Permit permit = directory.reserve()->AllowBallast(Ballast::Share::kHalf);
-  std::string discarded = DiscardedFuturePath(path);
+  std::string discarded = RetiredFuturePath(path, "-delete");
   GYRE_RETURN_IF_ERROR(directory.file_system().Rename(path, discarded));
   GYRE_RETURN_IF_ERROR(directory.file_system().SyncDirectory(directory.path()));
   return OldFiles(directory, topic_partition, std::move(discarded));
@@ -27,17 +25,9 @@ absl::StatusOr<bool> OldFiles::TryRemoveOne() {
     GYRE_ASSIGN_OR_RETURN(names_, std::move(names));
     if (names_.empty()) return false;
   }
-  const std::string name = std::move(names_.back());
+  const std::string path = absl::StrCat(path_, "/", names_.back());
   names_.pop_back();
-  const std::string path = absl::StrCat(path_, "/", name);
-  if (absl::EndsWith(name, ".aside")) {
-    const std::string kept =
-        absl::StrCat(directory_->path(), "/", topic_partition_.ToString(), ".", name);
-    GYRE_RETURN_IF_ERROR(file_system.Rename(path, kept));
-    LOG(INFO) << topic_partition_.ToString() << ": " << name << " is kept as " << kept;
-  } else {
-    GYRE_RETURN_IF_ERROR(file_system.RemoveRecursively(path));
-  }
+  GYRE_RETURN_IF_ERROR(file_system.RemoveRecursively(path));
   return true;
 }
 

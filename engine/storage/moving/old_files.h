@@ -31,8 +31,7 @@ class OldFiles {
   DataDirectory& directory() const { return *directory_; }
   const TopicPartition& topic_partition() const { return topic_partition_; }
 
-  // Removes a file. False when none is left. An ".aside" file goes up into the data directory
-  // instead, since it may hold records that exist nowhere else.
+  // Removes a file. False when none is left.
   absl::StatusOr<bool> TryRemoveOne();
   absl::Status RemoveDirectory();
 

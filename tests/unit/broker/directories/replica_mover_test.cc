@@ -190,6 +190,33 @@ TEST_F(ReplicaMoverTest, TheSwapWaitsForTheMetadata) {
   ExpectOnlyIn("/c");
 }
 
+TEST_F(ReplicaMoverTest, ACancelledCopyStaysWhileARecordThatNamesItIsOnItsWay) {
+  file_io.set_immediate(false);
+  ASSERT_EQ(MoveTo("/c"), ErrorCode::kNone);
+  Steps(10);
+  ASSERT_EQ(Layout(), "/b /c-future:0");
+  ASSERT_EQ(MoveTo("/b"), ErrorCode::kNone);
+  Steps(20);
+  ASSERT_EQ(Recorded(), "/b");
+  EXPECT_TRUE(absl::EndsWith(OnDisk().back(), "-future"));
+  file_io.set_immediate(true);
+  file_io.RunAll();
+  ExpectOnlyIn("/b");
+}
+
+TEST_F(ReplicaMoverTest, TheCopyOfAPartitionThatGoesOfflineIsSetAside) {
+  const absl::StatusOr<std::string> records = disk.ReadFile("/b/t-0/00000000000000000000.log");
+  ASSERT_EQ(MoveTo("/c"), ErrorCode::kNone);
+  StepUntilAnnounced();
+  log().GoOffline(absl::DataLossError("the disk has died"));
+  Settle();
+  const std::string kept = OnDisk().back();
+  EXPECT_TRUE(absl::EndsWith(kept, "-stray")) << kept;
+  CutPowerAndStart();
+  EXPECT_EQ(Layout(), "/b");
+  EXPECT_TRUE(disk.ReadFile(kept + "/00000000000000000000.log") == records);
+}
+
 TEST_F(ReplicaMoverTest, RefusalsComeInKafkasOrder) {
   EXPECT_EQ(MoveTo("/none", std::string(214, 't')), ErrorCode::kInvalidTopic);
   for (const char* path : {"/none", "", "c", "/c/"}) {
@@ -268,7 +295,8 @@ TEST_F(ReplicaMoverTest, BytesThatWereSetAsideAreKept) {
   ASSERT_EQ(disk.WriteFileAtomically("/b/t-0/00000000000000000000.log.5.aside", "records"),
             absl::OkStatus());
   ASSERT_EQ(MoveTo("/c"), ErrorCode::kNone);
-  Settle();
+  for (int i = 0; i < 1000 && Home() == "/b"; ++i) Step();
+  CutPowerAndStart();
   EXPECT_EQ(OnDisk(), (MovedPaths{"/b/t-0.00000000000000000000.log.5.aside", "/c/t-0"}));
 }
 
