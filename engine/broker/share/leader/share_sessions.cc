@@ -18,6 +18,18 @@ int64_t BytesOfSession(const ShareSession& session) {
          kShareSessionPartitionBytes * std::ssize(session.partitions);
 }
 
+// Each fetch, however small its request, takes about eight times the session's memory while it
+// runs.
+bool MayHavePartitions(const ShareSession& session, int64_t count,
+                       const CoordinatorMemory& memory) {
+  const int64_t max_count = memory.share_bytes() / 8 / kShareSessionPartitionBytes;
+  if (count <= max_count) return true;
+  LOG_EVERY_T(WARNING, 10) << "a share session of group " << QuotedForLog(session.group_id)
+                           << " is refused, because it names more than " << max_count
+                           << " partitions; subscribe to fewer topics, or raise memory_limit_bytes";
+  return false;
+}
+
 }  // namespace
 
 bool ShareSession::TryAdvance(int32_t epoch) {
@@ -73,10 +85,11 @@ bool ShareSessions::TryChange(ShareSession& session, absl::Span<const TopicIdPar
   // Every acknowledgement names a partition again.
   const int64_t new_count = std::ranges::count_if(
       added, [&](const TopicIdPartition& id) { return !partitions.contains(id); });
-  if (new_count > 0 && !HasRoomFor(session.group_id, new_count * kShareSessionPartitionBytes)) {
+  const int64_t old_count = std::ssize(partitions);
+  if (new_count > 0 && !(MayHavePartitions(session, old_count + new_count, memory_) &&
+                         HasRoomFor(session.group_id, new_count * kShareSessionPartitionBytes))) {
     return false;
   }
-  const int64_t old_count = std::ssize(partitions);
   for (const TopicIdPartition& id : added) partitions.try_emplace(id, true);
   for (const TopicIdPartition& id : forgotten) partitions.erase(id);
   const int64_t growth = std::ssize(partitions) - old_count;

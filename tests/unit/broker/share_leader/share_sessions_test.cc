@@ -43,6 +43,18 @@ TEST_F(ShareSessionsTest, WithoutMemoryASessionKeepsItsPartitionsButGetsNoMore) 
   EXPECT_NE(sessions_.TryOpen({"g", "m"}, tag_), nullptr);
 }
 
+TEST_F(ShareSessionsTest, OneSessionTakesAtMostAnEighthOfTheMemory) {
+  memory_.SetLimits({.share_bytes = 64'000});
+  ShareSession& session = *sessions_.TryOpen({"g", "m"}, tag_);
+  int32_t count = 0;
+  while (sessions_.TryChange(session, {{Uuid(), count}}, {})) ++count;
+  EXPECT_EQ(count, 100);
+  EXPECT_TRUE(sessions_.TryChange(session, {{Uuid(), 0}}, {}));
+  ShareSession* const other = sessions_.TryOpen({"g", "other"}, tag_);
+  ASSERT_NE(other, nullptr);
+  EXPECT_TRUE(sessions_.TryChange(*other, {{Uuid(), 0}}, {}));
+}
+
 TEST_F(ShareSessionsTest, RandomStepsAgreeWithAPlainModel) {
   struct Expected {
     size_t connection = 0;
