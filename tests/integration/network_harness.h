@@ -92,6 +92,8 @@ class TestHandler final : public RequestHandler {
     const auto api = api_of.load();
     return api != nullptr ? api(request) : int16_t{-1};
   }
+  void OnTaggedConnectionClosed(uint32_t close_tag) override { closed_tags_sum += close_tag; }
+  std::atomic<uint32_t> closed_tags_sum{0};
   // Set before the first client connects.
   std::atomic<int16_t (*)(const Request& request)> api_of{nullptr};
   std::atomic<int (*)(const Request& request)> lane_of{nullptr};

@@ -57,6 +57,26 @@ TEST_P(NetworkResizeTest, ConnectionsOfAThreadThatGoesMoveAndAreServedOn) {
   EXPECT_EQ(server.server().connection_count(), 4);
 }
 
+TEST_P(NetworkResizeTest, ATaggedConnectionIsReportedOnceAtItsEndAndNotWhenItMoves) {
+  // Each connection has one digit of the sum.
+  std::atomic<uint32_t> last_tag{1};
+  TestServer server(disabled(), [&](RequestPtr request) {
+    request->session().close_tag = last_tag = last_tag * 10;
+    Echo(std::move(request));
+  });
+  server.handler().runs_alone = [](const Request&) { return true; };
+  std::vector<Client> clients = FourClients(server);
+  ASSERT_TRUE(server.server().ResizeNetworkThreads(1).ok());
+  EXPECT_EQ(server.Metric(kMigrated), 2);
+  const std::atomic<uint32_t>& sum = server.handler().closed_tags_sum;
+  EXPECT_EQ(sum, 0);
+  clients[0].Close();
+  clients[1].Reset();
+  EXPECT_TRUE(AwaitTrue([&] { return sum == 110; })) << sum;
+  server.server().Stop();
+  EXPECT_EQ(sum, 11'110);
+}
+
 TEST_P(NetworkResizeTest, AThreadThatComesTakesItsShareOfTheConnections) {
   TestServer server(disabled(), Echo,
                     [](SocketServerOptions& options) { options.num_network_threads = 1; });

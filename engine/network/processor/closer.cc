@@ -198,7 +198,8 @@ void Closer::Drop(NewConnection connection, CloseReason reason) {
   if (connection.migration != nullptr) {
     if (push_sender_ != nullptr) push_sender_->Drop(*connection.migration, reason);
     request_memory_.Release(*connection.migration);
-    dispatcher_.MaybeTellClosed(connection.migration->session);
+    // Only the processor's destructor has this reason, and a broker's handler is gone by then.
+    if (reason != CloseReason::kStopped) dispatcher_.MaybeTellClosed(connection.migration->session);
     metrics_.connections_closed.Increment();
     metrics_.connections.Decrement();
   }

@@ -50,6 +50,7 @@ class RequestHandler {
 
   // A connection with a Session::close_tag has ended, and all its requests are answered. Unlike
   // notices, tags cost other connections nothing. On the processor, so the call must not block.
+  // Connections that a stop has to abandon are not reported.
   virtual void OnTaggedConnectionClosed(uint32_t close_tag) {}
 };
 

@@ -64,8 +64,9 @@ struct Session {
 
   // The processor's own.
   ClientId client_id;  // of the last request that was answered
-  // The exception: set by the handler of a request that runs alone, before the answer. Unless the
-  // tag is 0, RequestHandler::OnTaggedConnectionClosed gets it at the connection's end.
+  // Only this member is set by a handler: by that of a request that runs alone, before the answer.
+  // Unless the tag is 0, RequestHandler::OnTaggedConnectionClosed gets it at the connection's end.
+  // The tag fills padding here; at the end it would cost each connection another cache line.
   uint32_t close_tag = 0;
   // Made by the handler that was told; null: it was not.
   std::unique_ptr<const ClientSoftware> software;
