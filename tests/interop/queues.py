@@ -6,14 +6,17 @@ import kafka_wire as wire
 import raw_clients
 import released_state
 import share_clients
+from admin_pages import AdminGyred
 from brokers import as_flags
 from harness import Gyred, check, check_equal
 from limited import LimitedGyred
+from live_flags import metric, metrics
 from messages import Client
 from share_clients import (ACCEPT, EARLIEST, GROUP_MAX_SIZE_REACHED, REJECT, RELEASE, SHARE_SESSION_LIMIT_REACHED,
                            ShareMember, acquired, append, partitions_of)
 
 FLAGS = as_flags(share_clients.SETTINGS | {"offsets.topic.num.partitions": 3})
+ADMIN_FLAGS = [*FLAGS, "--admin_listener=127.0.0.1:0"]
 
 
 def new_queue(client, partitions=1, configs=None):
@@ -57,15 +60,34 @@ def answered_acknowledgements_and_dead_letters_outlast_a_kill(binary, scratch):
         check_equal(server.stop(), 0, "exit code")
 
 
+def records_are_finished_although_their_dead_letters_are_lost(binary, scratch):
+    with AdminGyred(binary, f"{scratch}/data", ADMIN_FLAGS) as server, Client(server.port) as client:
+        member = new_queue(client, configs={"errors.deadletterqueue.topic.name": "dlq.absent",
+                                            "share.delivery.count.limit": 2})
+        append(client, "jobs", 2)
+        check_equal(acquired(member.fetch()), {0: 1, 1: 1}, "the first deliveries")
+        check_equal(acquired(member.fetch((0, 1, REJECT, RELEASE))), {1: 2}, "the last delivery")
+        acknowledge(member, (1, 1, RELEASE))
+        calls.wait_until(lambda: share_clients.offsets(client, "workers") == {0: (2, 0)}, "the start to move")
+        check_equal(metrics(server, "gyre_share_dead_letters_lost_total", "gyre_share_records_exhausted_total"),
+                    [2, 1], "the lost letters and the exhausted records")
+        check_equal(server.stop(), 0, "exit code")
+
+
 def a_waiting_fetch_wakes_for_records_releases_lost_members_and_a_stop(binary, scratch):
     def begin_fetch(member):
-        """The request would wait for longer than the connection does."""
-        epoch, member.session_epoch = member.session_epoch, member.session_epoch + 1
-        return member.client.begin("ShareFetch", 2, group_id=member.group, member_id=member.name, min_bytes=1,
-                                   share_session_epoch=epoch, max_wait_ms=600_000, max_records=10, batch_size=10,
-                                   topics=member.topics())
+        """Returns once the broker has the request, which would wait for longer than the connection does."""
+        def count_sessions():
+            return metric(server, "kafka_server_sharesessioncache_sharesessionscount")
 
-    with Gyred(binary, f"{scratch}/data", FLAGS) as server, contextlib.ExitStack() as connections:
+        before, member.session_epoch = count_sessions(), 1
+        waiting = member.client.begin("ShareFetch", 2, group_id=member.group, member_id=member.name, min_bytes=1,
+                                      share_session_epoch=share_clients.OPEN, max_wait_ms=600_000, max_records=10,
+                                      batch_size=10, topics=member.topics())
+        calls.wait_until(lambda: count_sessions() > before, f"the session of {member.name}")
+        return waiting
+
+    with AdminGyred(binary, f"{scratch}/data", ADMIN_FLAGS) as server, contextlib.ExitStack() as connections:
         client, *others = (connections.enter_context(Client(server.port)) for _ in range(4))
         founder = new_queue(client)
         first, second, third = (colleague(founder, other, name) for other, name in zip(others, "abc", strict=True))
@@ -78,7 +100,7 @@ def a_waiting_fetch_wakes_for_records_releases_lost_members_and_a_stop(binary, s
         waiting = begin_fetch(third)
         second.client.close()
         check_equal(acquired(waiting()), {0: 3}, "the record of the lost member")
-        begin_fetch(first)
+        begin_fetch(founder)
         check_equal(server.stop(), 0, "exit code")
 
 
@@ -138,6 +160,7 @@ def a_directory_of_an_earlier_release_serves_queues_once_the_feature_is_raised(b
 
 
 ALL = [answered_acknowledgements_and_dead_letters_outlast_a_kill,
+       records_are_finished_although_their_dead_letters_are_lost,
        a_waiting_fetch_wakes_for_records_releases_lost_members_and_a_stop, members_and_sessions_are_bounded,
        sessions_stay_within_the_memory_limit,
        a_directory_of_an_earlier_release_serves_queues_once_the_feature_is_raised]
