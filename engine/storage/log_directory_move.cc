@@ -92,7 +92,7 @@ absl::StatusOr<std::vector<LogSegmentRef>> LogDirectory::Promote(PartitionLog& l
   const std::string path = PathOf(log.topic_partition().ToString());
   GYRE_RETURN_IF_ERROR(file_system.Rename(future.path(), path));
   absl::StatusOr<std::vector<LogSegmentRef>> segments = future.OpenSegments(path);
-  const absl::Status promoted =
+  absl::Status promoted =
       segments.ok() ? file_system.SyncDirectory(directory_.path()) : segments.status();
   if (promoted.ok()) return segments;
   absl::Status undone = file_system.Rename(path, future.path());

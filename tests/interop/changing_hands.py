@@ -108,7 +108,8 @@ def take_turns(*brokers, killed=None):
                     log.check_kept(client, broker.port)
                 logs = logs or [OpenTransactions(client, "payments"), ConsumerGroup(client, "modern"),
                                 ShareGroup(client, "queue"), StreamsGroup(client, "counter"),
-                                CompactedLog(client, "compacted"), UnfinishedMove(client, "moving"),
+                                CompactedLog(client, "compacted"),
+                                *([UnfinishedMove(client, "moving")] if len(brokers) > 1 else []),
                                 LargeBatches(client, "large")]
                 for log in logs:
                     log.work(client, broker.port)

@@ -56,7 +56,7 @@ struct StreamsGroupConfig {
   GroupRange task_offset_interval = {60'000, 15'000, INT32_MAX};
   GroupRange acceptable_recovery_lag = {10'000, 0, INT64_MAX};
   int32_t max_size = INT32_MAX;
-  std::string rack_aware_assignment_tags = {};  // separated by commas
+  std::string rack_aware_assignment_tags;  // separated by commas
 };
 
 struct GroupConfig {

@@ -98,12 +98,14 @@ GroupSetting BoundedSetting(Setting row, RangeOf range, BrokerNames names, const
           .has_dynamic_default = is_dynamic};
 }
 
+// NOLINTBEGIN(bugprone-macro-parentheses): the arguments are the names of members.
 #define GYRE_RANGE(field) [](auto& config) -> auto& { return config.field; }
 // A number whose three broker configs have the usual names.
 #define GYRE_BOUNDED(type, name, field, least, most, text)                        \
   BoundedSetting(                                                                 \
       IntSetting(#type "." name, 0).Between(least, most), GYRE_RANGE(type.field), \
       {"group." #type "." name, "group." #type ".min." name, "group." #type ".max." name}, text)
+// NOLINTEND(bugprone-macro-parentheses)
 // The three durations that every type of group has.
 #define GYRE_MEMBERSHIP(type)                                                                  \
   GYRE_BOUNDED(type, "session.timeout.ms", session_timeout, 1, INT32_MAX,                      \

@@ -19,7 +19,7 @@ constexpr int16_t kMetadataVersionWithTokens = 14;
 // Includes the token's entries in the tables of DelegationTokens.
 size_t SizeOfToken(const DelegationToken& token) {
   size_t size_bytes = 512 + token.id.size() + token.owner.size() + token.requester.size();
-  for (const std::string& renewer : token.renewers) size_bytes += sizeof(renewer) + renewer.size();
+  for (const std::string& renewer : token.renewers) size_bytes += 32 + renewer.size();
   return size_bytes;
 }
 

@@ -32,7 +32,7 @@ struct PeerQueueLimits {
 template <typename Protocol>
 class PeerQueue {
  public:
-  using Message = typename Protocol::Message;
+  using Message = Protocol::Message;
   using Batch = std::vector<Message>;
 
   explicit PeerQueue(PeerQueueLimits limits = {}) : limits_(limits) {}

@@ -49,7 +49,7 @@ namespace gyre {
 template <typename Protocol>
 class PeerSender {
  public:
-  using Message = typename Protocol::Message;
+  using Message = Protocol::Message;
 
   static constexpr size_t kMaxLinks = 4;  // to one broker
 

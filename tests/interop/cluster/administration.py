@@ -138,9 +138,9 @@ def descriptions_of_the_cluster_equal_those_of_java(cluster):
                             include_cluster_authorized_operations=True)
     check(described["controller_id"] in (1, 2), f"the controller id is no broker's: {described}")
     await_equal(cluster, "ListConfigResources", 1, resource_types=[BROKER, TOPIC])
-    await_equal(cluster, "ApiVersions", 4,
-                lambda answer: (answer["finalized_features"], sorted(map(repr, answer["api_keys"]))),
+    await_equal(cluster, "ApiVersions", 4, lambda answer: answer["finalized_features"],
                 client_software_name="test", client_software_version="1")
+    await_equal(cluster, "ApiVersions", 0, lambda answer: answer["api_keys"])
     await_equal(cluster, "DescribeConfigs", 4, include_synonyms=True, resources=[
         dict(resource_type=TOPIC, resource_name="described",
              configuration_keys=["retention.ms", "min.insync.replicas"]),
@@ -181,7 +181,8 @@ def a_token_of_the_controller_logs_in_at_gyred(cluster):
             succeeded(tokens.log_in(client, token))
             check_equal(tokens.errors_of_all_requests(client), {tokens.NOT_ALLOWED}, "the requests with a token")
         check_equal(tokens.create(holder, "another")["error_code"], tokens.UNAUTHORIZED, "a token for another user")
-        succeeded(tokens.renew(holder, token))
+        # Kafka's controller finds a token by its HMAC only some time after it has made the token.
+        wait_until(lambda: tokens.renew(holder, token)["error_code"] == 0, "the renewal")
         succeeded(tokens.expire(holder, token))
         wait_until(lambda: tokens.login_error(logins, token) != 0, "the token's end")
 

@@ -40,6 +40,7 @@ struct CurrentAssignment {
 };
 
 struct ConsumerMember : EpochMember {
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): the core knows the type.
   bool is_classic() const { return !profile.protocols.empty(); }
   PartitionSet Held() const { return assigned.With(revoking); }
 

@@ -18,6 +18,7 @@ namespace gyre {
 template <typename Item, typename Set>
 class SortedSet {
  public:
+  // NOLINTBEGIN(bugprone-crtp-constructor-accessibility): the sets inherit these constructors.
   SortedSet() = default;
   // Takes any order, and drops repetitions.
   explicit SortedSet(std::vector<Item> items) : sorted_(std::move(items)) {
@@ -26,6 +27,7 @@ class SortedSet {
     // shrink_to_fit does nothing in a build without exceptions.
     if (sorted_.capacity() > sorted_.size()) sorted_ = std::vector(sorted_);
   }
+  // NOLINTEND(bugprone-crtp-constructor-accessibility)
 
   auto begin() const { return sorted_.begin(); }
   auto end() const { return sorted_.end(); }

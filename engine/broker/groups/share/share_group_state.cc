@@ -147,9 +147,12 @@ ShareGroup::StateCall ShareGroup::Open(StateCall call, const ShareTopics& topics
   }
   for (const auto& [partition, item, start_offset] : call.parts) {
     SharePartitionKey key{std::string(id_), partition.topic_id, partition.index};
-    call.requests.push_back(deletes ? ShareStateRequest::Delete(std::move(key))
-                                    : ShareStateRequest::Initialize(
-                                          std::move(key), stored_.epochs().group, start_offset));
+    if (deletes) {
+      call.requests.push_back(ShareStateRequest::Delete(std::move(key)));
+    } else {
+      call.requests.push_back(
+          ShareStateRequest::Initialize(std::move(key), stored_.epochs().group, start_offset));
+    }
   }
   open_call_ = call.purpose;
   return call;

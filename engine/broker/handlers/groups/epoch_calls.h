@@ -60,7 +60,7 @@ void RunHeartbeat(const BrokerServices& services, const Rights& rights,
 }
 
 template <typename Call>
-typename decltype(Call::request)::Response MakeHeartbeatResponse(const Call& call) {
+decltype(Call::request)::Response MakeHeartbeatResponse(const Call& call) {
   const auto& result = call.result;
   if (result.error == ErrorCode::kNone) {
     return {.member_id = result.member_id,
@@ -85,7 +85,7 @@ DescribedEpochGroup DescribeEpochGroup(const GroupTable& table, absl::string_vie
                                        GroupType type, const Rights& rights, bool tells_operations);
 
 template <typename Response>
-typename Response::Assignment ToldAssignment(const std::vector<DescribedPartitions>& topics) {
+Response::Assignment ToldAssignment(const std::vector<DescribedPartitions>& topics) {
   typename Response::Assignment told;
   for (const auto& [id, name, partitions] : topics) {
     told.topic_partitions.push_back({id, name, partitions});

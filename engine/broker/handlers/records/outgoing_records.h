@@ -31,7 +31,7 @@ struct OutgoingRecords {
 
   FileSlice slice;
   RecentBytes recent;
-  Buffer copy = {};  // the records of a slice that has no file any more
+  Buffer copy;  // the records of a slice that has no file any more
 };
 
 }  // namespace gyre

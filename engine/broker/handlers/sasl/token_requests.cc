@@ -89,7 +89,7 @@ void LogTokenResult(const BrokerServices& services, const Session& session, cons
 template <typename Request, typename PeriodOf>
 void ChangeExpiry(const BrokerServices& services, RequestContext context, const Request& request,
                   const char* verb, PeriodOf period_of) {
-  using Response = typename Request::Response;
+  using Response = Request::Response;
   const auto refuse = [&](ErrorCode error) {
     context.Reply(Response{.error_code = error, .expiry_timestamp_ms = -1});
   };

@@ -50,7 +50,7 @@ AcknowledgementLists AcknowledgementsOf(const Request& request) {
 
 // Partitions must come in ascending order.
 template <typename Response>
-typename Response::Partition& AddSharePartition(const TopicIdPartition& id, Response& response) {
+Response::Partition& AddSharePartition(const TopicIdPartition& id, Response& response) {
   if (response.responses.empty() || response.responses.back().topic_id != id.topic_id) {
     response.responses.emplace_back().topic_id = id.topic_id;
   }

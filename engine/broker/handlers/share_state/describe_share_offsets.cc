@@ -63,7 +63,7 @@ void FindLatestOffset(const BrokerServices& services, const TopicImage& topic, i
   done(partition->CheckLeader(), partition->high_watermark().value());
 }
 
-void FillInSummary(const BrokerServices& services, ShareOffsetsCallPtr call,
+void FillInSummary(const BrokerServices& services, const ShareOffsetsCallPtr& call,
                    const TopicImage& topic, const ShareState& state,
                    ShareOffsetsResponse::Partition& out) {
   out.start_offset = state.start_offset;

@@ -33,8 +33,8 @@ template <typename Api>
 using StateCall = SharedCall<Api, std::vector<StateExchange>>;
 
 template <typename Api>
-typename Api::Response MakeStateResponse(const StateCall<Api>& call) {
-  using Fields = typename Api::Response::Partition;
+Api::Response MakeStateResponse(const StateCall<Api>& call) {
+  using Fields = Api::Response::Partition;
   typename Api::Response response;
   for (const auto& [request, result] : call.result) {
     if (response.results.empty() || response.results.back().topic_id != request.key.topic_id) {

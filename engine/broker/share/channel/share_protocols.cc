@@ -56,7 +56,7 @@ std::string ShareStateProtocol<Api>::Encode(const std::vector<Message>& batch, i
 
 template <typename Api>
 std::optional<std::vector<ShareStateResult>> ShareStateProtocol<Api>::Read(
-    const std::vector<Message>& batch, const typename Api::Response& answer) {
+    const std::vector<Message>& batch, const Api::Response& answer) {
   BySharePartition<const typename Api::Response::Partition*> answered;
   for (const auto& topic : answer.results) {
     for (const auto& each : topic.partitions) answered[{topic.topic_id, each.partition}] = &each;

@@ -80,7 +80,7 @@ struct ShareStateProtocol {
   }
   static std::string Encode(const std::vector<Message>& batch, int16_t version);
   static std::optional<std::vector<Result>> Read(const std::vector<Message>& batch,
-                                                 const typename Api::Response& answer);
+                                                 const Api::Response& answer);
   static Result Unanswered(const Message&) { return {ErrorCode::kNetworkException}; }
   static bool IsRefusal(const Result& result) {
     return result.error == ErrorCode::kClusterAuthorizationFailed;
@@ -108,6 +108,7 @@ struct LatestOffsetProtocol {
   static constexpr absl::string_view kMetricPrefix = kShareChannelMetricPrefix;
   static constexpr CallOptions kCall = {.min_version = 5, .max_version = 9, .timeout_ms = 10'000};
 
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the subject lies in a message.
   static const Key& KeyOf(const TopicPartition& subject) { return subject; }
   static bool MayShareRequest(const TopicPartition&, const TopicPartition&) { return true; }
   static std::string Encode(const std::vector<Message>& batch, int16_t version);

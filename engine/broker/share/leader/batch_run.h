@@ -39,8 +39,8 @@ struct BatchRun {
   // The two are equal if the first batch is larger than max_bytes.
   int64_t from_offset = 0;
   int64_t end_offset = 0;
-  absl::InlinedVector<LogBatch, 8> batches = {};
-  absl::InlinedVector<int64_t, 9> positions = {};  // of each batch, then of the last one's end
+  absl::InlinedVector<LogBatch, 8> batches;
+  absl::InlinedVector<int64_t, 9> positions;  // of each batch, then of the last one's end
   FileRef file = {};
   RecentBytes recent = {};
 };

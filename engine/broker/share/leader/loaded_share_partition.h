@@ -51,7 +51,7 @@ struct ShareError {
   bool ok() const { return code == ErrorCode::kNone; }
 
   ErrorCode code = ErrorCode::kNone;
-  absl::string_view message = {};  // static storage; may be empty
+  absl::string_view message;  // static storage; may be empty
 };
 
 inline constexpr ShareError kShareStateNotLoaded = {
@@ -98,7 +98,7 @@ class LoadedSharePartition final : public RefCounted,
   };
   struct Delivery {
     ErrorCode error = ErrorCode::kNone;
-    std::vector<AcquiredRange> ranges = {};
+    std::vector<AcquiredRange> ranges;
     FileSlice slice = {};  // the batches from the first range to the last
     RecentBytes recent = {};
   };

@@ -66,7 +66,7 @@ class ShareLeader final : public MetricCollector, private Continuation {
     int32_t lock_duration_ms = 0;
     uint32_t fetch_number = 0;  // in the session
     // ShareSession::partitions, ascending; only for a fetch that does not close the session.
-    std::vector<std::pair<TopicIdPartition, bool>> partitions = {};
+    std::vector<std::pair<TopicIdPartition, bool>> partitions;
   };
 
   explicit ShareLeader(const ShareLeaderOptions& options);
@@ -112,7 +112,7 @@ class ShareLeader final : public MetricCollector, private Continuation {
  private:
   struct Group {
     LoadedSharePartition::GroupValues values;
-    std::map<TopicIdPartition, PartitionPtr> partitions = {};
+    std::map<TopicIdPartition, PartitionPtr> partitions;
   };
   using Groups = std::map<std::string, Group, std::less<>>;
 

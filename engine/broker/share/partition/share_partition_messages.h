@@ -74,7 +74,7 @@ struct Acknowledgement {
 
 struct AcknowledgeResult {
   ErrorCode error = ErrorCode::kNone;
-  absl::string_view message = {};  // static storage
+  absl::string_view message;  // static storage
   // The answer waits for this write, and fails if the write fails. 0: the answer need not wait.
   uint64_t write_id = 0;
 };

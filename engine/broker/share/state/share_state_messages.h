@@ -52,8 +52,8 @@ struct ShareStateResult {
   // Besides the errors of each kind: UNKNOWN_TOPIC_OR_PARTITION, and the three errors with which a
   // coordinator asks for another attempt. After those three, a change may yet have been stored.
   ErrorCode error = ErrorCode::kNone;
-  absl::string_view message = {};  // says why; static storage; may be empty
-  ShareState state = {};           // of Read and Summarize
+  absl::string_view message;  // says why; static storage; may be empty
+  ShareState state = {};      // of Read and Summarize
 };
 
 // Runs exactly once and must not block. Without an error, all that the call changed or saw is

@@ -35,14 +35,14 @@ struct ChannelMessage {
     return bytes;
   }
 
-  typename Protocol::Subject subject;
+  Protocol::Subject subject;
   std::vector<TopicPartition> partitions;
   TransactionChannel::Done done;
 };
 
 // The part that both protocols share. A message's result has an error for each of its partitions.
 template <typename Protocol>
-struct TransactionProtocol {
+struct TransactionProtocol {  // NOLINT(bugprone-crtp-constructor-accessibility): all is static.
   using Message = ChannelMessage<Protocol>;
   using Batch = std::vector<Message>;
   using Result = std::vector<ErrorCode>;

@@ -32,5 +32,14 @@ gyre_cc_library(
 gyre_cc_test(
     name = "replica_mover_test",
     tags = ["notsan"],
-    deps = [":moving_broker"],
+    deps = [
+        ":moving_broker",
+        "//engine/broker/directories:replica_mover",
+        "//engine/storage/cleaning:log_cleaner",
+        "//engine/storage/directory:future_name",
+        "//engine/storage/directory:partition_metadata",
+        "//proto:delete_topics",
+        "//proto:fetch",
+        "//tools/third_party:absl",
+    ],
 )

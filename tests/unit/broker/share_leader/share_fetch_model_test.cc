@@ -20,8 +20,8 @@ class ShareFetchModelTest : public ShareFetchTest, public ::testing::WithParamIn
   struct Client {
     Member member;
     std::shared_ptr<Exchange> pending = nullptr;
-    std::vector<Range> sent = {};
-    std::vector<Range> held = {};
+    std::vector<Range> sent;
+    std::vector<Range> held;
   };
 
   // Mostly a sensible value, and sometimes one at an edge of the type.

@@ -261,7 +261,8 @@ TEST_F(ShareFetchTest, AGroupThatReadsCommittedRecordsGetsNoOpenOrAbortedOnes) {
 TEST_F(ShareFetchTest, WaitingFetchesAreServedInOrderUntilNoRecordIsLeft) {
   const auto begin = [&](Member& member) {
     proto::ShareFetchRequest request = FetchOf(member);
-    request.max_records = request.share_acquire_mode = 1;
+    request.max_records = 1;
+    request.share_acquire_mode = 1;
     return Send(request, kVersion);
   };
   const auto first = begin(a);

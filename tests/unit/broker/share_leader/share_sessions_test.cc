@@ -59,7 +59,7 @@ TEST_F(ShareSessionsTest, RandomStepsAgreeWithAPlainModel) {
   struct Expected {
     size_t connection = 0;
     int32_t next_epoch = 1;
-    std::set<int32_t> partitions = {};
+    std::set<int32_t> partitions;
   };
   for (uint64_t seed = 1; seed <= 20 && !HasFailure(); ++seed) {
     SCOPED_TRACE(::testing::Message() << "seed " << seed);

@@ -52,7 +52,7 @@ class ShareCoordinatorTest : public TestBroker, public ::testing::Test {
     return result_;
   }
   template <typename Message>
-  typename Message::Response Await(const Message& request, int16_t version) {
+  Message::Response Await(const Message& request, int16_t version) {
     const auto& exchange = awaited_.emplace_back(Send(request, version));
     Settle([&] { return exchange->answered(); });
     return exchange->template As<typename Message::Response>(version);

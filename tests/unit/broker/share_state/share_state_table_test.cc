@@ -47,6 +47,7 @@ TEST_F(ShareStateTableTest, RecordsHaveKafkasLayout) {
   Ask(Call::Write(Key(3), {4, 0, 6, 2, {{7, 8, kArchived, 1}}}));
   Ask(Call::Delete(Key(3)));
   std::vector<std::string> log;
+  log.reserve(host_.entries.size());
   for (const FakeHost::Entry& entry : host_.entries) {
     log.push_back(absl::BytesToHexString(entry.key) + " " +
                   absl::BytesToHexString(entry.value.value_or("")));

@@ -60,6 +60,7 @@ class StreamsGroupTest : public ::testing::Test, protected StreamsRig {
     for (const FakeHost::Entry& entry : host.entries) {
       if (wire::Reader(entry.key).ReadInt16() != Value::kRecordType || !entry.value) continue;
       value = {};
+      // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above.
       EXPECT_TRUE(DecodeRecordValue(*entry.value, value));
     }
     return value;

@@ -25,5 +25,13 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "moving_log_test",
-    deps = ["//engine/storage:log_manager"],
+    deps = [
+        "//engine/base:status_macros",
+        "//engine/concurrent:mutex",
+        "//engine/storage:log_manager",
+        "//engine/storage/moving:future_log",
+        "//engine/storage/moving:old_files",
+        "//tests/unit/storage:storage_test_util",
+        "//tools/third_party:absl",
+    ],
 )

@@ -174,6 +174,7 @@ class TopologyResolver {
     }
     std::vector<absl::string_view> bound;  // Their counts cannot change, so they must agree.
     std::vector<absl::string_view> free;
+    bound.reserve(group.source_topics.size());
     for (const int16_t index : group.source_topics) {
       bound.push_back(subtopology.source_topics[static_cast<size_t>(index)]);
     }

@@ -105,10 +105,10 @@ class StickyTaskAssignment {
     StreamsTask id;
     bool has_changelog = false;
     double position = 0;  // within the subtopology, from 0 to 1
-    Members former_owners = {};
-    Members former_standbys = {};
-    Members with_state = {};
-    Members holders = {};  // The first holder has the active task.
+    Members former_owners;
+    Members former_standbys;
+    Members with_state;
+    Members holders;  // The first holder has the active task.
   };
 
   struct Process {

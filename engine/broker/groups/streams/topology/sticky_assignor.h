@@ -26,7 +26,7 @@ struct TaskApplicant {
   // These two may name tasks that no longer exist.
   TaskShare previous;
   // The tasks whose state the member reports on its disk, as after a restart.
-  std::vector<StreamsTask> on_disk = {};
+  std::vector<StreamsTask> on_disk;
 };
 
 // Returns a share for each member, in the order of `members`; the ids point where those of
