@@ -173,13 +173,14 @@ class Soak:
                 yield f"{history.name} still has the offsets {overdue[:5]}"
             if topic == "queue" and reading.start < reading.end:
                 yield f"{history.name} is not consumed"
-            sizes = []
+            files = {}
             with contextlib.suppress(FileNotFoundError):
-                sizes = [path.stat().st_size for path in sorted(self.files(f"{history.name}/*.log*"))]
+                files = {path.name: path.stat().st_size for path in sorted(self.files(f"{history.name}/*.log*"))}
+            sizes = list(files.values())
             if not sizes or sum(sizes) >= reading.size_bytes + 4096:  # A direct write pads its last page.
-                yield f"{history.name} serves {reading.size_bytes} bytes from files of {sizes} bytes"
+                yield f"{history.name} serves {reading.size_bytes} bytes from {files}"
             elif reading.size_bytes - sizes[0] >= history.configs.get("retention.bytes", float("inf")):
-                yield f"{history.name} exceeds retention.bytes with segments of {sizes} bytes"
+                yield f"{history.name} exceeds retention.bytes with {files}"
         keys = [record.key for record in self.auditor.read([OFFSETS])[OFFSETS].values()]
         if len(keys) > len(set(keys)):
             yield f"the offsets topic has {len(keys)} records for {len(set(keys))} keys"

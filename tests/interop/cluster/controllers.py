@@ -88,7 +88,7 @@ def broker_registers_reports_and_leaves_in_kafkas_order(site):
         check(wishes[0] and wishes == sorted(wishes, reverse=True), f"want_fence was {wishes}")
 
         offset = controller.append(record("NoOpRecord"))
-        await_heartbeat(controller, lambda request: request["current_metadata_offset"] == offset)
+        controller.await_request("BrokerHeartbeat", lambda request: request["current_metadata_offset"] >= offset)
         controller.create_topic("orders", [[1]])
         cluster.produce("orders", [b"value"])
         epoch = controller.brokers[1]["broker_epoch"]
