@@ -101,6 +101,7 @@ gyre_cc_library(
     name = "record_check",
     testonly = True,
     hdrs = ["record_check.h"],
+    visibility = ["//tests:__subpackages__"],
     deps = [
         ":table_host",
         "//tools/third_party:absl",
