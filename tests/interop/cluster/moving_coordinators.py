@@ -172,6 +172,12 @@ def memberships(client):
             for group in (classic, consumer)]
 
 
+def stable_memberships(client):
+    """None during the epoch that a move between Java and gyred begins, since their hashes of topics differ."""
+    found = memberships(client)
+    return found if all(state == "Stable" for state, _ in found) else None
+
+
 def groups_and_an_open_transaction_move_from_java_to_gyred_and_back(cluster):
     with Clients(cluster) as clients:
         for key_type in (GROUPS, TRANSACTIONS):
@@ -194,8 +200,9 @@ def groups_and_an_open_transaction_move_from_java_to_gyred_and_back(cluster):
                 wait_until(lambda client=client, group=group: calls.committed(client, group) == {0: len(values)},
                            f"the {group} group to commit at broker {coordinator}")
                 check_equal(remote.do("received", group), values, f"the records of the {group} group")
-            first = first or memberships(client)
-            check_equal(memberships(client), first, f"the members at broker {coordinator}")
+            members = wait_until(lambda client=client: stable_memberships(client), f"stable groups at {coordinator}")
+            first = first or members
+            check_equal(members, first, f"the members at broker {coordinator}")
             check_equal(calls.describe_group(deposed, "classic")["error_code"], NOT_COORDINATOR, "the other's answer")
             state = raw_clients.describe_transaction(client, "travels")["transaction_state"]
             check_equal(state, "Ongoing", f"the transaction at broker {coordinator}")
