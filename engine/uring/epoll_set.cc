@@ -20,8 +20,9 @@ namespace {
 
 absl::Status EpollSetError(const char* call) {
   const int error = errno;
-  const char* const limit = error == ENOSPC ? "the sysctl fs.epoll.max_user_watches"
-                                            : "the limit of open files (ulimit -n)";
+  const char* const limit = error == ENOSPC   ? "the sysctl fs.epoll.max_user_watches"
+                            : error == ENOMEM ? "the memory of the machine or the container"
+                                              : "the limit of open files (ulimit -n)";
   return absl::ResourceExhaustedError(
       absl::StrCat(call, ": ", std::strerror(error), "; raise ", limit));
 }
@@ -48,9 +49,12 @@ IoResult EpollSet::Watch(int fd, bool is_likely_member) {
     const int ret = epoll_ctl(epoll_.get(), is_member ? EPOLL_CTL_MOD : EPOLL_CTL_ADD, fd, &event);
     return IoResult::FromSyscall(ret, errno);
   };
-  const IoResult result = control(is_likely_member);
-  if (result.error() == ENOENT || result.error() == EEXIST) return control(!is_likely_member);
-  LOG_IF_EVERY_N(WARNING, result.error() == ENOSPC, 10'000) << EpollSetError("epoll_ctl").message();
+  IoResult result = control(is_likely_member);
+  if (result.error() == ENOENT || result.error() == EEXIST) result = control(!is_likely_member);
+  if (result.error() == ENOSPC || result.error() == ENOMEM) {
+    const absl::Status shortage = EpollSetError("epoll_ctl");
+    LOG_EVERY_N(WARNING, 10'000) << "a socket cannot be watched: " << shortage.message();
+  }
   return result;
 }
 

@@ -160,6 +160,7 @@ gyre_cc_test(
         ":network_harness",
         ":network_modes",
         "//engine/network:socket_server",
+        "//tests/unit/uring:uring_test_util",
         "//tools/third_party:absl",
     ],
 )

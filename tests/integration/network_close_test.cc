@@ -3,9 +3,13 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 
 #include <atomic>
+#include <cerrno>
 #include <chrono>
+#include <functional>
+#include <memory>
 #include <string>
 #include <thread>
 #include <utility>
@@ -16,6 +20,7 @@
 #include "gtest/gtest.h"
 #include "tests/integration/network_harness.h"
 #include "tests/integration/network_modes.h"
+#include "tests/unit/uring/uring_test_util.h"
 
 namespace gyre::testing {
 namespace {
@@ -337,6 +342,43 @@ TEST_P(NetworkCloseTest, StopEndsEverythingAtOnceWithRequestsStillHeld) {
   EXPECT_LT(MsSince(start), 4'000);
   for (Client& client : clients) EXPECT_TRUE(client.AtEnd());
   // Too late, and dropped.
+  for (RequestPtr& request : held.TakeAll()) Echo(std::move(request));
+}
+
+// --- epoll has no watch left ----------------------------------------------------------
+
+// Returns a server whose network thread gets `error` from epoll_ctl once it has started a request.
+std::unique_ptr<TestServer> ServeUntilWatchesEnd(int error, std::function<void(RequestPtr)> start) {
+  return std::make_unique<TestServer>(
+      "epoll",
+      [error, start = std::move(start)](RequestPtr request) {
+        uring::RefuseSystemCall(SYS_epoll_ctl, error);
+        start(std::move(request));
+      },
+      [](SocketServerOptions& options) {
+        options.processor.connection.dispatch = Dispatch::kInline;
+      });
+}
+
+TEST(ExhaustedWatchesTest, AConnectionThatCannotAwaitTheRestOfALargeFrameIsClosed) {
+  const std::string bytes = Framed("first") + Framed(Pattern(1 << 20, 1)).substr(0, 100);
+  auto server = ServeUntilWatchesEnd(ENOSPC, Echo);
+  Client client(server->port());
+  client.Send(bytes);
+  ASSERT_TRUE(server->AwaitMetric("network_received_bytes_total", 1));
+  EXPECT_TRUE(server->AwaitConnections(0));
+}
+
+TEST(ExhaustedWatchesTest, AConnectionThatCannotAwaitAHangupIsClosed) {
+  // Beyond the receive-ahead bound, the server only watches for a hang-up.
+  const std::string bytes = Framed("held") + Framed(Pattern(2 << 20, 1));
+  Held held;
+  auto server =
+      ServeUntilWatchesEnd(ENOMEM, [&](RequestPtr request) { held.Add(std::move(request)); });
+  Client client(server->port());
+  client.SendInBackground(bytes);
+  ASSERT_TRUE(held.Await(1));
+  EXPECT_TRUE(server->AwaitConnections(0));
   for (RequestPtr& request : held.TakeAll()) Echo(std::move(request));
 }
 

@@ -26,6 +26,12 @@ bool TakesSingleBuffers(const ConnectionSlot& slot) {
   return slot.receive.expects_large_frames() || AwaitsLogin(slot);
 }
 
+// Whether the socket cannot be waited for, as when epoll has no watch left. Another poll would fail
+// at once, so the connection ends as it does after a failed receive.
+bool IsPollRefused(IoResult polled) {
+  return !polled.ok() && !uring::NotBegun(polled) && polled.error() != EINTR;
+}
+
 Connection::Frame FrameUnderWay(const ConnectionSlot& slot) {
   if (slot.receive.wants_direct()) return Connection::Frame::kLargeDirect;
   if (slot.receive.in_large_frame()) return Connection::Frame::kLarge;
@@ -169,6 +175,7 @@ void Receiver::OnReadable(ConnectionSlot& slot, const Completion& completion) {
   }
   if (!completion.result.ok() || slot.connection.detached() || slot.connection.lingering()) {
     slot.connection.OnReceiveRetired();
+    if (IsPollRefused(completion.result)) OnPeerLost(slot);
     return;
   }
   StartDirect(slot);
@@ -252,6 +259,7 @@ void Receiver::OnHangup(ConnectionSlot& slot, const Completion& completion) {
   slot.connection.OnHangupWatchRetired(useful);
   // While lingering, both sides may have ended with bytes still unread. The receive finds the end.
   if (slot.connection.shutdown_done() || slot.connection.lingering()) return;
+  if (IsPollRefused(completion.result)) return OnPeerLost(slot);
   if (!completion.result.ok() || (completion.result.bytes() & (POLLERR | POLLHUP)) == 0) return;
   const Connection& connection = slot.connection;
   if (connection.receiving() == Connection::Receiving::kProvided && connection.TakesBytes()) {
