@@ -49,6 +49,14 @@ ResponseSender::ResponseSender(Host& host, uring::Ring& ring, SlabPool& slab,
           ring, static_cast<size_t>(std::max(1, options.splice_pipe_count)),
           options.splice_pipe_bytes)) {}
 
+// Stop is too early for the pipes of abandoned connections: a splice that waits for a worker names
+// its pipe by a number, which must not come to mean another pipe.
+ResponseSender::~ResponseSender() {
+  transfers_.ForEach([this](const Transfer& transfer) {
+    if (transfer.has_pipe) ring_.ClosePipe(transfer.pipe);
+  });
+}
+
 void ResponseSender::Continue(ConnectionSlot& slot, std::optional<uint32_t> turn) {
   if (slot.stream != nullptr && !ContinueStream(slot)) return;
   while (ConnectionRequest* request = slot.output.front()) {

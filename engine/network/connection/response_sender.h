@@ -77,6 +77,8 @@ class ResponseSender {
 
   ResponseSender(Host& host, uring::Ring& ring, SlabPool& slab, const ProcessorOptions& options,
                  NetworkMetrics& metrics);
+  // Precondition: the ring's thread has ended, or no splice is in flight.
+  ~ResponseSender();
 
   // Sends from where the front response stands until an operation is in flight,
   // the quantum is used up, or nothing is ready.

@@ -35,6 +35,7 @@ class FakeRing : public uring::Ring {
   bool zero_copy = true;
   bool zero_copy_reported = true;
   bool has_pipes = false;
+  int open_pipe_count = 0;
   std::vector<Submission> submissions;
 
   // The one that was submitted last, and no longer remembered.
@@ -96,10 +97,11 @@ class FakeRing : public uring::Ring {
     return IoResult::Error(EAGAIN);
   }
   absl::StatusOr<uring::PipeFds> OpenPipe(size_t capacity_bytes) override {
-    if (has_pipes) return uring::PipeFds{100, 101, capacity_bytes};
-    return absl::ResourceExhaustedError("no pipes here");
+    if (!has_pipes) return absl::ResourceExhaustedError("no pipes here");
+    ++open_pipe_count;
+    return uring::PipeFds{100, 101, capacity_bytes};
   }
-  void ClosePipe(const uring::PipeFds&) override {}
+  void ClosePipe(const uring::PipeFds&) override { --open_pipe_count; }
   void Shutdown(int, bool) override {}
   void Close(int) override {}
   int64_t UnacknowledgedBytes(int) override { return 0; }

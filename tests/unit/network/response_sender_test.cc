@@ -295,6 +295,25 @@ TEST_F(ResponseSenderTest, AColdSliceIsSentAlthoughTheKernelBeginsNeitherSpliceN
   EXPECT_EQ(failures_, 0);
 }
 
+// As when a stop does not wait any longer for a slow disk.
+TEST_F(ResponseSenderTest, ThePipeOfAnUnfinishedSpliceIsClosedWithTheSender) {
+  ring_.has_pipes = true;
+  FaultInjectingFileSystem disk(1);
+  const FileRef file = *disk.Open("/file", OpenMode::kCreate);
+  const std::string content(100'000, 'x');
+  ASSERT_TRUE(file->WriteAll(0, content.data(), content.size()).ok());
+  disk.SetResident(false);
+  NetworkSend response;
+  response.Append(FileSlice{file, 0, 100'000});
+  Respond(std::move(response));
+  ASSERT_EQ(ring_.Take().kind, Kind::kSplice);
+  Sender().Stop();
+  EXPECT_EQ(ring_.open_pipe_count, 1);  // the splice may still begin
+  sender_.reset();
+  EXPECT_EQ(ring_.open_pipe_count, 0);
+  OnFrontSent(*slot_);
+}
+
 TEST_F(ResponseSenderTest, ASendThatTheKernelDidNotBeginGoesOnceTheSocketHasRoom) {
   Respond({999});
   GiveBack(ring_.Take(), Operation::kSend);
