@@ -337,9 +337,10 @@ gyre_cc_library(
     deps = [
         "//engine/memory:buffer",
         "//engine/memory:large_ranges",
-        "//engine/network:stateful_decoder",
+        "//engine/network:checked_verdict",
         "//engine/network:frame_decoder",
         "//engine/network:frame_parse",
+        "//engine/network:stateful_decoder",
         "//engine/network/connection:connection_table",
         "//tools/third_party:absl",
     ],

@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/memory/buffer.h"
 #include "engine/memory/large_ranges.h"
+#include "engine/network/checked_verdict.h"
 #include "engine/network/connection/connection_table.h"
 #include "engine/network/connection_decoder.h"
 #include "engine/network/frame_decoder.h"
@@ -62,16 +63,11 @@ class FrameCursor {
   }
 
  private:
-  // Accepts no verdict that CheckedVerdict refuses.
   bool Describe(const FrameDecoder::Verdict& verdict, absl::string_view rest, Frame* frame) const {
     const int64_t most_bytes = std::min(static_cast<int64_t>(rest.size()), max_frame_bytes_);
-    if (verdict.kind != FrameDecoder::Kind::kFrame || verdict.body_bytes != 0 ||
-        verdict.payload_bytes < 0 || verdict.payload_bytes > most_bytes ||
-        verdict.trailer_bytes > FrameDecoder::kMostTrailerBytes) {
-      return false;
-    }
+    const bool is_whole = CheckedVerdict(verdict, most_bytes).kind == FrameDecoder::Kind::kFrame;
+    if (!is_whole || verdict.body_bytes != 0) return false;
     const int64_t frame_bytes = verdict.frame_bytes();
-    if (frame_bytes == 0 || frame_bytes > most_bytes) return false;
     *frame = {rest.data() + verdict.skip_bytes, static_cast<uint32_t>(verdict.payload_bytes),
               static_cast<uint32_t>(frame_bytes), frame_bytes};
     return true;
