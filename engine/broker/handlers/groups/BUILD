@@ -176,6 +176,7 @@ gyre_cc_library(
     srcs = ["streams_groups.cc"],
     hdrs = ["streams_groups.h"],
     deps = [
+        ":epoch_calls",
         ":group_call",
         ":topology_topics",
         "//engine/broker/api:broker_services",

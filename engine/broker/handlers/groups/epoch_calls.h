@@ -1,5 +1,6 @@
 // The steps that consumer groups and share groups have in common in their heartbeats and
-// descriptions, whose messages differ in little but their types.
+// descriptions, whose messages differ in little but their types. Streams groups share the walk over
+// the groups to describe.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_GROUPS_EPOCH_CALLS_H_
@@ -93,6 +94,33 @@ Response::Assignment ToldAssignment(const std::vector<DescribedPartitions>& topi
   return told;
 }
 
+// Fills the result of `call`, which may be null, with a refusal or with
+// `describe(table, group id, rights, request)` for each group.
+template <typename Call, typename Describe>
+void DescribeEachGroup(const BrokerServices& services, const std::shared_ptr<Call>& call,
+                       bool is_on, Describe describe) {
+  if (call == nullptr || !call->CheckItemCount(call->request.group_ids.size())) return;
+  DropRepeated(call->request.group_ids);
+  call->result.resize(call->request.group_ids.size());
+  const Rights rights(services, call->context());
+  for (size_t i = 0; i < call->result.size(); ++i) {
+    const absl::string_view id = call->request.group_ids[i];
+    auto& group = call->result[i];
+    if (!is_on) {
+      group.error = ErrorCode::kUnsupportedVersion;
+    } else if (!rights.Allows(AclOperation::kDescribe, GroupResource(id))) {
+      group.error = ErrorCode::kGroupAuthorizationFailed;
+    } else if (id.empty()) {
+      group.error = ErrorCode::kInvalidGroupId;
+    } else {
+      const auto fill = [call, &group, id, rights, describe](GroupTable& table) {
+        group = describe(table, id, rights, call->request);
+      };
+      services.groups->Run(id, fill, ReplaceOnError(call, group));
+    }
+  }
+}
+
 // Serves a request. `kTellMembers(description, group of the response)` adds the members.
 template <typename Request, auto kTellMembers>
 void DescribeGroupsOfType(const BrokerServices& services, RequestContext context, GroupType type,
@@ -116,27 +144,12 @@ void DescribeGroupsOfType(const BrokerServices& services, RequestContext context
     }
     return response;
   });
-  if (call == nullptr || !call->CheckItemCount(call->request.group_ids.size())) return;
-  DropRepeated(call->request.group_ids);
-  call->result.resize(call->request.group_ids.size());
-  const Rights rights(services, call->context());
-  for (size_t i = 0; i < call->result.size(); ++i) {
-    const absl::string_view id = call->request.group_ids[i];
-    DescribedEpochGroup& group = call->result[i];
-    if (!is_on) {
-      group.error = ErrorCode::kUnsupportedVersion;
-    } else if (!rights.Allows(AclOperation::kDescribe, GroupResource(id))) {
-      group.error = ErrorCode::kGroupAuthorizationFailed;
-    } else if (id.empty()) {
-      group.error = ErrorCode::kInvalidGroupId;
-    } else {
-      const auto describe = [call, &group, id, type, rights](GroupTable& table) {
-        group = DescribeEpochGroup(table, id, type, rights,
-                                   call->request.include_authorized_operations);
-      };
-      services.groups->Run(id, describe, ReplaceOnError(call, group));
-    }
-  }
+  DescribeEachGroup(services, call, is_on,
+                    [type](const GroupTable& table, absl::string_view id, const Rights& rights,
+                           const Request& request) {
+                      return DescribeEpochGroup(table, id, type, rights,
+                                                request.include_authorized_operations);
+                    });
 }
 
 }  // namespace gyre

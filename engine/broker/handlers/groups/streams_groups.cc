@@ -16,6 +16,7 @@
 #include "engine/broker/groups/streams/streams_group.h"
 #include "engine/broker/groups/streams/streams_messages.h"
 #include "engine/broker/groups/streams/topology/topology.h"
+#include "engine/broker/handlers/groups/epoch_calls.h"
 #include "engine/broker/handlers/groups/group_call.h"
 #include "engine/broker/handlers/groups/topology_topics.h"
 #include "engine/broker/metadata/features.h"
@@ -34,12 +35,15 @@ constexpr char kStreamsProtocolIsOff[] =
     "Streams groups are off, because streams.version is 0. Set group.protocol=classic, or run: "
     "kafka-features.sh --bootstrap-server HOST:PORT upgrade --feature streams.version=1";
 
-// The checks with which each of the three requests begins.
+bool IsStreamsProtocolOn(const BrokerServices& services) {
+  return services.metadata.Current()->FeatureLevel(kStreamsVersionFeature) != 0;
+}
+
+// The checks with which a member's requests begin.
 GroupVerdict CheckStreamsAccess(const BrokerServices& services, const Rights& rights,
                                 AclOperation operation, absl::string_view group_id) {
-  if (services.metadata.Current()->FeatureLevel(kStreamsVersionFeature) == 0) {
+  if (!IsStreamsProtocolOn(services))
     return {ErrorCode::kUnsupportedVersion, kStreamsProtocolIsOff};
-  }
   if (rights.Allows(operation, GroupResource(group_id))) return {};
   return {ErrorCode::kGroupAuthorizationFailed, kGroupRefusal};
 }
@@ -173,21 +177,7 @@ void HandleStreamsGroupHeartbeat(const BrokerServices& services, RequestContext 
 
 void HandleStreamsGroupDescribe(const BrokerServices& services, RequestContext context) {
   const auto call = StreamsDescribeCall::Decode(std::move(context), MakeStreamsDescribeResponse);
-  if (call == nullptr || !call->CheckItemCount(call->request.group_ids.size())) return;
-  DropRepeated(call->request.group_ids);
-  call->result.resize(call->request.group_ids.size());
-  const Rights rights(services, call->context());
-  for (size_t i = 0; i < call->result.size(); ++i) {
-    const absl::string_view id = call->request.group_ids[i];
-    StreamsDescription& group = call->result[i];
-    group.error = CheckStreamsAccess(services, rights, AclOperation::kDescribe, id).error;
-    if (group.error == ErrorCode::kNone && id.empty()) group.error = ErrorCode::kInvalidGroupId;
-    if (group.error != ErrorCode::kNone) continue;
-    const auto describe = [call, &group, id, rights](GroupTable& table) {
-      group = DescribeStreamsGroup(table, id, rights, call->request);
-    };
-    services.groups->Run(id, describe, ReplaceOnError(call, group));
-  }
+  DescribeEachGroup(services, call, IsStreamsProtocolOn(services), DescribeStreamsGroup);
 }
 
 void HandleStreamsGroupTopologyDescriptionUpdate(const BrokerServices& services,
