@@ -179,20 +179,7 @@ Broker::~Broker() {
   DropDelayed();
   if (metrics_ == nullptr) return;
   metrics_->RemoveCallbackGauges(this);
-  for (MetricCollector* collector : source_->Collectors()) metrics_->RemoveCollector(collector);
-  metrics_->RemoveCollector(&quotas_);
-  metrics_->RemoveCollector(&item_memory_);
-  metrics_->RemoveCollector(&fetch_sessions_);
-  metrics_->RemoveCollector(collector_.get());
-  metrics_->RemoveCollector(cleaner_.get());
-  metrics_->RemoveCollector(mover_.get());
-  metrics_->RemoveCollector(groups_.get());
-  metrics_->RemoveCollector(share_coordinator_.get());
-  metrics_->RemoveCollector(share_channel_.get());
-  metrics_->RemoveCollector(transactions_.get());
-  metrics_->RemoveCollector(dead_letters_.get());
-  metrics_->RemoveCollector(share_leader_.get());
-  if (authenticator_ != nullptr) metrics_->RemoveCollector(authenticator_.get());
+  for (MetricCollector* collector : Collectors()) metrics_->RemoveCollector(collector);
 }
 
 absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& options) {
@@ -359,24 +346,21 @@ void Broker::CheckInvariants() const {
   transactions_->runtime().CheckInvariants();
 }
 
+std::vector<MetricCollector*> Broker::Collectors() {
+  std::vector<MetricCollector*> collectors = source_->Collectors();
+  collectors.insert(collectors.end(),
+                    {&quotas_, &item_memory_, &fetch_sessions_, collector_.get(), cleaner_.get(),
+                     mover_.get(), groups_.get(), share_coordinator_.get(), share_channel_.get(),
+                     transactions_.get(), dead_letters_.get(), share_leader_.get()});
+  if (authenticator_ != nullptr) collectors.push_back(authenticator_.get());
+  return collectors;
+}
+
 void Broker::AddMetrics(MetricRegistry& metrics) {
   metrics_ = &metrics;
   counts_.Register(metrics);
   collector_ = std::make_unique<BrokerCollector>(config_, metadata_, metadata_store_, replicas_);
-  for (MetricCollector* collector : source_->Collectors()) metrics.AddCollector(collector);
-  metrics.AddCollector(&quotas_);
-  metrics.AddCollector(&item_memory_);
-  metrics.AddCollector(&fetch_sessions_);
-  metrics.AddCollector(collector_.get());
-  metrics.AddCollector(cleaner_.get());
-  metrics.AddCollector(mover_.get());
-  metrics.AddCollector(groups_.get());
-  metrics.AddCollector(share_coordinator_.get());
-  metrics.AddCollector(share_channel_.get());
-  metrics.AddCollector(transactions_.get());
-  metrics.AddCollector(dead_letters_.get());
-  metrics.AddCollector(share_leader_.get());
-  if (authenticator_ != nullptr) metrics.AddCollector(authenticator_.get());
+  for (MetricCollector* collector : Collectors()) metrics.AddCollector(collector);
   if (authorizer_ != nullptr) authorizer_->AddMetrics(metrics);
   const auto add = [&](absl::string_view name, absl::string_view help,
                        MetricRegistry::ReadGauge read) {

@@ -56,6 +56,7 @@ class ClusterMember;
 class DeadLetterSender;
 class GroupCoordinator;
 class LogCleaner;
+class MetricCollector;
 class MetricRegistry;
 class ReplicaMover;
 class ShareCoordinator;
@@ -147,6 +148,7 @@ class Broker {
   absl::Status OpenSource();
   std::unique_ptr<LogCleaner> MakeCleaner();
   std::unique_ptr<ReplicaMover> MakeMover();
+  std::vector<MetricCollector*> Collectors();
 
   const BrokerOptions options_;
   BrokerConfig config_;
