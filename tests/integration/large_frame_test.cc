@@ -13,7 +13,7 @@ TEST(LargeFrameTest, OnlyTheFirstReceiveBufferOfEachFrameIsCopied) {
   constexpr int64_t kFrames = 20;
   constexpr char kCopied[] = "network_receive_assembled_bytes_total";
   const std::string payload = Pattern(1'000'000, 1);
-  for (const char* disabled : {"", "all"}) {
+  for (const char* disabled : {"", "all", "epoll"}) {
     TestServer server(disabled, [&](RequestPtr request) {
       const bool is_whole = request->frame() == payload;
       ReplyFramed(std::move(request), is_whole ? "whole" : "other");
