@@ -20,18 +20,23 @@ const NamedAddress* Cluster::LeaderOf(int32_t partition) const {
   return node == nodes.end() ? nullptr : &node->second;
 }
 
+std::optional<int16_t> ChooseVersion(
+    absl::Span<const proto::ApiVersionsResponse::ApiVersion> offered, const SpokenApi& spoken) {
+  for (const auto& api : offered) {
+    if (api.api_key != static_cast<int16_t>(spoken.key)) continue;
+    const int16_t version = std::min(api.max_version, spoken.max_version);
+    if (version >= std::max(api.min_version, spoken.min_version)) return version;
+  }
+  return std::nullopt;
+}
+
 absl::Status ChooseVersions(const proto::ApiVersionsResponse& response,
                             absl::Span<const SpokenApi> apis, Cluster* cluster) {
   cluster->versions.clear();
   for (const SpokenApi& spoken : apis) {
-    for (const auto& offered : response.api_keys) {
-      if (offered.api_key != static_cast<int16_t>(spoken.key)) continue;
-      const int16_t version = std::min(offered.max_version, spoken.max_version);
-      if (version >= std::max(offered.min_version, spoken.min_version)) {
-        cluster->versions[spoken.key] = version;
-      }
-    }
-    if (spoken.required && !cluster->Offers(spoken.key)) {
+    if (const std::optional<int16_t> version = ChooseVersion(response.api_keys, spoken)) {
+      cluster->versions[spoken.key] = *version;
+    } else if (spoken.required) {
       return absl::UnimplementedError(absl::StrCat("the broker offers no ", ApiKeyName(spoken.key),
                                                    " version within ", spoken.min_version, "-",
                                                    spoken.max_version));

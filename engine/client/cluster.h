@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,10 @@ struct Cluster {
   // Null when the partition has no leader, or Metadata did not list the leader.
   const NamedAddress* LeaderOf(int32_t partition) const;
 };
+
+// The highest version of `spoken` that a peer with these APIs serves; none if they share none.
+std::optional<int16_t> ChooseVersion(
+    absl::Span<const proto::ApiVersionsResponse::ApiVersion> offered, const SpokenApi& spoken);
 
 // Picks the highest version of each API that client and broker share. UNIMPLEMENTED names a
 // required API that the broker lacks.

@@ -60,6 +60,7 @@ gyre_cc_library(
         "//engine/base:log_every",
         "//engine/base:version",
         "//engine/client:client_options",
+        "//engine/client:cluster",
         "//engine/client:host_names",
         "//engine/concurrent:mutex",
         "//engine/concurrent:thread_runner",

@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/version.h"
+#include "engine/client/cluster.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/concurrent/thread_runner.h"
 #include "glog/logging.h"
-#include "proto/api_versions.h"
 #include "proto/frame.h"
 
 namespace gyre {
@@ -170,10 +170,7 @@ void NodeConnection::OnVersions(absl::string_view body) {
   if (!response.Decode(reader, kNegotiationVersion) || response.error_code != ErrorCode::kNone) {
     return Break(Failure(absl::StatusCode::kDataLoss, "no usable answer to ApiVersions"));
   }
-  peer_versions_.clear();
-  for (const auto& api : response.api_keys) {
-    peer_versions_[api.api_key] = {api.min_version, api.max_version};
-  }
+  peer_apis_ = std::move(response.api_keys);
   state_ = State::kIdle;
 }
 
@@ -208,17 +205,16 @@ void NodeConnection::SendFirstCall() {
   if (is_closed_.load(std::memory_order_relaxed)) return Shut();
   NodeCall& call = calls_.front().call;
   const CallOptions& wanted = call.options;
-  const auto offered = peer_versions_.find(static_cast<int16_t>(call.api));
-  if (offered == peer_versions_.end() || offered->second.max < wanted.min_version ||
-      offered->second.min > wanted.max_version) {
+  const std::optional<int16_t> version =
+      ChooseVersion(peer_apis_, {call.api, wanted.min_version, wanted.max_version, true});
+  if (!version.has_value()) {
     absl::Status failure = Failure(absl::StatusCode::kUnimplemented,
                                    absl::StrCat("serves no ", ApiKeyName(call.api), " of version ",
                                                 wanted.min_version, " to ", wanted.max_version));
     Report(failure);
     return FinishFirstCall(std::move(failure));
   }
-  const int16_t version = std::min(offered->second.max, wanted.max_version);
-  Send(call.api, version, call.encode(version));
+  Send(call.api, *version, call.encode(*version));
   state_ = State::kCalling;
 }
 

@@ -17,8 +17,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -30,6 +30,7 @@
 #include "engine/client/client_options.h"
 #include "engine/client/host_names.h"
 #include "engine/network/connector.h"
+#include "proto/api_versions.h"
 
 namespace gyre {
 
@@ -67,10 +68,6 @@ class NodeConnection final : public NodeLink, public std::enable_shared_from_thi
     NodeCall call;
     int64_t deadline_ns = 0;
   };
-  struct Versions {
-    int16_t min = 0;
-    int16_t max = 0;
-  };
   class AnswerMemory;
 
   absl::Status RejectAnswer(ApiKey api) override;
@@ -100,7 +97,7 @@ class NodeConnection final : public NodeLink, public std::enable_shared_from_thi
   std::deque<Waiting> calls_;
   std::optional<NodeAddress> address_;
   ConnectionHandle connection_;
-  absl::flat_hash_map<int16_t, Versions> peer_versions_;  // by API key
+  std::vector<proto::ApiVersionsResponse::ApiVersion> peer_apis_;
 
   // Of the request that was sent last.
   ApiKey sent_api_ = ApiKey::kApiVersions;
