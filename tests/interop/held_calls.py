@@ -80,6 +80,11 @@ class HeldCalls:
         self._held.put(call)
         return call[1]
 
+    def pass_later_calls(self):
+        """The calls that are held stay so."""
+        with self._lock:
+            self._holding = False
+
     def release(self):
         with self._lock:
             self._holding = False

@@ -105,9 +105,10 @@ class Partition final : public RefCounted, private LogListener {
     return leader().id == node_id_ && is_under_min_isr_.load(std::memory_order_acquire);
   }
   Offset durable_offset() const { return Offset(log_->committable_offset()); }
-  // Every transaction with a record below this offset has a committed marker. The offset moves only
-  // with the high watermark or the log start, and falls only when the high watermark does. Load it
-  // before the high watermark and before log().aborted_transactions().
+  // Every transaction with a record below this offset has a marker that is committed, or that the
+  // log had at its opening. The offset rises with the high watermark or the log start, and falls
+  // only by a truncation. Load it before the high watermark and before
+  // log().aborted_transactions().
   Offset last_stable_offset() const {
     return Offset(log_->LastStableOffsetBelow(high_watermark().value()));
   }

@@ -40,11 +40,15 @@ void OpenTransactions::DropEndedBelow(int64_t committed_offset) {
   Publish();
 }
 
-void OpenTransactions::Reset(std::set<OpenTransaction> open) {
+void OpenTransactions::Reset(std::set<OpenTransaction> open, int64_t end_offset) {
   MutexLock lock(mutex_);
+  // Damage may have hidden a marker from the caller.
+  std::erase_if(ended_, [&](const Ended& ended) {
+    return ended.marker_offset >= end_offset || open.contains(ended.transaction);
+  });
   unstable_ = open;
+  for (const Ended& ended : ended_) unstable_.insert(ended.transaction);
   open_ = std::move(open);
-  ended_.clear();
   Publish();
 }
 

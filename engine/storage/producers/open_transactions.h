@@ -46,7 +46,8 @@ class OpenTransactions {
       DropEndedBelow(committed_offset);
     }
   }
-  void Reset(std::set<OpenTransaction> open);
+  // Replaces the open transactions. An ended one stays if its marker lies below `end_offset`.
+  void Reset(std::set<OpenTransaction> open, int64_t end_offset = 0);
 
   // Ends the process, in every build, unless exactly the transactions `open` have no marker.
   void CheckInvariants(const std::set<OpenTransaction>& open) const;

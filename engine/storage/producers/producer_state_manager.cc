@@ -130,7 +130,8 @@ absl::Status ProducerStateManager::Load(int64_t first_unsaved_offset) {
   }
   state_.Reset(std::move(loaded.producers), clock_.WallTimeMs());
   GYRE_RETURN_IF_ERROR(Replay(from_offset, INT64_MAX));
-  open_transactions_.Reset(state_.OpenTransactionSet());
+  // A marker that a truncation has spared may still await its commit.
+  open_transactions_.Reset(state_.OpenTransactionSet(), LogEndOffset());
   // A snapshot spares the next start a long replay. A full disk must not keep the log from opening.
   const bool was_long =
       loaded.has_skipped_damage || from_offset < segments_.Active()->base_offset();

@@ -1,11 +1,15 @@
 """gyred as a follower: it stores its leader's bytes, drops what the leader lacks, and refuses damage."""
+import contextlib
 from pathlib import Path
 
 import kafka_wire as wire
+import raw_clients
 from calls import succeeded, wait_until
+from cluster.leading import NEVER_LAGS
 from cluster.rig import BROKER, TOPIC
-from cluster.scripted_controller import scripted_cluster
+from cluster.scripted_controller import ScriptedController, scripted_cluster
 from harness import check, check_equal
+from held_calls import HeldCalls
 
 # A Java leader cuts a batch at this limit.
 SMALL_FETCHES = {"replica.fetch.max.bytes": 1500}
@@ -77,6 +81,79 @@ def killed_leader_drops_its_unreplicated_tail(site):
         wait_until(lambda: checkpoint.exists() and "orders 0 2\n" in checkpoint.read_text(), "the high watermark")
 
 
+def begin_transaction(controller, cluster, client):
+    """Writes offset 0 of orders-0, which broker 2 leads and broker 1 follows. Returns the fields of an abort."""
+    controller.create_topic("__transaction_state", [[2]], {"cleanup.policy": "compact"})
+    controller.create_topic("orders", [[2, 1]])
+    controller.await_applied(*cluster.brokers)
+    raw_clients.await_transaction_coordinator(client)
+    producer = raw_clients.Producer(client, "writer").start()
+    producer.write("orders")
+    return dict(producer_id=producer.id, producer_epoch=producer.epoch, transaction_result=False,
+                topics=[dict(name="orders", partition_indexes=[0])])
+
+
+def begin_committed_read(client):
+    """Returns a function that waits for the last stable offset, the batches' offsets and the aborts' first offsets."""
+    topics = [dict(topic="orders", partitions=[dict(partition=0, fetch_offset=0, partition_max_bytes=1 << 20)])]
+    answer = client.begin("Fetch", 12, isolation_level=1, rack_id="near", topics=topics)
+
+    def result():
+        read = succeeded(answer()["responses"][0]["partitions"][0])
+        return (read["last_stable_offset"], [batch.base_offset for batch in wire.split_batches(read["records"])],
+                [each["first_offset"] for each in read["aborted_transactions"]])
+    return result
+
+
+def marker_that_outlasts_a_truncation_still_awaits_its_commit(site):
+    with (scripted_cluster(site, "gyred gyred", settings=NEVER_LAGS) as (controller, cluster),
+          cluster[2].client() as client, cluster[2].client() as marking):
+        abort = begin_transaction(controller, cluster, client)
+        controller.add_broker(3)  # This replica never fetches, so the high watermark stays at 1.
+        controller.change_partition("orders", replicas=[2, 1, 3], isr=[2, 1, 3])
+        controller.await_applied(*cluster.brokers)
+        marking.begin("WriteTxnMarkers", 1, markers=[abort])
+        wait_until(lambda: len(list(wire.split_batches(cluster[1].stored_bytes("orders")))) == 2, "the marker's copy")
+        cluster[1].kill()
+        cluster.produce("orders", [b"unreplicated"], acks=1)
+        controller.change_partition("orders", leader=-1)
+        cluster.start(cluster[1])
+        controller.change_partition("orders", leader=1, isr=[1, 2, 3])
+        cluster[2].await_log("orders-0: truncated from offset 3 to 2")
+        check_equal(begin_committed_read(client)(), (0, [], []), "the follower's answer before the commit")
+        controller.change_partition("orders", isr=[1, 2])
+        wait_until(lambda: begin_committed_read(client)() == (2, [0, 1], [0]), "the follower to tell of the abort")
+
+
+def read_that_a_truncation_overtakes_shows_no_aborted_record(site):
+    """An unclean election takes a committed abort back, while the consumer's fetch waits for the disk."""
+    with HeldCalls("pread64") as reads, ScriptedController() as controller:
+        cluster = site.cluster("gyred gyred", quorum=controller.address(), settings=NEVER_LAGS)
+        cluster.format()
+        reads.spawn(cluster[2].launch)
+        with cluster, contextlib.ExitStack() as stack:
+            cluster[2].await_serving()
+            client = stack.enter_context(cluster[2].client())
+            abort = begin_transaction(controller, cluster, client)
+            cluster[1].kill()
+            controller.change_partition("orders", isr=[2])
+            client.call("WriteTxnMarkers", 1, markers=[abort])
+            controller.change_partition("orders", leader=1, isr=[1])
+            controller.await_applied(cluster[2])
+            reads.hold()
+            overtaken = begin_committed_read(client)
+            reads.await_held()
+            reads.pass_later_calls()
+            cluster.start(cluster[1])
+            cluster[2].await_log("orders-0: truncated from offset 2 to 1")
+            reads.release()
+            check_equal(overtaken(), (0, [], []), "the answer to the overtaken fetch")
+
+            cluster.await_isr("orders", {1, 2})
+            cluster[1].call("WriteTxnMarkers", 1, markers=[abort | dict(transaction_result=True)])
+            wait_until(lambda: begin_committed_read(client)() == (2, [0, 1], []), "the follower to forget the abort")
+
+
 def damaged_batch_stops_only_its_partition(site):
     with scripted_cluster(site, "gyred gyred", flags=["--replica_ack=memory"]) as (controller, cluster):
         controller.create_topic("damaged", [[1]])
@@ -118,4 +195,6 @@ def register(suite):
     suite.share(lambda site: site.cluster("java gyred", settings=SMALL_FETCHES),
                 [tail_that_a_java_leader_lacks_is_truncated, new_replica_begins_at_the_log_start_of_a_java_leader])
     suite.add(killed_leader_drops_its_unreplicated_tail, damaged_batch_stops_only_its_partition,
+              marker_that_outlasts_a_truncation_still_awaits_its_commit,
+              read_that_a_truncation_overtakes_shows_no_aborted_record,
               throttle_holds_a_new_replica_back_until_it_is_lifted)

@@ -306,6 +306,9 @@ std::optional<ReadResult> FetchOperation::TryReadCommitted(PartitionState& state
   const AbortedTransactions& aborted = log.aborted_transactions();
   while (true) {
     const uint64_t removal_count = aborted.removal_count();
+    // A truncation lowers the stable offset, and then removes the aborts whose markers it has cut.
+    state.visible_end = state.last_stable_offset =
+        std::min(state.last_stable_offset, state.partition->last_stable_offset());
     std::optional<ReadResult> read =
         log.TryRead(state.fetch_offset, max_bytes, state.visible_end.value(), min_one_batch);
     state.aborted.clear();
