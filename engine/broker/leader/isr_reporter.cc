@@ -228,7 +228,10 @@ void IsrReporter::CountStored(const Proposal& proposal) {
   if (uint64_t suppressed; change_log_.TryTake(clock_.NowNs(), &suppressed)) {
     LOG(INFO) << DescribeIsrChange(*proposal.partition, proposal.old_isr, proposal.change.isr)
               << " is stored"
-              << (shrinks ? "; a follower has not caught up within replica.lag.time.max.ms" : "")
+              << (shrinks
+                      ? "; a follower has not caught up within replica.lag.time.max.ms, so check "
+                        "that its broker runs and reaches this one, and read its log"
+                      : "")
               << HeldBackSuffix(suppressed);
   }
 }

@@ -176,8 +176,8 @@ void MembershipState::OnRegistered(const proto::BrokerRegistrationResponse& answ
     RetrySoon(now_ms);
   } else if (answer.error_code == ErrorCode::kUnsupportedVersion) {
     fail(lacking_features.empty()
-             ? "the broker lacks a feature level of the cluster; compare the output of "
-               "kafka-features.sh describe with engine/docs/cluster.md"
+             ? "the broker lacks a feature level of the cluster; lower the levels that "
+               "kafka-features.sh describe shows to those of Kafka 4.4, or run a newer Gyre"
              : lacking_features);
   } else if (answer.error_code == ErrorCode::kInconsistentClusterId) {
     fail(

@@ -1,6 +1,7 @@
 """A broker follows the metadata log and keeps its registration, whatever the controllers do."""
 import contextlib
 import json
+import re
 from pathlib import Path
 
 import kafka_wire as wire
@@ -175,6 +176,20 @@ def start_that_cannot_succeed_ends_with_its_remedy(site):
     fails(lambda controller, _: controller.set_features({"metadata.version": 99}), "metadata.version=99", "newer")
     registrations, fetches = fails(take_voters_id, "node id 100 belongs to a controller")
     check(not registrations and not any("replica_state" in each for each in fetches), "the voter's id was used")
+
+
+def registration_that_harms_a_controller_is_never_sent(site):
+    """An empty host makes Kafka's active controller resign."""
+    with ScriptedController() as controller, unstarted_broker(site, controller.address()) as broker:
+        broker.settings["advertised.listeners"] = f"PLAINTEXT://:{broker.port}"
+        broker.start()
+        broker.stop()
+        meta = Path(broker.directory, "meta.properties")
+        meta.write_text(re.sub("directory.id=.*", "directory.id=AAAAAAAAAAAAAAAAAAAAAQ", meta.read_text()))
+        broker.launch()
+        check_fails(broker, "directory.id")
+        [registration] = controller.requests("BrokerRegistration")
+        check(registration["listeners"][0]["host"], "the registered host is empty")
 
 
 def level_that_gyred_lacks_is_refused_with_the_command_that_lowers_it(site):
@@ -576,6 +591,7 @@ def register(suite):
               uncommitted_records_have_no_effect_and_are_dropped, quick=True)
     suite.add(broker_rejoins_when_it_is_fenced_or_forgotten, registration_waits_for_the_old_session_and_for_its_rights,
               stop_without_a_controller_keeps_the_clean_marker, start_that_cannot_succeed_ends_with_its_remedy,
+              registration_that_harms_a_controller_is_never_sent,
               level_that_gyred_lacks_is_refused_with_the_command_that_lowers_it,
               broker_configs_and_cordons_of_the_first_image_take_effect,
               broker_follows_elections_at_every_version, broker_serves_while_the_controller_is_gone_silent_or_strange,
