@@ -39,6 +39,22 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "authorizer_probe",
+    srcs = ["authorizer_probe.cc"],
+    hdrs = ["authorizer_probe.h"],
+    deps = [
+        "//engine/broker/nodes:cluster_contacts",
+        "//engine/broker/nodes:node_link",
+        "//engine/broker/security/acl",
+        "//engine/metrics:exposition",
+        "//proto:admin_api",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "forwarder",
     srcs = ["forwarder.cc"],
     hdrs = ["forwarder.h"],

@@ -24,6 +24,7 @@ class ClusterContacts {
   struct Controller {
     int32_t id = -1;
     NodeAddress address;
+    int32_t epoch = 0;  // of the quorum
   };
 
   ClusterContacts(const ClusterConfig& config, const MetadataCache& metadata)

@@ -117,13 +117,18 @@ void MetadataFetcher::Log(const ObserverState::Outcome& outcome) {
 void MetadataFetcher::AnnounceController() {
   const ControllerFinder& finder = state_.finder();
   const std::optional<NodeAddress>& address = finder.leader_address();
-  if (address == announced_address_ && finder.leader_id() == announced_id_) return;
+  if (address == announced_address_ && finder.leader_id() == announced_id_ &&
+      finder.epoch() == announced_epoch_) {
+    return;
+  }
   announced_address_ = address;
   announced_id_ = finder.leader_id();
+  announced_epoch_ = finder.epoch();
   if (!address.has_value()) return contacts_.SetController(std::nullopt);
   LOG(INFO) << "the active controller is node " << finder.leader_id() << " at "
             << address->ToString() << ", in epoch " << finder.epoch();
-  contacts_.SetController(ClusterContacts::Controller{finder.leader_id(), *address});
+  contacts_.SetController(
+      ClusterContacts::Controller{finder.leader_id(), *address, finder.epoch()});
 }
 
 void MetadataFetcher::Record(ObserverState::Outcome& outcome) {

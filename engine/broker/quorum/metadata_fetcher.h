@@ -73,6 +73,7 @@ class MetadataFetcher {
   std::shared_ptr<NodeLink> link_;
   std::optional<NodeAddress> announced_address_;
   int32_t announced_id_ = -1;
+  int32_t announced_epoch_ = -1;
   LogEvery new_fault_log_{/*lines=*/20};
   LogEvery repeated_fault_log_{/*lines=*/1};
   std::array<bool, kFaultCount> is_fault_logged_ = {};  // since a leader last served this broker

@@ -54,6 +54,7 @@ gyre_cc_library(
         "//engine/broker/controller:topic_planner",
         "//engine/broker/directories:directory_assigner",
         "//engine/broker/follower:replica_fetchers",
+        "//engine/broker/forwarding:authorizer_probe",
         "//engine/broker/forwarding:cluster_provisioner",
         "//engine/broker/forwarding:forwarder",
         "//engine/broker/leader:isr_reporter",

@@ -50,6 +50,7 @@ ClusterMember::ClusterMember(const SourceContext& context)
                   .contacts = &contacts_,
                   .max_waiting_bytes = std::min(ForwarderOptions().max_waiting_bytes,
                                                 context.options.memory.items.waiting_bytes)}),
+      authorizer_probe_(*context.options.nodes, contacts_),
       provisioner_({.node_id = context.config.node_id,
                     .clock = context.options.clock,
                     .nodes = context.options.nodes,
@@ -98,6 +99,7 @@ absl::Status ClusterMember::Open() {
     membership_.OnMetadataPublished(changes, image);
   });
   forwarder_.Start();
+  if (context_.services.authorizer != nullptr) authorizer_probe_.Start();
   provisioner_.Start();
   return observer_.Open();
 }
@@ -138,9 +140,17 @@ absl::Status ClusterMember::Health() const {
 }
 
 std::vector<MetricCollector*> ClusterMember::Collectors() {
-  return {
-      &observer_, &membership_, &isr_reporter_, &leader_throttle_,    &follower_throttle_,
-      &fetchers_, &forwarder_,  &provisioner_,  &directory_assigner_, transaction_channel_.get()};
+  return {&observer_,
+          &membership_,
+          &isr_reporter_,
+          &leader_throttle_,
+          &follower_throttle_,
+          &fetchers_,
+          &forwarder_,
+          &authorizer_probe_,
+          &provisioner_,
+          &directory_assigner_,
+          transaction_channel_.get()};
 }
 
 void ClusterMember::CheckInvariants() const {

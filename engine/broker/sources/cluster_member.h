@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "engine/broker/directories/directory_assigner.h"
 #include "engine/broker/follower/replica_fetchers.h"
+#include "engine/broker/forwarding/authorizer_probe.h"
 #include "engine/broker/forwarding/cluster_provisioner.h"
 #include "engine/broker/forwarding/forwarder.h"
 #include "engine/broker/leader/isr_reporter.h"
@@ -69,6 +70,7 @@ class ClusterMember final : public MetadataSource {
   ReplicationThrottle follower_throttle_;
   ReplicaFetchers fetchers_;
   Forwarder forwarder_;
+  AuthorizerProbe authorizer_probe_;
   ClusterProvisioner provisioner_;
   DirectoryAssigner directory_assigner_;
   std::unique_ptr<ClusterTransactionChannel> transaction_channel_;

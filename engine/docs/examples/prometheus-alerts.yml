@@ -183,6 +183,13 @@ groups:
           summary: The broker reaches no active controller.
           description: Check the controllers and the network. The broker's log has the last error.
 
+      - alert: GyreControllerWithoutAuthorizer
+        expr: gyre_forwarding_authorizer_missing{job="gyre"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Every client may change topics, configs, quotas and users, in spite of the ACLs.
+          description: Give all controllers the brokers' authorizer.class.name and super.users, and restart them.
+
   - name: gyre-load
     rules:
       - alert: GyreProduceFailing

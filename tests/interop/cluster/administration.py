@@ -24,7 +24,8 @@ from secured.logins import LISTENER, LOGIN_TIMES, PASSWORD, SaslClient, scram_lo
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
               "super.users": "User:ANONYMOUS"}
 REQUEST_TIMED_OUT, TOPIC_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST = 7, 29, 31, 42
-REPLICA_NOT_AVAILABLE = 9
+REPLICA_NOT_AVAILABLE, SECURITY_DISABLED = 9, 54
+AUTHORIZER_MISSING = "gyre_forwarding_authorizer_missing"
 ANY, LITERAL, ALLOW, CREATE = 1, 3, 3, 5  # numbers of ACLs
 SCRAM_SHA_512, SAFE_DOWNGRADE = 2, 2
 ALL_ACLS = dict(resource_type_filter=ANY, resource_name_filter=None, pattern_type_filter=ANY, principal_filter=None,
@@ -170,6 +171,7 @@ def the_controller_judges_the_principal_and_the_address_of_a_client(cluster):
         check_equal(stranger.call("UnregisterBroker", 0, broker_id=1)["error_code"], CLUSTER_AUTHORIZATION_FAILED,
                     "UnregisterBroker")
     await_equal(cluster, "DescribeUserScramCredentials", 0, users=None)
+    check_equal(cluster[2].metric(AUTHORIZER_MISSING), 0, "the report of a missing authorizer")
 
 
 def a_token_of_the_controller_logs_in_at_gyred(cluster):
@@ -310,6 +312,27 @@ def a_stop_ends_the_requests_that_wait_for_a_controller(site):
             check_equal(answer()["topics"][0]["error_code"], REQUEST_TIMED_OUT, "the error")
 
 
+def each_elected_controller_is_asked_once_for_its_authorizer(site):
+    with scripted_cluster(site, "gyred", settings=AUTHORIZER) as (controller, cluster):
+        broker = cluster[1]
+        controller.await_request("DescribeAcls")
+        for error, is_missing in ((SECURITY_DISABLED, 1), (CLUSTER_AUTHORIZATION_FAILED, 0)):
+            controller.refuse("DescribeAcls", error)
+            controller.elect(100)
+            wait_until(lambda wanted=is_missing: broker.metric(AUTHORIZER_MISSING) == wanted, f"the effect of {error}")
+        broker.await_log("controller 100 at .* has no authorizer.*authorizer.class.name")
+        check_equal((len(controller.requests("DescribeAcls")), broker.log().count("has no authorizer")), (3, 1),
+                    "the counts of questions and of log lines")
+
+
+def only_gyred_reports_that_kafkas_controller_has_no_authorizer(site):
+    with site.cluster("java gyred", settings=AUTHORIZER | {"super.users": "User:nobody"}) as cluster:
+        for broker in cluster.brokers:
+            succeeded(broker.call("CreateTopics", 7, topics=[new_topic(f"unchecked-{broker.id}")])["topics"][0])
+        cluster[2].await_log("controller 100 at .* has no authorizer")
+        check_equal(cluster[2].metric(AUTHORIZER_MISSING), 1, "the metric")
+
+
 def an_internal_topic_names_the_flag_that_keeps_it_from_being_made(site):
     with scripted_cluster(site, "gyred", settings={"offsets.topic.replication.factor": 3}) as (controller, cluster):
         answer = cluster[1].call("FindCoordinator", 3, key="group")
@@ -335,4 +358,6 @@ def register(suite):
         a_failed_directory_costs_only_its_leaderships_and_an_empty_disk_refills,
     ])
     suite.add(a_stop_ends_the_requests_that_wait_for_a_controller,
+              each_elected_controller_is_asked_once_for_its_authorizer,
               an_internal_topic_names_the_flag_that_keeps_it_from_being_made)
+    suite.add(only_gyred_reports_that_kafkas_controller_has_no_authorizer, long=True)

@@ -46,7 +46,7 @@ class ScriptedController(ScriptedQuorum):
         super().__init__(node_count)
         self.versions |= {"BrokerRegistration": (0, 4), "BrokerHeartbeat": (0, 2), "AlterPartition": (2, 3),
                           "AllocateProducerIds": (0, 0), "AssignReplicasToDirs": (0, 0), "CreateTopics": (2, 7),
-                          "Envelope": (0, 0)}
+                          "DescribeAcls": (1, 3), "Envelope": (0, 0)}
         self.features, self.brokers, self.topic_ids, self.partitions = {}, {}, {}, {}
         self._next_producer_id = 0
         self._silent_listener = socket.create_server((HOST, 0))
@@ -280,6 +280,9 @@ class ScriptedController(ScriptedQuorum):
         configs = {each["name"]: each["value"] for each in topic["configs"]}
         topic_id = self.create_topic(topic["name"], replicas, configs)
         return dict(topic_id=topic_id, num_partitions=len(replicas), replication_factor=len(replicas[0]))
+
+    def on_describe_acls(self, _request):
+        return {}
 
     def on_envelope(self, request):
         return dict(response_data=self.answer_frame(request["node_id"], request["request_data"]))

@@ -42,6 +42,7 @@ TROUBLES = {
     "FollowerFailed": ("failedpartitions", "1+0"),
     "CommittedRecordsDropped": ("committed_truncations", "0+1"),
     "ControllerLost": ("last_heartbeat_age", "0+60000"),
+    "ControllerWithoutAuthorizer": ("authorizer_missing", "1+0"),
     "ProduceFailing": ("failedproduce", "0+1"),
     "FetchFailing": ("failedfetch", "0+1"),
     "ProduceSlow": (r'"Produce".*le="(30|\+Inf)"', "1+60"),
