@@ -11,7 +11,8 @@ from the seed. Rounds take turns at the methods of writing in METHODS. After the
   - a batch that was not acknowledged is there once or not at all: nobody sent it twice;
   - each producer's records are in the order of its sending, and offsets have no gap;
   - what a consumer was shown is still there;
-  - the leader epoch of later batches is higher.
+  - the leader epoch of later batches is higher;
+  - nothing is set aside, although the kill may have ended a write in the middle of a batch.
 Then, with the process stopped, the tail of a log is torn and indexes are cut or removed: all
 whole batches must be readable at every offset, and the write-ahead log brings back a torn batch.
 A killed process leaves its page cache, so one case cuts the segments back itself, and then kills
@@ -206,6 +207,7 @@ def kill_under_load(runner, binary, flags, rounds, seconds, seed, scratch):
                 server.start()
                 up = time.monotonic() - start
                 load.verify(server.port)
+                check_equal(files_of(os.path.join(server.directory, "load-*"), ".aside"), [], "bytes set aside")
                 return "%d batches acknowledged, seed %d, up again in %.2f s" % (acknowledged, seed, up)
             runner.run("crash/kill_under_load_round_%d" % (number + 1), one_round)
 
@@ -335,6 +337,12 @@ def a_damaged_batch_is_replayed(binary, damage, scratch):
         check("from the write-ahead log into 1 logs" in server.stderr(), "the start replayed nothing")
 
 
+def an_unfinished_write_leaves_no_file(binary, flags, scratch):
+    torn = Damage(binary, scratch, flags)
+    torn.run(append(wire.batch([(None, b"u" * 9000)], base_offset=300)[:5000]), lost=0)
+    check_equal(files_of(torn.topic, ".aside"), [], "bytes set aside")
+
+
 def files_of(partition, suffix): return sorted(glob.glob(os.path.join(partition, "*" + suffix)))
 
 
@@ -415,6 +423,7 @@ def main():
     runner.start("crash/starts_again_after_every_kill", starts_again_after_every_kill, options.gyred, flags)
     runner.start("crash/kills_during_the_replay_lose_nothing", kills_during_the_replay_lose_nothing, options.gyred,
                  flags, options.seed)
+    runner.start("crash/an_unfinished_write_leaves_no_file", an_unfinished_write_leaves_no_file, options.gyred, flags)
     for name, damage, lost, clean in DAMAGES:
         runner.start("crash/" + name, whole_batches_are_kept, options.gyred, flags, damage, lost, clean)
         if lost:

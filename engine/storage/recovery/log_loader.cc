@@ -187,6 +187,18 @@ absl::Status LogLoader::CutTail(const LogSegment& segment, int64_t size_bytes,
   return absl::OkStatus();
 }
 
+absl::Status LogLoader::CutDamage(const LogSegment& segment, const SegmentScan& scan,
+                                  bool is_last) {
+  // Any kill may interrupt a write. A copy would keep those bytes on the disk beyond all retention.
+  const bool was_interrupted = scan.is_unfinished && is_last;
+  if (!scan.is_padding && !was_interrupted) return CutTail(segment, scan.valid_bytes, scan.damage);
+  GYRE_RETURN_IF_ERROR(segment.file()->Truncate(scan.valid_bytes));
+  LOG_IF(WARNING, was_interrupted)
+      << partition_name_ << ": " << scan.file_bytes - scan.valid_bytes << " bytes cut off "
+      << segment.file()->path() << ", they are an unfinished write: " << scan.damage;
+  return absl::OkStatus();
+}
+
 absl::Status LogLoader::LoadSealed(LogSegment& segment, int64_t next_base, IndexCheck check) {
   GYRE_ASSIGN_OR_RETURN(const int64_t size_bytes, segment.file()->SizeBytes());
   absl::Status indexes = segment.LoadIndexes(file_system_, path_, size_bytes);
@@ -264,8 +276,8 @@ absl::Status LogLoader::Recover(const std::vector<int64_t>& bases, int64_t recov
       GYRE_RETURN_IF_ERROR(LoadSealed(*segment, next_base, IndexCheck::kThorough));
       continue;
     }
-    GYRE_ASSIGN_OR_RETURN(const SegmentScan scan,
-                          Rescan(*segment, recovery_point, used + 1 == bases.size()));
+    const bool is_last = used + 1 == bases.size();
+    GYRE_ASSIGN_OR_RETURN(const SegmentScan scan, Rescan(*segment, recovery_point, is_last));
     findings_.first_producer_offset =
         std::min(findings_.first_producer_offset, scan.first_producer_offset);
     if (!scan.damage.empty()) {
@@ -274,8 +286,7 @@ absl::Status LogLoader::Recover(const std::vector<int64_t>& bases, int64_t recov
             absl::StrCat(scan.damage, "; it was synced up to offset ", recovery_point,
                          ", so no crash explains this"));
       }
-      GYRE_RETURN_IF_ERROR(scan.is_padding ? segment->file()->Truncate(scan.valid_bytes)
-                                           : CutTail(*segment, scan.valid_bytes, scan.damage));
+      GYRE_RETURN_IF_ERROR(CutDamage(*segment, scan, is_last));
     }
     const absl::Status sealed = segment->Seal();
     GYRE_RETURN_IF_ERROR(OkIfOutOfSpace(sealed));

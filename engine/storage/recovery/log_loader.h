@@ -60,6 +60,8 @@ class LogLoader {
   absl::StatusOr<std::vector<int64_t>> ListSegments();
   // Cuts `segment` to `size_bytes`, and sets the cut bytes aside if they might be records.
   absl::Status CutTail(const LogSegment& segment, int64_t size_bytes, absl::string_view why);
+  // Cuts `segment` at the damage that `scan` found. The caller syncs the file.
+  absl::Status CutDamage(const LogSegment& segment, const SegmentScan& scan, bool is_last);
   // Finds the end of the last segment of a log that was closed; DATA_LOSS when that segment does
   // not end with a whole batch.
   absl::Status LoadActive(LogSegment& segment);

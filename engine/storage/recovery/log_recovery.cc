@@ -77,6 +77,32 @@ absl::StatusOr<bool> IsPadding(Window& window, int64_t position, int64_t file_by
   return std::count(bytes, bytes + size_bytes, '\0') == size_bytes;
 }
 
+bool BeginsLaterBatch(absl::string_view bytes, int64_t earlier_offset) {
+  const BatchShape shape = CheckBatchShape(bytes);
+  if (shape != BatchShape::kOk && shape != BatchShape::kIncomplete) return false;
+  const int64_t base_offset = RecordBatchView(bytes).base_offset();
+  return base_offset > earlier_offset && base_offset - earlier_offset <= INT32_MAX;
+}
+
+// Judges the batch at `position`, whose length reaches beyond the file. No CRC covers the length,
+// so the batch may be whole after all, and other batches may follow it.
+absl::StatusOr<bool> IsUnfinished(Window& window, const RecordBatchView& header, int64_t position,
+                                  int64_t file_bytes) {
+  if (IsLegacyMagic(header.magic())) return false;
+  uint32_t crc = 0;
+  for (int64_t at = position + int64_t{batch::kAttributesAt}; at < file_bytes; ++at) {
+    const int64_t in_hand = std::min<int64_t>(batch::kHeaderBytes, file_bytes - at);
+    GYRE_ASSIGN_OR_RETURN(const char* bytes, window.At(at, in_hand));
+    if (at - position >= int64_t{batch::kHeaderBytes} &&
+        BeginsLaterBatch({bytes, static_cast<size_t>(in_hand)}, header.base_offset())) {
+      return false;
+    }
+    crc = ExtendCrc32c(crc, bytes, 1);
+    if (crc == header.crc()) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 absl::StatusOr<SegmentScan> ScanSegment(
@@ -101,6 +127,9 @@ absl::StatusOr<SegmentScan> ScanSegment(
     const absl::string_view fault =
         ReadHeader(absl::string_view(bytes, static_cast<size_t>(in_hand)), header);
     if (!fault.empty()) {
+      scan.is_unfinished = left_bytes >= int64_t{batch::kMinPrefixBytes} &&
+                           left_bytes < int64_t{batch::kHeaderBytes} &&
+                           RecordBatchView(bytes).magic() == 2;
       GYRE_ASSIGN_OR_RETURN(scan.is_padding, IsPadding(window, position, scan.file_bytes));
       return damaged(scan.is_padding ? "zeros fill the last page" : fault);
     }
@@ -110,7 +139,11 @@ absl::StatusOr<SegmentScan> ScanSegment(
         view.last_offset() - base_offset > INT32_MAX) {
       return damaged("its offset is out of the segment's range");
     }
-    if (view.size_bytes() > left_bytes) return damaged("cut short");
+    if (view.size_bytes() > left_bytes) {
+      GYRE_ASSIGN_OR_RETURN(scan.is_unfinished,
+                            IsUnfinished(window, view, position, scan.file_bytes));
+      return damaged("cut short");
+    }
     const bool is_legacy = IsLegacyMagic(view.magic());
     GYRE_ASSIGN_OR_RETURN(
         const uint32_t crc,

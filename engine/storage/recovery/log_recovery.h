@@ -27,6 +27,8 @@ struct SegmentScan {
   std::string damage;
   // The damage is only the zeros with which a direct write filled its last page.
   bool is_padding = false;
+  // The damage is only the first part of one batch, as an interrupted write leaves it.
+  bool is_unfinished = false;
 };
 
 // Checks the batches of `file` and hands each, with its position, to `on_batch`. Offsets may leave

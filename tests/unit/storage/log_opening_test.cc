@@ -232,6 +232,37 @@ TEST_F(LogOpeningTest, WhatFollowsATornSegmentIsSetAside) {
   EXPECT_EQ(ReadFile(absl::StrCat(NameOf(0), ".", at, ".aside")), torn);
 }
 
+// A kill ends a write between two pages. No retention would ever remove a copy of the first part.
+TEST_F(LogOpeningTest, AnUnfinishedLastBatchIsNotKept) {
+  const std::string unfinished = BatchAt(2, 3);
+  for (size_t size_bytes = 1; size_bytes < unfinished.size(); ++size_bytes) {
+    WriteSegment(0, {BatchAt(0, 2), unfinished.substr(0, size_bytes)});
+    Open(/*clean=*/false, 0);
+    ExpectOnline();
+    EXPECT_EQ(ReadFile(NameOf(0)), BatchAt(0, 2));
+    ASSERT_TRUE(NamesWith(".aside").empty()) << size_bytes;
+    log.reset();
+  }
+}
+
+TEST_F(LogOpeningTest, BatchesThatADamagedLengthHidesAreSetAside) {
+  std::string too_long = BatchAt(2);
+  too_long[batch::kLengthAt + 1] ^= 1;
+  std::string scrambled = too_long;
+  scrambled[batch::kCrcAt] ^= 1;
+  const std::string aside = absl::StrCat(NameOf(0), ".", BatchAt(0, 2).size(), ".aside");
+  for (const std::string& tail :
+       {too_long, too_long + std::string(100, '\0'), scrambled + BatchAt(3)}) {
+    WriteSegment(0, {BatchAt(0, 2), tail});
+    Open(/*clean=*/false, 0);
+    ExpectOnline();
+    ASSERT_EQ(NamesWith(".aside"), std::vector{aside});
+    EXPECT_EQ(ReadFile(aside), tail);
+    log.reset();
+    ASSERT_TRUE(disk.Remove(PathOf(aside)).ok());
+  }
+}
+
 TEST_F(LogOpeningTest, ZerosBehindTheLastBatchAreNotKept) {
   // Kafka's log.preallocate, or a power loss after the file had grown.
   WriteSegment(0, {BatchAt(0), std::string(3 << 20, '\0')});
