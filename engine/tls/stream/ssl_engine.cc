@@ -114,6 +114,11 @@ absl::StatusOr<size_t> SslEngine::Open(absl::string_view record, char* to) {
       "connect again");
 }
 
+void SslEngine::EndRecords() {
+  SSL_set_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS);
+  SSL_free_buffers(ssl_.get());
+}
+
 // RFC 6066 section 4.
 size_t SslEngine::FragmentBytes() const {
   const uint8_t code = SSL_SESSION_get_max_fragment_length(SSL_get_session(ssl()));

@@ -37,6 +37,9 @@ class SslEngine {
   // Decrypts a whole record and returns the size of its data. `to` has room for the record less
   // its header.
   absl::StatusOr<size_t> Open(absl::string_view record, char* to);
+  // Between these two calls OpenSSL keeps its buffer from one Open to the next.
+  void BeginRecords() { SSL_clear_mode(ssl_.get(), SSL_MODE_RELEASE_BUFFERS); }
+  void EndRecords();
   bool peer_finished() const { return (SSL_get_shutdown(ssl()) & SSL_RECEIVED_SHUTDOWN) != 0; }
 
   size_t MaxSealedBytes(size_t plain_bytes) const;

@@ -188,6 +188,8 @@ void TlsStream::RefuseHandshake(Counter& result, char alert, absl::string_view r
 
 size_t TlsStream::Decode(absl::string_view* wire, absl::Span<char> plain) {
   size_t plain_bytes = 0;
+  if (state_ != State::kOpen) return 0;
+  engine_->BeginRecords();
   while (state_ == State::kOpen) {
     const absl::string_view record = NextRecord(wire);
     if (record.empty() || record.size() - kHeaderBytes > plain.size() - plain_bytes) break;
@@ -195,6 +197,7 @@ size_t TlsStream::Decode(absl::string_view* wire, absl::Span<char> plain) {
     if (std::exchange(partial_bytes_, 0) == 0) wire->remove_prefix(record.size());
     partial_.Reset();
   }
+  engine_->EndRecords();
   return plain_bytes;
 }
 
