@@ -205,6 +205,19 @@ def by_default_only_awaited_large_runs_are_written_direct(binary, home):
             check_equal(float(found[1]), direct_bytes, f"direct bytes after acks={acks}")
 
 
+def a_consumer_at_the_end_gets_small_appends_without_a_read_of_the_file(binary, home):
+    batches = [wire.batch([(None, b"%d" % number * 1000)]) for number in range(3)]
+    with broker(binary, [home / "data"]) as server, Client(server.port) as client:
+        calls.create_topic(client, "small")
+        client.fetch("small", 0, 0, max_wait_ms=0)
+        for batch in batches:
+            check_equal(client.produce("small", 0, batch, acks=-1)[0], 0, "produce")
+        from_window = client.fetch("small", 0, 0)[2]
+        check_equal(from_window, next((home / "data" / "small-0").glob("*.log")).read_bytes(), "fetched records")
+        check_equal(metric(server, "gyre_log_window_read_bytes_total"), sum(map(len, batches)), "bytes from the window")
+        check_equal(metric(server, "network_file_copied_bytes_total"), 0, "bytes from the file")
+
+
 ALL = [
     a_request_over_many_partitions_costs_one_write_and_no_sync,
     a_power_cut_loses_acknowledged_work_only_without_the_file,
@@ -218,6 +231,7 @@ ALL = [
     a_moved_partition_gets_its_entries_from_the_old_directory,
     a_topic_that_was_made_again_gets_no_old_record,
     by_default_only_awaited_large_runs_are_written_direct,
+    a_consumer_at_the_end_gets_small_appends_without_a_read_of_the_file,
 ]
 
 

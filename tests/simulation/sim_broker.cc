@@ -40,10 +40,13 @@ BrokerAssemblyOptions SimBroker::DrawOptions(const ProcessorOptions& processor) 
   network.num_network_threads = static_cast<int32_t>(random_.Between(1, 3));
   network.num_io_threads = static_cast<int32_t>(random_.Between(1, 3));
   network.queued_max_requests = static_cast<int32_t>(random_.Between(1, 4));
+  // Only a window of 16 blocks or more keeps small runs.
+  const bool has_large_window = random_.OneIn(2);
+  const int32_t block_bytes = File::kPageBytes * (has_large_window ? 4 : 1);
   options.writes = {.io = random_.OneIn(3) ? LogIo::kBuffered : LogIo::kDirect,
                     .direct_min_bytes = static_cast<int32_t>(random_.Between(1, 200)),
-                    .window_bytes = random_.Between(2, 16) * File::kPageBytes,
-                    .window_block_bytes = File::kPageBytes,
+                    .window_bytes = (has_large_window ? 16 : random_.Between(2, 15)) * block_bytes,
+                    .window_block_bytes = block_bytes,
                     .prepared_segment_min_bytes = 0};
   BrokerOptions& broker = options.broker;
   broker.log_dir = kLogDir;

@@ -60,11 +60,24 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "recent_runs",
+    srcs = ["recent_runs.cc"],
+    hdrs = ["recent_runs.h"],
+    deps = [
+        "//engine/concurrent:mutex",
+        "//engine/memory:buffer",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "tail_window",
     srcs = ["tail_window.cc"],
     hdrs = ["tail_window.h"],
     deps = [
         ":block_pool",
+        ":recent_runs",
         "//engine/base:ref_ptr",
         "//engine/base:status_macros",
         "//engine/concurrent:mutex",

@@ -70,6 +70,9 @@ absl::Status FileAppender::Append(int64_t position, absl::Span<const iovec> part
   GYRE_RETURN_IF_ERROR(Write(parts, size_bytes, route));
   end_ += size_bytes;
   if (DirectIo* const io = route.direct_io) {
+    if (RecentRuns& runs = io->window.small_runs(); route.has_reader && runs.Takes(size_bytes)) {
+      runs.Add(IdIn(io->window), position, parts, size_bytes);
+    }
     auto& count = was_last_run_buffered_ ? io->buffered_bytes : io->direct_bytes;
     count.fetch_add(size_bytes, std::memory_order_relaxed);
   }
@@ -113,13 +116,16 @@ absl::StatusOr<bool> FileAppender::TryWriteDirect(absl::Span<const iovec> parts,
   const absl::string_view last = blocks.back().view();
   tail_.assign(last.end() - TailBytes(end), last.end());
   io.copied_bytes.fetch_add(end % File::kPageBytes, std::memory_order_relaxed);
-  if (!route.has_reader) return true;
-  if (window_.load(std::memory_order_relaxed) == nullptr) {
-    file_id_ = io.window.NewFileId();
-    window_.store(&io.window, std::memory_order_release);
-  }
-  io.window.Keep(file_id_, start, std::move(blocks));
+  if (route.has_reader) io.window.Keep(IdIn(io.window), start, std::move(blocks));
   return true;
+}
+
+uint64_t FileAppender::IdIn(TailWindow& window) {
+  if (window_.load(std::memory_order_relaxed) == nullptr) {
+    file_id_ = window.NewFileId();
+    window_.store(&window, std::memory_order_release);
+  }
+  return file_id_;
 }
 
 absl::StatusOr<bool> FileAppender::TryWritePages(int64_t start, const Blocks& blocks,

@@ -31,7 +31,7 @@ namespace gyre {
 
 struct AppendRoute {
   DirectIo* direct_io = nullptr;  // null: through the page cache
-  // A reader follows the end of the file, so the window keeps the bytes of a direct write.
+  // A reader follows the end of the file, so the window keeps a direct write or a small run.
   bool has_reader = false;
   // The run's producers get no answer before the run is on the disk.
   bool is_awaited = false;
@@ -61,6 +61,8 @@ class FileAppender {
   // Writes the pages of `blocks` at `start`. False as above.
   absl::StatusOr<bool> TryWritePages(int64_t start, const Blocks& blocks, DirectIo& direct_io);
   absl::Status WriteBuffered(absl::Span<const iovec> parts, int64_t size_bytes);
+  // The first call lets recent() see the window.
+  uint64_t IdIn(TailWindow& window);
 
   File& file_;
   int64_t end_ = 0;         // of the appended bytes

@@ -11,11 +11,16 @@ namespace {
 // Bounds the time for which a direct write holds its handler, and stays below IOV_MAX.
 constexpr size_t kMaxBlocksOfWrite = 64;
 
+int64_t ShareOfSmallRuns(int64_t capacity_bytes, int32_t block_bytes) {
+  return capacity_bytes / 16 / block_bytes * block_bytes;
+}
+
 }  // namespace
 
 TailWindow::TailWindow(int64_t capacity_bytes, int32_t block_bytes)
-    : pool_(MakeRef<BlockPool>(static_cast<size_t>(capacity_bytes / block_bytes),
-                               static_cast<uint32_t>(block_bytes))) {}
+    : pool_(MakeRef<BlockPool>(static_cast<size_t>((capacity_bytes - ShareOfSmallRuns(capacity_bytes, block_bytes)) / block_bytes),
+                               static_cast<uint32_t>(block_bytes))),
+      small_runs_(ShareOfSmallRuns(capacity_bytes, block_bytes), block_bytes / 4) {}
 
 Blocks TailWindow::TryTake(int64_t size_bytes) {
   const int64_t block_bytes = pool_->block_bytes();
@@ -43,6 +48,7 @@ void TailWindow::Keep(uint64_t file_id, int64_t position, Blocks blocks) {
 }
 
 void TailWindow::MaybeRelease() {
+  small_runs_.MaybeRelease();
   MutexLock lock(mutex_);
   if (!std::exchange(is_quiet_, true)) return;
   kept_.clear();
@@ -77,6 +83,13 @@ absl::Status RecentBytes::Read(const File& file, int64_t position, char* to,
     to += stretch.size_bytes;
   }
   return absl::OkStatus();
+}
+
+Buffer RecentBytes::FindSmallRuns(const FileSlice& slice) const {
+  if (window_ == nullptr) return {};
+  Buffer runs = window_->small_runs_.Find(file_id_, slice.position, slice.size_bytes);
+  window_->served_bytes_.fetch_add(runs.size_bytes(), std::memory_order_relaxed);
+  return runs;
 }
 
 void RecentBytes::Split(FileSlice slice, absl::FunctionRef<void(Buffer)> on_block,

@@ -1,6 +1,6 @@
-// The newest bytes that were written direct, for the readers at the ends of all logs. The blocks
-// from which the disk was written stay here until a later write needs them, oldest first. The file
-// has every byte too, so a reader that misses the window loses only time.
+// The newest bytes of all logs, for the readers at their ends. The blocks from which the disk was
+// written direct stay here until a later write needs them, oldest first. A sixteenth of the window
+// has copies of small runs. The file has every byte too, so a reader that misses loses only time.
 //
 // Threads: any.
 // Owns: one reference to each kept block; an answer that is being sent holds another.
@@ -24,6 +24,7 @@
 #include "engine/fs/file_slice.h"
 #include "engine/memory/buffer.h"
 #include "engine/storage/direct/block_pool.h"
+#include "engine/storage/direct/recent_runs.h"
 
 namespace gyre {
 
@@ -42,11 +43,12 @@ class TailWindow {
   Blocks TryTake(int64_t size_bytes) ABSL_LOCKS_EXCLUDED(mutex_);
   // Keeps `blocks` as the file's bytes from `position` on.
   void Keep(uint64_t file_id, int64_t position, Blocks blocks) ABSL_LOCKS_EXCLUDED(mutex_);
-  // Empties the window and gives its memory back, if no block was taken since the last call.
+  RecentRuns& small_runs() { return small_runs_; }
+  // Gives back the memory of the blocks or of the small runs, if it was not used since the last call.
   void MaybeRelease() ABSL_LOCKS_EXCLUDED(mutex_);
 
-  int64_t resident_bytes() const { return pool_->resident_bytes(); }
-  // The bytes that RecentBytes::Split has handed out.
+  int64_t resident_bytes() const { return pool_->resident_bytes() + small_runs_.resident_bytes(); }
+  // The bytes that RecentBytes has handed out.
   int64_t served_bytes() const { return served_bytes_.load(std::memory_order_relaxed); }
 
  private:
@@ -63,6 +65,7 @@ class TailWindow {
   Stretch Find(uint64_t file_id, int64_t position, int64_t end) const ABSL_LOCKS_EXCLUDED(mutex_);
 
   const RefPtr<BlockPool> pool_;
+  RecentRuns small_runs_;
   // Relaxed: no data hangs on these counts.
   std::atomic<uint64_t> next_file_id_{0};
   std::atomic<int64_t> served_bytes_{0};
@@ -82,6 +85,8 @@ class RecentBytes {
 
   // As File::ReadExactly, but `file` is asked only for the bytes that the window lacks.
   absl::Status Read(const File& file, int64_t position, char* to, int64_t size_bytes) const;
+  // The bytes of `slice`, if the window has all of them as small runs; else an empty buffer.
+  Buffer FindSmallRuns(const FileSlice& slice) const;
   // Hands out `slice` in order and without a copy: as blocks, and as the slices between them.
   void Split(FileSlice slice, absl::FunctionRef<void(Buffer)> on_block,
              absl::FunctionRef<void(FileSlice)> on_slice) const;

@@ -418,6 +418,7 @@ void FetchOperation::Answer() {
   std::vector<NetworkSend::Part> records;
   records.reserve(partition_count_);
   response.responses.resize(topics_.size());
+  int64_t recent_left_bytes = OutgoingRecords::kRecentBytesPerAnswer;
   size_t place = 0;  // in the expanded request
   for (size_t t = 0; t < topics_.size(); ++t) {
     auto& topic = response.responses[t];
@@ -427,7 +428,7 @@ void FetchOperation::Answer() {
     for (size_t p = 0; p < topic.partitions.size(); ++p, ++place) {
       PartitionState& state = topics_[t].partitions[p];
       auto& partition = topic.partitions[p];
-      if (state.slice.size_bytes > 0 && !state.TryPinOrCopy()) {
+      if (state.slice.size_bytes > 0 && !state.TryPinOrCopy(recent_left_bytes)) {
         state.error = ErrorCode::kKafkaStorageError;
       }
       Describe(state, partition);

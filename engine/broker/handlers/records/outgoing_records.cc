@@ -9,7 +9,13 @@
 
 namespace gyre {
 
-bool OutgoingRecords::TryPinOrCopy() {
+bool OutgoingRecords::TryPinOrCopy(int64_t& recent_left_bytes) {
+  if (slice.size_bytes <= recent_left_bytes) copy = recent.FindSmallRuns(slice);
+  if (!copy.empty()) {
+    recent_left_bytes -= slice.size_bytes;
+    slice.file = FileRef();
+    return true;
+  }
   const FileRef file = std::exchange(slice.file, slice.file->Pin());
   if (slice.file) return true;
   AssertMayBlock("copies records from a file");

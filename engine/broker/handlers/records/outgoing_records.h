@@ -1,5 +1,5 @@
 // One partition's records on their way into an answer. They leave as ranges of a segment file and
-// as blocks of the window, and are copied only while descriptors are short.
+// as blocks of the window. They are copied if they are small and recent, or descriptors are short.
 //
 // Threads: one at a time.
 // Owns: a reference to the file, or the copy.
@@ -7,6 +7,7 @@
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_OUTGOING_RECORDS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <vector>
 
 #include "engine/fs/file_slice.h"
@@ -18,9 +19,13 @@
 namespace gyre {
 
 struct OutgoingRecords {
-  // Gives the slice a descriptor for the send, or else copies the records. False: the file is
-  // unreadable, and the slice is now empty. Precondition: the slice is not empty.
-  bool TryPinOrCopy();
+  // An answer holds its copies until its reader has taken them, whereas a slice takes no memory.
+  static constexpr int64_t kRecentBytesPerAnswer = 256 << 10;
+
+  // Takes the window's copy of small runs, and lowers `recent_left_bytes` by its size. Otherwise
+  // gives the slice a descriptor for the send, or else copies the records from the file. False: the
+  // file is unreadable, and the slice is now empty. Precondition: the slice is not empty.
+  bool TryPinOrCopy(int64_t& recent_left_bytes);
   // The value of the response's field, after TryPinOrCopy.
   wire::RecordsView view() const {
     return slice.file ? wire::RecordsView::External(static_cast<size_t>(slice.size_bytes))

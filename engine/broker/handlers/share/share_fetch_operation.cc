@@ -164,6 +164,7 @@ void ShareFetchOperation::Answer() {
   proto::ShareFetchResponse response{.acquisition_lock_timeout_ms = lock_duration_ms_};
   std::vector<NetworkSend::Part> parts;
   std::vector<TopicIdPartition> failed;
+  int64_t recent_left_bytes = OutgoingRecords::kRecentBytesPerAnswer;
   // A client may acknowledge records of a partition that has left its session.
   auto result = call_->results().begin();
   const auto results_end = call_->results().end();
@@ -171,7 +172,7 @@ void ShareFetchOperation::Answer() {
     for (; result != results_end && result->id < source.id; ++result) {
       AddAcknowledged(*result, response);
     }
-    if (!source.acquired.empty() && !source.records.TryPinOrCopy()) {
+    if (!source.acquired.empty() && !source.records.TryPinOrCopy(recent_left_bytes)) {
       source.error = {ErrorCode::kKafkaStorageError};
       source.acquired.clear();
     }

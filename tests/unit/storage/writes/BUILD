@@ -6,6 +6,7 @@ gyre_cc_test(
     name = "writes_test",
     srcs = [
         "direct_writes_test.cc",
+        "recent_runs_test.cc",
         "rolling_test.cc",
         "waiting_test.cc",
     ],
@@ -15,6 +16,7 @@ gyre_cc_test(
         "//engine/base:manual_clock",
         "//engine/base:random",
         "//engine/storage/direct:direct_gate",
+        "//engine/storage/direct:recent_runs",
         "//engine/storage/log:roll_rule",
         "//engine/storage/recovery:log_recovery",
     ],
