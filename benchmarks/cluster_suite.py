@@ -14,7 +14,15 @@ from unittest import mock
 
 import group_suite
 from contenders import KAFKA_SETTINGS, Broker, fill, ours
-from everyday_suite import CPU_PER_RECORD, LATENCIES, add_behind_row, serving_cpu_seconds, take_turns
+from everyday_suite import (
+    BARE_LOOP,
+    CPU_PER_RECORD,
+    LATENCIES,
+    add_behind_row,
+    run_bare_loop,
+    serving_cpu_seconds,
+    take_turns,
+)
 from figures import MB_PER_CPU_SECOND, Figure, Result, Rounds, add_rows, size
 from file_suite import scratch
 from harness import SERVER_CORE, Suite, Unavailable, pinned
@@ -90,6 +98,10 @@ def partition_seen_by(client: Any, topic: str) -> Any:
 
 def add_everyday_rows(suite: Suite, title: str, got: Rounds) -> None:
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=1 / 2)
+    if BARE_LOOP in got and "kafka" in got:
+        add_rows(suite, f"{title}, CPU of the bare loop", CPU_PER_RECORD,
+                 {name: got[name] for name in (BARE_LOOP, "kafka")})
+    got = {name: results for name, results in got.items() if name != BARE_LOOP}
     for name, (figure, _) in LATENCIES.items():
         add_rows(suite, f"{title}, {name}", figure, got, "", **({"kafka": 1} if name == "ack p99" else {}))
     add_behind_row(suite, title, got)
@@ -97,8 +109,10 @@ def add_everyday_rows(suite: Suite, title: str, got: Rounds) -> None:
 
 def shape(partitions: int, rate: int = RECORDS_PER_SECOND) -> Callable[[Suite], None]:
     def benchmark(suite: Suite) -> None:
+        count = size(suite, min(partitions, 6), partitions, partitions)
+        bare = {BARE_LOOP: partial(run_bare_loop, suite, count, len(IDS))} if rate == RECORDS_PER_SECOND else {}
         with java_clients(suite).at_rate(rate):
-            got = take_turns(suite, dict(trios(suite)), size(suite, min(partitions, 6), partitions, partitions))
+            got = take_turns(suite, dict(trios(suite)), count, bare)
         add_everyday_rows(suite, f"three brokers, {partitions} partitions, {rate:,}/s", got)
 
     benchmark.__doc__ = f"""What does the everyday load cost three brokers, with {rate:,} records a second over

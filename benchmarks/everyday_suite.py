@@ -72,9 +72,10 @@ def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float) -> Resul
             "bytes_per_byte": (written_bytes_after - written_bytes) / result["bytes"]}
 
 
-def run_bare_loop(suite: Suite, partitions: int) -> Result:
+def run_bare_loop(suite: Suite, partitions: int, broker_count: int = 1) -> Result:
     command = [suite.binary("peers/everyday_loop"), f"--directory={suite.options.scratch}",
-               f"--partitions={partitions}", f"--client_core={CLIENT_CORE}", f"--seconds={turn_seconds(suite)}"]
+               f"--partitions={partitions}", f"--brokers={broker_count}", f"--client_core={CLIENT_CORE}",
+               f"--seconds={turn_seconds(suite)}"]
     output = subprocess.run(pinned(SERVER_CORE, command), check=True, stdout=subprocess.PIPE, text=True).stdout
     result: Result = json.loads(output.splitlines()[-1])
     return result

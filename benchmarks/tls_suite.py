@@ -89,9 +89,9 @@ def tls_records(suite: Suite) -> None:
     only decrypts and writes?"""
     records = size(suite, 3000, 200_000, 1_000_000)
 
-    def write(record_bytes: int, broker: SecuredBroker) -> Result:
+    def write(record_bytes: int, broker: SecuredBroker, acks: str = "1") -> Result:
         return produce(suite, broker.plain, tls_port=broker.tls_port, record_bytes=record_bytes,
-                       records=records * 1024 // record_bytes)
+                       records=records * 1024 // record_bytes, acks=acks)
 
     def read(broker: SecuredBroker) -> Result:
         with broker.plain.topic() as topic:
@@ -118,6 +118,8 @@ def tls_records(suite: Suite) -> None:
         if "kafka" in got:
             add_rows(suite, "TLS produce of 1 KiB, the bare loop", CPU_PER_MB,
                      {name: got[name] for name in (BARE_LOOP, "kafka")})
+        add_rows(suite, "TLS produce, 1 MB batches of 1 KiB, acks=all", CPU_PER_MB,
+                 take_turns(partial(write, 1024, acks="all")), kafka=0.6)
         add_rows(suite, "TLS consume, 1 MiB fetches", CPU_PER_MB, take_turns(read), kafka=0.5)
 
 

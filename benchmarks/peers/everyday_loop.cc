@@ -1,8 +1,11 @@
-// What does the everyday load cost when one thread makes only the system calls that any broker
-// needs? Every 5 ms a child process sends 50 records of 1 KiB. The loop receives and checksums
-// them, appends a piece to each of up to 50 files, and makes them durable with one direct write.
-// The loop then answers the producer, reads the pieces back for a consumer, and now and then syncs
+// What does the everyday load cost when a broker makes only the system calls that any broker needs?
+// Every 5 ms a child process sends 50 records of 1 KiB. One thread receives and checksums them,
+// appends a piece to each of up to 50 files, and makes them durable with one direct write. The
+// thread then answers the producer, reads the pieces back for a consumer, and now and then syncs
 // one file. The loop parses nothing and keeps no index. The result is one line of JSON.
+//
+// With --brokers=3, three such leaders share the records and the partitions. Each leader also sends
+// its requests to two threads that store them likewise, and awaits both before it answers.
 #include <fcntl.h>
 #include <gflags/gflags.h>
 #include <sched.h>
@@ -14,6 +17,9 @@
 #include <cstdint>
 #include <cstdlib>
 #include <ctime>
+#include <deque>
+#include <functional>
+#include <thread>
 #include <vector>
 
 #include "benchmarks/macro/measurement.h"
@@ -21,28 +27,35 @@
 #include "engine/base/crc32c.h"
 
 DEFINE_string(directory, "/var/tmp", "a directory on the disk to write to");
-DEFINE_int32(partitions, 32, "the number of files");
-DEFINE_int32(client_core, 1, "the core of the child process");
+DEFINE_int32(partitions, 32, "the number of partitions");
+DEFINE_int32(brokers, 1, "the number of leaders, and of the copies of each record; 1 to 5");
+DEFINE_int32(client_core, 1, "the core of the child processes");
 DEFINE_double(seconds, 4, "the length of the run");
 
 namespace gyre::bench {
 namespace {
 
 constexpr int64_t kPeriodNs = 5'000'000;
-constexpr size_t kRecords = 50;
-constexpr size_t kRequestBytes = kRecords * 1088;  // with keys and headers
-constexpr size_t kWalWriteBytes = (kRequestBytes + 4095) / 4096 * 4096;
+constexpr size_t kRecordsOfPeriod = 50;
+constexpr size_t kRecordBytes = 1088;  // with its key and header
+constexpr size_t kBlockBytes = 4096;
 constexpr size_t kWalWrites = 256;
 constexpr size_t kSmallBytes = 128;  // of an acknowledgement and of a fetch
 // gyred syncs a segment after this many bytes of its own, or of all partitions.
 constexpr size_t kSyncOwnBytes = 2 << 20;
 constexpr size_t kSyncAllBytes = 192 << 20;
 
-alignas(4096) char buffer[kWalWriteBytes];
+// The load of one leader.
+struct Shape {
+  size_t request_count;
+  size_t record_count;  // of a request
+  size_t partition_count;
 
-struct Partition {
-  int file = -1;
-  off_t end = 0;
+  size_t request_bytes() const { return record_count * kRecordBytes; }
+};
+
+struct alignas(kBlockBytes) RequestBytes {
+  char data[kRecordsOfPeriod * kRecordBytes] = {};
 };
 
 int OpenUnnamed(int flags) {
@@ -50,88 +63,182 @@ int OpenUnnamed(int flags) {
                  FLAGS_directory.c_str());
 }
 
-void WriteWal(int wal, size_t number) {
-  const auto position = static_cast<off_t>(number % kWalWrites * kWalWriteBytes);
-  if (pwrite(wal, buffer, kWalWriteBytes, position) != kWalWriteBytes) Die("pwrite");
+// One copy of a leader's partitions, with a write-ahead log of its own.
+class Replica {
+ public:
+  explicit Replica(const Shape& shape) : shape_(shape), partitions_(shape.partition_count) {
+    for (Partition& partition : partitions_) partition.file = OpenUnnamed(0);
+    for (size_t i = 0; i < kWalWrites; ++i) WriteWal(i);
+  }
+
+  char* bytes() { return request_.data; }
+
+  void Append(int from, size_t number) {
+    if (!ReadAll(from, bytes(), shape_.request_bytes())) Die("a sender has gone");
+    PutInt32(bytes(), Crc32c(bytes(), shape_.request_bytes()));
+    for (size_t p = 0; p < piece_count_; ++p) {
+      auto& [file, end] = PartitionOf(number, p);
+      if (pwrite(file, bytes() + p * piece_bytes_, piece_bytes_, end) < 0) Die("pwrite");
+      end += static_cast<off_t>(piece_bytes_);
+    }
+  }
+
+  void WriteWal(size_t number) {
+    const size_t size = (shape_.request_bytes() + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
+    const auto position = static_cast<off_t>(number % kWalWrites * size);
+    if (pwrite(wal_, bytes(), size, position) != static_cast<ssize_t>(size)) Die("pwrite");
+  }
+
+  void ReadBack(size_t number) {
+    for (size_t p = 0; p < piece_count_; ++p) {
+      const auto [file, end] = PartitionOf(number, p);
+      const off_t position = end - static_cast<off_t>(piece_bytes_);
+      if (pread(file, bytes() + p * piece_bytes_, piece_bytes_, position) < 0) Die("pread");
+    }
+  }
+
+  void SyncDueFiles(size_t number) {
+    const size_t sync_bytes =
+        std::min(kSyncOwnBytes, kSyncAllBytes / static_cast<size_t>(FLAGS_partitions));
+    while ((sync_count_ + 1) * sync_bytes <= (number + 1) * shape_.request_bytes()) {
+      Checked(fdatasync(partitions_[sync_count_++ % partitions_.size()].file), "fdatasync");
+    }
+  }
+
+ private:
+  struct Partition {
+    int file = -1;
+    off_t end = 0;
+  };
+
+  Partition& PartitionOf(size_t number, size_t piece) {
+    return partitions_[(number * piece_count_ + piece) % partitions_.size()];
+  }
+
+  RequestBytes request_;
+  const Shape shape_;
+  const size_t piece_count_ = std::min(shape_.partition_count, shape_.record_count);
+  const size_t piece_bytes_ = shape_.request_bytes() / piece_count_;
+  const int wal_ = OpenUnnamed(O_DIRECT | O_DSYNC);
+  std::vector<Partition> partitions_;
+  size_t sync_count_ = 0;
+};
+
+// The two ends of a connection over loopback.
+struct Link {
+  int near;
+  int far;
+};
+
+Link MakeLink(int listener) {
+  sockaddr_in address = {};
+  socklen_t address_bytes = sizeof address;
+  Checked(getsockname(listener, reinterpret_cast<sockaddr*>(&address), &address_bytes), "name");
+  const int far = Connect(ntohs(address.sin_port), "reno");
+  return {Checked(accept(listener, nullptr, nullptr), "accept"), far};
 }
 
-void RunClients(int producer, int consumer, size_t request_count) {
+struct Leader {
+  Link producer;
+  Link consumer;
+  std::vector<Link> followers = {};
+};
+
+void RunClients(const Shape& shape, const Leader& leader, int64_t due_ns) {
   cpu_set_t cores;
   CPU_ZERO(&cores);
   CPU_SET(FLAGS_client_core, &cores);
   Checked(sched_setaffinity(0, sizeof cores, &cores), "sched_setaffinity");
-  int64_t due_ns = NowNs();
-  for (size_t i = 0; i < request_count; ++i) {
+  RequestBytes bytes;
+  for (size_t i = 0; i < shape.request_count; ++i) {
     due_ns += kPeriodNs;
     const timespec due = {due_ns / 1'000'000'000, due_ns % 1'000'000'000};
     clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &due, nullptr);
-    WriteAll(producer, buffer, kRequestBytes);
-    if (!ReadAll(producer, buffer, kSmallBytes) || !ReadAll(consumer, buffer, kRequestBytes))
+    WriteAll(leader.producer.far, bytes.data, shape.request_bytes());
+    if (!ReadAll(leader.producer.far, bytes.data, kSmallBytes) ||
+        !ReadAll(leader.consumer.far, bytes.data, shape.request_bytes())) {
       return;
-    WriteAll(consumer, buffer, kSmallBytes);
+    }
+    WriteAll(leader.consumer.far, bytes.data, kSmallBytes);
   }
 }
 
-void Serve(int producer, int consumer, int wal, std::vector<Partition>& partitions,
-           size_t request_count) {
-  const size_t piece_count = std::min(partitions.size(), kRecords);
-  const size_t piece_bytes = kRequestBytes / piece_count;
-  const size_t sync_bytes = std::min(kSyncOwnBytes, kSyncAllBytes / partitions.size());
-  size_t sync_count = 0;
-  for (size_t i = 0; i < request_count; ++i) {
-    const auto partition = [&](size_t piece) -> Partition& {
-      return partitions[(i * piece_count + piece) % partitions.size()];
-    };
-    if (!ReadAll(producer, buffer, kRequestBytes)) Die("the producer has gone");
-    PutInt32(buffer, Crc32c(buffer, kRequestBytes));
-    for (size_t p = 0; p < piece_count; ++p) {
-      const auto [file, end] = partition(p);
-      if (pwrite(file, buffer + p * piece_bytes, piece_bytes, end) < 0) Die("pwrite");
+void Lead(const Shape& shape, const Leader& leader, Replica& replica) {
+  for (size_t i = 0; i < shape.request_count; ++i) {
+    replica.Append(leader.producer.near, i);
+    for (const Link& each : leader.followers)
+      WriteAll(each.near, replica.bytes(), shape.request_bytes());
+    replica.WriteWal(i);
+    for (const Link& each : leader.followers) {
+      if (!ReadAll(each.near, replica.bytes(), kSmallBytes)) Die("a follower has gone");
     }
-    WriteWal(wal, i);
-    WriteAll(producer, buffer, kSmallBytes);
-    for (size_t p = 0; p < piece_count; ++p) {
-      auto& [file, end] = partition(p);
-      if (pread(file, buffer + p * piece_bytes, piece_bytes, end) < 0) Die("pread");
-      end += static_cast<off_t>(piece_bytes);
-    }
-    WriteAll(consumer, buffer, kRequestBytes);
-    if (!ReadAll(consumer, buffer, kSmallBytes)) Die("the consumer has gone");
-    while ((sync_count + 1) * sync_bytes <= (i + 1) * kRequestBytes) {
-      Checked(fdatasync(partitions[sync_count++ % partitions.size()].file), "fdatasync");
-    }
+    WriteAll(leader.producer.near, replica.bytes(), kSmallBytes);
+    replica.ReadBack(i);
+    WriteAll(leader.consumer.near, replica.bytes(), shape.request_bytes());
+    if (!ReadAll(leader.consumer.near, replica.bytes(), kSmallBytes)) Die("the consumer has gone");
+    replica.SyncDueFiles(i);
+  }
+}
+
+void Follow(const Shape& shape, int leader, Replica& replica) {
+  for (size_t i = 0; i < shape.request_count; ++i) {
+    replica.Append(leader, i);
+    replica.WriteWal(i);
+    WriteAll(leader, replica.bytes(), kSmallBytes);
+    replica.SyncDueFiles(i);
   }
 }
 
 void Run() {
+  if (FLAGS_brokers < 1 || FLAGS_brokers > 5 || FLAGS_partitions < FLAGS_brokers) {
+    Die("--brokers is 1 to 5, and --partitions at least that");
+  }
   rlimit files = {};
   getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
   setrlimit(RLIMIT_NOFILE, &files);
-  std::vector<Partition> partitions(static_cast<size_t>(std::max(FLAGS_partitions, 1)));
-  for (Partition& partition : partitions) partition.file = OpenUnnamed(0);
-  const int wal = OpenUnnamed(O_DIRECT | O_DSYNC);
-  for (size_t i = 0; i < kWalWrites; ++i) WriteWal(wal, i);
-
+  const auto count = static_cast<size_t>(FLAGS_brokers);
+  const Shape shape = {
+      .request_count = static_cast<size_t>(std::max(FLAGS_seconds * 1e9 / kPeriodNs, 1.0)),
+      .record_count = (kRecordsOfPeriod + count / 2) / count,
+      .partition_count = static_cast<size_t>(FLAGS_partitions) / count};
+  std::deque<Replica> replicas;
+  for (size_t i = 0; i < count * count; ++i) replicas.emplace_back(shape);
   const int listener = Listen("everyday_loop", 0, "reno");
-  sockaddr_in address = {};
-  socklen_t address_bytes = sizeof address;
-  Checked(getsockname(listener, reinterpret_cast<sockaddr*>(&address), &address_bytes), "name");
-  const auto request_count = static_cast<size_t>(std::max(FLAGS_seconds * 1e9 / kPeriodNs, 1.0));
-  if (Checked(fork(), "fork") == 0) {
-    const int producer = Connect(ntohs(address.sin_port), "reno");
-    RunClients(producer, Connect(ntohs(address.sin_port), "reno"), request_count);
-    _exit(0);
+  std::vector<Leader> leaders;
+  for (size_t i = 0; i < count; ++i) {
+    Leader& leader = leaders.emplace_back(Leader{MakeLink(listener), MakeLink(listener)});
+    while (leader.followers.size() + 1 < count) leader.followers.push_back(MakeLink(listener));
   }
-  const int producer = Checked(accept(listener, nullptr, nullptr), "accept");
-  const int consumer = Checked(accept(listener, nullptr, nullptr), "accept");
+
   Measurement measurement(getpid());
   measurement.Start();
-  Serve(producer, consumer, wal, partitions, request_count);
+  // A producer's batches for different brokers begin to linger at different times.
+  int64_t start_ns = NowNs();
+  for (const Leader& leader : leaders) {
+    start_ns += kPeriodNs / FLAGS_brokers;
+    if (Checked(fork(), "fork") != 0) continue;
+    for (const Leader& each : leaders) {
+      close(each.producer.near);
+      close(each.consumer.near);
+    }
+    RunClients(shape, leader, start_ns);
+    _exit(0);
+  }
+  {
+    std::vector<std::jthread> threads;
+    for (const Leader& leader : leaders) {
+      threads.emplace_back(Lead, shape, leader, std::ref(replicas[threads.size()]));
+      for (const Link& each : leader.followers) {
+        threads.emplace_back(Follow, shape, each.far, std::ref(replicas[threads.size()]));
+      }
+    }
+  }
   std::vector<int64_t> no_latencies;
-  const auto record_count = static_cast<int64_t>(request_count * kRecords);
+  const auto record_count = static_cast<int64_t>(count * shape.request_count * shape.record_count);
   measurement.Print(record_count, record_count * 1024, no_latencies);
-  wait(nullptr);
+  while (wait(nullptr) > 0) {
+  }
 }
 
 }  // namespace
