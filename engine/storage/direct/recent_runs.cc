@@ -67,7 +67,8 @@ Buffer RecentRuns::Find(uint64_t file_id, int64_t position, int64_t size_bytes) 
   for (int64_t found_bytes = 0; found_bytes < size_bytes;) {
     Buffer& run = runs.emplace_back(FindRun(file_id, position + found_bytes));
     if (run.empty()) return {};
-    run.Truncate(static_cast<uint32_t>(std::min<int64_t>(run.size_bytes(), size_bytes - found_bytes)));
+    run.Truncate(
+        static_cast<uint32_t>(std::min<int64_t>(run.size_bytes(), size_bytes - found_bytes)));
     found_bytes += run.size_bytes();
   }
   if (runs.size() == 1) return std::move(runs[0]);

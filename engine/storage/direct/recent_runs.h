@@ -26,7 +26,9 @@ class RecentRuns {
   RecentRuns(int64_t capacity_bytes, int32_t block_bytes);
 
   // With blocks of 64 KiB, a larger run's copy would cost as much as the system call that it saves.
-  bool Takes(int64_t size_bytes) const { return block_count_ > 0 && size_bytes <= block_bytes_ / 7; }
+  bool Takes(int64_t size_bytes) const {
+    return block_count_ > 0 && size_bytes <= block_bytes_ / 7;
+  }
   // Copies `parts`, the `size_bytes` that a file has from `position` on. Precondition: Takes.
   void Add(uint64_t file_id, int64_t position, absl::Span<const iovec> parts, int64_t size_bytes)
       ABSL_LOCKS_EXCLUDED(mutex_);

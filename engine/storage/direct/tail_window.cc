@@ -18,8 +18,10 @@ int64_t ShareOfSmallRuns(int64_t capacity_bytes, int32_t block_bytes) {
 }  // namespace
 
 TailWindow::TailWindow(int64_t capacity_bytes, int32_t block_bytes)
-    : pool_(MakeRef<BlockPool>(static_cast<size_t>((capacity_bytes - ShareOfSmallRuns(capacity_bytes, block_bytes)) / block_bytes),
-                               static_cast<uint32_t>(block_bytes))),
+    : pool_(MakeRef<BlockPool>(
+          static_cast<size_t>((capacity_bytes - ShareOfSmallRuns(capacity_bytes, block_bytes)) /
+                              block_bytes),
+          static_cast<uint32_t>(block_bytes))),
       small_runs_(ShareOfSmallRuns(capacity_bytes, block_bytes), block_bytes / 4) {}
 
 Blocks TailWindow::TryTake(int64_t size_bytes) {

@@ -44,7 +44,8 @@ class TailWindow {
   // Keeps `blocks` as the file's bytes from `position` on.
   void Keep(uint64_t file_id, int64_t position, Blocks blocks) ABSL_LOCKS_EXCLUDED(mutex_);
   RecentRuns& small_runs() { return small_runs_; }
-  // Gives back the memory of the blocks or of the small runs, if it was not used since the last call.
+  // Gives back the memory of the blocks or of the small runs, if it was not used since the last
+  // call.
   void MaybeRelease() ABSL_LOCKS_EXCLUDED(mutex_);
 
   int64_t resident_bytes() const { return pool_->resident_bytes() + small_runs_.resident_bytes(); }
