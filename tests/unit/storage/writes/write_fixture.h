@@ -14,8 +14,9 @@
 
 namespace gyre {
 
+// The window has 16 blocks for direct writes, and the room of one more for small runs.
 inline constexpr WriteConfig kSmallWrites = {.direct_min_bytes = 2000,
-                                             .window_bytes = 128 << 10,
+                                             .window_bytes = 136 << 10,
                                              .window_block_bytes = 8192,
                                              .gather_bytes = 50'000,
                                              .prepared_segment_min_bytes = 0};
