@@ -141,7 +141,7 @@ Link MakeLink(int listener) {
 struct Leader {
   Link producer;
   Link consumer;
-  std::vector<Link> followers = {};
+  std::vector<Link> followers;
 };
 
 void RunClients(const Shape& shape, const Leader& leader, int64_t due_ns) {
@@ -207,7 +207,7 @@ void Run() {
   const int listener = Listen("everyday_loop", 0, "reno");
   std::vector<Leader> leaders;
   for (size_t i = 0; i < count; ++i) {
-    Leader& leader = leaders.emplace_back(Leader{MakeLink(listener), MakeLink(listener)});
+    Leader& leader = leaders.emplace_back(Leader{MakeLink(listener), MakeLink(listener), {}});
     while (leader.followers.size() + 1 < count) leader.followers.push_back(MakeLink(listener));
   }
 
