@@ -18,10 +18,7 @@ SimNetwork::~SimNetwork() {
 
 int SimNetwork::AllocateFd(SocketPtr socket) {
   int fd = kFirstFd;
-  for (const auto& [used, other] : sockets_) {
-    if (used != fd) break;
-    ++fd;
-  }
+  while (sockets_.contains(fd) || dropped_fds_.contains(fd)) ++fd;
   sockets_[fd] = std::move(socket);
   return fd;
 }
@@ -103,7 +100,10 @@ void SimNetwork::DropHost(Host host) {
     if (socket->peer != nullptr) Reset(*socket);
     socket->closed = true;
   }
-  std::erase_if(sockets_, [host](const auto& entry) { return entry.second->host == host; });
+  for (const auto& [fd, socket] : sockets_) {
+    if (socket->host == host) dropped_fds_.insert(fd);
+  }
+  for (const int fd : dropped_fds_) sockets_.erase(fd);
   std::erase_if(pipes_, [host](const auto& entry) { return entry.second.host == host; });
   Sweep();
 }

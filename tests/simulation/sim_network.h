@@ -142,6 +142,8 @@ class SimNetwork {
   Random random_;
   const Options options_;
   std::map<int, SocketPtr> sockets_;
+  // Never used again, because the threads of a dropped process may still hold operations on them.
+  std::set<int> dropped_fds_;
   std::map<int, Pipe> pipes_;
   std::vector<SocketPtr> connections_;  // both ends of each
   std::set<std::pair<Host, Host>> cuts_;

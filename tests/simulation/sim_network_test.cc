@@ -136,6 +136,12 @@ TEST_F(SimHostsTest, WithTheServerGoneClientsFindOutAndCannotComeBack) {
   EXPECT_EQ(network_.open_sockets(), open_count - 3);
 }
 
+TEST_F(SimHostsTest, ALateSendOfADroppedHostReachesNoNewSocket) {
+  network_.DropHost(kFar.host);
+  for (int i = 0; i < 10; ++i) network_.OpenSocket(kFar.host);
+  EXPECT_EQ(network_.Send(far_, "x"), IoResult::Error(EBADF));
+}
+
 TEST_F(SimHostsTest, OtherHostsKeepTheirConnectionsAndPipes) {
   network_.OpenPipe(100, kNear);
   network_.OpenPipe(100, kFar.host);
