@@ -42,7 +42,8 @@ class FileAppender {
   explicit FileAppender(File& file) : file_(file) {}
 
   // Writes all of `parts` at `position`, where the appended bytes end. After a
-  // failure the caller truncates the file to `position`.
+  // failure the caller truncates the file to `position`. The window may keep any appended byte, so
+  // a file that loses such bytes needs a new appender.
   absl::Status Append(int64_t position, absl::Span<const iovec> parts, const AppendRoute& route);
 
   bool is_padded() const { return padded_end_ > end_; }
