@@ -81,6 +81,29 @@ def killed_leader_drops_its_unreplicated_tail(site):
         wait_until(lambda: checkpoint.exists() and "orders 0 2\n" in checkpoint.read_text(), "the high watermark")
 
 
+def fetch_after_a_truncation_gets_no_dropped_batch_from_the_window(site):
+    """The successor has the dropped batch's position and size, and arrives in a run too large for the window."""
+    with (scripted_cluster(site, "gyred gyred", settings=NEVER_LAGS) as (controller, cluster),
+          cluster[1].client() as client):
+        controller.create_topic("orders", [[1, 2]])
+        cluster.produce("orders", [b"committed"])
+        cluster[2].kill()
+        cluster.produce("orders", [b"lost"], acks=1)
+        cluster[1].pause()
+        controller.change_partition("orders", leader=2, isr=[2])
+        cluster.start(cluster[2])
+        cluster.produce("orders", [b"kept"])
+        cluster.produce("orders", [b"x" * 10_000])
+        cluster[1].resume()
+        cluster.await_isr("orders", {1, 2})
+        cluster.produce("orders", [b"small, so the segment uses the window again"])
+        controller.change_partition("orders", leader=1)
+        cluster.await_leader("orders", 1)
+        wait_until(lambda: cluster.end_offset("orders") == 4, "the new leader's high watermark")
+        [batch] = wire.split_batches(client.fetch("orders", 0, 1, max_bytes=1)[2])
+        check_equal([value for _, _, value in batch.records()], [b"kept"], "the records at offset 1")
+
+
 def begin_transaction(controller, cluster, client):
     """Writes offset 0 of orders-0, which broker 2 leads and broker 1 follows. Returns the fields of an abort."""
     controller.create_topic("__transaction_state", [[2]], {"cleanup.policy": "compact"})
@@ -105,15 +128,32 @@ def begin_committed_read(client):
     return result
 
 
+def abort_without_a_commit(controller, cluster, client):
+    """Both brokers get the marker at offset 1. The request waits on `client`."""
+    abort = begin_transaction(controller, cluster, client)
+    controller.add_broker(3)  # This replica never fetches, so the high watermark stays at 1.
+    controller.change_partition("orders", replicas=[2, 1, 3], isr=[2, 1, 3])
+    controller.await_applied(*cluster.brokers)
+    client.begin("WriteTxnMarkers", 1, markers=[abort])
+    wait_until(lambda: len(list(wire.split_batches(cluster[1].stored_bytes("orders")))) == 2, "the marker's copy")
+
+
+def restarted_follower_tells_of_an_abort_above_the_high_watermark(site):
+    with (scripted_cluster(site, "gyred gyred", settings=NEVER_LAGS) as (controller, cluster),
+          cluster[2].client() as marking):
+        abort_without_a_commit(controller, cluster, marking)
+        cluster[1].kill()
+        cluster.start(cluster[1])
+        controller.await_applied(cluster[1])
+        with cluster[1].client() as client:
+            wait_until(lambda: begin_committed_read(client)()[0] > 0, "the follower to learn the high watermark")
+            check_equal(begin_committed_read(client)(), (1, [0], [0]), "the follower's answer")
+
+
 def marker_that_outlasts_a_truncation_still_awaits_its_commit(site):
     with (scripted_cluster(site, "gyred gyred", settings=NEVER_LAGS) as (controller, cluster),
           cluster[2].client() as client, cluster[2].client() as marking):
-        abort = begin_transaction(controller, cluster, client)
-        controller.add_broker(3)  # This replica never fetches, so the high watermark stays at 1.
-        controller.change_partition("orders", replicas=[2, 1, 3], isr=[2, 1, 3])
-        controller.await_applied(*cluster.brokers)
-        marking.begin("WriteTxnMarkers", 1, markers=[abort])
-        wait_until(lambda: len(list(wire.split_batches(cluster[1].stored_bytes("orders")))) == 2, "the marker's copy")
+        abort_without_a_commit(controller, cluster, marking)
         cluster[1].kill()
         cluster.produce("orders", [b"unreplicated"], acks=1)
         controller.change_partition("orders", leader=-1)
@@ -195,6 +235,8 @@ def register(suite):
     suite.share(lambda site: site.cluster("java gyred", settings=SMALL_FETCHES),
                 [tail_that_a_java_leader_lacks_is_truncated, new_replica_begins_at_the_log_start_of_a_java_leader])
     suite.add(killed_leader_drops_its_unreplicated_tail, damaged_batch_stops_only_its_partition,
+              fetch_after_a_truncation_gets_no_dropped_batch_from_the_window,
+              restarted_follower_tells_of_an_abort_above_the_high_watermark,
               marker_that_outlasts_a_truncation_still_awaits_its_commit,
               read_that_a_truncation_overtakes_shows_no_aborted_record,
               throttle_holds_a_new_replica_back_until_it_is_lifted)
