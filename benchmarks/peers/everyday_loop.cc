@@ -217,7 +217,12 @@ void Run() {
   int64_t start_ns = NowNs();
   for (const Leader& leader : leaders) {
     start_ns += kPeriodNs / FLAGS_brokers;
-    if (Checked(fork(), "fork") != 0) continue;
+    if (Checked(fork(), "fork") != 0) {
+      // The leader must see the end of a client that has died.
+      close(leader.producer.far);
+      close(leader.consumer.far);
+      continue;
+    }
     for (const Leader& each : leaders) {
       close(each.producer.near);
       close(each.consumer.near);
