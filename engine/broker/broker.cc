@@ -188,6 +188,7 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& option
   set.paths = DirectorySet::SplitPaths(options.log_dir);
   set.lost_ids = options.lost_directory_ids;
   set.essential_name = MetadataLogPartition().ToString();
+  set.is_essential_a_copy = options.config.cluster.is_member();
   set.directory.node_id = options.config.node_id;
   set.directory.cluster_id = options.cluster_id;
   set.directory.fresh_cluster_id = RandomUuid(random);

@@ -105,7 +105,7 @@ class Opener {
   void FindAbsent() {
     for (const auto& directory : set_.online) absent_.merge(ReadRoster(*directory));
     for (const auto& directory : set_.online) absent_.erase(directory->directory_id());
-    for (const Uuid& id : options_.lost_ids) absent_.erase(id);
+    for (const Uuid& id : options_.lost_ids) set_.has_given_up_directory |= absent_.erase(id) > 0;
   }
 
   absl::Status PutEssentialFirst() {
@@ -121,10 +121,13 @@ class Opener {
     if (others != set_.online.begin()) return absl::OkStatus();
     if (!set_.offline.empty()) return set_.offline.front().reason;
     if (absent_.empty()) return absl::OkStatus();
+    const auto& [id, path] = *absent_.begin();
     return absl::FailedPreconditionError(
         absl::StrCat("no data directory holds ", options_.essential_name, ", and data directory ",
-                     absent_.begin()->second,
-                     " is missing; mount or restore that directory and name it in --log_dirs"));
+                     path, " is missing; mount or restore that directory and name it in --log_dirs",
+                     options_.is_essential_a_copy
+                         ? ", or give up its records with --log_dirs_lost=" + id.ToString()
+                         : ""));
   }
 
   absl::Status AddBlank(const std::string& path) {
@@ -141,7 +144,7 @@ class Opener {
     return Add(path);
   }
 
-  void WriteRosters() const {
+  void WriteRosters() {
     Roster roster;
     // A directory that was taken out of the list is forgotten.
     for (const OfflineDirectory& offline : set_.offline) {
@@ -149,6 +152,7 @@ class Opener {
         if (path == Normalize(offline.path)) roster[id] = path;
       }
     }
+    set_.has_given_up_directory |= roster.size() < absent_.size();
     for (const auto& directory : set_.online)
       roster[directory->directory_id()] = Normalize(directory->path());
     if (roster.size() == 1) roster.clear();
@@ -185,7 +189,7 @@ bool DirectorySet::was_clean_stop() const {
 int64_t DirectorySet::last_broker_epoch() const {
   const int64_t epoch = online.front()->last_broker_epoch();
   const auto agrees = [epoch](const auto& each) { return each->last_broker_epoch() == epoch; };
-  return absl::c_all_of(online, agrees) ? epoch : -1;
+  return !has_given_up_directory && absl::c_all_of(online, agrees) ? epoch : -1;
 }
 
 bool DirectorySet::IsAnyFormatted(FileSystem& file_system, const std::vector<std::string>& paths) {

@@ -30,6 +30,8 @@ struct DirectorySetOptions {
   std::string essential_name;
   // max_open_files is divided among the directories.
   DataDirectoryOptions directory;
+  // True if the broker can fetch the essential entry anew.
+  bool is_essential_a_copy = false;
 };
 
 struct OfflineDirectory {
@@ -52,12 +54,15 @@ struct DirectorySet {
   static absl::Status CheckPaths(const std::vector<std::string>& paths);
 
   bool was_clean_stop() const;
-  // The broker epoch on which the markers of all online directories agree, or -1.
+  // The broker epoch on which the markers of all online directories agree, or -1. Also -1 once a
+  // directory was given up: the controller must not count on the broker's having all its records.
   int64_t last_broker_epoch() const;
 
   // Never empty. The first directory holds the essential entry, or is to get it.
   std::vector<std::unique_ptr<DataDirectory>> online;
   std::vector<OfflineDirectory> offline;
+  // A directory of the last start is neither online nor offline.
+  bool has_given_up_directory = false;
 };
 
 }  // namespace gyre
