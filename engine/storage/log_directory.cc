@@ -136,10 +136,14 @@ void LogDirectory::Forget(absl::Span<const LogRef> logs) {
 
 absl::Status LogDirectory::Retire(absl::Span<const LogRef> logs, absl::string_view suffix) {
   for (const LogRef& log : logs) {
-    const uint64_t number = deletion_count_.fetch_add(1, std::memory_order_relaxed) + 1;
-    GYRE_RETURN_IF_ERROR(log->MarkDeleted(
-        PathOf(RetiredName(log->topic_partition(), log->topic_id(), number, suffix)),
-        /*keeps_files=*/suffix != kDeletedSuffix));
+    const bool keeps_files = suffix != kDeletedSuffix;
+    std::string path;
+    // An earlier process may have kept a log under the same name.
+    do {
+      const uint64_t number = deletion_count_.fetch_add(1, std::memory_order_relaxed) + 1;
+      path = PathOf(RetiredName(log->topic_partition(), log->topic_id(), number, suffix));
+    } while (keeps_files && directory_.file_system().Exists(path).value_or(false));
+    GYRE_RETURN_IF_ERROR(log->MarkDeleted(path, keeps_files));
   }
   // Until the new names are durable the logs stay known, so that the caller can repeat this.
   GYRE_RETURN_IF_ERROR(directory_.file_system().SyncDirectory(directory_.path()));

@@ -113,8 +113,9 @@ ErrorCode ReplicaManager::WhyMissing(absl::string_view topic, int32_t partition)
 
 void ReplicaManager::Apply(absl::Span<const MetadataImage::TopicPtr> removed,
                            absl::Span<const MetadataImage::TopicPtr> changed,
-                           absl::Span<const std::vector<int32_t>> partitions) {
-  for (const MetadataImage::TopicPtr& topic : removed) Remove(*topic);
+                           absl::Span<const std::vector<int32_t>> partitions, Removal removal) {
+  for (const MetadataImage::TopicPtr& topic : removed) Remove(*topic, removal);
+  for (const MetadataImage::TopicPtr& topic : changed) RemoveMovedAway(topic, removal);
   Change(changed, partitions);
 }
 
@@ -182,7 +183,7 @@ int64_t ReplicaManager::unmade_count() const {
   return count;
 }
 
-void ReplicaManager::Remove(const TopicImage& topic) {
+void ReplicaManager::Remove(const TopicImage& topic, Removal removal) {
   {
     MutexLock lock(unmade_mutex_);
     unmade_.erase(topic.name);
@@ -215,11 +216,16 @@ void ReplicaManager::Remove(const TopicImage& topic) {
     partition->MarkDeleted();
     logs.push_back(partition->log().shared_from_this());
   }
-  DeleteLogsOf(topic, logs);
+  RemoveLogsOf(topic, logs, removal);
   for (const PartitionRef& partition : partitions) partition->RemoveListener(&waker_);
 }
 
-void ReplicaManager::DeleteLogsOf(const TopicImage& topic, absl::Span<const LogRef> logs) {
+void ReplicaManager::RemoveLogsOf(const TopicImage& topic, absl::Span<const LogRef> logs,
+                                  Removal removal) {
+  if (removal == Removal::kSetAside) {
+    for (const LogRef& log : logs) SetAside(*log);
+    return;
+  }
   const absl::Status deleted = logs_->DeleteLogs(logs);
   if (deleted.ok()) return;
   LOG(ERROR) << "deleting topic " << topic.name << ": " << deleted.message();
@@ -227,7 +233,19 @@ void ReplicaManager::DeleteLogsOf(const TopicImage& topic, absl::Span<const LogR
   SetUndeleted(deleted);
 }
 
-void ReplicaManager::RemoveMovedAway(const MetadataImage::TopicPtr& topic) {
+void ReplicaManager::SetAside(PartitionLog& log) {
+  LOG(WARNING)
+      << log.topic_partition().ToString()
+      << ": the cluster has no such replica here, probably because it was deleted or moved "
+         "while this broker was away; remove the directory that ends in -stray to free its "
+         "space";
+  // No start replays the write-ahead log into such a directory.
+  log.SyncNow().IgnoreError();
+  const absl::Status set_aside = logs_->SetAside(log.topic_partition());
+  if (!set_aside.ok()) LOG(ERROR) << set_aside.message();
+}
+
+void ReplicaManager::RemoveMovedAway(const MetadataImage::TopicPtr& topic, Removal removal) {
   const auto is_elsewhere = [this](const PartitionImage& image) {
     return IsElsewhere(image, config_.node_id);
   };
@@ -253,7 +271,7 @@ void ReplicaManager::RemoveMovedAway(const MetadataImage::TopicPtr& topic) {
     LogRef log = logs_->Find({topic->name, index});
     if (log != nullptr && log->topic_id() == topic->id) logs.push_back(std::move(log));
   }
-  DeleteLogsOf(*topic, logs);
+  RemoveLogsOf(*topic, logs, removal);
 }
 
 void ReplicaManager::Change(absl::Span<const MetadataImage::TopicPtr> topics,
@@ -263,7 +281,6 @@ void ReplicaManager::Change(absl::Span<const MetadataImage::TopicPtr> topics,
   std::vector<std::pair<size_t, size_t>> ours;  // indexes of a topic and of its partition
   for (size_t t = 0; t < topics.size(); ++t) {
     const TopicImage& topic = *topics[t];
-    RemoveMovedAway(topics[t]);
     configs.push_back(EffectiveTopicConfig(topic.configs, topic_defaults_));
     results.emplace_back(topic.partitions.size());
     // The results replace the topic's list of unmade partitions, so those are tried again too.
@@ -398,11 +415,7 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
     // The log has lost its topic id, but its name belongs to a topic.
     if (log->topic_id().is_zero() && image.FindTopic(topic_partition.topic) != nullptr) continue;
     if (!removed.contains(log->topic_id()) && !is_standalone_) {
-      LOG(WARNING) << topic_partition.ToString() << ": the cluster has no topic with id "
-                   << log->topic_id() << ", probably because it was deleted while this broker was "
-                   << "down; remove the directory that ends in -stray to free its space";
-      const absl::Status set_aside = logs_->SetAside(topic_partition);
-      if (!set_aside.ok()) LOG(ERROR) << set_aside.message();
+      SetAside(*log);
       continue;
     }
     if (!removed.contains(log->topic_id())) {

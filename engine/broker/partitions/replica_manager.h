@@ -74,6 +74,9 @@ class ReplicaManager {
   // The error for a partition that Find does not know.
   ErrorCode WhyMissing(absl::string_view topic, int32_t partition) const;
 
+  // The fate of the logs that this broker no longer needs.
+  enum class Removal : uint8_t { kDelete, kSetAside };
+
   // Makes this broker's partitions match the image: creates logs, assigns roles, applies configs,
   // and deletes removed topics and the replicas that have moved away. Blocks on the disk. A
   // partition that cannot be made is logged and answers KAFKA_STORAGE_ERROR until RetryUnmade
@@ -81,7 +84,8 @@ class ReplicaManager {
   // `partitions`, unless empty, names the changed partitions of each changed topic, ascending.
   void Apply(absl::Span<const MetadataImage::TopicPtr> removed,
              absl::Span<const MetadataImage::TopicPtr> changed,
-             absl::Span<const std::vector<int32_t>> partitions = {});
+             absl::Span<const std::vector<int32_t>> partitions = {},
+             Removal removal = Removal::kDelete);
 
   // Tries again to make or delete the partitions that failed, for example for lack of space.
   // Must not run at the same time as Apply.
@@ -153,10 +157,11 @@ class ReplicaManager {
   Shard& ShardOf(const Uuid& topic_id) const { return shards_[topic_id.lo % kShardCount]; }
   // `partition` may be null.
   void Put(const TopicImage& topic, int32_t index, const PartitionRef& partition);
-  void Remove(const TopicImage& topic);
+  void Remove(const TopicImage& topic, Removal removal);
   // Notes whether other brokers have partitions of the topic, and deletes our copies of those.
-  void RemoveMovedAway(const MetadataImage::TopicPtr& topic);
-  void DeleteLogsOf(const TopicImage& topic, absl::Span<const LogRef> logs);
+  void RemoveMovedAway(const MetadataImage::TopicPtr& topic, Removal removal);
+  void RemoveLogsOf(const TopicImage& topic, absl::Span<const LogRef> logs, Removal removal);
+  void SetAside(PartitionLog& log);
   ReplicaAssignment AssignmentOf(const PartitionImage& image, int32_t min_insync_replicas) const;
   void RetryUndeleted();
   void SetUndeleted(const absl::Status& failure);

@@ -41,12 +41,12 @@ void MetadataPublisher::Publish(const MetadataDelta& delta, ImagePtr image,
   // A delta on top of an image that was never published names only a part of the changes.
   const MetadataChanges changes =
       delta.base() == image_ ? MetadataChanges::Of(delta) : ChangesUpTo(*image);
-  Follow(changes, std::move(image), std::move(done));
+  Follow(changes, std::move(image), ReplicaManager::Removal::kDelete, std::move(done));
 }
 
 void MetadataPublisher::PublishImage(ImagePtr image) {
   const MetadataChanges changes = ChangesUpTo(*image);
-  Follow(changes, std::move(image), [](const absl::Status&) {});
+  Follow(changes, std::move(image), ReplicaManager::Removal::kSetAside, [](const absl::Status&) {});
 }
 
 void MetadataPublisher::Advance(ImagePtr image) {
@@ -61,11 +61,11 @@ MetadataChanges MetadataPublisher::ChangesUpTo(const MetadataImage& image) const
 }
 
 void MetadataPublisher::Follow(const MetadataChanges& changes, ImagePtr image,
-                               ServerFlags::Done done) {
+                               ReplicaManager::Removal removal, ServerFlags::Done done) {
   const bool is_first = image_ == nullptr;
   DCHECK(is_first || image->offset() >= image_->offset());
   if (config_.cluster.is_member()) WarnAboutIgnoredConfigs(image_.get(), changes);
-  UpdateReplicas(changes, *image);
+  UpdateReplicas(changes, *image, removal);
   image_ = std::move(image);
   is_image_checked_ = false;
   cache_.Publish(image_);
@@ -75,7 +75,8 @@ void MetadataPublisher::Follow(const MetadataChanges& changes, ImagePtr image,
   ChangeLiveFlags(config_, changes.configs, *image_, std::move(done));
 }
 
-void MetadataPublisher::UpdateReplicas(const MetadataChanges& changes, const MetadataImage& image) {
+void MetadataPublisher::UpdateReplicas(const MetadataChanges& changes, const MetadataImage& image,
+                                       ReplicaManager::Removal removal) {
   std::vector<MetadataImage::TopicPtr> topics;
   std::vector<std::vector<int32_t>> partitions;
   if (TopicConfigDefaults defaults = TopicDefaults(config_, image); defaults != topic_defaults_) {
@@ -88,7 +89,7 @@ void MetadataPublisher::UpdateReplicas(const MetadataChanges& changes, const Met
       partitions.push_back(change.partitions);
     }
   }
-  replicas_.Apply(changes.removed_topics, topics, partitions);
+  replicas_.Apply(changes.removed_topics, topics, partitions, removal);
 }
 
 void MetadataPublisher::CheckInvariants() const {

@@ -42,7 +42,8 @@ class MetadataPublisher {
   // returns, or on any thread if live flags change. An error says why a flag kept its old value.
   void Publish(const MetadataDelta& delta, ImagePtr image, ServerFlags::Done done);
   // Publishes an image that comes without a delta: the first image, or a snapshot. The first image
-  // changes no flag and reloads no certificate, because the server's start does both.
+  // changes no flag and reloads no certificate, because the server's start does both. Such an
+  // image may come from controllers that have lost data, so the logs that it lacks are set aside.
   void PublishImage(ImagePtr image);
   // Precondition: `image` differs from image() only in its offset and epoch. No part is told.
   void Advance(ImagePtr image);
@@ -55,8 +56,10 @@ class MetadataPublisher {
 
  private:
   MetadataChanges ChangesUpTo(const MetadataImage& image) const;
-  void Follow(const MetadataChanges& changes, ImagePtr image, ServerFlags::Done done);
-  void UpdateReplicas(const MetadataChanges& changes, const MetadataImage& image);
+  void Follow(const MetadataChanges& changes, ImagePtr image, ReplicaManager::Removal removal,
+              ServerFlags::Done done);
+  void UpdateReplicas(const MetadataChanges& changes, const MetadataImage& image,
+                      ReplicaManager::Removal removal);
 
   const BrokerConfig& config_;
   MetadataCache& cache_;
