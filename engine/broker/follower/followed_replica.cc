@@ -275,7 +275,9 @@ FollowedReplica::Next FollowedReplica::OnError(ErrorCode error, int64_t now_ms) 
     case ErrorCode::kUnknownTopicId:
     case ErrorCode::kInconsistentTopicId:
     case ErrorCode::kReplicaNotAvailable:
-      return fail(Fault::kPassing, "check that both brokers receive metadata from the controllers");
+      return fail(Fault::kPassing,
+                  "check that both brokers receive metadata from the controllers, and that no two "
+                  "brokers advertise one address");
     case ErrorCode::kNetworkException:
       return Fail(Fault::kPassing, "the leader does not answer ListOffsets; see its log", now_ms);
     case ErrorCode::kKafkaStorageError:
