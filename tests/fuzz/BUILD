@@ -306,6 +306,7 @@ gyre_cc_fuzz(
         "//engine/record:batch_builder",
         "//engine/record:batch_walker",
         "//proto/wire:codec",
+        "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
 )

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/status/status.h"
 #include "engine/broker/metadata/metadata_log.h"
 #include "engine/broker/quorum/observer_state.h"
 #include "engine/record/batch_builder.h"
@@ -48,6 +49,7 @@ void CheckObserver(absl::string_view bytes) {
   ObserverState state(config, Uuid(), FetchedLog());
   for (wire::Reader input(bytes); input.ok() && input.remaining() > 0;) {
     const int64_t committed = state.log().high_watermark();
+    if (input.remaining() % 16 == 0) state.OnCallFailed(absl::UnavailableError("cut"), 0);
     const ObserverState::Request request = state.next_request();
     const ObserverState::Outcome outcome =
         request == ObserverState::Request::kFetch           ? AnswerFetch(state, input)

@@ -54,6 +54,7 @@ gyre_cc_library(
         "//engine/broker/controller:snapshot_format",
         "//engine/broker/metadata:metadata_log",
         "//engine/broker/metadata:topic_name",
+        "//engine/record:batch_walker",
         "//engine/record:record_batch",
         "//proto:controller_api",
         "//proto:describe_cluster",

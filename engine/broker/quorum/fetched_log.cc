@@ -1,6 +1,8 @@
 #include "engine/broker/quorum/fetched_log.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <string>
 #include <vector>
 
@@ -27,7 +29,18 @@ std::string WhyBatchCannotFollow(LogBorder end, absl::string_view bytes, int32_t
   return batch.codec() == Codec::kNone ? "" : "is compressed";
 }
 
+bool LiesWithin(LogBorder own, LogBorder limit) {
+  return own.epoch <= limit.epoch && own.end_offset <= limit.end_offset;
+}
+
 }  // namespace
+
+std::optional<FetchedLog::Batch> FetchedLog::LastBatchWithin(LogBorder limit) const {
+  const auto beyond = std::ranges::partition_point(
+      tail_, [limit](const Batch& batch) { return LiesWithin(batch.border, limit); });
+  if (beyond != tail_.begin()) return *std::prev(beyond);
+  return LiesWithin(committed_, limit) ? last_committed_ : std::nullopt;
+}
 
 absl::StatusOr<absl::string_view> FetchedLog::Append(absl::string_view records,
                                                      int32_t leader_epoch) {
@@ -50,7 +63,7 @@ absl::StatusOr<absl::string_view> FetchedLog::Append(absl::string_view records,
     const std::string why = WhyBatchCannotFollow(border, bytes, leader_epoch);
     if (!why.empty()) return refusal(why);
     border = {batch.next_offset(), batch.leader_epoch()};
-    added.push_back({border, static_cast<int32_t>(bytes.size())});
+    added.push_back({batch.base_offset(), border, batch.crc(), static_cast<int32_t>(bytes.size())});
     rest.remove_prefix(bytes.size());
   }
   records.remove_suffix(rest.size());
@@ -61,6 +74,7 @@ absl::StatusOr<absl::string_view> FetchedLog::Append(absl::string_view records,
 
 void FetchedLog::CommitBelow(int64_t offset) {
   for (; !tail_.empty() && tail_.front().border.end_offset <= offset; tail_.pop_front()) {
+    last_committed_ = tail_.front();
     committed_ = tail_.front().border;
     uncommitted_bytes_ -= tail_.front().size_bytes;
   }
@@ -68,7 +82,7 @@ void FetchedLog::CommitBelow(int64_t offset) {
 
 absl::Status FetchedLog::TruncateToMatch(LogBorder leaders) {
   const auto is_lacking = [leaders](LogBorder own) {
-    return own.end_offset > 0 && (own.epoch > leaders.epoch || own.end_offset > leaders.end_offset);
+    return own.end_offset > 0 && !LiesWithin(own, leaders);
   };
   const std::string claim =
       absl::StrCat("its log diverges at offset ", leaders.end_offset, " of epoch ", leaders.epoch);
@@ -86,6 +100,7 @@ void FetchedLog::CheckInvariants() const {
   int64_t size_bytes = 0;
   CHECK_GE(before.end_offset, 0);
   for (const Batch& batch : tail_) {
+    CHECK_EQ(batch.base_offset, before.end_offset);
     CHECK_GT(batch.border.end_offset, before.end_offset);
     CHECK_GE(batch.border.epoch, before.epoch);
     before = batch.border;

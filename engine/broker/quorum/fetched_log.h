@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -17,12 +18,22 @@ namespace gyre {
 
 class FetchedLog {
  public:
+  struct Batch {
+    int64_t base_offset = 0;
+    LogBorder border;
+    uint32_t crc = 0;
+    int32_t size_bytes = 0;
+  };
+
   // A log whose records up to `committed` are in a snapshot.
   explicit FetchedLog(LogBorder committed = {}) : committed_(committed) {}
 
   LogBorder end() const { return tail_.empty() ? committed_ : tail_.back().border; }
   int64_t high_watermark() const { return committed_.end_offset; }
   int64_t uncommitted_bytes() const { return uncommitted_bytes_; }
+  // The last batch that has neither a later offset nor a later epoch than `limit`. Of the committed
+  // batches only the last is known, and none of a snapshot.
+  std::optional<Batch> LastBatchWithin(LogBorder limit) const;
 
   // Adds the whole batches of `records`, and returns their bytes; a leader may cut the last batch
   // short. INVALID_ARGUMENT, and no change, unless the batches are intact, continue the log without
@@ -38,12 +49,8 @@ class FetchedLog {
   void CheckInvariants() const;
 
  private:
-  struct Batch {
-    LogBorder border;
-    int32_t size_bytes = 0;
-  };
-
   LogBorder committed_;
+  std::optional<Batch> last_committed_;
   std::deque<Batch> tail_;  // the batches above the high watermark
   int64_t uncommitted_bytes_ = 0;
 };

@@ -8,6 +8,7 @@
 #include "engine/broker/controller/snapshot_format.h"
 #include "engine/broker/metadata/metadata_log.h"
 #include "engine/broker/metadata/topic_name.h"
+#include "engine/record/batch_walker.h"
 #include "engine/record/record_batch.h"
 #include "glog/logging.h"
 
@@ -35,7 +36,9 @@ ObserverState::ObserverState(const BrokerConfig& config, const Uuid& directory_i
       directory_id_(directory_id),
       log_(std::move(log)),
       own_last_batch_(std::move(own_last_batch)),
-      finder_(config.cluster.quorum, log_.end().epoch) {}
+      finder_(config.cluster.quorum, log_.end().epoch) {
+  if (own_last_batch_.empty()) batch_to_compare_ = log_.LastBatchWithin(log_.end());
+}
 
 // --- Requests.
 
@@ -62,6 +65,13 @@ proto::FetchRequest ObserverState::MakeFetch(int16_t version) const {
   partition.last_fetched_epoch = log_.end().epoch;
   partition.replica_directory_id = directory_id_;
   partition.high_watermark = log_.high_watermark();
+  if (batch_to_compare_.has_value()) {
+    // A leader warns of a replica whose offset falls.
+    request.replica_id = request.replica_state.replica_id = -1;
+    request.max_wait_ms = kWaitForCommitMs;
+    partition.fetch_offset = batch_to_compare_->base_offset;
+    partition.last_fetched_epoch = batch_to_compare_->border.epoch;
+  }
   return request;
 }
 
@@ -111,6 +121,7 @@ ObserverState::Outcome ObserverState::OnFetched(const proto::FetchResponse& resp
     own_last_batch_.clear();
     return {.is_served = true};
   }
+  if (batch_to_compare_.has_value()) return Compare(*batch_to_compare_, answer, now_ms);
   if (!has_room) return {.pause_ms = kPauseForDiskMs, .is_served = true};
   if (answer.diverging_epoch.epoch >= 0) {
     return TakeDivergence({answer.diverging_epoch.end_offset, answer.diverging_epoch.epoch},
@@ -158,6 +169,38 @@ ObserverState::Outcome ObserverState::TakeRecords(const proto::FetchResponse::Pa
   return outcome;
 }
 
+ObserverState::Outcome ObserverState::Compare(FetchedLog::Batch own,
+                                              const proto::FetchResponse::Partition& answer,
+                                              int64_t now_ms) {
+  // The batches that the leader may have, if it lacks `own`.
+  LogBorder shared{own.base_offset, own.border.epoch};
+  if (answer.diverging_epoch.epoch >= 0) {
+    shared = {std::min(shared.end_offset, answer.diverging_epoch.end_offset),
+              answer.diverging_epoch.epoch};
+  } else if (answer.snapshot_id.end_offset >= 0) {
+    shared = {};
+  } else if (!answer.records.empty()) {
+    BatchWalker leaders(answer.records.bytes());
+    if (!leaders.Next() || !leaders.HasValidCrc() ||
+        leaders.header().base_offset() > own.base_offset ||
+        leaders.header().next_offset() <= own.base_offset) {
+      return Nonsense(absl::StrCat("it sends no intact batch for offset ", own.base_offset),
+                      now_ms);
+    }
+    const RecordBatchView batch = leaders.header();
+    if (batch.crc() == own.crc && batch.leader_epoch() == own.border.epoch) {
+      shared = {};
+    } else if (batch.leader_epoch() <= own.border.epoch) {
+      // In one history, only a later leader replaces a batch.
+      return RefuseControllers(absl::StrCat("has another history than this broker at offset ",
+                                            own.base_offset,
+                                            ", as if the controllers were formatted anew"));
+    }
+  }
+  batch_to_compare_ = log_.LastBatchWithin(shared);
+  return {.is_served = true};
+}
+
 ObserverState::Outcome ObserverState::RefuseStrangeHistory() {
   Outcome outcome = Fault(
       QuorumFault::kOtherCluster,
@@ -173,11 +216,14 @@ ObserverState::Outcome ObserverState::TakeDivergence(LogBorder leaders, int64_t 
   const absl::Status truncated = log_.TruncateToMatch(leaders);
   if (truncated.ok()) return {.edits = {{LogEdit::Kind::kTruncate, log_.end()}}, .is_served = true};
   if (!absl::IsDataLoss(truncated)) return Nonsense(truncated.message(), now_ms);
-  Outcome outcome =
-      Fault(QuorumFault::kBadAnswer,
-            absl::StrCat("has lost metadata: ", truncated.message(),
-                         "; restore the controllers' data, or accept their state by removing ",
-                         MetadataLogPartition().ToString(), " from this broker's data directory"));
+  return RefuseControllers(absl::StrCat("has lost metadata: ", truncated.message()));
+}
+
+ObserverState::Outcome ObserverState::RefuseControllers(absl::string_view what) {
+  Outcome outcome = Fault(
+      QuorumFault::kBadAnswer,
+      absl::StrCat(what, "; restore the controllers' data, or accept their state by moving ",
+                   MetadataLogPartition().ToString(), " out of this broker's data directory"));
   outcome.is_fatal = true;
   return outcome;
 }
@@ -318,6 +364,7 @@ ObserverState::Outcome ObserverState::OnCallFailed(const absl::Status& error, in
   if (absl::IsDataLoss(error)) return Nonsense(error.message(), now_ms);
   download_.reset();
   other_cluster_count_ = 0;
+  if (own_last_batch_.empty()) batch_to_compare_ = log_.LastBatchWithin(log_.end());
   Outcome outcome =
       absl::IsUnimplemented(error)
           ? Fault(QuorumFault::kUnsupportedVersion,

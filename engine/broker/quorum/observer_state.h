@@ -2,6 +2,10 @@
 // metadata log, and turns each answer into edits of the local copy. One request is under way at a
 // time. An answer that makes no sense changes nothing, and the next controller is asked.
 //
+// KRaft tells two logs apart by offsets and epochs alone, and controllers that were formatted anew
+// use the same ones again. After a start and after a lost connection, the observer therefore first
+// compares the last batch that the copy and the leader should share.
+//
 // Threads: one at a time. No clock, lock or I/O.
 // Borrows: the config.
 // Invariant: the edits, carried out in order, give the copy that log() describes.
@@ -92,7 +96,10 @@ class ObserverState {
   };
 
   Outcome TakeRecords(const proto::FetchResponse::Partition& answer, int64_t now_ms);
+  Outcome Compare(FetchedLog::Batch own, const proto::FetchResponse::Partition& answer,
+                  int64_t now_ms);
   Outcome RefuseStrangeHistory();
+  Outcome RefuseControllers(absl::string_view what);
   Outcome TakeDivergence(LogBorder leaders, int64_t now_ms);
   Outcome BeginDownload(LogBorder id, int64_t now_ms);
   Outcome TakeChunk(Download download, const proto::FetchSnapshotResponse::Partition& chunk,
@@ -109,6 +116,7 @@ class ObserverState {
   int32_t replica_id_ = -1;
   FetchedLog log_;
   std::string own_last_batch_;  // until a leader has shown the batch
+  std::optional<FetchedLog::Batch> batch_to_compare_;
   ControllerFinder finder_;
   std::optional<Download> download_;
   int64_t leaders_high_watermark_ = -1;

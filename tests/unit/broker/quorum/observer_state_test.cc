@@ -318,6 +318,24 @@ TEST_F(ObserverStateTest, SingleNodesLogIsContinuedOnlyByAQuorumThatHasIt) {
   EXPECT_TRUE(outcome.is_fatal && outcome.edits.empty());
 }
 
+TEST_F(ObserverStateTest, QuorumWithTheSameEpochsAndOtherRecordsIsRefusedBeforeAnyEdit) {
+  for (int i = 0; i < 3; ++i) quorum.Append();
+  ASSERT_TRUE(TryCatchUp());
+  FetchedLog stored;
+  ASSERT_TRUE(stored.Append(copy, INT32_MAX).ok());
+  quorum.batches.clear();
+  for (int length = 1; length <= 6; ++length) {
+    quorum.Append("w");
+    Restart(stored);
+    Outcome outcome;
+    for (int i = 0; i < 9 && !outcome.is_fatal; ++i) {
+      outcome = state->OnFetched(NextAnswer(), true, now_ms);
+      EXPECT_TRUE(outcome.edits.empty()) << length;
+    }
+    EXPECT_NE(outcome.message.find("another history"), std::string::npos) << length;
+  }
+}
+
 void DisturbQuorum(ObservedQuorum& run, Random& random) {
   QuorumModel& quorum = run.quorum;
   const bool is_fetching = run.state->next_request() == ObserverState::Request::kFetch;
