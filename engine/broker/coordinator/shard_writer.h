@@ -93,6 +93,7 @@ class ShardWriter final : public StateMachineHost {
   int64_t wall_time_ms() const override { return wall_time_ms_; }
   bool is_disk_full() const override;
   bool lacks_replicas() const override;
+  bool has_followers() const override { return partition_->has_followers(); }
   size_t max_record_bytes() const override { return unsent_.max_record_bytes(); }
   void Write(absl::string_view key, std::optional<absl::string_view> value) override;
   void WriteInTransaction(ProducerIdAndEpoch producer, absl::string_view key,

@@ -44,6 +44,9 @@ class StateMachineHost {
   // hold up all later answers of the shard, so a request that is sure to write should get
   // COORDINATOR_NOT_AVAILABLE before it changes anything.
   virtual bool lacks_replicas() const { return false; }
+  // True if another broker may have taken the partition over without this broker's knowing. The
+  // state is then certain only once a record that was written after the request is committed.
+  virtual bool has_followers() const { return false; }
 
   // The most that the key and the value of one record may take together.
   virtual size_t max_record_bytes() const = 0;

@@ -72,7 +72,7 @@ class TransactionTable final : public StateMachine {
 
   // --- Reads. The caller holds the result back until the host has committed the records so far.
   // See JudgeWrites.
-  std::vector<ErrorCode> CheckWrites(const Verification& verification) const;
+  std::vector<ErrorCode> CheckWrites(const Verification& verification);
   // Null for an unknown id.
   const TransactionMetadata* Find(absl::string_view transactional_id) const;
   void ForEach(
@@ -137,6 +137,9 @@ class TransactionTable final : public StateMachine {
   bool TryExpireOne(int64_t idle_ms);
 
   // transaction_table_requests.cc
+  // Makes the next answer wait for a commit that only the true coordinator gets. False: nothing
+  // can be committed now.
+  bool TryConfirmLeadership();
   void Answer(TransactionAnswer answer, TransactionResult result);
   template <typename Request>
   using Method = void (TransactionTable::*)(Request, TransactionAnswer);

@@ -1,5 +1,6 @@
 // The requests of producers to a TransactionTable, and the bounds on what they may add.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "engine/broker/coordinator/quoted_for_log.h"
@@ -26,8 +27,20 @@ ErrorCode ErrorForUnknownId(absl::string_view transactional_id) {
 
 }  // namespace
 
-// A refusal waits too, because the state on which it rests may not be committed.
+// A producer need not talk to its coordinator before EndTxn, so it may end at a deposed coordinator
+// a transaction that only the successor knows. A refusal would be fatal to that producer.
+bool TransactionTable::TryConfirmLeadership() {
+  if (!context_.host.has_followers()) return true;
+  if (context_.host.lacks_replicas() || context_.host.is_disk_full()) return false;
+  WriteRecord("", std::nullopt);  // No producer has the empty id.
+  return true;
+}
+
+// A refusal waits too, because the state on which it rests may be uncommitted or outdated.
 void TransactionTable::Answer(TransactionAnswer answer, TransactionResult result) {
+  if (result.error != ErrorCode::kNone && !TryConfirmLeadership()) {
+    return answer({ErrorCode::kCoordinatorNotAvailable});
+  }
   context_.host.WhenCommitted([answer = std::move(answer), result](ErrorCode error) mutable {
     answer(error == ErrorCode::kNone ? result : TransactionResult{error});
   });
@@ -209,11 +222,17 @@ void TransactionTable::AddPartitions(AddPartitionsRequest request, TransactionAn
   Answer(std::move(answer), {.producer = entry->metadata.producer});
 }
 
-std::vector<ErrorCode> TransactionTable::CheckWrites(const Verification& verification) const {
-  const TransactionMetadata* const metadata = Find(verification.transactional_id);
-  if (metadata != nullptr) return JudgeWrites(*metadata, verification);
-  return std::vector(verification.partitions.size(),
-                     ErrorForUnknownId(verification.transactional_id));
+std::vector<ErrorCode> TransactionTable::CheckWrites(const Verification& verification) {
+  const absl::string_view id = verification.transactional_id;
+  const TransactionMetadata* const metadata = Find(id);
+  std::vector<ErrorCode> errors =
+      metadata != nullptr ? JudgeWrites(*metadata, verification)
+                          : std::vector(verification.partitions.size(), ErrorForUnknownId(id));
+  if (std::ranges::count(errors, ErrorCode::kNone) < std::ssize(errors) &&
+      !TryConfirmLeadership()) {
+    std::ranges::fill(errors, ErrorCode::kCoordinatorNotAvailable);
+  }
+  return errors;
 }
 
 // --- EndTxn, which no bound refuses.

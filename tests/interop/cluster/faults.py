@@ -69,8 +69,10 @@ class Trial:
                 self.await_recovery()
                 for number, fault in enumerate(faults):
                     # The first round spares the Java broker, so that a short run tries each fault on a gyred.
+                    # A Java coordinator that does not know of its successor gives Java's producer a fatal error.
+                    spares_java = fault not in faults[:number] or (client == "java" and fault in (pause, isolate))
                     broker = self.cluster[victims[number % len(victims)] if victims else
-                                          chance.choice([1, 2, 3] if fault in faults[:number] else [2, 3])]
+                                          chance.choice([2, 3] if spares_java else [1, 2, 3])]
                     done.append(f"{fault.__name__} {broker.id}")
                     time.sleep(chance.random() / 2)
                     fault(self, broker)

@@ -28,6 +28,7 @@ JAVA, GYRED = 1, 2
 GROUPS, TRANSACTIONS, SHARES = 0, 1, 2  # key types of FindCoordinator
 TOPICS = {GROUPS: "__consumer_offsets", TRANSACTIONS: "__transaction_state", SHARES: "__share_group_state"}
 COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, INVALID_REQUEST, TRANSACTION_ABORTABLE = 15, 16, 42, 120
+NOT_ENOUGH_REPLICAS, INVALID_TXN_STATE, INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED = 19, 48, 49, 90
 SHARE_STATE_PARTITIONS = 2
 SHARE_STATE_APIS = {"InitializeShareGroupState", "ReadShareGroupState", "WriteShareGroupState",
                     "DeleteShareGroupState", "ReadShareGroupStateSummary"}
@@ -428,6 +429,44 @@ def a_deposed_coordinator_cannot_end_a_transaction(site):
         cluster.await_equal_replicas(TOPICS[TRANSACTIONS])
 
 
+def only_a_coordinator_that_still_commits_refuses_a_producer(site):
+    """A follower that has stopped fetching may be the successor, and may know the producer's transaction."""
+    def end(**changes):
+        with cluster[1].client() as own:
+            return own.call("EndTxn", 5, committed=True, **producer.identity() | changes)["error_code"]
+
+    def write_without_adding():
+        with cluster[1].client() as own:
+            writer = raw_clients.Producer(own, "writer", protocol=1)
+            writer.id, writer.epoch = producer.id, producer.epoch
+            return writer.produce("orders")["error_code"]
+
+    def ask_wrongly():
+        return [pool.submit(end), pool.submit(end, producer_epoch=producer.epoch + 1),
+                pool.submit(end, transactional_id="unknown"), pool.submit(write_without_adding)]
+
+    with (scripted_cluster(site, "gyred gyred", settings={"replica.lag.time.max.ms": 600_000}) as (controller, cluster),
+          cluster[1].client() as client, ThreadPoolExecutor(4) as pool):
+        controller.create_topic(TOPICS[TRANSACTIONS], [[1, 2]], {"cleanup.policy": "compact"})
+        controller.create_topic("orders", [[1]])
+        controller.await_applied(*cluster.brokers)
+        raw_clients.await_transaction_coordinator(client)
+        producer = raw_clients.Producer(client, "writer").start()
+        check_equal([error.result() for error in ask_wrongly()],
+                    [INVALID_TXN_STATE, PRODUCER_FENCED, INVALID_PRODUCER_ID_MAPPING, TRANSACTION_ABORTABLE],
+                    "the errors of the true coordinator")
+        committed = cluster[1].stored_bytes(TOPICS[TRANSACTIONS])
+        cluster[2].pause()
+        try:
+            errors = ask_wrongly()
+            wait_until(lambda: cluster[1].stored_bytes(TOPICS[TRANSACTIONS]) != committed or errors[0].done(), "a request")
+            controller.change_partition(TOPICS[TRANSACTIONS], leader=2, isr=[2])
+            check_equal([error.result() for error in errors], [NOT_COORDINATOR] * 3 + [NOT_ENOUGH_REPLICAS],
+                        "the errors of the deposed coordinator")
+        finally:
+            cluster[2].resume()
+
+
 def register(suite):
     def make(site):
         return site.cluster("java gyred", settings=SETTINGS)
@@ -449,4 +488,5 @@ def register(suite):
                       kafka_streams_counts_on_while_its_coordinator_moves,
                       gyred_leads_with_the_offsets_that_it_compacted_as_a_follower])
     suite.add(a_group_outlasts_a_lack_of_replicas, a_leader_that_hangs_holds_up_only_its_own_markers,
-              a_deposed_coordinator_cannot_end_a_transaction, quick=True)
+              a_deposed_coordinator_cannot_end_a_transaction, only_a_coordinator_that_still_commits_refuses_a_producer,
+              quick=True)
