@@ -190,15 +190,17 @@ ObserverState::Outcome ObserverState::Compare(FetchedLog::Batch own,
     const RecordBatchView batch = leaders.header();
     if (batch.crc() == own.crc && batch.leader_epoch() == own.border.epoch) {
       shared = {};
-    } else if (batch.leader_epoch() <= own.border.epoch) {
-      // In one history, only a later leader replaces a batch.
+    } else if (batch.leader_epoch() == own.border.epoch ||
+               (batch.leader_epoch() < own.border.epoch && own.base_offset > 0)) {
+      // In one history, only a later leader replaces a batch. At offset 0 a leader reports no
+      // divergence, so its batch may be older there.
       return RefuseControllers(absl::StrCat("has another history than this broker at offset ",
                                             own.base_offset,
                                             ", as if the controllers were formatted anew"));
     }
   }
   batch_to_compare_ = log_.LastBatchWithin(shared);
-  return {.is_served = true};
+  return {};  // Not progress: comparisons may succeed while every real fetch fails.
 }
 
 ObserverState::Outcome ObserverState::RefuseStrangeHistory() {

@@ -336,6 +336,26 @@ TEST_F(ObserverStateTest, QuorumWithTheSameEpochsAndOtherRecordsIsRefusedBeforeA
   }
 }
 
+TEST_F(ObserverStateTest, AComparisonIsNoProgress) {
+  ASSERT_TRUE(TryCatchUp());
+  Restart(FetchedLog(state->log()));
+  const Outcome outcome = Exchange();
+  EXPECT_TRUE(!outcome.is_served && outcome.message.empty());
+  EXPECT_TRUE(Exchange().is_served);
+}
+
+TEST_F(ObserverStateTest, AnOlderFirstBatchMayReplaceAnUncommittedOne) {
+  const std::string older = quorum.batches[0];
+  quorum.Elect(0, 0);
+  FetchedLog stored;
+  ASSERT_TRUE(stored.Append(quorum.batches[0], INT32_MAX).ok());
+  Restart(stored);
+  const Fetched answer{.current_leader = {0, quorum.epoch}, .records = absl::string_view(older)};
+  const Outcome outcome = state->OnFetched(
+      {.responses = {{.topic_id = kMetadataTopicId, .partitions = {answer}}}}, true, now_ms);
+  EXPECT_TRUE(!outcome.is_fatal && outcome.message.empty()) << outcome.message;
+}
+
 void DisturbQuorum(ObservedQuorum& run, Random& random) {
   QuorumModel& quorum = run.quorum;
   const bool is_fetching = run.state->next_request() == ObserverState::Request::kFetch;
