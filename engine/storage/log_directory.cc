@@ -184,10 +184,23 @@ absl::Status LogDirectory::Delete(absl::Span<const LogRef> logs) {
   return absl::OkStatus();
 }
 
-absl::Status LogDirectory::SetAside(const LogRef& log) {
-  GYRE_RETURN_IF_ERROR(Retire({log}, "-stray"));
-  LOG(ERROR) << log->topic_partition().ToString() << ": its files, of topic id "
-             << log->topic_id().ToString() << ", are kept in " << log->path();
+absl::Status LogDirectory::SetAside(absl::Span<const LogRef> logs) {
+  if (!failure().ok()) {
+    Forget(logs);  // A later start meets the logs again.
+    return absl::OkStatus();
+  }
+  // No start replays the write-ahead log into a stray directory.
+  ParallelFor(logs.size(), thread_count_, [&](size_t i) { logs[i]->SyncNow().IgnoreError(); });
+  const Ballast::Permit permit = directory_.reserve()->AllowBallast(Ballast::Share::kHalf);
+  GYRE_RETURN_IF_ERROR(Watch(Retire(logs, "-stray")));
+  std::vector<wal::Client*> synced;
+  for (const LogRef& log : logs) {
+    LOG(ERROR) << log->topic_partition().ToString() << ": its files, of topic id "
+               << log->topic_id().ToString() << ", are kept in " << log->path();
+    if (log->synced_offset() == log->log_end_offset()) synced.push_back(log.get());
+  }
+  const absl::Status retired = wal_->Retire(synced);
+  LOG_IF(WARNING, !retired.ok()) << retired;
   return absl::OkStatus();
 }
 

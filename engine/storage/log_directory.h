@@ -96,7 +96,7 @@ class LogDirectory final : private LogCheckpoints {
   absl::StatusOr<LogRef> Create(const TopicPartition& topic_partition, const Uuid& topic_id,
                                 const LogConfig& config);
   absl::Status Delete(absl::Span<const LogRef> logs);
-  absl::Status SetAside(const LogRef& log);
+  absl::Status SetAside(absl::Span<const LogRef> logs);
 
   // --- A move; see LogManager::FinishMove.
 

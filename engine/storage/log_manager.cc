@@ -294,7 +294,7 @@ absl::StatusOr<LogRef> LogManager::FindOnlyCopy(const TopicPartition& topic_part
         "; stop the broker and move the outdated copy away"));
   }
   for (const auto& [directory, log] : copies) {
-    if (log != current->second) GYRE_RETURN_IF_ERROR(directory->SetAside(log));
+    if (log != current->second) GYRE_RETURN_IF_ERROR(directory->SetAside({log}));
   }
   return current->second;
 }
@@ -348,6 +348,14 @@ absl::Status LogManager::Delete(const TopicPartition& topic_partition) {
 }
 
 absl::Status LogManager::DeleteLogs(absl::Span<const LogRef> logs) {
+  return RemoveLogs(logs, &LogDirectory::Delete);
+}
+
+absl::Status LogManager::SetLogsAside(absl::Span<const LogRef> logs) {
+  return RemoveLogs(logs, &LogDirectory::SetAside);
+}
+
+absl::Status LogManager::RemoveLogs(absl::Span<const LogRef> logs, Removal remove) {
   absl::Status status;
   if (logs.empty()) return status;
   MutexLock lock(removal_mutex_);
@@ -356,7 +364,7 @@ absl::Status LogManager::DeleteLogs(absl::Span<const LogRef> logs) {
     for (const LogRef& log : logs) {
       if (directory->Find(log->topic_partition()) == log) own.push_back(log);
     }
-    if (!own.empty()) status.Update(directory->Delete(own));
+    if (!own.empty()) status.Update((directory.get()->*remove)(own));
   }
   return status;
 }
@@ -364,7 +372,7 @@ absl::Status LogManager::DeleteLogs(absl::Span<const LogRef> logs) {
 absl::Status LogManager::SetAside(const TopicPartition& topic_partition) {
   MutexLock lock(removal_mutex_);
   for (const auto& directory : directories_) {
-    if (const LogRef log = directory->Find(topic_partition)) return directory->SetAside(log);
+    if (const LogRef log = directory->Find(topic_partition)) return directory->SetAside({log});
   }
   return NoSuchLog(topic_partition);
 }

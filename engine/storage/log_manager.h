@@ -114,6 +114,7 @@ class LogManager {
   // As Delete, but the files stay, in a directory that ends in "-stray", which
   // no start looks into.
   absl::Status SetAside(const TopicPartition& topic_partition);
+  absl::Status SetLogsAside(absl::Span<const LogRef> logs);
 
   // --- Moves between directories (decision 0069).
 
@@ -184,7 +185,11 @@ class LogManager {
  private:
   LogManager(absl::Span<DataDirectory* const> directories, const LogManagerOptions& options);
 
+  using Removal = absl::Status (LogDirectory::*)(absl::Span<const LogRef> logs);
+
   absl::Status OpenAll();
+  // Calls `remove` once for each directory that has any of `logs`.
+  absl::Status RemoveLogs(absl::Span<const LogRef> logs, Removal remove);
   void OpenLogs(const std::vector<LogDirectory::Contents>& contents);
   // As Find, but first sets aside the outdated copies that other directories have.
   absl::StatusOr<LogRef> FindOnlyCopy(const TopicPartition& topic_partition, const Uuid& topic_id,

@@ -222,10 +222,7 @@ void ReplicaManager::Remove(const TopicImage& topic, Removal removal) {
 
 void ReplicaManager::RemoveLogsOf(const TopicImage& topic, absl::Span<const LogRef> logs,
                                   Removal removal) {
-  if (removal == Removal::kSetAside) {
-    for (const LogRef& log : logs) SetAside(*log);
-    return;
-  }
+  if (removal == Removal::kSetAside) return SetAside(logs);
   const absl::Status deleted = logs_->DeleteLogs(logs);
   if (deleted.ok()) return;
   LOG(ERROR) << "deleting topic " << topic.name << ": " << deleted.message();
@@ -233,16 +230,15 @@ void ReplicaManager::RemoveLogsOf(const TopicImage& topic, absl::Span<const LogR
   SetUndeleted(deleted);
 }
 
-void ReplicaManager::SetAside(PartitionLog& log) {
-  LOG(WARNING)
-      << log.topic_partition().ToString()
-      << ": the cluster has no such replica here, probably because it was deleted or moved "
-         "while this broker was away; remove the directory that ends in -stray to free its "
-         "space";
-  // No start replays the write-ahead log into such a directory.
-  log.SyncNow().IgnoreError();
-  const absl::Status set_aside = logs_->SetAside(log.topic_partition());
-  if (!set_aside.ok()) LOG(ERROR) << set_aside.message();
+void ReplicaManager::SetAside(absl::Span<const LogRef> logs) {
+  for (const LogRef& log : logs) {
+    LOG(WARNING) << log->topic_partition().ToString()
+                 << ": the cluster has no such replica here, probably because it was deleted or "
+                    "moved while this broker was away; remove the directory that ends in -stray to "
+                    "free its space";
+  }
+  const absl::Status set_aside = logs_->SetLogsAside(logs);
+  if (!set_aside.ok()) LOG(ERROR) << set_aside.message() << "; the next start tries again";
 }
 
 void ReplicaManager::RemoveMovedAway(const MetadataImage::TopicPtr& topic, Removal removal) {
@@ -400,6 +396,7 @@ std::optional<std::vector<Uuid>> ReplicaManager::CorrectedDirectories(const Topi
 void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
                                      absl::Span<const Uuid> removed_topic_ids) {
   const absl::flat_hash_set<Uuid> removed(removed_topic_ids.begin(), removed_topic_ids.end());
+  std::vector<LogRef> strays;
   for (const LogRef& log : logs_->All()) {
     const TopicPartition& topic_partition = log->topic_partition();
     if (log->has_listener()) continue;  // A partition has claimed the log.
@@ -415,7 +412,7 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
     // The log has lost its topic id, but its name belongs to a topic.
     if (log->topic_id().is_zero() && image.FindTopic(topic_partition.topic) != nullptr) continue;
     if (!removed.contains(log->topic_id()) && !is_standalone_) {
-      SetAside(*log);
+      strays.push_back(log);
       continue;
     }
     if (!removed.contains(log->topic_id())) {
@@ -431,6 +428,7 @@ void ReplicaManager::RemoveStrayLogs(const MetadataImage& image,
       SetUndeleted(deleted);
     }
   }
+  SetAside(strays);
 }
 
 void ReplicaManager::Waker::OnPartitionChanged(const Partition& partition) {

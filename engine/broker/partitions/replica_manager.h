@@ -161,7 +161,7 @@ class ReplicaManager {
   // Notes whether other brokers have partitions of the topic, and deletes our copies of those.
   void RemoveMovedAway(const MetadataImage::TopicPtr& topic, Removal removal);
   void RemoveLogsOf(const TopicImage& topic, absl::Span<const LogRef> logs, Removal removal);
-  void SetAside(PartitionLog& log);
+  void SetAside(absl::Span<const LogRef> logs);
   ReplicaAssignment AssignmentOf(const PartitionImage& image, int32_t min_insync_replicas) const;
   void RetryUndeleted();
   void SetUndeleted(const absl::Status& failure);

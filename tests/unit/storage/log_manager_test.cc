@@ -293,6 +293,17 @@ TEST_F(LogManagerTest, ALogWithAGarbledTopicIdStaysOfflineAndWhole) {
   EXPECT_TRUE(Exists("/data/topic-0/00000000000000000000.log"));
 }
 
+TEST_F(LogManagerTest, ManyLogsAreSetAsideWithFewSyncsOfTheDirectory) {
+  Start();
+  std::vector<LogRef> logs(30);
+  for (int32_t i = 0; i < 30; ++i) Add(logs[i] = Create({"topic", i}));
+  const uint64_t sync_count = disk_.sync_directory_count();
+  ASSERT_TRUE(manager_->SetLogsAside(logs).ok());
+  EXPECT_LE(disk_.sync_directory_count() - sync_count, 4u);
+  EXPECT_TRUE(manager_->All().empty());
+  for (const LogRef& log : logs) EXPECT_TRUE(absl::EndsWith(log->path(), "-stray"));
+}
+
 TEST_F(LogManagerTest, ALogThatIsSetAsideKeepsItsFilesAndFreesItsName) {
   Start();
   Add(Create(kFirst), 3);
