@@ -459,7 +459,8 @@ def only_a_coordinator_that_still_commits_refuses_a_producer(site):
         cluster[2].pause()
         try:
             errors = ask_wrongly()
-            wait_until(lambda: cluster[1].stored_bytes(TOPICS[TRANSACTIONS]) != committed or errors[0].done(), "a request")
+            wait_until(lambda: cluster[1].stored_bytes(TOPICS[TRANSACTIONS]) != committed or errors[0].done(),
+                       "a request")
             controller.change_partition(TOPICS[TRANSACTIONS], leader=2, isr=[2])
             check_equal([error.result() for error in errors], [NOT_COORDINATOR] * 3 + [NOT_ENOUGH_REPLICAS],
                         "the errors of the deposed coordinator")
@@ -488,5 +489,5 @@ def register(suite):
                       kafka_streams_counts_on_while_its_coordinator_moves,
                       gyred_leads_with_the_offsets_that_it_compacted_as_a_follower])
     suite.add(a_group_outlasts_a_lack_of_replicas, a_leader_that_hangs_holds_up_only_its_own_markers,
-              a_deposed_coordinator_cannot_end_a_transaction, only_a_coordinator_that_still_commits_refuses_a_producer,
-              quick=True)
+              a_deposed_coordinator_cannot_end_a_transaction,
+              only_a_coordinator_that_still_commits_refuses_a_producer, quick=True)
