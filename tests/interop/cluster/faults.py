@@ -18,7 +18,9 @@ from installed import kafka_tools
 SETTINGS = {"min.insync.replicas": 2, "offsets.commit.timeout.ms": 2000, "replica.socket.timeout.ms": 4000,
             "request.timeout.ms": 4000, "socket.connection.setup.timeout.ms": 2000,
             "socket.connection.setup.timeout.max.ms": 2000, "group.consumer.heartbeat.interval.ms": 500,
-            "group.consumer.min.heartbeat.interval.ms": 500, "broker.heartbeat.interval.ms": 1000}
+            "group.consumer.min.heartbeat.interval.ms": 500, "broker.heartbeat.interval.ms": 1000,
+            # Each replica would compact at its own time, and the run compares their bytes.
+            "log.cleaner.min.compaction.lag.ms": 24 * 3600_000}
 # With Kafka's defaults, controllers on crowded cores hold one election after the other.
 CONTROLLER_SETTINGS = {"min.insync.replicas": 2, "controller.quorum.fetch.timeout.ms": 4000,
                        "controller.quorum.election.timeout.ms": 2000, "controller.quorum.request.timeout.ms": 4000}
