@@ -99,10 +99,54 @@ __attribute__((target("sse4.2,pclmul"))) inline const unsigned char* FoldBlocks(
   return from;
 }
 
+constexpr size_t kVectorBytes = sizeof(__m512i);
+// Shorter inputs gain little, and keep the three streams tested on processors that have vectors.
+constexpr size_t kMinVectorInputBytes = 4096;
+
+// A vector with the effect on the crc that `earlier` and `later` have together, if `earlier` begins
+// kDistanceBytes before `later`.
+template <size_t kDistanceBytes>
+__attribute__((target("avx512f,vpclmulqdq"))) inline __m512i FoldOnto(__m512i earlier,
+                                                                      __m512i later) {
+  constexpr int64_t kLow = ShiftConstant(kDistanceBytes + 8);
+  constexpr int64_t kHigh = ShiftConstant(kDistanceBytes);
+  const __m512i shifts = _mm512_set4_epi64(kHigh, kLow, kHigh, kLow);
+  return _mm512_clmulepi64_epi128(earlier, shifts, 0x00) ^
+         _mm512_clmulepi64_epi128(earlier, shifts, 0x11) ^ later;
+}
+
+// Covers whole steps of four vectors, at least one. Four sums hide a multiplication's latency.
+__attribute__((target("avx512f,vpclmulqdq"))) const unsigned char* FoldVectors(
+    uint64_t* crc, const unsigned char* from, size_t* size_bytes) {
+  __m512i sums[4];
+  constexpr size_t kStepBytes = sizeof(sums);
+  const unsigned char* const end = from + *size_bytes / kStepBytes * kStepBytes;
+  std::memcpy(sums, from, kStepBytes);
+  sums[0] ^= _mm512_maskz_set1_epi64(1, static_cast<int64_t>(*crc));
+  for (from += kStepBytes; from != end;) {
+#pragma GCC unroll 4
+    for (__m512i& sum : sums) {
+      sum = FoldOnto<kStepBytes>(sum, _mm512_loadu_si512(from));
+      from += kVectorBytes;
+    }
+  }
+  uint64_t words[kVectorBytes / 8];
+  _mm512_storeu_si512(words, FoldOnto<2 * kVectorBytes>(FoldOnto<kVectorBytes>(sums[0], sums[1]),
+                                                        FoldOnto<kVectorBytes>(sums[2], sums[3])));
+  *crc = 0;
+  for (const uint64_t word : words) *crc = _mm_crc32_u64(*crc, word);
+  *size_bytes %= kStepBytes;
+  return end;
+}
+
 __attribute__((target("sse4.2,pclmul"))) uint32_t RawAccelerated(uint32_t start,
                                                                  const unsigned char* from,
                                                                  size_t size_bytes) {
   uint64_t crc = start;
+  if (size_bytes >= kMinVectorInputBytes && __builtin_cpu_supports("avx512f") &&
+      __builtin_cpu_supports("vpclmulqdq")) {
+    from = FoldVectors(&crc, from, &size_bytes);
+  }
   from = FoldBlocks<kLongBytes>(&crc, from, &size_bytes);
   from = FoldBlocks<kShortBytes>(&crc, from, &size_bytes);
   for (; size_bytes >= 8; from += 8, size_bytes -= 8) {

@@ -54,6 +54,19 @@ TEST(Crc32cTest, AgreesWithTheDefinitionAtEveryLengthAroundTheBlockSizes) {
   }
 }
 
+TEST(Crc32cTest, LongInputsAgreeWithTheTableAtEveryLengthAndStart) {
+  Random random(6);
+  for (size_t length = 4000; length < 4700; ++length) {
+    const std::string bytes = RandomBytes(length, length);
+    const auto start = static_cast<uint32_t>(random.Below(uint64_t{1} << 32));
+    ASSERT_EQ(ExtendCrc32c(start, bytes.data(), length),
+              ExtendCrc32cPortable(start, bytes.data(), length))
+        << length;
+  }
+  const std::string batch = RandomBytes(1'000'003, 7);
+  EXPECT_EQ(Crc32c(batch), ExtendCrc32cPortable(0, batch.data(), batch.size()));
+}
+
 TEST(Crc32cTest, DoesNotDependOnAlignment) {
   const std::string bytes = RandomBytes(5000, 2);
   const uint32_t expected = Crc32c(bytes);
