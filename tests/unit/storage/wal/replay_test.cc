@@ -145,6 +145,19 @@ TEST_F(WalReplayTest, TheEntriesOfADeletedPartitionAreNotSetAside) {
   EXPECT_TRUE(Aside().empty());
 }
 
+TEST_F(WalReplayTest, AStrayLogHasItsRecordsWithoutAReplay) {
+  StartWith(1);
+  AddDurably(0);
+  const std::string records = SegmentBytes(0);
+  LogRef log = manager_->Find({"t", 0});
+  ASSERT_TRUE(manager_->SetLogsAside({log}).ok());
+  const std::string stray_path = std::exchange(log, nullptr)->path();
+  CutPower();
+  Start();
+  EXPECT_EQ(Bytes(stray_path + "/00000000000000000000.log"), records);
+  EXPECT_TRUE(Aside().empty());
+}
+
 TEST_F(WalReplayTest, TruncatedRecordsStayAwayAndLaterRecordsLand) {
   for (const int later_count : {0, 1}) {
     Start();
