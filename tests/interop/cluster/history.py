@@ -4,7 +4,8 @@
                                             None if only the success of a later batch told it the outcome
   committed WRITER NUMBER                   a transaction ended; `aborted` has the same words
   read GROUP TOPIC PARTITION OFFSET VALUE   a consumer got a record
-  saved GROUP TOPIC PARTITION OFFSET        a consumer's commit was acknowledged
+  saved GROUP TOPIC PARTITION OFFSET        a consumer's commit was acknowledged; `unanswered` has the same words, for
+                                            a commit that timed out
   retried TEXT                              an error after which an application simply goes on
   disturbed TEXT                            an error forced a transaction to abort
   failed TEXT                               any other error
@@ -15,6 +16,8 @@ import collections
 from harness import check, check_equal
 
 PARTITIONS = range(3)
+# More acknowledged commits than this behind an unanswered one mean a lost log, not a slow connection.
+MAX_OVERTAKING_COMMITS = 5
 
 
 class History:
@@ -30,6 +33,7 @@ class History:
         self._committed = collections.defaultdict(list)  # writer: numbers
         self._read = collections.defaultdict(dict)  # (group, topic, partition): {offset: value}
         self._saved = {}  # (group, topic, partition): offset
+        self._unanswered = collections.defaultdict(dict)  # (group, topic, partition): {offset: commits since}
 
     def actors(self):
         """The keys of `counts` that grow while the cluster works."""
@@ -50,17 +54,31 @@ class History:
                 self._committed[writer].append(int(number))
             case ["read", group, topic, partition, offset, value]:
                 place = group, topic, int(partition)
-                saved = self._saved.get(place, 0)
-                check(int(offset) >= saved, f"a group went back behind its commit of offset {saved}: {line}")
+                if int(offset) < self._saved.get(place, 0):
+                    self._go_back(place, int(offset), line)
                 check_equal(self._read[place].setdefault(int(offset), value), value, f"an earlier read before '{line}'")
             case ["saved", group, topic, partition, offset]:
-                self._saved[group, topic, int(partition)] = int(offset)
+                place = group, topic, int(partition)
+                self._saved[place] = int(offset)
+                self._unanswered[place] = {each: count + 1 for each, count in self._unanswered[place].items()
+                                           if count < MAX_OVERTAKING_COMMITS}
+            case ["unanswered", group, topic, partition, offset]:
+                self._unanswered[group, topic, int(partition)][int(offset)] = 0
             case ["disturbed", *_]:
                 self.disturbances.append(line)
             case ["aborted" | "retried" | "written" | "closed", *_]:
                 pass
             case _:
                 raise AssertionError(f"a client says: {line}")
+
+    def _go_back(self, place, offset, line):
+        """A commit on an abandoned connection may take effect after a later commit, as connections have no order."""
+        # Markers and aborted records may lie between a commit and the next record that is read.
+        commit = 1 + max((each for each in self._read[place] if each < offset), default=-1)
+        check(commit in self._unanswered[place],
+              f"a group went back behind its commit of offset {self._saved[place]}: {line}")
+        del self._unanswered[place][commit]
+        self._saved[place] = commit
 
     def unread(self, logs):
         """The groups and partitions whose last record has not been read."""
@@ -88,7 +106,9 @@ class History:
             for place, log in logs.items():
                 check_same(log, self._read[group, *place], f"{place} and the reads of {group}")
                 saved = self._saved.get((group, *place), -1)
-                check(offsets.get(place, -1) >= saved, f"{group} saved {saved} for {place}, but has {offsets}")
+                stored = offsets.get(place, -1)
+                check(stored >= saved or stored in self._unanswered[group, *place],
+                      f"{group} saved {saved} for {place}, but has {offsets}")
 
     def summary(self):
         totals = collections.Counter()

@@ -1,7 +1,7 @@
 """The checker of history.py fails on a history with a planted fault."""
 import collections
 
-from cluster.history import PARTITIONS, History
+from cluster.history import MAX_OVERTAKING_COMMITS, PARTITIONS, History
 from harness import check
 
 
@@ -36,6 +36,13 @@ def the_checker_finds_every_planted_fault(_):
     def reorder(lines, logs, _):
         logs["t-plain", 0] = {0: "3", 1: "0"}
         lines[:2] = ["acked 0 1 0", "acked 0 0 3"]
+
+    def end_at(offset, overtaking_count):
+        def plant(lines, _, offsets):
+            lines += late_commit[:1] + late_commit[1:2] * overtaking_count
+            offsets["t-reader-A"]["t-plain", 0] = offset
+        return plant
+    late_commit = ["unanswered t-reader-A t-plain 0 1", "saved t-reader-A t-plain 0 2", "read t-reader-A t-plain 0 1 3"]
     for finding, plant in [
             ("sound", lambda *_: None),
             ("acknowledgements", lambda _, logs, __: logs["t-plain", 1].pop(1)),
@@ -49,6 +56,12 @@ def the_checker_finds_every_planted_fault(_):
             ("reads of t-reader-B", lambda lines, *_: lines.append("read t-reader-B t-plain 0 2 6")),
             ("reads of t-reader-B", lambda lines, *_: lines.remove("read t-reader-B t-plain 0 0 0")),
             ("went back", lambda lines, *_: lines.append("read t-reader-A t-plain 0 1 3")),
+            ("sound", lambda lines, *_: lines.extend(late_commit)),
+            ("went back", lambda lines, *_: lines.extend([*late_commit[:2], "read t-reader-A t-plain 0 0 0"])),
+            ("went back", lambda lines, *_: lines.extend(late_commit + late_commit[1:])),
+            ("sound", end_at(1, MAX_OVERTAKING_COMMITS)),
+            ("saved 2", end_at(1, MAX_OVERTAKING_COMMITS + 1)),
+            ("saved 2", end_at(0, 1)),
             ("saved 2", lambda _, __, offsets: offsets["t-reader-A"].clear()),
             ("a client says", lambda lines, *_: lines.append("failed producer"))]:
         check(finding in verdict(plant), f"the checker says '{verdict(plant)}', without '{finding}'")

@@ -9,7 +9,7 @@ import sys
 import threading
 import time
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 BOOTSTRAP, NAME = sys.argv[1:3]
 PLAIN, LEDGER, PARTITIONS = f"{NAME}-plain", f"{NAME}-ledger", range(3)
@@ -94,6 +94,9 @@ def consume(group, protocol):
                     note("saved", group, each.topic, each.partition, each.offset)
         except KafkaException as error:
             note("retried", group, error)
+            if error.args[0].code() == KafkaError._TIMED_OUT:
+                for place, offset in unsaved.items():
+                    note("unanswered", group, *place, offset)
         unsaved.clear()
     consumer.close()
 
