@@ -41,10 +41,9 @@ class StreamsGroup:
 
         check_equal(self._described(client), self.description, f"{self.name}: the group")
         check_equal(calls.committed(client, self.name), {0: len(self.members)}, f"{self.name}: the offsets")
-        # Kafka and gyred hash the topics differently, so the other kind of broker begins an epoch.
         before = active_tasks()
         for member in self.members:
             member.client = client
         streams_clients.reconcile(self.members, 2 * self.PARTITIONS)
         check_equal(active_tasks(), before, f"{self.name}: the active tasks")
-        self.description = self._described(client)
+        check_equal(self._described(client), self.description, f"{self.name}: the group after its heartbeats")

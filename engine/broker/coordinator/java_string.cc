@@ -40,6 +40,12 @@ void ForEachUtf16Unit(absl::string_view text, Visit visit) {
 
 }  // namespace
 
+std::u16string JavaString(absl::string_view utf8) {
+  std::u16string units;
+  ForEachUtf16Unit(utf8, [&](uint32_t unit) { units += static_cast<char16_t>(unit); });
+  return units;
+}
+
 size_t JavaStringLength(absl::string_view utf8) {
   size_t length = 0;
   ForEachUtf16Unit(utf8, [&](uint32_t) { ++length; });

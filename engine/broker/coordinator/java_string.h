@@ -7,10 +7,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 #include "absl/strings/string_view.h"
 
 namespace gyre {
+
+std::u16string JavaString(absl::string_view utf8);
 
 size_t JavaStringLength(absl::string_view utf8);
 

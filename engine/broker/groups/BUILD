@@ -47,6 +47,7 @@ gyre_cc_library(
         "//engine/base:random",
         "//engine/broker/config:group_config",
         "//engine/broker/coordinator:state_machine",
+        "//engine/broker/groups/epochs:metadata_hash",
         "//engine/broker/metadata:metadata_cache",
     ],
 )

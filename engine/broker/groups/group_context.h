@@ -10,6 +10,7 @@
 #include "engine/base/random.h"
 #include "engine/broker/config/group_config.h"
 #include "engine/broker/coordinator/state_machine.h"
+#include "engine/broker/groups/epochs/metadata_hash.h"
 #include "engine/broker/groups/group_counts.h"
 #include "engine/broker/metadata/metadata_cache.h"
 
@@ -31,6 +32,7 @@ struct GroupContext {
   ShareStateChannel* share_state = nullptr;  // Only share groups need the channel.
   // Paces the matching of regular expressions in all groups of the shard.
   int64_t next_regex_slice_ms = 0;
+  MetadataHasher hasher;
 };
 
 }  // namespace gyre

@@ -166,17 +166,60 @@ def a_transaction_ends_although_its_partitions_move_or_go(cluster):
         check_equal(clients.committed_values("moves"), ["value"], "the records")
 
 
-def memberships(client):
-    classic = calls.describe_group(client, "classic")
-    consumer = raw_clients.describe_consumer_group(client, "consumer")
-    return [(group["group_state"], [member["member_id"] for member in group["members"]])
-            for group in (classic, consumer)]
-
-
 def stable_memberships(client):
-    """None during the epoch that a move between Java and gyred begins, since their hashes of topics differ."""
-    found = memberships(client)
-    return found if all(state == "Stable" for state, _ in found) else None
+    """None while a group rebalances."""
+    groups = [calls.describe_group(client, "classic"), raw_clients.describe_consumer_group(client, "consumer")]
+    if any(group["group_state"] != "Stable" for group in groups):
+        return None
+    return [(group.get("group_epoch"), [member["member_id"] for member in group["members"]]) for group in groups]
+
+
+class LoneMember:
+    """The only member of a consumer group."""
+
+    def __init__(self, client, group, topics):
+        self.group, self.epoch = group, 0
+        self.first_group_epoch = self.heartbeat(client, rebalance_timeout_ms=60_000, topic_partitions=[],
+                                                subscribed_topic_names=topics)
+
+    def heartbeat(self, client, **fields):
+        """Returns the group's epoch."""
+        def member_epoch():
+            answer = client.call("ConsumerGroupHeartbeat", 1, group_id=self.group, member_id="member",
+                                 member_epoch=self.epoch, **fields)
+            return not answer["error_code"] and answer["member_epoch"]
+        self.epoch = wait_until(member_epoch, f"a heartbeat in the group {self.group}")
+        return raw_clients.describe_consumer_group(client, self.group)["group_epoch"]
+
+
+def a_move_of_the_coordinator_begins_no_epoch(cluster):
+    """Both brokers must compute the same hash of the topics and their racks."""
+    with Clients(cluster) as clients:
+        cluster.create_topic("hashed-b", [[GYRED, JAVA], [JAVA, GYRED]])
+        cluster.create_topic("hashed-a", [[GYRED]])
+        clients.place(GROUPS, GYRED)
+        member = LoneMember(clients.raw[GYRED], "hashed", ["hashed-b", "hashed-missing", "hashed-a"])
+        for coordinator in (JAVA, GYRED):
+            clients.place(GROUPS, coordinator)
+            check_equal(member.heartbeat(clients.raw[coordinator]), member.first_group_epoch,
+                        f"the group's epoch at broker {coordinator}")
+        member.epoch = -1  # Leaves the group.
+        member.heartbeat(clients.raw[GYRED])
+
+
+def a_new_rack_of_a_replica_begins_an_epoch(site):
+    with scripted_cluster(site, "gyred gyred") as (controller, cluster), cluster[1].client() as client:
+        controller.create_topic(TOPICS[GROUPS], [[1]], {"cleanup.policy": "compact"})
+        controller.create_topic("orders", [[1, 2]])
+        controller.await_applied(*cluster.brokers)
+        member = LoneMember(client, "racks", ["orders"])
+        cluster[2].stop()
+        controller.await_applied(cluster[1])
+        check_equal(member.heartbeat(client), member.first_group_epoch, "the epoch after a broker's stop")
+        cluster[2].settings["broker.rack"] = "bern"
+        cluster[2].start()
+        controller.await_applied(cluster[1])
+        check_equal(member.heartbeat(client), member.first_group_epoch + 1, "the epoch with the new rack")
 
 
 def groups_and_an_open_transaction_move_from_java_to_gyred_and_back(cluster):
@@ -203,7 +246,7 @@ def groups_and_an_open_transaction_move_from_java_to_gyred_and_back(cluster):
                 check_equal(remote.do("received", group), values, f"the records of the {group} group")
             members = wait_until(lambda client=client: stable_memberships(client), f"stable groups at {coordinator}")
             first = first or members
-            check_equal(members, first, f"the members at broker {coordinator}")
+            check_equal(members, first, f"the epochs and members at broker {coordinator}")
             check_equal(calls.describe_group(deposed, "classic")["error_code"], NOT_COORDINATOR, "the other's answer")
             state = raw_clients.describe_transaction(client, "travels")["transaction_state"]
             check_equal(state, "Ongoing", f"the transaction at broker {coordinator}")
@@ -470,12 +513,16 @@ def only_a_coordinator_that_still_commits_refuses_a_producer(site):
 
 def register(suite):
     def make(site):
-        return site.cluster("java gyred", settings=SETTINGS)
+        cluster = site.cluster("java gyred", settings=SETTINGS)
+        cluster[JAVA].settings["broker.rack"] = r"z\u00fcrich"
+        cluster[GYRED].settings["broker.rack"] = "bern"
+        return cluster
     suite.share(make, [java_coordinates_transactions_on_gyreds_partitions,
                        gyred_coordinates_transactions_on_javas_partitions,
                        leaders_ask_the_coordinator_on_the_other_broker,
                        a_transaction_ends_although_its_partitions_move_or_go,
                        groups_and_an_open_transaction_move_from_java_to_gyred_and_back,
+                       a_move_of_the_coordinator_begins_no_epoch,
                        both_brokers_name_the_same_share_coordinators,
                        a_queue_is_finished_while_its_coordinators_and_leaders_move,
                        a_streams_group_moves_from_gyred_to_java_and_back,
@@ -488,6 +535,7 @@ def register(suite):
                       the_java_client_copies_across_the_brokers,
                       kafka_streams_counts_on_while_its_coordinator_moves,
                       gyred_leads_with_the_offsets_that_it_compacted_as_a_follower])
+    suite.add(a_new_rack_of_a_replica_begins_an_epoch)
     suite.add(a_group_outlasts_a_lack_of_replicas, a_leader_that_hangs_holds_up_only_its_own_markers,
               a_deposed_coordinator_cannot_end_a_transaction,
               only_a_coordinator_that_still_commits_refuses_a_producer, quick=True)

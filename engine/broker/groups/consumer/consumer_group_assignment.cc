@@ -12,7 +12,7 @@
 namespace gyre {
 
 void ConsumerGroup::UpdateGroupEpoch(const MetadataImage& image) {
-  const int64_t hash = trigger_.HashOf(stored_.subscriptions().topics(), image);
+  const int64_t hash = trigger_.HashOf(stored_.subscriptions().topics(), image, context_.hasher);
   const std::optional<int32_t> epoch = trigger_.TakeNextEpoch(stored_.epochs(), hash);
   if (!epoch.has_value()) return;
   Store(records_.GroupEpoch(*epoch, hash));
@@ -25,7 +25,8 @@ void ConsumerGroup::MaybeRepeatLostEpoch(const MetadataImage& image) {
   const GroupEpochs& epochs = stored_.epochs();
   // In both cases a heartbeat will assign anyway.
   if (epochs.assignment < epochs.group ||
-      epochs.metadata_hash != trigger_.HashOf(stored_.subscriptions().topics(), image))
+      epochs.metadata_hash !=
+          trigger_.HashOf(stored_.subscriptions().topics(), image, context_.hasher))
     return;
   int64_t partition_count = 0;
   for (const auto& [name, count] : stored_.subscriptions().topics()) {

@@ -101,13 +101,26 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "metadata_hash",
+    srcs = ["metadata_hash.cc"],
+    hdrs = ["metadata_hash.h"],
+    deps = [
+        ":tally",
+        "//engine/broker/coordinator:java_string",
+        "//engine/broker/metadata:metadata_image",
+        "//tools/third_party:absl",
+        "//tools/third_party:xxhash",
+    ],
+)
+
+gyre_cc_library(
     name = "rebalance_trigger",
     srcs = ["rebalance_trigger.cc"],
     hdrs = ["rebalance_trigger.h"],
     deps = [
         ":epoch_group",
+        ":metadata_hash",
         ":tally",
-        "//engine/base:random",
         "//engine/broker/metadata:metadata_image",
         "//tools/third_party:absl",
     ],

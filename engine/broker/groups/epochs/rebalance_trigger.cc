@@ -3,32 +3,18 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/base/random.h"
-
 namespace gyre {
-
-int64_t HashTopicMetadata(const Tally& topic_names, const MetadataImage& image) {
-  // A topic keeps its name, and no assignor looks at racks.
-  uint64_t hash = 0;
-  for (const auto& [name, count] : topic_names) {
-    const MetadataImage::TopicPtr topic = image.FindTopic(name);
-    if (topic == nullptr) continue;
-    for (const uint64_t word : {topic->id.hi, topic->id.lo, uint64_t{topic->partitions.size()}}) {
-      hash = Random(hash ^ word).Next();
-    }
-  }
-  return static_cast<int64_t>(hash);
-}
 
 void RebalanceTrigger::Invalidate(absl::string_view reason) {
   is_pending_ = true;
   if (reason_.empty()) reason_ = std::string(reason);
 }
 
-int64_t RebalanceTrigger::HashOf(const Tally& topic_names, const MetadataImage& image) {
+int64_t RebalanceTrigger::HashOf(const Tally& topic_names, const MetadataImage& image,
+                                 MetadataHasher& hasher) {
   if (!hash_.has_value() || hash_->image_offset != image.offset() ||
       hash_->topics_version != topic_names.version()) {
-    hash_ = {image.offset(), topic_names.version(), HashTopicMetadata(topic_names, image)};
+    hash_ = {image.offset(), topic_names.version(), hasher.HashOf(topic_names, image)};
   }
   return hash_->value;
 }

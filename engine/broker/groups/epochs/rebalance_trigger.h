@@ -10,14 +10,11 @@
 
 #include "absl/strings/string_view.h"
 #include "engine/broker/groups/epochs/epoch_group.h"
+#include "engine/broker/groups/epochs/metadata_hash.h"
 #include "engine/broker/groups/epochs/tally.h"
 #include "engine/broker/metadata/metadata_image.h"
 
 namespace gyre {
-
-// Changes when one of the topics is created, deleted or given more partitions; 0 when none exists.
-// The hash is stored, so it must be the same in every process and release.
-int64_t HashTopicMetadata(const Tally& topic_names, const MetadataImage& image);
 
 class RebalanceTrigger {
  public:
@@ -26,9 +23,9 @@ class RebalanceTrigger {
   bool is_pending() const { return is_pending_; }
   void Cancel() { is_pending_ = false; }
 
-  // HashTopicMetadata, in constant time while neither argument changes. Precondition: every call
-  // passes the same tally.
-  int64_t HashOf(const Tally& topic_names, const MetadataImage& image);
+  // The hasher's result, in constant time while neither the names nor the image change.
+  // Precondition: every call passes the same tally.
+  int64_t HashOf(const Tally& topic_names, const MetadataImage& image, MetadataHasher& hasher);
   // The epoch that the group must now store with `metadata_hash`. Null when the old one holds.
   std::optional<int32_t> TakeNextEpoch(const GroupEpochs& epochs, int64_t metadata_hash);
   // ", because ..." for the first change since the last call; empty without a change.

@@ -157,7 +157,7 @@ void ShareGroup::UpdateGroupEpoch(const MetadataImage& image) {
       std::exchange(may_lack_partitions_, false) && TargetsLackPartitions(image)) {
     trigger_.Invalidate("more partitions have state");
   }
-  const int64_t hash = trigger_.HashOf(stored_.subscriptions().topics(), image);
+  const int64_t hash = trigger_.HashOf(stored_.subscriptions().topics(), image, context_.hasher);
   const std::optional<int32_t> epoch = trigger_.TakeNextEpoch(epochs, hash);
   if (!epoch.has_value()) return;
   if (hash != epochs.metadata_hash) next_initialization_ms_ = 0;

@@ -76,7 +76,7 @@ ResolvedTopology StreamsGroup::ResolveWithinBounds(const StreamsTopology& topolo
 }
 
 const ResolvedTopology& StreamsGroup::Resolve(const MetadataImage& image) {
-  const int64_t hash = trigger_.HashOf(stored_.topics(), image);
+  const int64_t hash = trigger_.HashOf(stored_.topics(), image, context_.hasher);
   if (!resolution_.has_value() || resolution_->metadata_hash != hash) {
     resolution_ = {hash, ResolveWithinBounds(*stored_.topology(), image)};
     LOG_IF(INFO, !resolution_->topology.is_ready())
@@ -94,7 +94,7 @@ void StreamsGroup::UpdateGroupEpoch(const MetadataImage& image) {
       {"num.standby.replicas", standby_count}};
   if (!tags.empty()) configs.push_back({"rack.aware.assignment.tags", tags});
   StreamsEpoch facts{
-      .metadata_hash = trigger_.HashOf(stored_.topics(), image),
+      .metadata_hash = trigger_.HashOf(stored_.topics(), image, context_.hasher),
       .validated_topology_epoch =
           Resolve(image).is_ready() ? stored_.topology()->epoch : kNoValidatedTopology,
       .last_assignment_configs = std::move(configs),
