@@ -174,22 +174,10 @@ def stable_memberships(client):
     return [(group.get("group_epoch"), [member["member_id"] for member in group["members"]]) for group in groups]
 
 
-class LoneMember:
-    """The only member of a consumer group."""
-
-    def __init__(self, client, group, topics):
-        self.group, self.epoch = group, 0
-        self.first_group_epoch = self.heartbeat(client, rebalance_timeout_ms=60_000, topic_partitions=[],
-                                                subscribed_topic_names=topics)
-
-    def heartbeat(self, client, **fields):
-        """Returns the group's epoch."""
-        def member_epoch():
-            answer = client.call("ConsumerGroupHeartbeat", 1, group_id=self.group, member_id="member",
-                                 member_epoch=self.epoch, **fields)
-            return not answer["error_code"] and answer["member_epoch"]
-        self.epoch = wait_until(member_epoch, f"a heartbeat in the group {self.group}")
-        return raw_clients.describe_consumer_group(client, self.group)["group_epoch"]
+def group_epoch_after(member, request):
+    """Repeats a request of the member until its coordinator has loaded the group."""
+    wait_until(lambda: not request()["error_code"], f"a heartbeat in the group {member.group}")
+    return raw_clients.describe_consumer_group(member.client, member.group)["group_epoch"]
 
 
 def a_move_of_the_coordinator_begins_no_epoch(cluster):
@@ -198,13 +186,15 @@ def a_move_of_the_coordinator_begins_no_epoch(cluster):
         cluster.create_topic("hashed-b", [[GYRED, JAVA], [JAVA, GYRED]])
         cluster.create_topic("hashed-a", [[GYRED]])
         clients.place(GROUPS, GYRED)
-        member = LoneMember(clients.raw[GYRED], "hashed", ["hashed-b", "hashed-missing", "hashed-a"])
+        member = raw_clients.Member(clients.raw[GYRED], "hashed", "member",
+                                    subscribed_topic_names=["hashed-b", "hashed-missing", "hashed-a"])
+        first = group_epoch_after(member, member.join)
         for coordinator in (JAVA, GYRED):
             clients.place(GROUPS, coordinator)
-            check_equal(member.heartbeat(clients.raw[coordinator]), member.first_group_epoch,
+            member.client = clients.raw[coordinator]
+            check_equal(group_epoch_after(member, member.heartbeat), first,
                         f"the group's epoch at broker {coordinator}")
-        member.epoch = -1  # Leaves the group.
-        member.heartbeat(clients.raw[GYRED])
+        succeeded(member.heartbeat(member_epoch=-1))
 
 
 def a_new_rack_of_a_replica_begins_an_epoch(site):
@@ -212,14 +202,15 @@ def a_new_rack_of_a_replica_begins_an_epoch(site):
         controller.create_topic(TOPICS[GROUPS], [[1]], {"cleanup.policy": "compact"})
         controller.create_topic("orders", [[1, 2]])
         controller.await_applied(*cluster.brokers)
-        member = LoneMember(client, "racks", ["orders"])
+        member = raw_clients.Member(client, "racks", "member", subscribed_topic_names=["orders"])
+        first = group_epoch_after(member, member.join)
         cluster[2].stop()
         controller.await_applied(cluster[1])
-        check_equal(member.heartbeat(client), member.first_group_epoch, "the epoch after a broker's stop")
+        check_equal(group_epoch_after(member, member.heartbeat), first, "the epoch after a broker's stop")
         cluster[2].settings["broker.rack"] = "bern"
         cluster[2].start()
         controller.await_applied(cluster[1])
-        check_equal(member.heartbeat(client), member.first_group_epoch + 1, "the epoch with the new rack")
+        check_equal(group_epoch_after(member, member.heartbeat), first + 1, "the epoch with the new rack")
 
 
 def groups_and_an_open_transaction_move_from_java_to_gyred_and_back(cluster):
