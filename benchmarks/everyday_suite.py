@@ -3,6 +3,7 @@ import contextlib
 import json
 import os
 import random
+import select
 import subprocess
 import time
 from collections.abc import Callable, Mapping
@@ -201,17 +202,31 @@ def write_events(path: Path) -> None:
                               "time_ms": 1_700_000_000_000 + chance.randrange(10**9), "items": items}), file=file)
 
 
-def run_producer_performance(suite: Suite, records: int, arguments: list[str], broker: Broker) -> Result:
-    with broker.topic(32) as topic, Client(broker.port) as client:
-        began, cpu = time.monotonic(), serving_cpu_seconds(broker)
-        java_clients(suite).producer_performance(broker.port, topic, records, arguments)
-        seconds = time.monotonic() - began
-        broker.await_quiet()
-        cpu = serving_cpu_seconds(broker) - cpu
-        # The tool only prints the sends that failed.
-        if (stored := sum(calls.end_offsets(client, topic, 32).values())) != records:
-            raise RuntimeError(f"the broker has {stored} of ProducerPerformance's {records} records")
+def run_producer_performance(suite: Suite, records: int, arguments: list[str], broker: Broker, topic: str,
+                             count_stored: Callable[[], int]) -> Result:
+    began, cpu = time.monotonic(), serving_cpu_seconds(broker)
+    java_clients(suite).producer_performance(broker.port, topic, records, arguments)
+    seconds = time.monotonic() - began
+    broker.await_quiet()
+    cpu = serving_cpu_seconds(broker) - cpu
+    # The tool only prints the sends that failed.
+    if (stored := count_stored()) != records:
+        raise RuntimeError(f"the broker has {stored} of ProducerPerformance's {records} records")
     return {"operations": records, "bytes": 0, "seconds": seconds, "server_cpu_us": cpu * 1e6}
+
+
+def produce_to_broker(run: Callable[..., Result], broker: Broker) -> Result:
+    with broker.topic(32) as topic, Client(broker.port) as client:
+        return run(broker, topic, lambda: sum(calls.end_offsets(client, topic, 32).values()))
+
+
+def produce_to_bare_loop(run: Callable[..., Result], suite: Suite) -> Result:
+    with suite.peer("produce_loop", directory=suite.options.scratch, partitions=32) as loop:
+        def count_stored() -> int:
+            has_printed = select.select([loop.process.stdout], [], [], 30)[0]
+            return int(has_printed and loop.process.stdout.readline() or 0)
+
+        return run(Broker(loop.port, loop.pid, None), "any", count_stored)
 
 
 def producer_performance(suite: Suite) -> None:
@@ -226,8 +241,10 @@ def producer_performance(suite: Suite) -> None:
             run = partial(run_producer_performance, suite, size(suite, 1000, 150_000, 500_000), arguments)
             warm_at = time.monotonic() + size(suite, 0, 25, 60)
             while "kafka" in contenders and time.monotonic() < warm_at:
-                run(contenders["kafka"])
-            got = suite.rounds({name: partial(accounted, partial(run, broker)) for name, broker in contenders.items()})
+                produce_to_broker(run, contenders["kafka"])
+            turns = {name: partial(produce_to_broker, run, broker) for name, broker in contenders.items()}
+            turns[BARE_LOOP] = partial(produce_to_bare_loop, run, suite)
+            got = suite.rounds({name: partial(accounted, turn) for name, turn in turns.items()})
             add_rows(suite, f"ProducerPerformance, {title}", CPU_PER_RECORD, got, kafka=1 / 2)
 
 

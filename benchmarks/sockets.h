@@ -48,6 +48,13 @@ inline sockaddr_in Loopback(int port) {
   return address;
 }
 
+inline int LocalPort(int fd) {
+  sockaddr_in address = {};
+  socklen_t size = sizeof(address);
+  Checked(getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size), "getsockname");
+  return ntohs(address.sin_port);
+}
+
 // Listens on 127.0.0.1:`port` (0: any) and prints the line that the runner waits for.
 inline int Listen(const char* program, int port, const std::string& congestion, int flags = 0) {
   const int fd = Checked(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | flags, 0), "socket");
@@ -55,11 +62,9 @@ inline int Listen(const char* program, int port, const std::string& congestion, 
   Checked(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)), "SO_REUSEADDR");
   SetTcpOptions(fd, congestion);
   sockaddr_in address = Loopback(port);
-  socklen_t size = sizeof(address);
-  Checked(bind(fd, reinterpret_cast<sockaddr*>(&address), size), "bind");
+  Checked(bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof(address)), "bind");
   Checked(listen(fd, 1024), "listen");
-  Checked(getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size), "getsockname");
-  printf("%s: listening on 127.0.0.1:%d\n", program, ntohs(address.sin_port));
+  printf("%s: listening on 127.0.0.1:%d\n", program, LocalPort(fd));
   fflush(stdout);
   return fd;
 }

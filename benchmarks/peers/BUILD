@@ -1,6 +1,12 @@
 load("//tools/bazel:defs.bzl", "gyre_cc_binary", "gyre_cc_library")
 
 gyre_cc_library(
+    name = "files",
+    hdrs = ["files.h"],
+    deps = ["//benchmarks:sockets"],
+)
+
+gyre_cc_library(
     name = "ring_parts",
     hdrs = [
         "buffer_ring.h",
@@ -32,12 +38,25 @@ gyre_cc_library(
 ) for name, more in {
     "epoll_echo": [],
     "everyday_loop": [
+        ":files",
         "//benchmarks/macro:measurement",
         "//engine/base:crc32c",
     ],
     "log_writer": [
+        ":files",
         ":tls_server",
         "//tools/third_party:openssl",
+    ],
+    "produce_loop": [
+        ":files",
+        "//engine/record:record_batch",
+        "//proto:api_versions",
+        "//proto:frame",
+        "//proto:init_producer_id",
+        "//proto:metadata",
+        "//proto:produce",
+        "//tools/third_party:absl",
+        "//tools/third_party:zstd",
     ],
     "sendfile_server": [],
     "tls_holder": [

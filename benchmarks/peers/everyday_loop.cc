@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "benchmarks/macro/measurement.h"
+#include "benchmarks/peers/files.h"
 #include "benchmarks/sockets.h"
 #include "engine/base/crc32c.h"
 
@@ -38,7 +39,6 @@ namespace {
 constexpr int64_t kPeriodNs = 5'000'000;
 constexpr size_t kRecordsOfPeriod = 50;
 constexpr size_t kRecordBytes = 1088;  // with its key and header
-constexpr size_t kBlockBytes = 4096;
 constexpr size_t kWalWrites = 256;
 constexpr size_t kSmallBytes = 128;  // of an acknowledgement and of a fetch
 // gyred syncs a segment after this many bytes of its own, or of all partitions.
@@ -58,16 +58,11 @@ struct alignas(kBlockBytes) RequestBytes {
   char data[kRecordsOfPeriod * kRecordBytes] = {};
 };
 
-int OpenUnnamed(int flags) {
-  return Checked(open(FLAGS_directory.c_str(), O_TMPFILE | O_RDWR | O_NOATIME | flags, 0600),
-                 FLAGS_directory.c_str());
-}
-
 // One copy of a leader's partitions, with a write-ahead log of its own.
 class Replica {
  public:
   explicit Replica(const Shape& shape) : shape_(shape), partitions_(shape.partition_count) {
-    for (Partition& partition : partitions_) partition.file = OpenUnnamed(0);
+    for (Partition& partition : partitions_) partition.file = OpenUnnamed(FLAGS_directory);
     for (size_t i = 0; i < kWalWrites; ++i) WriteWal(i);
   }
 
@@ -84,9 +79,8 @@ class Replica {
   }
 
   void WriteWal(size_t number) {
-    const size_t size = (shape_.request_bytes() + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
-    const auto position = static_cast<off_t>(number % kWalWrites * size);
-    if (pwrite(wal_, bytes(), size, position) != static_cast<ssize_t>(size)) Die("pwrite");
+    const size_t size = RoundUpToBlock(shape_.request_bytes());
+    WriteAt(wal_, bytes(), size, number % kWalWrites * size);
   }
 
   void ReadBack(size_t number) {
@@ -119,7 +113,7 @@ class Replica {
   const Shape shape_;
   const size_t piece_count_ = std::min(shape_.partition_count, shape_.record_count);
   const size_t piece_bytes_ = shape_.request_bytes() / piece_count_;
-  const int wal_ = OpenUnnamed(O_DIRECT | O_DSYNC);
+  const int wal_ = OpenUnnamed(FLAGS_directory, O_DIRECT | O_DSYNC);
   std::vector<Partition> partitions_;
   size_t sync_count_ = 0;
 };
@@ -131,10 +125,7 @@ struct Link {
 };
 
 Link MakeLink(int listener) {
-  sockaddr_in address = {};
-  socklen_t address_bytes = sizeof address;
-  Checked(getsockname(listener, reinterpret_cast<sockaddr*>(&address), &address_bytes), "name");
-  const int far = Connect(ntohs(address.sin_port), "reno");
+  const int far = Connect(LocalPort(listener), "reno");
   return {Checked(accept(listener, nullptr, nullptr), "accept"), far};
 }
 

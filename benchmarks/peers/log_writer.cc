@@ -9,7 +9,6 @@
 #include <gflags/gflags.h>
 #include <openssl/ssl.h>
 #include <poll.h>
-#include <sys/mman.h>
 
 #include <algorithm>
 #include <cstddef>
@@ -18,6 +17,7 @@
 #include <cstring>
 #include <utility>
 
+#include "benchmarks/peers/files.h"
 #include "benchmarks/peers/tls_server.h"
 #include "benchmarks/sockets.h"
 
@@ -30,31 +30,15 @@ DEFINE_string(key_store, "", "PEM file with the key and the certificate; empty: 
 namespace gyre::bench {
 namespace {
 
-constexpr size_t kBlockBytes = 4096;
-constexpr size_t kHugePageBytes = 2 << 20;
 constexpr size_t kMaxFrameBytes = kHugePageBytes - kBlockBytes;
 constexpr int kPieceBytes = 64 << 10;
 constexpr size_t kTlsBufferBytes = 256 << 10;
-
-// A direct write pins its pages, and a huge page is pinned at once.
-char* HugePage() {
-  void* page = aligned_alloc(kHugePageBytes, kHugePageBytes);
-  if (page == nullptr) Die("aligned_alloc");
-  madvise(page, kHugePageBytes, MADV_HUGEPAGE);
-  return static_cast<char*>(page);
-}
-
-void Write(int file, const char* from, size_t size, size_t position) {
-  if (pwrite(file, from, size, static_cast<off_t>(position)) != static_cast<ssize_t>(size)) {
-    Die("pwrite");
-  }
-}
 
 // Pads `blocks` with zeros, and leaves the last partial block at their start.
 void WriteBlocks(int file, char* blocks, size_t size, size_t position) {
   const size_t partial = size % kBlockBytes, padding = (kBlockBytes - partial) % kBlockBytes;
   memset(blocks + size, 0, padding);
-  Write(file, blocks, size + padding, position);
+  WriteAt(file, blocks, size + padding, position);
   memmove(blocks, blocks + size - partial, partial);
 }
 
@@ -116,7 +100,7 @@ void Serve(Client& client, int file, char* frame, char* blocks) {
     if (size > kMaxFrameBytes || !client.Read(to, size)) return;
     if (FLAGS_method == "copy") memcpy(blocks + kept, frame, size);
     if (FLAGS_method == "buffered") {
-      Write(file, frame, size, end);
+      WriteAt(file, frame, size, end);
     } else {
       WriteBlocks(file, blocks, kept + size, end - kept);
     }
@@ -128,7 +112,7 @@ void Serve(Client& client, int file, char* frame, char* blocks) {
 [[noreturn]] void Run() {
   char* frame = HugePage();
   char* blocks = HugePage();
-  const int flags = O_TMPFILE | O_WRONLY | (FLAGS_method == "buffered" ? 0 : O_DIRECT);
+  const int flags = FLAGS_method == "buffered" ? 0 : O_DIRECT;
   SSL_CTX* const tls = FLAGS_key_store.empty() ? nullptr : NewTlsContext(FLAGS_key_store);
   if (tls != nullptr) {
     SSL_CTX_set_read_ahead(tls, 1);
@@ -136,7 +120,7 @@ void Serve(Client& client, int file, char* frame, char* blocks) {
   }
   const int listener = Listen("log_writer", FLAGS_port, FLAGS_congestion);
   for (;;) {
-    const int file = Checked(open(FLAGS_directory.c_str(), flags, 0600), FLAGS_directory.c_str());
+    const int file = OpenUnnamed(FLAGS_directory, flags);
     Client client(Checked(accept(listener, nullptr, nullptr), "accept"), tls);
     Serve(client, file, frame, blocks);
     close(file);
