@@ -85,6 +85,8 @@ def trio(suite: Suite, name: str) -> Trio:
     for broker in cluster.brokers:
         broker.launcher = pinned(SERVER_CORE, ["env", group_suite.SERVER_JVM])
     suite.until_the_end.enter_context(cluster)
+    if "LLVM_PROFILE_FILE" in os.environ:  # The rig kills its nodes, and a killed program writes no counts.
+        suite.until_the_end.callback(cluster[1].stop)
     return Trio(cluster[1].port, cluster[1].pid, Path(home), cluster=cluster)
 
 

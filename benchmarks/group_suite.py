@@ -31,7 +31,7 @@ def gyred(suite: Suite, directory: str) -> Any:
 
 def kafka(suite: Suite, directory: str, settings: dict[str, int] = SETTINGS) -> Any:
     """An Apache Kafka that is not started yet, or None."""
-    if suite.options.smoke:
+    if suite.options.smoke or "kafka" not in suite.options.brokers:
         return None
     found = subprocess.run([ROOT / "tools/dev/kafka_tools"], capture_output=True, text=True)
     if found.returncode != 0:

@@ -12,6 +12,7 @@ a library or a test out of those: one that defines flags or replaces the allocat
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
 load("//tests/program:programs.bzl", "PROGRAMS")
 load(":joined.bzl", "joined_library", "joined_tests", "program_test", "test_folder", "test_part")
+load("//tools/bazel/profile:options.bzl", "PROFILE", "PROFILE_COPTS")
 load("//tools/bazel/public:units.bzl", "joined_units")
 
 COPTS = [
@@ -127,7 +128,8 @@ def gyre_public_library(name, deps, base = []):
 def gyre_joined_library(name, **kwargs):
     joined_library(
         name = name,
-        copts = COPTS,
+        copts = COPTS + PROFILE_COPTS,
+        profile = PROFILE,
         precompiled = select({"//tools/bazel:precompile": ["//tools/bazel:headers"], "//conditions:default": []}),
         precompiled_unoptimised = select({
             "//tools/bazel:precompile": ["//tools/bazel:test_headers"],

@@ -49,6 +49,7 @@ def _joined_library(ctx):
         ctx.actions.write(source, "".join(['#include "%s"\n' % path for path in sorted(paths)]))
         is_unoptimised = unit.startswith(tuple(ctx.attr.unoptimised))
         flags = ctx.attr.copts + (["-O0"] if is_unoptimised else [])
+        flags += ["-fprofile-use=" + file.path for file in ctx.files.profile]
         contexts = [libraries.compilation_context]
         for header in ctx.attr.precompiled_unoptimised if is_unoptimised else ctx.attr.precompiled:
             flags += ["-include-pch", header.files.to_list()[0].path]
@@ -56,6 +57,7 @@ def _joined_library(ctx):
         objects.append(cc_common.compile(
             name = name,
             srcs = [source],
+            additional_inputs = ctx.files.profile,
             compilation_contexts = contexts,
             user_compile_flags = flags,
             **common
@@ -77,6 +79,7 @@ joined_library = rule(
         "deps": attr.label_list(aspects = [_sources], providers = [CcInfo]),
         "precompiled": attr.label_list(doc = "The precompiled header that fits `copts`, or none."),
         "precompiled_unoptimised": attr.label_list(doc = "The same with -O0."),
+        "profile": attr.label_list(allow_files = True, doc = "The profile that guides the optimiser, or none."),
         "units": attr.string_list(doc = "Folders that are units of their own, apart from their module."),
         "unoptimised": attr.string_list(doc = "Folders whose units are compiled with -O0."),
         "without": attr.label_list(aspects = [_sources], doc = "Libraries that another joined_library holds."),

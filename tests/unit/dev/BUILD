@@ -15,8 +15,21 @@
     ],
     "runner_test": ["//tests/interop:harness.py"],
     "pages_test": ["//tools/dev:linting"],
+    "record_profile_test": ["//tools/bazel/profile:record.py"],
     "stages_test": [
         "//tests/interop:harness.py",
         "//tools/dev:stages",
     ],
 }.items()]
+
+sh_test(
+    name = "code_layout_test",
+    size = "small",
+    srcs = ["code_layout_test.sh"],
+    args = ["$(location //tools/gyred)"] + select({
+        "//tools/bazel/profile:use": ["with-profile"],
+        "//conditions:default": ["without-profile"],
+    }),
+    data = ["//tools/gyred"],
+    tags = ["nosan"],
+)
