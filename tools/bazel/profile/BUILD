@@ -21,10 +21,11 @@ config_setting(
 )
 
 # counts.tsv is LLVM's text format, with the lines of each function joined by tabs.
+# llvm-profdata would take a pipe for an empty profile.
 genrule(
     name = "indexed",
     srcs = ["counts.tsv"],
     outs = ["counts.profdata"],
-    cmd = "tr '\\t' '\\n' <$< | llvm-profdata-19 merge --output=$@ -",
+    cmd = "tr '\\t' '\\n' <$< >$@.txt && llvm-profdata-19 merge --output=$@ $@.txt && rm $@.txt",
     tags = ["manual"],
 )

@@ -43,7 +43,7 @@ def merge(weights: dict[Path, int]) -> list[Function]:
 
 def weigh(directories: dict[Path, int]) -> dict[Path, int]:
     """The servers' profiles, with the weights that give each directory its share however long its benchmark ran."""
-    totals_per_share = {}
+    totals_per_share: dict[Path, float] = {}
     for directory, share in directories.items():
         programs = {path: merge({path: 1}) for path in directory.glob("*.profraw")}
         servers = [path for path in programs if any(each.name == SERVER_FUNCTION for each in programs[path])]
