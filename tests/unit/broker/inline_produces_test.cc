@@ -73,31 +73,6 @@ TEST_F(InlineProducesTest, TheProcessorAnswersAProduceWhoseBatchHasBecomeDurable
   EXPECT_TRUE(waiting->answered());
 }
 
-TEST_F(InlineProducesTest, TheProcessorAnswersForAHandlerOnlyIfTheAnswerIsSmall) {
-  ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
-  processor_lane.Open();
-  file_io.set_immediate(false);
-  const std::string batch = MakeBatch("x");
-  const auto is_answered_by_processor = [&](size_t topic_count, size_t partition_count) {
-    proto::ProduceRequest request = MakeProduce("t", batch, /*acks=*/-1);
-    // Only the first partition waits, but the answer names the unknown ones too.
-    request.topic_data[0].partition_data.resize(partition_count, {.index = 1000});
-    request.topic_data.resize(topic_count, {.name = "empty"});
-    const auto waiting = SendFrame(FrameOf(request, 9));
-    EXPECT_FALSE(waiting->answered());
-    file_io.RunAll();
-    processor_lane.RunPosted();
-    const bool is_answered = waiting->answered();
-    Pump();
-    EXPECT_TRUE(waiting->answered());
-    return is_answered;
-  };
-  EXPECT_TRUE(is_answered_by_processor(1, 64));
-  EXPECT_FALSE(is_answered_by_processor(1, 65));
-  EXPECT_FALSE(is_answered_by_processor(65, 1));
-  file_io.set_immediate(true);
-}
-
 TEST_F(InlineProducesTest, AStallSendsProducesToTheHandlersForAWhile) {
   constexpr int64_t kStall = InlineProduces::kStallNs;
   const std::string frame = ProduceFrame(100);

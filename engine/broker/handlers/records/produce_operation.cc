@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "absl/container/inlined_vector.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/controller/internal_topics.h"
@@ -100,7 +99,7 @@ absl::string_view ProduceOperation::FindById(TopicState& topic,
   absl::string_view name;
   for (PartitionState& state : topic.partitions) {
     state.partition = services_.replicas.Find(topic.id, state.index);
-    if (state.partition && name.empty()) name = state.partition->topic_partition().topic;
+    if (state.partition) name = state.partition->topic_partition().topic;
   }
   if (!name.empty()) return name;
   // All threads share the image's lock and count, so only a request that fails comes here.
@@ -195,10 +194,8 @@ void ProduceOperation::CountAppend(const PartitionState& state) const {
 }
 
 void ProduceOperation::AwaitCommit() {
-  absl::InlinedVector<WatchKey, kMaxSmallPartitionCount> keys;
-  size_t answered_count = 0;
+  std::vector<WatchKey> keys;
   for (TopicState& topic : topics_) {
-    answered_count += std::max<size_t>(topic.partitions.size(), 1);
     for (PartitionState& state : topic.partitions) {
       state.waiting = state.error == ErrorCode::kNone;
       if (state.waiting) keys.push_back(state.partition->watch_key());
@@ -210,8 +207,7 @@ void ProduceOperation::AwaitCommit() {
   if (keys.size() > kMaxSmallPartitionCount && !services_.replicas.is_standalone()) {
     context_.TryWait(topics_.size() + keys.size(), /*wait_ms=*/0);
   }
-  // The processor wakes for the answer anyway, and encodes a small one sooner than a handler wakes.
-  if (answered_count <= kMaxSmallPartitionCount) CheckInline(context_.request()->inline_lane());
+  if (context_.starts_on_processor()) CheckInline(context_.request()->inline_lane());
   services_.replicas.produce_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this), keys);
 }
 
