@@ -41,8 +41,7 @@ constexpr size_t kRecordsOfPeriod = 50;
 constexpr size_t kRecordBytes = 1088;  // with its key and header
 constexpr size_t kWalWrites = 256;
 constexpr size_t kSmallBytes = 128;  // of an acknowledgement and of a fetch
-// gyred syncs a segment after this many bytes of its own, or of all partitions.
-constexpr size_t kSyncOwnBytes = 2 << 20;
+// gyred also syncs a segment after this many bytes of all partitions.
 constexpr size_t kSyncAllBytes = 192 << 20;
 
 // The load of one leader.
@@ -73,7 +72,7 @@ class Replica {
     PutInt32(bytes(), Crc32c(bytes(), shape_.request_bytes()));
     for (size_t p = 0; p < piece_count_; ++p) {
       auto& [file, end] = PartitionOf(number, p);
-      if (pwrite(file, bytes() + p * piece_bytes_, piece_bytes_, end) < 0) Die("pwrite");
+      WriteAt(file, bytes() + p * piece_bytes_, piece_bytes_, static_cast<size_t>(end));
       end += static_cast<off_t>(piece_bytes_);
     }
   }

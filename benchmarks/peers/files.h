@@ -16,6 +16,8 @@ namespace gyre::bench {
 
 inline constexpr size_t kBlockBytes = 4096;
 inline constexpr size_t kHugePageBytes = 2 << 20;
+// gyred syncs a segment after this many bytes of its own.
+inline constexpr size_t kSyncOwnBytes = 2 << 20;
 
 inline size_t RoundUpToBlock(size_t size) {
   return (size + kBlockBytes - 1) / kBlockBytes * kBlockBytes;

@@ -1,7 +1,7 @@
-// What does a real producer cost a broker that only stores its batches durably? One thread receives
-// the requests that have arrived. It checks each batch's CRC, expands a batch of zstd, and appends
-// the batch to its partition's file. One direct write then makes all these requests durable, and
-// one send answers them. A file is synced after every 2 MiB, as gyred's segments are.
+// This loop shows the cost of a real producer to a broker that only stores batches durably. One
+// thread receives the waiting requests, checks each batch's CRC, expands a batch of zstd, and
+// appends the batch to its partition's file. One direct write then makes all these requests
+// durable, and one send answers them. A file is synced as often as a segment of gyred.
 //
 // The loop reads no record, and keeps no index and no producer state. Every topic has the same
 // partitions. The program prints the number of stored records when its producer leaves.
@@ -36,7 +36,6 @@ DEFINE_int32(partitions, 32, "the number of partitions");
 namespace gyre::bench {
 namespace {
 
-constexpr size_t kSyncBytes = 2 << 20;
 constexpr size_t kWalBytes = 8 * kHugePageBytes;
 constexpr size_t kMaxExpandedBytes = 4 << 20;
 constexpr size_t kMaxAnswersBytes = 1 << 20;
@@ -67,7 +66,7 @@ class Store {
     Partition& to = partitions_.at(static_cast<size_t>(index));
     WriteAt(to.file, bytes.data(), bytes.size(), to.end);
     to.end += bytes.size();
-    if (to.end % kSyncBytes < bytes.size()) Checked(fdatasync(to.file), "fdatasync");
+    if (to.end % kSyncOwnBytes < bytes.size()) Checked(fdatasync(to.file), "fdatasync");
     return std::exchange(to.end_offset, to.end_offset + batch.record_count());
   }
 
