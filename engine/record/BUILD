@@ -41,6 +41,16 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "zstd_frame",
+    srcs = ["zstd_frame.cc"],
+    hdrs = ["zstd_frame.h"],
+    deps = [
+        "//tools/third_party:absl",
+        "//tools/third_party:zstd",
+    ],
+)
+
+gyre_cc_library(
     name = "compression",
     srcs = ["compression.cc"],
     hdrs = ["compression.h"],
@@ -49,6 +59,7 @@ gyre_cc_library(
         ":compression_choice",
         ":lz4_frame",
         ":record_batch",
+        ":zstd_frame",
         "//engine/base:endian",
         "//tools/third_party:absl",
         "//tools/third_party:lz4",

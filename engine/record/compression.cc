@@ -8,12 +8,14 @@
 
 #include <algorithm>
 #include <cstring>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
 #include "engine/record/codec_memory.h"
 #include "engine/record/lz4_frame.h"
+#include "engine/record/zstd_frame.h"
 
 namespace gyre {
 namespace {
@@ -22,6 +24,7 @@ constexpr size_t kWindowBytes = 64 * 1024;
 constexpr int kGzipWindowBits = 15 + 16;  // zlib's way to ask for the gzip wrapper
 // A three-byte snappy copy yields at most 64 bytes, so no block expands more.
 constexpr size_t kSnappyMaxExpansion = 22;
+constexpr uint64_t kMaxZstdWindowBytes = 128 << 20;  // libzstd's default limit
 constexpr size_t kXerialBlockBytes = 32 * 1024;
 constexpr size_t kXerialHeaderBytes = 16;
 constexpr char kGzipMagic[3] = {'\x1f', '\x8b', '\x08'};
@@ -65,7 +68,44 @@ int64_t Lz4BlockBytes(absl::string_view frame) {
   return std::min(int64_t{1} << (8 + 2 * size_id), std::ssize(frame) * kMaxExpansion);
 }
 
+bool SnappyExpandsQuickly(absl::string_view payload) {
+  int64_t left_bytes = kQuickExpansionBytes;
+  const auto fits = [&](absl::string_view block) {
+    size_t size_bytes = 0;
+    if (!snappy::GetUncompressedLength(block.data(), block.size(), &size_bytes)) return false;
+    left_bytes -= static_cast<int64_t>(size_bytes);
+    return left_bytes >= 0;
+  };
+  if (!StartsWithXerialHeader(payload)) return fits(payload);
+  for (payload.remove_prefix(kXerialHeaderBytes); payload.size() >= 4;) {
+    const size_t block_bytes = LoadBigEndian<uint32_t>(payload.data());
+    if (4 + block_bytes > payload.size() || !fits(payload.substr(4, block_bytes))) return false;
+    payload.remove_prefix(4 + block_bytes);
+  }
+  return payload.empty();
+}
+
+bool Lz4ExpandsQuickly(absl::string_view payload) {
+  int64_t block_count = 0;
+  const absl::StatusOr<size_t> frame_bytes = MeasureLz4Frame(payload, &block_count);
+  return frame_bytes.ok() && *frame_bytes == payload.size() &&
+         block_count * Lz4BlockBytes(payload) <= kQuickExpansionBytes;
+}
+
+bool ZstdExpandsQuickly(absl::string_view payload) {
+  const std::optional<ZstdFrame> frame = MeasureZstdFrame(payload);
+  return frame.has_value() && frame->size_bytes == payload.size() &&
+         (!frame->has_content_size || frame->window_bytes <= kQuickExpansionBytes) &&
+         frame->max_content_bytes <= kQuickExpansionBytes;
+}
+
 }  // namespace
+
+bool ExpandsQuickly(Codec codec, absl::string_view payload) {
+  if (codec == Codec::kSnappy) return SnappyExpandsQuickly(payload);
+  if (codec == Codec::kLz4) return Lz4ExpandsQuickly(payload);
+  return codec == Codec::kZstd && ZstdExpandsQuickly(payload);
+}
 
 absl::string_view CodecName(Codec codec) {
   switch (codec) {
@@ -89,20 +129,23 @@ struct Decompressor::Contexts {
   LZ4F_dctx* lz4 = nullptr;
   bool lz4_is_clean = false;
   ZSTD_DCtx* zstd = nullptr;
-  // A context allocates the window that a frame announces, and touches as much as the frame yields.
+  int64_t zstd_window_bytes = 0;  // the most that a frame has needed of this context
   int64_t expanded_bytes = 0;
   int64_t lz4_block_bytes = 0;
   CodecLease lease;
 
+  void FreeZstd() {
+    ZSTD_freeDCtx(std::exchange(zstd, nullptr));
+    zstd_window_bytes = 0;
+  }
+
   // Frees the contexts that the payload has made large.
   void EndPayload() {
     const int64_t kept_bytes = CodecScope::UnleasedBytes();
-    if (std::exchange(expanded_bytes, 0) > kept_bytes) {
-      if (std::cmp_greater(ZSTD_sizeof_DCtx(zstd), kept_bytes)) {
-        ZSTD_freeDCtx(std::exchange(zstd, nullptr));
-      }
-      if (lz4_block_bytes > kept_bytes) lz4_is_clean = false;
-    }
+    if (zstd_window_bytes > kept_bytes) FreeZstd();
+    // liblz4 touches only as much of a block's buffer as the frame yields.
+    if (std::min(std::exchange(expanded_bytes, 0), lz4_block_bytes) > kept_bytes)
+      lz4_is_clean = false;
     if (!lz4_is_clean) LZ4F_freeDecompressionContext(std::exchange(lz4, nullptr));
     lz4_block_bytes = 0;
     lease.Release();
@@ -319,32 +362,63 @@ absl::StatusOr<absl::string_view> Decompressor::NextLz4() {
   return absl::string_view();
 }
 
-absl::StatusOr<absl::string_view> Decompressor::NextZstd() {
+// libzstd lets a damaged block fill the whole window before it refuses the block, so the window
+// counts from the start. Java announces 128 MiB at level 22 for every batch, so libzstd is told
+// only the window that the blocks can need.
+absl::Status Decompressor::BeginZstdFrame() {
+  const std::optional<ZstdFrame> frame =
+      StartsWithSkippableZstdFrame(input_) ? ZstdFrame() : MeasureZstdFrame(input_);
+  if (!frame.has_value()) return Damaged(codec_, "cut short, or no frame");
+  if (frame->window_bytes > kMaxZstdWindowBytes)
+    return Damaged(codec_, "consumers can't read a window above 128 MiB");
+  const int64_t max_bytes = CodecScope::MaxLeasedBytes();
+  auto needed_bytes = static_cast<int64_t>(frame->window_bytes);
+  if (!frame->has_content_size) {
+    needed_bytes =
+        std::min(needed_bytes, std::max<int64_t>(frame->max_content_bytes, ZSTD_BLOCKSIZE_MAX));
+  } else if (needed_bytes > max_bytes) {
+    return BeyondMemory(codec_);
+  }
+  const int64_t window_bytes = std::min(needed_bytes, max_bytes);
+  // The wait for a larger lease gives the present lease back.
+  if (needed_bytes > contexts_->zstd_window_bytes) contexts_->FreeZstd();
+  if (!contexts_->lease.TryCover(window_bytes)) return BeyondMemory(codec_);
+  contexts_->zstd_window_bytes = std::max(contexts_->zstd_window_bytes, needed_bytes);
   if (contexts_->zstd == nullptr) {
     contexts_->zstd = ZSTD_createDCtx();
     if (contexts_->zstd == nullptr) return absl::ResourceExhaustedError("zstd: no memory");
   }
-  if (!started_) {
-    ZSTD_DCtx_reset(contexts_->zstd, ZSTD_reset_session_only);
-    frame_open_ = true;
-  }
+  ZSTD_DCtx_reset(contexts_->zstd, ZSTD_reset_session_only);
+  started_ = frame_open_ = true;
+  if (std::cmp_equal(window_bytes, frame->window_bytes)) return absl::OkStatus();
+  const auto head = ZstdHeadWithWindow(input_, static_cast<uint64_t>(window_bytes));
+  input_.remove_prefix(head.size());
+  ZSTD_inBuffer in{head.data(), head.size(), 0};
+  ZSTD_outBuffer out{};
+  const size_t result = ZSTD_decompressStream(contexts_->zstd, &out, &in);
+  return ZSTD_isError(result) ? Damaged(codec_, ZSTD_getErrorName(result)) : absl::OkStatus();
+}
+
+absl::StatusOr<absl::string_view> Decompressor::NextZstd() {
   char* window = Window(kWindowBytes);
   while (true) {
-    if (!frame_open_ && input_.empty()) return absl::string_view();
-    frame_open_ = true;
+    if (!frame_open_) {
+      if (started_ && input_.empty()) return absl::string_view();
+      if (absl::Status begun = BeginZstdFrame(); !begun.ok()) return begun;
+    }
     ZSTD_inBuffer in{input_.data(), input_.size(), 0};
     ZSTD_outBuffer out{window, kWindowBytes, 0};
     const size_t result = ZSTD_decompressStream(contexts_->zstd, &out, &in);
-    if (ZSTD_isError(result)) return Damaged(codec_, ZSTD_getErrorName(result));
+    if (ZSTD_isError(result)) {
+      // The damaged block may have filled the window.
+      CodecScope::TryExpand(contexts_->zstd_window_bytes);
+      return Damaged(codec_, ZSTD_getErrorName(result));
+    }
     input_.remove_prefix(in.pos);
-    // Java announces 128 MiB at level 22 for every batch, so only the touched part can count.
-    if (contexts_->expanded_bytes > CodecScope::UnleasedBytes()) {
-      const auto context_bytes = static_cast<int64_t>(ZSTD_sizeof_DCtx(contexts_->zstd));
-      const int64_t max_bytes = CodecScope::MaxLeasedBytes();
-      if (std::min(context_bytes, contexts_->expanded_bytes) > max_bytes) {
-        return BeyondMemory(codec_);
-      }
-      contexts_->lease.TryCover(std::min(context_bytes, max_bytes));
+    if (std::min(contexts_->zstd_window_bytes,
+                 contexts_->expanded_bytes + static_cast<int64_t>(out.pos)) >
+        CodecScope::MaxLeasedBytes()) {
+      return BeyondMemory(codec_);
     }
     if (result == 0) frame_open_ = false;
     if (out.pos > 0) return absl::string_view(window, out.pos);

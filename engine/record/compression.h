@@ -63,6 +63,7 @@ class Decompressor {
   absl::StatusOr<absl::string_view> NextSnappy();
   absl::StatusOr<absl::string_view> NextLz4();
   absl::StatusOr<absl::string_view> NextZstd();
+  absl::Status BeginZstdFrame();
   absl::StatusOr<absl::string_view> UncompressSnappyBlock(absl::string_view block);
   // At least `size_bytes` of window; contents are not kept.
   char* Window(size_t size_bytes);
@@ -81,6 +82,11 @@ class Decompressor {
   bool is_read_by_all_ = true;
   absl::Status status_;
 };
+
+// True if the outer form of a compressed payload shows that it expands quickly, to at most
+// kQuickExpansionBytes. gzip is slow, and its form shows nothing.
+inline constexpr int64_t kQuickExpansionBytes = 128 << 10;
+bool ExpandsQuickly(Codec codec, absl::string_view payload);
 
 // All of it, for a payload that is needed in one piece.
 absl::StatusOr<std::string> Decompress(Codec codec, absl::string_view payload,

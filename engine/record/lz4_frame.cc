@@ -26,7 +26,7 @@ absl::Status Refused(absl::string_view why) { return absl::InvalidArgumentError(
 
 }  // namespace
 
-absl::StatusOr<size_t> MeasureLz4Frame(absl::string_view payload) {
+absl::StatusOr<size_t> MeasureLz4Frame(absl::string_view payload, int64_t* block_count) {
   if (payload.size() < kMinHeaderBytes) return Refused("lz4: cut short in the frame's header");
   const uint32_t magic = LoadLittleEndian(payload.data());
   if ((magic & ~uint32_t{0xf}) == kSkippableMagic) {
@@ -49,6 +49,7 @@ absl::StatusOr<size_t> MeasureLz4Frame(absl::string_view payload) {
     const uint32_t block = LoadLittleEndian(payload.data() + at);
     at += 4;
     if (block == 0) break;
+    if (block_count != nullptr) ++*block_count;
     // Java's reader takes an empty block for the end.
     if (has_empty_block) return Refused("lz4: consumers can't read past an empty block");
     has_empty_block = block == kEmptyBlock;

@@ -48,6 +48,13 @@ void CheckAsReplicated(absl::string_view records) {
   CHECK(walker.shape() == BatchShape::kOk || !ValidateReplicated(records).ok());
 }
 
+// The promise holds for damaged payloads too.
+void CheckQuickExpansion(const RecordBatchView& view) {
+  if (!ExpandsQuickly(view.codec(), view.payload())) return;
+  CHECK(!absl::IsResourceExhausted(
+      Decompress(view.codec(), view.payload(), kQuickExpansionBytes).status()));
+}
+
 }  // namespace
 
 bool CheckRecords(absl::string_view input) {
@@ -58,6 +65,7 @@ bool CheckRecords(absl::string_view input) {
   const auto count = static_cast<uint8_t>(input[1]);
   std::string stored = BatchAround(attributes, count, input.substr(kPrefix));
   CheckAsReplicated(stored + std::string(input));
+  CheckQuickExpansion(RecordBatchView(stored));
   ValidationRules rules;
   rules.now_ms = kNow;
   const ValidationResult result = ValidateBatch(stored, rules);

@@ -183,10 +183,12 @@ def a_small_limit_lowers_the_bound_of_fetch_sessions(binary, scratch):
 
 # --- Codecs.
 
+def block(kind, size, content, is_last=False):
+    return struct.pack("<I", size << 3 | kind << 1 | is_last)[:3] + content
+
+
 def zstd_batch(value_bytes, window_log=27):
     """One record of zeros, in a frame like Java's at level 22: no content size, and a window of 128 MiB."""
-    def block(kind, size, content, is_last=False):
-        return struct.pack("<I", size << 3 | kind << 1 | is_last)[:3] + content
     head = b"\0\0\0" + wire.varint(-1) + wire.varint(value_bytes)
     head = wire.varint(len(head) + value_bytes + 1) + head
     runs = [block(1, min(value_bytes - at, 1 << 17), b"\0") for at in range(0, value_bytes, 1 << 17)]
@@ -213,6 +215,27 @@ def decompression_is_bounded(binary, scratch):
         check(IS_SANITIZED or server.status_bytes("RssAnon") < idle_bytes + 16 * MIB, "the idle broker keeps windows")
         errors = produce_errors(server.port, [zstd_batch(100 * MIB, window_log=17)] * 20)
         check_equal(errors, [0] + [wire.MESSAGE_TOO_LARGE] * 19, "the errors of one request that expands to 2 GB")
+        return note
+
+
+def a_damaged_zstd_block_fills_no_uncounted_window(binary, scratch):
+    # No literals, and 1,000 matches of 128 KiB each, where a block may hold 128 KiB in all.
+    matches = bytes([0, 0x83, 0xe8, 0x54, 0, 0, 52]) + b"\xff" * 2000 + b"\1"
+    blocks = block(0, 16, bytes(16)) + block(2, len(matches), matches)
+    window, content_size = b"\0\x88", b"\xa0" + struct.pack("<I", 127 * MIB)
+    frames = [window + blocks, window + blocks + block(1, 1 << 17, b"\0") * 1000, content_size + blocks]
+    batches = [wire.batch(b"\x28\xb5\x2f\xfd" + frame + end, count=1, attributes=ZSTD)
+               for frame in frames for end in (block(0, 0, b"", True), b"")]
+    with LimitedGyred(binary, os.path.join(scratch, "damaged-blocks")) as server:
+        with Client(server.port) as client:
+            calls.create_topic(client, TOPIC)
+        idle_bytes = server.status_bytes("RssAnon")
+        errors = at_once(24, lambda n: produce_errors(server.port, [batches[n % len(batches)]])[0])
+        note = server.check_peak("damaged blocks")
+        check(0 not in errors, f"the errors: {errors}")
+        check(IS_SANITIZED or server.status_bytes("RssAnon") < idle_bytes + 16 * MIB, "the idle broker keeps windows")
+        check_equal(produce_errors(server.port, [batches[2]] * 20)[-1], wire.MESSAGE_TOO_LARGE,
+                    "the error after the request's share of work")
         return note
 
 
@@ -320,4 +343,4 @@ ALL = [every_array_of_every_api_is_bounded, large_requests_take_turns_and_keep_t
        waiting_fetches_are_bounded, decompression_is_bounded, recompression_and_record_errors_are_bounded,
        new_groups_are_refused_while_old_groups_go_on, a_directory_with_more_groups_than_memory_starts,
        groups_do_not_grow_with_each_restart, idle_long_polls_do_not_hold_up_a_busy_consumer,
-       a_small_limit_lowers_the_bound_of_fetch_sessions]
+       a_small_limit_lowers_the_bound_of_fetch_sessions, a_damaged_zstd_block_fills_no_uncounted_window]

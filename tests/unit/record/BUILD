@@ -7,6 +7,7 @@ gyre_cc_test(
         "//engine/record:compression",
         "//tools/third_party:absl",
         "//tools/third_party:lz4",
+        "//tools/third_party:zstd",
     ],
 )
 

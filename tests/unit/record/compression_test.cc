@@ -2,6 +2,7 @@
 
 #include <lz4frame.h>
 #include <zlib.h>
+#include <zstd.h>
 
 #include <string>
 
@@ -218,6 +219,63 @@ TEST(CompressionTest, APayloadThatWasNotReadToItsEndLeavesNoTrace) {
     const absl::StatusOr<absl::string_view> end = decompressor.NextChunk();
     EXPECT_TRUE(end.ok()) << end.status();
   }
+}
+
+TEST(CompressionTest, OnlyASmallWholePayloadOfAFastCodecExpandsQuickly) {
+  for (const Codec codec : {Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
+    SCOPED_TRACE(CodecName(codec));
+    const std::string small = Compress(codec, Compressible(kQuickExpansionBytes));
+    EXPECT_TRUE(ExpandsQuickly(codec, small));
+    EXPECT_FALSE(ExpandsQuickly(codec, small + small));
+    EXPECT_FALSE(ExpandsQuickly(codec, small.substr(0, small.size() - 1)));
+    for (const SnappyFraming framing : {SnappyFraming::kXerial, SnappyFraming::kRaw}) {
+      EXPECT_FALSE(
+          ExpandsQuickly(codec, Compress(codec, Compressible(kQuickExpansionBytes + 1), framing)));
+    }
+  }
+  EXPECT_FALSE(ExpandsQuickly(Codec::kGzip, Compress(Codec::kGzip, "x")));
+}
+
+// Streams `bytes` in pieces, with a random form of the header.
+std::string RandomZstdFrame(absl::string_view bytes, Random& random) {
+  ZSTD_CCtx* const context = ZSTD_createCCtx();
+  ZSTD_CCtx_setParameter(context, ZSTD_c_windowLog, 10 + static_cast<int>(random.Below(15)));
+  ZSTD_CCtx_setParameter(context, ZSTD_c_checksumFlag, static_cast<int>(random.Below(2)));
+  if (random.Below(2) == 0) ZSTD_CCtx_setPledgedSrcSize(context, bytes.size());
+  std::string frame(2 * bytes.size() + 1000, '\0');
+  ZSTD_outBuffer out = {frame.data(), frame.size(), 0};
+  ZSTD_inBuffer in = {bytes.data(), random.Below(bytes.size() + 1), 0};
+  ZSTD_compressStream2(context, &out, &in, random.Below(2) == 0 ? ZSTD_e_flush : ZSTD_e_continue);
+  in.size = bytes.size();
+  EXPECT_EQ(ZSTD_compressStream2(context, &out, &in, ZSTD_e_end), 0U);
+  ZSTD_freeCCtx(context);
+  return frame.substr(0, out.pos);
+}
+
+TEST(CompressionTest, ZstdFramesOfEveryFormAreReadInTheirLoweredWindows) {
+  const std::string skippable("\x53\x2a\x4d\x18\1\0\0\0x", 9);
+  Random random(1);
+  for (int round = 0; round < 60; ++round) {
+    std::string payload;
+    std::string content;
+    for (int frame = 0; frame <= round % 3; ++frame) {
+      // The second half refers far back.
+      std::string bytes = Compressible(random.Below(uint64_t{1} << random.Below(20)));
+      bytes += bytes;
+      if (random.Below(4) == 0) payload += skippable;
+      payload += RandomZstdFrame(bytes, random);
+      content += bytes;
+    }
+    const absl::StatusOr<std::string> back = Decompress(Codec::kZstd, payload);
+    ASSERT_TRUE(back.ok() && *back == content) << "round " << round << ": " << back.status();
+  }
+}
+
+TEST(CompressionTest, AZstdWindowThatConsumersRefuseIsNotLowered) {
+  std::string frame("\x28\xb5\x2f\xfd\0\x88\x09\0\0x", 10);
+  EXPECT_TRUE(Decompress(Codec::kZstd, frame).ok());
+  ++frame[5];
+  EXPECT_FALSE(Decompress(Codec::kZstd, frame).ok());
 }
 
 TEST(CompressionTest, ErrorsAreSticky) {

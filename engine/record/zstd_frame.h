@@ -1,0 +1,33 @@
+// The outer form of a zstd payload (RFC 8878, section 3.1.1). Java's clients leave the content size
+// out, and the stable API of libzstd has no other bound.
+#ifndef GYRE_ENGINE_RECORD_ZSTD_FRAME_H_
+#define GYRE_ENGINE_RECORD_ZSTD_FRAME_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "absl/strings/string_view.h"
+
+namespace gyre {
+
+struct ZstdFrame {
+  size_t size_bytes = 0;
+  bool has_content_size = false;
+  uint64_t window_bytes = 0;      // as announced, but at most the content size
+  int64_t max_content_bytes = 0;  // of intact blocks
+};
+
+// Empty unless `payload` begins with a whole frame of blocks. The blocks are not opened.
+std::optional<ZstdFrame> MeasureZstdFrame(absl::string_view payload);
+
+bool StartsWithSkippableZstdFrame(absl::string_view payload);
+
+// The first bytes of a measured frame without a content size, changed to announce the smallest
+// window of at least `window_bytes`.
+std::array<char, 6> ZstdHeadWithWindow(absl::string_view frame, uint64_t window_bytes);
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_RECORD_ZSTD_FRAME_H_
