@@ -16,7 +16,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const gyre::ManualClock clock;
   gyre::FetchSessionCache no_sessions(0, 0, clock, 0);
   CHECK(!gyre::IsTailFetch(frame, no_sessions));
-  const bool is_admitted = gyre::InlineProduces().Admits(frame, /*now_ns=*/0);
+  const bool is_admitted =
+      gyre::InlineProduces().Admits(frame, /*now_ns=*/0, [](const auto&) { return true; });
   CHECK(!is_admitted || size > gyre::batch::kHeaderBytes);
   return 0;
 }

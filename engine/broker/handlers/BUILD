@@ -20,6 +20,7 @@ gyre_cc_library(
         "//engine/broker/handlers/records:inline_produces",
         "//engine/broker/handlers/sasl:login_gate",
         "//engine/broker/metrics:broker_metrics",
+        "//engine/broker/partitions:replica_manager",
         "//engine/broker/quotas:client_quotas",
         "//engine/broker/quotas:quota_ticket",
         "//engine/broker/share/leader:share_leader",

@@ -12,6 +12,7 @@
 #include "engine/broker/handlers/sasl/login_gate.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/broker/metrics/broker_metrics.h"
+#include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/quotas/client_quotas.h"
 #include "engine/broker/quotas/quota_ticket.h"
 #include "engine/broker/share/leader/share_leader.h"
@@ -55,6 +56,20 @@ absl::string_view ClientIdOf(absl::string_view frame) {
   wire::Reader reader(frame.substr(kFixedHeaderBytes));
   const absl::string_view client_id = reader.ReadNullableString(false).value_or("");
   return reader.ok() ? client_id : "";
+}
+
+// A processor cannot wait for a lease, and rewriting an odd batch may take a few MiB.
+bool HasSpareMemory(const CodecMemory* memory) {
+  return memory == nullptr || memory->capacity_bytes() >= 64 << 20;
+}
+
+// Compressing a batch anew would take too long for a processor.
+bool KeepsCodec(const ReplicaManager& replicas, const InlineProduces::CompressedBatch& batch) {
+  const PartitionRef partition = batch.topic.empty()
+                                     ? replicas.Find(batch.topic_id, batch.partition)
+                                     : replicas.Find(batch.topic, batch.partition);
+  return partition &&
+         partition->log().config().compression.codec.value_or(batch.codec) == batch.codec;
 }
 
 void Handle(const ServedApi& api, const BrokerServices& services, RequestContext context) {
@@ -105,8 +120,12 @@ bool ApiRequestHandler::RunsInline(const Request& request) const {
   const ServedApi* api = ServedApiOf(request);
   if (api == nullptr || api->runs_inline) return true;
   if (api->key == ApiKey::kFetch) return IsTailFetch(request.frame(), *services_->fetch_sessions);
-  return api->key == ApiKey::kProduce &&
-         inline_produces_.Admits(request.frame(), services_->clock.NowNs());
+  if (api->key != ApiKey::kProduce) return false;
+  // A run is admitted as a whole, so no pause could end a run of slow expansions.
+  return inline_produces_.Admits(request.frame(), services_->clock.NowNs(), [&](const auto& batch) {
+    return request.begins_run() && HasSpareMemory(services_->codec_memory) &&
+           KeepsCodec(services_->replicas, batch);
+  });
 }
 
 int ApiRequestHandler::LaneOf(const Request& request) const {

@@ -22,6 +22,11 @@ InlineLane* Request::inline_lane() const {
   return static_cast<const ConnectionRequest*>(this)->sink()->inline_lane();
 }
 
+bool Request::begins_run() const {
+  const ConnectionRequest* const first = static_cast<const ConnectionRequest*>(this)->first_in_run;
+  return first == nullptr || first == this;
+}
+
 bool Request::SendThrottleStart(int64_t assigned_ns, int64_t end_ns) {
   DCHECK(!throttled_) << "the larger of several throttle times applies, once";
   if (throttled_) return false;

@@ -84,6 +84,8 @@ class Request : public ResponseNode {
   // another. Each needs an answer, usually ReplyNothing() until no byte of the body remains.
   bool is_body_piece() const { return is_body_piece_; }
   int64_t remaining_body_bytes() const { return remaining_body_bytes_; }
+  // For RunsInline. False if earlier requests of the connection await the same decision.
+  bool begins_run() const;
 
   Session& session() { return *session_; }
   const Session& session() const { return *session_; }

@@ -24,21 +24,31 @@ class InlineProducesTest : public BrokerTest {
     return FrameOf(request, version);
   }
 
-  bool RunsInline(absl::string_view frame) {
+  bool RunsInline(absl::string_view frame, ConnectionRequest* first_in_run = nullptr) {
     ConnectionRequest request;
     request.Fill(nullptr, nullptr, &session, 0, 0, Buffer::CopyOf(frame), 0, 0);
+    request.first_in_run = first_in_run;
     return broker->request_handler().RunsInline(request);
   }
 };
 
-TEST_F(InlineProducesTest, OnlyAFewSmallUncompressedBatchesRunInline) {
+TEST_F(InlineProducesTest, OnlyAFewSmallBatchesRunInline) {
   EXPECT_TRUE(RunsInline(ProduceFrame(16'000)));
   EXPECT_FALSE(RunsInline(ProduceFrame(20'000)));
-  EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kZstd)));
   EXPECT_TRUE(RunsInline(ProduceFrame(1000, Codec::kNone, 64)));
   EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kNone, 65)));
-  EXPECT_FALSE(RunsInline(ProduceFrame(16'000, Codec::kNone, 7)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(16'000, Codec::kNone, 17)));
   EXPECT_FALSE(RunsInline(ProduceFrame(100).substr(0, 80)));
+}
+
+TEST_F(InlineProducesTest, CompressedBatchesRunInlineIfTheirWorkIsBounded) {
+  ASSERT_EQ(CreateTopic("t", 1, {{"compression.type", "zstd"}}), ErrorCode::kNone);
+  EXPECT_TRUE(RunsInline(ProduceFrame(100'000, Codec::kZstd, 32)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kZstd, 33)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(200'000, Codec::kZstd)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kLz4)));
+  ConnectionRequest earlier;
+  EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kZstd), &earlier));
 }
 
 TEST_F(InlineProducesTest, TheBatchesOfEveryServedVersionAreCounted) {
@@ -84,15 +94,21 @@ TEST_F(InlineProducesTest, AStallSendsProducesToTheHandlersForAWhile) {
   EXPECT_TRUE(produces.Admits(frame, (InlineProduces::kPausePerStall + 1) * kStall));
 }
 
-TEST_F(InlineProducesTest, LargeRequestsGetABoundedShareOfTheProcessorsTime) {
-  constexpr int64_t kTakenNs = 1000;
-  constexpr int64_t kPauseEndNs = (InlineProduces::kPausePerLargeRequest + 1) * kTakenNs;
-  const std::string large = ProduceFrame(1000, Codec::kNone, 50);
-  InlineProduces produces;
-  produces.OnServed(large.size(), 0, kTakenNs);
-  EXPECT_FALSE(produces.Admits(large, kPauseEndNs - 1));
-  EXPECT_TRUE(produces.Admits(ProduceFrame(1000), kPauseEndNs - 1));
-  EXPECT_TRUE(produces.Admits(large, kPauseEndNs));
+TEST_F(InlineProducesTest, LargeAndCompressedRequestsGetAQuarterOfTheTimeAndOneBurst) {
+  constexpr int64_t kTakenNs = 100'000;
+  const std::string small = ProduceFrame(1000);
+  for (const std::string& frame :
+       {ProduceFrame(1000, Codec::kNone, 50), ProduceFrame(1000, Codec::kLz4)}) {
+    InlineProduces produces;
+    int served_count = 0;
+    for (int64_t now_ns = 0; now_ns < 1000 * kTakenNs; now_ns += kTakenNs) {
+      EXPECT_TRUE(produces.Admits(small, now_ns));
+      if (!produces.Admits(frame, now_ns, [](const auto&) { return true; })) continue;
+      produces.OnServed(frame.size(), now_ns, now_ns + kTakenNs);
+      ++served_count;
+    }
+    EXPECT_EQ(served_count, (1000 + InlineProduces::kPauseCreditNs / kTakenNs) / 4);
+  }
 }
 
 }  // namespace

@@ -148,6 +148,8 @@ gyre_cc_library(
     hdrs = ["inline_produces.h"],
     deps = [
         ":produce_operation",
+        "//engine/base:uuid",
+        "//engine/record:compression",
         "//engine/record:record_batch",
         "//engine/storage/log:append_request",
         "//proto:frame",

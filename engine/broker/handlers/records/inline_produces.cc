@@ -1,8 +1,11 @@
 #include "engine/broker/handlers/records/inline_produces.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "engine/broker/handlers/records/produce_operation.h"
+#include "engine/record/compression.h"
 #include "engine/record/record_batch.h"
 #include "engine/storage/log/append_request.h"
 #include "proto/frame.h"
@@ -15,7 +18,7 @@ namespace {
 // The log would pass a larger batch on to a handler.
 constexpr size_t kMaxSmallFrameBytes = AppendRequest::kMaxUnblockedBytes;
 // The appends of a larger request would hold up the processor's other connections for too long.
-constexpr size_t kMaxProduceFrameBytes = size_t{96} << 10;
+constexpr size_t kMaxProduceFrameBytes = size_t{256} << 10;
 constexpr size_t kMaxBatchCount = 64;
 constexpr int16_t kFirstFlexibleVersion = 9;
 
@@ -24,9 +27,22 @@ void SkipTaggedFields(wire::Reader& reader, bool is_flexible) {
   for (wire::TagReader tags(reader); tags.Next();) tags.TakeValue();
 }
 
-// The number of batches; 0 unless each batch is small and uncompressed. Decoding the request would
-// allocate on the processor, also for the requests that then go to a handler.
-size_t CountPlainBatches(absl::string_view frame) {
+// What `records` count towards kMaxBatchCount; 0 if they need a handler. `batch` still has the
+// codec of the topic's previous compressed batch.
+size_t WeighBatch(absl::string_view records, InlineProduces::CompressedBatch& batch,
+                  InlineProduces::CompressionFilter allows) {
+  if (records.size() < batch::kHeaderBytes || records.size() > kMaxSmallFrameBytes) return 0;
+  const RecordBatchView header(records);
+  const Codec codec = header.codec();
+  if (codec == Codec::kNone) return 1;
+  const bool is_allowed = std::exchange(batch.codec, codec) == codec || allows(batch);
+  const bool is_whole = header.size_bytes() == std::ssize(records);
+  return is_allowed && is_whole && ExpandsQuickly(codec, header.payload()) ? 2 : 0;
+}
+
+// The sum over all batches; 0 if they need a handler. Decoding the request would allocate on the
+// processor, also for the requests that then go to a handler.
+size_t WeighBatches(absl::string_view frame, InlineProduces::CompressionFilter allows) {
   wire::Reader reader(frame);
   proto::RequestHeader header;
   if (!proto::DecodeRequestHeader(reader, header)) return 0;
@@ -39,19 +55,18 @@ size_t CountPlainBatches(absl::string_view frame) {
   reader.ReadInt32();                      // timeout_ms
   size_t count = 0;
   for (size_t topics = read_count(); topics > 0 && reader.ok(); --topics) {
+    InlineProduces::CompressedBatch batch;
     if (header.request_api_version >= ProduceOperation::kFirstVersionWithTopicIds) {
-      reader.ReadUuid();
+      batch.topic_id = reader.ReadUuid();
     } else {
-      reader.ReadString(is_flexible);
+      batch.topic = reader.ReadString(is_flexible);
     }
-    for (size_t partitions = read_count(); partitions > 0; --partitions, ++count) {
-      reader.ReadInt32();  // index
+    for (size_t partitions = read_count(); partitions > 0; --partitions) {
+      batch.partition = reader.ReadInt32();
       const absl::string_view records = reader.ReadNullableBytes(is_flexible).value_or("");
-      // A small compressed batch may take any time to expand.
-      if (records.size() < batch::kHeaderBytes || records.size() > kMaxSmallFrameBytes ||
-          RecordBatchView(records).codec() != Codec::kNone) {
-        return 0;
-      }
+      const size_t weight = WeighBatch(records, batch, allows);
+      count += weight;
+      if (weight == 0 || count > kMaxBatchCount) return 0;
       SkipTaggedFields(reader, is_flexible);
     }
     SkipTaggedFields(reader, is_flexible);
@@ -61,21 +76,34 @@ size_t CountPlainBatches(absl::string_view frame) {
 
 }  // namespace
 
-bool InlineProduces::Admits(absl::string_view frame, int64_t now_ns) const {
-  const bool may_be_large = now_ns >= large_paused_until_ns_.load(std::memory_order_relaxed);
+bool InlineProduces::Admits(absl::string_view frame, int64_t now_ns,
+                            CompressionFilter allows) const {
+  const bool may_be_large =
+      now_ns + kPauseCreditNs >= large_paused_until_ns_.load(std::memory_order_relaxed);
   if (frame.size() > (may_be_large ? kMaxProduceFrameBytes : kMaxSmallFrameBytes) ||
       now_ns < paused_until_ns_.load(std::memory_order_relaxed)) {
     return false;
   }
-  const size_t count = CountPlainBatches(frame);
-  return count > 0 && count <= kMaxBatchCount;
+  const auto allows_now = [&](const CompressedBatch& batch) {
+    return may_be_large && allows(batch);
+  };
+  return WeighBatches(frame, allows_now) > 0;
+}
+
+bool InlineProduces::Admits(absl::string_view frame, int64_t now_ns) const {
+  return Admits(frame, now_ns, [](const CompressedBatch&) { return false; });
 }
 
 void InlineProduces::OnServed(size_t frame_bytes, int64_t start_ns, int64_t end_ns) {
   const int64_t taken_ns = end_ns - start_ns;
-  if (frame_bytes > kMaxSmallFrameBytes) {
-    large_paused_until_ns_.store(end_ns + kPausePerLargeRequest * taken_ns,
-                                 std::memory_order_relaxed);
+  if (frame_bytes > kMaxSmallFrameBytes || taken_ns >= kLargeRequestNs) {
+    // Small requests go on during a pause, and must not lengthen it without bound.
+    const int64_t from_ns =
+        std::max(large_paused_until_ns_.load(std::memory_order_relaxed), start_ns);
+    if (frame_bytes > kMaxSmallFrameBytes || from_ns <= start_ns + kPauseCreditNs) {
+      large_paused_until_ns_.store(from_ns + (1 + kPausePerLargeRequest) * taken_ns,
+                                   std::memory_order_relaxed);
+    }
   }
   if (taken_ns < kStallNs) return;
   paused_until_ns_.store(end_ns + kPausePerStall * taken_ns, std::memory_order_relaxed);

@@ -1,7 +1,7 @@
 // Chooses the Produce requests that a processor serves in its own turn. For a small batch, waking a
 // handler and being woken by the handler cost more than the append. A request with many small
-// batches gains only while the broker has time to spare, so such requests get a bounded share of
-// the processors' time.
+// batches, or with compressed ones, gains only while the broker has time to spare, so such requests
+// get a bounded share of the processors' time.
 //
 // A write into the page cache can stall, and ext4 offers no way to ask beforehand. After a stall
 // the handlers therefore get every Produce for a while.
@@ -14,7 +14,10 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/uuid.h"
+#include "engine/record/record_batch.h"
 
 namespace gyre {
 
@@ -24,11 +27,25 @@ class InlineProduces {
   // The pause is a multiple of the stall, which bounds the share of a processor's time in stalls.
   static constexpr int64_t kPausePerStall = 50;
 
-  // After a request with many batches, the handlers get such requests for this multiple of its
-  // time.
+  // After a large request, the handlers get large and compressed ones for this multiple of its
+  // time. Requests come in bursts, so the pauses add up, and apply once they exceed the credit.
   static constexpr int64_t kPausePerLargeRequest = 3;
+  static constexpr int64_t kPauseCreditNs = 4'000'000;
+  // A small frame that took this long counts as a large request.
+  static constexpr int64_t kLargeRequestNs = 20'000;
 
-  // True for a frame of small, uncompressed batches, unless a pause applies.
+  // The request has either the name or the id of the topic.
+  struct CompressedBatch {
+    absl::string_view topic;
+    Uuid topic_id;
+    int32_t partition = 0;
+    Codec codec = Codec::kNone;
+  };
+  using CompressionFilter = absl::FunctionRef<bool(const CompressedBatch&)>;
+
+  // True for a frame of small batches that `allows` passes, unless a pause applies.
+  bool Admits(absl::string_view frame, int64_t now_ns, CompressionFilter allows) const;
+  // The same for uncompressed batches only.
   bool Admits(absl::string_view frame, int64_t now_ns) const;
   void OnServed(size_t frame_bytes, int64_t start_ns, int64_t end_ns);
   // The same for a frame of one small batch.
