@@ -35,6 +35,9 @@ struct FileOperation : MpscNode {
   // May be null. For kWriteDurably: memory that holds the part, and stays mapped for as long as the
   // pointer is held. A ring registers the first arena that it meets, and keeps the pointer.
   std::shared_ptr<const iovec> arena;
+  // For kWriteDurably: a processor that submits the operation may use its own ring, and then runs
+  // on_done too (uring/inline_writer.h).
+  bool may_be_inline = false;
 };
 
 // Performs `operation` on this thread, which waits for the disk. Does not call on_done.

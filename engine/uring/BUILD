@@ -239,6 +239,7 @@ gyre_cc_library(
     hdrs = ["file_ring.h"],
     deps = [
         ":completion",
+        ":inline_writer",
         ":ring",
         "//engine/base:io_result",
         "//engine/concurrent:mpsc_queue",
@@ -246,6 +247,18 @@ gyre_cc_library(
         "//engine/fs:file_io",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "inline_writer",
+    srcs = ["inline_writer.cc"],
+    hdrs = ["inline_writer.h"],
+    deps = [
+        ":completion",
+        ":ring",
+        "//engine/base:io_result",
+        "//engine/fs:file_io",
     ],
 )
 

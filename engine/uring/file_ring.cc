@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "engine/uring/inline_writer.h"
 #include "glog/logging.h"
 
 namespace gyre::uring {
@@ -26,6 +27,7 @@ FileRing::FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight)
 FileRing::~FileRing() { DCHECK_EQ(in_flight(), 0u) << "a file operation outlives its ring"; }
 
 void FileRing::Submit(FileOperation* operation) {
+  if (InlineWriter::TrySubmit(operation, *this)) return;
   queue_.Push(operation);
   // Only the first of many has to wake the owner.
   if (parked_.load(std::memory_order_seq_cst) &&

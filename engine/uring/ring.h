@@ -130,6 +130,8 @@ class Ring {
   }
   // fdatasync.
   virtual void SyncFile(Token token, const File& file) = 0;
+  // True when no operation with a token of kFile or kSplice is outstanding; false if unknown.
+  virtual bool file_workers_are_idle() const { return false; }
 
   // --- inline, non-blocking --------------------------------------------------
   // A TCP socket for Connect, non-blocking and close-on-exec. The result is its descriptor.

@@ -33,6 +33,8 @@ constexpr uint16_t kBufferGroup = 0;
 constexpr Token kWakeToken = {OpKind::kWake, 0, 0};
 constexpr Token kWritableWaitsToken = {OpKind::kInternal, 1, 0};
 
+bool IsOnFile(Token token) { return token.kind == OpKind::kFile || token.kind == OpKind::kSplice; }
+
 absl::Status StartBusyPolling(int ring_fd, int32_t busy_poll_us) {
   if (busy_poll_us < 0 || busy_poll_us > kMaxBusyPollUs) {
     return absl::InvalidArgumentError(
@@ -83,6 +85,7 @@ class UringRing final : public InlineCalls {
   bool TryWriteFileDurably(Token token, const File& file, int64_t position, const iovec& part,
                            int registered_index) override;
   void SyncFile(Token token, const File& file) override;
+  bool file_workers_are_idle() const override { return file_operation_count_ == 0; }
   absl::Status ProvideBuffers(char* base, uint32_t size_bytes, uint32_t count) override;
   void ReturnBuffer(uint32_t id) override;
   absl::Status RegisterBuffers(absl::Span<const iovec> buffers) override;
@@ -126,6 +129,7 @@ class UringRing final : public InlineCalls {
   bool initialised_ = false;
   std::thread::id owner_;
   RingStats stats_;
+  int64_t file_operation_count_ = 0;  // outstanding
 
   int send_flags_ = MSG_NOSIGNAL | MSG_WAITALL;
   WritableWaits writable_waits_;
@@ -213,6 +217,7 @@ io_uring_sqe* UringRing::NextSqe(Token token) {
   }
   std::memset(sqe, 0, sizeof(*sqe));
   sqe->user_data = token.Pack();
+  if (IsOnFile(token)) ++file_operation_count_;
   return sqe;
 }
 
@@ -486,8 +491,9 @@ bool UringRing::Translate(const io_uring_cqe& cqe, Completion* out) {
     return true;
   }
   out->result = IoResult::FromRes(cqe.res);
-  if (cqe.res == -ECANCELED && (token.kind == OpKind::kFile || token.kind == OpKind::kSplice)) {
-    NoteUnstartedOperation(stats_);  // nobody cancels these
+  if (IsOnFile(token)) {
+    --file_operation_count_;
+    if (cqe.res == -ECANCELED) NoteUnstartedOperation(stats_);  // nobody cancels these
   }
   if (token.kind == OpKind::kRecv && cqe.res == -ENOBUFS) ++stats_.no_buffers;
   return true;

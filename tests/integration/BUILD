@@ -86,6 +86,15 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "inline_write_test",
+    deps = [
+        ":network_harness",
+        "//engine/uring:file_ring",
+        "//tests/unit/uring:uring_test_util",
+    ],
+)
+
+gyre_cc_test(
     name = "large_frame_test",
     deps = [":network_harness"],
 )

@@ -36,6 +36,7 @@ import setting_checks
 import short_memory
 import slow_peers
 import standby
+import small_produces
 import starting
 import startup
 import stopping
@@ -48,8 +49,8 @@ from harness import IS_SANITIZED, Gyred, Runner, TemporaryDirectory, check_equal
 # The long cases come first, so that no case runs alone at the end.
 WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_disks, short_memory, startup,
                           server_properties, starting, listening, stopping, data_health, tail_consumers,
-                          topic_settings, alert_rules, takeover, standby, released_state, compacted_topics,
-                          coordinator_state, newest_versions, setting_checks, queues)
+                          small_produces, topic_settings, alert_rules, takeover, standby, released_state,
+                          compacted_topics, coordinator_state, newest_versions, setting_checks, queues)
 
 
 def run_clients(runner, port, scale, scratch):

@@ -146,6 +146,7 @@ gyre_cc_library(
         "//engine/network/request:request_handler",
         "//engine/network/request:request_metrics",
         "//engine/uring:completion",
+        "//engine/uring:inline_writer",
         "//engine/uring:ring",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

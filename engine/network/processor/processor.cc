@@ -1,6 +1,7 @@
 #include "engine/network/processor/processor.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "engine/network/connection/response_sender.h"
@@ -24,6 +25,11 @@ constexpr int kMaxNewPerTurn = 20;
 ConnectionRequest* AsAnswer(ResponseNode* response) {
   if (response == nullptr || response->kind >= ResponseKind::kStartThrottling) return nullptr;
   return static_cast<ConnectionRequest*>(static_cast<Request*>(response));
+}
+
+// A frame that is assembled from all its buffers at once is copied once.
+bool ReceivesMore(const Completion& completion, const Completion& next) {
+  return completion.token == next.token && next.buffer_id != uring::kNoBuffer;
 }
 
 // Whether the connection's step may be left until its next event, which could be far off.
@@ -72,6 +78,7 @@ Processor::Processor(ProcessorSeat& seat, const ProcessorOptions& options, const
       migrator_(*this, turn_, table_, seat_, limits_, request_memory_, response_memory_, responder_,
                 dispatcher_, deadlines_, closer_, metrics_),
       lister_(turn_, table_, seat_.index()),
+      writer_(*ring_),
       push_sender_(responder_.push_sender()),
       completions_(kMaxCompletions) {
   if (push_sender_ != nullptr) {
@@ -128,6 +135,7 @@ void Processor::OnThreadStart() {
 
 void Processor::OnThreadStop() {
   owner_.Assert();
+  AwaitWrite();
   seat_.inline_lane()->Close();
   handover_.Stop();
   streams_.Stop();
@@ -143,6 +151,19 @@ void Processor::OnThreadStop() {
   stopped_ = true;
   thread_.turn_began_ns.store(NetworkThread::kNoTurn, std::memory_order_relaxed);
   owner_.Unbind();
+}
+
+// The end of this thread would cancel the write, for which others wait.
+void Processor::AwaitWrite() {
+  while (!writer_.is_idle()) {
+    if (reaped_ == 0) reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), -1);
+    for (const Completion& each : absl::MakeSpan(completions_).first(std::exchange(reaped_, 0))) {
+      // A stop abandons the connections, and their completions with them. An accepted socket needs
+      // an owner.
+      if (each.token == uring::InlineWriter::kToken || each.token.kind == OpKind::kAccept)
+        OnCompletion(each);
+    }
+  }
 }
 
 bool Processor::RunOnce(int64_t now_ns) {
@@ -225,12 +246,22 @@ void Processor::CheckAtRest(const Connection& connection) const {
 
 bool Processor::TakeCompletions() {
   // While work is queued the thread does not get to Wait, which would have reaped the ring.
-  if (reaped_ == 0 &&
-      (options_.reap_every_turn || HasLines() || more_new_connections_ || HasPushes())) {
+  if (reaped_ == 0 && (options_.reap_every_turn || HasLines() || more_new_connections_ ||
+                       HasPushes() || !writer_.is_idle())) {
     reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
   }
   const size_t reaped = std::exchange(reaped_, 0);
-  for (size_t i = 0; i < reaped; ++i) OnCompletion(completions_[i]);
+  std::optional<uring::InlineWriter::Scope> writing;
+  for (size_t i = 0; i < reaped; ++i) {
+    const bool is_last = i + 1 == reaped;
+    // An earlier write would wait for the rest of the turn, whereas log-io starts at once.
+    if (is_last && !migrator_.retiring()) writing.emplace(writer_, turn_.now_ns);
+    ConnectionSlot* const slot = OnCompletion(completions_[i]);
+    if (slot == nullptr) continue;
+    if (is_last || !ReceivesMore(completions_[i], completions_[i + 1])) Advance(*slot);
+  }
+  // All producers wait for a write, so it starts before the turn's other work.
+  if (!writer_.is_idle() && (HasLines() || !MailboxesEmpty())) ring_->SubmitAndReap({}, 0);
   return reaped > 0;
 }
 
@@ -270,7 +301,7 @@ void Processor::UpdateInlineLane() {
 bool Processor::HoldsNothing() const {
   return open_connections() == 0 && table_.size() == 0 &&
          seat_.receive_buffers().lent_count() == 0 && !seat_.HasMail() &&
-         seat_.listening_sockets() == 0;
+         seat_.listening_sockets() == 0 && writer_.is_idle();
 }
 
 // --- mailboxes -------------------------------------------------------------------
@@ -492,14 +523,18 @@ void Processor::Advance(ConnectionSlot& slot) {
   }
 }
 
-void Processor::OnCompletion(const Completion& completion) {
+ConnectionSlot* Processor::OnCompletion(const Completion& completion) {
   const uring::Token& token = completion.token;
-  if (token.kind == OpKind::kAccept) return intakes_.OnCompletion(completion, turn_.now_ns);
-  if (token.kind == OpKind::kSendZeroCopy) {
-    // The token names a send, not a slot.
-    if (ConnectionSlot* const slot = responder_.OnZeroCopy(completion)) Advance(*slot);
-    return;
+  if (token.kind == OpKind::kAccept) {
+    intakes_.OnCompletion(completion, turn_.now_ns);
+    return nullptr;
   }
+  if (token == uring::InlineWriter::kToken) {
+    writer_.OnCompletion(completion.result, turn_.now_ns);
+    return nullptr;
+  }
+  // The token names a send, not a slot.
+  if (token.kind == OpKind::kSendZeroCopy) return responder_.OnZeroCopy(completion);
   ConnectionSlot& slot = table_.At(token.slot);
   if (!ConnectionTable::IsCurrent(slot, token)) {
     // Only a bug leads here: a slot is freed with nothing in flight.
@@ -508,11 +543,11 @@ void Processor::OnCompletion(const Completion& completion) {
     if (completion.buffer_id != uring::kNoBuffer) {
       seat_.receive_buffers().Take(completion.buffer_id, 0);
     }
-    return;
+    return nullptr;
   }
   if (!completion.more) slot.connection.OnOperationRetired();
   if (token.kind != OpKind::kCancel) OnOperation(slot, completion);
-  Advance(slot);
+  return &slot;
 }
 
 void Processor::OnOperation(ConnectionSlot& slot, const Completion& completion) {

@@ -58,6 +58,7 @@
 #include "engine/network/request/request_metrics.h"
 #include "engine/network/server_options.h"
 #include "engine/uring/completion.h"
+#include "engine/uring/inline_writer.h"
 #include "engine/uring/ring.h"
 
 namespace gyre {
@@ -129,12 +130,14 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Connecti
   void Advance(ConnectionSlot& slot) override;
 
   // --- events --------------------------------------------------------------------
-  void OnCompletion(const uring::Completion& completion) GYRE_REQUIRES_OWNER(owner_);
+  // Returns the connection that is to advance, or null.
+  ConnectionSlot* OnCompletion(const uring::Completion& completion) GYRE_REQUIRES_OWNER(owner_);
   void OnOperation(ConnectionSlot& slot, const uring::Completion& completion)
       GYRE_REQUIRES_OWNER(owner_);
   void OnNewConnection(NewConnection connection) GYRE_REQUIRES_OWNER(owner_);
   void Open(ConnectionSlot& slot, const NewConnection& connection) GYRE_REQUIRES_OWNER(owner_);
   void SetOptions(const ConnectionOptions& options) GYRE_REQUIRES_OWNER(owner_);
+  void AwaitWrite() GYRE_REQUIRES_OWNER(owner_);
   void CheckAtRest(const Connection& connection) const GYRE_REQUIRES_OWNER(owner_);
 
   // --- the turn; true: there was work ------------------------------------------------
@@ -188,6 +191,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Connecti
   Drain drain_ ABSL_GUARDED_BY(owner_);
   Migrator migrator_ ABSL_GUARDED_BY(owner_);
   ConnectionLister lister_ ABSL_GUARDED_BY(owner_);
+  uring::InlineWriter writer_ ABSL_GUARDED_BY(owner_);
   PushSender* const push_sender_;  // the responder's; null: the handler only answers
 
   std::vector<uring::Completion> completions_ ABSL_GUARDED_BY(owner_);

@@ -12,8 +12,8 @@ namespace gyre {
 
 class PartitionLog;
 
-// A listener must not block, and must not append to the log: the call comes from log-io, or from
-// a writer that may hold the log's writer lock.
+// A listener must not block, and must not append to the log: the call comes from log-io, from a
+// processor, or from a writer that may hold the log's writer lock.
 class LogListener {
  public:
   virtual ~LogListener() = default;

@@ -164,6 +164,7 @@ void WriteAheadLog::Advance() {
   }
   if (write != Write::kNone) {
     operation_.arena = write == Write::kFrame ? options_.buffers.arena : nullptr;
+    operation_.may_be_inline = write == Write::kFrame && options_.may_write_inline;
     keep_alive_ = shared_from_this();
     call_ = watch_->Begin();
     options_.file_io->Submit(&operation_);

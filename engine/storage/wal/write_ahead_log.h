@@ -6,7 +6,7 @@
 // The WAL may refuse any run: while it is off, full, behind or has failed, or serves too many logs.
 // The log then syncs its own segment.
 //
-// Threads: any; completions run on the thread of the FileIo. The lock covers the copy of a run, but
+// Threads: any; completions run on log-io or a processor. The lock covers the copy of a run, but
 // no I/O and no call that a client acts on.
 // Owns: the file, its frames, and a reference to each log with entries.
 // Borrows: the directory, the FileIo and the clock.
@@ -49,6 +49,8 @@ struct WalOptions {
   const Clock* clock = nullptr;
   wal::Buffers buffers;
   uint64_t seed = 0;  // of the salt; secret
+  // False beside other directories, whose disks might stall the processor that has the write.
+  bool may_write_inline = false;
 };
 
 struct WalStats {

@@ -87,6 +87,14 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "inline_writer_test",
+    deps = [
+        ":uring_test_util",
+        "//engine/uring:inline_writer",
+    ],
+)
+
+gyre_cc_test(
     name = "wait_batching_test",
     deps = ["//engine/uring:wait_batching"],
 )

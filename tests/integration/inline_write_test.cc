@@ -1,0 +1,60 @@
+// A durable write that an inline request submits goes through its processor's ring.
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "engine/uring/file_ring.h"
+#include "gtest/gtest.h"
+#include "tests/integration/network_harness.h"
+#include "tests/unit/uring/uring_test_util.h"
+
+namespace gyre::testing {
+namespace {
+
+TEST(InlineWriteTest, AStopWaitsForTheProcessorsWrite) {
+  // A full pipe stands for a slow disk.
+  const uring::TemporaryDirectory directory;
+  const std::string path = directory.path() + "/pipe";
+  ASSERT_EQ(mkfifo(path.c_str(), 0600), 0);
+  const UniqueFd disk(open(path.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
+  std::string block(4096, 'x');
+  while (write(disk.get(), block.data(), block.size()) > 0) {
+  }
+  const iovec part = {block.data(), block.size()};
+  FileOperation operation;
+  operation.kind = FileOperation::Kind::kWriteDurably;
+  operation.file = *FileSystem::Real().Open(path, OpenMode::kReadWrite);
+  operation.parts = &part;
+  operation.may_be_inline = true;
+  operation.part_count = 1;
+  operation.on_done = [](FileOperation*) {};
+
+  uring::FileRing without_thread(uring::MakeRing(uring::kRungs[0]), 1);
+  TestServer server(
+      "",
+      [&](RequestPtr request) {
+        without_thread.Submit(&operation);
+        ReplyFramed(std::move(request), "submitted");
+      },
+      [](SocketServerOptions& options) {
+        options.processor.connection.dispatch = Dispatch::kInline;
+      });
+  Client client(server.port());
+  client.SendFrame("write");
+  ASSERT_EQ(client.ReadFrame(), "submitted");
+  const std::jthread reader([&disk] {
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    std::string all(1 << 20, '\0');
+    EXPECT_GT(read(disk.get(), all.data(), all.size()), 0);
+  });
+  server.server().Stop();
+  EXPECT_EQ(operation.result, IoResult::Bytes(4096));
+}
+
+}  // namespace
+}  // namespace gyre::testing

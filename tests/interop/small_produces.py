@@ -1,0 +1,102 @@
+"""A small produce to a quiet broker needs no thread but its network thread."""
+import concurrent.futures
+import contextlib
+import os
+import re
+import threading
+
+import calls
+import kafka_wire as wire
+from admin_pages import ask
+from harness import Gyred, Skip, check, check_equal
+from held_calls import HeldCalls
+from live_flags import changed, metric, threads
+from memory_limit import zstd_batch
+from messages import Client
+from power_cut import await_room, broker
+
+BATCH = wire.batch([(None, b"x")])
+
+
+def submissions_of_log_io(server):
+    metrics = ask(server, "GET", "/metrics")[1]
+    return float(re.search(r'gyre_uring_submissions_total\{thread="log-io"\} (\S+)', metrics)[1])
+
+
+def produces_without_log_io(server, client):
+    submissions, writes = submissions_of_log_io(server), metric(server, "gyre_log_wal_writes_total")
+    check_equal(client.produce("t", 0, BATCH, acks=-1)[0], 0, "produce")
+    return metric(server, "gyre_log_wal_writes_total") > writes and submissions_of_log_io(server) == submissions
+
+
+def a_network_thread_makes_its_own_append_durable(binary, scratch):
+    with broker(binary, [os.path.join(scratch, "inline-write")]) as server, Client(server.port) as client:
+        if re.search(r'backend="epoll"\} 1', ask(server, "GET", "/metrics")[1]):
+            raise Skip("on epoll, log-io makes every write")
+        calls.create_topic(client, "t")
+        await_room(server)
+        # A busy machine makes the network thread pause.
+        calls.wait_until(lambda: produces_without_log_io(server, client), "a durable write without log-io")
+
+
+def with_two_directories_log_io_makes_every_write(binary, scratch):
+    with (broker(binary, [os.path.join(scratch, "inline-" + name) for name in "ab"]) as server,
+          Client(server.port) as client):
+        calls.create_topic(client, "t")
+        await_room(server, 2)
+        before = submissions_of_log_io(server)
+        for _ in range(30):
+            check_equal(client.produce("t", 0, BATCH, acks=-1)[0], 0, "produce")
+        check(submissions_of_log_io(server) >= before + 30, "a network thread made a write")
+
+
+def a_network_thread_appends_a_compressed_batch_that_is_quick_to_check(binary, scratch):
+    server = Gyred(binary, os.path.join(scratch, "inline-codec"), ["--memory_limit_bytes=-1"])
+    with HeldCalls("pwritev") as writes, contextlib.ExitStack() as stack:
+        writes.spawn(lambda: stack.enter_context(server))
+        client = stack.enter_context(Client(server.port))
+        calls.create_topic(client, "kept")
+        calls.create_topic(client, "converted", configs={"compression.type": "gzip"})
+
+        def is_inline(topic, value_bytes):
+            check_equal(client.produce(topic, 0, zstd_batch(value_bytes), acks=1)[0], 0, "produce")
+            return any(name.startswith("processor") for name in list(writes.callers))
+
+        for _ in range(10):
+            check(not is_inline("kept", 200_000), "a network thread expanded a large batch")
+            check(not is_inline("converted", 1000), "a network thread compressed a batch")
+        calls.wait_until(lambda: is_inline("kept", 1000), "an append on a network thread")
+
+
+def network_threads_come_and_go_between_their_writes(binary, scratch):
+    def produce(topic):
+        values = []
+        with Client(server.port) as client:
+            calls.create_topic(client, topic)
+            while not is_over.wait(0.002):
+                values.append(str(len(values)))
+                check_equal(client.produce(topic, 0, wire.batch([(None, values[-1].encode())]), acks=-1),
+                            (0, len(values) - 1), "produce")
+        check_equal(calls.stored_values(server.port, topic)[0], values, "the stored records")
+
+    is_over = threading.Event()
+    with (broker(binary, [os.path.join(scratch, "inline-resize")], "--num_network_threads=2") as server,
+          concurrent.futures.ThreadPoolExecutor(3) as pool):
+        await_room(server)
+        producers = [pool.submit(produce, topic) for topic in "abc"]
+        try:
+            for _ in range(5):
+                wanted = metric(server, "gyre_log_wal_writes_total") + 30
+                calls.wait_until(lambda wanted=wanted: metric(server, "gyre_log_wal_writes_total") > wanted, "writes")
+                with changed(server, "num_network_threads", 1):
+                    calls.wait_until(lambda: threads(server, "processor-") == 1, "one network thread")
+        finally:
+            is_over.set()
+        for producer in producers:
+            producer.result()
+        check_equal(server.stop(), 0, "exit code")
+
+
+ALL = [a_network_thread_makes_its_own_append_durable, network_threads_come_and_go_between_their_writes,
+       a_network_thread_appends_a_compressed_batch_that_is_quick_to_check,
+       with_two_directories_log_io_makes_every_write]
