@@ -35,8 +35,8 @@ import server_properties
 import setting_checks
 import short_memory
 import slow_peers
-import standby
 import small_produces
+import standby
 import starting
 import startup
 import stopping

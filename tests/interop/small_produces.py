@@ -2,12 +2,10 @@
 import concurrent.futures
 import contextlib
 import os
-import re
 import threading
 
 import calls
 import kafka_wire as wire
-from admin_pages import ask
 from harness import Gyred, Skip, check, check_equal
 from held_calls import HeldCalls
 from live_flags import changed, metric, threads
@@ -16,25 +14,22 @@ from messages import Client
 from power_cut import await_room, broker
 
 BATCH = wire.batch([(None, b"x")])
-
-
-def submissions_of_log_io(server):
-    metrics = ask(server, "GET", "/metrics")[1]
-    return float(re.search(r'gyre_uring_submissions_total\{thread="log-io"\} (\S+)', metrics)[1])
+LOG_IO_SUBMISSIONS = 'gyre_uring_submissions_total{thread="log-io"}'
 
 
 def produces_without_log_io(server, client):
-    submissions, writes = submissions_of_log_io(server), metric(server, "gyre_log_wal_writes_total")
+    submissions, writes = metric(server, LOG_IO_SUBMISSIONS), metric(server, "gyre_log_wal_writes_total")
     check_equal(client.produce("t", 0, BATCH, acks=-1)[0], 0, "produce")
-    return metric(server, "gyre_log_wal_writes_total") > writes and submissions_of_log_io(server) == submissions
+    return metric(server, "gyre_log_wal_writes_total") > writes and metric(server, LOG_IO_SUBMISSIONS) == submissions
 
 
 def a_network_thread_makes_its_own_append_durable(binary, scratch):
     with broker(binary, [os.path.join(scratch, "inline-write")]) as server, Client(server.port) as client:
-        if re.search(r'backend="epoll"\} 1', ask(server, "GET", "/metrics")[1]):
+        if metric(server, 'gyre_io_backend_info{backend="epoll"}'):
             raise Skip("on epoll, log-io makes every write")
         calls.create_topic(client, "t")
         await_room(server)
+        check(metric(server, LOG_IO_SUBMISSIONS) > 0, "log-io's writes of zeros are not counted")
         # A busy machine makes the network thread pause.
         calls.wait_until(lambda: produces_without_log_io(server, client), "a durable write without log-io")
 
@@ -44,10 +39,10 @@ def with_two_directories_log_io_makes_every_write(binary, scratch):
           Client(server.port) as client):
         calls.create_topic(client, "t")
         await_room(server, 2)
-        before = submissions_of_log_io(server)
+        before = metric(server, LOG_IO_SUBMISSIONS)
         for _ in range(30):
             check_equal(client.produce("t", 0, BATCH, acks=-1)[0], 0, "produce")
-        check(submissions_of_log_io(server) >= before + 30, "a network thread made a write")
+        check(metric(server, LOG_IO_SUBMISSIONS) >= before + 30, "a network thread made a write")
 
 
 def a_network_thread_appends_a_compressed_batch_that_is_quick_to_check(binary, scratch):
