@@ -27,6 +27,7 @@ constexpr size_t kSnappyMaxExpansion = 22;
 constexpr uint64_t kMaxZstdWindowBytes = 128 << 20;  // libzstd's default limit
 constexpr size_t kXerialBlockBytes = 32 * 1024;
 constexpr size_t kXerialHeaderBytes = 16;
+constexpr size_t kXerialLengthBytes = 4;
 constexpr char kGzipMagic[3] = {'\x1f', '\x8b', '\x08'};
 constexpr size_t kMinGzipMemberBytes = 20;
 constexpr char kXerialMagic[8] = {'\x82', 'S', 'N', 'A', 'P', 'P', 'Y', '\0'};
@@ -68,6 +69,23 @@ int64_t Lz4BlockBytes(absl::string_view frame) {
   return std::min(int64_t{1} << (8 + 2 * size_id), std::ssize(frame) * kMaxExpansion);
 }
 
+// A legacy frame counts as the worst case.
+std::optional<ZstdFrame> MeasureAnyZstdFrame(absl::string_view payload) {
+  if (StartsWithSkippableZstdFrame(payload)) return ZstdFrame();
+  if (!StartsWithLegacyZstdFrame(payload)) return MeasureZstdFrame(payload);
+  return ZstdFrame{.window_bytes = kMaxZstdWindowBytes, .max_content_bytes = INT64_MAX};
+}
+
+// Removes a block and its length from `rest`. Empty if the block is cut short.
+std::optional<absl::string_view> TakeXerialBlock(absl::string_view& rest) {
+  if (rest.size() < kXerialLengthBytes) return std::nullopt;
+  const size_t size_bytes = LoadBigEndian<uint32_t>(rest.data());
+  const absl::string_view block = rest.substr(kXerialLengthBytes, size_bytes);
+  if (block.size() < size_bytes) return std::nullopt;
+  rest.remove_prefix(kXerialLengthBytes + size_bytes);
+  return block;
+}
+
 bool SnappyExpandsQuickly(absl::string_view payload) {
   int64_t left_bytes = kQuickExpansionBytes;
   const auto fits = [&](absl::string_view block) {
@@ -77,12 +95,11 @@ bool SnappyExpandsQuickly(absl::string_view payload) {
     return left_bytes >= 0;
   };
   if (!StartsWithXerialHeader(payload)) return fits(payload);
-  for (payload.remove_prefix(kXerialHeaderBytes); payload.size() >= 4;) {
-    const size_t block_bytes = LoadBigEndian<uint32_t>(payload.data());
-    if (4 + block_bytes > payload.size() || !fits(payload.substr(4, block_bytes))) return false;
-    payload.remove_prefix(4 + block_bytes);
+  for (payload.remove_prefix(kXerialHeaderBytes); !payload.empty();) {
+    const std::optional<absl::string_view> block = TakeXerialBlock(payload);
+    if (!block.has_value() || !fits(*block)) return false;
   }
-  return payload.empty();
+  return true;
 }
 
 bool Lz4ExpandsQuickly(absl::string_view payload) {
@@ -309,17 +326,14 @@ absl::StatusOr<absl::string_view> Decompressor::NextSnappy() {
       is_read_by_all_ = false;
       continue;
     }
-    if (input_.size() < 4) {
+    if (input_.size() < kXerialLengthBytes) {
       input_ = absl::string_view();
       is_read_by_all_ = false;
       break;
     }
-    const uint32_t block_bytes = LoadBigEndian<uint32_t>(input_.data());
-    input_.remove_prefix(4);
-    if (block_bytes > input_.size()) return Damaged(codec_, "block beyond the end");
-    const absl::string_view block = input_.substr(0, block_bytes);
-    input_.remove_prefix(block_bytes);
-    absl::StatusOr<absl::string_view> chunk = UncompressSnappyBlock(block);
+    const std::optional<absl::string_view> block = TakeXerialBlock(input_);
+    if (!block.has_value()) return Damaged(codec_, "block beyond the end");
+    absl::StatusOr<absl::string_view> chunk = UncompressSnappyBlock(*block);
     if (!chunk.ok() || !chunk->empty()) return chunk;
   }
   return absl::string_view();
@@ -366,8 +380,10 @@ absl::StatusOr<absl::string_view> Decompressor::NextLz4() {
 // counts from the start. Java announces 128 MiB at level 22 for every batch, so libzstd is told
 // only the window that the blocks can need.
 absl::Status Decompressor::BeginZstdFrame() {
-  const std::optional<ZstdFrame> frame =
-      StartsWithSkippableZstdFrame(input_) ? ZstdFrame() : MeasureZstdFrame(input_);
+  const bool is_legacy = StartsWithLegacyZstdFrame(input_);
+  if (is_legacy && refuses_legacy_zstd_)
+    return Damaged(codec_, "the format is older than zstd 0.8; use a newer library");
+  const std::optional<ZstdFrame> frame = MeasureAnyZstdFrame(input_);
   if (!frame.has_value()) return Damaged(codec_, "cut short, or no frame");
   if (frame->window_bytes > kMaxZstdWindowBytes)
     return Damaged(codec_, "consumers can't read a window above 128 MiB");
@@ -390,7 +406,7 @@ absl::Status Decompressor::BeginZstdFrame() {
   }
   ZSTD_DCtx_reset(contexts_->zstd, ZSTD_reset_session_only);
   started_ = frame_open_ = true;
-  if (std::cmp_equal(window_bytes, frame->window_bytes)) return absl::OkStatus();
+  if (is_legacy || std::cmp_equal(window_bytes, frame->window_bytes)) return absl::OkStatus();
   const auto head = ZstdHeadWithWindow(input_, static_cast<uint64_t>(window_bytes));
   input_.remove_prefix(head.size());
   ZSTD_inBuffer in{head.data(), head.size(), 0};

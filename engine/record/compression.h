@@ -42,6 +42,10 @@ class Decompressor {
   Decompressor(const Decompressor&) = delete;
   Decompressor& operator=(const Decompressor&) = delete;
 
+  // For payloads that are not stored yet: the window of a frame from before zstd 0.8 cannot be
+  // lowered to the memory limit.
+  void RefuseLegacyZstd() { refuses_legacy_zstd_ = true; }
+
   // Forgets what came before. `limit_bytes` bounds the sum of the chunks.
   void Start(Codec codec, absl::string_view payload, int64_t limit_bytes = kMaxDecompressedBytes);
 
@@ -71,6 +75,7 @@ class Decompressor {
   std::unique_ptr<Contexts> contexts_;
   std::unique_ptr<char[]> window_;
   size_t window_bytes_ = 0;
+  bool refuses_legacy_zstd_ = false;
 
   Codec codec_ = Codec::kNone;
   absl::string_view input_;

@@ -262,6 +262,7 @@ ValidationResult CheckRecords(const RecordBatchView& view, const ValidationRules
                               RunningCrc& crc, Expansion& expansion) {
   // A codec's context costs more to make than a small batch to check.
   thread_local Decompressor decompressor;
+  decompressor.RefuseLegacyZstd();
   const bool is_plain = view.codec() == Codec::kNone;
   RecordScanner scanner(
       view, decompressor,

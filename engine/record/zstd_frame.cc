@@ -10,6 +10,7 @@ namespace gyre {
 namespace {
 
 constexpr absl::string_view kZstdMagic = "\x28\xb5\x2f\xfd";
+constexpr uint32_t kOldestLegacyZstdMagic = 0xfd2fb525;
 constexpr uint32_t kZstdSingleSegment = 1 << 5;
 constexpr uint32_t kZstdChecksum = 1 << 2;
 constexpr size_t kZstdBlockHeaderBytes = 3;
@@ -64,6 +65,11 @@ std::optional<ZstdFrame> MeasureZstdFrame(absl::string_view payload) {
 
 bool StartsWithSkippableZstdFrame(absl::string_view payload) {
   return (TakeNumber(payload, 4) & ZSTD_MAGIC_SKIPPABLE_MASK) == ZSTD_MAGIC_SKIPPABLE_START;
+}
+
+bool StartsWithLegacyZstdFrame(absl::string_view payload) {
+  const uint64_t magic = TakeNumber(payload, 4);
+  return magic >= kOldestLegacyZstdMagic && magic < ZSTD_MAGICNUMBER;
 }
 
 std::array<char, 6> ZstdHeadWithWindow(absl::string_view frame, uint64_t window_bytes) {

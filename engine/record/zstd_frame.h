@@ -23,6 +23,8 @@ struct ZstdFrame {
 std::optional<ZstdFrame> MeasureZstdFrame(absl::string_view payload);
 
 bool StartsWithSkippableZstdFrame(absl::string_view payload);
+// True for the formats of zstd 0.5 to 0.7, which libzstd still reads.
+bool StartsWithLegacyZstdFrame(absl::string_view payload);
 
 // The first bytes of a measured frame without a content size, changed to announce the smallest
 // window of at least `window_bytes`.

@@ -4,6 +4,8 @@ import contextlib
 import os
 import select
 import struct
+import time
+from pathlib import Path
 
 import calls
 import kafka_wire as wire
@@ -218,6 +220,20 @@ def decompression_is_bounded(binary, scratch):
         return note
 
 
+def a_frame_of_zstd_0_7_is_refused_but_read_where_it_is_stored(binary, scratch):
+    records = wire.record(0, b"k", b"old", timestamp_delta=-1) + wire.record(1, b"k", b"new")
+    frame = b"\x27\xb5\x2f\xfd\0\0" + b"\x40" + wire.int16(len(records)) + records + b"\xc0\0\0"
+    now_ms, directory = int(time.time() * 1000), os.path.join(scratch, "legacy-zstd")
+    batch = wire.batch(frame, count=2, attributes=ZSTD, timestamp=now_ms, leader_epoch=0)
+    with LimitedGyred(binary, directory) as server, Client(server.port) as client:
+        calls.create_topic(client, TOPIC)
+        check_equal(produce_errors(server.port, [batch]), [wire.INVALID_RECORD], "the errors")
+        check_equal(server.stop(), 0, "exit code")
+    Path(directory, f"{TOPIC}-0", f"{0:020}.log").write_bytes(batch)
+    with LimitedGyred(binary, directory) as server, Client(server.port) as client:
+        check_equal(client.list_offset(TOPIC, 0, now_ms)[-1], 1, "the offset of the second record's time")
+
+
 def a_damaged_zstd_block_fills_no_uncounted_window(binary, scratch):
     # No literals, and 1,000 matches of 128 KiB each, where a block may hold 128 KiB in all.
     matches = bytes([0, 0x83, 0xe8, 0x54, 0, 0, 52]) + b"\xff" * 2000 + b"\1"
@@ -343,4 +359,5 @@ ALL = [every_array_of_every_api_is_bounded, large_requests_take_turns_and_keep_t
        waiting_fetches_are_bounded, decompression_is_bounded, recompression_and_record_errors_are_bounded,
        new_groups_are_refused_while_old_groups_go_on, a_directory_with_more_groups_than_memory_starts,
        groups_do_not_grow_with_each_restart, idle_long_polls_do_not_hold_up_a_busy_consumer,
-       a_small_limit_lowers_the_bound_of_fetch_sessions, a_damaged_zstd_block_fills_no_uncounted_window]
+       a_small_limit_lowers_the_bound_of_fetch_sessions, a_damaged_zstd_block_fills_no_uncounted_window,
+       a_frame_of_zstd_0_7_is_refused_but_read_where_it_is_stored]

@@ -44,6 +44,20 @@ TEST(CompressionTest, BothSnappyFramingsAreRead) {
   EXPECT_EQ(*Decompress(Codec::kSnappy, raw), bytes);
 }
 
+TEST(CompressionTest, LegacyZstdFramesAreReadUnlessRefused) {
+  const std::string legacy("\x27\xb5\x2f\xfd\0\0\x40\0\3old\xc0\0\0", 15);
+  const std::string modern = Compress(Codec::kZstd, "new");
+  EXPECT_EQ(Decompress(Codec::kZstd, legacy + modern + legacy).value_or(""), "oldnewold");
+  EXPECT_FALSE(Decompress(Codec::kZstd, legacy.substr(0, legacy.size() - 1)).ok());
+
+  const std::string payload = modern + legacy;
+  Decompressor decompressor;
+  decompressor.RefuseLegacyZstd();
+  decompressor.Start(Codec::kZstd, payload);
+  EXPECT_EQ(decompressor.NextChunk().value_or(""), "new");
+  EXPECT_TRUE(absl::IsInvalidArgument(decompressor.NextChunk().status()));
+}
+
 // What the chunks of `payload` hold; is_read_by_all tells whether librdkafka sees
 // the same.
 std::string DecompressedBy(Codec codec, absl::string_view payload, bool* is_read_by_all) {
