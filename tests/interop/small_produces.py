@@ -45,22 +45,37 @@ def with_two_directories_log_io_makes_every_write(binary, scratch):
         check(metric(server, LOG_IO_SUBMISSIONS) >= before + 30, "a network thread made a write")
 
 
-def a_network_thread_appends_a_compressed_batch_that_is_quick_to_check(binary, scratch):
-    server = Gyred(binary, os.path.join(scratch, "inline-codec"), ["--memory_limit_bytes=-1"])
+@contextlib.contextmanager
+def watched_appends(binary, directory, *flags):
+    """Yields a function that produces a batch, and tells whether a network thread has appended any batch so far."""
+    server = Gyred(binary, directory, list(flags))
     with HeldCalls("pwritev") as writes, contextlib.ExitStack() as stack:
         writes.spawn(lambda: stack.enter_context(server))
         client = stack.enter_context(Client(server.port))
         calls.create_topic(client, "kept")
         calls.create_topic(client, "converted", configs={"compression.type": "gzip"})
 
-        def is_inline(topic, value_bytes):
-            check_equal(client.produce(topic, 0, zstd_batch(value_bytes), acks=1)[0], 0, "produce")
+        def is_inline(topic, batch):
+            check_equal(client.produce(topic, 0, batch, acks=1)[0], 0, "produce")
             return any(name.startswith("processor") for name in list(writes.callers))
 
+        yield is_inline
+
+
+def a_network_thread_appends_a_compressed_batch_that_is_quick_to_check(binary, scratch):
+    with watched_appends(binary, os.path.join(scratch, "inline-codec"), "--memory_limit_bytes=-1") as is_inline:
         for _ in range(10):
-            check(not is_inline("kept", 200_000), "a network thread expanded a large batch")
-            check(not is_inline("converted", 1000), "a network thread compressed a batch")
-        calls.wait_until(lambda: is_inline("kept", 1000), "an append on a network thread")
+            check(not is_inline("kept", zstd_batch(200_000)), "a network thread expanded a large batch")
+            check(not is_inline("converted", zstd_batch(1000)), "a network thread compressed a batch")
+        calls.wait_until(lambda: is_inline("kept", zstd_batch(1000)), "an append on a network thread")
+
+
+def under_a_small_memory_limit_handlers_expand_every_batch(binary, scratch):
+    with watched_appends(binary, os.path.join(scratch, "inline-limited"), f"--memory_limit_bytes={256 << 20}",
+                         "--socket_request_max_bytes=8500000") as is_inline:
+        for _ in range(30):
+            check(not is_inline("kept", zstd_batch(1000)), "a network thread expanded a batch")
+        calls.wait_until(lambda: is_inline("kept", BATCH), "an append on a network thread")
 
 
 def network_threads_come_and_go_between_their_writes(binary, scratch):
@@ -94,4 +109,4 @@ def network_threads_come_and_go_between_their_writes(binary, scratch):
 
 ALL = [a_network_thread_makes_its_own_append_durable, network_threads_come_and_go_between_their_writes,
        a_network_thread_appends_a_compressed_batch_that_is_quick_to_check,
-       with_two_directories_log_io_makes_every_write]
+       with_two_directories_log_io_makes_every_write, under_a_small_memory_limit_handlers_expand_every_batch]

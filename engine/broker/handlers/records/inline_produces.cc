@@ -40,12 +40,12 @@ size_t WeighBatch(absl::string_view records, InlineProduces::CompressedBatch& ba
   return is_allowed && is_whole && ExpandsQuickly(codec, header.payload()) ? 2 : 0;
 }
 
-// The sum over all batches; 0 if they need a handler. Decoding the request would allocate on the
-// processor, also for the requests that then go to a handler.
-size_t WeighBatches(absl::string_view frame, InlineProduces::CompressionFilter allows) {
+// Decoding the request would allocate on the processor, also for the requests that then go to a
+// handler.
+bool HasFewSmallBatches(absl::string_view frame, InlineProduces::CompressionFilter allows) {
   wire::Reader reader(frame);
   proto::RequestHeader header;
-  if (!proto::DecodeRequestHeader(reader, header)) return 0;
+  if (!proto::DecodeRequestHeader(reader, header)) return false;
   const bool is_flexible = header.request_api_version >= kFirstFlexibleVersion;
   const auto read_count = [&] {
     return reader.ReadCount(is_flexible, /*min_wire_size=*/1, /*memory_size=*/1);
@@ -66,12 +66,12 @@ size_t WeighBatches(absl::string_view frame, InlineProduces::CompressionFilter a
       const absl::string_view records = reader.ReadNullableBytes(is_flexible).value_or("");
       const size_t weight = WeighBatch(records, batch, allows);
       count += weight;
-      if (weight == 0 || count > kMaxBatchCount) return 0;
+      if (weight == 0 || count > kMaxBatchCount) return false;
       SkipTaggedFields(reader, is_flexible);
     }
     SkipTaggedFields(reader, is_flexible);
   }
-  return reader.ok() ? count : 0;
+  return reader.ok() && count > 0;
 }
 
 }  // namespace
@@ -87,7 +87,7 @@ bool InlineProduces::Admits(absl::string_view frame, int64_t now_ns,
   const auto allows_now = [&](const CompressedBatch& batch) {
     return may_be_large && allows(batch);
   };
-  return WeighBatches(frame, allows_now) > 0;
+  return HasFewSmallBatches(frame, allows_now);
 }
 
 bool InlineProduces::Admits(absl::string_view frame, int64_t now_ns) const {
