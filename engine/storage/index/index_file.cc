@@ -14,7 +14,8 @@ void IndexFile::Adopt(FileRef file, const Summary& summary) {
   file_ = std::move(file);
   broken_ = false;
   MutexLock lock(mutex_);
-  summary_ = summary;
+  entry_count_.store(summary.entry_count, std::memory_order_relaxed);
+  last_ = summary.last;
   written_count_ = summary.entry_count;
   waiting_.clear();
 }
@@ -79,8 +80,9 @@ void IndexFile::Append(const char* entry) {
   {
     MutexLock lock(mutex_);
     waiting_.append(entry, entry_bytes_);
-    std::memcpy(summary_.last.bytes, entry, entry_bytes_);
-    if (++summary_.entry_count % kBlockEntries != 0) return;
+    std::memcpy(last_.bytes, entry, entry_bytes_);
+    entry_count_.store(entry_count() + 1, std::memory_order_relaxed);
+    if (entry_count() % kBlockEntries != 0) return;
   }
   // On a full disk the entries go on waiting, since the segment may still grow by a gigabyte.
   if (const absl::Status status = WriteWaiting(); !status.ok() && !IsOutOfSpace(status)) {
@@ -123,13 +125,13 @@ absl::Status IndexFile::Sync() {
 
 IndexFile::Summary IndexFile::summary() const {
   MutexLock lock(mutex_);
-  return summary_;
+  return {entry_count(), last_};
 }
 
 bool IndexFile::Last(Entry* entry) const {
   MutexLock lock(mutex_);
-  *entry = summary_.last;
-  return summary_.entry_count > 0;
+  *entry = last_;
+  return entry_count() > 0;
 }
 
 }  // namespace gyre

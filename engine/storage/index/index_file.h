@@ -9,6 +9,7 @@
 #ifndef GYRE_ENGINE_STORAGE_INDEX_INDEX_FILE_H_
 #define GYRE_ENGINE_STORAGE_INDEX_INDEX_FILE_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -60,7 +61,7 @@ class IndexFile {
   absl::Status Sync();
 
   Summary summary() const ABSL_LOCKS_EXCLUDED(mutex_);
-  int64_t entry_count() const { return summary().entry_count; }
+  int64_t entry_count() const { return entry_count_.load(std::memory_order_relaxed); }
   // False when the index is empty.
   bool Last(Entry* entry) const;
 
@@ -104,8 +105,10 @@ class IndexFile {
   FileRef file_;
   // After a failed write no entries are added; lookups use the earlier entries.
   bool broken_ = false;
+  // Changed under mutex_. Relaxed: each append to the log asks for the count alone.
+  std::atomic<int64_t> entry_count_{0};
   mutable Mutex mutex_;
-  Summary summary_ ABSL_GUARDED_BY(mutex_);
+  Entry last_ ABSL_GUARDED_BY(mutex_) = {};
   int64_t written_count_ ABSL_GUARDED_BY(mutex_) = 0;
   std::string waiting_ ABSL_GUARDED_BY(mutex_);  // the entries from written_count_ on
 };
@@ -115,12 +118,12 @@ int64_t IndexFile::FindLast(Predicate holds, Entry* found) const {
   int64_t high = 0;
   {
     MutexLock lock(mutex_);
-    if (summary_.entry_count > 0 && holds(summary_.last.bytes)) {
-      *found = summary_.last;
-      return summary_.entry_count - 1;
+    if (entry_count() > 0 && holds(last_.bytes)) {
+      *found = last_;
+      return entry_count() - 1;
     }
     high = written_count_;
-    const int64_t index = SearchIn(waiting_.data(), summary_.entry_count - high, holds, found);
+    const int64_t index = SearchIn(waiting_.data(), entry_count() - high, holds, found);
     if (index >= 0) return high + index;
   }
   // Narrows the range to one block. Most readers are near the end, so the search begins there.

@@ -25,6 +25,7 @@ absl::Status LeaderEpochCache::Load(FileSystem& file_system, const std::string& 
   {
     MutexLock lock(mutex_);
     entries_.clear();
+    PublishLatest();
     persisted_.reset();
   }
   GYRE_ASSIGN_OR_RETURN(const std::string text, file_system.ReadFile(path));
@@ -56,6 +57,7 @@ absl::Status LeaderEpochCache::Load(FileSystem& file_system, const std::string& 
 void LeaderEpochCache::Adopt(std::vector<Entry> entries) {
   MutexLock lock(mutex_);
   entries_ = std::move(entries);
+  PublishLatest();
   persisted_ = entries_;
 }
 
@@ -77,16 +79,21 @@ absl::Status LeaderEpochCache::Persist(FileSystem& file_system, const std::strin
 }
 
 bool LeaderEpochCache::Assign(int32_t epoch, int64_t start_offset) {
+  if (epoch <= latest_epoch()) return false;
   MutexLock lock(mutex_);
-  if (epoch < 0 || (!entries_.empty() && entries_.back().epoch >= epoch)) return false;
+  if (epoch <= latest_epoch()) return false;  // Another thread came first.
   while (!entries_.empty() && entries_.back().start_offset >= start_offset) entries_.pop_back();
   entries_.push_back({epoch, start_offset});
+  PublishLatest();
   return true;
 }
 
 int32_t LeaderEpochCache::latest_epoch() const {
-  MutexLock lock(mutex_);
-  return entries_.empty() ? -1 : entries_.back().epoch;
+  return latest_epoch_.load(std::memory_order_relaxed);
+}
+
+void LeaderEpochCache::PublishLatest() {
+  latest_epoch_.store(entries_.empty() ? -1 : entries_.back().epoch, std::memory_order_relaxed);
 }
 
 int32_t LeaderEpochCache::EpochOf(int64_t offset) const {
@@ -112,6 +119,7 @@ bool LeaderEpochCache::TruncateFromEnd(int64_t offset) {
   MutexLock lock(mutex_);
   const size_t before = entries_.size();
   while (!entries_.empty() && entries_.back().start_offset >= offset) entries_.pop_back();
+  PublishLatest();
   return entries_.size() != before;
 }
 

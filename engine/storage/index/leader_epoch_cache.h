@@ -6,6 +6,7 @@
 #ifndef GYRE_ENGINE_STORAGE_INDEX_LEADER_EPOCH_CACHE_H_
 #define GYRE_ENGINE_STORAGE_INDEX_LEADER_EPOCH_CACHE_H_
 
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -68,6 +69,10 @@ class LeaderEpochCache {
   std::vector<Entry> entries() const;
 
  private:
+  void PublishLatest() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  // A copy from entries_, which spares each append the lock. Relaxed: it announces no other data.
+  std::atomic<int32_t> latest_epoch_{-1};
   mutable Mutex mutex_;
   std::vector<Entry> entries_ ABSL_GUARDED_BY(mutex_);
   // The content of the file, where known.
