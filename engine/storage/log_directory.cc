@@ -287,8 +287,24 @@ OffsetMap LogDirectory::CurrentLogStarts() const {
   return log_starts;
 }
 
+// A resume point dirties two index files for a few entries, and the cache of open files syncs a
+// dirty file to close it. So where logs are many, those that have grown little take turns.
+void LogDirectory::SaveResumePoints() {
+  constexpr uint64_t kLogsPerTurn = 256;
+  constexpr uint64_t kMaxTurns = 4;
+  constexpr int64_t kMuchGrowthBytes = 4 << 20;
+  const std::vector<LogRef> logs = All();
+  const uint64_t turn_count = std::min(1 + logs.size() / kLogsPerTurn, kMaxTurns);
+  const uint64_t turn = checkpoint_count_.fetch_add(1, std::memory_order_relaxed) % turn_count;
+  for (const LogRef& log : logs) {
+    const uint64_t place =
+        log->topic_id().lo + static_cast<uint64_t>(log->topic_partition().partition);
+    log->MaybeSaveResumePoint(place % turn_count == turn ? 0 : kMuchGrowthBytes);
+  }
+}
+
 absl::Status LogDirectory::WriteCheckpoints() {
-  for (const LogRef& log : All()) log->MaybeSaveResumePoint();
+  SaveResumePoints();
   GYRE_RETURN_IF_ERROR(WriteLogStarts());
   MutexLock lock(checkpoint_mutex_);
   OffsetMap recovery_points;

@@ -159,6 +159,7 @@ class LogDirectory final : private LogCheckpoints {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   absl::Status ReplaceCleanedOffsets(OffsetMap offsets)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  void SaveResumePoints();
   OffsetMap CurrentLogStarts() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   OffsetMap CurrentHighWatermarks() const;
   absl::Status WriteCleanedOffsets() ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
@@ -175,6 +176,7 @@ class LogDirectory final : private LogCheckpoints {
   int64_t probed_offline_count_ = 0;        // Only CheckDisk uses this count.
   // Relaxed: no other data depends on these values.
   std::atomic<bool> needs_probe_{false};
+  std::atomic<uint64_t> checkpoint_count_{0};
   std::atomic<bool> is_there_{true};
   std::atomic<bool> hangs_{false};
   std::atomic<bool> has_refill_failed_{false};

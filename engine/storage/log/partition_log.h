@@ -292,8 +292,9 @@ class PartitionLog : public Flushable,
   // For the next Open. Precondition: Close has returned.
   absl::StatusOr<LogSummary> Summarize() const;
   // Writes the waiting index entries and, after much growth, the producers, so that a recovery can
-  // resume near the log end (resume_point.h). May run beside appends.
-  void MaybeSaveResumePoint() ABSL_LOCKS_EXCLUDED(write_mutex_);
+  // resume near the log end (resume_point.h). The entries go on waiting if the log has grown by
+  // less than `min_growth_bytes` since the call that last wrote them. May run beside appends.
+  void MaybeSaveResumePoint(int64_t min_growth_bytes = 0) ABSL_LOCKS_EXCLUDED(write_mutex_);
 
   // Syncs the indexes of finished segments and returns the offset below which a start needs no
   // recovery. May run beside appends.
@@ -547,6 +548,7 @@ class PartitionLog : public Flushable,
   bool epochs_changed_ ABSL_GUARDED_BY(write_mutex_) = false;
   int32_t first_open_epoch_ ABSL_GUARDED_BY(write_mutex_) = INT32_MIN;
   int64_t last_append_ms_ ABSL_GUARDED_BY(write_mutex_) = 0;
+  int64_t resume_point_bytes_ ABSL_GUARDED_BY(write_mutex_) = 0;  // a value of appended_bytes_
   int64_t active_since_ms_ ABSL_GUARDED_BY(write_mutex_) = clock_.WallTimeMs();
   // A roll, past or near, wants a sync up to this offset in every flush mode; 0: none.
   int64_t roll_sync_offset_ ABSL_GUARDED_BY(write_mutex_) = 0;

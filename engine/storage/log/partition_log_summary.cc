@@ -64,12 +64,17 @@ absl::StatusOr<LogSummary> PartitionLog::Summarize() const {
   return summary;
 }
 
-void PartitionLog::MaybeSaveResumePoint() {
+void PartitionLog::MaybeSaveResumePoint(int64_t min_growth_bytes) {
   MutexLock lock(write_mutex_);
   if (closed_ || is_offline() || deleted_.load(std::memory_order_acquire) || unfinished_roll_ >= 0)
     return;
   const LogSegmentRef active = segments_.Active();
-  absl::Status saved = active->FlushIndexes();
+  absl::Status saved;
+  const int64_t appended_bytes = appended_bytes_.load(std::memory_order_relaxed);
+  if (appended_bytes - resume_point_bytes_ >= min_growth_bytes) {
+    saved = active->FlushIndexes();
+    if (saved.ok()) resume_point_bytes_ = appended_bytes;
+  }
   saved.Update(producers_.index().Save());
   if (synced_offset() > active->base_offset()) saved.Update(producers_.MaybeSnapshotAfterGrowth());
   LOG_IF(WARNING, !saved.ok()) << saved << "; a recovery would read more of the log";

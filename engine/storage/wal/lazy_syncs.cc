@@ -14,11 +14,21 @@ double PhaseOf(const PartitionId& id) {
   return static_cast<double>(turn >> 11) * 0x1.0p-53;
 }
 
-// True when a period that is shifted by `phase` has ended in (since, now].
-bool HasPeriodEnded(int64_t since, int64_t now, int64_t period, double phase) {
-  const auto shift = static_cast<int64_t>(phase * static_cast<double>(period));
-  return (since + shift) / period != (now + shift) / period;
-}
+// The interval (since, now] of one clock.
+struct ClockInterval {
+  int64_t since;
+  int64_t now;
+  int64_t period;
+
+  double share_of_period() const {
+    return static_cast<double>(now - since) / static_cast<double>(period);
+  }
+  // True when a period that is shifted by `phase` has ended in the interval.
+  bool EndsPeriod(double phase) const {
+    const auto shift = static_cast<int64_t>(phase * static_cast<double>(period));
+    return (since + shift) / period != (now + shift) / period;
+  }
+};
 
 }  // namespace
 
@@ -26,13 +36,17 @@ void LazySyncs::Add(const std::shared_ptr<Client>& log, const Mark& mark, int64_
                     int64_t size_bytes) {
   if (!Contains(*log)) {
     log->list_index_.store(logs_.size(), std::memory_order_relaxed);
-    logs_.push_back(
-        {.log = log, .phase = PhaseOf(log->wal_id()), .oldest = mark, .since_ns = reviewed_at_ns_});
+    logs_.push_back({.log = log,
+                     .phase = PhaseOf(log->wal_id()),
+                     .oldest = mark,
+                     .since_ns = reviewed_at_ns_,
+                     .since_bytes = log->added_bytes_});
   }
   Listed& listed = logs_[IndexOf(*log)];
   DCHECK_GT(end_offset, listed.end_offset);
   listed.end_offset = end_offset;
-  listed.own_bytes += size_bytes;
+  log->added_bytes_ += size_bytes;
+  listed.own_bytes = log->added_bytes_;
 }
 
 void LazySyncs::OnSynced(Client& log) {
@@ -72,10 +86,15 @@ Mark LazySyncs::Review(const Periods& periods, const Mark& head, int64_t now_ns)
   for (Listed& listed : logs_) {
     if (listed.oldest.progress_bytes < oldest.progress_bytes) oldest = listed.oldest;
     if (listed.state != State::kWaiting) continue;
-    if (HasPeriodEnded(listed.oldest.progress_bytes, head.progress_bytes, periods.progress_bytes,
-                       listed.phase) ||
-        HasPeriodEnded(listed.since_ns, now_ns, periods.time_ns, listed.phase) ||
-        HasPeriodEnded(listed.since_bytes, listed.own_bytes, periods.own_bytes, listed.phase)) {
+    const ClockInterval progress = {listed.oldest.progress_bytes, head.progress_bytes,
+                                    periods.progress_bytes};
+    const auto is_due_by = [&](const ClockInterval& other) {
+      return other.share_of_period() >= progress.share_of_period() &&
+             other.EndsPeriod(listed.phase);
+    };
+    if (progress.EndsPeriod(listed.phase) ||
+        is_due_by({listed.since_ns, now_ns, periods.time_ns}) ||
+        is_due_by({listed.since_bytes, listed.own_bytes, periods.own_bytes})) {
       listed.state = State::kQueued;
       queue_.push_back(listed.log);
     }

@@ -2,7 +2,8 @@
 //
 // A log is synced once in each period of three clocks: the WAL's progress, the time, and the log's
 // own bytes. Each log has its own phase within the periods, so the syncs of many logs that began
-// together spread evenly.
+// together spread evenly. The time and the bytes count only while they run ahead of the WAL's
+// progress, whose sync otherwise comes soon enough.
 //
 // Threads: one at a time.
 // Owns: a reference to each listed log.

@@ -38,6 +38,9 @@ class Client {
   // The log's place in a list, if that place holds the log. Relaxed: a list changes the index under
   // its WAL's lock, but a late call may ask the WAL of the directory that the log has left.
   std::atomic<size_t> list_index_{0};
+  // The clock of the log's own bytes, which must go on while the log is in no list. Only the log's
+  // writer uses it.
+  int64_t added_bytes_ = 0;
 };
 
 }  // namespace gyre::wal

@@ -78,6 +78,12 @@ class WalFixture : public ::testing::Test {
     file_io_.RunAll();
     ASSERT_EQ(Log(partition).durable_offset(), Log(partition).log_end_offset());
   }
+  // One durable write with a record for each of the first partitions.
+  void AddRound(int partition_count) {
+    for (int i = 0; i < partition_count; ++i) Add(i, 20, /*is_one_of_many=*/true);
+    Log(0).StartWalWrite();
+    file_io_.RunAll();
+  }
 
   std::string Bytes(const std::string& path) { return *disk_.ReadFile(path); }
   std::string SegmentBytes(int partition) {

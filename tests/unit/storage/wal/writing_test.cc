@@ -82,9 +82,7 @@ TEST_F(WalWritingTest, ManyLapsSpreadTheSyncsAndNeverFillTheFile) {
   uint64_t most_syncs_in_a_round = 0;
   for (int round = 0; round < kRounds; ++round) {
     const uint64_t syncs_before = manager_->flusher().sync_count();
-    for (int i = 0; i < kPartitions; ++i) Add(i, 20, /*is_one_of_many=*/true);
-    Log(0).StartWalWrite();
-    file_io_.RunAll();
+    AddRound(kPartitions);
     most_syncs_in_a_round =
         std::max(most_syncs_in_a_round, manager_->flusher().sync_count() - syncs_before);
   }
@@ -115,6 +113,53 @@ TEST_F(WalWritingTest, ASegmentIsSyncedWithinItsOwnBytes) {
   StartWith(1);
   for (int i = 0; i < 5; ++i) AddDurably(0, 1000);
   EXPECT_GT(Log(0).synced_offset(), 0);
+}
+
+TEST_F(WalWritingTest, AtEveryPhaseASegmentIsSyncedOnceForItsOwnBytes) {
+  constexpr int kPartitions = 20;
+  options_.wal.max_bytes = 512 * wal::kBlockBytes;
+  options_.wal.sync_bytes = 3000;
+  StartWith(kPartitions);
+  for (int round = 0; round < 100; ++round) AddRound(kPartitions);
+  ASSERT_EQ(Log(0).size_bytes() / options_.wal.sync_bytes, 3);
+  EXPECT_GE(manager_->flusher().sync_count(), 3u * kPartitions);
+  EXPECT_LE(manager_->flusher().sync_count(), 4u * kPartitions);
+}
+
+TEST_F(WalWritingTest, TimeAddsNoSyncsWhileLapsAreShort) {
+  constexpr int kPartitions = 20;
+  constexpr int kRoundsPerLap = 256;
+  options_.wal.max_bytes = kRoundsPerLap * wal::kBlockBytes;
+  StartWith(kPartitions);
+  for (int round = 0; round < 4 * kRoundsPerLap; ++round) {
+    clock_.AdvanceMs(options_.wal.sync_ms * 3 / 4 / kRoundsPerLap);
+    AddRound(kPartitions);
+  }
+  EXPECT_LE(manager_->flusher().sync_count(), 6u * kPartitions);
+}
+
+TEST_F(WalWritingTest, ManyLogsTakeTurnsToWriteTheirIndexesUnlessTheyGrowMuch) {
+  StartWith(256);
+  // Appends to two partitions, and returns those whose index the next checkpoint completes.
+  const auto saved_after = [&](int batch_count, size_t value_bytes) {
+    for (int i = 0; i < 2 * batch_count; ++i) AddDurably(i % 2, value_bytes);
+    EXPECT_TRUE(manager_->WriteCheckpoints().ok());
+    std::string saved;
+    for (const int i : {0, 1}) {
+      const std::string index = Bytes(Log(i).path() + "/00000000000000000000.index");
+      const auto entry_count = static_cast<int64_t>(index.size() / OffsetIndex::kEntryBytes);
+      if (entry_count == Log(i).Segments()[0]->offset_index().entry_count())
+        saved += std::to_string(i);
+    }
+    return saved;
+  };
+  EXPECT_EQ(saved_after(5, 900'000), "01");
+  const std::string first = saved_after(3, 6000);
+  ASSERT_EQ(first.size(), 1u);
+  EXPECT_EQ(saved_after(3, 6000), first == "0" ? "1" : "0");
+  Kill();
+  Start();
+  for (const int i : {0, 1}) EXPECT_EQ(Log(i).Segments()[0]->offset_index().entry_count(), 10);
 }
 
 TEST_F(WalWritingTest, AppendsThatFindTheBuffersFullSyncTheirSegments) {
