@@ -78,8 +78,8 @@ def run_bare_loop(suite: Suite, partitions: int, broker_count: int = 1) -> Resul
                f"--partitions={partitions}", f"--brokers={broker_count}", f"--client_core={CLIENT_CORE}",
                f"--seconds={turn_seconds(suite)}"]
     output = subprocess.run(pinned(SERVER_CORE, command), check=True, stdout=subprocess.PIPE, text=True).stdout
-    result: Result = json.loads(output.splitlines()[-1])
-    return result
+    cpu, disk = map(json.loads, output.splitlines()[-2:])
+    return {**cpu, **disk}
 
 
 def warm(suite: Suite, broker: Broker, seconds: float) -> None:
@@ -141,11 +141,11 @@ def add_behind_row(suite: Suite, title: str, got: Rounds) -> None:
 def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
     title = f"{partitions:,} partitions"
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=CPU_TARGETS[partitions], unsynced=1.25)
+    add_disk_rows(suite, title, got)
     got = {name: results for name, results in got.items() if name != BARE_LOOP}
     busy = f"the clients use {median(next(iter(got.values())), 'client_busy'):.0%} of their core"
     for name, (figure, target) in LATENCIES.items():
         add_rows(suite, f"{title}, {name}", figure, got, busy, kafka=target)
-    add_disk_rows(suite, title, got)
     add_behind_row(suite, title, got)
 
 

@@ -2,7 +2,8 @@
 // Every 5 ms a child process sends 50 records of 1 KiB. One thread receives and checksums them,
 // appends a piece to each of up to 50 files, and makes them durable with one direct write. The
 // thread then answers the producer, reads the pieces back for a consumer, and now and then syncs
-// one file. The loop parses nothing and keeps no index. The result is one line of JSON.
+// one file. The loop parses nothing and keeps no index. The result is two lines of JSON: the CPU
+// time, and the writes of the disk.
 //
 // With --brokers=3, three such leaders share the records and the partitions. Each leader also sends
 // its requests to two threads that store them likewise, and awaits both before it answers.
@@ -10,15 +11,20 @@
 #include <gflags/gflags.h>
 #include <sched.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sys/wait.h>
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
 #include <ctime>
 #include <deque>
+#include <fstream>
 #include <functional>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -179,6 +185,32 @@ void Follow(const Shape& shape, int leader, Replica& replica) {
   }
 }
 
+struct DiskCounts {
+  double writes = 0;
+  double sectors = 0;
+};
+
+// Zeros without a block device.
+DiskCounts SyncAndCountWrites() {
+  const int directory = Checked(open(FLAGS_directory.c_str(), O_RDONLY), "open");
+  struct stat status = {};
+  Checked(fstat(directory, &status), "fstat");
+  Checked(syncfs(directory), "syncfs");
+  close(directory);
+  std::ifstream counts("/sys/dev/block/" + std::to_string(major(status.st_dev)) + ":" +
+                       std::to_string(minor(status.st_dev)) + "/stat");
+  double fields[7] = {};
+  for (double& field : fields) counts >> field;
+  return {.writes = fields[4], .sectors = fields[6]};
+}
+
+void PrintWritesSince(const DiskCounts& before, int64_t value_bytes) {
+  const DiskCounts after = SyncAndCountWrites();
+  printf("{\"writes_per_second\": %.1f, \"bytes_per_byte\": %.3f}\n",
+         (after.writes - before.writes) / FLAGS_seconds,
+         (after.sectors - before.sectors) * 512 / static_cast<double>(value_bytes));
+}
+
 void Run() {
   if (FLAGS_brokers < 1 || FLAGS_brokers > 5 || FLAGS_partitions < FLAGS_brokers) {
     Die("--brokers is 1 to 5, and --partitions at least that");
@@ -201,6 +233,7 @@ void Run() {
     while (leader.followers.size() + 1 < count) leader.followers.push_back(MakeLink(listener));
   }
 
+  const DiskCounts disk_before = SyncAndCountWrites();
   Measurement measurement(getpid());
   measurement.Start();
   // A producer's batches for different brokers begin to linger at different times.
@@ -232,6 +265,7 @@ void Run() {
   std::vector<int64_t> no_latencies;
   const auto record_count = static_cast<int64_t>(count * shape.request_count * shape.record_count);
   measurement.Print(record_count, record_count * 1024, no_latencies);
+  PrintWritesSince(disk_before, record_count * 1024);
   while (wait(nullptr) > 0) {
   }
 }
