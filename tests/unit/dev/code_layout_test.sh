@@ -3,7 +3,7 @@
 # changed function, so a profile that fits little of the code shows only in the program's sections.
 set -euo pipefail
 hot_bytes=$(size -A "$1" | awk '$1 == ".text.hot" { bytes = $2 } END { print bytes + 0 }')
-least_bytes=400000  # A new profile gives about twice as much.
+least_bytes=400000  # A new profile gives about 570,000.
 case $2 in
   with-profile) [ "$hot_bytes" -ge $least_bytes ] && exit ;;
   without-profile) [ "$hot_bytes" -lt 150000 ] && exit ;;

@@ -8,6 +8,12 @@ PROFILE_COPTS = select({
     "//tools/bazel/profile:use": _SHORT_NAMES + [
         "-fsplit-machine-functions",
         "-fno-plt",
+        # On cold caches, compact code gains more than saved calls and jumps.
+        "-fno-unroll-loops",
+        "-mllvm",
+        "-hot-callsite-threshold=400",
+        "-mllvm",
+        "-enable-ext-tsp-block-placement",
         # The loops of checksums make most counts, and a step that each request takes once is hot too.
         "-mllvm",
         "-profile-summary-cutoff-hot=999000",
