@@ -9,7 +9,6 @@ PROFILE_COPTS = select({
         "-fsplit-machine-functions",
         "-fno-plt",
         # On cold caches, compact code gains more than saved calls and jumps.
-        "-fno-unroll-loops",
         "-mllvm",
         "-hot-callsite-threshold=400",
         "-mllvm",
