@@ -100,6 +100,12 @@ class FaultInjectingFileSystem::MemoryFile final : public File {
   }
   absl::Status Truncate(int64_t size_bytes) override { return disk_->Truncate(*this, size_bytes); }
   absl::Status Sync() override { return disk_->Sync(*this); }
+  // A power loss may keep or drop any unsynced page, whether its write-back began or not.
+  bool TryStartWriteback(int64_t end_position) override {
+    AssertMayBlock("writes a file back");
+    MutexLock lock(disk_->mutex_);
+    return disk_->writeback_supported_;
+  }
   bool DropCached(int64_t position) override { return disk_->DropCached(*this, position); }
   absl::StatusOr<int64_t> SizeBytes() const override { return disk_->SizeBytes(*this); }
   bool IsResident(int64_t position, size_t size_bytes) const override {
@@ -547,6 +553,11 @@ void FaultInjectingFileSystem::SetSyncDisabled(bool disabled) {
 void FaultInjectingFileSystem::SetSyncDirectoryDisabled(bool disabled) {
   MutexLock lock(mutex_);
   sync_directory_disabled_ = disabled;
+}
+
+void FaultInjectingFileSystem::SetWritebackSupported(bool supported) {
+  MutexLock lock(mutex_);
+  writeback_supported_ = supported;
 }
 
 void FaultInjectingFileSystem::SetResident(bool resident) {

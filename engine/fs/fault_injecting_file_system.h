@@ -91,6 +91,8 @@ class FaultInjectingFileSystem final : public FileSystem {
   void SetResident(bool resident);
   // False: File::WriteDirect answers EOPNOTSUPP. True at first.
   void SetDirectSupported(bool supported);
+  // What File::TryStartWriteback says; true at first.
+  void SetWritebackSupported(bool supported);
 
   // The pages that had to come from the disk, because a direct write had left them uncached.
   uint64_t fetched_page_count() const;
@@ -142,6 +144,7 @@ class FaultInjectingFileSystem final : public FileSystem {
   bool sync_directory_disabled_ ABSL_GUARDED_BY(mutex_) = false;
   bool resident_ ABSL_GUARDED_BY(mutex_) = true;
   bool direct_supported_ ABSL_GUARDED_BY(mutex_) = true;
+  bool writeback_supported_ ABSL_GUARDED_BY(mutex_) = true;
   uint64_t fetched_pages_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t syncs_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t directory_syncs_ ABSL_GUARDED_BY(mutex_) = 0;

@@ -61,6 +61,10 @@ class File {
   // has it (ask again), and then tells its errno, or 0. The answer is what Sync would say.
   virtual bool TryBeginSync() { return true; }
   virtual int EndSync(int error) { return error; }
+  // Starts writing the dirty pages that lie wholly below `end_position`. Nothing becomes
+  // durable, and the next Sync reports a failed write. May wait for room in the disk's queue. False
+  // when only a Sync would write the pages.
+  virtual bool TryStartWriteback(int64_t end_position) { return false; }
   // Makes reads from `position` on ask the disk for what was synced: after a failed fdatasync
   // the cache has bytes that the disk has not. False when some of it may stay in the cache, and the
   // caller must write those bytes again.

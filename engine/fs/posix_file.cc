@@ -1,8 +1,10 @@
 #include "engine/fs/posix_file.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -132,6 +134,17 @@ absl::Status PosixFile::Sync() {
   // may have dropped the dirty pages, and a second one would claim success.
   const int error = sync_gate_.End(fdatasync(fd_) == 0 ? 0 : errno);
   return error == 0 ? absl::OkStatus() : FileError("fdatasync", path_, error);
+}
+
+bool PosixFile::TryStartWriteback(int64_t end_position) {
+  AssertMayBlock("writes a file back");
+  const int64_t size_bytes = end_position - end_position % static_cast<int64_t>(PageSize());
+  if (size_bytes == 0) return true;  // The kernel would take 0 for the whole file.
+  // A flag that waits would take the kernel's report of a failure away from the next fdatasync.
+  if (sync_file_range(fd_, 0, size_bytes, SYNC_FILE_RANGE_WRITE) != 0) return false;
+  // An overlay reports success, but does not pass the call on to its upper layer.
+  struct statfs volume = {};
+  return fstatfs(fd_, &volume) == 0 && volume.f_type != OVERLAYFS_SUPER_MAGIC;
 }
 
 bool PosixFile::DropCached(int64_t position) { return DropCachedPages(fd_, position); }

@@ -57,6 +57,7 @@ class PosixFile final : public File {
   absl::Status Sync() override;
   bool TryBeginSync() override { return sync_gate_.TryBegin(); }
   int EndSync(int error) override { return sync_gate_.End(error); }
+  bool TryStartWriteback(int64_t end_position) override;
   bool DropCached(int64_t position) override;
   absl::StatusOr<int64_t> SizeBytes() const override;
   bool IsResident(int64_t position, size_t size_bytes) const override;

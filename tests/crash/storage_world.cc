@@ -29,8 +29,8 @@ WalConfig WalOf(uint64_t seed, Random& random) {
           .max_bytes = random.Between(6, 24) * wal::kBlockBytes,
           .buffer_bytes = static_cast<int32_t>(random.Between(1, 2) * wal::kBlockBytes),
           .bypass_bytes = static_cast<int32_t>(random.Between(300, 1500)),
-          .sync_bytes = random.Between(500, 5000),
-          .sync_ms = random.Between(20, 200)};
+          .sync_ms = random.Between(20, 200),
+          .writeback = {.step_bytes = random.Between(500, 5000), .min_bytes = 100}};
 }
 
 // The number that StepAppend gave the batch of `value`.
@@ -75,6 +75,7 @@ StorageWorld::StorageWorld(uint64_t seed, FlushMode mode)
   if (seed % 4 == 3) options_.default_config.segment_bytes += File::kPageBytes;
   options_.default_config.index_interval_bytes = static_cast<int32_t>(random_.Between(50, 500));
   options_.wal = WalOf(seed, random_);
+  disk_.SetWritebackSupported(seed % 4 == 0);  // The syncs in its place have more fault points.
   partitions_ = {{"steady", 0}, {"steady", 1}, {"brief", 0}};
 }
 

@@ -16,8 +16,10 @@ import threading
 from harness import Skip
 
 NUMBERS = {
-    "x86_64": {"seccomp": 317, "fsync": 74, "fdatasync": 75, "statfs": 137, "pread64": 17, "pwritev": 296},
-    "aarch64": {"seccomp": 277, "fsync": 82, "fdatasync": 83, "statfs": 43, "pread64": 67, "pwritev": 70},
+    "x86_64": {"seccomp": 317, "fsync": 74, "fdatasync": 75, "statfs": 137, "pread64": 17, "pwritev": 296,
+               "sync_file_range": 277},
+    "aarch64": {"seccomp": 277, "fsync": 82, "fdatasync": 83, "statfs": 43, "pread64": 67, "pwritev": 70,
+                "sync_file_range": 84},
 }
 LOAD_NUMBER, JUMP_IF_EQUAL, RETURN = 0x20, 0x15, 0x06
 ALLOW, NOTIFY = 0x7FFF0000, 0x7FC00000

@@ -44,12 +44,13 @@ import tail_consumers
 import takeover
 import topic_settings
 import write_ahead_log
+import writeback
 from harness import IS_SANITIZED, Gyred, Runner, TemporaryDirectory, check_equal
 
 # The long cases come first, so that no case runs alone at the end.
 WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_disks, short_memory, startup,
                           server_properties, starting, listening, stopping, data_health, tail_consumers,
-                          small_produces, topic_settings, alert_rules, takeover, standby, released_state,
+                          small_produces, writeback, topic_settings, alert_rules, takeover, standby, released_state,
                           compacted_topics, coordinator_state, newest_versions, setting_checks, queues)
 
 

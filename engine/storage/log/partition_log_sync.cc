@@ -106,6 +106,13 @@ void PartitionLog::OnEntryWritten(const wal::Coverage& coverage) {
   TellIfCommittable(has_risen);
 }
 
+void PartitionLog::StartWriteback() {
+  const LogSegmentRef active = segments_.Active();
+  if (!active->file()->TryStartWriteback(active->extent().size_bytes)) {
+    RequestSync(log_end_offset());
+  }
+}
+
 void PartitionLog::TellIfCommittable(bool has_durable_risen) {
   if (has_durable_risen && flusher_->mode() == FlushMode::kGroup) {
     listeners_.Tell(&LogListener::OnCommittable, *this);

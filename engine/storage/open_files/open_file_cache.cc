@@ -108,6 +108,12 @@ class OpenFileCache::CachedFile final : public File {
     return error;
   }
 
+  bool TryStartWriteback(int64_t end_position) override {
+    const DiskWatch::Call call = shared_->watch.Begin();
+    const FileRef file = entry_->Use();
+    return !file || file->TryStartWriteback(end_position);  // A closed file was synced.
+  }
+
   bool DropCached(int64_t position) override {
     const absl::StatusOr<FileRef> file = Acquire();
     return file.ok() && (*file)->DropCached(position);

@@ -78,9 +78,21 @@ gyre_cc_library(
     hdrs = ["lazy_syncs.h"],
     deps = [
         ":wal_client",
+        ":wal_config",
         ":wal_space",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "writeback",
+    srcs = ["writeback.cc"],
+    hdrs = ["writeback.h"],
+    deps = [
+        ":wal_client",
+        "//engine/base:ref_ptr",
+        "//engine/concurrent:continuation",
     ],
 )
 
@@ -125,9 +137,12 @@ gyre_cc_library(
         ":wal_file",
         ":wal_reader",
         ":wal_space",
+        ":writeback",
         "//engine/base:clock",
         "//engine/base:random",
+        "//engine/base:ref_ptr",
         "//engine/base:status_macros",
+        "//engine/concurrent:continuation",
         "//engine/concurrent:mutex",
         "//engine/concurrent:notify_batch",
         "//engine/fs:disk_watch",

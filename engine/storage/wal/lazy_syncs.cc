@@ -1,6 +1,7 @@
 #include "engine/storage/wal/lazy_syncs.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "glog/logging.h"
@@ -36,17 +37,13 @@ void LazySyncs::Add(const std::shared_ptr<Client>& log, const Mark& mark, int64_
                     int64_t size_bytes) {
   if (!Contains(*log)) {
     log->list_index_.store(logs_.size(), std::memory_order_relaxed);
-    logs_.push_back({.log = log,
-                     .phase = PhaseOf(log->wal_id()),
-                     .oldest = mark,
-                     .since_ns = reviewed_at_ns_,
-                     .since_bytes = log->added_bytes_});
+    logs_.push_back(
+        {.log = log, .phase = PhaseOf(log->wal_id()), .oldest = mark, .since_ns = reviewed_at_ns_});
   }
   Listed& listed = logs_[IndexOf(*log)];
   DCHECK_GT(end_offset, listed.end_offset);
   listed.end_offset = end_offset;
-  log->added_bytes_ += size_bytes;
-  listed.own_bytes = log->added_bytes_;
+  listed.dirty_bytes += size_bytes;
 }
 
 void LazySyncs::OnSynced(Client& log) {
@@ -88,13 +85,9 @@ Mark LazySyncs::Review(const Periods& periods, const Mark& head, int64_t now_ns)
     if (listed.state != State::kWaiting) continue;
     const ClockInterval progress = {listed.oldest.progress_bytes, head.progress_bytes,
                                     periods.progress_bytes};
-    const auto is_due_by = [&](const ClockInterval& other) {
-      return other.share_of_period() >= progress.share_of_period() &&
-             other.EndsPeriod(listed.phase);
-    };
+    const ClockInterval time = {listed.since_ns, now_ns, periods.time_ns};
     if (progress.EndsPeriod(listed.phase) ||
-        is_due_by({listed.since_ns, now_ns, periods.time_ns}) ||
-        is_due_by({listed.since_bytes, listed.own_bytes, periods.own_bytes})) {
+        (time.share_of_period() >= progress.share_of_period() && time.EndsPeriod(listed.phase))) {
       listed.state = State::kQueued;
       queue_.push_back(listed.log);
     }
@@ -113,10 +106,32 @@ void LazySyncs::TakeDue(const Mark& head, std::vector<Sync>& syncs) {
     listed.sync_offset = listed.end_offset;
     listed.after_sync = head;
     listed.since_ns = reviewed_at_ns_;
-    listed.since_bytes = listed.own_bytes;
+    listed.dirty_bytes = 0;
     ++running_count_;
     syncs.push_back({log, listed.sync_offset});
   }
+}
+
+std::vector<std::weak_ptr<Client>> LazySyncs::TakeDirtiest(const WritebackLimits& limits) {
+  int64_t total_bytes = 0;
+  std::vector<Listed*> candidates;
+  for (Listed& listed : logs_) {
+    total_bytes += listed.dirty_bytes;
+    if (listed.dirty_bytes >= limits.min_bytes) candidates.push_back(&listed);
+  }
+  std::ranges::sort(candidates, std::greater(), &Listed::dirty_bytes);
+  std::vector<std::weak_ptr<Client>> taken;
+  // More than arrives in a step, so that a late handler catches up.
+  const int64_t enough_bytes = 2 * limits.step_bytes;
+  int64_t taken_bytes = 0;
+  for (Listed* const listed : candidates) {
+    const bool is_due = listed->dirty_bytes >= limits.step_bytes ||
+                        total_bytes - taken_bytes > limits.max_total_bytes;
+    if (!is_due || taken_bytes >= enough_bytes) break;
+    taken_bytes += std::exchange(listed->dirty_bytes, 0);
+    taken.push_back(listed->log);
+  }
+  return taken;
 }
 
 void LazySyncs::TakeAll(std::vector<Sync>& syncs) {

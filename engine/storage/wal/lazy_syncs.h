@@ -1,9 +1,10 @@
-// The logs that have records in the write-ahead log alone, and the schedule of their syncs.
+// The logs that have records in the write-ahead log alone, and the schedule of their syncs and
+// write-backs.
 //
-// A log is synced once in each period of three clocks: the WAL's progress, the time, and the log's
-// own bytes. Each log has its own phase within the periods, so the syncs of many logs that began
-// together spread evenly. The time and the bytes count only while they run ahead of the WAL's
-// progress, whose sync otherwise comes soon enough.
+// A log is synced once in each period of two clocks: the WAL's progress and the time. Each log has
+// its own phase within the periods, so the syncs of many logs that began together spread evenly.
+// The time counts only while it runs ahead of the WAL's progress, whose sync otherwise comes soon
+// enough.
 //
 // Threads: one at a time.
 // Owns: a reference to each listed log.
@@ -20,6 +21,7 @@
 
 #include "absl/types/span.h"
 #include "engine/storage/wal/wal_client.h"
+#include "engine/storage/wal/wal_config.h"
 #include "engine/storage/wal/wal_space.h"
 
 namespace gyre::wal {
@@ -32,7 +34,6 @@ class LazySyncs {
   struct Periods {
     int64_t progress_bytes = 1;
     int64_t time_ns = 1;
-    int64_t own_bytes = 1;
   };
   struct Sync {
     std::shared_ptr<Client> log;
@@ -59,6 +60,8 @@ class LazySyncs {
   // Moves queued logs to `syncs`, while fewer than kMaxRunning syncs run. Later entries go to
   // frames from `head` on.
   void TakeDue(const Mark& head, std::vector<Sync>& syncs);
+  // Returns the logs of one step of write-back, dirtiest first, and counts them as clean.
+  std::vector<std::weak_ptr<Client>> TakeDirtiest(const WritebackLimits& limits);
   // Moves every log to `syncs`, and empties the list.
   void TakeAll(std::vector<Sync>& syncs);
 
@@ -69,11 +72,10 @@ class LazySyncs {
     double phase = 0;  // in [0, 1)
     State state = State::kWaiting;
     int64_t end_offset = 0;  // of the newest entry
-    // The three clocks at the log's last sync, or at its first entry since.
+    // The two clocks at the log's last sync, or at its first entry since.
     Mark oldest;
     int64_t since_ns = 0;
-    int64_t since_bytes = 0;
-    int64_t own_bytes = 0;
+    int64_t dirty_bytes = 0;  // added since the last lazy sync or write-back began
     // While kSyncing: the sync's goal, and `oldest` afterwards.
     int64_t sync_offset = 0;
     Mark after_sync;

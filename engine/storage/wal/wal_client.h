@@ -1,6 +1,6 @@
 // A partition's log as the write-ahead log sees it.
 //
-// Threads: any. No call may block. The WAL holds its lock only over the three getters.
+// Threads: any. Only StartWriteback may block. The WAL holds its lock only over the three getters.
 #ifndef GYRE_ENGINE_STORAGE_WAL_WAL_CLIENT_H_
 #define GYRE_ENGINE_STORAGE_WAL_WAL_CLIENT_H_
 
@@ -32,15 +32,14 @@ class Client {
   // Starts syncing the segments up to `offset`. WriteAheadLog::OnSynced or OnOffline follows.
   virtual void RequestSync(int64_t offset) = 0;
   virtual void OnEntryWritten(const Coverage& coverage) = 0;
+  // Starts writing the active segment's dirty pages, if need be with a sync.
+  virtual void StartWriteback() = 0;
 
  private:
   friend class LazySyncs;
   // The log's place in a list, if that place holds the log. Relaxed: a list changes the index under
   // its WAL's lock, but a late call may ask the WAL of the directory that the log has left.
   std::atomic<size_t> list_index_{0};
-  // The clock of the log's own bytes, which must go on while the log is in no list. Only the log's
-  // writer uses it.
-  int64_t added_bytes_ = 0;
 };
 
 }  // namespace gyre::wal

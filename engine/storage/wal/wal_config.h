@@ -10,6 +10,18 @@
 
 namespace gyre {
 
+// The WAL's writes wait behind all dirty pages that a sync or the kernel writes at once, so the
+// segments are written back in small steps (decision 0072).
+struct WritebackLimits {
+  // After this many new bytes, the dirtiest segments that are due are written back: twice as many
+  // bytes at most, and the rest of the last segment. A segment with this many is always due.
+  int64_t step_bytes = 1 << 20;
+  // While all segments have more dirty bytes than this, each with the minimum is due too.
+  int64_t max_total_bytes = 16 << 20;
+  // Smaller writes would use up the disk's operations.
+  int64_t min_bytes = 64 << 10;
+};
+
 struct WalConfig {
   // One frame is being written, one is being filled, and two absorb a burst.
   static constexpr int kBufferCount = 4;
@@ -21,10 +33,10 @@ struct WalConfig {
   int32_t buffer_bytes = wal::kMaxFrameBytes;  // whole blocks; bounds a frame
   // From this size on, a sync of the segment costs less than writing the bytes twice.
   int32_t bypass_bytes = 128 << 10;
-  // A segment is synced within this many bytes, so that no sync holds the disk for long,
-  int64_t sync_bytes = 2 << 20;
-  // and within this time, so that the file of an idle broker has no pending entries.
+  // A segment is synced within this time, so that the file of an idle broker has no pending
+  // entries.
   int64_t sync_ms = 30'000;
+  WritebackLimits writeback;
 };
 
 }  // namespace gyre

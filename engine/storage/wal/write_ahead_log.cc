@@ -40,6 +40,7 @@ WriteAheadLog::WriteAheadLog(DataDirectory& directory, WalOptions options)
       reserve_(directory.reserve()),
       watch_(directory.file_system().watch()),
       max_unsynced_logs_(directory.file_system().capacity() / 4 * 3),
+      writeback_(options_.lane != nullptr ? MakeRef<wal::Writeback>(*options_.lane) : nullptr),
       file_(directory, options_.config.max_bytes),
       header_memory_(2 * wal::kBlockBytes) {
   DCHECK_LE(options_.config.buffer_bytes, wal::kMaxFrameBytes);
@@ -57,6 +58,7 @@ std::optional<uint64_t> WriteAheadLog::TryAdd(const std::shared_ptr<wal::Client>
   const int64_t entry_bytes = wal::kEntryHeaderBytes + run.size_bytes;
   std::optional<uint64_t> end_entry;
   bool has_work = false;
+  bool is_writeback_due = false;
   {
     MutexLock lock(mutex_);
     // OnOffline may have come first, and would not come again.
@@ -76,13 +78,27 @@ std::optional<uint64_t> WriteAheadLog::TryAdd(const std::shared_ptr<wal::Client>
       frame->members.back().coverage = run.coverage;
       lazy_syncs_.Add(log, frame->mark, run.coverage.end_offset, run.size_bytes);
       end_entry = ++end_entry_;
+      bytes_until_writeback_ -= run.size_bytes;
+      is_writeback_due = bytes_until_writeback_ <= 0;
     } else {
       ++stats_.overflow_count;
     }
     has_work = outstanding_ == Write::kNone && (sealed_count_ > 0 || is_full_);
   }
   if (has_work) Advance();
+  if (is_writeback_due) LimitDirtyBytes();
   return end_entry;
+}
+
+void WriteAheadLog::LimitDirtyBytes() {
+  if (!writeback_ || !writeback_->TryClaim()) return;
+  std::vector<std::weak_ptr<wal::Client>> logs;
+  {
+    MutexLock lock(mutex_);
+    bytes_until_writeback_ = options_.config.writeback.step_bytes;
+    logs = lazy_syncs_.TakeDirtiest(options_.config.writeback);
+  }
+  writeback_->Start(std::move(logs));
 }
 
 WriteAheadLog::Frame* WriteAheadLog::FrameFor(int64_t entry_bytes) {
@@ -125,8 +141,7 @@ void WriteAheadLog::Review() {
   const auto period_bytes =
       static_cast<int64_t>(kSyncPeriodShare * static_cast<double>(space_.lap_bytes()));
   next_tail_ = lazy_syncs_.Review({.progress_bytes = std::max<int64_t>(period_bytes, 1),
-                                   .time_ns = options_.config.sync_ms * 1'000'000,
-                                   .own_bytes = options_.config.sync_bytes},
+                                   .time_ns = options_.config.sync_ms * 1'000'000},
                                   space_.head(), options_.clock->NowNs());
   // A reader could not follow the frames from a tail whose frame is not written yet.
   if (sealed_count_ > 0 && FrameAt(0).mark.progress_bytes < next_tail_.progress_bytes) {

@@ -9,7 +9,7 @@
 // Threads: any; completions run on log-io or a processor. The lock covers the copy of a run, but
 // no I/O and no call that a client acts on.
 // Owns: the file, its frames, and a reference to each log with entries.
-// Borrows: the directory, the FileIo and the clock.
+// Borrows: the directory, the FileIo, the lane and the clock.
 // Invariant: at most one write is outstanding. After a failure none follows, so the next start
 // finds every entry whose segment is not synced.
 #ifndef GYRE_ENGINE_STORAGE_WAL_WRITE_AHEAD_LOG_H_
@@ -28,6 +28,8 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
+#include "engine/base/ref_ptr.h"
+#include "engine/concurrent/continuation.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/disk_watch.h"
 #include "engine/fs/file_io.h"
@@ -40,6 +42,7 @@
 #include "engine/storage/wal/wal_file.h"
 #include "engine/storage/wal/wal_reader.h"
 #include "engine/storage/wal/wal_space.h"
+#include "engine/storage/wal/writeback.h"
 
 namespace gyre {
 
@@ -51,6 +54,7 @@ struct WalOptions {
   uint64_t seed = 0;  // of the salt; secret
   // False beside other directories, whose disks might stall the processor that has the write.
   bool may_write_inline = false;
+  ContinuationLane* lane = nullptr;  // null: the segments' write-back is left to the kernel
 };
 
 struct WalStats {
@@ -138,6 +142,8 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
   void SealOpenFrame() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Queues the syncs that are due, and finds the place to which the tail may move.
   void Review() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Starts the write-back of the dirtiest segments, unless one is being started.
+  void LimitDirtyBytes() ABSL_LOCKS_EXCLUDED(mutex_);
   // Starts the next write and the lazy syncs, as far as they are due.
   void Advance() ABSL_LOCKS_EXCLUDED(mutex_);
   // Fills in operation_ for the next write, unless the result is kNone.
@@ -153,6 +159,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
   const std::shared_ptr<DiskWatch> watch_;
   // A segment with unsynced records must keep its descriptor, or pay for a sync when it is closed.
   const size_t max_unsynced_logs_;
+  const RefPtr<wal::Writeback> writeback_;  // null without a lane
 
   // Held over the I/O of the blocking calls; before mutex_.
   Mutex file_mutex_;
@@ -176,6 +183,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
   size_t sealed_count_ ABSL_GUARDED_BY(mutex_) = 0;
   bool has_open_frame_ ABSL_GUARDED_BY(mutex_) = false;
   int64_t reviewed_at_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  int64_t bytes_until_writeback_ ABSL_GUARDED_BY(mutex_) = 0;
   wal::Mark next_tail_ ABSL_GUARDED_BY(mutex_);
   bool is_tail_urgent_ ABSL_GUARDED_BY(mutex_) = false;  // even a small move is worth a write
   bool is_full_ ABSL_GUARDED_BY(mutex_) = false;         // the last run found no room in the file

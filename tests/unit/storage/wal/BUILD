@@ -18,6 +18,7 @@ gyre_cc_test(
     srcs = [
         "following_test.cc",
         "replay_test.cc",
+        "writeback_test.cc",
         "writing_test.cc",
     ],
     tags = ["notsan"],
@@ -25,9 +26,12 @@ gyre_cc_test(
         ":wal_fixture",
         "//engine/base:crc32c",
         "//engine/base:endian",
+        "//engine/base:random",
         "//engine/record:marker_batch",
         "//engine/storage:log_manager",
+        "//engine/storage/wal:lazy_syncs",
         "//tests/unit/storage:storage_test_util",
+        "//tests/unit/storage/writes:queued_lane",
         "//tools/third_party:absl",
     ],
 )

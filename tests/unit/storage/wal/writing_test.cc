@@ -108,24 +108,6 @@ TEST_F(WalWritingTest, AnIdleBrokerSyncsItsSegmentsAndEmptiesTheFile) {
   EXPECT_EQ(EntryCount(), 0);
 }
 
-TEST_F(WalWritingTest, ASegmentIsSyncedWithinItsOwnBytes) {
-  options_.wal.sync_bytes = 3000;
-  StartWith(1);
-  for (int i = 0; i < 5; ++i) AddDurably(0, 1000);
-  EXPECT_GT(Log(0).synced_offset(), 0);
-}
-
-TEST_F(WalWritingTest, AtEveryPhaseASegmentIsSyncedOnceForItsOwnBytes) {
-  constexpr int kPartitions = 20;
-  options_.wal.max_bytes = 512 * wal::kBlockBytes;
-  options_.wal.sync_bytes = 3000;
-  StartWith(kPartitions);
-  for (int round = 0; round < 100; ++round) AddRound(kPartitions);
-  ASSERT_EQ(Log(0).size_bytes() / options_.wal.sync_bytes, 3);
-  EXPECT_GE(manager_->flusher().sync_count(), 3u * kPartitions);
-  EXPECT_LE(manager_->flusher().sync_count(), 4u * kPartitions);
-}
-
 TEST_F(WalWritingTest, TimeAddsNoSyncsWhileLapsAreShort) {
   constexpr int kPartitions = 20;
   constexpr int kRoundsPerLap = 256;

@@ -1,0 +1,81 @@
+"""A real gyred keeps few dirty pages, so that no durable write waits behind many."""
+import contextlib
+import ctypes
+import mmap
+from pathlib import Path
+
+from harness import Skip, check, check_equal
+from held_calls import HeldCalls
+from messages import Client
+from power_cut import Orders, await_room, broker
+from volumes import Volume
+
+CACHESTAT = 451  # on every architecture, since Linux 6.5
+PARTITIONS = 64
+
+
+def produce_mib(orders, client, count):
+    for _ in range(4 * count):
+        orders.produce(client, bytes((256 << 10) // orders.partitions))
+
+
+def dirty_bytes(path):
+    """0 where the kernel or the file system does not count them."""
+    whole_file, pages = (ctypes.c_uint64 * 2)(), (ctypes.c_uint64 * 5)()
+    with open(path, "rb") as file:
+        ctypes.CDLL(None).syscall(CACHESTAT, file.fileno(), whole_file, pages, 0)
+    return pages[1] * mmap.PAGESIZE
+
+
+def check_dirty_pages(binary, directory, backing_directory):
+    with broker(binary, [directory]) as server, Client(server.port) as client:
+        orders = Orders(server, PARTITIONS)
+        await_room(server)
+        dirty_mib = []
+        for _ in range(10):
+            produce_mib(orders, client, 5)
+            dirty_mib.append(sum(map(dirty_bytes, backing_directory.glob("orders-*/*.log"))) >> 20)
+    if not any(dirty_mib):
+        raise Skip("cachestat counts no dirty pages here")
+    # On a busy machine the handler may be behind for a while.
+    check(min(dirty_mib[-3:]) <= 24, f"dirty MiB after each 5 MiB: {dirty_mib}")
+    return f"at most {max(dirty_mib)} MiB"
+
+
+def the_dirty_pages_of_many_partitions_stay_near_the_limit(binary, scratch):
+    directory = Path(scratch, "writeback-limit")
+    return check_dirty_pages(binary, directory, directory)
+
+
+def the_limit_also_holds_on_an_overlay(binary, scratch):
+    home = Path(scratch, "writeback-overlay")
+    names = ("lower", "upper", "work")
+    for name in names:
+        (home / name).mkdir(parents=True)
+    layers = ",".join(f"{name}dir={home / name}" for name in names)
+    with Volume(home / "merged", "-t", "overlay", "-o", layers, "none") as volume:
+        return check_dirty_pages(volume.enter(binary), volume.path / "data", home / "upper/data")
+
+
+def a_write_back_that_hangs_holds_one_handler_and_no_produce(binary, scratch):
+    server = broker(binary, [Path(scratch, "writeback-held")])
+    with HeldCalls("sync_file_range") as write_backs, contextlib.ExitStack() as stack:
+        write_backs.spawn(lambda: stack.enter_context(server))
+        stack.callback(write_backs.release)
+        client = stack.enter_context(Client(server.port))
+        orders = Orders(server, 4)
+        await_room(server)
+        write_backs.hold()
+        for _ in range(40):
+            if write_backs.callers:
+                break
+            produce_mib(orders, client, 1)
+        check(write_backs.await_held().startswith("handler"), f"the threads that write back: {write_backs.callers}")
+        produce_mib(orders, client, 6)
+        check_equal(len(set(write_backs.callers)), 1, "threads that hang")
+        write_backs.release()
+        check_equal(server.stop(), 0, "exit code")
+
+
+ALL = [the_dirty_pages_of_many_partitions_stay_near_the_limit, the_limit_also_holds_on_an_overlay,
+       a_write_back_that_hangs_holds_one_handler_and_no_produce]
