@@ -2,8 +2,8 @@
 // Every 5 ms a child process sends 50 records of 1 KiB. One thread receives and checksums them,
 // appends a piece to each of up to 50 files, and makes them durable with one direct write. The
 // thread then answers the producer, reads the pieces back for a consumer, and now and then syncs
-// one file. The loop parses nothing and keeps no index. The result is two lines of JSON: the CPU
-// time, and the writes of the disk.
+// or writes back one file. The loop parses nothing and keeps no index. The result is two lines of
+// JSON: the CPU time, and the writes of the disk.
 //
 // With --brokers=3, three such leaders share the records and the partitions. Each leader also sends
 // its requests to two threads that store them likewise, and awaits both before it answers.
@@ -47,7 +47,7 @@ constexpr size_t kRecordsOfPeriod = 50;
 constexpr size_t kRecordBytes = 1088;  // with its key and header
 constexpr size_t kWalWrites = 256;
 constexpr size_t kSmallBytes = 128;  // of an acknowledgement and of a fetch
-// gyred also syncs a segment after this many bytes of all partitions.
+// gyred syncs a segment after this many bytes of all partitions.
 constexpr size_t kSyncAllBytes = 192 << 20;
 
 // The load of one leader.
@@ -96,11 +96,17 @@ class Replica {
     }
   }
 
+  // Makes only the more frequent of the two calls, and so no more calls than gyred.
   void SyncDueFiles(size_t number) {
     const size_t sync_bytes =
-        std::min(kSyncOwnBytes, kSyncAllBytes / static_cast<size_t>(FLAGS_partitions));
+        std::min(kWritebackBytes, kSyncAllBytes / static_cast<size_t>(FLAGS_partitions));
     while ((sync_count_ + 1) * sync_bytes <= (number + 1) * shape_.request_bytes()) {
-      Checked(fdatasync(partitions_[sync_count_++ % partitions_.size()].file), "fdatasync");
+      const int file = partitions_[sync_count_++ % partitions_.size()].file;
+      if (sync_bytes == kWritebackBytes) {
+        StartWriteback(file);
+      } else {
+        Checked(fdatasync(file), "fdatasync");
+      }
     }
   }
 

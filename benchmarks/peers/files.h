@@ -16,8 +16,8 @@ namespace gyre::bench {
 
 inline constexpr size_t kBlockBytes = 4096;
 inline constexpr size_t kHugePageBytes = 2 << 20;
-// gyred syncs a segment after this many bytes of its own.
-inline constexpr size_t kSyncOwnBytes = 2 << 20;
+// gyred writes a segment back after this many bytes of its own.
+inline constexpr size_t kWritebackBytes = 1 << 20;
 
 inline size_t RoundUpToBlock(size_t size) {
   return (size + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
@@ -40,6 +40,10 @@ inline void WriteAt(int file, const char* from, size_t size, size_t position) {
   if (pwrite(file, from, size, static_cast<off_t>(position)) != static_cast<ssize_t>(size)) {
     Die("pwrite");
   }
+}
+
+inline void StartWriteback(int file) {
+  Checked(sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE), "sync_file_range");
 }
 
 }  // namespace gyre::bench

@@ -1,7 +1,7 @@
 // This loop shows the cost of a real producer to a broker that only stores batches durably. One
 // thread receives the waiting requests, checks each batch's CRC, expands a batch of zstd, and
 // appends the batch to its partition's file. One direct write then makes all these requests
-// durable, and one send answers them. A file is synced as often as a segment of gyred.
+// durable, and one send answers them. A file is written back after each MiB.
 //
 // The loop reads no record, and keeps no index and no producer state. Every topic has the same
 // partitions. The program prints the number of stored records when its producer leaves.
@@ -66,7 +66,7 @@ class Store {
     Partition& to = partitions_.at(static_cast<size_t>(index));
     WriteAt(to.file, bytes.data(), bytes.size(), to.end);
     to.end += bytes.size();
-    if (to.end % kSyncOwnBytes < bytes.size()) Checked(fdatasync(to.file), "fdatasync");
+    if (to.end % kWritebackBytes < bytes.size()) StartWriteback(to.file);
     return std::exchange(to.end_offset, to.end_offset + batch.record_count());
   }
 
