@@ -34,6 +34,15 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "counted_continuation",
+    hdrs = ["counted_continuation.h"],
+    deps = [
+        ":continuation",
+        "//engine/base:ref_ptr",
+    ],
+)
+
+gyre_cc_library(
     name = "event_count",
     srcs = ["event_count.cc"],
     hdrs = ["event_count.h"],

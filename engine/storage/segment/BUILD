@@ -48,8 +48,7 @@ gyre_cc_library(
     hdrs = ["spare_files.h"],
     deps = [
         ":log_segment",
-        "//engine/base:ref_ptr",
-        "//engine/concurrent:continuation",
+        "//engine/concurrent:counted_continuation",
         "//engine/concurrent:mutex",
         "//engine/fs:file_system",
         "//tools/third_party:absl",

@@ -14,16 +14,7 @@ std::string SpareFiles::PathOf(absl::string_view suffix) const {
   return absl::StrCat(directory_, "/next", suffix, ".tmp");
 }
 
-void SpareFiles::MakeOn(ContinuationLane& lane) {
-  run = [](Continuation* self) {
-    RefPtr<SpareFiles>::Adopt(static_cast<SpareFiles*>(self))->Make();
-  };
-  drop = [](Continuation* self) { static_cast<SpareFiles*>(self)->ReleaseReference(); };
-  AddReference();
-  lane.Post(this);
-}
-
-void SpareFiles::Make() {
+void SpareFiles::Run() {
   MutexLock lock(mutex_);
   if (state_ != State::kWanted) return;
   state_ = State::kMade;

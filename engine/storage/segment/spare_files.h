@@ -13,20 +13,19 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/string_view.h"
-#include "engine/base/ref_ptr.h"
-#include "engine/concurrent/continuation.h"
+#include "engine/concurrent/counted_continuation.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file_system.h"
 
 namespace gyre {
 
-class SpareFiles final : public RefCounted, private Continuation {
+class SpareFiles final : public CountedContinuation {
  public:
   SpareFiles(FileSystem& file_system, std::string directory)
       : file_system_(file_system), directory_(std::move(directory)) {}
 
   // Call once.
-  void MakeOn(ContinuationLane& lane);
+  void MakeOn(ContinuationLane& lane) { PostOn(lane); }
   // Gives the files the names of the segment at `base_offset`; the caller syncs the directory.
   // False while the files are being made: they then remain for the next roll.
   bool TryUse(int64_t base_offset) ABSL_LOCKS_EXCLUDED(mutex_);
@@ -36,7 +35,7 @@ class SpareFiles final : public RefCounted, private Continuation {
  private:
   enum class State : uint8_t { kWanted, kMade, kSpent };
 
-  void Make() ABSL_LOCKS_EXCLUDED(mutex_);
+  void Run() override ABSL_LOCKS_EXCLUDED(mutex_);
   std::string PathOf(absl::string_view suffix) const;
 
   FileSystem& file_system_;

@@ -91,8 +91,7 @@ gyre_cc_library(
     hdrs = ["writeback.h"],
     deps = [
         ":wal_client",
-        "//engine/base:ref_ptr",
-        "//engine/concurrent:continuation",
+        "//engine/concurrent:counted_continuation",
     ],
 )
 

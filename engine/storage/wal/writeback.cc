@@ -4,16 +4,10 @@
 
 namespace gyre::wal {
 
-Writeback::Writeback(ContinuationLane& lane) : lane_(lane) {
-  run = [](Continuation* self) { RefPtr<Writeback>::Adopt(static_cast<Writeback*>(self))->Run(); };
-  drop = [](Continuation* self) { static_cast<Writeback*>(self)->ReleaseReference(); };
-}
-
 void Writeback::Start(std::vector<std::weak_ptr<Client>> logs) {
   if (logs.empty()) return is_claimed_.store(false, std::memory_order_release);
   logs_ = std::move(logs);
-  AddReference();
-  lane_.Post(this);
+  PostOn(lane_);
 }
 
 void Writeback::Run() {

@@ -10,15 +10,14 @@
 #include <memory>
 #include <vector>
 
-#include "engine/base/ref_ptr.h"
-#include "engine/concurrent/continuation.h"
+#include "engine/concurrent/counted_continuation.h"
 #include "engine/storage/wal/wal_client.h"
 
 namespace gyre::wal {
 
-class Writeback final : public RefCounted, private Continuation {
+class Writeback final : public CountedContinuation {
  public:
-  explicit Writeback(ContinuationLane& lane);
+  explicit Writeback(ContinuationLane& lane) : lane_(lane) {}
 
   // False from a successful call until the handler has ended.
   bool TryClaim() { return !is_claimed_.exchange(true, std::memory_order_acquire); }
@@ -26,7 +25,7 @@ class Writeback final : public RefCounted, private Continuation {
   void Start(std::vector<std::weak_ptr<Client>> logs);
 
  private:
-  void Run();
+  void Run() override;
 
   ContinuationLane& lane_;
   std::atomic<bool> is_claimed_{false};  // hands logs_ on, with release and acquire

@@ -49,7 +49,7 @@ gyre_cc_library(
         "//engine/broker/share/leader:share_leader",
         "//engine/broker/share/leader:share_sessions",
         "//engine/broker/share/partition:share_partition_messages",
-        "//engine/concurrent:continuation",
+        "//engine/concurrent:counted_continuation",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],

@@ -17,14 +17,7 @@ constexpr size_t kMaxShareMemberIdBytes = 36;
 }  // namespace
 
 ShareCall::ShareCall(const BrokerServices& services, RequestContext context)
-    : services_(services), context_(std::move(context)) {
-  Continuation::run = [](Continuation* self) {
-    RefPtr<ShareCall>::Adopt(static_cast<ShareCall*>(self))->RunNext();
-  };
-  Continuation::drop = [](Continuation* self) {
-    static_cast<ShareCall*>(self)->ReleaseReference();
-  };
-}
+    : services_(services), context_(std::move(context)) {}
 
 ShareCall::~ShareCall() {
   if (next_ != nullptr) context_.Close("the broker stops");
@@ -63,17 +56,15 @@ void ShareCall::Acknowledge(const AcknowledgementLists& lists, int32_t epoch, bo
     loaded->Acknowledge(member_id_, list, may_renew,
                         [self = RefPtr(this), &error, &lane = leader.lane()](ShareError result) {
                           error = result;
-                          if (!self->CountDown()) return;
-                          self->AddReference();
-                          lane.Post(self.get());
+                          if (self->CountDown()) self->PostOn(lane);
                         });
   }
   if (epoch == kClosingShareEpoch) leader.CloseSession(key());
   context_.ReleaseFrame();
-  if (CountDown()) RunNext();
+  if (CountDown()) Run();
 }
 
-void ShareCall::RunNext() { std::exchange(next_, nullptr)(RefPtr(this)); }
+void ShareCall::Run() { std::exchange(next_, nullptr)(RefPtr(this)); }
 
 bool ShareCall::MayRead(const Uuid& topic_id, absl::string_view name) {
   if (!last_right_.has_value() || last_right_->first != topic_id) {

@@ -25,7 +25,7 @@
 #include "engine/broker/share/leader/loaded_share_partition.h"
 #include "engine/broker/share/leader/share_sessions.h"
 #include "engine/broker/share/partition/share_partition_messages.h"
-#include "engine/concurrent/continuation.h"
+#include "engine/concurrent/counted_continuation.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
@@ -63,7 +63,7 @@ inline std::optional<absl::string_view> MessageOf(const ShareError& error) {
   return error.message.empty() ? std::nullopt : std::optional(error.message);
 }
 
-class ShareCall final : public RefCounted, private Continuation {
+class ShareCall final : public CountedContinuation {
  public:
   using Next = absl::AnyInvocable<void(RefPtr<ShareCall> call)>;
   struct Result {
@@ -113,7 +113,8 @@ class ShareCall final : public RefCounted, private Continuation {
   Partition::Leader FindLeader(const TopicIdPartition& id);
   // True for the last of the acknowledgements and of the starting handler.
   bool CountDown() { return pending_count_.fetch_sub(1, std::memory_order_acq_rel) == 1; }
-  void RunNext();
+  // Runs `next_`.
+  void Run() override;
 
   const BrokerServices& services_;
   RequestContext context_;

@@ -45,7 +45,7 @@ gyre_cc_library(
         "//engine/broker/share/channel:share_state_channel",
         "//engine/broker/share/dead_letters:dead_letter_sender",
         "//engine/broker/share/partition:share_partition",
-        "//engine/concurrent:continuation",
+        "//engine/concurrent:counted_continuation",
         "//engine/concurrent:mutex",
         "//engine/fs:file_slice",
         "//engine/purgatory:delayed_operation_purgatory",

@@ -18,15 +18,8 @@ LoadedSharePartition::LoadedSharePartition(const SharePartitionContext& context,
       partition_(std::move(partition)),
       leader_epoch_(partition_->leader_epoch()),
       values_(std::move(values)) {
-  using Self = RefPtr<LoadedSharePartition>;
-  Continuation::run = [](Continuation* self) {
-    Self::Adopt(static_cast<LoadedSharePartition*>(self))->RunTurn();
-  };
-  Continuation::drop = [](Continuation* self) {
-    static_cast<LoadedSharePartition*>(self)->ReleaseReference();
-  };
   on_expire = [](TimerEntry* self) {
-    Self::Adopt(static_cast<LoadedSharePartition*>(self))->OnTimer();
+    RefPtr<LoadedSharePartition>::Adopt(static_cast<LoadedSharePartition*>(self))->OnTimer();
   };
 }
 
@@ -213,11 +206,10 @@ void LoadedSharePartition::OnTimer() {
 
 void LoadedSharePartition::RequestTurn() {
   if (stage_ == Stage::kUnloaded || std::exchange(is_turn_posted_, true)) return;
-  AddReference();
-  context_.lane.Post(this);
+  PostOn(context_.lane);
 }
 
-void LoadedSharePartition::RunTurn() {
+void LoadedSharePartition::Run() {
   Effects effects;
   {
     MutexLock lock(mutex_);

@@ -34,7 +34,7 @@
 #include "engine/broker/share/dead_letters/dead_letter_sender.h"
 #include "engine/broker/share/leader/share_leader_counts.h"
 #include "engine/broker/share/partition/share_partition.h"
-#include "engine/concurrent/continuation.h"
+#include "engine/concurrent/counted_continuation.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file_slice.h"
 #include "engine/purgatory/delayed_operation.h"
@@ -71,9 +71,8 @@ struct SharePartitionContext {
   std::function<void(const LoadedSharePartition&)> on_unloaded;
 };
 
-class LoadedSharePartition final : public RefCounted,
+class LoadedSharePartition final : public CountedContinuation,
                                    private PartitionListener,
-                                   private Continuation,
                                    private TimerEntry {
  public:
   using GroupValues = std::shared_ptr<const ShareGroupValues>;
@@ -198,7 +197,7 @@ class LoadedSharePartition final : public RefCounted,
   void OnTimer() ABSL_LOCKS_EXCLUDED(mutex_);
   void RequestTurn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Runs on a handler: ends locks and pauses, and notices a lost leadership.
-  void RunTurn() ABSL_LOCKS_EXCLUDED(mutex_);
+  void Run() override ABSL_LOCKS_EXCLUDED(mutex_);
 
   const SharePartitionContext& context_;
   const SharePartitionKey key_;
