@@ -230,7 +230,9 @@ def ten_megabytes_where_the_topic_allows_it(port, scale, scratch):
     create(port, "large", max_message_bytes=11000000)
     create(port, "small")
     big = os.urandom(1 << 20) * 10
-    client = producer(port, acks="all", max_request_size=12000000, buffer_memory=1 << 26)
+    # python3-kafka 2.0.2 never sends a Metadata request that it queues behind a partly sent request.
+    client = producer(port, acks="all", max_request_size=12000000, buffer_memory=1 << 26,
+                      max_in_flight_requests_per_connection=1)
     sent = client.send("large", big, partition=0).get(60)
     check_equal(sent.offset, 0, "offset of the 10 MB message")
     raises(errors.MessageSizeTooLargeError, lambda: client.send("small", big, partition=0).get(60))
