@@ -15,7 +15,8 @@ int64_t HistogramSnapshot::Percentile(double fraction) const {
 HistogramSnapshot Histogram::Snapshot() const {
   HistogramSnapshot snapshot;
   snapshot.buckets.resize(kCellCount, 0);
-  if (cells_ != nullptr) cells_->AddTo(first_, kCellCount, snapshot.buckets.data());
+  // Values whose sum is zero include one that counts in the first bucket.
+  if (cells_ != nullptr) cells_->AddSparseTo(first_, kCellCount, snapshot.buckets.data());
   snapshot.sum = snapshot.buckets.back();
   snapshot.buckets.pop_back();
   for (const int64_t bucket : snapshot.buckets) snapshot.count += bucket;

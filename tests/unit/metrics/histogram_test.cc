@@ -67,6 +67,15 @@ TEST(HistogramTest, PercentilesAreWithinASixteenthOfTheTruth) {
   }
 }
 
+TEST(HistogramTest, ValuesWhoseSumIsZeroAreCounted) {
+  for (const int64_t value : {0, 500}) {
+    Fixture fixture;
+    fixture.histogram.Record(value);
+    fixture.histogram.Record(-value);
+    EXPECT_EQ(fixture.histogram.Snapshot().count, 2) << value;
+  }
+}
+
 TEST(HistogramTest, AnEmptyOneHasNoPercentiles) {
   Fixture fixture;
   EXPECT_EQ(fixture.histogram.Snapshot().Percentile(0.99), 0);
