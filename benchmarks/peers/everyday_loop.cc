@@ -98,11 +98,12 @@ class Replica {
 
   // Makes only the more frequent of the two calls, and so no more calls than gyred.
   void SyncDueFiles(size_t number) {
-    const size_t sync_bytes =
-        std::min(kWritebackBytes, kSyncAllBytes / static_cast<size_t>(FLAGS_partitions));
-    while ((sync_count_ + 1) * sync_bytes <= (number + 1) * shape_.request_bytes()) {
+    const size_t sync_bytes = kSyncAllBytes / static_cast<size_t>(FLAGS_partitions);
+    const bool writes_back = kWritebackBytes <= sync_bytes;
+    const size_t step_bytes = std::min(kWritebackBytes, sync_bytes);
+    while ((sync_count_ + 1) * step_bytes <= (number + 1) * shape_.request_bytes()) {
       const int file = partitions_[sync_count_++ % partitions_.size()].file;
-      if (sync_bytes == kWritebackBytes) {
+      if (writes_back) {
         StartWriteback(file);
       } else {
         Checked(fdatasync(file), "fdatasync");

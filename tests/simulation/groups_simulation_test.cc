@@ -59,8 +59,6 @@ class GroupsRun {
                   GroupsWorkload::Configure(options.broker.config);
                   options.checkpoint_interval_ms = options.upkeep_interval_ms = 300;
                   options.broker.config.cleaner.backoff_ms = 200;
-                  options.broker.wal.writeback = {
-                      .step_bytes = 2000, .max_total_bytes = 4000, .min_bytes = 100};
                   // On a disk that lies, these two would also lose data from before the lies.
                   options.broker.wal.is_enabled &= has_honest_disk;
                   options.broker.config.cleaner.compacts = has_honest_disk;

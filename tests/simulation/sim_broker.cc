@@ -53,7 +53,8 @@ BrokerAssemblyOptions SimBroker::DrawOptions(const ProcessorOptions& processor) 
   broker.wal = {.is_enabled = !random_.OneIn(4),
                 .max_bytes = random_.Between(8, 64) * wal::kBlockBytes,
                 .buffer_bytes = 2 * wal::kBlockBytes,
-                .bypass_bytes = static_cast<int32_t>(random_.Between(100, 4000))};
+                .bypass_bytes = static_cast<int32_t>(random_.Between(100, 4000)),
+                .writeback = {.step_bytes = 2000, .max_total_bytes = 4000, .min_bytes = 100}};
   broker.recovery_thread_count = 0;
   broker.seed = random_.Next();
   broker.cleaner_seed = random_.Next();

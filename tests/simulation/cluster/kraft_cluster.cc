@@ -32,7 +32,6 @@ void ConfigureMember(int32_t id, ReplicaAck ack, BrokerAssemblyOptions& options)
   options.network.listeners.front().inter_broker = true;
   options.network.num_network_threads = options.network.num_io_threads = id == 1 ? 2 : 1;
   options.broker.cluster_id = kSimClusterId;
-  options.broker.wal.writeback = {.step_bytes = 2000, .max_total_bytes = 4000, .min_bytes = 100};
   BrokerConfig& config = options.broker.config;
   config.node_id = id;
   config.transactions_topic.num_partitions = 1;
