@@ -14,7 +14,7 @@ import power_cut
 from admin_pages import ask
 from harness import Skip, check, check_equal, run_command
 from messages import Client
-from volumes import Volume
+from volumes import Overlay, Volume
 
 KAFKA_STORAGE_ERROR = 56
 NOT_LEADER_OR_FOLLOWER = 6  # stands for the storage error in old versions of Fetch
@@ -300,16 +300,13 @@ def snapshots_of_many_producers_stay_small_beside_the_records(binary, scratch):
 
 def a_topic_in_the_lower_layer_of_an_overlay_is_deleted_and_made_again(binary, scratch):
     home = Path(tempfile.mkdtemp(dir=scratch)).resolve()
-    for layer in ("lower", "upper", "work"):
-        (home / layer).mkdir()
+    overlay = Overlay(home, "redirect_dir=off")
     with power_cut.broker(binary, [home / "lower/data"]) as server:
         with Client(server.port) as client:
             calls.create_topic(client, "t")
             check_equal(client.produce("t", 0, LARGE_BATCH), (0, 0), "produce")
         check_equal(server.stop(), 0, "exit code")
-    layers = f"lowerdir={home}/lower,upperdir={home}/upper,workdir={home}/work,redirect_dir=off"
-    with (Volume(home / "merged", "-t", "overlay", "-o", layers, "none") as volume,
-          power_cut.broker(volume.enter(binary), [volume.path / "data"]) as server):
+    with overlay as volume, power_cut.broker(volume.enter(binary), [volume.path / "data"]) as server:
         with Client(server.port) as client:
             delete_topic(client, "t")
             check_equal(list(volume.outside("data").glob("t-0*")), [], "directories of the deleted topic")

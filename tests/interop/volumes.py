@@ -39,3 +39,14 @@ class Volume:
         script.write_text(f'#!/bin/sh\nexec {command} "$@"\n')
         script.chmod(0o755)
         return str(script)
+
+
+class Overlay(Volume):
+    """An overlayfs whose layers are `home`/lower and `home`/upper."""
+
+    def __init__(self, home, *options):
+        names = ("lower", "upper", "work")
+        for name in names:
+            (home / name).mkdir(parents=True)
+        layers = [f"{name}dir={home / name}" for name in names]
+        super().__init__(home / "merged", "-t", "overlay", "-o", ",".join([*layers, *options]), "none")

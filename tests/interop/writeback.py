@@ -6,9 +6,10 @@ from pathlib import Path
 
 from harness import Skip, check, check_equal
 from held_calls import HeldCalls
+from live_flags import metric
 from messages import Client
 from power_cut import Orders, await_room, broker
-from volumes import Volume
+from volumes import Overlay
 
 CACHESTAT = 451  # on every architecture, since Linux 6.5
 PARTITIONS = 64
@@ -35,6 +36,7 @@ def check_dirty_pages(binary, directory, backing_directory):
         for _ in range(10):
             produce_mib(orders, client, 5)
             dirty_mib.append(sum(map(dirty_bytes, backing_directory.glob("orders-*/*.log"))) >> 20)
+        check(metric(server, "gyre_log_writebacks_total") > 0, "no write-back was counted")
     if not any(dirty_mib):
         raise Skip("cachestat counts no dirty pages here")
     # On a busy machine the handler may be behind for a while.
@@ -49,11 +51,7 @@ def the_dirty_pages_of_many_partitions_stay_near_the_limit(binary, scratch):
 
 def the_limit_also_holds_on_an_overlay(binary, scratch):
     home = Path(scratch, "writeback-overlay")
-    names = ("lower", "upper", "work")
-    for name in names:
-        (home / name).mkdir(parents=True)
-    layers = ",".join(f"{name}dir={home / name}" for name in names)
-    with Volume(home / "merged", "-t", "overlay", "-o", layers, "none") as volume:
+    with Overlay(home) as volume:
         return check_dirty_pages(volume.enter(binary), volume.path / "data", home / "upper/data")
 
 

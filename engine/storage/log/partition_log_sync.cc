@@ -108,9 +108,8 @@ void PartitionLog::OnEntryWritten(const wal::Coverage& coverage) {
 
 void PartitionLog::StartWriteback() {
   const LogSegmentRef active = segments_.Active();
-  if (!active->file()->TryStartWriteback(active->extent().size_bytes)) {
-    RequestSync(log_end_offset());
-  }
+  if (active->file()->TryStartWriteback(active->extent().size_bytes)) return;
+  if (WriteAheadLog* const log = wal()) log->SyncSoon(*this);
 }
 
 void PartitionLog::TellIfCommittable(bool has_durable_risen) {

@@ -88,11 +88,18 @@ Mark LazySyncs::Review(const Periods& periods, const Mark& head, int64_t now_ns)
     const ClockInterval time = {listed.since_ns, now_ns, periods.time_ns};
     if (progress.EndsPeriod(listed.phase) ||
         (time.share_of_period() >= progress.share_of_period() && time.EndsPeriod(listed.phase))) {
-      listed.state = State::kQueued;
-      queue_.push_back(listed.log);
+      Queue(*listed.log);
     }
   }
   return oldest;
+}
+
+void LazySyncs::Queue(const Client& log) {
+  if (!Contains(log)) return;
+  Listed& listed = logs_[IndexOf(log)];
+  if (listed.state != State::kWaiting) return;
+  listed.state = State::kQueued;
+  queue_.push_back(listed.log);
 }
 
 void LazySyncs::TakeDue(const Mark& head, std::vector<Sync>& syncs) {

@@ -13,8 +13,8 @@ namespace gyre {
 // The WAL's writes wait behind all dirty pages that a sync or the kernel writes at once, so the
 // segments are written back in small steps (decision 0072).
 struct WritebackLimits {
-  // After this many new bytes, the dirtiest segments that are due are written back: twice as many
-  // bytes at most, and the rest of the last segment. A segment with this many is always due.
+  // The new bytes between two steps, and the dirty bytes that always make a segment due. A step
+  // takes due segments, dirtiest first, until it has twice this size.
   int64_t step_bytes = 1 << 20;
   // While all segments have more dirty bytes than this, each with the minimum is due too.
   int64_t max_total_bytes = 16 << 20;

@@ -97,6 +97,7 @@ void WriteAheadLog::LimitDirtyBytes() {
     MutexLock lock(mutex_);
     bytes_until_writeback_ = options_.config.writeback.step_bytes;
     logs = lazy_syncs_.TakeDirtiest(options_.config.writeback);
+    stats_.writeback_count += std::ssize(logs);
   }
   writeback_->Start(std::move(logs));
 }
@@ -277,6 +278,14 @@ void WriteAheadLog::FinishWrite(const absl::Status& status) {
     case Write::kNone:
       return;
   }
+}
+
+void WriteAheadLog::SyncSoon(const wal::Client& log) {
+  {
+    MutexLock lock(mutex_);
+    lazy_syncs_.Queue(log);
+  }
+  Advance();
 }
 
 void WriteAheadLog::OnSynced(wal::Client& log) {

@@ -64,6 +64,7 @@ struct WalStats {
   int64_t write_count = 0;
   int64_t written_bytes = 0;
   int64_t overflow_count = 0;  // runs that found no room
+  int64_t writeback_count = 0;
 };
 
 class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
@@ -98,6 +99,8 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
   void RequestWrite(uint64_t end_entry);
   // Starts the requested write. Behind an outstanding write, the write starts by itself.
   void StartWrite();
+  // Brings the lazy sync of `log` forward.
+  void SyncSoon(const wal::Client& log);
   void OnSynced(wal::Client& log);
   // Stops the WAL for good if `log` needs any entry.
   void OnOffline(wal::Client& log);

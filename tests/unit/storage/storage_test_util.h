@@ -31,6 +31,7 @@ class ManualFileIo final : public FileIo {
   }
   void set_immediate(bool immediate) { immediate_ = immediate; }
   bool idle() const { return queue_.empty(); }
+  size_t pending_count() const { return queue_.size(); }
 
   bool RunOne() {
     if (queue_.empty()) return false;

@@ -117,6 +117,17 @@ TEST_F(WritebackTest, AFileWithoutWritebackIsSynced) {
   EXPECT_EQ(Log(0).synced_offset(), 3);
 }
 
+TEST_F(WritebackTest, SuchSyncsTakeTurnsWithTheLazySyncs) {
+  constexpr int kPartitions = 2 * wal::LazySyncs::kMaxRunning;
+  disk_.SetWritebackSupported(false);
+  for (int i = 1; i < kPartitions; ++i) Create(i);
+  AddRound(kPartitions);
+  for (int i = 0; i < kPartitions; ++i) static_cast<wal::Client&>(Log(i)).StartWriteback();
+  EXPECT_EQ(file_io_.pending_count(), wal::LazySyncs::kMaxRunning);
+  file_io_.RunAll();
+  for (int i = 0; i < kPartitions; ++i) EXPECT_EQ(Log(i).synced_offset(), 1);
+}
+
 TEST_F(WritebackTest, AWaitingStepKeepsNoLogAlive) {
   AddDurably(0, 1000);
   const std::weak_ptr<PartitionLog> log = manager_->Find({"t", 0});
