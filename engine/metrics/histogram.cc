@@ -1,6 +1,7 @@
 #include "engine/metrics/histogram.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cmath>
 
 namespace gyre {
@@ -14,12 +15,19 @@ int64_t HistogramSnapshot::Percentile(double fraction) const {
 
 HistogramSnapshot Histogram::Snapshot() const {
   HistogramSnapshot snapshot;
-  snapshot.buckets.resize(kCellCount, 0);
-  // Values whose sum is zero include one that counts in the first bucket.
-  if (cells_ != nullptr) cells_->AddSparseTo(first_, kCellCount, snapshot.buckets.data());
-  snapshot.sum = snapshot.buckets.back();
-  snapshot.buckets.pop_back();
-  for (const int64_t bucket : snapshot.buckets) snapshot.count += bucket;
+  snapshot.buckets.resize(HistogramBuckets::kCount);
+  if (cells_ == nullptr) return snapshot;
+  cells_->ForEachThread(first_, [&](const std::atomic<int64_t>* cells) {
+    const int64_t sum = cells[HistogramBuckets::kCount].load(std::memory_order_relaxed);
+    // Most threads have recorded nothing. Any other has a sum, or a value <= 0 in the first bucket.
+    if (sum == 0 && cells[0].load(std::memory_order_relaxed) == 0) return;
+    snapshot.sum += sum;
+    for (uint32_t i = 0; i < HistogramBuckets::kCount; ++i) {
+      const int64_t count = cells[i].load(std::memory_order_relaxed);
+      snapshot.buckets[i] += count;
+      snapshot.count += count;
+    }
+  });
   return snapshot;
 }
 

@@ -20,10 +20,6 @@ std::atomic<int64_t>* MapCells(size_t size_bytes) {
   return memory == MAP_FAILED ? nullptr : static_cast<std::atomic<int64_t>*>(memory);
 }
 
-void AddCells(const std::atomic<int64_t>* cells, uint32_t count, int64_t* out) {
-  for (uint32_t i = 0; i < count; ++i) out[i] += cells[i].load(std::memory_order_relaxed);
-}
-
 // Which slots live threads hold. A property of the process's threads and not of
 // one registry, hence static.
 class SlotTable {
@@ -86,21 +82,9 @@ uint32_t ThreadCells::Allocate(uint32_t count) {
 }
 
 void ThreadCells::AddTo(uint32_t first, uint32_t count, int64_t* out) const {
-  for (const auto& array : arrays_) {
-    const std::atomic<int64_t>* cells = array.load(std::memory_order_acquire);
-    if (cells != nullptr) AddCells(cells + first, count, out);
-  }
-}
-
-void ThreadCells::AddSparseTo(uint32_t first, uint32_t count, int64_t* out) const {
-  for (const auto& array : arrays_) {
-    const std::atomic<int64_t>* cells = array.load(std::memory_order_acquire);
-    if (cells == nullptr) continue;
-    if (cells[first].load(std::memory_order_relaxed) != 0 ||
-        cells[first + count - 1].load(std::memory_order_relaxed) != 0) {
-      AddCells(cells + first, count, out);
-    }
-  }
+  ForEachThread(first, [&](const std::atomic<int64_t>* cells) {
+    for (uint32_t i = 0; i < count; ++i) out[i] += cells[i].load(std::memory_order_relaxed);
+  });
 }
 
 int ThreadCells::TakeSlot() {

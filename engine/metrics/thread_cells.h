@@ -54,9 +54,14 @@ class ThreadCells {
   }
   // Adds the sums of `count` cells from `first` on to out[0 … count).
   void AddTo(uint32_t first, uint32_t count, int64_t* out) const;
-  // The same for a range in which a thread that has used any cell has a first or last cell other
-  // than zero. Of the other threads only those two cells are read.
-  void AddSparseTo(uint32_t first, uint32_t count, int64_t* out) const;
+  // Calls `visit` with the address of the cell `first` in each thread's array.
+  template <typename Visit>
+  void ForEachThread(uint32_t first, Visit visit) const {
+    for (const auto& array : arrays_) {
+      const std::atomic<int64_t>* cells = array.load(std::memory_order_acquire);
+      if (cells != nullptr) visit(cells + first);
+    }
+  }
 
   // This thread's array index, its own until it ends.
   static int CurrentSlot() {
