@@ -76,7 +76,7 @@ void CollectWal(const WalStats& wal, const std::string& label, MetricSink& sink)
                "Small appends that synced their segment because the write-ahead log had no room.",
                label, static_cast<double>(wal.overflow_count));
   sink.Counter("gyre_log_writebacks_total",
-               "Times that a segment became due for a write-back of its dirty pages.", label,
+               "Write-backs of a segment's dirty pages that were requested.", label,
                static_cast<double>(wal.writeback_count));
 }
 

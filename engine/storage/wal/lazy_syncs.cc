@@ -88,7 +88,8 @@ Mark LazySyncs::Review(const Periods& periods, const Mark& head, int64_t now_ns)
     const ClockInterval time = {listed.since_ns, now_ns, periods.time_ns};
     if (progress.EndsPeriod(listed.phase) ||
         (time.share_of_period() >= progress.share_of_period() && time.EndsPeriod(listed.phase))) {
-      Queue(*listed.log);
+      listed.state = State::kQueued;
+      queue_.push_back(listed.log);
     }
   }
   return oldest;
@@ -124,6 +125,8 @@ std::vector<std::weak_ptr<Client>> LazySyncs::TakeDirtiest(const WritebackLimits
   std::vector<Listed*> candidates;
   for (Listed& listed : logs_) {
     total_bytes += listed.dirty_bytes;
+    // Queue would ignore such a log, and its running sync need not cover the new bytes.
+    if (listed.state == State::kSyncing) continue;
     if (listed.dirty_bytes >= limits.min_bytes) candidates.push_back(&listed);
   }
   std::ranges::sort(candidates, std::greater(), &Listed::dirty_bytes);

@@ -57,7 +57,7 @@ class LazySyncs {
   // Queues the logs whose period has ended, and returns the oldest mark that a log needs, or
   // `head`.
   Mark Review(const Periods& periods, const Mark& head, int64_t now_ns);
-  // Queues `log` ahead of its period, unless the log has no entry or its sync is under way.
+  // Queues `log` ahead of its period, unless the log has no entry, is queued or is syncing.
   void Queue(const Client& log);
   // Moves queued logs to `syncs`, while fewer than kMaxRunning syncs run. Later entries go to
   // frames from `head` on.

@@ -65,6 +65,19 @@ TEST_F(WritebackScheduleTest, ASyncLeavesNothingToWriteBack) {
   EXPECT_TRUE(Step().empty());
 }
 
+TEST_F(WritebackScheduleTest, BytesThatArriveDuringASyncAreDueAfterIt) {
+  StartWithDirty({1});
+  AddDurably(0);
+  schedule_.Queue(Log(0));
+  std::vector<wal::LazySyncs::Sync> syncs;
+  schedule_.TakeDue({}, syncs);
+  Dirty(0, 500);
+  EXPECT_TRUE(Step().empty());
+  ASSERT_TRUE(Log(0).SyncNow().ok());
+  schedule_.OnSynced(Log(0));
+  EXPECT_EQ(Step(), std::vector{0});
+}
+
 TEST_F(WritebackScheduleTest, EachStepRestoresTheTotalUnderAnySpread) {
   constexpr int kPartitions = 40;
   StartWith(kPartitions);
@@ -117,7 +130,7 @@ TEST_F(WritebackTest, AFileWithoutWritebackIsSynced) {
   EXPECT_EQ(Log(0).synced_offset(), 3);
 }
 
-TEST_F(WritebackTest, SuchSyncsTakeTurnsWithTheLazySyncs) {
+TEST_F(WritebackTest, SyncsInPlaceOfWritebacksKeepTheLimitOfLazySyncs) {
   constexpr int kPartitions = 2 * wal::LazySyncs::kMaxRunning;
   disk_.SetWritebackSupported(false);
   for (int i = 1; i < kPartitions; ++i) Create(i);
