@@ -125,6 +125,7 @@ void RunThroughFaults(uint64_t seed, const Faults& faults, Outcome& total) {
   node.Verify();
   total["compacted logs"] += node.reader(kCompacted).records().size() < kRecordCount;
   total["shortened logs"] += node.reader(kRetained).start_offset() > 0;
+  total["inline writes"] += node.broker.inline_write_count();
   total["steps"] += static_cast<int64_t>(cluster.scheduler.steps());
   total["checks of the invariants"] += static_cast<int64_t>(node.broker.check_count());
 }
@@ -134,7 +135,7 @@ TEST(AssemblySimulationTest, AcknowledgedRecordsAndCommitsSurviveEveryFault) {
   if (std::getenv("SIMULATION_SEED") != nullptr) return;
   for (const char* name :
        {"pauses", "cuts", "clean stops", "crashes", "crashes in a stop and in a start",
-        "compacted logs", "shortened logs", "checks of the invariants"}) {
+        "compacted logs", "shortened logs", "inline writes", "checks of the invariants"}) {
     EXPECT_GT(total[name], 0) << name;
   }
 }

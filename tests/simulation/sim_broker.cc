@@ -37,6 +37,8 @@ BrokerAssemblyOptions SimBroker::DrawOptions(const ProcessorOptions& processor) 
   SocketServerOptions& network = options.network;
   network.listeners.emplace_back().endpoint = {"PLAINTEXT", HostText(address_.host), address_.port};
   network.processor = processor;
+  // Most starts take gyred's default.
+  network.processor.connection.dispatch = random_.OneIn(4) ? Dispatch::kPool : Dispatch::kInline;
   network.num_network_threads = static_cast<int32_t>(random_.Between(1, 3));
   network.num_io_threads = static_cast<int32_t>(random_.Between(1, 3));
   network.queued_max_requests = static_cast<int32_t>(random_.Between(1, 4));
@@ -71,6 +73,7 @@ void SimBroker::BeginStart() {
   BrokerAssemblyOptions options = DrawOptions(tight.processor);
   // A member has many idle connections, whose receives would be given back all the time.
   if (options.broker.config.cluster.is_member()) tight.ring.unstarted_one_in = 0;
+  tight.ring.durable_write_count = &inline_write_count_;
   ActorOptions actors = {.host = address_.host, .check_invariants = [this] {
                            process_->assembly->CheckInvariants();
                            ++check_count_;

@@ -58,6 +58,8 @@ class SimBroker {
   std::optional<int32_t> LeaderEpochOf(absl::string_view topic) const;
   // How often the invariants were checked, over all processes.
   uint64_t check_count() const { return check_count_; }
+  // The WAL's writes that went through a processor's own ring, over all processes.
+  int64_t inline_write_count() const { return inline_write_count_; }
 
  private:
   struct Process;
@@ -76,6 +78,7 @@ class SimBroker {
   SimScheduler& scheduler_;
   std::unique_ptr<Process> process_;
   uint64_t check_count_ = 0;
+  int64_t inline_write_count_ = 0;
 };
 
 }  // namespace gyre::sim

@@ -157,8 +157,23 @@ void SimRing::WriteFile(Token token, const File& file, int64_t position, const i
   operation.vector_count = part_count;
 }
 
+bool SimRing::TryWriteFileDurably(Token token, const File& file, int64_t position,
+                                  const iovec& part, int registered_index) {
+  if (options_.durable_write_count != nullptr) ++*options_.durable_write_count;
+  Operation& operation = Queue(Kind::kWriteDurably, token, -1);
+  operation.file = Hold(file);
+  operation.position = position;
+  operation.parts.emplace_back(static_cast<const char*>(part.iov_base), part.iov_len);
+  operation.snapshot = std::string(operation.parts.front());
+  return true;
+}
+
 void SimRing::SyncFile(Token token, const File& file) {
   Queue(Kind::kSync, token, -1).file = Hold(file);
+}
+
+bool SimRing::file_workers_are_idle() const {
+  return std::ranges::all_of(operations_, [](const Operation& each) { return !each.file; });
 }
 
 // --- inline calls -----------------------------------------------------------------
@@ -327,6 +342,22 @@ bool SimRing::AttemptSend(Operation& operation) {
   return false;
 }
 
+bool SimRing::AttemptWriteDurably(Operation& operation) {
+  CHECK(operation.parts.front() == operation.snapshot) << "bytes changed under a durable write";
+  if (operation.done_bytes > 0) {
+    const IoResult written = IoResult::Bytes(static_cast<int32_t>(operation.done_bytes));
+    Complete(operation, operation.file->Sync().ok() ? written : IoResult::Error(EIO));
+    return true;
+  }
+  iovec part = {operation.snapshot.data(), operation.snapshot.size()};
+  if (Mischief()) part.iov_len = std::min<size_t>(part.iov_len, File::kPageBytes);
+  const IoResult written = operation.file->WriteVAt(operation.position, &part, 1);
+  operation.done_bytes = static_cast<size_t>(written.bytes());
+  if (operation.done_bytes > 0) return false;
+  Complete(operation, written);
+  return true;
+}
+
 bool SimRing::AttemptCancel(const Operation& operation) {
   for (auto target = operations_.begin(); target != operations_.end(); ++target) {
     if (target->token != operation.target || &*target == &operation ||
@@ -334,7 +365,8 @@ bool SimRing::AttemptCancel(const Operation& operation) {
         std::find(cancelled_.begin(), cancelled_.end(), target) != cancelled_.end()) {
       continue;
     }
-    if (target->kind == Kind::kSplice || target->kind == Kind::kSync) {
+    if (target->kind == Kind::kSplice || target->kind == Kind::kSync ||
+        target->kind == Kind::kWriteDurably) {
       // In a worker's hands: it ends as it ends.
       Complete(operation, IoResult::Error(EALREADY));
       return true;
@@ -398,6 +430,7 @@ bool SimRing::IsGivenBack(const Operation& operation) {
     case Kind::kSplice:
     case Kind::kRead:
     case Kind::kWrite:
+    case Kind::kWriteDurably:
     case Kind::kSync:
       return operation.done_bytes == 0 && options_.unstarted_one_in != 0 &&
              random_.OneIn(options_.unstarted_one_in);
@@ -452,6 +485,8 @@ bool SimRing::Attempt(Operation& operation) {
     case Kind::kWrite:
       Complete(operation, ReadOrWrite(operation));
       return true;
+    case Kind::kWriteDurably:
+      return AttemptWriteDurably(operation);
     case Kind::kSync:
       Complete(operation, operation.file->Sync().ok() ? IoResult::Bytes(0) : IoResult::Error(EIO));
       return true;

@@ -10,8 +10,10 @@
 // A zero-copy send is notified once its peer has taken the bytes or is reset, and
 // some time after.
 //
-// It also watches its user: memory of a zero-copy send must not change before
-// the notification, a provided buffer is returned once, and a descriptor is not
+// A durable write takes two steps, so the power can fail while its bytes are partly on the disk.
+//
+// The ring also watches its user: the memory of a zero-copy send or of a durable write must not
+// change before that operation ends, a provided buffer is returned once, and a descriptor is not
 // closed under an operation that names it.
 //
 // Threads: one, for all rings and their network.
@@ -54,6 +56,7 @@ class SimRing final : public uring::Ring {
     // Pipes that can be open at once; opening another fails.
     size_t max_pipes = 1024;
     size_t worker_count = 4;
+    int64_t* durable_write_count = nullptr;  // may be null; outlives the ring
   };
 
   SimRing(uint64_t seed, const Options& options, SimNetwork& network, Host host = kLoopback)
@@ -91,7 +94,10 @@ class SimRing final : public uring::Ring {
                 int part_count) override;
   void WriteFile(uring::Token token, const File& file, int64_t position, const iovec* parts,
                  int part_count) override;
+  bool TryWriteFileDurably(uring::Token token, const File& file, int64_t position,
+                           const iovec& part, int registered_index) override;
   void SyncFile(uring::Token token, const File& file) override;
+  bool file_workers_are_idle() const override;
   IoResult OpenSocket(int address_family) override;
   IoResult SendFileNow(int socket_fd, const File& file, int64_t position, size_t size_bytes,
                        bool more_follows) override;
@@ -133,6 +139,7 @@ class SimRing final : public uring::Ring {
     kSplice,
     kRead,
     kWrite,
+    kWriteDurably,
     kSync,
   };
   struct Operation {
@@ -145,9 +152,9 @@ class SimRing final : public uring::Ring {
     bool blocks_worker = false;
     char* to = nullptr;
     size_t size_bytes = 0;
-    std::vector<absl::string_view> parts;  // of a send: views of the caller's memory
+    std::vector<absl::string_view> parts;  // of a send or durable write: the caller's memory
     size_t done_bytes = 0;
-    std::string snapshot;                // of a zero-copy send's bytes
+    std::string snapshot;                // of `parts`, where they must not change
     std::function<bool()> acknowledged;  // what its notification waits for
     uint32_t poll_mask = 0;
     uring::Token target;
@@ -166,6 +173,7 @@ class SimRing final : public uring::Ring {
   bool AttemptAccept(Operation& operation);
   bool AttemptReceiveProvided(Operation& operation);
   bool AttemptSend(Operation& operation);
+  bool AttemptWriteDurably(Operation& operation);
   bool AttemptCancel(const Operation& operation);
   // Whether the kernel gives it back instead of beginning it.
   bool IsGivenBack(const Operation& operation);
