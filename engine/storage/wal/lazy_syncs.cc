@@ -55,6 +55,7 @@ void LazySyncs::OnSynced(Client& log) {
   listed.state = State::kWaiting;
   listed.oldest = listed.after_sync;
   --running_count_;
+  if (std::exchange(listed.is_due_again, false)) Queue(log);
 }
 
 void LazySyncs::Remove(Client& log) {
@@ -88,8 +89,7 @@ Mark LazySyncs::Review(const Periods& periods, const Mark& head, int64_t now_ns)
     const ClockInterval time = {listed.since_ns, now_ns, periods.time_ns};
     if (progress.EndsPeriod(listed.phase) ||
         (time.share_of_period() >= progress.share_of_period() && time.EndsPeriod(listed.phase))) {
-      listed.state = State::kQueued;
-      queue_.push_back(listed.log);
+      Queue(*listed.log);
     }
   }
   return oldest;
@@ -98,6 +98,8 @@ Mark LazySyncs::Review(const Periods& periods, const Mark& head, int64_t now_ns)
 void LazySyncs::Queue(const Client& log) {
   if (!Contains(log)) return;
   Listed& listed = logs_[IndexOf(log)];
+  // The running sync need not cover the newest entries.
+  if (listed.state == State::kSyncing) listed.is_due_again = true;
   if (listed.state != State::kWaiting) return;
   listed.state = State::kQueued;
   queue_.push_back(listed.log);
@@ -125,8 +127,6 @@ std::vector<std::weak_ptr<Client>> LazySyncs::TakeDirtiest(const WritebackLimits
   std::vector<Listed*> candidates;
   for (Listed& listed : logs_) {
     total_bytes += listed.dirty_bytes;
-    // Queue would ignore such a log, and its running sync need not cover the new bytes.
-    if (listed.state == State::kSyncing) continue;
     if (listed.dirty_bytes >= limits.min_bytes) candidates.push_back(&listed);
   }
   std::ranges::sort(candidates, std::greater(), &Listed::dirty_bytes);

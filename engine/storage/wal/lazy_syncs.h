@@ -57,7 +57,7 @@ class LazySyncs {
   // Queues the logs whose period has ended, and returns the oldest mark that a log needs, or
   // `head`.
   Mark Review(const Periods& periods, const Mark& head, int64_t now_ns);
-  // Queues `log` ahead of its period, unless the log has no entry, is queued or is syncing.
+  // Queues `log`, if it has an entry. A log that is syncing joins the queue when its sync ends.
   void Queue(const Client& log);
   // Moves queued logs to `syncs`, while fewer than kMaxRunning syncs run. Later entries go to
   // frames from `head` on.
@@ -73,7 +73,8 @@ class LazySyncs {
     std::shared_ptr<Client> log;
     double phase = 0;  // in [0, 1)
     State state = State::kWaiting;
-    int64_t end_offset = 0;  // of the newest entry
+    bool is_due_again = false;  // only while kSyncing
+    int64_t end_offset = 0;     // of the newest entry
     // The two clocks at the log's last sync, or at its first entry since.
     Mark oldest;
     int64_t since_ns = 0;

@@ -32,7 +32,8 @@ class Client {
   // Starts syncing the segments up to `offset`. WriteAheadLog::OnSynced or OnOffline follows.
   virtual void RequestSync(int64_t offset) = 0;
   virtual void OnEntryWritten(const Coverage& coverage) = 0;
-  // Starts writing the active segment's dirty pages, or else calls WriteAheadLog::SyncSoon.
+  // Starts writing the active segment's dirty pages. Calls WriteAheadLog::SyncSoon if the file
+  // system refuses or ignores that request.
   virtual void StartWriteback() = 0;
 
  private:

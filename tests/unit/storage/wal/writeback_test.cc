@@ -65,17 +65,29 @@ TEST_F(WritebackScheduleTest, ASyncLeavesNothingToWriteBack) {
   EXPECT_TRUE(Step().empty());
 }
 
-TEST_F(WritebackScheduleTest, BytesThatArriveDuringASyncAreDueAfterIt) {
+TEST_F(WritebackScheduleTest, BytesThatArriveDuringASyncAreDueAndCanQueueTheNextSync) {
   StartWithDirty({1});
   AddDurably(0);
   schedule_.Queue(Log(0));
   std::vector<wal::LazySyncs::Sync> syncs;
   schedule_.TakeDue({}, syncs);
   Dirty(0, 500);
-  EXPECT_TRUE(Step().empty());
-  ASSERT_TRUE(Log(0).SyncNow().ok());
-  schedule_.OnSynced(Log(0));
   EXPECT_EQ(Step(), std::vector{0});
+  schedule_.Queue(Log(0));
+  schedule_.TakeDue({}, syncs);
+  EXPECT_EQ(syncs.size(), 1u);
+
+  const auto finish_sync = [&] {
+    ASSERT_TRUE(Log(0).SyncNow().ok());
+    schedule_.OnSynced(Log(0));
+    schedule_.TakeDue({}, syncs);
+  };
+  finish_sync();
+  EXPECT_EQ(syncs.size(), 2u);
+  AddDurably(0);
+  Dirty(0, 1);
+  finish_sync();
+  EXPECT_EQ(syncs.size(), 2u) << "one request gave two syncs";
 }
 
 TEST_F(WritebackScheduleTest, EachStepRestoresTheTotalUnderAnySpread) {
