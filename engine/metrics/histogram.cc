@@ -19,7 +19,8 @@ HistogramSnapshot Histogram::Snapshot() const {
   if (cells_ == nullptr) return snapshot;
   cells_->ForEachThread(first_, [&](const std::atomic<int64_t>* cells) {
     const int64_t sum = cells[HistogramBuckets::kCount].load(std::memory_order_relaxed);
-    // Most threads have recorded nothing. Any other has a sum, or a value <= 0 in the first bucket.
+    // Most threads have recorded nothing. Each other thread has a nonzero sum, or has counted a
+    // value <= 0 in the first bucket.
     if (sum == 0 && cells[0].load(std::memory_order_relaxed) == 0) return;
     snapshot.sum += sum;
     for (uint32_t i = 0; i < HistogramBuckets::kCount; ++i) {

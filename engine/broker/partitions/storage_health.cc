@@ -76,8 +76,8 @@ void CollectWal(const WalStats& wal, const std::string& label, MetricSink& sink)
                "Small appends that synced their segment because the write-ahead log had no room.",
                label, static_cast<double>(wal.overflow_count));
   sink.Counter("gyre_log_writebacks_total",
-               "Write-backs of a segment's dirty pages that were requested.", label,
-               static_cast<double>(wal.writeback_count));
+               "Requests to write back a segment's dirty pages; on overlayfs, to sync the segment.",
+               label, static_cast<double>(wal.writeback_count));
 }
 
 }  // namespace
