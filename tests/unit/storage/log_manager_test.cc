@@ -322,6 +322,21 @@ TEST_F(LogManagerTest, ALogThatIsSetAsideKeepsItsFilesAndFreesItsName) {
   EXPECT_EQ(stray_count, 1);
 }
 
+TEST_F(LogManagerTest, SettingAsideOnAFailedDiskLeavesTheLogToTheNextStart) {
+  Start();
+  Add(Create(kFirst), 3);
+  disk_.InjectFault({Fault::Operation::kSync, 1, EIO, true});
+  Add(manager_->Find(kFirst));
+  ASSERT_TRUE(manager_->Find(kFirst)->is_offline());
+  manager_->CheckDisks();
+  disk_.ClearFaults();
+  EXPECT_TRUE(manager_->SetAside(kFirst).ok());
+  EXPECT_EQ(manager_->Find(kFirst), nullptr);
+  Drop();
+  Start();
+  EXPECT_NE(manager_->Find(kFirst), nullptr);
+}
+
 TEST_F(LogManagerTest, ANewLifeOfANameForgetsTheRecoveryPointThatACrashLeft) {
   Start();
   Add(Create(kFirst), 3);
