@@ -37,7 +37,7 @@ BrokerAssemblyOptions SimBroker::DrawOptions(const ProcessorOptions& processor) 
   SocketServerOptions& network = options.network;
   network.listeners.emplace_back().endpoint = {"PLAINTEXT", HostText(address_.host), address_.port};
   network.processor = processor;
-  // Most starts take gyred's default.
+  // `processor` mostly has the engine's default, but most starts should take gyred's.
   network.processor.connection.dispatch = random_.OneIn(4) ? Dispatch::kPool : Dispatch::kInline;
   network.num_network_threads = static_cast<int32_t>(random_.Between(1, 3));
   network.num_io_threads = static_cast<int32_t>(random_.Between(1, 3));
@@ -73,6 +73,7 @@ void SimBroker::BeginStart() {
   BrokerAssemblyOptions options = DrawOptions(tight.processor);
   // A member has many idle connections, whose receives would be given back all the time.
   if (options.broker.config.cluster.is_member()) tight.ring.unstarted_one_in = 0;
+  // The ring of log-io has options of its own, so only the processors count.
   tight.ring.durable_write_count = &inline_write_count_;
   ActorOptions actors = {.host = address_.host, .check_invariants = [this] {
                            process_->assembly->CheckInvariants();

@@ -353,9 +353,13 @@ bool SimRing::AttemptWriteDurably(Operation& operation) {
   if (Mischief()) part.iov_len = std::min<size_t>(part.iov_len, File::kPageBytes);
   const IoResult written = operation.file->WriteVAt(operation.position, &part, 1);
   operation.done_bytes = static_cast<size_t>(written.bytes());
-  if (operation.done_bytes > 0) return false;
-  Complete(operation, written);
-  return true;
+  if (operation.done_bytes == 0) {
+    Complete(operation, written);
+    return true;
+  }
+  // Without a completion this turn would count as idle, and the ring's actor might go to sleep.
+  network_.Wake(host_);
+  return false;
 }
 
 bool SimRing::AttemptCancel(const Operation& operation) {
@@ -365,8 +369,7 @@ bool SimRing::AttemptCancel(const Operation& operation) {
         std::find(cancelled_.begin(), cancelled_.end(), target) != cancelled_.end()) {
       continue;
     }
-    if (target->kind == Kind::kSplice || target->kind == Kind::kSync ||
-        target->kind == Kind::kWriteDurably) {
+    if (target->kind == Kind::kSplice || target->kind == Kind::kSync) {
       // In a worker's hands: it ends as it ends.
       Complete(operation, IoResult::Error(EALREADY));
       return true;

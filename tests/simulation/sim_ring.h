@@ -12,9 +12,9 @@
 //
 // A durable write takes two steps, so the power can fail while its bytes are partly on the disk.
 //
-// The ring also watches its user: the memory of a zero-copy send or of a durable write must not
-// change before that operation ends, a provided buffer is returned once, and a descriptor is not
-// closed under an operation that names it.
+// The ring also watches its user: the memory of a zero-copy send must not change before the
+// notification, nor that of a durable write before the completion. A provided buffer is returned
+// once, and a descriptor is not closed under an operation that names it.
 //
 // Threads: one, for all rings and their network.
 // Owns: pending operations.  Borrows: the network, files, and the memory that

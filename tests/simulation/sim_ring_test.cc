@@ -343,6 +343,26 @@ TEST(SimRingTest, TheFileRingRunsOnIt) {
   }
 }
 
+TEST(SimRingTest, ADurableWriteSyncsInASecondStepAndMayBeShort) {
+  std::string bytes(size_t{2} * File::kPageBytes, 'x');
+  std::set<int64_t> sizes;
+  for (int seed = 0; seed < kSeeds; ++seed) {
+    World world(seed);
+    const FileRef file = *world.disk.Open("/f", OpenMode::kCreate);
+    ASSERT_TRUE(world.ring.TryWriteFileDurably({OpKind::kFile, 1, 7}, *file, 0,
+                                               {bytes.data(), bytes.size()}, -1));
+    for (int turn = 0; turn < 100 && *file->SizeBytes() == 0; ++turn)
+      world.ring.SubmitAndReap({}, 0);
+    const int64_t size_bytes = *file->SizeBytes();
+    EXPECT_EQ(world.disk.sync_count(), 0u);
+    EXPECT_FALSE(world.ring.file_workers_are_idle());
+    EXPECT_EQ(world.Next().result.bytes(), size_bytes);
+    EXPECT_EQ(world.disk.sync_count(), 1u);
+    sizes.insert(size_bytes);
+  }
+  EXPECT_EQ(sizes, (std::set<int64_t>{File::kPageBytes, std::ssize(bytes)}));
+}
+
 TEST(SimRingTest, TheSameSeedIsTheSameRun) {
   const auto run = [](uint64_t seed) {
     World world(seed);

@@ -334,7 +334,8 @@ TEST_F(LogManagerTest, SettingAsideOnAFailedDiskLeavesTheLogToTheNextStart) {
   EXPECT_EQ(manager_->Find(kFirst), nullptr);
   Drop();
   Start();
-  EXPECT_NE(manager_->Find(kFirst), nullptr);
+  ASSERT_NE(manager_->Find(kFirst), nullptr);
+  EXPECT_GE(manager_->Find(kFirst)->log_end_offset(), 6);
 }
 
 TEST_F(LogManagerTest, ANewLifeOfANameForgetsTheRecoveryPointThatACrashLeft) {
