@@ -369,7 +369,8 @@ bool SimRing::AttemptCancel(const Operation& operation) {
         std::find(cancelled_.begin(), cancelled_.end(), target) != cancelled_.end()) {
       continue;
     }
-    if (target->kind == Kind::kSplice || target->kind == Kind::kSync) {
+    if (target->kind == Kind::kSplice || target->kind == Kind::kSync ||
+        target->kind == Kind::kWriteDurably) {
       // In a worker's hands: it ends as it ends.
       Complete(operation, IoResult::Error(EALREADY));
       return true;
