@@ -62,7 +62,7 @@ class Clients(contextlib.ExitStack):
         """Makes a broker the coordinator of all keys, and waits for its load. gyred creates a missing topic."""
         wait_until(lambda: not self.find(GYRED, key_type, "key")[0]["error_code"], f"{TOPICS[key_type]} to exist")
         self.cluster.move_leader(TOPICS[key_type], broker_id)
-        loaded = calls.await_coordinator if key_type == GROUPS else raw_clients.await_transaction_coordinator
+        loaded = await_groups if key_type == GROUPS else raw_clients.await_transaction_coordinator
         loaded(self.raw[broker_id])
         for viewer in self.raw:
             wait_until(lambda viewer=viewer: self.find(viewer, key_type, "key")[0]["node_id"] == broker_id,
@@ -85,6 +85,16 @@ class Clients(contextlib.ExitStack):
 def commit_error(client, topic, offset, **fields):
     answer = client.call("OffsetCommit", 9, **calls.commit_fields(topic, {0: offset}, **fields))
     return answer["topics"][0]["partitions"][0]["error_code"]
+
+
+def await_groups(client):
+    """Waits for a new group coordinator, and makes it write.
+
+    Java's coordinator misses a high watermark that moves at the very end of its load. Heartbeats then time out until
+    the next write.
+    """
+    calls.await_coordinator(client)
+    wait_until(lambda: not commit_error(client, TOPICS[GROUPS], 0, group_id="first-write"), "the first write")
 
 
 def other_than(broker_id):
@@ -291,6 +301,9 @@ def a_queue_is_finished_while_its_coordinators_and_leaders_move(cluster):
         places[topic] = other_than(places[topic])
         for partition in range(partitions[topic]):
             cluster.move_leader(topic, places[topic], partition)
+        if topic == groups:
+            with cluster[places[topic]].client() as client:
+                await_groups(client)
 
     groups, states = TOPICS[GROUPS], TOPICS[SHARES]
     partitions = {groups: 1, states: SHARE_STATE_PARTITIONS, "queue": shares.PARTITIONS}
