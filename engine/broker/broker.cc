@@ -154,7 +154,7 @@ std::unique_ptr<LogCleaner> Broker::MakeCleaner() {
   // Only served partitions have their topic's config; the metadata log is not among them.
   options.logs = [this] {
     std::vector<LogRef> logs;
-    for (const PartitionRef& partition : replicas_.All())
+    for (const PartitionRef& partition : replicas_.AllSorted())
       logs.push_back(partition->log().shared_from_this());
     return logs;
   };

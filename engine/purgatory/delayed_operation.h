@@ -129,6 +129,7 @@ class DelayedOperation : public RefCounted, private Continuation, private TimerE
   DelayedOperation* next_to_post_ = nullptr;        // of who has the turn
   InlineLane* inline_lane_ = nullptr;
   bool needs_handler_ = false;  // of who has the turn
+  uint64_t arrival_ = 0;        // the place in the order in which the operations began to wait
   size_t link_count_ = 0;
   WatchLink inline_links_[kInlineLinkCount];
   std::unique_ptr<WatchLink[]> more_links_;

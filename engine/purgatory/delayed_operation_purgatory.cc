@@ -76,6 +76,7 @@ bool DelayedOperationPurgatory::Watch(DelayedOperation* operation,
   operation->AddReference();
   operation->watch_reference_.store(true, std::memory_order_release);
   pending_count_.fetch_add(1, std::memory_order_relaxed);
+  operation->arrival_ = next_arrival_.fetch_add(1, std::memory_order_relaxed);
   // One that waits for its deadline only is in the lists as well, so that a
   // shutdown finds it.
   const WatchKey no_key = {kNoKeyKind, reinterpret_cast<uint64_t>(operation)};
@@ -170,10 +171,11 @@ std::vector<RefPtr<DelayedOperation>> DelayedOperationPurgatory::Waiting() {
     MutexLock lock(shard.mutex);
     for (const auto& [key, list] : shard.lists) {
       for (WatchLink* link = list->front(); link != nullptr; link = list->Next(link)) {
-        waiting.emplace_back(link->operation);
+        if (link == link->operation->links().data()) waiting.emplace_back(link->operation);
       }
     }
   }
+  std::ranges::sort(waiting, {}, [](const auto& operation) { return operation->arrival_; });
   return waiting;
 }
 

@@ -54,7 +54,7 @@ class DelayedOperationPurgatory {
   size_t CheckAndComplete(WatchKey key);
   // Has every operation that watches `key` complete, whatever its condition.
   size_t CompleteAll(WatchKey key);
-  // The same two for all keys.
+  // The same two for all keys, oldest first.
   void CheckEveryOperation();
   void CompleteEveryOperation();
 
@@ -100,7 +100,7 @@ class DelayedOperationPurgatory {
   bool Watch(DelayedOperation* operation, absl::Span<const WatchKey> keys);
   void StartDeadline(DelayedOperation* operation);
   size_t RequestForKey(const WatchKey& key, uint32_t flag);
-  // Lists an operation once for each of its keys.
+  // Oldest first. The tables' order depends on addresses, so a simulation could not repeat it.
   std::vector<RefPtr<DelayedOperation>> Waiting();
   // Takes a completed operation out of its lists and the timer. Idempotent.
   void Retire(DelayedOperation* operation);
@@ -112,6 +112,7 @@ class DelayedOperationPurgatory {
   ContinuationLane& lane_;
   const std::unique_ptr<Shard[]> shards_;
   std::atomic<int64_t> pending_count_{0};
+  std::atomic<uint64_t> next_arrival_{0};
 };
 
 }  // namespace gyre

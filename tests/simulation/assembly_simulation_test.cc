@@ -141,7 +141,7 @@ TEST(AssemblySimulationTest, AcknowledgedRecordsAndCommitsSurviveEveryFault) {
 }
 
 TEST(AssemblySimulationTest, TheSameSeedIsTheSameRun) {
-  EXPECT_EQ(RunSeeds(RunThroughFaults, 3, 1, {}), RunSeeds(RunThroughFaults, 3, 1, {}));
+  ExpectTheSameInAnotherProcess(RunSeeds(RunThroughFaults, 3, 1, {}));
 }
 
 TEST(AssemblySimulationTest, WithASyncThatLiesCommitsAndRecordsAreFoundLost) {

@@ -56,11 +56,7 @@ TEST(ClusterSimulationTest, ShareAndStreamsGroupsSurviveEveryFault) {
 
 TEST(ClusterSimulationTest, TheSameSeedIsTheSameRun) {
   if (!RunsTheWholeSample()) GTEST_SKIP() << "only the whole sample checks the simulation itself";
-  Outcome first;
-  Outcome second;
-  RunCluster(3, {.fault_count = 3}, first);
-  RunCluster(3, {.fault_count = 3}, second);
-  EXPECT_EQ(first, second);
+  ExpectTheSameInAnotherProcess(RunSeeds(RunCluster, 0, 4, {.has_share_and_streams_groups = true}));
 }
 
 TEST(ClusterSimulationTest, FollowersThatReportFromMemoryLoseRecordsWhenAllPowerFails) {

@@ -16,6 +16,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/sanitized.h"
 
@@ -43,17 +44,31 @@ inline uint64_t ForEachSeed(uint64_t first, uint64_t count,
 // Counts by name, over all runs of a test.
 using Outcome = std::map<std::string, int64_t>;
 
+inline std::string OutcomeText(const Outcome& outcome) {
+  std::string text;
+  for (const auto& [name, value] : outcome) absl::StrAppend(&text, ", ", value, " ", name);
+  return text;
+}
+
 // As ForEachSeed, and prints the counts. Warnings are not logged, because faults are the point.
 template <typename World>
 Outcome RunSeeds(void (*run)(uint64_t seed, const World& world, Outcome& total), uint64_t first,
                  uint64_t count, const World& world) {
   FLAGS_minloglevel = google::GLOG_ERROR;
   Outcome total;
-  std::string text = absl::StrCat(
-      ForEachSeed(first, count, [&](uint64_t seed) { run(seed, world, total); }), " seeds");
-  for (const auto& [name, value] : total) absl::StrAppend(&text, ", ", value, " ", name);
-  std::puts(text.c_str());
+  count = ForEachSeed(first, count, [&](uint64_t seed) { run(seed, world, total); });
+  std::puts(absl::StrCat(count, " seeds", OutcomeText(total)).c_str());
   return total;
+}
+
+// Runs the calling test up to this call in a new process, which has other addresses and another
+// seed of absl::Hash. A difference usually comes from a loop over a hash table.
+inline void ExpectTheSameInAnotherProcess(const Outcome& outcome) {
+  ASSERT_TRUE(outcome.contains("steps"));
+  const std::string text = OutcomeText(outcome);
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  EXPECT_EXIT((std::fputs(text.c_str(), stderr), std::_Exit(0)), ::testing::ExitedWithCode(0),
+              ::testing::EndsWith(text));
 }
 
 }  // namespace gyre::sim

@@ -77,7 +77,7 @@ TEST(TransactionsSimulationTest, TransactionsStayAtomicAndDurableThroughEveryFau
 }
 
 TEST(TransactionsSimulationTest, TheSameSeedIsTheSameRun) {
-  EXPECT_EQ(RunSeeds(RunTransactions, 3, 1, {}), RunSeeds(RunTransactions, 3, 1, {}));
+  ExpectTheSameInAnotherProcess(RunSeeds(RunTransactions, 3, testing::kSanitized ? 1 : 8, {}));
 }
 
 // --- Planted faults.

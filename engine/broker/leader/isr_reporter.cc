@@ -70,7 +70,7 @@ void IsrReporter::OnMetadataPublished(const MetadataChanges& /*changes*/,
   }
   eligible_brokers_ = std::move(eligible);
   if (left.empty()) return;
-  for (const PartitionRef& partition : replicas_.All()) {
+  for (const PartitionRef& partition : replicas_.AllSorted()) {
     if (!partition->has_followers()) continue;
     partition->Update([&](ReplicaState& state) {
       for (const int32_t id : left) state.OnBrokerLeft(id);
@@ -90,7 +90,7 @@ void IsrReporter::ScheduleLagCheck() {
 void IsrReporter::CheckLag() {
   has_skipped_check_ = false;
   const int64_t now_ms = clock_.NowMs();
-  for (const PartitionRef& partition : replicas_.All()) {
+  for (const PartitionRef& partition : replicas_.AllSorted()) {
     // A broken log serves no follower, and the controller must be left a replica to elect.
     if (!partition->has_followers() || partition->CheckUsable() != ErrorCode::kNone) continue;
     bool wants_change = false;

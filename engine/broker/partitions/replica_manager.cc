@@ -473,6 +473,12 @@ std::vector<PartitionRef> ReplicaManager::All() const {
   return all;
 }
 
+std::vector<PartitionRef> ReplicaManager::AllSorted() const {
+  std::vector<PartitionRef> all = All();
+  std::ranges::sort(all, std::less(), &Partition::topic_partition);
+  return all;
+}
+
 void ReplicaManager::CheckDelayedFetches() { fetch_purgatory_.CheckEveryOperation(); }
 
 void ReplicaManager::CompleteDelayedFetches() { fetch_purgatory_.CompleteEveryOperation(); }

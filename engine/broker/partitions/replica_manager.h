@@ -69,6 +69,9 @@ class ReplicaManager {
   PartitionRef Find(const Uuid& topic_id, int32_t partition) const;
   // In no particular order.
   std::vector<PartitionRef> All() const;
+  // By topic and index, for work whose order has effects. The order of All differs from process to
+  // process, so a simulation could not repeat it.
+  std::vector<PartitionRef> AllSorted() const;
   // True when the partition is ours and its log is broken, or could not be made.
   bool IsOffline(absl::string_view topic, int32_t partition) const;
   // The error for a partition that Find does not know.

@@ -403,6 +403,17 @@ TEST_F(PurgatoryTest, ACompletionMayStartAnotherOperation) {
   EXPECT_EQ(trace_.events, (Events{"op complete", "next complete"}));
 }
 
+TEST_F(PurgatoryTest, OperationsOfAllKeysCompleteOldestFirst) {
+  Events expected;
+  for (uint64_t id = 0; id < 20; ++id) {
+    purgatory_.TryCompleteElseWatch(Make(std::to_string(id)), {{1, id}, {2, id % 3}});
+    expected.push_back(std::to_string(id) + " complete");
+  }
+  purgatory_.CompleteEveryOperation();
+  lane_.Drain();
+  EXPECT_EQ(trace_.events, expected);
+}
+
 TEST_F(PurgatoryTest, ShutdownDropsWhatWaitsAndWhatWouldWait) {
   purgatory_.TryCompleteElseWatch(Make("keyed"), {kKeyA, kKeyB, kKeyC});
   purgatory_.TryCompleteElseWatch(Make("timed", 50), {});

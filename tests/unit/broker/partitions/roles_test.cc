@@ -82,6 +82,15 @@ TEST_F(RolesTest, AFollowersHighWatermarkStaysWithinItsLog) {
   EXPECT_EQ(partition()->high_watermark(), Offset(20));
 }
 
+TEST_F(RolesTest, AllSortedGoesByTopicAndIndex) {
+  for (const char* topic : {"e", "b", "d", "a", "c"})
+    ASSERT_EQ(CreateTopic(topic, 2), ErrorCode::kNone);
+  std::string names;
+  for (const PartitionRef& each : broker->replicas().AllSorted())
+    names += each->topic_partition().ToString() + " ";
+  EXPECT_EQ(names, "a-0 a-1 b-0 b-1 c-0 c-1 d-0 d-1 e-0 e-1 t-0 ");
+}
+
 TEST_F(RolesTest, TheLogOfATopicThatTheClusterLacksIsSetAside) {
   ReplicaManager& replicas = broker->replicas();
   ASSERT_TRUE(replicas.logs().Create({"gone", 0}, Uuid{7, 7}, {}).ok());
