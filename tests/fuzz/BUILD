@@ -310,3 +310,50 @@ gyre_cc_fuzz(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_library(
+    name = "write_seeds",
+    testonly = True,
+    hdrs = ["write_seeds.h"],
+    visibility = ["//tests:__subpackages__"],
+)
+
+gyre_cc_binary(
+    name = "batch_filter_seeds",
+    testonly = True,
+    srcs = ["batch_filter_seeds.cc"],
+    deps = [
+        ":batch_filter_check",
+        ":record_check",
+        ":write_seeds",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_binary(
+    name = "inline_produces_seeds",
+    testonly = True,
+    srcs = ["inline_produces_seeds.cc"],
+    deps = [
+        ":record_check",
+        ":write_seeds",
+        "//engine/broker/handlers/records:inline_produces",
+        "//proto:frame",
+        "//proto:produce",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "drawn_records",
+    testonly = True,
+    srcs = ["drawn_records.cc"],
+    hdrs = ["drawn_records.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//proto:all_messages",
+        "//tests/unit/proto:random_message",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)

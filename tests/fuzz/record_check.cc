@@ -55,6 +55,18 @@ void CheckQuickExpansion(const RecordBatchView& view) {
       Decompress(view.codec(), view.payload(), kQuickExpansionBytes).status()));
 }
 
+// A topic's compression.type changes no record of a valid batch.
+void CheckRecompression(absl::string_view bytes, absl::string_view records) {
+  const RecordBatchView sent(bytes);
+  const auto codec = static_cast<Codec>(sent.crc() % (static_cast<int>(Codec::kZstd) + 1));
+  if (codec == sent.codec()) return;
+  const ValidationResult result = ValidateBatch(bytes, {.now_ms = kNow, .compression = {codec}});
+  if (result.error == ErrorCode::kMessageTooLarge) return;
+  CHECK(result.ok()) << result.message;
+  CHECK(ValidateBatch(result.rewritten, {.now_ms = kNow}).ok());
+  CHECK(Decompress(codec, RecordBatchView(result.rewritten).payload()).value_or("") == records);
+}
+
 }  // namespace
 
 bool CheckRecords(absl::string_view input) {
@@ -95,11 +107,12 @@ bool CheckRecords(absl::string_view input) {
     CHECK_EQ(record.offset, offset);
   }
   CHECK(!reader.Next(&record) && reader.ok());
+  CheckRecompression(stored, *payload);
   return true;
 }
 
-std::vector<std::string> RecordSeeds() {
-  std::vector<std::string> seeds;
+std::vector<std::string> BatchesOfEveryCodec() {
+  std::vector<std::string> batches;
   for (const Codec codec :
        {Codec::kNone, Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
     for (const SnappyFraming framing : {SnappyFraming::kXerial, SnappyFraming::kRaw}) {
@@ -110,12 +123,19 @@ std::vector<std::string> RecordSeeds() {
       const RecordHeader header{"name", std::nullopt};
       builder.Add(kNow, "key", "value").Add(kNow + 5, std::nullopt, "value", {&header, 1});
       builder.Add(kNow, "key", "long enough that the quick pass takes the second record");
-      const std::string bytes = builder.Build();
-      const absl::string_view payload = RecordBatchView(bytes).payload();
-      std::string seed = {static_cast<char>(codec), '\x03'};
-      seed.append(payload.data(), payload.size());
-      seeds.push_back(seed);
+      batches.push_back(builder.Build());
     }
+  }
+  return batches;
+}
+
+std::vector<std::string> RecordSeeds() {
+  std::vector<std::string> seeds;
+  for (const std::string& bytes : BatchesOfEveryCodec()) {
+    const RecordBatchView view(bytes);
+    const std::string prefix = {static_cast<char>(view.codec()),
+                                static_cast<char>(view.record_count())};
+    seeds.push_back(prefix + std::string(view.payload()));
   }
   return seeds;
 }

@@ -14,6 +14,8 @@ namespace gyre {
 bool CheckRecords(absl::string_view input);
 
 // Batches of every codec, as producers send them.
+std::vector<std::string> BatchesOfEveryCodec();
+// The same as inputs of CheckRecords.
 std::vector<std::string> RecordSeeds();
 
 }  // namespace gyre

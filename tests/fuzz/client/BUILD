@@ -1,4 +1,4 @@
-load("//tools/bazel:defs.bzl", "gyre_cc_fuzz")
+load("//tools/bazel:defs.bzl", "gyre_cc_binary", "gyre_cc_fuzz")
 
 gyre_cc_fuzz(
     name = "sasl_client_fuzz",
@@ -8,4 +8,11 @@ gyre_cc_fuzz(
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
+)
+
+gyre_cc_binary(
+    name = "sasl_client_seeds",
+    testonly = True,
+    srcs = ["sasl_client_seeds.cc"],
+    deps = ["//tests/fuzz:write_seeds"],
 )

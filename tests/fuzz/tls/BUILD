@@ -30,8 +30,8 @@ gyre_cc_binary(
     testonly = True,
     srcs = ["jks_seeds.cc"],
     deps = [
+        "//tests/fuzz:write_seeds",
         "//tests/unit/tls:test_certificates",
         "//tests/unit/tls:test_jks",
-        "//tools/third_party:glog",
     ],
 )

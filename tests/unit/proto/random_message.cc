@@ -55,6 +55,7 @@ std::string RandomMessage::Encode(const MessageDescriptor& message, int16_t vers
 }
 
 int64_t RandomMessage::Number(int bits) {
+  if (TakesCommonValue()) return static_cast<int64_t>(Below(4));
   const int64_t max = static_cast<int64_t>((uint64_t{1} << (bits - 1)) - 1);
   switch (Below(6)) {
     case 0:
@@ -73,6 +74,7 @@ int64_t RandomMessage::Number(int bits) {
 }
 
 std::string RandomMessage::Text() {
+  if (TakesCommonValue()) return OneIn(4) ? "u" : "t";
   constexpr size_t kSizes[] = {0, 1, 2, 5, 11, 126, 127, 128, 300};
   std::string text(kSizes[OneIn(8) ? Below(9) : Below(5)], '\0');
   for (char& c : text) c = static_cast<char>('a' + Below(26));
@@ -157,6 +159,7 @@ std::string RandomMessage::Element(const FieldDescriptor& field, bool random, in
       // Small multiples of a quarter; never NaN, which equals nothing.
       return random ? BigEndian(0x3fd0000000000000 + (Below(64) << 44), 8) : BigEndian(0, 8);
     case FieldType::kUuid:
+      if (random && TakesCommonValue()) return BigEndian(1, 8) + BigEndian(1 + Below(2), 8);
       return BigEndian(number, 8) + BigEndian(random ? Below(3) : 0, 8);
     case FieldType::kInt8:
     case FieldType::kInt16:

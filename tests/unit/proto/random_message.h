@@ -16,7 +16,11 @@ namespace gyre::proto {
 
 class RandomMessage {
  public:
-  explicit RandomMessage(uint64_t seed) : random_(seed) {}
+  // With kFew most ids, names and numbers are equal, so that messages refer to each other.
+  enum class Values : uint8_t { kAny, kFew };
+
+  explicit RandomMessage(uint64_t seed, Values values = Values::kAny)
+      : random_(seed), values_(values) {}
 
   // The body of `message` in `version`, with null, empty, short and longer values, and now
   // and then tagged fields that the schema does not know.
@@ -25,6 +29,7 @@ class RandomMessage {
  private:
   uint64_t Below(uint64_t bound) { return random_() % bound; }
   bool OneIn(uint64_t n) { return Below(n) == 0; }
+  bool TakesCommonValue() { return values_ == Values::kFew && !OneIn(8); }
 
   std::string Struct(const StructDescriptor& descriptor, bool random, int depth);
   std::string Value(const FieldDescriptor& field, bool random, int depth);
@@ -34,6 +39,7 @@ class RandomMessage {
   int64_t Number(int bits);
 
   std::mt19937_64 random_;
+  const Values values_;
   int16_t version_ = 0;
   bool flexible_ = false;
 };

@@ -44,6 +44,7 @@ gyre_cc_fuzz(
     srcs = ["group_record_fuzz.cc"],
     deps = [
         ":record_check",
+        "//tests/fuzz:drawn_records",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

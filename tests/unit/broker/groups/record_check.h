@@ -8,12 +8,8 @@
 
 namespace gyre {
 
-// False for an unreadable record. Ends the process if the table misbehaves.
-inline bool CheckGroupRecord(absl::string_view key, absl::string_view value) {
-  TableHost host;
-  const bool is_readable = host.table.TryReplay(key, value);
-  CHECK(is_readable || host.table.List().empty());
-  host.table.TryReplayPending(/*producer_id=*/1, key, value);
+// Ends the load, and lets all members expire. Ends the process if the table misbehaves.
+inline void CheckReplayedGroups(TableHost& host) {
   host.table.OnLoaded();
   host.table.CheckInvariants();
   // This reads the members' subscriptions and assignments.
@@ -22,6 +18,15 @@ inline bool CheckGroupRecord(absl::string_view key, absl::string_view value) {
   host.AdvanceMs(INT32_MAX);
   host.table.CheckInvariants();
   for (const GroupDescription& group : host.table.List()) CHECK(group.state == GroupState::kEmpty);
+}
+
+// False for an unreadable record.
+inline bool CheckGroupRecord(absl::string_view key, absl::string_view value) {
+  TableHost host;
+  const bool is_readable = host.table.TryReplay(key, value);
+  CHECK(is_readable || host.table.List().empty());
+  host.table.TryReplayPending(/*producer_id=*/1, key, value);
+  CheckReplayedGroups(host);
   return is_readable;
 }
 

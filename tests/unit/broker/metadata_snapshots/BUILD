@@ -22,6 +22,10 @@ gyre_cc_fuzz(
     srcs = ["metadata_snapshot_fuzz.cc"],
     deps = [
         ":snapshot_check",
+        "//engine/broker/metadata:metadata_record",
+        "//engine/broker/metadata:metadata_replayer",
+        "//engine/record:batch_builder",
+        "//tests/fuzz:drawn_records",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

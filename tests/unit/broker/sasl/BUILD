@@ -44,7 +44,10 @@ gyre_cc_binary(
     name = "sasl_seeds",
     testonly = True,
     srcs = ["sasl_seeds.cc"],
-    deps = [":sasl_check"],
+    deps = [
+        ":sasl_check",
+        "//tests/fuzz:write_seeds",
+    ],
 )
 
 gyre_cc_library(
