@@ -1,6 +1,7 @@
 #include "engine/broker/partitions/replica_manager.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -474,8 +475,17 @@ std::vector<PartitionRef> ReplicaManager::All() const {
 }
 
 std::vector<PartitionRef> ReplicaManager::AllSorted() const {
-  std::vector<PartitionRef> all = All();
-  std::ranges::sort(all, std::less(), &Partition::topic_partition);
+  std::map<std::string, Partitions> topics;
+  for (const Shard& shard : shards_) {
+    MutexLock lock(shard.mutex);
+    topics.insert(shard.topics.begin(), shard.topics.end());
+  }
+  std::vector<PartitionRef> all;
+  for (auto& [topic, partitions] : topics) {
+    for (PartitionRef& partition : partitions) {
+      if (partition) all.push_back(std::move(partition));
+    }
+  }
   return all;
 }
 

@@ -88,7 +88,7 @@ TEST_F(RolesTest, AllSortedGoesByTopicAndIndex) {
   std::string names;
   for (const PartitionRef& each : broker->replicas().AllSorted())
     names += each->topic_partition().ToString() + " ";
-  EXPECT_EQ(names, "a-0 a-1 b-0 b-1 c-0 c-1 d-0 d-1 e-0 e-1 t-0 ");
+  EXPECT_EQ(names, "a-0 a-1 b-0 b-1 c-0 c-1 d-0 d-1 e-0 e-1 t-0 t-1 ");
 }
 
 TEST_F(RolesTest, TheLogOfATopicThatTheClusterLacksIsSetAside) {
