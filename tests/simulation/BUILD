@@ -127,6 +127,17 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "sim_repeat",
+    testonly = True,
+    hdrs = ["sim_repeat.h"],
+    deps = [
+        ":sim_seeds",
+        "//tools/third_party:gmock",
+        "//tools/third_party:gtest",
+    ],
+)
+
+gyre_cc_library(
     name = "sim_run",
     testonly = True,
     hdrs = ["sim_run.h"],
@@ -432,6 +443,7 @@ gyre_cc_test(
     deps = [
         ":sim_broker",
         ":sim_cluster",
+        ":sim_repeat",
         ":sim_seeds",
         ":sim_workload",
         "//engine/fs:fault_injecting_file_system",
@@ -444,6 +456,7 @@ gyre_cc_test(
     size = "medium",
     deps = [
         ":sim_cluster",
+        ":sim_repeat",
         ":sim_seeds",
         "//engine/broker/transactions:transaction_table",
         "//tests:sanitized",
@@ -457,6 +470,7 @@ gyre_cc_test(
     size = "medium",
     deps = [
         ":sim_cluster",
+        ":sim_repeat",
         ":sim_seeds",
         "//engine/broker/config:config_resource",
         "//proto:admin_api",
@@ -471,6 +485,7 @@ gyre_cc_test(
     name = "cluster_simulation_test",
     size = "large",
     deps = [
+        ":sim_repeat",
         ":sim_seeds",
         "//tests:sanitized",
         "//tests/simulation/cluster:cluster_run",

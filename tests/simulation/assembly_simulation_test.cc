@@ -19,6 +19,7 @@
 #include "gtest/gtest.h"
 #include "tests/simulation/sim_broker.h"
 #include "tests/simulation/sim_cluster.h"
+#include "tests/simulation/sim_repeat.h"
 #include "tests/simulation/sim_seeds.h"
 #include "tests/simulation/sim_workload.h"
 

@@ -14,6 +14,7 @@
 #include "gtest/gtest.h"
 #include "tests/sanitized.h"
 #include "tests/simulation/cluster/cluster_run.h"
+#include "tests/simulation/sim_repeat.h"
 #include "tests/simulation/sim_seeds.h"
 
 namespace gyre::sim {

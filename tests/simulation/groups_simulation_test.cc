@@ -20,6 +20,7 @@
 #include "tests/simulation/groups/groups_workload.h"
 #include "tests/simulation/groups/share_clients.h"
 #include "tests/simulation/sim_cluster.h"
+#include "tests/simulation/sim_repeat.h"
 #include "tests/simulation/sim_seeds.h"
 
 namespace gyre::sim {
@@ -132,6 +133,10 @@ TEST(GroupsSimulationTest, RecordsAndTasksHaveOneHolderAndAreNeverLost) {
         "leaving streams members", "vanished streams members"}) {
     EXPECT_GT(total[name], 0) << name;
   }
+}
+
+TEST(GroupsSimulationTest, TheSameSeedIsTheSameRun) {
+  ExpectTheSameInAnotherProcess(RunSeeds(RunGroups, 7, testing::kSanitized ? 1 : 4, 3));
 }
 
 TEST(GroupsSimulationTest, SyncThatLiesDeliversAcknowledgedRecordsAgain) {

@@ -16,7 +16,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "glog/logging.h"
-#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/sanitized.h"
 
@@ -59,16 +58,6 @@ Outcome RunSeeds(void (*run)(uint64_t seed, const World& world, Outcome& total),
   count = ForEachSeed(first, count, [&](uint64_t seed) { run(seed, world, total); });
   std::puts(absl::StrCat(count, " seeds", OutcomeText(total)).c_str());
   return total;
-}
-
-// Runs the calling test up to this call in a new process, which has other addresses and another
-// seed of absl::Hash. A difference usually comes from a loop over a hash table.
-inline void ExpectTheSameInAnotherProcess(const Outcome& outcome) {
-  ASSERT_TRUE(outcome.contains("steps"));
-  const std::string text = OutcomeText(outcome);
-  GTEST_FLAG_SET(death_test_style, "threadsafe");
-  EXPECT_EXIT((std::fputs(text.c_str(), stderr), std::_Exit(0)), ::testing::ExitedWithCode(0),
-              ::testing::EndsWith(text));
 }
 
 }  // namespace gyre::sim

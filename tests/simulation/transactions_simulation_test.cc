@@ -16,6 +16,7 @@
 #include "gtest/gtest.h"
 #include "tests/sanitized.h"
 #include "tests/simulation/sim_cluster.h"
+#include "tests/simulation/sim_repeat.h"
 #include "tests/simulation/sim_seeds.h"
 #include "tests/simulation/transactions/run.h"
 
