@@ -90,7 +90,10 @@ gyre_cc_binary(
     name = "http_seeds",
     testonly = True,
     srcs = ["http_seeds.cc"],
-    deps = [":http_check"],
+    deps = [
+        ":http_check",
+        ":write_seeds",
+    ],
 )
 
 gyre_cc_test(
@@ -128,7 +131,10 @@ gyre_cc_binary(
     name = "record_seeds",
     testonly = True,
     srcs = ["record_seeds.cc"],
-    deps = [":record_check"],
+    deps = [
+        ":record_check",
+        ":write_seeds",
+    ],
 )
 
 gyre_cc_test(

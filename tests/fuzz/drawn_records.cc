@@ -13,16 +13,15 @@ namespace gyre {
 RecordDrawer::RecordDrawer(absl::string_view suffix) {
   for (const proto::MessageDescriptor* message : proto::AllMessages()) {
     absl::string_view name = message->name;
-    if (absl::ConsumeSuffix(&name, suffix))
+    if (message->record_type >= 0 && absl::ConsumeSuffix(&name, suffix))
       schemas_.push_back({proto::FindMessage(absl::StrCat(name, "Key")), message});
   }
   CHECK(!schemas_.empty()) << "no schema ends in " << suffix;
 }
 
-// A record takes four bytes: the type, the schema, and two that decide the content.
+// A record takes four bytes: whether it is a tombstone, its schema, and two for its content.
 std::vector<DrawnRecord> RecordDrawer::Draw(absl::string_view input) const {
   constexpr size_t kMaxRecordCount = 16;
-  constexpr int kTypeCount = 32;
   constexpr int kFirstTombstoneByte = 224;
   const auto byte = [&input](size_t index) { return static_cast<uint8_t>(input[index]); };
   std::vector<DrawnRecord> records;
@@ -31,7 +30,7 @@ std::vector<DrawnRecord> RecordDrawer::Draw(absl::string_view input) const {
     const int version_count = value->max_version - value->min_version + 1;
     const auto version = static_cast<int16_t>(value->min_version + byte(2) % version_count);
     proto::RandomMessage random(byte(2) << 8 | byte(3), proto::RandomMessage::Values::kFew);
-    records.push_back({.type = static_cast<int16_t>(byte(0) % kTypeCount),
+    records.push_back({.type = value->record_type,
                        .version = version,
                        .key = key == nullptr ? "" : random.Encode(*key, 0),
                        .value = random.Encode(*value, version),

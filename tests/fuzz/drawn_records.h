@@ -13,7 +13,6 @@
 namespace gyre {
 
 struct DrawnRecord {
-  // Schemas do not know their record types, so the fuzzer finds the matching pairs.
   int16_t type = 0;
   int16_t version = 0;
   std::string key;    // without the type
@@ -23,7 +22,7 @@ struct DrawnRecord {
 
 class RecordDrawer {
  public:
-  // Takes the schemas whose names end in `suffix`. A schema NameValue has the key NameKey.
+  // Takes the records whose names end in `suffix`. NameValue has the key NameKey.
   explicit RecordDrawer(absl::string_view suffix);
 
   std::vector<DrawnRecord> Draw(absl::string_view input) const;

@@ -15,7 +15,7 @@ bool CheckRecords(absl::string_view input);
 
 // Batches of every codec, as producers send them.
 std::vector<std::string> BatchesOfEveryCodec();
-// The same as inputs of CheckRecords.
+// Those batches, as inputs for CheckRecords.
 std::vector<std::string> RecordSeeds();
 
 }  // namespace gyre

@@ -942,9 +942,10 @@ def command_descriptors(name, source, schemas):
     out("absl::Span<const MessageDescriptor> DescriptorsOf_%s() {" % name)
     out("  static constexpr MessageDescriptor kMessages[] = {")
     for message in messages:
-        out('      {"%s", %d, %d, %d, &k%s_%s, &RoundTrip<%s>},' %
+        is_record = message.kind not in ("request", "response") and message.number is not None
+        out('      {"%s", %d, %d, %d, &k%s_%s, &RoundTrip<%s>, %d},' %
             (message.name, message.lo, message.hi, message.flexible, message.name, message.name,
-             message.name))
+             message.name, message.number if is_record else -1))
     out("  };")
     out("  return kMessages;")
     out("}")

@@ -16,7 +16,7 @@ namespace gyre::proto {
 
 class RandomMessage {
  public:
-  // With kFew most ids, names and numbers are equal, so that messages refer to each other.
+  // With kFew most ids, names and numbers come from a few values, so messages refer to each other.
   enum class Values : uint8_t { kAny, kFew };
 
   explicit RandomMessage(uint64_t seed, Values values = Values::kAny)
