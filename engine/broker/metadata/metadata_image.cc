@@ -50,6 +50,9 @@ absl::Status UnknownTopic(const Uuid& id) {
       absl::StrCat("metadata record names topic id ", id.ToString(), ", which does not exist"));
 }
 
+// Wraps as the controller's Java does.
+void Increment(int32_t& epoch) { epoch = epoch == INT32_MAX ? INT32_MIN : epoch + 1; }
+
 bool MayCollide(absl::string_view name) {
   return absl::c_any_of(name, [](char c) { return c == '.' || c == '_'; });
 }
@@ -337,9 +340,9 @@ absl::Status MetadataDelta::ApplyPartitionChange(const proto::PartitionChangeRec
   // A named leader starts a new leader epoch, even when it is the one before.
   if (record.leader != kLeaderUnchanged) {
     partition.leader = record.leader;
-    ++partition.leader_epoch;
+    Increment(partition.leader_epoch);
   }
-  ++partition.partition_epoch;
+  Increment(partition.partition_epoch);
   return absl::OkStatus();
 }
 
@@ -403,7 +406,7 @@ absl::Status MetadataDelta::ClearEligibleReplicas(absl::string_view topic_name) 
       if (partition.eligible_leader_replicas.empty() && partition.last_known_elr.empty()) continue;
       partition.eligible_leader_replicas.clear();
       partition.last_known_elr.clear();
-      ++partition.partition_epoch;
+      Increment(partition.partition_epoch);
     }
   };
   if (topic_name.empty()) {

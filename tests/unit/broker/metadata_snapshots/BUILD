@@ -8,6 +8,7 @@ gyre_cc_test(
         ":snapshot_check",
         "//engine/base:random",
         "//engine/broker/controller:snapshot_format",
+        "//engine/record:batch_builder",
         "//proto:init_producer_id",
         "//proto:metadata_records",
         "//proto/wire:error_code",

@@ -1,6 +1,7 @@
 // Snapshots of the metadata log: their content, their times, retention, damage and crashes.
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/random.h"
 #include "engine/broker/controller/snapshot_format.h"
+#include "engine/record/batch_builder.h"
 #include "gtest/gtest.h"
 #include "proto/access_control_entry_record.h"
 #include "proto/begin_transaction_record.h"
@@ -21,10 +23,12 @@
 #include "proto/feature_level_record.h"
 #include "proto/init_producer_id.h"
 #include "proto/partition_change_record.h"
+#include "proto/partition_record.h"
 #include "proto/register_broker_record.h"
 #include "proto/register_controller_record.h"
 #include "proto/remove_access_control_entry_record.h"
 #include "proto/remove_user_scram_credential_record.h"
+#include "proto/topic_record.h"
 #include "proto/user_scram_credential_record.h"
 #include "proto/wire/error_code.h"
 #include "tests/unit/broker/metadata_snapshots/snapshot_check.h"
@@ -229,6 +233,41 @@ TEST_F(MetadataSnapshotsTest, EveryCutIsFoundAndChangedBytesAreHarmless) {
     changed[position] = static_cast<char>(random.Next());
     CheckSnapshotBytes(changed);
   }
+}
+
+// Returns the image of the records, which must survive a snapshot.
+std::shared_ptr<const MetadataImage> CheckedImageOf(const std::vector<std::string>& records) {
+  BatchBuilder builder;
+  for (const std::string& record : records) builder.Add(0, std::nullopt, record);
+  const std::string batch = builder.Build();
+  CheckSnapshotBytes(batch);
+  MetadataReplayer replayer;
+  EXPECT_EQ(replayer.Apply(batch), absl::OkStatus());
+  return replayer.Finish();
+}
+
+TEST(OddMetadataTest, AnUnknownTagDoesNotBecomeAFieldOfALaterVersion) {
+  std::string registration = EncodeMetadataRecord(proto::RegisterBrokerRecord{.broker_id = 1}, 0);
+  registration.pop_back();
+  registration += {/*count=*/1, /*tag=*/0, /*size=*/1, 'x'};
+  const proto::BrokerRegistrationChangeRecord change{.broker_id = 1, .log_dirs = {{7, 7}}};
+  const auto image = CheckedImageOf({registration, EncodeMetadataRecord(change, 2)});
+  EXPECT_EQ(image->brokers().at(1).directories, change.log_dirs);
+}
+
+TEST(OddMetadataTest, ThePartitionsEpochsWrapAsInJava) {
+  const Uuid id{1, 1};
+  const proto::PartitionRecord partition{.partition_id = 0,
+                                         .topic_id = id,
+                                         .replicas = {1},
+                                         .leader_epoch = INT32_MAX,
+                                         .partition_epoch = INT32_MAX};
+  const proto::PartitionChangeRecord change{.partition_id = 0, .topic_id = id, .leader = 1};
+  const auto image =
+      CheckedImageOf({EncodeMetadataRecord(proto::TopicRecord{"t", id}, 0),
+                      EncodeMetadataRecord(partition, 0), EncodeMetadataRecord(change, 0)});
+  EXPECT_EQ(image->FindTopic(id)->partitions.at(0).leader_epoch, INT32_MIN);
+  EXPECT_EQ(image->FindTopic(id)->partitions.at(0).partition_epoch, INT32_MIN);
 }
 
 // Cuts the power at the `nth` disk operation of a snapshot and of the removal of history.

@@ -21,7 +21,7 @@ inline void CheckSnapshotBytes(absl::string_view bytes) {
   const std::string snapshot = EncodeMetadataSnapshot(*first.Finish(), first.quorum_records(), 0);
   CHECK(CheckMetadataSnapshot(snapshot).ok());
   MetadataReplayer second;
-  CHECK(second.Apply(snapshot).ok());
+  CHECK_EQ(second.Apply(snapshot), absl::OkStatus());
   CHECK(EncodeMetadataSnapshot(*second.Finish(), second.quorum_records(), 0) == snapshot);
 }
 
