@@ -76,7 +76,7 @@ struct MessageDescriptor {
   int16_t min_version, max_version, first_flexible_version;
   const StructDescriptor* root;
   RoundTripResult (*round_trip)(absl::string_view bytes, int16_t version);
-  int16_t record_type = -1;  // the message's kRecordType, if it has one
+  int16_t record_type = -1;  // kRecordType, or -1 if the message is no record
 
   bool FlexibleIn(int16_t version) const { return version >= first_flexible_version; }
 };

@@ -23,6 +23,7 @@ struct DrawnRecord {
 class RecordDrawer {
  public:
   // Takes the records whose names end in `suffix`. NameValue has the key NameKey.
+  // A few of them belong to other logs, and so serve as malformed records.
   explicit RecordDrawer(absl::string_view suffix);
 
   std::vector<DrawnRecord> Draw(absl::string_view input) const;

@@ -76,7 +76,7 @@ absl::Status AmendBroker(const MetadataRecordFrame& frame, Table& table) {
   GYRE_ASSIGN_OR_RETURN(const MetadataRecordFrame kept, ParseMetadataRecord(found->second));
   GYRE_ASSIGN_OR_RETURN(Registration broker, DecodeMetadataRecord<Registration>(kept));
   const int16_t version = std::max(kept.version, Amend(broker, record));
-  // An unknown tag may be a field in the higher version, where its bytes would not decode.
+  // An unknown tag may be a field in the higher version, where its bytes might not decode.
   if (version != kept.version) broker.unknown_tagged_fields = {};
   found->second = EncodeMetadataRecord(broker, version);
   return absl::OkStatus();

@@ -50,7 +50,7 @@ absl::Status UnknownTopic(const Uuid& id) {
       absl::StrCat("metadata record names topic id ", id.ToString(), ", which does not exist"));
 }
 
-// Wraps as the controller's Java does.
+// Wraps around, as in Kafka's controller.
 void Increment(int32_t& epoch) { epoch = epoch == INT32_MAX ? INT32_MIN : epoch + 1; }
 
 bool MayCollide(absl::string_view name) {

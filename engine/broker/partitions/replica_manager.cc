@@ -474,6 +474,7 @@ std::vector<PartitionRef> ReplicaManager::All() const {
   return all;
 }
 
+// A topic's partitions are in order already, so only the topics need sorting.
 std::vector<PartitionRef> ReplicaManager::AllSorted() const {
   std::map<std::string, Partitions> topics;
   for (const Shard& shard : shards_) {
