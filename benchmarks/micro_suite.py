@@ -76,13 +76,16 @@ def slab(suite):
 
 
 def crc(suite):
-    """How much faster is the accelerated CRC-32C than the table?"""
+    """How much faster is the accelerated CRC-32C than the table, and than the crc32 instruction alone?"""
     for size, title in ((1024, "1 KiB"), (1 << 20, "1 MiB")):
         run = lambda kind, size=size: size / one(suite, "crc32c_benchmark", "BM_%s/%d" % (kind, size),
                                                  core=CLIENT_CORE)["cpu_ns"]
-        got = suite.rounds({kind: lambda kind=kind: run(kind) for kind in ("Accelerated", "Table")}, divide=3)
+        kinds = "Accelerated", "Table", "WithoutVectors"
+        got = suite.rounds({kind: lambda kind=kind, run=run: run(kind) for kind in kinds}, divide=3)
         suite.add("CRC-32C of %s vs its table" % title, "GB/s", got["Accelerated"], got["Table"], None, False,
                   "slicing table")
+        suite.add(f"CRC-32C of {title} vs no vectors", "GB/s", got["Accelerated"], got["WithoutVectors"], None, False,
+                  "three streams of crc32")
 
 
 def record_check(suite):

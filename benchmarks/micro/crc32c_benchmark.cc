@@ -23,6 +23,14 @@ void BM_Table(benchmark::State& state) {
   state.SetBytesProcessed(state.iterations() * state.range(0));
 }
 
+void BM_WithoutVectors(benchmark::State& state) {
+  const std::string bytes = Bytes(state.range(0));
+  for (auto _ : state) {
+    benchmark::DoNotOptimize(ExtendCrc32cWithoutVectors(0, bytes.data(), bytes.size()));
+  }
+  state.SetBytesProcessed(state.iterations() * state.range(0));
+}
+
 void BM_Accelerated(benchmark::State& state) {
   const std::string bytes = Bytes(state.range(0));
   for (auto _ : state) benchmark::DoNotOptimize(ExtendCrc32c(0, bytes.data(), bytes.size()));
@@ -31,6 +39,7 @@ void BM_Accelerated(benchmark::State& state) {
 }
 
 BENCHMARK(BM_Table)->Arg(64)->Arg(1024)->Arg(16 << 10)->Arg(1 << 20);
+BENCHMARK(BM_WithoutVectors)->Arg(64)->Arg(1024)->Arg(16 << 10)->Arg(1 << 20);
 BENCHMARK(BM_Accelerated)->Arg(64)->Arg(1024)->Arg(16 << 10)->Arg(1 << 20);
 
 }  // namespace

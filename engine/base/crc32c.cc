@@ -99,9 +99,21 @@ __attribute__((target("sse4.2,pclmul"))) inline const unsigned char* FoldBlocks(
   return from;
 }
 
+template <size_t kBytes>
+__attribute__((target("sse4.2"))) inline uint64_t ExtendByWords(uint64_t crc, const void* from) {
+#pragma GCC unroll 8
+  for (size_t i = 0; i < kBytes; i += 8) {
+    uint64_t word;
+    std::memcpy(&word, static_cast<const char*>(from) + i, sizeof(word));
+    crc = _mm_crc32_u64(crc, word);
+  }
+  return crc;
+}
+
 constexpr size_t kVectorBytes = sizeof(__m512i);
-// Shorter inputs gain little, and keep the three streams tested on processors that have vectors.
-constexpr size_t kMinVectorInputBytes = 4096;
+// Shorter inputs gain little from vectors of that kind.
+constexpr size_t kMinAvx2InputBytes = 512;
+constexpr size_t kMinAvx512InputBytes = 4096;
 
 // A vector with the effect on the crc that `earlier` and `later` have together, if `earlier` begins
 // kDistanceBytes before `later`.
@@ -130,33 +142,65 @@ __attribute__((target("avx512f,vpclmulqdq"))) const unsigned char* FoldVectors(
       from += kVectorBytes;
     }
   }
-  uint64_t words[kVectorBytes / 8];
-  _mm512_storeu_si512(words, FoldOnto<2 * kVectorBytes>(FoldOnto<kVectorBytes>(sums[0], sums[1]),
-                                                        FoldOnto<kVectorBytes>(sums[2], sums[3])));
-  *crc = 0;
-  for (const uint64_t word : words) *crc = _mm_crc32_u64(*crc, word);
+  const __m512i sum = FoldOnto<2 * kVectorBytes>(FoldOnto<kVectorBytes>(sums[0], sums[1]),
+                                                 FoldOnto<kVectorBytes>(sums[2], sums[3]));
+  *crc = ExtendByWords<kVectorBytes>(0, &sum);
   *size_bytes %= kStepBytes;
   return end;
 }
 
-__attribute__((target("sse4.2,pclmul"))) uint32_t RawAccelerated(uint32_t start,
-                                                                 const unsigned char* from,
-                                                                 size_t size_bytes) {
-  uint64_t crc = start;
-  if (size_bytes >= kMinVectorInputBytes && __builtin_cpu_supports("avx512f") &&
-      __builtin_cpu_supports("vpclmulqdq")) {
-    from = FoldVectors(&crc, from, &size_bytes);
+template <size_t kDistanceBytes>
+__attribute__((target("avx2,vpclmulqdq"))) inline __m256i FoldOnto(__m256i earlier, __m256i later) {
+  constexpr int64_t kLow = ShiftConstant(kDistanceBytes + 8);
+  constexpr int64_t kHigh = ShiftConstant(kDistanceBytes);
+  const __m256i shifts = _mm256_set_epi64x(kHigh, kLow, kHigh, kLow);
+  return _mm256_clmulepi64_epi128(earlier, shifts, 0x00) ^
+         _mm256_clmulepi64_epi128(earlier, shifts, 0x11) ^ later;
+}
+
+// Covers whole steps, at least one. Vectors of 256 bits are no faster than the crc32 instruction,
+// but run on another unit, so each takes half of a step. The first half's crc enters the second
+// half as its start value, and no step's crc32 waits for an earlier step.
+__attribute__((target("avx2,vpclmulqdq"))) const unsigned char* FoldWordsAndVectors(
+    uint64_t* crc, const unsigned char* from, size_t* size_bytes) {
+  __m256i sums[2] = {};
+  constexpr size_t kHalfBytes = sizeof(sums);
+  constexpr size_t kStepBytes = 2 * kHalfBytes;
+  const unsigned char* const end = from + *size_bytes / kStepBytes * kStepBytes;
+  for (uint64_t start = *crc; from != end; from += kStepBytes, start = 0) {
+    const auto first_half = static_cast<int64_t>(ExtendByWords<kHalfBytes>(start, from));
+    const auto* const vectors = reinterpret_cast<const __m256i_u*>(from + kHalfBytes);
+    sums[0] = FoldOnto<kStepBytes>(
+        sums[0], _mm256_loadu_si256(vectors) ^ _mm256_set_epi64x(0, 0, 0, first_half));
+    sums[1] = FoldOnto<kStepBytes>(sums[1], _mm256_loadu_si256(vectors + 1));
   }
+  *crc = ExtendByWords<kHalfBytes>(0, sums);
+  *size_bytes %= kStepBytes;
+  return end;
+}
+
+__attribute__((target("sse4.2,pclmul"))) uint32_t RawWithoutVectors(uint32_t start,
+                                                                    const unsigned char* from,
+                                                                    size_t size_bytes) {
+  uint64_t crc = start;
   from = FoldBlocks<kLongBytes>(&crc, from, &size_bytes);
   from = FoldBlocks<kShortBytes>(&crc, from, &size_bytes);
-  for (; size_bytes >= 8; from += 8, size_bytes -= 8) {
-    uint64_t word;
-    std::memcpy(&word, from, sizeof(word));
-    crc = _mm_crc32_u64(crc, word);
-  }
+  for (; size_bytes >= 8; from += 8, size_bytes -= 8) crc = ExtendByWords<8>(crc, from);
   uint32_t tail = static_cast<uint32_t>(crc);
   for (; size_bytes > 0; ++from, --size_bytes) tail = _mm_crc32_u8(tail, *from);
   return tail;
+}
+
+uint32_t RawAccelerated(uint32_t start, const unsigned char* from, size_t size_bytes) {
+  uint64_t crc = start;
+  if (size_bytes >= kMinAvx2InputBytes && __builtin_cpu_supports("vpclmulqdq")) {
+    if (size_bytes >= kMinAvx512InputBytes && __builtin_cpu_supports("avx512f")) {
+      from = FoldVectors(&crc, from, &size_bytes);
+    } else if (__builtin_cpu_supports("avx2")) {
+      from = FoldWordsAndVectors(&crc, from, &size_bytes);
+    }
+  }
+  return RawWithoutVectors(static_cast<uint32_t>(crc), from, size_bytes);
 }
 
 bool DetectAcceleration() {
@@ -166,9 +210,8 @@ bool DetectAcceleration() {
 
 #else
 
-uint32_t RawAccelerated(uint32_t crc, const unsigned char* from, size_t size_bytes) {
-  return RawPortable(crc, from, size_bytes);
-}
+constexpr auto& RawWithoutVectors = RawPortable;
+constexpr auto& RawAccelerated = RawPortable;
 bool DetectAcceleration() { return false; }
 
 #endif
@@ -183,6 +226,11 @@ uint32_t ExtendCrc32c(uint32_t crc, const void* from, size_t size_bytes) {
   const auto* bytes = static_cast<const unsigned char*>(from);
   return ~(kAccelerated ? RawAccelerated(~crc, bytes, size_bytes)
                         : RawPortable(~crc, bytes, size_bytes));
+}
+
+uint32_t ExtendCrc32cWithoutVectors(uint32_t crc, const void* from, size_t size_bytes) {
+  if (!kAccelerated) return ExtendCrc32cPortable(crc, from, size_bytes);
+  return ~RawWithoutVectors(~crc, static_cast<const unsigned char*>(from), size_bytes);
 }
 
 uint32_t ExtendCrc32cPortable(uint32_t crc, const void* from, size_t size_bytes) {

@@ -1,7 +1,7 @@
 // CRC-32C (Castagnoli; RFC 3720 appendix B.4), as record batches carry it.
 // Uses the processor's crc32 instruction on three interleaved streams, joined
 // by a carry-less multiplication; a table where the processor has neither. Long
-// inputs are folded in vectors where the processor has AVX-512 and VPCLMULQDQ.
+// inputs are folded in vectors where the processor has VPCLMULQDQ.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_BASE_CRC32C_H_
@@ -25,7 +25,8 @@ inline uint32_t Crc32c(absl::string_view bytes) {
   return ExtendCrc32c(0, bytes.data(), bytes.size());
 }
 
-// The portable version, for the tests and benchmarks that compare the two.
+// The versions for other processors, which tests and benchmarks compare.
+uint32_t ExtendCrc32cWithoutVectors(uint32_t crc, const void* from, size_t size_bytes);
 uint32_t ExtendCrc32cPortable(uint32_t crc, const void* from, size_t size_bytes);
 // Whether ExtendCrc32c uses the instruction on this processor.
 bool Crc32cIsAccelerated();

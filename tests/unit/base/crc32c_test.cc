@@ -56,23 +56,26 @@ TEST(Crc32cTest, AgreesWithTheDefinitionAtEveryLengthAroundTheBlockSizes) {
 
 TEST(Crc32cTest, LongInputsAgreeWithTheTableAtEveryLengthAndStart) {
   Random random(6);
-  for (size_t length = 4000; length < 4700; ++length) {
+  for (size_t length = 400; length < 4700; ++length) {
     const std::string bytes = RandomBytes(length, length);
     const auto start = static_cast<uint32_t>(random.Below(uint64_t{1} << 32));
-    ASSERT_EQ(ExtendCrc32c(start, bytes.data(), length),
-              ExtendCrc32cPortable(start, bytes.data(), length))
-        << length;
+    const uint32_t expected = ExtendCrc32cPortable(start, bytes.data(), length);
+    ASSERT_EQ(ExtendCrc32c(start, bytes.data(), length), expected) << length;
+    ASSERT_EQ(ExtendCrc32cWithoutVectors(start, bytes.data(), length), expected) << length;
   }
   const std::string batch = RandomBytes(1'000'003, 7);
   EXPECT_EQ(Crc32c(batch), ExtendCrc32cPortable(0, batch.data(), batch.size()));
+  EXPECT_EQ(Crc32c(batch), ExtendCrc32cWithoutVectors(0, batch.data(), batch.size()));
 }
 
 TEST(Crc32cTest, DoesNotDependOnAlignment) {
-  const std::string bytes = RandomBytes(5000, 2);
-  const uint32_t expected = Crc32c(bytes);
-  for (int shift = 1; shift < 16; ++shift) {
-    std::string shifted = std::string(shift, 'x') + bytes;
-    ASSERT_EQ(Crc32c(shifted.data() + shift, bytes.size()), expected) << shift;
+  for (const size_t length : {500U, 2000U, 5000U}) {
+    const std::string bytes = RandomBytes(length, 2);
+    const uint32_t expected = Crc32c(bytes);
+    for (int shift = 1; shift < 64; ++shift) {
+      std::string shifted = std::string(shift, 'x') + bytes;
+      ASSERT_EQ(Crc32c(shifted.data() + shift, length), expected) << length << " " << shift;
+    }
   }
 }
 
