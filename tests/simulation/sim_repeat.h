@@ -15,7 +15,7 @@ namespace gyre::sim {
 // Runs the calling test up to this call in a new process, to which ASLR gives other addresses and
 // another seed of absl::Hash. A difference usually comes from a loop over a hash table.
 inline void ExpectTheSameInAnotherProcess(const Outcome& outcome) {
-  ASSERT_TRUE(outcome.contains("steps")) << "only the count of steps shows every difference";
+  ASSERT_TRUE(outcome.contains("steps")) << "without a count of steps most differences go unseen";
   const std::string text = OutcomeText(outcome);
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   EXPECT_EXIT((std::fputs(text.c_str(), stderr), std::_Exit(0)), ::testing::ExitedWithCode(0),
