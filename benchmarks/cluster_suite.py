@@ -18,10 +18,12 @@ from everyday_suite import (
     BARE_LOOP,
     CPU_PER_RECORD,
     LATENCIES,
+    add_bare_loop_rows,
     add_behind_row,
     run_bare_loop,
     serving_cpu_seconds,
     take_turns,
+    without,
 )
 from figures import MB_PER_CPU_SECOND, Figure, Result, Rounds, add_rows, size
 from file_suite import scratch
@@ -100,10 +102,8 @@ def partition_seen_by(client: Any, topic: str) -> Any:
 
 def add_everyday_rows(suite: Suite, title: str, got: Rounds) -> None:
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=1 / 2)
-    if BARE_LOOP in got and "kafka" in got:
-        add_rows(suite, f"{title}, CPU of the bare loop", CPU_PER_RECORD,
-                 {name: got[name] for name in (BARE_LOOP, "kafka")})
-    got = {name: results for name, results in got.items() if name != BARE_LOOP}
+    add_bare_loop_rows(suite, title, got)
+    got = without(got, BARE_LOOP)
     for name, (figure, _) in LATENCIES.items():
         add_rows(suite, f"{title}, {name}", figure, got, "", **({"kafka": 1} if name == "ack p99" else {}))
     add_behind_row(suite, title, got)

@@ -27,6 +27,7 @@ LOAD_BYTES_PER_SECOND = 10_000 * 1024
 LIMITED_WRITES_PER_SECOND = 3000
 BEHIND_US = 150_000  # A fetch that waits for TCP's probe timer takes 200 ms.
 BARE_LOOP = "the bare loop"
+UNSYNCED_LOOP = "the loop without syncs"
 CPU_PER_RECORD = cpu_per("record")
 ACK_P50 = Figure("ms", lambda r: r["ack_p50_us"] / 1e3)
 LATENCIES = {"ack p50": (ACK_P50, 1.1),
@@ -73,10 +74,10 @@ def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float) -> Resul
             "bytes_per_byte": (written_bytes_after - written_bytes) / result["bytes"]}
 
 
-def run_bare_loop(suite: Suite, partitions: int, broker_count: int = 1) -> Result:
+def run_bare_loop(suite: Suite, partitions: int, broker_count: int = 1, syncs: bool = True) -> Result:
     command = [suite.binary("peers/everyday_loop"), f"--directory={suite.options.scratch}",
                f"--partitions={partitions}", f"--brokers={broker_count}", f"--client_core={CLIENT_CORE}",
-               f"--seconds={turn_seconds(suite)}"]
+               f"--seconds={turn_seconds(suite)}", f"--syncs={syncs}"]
     output = subprocess.run(pinned(SERVER_CORE, command), check=True, stdout=subprocess.PIPE, text=True).stdout
     cpu, disk = map(json.loads, output.splitlines()[-2:])
     return {**cpu, **disk}
@@ -113,6 +114,17 @@ def of_the_others(got: Rounds, describe: Callable[[list[Result]], str]) -> list[
     return [f"{TITLES.get(name, name)}: {describe(got[name])}" for name in list(got)[1:]]
 
 
+def without(got: Rounds, left_out: str) -> Rounds:
+    return {name: results for name, results in got.items() if name != left_out}
+
+
+def add_bare_loop_rows(suite: Suite, title: str, got: Rounds) -> None:
+    """The bare loop in gyred's place, which shows whether this machine allows a target."""
+    peers = {name: got[name] for name in ("kafka", UNSYNCED_LOOP) if name in got}
+    if BARE_LOOP in got and peers:
+        add_rows(suite, f"{title}, CPU of the bare loop", CPU_PER_RECORD, {BARE_LOOP: got[BARE_LOOP], **peers})
+
+
 def add_disk_rows(suite: Suite, title: str, got: Rounds) -> None:
     first = next(iter(got.values()))
     if not all(result["writes_per_second"] for result in first):
@@ -140,9 +152,11 @@ def add_behind_row(suite: Suite, title: str, got: Rounds) -> None:
 
 def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
     title = f"{partitions:,} partitions"
+    add_bare_loop_rows(suite, title, got)
+    got = without(got, UNSYNCED_LOOP)
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=CPU_TARGETS[partitions], unsynced=1.25)
     add_disk_rows(suite, title, got)
-    got = {name: results for name, results in got.items() if name != BARE_LOOP}
+    got = without(got, BARE_LOOP)
     busy = f"the clients use {median(next(iter(got.values())), 'client_busy'):.0%} of their core"
     for name, (figure, target) in LATENCIES.items():
         add_rows(suite, f"{title}, {name}", figure, got, busy, kafka=target)
@@ -154,6 +168,8 @@ def shape(partitions: int) -> Callable[[Suite], None]:
         java_clients(suite)  # Without the clients no broker needs to start.
         bare = {BARE_LOOP: partial(run_bare_loop, suite, size(suite, min(partitions, 40), partitions, partitions))}
         contenders = brokers(suite, suite.options.everyday_brokers)
+        if "unsynced" in contenders:
+            bare[UNSYNCED_LOOP] = partial(bare[BARE_LOOP], syncs=False)
         add_shape_rows(suite, partitions, take_turns(suite, contenders, partitions, bare))
 
     benchmark.__doc__ = f"""What do 10,000 keyed records a second over {partitions:,} partitions cost, and how long do
@@ -246,6 +262,7 @@ def producer_performance(suite: Suite) -> None:
             turns[BARE_LOOP] = partial(produce_to_bare_loop, run, suite)
             got = suite.rounds({name: partial(accounted, turn) for name, turn in turns.items()})
             add_rows(suite, f"ProducerPerformance, {title}", CPU_PER_RECORD, got, kafka=1 / 2)
+            add_bare_loop_rows(suite, f"ProducerPerformance, {title}", got)
 
 
 # The largest shape comes last, because a broker may go on removing its partitions for a while.

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import disks
-from everyday_suite import add_shape_rows
+from everyday_suite import BARE_LOOP, UNSYNCED_LOOP, add_shape_rows
 from figures import Result
 from harness import Suite, Unavailable
 
@@ -24,7 +24,9 @@ def rows(partitions: int, *ours: Result) -> dict[str, Any]:
     suite = Suite(types.SimpleNamespace())
     with contextlib.redirect_stdout(io.StringIO()):
         add_shape_rows(suite, partitions, {"default": list(ours), "unsynced": [turn()] * len(ours),
-                                           "kafka": [turn(server_cpu_us=25_000)] * len(ours)})
+                                           "kafka": [turn(server_cpu_us=25_000)] * len(ours),
+                                           BARE_LOOP: [turn(server_cpu_us=5000)] * len(ours),
+                                           UNSYNCED_LOOP: [turn(server_cpu_us=4000)] * len(ours)})
     return {row["name"].partition(", ")[2]: row for row in suite.rows}
 
 
@@ -39,6 +41,11 @@ class Rows(unittest.TestCase):
 
     def test_one_consumer_that_stays_behind_misses_the_target(self) -> None:
         self.assertEqual(missed(200, turn(), turn(final_lag_us=300_000), turn()), ["consumers that stayed behind"])
+
+    def test_the_bare_loop_stands_beside_kafka_and_beside_itself_without_syncs(self) -> None:
+        ratios = {name: row["ratio"] for name, row in rows(4, turn()).items() if "loop" in name}
+        self.assertEqual(ratios, {"CPU, vs the bare loop": 2, "CPU of the bare loop, vs Apache Kafka": 0.2,
+                                  "CPU of the bare loop, vs the loop without syncs": 1.25})
 
     def test_a_device_without_counts_gives_no_disk_rows(self) -> None:
         self.assertIn("disk writes", rows(4, turn()))

@@ -26,6 +26,7 @@ import network_suite  # noqa: E402
 import produce_suite  # noqa: E402
 import redis_suite  # noqa: E402
 import share_suite  # noqa: E402
+import simultaneous_suite  # noqa: E402
 import tls_suite  # noqa: E402
 import transaction_suite  # noqa: E402
 from figures import TITLES  # noqa: E402
@@ -40,7 +41,7 @@ GROUPS = {"everyday": everyday_suite.EVERYDAY, "cluster": cluster_suite.BENCHMAR
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,
               **before_suite.BENCHMARKS, **messaging_suite.BENCHMARKS, **kernel_suite.BENCHMARKS,
-              **redis_suite.BENCHMARKS, **tls_suite.BENCHMARKS, **BESIDE_KAFKA}
+              **redis_suite.BENCHMARKS, **tls_suite.BENCHMARKS, **simultaneous_suite.BENCHMARKS, **BESIDE_KAFKA}
 
 
 def question(function):

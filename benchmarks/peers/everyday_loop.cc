@@ -36,6 +36,7 @@
 DEFINE_string(directory, "/var/tmp", "a directory on the disk to write to");
 DEFINE_int32(partitions, 32, "the number of partitions");
 DEFINE_int32(brokers, 1, "the number of leaders, and of the copies of each record; 1 to 5");
+DEFINE_bool(syncs, true, "false leaves out the durable writes, the syncs and the write-backs");
 DEFINE_int32(client_core, 1, "the core of the child processes");
 DEFINE_double(seconds, 4, "the length of the run");
 
@@ -84,6 +85,7 @@ class Replica {
   }
 
   void WriteWal(size_t number) {
+    if (!FLAGS_syncs) return;
     const size_t size = RoundUpToBlock(shape_.request_bytes());
     WriteAt(wal_, bytes(), size, number % kWalWrites * size);
   }
@@ -98,6 +100,7 @@ class Replica {
 
   // Makes only the more frequent of the two calls, and so no more calls than gyred.
   void SyncDueFiles(size_t number) {
+    if (!FLAGS_syncs) return;
     const size_t sync_bytes = kSyncAllBytes / static_cast<size_t>(FLAGS_partitions);
     const bool writes_back = kWritebackBytes <= sync_bytes;
     const size_t step_bytes = std::min(kWritebackBytes, sync_bytes);
