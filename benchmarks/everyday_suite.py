@@ -40,6 +40,10 @@ def turn_seconds(suite: Suite) -> float:
     return suite.options.seconds or size(suite, 0.1, 4, 20)
 
 
+def lead_in_seconds(suite: Suite) -> float:
+    return size(suite, 0.01, 0.3, 1)
+
+
 def round_count(suite: Suite) -> int:
     return suite.options.rounds if suite.options.rounds_given else size(suite, 1, 3, 6)
 
@@ -59,7 +63,7 @@ def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float) -> Resul
     """One run of new clients. The turn begins and ends without dirty pages, so the device's counts hold
     all writes that the broker caused or put off, and no write that another broker put off."""
     clients, directory = java_clients(suite), broker.directory or Path(suite.options.scratch)
-    clients.open(broker.port, topic, size(suite, 0.01, 0.3, 1))
+    clients.open(broker.port, topic, lead_in_seconds(suite))
     disks.sync_file_system(directory)
     (writes, written_bytes), cpu = disks.written(directory), serving_cpu_seconds(broker)
     result = clients.run(seconds)
@@ -100,13 +104,14 @@ def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int,
     for name in sorted(contenders, key=lambda name: name != "kafka"):  # Kafka's long warming serves the clients too.
         warm(suite, contenders[name], size(suite, 0, 50, 150) if name == "kafka" else 10)
     with contextlib.ExitStack() as topics:
-        turns = {}
+        turns: dict[str, Callable[[], Result]] = {}
         for name, broker in contenders.items():
             topic = topics.enter_context(broker.topic(size(suite, min(partitions, 40), partitions, partitions)))
             if not suite.options.smoke:
                 take_turn(suite, broker, topic, size(suite, 0, 2, 10))
-            turns[name] = partial(accounted, partial(take_turn, suite, broker, topic, turn_seconds(suite)))
-        got = suite.warm_rounds({**turns, **(others or {})}, round_count(suite))
+            turns[name] = partial(take_turn, suite, broker, topic, turn_seconds(suite))
+        turns.update(others or {})
+        got = suite.warm_rounds({name: partial(accounted, turn) for name, turn in turns.items()}, round_count(suite))
     return got
 
 
@@ -119,7 +124,7 @@ def without(got: Rounds, left_out: str) -> Rounds:
 
 
 def add_bare_loop_rows(suite: Suite, title: str, got: Rounds) -> None:
-    """The bare loop in gyred's place, which shows whether this machine allows a target."""
+    """The bare loop in gyred's place, which shows whether a target is reachable on this machine."""
     peers = {name: got[name] for name in ("kafka", UNSYNCED_LOOP) if name in got}
     if BARE_LOOP in got and peers:
         add_rows(suite, f"{title}, CPU of the bare loop", CPU_PER_RECORD, {BARE_LOOP: got[BARE_LOOP], **peers})
@@ -152,9 +157,10 @@ def add_behind_row(suite: Suite, title: str, got: Rounds) -> None:
 
 def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
     title = f"{partitions:,} partitions"
+    add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, without(got, UNSYNCED_LOOP), kafka=CPU_TARGETS[partitions],
+             unsynced=1.25)
     add_bare_loop_rows(suite, title, got)
     got = without(got, UNSYNCED_LOOP)
-    add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=CPU_TARGETS[partitions], unsynced=1.25)
     add_disk_rows(suite, title, got)
     got = without(got, BARE_LOOP)
     busy = f"the clients use {median(next(iter(got.values())), 'client_busy'):.0%} of their core"

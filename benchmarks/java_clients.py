@@ -86,9 +86,13 @@ def find_kafka() -> subprocess.CompletedProcess[str]:
     return subprocess.run([BENCHMARKS_DIRECTORY.parent / "tools/dev/kafka_tools"], capture_output=True, text=True)
 
 
-@cache
-def java_clients(suite: Suite) -> JavaClients:
+def new_java_clients(suite: Suite) -> JavaClients:
     if (found := find_kafka()).returncode != 0:
         raise Unavailable(f"Java's clients are missing: {found.stderr.strip()}")
     libraries, options = Path(found.stdout.strip()).parent / "libs", QUICK_START if suite.options.smoke else HEAP
-    return suite.until_the_end.enter_context(JavaClients(libraries, options))
+    return JavaClients(libraries, options)
+
+
+@cache
+def java_clients(suite: Suite) -> JavaClients:
+    return suite.until_the_end.enter_context(new_java_clients(suite))

@@ -1,4 +1,4 @@
-// How many times faster is the accelerated CRC-32C than the table, and how fast is it in GB/s?
+// How many times faster is the accelerated CRC-32C than the table and than crc32 without vectors?
 #include <string>
 
 #include "benchmark/benchmark.h"
@@ -25,7 +25,7 @@ void BM_Table(benchmark::State& state) {
 
 void BM_WithoutVectors(benchmark::State& state) {
   const std::string bytes = Bytes(state.range(0));
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     benchmark::DoNotOptimize(ExtendCrc32cWithoutVectors(0, bytes.data(), bytes.size()));
   }
   state.SetBytesProcessed(state.iterations() * state.range(0));

@@ -110,8 +110,8 @@ __attribute__((target("sse4.2"))) inline uint64_t ExtendByWords(uint64_t crc, co
   return crc;
 }
 
-constexpr size_t kVectorBytes = sizeof(__m512i);
-// Shorter inputs gain little from vectors of that kind.
+constexpr size_t kAvx512Bytes = sizeof(__m512i);
+// Below these sizes the final reduction of the vectors takes most of the gain.
 constexpr size_t kMinAvx2InputBytes = 512;
 constexpr size_t kMinAvx512InputBytes = 4096;
 
@@ -128,7 +128,7 @@ __attribute__((target("avx512f,vpclmulqdq"))) inline __m512i FoldOnto(__m512i ea
 }
 
 // Covers whole steps of four vectors, at least one. Four sums hide a multiplication's latency.
-__attribute__((target("avx512f,vpclmulqdq"))) const unsigned char* FoldVectors(
+__attribute__((target("avx512f,vpclmulqdq"))) const unsigned char* FoldAvx512(
     uint64_t* crc, const unsigned char* from, size_t* size_bytes) {
   __m512i sums[4];
   constexpr size_t kStepBytes = sizeof(sums);
@@ -139,12 +139,12 @@ __attribute__((target("avx512f,vpclmulqdq"))) const unsigned char* FoldVectors(
 #pragma GCC unroll 4
     for (__m512i& sum : sums) {
       sum = FoldOnto<kStepBytes>(sum, _mm512_loadu_si512(from));
-      from += kVectorBytes;
+      from += kAvx512Bytes;
     }
   }
-  const __m512i sum = FoldOnto<2 * kVectorBytes>(FoldOnto<kVectorBytes>(sums[0], sums[1]),
-                                                 FoldOnto<kVectorBytes>(sums[2], sums[3]));
-  *crc = ExtendByWords<kVectorBytes>(0, &sum);
+  const __m512i sum = FoldOnto<2 * kAvx512Bytes>(FoldOnto<kAvx512Bytes>(sums[0], sums[1]),
+                                                 FoldOnto<kAvx512Bytes>(sums[2], sums[3]));
+  *crc = ExtendByWords<kAvx512Bytes>(0, &sum);
   *size_bytes %= kStepBytes;
   return end;
 }
@@ -161,7 +161,7 @@ __attribute__((target("avx2,vpclmulqdq"))) inline __m256i FoldOnto(__m256i earli
 // Covers whole steps, at least one. Vectors of 256 bits are no faster than the crc32 instruction,
 // but run on another unit, so each takes half of a step. The first half's crc enters the second
 // half as its start value, and no step's crc32 waits for an earlier step.
-__attribute__((target("avx2,vpclmulqdq"))) const unsigned char* FoldWordsAndVectors(
+__attribute__((target("avx2,vpclmulqdq"))) const unsigned char* FoldWordsAndAvx2(
     uint64_t* crc, const unsigned char* from, size_t* size_bytes) {
   __m256i sums[2] = {};
   constexpr size_t kHalfBytes = sizeof(sums);
@@ -195,9 +195,9 @@ uint32_t RawAccelerated(uint32_t start, const unsigned char* from, size_t size_b
   uint64_t crc = start;
   if (size_bytes >= kMinAvx2InputBytes && __builtin_cpu_supports("vpclmulqdq")) {
     if (size_bytes >= kMinAvx512InputBytes && __builtin_cpu_supports("avx512f")) {
-      from = FoldVectors(&crc, from, &size_bytes);
+      from = FoldAvx512(&crc, from, &size_bytes);
     } else if (__builtin_cpu_supports("avx2")) {
-      from = FoldWordsAndVectors(&crc, from, &size_bytes);
+      from = FoldWordsAndAvx2(&crc, from, &size_bytes);
     }
   }
   return RawWithoutVectors(static_cast<uint32_t>(crc), from, size_bytes);
