@@ -25,7 +25,7 @@ void BM_Table(benchmark::State& state) {
 
 void BM_WithoutVectors(benchmark::State& state) {
   const std::string bytes = Bytes(state.range(0));
-  for ([[maybe_unused]] auto _ : state) {
+  while (state.KeepRunning()) {
     benchmark::DoNotOptimize(ExtendCrc32cWithoutVectors(0, bytes.data(), bytes.size()));
   }
   state.SetBytesProcessed(state.iterations() * state.range(0));
