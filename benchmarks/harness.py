@@ -84,6 +84,14 @@ def accounted(run, attempts=5):
     raise Unavailable("in %d runs no CPU time was accounted to the server; longer runs may help" % attempts)
 
 
+def raise_hidden_interrupt(error: BaseException | None) -> None:
+    """Ctrl-C ends the servers too, so a clean-up may fail and replace the interrupt with `error`."""
+    while error is not None:
+        if isinstance(error, KeyboardInterrupt):
+            raise error from None
+        error = error.__context__
+
+
 class Suite:
     """Runs benchmarks and keeps their rows. `binaries` is bazel-bin/benchmarks."""
 

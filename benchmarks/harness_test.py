@@ -3,7 +3,9 @@ import contextlib
 import io
 import types
 import unittest
+from unittest import mock
 
+import run
 from harness import Suite, Unavailable, accounted
 
 
@@ -33,6 +35,20 @@ class Accounted(unittest.TestCase):
         runs = [result(1, 0), result(1, 1)]
         suite.run_client = lambda *_, **__: runs.pop(0)
         self.assertEqual(suite.client("echo_client", None), result(1, 1))
+
+
+class Interrupt(unittest.TestCase):
+    def test_a_failed_clean_up_does_not_hide_ctrl_c(self):
+        def benchmark(_):
+            """Does the run end?"""
+            try:
+                raise KeyboardInterrupt
+            finally:
+                raise ConnectionResetError
+
+        self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+        with mock.patch.dict(run.BENCHMARKS, interrupted=benchmark), self.assertRaises(KeyboardInterrupt):
+            run.run_benchmark(Suite(None), "interrupted")
 
 
 if __name__ == "__main__":

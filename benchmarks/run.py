@@ -30,7 +30,7 @@ import simultaneous_suite  # noqa: E402
 import tls_suite  # noqa: E402
 import transaction_suite  # noqa: E402
 from figures import TITLES  # noqa: E402
-from harness import PRIORITY, Suite, Unavailable, line, log, machine  # noqa: E402
+from harness import PRIORITY, Suite, Unavailable, line, log, machine, raise_hidden_interrupt  # noqa: E402
 from report import page  # noqa: E402
 
 # These come last, because their brokers stay until the run ends.
@@ -78,6 +78,8 @@ def parse(arguments):
         parser.error("--kafka takes PORT:PID or nothing; put the names of benchmarks before it")
     if options.kafka == "" and not options.names:
         options.names = list(BESIDE_KAFKA)
+    if options.rounds is not None and options.rounds < 0:
+        parser.error("--rounds takes a positive count")
     if options.seconds is not None and not 0 < options.seconds <= 600:
         parser.error("--seconds takes a time above 0 and up to 600")
     peers = [] if options.smoke else ["before", "kafka"]
@@ -101,6 +103,7 @@ def run_benchmark(suite, name):
     except Unavailable as reason:
         suite.skip(name, str(reason))
     except Exception as error:  # One benchmark's trouble is not another's.
+        raise_hidden_interrupt(error)
         log("%s: FAILED: %s: %s" % (name, type(error).__name__, error))
         succeeded = False
         suite.skip(name, "failed: %s" % error)

@@ -26,9 +26,12 @@ def load_all(suite: Suite, topics: list[tuple[Broker, str]], jvms: list[JavaClie
         return {**result, "server_cpu_us": cpu * 1e6}
 
     brokers, names = zip(*topics, strict=True)
-    with ThreadPoolExecutor(len(topics)) as pool:
+    pool = ThreadPoolExecutor(len(topics))
+    try:
         list(pool.map(connect, brokers, names, jvms))
         return list(pool.map(load, brokers, jvms))
+    finally:
+        pool.shutdown(wait=False)  # After an interrupt the threads end with their JVMs.
 
 
 def run_rounds(suite: Suite, builds: dict[str, Broker], jvms: list[JavaClients], partitions: int) -> Rounds:
