@@ -217,7 +217,7 @@ def machine():
         ["huge pages", read("/sys/kernel/mm/transparent_hugepage/enabled")],
         ["mitigations", read("/sys/devices/system/cpu/vulnerabilities/spectre_v2")],
         ["placement", "server on core %d, client on core %d" % (SERVER_CORE, CLIENT_CORE)],
-        ["network", "loopback, MTU %s, congestion control reno on both ends (the system's: %s)" % (
+        ["network", "loopback, MTU %s, congestion control reno, but the system's (%s) for servers at their defaults" % (
             read("/sys/class/net/lo/mtu"), read("/proc/sys/net/ipv4/tcp_congestion_control"))],
         ["load before the run", " ".join(read("/proc/loadavg").split()[:3])],
         ["CPU time stolen since boot", "%s ticks" % (read("/proc/stat").split("\n")[0].split() + ["0"] * 9)[8]],

@@ -78,7 +78,7 @@ def parse(arguments):
         parser.error("--kafka takes PORT:PID or nothing; put the names of benchmarks before it")
     if options.kafka == "" and not options.names:
         options.names = list(BESIDE_KAFKA)
-    if options.rounds is not None and options.rounds < 0:
+    if options.rounds is not None and options.rounds < 1:
         parser.error("--rounds takes a positive count")
     if options.seconds is not None and not 0 < options.seconds <= 600:
         parser.error("--seconds takes a time above 0 and up to 600")
