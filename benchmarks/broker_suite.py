@@ -32,14 +32,16 @@ def topic(port, name, partitions):
             time.sleep(0.05)
 
 
+def start_gyred(name: str, command: list[str], directory: str, flags: list[str]) -> Server:
+    if not command[0]:
+        raise Unavailable("no gyred was given")
+    return Server(name, [*command, "--listeners=PLAINTEXT://127.0.0.1:0", f"--log_dirs={directory}", *flags])
+
+
 def broker(suite, directory, gyred=None, name="ours", flags=()):
     """A started gyred: the tree's own unless another program is given."""
-    gyred = gyred or suite.options.gyred
-    if not gyred:
-        raise Unavailable("no gyred was given")
-    return Server(name, [gyred, "--listeners=PLAINTEXT://127.0.0.1:0",
-                         "--log_dirs=" + os.path.join(directory, "data"), "--num_network_threads=1",
-                         "--num_io_threads=2", "--socket_congestion_control=reno", *flags])
+    return start_gyred(name, [gyred or suite.options.gyred], os.path.join(directory, "data"),
+                       ["--num_network_threads=1", "--num_io_threads=2", "--socket_congestion_control=reno", *flags])
 
 
 def megabytes(suite):

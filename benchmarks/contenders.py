@@ -12,10 +12,11 @@ from typing import Any
 
 import group_suite
 from before_suite import earlier
+from broker_suite import start_gyred
 from figures import TITLES, Result, Rounds, size
 from file_suite import scratch
 from group_load import cpu_seconds
-from harness import CLIENT_CORE, Server, Suite, Unavailable, accounted
+from harness import CLIENT_CORE, Suite, Unavailable, accounted
 
 # The modules above have put tests/interop on the path.
 import calls
@@ -88,7 +89,7 @@ def gyred(suite: Suite, name: str, directory: str, flags: Sequence[str] = ()) ->
         command = [earlier(suite, "tools/gyred/gyred")]
     else:
         command = [suite.options.gyred, *GYRED_FLAGS[name], *suite.options.flag]
-    return Server(name, [*command, "--listeners=PLAINTEXT://127.0.0.1:0", f"--log_dirs={directory}", *flags])
+    return start_gyred(name, command, directory, list(flags))
 
 
 @contextlib.contextmanager

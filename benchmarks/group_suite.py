@@ -9,10 +9,10 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any
 
-from broker_suite import broker, per_megabyte, produce_once
+from broker_suite import broker, per_megabyte, produce_once, start_gyred
 from file_suite import scratch
 from group_load import MEMBERS, TOPIC, Crowd, cpu_seconds
-from harness import CLIENT_CORE, CORES, SERVER_CORE, Server, Suite, accounted, per_operation, pinned
+from harness import CLIENT_CORE, CORES, SERVER_CORE, Suite, accounted, per_operation, pinned
 
 # The modules above have put tests/interop on the path.
 import calls
@@ -83,9 +83,9 @@ def groups(suite: Suite) -> None:
     """What does it cost that a group of 100 members forms and rebalances, and what does an offset commit cost?"""
     with scratch(suite) as directory, on_the_client_core(), contextlib.ExitStack() as running:
         # Kafka has its default threads, so gyred has them too.
-        command = [suite.options.gyred, "--listeners=PLAINTEXT://127.0.0.1:0", f"--log_dirs={directory}/data",
-                   *as_flags(SETTINGS), *suite.options.flag]
-        servers = {"ours": running.enter_context(Server("ours", command))}
+        own = start_gyred("ours", [suite.options.gyred], f"{directory}/data",
+                          [*as_flags(SETTINGS), *suite.options.flag])
+        servers = {"ours": running.enter_context(own)}
         if peer := kafka(suite, directory):
             servers["kafka"] = running.enter_context(peer)
         brokers = {name: (server, running.enter_context(crowd_at(server))) for name, server in servers.items()}

@@ -14,27 +14,22 @@ std::string Bytes(size_t size_bytes) {
   return bytes;
 }
 
-// Baseline.
-void BM_Table(benchmark::State& state) {
+template <auto kExtend>
+void MeasureChecksum(benchmark::State& state) {
   const std::string bytes = Bytes(state.range(0));
-  for (auto _ : state) {
-    benchmark::DoNotOptimize(ExtendCrc32cPortable(0, bytes.data(), bytes.size()));
-  }
+  while (state.KeepRunning()) benchmark::DoNotOptimize(kExtend(0, bytes.data(), bytes.size()));
   state.SetBytesProcessed(state.iterations() * state.range(0));
 }
 
+// Baseline.
+void BM_Table(benchmark::State& state) { MeasureChecksum<ExtendCrc32cPortable>(state); }
+
 void BM_WithoutVectors(benchmark::State& state) {
-  const std::string bytes = Bytes(state.range(0));
-  while (state.KeepRunning()) {
-    benchmark::DoNotOptimize(ExtendCrc32cWithoutVectors(0, bytes.data(), bytes.size()));
-  }
-  state.SetBytesProcessed(state.iterations() * state.range(0));
+  MeasureChecksum<ExtendCrc32cWithoutVectors>(state);
 }
 
 void BM_Accelerated(benchmark::State& state) {
-  const std::string bytes = Bytes(state.range(0));
-  for (auto _ : state) benchmark::DoNotOptimize(ExtendCrc32c(0, bytes.data(), bytes.size()));
-  state.SetBytesProcessed(state.iterations() * state.range(0));
+  MeasureChecksum<ExtendCrc32c>(state);
   state.SetLabel(Crc32cIsAccelerated() ? "crc32 + pclmul" : "no instruction: the table");
 }
 
