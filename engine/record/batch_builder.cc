@@ -8,17 +8,21 @@
 namespace gyre {
 namespace {
 
-void AppendUvarint(std::string* to, uint64_t value) {
-  char bytes[wire::kMaxVarlongSize];
-  to->append(bytes, static_cast<size_t>(wire::PutUvarint(bytes, value) - bytes));
+int64_t LengthOf(std::optional<absl::string_view> bytes) {
+  return bytes.has_value() ? std::ssize(*bytes) : -1;
 }
 
-void AppendVarint(std::string* to, int64_t value) { AppendUvarint(to, wire::ZigZagEncode(value)); }
+size_t SizeWithLength(std::optional<absl::string_view> bytes) {
+  return wire::VarlongSize(LengthOf(bytes)) + bytes.value_or("").size();
+}
 
-void AppendBytes(std::string* to, std::optional<absl::string_view> bytes) {
-  if (!bytes.has_value()) return AppendVarint(to, -1);
-  AppendVarint(to, static_cast<int64_t>(bytes->size()));
-  to->append(bytes->data(), bytes->size());
+char* PutVarlong(char* to, int64_t value) {
+  return wire::PutUvarint(to, wire::ZigZagEncode(value));
+}
+
+char* PutWithLength(char* to, std::optional<absl::string_view> bytes) {
+  const absl::string_view present = bytes.value_or("");
+  return std::copy_n(present.data(), present.size(), PutVarlong(to, LengthOf(bytes)));
 }
 
 }  // namespace
@@ -28,28 +32,40 @@ BatchBuilder& BatchBuilder::Add(int64_t timestamp, std::optional<absl::string_vi
                                 absl::Span<const RecordHeader> headers) {
   if (record_count_ == 0) base_timestamp_ = timestamp;
   max_timestamp_ = std::max(max_timestamp_, timestamp);
-  std::string body(1, '\0');  // attributes
   // Unsigned: two timestamps may lie more than 2^63 apart, and readers wrap too.
-  AppendVarint(&body, static_cast<int64_t>(static_cast<uint64_t>(timestamp) -
-                                           static_cast<uint64_t>(base_timestamp_)));
-  AppendVarint(&body, record_count_);
-  AppendBytes(&body, key);
-  AppendBytes(&body, value);
-  AppendVarint(&body, static_cast<int64_t>(headers.size()));
+  const auto timestamp_delta = static_cast<int64_t>(static_cast<uint64_t>(timestamp) -
+                                                    static_cast<uint64_t>(base_timestamp_));
+  size_t length = 1 + wire::VarlongSize(timestamp_delta) + wire::VarintSize(record_count_) +
+                  SizeWithLength(key) + SizeWithLength(value) +
+                  wire::VarlongSize(std::ssize(headers));
   for (const RecordHeader& header : headers) {
-    AppendBytes(&body, header.key);
-    AppendBytes(&body, header.value);
+    length += SizeWithLength(header.key) + SizeWithLength(header.value);
   }
-  AppendVarint(&records_, static_cast<int64_t>(body.size()));
-  records_ += body;
+  const auto begin = static_cast<size_t>(size_bytes());
+  bytes_.resize(begin + wire::VarlongSize(static_cast<int64_t>(length)) + length);
+  char* to = PutVarlong(bytes_.data() + begin, static_cast<int64_t>(length));
+  *to++ = 0;  // attributes
+  to = PutVarlong(to, timestamp_delta);
+  to = PutVarlong(to, record_count_);
+  to = PutWithLength(to, key);
+  to = PutWithLength(to, value);
+  to = PutVarlong(to, std::ssize(headers));
+  for (const RecordHeader& header : headers) {
+    to = PutWithLength(to, header.key);
+    to = PutWithLength(to, header.value);
+  }
   ++record_count_;
   return *this;
 }
 
 std::string BatchBuilder::Build() {
-  const std::string records = std::exchange(records_, std::string());
-  std::string bytes(batch::kHeaderBytes, '\0');
-  bytes += Compress(options_.codec, records, options_.snappy_framing);
+  std::string bytes = std::exchange(bytes_, std::string());
+  if (bytes.empty()) bytes.resize(batch::kHeaderBytes);
+  if (options_.codec != Codec::kNone) {
+    const absl::string_view records = absl::string_view(bytes).substr(batch::kHeaderBytes);
+    bytes = bytes.substr(0, batch::kHeaderBytes) +
+            Compress(options_.codec, records, options_.snappy_framing);
+  }
   char* header = bytes.data();
   int16_t attributes = static_cast<int16_t>(options_.codec);
   if (options_.is_transactional) attributes |= batch::kTransactionalBit;

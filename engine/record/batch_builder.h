@@ -41,7 +41,9 @@ class BatchBuilder {
 
   int32_t record_count() const { return record_count_; }
   // Of the batch if it were built uncompressed now.
-  int64_t size_bytes() const { return static_cast<int64_t>(batch::kHeaderBytes + records_.size()); }
+  int64_t size_bytes() const {
+    return static_cast<int64_t>(bytes_.empty() ? batch::kHeaderBytes : bytes_.size());
+  }
 
   // The whole batch, CRC included. The builder is empty afterwards, with the
   // same options.
@@ -49,7 +51,7 @@ class BatchBuilder {
 
  private:
   const BatchOptions options_;
-  std::string records_;
+  std::string bytes_;  // empty, or room for the header and then the records
   int32_t record_count_ = 0;
   int64_t base_timestamp_ = kNoTimestamp;
   int64_t max_timestamp_ = kNoTimestamp;
