@@ -32,6 +32,10 @@ class RecordProfileTest(unittest.TestCase):
         benchmark = self.benchmark({SERVER: 5000, "start": 1}, {SERVER: 0, "client": 9000})
         self.assertEqual(self.totals({benchmark: 1}), {SERVER: 5000})
 
+    def test_the_loops_of_the_checksum_are_left_out(self):
+        benchmark = self.benchmark({SERVER: 5, "base.cc;_ZN4gyre12_GLOBAL__N_114RawAcceleratedEjPKhm": 9000})
+        self.assertEqual(self.totals({benchmark: 1}), {SERVER: 5})
+
     def test_a_benchmark_that_was_skipped_is_an_error(self):
         with self.assertRaisesRegex(SystemExit, "no server of"):
             self.totals({self.benchmark({SERVER: 1}): 1, self.benchmark(): 1})

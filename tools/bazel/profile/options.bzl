@@ -13,7 +13,7 @@ PROFILE_COPTS = select({
         "-hot-callsite-threshold=400",
         "-mllvm",
         "-enable-ext-tsp-block-placement",
-        # The loops of checksums make most counts, and a step that each request takes once is hot too.
+        # Loops over records and partitions make most counts, and a step that each request takes once is hot too.
         "-mllvm",
         "-profile-summary-cutoff-hot=999000",
         # Another load may often take a branch that the recorded loads took rarely.

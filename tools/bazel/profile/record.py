@@ -1,5 +1,6 @@
 """record.py PROGRAMS: runs benchmarks on the programs of --config=record, and writes counts.tsv."""
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -9,12 +10,14 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 # Each benchmark's share of the profile. The light loads weigh most, because they run on cold caches. The others keep
 # their own branches from counting as never taken.
-SHARES = {"everyday_4": 64, "everyday_32": 64, "producer_performance": 32, "cluster_light_32": 8,
+SHARES = {"everyday_4": 64, "everyday_32": 64, "producer_performance": 32, "cluster_light_32": 8, "groups": 8,
           **dict.fromkeys(["everyday_epoll", "single_records", "full_batches", "small_records", "consume_start",
-                           "consume_tail", "compaction", "groups", "transactions", "share", "tls_records", "echo",
+                           "consume_tail", "compaction", "transactions", "share", "tls_records", "echo",
                            "dispatch", "pipelined", "accept", "files", "broadcast", "http_files", "redis_example"], 1)}
 KEPT_SHARE_OF_COUNTS = 0.999  # The rest lies in thousands of functions that run at a start or a stop.
 SERVER_FUNCTION = "_ZN4gyre9Processor7RunOnceEl"
+# The processor chooses among the loops of CRC-32C, and the loops for other processors must not count as cold.
+CHECKSUM_LOOPS = re.compile(r"\d(RawAccelerated|RawWithoutVectors|Fold(Blocks|Avx512|WordsAndAvx2)|ExtendByWords)")
 
 
 @dataclass(frozen=True)
@@ -32,13 +35,13 @@ class Function:
 
 
 def merge(weights: dict[Path, int]) -> list[Function]:
-    """The functions that ran in those profiles."""
+    """The functions that ran in those profiles, but for CHECKSUM_LOOPS."""
     inputs = [f"--weighted-input={weight},{path}" for path, weight in weights.items()]
     text = subprocess.run(["llvm-profdata-19", "merge", "--sparse", "--text", "--output=-", *inputs],
                           check=True, stdout=subprocess.PIPE, text=True).stdout
     records = ([line for line in record.splitlines() if not line.startswith(("#", ":"))]
                for record in text.split("\n\n"))
-    return [Function(lines) for lines in records if lines]
+    return [Function(lines) for lines in records if lines and not CHECKSUM_LOOPS.search(lines[0])]
 
 
 def weigh(directories: dict[Path, int]) -> dict[Path, int]:
