@@ -21,6 +21,8 @@ from messages import ROOT, Client
 
 Result = dict[str, float]
 Work = Callable[[], int]  # Returns the count of its operations.
+Brokers = dict[str, tuple[Any, Crowd]]
+Runs = dict[str, Callable[[float], Result]]  # A run takes its length in seconds.
 SETTINGS = {"group.initial.rebalance.delay.ms": 0}  # The delay is a wait that the operator chose.
 SERVER_JVM = "KAFKA_JVM_PERFORMANCE_OPTS=-Xms1g -Xmx1g -XX:+UseG1GC -XX:MaxGCPauseMillis=20"
 
@@ -65,18 +67,31 @@ def measure(server: Any, crowd: Crowd, work: Work, seconds: float) -> Result:
             "seconds": time.monotonic() - start, "waited_ms": (crowd.waited_seconds - waited) * 1e3}
 
 
-def compare(suite: Suite, brokers: dict[str, tuple[Any, Crowd]], prepare: Callable[[Crowd], Work],
-            warming_seconds: float) -> tuple[list[Result], list[Result]]:
-    """The rounds of gyred and of Kafka. Kafka's compiler first gets time to finish with the same work."""
-    runs = {name: partial(measure, server, crowd, prepare(crowd)) for name, (server, crowd) in brokers.items()}
+def runs_of(brokers: Brokers, prepare: Callable[[Crowd], Work]) -> Runs:
+    return {name: partial(measure, server, crowd, prepare(crowd)) for name, (server, crowd) in brokers.items()}
+
+
+def compare(suite: Suite, runs: Runs, warming_seconds: float) -> dict[str, list[Result]]:
+    """The rounds of each server. Kafka's compiler first gets time to finish with the same work."""
     if "kafka" in runs:
         runs["kafka"](warming_seconds * (1 if suite.options.quick else 3))
     got = suite.rounds({name: partial(accounted, partial(run, suite.seconds(3))) for name, run in runs.items()})
-    return got["ours"], got.get("kafka", [])
+    return {"kafka": [], **got}
 
 
 def committing(form: Callable[[Crowd], Any], times: int, crowd: Crowd) -> Work:
     return partial(crowd.commit, form(crowd), times)
+
+
+def add_commit_rows(suite: Suite, title: str, got: dict[str, list[Result]], factor: int) -> None:
+    name, unit = f"offset commits of {title}", "commits per server CPU second"
+    ours, theirs, loop = ([1e6 / us for us in per_operation(got[each])] for each in ("ours", "kafka", "loop"))
+    rate = statistics.median(result["operations"] / result["seconds"] for result in got["ours"])
+    suite.add(name, unit, ours, theirs, factor if theirs else None, False, "Apache Kafka" if theirs else "nothing",
+              f"{rate:.0f} a second, each on disk; Kafka does not sync")
+    suite.add(f"{name}, beside the bare loop", unit, ours, loop, None, False, "the bare loop")
+    if theirs:
+        suite.add(f"{name}, of the bare loop", unit, loop, theirs, None, False, "Apache Kafka")
 
 
 def groups(suite: Suite) -> None:
@@ -91,17 +106,19 @@ def groups(suite: Suite) -> None:
         brokers = {name: (server, running.enter_context(crowd_at(server))) for name, server in servers.items()}
         against = "Apache Kafka" if peer else "nothing"
 
-        for title, form, warming_seconds, factor in (("100 members of a group", Crowd.form_one_group, 40, 5),
-                                                     ("100 groups", Crowd.form_a_group_each, 10, 3)):
-            prepare = partial(committing, form, 2 if suite.options.smoke else 50)
-            ours, theirs = compare(suite, brokers, prepare, warming_seconds)
-            rate = statistics.median(result["operations"] / result["seconds"] for result in ours)
-            suite.add(f"offset commits of {title}", "commits per server CPU second",
-                      [1e6 / us for us in per_operation(ours)], [1e6 / us for us in per_operation(theirs)],
-                      factor if peer else None, False, against,
-                      f"{rate:.0f} a second, each on disk; Kafka does not sync")
+        times = 2 if suite.options.smoke else 50
+        for title, form, partitions, warming_seconds, factor in (
+                ("100 members of a group", Crowd.form_one_group, 1, 40, 5),
+                ("100 groups", Crowd.form_a_group_each, 50, 10, 3)):
+            runs = runs_of(brokers, partial(committing, form, times))
+            with suite.peer("commit_loop", directory=directory, partitions=partitions) as loop, \
+                    Crowd(loop.port) as crowd:
+                # The loop knows no groups, so its requests name members of gyred's.
+                runs["loop"] = partial(measure, loop, crowd, partial(crowd.commit, form(brokers["ours"][1]), times))
+                add_commit_rows(suite, title, compare(suite, runs, warming_seconds), factor)
 
-        ours, theirs = compare(suite, brokers, lambda crowd: crowd.form_and_rebalance, 35)
+        got = compare(suite, runs_of(brokers, lambda crowd: crowd.form_and_rebalance), 35)
+        ours, theirs = got["ours"], got["kafka"]
         suite.add("100 members form a group and rebalance, CPU", "server CPU us", per_operation(ours),
                   per_operation(theirs), 0.2 if peer else None, True, against)
         suite.add("100 members form a group and rebalance, time", "ms", per_operation(ours, "waited_ms"),

@@ -36,6 +36,11 @@ gyre_cc_library(
         "//tools/third_party:gflags",
     ] + more,
 ) for name, more in {
+    "commit_loop": [
+        ":files",
+        ":ring_parts",
+        "//tools/third_party:uring",
+    ],
     "epoll_echo": [],
     "everyday_loop": [
         ":files",
