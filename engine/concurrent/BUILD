@@ -132,3 +132,8 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "stall_guard",
+    hdrs = ["stall_guard.h"],
+)

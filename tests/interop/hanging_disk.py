@@ -14,9 +14,9 @@ SMALL_BATCH = wire.batch([(None, b"x" * 8000)])
 
 
 @contextlib.contextmanager
-def watched_gyred(binary, directory, *calls):
+def watched_gyred(binary, directory, *calls, flags=()):
     """A gyred whose clients all share one network thread, and the watch over its `calls`."""
-    server = AdminGyred(binary, directory, ["--num_network_threads=1", "--admin_listener=127.0.0.1:0"])
+    server = AdminGyred(binary, directory, ["--num_network_threads=1", "--admin_listener=127.0.0.1:0", *flags])
     with HeldCalls(*calls) as held, contextlib.ExitStack() as stack:
         held.spawn(lambda: stack.enter_context(server))
         yield server, held

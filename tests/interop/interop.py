@@ -35,6 +35,7 @@ import server_properties
 import setting_checks
 import short_memory
 import slow_peers
+import small_commits
 import small_produces
 import standby
 import starting
@@ -50,8 +51,8 @@ from harness import IS_SANITIZED, Gyred, Runner, TemporaryDirectory, check_equal
 # The long cases come first, so that no case runs alone at the end.
 WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_disks, short_memory, startup,
                           server_properties, starting, listening, stopping, data_health, tail_consumers,
-                          small_produces, writeback, topic_settings, alert_rules, takeover, standby, released_state,
-                          compacted_topics, coordinator_state, newest_versions, setting_checks, queues)
+                          small_commits, small_produces, writeback, topic_settings, alert_rules, takeover, standby,
+                          released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues)
 
 
 def run_clients(runner, port, scale, scratch):

@@ -39,7 +39,7 @@ class CoordinatorRuntime {
   // Between Start and Stop, makes the shards match the published topic, which may be new, deleted
   // or grown, and may have new leaders.
   void Reconcile();
-  // Answers all that waits. Precondition: no handler runs any more.
+  // Answers all that waits. Precondition: no handler or processor runs any more.
   void Stop();
 
   // Null when this broker does not coordinate `key`.
@@ -55,12 +55,15 @@ class CoordinatorRuntime {
   size_t led_count() const;
 
   // Calls `operation(Machine&)` in the shard of `key`, and then `done` as ShardOperation says. The
-  // caller is a handler that holds no lock.
+  // caller holds no lock.
   template <typename Machine, typename Operation>
-  void Run(absl::string_view key, Operation operation, StateMachineHost::Done done) const {
+  void Run(absl::string_view key, Operation operation, StateMachineHost::Done done,
+           InlineLane* inline_lane = nullptr) const {
     const ShardPtr shard = Find(key);
     if (shard == nullptr) return done(ErrorCode::kNotCoordinator);
-    shard->Run(ShardOperation::Of<Machine>(std::move(operation), std::move(done)));
+    ShardOperation whole = ShardOperation::Of<Machine>(std::move(operation), std::move(done));
+    whole.inline_lane = inline_lane;
+    shard->Run(std::move(whole));
   }
   // Has handlers call a copy of `operation` in each shard that is active.
   template <typename Machine, typename Operation>

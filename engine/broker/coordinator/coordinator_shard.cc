@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/status_macros.h"
+#include "engine/concurrent/blocking.h"
 #include "glog/logging.h"
 #include "proto/wire/error_code.h"
 
@@ -15,6 +16,7 @@ namespace gyre {
 namespace {
 
 constexpr size_t kMaxOperationsPerTurn = 256;
+constexpr size_t kMaxOperationsOnProcessor = 32;
 // A full disk fails every write, and every failed write costs a load.
 constexpr int64_t kPauseAfterFailedWriteMs = 1'000;
 constexpr int64_t kPauseAfterFailedLoadMs = 60'000;
@@ -62,9 +64,14 @@ void CoordinatorShard::Wake() {
   if (TryClaimTurn()) PostTurn();
 }
 
-void CoordinatorShard::PostTurn() {
+void CoordinatorShard::PostTurn(InlineLane* inline_lane) {
   held_by_lane_ = shared_from_this();
-  options_.lane->Post(this);
+  if (inline_lane == nullptr || !inline_lane->TryPost(this)) options_.lane->Post(this);
+}
+
+InlineLane* CoordinatorShard::WaitingLane() const {
+  if (MayBlock() || !HasOnlyBriefMail()) return nullptr;
+  return operations_.empty() ? writer_.inline_lane() : operations_.front().inline_lane;
 }
 
 void CoordinatorShard::Start() {
@@ -118,7 +125,8 @@ void CoordinatorShard::PostStep(PostedStep step) {
 void CoordinatorShard::OnBatchEnded(bool committed) {
   MutexLock lock(mutex_);
   ++(committed ? news_.committed_count : news_.failed_count);
-  Wake();
+  news_.wants_turn = true;
+  if (TryClaimTurn()) PostTurn(WaitingLane());
 }
 
 void CoordinatorShard::OnTimer() {
@@ -129,12 +137,22 @@ void CoordinatorShard::OnTimer() {
   Wake();
 }
 
-CoordinatorShard::News CoordinatorShard::TakeMail(size_t max_count) {
-  MutexLock lock(mutex_);
+bool CoordinatorShard::HasOnlyBriefMail() const {
+  return news_.failed_count == 0 && !news_.must_stop && others_.empty() &&
+         operations_.size() <= kMaxOperationsOnProcessor &&
+         std::ranges::count(operations_, nullptr, &ShardOperation::inline_lane) == 0;
+}
+
+void CoordinatorShard::TakeOperations(size_t max_count) {
   while (!operations_.empty() && taken_.size() < max_count) {
     taken_.push_back(std::move(operations_.front()));
     operations_.pop_front();
   }
+}
+
+CoordinatorShard::News CoordinatorShard::TakeMail(size_t max_count) {
+  MutexLock lock(mutex_);
+  TakeOperations(max_count);
   MoveAllMail(others_.markers, taken_others_.markers);
   MoveAllMail(others_.steps, taken_others_.steps);
   MoveAllMail(others_.transactional_operations, taken_others_.transactional_operations);
@@ -144,6 +162,10 @@ CoordinatorShard::News CoordinatorShard::TakeMail(size_t max_count) {
 // --- A turn.
 
 void CoordinatorShard::TakeTurn() {
+  if (!MayBlock()) {
+    if (!TryTakeBriefTurn()) PostTurn();
+    return;
+  }
   const News news = TakeMail(kMaxOperationsPerTurn);
   writer_.BeginTurn(*options_.clock);
   const int64_t now_ms = writer_.now_ms();
@@ -169,6 +191,29 @@ void CoordinatorShard::TakeTurn() {
   EndTurn();
 }
 
+bool CoordinatorShard::TryTakeBriefTurn() {
+  const int64_t start_ns = options_.clock->NowNs();
+  writer_.BeginTurn(*options_.clock);
+  if (!Serves() || !writer_.has_only_brief_work() || NextDeadlineMs() <= writer_.now_ms() ||
+      options_.stall_guard->IsPaused(start_ns)) {
+    return false;
+  }
+  News news;
+  {
+    MutexLock lock(mutex_);
+    if (!HasOnlyBriefMail() || writer_.is_deposed()) return false;
+    TakeOperations(kMaxOperationsOnProcessor);
+    std::swap(news, news_);
+  }
+  writer_.OnBatchesEnded(news.committed_count, /*failed_count=*/0);
+  transactions_.ForgetWritten();
+  RunTaken();
+  writer_.EndTurn();
+  options_.stall_guard->OnWorkDone(start_ns, options_.clock->NowNs());
+  EndTurn();
+  return true;
+}
+
 void CoordinatorShard::RunTaken() {
   if (!taken_others_.empty()) RunTakenOthers();
   for (ShardOperation& taken : taken_) {
@@ -179,7 +224,7 @@ void CoordinatorShard::RunTaken() {
     }
     operation.run(*machine_);
     writer_.EndAtomicWrite();
-    writer_.WhenCommitted(std::move(operation.done));
+    writer_.AnswerWhenCommitted(std::move(operation.done), operation.inline_lane);
   }
   taken_.clear();
 }
@@ -231,7 +276,7 @@ void CoordinatorShard::EndTurn() {
   MutexLock lock(mutex_);
   is_turn_claimed_ = news_.wants_turn || !operations_.empty() || !others_.empty() ||
                      deadline_ms <= writer_.now_ms();
-  if (is_turn_claimed_) return PostTurn();
+  if (is_turn_claimed_) return PostTurn(WaitingLane());
   SetTimer(deadline_ms);
 }
 

@@ -1,6 +1,7 @@
 // Runs the state machine of one partition of an internal topic. Operations, news from the journal
-// and the timer all arrive in a mailbox. One handler at a time takes a turn at the mailbox, and no
-// handler waits for another.
+// and the timer all arrive in a mailbox. One thread at a time takes a turn at the mailbox, and no
+// thread waits for another. A processor takes a turn only if all of the turn's work is brief
+// (decision 0073); handlers take the other turns.
 //
 //   kWaiting -> kLoading -> kActive      a failed write leads back to kWaiting
 //                  \-> kBroken           the log is unreadable; the load is tried again later
@@ -37,7 +38,9 @@
 #include "engine/broker/journal/journal_reader.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/concurrent/continuation.h"
+#include "engine/concurrent/inline_lane.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/concurrent/stall_guard.h"
 #include "engine/record/transaction_marker.h"
 #include "engine/timer/timer.h"
 
@@ -60,6 +63,8 @@ struct ShardOptions {
   // True lets every record through on a full disk. The state machine then refuses by itself what
   // can wait; see StateMachineHost::is_disk_full. Markers always get through.
   bool writes_on_full_disk = false;
+  // Shared by the shards, since a disk stalls them all.
+  std::shared_ptr<StallGuard> stall_guard = std::make_shared<StallGuard>();
 };
 
 // Made by std::make_shared: the lane and the timer keep the shard alive until it has stopped.
@@ -78,7 +83,8 @@ class CoordinatorShard final : public std::enable_shared_from_this<CoordinatorSh
   // Answers all that waits and drops the state. Precondition: no other thread takes a turn.
   void Stop();
 
-  // If the shard is idle, the caller takes the turn: a handler that holds no lock.
+  // If the shard is idle, the caller takes the turn, or else leaves the turn to a handler because
+  // the caller must not block. The caller holds no lock.
   void Run(ShardOperation operation);
   // As Run, but always leaves the turn to the lane.
   void Enqueue(ShardOperation operation);
@@ -138,14 +144,22 @@ class CoordinatorShard final : public std::enable_shared_from_this<CoordinatorSh
   // True: the shard was idle, and the caller must take or post the turn.
   bool TryClaimTurn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void PostTurn();
+  // Null, or a closed lane: a handler takes the turn.
+  void PostTurn(InlineLane* inline_lane = nullptr);
+  // The lane of the processor that waits for the next turn, if any. Precondition: the caller has
+  // claimed the turn.
+  InlineLane* WaitingLane() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnBatchEnded(bool committed);
   void OnTimer();
   void PostStep(PostedStep step);
 
   void TakeTurn();
+  // False: the turn needs a handler, and all mail is still in the mailbox.
+  bool TryTakeBriefTurn();
+  bool HasOnlyBriefMail() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Moves at most `max_count` operations to taken_, and all other mail to taken_others_.
   News TakeMail(size_t max_count);
+  void TakeOperations(size_t max_count) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void RunTaken();
   void WriteTakenMarkers();
   void RunTakenOthers();

@@ -14,6 +14,7 @@
 
 namespace gyre {
 
+class InlineLane;
 class TransactionChannel;
 
 struct ShardOperation {
@@ -33,6 +34,9 @@ struct ShardOperation {
   StateMachineHost::Done done;
   // The broker's own work, which nobody repeats. A shard that is backed up still runs it.
   bool is_upkeep = false;
+  // The lane of the request's processor, if `run` and `done` are brief and never block. Any
+  // processor may then call them.
+  InlineLane* inline_lane = nullptr;
 };
 
 // The transaction in which an operation writes, as the request names it.

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "engine/record/record_batch.h"
+#include "engine/storage/log/append_request.h"
 #include "engine/storage/log/log_config.h"
 #include "glog/logging.h"
 
@@ -13,6 +14,7 @@ namespace {
 
 // A disk counts as full when it has no room for a change of this size.
 constexpr int64_t kSmallChangeBytes = 1 << 10;
+constexpr size_t kMaxAnswersOnProcessor = 256;
 
 }  // namespace
 
@@ -79,6 +81,7 @@ void ShardWriter::CheckInvariants() const {
   CHECK(is_open_ ? journal_ != nullptr : unsent_.count() == 0 && held_.empty());
   // Only the end of a batch in flight causes the turn that sends the unsent batches.
   CHECK(unsent_.count() == 0 || has_batches_in_flight());
+  CHECK_EQ(held_for_handler_count_, std::ranges::count(held_, nullptr, &HeldAnswer::inline_lane));
   int64_t least_count = ended_count_ + 1;
   for (const HeldAnswer& held : held_) {
     CHECK_GE(held.batch_count, least_count);
@@ -127,10 +130,16 @@ void ShardWriter::WriteMarker(const TransactionMarker& marker) {
   unsent_.AddMarker(marker, wall_time_ms_);
 }
 
-void ShardWriter::WhenCommitted(Done done) {
+void ShardWriter::AnswerWhenCommitted(Done done, InlineLane* inline_lane) {
   if (!is_open_) return done(ErrorCode::kNotCoordinator);
   if (batch_count() == ended_count_) return done(ErrorCode::kNone);
-  held_.push_back({batch_count(), now_ms_ + timeout_ms_, std::move(done)});
+  held_.push_back({batch_count(), now_ms_ + timeout_ms_, std::move(done), inline_lane});
+  if (inline_lane == nullptr) ++held_for_handler_count_;
+}
+
+bool ShardWriter::has_only_brief_work() const {
+  return held_for_handler_count_ == 0 && held_.size() <= kMaxAnswersOnProcessor &&
+         unsent_.size_bytes() <= AppendRequest::kMaxUnblockedBytes;
 }
 
 void ShardWriter::DeleteRecordsBefore(int64_t offset) {
@@ -149,11 +158,13 @@ void ShardWriter::SendUnsent() {
         std::move(batch), batch_ended_,
         must_get_through ? Journal::Priority::kHighWhenFull : Journal::Priority::kOrdinary);
   });
+  journal_->set_inline_lane(inline_lane());
   journal_->AppendQueued();
 }
 
 void ShardWriter::ReleaseFirst(ErrorCode error) {
   Done done = std::move(held_.front().done);
+  if (held_.front().inline_lane == nullptr) --held_for_handler_count_;
   held_.pop_front();
   done(error);
 }

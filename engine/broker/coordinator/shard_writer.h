@@ -28,6 +28,7 @@
 #include "engine/broker/journal/journal.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/concurrent/continuation.h"
+#include "engine/concurrent/inline_lane.h"
 #include "engine/record/transaction_marker.h"
 #include "proto/wire/error_code.h"
 
@@ -35,8 +36,8 @@ namespace gyre {
 
 class ShardWriter final : public StateMachineHost {
  public:
-  // Runs on any handler, once for each batch and in their order. The shard passes the news on to
-  // OnBatchesEnded in its next turn.
+  // Runs on a handler or a processor, once for each batch and in their order. The shard passes the
+  // news on to OnBatchesEnded in its next turn.
   using BatchEnded = std::function<void(bool committed)>;
 
   // See is_backed_up.
@@ -71,6 +72,15 @@ class ShardWriter final : public StateMachineHost {
   // Appends a marker that the log will not fence.
   void WriteMarker(const TransactionMarker& marker);
 
+  // As WhenCommitted; see ShardOperation::inline_lane.
+  void AnswerWhenCommitted(Done done, InlineLane* inline_lane);
+  // True if a processor may release the held answers and send the unsent batches.
+  bool has_only_brief_work() const;
+  // The lane in which the next commit is awaited. Null: the handlers'.
+  InlineLane* inline_lane() const {
+    return !held_.empty() && has_only_brief_work() ? held_.front().inline_lane : nullptr;
+  }
+
   bool is_open() const { return is_open_; }
   // True while a commit is overdue and more than kMaxOverdueBytes were unsent when a turn began.
   // The shard then runs no requests. Before the timeout, the requests that wait bound the bytes.
@@ -99,7 +109,7 @@ class ShardWriter final : public StateMachineHost {
   void WriteInTransaction(ProducerIdAndEpoch producer, absl::string_view key,
                           std::optional<absl::string_view> value) override;
   void EndAtomicWrite() override { unsent_.EndAtomicWrite(); }
-  void WhenCommitted(Done done) override;
+  void WhenCommitted(Done done) override { AnswerWhenCommitted(std::move(done), nullptr); }
   int64_t log_end_offset() const override { return partition_->log().log_end_offset(); }
   void DeleteRecordsBefore(int64_t offset) override;
   Poster poster() const override { return poster_; }
@@ -109,6 +119,7 @@ class ShardWriter final : public StateMachineHost {
     int64_t batch_count;  // The answer leaves when this many batches have ended.
     int64_t deadline_ms;
     Done done;
+    InlineLane* inline_lane;
   };
 
   void Add(ProducerIdAndEpoch producer, absl::string_view key,
@@ -137,6 +148,7 @@ class ShardWriter final : public StateMachineHost {
   int64_t sent_at_ms_ = 0;  // of the batches in flight
   bool is_backed_up_ = false;
   std::deque<HeldAnswer> held_;
+  int64_t held_for_handler_count_ = 0;  // the held answers without an inline lane
 };
 
 }  // namespace gyre

@@ -52,8 +52,9 @@ class GroupCoordinator final : public MetricCollector {
 
   // Calls `operation(GroupTable&)` in the group's shard, and then `done` as ShardOperation says.
   template <typename Operation>
-  void Run(absl::string_view group_id, Operation operation, StateMachineHost::Done done) {
-    runtime_.Run<GroupTable>(group_id, std::move(operation), std::move(done));
+  void Run(absl::string_view group_id, Operation operation, StateMachineHost::Done done,
+           InlineLane* inline_lane = nullptr) {
+    runtime_.Run<GroupTable>(group_id, std::move(operation), std::move(done), inline_lane);
   }
 
   // These run the GroupTable's functions of the same names. The answer runs exactly once, on any

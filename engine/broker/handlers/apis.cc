@@ -25,6 +25,8 @@ namespace {
 
 // Every version of the header begins with an API key, a version and a correlation id.
 constexpr size_t kFixedHeaderBytes = 8;
+// A commit of about a hundred partitions.
+constexpr size_t kMaxInlineCommitBytes = 2 << 10;
 
 // Why a request is refused. The texts outlive every request.
 const char* ReasonToRefuse(int16_t key, bool is_api_served) {
@@ -120,6 +122,7 @@ bool ApiRequestHandler::RunsInline(const Request& request) const {
   const ServedApi* api = ServedApiOf(request);
   if (api == nullptr || api->runs_inline) return true;
   if (api->key == ApiKey::kFetch) return IsTailFetch(request.frame(), *services_->fetch_sessions);
+  if (api->key == ApiKey::kOffsetCommit) return request.frame().size() <= kMaxInlineCommitBytes;
   if (api->key != ApiKey::kProduce) return false;
   // A run is admitted as a whole, so no pause could end a run of slow expansions.
   return inline_produces_.Admits(request.frame(), services_->clock.NowNs(), [&](const auto& batch) {

@@ -13,7 +13,9 @@ gyre_cc_library(
     hdrs = ["journal.h"],
     deps = [
         "//engine/broker/partitions:partition",
+        "//engine/concurrent:blocking",
         "//engine/concurrent:continuation",
+        "//engine/concurrent:inline_lane",
         "//engine/concurrent:mutex",
         "//engine/fs:ballast",
         "//engine/record:record_batch",

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "engine/concurrent/blocking.h"
 #include "engine/record/record_batch.h"
 #include "glog/logging.h"
 
@@ -75,12 +76,16 @@ bool Journal::TryBeginAppend() {
   MutexLock lock(mutex_);
   while (CanAppend()) {
     awaits_replicas_ = false;
-    Entry& entry = entries_[begun_count_++];
+    Entry& entry = entries_[begun_count_];
     const bool has_failed = refused_ || has_ended_;
     if (has_failed || entry.batch.empty()) {
       entry.state = has_failed ? Entry::State::kFailed : Entry::State::kWritten;
+      ++begun_count_;
       continue;
     }
+    append_.must_not_block = !MayBlock();
+    if (append_.must_not_block && !TryClaimSpaceWithoutBlocking(entry)) return false;
+    ++begun_count_;
     entry.state = Entry::State::kAppending;
     append_.records = entry.batch;
     append_.leader_epoch = entry.leader_epoch;
@@ -91,6 +96,12 @@ bool Journal::TryBeginAppend() {
     return true;
   }
   return false;
+}
+
+bool Journal::TryClaimSpaceWithoutBlocking(const Entry& entry) const {
+  const int64_t size_bytes = std::ssize(entry.batch);
+  return entry.priority <= Priority::kHighWhenFull &&
+         size_bytes <= AppendRequest::kMaxUnblockedBytes && log().TryAdmitChange(size_bytes);
 }
 
 bool Journal::TryClaimSpace() {
@@ -110,7 +121,7 @@ bool Journal::TryClaimSpace() {
 
 void Journal::AppendQueued() {
   while (TryBeginAppend()) {
-    if (TryClaimSpace()) {
+    if (append_.must_not_block || TryClaimSpace()) {
       partition_->AppendAsLeader(&append_);
     } else {
       OnAppended(&append_);
@@ -168,6 +179,7 @@ std::optional<bool> Journal::FirstOutcome() const {
 }
 
 void Journal::MaybePostTurn() {
+  InlineLane* inline_lane = nullptr;
   {
     MutexLock lock(mutex_);
     if (!CanRunFirst() && !CanAppend()) return;
@@ -175,8 +187,10 @@ void Journal::MaybePostTurn() {
     if (turn_.journal != nullptr) return;
     turn_.journal = weak_from_this().lock();
     if (turn_.journal == nullptr) return;  // The destructor waits to remove this listener.
+    // A batch that is still queued may need a thread that can block.
+    if (!CanAppend()) inline_lane = inline_lane_.load(std::memory_order_acquire);
   }
-  lane_.Post(&turn_);
+  if (inline_lane == nullptr || !inline_lane->TryPost(&turn_)) lane_.Post(&turn_);
 }
 
 std::shared_ptr<Journal> Journal::TakeTurn(Continuation* turn) {

@@ -18,6 +18,7 @@
 #ifndef GYRE_ENGINE_BROKER_JOURNAL_JOURNAL_H_
 #define GYRE_ENGINE_BROKER_JOURNAL_JOURNAL_H_
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -29,6 +30,7 @@
 #include "absl/functional/any_invocable.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/concurrent/continuation.h"
+#include "engine/concurrent/inline_lane.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/ballast.h"
 #include "engine/storage/log/append_request.h"
@@ -69,8 +71,13 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
   // As Add, without records: for an answer that only read what earlier batches changed.
   void AddWaiter(Done done) { Add({}, std::move(done)); }
 
+  // Callbacks that become due from now on may run in `lane`, and must not block there. Null leaves
+  // them to the handlers. The lane outlives the partition's appends.
+  void set_inline_lane(InlineLane* lane) { inline_lane_.store(lane, std::memory_order_release); }
+
   // Writes the queued batches, unless another thread is doing so. They share one write of the
-  // write-ahead log. The caller holds no lock.
+  // write-ahead log. The caller holds no lock. A caller that must not block leaves to a handler
+  // what is large or might wait for the disk.
   void AppendQueued();
   // Runs the callbacks that are due on this thread instead of leaving them to a handler.
   void RunDue();
@@ -105,6 +112,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
 
   // Fills append_ from the next queued batch; false when there is none to write now.
   bool TryBeginAppend();
+  bool TryClaimSpaceWithoutBlocking(const Entry& entry) const;
   // False when append_ holds a refusal instead.
   bool TryClaimSpace();
   void MaybePostTurn();
@@ -123,6 +131,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
   Priority append_priority_ = Priority::kOrdinary;
   Ballast::Permit append_permit_;
   Turn turn_;
+  std::atomic<InlineLane*> inline_lane_{nullptr};
 
   // Never held over I/O or a callback, since log-io takes this lock.
   mutable Mutex mutex_;

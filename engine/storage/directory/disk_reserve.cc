@@ -52,6 +52,7 @@ absl::Status DiskReserve::Check() {
 
 absl::Status DiskReserve::AdmitChange(int64_t size_bytes) {
   if (TryAdmit(size_bytes)) return absl::OkStatus();
+  AssertMayBlock("measures a disk");
   MutexLock lock(mutex_);
   Measure(refused_bytes_).IgnoreError();
   if (room_for_changes_bytes_ >= size_bytes) return absl::OkStatus();

@@ -105,6 +105,10 @@ void PartitionLog::RememberRefusal(const absl::Status& status) {
   refused_at_ns_.store(clock_.NowNs(), std::memory_order_relaxed);
 }
 
+bool PartitionLog::TryAdmitChange(int64_t size_bytes) const {
+  return reserve() == nullptr || reserve()->TryAdmit(size_bytes);
+}
+
 absl::Status PartitionLog::AdmitChange(int64_t size_bytes) const {
   return reserve() == nullptr ? absl::OkStatus() : reserve()->AdmitChange(size_bytes);
 }

@@ -238,6 +238,8 @@ class PartitionLog : public Flushable,
   absl::Status RecentRefusal(int64_t within_ms) const ABSL_LOCKS_EXCLUDED(mutex_);
   // For the writer of a coordinator's records, which Append does not admit itself. See DiskReserve.
   absl::Status AdmitChange(int64_t size_bytes) const;
+  // See DiskReserve::TryAdmit.
+  bool TryAdmitChange(int64_t size_bytes) const;
   [[nodiscard]] Ballast::Permit AllowBallast(Ballast::Share share) const;
   // True when Open truncated the tail or rebuilt an index.
   bool was_recovered() const { return findings_.was_recovered; }

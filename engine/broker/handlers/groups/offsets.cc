@@ -137,6 +137,8 @@ proto::OffsetDeleteResponse MakeDeleteResponse(const OffsetDeleteCall& call) {
 }  // namespace
 
 void HandleOffsetCommit(const BrokerServices& services, RequestContext context) {
+  InlineLane* const inline_lane =
+      context.starts_on_processor() ? context.request()->inline_lane() : nullptr;
   const auto call = CommitCall::Decode(std::move(context), MakeCommitResponse);
   if (call == nullptr || !call->CheckItemCount(TopicAndPartitionCount(call->request))) return;
   const Rights rights(services, call->context());
@@ -149,7 +151,7 @@ void HandleOffsetCommit(const BrokerServices& services, RequestContext context) 
       [call](GroupTable& table) {
         call->result.errors = table.CommitOffsets(call->request, call->version());
       },
-      ReplaceOnError(call, call->result.errors));
+      ReplaceOnError(call, call->result.errors), inline_lane);
 }
 
 void HandleTxnOffsetCommit(const BrokerServices& services, RequestContext context) {

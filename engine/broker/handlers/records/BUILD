@@ -149,6 +149,7 @@ gyre_cc_library(
     deps = [
         ":produce_operation",
         "//engine/base:uuid",
+        "//engine/concurrent:stall_guard",
         "//engine/record:compression",
         "//engine/record:record_batch",
         "//engine/storage/log:append_request",

@@ -81,7 +81,7 @@ bool InlineProduces::Admits(absl::string_view frame, int64_t now_ns,
   const bool may_be_large =
       now_ns + kPauseCreditNs >= large_paused_until_ns_.load(std::memory_order_relaxed);
   if (frame.size() > (may_be_large ? kMaxProduceFrameBytes : kMaxSmallFrameBytes) ||
-      now_ns < paused_until_ns_.load(std::memory_order_relaxed)) {
+      stall_guard_.IsPaused(now_ns)) {
     return false;
   }
   const auto allows_now = [&](const CompressedBatch& batch) {
@@ -105,8 +105,7 @@ void InlineProduces::OnServed(size_t frame_bytes, int64_t start_ns, int64_t end_
                                    std::memory_order_relaxed);
     }
   }
-  if (taken_ns < kStallNs) return;
-  paused_until_ns_.store(end_ns + kPausePerStall * taken_ns, std::memory_order_relaxed);
+  stall_guard_.OnWorkDone(start_ns, end_ns);
 }
 
 }  // namespace gyre

@@ -3,8 +3,7 @@
 // batches, or with compressed ones, gains only while the broker has time to spare, so such requests
 // get a bounded share of the processors' time.
 //
-// A write into the page cache can stall, and ext4 offers no way to ask beforehand. After a stall
-// the handlers therefore get every Produce for a while.
+// After a stall the handlers get every Produce for a while.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_INLINE_PRODUCES_H_
@@ -17,15 +16,15 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/uuid.h"
+#include "engine/concurrent/stall_guard.h"
 #include "engine/record/record_batch.h"
 
 namespace gyre {
 
 class InlineProduces {
  public:
-  static constexpr int64_t kStallNs = 2'000'000;
-  // The pause is a multiple of the stall, which bounds the share of a processor's time in stalls.
-  static constexpr int64_t kPausePerStall = 50;
+  static constexpr int64_t kStallNs = StallGuard::kStallNs;
+  static constexpr int64_t kPausePerStall = StallGuard::kPausePerStall;
 
   // After a large request, the handlers get large and compressed ones for this multiple of its
   // time. Requests come in bursts, so the pauses add up, and apply once they exceed the credit.
@@ -52,7 +51,7 @@ class InlineProduces {
   void OnServed(int64_t start_ns, int64_t end_ns) { OnServed(0, start_ns, end_ns); }
 
  private:
-  std::atomic<int64_t> paused_until_ns_{0};
+  StallGuard stall_guard_;
   std::atomic<int64_t> large_paused_until_ns_{0};
 };
 

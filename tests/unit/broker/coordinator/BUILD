@@ -32,6 +32,9 @@ gyre_cc_test(
     name = "coordinator_shard_test",
     deps = [
         "//engine/broker/coordinator:coordinator_shard",
+        "//engine/concurrent:blocking",
+        "//engine/concurrent:inline_lane",
+        "//engine/concurrent:stall_guard",
         "//proto/wire:error_code",
         "//tests/unit/broker:broker_test_util",
         "//tools/third_party:absl",
