@@ -10,6 +10,7 @@ import statistics
 import subprocess
 import sys
 import time
+from typing import TextIO
 
 CORES = sorted(os.sched_getaffinity(0))
 SERVER_CORE, CLIENT_CORE = CORES[0], CORES[-1]
@@ -33,8 +34,13 @@ class Server:
 
     def __init__(self, name, command):
         self.name = name
+        # The log lies in memory, because a file would add to the disk's writes.
+        with open(os.memfd_create("stderr"), errors="replace") as stderr:
+            self.start(command, stderr)
+
+    def start(self, command: list[str], stderr: TextIO) -> None:
         self.process = subprocess.Popen(pinned(SERVER_CORE, command), stdin=subprocess.DEVNULL,
-                                        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+                                        stdout=subprocess.PIPE, stderr=stderr)
         seen, deadline = b"", time.monotonic() + 30
         while time.monotonic() < deadline:
             if select.select([self.process.stdout], [], [], 0.5)[0]:
@@ -47,7 +53,9 @@ class Server:
                 if not part:
                     break
         self.stop()
-        raise RuntimeError("%s did not start: %r" % (" ".join(command), seen))
+        stderr.seek(0)
+        said = (seen.decode(errors="replace") + stderr.read())[-2000:].strip()
+        raise RuntimeError(f"{' '.join(command)} did not start: {said}")
 
     def __enter__(self):
         return self

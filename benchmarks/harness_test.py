@@ -6,11 +6,17 @@ import unittest
 from unittest import mock
 
 import run
-from harness import Suite, Unavailable, accounted
+from harness import Server, Suite, Unavailable, accounted
 
 
 def result(operations, cpu_us):
     return {"operations": operations, "server_cpu_us": cpu_us}
+
+
+class ServerStart(unittest.TestCase):
+    def test_a_server_that_fails_is_quoted(self):
+        with self.assertRaisesRegex(RuntimeError, "did not start: no room$"):
+            Server("failing", ["sh", "-c", "echo no room >&2"])
 
 
 class Accounted(unittest.TestCase):
