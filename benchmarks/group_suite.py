@@ -75,8 +75,8 @@ def compare(suite: Suite, runs: Runs, warming_seconds: float) -> dict[str, list[
     """The rounds of each server. Kafka's compiler first gets time to finish with the same work."""
     if "kafka" in runs:
         runs["kafka"](warming_seconds * (1 if suite.options.quick else 3))
-    got = suite.rounds({name: partial(accounted, partial(run, suite.seconds(3))) for name, run in runs.items()})
-    return {"kafka": [], **got}
+        runs["ours"](10)  # A new data directory fills its write-ahead log with zeros, once.
+    return suite.rounds({name: partial(accounted, partial(run, suite.seconds(3))) for name, run in runs.items()})
 
 
 def committing(form: Callable[[Crowd], Any], times: int, crowd: Crowd) -> Work:
@@ -85,12 +85,14 @@ def committing(form: Callable[[Crowd], Any], times: int, crowd: Crowd) -> Work:
 
 def add_commit_rows(suite: Suite, title: str, got: dict[str, list[Result]], factor: int) -> None:
     name, unit = f"offset commits of {title}", "commits per server CPU second"
-    ours, theirs, loop = ([1e6 / us for us in per_operation(got[each])] for each in ("ours", "kafka", "loop"))
+    ours, theirs, loop = ([1e6 / us for us in per_operation(got.get(each, []))]
+                          for each in ("ours", "kafka", "loop"))
     rate = statistics.median(result["operations"] / result["seconds"] for result in got["ours"])
     suite.add(name, unit, ours, theirs, factor if theirs else None, False, "Apache Kafka" if theirs else "nothing",
               f"{rate:.0f} a second, each on disk; Kafka does not sync")
-    suite.add(f"{name}, beside the bare loop", unit, ours, loop, None, False, "the bare loop")
-    if theirs:
+    if loop:
+        suite.add(f"{name}, beside the bare loop", unit, ours, loop, None, False, "the bare loop")
+    if loop and theirs:
         suite.add(f"{name}, of the bare loop", unit, loop, theirs, None, False, "Apache Kafka")
 
 
@@ -111,14 +113,18 @@ def groups(suite: Suite) -> None:
                 ("100 members of a group", Crowd.form_one_group, 1, 40, 5),
                 ("100 groups", Crowd.form_a_group_each, 50, 10, 3)):
             runs = runs_of(brokers, partial(committing, form, times))
-            with suite.peer("commit_loop", directory=directory, partitions=partitions) as loop, \
-                    Crowd(loop.port) as crowd:
+            try:
+                loop = running.enter_context(suite.peer("commit_loop", directory=directory, partitions=partitions))
+            except RuntimeError as error:
+                suite.skip(f"offset commits of {title}, beside the bare loop", str(error))
+            else:
+                crowd = running.enter_context(Crowd(loop.port))
                 # The loop knows no groups, so its requests name members of gyred's.
                 runs["loop"] = partial(measure, loop, crowd, partial(crowd.commit, form(brokers["ours"][1]), times))
-                add_commit_rows(suite, title, compare(suite, runs, warming_seconds), factor)
+            add_commit_rows(suite, title, compare(suite, runs, warming_seconds), factor)
 
         got = compare(suite, runs_of(brokers, lambda crowd: crowd.form_and_rebalance), 35)
-        ours, theirs = got["ours"], got["kafka"]
+        ours, theirs = got["ours"], got.get("kafka", [])
         suite.add("100 members form a group and rebalance, CPU", "server CPU us", per_operation(ours),
                   per_operation(theirs), 0.2 if peer else None, True, against)
         suite.add("100 members form a group and rebalance, time", "ms", per_operation(ours, "waited_ms"),

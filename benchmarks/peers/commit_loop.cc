@@ -8,6 +8,7 @@
 #include <liburing.h>
 
 #include <array>
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -128,7 +129,7 @@ class CommitLoop {
   io_uring ring;
   errno = -io_uring_queue_init(kMaxSockets, &ring,
                                IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN);
-  if (errno != 0) Die("io_uring_queue_init");
+  if (errno != 0) Die("this loop needs the io_uring of Linux 6.1");
   CommitLoop loop(ring);
   for (;;) loop.RunOnce();
 }
