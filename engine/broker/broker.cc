@@ -116,9 +116,12 @@ void Broker::MakeShareChannel() {
 }
 
 void Broker::MakeCoordinators() {
+  // A processor that hangs on one disk must not hold the turns of the shards on another.
+  const bool may_commit_inline = DirectorySet::SplitPaths(options_.log_dir).size() == 1;
   groups_ = std::make_unique<GroupCoordinator>(GroupCoordinatorOptions{
       config_.groups, metadata_, replicas_, *options_.clock, *options_.timer, *options_.lane,
-      options_.seed, options_.memory.groups, config_.node_id, share_channel_.get()});
+      options_.seed, options_.memory.groups, config_.node_id, share_channel_.get(),
+      may_commit_inline});
   share_coordinator_ = std::make_unique<ShareCoordinator>(
       ShareCoordinatorOptions{config_.share_coordinator, metadata_, replicas_, *options_.clock,
                               *options_.timer, *options_.lane, groups_->memory(), config_.node_id});

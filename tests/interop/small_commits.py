@@ -4,6 +4,7 @@ import contextlib
 import os
 import threading
 import time
+from pathlib import Path
 
 import calls
 from hanging_disk import watched_gyred
@@ -46,9 +47,11 @@ def a_network_thread_appends_a_small_commit(binary, scratch):
         calls.wait_until(is_inline, "a commit on a network thread")
 
 
-def with_pool_dispatch_handlers_append_every_commit(binary, scratch):
-    with watched_commits(binary, os.path.join(scratch, "pool-commit"), "--dispatch=pool") as (_, is_inline):
-        check(not any(is_inline() for _ in range(10)), "a network thread appended a commit")
+def with_pool_dispatch_or_two_directories_handlers_append_every_commit(binary, scratch):
+    pooled, first, second = (os.path.join(scratch, "handled-commit-" + name) for name in "abc")
+    for directory, flag in ((pooled, "--dispatch=pool"), (first, f"--log_dirs={first},{second}")):
+        with watched_commits(binary, directory, flag) as (_, is_inline):
+            check(not any(is_inline() for _ in range(10)), "a network thread appended a commit with " + flag)
 
 
 def after_a_stall_handlers_append_the_commits(binary, scratch):
@@ -75,6 +78,8 @@ def no_network_thread_rolls_a_segment_or_measures_the_disk_for_a_commit(binary, 
         fields["topics"][0]["partitions"] *= 10
         for _ in range(1200):
             calls.succeeded(client.call("OffsetCommit", 8, **fields)["topics"][0]["partitions"][0])
+        segments = Path(server.directory).glob("__consumer_offsets-0/*.log")
+        check(max(int(each.stem) for each in segments) > 10_000, "the segments did not roll")
 
 
 def commits_keep_their_order_while_network_threads_come_and_go(binary, scratch):
@@ -84,10 +89,10 @@ def commits_keep_their_order_while_network_threads_come_and_go(binary, scratch):
                 first = offsets[group] + 1
                 answers = [client.begin("OffsetCommit", 8, **calls.commit_fields(
                     "t", {0: offset}, group, metadata="m" * 2048 if offset % 7 == 0 else ""))
-                    for offset in range(first, first + 3)]
+                    for offset in range(first, first + 2)]
                 for answer in answers:
                     calls.succeeded(answer()["topics"][0]["partitions"][0])
-                offsets[group] += 3
+                offsets[group] += 2
                 check_equal(calls.committed(client, group), {0: offsets[group]}, "the offset of " + group)
 
     is_over, offsets = threading.Event(), dict.fromkeys("abc", 0)
@@ -97,7 +102,8 @@ def commits_keep_their_order_while_network_threads_come_and_go(binary, scratch):
         try:
             for _ in range(3):
                 wanted = sum(offsets.values()) + 90
-                calls.wait_until(lambda wanted=wanted: sum(offsets.values()) > wanted, "commits")
+                calls.wait_until(lambda wanted=wanted: sum(offsets.values()) > wanted or
+                                 any(each.done() for each in committers), "commits")
                 with changed(server, "num_network_threads", 1):
                     calls.wait_until(lambda: threads(server, "processor-") == 1, "one network thread")
         finally:
@@ -109,4 +115,4 @@ def commits_keep_their_order_while_network_threads_come_and_go(binary, scratch):
 
 ALL = [no_network_thread_rolls_a_segment_or_measures_the_disk_for_a_commit, after_a_stall_handlers_append_the_commits,
        commits_keep_their_order_while_network_threads_come_and_go, a_network_thread_appends_a_small_commit,
-       with_pool_dispatch_handlers_append_every_commit]
+       with_pool_dispatch_or_two_directories_handlers_append_every_commit]

@@ -142,6 +142,7 @@ gyre_cc_library(
         "//engine/broker/partitions:partition",
         "//engine/concurrent:continuation",
         "//engine/concurrent:inline_lane",
+        "//engine/concurrent:notify_batch",
         "//engine/record:record_batch",
         "//engine/record:transaction_marker",
         "//engine/storage/log:append_request",

@@ -65,6 +65,8 @@ class CoordinatorRuntime {
     whole.inline_lane = inline_lane;
     shard->Run(std::move(whole));
   }
+  // False for a while after a turn has stalled a processor.
+  bool AllowsBriefTurns() const { return !options_.stall_guard->IsPaused(options_.clock->NowNs()); }
   // Has handlers call a copy of `operation` in each shard that is active.
   template <typename Machine, typename Operation>
   void EnqueueEverywhere(const Operation& operation) const {

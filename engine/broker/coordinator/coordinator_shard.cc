@@ -61,7 +61,7 @@ bool CoordinatorShard::TryClaimTurn() { return !std::exchange(is_turn_claimed_, 
 
 void CoordinatorShard::Wake() {
   news_.wants_turn = true;
-  if (TryClaimTurn()) PostTurn();
+  if (TryClaimTurn()) PostTurn(WaitingLane());
 }
 
 void CoordinatorShard::PostTurn(InlineLane* inline_lane) {
@@ -125,8 +125,7 @@ void CoordinatorShard::PostStep(PostedStep step) {
 void CoordinatorShard::OnBatchEnded(bool committed) {
   MutexLock lock(mutex_);
   ++(committed ? news_.committed_count : news_.failed_count);
-  news_.wants_turn = true;
-  if (TryClaimTurn()) PostTurn(WaitingLane());
+  Wake();
 }
 
 void CoordinatorShard::OnTimer() {

@@ -86,7 +86,7 @@ class CoordinatorShard final : public std::enable_shared_from_this<CoordinatorSh
   // If the shard is idle, the caller takes the turn, or else leaves the turn to a handler because
   // the caller must not block. The caller holds no lock.
   void Run(ShardOperation operation);
-  // As Run, but always leaves the turn to the lane.
+  // As Run, but always posts the turn.
   void Enqueue(ShardOperation operation);
   // As Run, for an operation that calls WriteInTransaction. Unless the producer's transaction is
   // open in this partition, the shard first has the transaction's coordinator verify it. In place
@@ -146,8 +146,8 @@ class CoordinatorShard final : public std::enable_shared_from_this<CoordinatorSh
   void Wake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Null, or a closed lane: a handler takes the turn.
   void PostTurn(InlineLane* inline_lane = nullptr);
-  // The lane of the processor that waits for the next turn, if any. Precondition: the caller has
-  // claimed the turn.
+  // The lane of the processor that waits for the next turn. Null if a handler calls: that handler
+  // is awake, and may have left long work. Precondition: the caller has claimed the turn.
   InlineLane* WaitingLane() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnBatchEnded(bool committed);
   void OnTimer();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "engine/concurrent/notify_batch.h"
 #include "engine/record/record_batch.h"
 #include "engine/storage/log/append_request.h"
 #include "engine/storage/log/log_config.h"
@@ -51,6 +52,7 @@ void ShardWriter::BeginTurn(const Clock& clock) {
 }
 
 void ShardWriter::OnBatchesEnded(int64_t committed_count, int64_t failed_count) {
+  const NotifyBatch batch;  // One commit may release the answers of a whole group.
   // The journal commits no batch behind a failed batch.
   ended_count_ += committed_count;
   while (!held_.empty() && held_.front().batch_count <= ended_count_) {

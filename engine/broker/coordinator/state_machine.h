@@ -38,7 +38,7 @@ class StateMachineHost {
   virtual int64_t wall_time_ms() const = 0;
   // The partition's epoch when this broker was elected. A load after a failed write keeps it.
   virtual int32_t leader_epoch() const = 0;
-  // True while only the records that end or delete something should be written.
+  // True while only the records that end or delete something should be written. May block.
   virtual bool is_disk_full() const = 0;
   // True while fewer replicas are in sync than min.insync.replicas demands. A record would then
   // hold up all later answers of the shard, so a request that is sure to write should get

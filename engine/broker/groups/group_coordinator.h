@@ -1,7 +1,7 @@
 // The coordinator of the groups on this broker: a coordinator runtime over `__consumer_offsets`
 // whose state machines are GroupTables.
 //
-// Threads: any; Run a handler that holds no lock.
+// Threads: any; the caller of Run holds no lock.
 // Owns: the runtime.  Borrows: all that the options refer to.
 #ifndef GYRE_ENGINE_BROKER_GROUPS_GROUP_COORDINATOR_H_
 #define GYRE_ENGINE_BROKER_GROUPS_GROUP_COORDINATOR_H_
@@ -39,6 +39,7 @@ struct GroupCoordinatorOptions {
   CoordinatorMemoryLimits memory = {};
   std::optional<int32_t> node_id = std::nullopt;  // see ShardOptions
   ShareStateChannel* share_state = nullptr;
+  bool may_commit_inline = false;
 };
 
 class GroupCoordinator final : public MetricCollector {
@@ -56,6 +57,9 @@ class GroupCoordinator final : public MetricCollector {
            InlineLane* inline_lane = nullptr) {
     runtime_.Run<GroupTable>(group_id, std::move(operation), std::move(done), inline_lane);
   }
+
+  // True when a small OffsetCommit should start on its processor (decision 0073).
+  bool CommitsInline() const { return options_.may_commit_inline && runtime_.AllowsBriefTurns(); }
 
   // These run the GroupTable's functions of the same names. The answer runs exactly once, on any
   // thread, and may have an error of the shard.

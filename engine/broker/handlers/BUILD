@@ -15,6 +15,7 @@ gyre_cc_library(
         "//engine/base:clock",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
+        "//engine/broker/groups:group_coordinator",
         "//engine/broker/handlers/cluster:api_versions",
         "//engine/broker/handlers/records:inline_fetches",
         "//engine/broker/handlers/records:inline_produces",

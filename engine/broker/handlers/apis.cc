@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
+#include "engine/broker/groups/group_coordinator.h"
 #include "engine/broker/handlers/cluster/api_versions.h"
 #include "engine/broker/handlers/records/inline_fetches.h"
 #include "engine/broker/handlers/sasl/login_gate.h"
@@ -122,7 +123,8 @@ bool ApiRequestHandler::RunsInline(const Request& request) const {
   const ServedApi* api = ServedApiOf(request);
   if (api == nullptr || api->runs_inline) return true;
   if (api->key == ApiKey::kFetch) return IsTailFetch(request.frame(), *services_->fetch_sessions);
-  if (api->key == ApiKey::kOffsetCommit) return request.frame().size() <= kMaxInlineCommitBytes;
+  if (api->key == ApiKey::kOffsetCommit)
+    return request.frame().size() <= kMaxInlineCommitBytes && services_->groups->CommitsInline();
   if (api->key != ApiKey::kProduce) return false;
   // A run is admitted as a whole, so no pause could end a run of slow expansions.
   return inline_produces_.Admits(request.frame(), services_->clock.NowNs(), [&](const auto& batch) {

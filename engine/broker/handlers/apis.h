@@ -35,7 +35,7 @@ class ApiRequestHandler : public RequestHandler {
   void StartInline(RequestPtr request) override;
   // The next four answer from the API's row (served_apis.h). A frame of no served API runs inline,
   // because Start only closes its connection. InlineProduces decides for a Produce, IsTailFetch
-  // for a Fetch, and the size for an OffsetCommit.
+  // for a Fetch, and the GroupCoordinator for a small OffsetCommit.
   bool RunsInline(const Request& request) const override;
   int LaneOf(const Request& request) const override;
   int16_t ApiOf(const Request& request) const override;

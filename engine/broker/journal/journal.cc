@@ -16,6 +16,7 @@ Journal::Journal(PartitionRef partition, ContinuationLane& lane)
   turn_.run = [](Continuation* turn) {
     const std::shared_ptr<Journal> journal = TakeTurn(turn);
     journal->RunDue();
+    if (!MayBlock()) return journal->MaybePostTurn();  // No owner would notice a stall here.
     journal->AppendQueued();
   };
   turn_.drop = [](Continuation* turn) { TakeTurn(turn); };
@@ -100,6 +101,7 @@ bool Journal::TryBeginAppend() {
 
 bool Journal::TryClaimSpaceWithoutBlocking(const Entry& entry) const {
   const int64_t size_bytes = std::ssize(entry.batch);
+  // The log would pass a large batch on too, but only after checking the batch.
   return entry.priority <= Priority::kHighWhenFull &&
          size_bytes <= AppendRequest::kMaxUnblockedBytes && log().TryAdmitChange(size_bytes);
 }

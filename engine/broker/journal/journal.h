@@ -2,7 +2,8 @@
 // partition, and hears in log order when each batch is committed. Only then may the owner show the
 // change.
 //
-//   Add (under the owner's lock) -> AppendQueued -> committed -> `done` on a handler
+//   Add (under the owner's lock) -> AppendQueued -> committed -> `done` on a handler, or in
+//   the inline lane
 //
 // A batch may rest on the batches before it. So when the log refuses a batch, every later entry
 // fails too, until the owner has gone back to its committed state and calls TryResume. A

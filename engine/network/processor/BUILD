@@ -72,6 +72,7 @@ gyre_cc_library(
         "//engine/base:limits",
         "//engine/concurrent:inline_lane",
         "//engine/concurrent:mpsc_queue",
+        "//engine/concurrent:notify_batch",
         "//engine/metrics:counter",
         "//engine/network:network_metrics",
         "//engine/network:server_options",

@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include "engine/concurrent/notify_batch.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -59,7 +60,7 @@ void ProcessorSeat::EnqueueConnection(NewConnection connection) {
 void ProcessorSeat::EnqueueResponse(ConnectionRequest* request) {
   responses_queued_.Increment();
   responses_.Push(request);
-  WakeIfParked();
+  NotifyBatch::Wake(wake_);
 }
 
 void ProcessorSeat::EnqueueThrottle(ThrottleSignal* signal) {

@@ -14,6 +14,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 
 #include "engine/base/limits.h"
@@ -108,7 +109,8 @@ class ProcessorSeat final : public ResponseSink, public ConnectionTarget, public
   MpscQueue responses_;
   MpscQueue started_runs_;
   MpscQueue granted_;
-  InlineLane inline_lane_{[this] { WakeIfParked(); }};
+  const std::function<void()> wake_ = [this] { WakeIfParked(); };
+  InlineLane inline_lane_{wake_};
   std::atomic<uint32_t> room_{0};
   std::atomic<bool> shed_{false};
   std::atomic<bool> stall_check_{false};

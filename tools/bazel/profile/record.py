@@ -16,7 +16,7 @@ SHARES = {"everyday_4": 64, "everyday_32": 64, "producer_performance": 32, "clus
                            "dispatch", "pipelined", "accept", "files", "broadcast", "http_files", "redis_example"], 1)}
 KEPT_SHARE_OF_COUNTS = 0.999  # The rest lies in thousands of functions that run at a start or a stop.
 SERVER_FUNCTION = "_ZN4gyre9Processor7RunOnceEl"
-# The processor chooses among the loops of CRC-32C, and the loops for other processors must not count as cold.
+# Each CPU runs only some loops of CRC-32C, and the loops for other CPUs must not count as cold.
 CHECKSUM_LOOPS = re.compile(r"\d(RawAccelerated|RawWithoutVectors|Fold(Blocks|Avx512|WordsAndAvx2)|ExtendByWords)")
 
 

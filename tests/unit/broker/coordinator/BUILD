@@ -34,6 +34,7 @@ gyre_cc_test(
         "//engine/broker/coordinator:coordinator_shard",
         "//engine/concurrent:blocking",
         "//engine/concurrent:inline_lane",
+        "//engine/concurrent:notify_batch",
         "//engine/concurrent:stall_guard",
         "//proto/wire:error_code",
         "//tests/unit/broker:broker_test_util",

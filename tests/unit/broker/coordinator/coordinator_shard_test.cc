@@ -16,6 +16,7 @@
 #include "engine/broker/coordinator/coordinator_shard.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/concurrent/inline_lane.h"
+#include "engine/concurrent/notify_batch.h"
 #include "engine/concurrent/stall_guard.h"
 #include "gtest/gtest.h"
 #include "proto/wire/error_code.h"
@@ -159,6 +160,7 @@ class BriefTurnTest : public ::testing::Test, public TestBroker {
   }
   void TearDown() override {
     lane_.Close();
+    Finish();  // No journal may outlive the lane.
     shard_->Stop();
   }
 
@@ -244,6 +246,31 @@ TEST_F(BriefTurnTest, LeavesADeadlineToAHandler) {
 TEST_F(BriefTurnTest, LeavesAResignationToAHandler) {
   Write(&lane_, [this](Tally&) { shard_->Resign(); });
   EXPECT_EQ(Finish(), "rD!");
+}
+
+TEST_F(BriefTurnTest, LeavesAFailedWriteToAHandler) {
+  disk.SetCapacityBytes(1);
+  Write(&lane_, [](Tally& tally) { tally.host.Write("new page", std::string(5'000, 'x')); });
+  EXPECT_EQ(Finish(), "rD!");
+}
+
+TEST_F(BriefTurnTest, LeavesAStepToAHandler) {
+  Write(&lane_, [this](Tally& tally) {
+    tally.host.poster()([this] { steps_ += MayBlock() ? 'R' : 'r'; });
+  });
+  EXPECT_EQ(Finish(), "rRd");
+}
+
+TEST_F(BriefTurnTest, AnswersOfOneCommitShareAWake) {
+  int wake_count = 0;
+  const std::function<void()> wake = [&] { ++wake_count; };
+  Write(nullptr, [&](Tally& tally) {
+    for (int i = 0; i < 3; ++i) {
+      tally.host.WhenCommitted([&](ErrorCode) { NotifyBatch::Wake(wake); });
+    }
+  });
+  Finish();
+  EXPECT_EQ(wake_count, 1);
 }
 
 TEST_F(BriefTurnTest, HandlerAnswersForAProcessorThatHasEnded) {
