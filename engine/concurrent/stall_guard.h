@@ -23,7 +23,12 @@ class StallGuard {
   void OnWorkDone(int64_t start_ns, int64_t end_ns) {
     const int64_t taken_ns = end_ns - start_ns;
     if (taken_ns < kStallNs) return;
-    paused_until_ns_.store(end_ns + kPausePerStall * taken_ns, std::memory_order_relaxed);
+    // Stalls of several threads end together, and the longest pause counts.
+    const int64_t wanted_ns = end_ns + kPausePerStall * taken_ns;
+    int64_t until_ns = paused_until_ns_.load(std::memory_order_relaxed);
+    while (until_ns < wanted_ns && !paused_until_ns_.compare_exchange_weak(
+                                       until_ns, wanted_ns, std::memory_order_relaxed)) {
+    }
   }
 
  private:

@@ -53,3 +53,9 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "stall_guard_test",
+    tags = ["notsan"],
+    deps = ["//engine/concurrent:stall_guard"],
+)
