@@ -115,6 +115,7 @@ gyre_cc_library(
         ":compression",
         ":record",
         ":record_batch",
+        "//proto/wire:codec",
         "//proto/wire:varint",
         "//tools/third_party:absl",
     ],

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proto/wire/varint.h"
+#include "proto/wire/writer.h"
 
 namespace gyre {
 namespace {
@@ -16,13 +17,9 @@ size_t SizeWithLength(std::optional<absl::string_view> bytes) {
   return wire::VarlongSize(LengthOf(bytes)) + bytes.value_or("").size();
 }
 
-char* PutVarlong(char* to, int64_t value) {
-  return wire::PutUvarint(to, wire::ZigZagEncode(value));
-}
-
-char* PutWithLength(char* to, std::optional<absl::string_view> bytes) {
-  const absl::string_view present = bytes.value_or("");
-  return std::copy_n(present.data(), present.size(), PutVarlong(to, LengthOf(bytes)));
+void WriteWithLength(std::optional<absl::string_view> bytes, wire::Writer& writer) {
+  writer.WriteVarlong(LengthOf(bytes));
+  writer.WriteRaw(bytes.value_or(""));
 }
 
 }  // namespace
@@ -43,16 +40,17 @@ BatchBuilder& BatchBuilder::Add(int64_t timestamp, std::optional<absl::string_vi
   }
   const auto begin = static_cast<size_t>(size_bytes());
   bytes_.resize(begin + wire::VarlongSize(static_cast<int64_t>(length)) + length);
-  char* to = PutVarlong(bytes_.data() + begin, static_cast<int64_t>(length));
-  *to++ = 0;  // attributes
-  to = PutVarlong(to, timestamp_delta);
-  to = PutVarlong(to, record_count_);
-  to = PutWithLength(to, key);
-  to = PutWithLength(to, value);
-  to = PutVarlong(to, std::ssize(headers));
+  wire::Writer writer(bytes_.data() + begin, bytes_.size() - begin);
+  writer.WriteVarlong(static_cast<int64_t>(length));
+  writer.WriteInt8(0);  // attributes
+  writer.WriteVarlong(timestamp_delta);
+  writer.WriteVarint(record_count_);
+  WriteWithLength(key, writer);
+  WriteWithLength(value, writer);
+  writer.WriteVarlong(std::ssize(headers));
   for (const RecordHeader& header : headers) {
-    to = PutWithLength(to, header.key);
-    to = PutWithLength(to, header.value);
+    WriteWithLength(header.key, writer);
+    WriteWithLength(header.value, writer);
   }
   ++record_count_;
   return *this;
