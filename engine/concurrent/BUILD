@@ -136,4 +136,10 @@ gyre_cc_library(
 gyre_cc_library(
     name = "stall_guard",
     hdrs = ["stall_guard.h"],
+    deps = [":atomic_max"],
+)
+
+gyre_cc_library(
+    name = "atomic_max",
+    hdrs = ["atomic_max.h"],
 )

@@ -39,6 +39,12 @@ class InlineLane {
   MpscQueue queue_;  // pushed under the lock, so that Close finds every post whole
 };
 
+// Posts to `handlers` if `inline_lane` is null or closed.
+inline void PostPreferringInline(InlineLane* inline_lane, ContinuationLane& handlers,
+                                 Continuation* continuation) {
+  if (inline_lane == nullptr || !inline_lane->TryPost(continuation)) handlers.Post(continuation);
+}
+
 }  // namespace gyre
 
 #endif  // GYRE_ENGINE_CONCURRENT_INLINE_LANE_H_

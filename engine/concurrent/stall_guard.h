@@ -8,6 +8,8 @@
 #include <atomic>
 #include <cstdint>
 
+#include "engine/concurrent/atomic_max.h"
+
 namespace gyre {
 
 class StallGuard {
@@ -24,11 +26,7 @@ class StallGuard {
     const int64_t taken_ns = end_ns - start_ns;
     if (taken_ns < kStallNs) return;
     // Stalls of several threads end together, and the longest pause counts.
-    const int64_t wanted_ns = end_ns + kPausePerStall * taken_ns;
-    int64_t until_ns = paused_until_ns_.load(std::memory_order_relaxed);
-    while (until_ns < wanted_ns && !paused_until_ns_.compare_exchange_weak(
-                                       until_ns, wanted_ns, std::memory_order_relaxed)) {
-    }
+    StoreMax(paused_until_ns_, end_ns + kPausePerStall * taken_ns, std::memory_order_relaxed);
   }
 
  private:

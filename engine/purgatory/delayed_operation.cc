@@ -38,9 +38,9 @@ void DelayedOperation::RequestTurn(uint32_t flag) {
 }
 
 void DelayedOperation::PostAdopted() {
-  const bool may_be_inline = !std::exchange(needs_handler_, false) && inline_lane_ != nullptr &&
+  const bool may_be_inline = !std::exchange(needs_handler_, false) &&
                              (state_.load(std::memory_order_relaxed) & (kExpired | kForced)) == 0;
-  if (!may_be_inline || !inline_lane_->TryPost(this)) purgatory_->lane_.Post(this);
+  PostPreferringInline(may_be_inline ? inline_lane_ : nullptr, purgatory_->lane_, this);
 }
 
 bool DelayedOperation::RetryOnHandler() {

@@ -91,6 +91,10 @@ class RequestContext {
   // A handler that starts on a processor must not wait for a lock or the disk.
   bool starts_on_processor() const { return starts_on_processor_; }
   void set_starts_on_processor(bool value) { starts_on_processor_ = value; }
+  // The lane of that processor. Null for a request that starts on a handler thread.
+  InlineLane* inline_lane() const {
+    return starts_on_processor_ ? request_->inline_lane() : nullptr;
+  }
 
   // Null when no quota applies. The context charges the answer and throttles the connection.
   const std::shared_ptr<QuotaTicket>& quota() const { return quota_; }

@@ -66,7 +66,7 @@ void CoordinatorShard::Wake() {
 
 void CoordinatorShard::PostTurn(InlineLane* inline_lane) {
   held_by_lane_ = shared_from_this();
-  if (inline_lane == nullptr || !inline_lane->TryPost(this)) options_.lane->Post(this);
+  PostPreferringInline(inline_lane, *options_.lane, this);
 }
 
 InlineLane* CoordinatorShard::WaitingLane() const {

@@ -192,7 +192,7 @@ void Journal::MaybePostTurn() {
     // A batch that is still queued may need a thread that can block.
     if (!CanAppend()) inline_lane = inline_lane_.load(std::memory_order_acquire);
   }
-  if (inline_lane == nullptr || !inline_lane->TryPost(&turn_)) lane_.Post(&turn_);
+  PostPreferringInline(inline_lane, lane_, &turn_);
 }
 
 std::shared_ptr<Journal> Journal::TakeTurn(Continuation* turn) {

@@ -99,6 +99,7 @@ gyre_cc_library(
     srcs = ["flusher.cc"],
     hdrs = ["flusher.h"],
     deps = [
+        "//engine/concurrent:atomic_max",
         "//engine/fs:file",
         "//engine/fs:file_io",
         "//tools/third_party:absl",

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "engine/concurrent/atomic_max.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -19,10 +20,7 @@ absl::string_view FlushModeName(FlushMode mode) {
 }
 
 void Flusher::RequestFlush(Flushable& log, int64_t offset) {
-  int64_t wanted = log.wanted_offset_.load(std::memory_order_relaxed);
-  while (wanted < offset &&
-         !log.wanted_offset_.compare_exchange_weak(wanted, offset, std::memory_order_seq_cst)) {
-  }
+  StoreMax(log.wanted_offset_, offset, std::memory_order_seq_cst);
   using Turn = Flushable::Turn;
   if (log.turn_.exchange(Turn::kRequested, std::memory_order_seq_cst) == Turn::kIdle) Continue(log);
 }

@@ -141,6 +141,7 @@ gyre_cc_library(
         "//engine/base:random",
         "//engine/base:ref_ptr",
         "//engine/base:status_macros",
+        "//engine/concurrent:atomic_max",
         "//engine/concurrent:continuation",
         "//engine/concurrent:mutex",
         "//engine/concurrent:notify_batch",

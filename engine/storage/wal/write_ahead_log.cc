@@ -7,6 +7,7 @@
 #include <cstring>
 #include <utility>
 
+#include "engine/concurrent/atomic_max.h"
 #include "engine/concurrent/notify_batch.h"
 #include "engine/fs/file_error.h"
 #include "glog/logging.h"
@@ -152,10 +153,7 @@ void WriteAheadLog::Review() {
 }
 
 void WriteAheadLog::RequestWrite(uint64_t end_entry) {
-  uint64_t requested = requested_end_entry_.load(std::memory_order_relaxed);
-  while (requested < end_entry && !requested_end_entry_.compare_exchange_weak(
-                                      requested, end_entry, std::memory_order_relaxed)) {
-  }
+  StoreMax(requested_end_entry_, end_entry, std::memory_order_relaxed);
   is_write_requested_.exchange(true, std::memory_order_acq_rel);
 }
 

@@ -13,6 +13,7 @@ gyre_cc_library(
         ":partition_reader",
         "//engine/client:channel",
         "//engine/client:cluster",
+        "//engine/concurrent:atomic_max",
         "//engine/concurrent:mutex",
         "//engine/record:record_batch",
         "//tools/load:group_check",

@@ -1,4 +1,5 @@
 #include "tools/load/kafka/client.h"
+#include "engine/concurrent/atomic_max.h"
 
 namespace gyre::load {
 namespace {
@@ -9,11 +10,7 @@ constexpr int64_t kMetadataPauseNs = 100'000'000;
 }  // namespace
 
 void KafkaShared::NoteAcknowledged(int32_t partition, int64_t end_offset) {
-  std::atomic<int64_t>& end = acknowledged_end[static_cast<size_t>(partition)];
-  int64_t known = end.load(std::memory_order_relaxed);
-  while (known < end_offset &&
-         !end.compare_exchange_weak(known, end_offset, std::memory_order_relaxed)) {
-  }
+  StoreMax(acknowledged_end[static_cast<size_t>(partition)], end_offset, std::memory_order_relaxed);
 }
 
 bool KafkaShared::AllReadTo(const std::vector<int64_t>& ends) {

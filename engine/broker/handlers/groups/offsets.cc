@@ -137,8 +137,7 @@ proto::OffsetDeleteResponse MakeDeleteResponse(const OffsetDeleteCall& call) {
 }  // namespace
 
 void HandleOffsetCommit(const BrokerServices& services, RequestContext context) {
-  InlineLane* const inline_lane =
-      context.starts_on_processor() ? context.request()->inline_lane() : nullptr;
+  InlineLane* const inline_lane = context.inline_lane();
   const auto call = CommitCall::Decode(std::move(context), MakeCommitResponse);
   if (call == nullptr || !call->CheckItemCount(TopicAndPartitionCount(call->request))) return;
   const Rights rights(services, call->context());

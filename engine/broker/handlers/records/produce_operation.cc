@@ -207,7 +207,7 @@ void ProduceOperation::AwaitCommit() {
   if (keys.size() > kMaxSmallPartitionCount && !services_.replicas.is_standalone()) {
     context_.TryWait(topics_.size() + keys.size(), /*wait_ms=*/0);
   }
-  if (context_.starts_on_processor()) CheckInline(context_.request()->inline_lane());
+  CheckInline(context_.inline_lane());
   services_.replicas.produce_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this), keys);
 }
 
