@@ -75,7 +75,6 @@ def compare(suite: Suite, runs: Runs, warming_seconds: float) -> dict[str, list[
     """The rounds of each server. Kafka's compiler first gets time to finish with the same work."""
     if "kafka" in runs:
         runs["kafka"](warming_seconds * (1 if suite.options.quick else 3))
-        runs["ours"](10)  # A new data directory fills its write-ahead log with zeros, once.
     return suite.rounds({name: partial(accounted, partial(run, suite.seconds(3))) for name, run in runs.items()})
 
 
@@ -113,6 +112,8 @@ def groups(suite: Suite) -> None:
                 ("100 members of a group", Crowd.form_one_group, 1, 40, 5),
                 ("100 groups", Crowd.form_a_group_each, 50, 10, 3)):
             runs = runs_of(brokers, partial(committing, form, times))
+            if not suite.options.smoke:
+                runs["ours"](10)  # A new data directory fills its write-ahead log with zeros, once.
             try:
                 loop = running.enter_context(suite.peer("commit_loop", directory=directory, partitions=partitions))
             except RuntimeError as error:

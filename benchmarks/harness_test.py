@@ -13,6 +13,13 @@ def result(operations, cpu_us):
     return {"operations": operations, "server_cpu_us": cpu_us}
 
 
+class CommandLine(unittest.TestCase):
+    def test_a_mistyped_earlier_build_is_refused(self):
+        with contextlib.redirect_stderr(io.StringIO()) as message, self.assertRaises(SystemExit):
+            run.parse(["--binaries=.", "--before=no/bazel-bin"])
+        self.assertIn("no/bazel-bin is no directory", message.getvalue())
+
+
 class ServerStart(unittest.TestCase):
     def test_a_server_that_fails_is_quoted(self):
         with self.assertRaisesRegex(RuntimeError, "did not start: no room$"):

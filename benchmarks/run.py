@@ -78,6 +78,8 @@ def parse(arguments):
         parser.error("--kafka takes PORT:PID or nothing; put the names of benchmarks before it")
     if options.kafka == "" and not options.names:
         options.names = list(BESIDE_KAFKA)
+    if options.before and not os.path.isdir(options.before):
+        parser.error("--before takes the bazel-bin of an earlier build, and %s is no directory" % options.before)
     if options.rounds is not None and options.rounds < 1:
         parser.error("--rounds takes a positive count")
     if options.seconds is not None and not 0 < options.seconds <= 600:
