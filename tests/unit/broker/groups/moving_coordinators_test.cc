@@ -201,6 +201,54 @@ TEST_F(MovingCoordinatorsTest, TooFewReplicasRefuseCommitsWhileMembersAndReaders
   EXPECT_EQ(CommitError(*commit), kNone);
 }
 
+class InlineCommitTest : public MovingCoordinatorsTest {
+ protected:
+  void SetUp() override {
+    MovingCoordinatorsTest::SetUp();
+    Form({&a_});
+    Elect(1);
+    Send(a_.CommitRequest(5), 9);  // The first append of an epoch needs a handler.
+    Follow();
+    processor_lane.Open();
+  }
+  void TearDown() override {
+    processor_lane.Close();
+    MovingCoordinatorsTest::TearDown();
+  }
+
+  // No handler runs meanwhile.
+  std::shared_ptr<Exchange> CommitInline(int64_t appended_count) {
+    const int64_t end = LogEnd();
+    auto commit = StartOnProcessor(FrameOf(a_.CommitRequest(6), 9));
+    processor_lane.RunPosted();
+    EXPECT_EQ(LogEnd(), end + appended_count);
+    return commit;
+  }
+};
+
+TEST_F(InlineCommitTest, WaitsForTheFollower) {
+  const auto commit = CommitInline(/*appended_count=*/1);
+  ASSERT_FALSE(commit->answered());
+  Follow();
+  ASSERT_TRUE(processor_lane.RunPosted());
+  EXPECT_EQ(CommitError(*commit), kNone);
+}
+
+TEST_F(InlineCommitTest, IsRefusedWithTooFewReplicas) {
+  SetIsr({1});
+  EXPECT_EQ(CommitError(*CommitInline(/*appended_count=*/0)), kCoordinatorNotAvailable);
+  EXPECT_EQ(Committed(), 5);
+}
+
+TEST_F(InlineCommitTest, IsNotConfirmedByADeposedLeader) {
+  const auto commit = CommitInline(/*appended_count=*/1);
+  Follow();  // The news of the commit waits in the processor's lane.
+  Elect(2);
+  ASSERT_TRUE(processor_lane.RunPosted());
+  Settle();
+  EXPECT_EQ(CommitError(*commit), kNotCoordinator);
+}
+
 TEST_F(MovingCoordinatorsTest, WritesOutlastTheLackOfReplicasWithoutALoad) {
   Form({&a_});
   Elect(1);
