@@ -3,7 +3,6 @@ import concurrent.futures
 import contextlib
 import os
 import threading
-import time
 from pathlib import Path
 
 import calls
@@ -13,6 +12,7 @@ from held_calls import HeldCalls
 from live_flags import changed, threads
 from messages import Client
 from power_cut import broker
+from small_produces import check_pause_after_a_stall
 
 ONE_SHARD = "--offsets_topic_num_partitions=1"
 
@@ -55,18 +55,8 @@ def with_pool_dispatch_or_two_directories_handlers_append_every_commit(binary, s
 
 
 def after_a_stall_handlers_append_the_commits(binary, scratch):
-    def stalls_a_network_thread():
-        writes.hold()
-        commit = pool.submit(is_inline)
-        if writes.await_held().startswith("processor"):
-            time.sleep(1)  # for a pause of 50 s
-        writes.release()
-        return commit.result()
-
-    with (watched_commits(binary, os.path.join(scratch, "stalled-commit")) as (writes, is_inline),
-          concurrent.futures.ThreadPoolExecutor(1) as pool):
-        calls.wait_until(stalls_a_network_thread, "a commit on a network thread")
-        check(not any(is_inline() for _ in range(5)), "a network thread appended right after a stall")
+    with watched_commits(binary, os.path.join(scratch, "stalled-commit")) as (writes, is_inline):
+        check_pause_after_a_stall(writes, is_inline)
 
 
 def no_network_thread_rolls_a_segment_or_measures_the_disk_for_a_commit(binary, scratch):

@@ -3,6 +3,7 @@ import concurrent.futures
 import contextlib
 import os
 import threading
+import time
 
 import calls
 import kafka_wire as wire
@@ -47,7 +48,7 @@ def with_two_directories_log_io_makes_every_write(binary, scratch):
 
 @contextlib.contextmanager
 def watched_appends(binary, directory, *flags):
-    """Yields a function that produces a batch, and tells whether a network thread has appended any batch so far."""
+    """Yields the watch over the appends, and a function that produces and tells whether a network thread appended."""
     server = Gyred(binary, directory, list(flags))
     with HeldCalls("pwritev") as writes, contextlib.ExitStack() as stack:
         writes.spawn(lambda: stack.enter_context(server))
@@ -56,14 +57,34 @@ def watched_appends(binary, directory, *flags):
         calls.create_topic(client, "converted", configs={"compression.type": "gzip"})
 
         def is_inline(topic, batch):
+            before = len(writes.callers)
             check_equal(client.produce(topic, 0, batch, acks=1)[0], 0, "produce")
-            return any(name.startswith("processor") for name in list(writes.callers))
+            return any(name.startswith("processor") for name in writes.callers[before:])
 
-        yield is_inline
+        yield writes, is_inline
+
+
+def check_pause_after_a_stall(writes, is_inline):
+    def stalls_a_network_thread():
+        writes.hold()
+        request = pool.submit(is_inline)
+        if writes.await_held().startswith("processor"):
+            time.sleep(1)  # for a pause of 50 s
+        writes.release()
+        return request.result()
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        calls.wait_until(stalls_a_network_thread, "an append on a network thread")
+    check(not any(is_inline() for _ in range(5)), "a network thread appended right after a stall")
+
+
+def after_a_stall_handlers_append_the_batches(binary, scratch):
+    with watched_appends(binary, os.path.join(scratch, "stalled-produce")) as (writes, is_inline):
+        check_pause_after_a_stall(writes, lambda: is_inline("kept", BATCH))
 
 
 def a_network_thread_appends_a_compressed_batch_that_is_quick_to_check(binary, scratch):
-    with watched_appends(binary, os.path.join(scratch, "inline-codec"), "--memory_limit_bytes=-1") as is_inline:
+    with watched_appends(binary, os.path.join(scratch, "inline-codec"), "--memory_limit_bytes=-1") as (_, is_inline):
         for _ in range(10):
             check(not is_inline("kept", zstd_batch(200_000)), "a network thread expanded a large batch")
             check(not is_inline("converted", zstd_batch(1000)), "a network thread compressed a batch")
@@ -72,7 +93,7 @@ def a_network_thread_appends_a_compressed_batch_that_is_quick_to_check(binary, s
 
 def under_a_small_memory_limit_handlers_expand_every_batch(binary, scratch):
     with watched_appends(binary, os.path.join(scratch, "inline-limited"), f"--memory_limit_bytes={256 << 20}",
-                         "--socket_request_max_bytes=8500000") as is_inline:
+                         "--socket_request_max_bytes=8500000") as (_, is_inline):
         for _ in range(30):
             check(not is_inline("kept", zstd_batch(1000)), "a network thread expanded a batch")
         calls.wait_until(lambda: is_inline("kept", BATCH), "an append on a network thread")
@@ -108,5 +129,5 @@ def network_threads_come_and_go_between_their_writes(binary, scratch):
 
 
 ALL = [a_network_thread_makes_its_own_append_durable, network_threads_come_and_go_between_their_writes,
-       a_network_thread_appends_a_compressed_batch_that_is_quick_to_check,
+       a_network_thread_appends_a_compressed_batch_that_is_quick_to_check, after_a_stall_handlers_append_the_batches,
        with_two_directories_log_io_makes_every_write, under_a_small_memory_limit_handlers_expand_every_batch]

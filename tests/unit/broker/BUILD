@@ -180,6 +180,7 @@ gyre_cc_test(
         ":broker_test_util",
         "//engine/broker/handlers:served_apis",
         "//engine/broker/handlers/records:inline_produces",
+        "//engine/concurrent:stall_guard",
         "//engine/record:batch_builder",
     ],
 )

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "engine/broker/handlers/served_apis.h"
+#include "engine/concurrent/stall_guard.h"
 #include "engine/record/batch_builder.h"
 #include "gtest/gtest.h"
 #include "tests/unit/broker/broker_test_util.h"
@@ -84,14 +85,16 @@ TEST_F(InlineProducesTest, TheProcessorAnswersAProduceWhoseBatchHasBecomeDurable
 }
 
 TEST_F(InlineProducesTest, AStallSendsProducesToTheHandlersForAWhile) {
-  constexpr int64_t kStall = InlineProduces::kStallNs;
+  constexpr int64_t kStall = 10 * InlineProduces::kStallNs;
+  constexpr int64_t kPauseEnd =
+      (InlineProduces::kPausePerStall + 1) * kStall - StallGuard::kPauseCreditNs;
   const std::string frame = ProduceFrame(100);
   InlineProduces produces;
-  produces.OnServed(frame.size(), 0, kStall - 1);
+  for (int i = 0; i < 100; ++i) produces.OnServed(frame.size(), 0, InlineProduces::kStallNs - 1);
   EXPECT_TRUE(produces.Admits(frame, kStall));
   produces.OnServed(frame.size(), 0, kStall);
-  EXPECT_FALSE(produces.Admits(frame, InlineProduces::kPausePerStall * kStall));
-  EXPECT_TRUE(produces.Admits(frame, (InlineProduces::kPausePerStall + 1) * kStall));
+  EXPECT_FALSE(produces.Admits(frame, kPauseEnd - 1));
+  EXPECT_TRUE(produces.Admits(frame, kPauseEnd));
 }
 
 TEST_F(InlineProducesTest, LargeAndCompressedRequestsGetAQuarterOfTheTimeAndOneBurst) {

@@ -3,7 +3,7 @@
 // batches, or with compressed ones, gains only while the broker has time to spare, so such requests
 // get a bounded share of the processors' time.
 //
-// After a stall the handlers get every Produce for a while.
+// After stalls the handlers get every Produce for a while; see StallGuard.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_INLINE_PRODUCES_H_

@@ -280,7 +280,7 @@ TEST_F(BriefTurnTest, HandlerAnswersForAProcessorThatHasEnded) {
 }
 
 TEST_F(BriefTurnTest, PausesAfterAStall) {
-  Write(&lane_, [this](Tally&) { clock.AdvanceMs(10); });
+  Write(&lane_, [this](Tally&) { clock.AdvanceMs(20); });  // 10 ms above the credit
   EXPECT_EQ(Finish(), "rD");
   clock.AdvanceMs(10 * StallGuard::kPausePerStall - 1);
   Write(&lane_);
