@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/fs/file_error.h"
@@ -88,7 +89,7 @@ void OpenFileTable::MoveTo(const EntryRef& entry, std::list<EntryRef>* list) {
 absl::StatusOr<FileRef> OpenFileTable::Reopen(const EntryRef& entry) {
   if (FileRef file = entry->Use()) return file;
   if (entry->name_ == names_.end()) return FileError("open", entry->handle_->path(), ENOENT);
-  GYRE_ASSIGN_OR_RETURN(FileRef file, disk_.Open(entry->name_->first, entry->mode_));
+  GYRE_ASSIGN_OR_RETURN(FileRef file, disk_.Open(std::string(entry->name_->first), entry->mode_));
   reopen_count_.fetch_add(1, std::memory_order_relaxed);
   Install(entry, file);
   return file;
@@ -252,7 +253,9 @@ absl::Status OpenFileTable::Rename(const std::string& from, const std::string& t
   }
   for (const EntryRef& entry : moved) {
     auto node = names_.extract(entry->name_);
-    node.key().replace(0, from.size(), to);
+    entry->renamed_path_ =
+        std::make_unique<std::string>(absl::StrCat(to, node.key().substr(from.size())));
+    node.key() = *entry->renamed_path_;
     entry->name_ = names_.insert(std::move(node));
   }
   return absl::OkStatus();

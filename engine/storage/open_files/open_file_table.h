@@ -19,6 +19,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file.h"
 #include "engine/fs/file_system.h"
@@ -61,8 +62,9 @@ class OpenFileTable {
     // The table's lock guards the rest.
     OpenMode mode_ = OpenMode::kReadWrite;
     const File* handle_ = nullptr;
-    std::multimap<std::string, EntryRef>::iterator name_;  // end(): the file was removed
-    std::list<EntryRef>* list_ = nullptr;                  // null: the file is closed
+    std::unique_ptr<const std::string> renamed_path_;  // null: the file has its handle's path
+    std::multimap<absl::string_view, EntryRef>::iterator name_;  // end(): the file was removed
+    std::list<EntryRef>* list_ = nullptr;                        // null: the file is closed
     std::list<EntryRef>::iterator place_;
   };
 
@@ -117,7 +119,8 @@ class OpenFileTable {
   std::atomic<int64_t> reopen_count_{0};
 
   Mutex mutex_;
-  std::multimap<std::string, EntryRef> names_ ABSL_GUARDED_BY(mutex_);
+  // A key points into its entry's renamed_path_, or else into the path of the entry's handle.
+  std::multimap<absl::string_view, EntryRef> names_ ABSL_GUARDED_BY(mutex_);
   // Each open file is in one of these lists. Removed files do not count against the capacity.
   std::list<EntryRef> closable_ ABSL_GUARDED_BY(mutex_);
   std::list<EntryRef> pinned_ ABSL_GUARDED_BY(mutex_);

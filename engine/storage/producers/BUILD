@@ -46,6 +46,7 @@ gyre_cc_library(
     srcs = ["snapshot_files.cc"],
     hdrs = ["snapshot_files.h"],
     deps = [
+        ":log_location",
         ":producer_state",
         ":snapshot_format",
         "//engine/base:status_macros",
@@ -75,6 +76,7 @@ gyre_cc_library(
     srcs = ["producer_state_manager.cc"],
     hdrs = ["producer_state_manager.h"],
     deps = [
+        ":log_location",
         ":open_transactions",
         ":producer_budget",
         ":producer_replay",
@@ -118,6 +120,7 @@ gyre_cc_library(
     srcs = ["transaction_index.cc"],
     hdrs = ["transaction_index.h"],
     deps = [
+        ":log_location",
         ":producer_budget",
         "//engine/base:status_macros",
         "//engine/fs:file_system",
@@ -143,4 +146,10 @@ gyre_cc_library(
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
+)
+
+gyre_cc_library(
+    name = "log_location",
+    hdrs = ["log_location.h"],
+    deps = ["//engine/fs:file_system"],
 )

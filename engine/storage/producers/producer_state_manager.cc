@@ -20,13 +20,12 @@ constexpr int64_t kLogBytesPerSnapshotByte = 20;
 ProducerStateManager::ProducerStateManager(FileSystem& file_system, std::string directory,
                                            const Clock& clock, const LogSegments& segments,
                                            std::shared_ptr<ProducerBudget> budget)
-    : file_system_(&file_system),
-      directory_(std::move(directory)),
+    : location_{&file_system, std::move(directory)},
       clock_(clock),
       segments_(segments),
       state_(budget),
-      snapshots_(file_system, directory_),
-      index_(file_system, directory_, segments, std::move(budget)) {}
+      snapshots_(location_),
+      index_(location_, segments, std::move(budget)) {}
 
 ProducerVerdict ProducerStateManager::Check(const RecordBatchView& header,
                                             TransactionVersion version,
@@ -100,7 +99,7 @@ absl::Status ProducerStateManager::RemoveSnapshotsOutsideLog() {
   const int64_t end_offset = LogEndOffset();
   const auto is_outside = [&](int64_t at) { return at < first_base || at > end_offset; };
   GYRE_ASSIGN_OR_RETURN(const bool has_removed, snapshots_.RemoveIf(is_outside));
-  return has_removed ? file_system_->SyncDirectory(directory_) : absl::OkStatus();
+  return has_removed ? location_.file_system->SyncDirectory(location_.directory) : absl::OkStatus();
 }
 
 absl::Status ProducerStateManager::RemoveSnapshots(int64_t from_offset, int64_t end_offset) {
@@ -109,10 +108,8 @@ absl::Status ProducerStateManager::RemoveSnapshots(int64_t from_offset, int64_t 
 }
 
 void ProducerStateManager::Relocate(FileSystem& file_system, const std::string& directory) {
-  file_system_ = &file_system;
-  directory_ = directory;
-  snapshots_.Relocate(file_system, directory);
-  index_.Relocate(file_system, directory);
+  location_ = {&file_system, directory};
+  index_.OnRelocated();
 }
 
 absl::Status ProducerStateManager::Load(int64_t first_unsaved_offset) {
@@ -136,7 +133,7 @@ absl::Status ProducerStateManager::Load(int64_t first_unsaved_offset) {
   const bool was_long =
       loaded.has_skipped_damage || from_offset < segments_.Active()->base_offset();
   const absl::Status saved = was_long ? MaybeSnapshot(LogEndOffset()) : index_.Save();
-  LOG_IF(WARNING, !saved.ok()) << directory_ << ": " << saved;
+  LOG_IF(WARNING, !saved.ok()) << location_.directory << ": " << saved;
   return absl::OkStatus();
 }
 

@@ -17,6 +17,7 @@
 #include "engine/base/clock.h"
 #include "engine/fs/file_system.h"
 #include "engine/storage/index/aborted_transactions.h"
+#include "engine/storage/producers/log_location.h"
 #include "engine/storage/producers/open_transactions.h"
 #include "engine/storage/producers/producer_budget.h"
 #include "engine/storage/producers/producer_state.h"
@@ -70,8 +71,7 @@ class ProducerStateManager {
   // them.
   absl::Status Replay(int64_t from_offset, int64_t end_offset);
 
-  FileSystem* file_system_;
-  std::string directory_;
+  LogLocation location_;
   const Clock& clock_;
   const LogSegments& segments_;
   ProducerState state_;

@@ -24,7 +24,7 @@ absl::StatusOr<ProducerMap> Read(FileSystem& file_system, const std::string& pat
 }  // namespace
 
 std::string SnapshotFiles::PathOf(int64_t offset) const {
-  return absl::StrCat(directory_, "/", LogSegment::FileName(offset, kSuffix));
+  return absl::StrCat(location_.directory, "/", LogSegment::FileName(offset, kSuffix));
 }
 
 void SnapshotFiles::Discover(const std::vector<std::string>& names) {
@@ -44,7 +44,7 @@ SnapshotFiles::Loaded SnapshotFiles::ReadUpTo(int64_t max_offset) const {
   Loaded loaded;
   for (auto above = offsets_.upper_bound(max_offset); above != offsets_.begin();) {
     const int64_t offset = *--above;
-    absl::StatusOr<ProducerMap> producers = Read(*file_system_, PathOf(offset), offset);
+    absl::StatusOr<ProducerMap> producers = Read(*location_.file_system, PathOf(offset), offset);
     if (producers.ok()) {
       loaded.offset = offset;
       loaded.was_found = true;
@@ -68,7 +68,7 @@ absl::Status SnapshotFiles::Write(int64_t offset, const ProducerMap& producers) 
   offsets_.insert(offset);
   may_hold_producers_ = true;
   const std::string bytes = EncodeProducerSnapshot(producers);
-  GYRE_RETURN_IF_ERROR(file_system_->WriteFileAtomically(PathOf(offset), bytes));
+  GYRE_RETURN_IF_ERROR(location_.file_system->WriteFileAtomically(PathOf(offset), bytes));
   written_bytes_ = std::ssize(bytes);
   newest_intact_offset_ = offset;
   may_hold_producers_ = !producers.empty();
@@ -80,7 +80,7 @@ absl::StatusOr<bool> SnapshotFiles::RemoveIf(absl::FunctionRef<bool(int64_t offs
   for (auto next = offsets_.begin(); next != offsets_.end();) {
     const int64_t offset = *next++;
     if (!is_obsolete(offset)) continue;
-    absl::Status removed = file_system_->Remove(PathOf(offset));
+    absl::Status removed = location_.file_system->Remove(PathOf(offset));
     if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
     if (offset == newest_intact_offset_) newest_intact_offset_ = -1;
     offsets_.erase(offset);

@@ -2,7 +2,7 @@
 // below its offset.
 //
 // Threads: one at a time.
-// Borrows: the FileSystem.
+// Borrows: the location.
 #ifndef GYRE_ENGINE_STORAGE_PRODUCERS_SNAPSHOT_FILES_H_
 #define GYRE_ENGINE_STORAGE_PRODUCERS_SNAPSHOT_FILES_H_
 
@@ -15,7 +15,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/fs/file_system.h"
+#include "engine/storage/producers/log_location.h"
 #include "engine/storage/producers/producer_state.h"
 
 namespace gyre {
@@ -29,14 +29,8 @@ class SnapshotFiles {
     bool has_skipped_damage = false;
   };
 
-  SnapshotFiles(FileSystem& file_system, std::string directory)
-      : file_system_(&file_system), directory_(std::move(directory)) {}
+  explicit SnapshotFiles(const LogLocation& location) : location_(location) {}
 
-  // Precondition: `directory` has copies of all snapshots.
-  void Relocate(FileSystem& file_system, std::string directory) {
-    file_system_ = &file_system;
-    directory_ = std::move(directory);
-  }
   // Notes the snapshots among the directory's entries `names`.
   void Discover(const std::vector<std::string>& names);
   // Reads the newest readable snapshot, and logs the unreadable snapshots above it.
@@ -61,8 +55,7 @@ class SnapshotFiles {
  private:
   std::string PathOf(int64_t offset) const;
 
-  FileSystem* file_system_;
-  std::string directory_;
+  const LogLocation& location_;
   std::set<int64_t> offsets_;
   int64_t newest_intact_offset_ = -1;
   int64_t written_bytes_ = 0;

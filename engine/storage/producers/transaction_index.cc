@@ -17,7 +17,8 @@ constexpr int64_t kAbortedEntryBytes = AbortedTransaction::kStoredBytes;
 }  // namespace
 
 std::string TransactionIndex::PathOf(int64_t base_offset) const {
-  return absl::StrCat(directory_, "/", LogSegment::FileName(base_offset, kAbortedFileSuffix));
+  return absl::StrCat(location_.directory, "/",
+                      LogSegment::FileName(base_offset, kAbortedFileSuffix));
 }
 
 int64_t TransactionIndex::NextBase(int64_t base_offset) const {
@@ -43,7 +44,7 @@ absl::Status TransactionIndex::CheckRoom() const {
       "the broker's partitions have reached their limit of ", budget_->max_aborts(),
       " aborted transactions, and this partition holds ", count_,
       ". Delete old records or shorten their retention, or raise --max_producer_states");
-  LOG_EVERY_N(WARNING, 1000) << directory_ << ": a transaction is refused: " << why;
+  LOG_EVERY_N(WARNING, 1000) << location_.directory << ": a transaction is refused: " << why;
   return absl::ResourceExhaustedError(why);
 }
 
@@ -51,7 +52,8 @@ int64_t TransactionIndex::Load(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const std::optional<int64_t> base = LogSegment::ParseFileName(name, kAbortedFileSuffix);
     if (!base.has_value() || !HasSegment(*base)) continue;
-    const absl::Status loaded = entries_.Load(*file_system_, PathOf(*base), *base, NextBase(*base));
+    const absl::Status loaded =
+        entries_.Load(*location_.file_system, PathOf(*base), *base, NextBase(*base));
     LOG_IF(WARNING, !loaded.ok()) << loaded << "; rebuilding it from the log";
     if (!loaded.ok() || entries_.CountEndingIn(*base, NextBase(*base)) == 0)
       outdated_.insert(*base);
@@ -68,7 +70,7 @@ absl::Status TransactionIndex::CutAtLogEnd() {
   Recount();
   outdated_.insert(active->base_offset());
   const absl::StatusOr<FileRef> file =
-      file_system_->Open(PathOf(active->base_offset()), OpenMode::kReadWrite);
+      location_.file_system->Open(PathOf(active->base_offset()), OpenMode::kReadWrite);
   if (absl::IsNotFound(file.status())) return absl::OkStatus();
   GYRE_RETURN_IF_ERROR(file.status());
   GYRE_ASSIGN_OR_RETURN(const int64_t size_bytes, (*file)->SizeBytes());
@@ -102,7 +104,7 @@ void TransactionIndex::Add(const AbortedTransaction& transaction) {
   if (budget_ == nullptr || budget_->abort_count() < budget_->max_aborts() / 2) return;
   LOG_EVERY_N(WARNING, 10'000) << "the partitions hold " << budget_->abort_count()
                                << " aborted transactions, " << count_ << " of them in "
-                               << directory_ << "; new transactions are refused at "
+                               << location_.directory << "; new transactions are refused at "
                                << budget_->max_aborts()
                                << ". Shorten the retention, or raise --max_producer_states";
 }
@@ -120,10 +122,10 @@ absl::Status TransactionIndex::Rewrite(int64_t base_offset) {
   const std::string bytes =
       EncodeAbortedTransactions(entries_.EndingIn(base_offset, NextBase(base_offset)));
   // Atomic, because a file that a crash has left short would look whole.
-  if (!bytes.empty()) return file_system_->WriteFileAtomically(PathOf(base_offset), bytes);
-  absl::Status removed = file_system_->Remove(PathOf(base_offset));
+  if (!bytes.empty()) return location_.file_system->WriteFileAtomically(PathOf(base_offset), bytes);
+  absl::Status removed = location_.file_system->Remove(PathOf(base_offset));
   if (!removed.ok() && !absl::IsNotFound(removed)) return removed;
-  return file_system_->SyncDirectory(directory_);
+  return location_.file_system->SyncDirectory(location_.directory);
 }
 
 absl::Status TransactionIndex::AppendUnsaved() {
@@ -134,14 +136,15 @@ absl::Status TransactionIndex::AppendUnsaved() {
   const int64_t position =
       entries_.CountEndingIn(base_offset, first_unsaved_offset_) * kAbortedEntryBytes;
   GYRE_ASSIGN_OR_RETURN(const FileRef file,
-                        file_system_->Open(PathOf(base_offset), OpenMode::kCreate));
+                        location_.file_system->Open(PathOf(base_offset), OpenMode::kCreate));
   GYRE_RETURN_IF_ERROR(file->WriteAll(position, bytes.data(), bytes.size()));
   if (absl::Status synced = file->Sync(); !synced.ok()) {
     // The kernel may have given up the page that the new entries share with older entries.
     outdated_.insert(base_offset);
     return synced;
   }
-  return position == 0 ? file_system_->SyncDirectory(directory_) : absl::OkStatus();
+  return position == 0 ? location_.file_system->SyncDirectory(location_.directory)
+                       : absl::OkStatus();
 }
 
 void TransactionIndex::ForgetRemovedSegments() {
@@ -153,7 +156,8 @@ void TransactionIndex::ForgetRemovedSegments() {
 
 absl::Status TransactionIndex::Reload(int64_t base_offset, int64_t end_offset) {
   if (entries_.CountEndingIn(base_offset, end_offset) == 0) return absl::OkStatus();
-  absl::Status loaded = entries_.Load(*file_system_, PathOf(base_offset), base_offset, end_offset);
+  absl::Status loaded =
+      entries_.Load(*location_.file_system, PathOf(base_offset), base_offset, end_offset);
   if (absl::IsNotFound(loaded)) {
     entries_.Replace(base_offset, end_offset, {});
     loaded = absl::OkStatus();
@@ -162,9 +166,7 @@ absl::Status TransactionIndex::Reload(int64_t base_offset, int64_t end_offset) {
   return loaded;
 }
 
-void TransactionIndex::Relocate(FileSystem& file_system, std::string directory) {
-  file_system_ = &file_system;
-  directory_ = std::move(directory);
+void TransactionIndex::OnRelocated() {
   first_unsaved_offset_ = INT64_MAX;
   outdated_.clear();
 }

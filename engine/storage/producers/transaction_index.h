@@ -5,7 +5,7 @@
 //
 // Threads: one at a time; entries() any.
 // Owns: its entries, and their share of the budget.
-// Borrows: the FileSystem and the log's segments.
+// Borrows: the location and the log's segments.
 #ifndef GYRE_ENGINE_STORAGE_PRODUCERS_TRANSACTION_INDEX_H_
 #define GYRE_ENGINE_STORAGE_PRODUCERS_TRANSACTION_INDEX_H_
 
@@ -18,8 +18,8 @@
 
 #include "absl/status/status.h"
 #include "absl/types/span.h"
-#include "engine/fs/file_system.h"
 #include "engine/storage/index/aborted_transactions.h"
+#include "engine/storage/producers/log_location.h"
 #include "engine/storage/producers/producer_budget.h"
 #include "engine/storage/segment/log_segments.h"
 
@@ -28,12 +28,9 @@ namespace gyre {
 class TransactionIndex {
  public:
   // Without a budget the number of entries is unbounded.
-  TransactionIndex(FileSystem& file_system, std::string directory, const LogSegments& segments,
+  TransactionIndex(const LogLocation& location, const LogSegments& segments,
                    std::shared_ptr<ProducerBudget> budget)
-      : file_system_(&file_system),
-        directory_(std::move(directory)),
-        segments_(segments),
-        budget_(std::move(budget)) {}
+      : location_(location), segments_(segments), budget_(std::move(budget)) {}
   ~TransactionIndex() { SetCount(0); }
 
   const AbortedTransactions& entries() const { return entries_; }
@@ -60,8 +57,8 @@ class TransactionIndex {
   void ForgetRemovedSegments();
   // Takes the entries of a segment that compaction has written from its file.
   absl::Status Reload(int64_t base_offset, int64_t end_offset);
-  // Precondition: the files in `directory` equal the entries.
-  void Relocate(FileSystem& file_system, std::string directory);
+  // Precondition: the files at the new location equal the entries.
+  void OnRelocated();
 
  private:
   std::string PathOf(int64_t base_offset) const;
@@ -73,8 +70,7 @@ class TransactionIndex {
   void SetCount(int64_t count);
   void Recount() { SetCount(entries_.CountEndingIn(0, INT64_MAX)); }
 
-  FileSystem* file_system_;
-  std::string directory_;
+  const LogLocation& location_;
   const LogSegments& segments_;
   const std::shared_ptr<ProducerBudget> budget_;
   AbortedTransactions entries_;
