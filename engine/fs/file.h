@@ -69,6 +69,8 @@ class File {
   // the cache has bytes that the disk has not. False when some of it may stay in the cache, and the
   // caller must write those bytes again.
   virtual bool DropCached(int64_t position) { return false; }
+  // A hint that the file will be read in order, which lets the kernel read further ahead.
+  virtual void AdviseSequential() const {}
   virtual absl::StatusOr<int64_t> SizeBytes() const = 0;
   // True when every page of [position, position + size) is in the page cache
   // (cachestat, else mincore). A hint: it may be stale at once.

@@ -149,6 +149,8 @@ bool PosixFile::TryStartWriteback(int64_t end_position) {
 
 bool PosixFile::DropCached(int64_t position) { return DropCachedPages(fd_, position); }
 
+void PosixFile::AdviseSequential() const { posix_fadvise(fd_, 0, 0, POSIX_FADV_SEQUENTIAL); }
+
 absl::StatusOr<int64_t> PosixFile::SizeBytes() const {
   struct stat info;
   if (fstat(fd_, &info) != 0) return FileError("fstat", path_, errno);

@@ -19,6 +19,7 @@ import admin_pages
 import alert_rules
 import bad_input
 import clients
+import cold_fetches
 import compacted_topics
 import coordinator_state
 import crowds
@@ -50,7 +51,7 @@ from harness import IS_SANITIZED, Gyred, Runner, TemporaryDirectory, check_equal
 
 # The long cases come first, so that no case runs alone at the end.
 WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_disks, short_memory, startup,
-                          server_properties, starting, listening, stopping, data_health, tail_consumers,
+                          server_properties, starting, listening, stopping, data_health, tail_consumers, cold_fetches,
                           small_commits, small_produces, writeback, topic_settings, alert_rules, takeover, standby,
                           released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues)
 

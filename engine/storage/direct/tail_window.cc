@@ -71,6 +71,10 @@ TailWindow::Stretch TailWindow::Find(uint64_t file_id, int64_t position, int64_t
                                   static_cast<uint32_t>(size_bytes))};
 }
 
+bool RecentBytes::Contains(int64_t position) const {
+  return window_ != nullptr && !window_->Find(file_id_, position, position + 1).kept.empty();
+}
+
 absl::Status RecentBytes::Read(const File& file, int64_t position, char* to,
                                int64_t size_bytes) const {
   if (window_ == nullptr) return file.ReadExactly(position, to, static_cast<size_t>(size_bytes));

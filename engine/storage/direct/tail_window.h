@@ -84,6 +84,7 @@ class RecentBytes {
   RecentBytes() = default;
   RecentBytes(TailWindow& window, uint64_t file_id) : window_(&window), file_id_(file_id) {}
 
+  bool Contains(int64_t position) const;
   // As File::ReadExactly, but `file` is asked only for the bytes that the window lacks.
   absl::Status Read(const File& file, int64_t position, char* to, int64_t size_bytes) const;
   // The bytes of `slice`, if the window has all of them as small runs; else an empty buffer.

@@ -76,6 +76,14 @@ struct PartitionLogOptions {
   std::shared_ptr<ProducerBudget> producer_budget;
 };
 
+// How a read that `max_bytes` cuts short finds its end.
+enum class ReadEnd : uint8_t {
+  kExact,
+  // A read from the disk may end at an index entry (decision 0074). `next_offset` may then lie
+  // inside the slice, and a damaged index may cut any batch but the first.
+  kByIndexIfCold,
+};
+
 struct ReadResult {
   // kNone, kKafkaStorageError, kUnknownTopicOrPartition, or kOffsetOutOfRange, with which the log's
   // start and end offsets are still filled in.
@@ -165,7 +173,7 @@ class PartitionLog : public Flushable,
   // where the read would have to open a file or to search in one. A reader that follows the log's
   // end needs neither.
   std::optional<ReadResult> TryRead(int64_t offset, int64_t max_bytes, int64_t upper_bound_offset,
-                                    bool min_one_batch) const;
+                                    bool min_one_batch, ReadEnd read_end = ReadEnd::kExact) const;
   // A reader has all committed records, so gathered appends and the next append are synced at once.
   void OnReaderAtEnd();
   // The end of the records that were answered ahead of a sync that could be delayed.

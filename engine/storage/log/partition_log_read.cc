@@ -124,6 +124,7 @@ struct Range {
   LogSegment::Extent extent;
   int64_t position = 0;
   OffsetPosition end;
+  bool is_exact = true;  // Otherwise end.offset lies before end.position.
 };
 
 // Serves a reader that follows the log's end without reading a header: the active segment
@@ -142,12 +143,12 @@ Range FindRecentRange(const LogSegments& segments, int64_t offset, int64_t bound
   return {std::move(active), extent, *position, {bound_offset, *end_position}};
 }
 
-// The arguments are those of PartitionLog::Read.
+// The arguments are those of PartitionLog::TryRead.
 absl::StatusOr<Range> FindRange(const LogSegments& segments, int64_t offset, int64_t bound_offset,
-                                int64_t max_bytes, bool min_one_batch) {
+                                int64_t max_bytes, bool min_one_batch, ReadEnd read_end) {
   AssertMayBlock("searches in a segment");
   Range range;
-  auto& [segment, extent, position, end] = range;
+  auto& [segment, extent, position, end, is_exact] = range;
   const absl::StatusOr<LogSegment::Batch> first = segments.FindBatch(offset, &segment, &extent);
   if (!segment) return range;
   if (absl::IsOutOfRange(first.status()) || (first.ok() && first->last_offset >= bound_offset)) {
@@ -173,6 +174,14 @@ absl::StatusOr<Range> FindRange(const LogSegments& segments, int64_t offset, int
     return range;
   }
   end.offset = first->last_offset + 1;
+  if (read_end == ReadEnd::kByIndexIfCold) {
+    if (const std::optional<int64_t> indexed = segment->FindEndOfColdRead(position, limit)) {
+      segment->file()->AdviseSequential();
+      is_exact = *indexed <= first->end_position;
+      end.position = std::max(*indexed, first->end_position);
+      return range;
+    }
+  }
   GYRE_ASSIGN_OR_RETURN(end.position, segment->EndOfBatchesBefore(first->end_position, limit,
                                                                   end.position, &end.offset));
   return range;
@@ -195,8 +204,8 @@ ReadResult PartitionLog::Read(int64_t offset, int64_t max_bytes, int64_t upper_b
 }
 
 std::optional<ReadResult> PartitionLog::TryRead(int64_t offset, int64_t max_bytes,
-                                                int64_t upper_bound_offset,
-                                                bool min_one_batch) const {
+                                                int64_t upper_bound_offset, bool min_one_batch,
+                                                ReadEnd read_end) const {
   ReadResult result;
   result.next_offset = offset;
   if (deleted_.load(std::memory_order_acquire)) {
@@ -236,13 +245,15 @@ std::optional<ReadResult> PartitionLog::TryRead(int64_t offset, int64_t max_byte
   const bool may_block = MayBlock();
   absl::StatusOr<Range> found = FindRecentRange(segments_, offset, bound_offset, max_bytes);
   if (!found->segment && !may_block) return std::nullopt;
-  if (!found->segment) found = FindRange(segments_, offset, bound_offset, max_bytes, min_one_batch);
+  if (!found->segment) {
+    found = FindRange(segments_, offset, bound_offset, max_bytes, min_one_batch, read_end);
+  }
   if (!found.ok()) return failed(found.status());
-  const auto& [segment, extent, position, end] = *found;
+  const auto& [segment, extent, position, end, is_exact] = *found;
   if (!segment) return out_of_range();
   result.next_offset = end.offset;
   if (end.position == position) return result;
-  segment->NoteReadEnd(end);
+  if (is_exact) segment->NoteReadEnd(end);
   result.slice = {may_block ? segment->file() : segment->file()->Pin(), position,
                   end.position - position};
   if (!result.slice.file) return std::nullopt;

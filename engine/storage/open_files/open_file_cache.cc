@@ -119,6 +119,10 @@ class OpenFileCache::CachedFile final : public File {
     return file.ok() && (*file)->DropCached(position);
   }
 
+  void AdviseSequential() const override {
+    if (const FileRef file = entry_->Use()) file->AdviseSequential();
+  }
+
   absl::StatusOr<int64_t> SizeBytes() const override {
     GYRE_ASSIGN_OR_RETURN(const FileRef file, Acquire());
     return file->SizeBytes();

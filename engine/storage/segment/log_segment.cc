@@ -1,6 +1,7 @@
 #include "engine/storage/segment/log_segment.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -306,6 +307,18 @@ absl::StatusOr<int64_t> LogSegment::EndOfBatchesBefore(int64_t from, int64_t lim
     return EndOfBatchesFrom(from, from, limit, end_position, next_offset);
   }
   *next_offset = found_next;
+  return end;
+}
+
+std::optional<int64_t> LogSegment::FindEndOfColdRead(int64_t position, int64_t limit) const {
+  // The end of a shorter read lies within the kernel's default read-ahead.
+  constexpr int64_t kMinBytes = 128 << 10;
+  if (limit - position < kMinBytes || recent_bytes().Contains(limit) ||
+      file_->IsResident(limit, 1)) {
+    return std::nullopt;
+  }
+  const int64_t end = offset_index_.LookupPosition(limit).position;
+  if (end < std::midpoint(position, limit) || end > limit) return std::nullopt;
   return end;
 }
 

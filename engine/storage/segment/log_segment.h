@@ -148,6 +148,9 @@ class LogSegment : public RefCounted {
   // `from` and leaves `next_offset` alone.
   absl::StatusOr<int64_t> EndOfBatchesBefore(int64_t from, int64_t limit, int64_t end_position,
                                              int64_t* next_offset) const;
+  // An end for a long read from `position` up to `limit`, by the index alone. No value if the bytes
+  // at `limit` are in memory, or if the index has no entry in the second half of the range.
+  std::optional<int64_t> FindEndOfColdRead(int64_t position, int64_t limit) const;
   // The first batch with max timestamp >= `timestamp`, from `from_offset` on.
   absl::StatusOr<Batch> FindBatchByTimestamp(int64_t timestamp, int64_t from_offset,
                                              int64_t end_position) const;

@@ -28,6 +28,64 @@ TEST(PartitionLogTest, ReadsReturnWholeBatchesWithinTheLimit) {
   }
 }
 
+ReadResult ReadByIndex(LogFixture& f, int64_t offset, int64_t max_bytes,
+                       int64_t bound = INT64_MAX) {
+  return f.log->TryRead(offset, max_bytes, bound, true, ReadEnd::kByIndexIfCold)
+      .value_or(ReadResult());
+}
+
+TEST(PartitionLogTest, AColdReadIsAPrefixOfWholeBatchesOfTheExactRead) {
+  Random random(1);
+  int inexact_count = 0;
+  for (const int32_t interval_bytes : {0, 4096, 100'000, 10'000'000}) {
+    LogFixture f;
+    f.options.config.index_interval_bytes = interval_bytes;
+    f.Create();
+    for (int i = 0; i < 200; ++i)
+      f.Add(MakeBatch("a", 2, random.Below(random.OneIn(20) ? 80'000 : 3'000)));
+    for (int i = 0; i < 300; ++i) {
+      const int64_t offset = random.Between(0, 199);
+      const int64_t bound = random.Between(200, 400);
+      const int64_t max_bytes = random.Between(0, 400'000);
+      const bool is_hot = random.OneIn(4);
+      f.disk.SetResident(is_hot);
+      const ReadResult read = ReadByIndex(f, offset, max_bytes, bound);
+      // The log must not remember an inexact end for the next reader.
+      const ReadResult next = f.Read(read.next_offset, 1);
+      if (read.next_offset < 400) ASSERT_EQ(next.next_offset, read.next_offset + 2);
+      const ReadResult exact = f.Read(offset, max_bytes, bound);
+      const int64_t size_bytes = read.slice.size_bytes;
+      ASSERT_EQ(read.slice.position, exact.slice.position);
+      ASSERT_LE(size_bytes, exact.slice.size_bytes);
+      ASSERT_GE(size_bytes, exact.slice.size_bytes - (is_hot ? 0 : interval_bytes));
+      ASSERT_GE(size_bytes, exact.slice.size_bytes / 2);
+      const ReadResult whole = f.Read(offset, size_bytes);
+      ASSERT_EQ(whole.slice.size_bytes, size_bytes);
+      ASSERT_GT(read.next_offset, offset);
+      ASSERT_LE(read.next_offset, whole.next_offset);
+      inexact_count += read.next_offset < whole.next_offset;
+    }
+  }
+  EXPECT_GT(inexact_count, 100);
+}
+
+TEST(PartitionLogTest, ADamagedIndexDoesNotCutTheFirstBatchOfAColdRead) {
+  LogFixture f;
+  f.Create();
+  const std::string batch = MakeBatch("a", 1, 150'000);
+  for (int i = 0; i < 4; ++i) f.Add(batch);
+  ASSERT_TRUE(f.log->Close().ok());
+  f.Open(/*clean=*/true, 4);
+  const FileRef index =
+      *f.disk.Open("/data/t-0/" + LogSegment::FileName(0, ".index"), OpenMode::kReadWrite);
+  char position[4];
+  StoreBigEndian<int32_t>(position, 140'000);
+  ASSERT_TRUE(index->WriteAll(4, position, sizeof position).ok());
+  f.disk.SetResident(false);
+  ASSERT_EQ(f.log->Segments().front()->FindEndOfColdRead(0, 200'000), 140'000);
+  EXPECT_EQ(ReadByIndex(f, 0, 200'000).slice.size_bytes, std::ssize(batch));
+}
+
 TEST(PartitionLogTest, TheFirstBatchIsReturnedEvenIfLargerThanTheLimit) {
   LogFixture f;
   f.Create();

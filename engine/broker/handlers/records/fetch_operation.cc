@@ -271,7 +271,7 @@ void FetchOperation::ReadForConsumer(PartitionState& state, int64_t max_bytes, b
   TakeRead(state,
            read_committed_ ? TryReadCommitted(state, max_bytes, min_one_batch)
                            : log.TryRead(state.fetch_offset, max_bytes, state.visible_end.value(),
-                                         min_one_batch),
+                                         min_one_batch, ReadEnd::kByIndexIfCold),
            max_bytes);
   if (!needs_read_ && state.error == ErrorCode::kNone &&
       Offset(state.next_offset) >= state.high_watermark) {
@@ -308,8 +308,10 @@ std::optional<ReadResult> FetchOperation::TryReadCommitted(PartitionState& state
     // A truncation lowers the stable offset, and then removes the aborts whose markers it has cut.
     state.visible_end = state.last_stable_offset =
         std::min(state.last_stable_offset, state.partition->last_stable_offset());
-    std::optional<ReadResult> read =
-        log.TryRead(state.fetch_offset, max_bytes, state.visible_end.value(), min_one_batch);
+    // Every abort below the stable offset is listed by now, and needs the slice's last offset.
+    const ReadEnd read_end = aborted.empty() ? ReadEnd::kByIndexIfCold : ReadEnd::kExact;
+    std::optional<ReadResult> read = log.TryRead(
+        state.fetch_offset, max_bytes, state.visible_end.value(), min_one_batch, read_end);
     state.aborted.clear();
     if (!read.has_value() || read->slice.size_bytes == 0) return read;
     if (!aborted.empty())

@@ -75,7 +75,8 @@ void FetchOperation::ReadForFollower(const FollowerFetch& follower, PartitionSta
     }
     if (!is_held || throttle_left_bytes_ > 0) {
       TakeRead(state,
-               log.TryRead(state.fetch_offset, max_bytes, state.visible_end.value(), min_one_batch),
+               log.TryRead(state.fetch_offset, max_bytes, state.visible_end.value(), min_one_batch,
+                           ReadEnd::kByIndexIfCold),
                max_bytes);
     }
     if (is_held) throttle_left_bytes_ -= std::min(state.slice.size_bytes, throttle_left_bytes_);

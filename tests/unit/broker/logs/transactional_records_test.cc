@@ -407,6 +407,17 @@ TEST_F(TransactionalRecordsTest, DescribeProducersShowsEachPartitionsOpenTransac
 
 // --- Reading.
 
+TEST_F(TransactionalRecordsTest, AColdFetchNamesTheAbortsBehindItsFirstBatch) {
+  Produce("t", MakeBatch("x"));
+  Add(7);
+  End(7, false);
+  for (int i = 0; i < 3; ++i) Produce("t", MakeBatch("x", 1, 90'000));
+  disk.SetResident(false);
+  proto::FetchRequest request = CommittedFetch(0);
+  request.topics[0].partitions[0].partition_max_bytes = 200'000;
+  EXPECT_EQ(TextOf(Call(request, 12)), "0 1 2 3 4 aborted 7@1 stable 6 end 6");
+}
+
 TEST_F(TransactionalRecordsTest, ReadersOfCommittedRecordsStopAtTheOldestOpenTransaction) {
   Produce("t", MakeBatch("x"));
   Add(7);
