@@ -45,6 +45,11 @@ size_t PageSize() {
   return size;
 }
 
+bool IsOnOverlay(int fd) {
+  struct statfs volume = {};
+  return fstatfs(fd, &volume) == 0 && volume.f_type == OVERLAYFS_SUPER_MAGIC;
+}
+
 bool MincoreSaysResident(int fd, int64_t first_page_position, size_t page_count) {
   const size_t size_bytes = page_count * PageSize();
   // The mapping reads nothing; it only gives mincore an address to ask about.
@@ -77,6 +82,14 @@ bool ResidencyProbe::IsResident(int fd, int64_t position, size_t size_bytes) {
   }
   return MincoreSaysResident(fd, first_page * page_size, page_count);
 }
+
+PosixFile::PosixFile(int fd, std::string path, ResidencyProbe* probe,
+                     std::atomic<int>* direct_count)
+    : fd_(fd),
+      is_on_overlay_(IsOnOverlay(fd)),
+      path_(std::move(path)),
+      probe_(probe),
+      direct_(direct_count) {}
 
 PosixFile::~PosixFile() { close(fd_); }
 
@@ -141,10 +154,7 @@ bool PosixFile::TryStartWriteback(int64_t end_position) {
   const int64_t size_bytes = end_position - end_position % static_cast<int64_t>(PageSize());
   if (size_bytes == 0) return true;  // The kernel would take 0 for the whole file.
   // A flag that waits would take the kernel's report of a failure away from the next fdatasync.
-  if (sync_file_range(fd_, 0, size_bytes, SYNC_FILE_RANGE_WRITE) != 0) return false;
-  // An overlay reports success, but does not pass the call on to its upper layer.
-  struct statfs volume = {};
-  return fstatfs(fd_, &volume) == 0 && volume.f_type != OVERLAYFS_SUPER_MAGIC;
+  return !is_on_overlay_ && sync_file_range(fd_, 0, size_bytes, SYNC_FILE_RANGE_WRITE) == 0;
 }
 
 bool PosixFile::DropCached(int64_t position) { return DropCachedPages(fd_, position); }
@@ -158,8 +168,11 @@ absl::StatusOr<int64_t> PosixFile::SizeBytes() const {
 }
 
 bool PosixFile::IsResident(int64_t position, size_t size_bytes) const {
-  if (!probe_->IsResident(fd_, position, size_bytes)) return false;
   if (size_bytes == 0) return true;
+  // Without the lasting mapping the pages count as cold, which costs no more than a new mapping.
+  if (is_on_overlay_ && residency_.ResidentBytes(fd_, position, size_bytes) == size_bytes)
+    return true;
+  if (!probe_->IsResident(fd_, position, size_bytes)) return false;
   // Read-ahead goes forwards: once the last page is there the others are, too. This costs a
   // system call and no copy worth mentioning.
   char byte;

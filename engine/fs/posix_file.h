@@ -40,8 +40,7 @@ class PosixFile final : public File {
  public:
   // `probe` and `direct_count` outlive the file.
   PosixFile(int fd, std::string path, ResidencyProbe* probe,
-            std::atomic<int>* direct_count = nullptr)
-      : fd_(fd), path_(std::move(path)), probe_(probe), direct_(direct_count) {}
+            std::atomic<int>* direct_count = nullptr);
   ~PosixFile() override;
 
   int fd() const override { return fd_; }
@@ -70,6 +69,9 @@ class PosixFile final : public File {
   IoResult ReadNoWait(int64_t position, void* to, size_t size_bytes) const;
 
   const int fd_;
+  // An overlay passes neither cachestat(2) nor sync_file_range(2) on to its layers, and reports
+  // success for both.
+  const bool is_on_overlay_;
   const std::string path_;
   ResidencyProbe* const probe_;
   // Relaxed: as the probe's.

@@ -2,6 +2,7 @@
 import contextlib
 import os
 import resource
+from functools import partial
 from pathlib import Path
 
 import calls
@@ -9,10 +10,12 @@ import kafka_wire as wire
 from harness import Gyred, Skip, check, check_equal
 from held_calls import HeldCalls
 from messages import Client
+from volumes import Overlay
 
 BATCH = wire.batch([(None, bytes(10_000))])
 BATCH_COUNT = 400
 BATCHES_PER_INDEX_ENTRY = 10
+FETCH_BYTES = 1 << 20  # 104 batches
 
 
 def evict(segment):
@@ -28,29 +31,35 @@ def can_be_cold(segment):
     return resource.getrusage(resource.RUSAGE_THREAD).ru_inblock > blocks
 
 
-def fetched_offsets(client, offset):
-    error, _, records = client.fetch("t", 0, offset)
+def fetched_offsets(client, offset, isolation=0):
+    error, _, records = client.fetch("t", 0, offset, FETCH_BYTES, isolation=isolation)
     check_equal((error, len(records) % len(BATCH)), (0, 0), "the error and the bytes of a cut batch")
     return [batch.base_offset for batch in wire.split_batches(records)]
 
 
-def a_cold_fetch_ends_at_an_index_entry_and_asks_for_more_read_ahead(binary, scratch):
-    def fetches_up_to_an_entry():
-        evict(segment)  # A page stays while a socket's buffer refers to it.
-        return len(fetched_offsets(client, 0)) % BATCHES_PER_INDEX_ENTRY == 0
+def check_fetches(binary, directory, backing_directory):
+    # The kernel may keep or drop a page against the test's wish, so both kinds of fetch are repeated.
+    def hot_fetch_is_full():
+        segment.read_bytes()
+        return len(fetched_offsets(client, 0)) == FETCH_BYTES // len(BATCH)
 
-    server = Gyred(binary, os.path.join(scratch, "cold-fetch"))
+    def cold_fetch_ends_at_an_entry(isolation):
+        evict(segment)
+        return len(fetched_offsets(client, 0, isolation)) % BATCHES_PER_INDEX_ENTRY == 0
+
+    server = Gyred(binary, str(directory))
     with HeldCalls("fadvise64") as advice, contextlib.ExitStack() as stack:
         advice.spawn(lambda: stack.enter_context(server))
         client = stack.enter_context(Client(server.port))
         calls.create_topic(client, "t", configs={"index.interval.bytes": str(BATCHES_PER_INDEX_ENTRY * len(BATCH) - 1)})
         for _ in range(BATCH_COUNT):
             check_equal(client.produce("t", 0, BATCH, acks=-1)[0], 0, "produce")
-        segment, = Path(server.directory).glob("t-0/*.log")
+        segment, = backing_directory.glob("t-0/*.log")
         if not can_be_cold(segment):
             raise Skip("the file system reads from no disk")
         advice_count = len(advice.callers)
-        calls.wait_until(fetches_up_to_an_entry, "a fetch that ends at an index entry", seconds=30)
+        for isolation in (0, 1):
+            calls.wait_until(partial(cold_fetch_ends_at_an_entry, isolation), "a cold fetch", seconds=30)
         check(len(advice.callers) > advice_count, "the kernel got no advice")
 
         offsets = []
@@ -60,6 +69,19 @@ def a_cold_fetch_ends_at_an_index_entry_and_asks_for_more_read_ahead(binary, scr
             check(fetched, "an empty fetch before the log's end")
             offsets += fetched
         check_equal(offsets, list(range(BATCH_COUNT)), "the offsets")
+        calls.wait_until(hot_fetch_is_full, "a hot fetch", seconds=30)
 
 
-ALL = [a_cold_fetch_ends_at_an_index_entry_and_asks_for_more_read_ahead]
+def a_cold_fetch_ends_at_an_index_entry_and_asks_for_more_read_ahead(binary, scratch):
+    directory = Path(scratch, "cold-fetch")
+    check_fetches(binary, directory, directory)
+
+
+def hot_and_cold_pages_are_told_apart_on_an_overlay(binary, scratch):
+    home = Path(scratch, "cold-overlay")
+    with Overlay(home) as volume:
+        check_fetches(volume.enter(binary), volume.path / "data", home / "upper/data")
+
+
+ALL = [a_cold_fetch_ends_at_an_index_entry_and_asks_for_more_read_ahead,
+       hot_and_cold_pages_are_told_apart_on_an_overlay]
