@@ -113,7 +113,7 @@ def groups(suite: Suite) -> None:
                 ("100 groups", Crowd.form_a_group_each, 50, 10, 3)):
             runs = runs_of(brokers, partial(committing, form, times))
             if not suite.options.smoke:
-                runs["ours"](10)  # A new data directory fills its write-ahead log with zeros, once.
+                runs["ours"](10)  # A new write-ahead log writes zeros while it grows.
             try:
                 loop = running.enter_context(suite.peer("commit_loop", directory=directory, partitions=partitions))
             except RuntimeError as error:

@@ -16,8 +16,8 @@ def result(operations, cpu_us):
 class CommandLine(unittest.TestCase):
     def test_a_mistyped_earlier_build_is_refused(self):
         with contextlib.redirect_stderr(io.StringIO()) as message, self.assertRaises(SystemExit):
-            run.parse(["--binaries=.", "--before=no/bazel-bin"])
-        self.assertIn("no/bazel-bin is no directory", message.getvalue())
+            run.parse(["--binaries=.", "--before=."])
+        self.assertIn(". has neither tools/gyred/gyred", message.getvalue())
 
 
 class ServerStart(unittest.TestCase):

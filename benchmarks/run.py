@@ -78,8 +78,10 @@ def parse(arguments):
         parser.error("--kafka takes PORT:PID or nothing; put the names of benchmarks before it")
     if options.kafka == "" and not options.names:
         options.names = list(BESIDE_KAFKA)
-    if options.before and not os.path.isdir(options.before):
-        parser.error("--before takes the bazel-bin of an earlier build, and %s is no directory" % options.before)
+    programs = ("tools/gyred/gyred", "benchmarks/macro/engine_server")
+    if options.before and not any(os.path.isfile(os.path.join(options.before, each)) for each in programs):
+        parser.error("--before takes the bazel-bin of an earlier build, and %s has neither %s nor %s"
+                     % (options.before, *programs))
     if options.rounds is not None and options.rounds < 1:
         parser.error("--rounds takes a positive count")
     if options.seconds is not None and not 0 < options.seconds <= 600:

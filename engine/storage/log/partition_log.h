@@ -84,6 +84,7 @@ enum class ReadEnd : uint8_t {
   kByIndexIfCold,
 };
 
+// The comments hold for ReadEnd::kExact.
 struct ReadResult {
   // kNone, kKafkaStorageError, kUnknownTopicOrPartition, or kOffsetOutOfRange, with which the log's
   // start and end offsets are still filled in.

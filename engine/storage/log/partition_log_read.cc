@@ -124,7 +124,7 @@ struct Range {
   LogSegment::Extent extent;
   int64_t position = 0;
   OffsetPosition end;
-  bool is_exact = true;  // Otherwise end.offset lies before end.position.
+  bool is_exact = true;  // Otherwise end.offset is the offset after the first batch.
 };
 
 // Serves a reader that follows the log's end without reading a header: the active segment

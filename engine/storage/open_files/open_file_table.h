@@ -72,7 +72,8 @@ class OpenFileTable {
 
   size_t capacity() const { return capacity_; }
 
-  // Opens the file at the path of `handle`. Forget must follow before `handle` is destroyed.
+  // Opens the file at the path of `handle`, and borrows that string. Forget must follow before
+  // `handle` is destroyed.
   absl::StatusOr<EntryRef> Open(const File& handle, OpenMode mode) ABSL_LOCKS_EXCLUDED(mutex_);
   void Forget(const EntryRef& entry) ABSL_LOCKS_EXCLUDED(mutex_);
 

@@ -85,12 +85,12 @@ TEST_F(InlineProducesTest, TheProcessorAnswersAProduceWhoseBatchHasBecomeDurable
 }
 
 TEST_F(InlineProducesTest, AStallSendsProducesToTheHandlersForAWhile) {
-  constexpr int64_t kStall = 10 * InlineProduces::kStallNs;
+  constexpr int64_t kStall = 10 * StallGuard::kStallNs;
   constexpr int64_t kPauseEnd =
-      (InlineProduces::kPausePerStall + 1) * kStall - StallGuard::kPauseCreditNs;
+      (StallGuard::kPausePerStall + 1) * kStall - StallGuard::kPauseCreditNs;
   const std::string frame = ProduceFrame(100);
   InlineProduces produces;
-  for (int i = 0; i < 100; ++i) produces.OnServed(frame.size(), 0, InlineProduces::kStallNs - 1);
+  for (int i = 0; i < 100; ++i) produces.OnServed(frame.size(), 0, StallGuard::kStallNs - 1);
   EXPECT_TRUE(produces.Admits(frame, kStall));
   produces.OnServed(frame.size(), 0, kStall);
   EXPECT_FALSE(produces.Admits(frame, kPauseEnd - 1));

@@ -36,7 +36,7 @@ TEST(StallGuardTest, ConstantStallsTakeAFiftiethOfTheTimeAndTheCredit) {
 TEST(StallGuardTest, OverlappingStallsCauseThePauseOfTheLongest) {
   StallGuard guard;
   for (const int64_t start_ms : {0, 0, 0, 998}) guard.OnWorkDone(start_ms * kMs, 1'000 * kMs);
-  EXPECT_TRUE(guard.IsPaused(50'000 * kMs));
+  EXPECT_TRUE(guard.IsPaused(51'000 * kMs - 1));
   EXPECT_FALSE(guard.IsPaused(51'000 * kMs));
 }
 

@@ -57,7 +57,8 @@ TEST(PartitionLogTest, AColdReadIsAPrefixOfWholeBatchesOfTheExactRead) {
       const int64_t size_bytes = read.slice.size_bytes;
       ASSERT_EQ(read.slice.position, exact.slice.position);
       ASSERT_LE(size_bytes, exact.slice.size_bytes);
-      ASSERT_GE(size_bytes, exact.slice.size_bytes - (is_hot ? 0 : interval_bytes));
+      ASSERT_GE(size_bytes,
+                exact.slice.size_bytes - (is_hot || max_bytes < 128 << 10 ? 0 : interval_bytes));
       ASSERT_GE(size_bytes, exact.slice.size_bytes / 2);
       const ReadResult whole = f.Read(offset, size_bytes);
       ASSERT_EQ(whole.slice.size_bytes, size_bytes);

@@ -1,4 +1,5 @@
 #include "tools/load/kafka/client.h"
+
 #include "engine/concurrent/atomic_max.h"
 
 namespace gyre::load {

@@ -81,7 +81,7 @@ class FetchOperation final : public DelayedOperation {
     int32_t preferred_replica = NearestReplica::kNone;
     EpochEndOffset diverging;
     bool has_diverged = false;
-    int64_t next_offset = -1;                 // as in ReadResult
+    int64_t next_offset = -1;                 // after the slice; see ReadEnd
     std::vector<AbortedTransaction> aborted;  // that reach into the slice; for read_committed
     // The bytes that the slice counts towards min_bytes.
     int64_t ready_bytes = 0;

@@ -23,9 +23,6 @@ namespace gyre {
 
 class InlineProduces {
  public:
-  static constexpr int64_t kStallNs = StallGuard::kStallNs;
-  static constexpr int64_t kPausePerStall = StallGuard::kPausePerStall;
-
   // After a large request, the handlers get large and compressed ones for this multiple of its
   // time. Requests come in bursts, so the pauses add up, and apply once they exceed the credit.
   static constexpr int64_t kPausePerLargeRequest = 3;

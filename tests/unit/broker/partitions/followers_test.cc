@@ -255,6 +255,16 @@ TEST_F(FollowersTest, AConnectionIsAPeersOnlyWhileItFetchesAsAFollower) {
   EXPECT_FALSE(session.is_peer.load());
 }
 
+TEST_F(FollowersTest, AColdFetchEndsAtAnIndexEntry) {
+  const std::string batch = MakeBatch("x", 1, 1000);  // Every fourth gets an entry.
+  for (int i = 0; i < 140; ++i) ASSERT_EQ(Produce("t", batch, 1).error_code, ErrorCode::kNone);
+  FetchRequest request = AsFollower(0);
+  Asked(request).partition_max_bytes = static_cast<int32_t>(131 * batch.size());
+  EXPECT_EQ(Ask(request).records.bytes().size(), 131 * batch.size());
+  disk.SetResident(false);
+  EXPECT_EQ(Ask(request).records.bytes().size(), 128 * batch.size());
+}
+
 TEST_F(FollowersTest, AFetchAheadOfTheElectionWaitsForItAndADeposedLeaderSaysSoAtOnce) {
   Write();
   Reassign(2, {1, 2}, {1, 2});

@@ -103,6 +103,15 @@ TEST(DirectWritesTest, TheWindowStopsKeepingBytesForAReaderThatLeft) {
   EXPECT_EQ(f.io.window.served_bytes(), 0);
 }
 
+TEST(DirectWritesTest, AReadThatEndsInTheWindowIsNotCold) {
+  WriteFixture f;
+  f.disk.SetResident(false);
+  for (int i = 0; i < 40; ++i) f.Read(f.AddRecord(10'000));
+  const LogSegmentRef segment = f.log->Segments().front();
+  EXPECT_TRUE(segment->FindEndOfColdRead(0, 200'000).has_value());
+  EXPECT_FALSE(segment->FindEndOfColdRead(0, 390'000).has_value());
+}
+
 TEST(DirectWritesTest, PinnedBlocksKeepTheirBytesAndSendRunsThroughThePageCache) {
   std::vector<Buffer> pinned;  // outlives the window
   WriteFixture f;
