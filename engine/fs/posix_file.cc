@@ -169,8 +169,8 @@ absl::StatusOr<int64_t> PosixFile::SizeBytes() const {
 
 bool PosixFile::IsResident(int64_t position, size_t size_bytes) const {
   if (size_bytes == 0) return true;
-  // A file that has outgrown its mapping counts as cold there. A mapping for each question would
-  // cost more than the cold path does.
+  // On an overlay, a file that has outgrown its mapping counts as cold. A mapping for each probe
+  // would cost more than the cold path does.
   if (is_on_overlay_ && residency_.ResidentBytes(fd_, position, size_bytes) == size_bytes)
     return true;
   if (!probe_->IsResident(fd_, position, size_bytes)) return false;

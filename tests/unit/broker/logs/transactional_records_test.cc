@@ -407,15 +407,17 @@ TEST_F(TransactionalRecordsTest, DescribeProducersShowsEachPartitionsOpenTransac
 
 // --- Reading.
 
-TEST_F(TransactionalRecordsTest, AColdFetchNamesTheAbortsBehindItsFirstBatch) {
+TEST_F(TransactionalRecordsTest, AColdFetchNamesExactlyTheAbortsOfItsBatches) {
   Produce("t", MakeBatch("x"));
   Add(7);
   End(7, false);
   for (int i = 0; i < 3; ++i) Produce("t", MakeBatch("x", 1, 90'000));
+  Add(8);
+  End(8, false);
   disk.SetResident(false);
   proto::FetchRequest request = CommittedFetch(0);
   request.topics[0].partitions[0].partition_max_bytes = 200'000;
-  EXPECT_EQ(TextOf(Call(request, 12)), "0 1 2 3 4 aborted 7@1 stable 6 end 6");
+  EXPECT_EQ(TextOf(Call(request, 12)), "0 1 2 3 4 aborted 7@1 stable 8 end 8");
 }
 
 TEST_F(TransactionalRecordsTest, ReadersOfCommittedRecordsStopAtTheOldestOpenTransaction) {
