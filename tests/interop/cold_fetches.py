@@ -1,5 +1,4 @@
 """A fetch of records that are only on the disk leaves the kernel's read-ahead undisturbed."""
-import contextlib
 import os
 import resource
 from functools import partial
@@ -8,7 +7,7 @@ from pathlib import Path
 import calls
 import kafka_wire as wire
 from harness import Gyred, Skip, check, check_equal
-from held_calls import HeldCalls
+from held_calls import watching
 from messages import Client
 from volumes import Overlay
 
@@ -48,9 +47,7 @@ def check_fetches(binary, directory, backing_directory):
         return len(fetched_offsets(client, 0, isolation)) % BATCHES_PER_INDEX_ENTRY == 0
 
     server = Gyred(binary, str(directory))
-    with HeldCalls("fadvise64") as advice, contextlib.ExitStack() as stack:
-        advice.spawn(lambda: stack.enter_context(server))
-        client = stack.enter_context(Client(server.port))
+    with watching(server, "fadvise64") as advice, Client(server.port) as client:
         calls.create_topic(client, "t", configs={"index.interval.bytes": str(BATCHES_PER_INDEX_ENTRY * len(BATCH) - 1)})
         for _ in range(BATCH_COUNT):
             check_equal(client.produce("t", 0, BATCH, acks=-1)[0], 0, "produce")

@@ -7,7 +7,7 @@ import kafka_wire as wire
 from admin_pages import AdminGyred, ask
 from calls import wait_until
 from harness import check, check_equal
-from held_calls import HeldCalls
+from held_calls import watching
 
 SEGMENT_BYTES = 1 << 20
 SMALL_BATCH = wire.batch([(None, b"x" * 8000)])
@@ -17,11 +17,9 @@ SMALL_BATCH = wire.batch([(None, b"x" * 8000)])
 def watched_gyred(binary, directory, *calls, flags=()):
     """A gyred whose clients all share one network thread, and the watch over its `calls`."""
     server = AdminGyred(binary, directory, ["--num_network_threads=1", "--admin_listener=127.0.0.1:0", *flags])
-    with HeldCalls(*calls) as held, contextlib.ExitStack() as stack:
-        held.spawn(lambda: stack.enter_context(server))
+    with watching(server, *calls) as held:
         yield server, held
-        check_equal([name for name in held.callers if name.startswith("processor")], [],
-                    "network threads that called " + " or ".join(calls))
+        check_equal(held.network_callers(), [], "network threads that called " + " or ".join(calls))
         check_equal(server.stop(), 0, "exit code")
 
 

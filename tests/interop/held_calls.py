@@ -4,6 +4,7 @@ A seccomp filter reports the calls (seccomp_unotify(2)), which needs no privileg
 the program. Operations of io_uring are no system calls, and pass.
 """
 import concurrent.futures
+import contextlib
 import ctypes
 import fcntl
 import os
@@ -72,6 +73,9 @@ class HeldCalls:
         """Calls `start` on the thread that has the filter."""
         self._spawner.submit(start).result()
 
+    def network_callers(self, first=0):
+        return [name for name in self.callers[first:] if name.startswith("processor")]
+
     def hold(self):
         with self._lock:
             self._holding = True
@@ -119,3 +123,12 @@ class HeldCalls:
                     self._held.put((call_id, caller))
                 else:
                     self._resume(call_id)
+
+
+@contextlib.contextmanager
+def watching(server, *names):
+    """Runs `server`, and yields the watch over its named calls."""
+    with HeldCalls(*names) as held, contextlib.ExitStack() as stack:
+        held.spawn(lambda: stack.enter_context(server))
+        stack.callback(held.release)
+        yield held

@@ -8,7 +8,7 @@ from pathlib import Path
 import calls
 from hanging_disk import watched_gyred
 from harness import Gyred, check, check_equal
-from held_calls import HeldCalls
+from held_calls import watching
 from live_flags import changed, threads
 from messages import Client
 from power_cut import broker
@@ -29,14 +29,11 @@ def client_with_topic(server):
 def watched_commits(binary, directory, *flags):
     """Yields the watch over the appends, and a function that commits and tells whether a network thread appended."""
     server = Gyred(binary, directory, [ONE_SHARD, *flags])
-    with HeldCalls("pwritev") as writes, contextlib.ExitStack() as stack:
-        writes.spawn(lambda: stack.enter_context(server))
-        client = stack.enter_context(client_with_topic(server))
-
+    with watching(server, "pwritev") as writes, client_with_topic(server) as client:
         def is_inline(metadata=""):
             before = len(writes.callers)
             calls.commit(client, "t", {0: 1}, group_id="g", metadata=metadata)
-            return any(name.startswith("processor") for name in writes.callers[before:])
+            return bool(writes.network_callers(before))
 
         yield writes, is_inline
 

@@ -8,7 +8,7 @@ import time
 import calls
 import kafka_wire as wire
 from harness import Gyred, Skip, check, check_equal
-from held_calls import HeldCalls
+from held_calls import watching
 from live_flags import changed, metric, threads
 from memory_limit import zstd_batch
 from messages import Client
@@ -50,16 +50,14 @@ def with_two_directories_log_io_makes_every_write(binary, scratch):
 def watched_appends(binary, directory, *flags):
     """Yields the watch over the appends, and a function that produces and tells whether a network thread appended."""
     server = Gyred(binary, directory, list(flags))
-    with HeldCalls("pwritev") as writes, contextlib.ExitStack() as stack:
-        writes.spawn(lambda: stack.enter_context(server))
-        client = stack.enter_context(Client(server.port))
+    with watching(server, "pwritev") as writes, Client(server.port) as client:
         calls.create_topic(client, "kept")
         calls.create_topic(client, "converted", configs={"compression.type": "gzip"})
 
         def is_inline(topic, batch):
             before = len(writes.callers)
             check_equal(client.produce(topic, 0, batch, acks=1)[0], 0, "produce")
-            return any(name.startswith("processor") for name in writes.callers[before:])
+            return bool(writes.network_callers(before))
 
         yield writes, is_inline
 

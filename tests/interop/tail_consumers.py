@@ -1,11 +1,10 @@
 """A consumer at the end of its partitions needs no handler."""
-import contextlib
 import os
 
 import kafka_wire as wire
 import messages
 from harness import Gyred, check, check_equal
-from held_calls import HeldCalls
+from held_calls import watching
 
 BATCH = wire.batch([(b"key", b"value")])
 
@@ -22,8 +21,7 @@ def fetch(client, session, epoch, offsets):
 
 def a_consumer_at_the_tail_is_served_while_the_only_handler_hangs(binary, scratch):
     server = Gyred(binary, os.path.join(scratch, "tail-consumer"), ["--num_io_threads=1"])
-    with HeldCalls("fsync", "fdatasync") as syncs, contextlib.ExitStack() as stack:
-        syncs.spawn(lambda: stack.enter_context(server))
+    with watching(server, "fsync", "fdatasync") as syncs:
         with messages.Client(server.port) as consumer, messages.Client(server.port) as admin:
             check_equal(admin.create_topic("t", partitions=3), 0, "CreateTopics")
             for index in range(3):
@@ -43,16 +41,15 @@ def a_consumer_at_the_tail_is_served_while_the_only_handler_hangs(binary, scratc
 
 def no_network_thread_reads_a_file_while_descriptors_are_short(binary, scratch):
     server = Gyred(binary, os.path.join(scratch, "tail-files"), ["--log_max_open_files=64"])
-    with HeldCalls("pread64") as reads, contextlib.ExitStack() as stack:
-        reads.spawn(lambda: stack.enter_context(server))
-        client, indexes, session = stack.enter_context(messages.Client(server.port)), list(range(45)), 0
+    with watching(server, "pread64") as reads, messages.Client(server.port) as client:
+        indexes, session = list(range(45)), 0
         check_equal(client.create_topic("t", partitions=len(indexes)), 0, "CreateTopics")
         for epoch in range(5):
             client.call("Produce", 8, acks=-1, timeout_ms=60_000, topic_data=[
                 {"name": "t", "partition_data": [{"index": index, "records": BATCH} for index in indexes]}])
             session, filled = fetch(client, session, epoch, dict.fromkeys(indexes, epoch))
             check_equal(sorted(filled), indexes, "the partitions with records")
-        check_equal([name for name in reads.callers if name.startswith("processor")], [], "network threads that read")
+        check_equal(reads.network_callers(), [], "network threads that read")
 
 
 ALL = [a_consumer_at_the_tail_is_served_while_the_only_handler_hangs,

@@ -1,11 +1,10 @@
 """A real gyred keeps few dirty pages, so that no durable write waits behind many."""
-import contextlib
 import ctypes
 import mmap
 from pathlib import Path
 
 from harness import Skip, check, check_equal
-from held_calls import HeldCalls
+from held_calls import watching
 from live_flags import metric
 from messages import Client
 from power_cut import Orders, await_room, broker
@@ -57,10 +56,7 @@ def the_limit_also_holds_on_an_overlay(binary, scratch):
 
 def a_write_back_that_hangs_holds_one_handler_and_no_produce(binary, scratch):
     server = broker(binary, [Path(scratch, "writeback-held")])
-    with HeldCalls("sync_file_range") as write_backs, contextlib.ExitStack() as stack:
-        write_backs.spawn(lambda: stack.enter_context(server))
-        stack.callback(write_backs.release)
-        client = stack.enter_context(Client(server.port))
+    with watching(server, "sync_file_range") as write_backs, Client(server.port) as client:
         orders = Orders(server, 4)
         await_room(server)
         write_backs.hold()
