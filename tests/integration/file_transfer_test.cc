@@ -59,19 +59,24 @@ class FileTransferTest : public ::testing::TestWithParam<Mode> {
     return ranges;
   }
 
-  std::string Expected(const std::string& text) const {
+  static const std::string& Content() {
+    static const std::string content = Pattern(kFileBytes, 11);
+    return content;
+  }
+
+  static std::string Expected(const std::string& text) {
     std::string bytes;
     for (const auto& [position, size] : Parse(text)) {
       std::string part(8, '\0');
       StoreBigEndian<int64_t>(part.data(), position);
-      bytes += part + content_.substr(static_cast<size_t>(position), static_cast<size_t>(size));
+      bytes.append(part).append(Content(), static_cast<size_t>(position),
+                                static_cast<size_t>(size));
     }
     return bytes;
   }
 
   void SetUp() override {
-    content_ = Pattern(kFileBytes, 11);
-    file_ = std::make_unique<TempFile>(content_);
+    file_ = std::make_unique<TempFile>(Content());
     server_ = std::make_unique<TestServer>(
         GetParam().disabled, [this](RequestPtr request) { Start(std::move(request)); },
         [](SocketServerOptions& options) {
@@ -88,7 +93,6 @@ class FileTransferTest : public ::testing::TestWithParam<Mode> {
     server_.reset();
   }
 
-  std::string content_;
   std::unique_ptr<TempFile> file_;
   std::unique_ptr<TestServer> server_;
 };

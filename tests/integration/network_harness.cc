@@ -210,7 +210,10 @@ uint16_t Client::local_port() const {
 // --- handlers ----------------------------------------------------------------------
 
 void ReplyFramed(RequestPtr&& request, absl::string_view payload) {
-  request.Reply(NetworkSend(Buffer::CopyOf(Framed(payload))));
+  Buffer frame = Buffer::Allocate(sizeof(int32_t) + payload.size());
+  StoreBigEndian<int32_t>(frame.data(), static_cast<int32_t>(payload.size()));
+  payload.copy(frame.data() + sizeof(int32_t), payload.size());
+  request.Reply(NetworkSend(std::move(frame)));
 }
 
 void Held::Add(RequestPtr request) {

@@ -105,7 +105,8 @@ class TestHandler final : public RequestHandler {
 
 void ReplyFramed(RequestPtr&& request, absl::string_view payload);
 inline void Echo(RequestPtr&& request) {
-  ReplyFramed(std::move(request), std::string(request->frame()));
+  const absl::string_view frame = request->frame();
+  ReplyFramed(std::move(request), frame);
 }
 
 // Requests that a test keeps and answers later.

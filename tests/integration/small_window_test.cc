@@ -64,7 +64,7 @@ bool WaitsForProbe(int fd) {
 
 // Reads and discards. A slow machine makes no false stall, because the sender's state decides.
 void ReadWithoutStall(Client& reader, int64_t size_bytes) {
-  std::string bytes(kLargeBytes, '\0');
+  static char bytes[kLargeBytes];  // An allocation for each answer is slow under TSan.
   for (int quiet_count = 0; size_bytes > 0;) {
     if (!reader.Readable(/*timeout_ms=*/100)) {
       ASSERT_FALSE(WaitsForProbe(OtherEndOf(reader.fd())) && !reader.Readable(0))
@@ -72,7 +72,7 @@ void ReadWithoutStall(Client& reader, int64_t size_bytes) {
       ASSERT_LT(++quiet_count, 200);
       continue;
     }
-    const ssize_t read = recv(reader.fd(), bytes.data(), bytes.size(), 0);
+    const ssize_t read = recv(reader.fd(), bytes, sizeof(bytes), 0);
     ASSERT_GT(read, 0);
     size_bytes -= read;
   }

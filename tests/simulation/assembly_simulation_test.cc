@@ -206,8 +206,15 @@ TEST(AssemblySimulationTest, ABrokerIsAbandonedWhileAFindCoordinatorAwaitsTheOff
   });
 }
 
+// Nearly all steps of a wait for a default delay would be idle.
+void LetIdleActorsSleep(Cluster& cluster) {
+  cluster.scheduler.LetIdleActorsSleep();
+  cluster.network.SetWaker([&cluster](Host host) { cluster.scheduler.Wake(host); });
+}
+
 TEST(AssemblySimulationTest, TheCleanerCompactsAndDeletesAfterItsDefaultDelays) {
   Cluster cluster(2);
+  LetIdleActorsSleep(cluster);
   Node node(cluster, 1, [](BrokerAssemblyOptions& options) {
     options.broker.config.topic_defaults.segment_bytes = 1000;
     options.broker.config.cleaner.dedupe_buffer_bytes = 1 << 16;
@@ -225,6 +232,7 @@ TEST(AssemblySimulationTest, TheCleanerCompactsAndDeletesAfterItsDefaultDelays) 
 
 TEST(AssemblySimulationTest, ARecoveryPointIsWrittenAfterTheDefaultInterval) {
   Cluster cluster(3);
+  LetIdleActorsSleep(cluster);
   // The cleaner would write checkpoints too.
   Node node(cluster, 1, [](BrokerAssemblyOptions& options) {
     options.broker.config.cleaner = {.initial_delay_ms = 300'000, .compacts = false};
