@@ -55,15 +55,17 @@ stage() {
 }
 
 # start_lane FUNCTION: runs the function's stages in the background. await_lanes prints their output
-# and counts their tests.
+# and counts their tests. A lane may start further lanes, and ends after them.
 start_lane() {
   lanes+=("$1")
   run_lane "$1" >"$logs/$1.output" 2>&1 &
 }
 
 run_lane() {
-  stages=()
+  stages=() lanes=()
+  trap 'jobs -pr | xargs -r kill' EXIT
   "$1"
+  await_lanes
   print_results >"$logs/$1.results"
 }
 

@@ -63,6 +63,11 @@ class StagesTest(unittest.TestCase):
         stages = "l() { stage bazel a-b sh fake; }; start_lane l; await_lanes"
         self.assertIn("unsteady:\n  a-b: //t:b", self.run_ci(stages, 2, 0, BAZEL_FAILS, BAZEL_PASSES))
 
+    def test_lane_of_a_lane_is_awaited_and_counted_once(self):
+        stages = """a() { stage once a true; }; b() { start_lane c; }; c() { stage once c sh fake; }
+                    start_lane a; start_lane b; await_lanes"""
+        self.assertIn("finding", self.run_ci(stages, 1, 1, first="sleep 0.2; echo finding; exit 1"))
+
     def test_lane_that_dies_fails_ci(self):
         self.run_ci("l() { stage once a true; exit; }; start_lane l; await_lanes", 0, 1)
 
