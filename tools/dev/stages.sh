@@ -24,10 +24,12 @@ begin_stages() {
   trap 'stop_stages; rm -rf "$logs"' EXIT
 }
 
+stop_lanes() { jobs -pr | xargs -r kill; }
+
 # A stage has its own session, which an interrupt of this shell does not reach.
 stop_stages() {
   local file
-  jobs -pr | xargs -r kill
+  stop_lanes
   for file in "$logs"/*.pid; do [ ! -e "$file" ] || kill "$(cat "$file")" 2>/dev/null; done
 }
 
@@ -57,13 +59,15 @@ stage() {
 # start_lane FUNCTION: runs the function's stages in the background. await_lanes prints their output
 # and counts their tests. A lane may start further lanes, and ends after them.
 start_lane() {
+  [ ! -e "$logs/$1.output" ] || die "the lane $1 starts twice: give each lane a function of its own"
+  touch "$logs/$1.output"
   lanes+=("$1")
   run_lane "$1" >"$logs/$1.output" 2>&1 &
 }
 
 run_lane() {
   stages=() lanes=()
-  trap 'jobs -pr | xargs -r kill' EXIT
+  trap stop_lanes EXIT
   "$1"
   await_lanes
   print_results >"$logs/$1.results"

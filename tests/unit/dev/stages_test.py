@@ -68,6 +68,10 @@ class StagesTest(unittest.TestCase):
                     start_lane a; start_lane b; await_lanes"""
         self.assertIn("finding", self.run_ci(stages, 1, 1, first="sleep 0.2; echo finding; exit 1"))
 
+    def test_lane_that_starts_twice_fails_ci(self):
+        stages = "a() { true; }; b() { start_lane a; }; start_lane a; start_lane b; await_lanes"
+        self.assertIn("starts twice", self.run_ci(stages, 0, 1))
+
     def test_lane_that_dies_fails_ci(self):
         self.run_ci("l() { stage once a true; exit; }; start_lane l; await_lanes", 0, 1)
 
