@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -186,12 +187,14 @@ class PosixFileSystem final : public FileSystem {
     int fd = OpenRetrying(path, flags | O_NOATIME);
     if (fd < 0 && errno == EPERM) fd = OpenRetrying(path, flags);
     if (fd < 0) return FileError("open", path, errno);
-    struct stat info;
+    struct stat info = {};
     if (fstat(fd, &info) == 0 && S_ISDIR(info.st_mode)) {
       close(fd);
       return FileError("open", path, EISDIR);
     }
-    return FileRef(new PosixFile(fd, path, &probe_, &direct_count_));
+    // An overlay gives its files anonymous devices.
+    const bool may_be_on_overlay = major(info.st_dev) == 0;
+    return FileRef(new PosixFile(fd, path, &probe_, &direct_count_, may_be_on_overlay));
   }
 
   ResidencyProbe probe_;

@@ -84,9 +84,9 @@ bool ResidencyProbe::IsResident(int fd, int64_t position, size_t size_bytes) {
 }
 
 PosixFile::PosixFile(int fd, std::string path, ResidencyProbe* probe,
-                     std::atomic<int>* direct_count)
+                     std::atomic<int>* direct_count, bool may_be_on_overlay)
     : fd_(fd),
-      is_on_overlay_(IsOnOverlay(fd)),
+      is_on_overlay_(may_be_on_overlay && IsOnOverlay(fd)),
       path_(std::move(path)),
       probe_(probe),
       direct_(direct_count) {}

@@ -40,7 +40,7 @@ class PosixFile final : public File {
  public:
   // `probe` and `direct_count` outlive the file.
   PosixFile(int fd, std::string path, ResidencyProbe* probe,
-            std::atomic<int>* direct_count = nullptr);
+            std::atomic<int>* direct_count = nullptr, bool may_be_on_overlay = true);
   ~PosixFile() override;
 
   int fd() const override { return fd_; }
