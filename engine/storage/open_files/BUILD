@@ -30,6 +30,7 @@ gyre_cc_library(
     srcs = ["open_file_table.cc"],
     hdrs = ["open_file_table.h"],
     deps = [
+        "//engine/base:ref_ptr",
         "//engine/base:status_macros",
         "//engine/concurrent:blocking",
         "//engine/concurrent:mutex",

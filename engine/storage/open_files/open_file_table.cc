@@ -51,7 +51,7 @@ absl::Status OpenFileTable::Entry::Sync(File& file) {
 absl::StatusOr<OpenFileTable::EntryRef> OpenFileTable::Open(const File& handle, OpenMode mode) {
   TryMakeRoom();
   GYRE_ASSIGN_OR_RETURN(const FileRef file, disk_.Open(handle.path(), mode));
-  auto entry = std::make_shared<Entry>();
+  auto entry = MakeRef<Entry>();
   // Reopening never creates a file: an empty file must not stand in for a lost file.
   entry->mode_ = mode == OpenMode::kRead ? OpenMode::kRead : OpenMode::kReadWrite;
   entry->handle_ = &handle;

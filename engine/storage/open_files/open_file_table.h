@@ -20,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/ref_ptr.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file.h"
 #include "engine/fs/file_system.h"
@@ -34,10 +35,10 @@ struct OpenFileStats {
 class OpenFileTable {
  public:
   class Entry;
-  using EntryRef = std::shared_ptr<Entry>;
+  using EntryRef = RefPtr<Entry>;
 
   // The state of a file that outlasts its descriptors.
-  class Entry {
+  class Entry : public RefCounted {
    public:
     // Null while the file is closed.
     FileRef Use() ABSL_LOCKS_EXCLUDED(mutex_);
