@@ -62,6 +62,7 @@ gyre_cc_library(
 
 gyre_cc_library(
     name = "mutex",
+    srcs = ["mutex.cc"],
     hdrs = ["mutex.h"],
     deps = ["//tools/third_party:absl"],
 )
