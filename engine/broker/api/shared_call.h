@@ -81,8 +81,9 @@ class SharedCall {
 // shard's error replaces `part`, which lies in the call's result.
 template <typename Call, typename Part>
 auto ReplaceOnError(std::shared_ptr<Call> call, Part& part) {
-  return [call = std::move(call), &part](ErrorCode error) {
-    if (error != ErrorCode::kNone) part = Part{error};
+  // One pointer to the part that keeps the call alive fits into a callback without an allocation.
+  return [shared = std::shared_ptr<Part>(std::move(call), &part)](ErrorCode error) {
+    if (error != ErrorCode::kNone) *shared = Part{error};
   };
 }
 

@@ -22,13 +22,13 @@ constexpr size_t kMaxAnswersOnProcessor = 256;
 void ShardWriter::Open(BatchEnded batch_ended, Poster poster) {
   DCHECK(!has_batches_in_flight());
   journal_ = std::make_shared<Journal>(partition_, lane_);
-  batch_ended_ = std::move(batch_ended);
+  batch_ended_ = std::make_shared<const BatchEnded>(std::move(batch_ended));
   poster_ = std::move(poster);
   is_open_ = true;
   // The log may end in uncommitted records, which the load will read. Answers wait for those too.
   ++sent_count_;
   sent_at_ms_ = now_ms_;
-  journal_->AddWaiter(batch_ended_);
+  journal_->AddWaiter(TellBatchEnded());
   journal_->AppendQueued();
 }
 
@@ -151,13 +151,18 @@ void ShardWriter::DeleteRecordsBefore(int64_t offset) {
                                "set the topic's cleanup.policy to delete";
 }
 
+// A copy of the function itself would allocate twice for each batch.
+Journal::Done ShardWriter::TellBatchEnded() const {
+  return [batch_ended = batch_ended_](bool committed) { (*batch_ended)(committed); };
+}
+
 void ShardWriter::SendUnsent() {
   sent_at_ms_ = now_ms_;
   unsent_.TakeAll([this](std::string batch) {
     const bool must_get_through = writes_on_full_disk_ || RecordBatchView(batch).is_control();
     ++sent_count_;
     journal_->Add(
-        std::move(batch), batch_ended_,
+        std::move(batch), TellBatchEnded(),
         must_get_through ? Journal::Priority::kHighWhenFull : Journal::Priority::kOrdinary);
   });
   journal_->set_inline_lane(inline_lane());

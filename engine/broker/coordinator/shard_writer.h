@@ -124,6 +124,7 @@ class ShardWriter final : public StateMachineHost {
 
   void Add(ProducerIdAndEpoch producer, absl::string_view key,
            std::optional<absl::string_view> value);
+  Journal::Done TellBatchEnded() const;
   void SendUnsent();
   void TimeOutAnswers();
   void ReleaseFirst(ErrorCode error);
@@ -139,7 +140,7 @@ class ShardWriter final : public StateMachineHost {
 
   bool is_open_ = false;
   std::shared_ptr<Journal> journal_;
-  BatchEnded batch_ended_;
+  std::shared_ptr<const BatchEnded> batch_ended_;
   Poster poster_;
   UnsentBatches unsent_;
   int64_t pending_record_count_ = 0;

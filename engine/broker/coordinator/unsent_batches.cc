@@ -47,14 +47,14 @@ void UnsentBatches::AddMarker(const TransactionMarker& marker, int64_t timestamp
 }
 
 int64_t UnsentBatches::size_bytes() const {
-  int64_t bytes = open_ == nullptr ? 0 : open_->size_bytes();
+  int64_t bytes = open_.has_value() ? open_->size_bytes() : 0;
   for (const std::string& batch : closed_) bytes += std::ssize(batch);
   return bytes;
 }
 
 void UnsentBatches::TakeAll(absl::FunctionRef<void(std::string batch)> take) {
   for (std::string& batch : closed_) take(std::move(batch));
-  if (open_ != nullptr) take(open_->Build());
+  if (open_.has_value()) take(open_->Build());
   Clear();
 }
 
@@ -65,23 +65,22 @@ void UnsentBatches::Clear() {
 }
 
 bool UnsentBatches::HasRoom(int64_t size_bytes) const {
-  return open_ != nullptr && open_->size_bytes() + size_bytes <= max_batch_bytes_;
+  return open_.has_value() && open_->size_bytes() + size_bytes <= max_batch_bytes_;
 }
 
 void UnsentBatches::Open(ProducerIdAndEpoch producer) {
   const bool is_transactional = producer.id != kNoProducerId;
   // Kafka gives every transactional batch of a coordinator the sequence 0.
-  open_ = std::make_unique<BatchBuilder>(
-      BatchOptions{.leader_epoch = leader_epoch_,
-                   .is_transactional = is_transactional,
-                   .producer_id = producer.id,
-                   .producer_epoch = producer.epoch,
-                   .base_sequence = is_transactional ? 0 : kNoSequence});
+  open_.emplace(BatchOptions{.leader_epoch = leader_epoch_,
+                             .is_transactional = is_transactional,
+                             .producer_id = producer.id,
+                             .producer_epoch = producer.epoch,
+                             .base_sequence = is_transactional ? 0 : kNoSequence});
   open_producer_ = producer;
 }
 
 void UnsentBatches::Close() {
-  if (open_ != nullptr) closed_.push_back(open_->Build());
+  if (open_.has_value()) closed_.push_back(open_->Build());
   open_.reset();
   atomic_count_ = 0;
 }

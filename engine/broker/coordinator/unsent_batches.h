@@ -9,7 +9,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -38,7 +37,7 @@ class UnsentBatches {
   void AddMarker(const TransactionMarker& marker, int64_t timestamp);
   void EndAtomicWrite() { atomic_count_ = 0; }
 
-  int64_t count() const { return std::ssize(closed_) + (open_ != nullptr ? 1 : 0); }
+  int64_t count() const { return std::ssize(closed_) + (open_.has_value() ? 1 : 0); }
   int64_t size_bytes() const;
   // Hands the batches over, oldest first.
   void TakeAll(absl::FunctionRef<void(std::string batch)> take);
@@ -53,7 +52,7 @@ class UnsentBatches {
   const int32_t leader_epoch_;
   int64_t max_batch_bytes_ = 0;
   std::vector<std::string> closed_;
-  std::unique_ptr<BatchBuilder> open_;  // never empty between calls
+  std::optional<BatchBuilder> open_;  // never empty between calls
   ProducerIdAndEpoch open_producer_;
   int32_t atomic_count_ = 0;  // the last records of open_, which belong to the present atomic write
 };

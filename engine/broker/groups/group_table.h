@@ -21,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/coordinator/state_machine.h"
@@ -51,7 +52,8 @@ class GroupTable final : public StateMachine {
   // The result of a request about several partitions.
   struct PartitionErrors {
     ErrorCode of_group = ErrorCode::kNone;
-    std::vector<ErrorCode> of_partitions;  // in the order of the request; empty after a refusal
+    // In the order of the request; empty after a refusal.
+    absl::InlinedVector<ErrorCode, 8> of_partitions;
 
     ErrorCode Of(size_t index) const {
       return of_partitions.empty() ? of_group : of_partitions[index];
