@@ -28,11 +28,12 @@ void InlineLane::Close() {
   RunPosted();
 }
 
-bool InlineLane::RunPosted() {
+bool InlineLane::RunPosted(absl::FunctionRef<void()> before_each) {
   if (empty()) return false;
   const BlockingScope scope(Blocking::kForbidden);
   while (MpscNode* node = queue_.Pop()) {
     auto* const continuation = static_cast<Continuation*>(node);
+    before_each();
     continuation->run(continuation);
   }
   return true;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/mpsc_queue.h"
 #include "engine/concurrent/mutex.h"
@@ -29,7 +30,7 @@ class InlineLane {
   // Also runs what was posted before.
   void Close();
   // Runs the continuations with blocking forbidden. Returns whether there were any.
-  bool RunPosted();
+  bool RunPosted(absl::FunctionRef<void()> before_each = [] {});
   bool empty() const { return queue_.Empty(); }
 
  private:

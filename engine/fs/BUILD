@@ -46,6 +46,16 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "write_plug",
+    srcs = ["write_plug.cc"],
+    hdrs = ["write_plug.h"],
+    deps = [
+        "//engine/base:clock",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "page_cache",
     srcs = ["page_cache.cc"],
     hdrs = ["page_cache.h"],

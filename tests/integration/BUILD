@@ -89,6 +89,7 @@ gyre_cc_test(
     name = "inline_write_test",
     deps = [
         ":network_harness",
+        "//engine/fs:write_plug",
         "//engine/uring:file_ring",
         "//tests/unit/uring:uring_test_util",
     ],

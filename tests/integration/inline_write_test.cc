@@ -1,13 +1,15 @@
-// A durable write that an inline request submits goes through its processor's ring.
+// A durable write that an inline request leaves to the plug goes through its processor's ring.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <chrono>
+#include <memory>
 #include <string>
 #include <thread>
 #include <utility>
 
+#include "engine/fs/write_plug.h"
 #include "engine/uring/file_ring.h"
 #include "gtest/gtest.h"
 #include "tests/integration/network_harness.h"
@@ -15,6 +17,14 @@
 
 namespace gyre::testing {
 namespace {
+
+struct HeldOperation final : WritePlug::Writer {
+  HeldOperation(FileIo& io, FileOperation& operation) : io(io), operation(operation) {}
+  void OnUnplugged() override { io.Submit(&operation); }
+
+  FileIo& io;
+  FileOperation& operation;
+};
 
 TEST(InlineWriteTest, AStopWaitsForTheProcessorsWrite) {
   // A full pipe stands for a slow disk.
@@ -38,7 +48,8 @@ TEST(InlineWriteTest, AStopWaitsForTheProcessorsWrite) {
   TestServer server(
       "",
       [&](RequestPtr request) {
-        without_thread.Submit(&operation);
+        EXPECT_TRUE(WritePlug::TryHold(std::make_shared<HeldOperation>(without_thread, operation),
+                                       WritePlug::kMaxHoldNs));
         ReplyFramed(std::move(request), "submitted");
       },
       [](SocketServerOptions& options) {

@@ -2,6 +2,7 @@
 import concurrent.futures
 import contextlib
 import os
+import signal
 import threading
 import time
 
@@ -33,6 +34,27 @@ def a_network_thread_makes_its_own_append_durable(binary, scratch):
         check(metric(server, LOG_IO_SUBMISSIONS) > 0, "log-io's writes of zeros are not counted")
         # A busy machine makes the network thread pause.
         calls.wait_until(lambda: produces_without_log_io(server, client), "a durable write without log-io")
+
+
+def requests_that_arrive_together_share_a_write(binary, scratch):
+    def two_produces_take_one_write():
+        writes = metric(server, "gyre_log_wal_writes_total")
+        server.process.send_signal(signal.SIGSTOP)
+        os.waitpid(server.process.pid, os.WUNTRACED)
+        answers = [client.begin("Produce", 9, transactional_id=None, acks=-1, timeout_ms=60000,
+                                topic_data=[dict(name="t", partition_data=[dict(index=index, records=BATCH)])])
+                   for index, client in enumerate((first, second))]
+        server.process.send_signal(signal.SIGCONT)
+        for answer in answers:
+            calls.succeeded(answer()["responses"][0]["partition_responses"][0])
+        return metric(server, "gyre_log_wal_writes_total") == writes + 1
+
+    with (broker(binary, [os.path.join(scratch, "shared-write")], "--num_network_threads=1") as server,
+          Client(server.port) as first, Client(server.port) as second):
+        calls.create_topic(first, "t", 2)
+        await_room(server)
+        # On a busy machine handlers may take the requests, and may share a write by chance.
+        calls.wait_until(lambda: all(two_produces_take_one_write() for _ in range(5)), "shared writes")
 
 
 def with_two_directories_log_io_makes_every_write(binary, scratch):
@@ -128,4 +150,5 @@ def network_threads_come_and_go_between_their_writes(binary, scratch):
 
 ALL = [a_network_thread_makes_its_own_append_durable, network_threads_come_and_go_between_their_writes,
        a_network_thread_appends_a_compressed_batch_that_is_quick_to_check, after_a_stall_handlers_append_the_batches,
-       with_two_directories_log_io_makes_every_write, under_a_small_memory_limit_handlers_expand_every_batch]
+       with_two_directories_log_io_makes_every_write, under_a_small_memory_limit_handlers_expand_every_batch,
+       requests_that_arrive_together_share_a_write]

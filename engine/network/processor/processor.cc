@@ -1,7 +1,6 @@
 #include "engine/network/processor/processor.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "engine/network/connection/response_sender.h"
@@ -251,18 +250,24 @@ bool Processor::TakeCompletions() {
     reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
   }
   const size_t reaped = std::exchange(reaped_, 0);
-  std::optional<uring::InlineWriter::Scope> writing;
+  WritePlug plug(channel_.clock());
   for (size_t i = 0; i < reaped; ++i) {
-    const bool is_last = i + 1 == reaped;
-    // An earlier write would wait for the rest of the turn, whereas log-io starts at once.
-    if (is_last && !migrator_.retiring()) writing.emplace(writer_, turn_.now_ns);
+    plug.BeforeStep();
     ConnectionSlot* const slot = OnCompletion(completions_[i]);
     if (slot == nullptr) continue;
-    if (is_last || !ReceivesMore(completions_[i], completions_[i + 1])) Advance(*slot);
+    if (i + 1 == reaped || !ReceivesMore(completions_[i], completions_[i + 1])) Advance(*slot);
   }
+  const bool has_run_posted = seat_.inline_lane()->RunPosted([&plug] { plug.BeforeStep(); });
+  if (!migrator_.retiring()) FlushToOwnRing(plug);
+  return reaped > 0 || has_run_posted;
+}
+
+// An earlier flush goes to log-io, because this ring would submit the write only now.
+void Processor::FlushToOwnRing(WritePlug& plug) {
+  const uring::InlineWriter::Scope writing(writer_, turn_.now_ns);
+  plug.Flush();
   // All producers wait for a write, so it starts before the turn's other work.
   if (!writer_.is_idle() && (HasLines() || !MailboxesEmpty())) ring_->SubmitAndReap({}, 0);
-  return reaped > 0;
 }
 
 bool Processor::ServeLines() {
@@ -344,8 +349,7 @@ bool Processor::TakeHandshakeSteps() {
 }
 
 bool Processor::DrainMailboxes() {
-  bool any = seat_.inline_lane()->RunPosted();
-  any |= TakeResponses();
+  bool any = TakeResponses();
   any |= TakeHandshakeSteps();
   while (RequestRun* run = seat_.PopRunStarted()) {
     ConnectionRequest* const first = run->first;

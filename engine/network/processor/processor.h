@@ -26,6 +26,7 @@
 #include "absl/status/status.h"
 #include "engine/base/thread_owner.h"
 #include "engine/concurrent/thread_runner.h"
+#include "engine/fs/write_plug.h"
 #include "engine/memory/large_ranges.h"
 #include "engine/memory/slab_pool.h"
 #include "engine/network/accept/processor_set.h"
@@ -141,7 +142,9 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Connecti
   void CheckAtRest(const Connection& connection) const GYRE_REQUIRES_OWNER(owner_);
 
   // --- the turn; true: there was work ------------------------------------------------
+  // Also runs the inline lane, whose appends share a write with those of the completions.
   bool TakeCompletions() GYRE_REQUIRES_OWNER(owner_);
+  void FlushToOwnRing(WritePlug& plug) GYRE_REQUIRES_OWNER(owner_);
   bool DrainMailboxes() GYRE_REQUIRES_OWNER(owner_);
   bool TakeResponses() GYRE_REQUIRES_OWNER(owner_);
   bool TakeHandshakeSteps() GYRE_REQUIRES_OWNER(owner_);

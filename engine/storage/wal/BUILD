@@ -148,6 +148,7 @@ gyre_cc_library(
         "//engine/fs:disk_watch",
         "//engine/fs:file_error",
         "//engine/fs:file_io",
+        "//engine/fs:write_plug",
         "//engine/storage/directory:data_directory",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

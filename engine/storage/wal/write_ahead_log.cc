@@ -158,7 +158,12 @@ void WriteAheadLog::RequestWrite(uint64_t end_entry) {
 }
 
 void WriteAheadLog::StartWrite() {
-  if (is_write_requested_.exchange(false, std::memory_order_acq_rel)) Advance();
+  if (is_write_requested_.exchange(false, std::memory_order_acq_rel)) AdvanceSoon();
+}
+
+void WriteAheadLog::AdvanceSoon() {
+  const int64_t write_ns = last_frame_write_ns_.load(std::memory_order_relaxed);
+  if (!options_.may_write_inline || !WritePlug::TryHold(shared_from_this(), write_ns)) Advance();
 }
 
 void WriteAheadLog::Advance() {
@@ -175,6 +180,7 @@ void WriteAheadLog::Advance() {
   if (write == Write::kFrame) {
     const Frame& frame = *written_frame_;
     wal::FinishFrame({frame.size_bytes, salt, frame.mark.entry}, frame.bytes);
+    frame_submitted_at_ns_ = options_.clock->NowNs();
   }
   if (write != Write::kNone) {
     operation_.arena = write == Write::kFrame ? options_.buffers.arena : nullptr;
@@ -238,6 +244,8 @@ void WriteAheadLog::OnWritten() {
                                                 : FileError("write", operation_.file->path(),
                                                             result.ok() ? EIO : result.error());
   if (Frame* const frame = std::exchange(written_frame_, nullptr)) {
+    last_frame_write_ns_.store(options_.clock->NowNs() - frame_submitted_at_ns_,
+                               std::memory_order_relaxed);
     if (status.ok()) {
       // A thread that woke at the first log would find the request's other partitions uncommitted.
       const NotifyBatch batch;
@@ -251,7 +259,7 @@ void WriteAheadLog::OnWritten() {
     MutexLock lock(mutex_);
     FinishWrite(status);
   }
-  Advance();
+  AdvanceSoon();
 }
 
 void WriteAheadLog::FinishWrite(const absl::Status& status) {

@@ -33,6 +33,7 @@
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/disk_watch.h"
 #include "engine/fs/file_io.h"
+#include "engine/fs/write_plug.h"
 #include "engine/storage/directory/data_directory.h"
 #include "engine/storage/wal/lazy_syncs.h"
 #include "engine/storage/wal/retired_entries.h"
@@ -52,7 +53,7 @@ struct WalOptions {
   const Clock* clock = nullptr;
   wal::Buffers buffers;
   uint64_t seed = 0;  // of the salt; secret
-  // False beside other directories, whose disks might stall the processor that has the write.
+  // False beside other directories, whose disks might stall a processor that holds the write.
   bool may_write_inline = false;
   ContinuationLane* lane = nullptr;  // null: the segments' write-back is left to the kernel
 };
@@ -67,7 +68,7 @@ struct WalStats {
   int64_t writeback_count = 0;
 };
 
-class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
+class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public WritePlug::Writer {
  public:
   // The bytes of one entry, as its log has stored them.
   struct Run {
@@ -97,7 +98,8 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
   std::optional<uint64_t> TryAdd(const std::shared_ptr<wal::Client>& log, const Run& run);
   // Has the next StartWrite write the entries below the number `end_entry`.
   void RequestWrite(uint64_t end_entry);
-  // Starts the requested write. Behind an outstanding write, the write starts by itself.
+  // Starts the requested write, or leaves that to the thread's WritePlug. Behind an outstanding
+  // write, the write starts by itself.
   void StartWrite();
   // Brings the lazy sync of `log` forward.
   void SyncSoon(const wal::Client& log);
@@ -149,6 +151,9 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
   void LimitDirtyBytes() ABSL_LOCKS_EXCLUDED(mutex_);
   // Starts the next write and the lazy syncs, as far as they are due.
   void Advance() ABSL_LOCKS_EXCLUDED(mutex_);
+  // As Advance, but under a WritePlug the thread's next appends may join the write.
+  void AdvanceSoon() ABSL_LOCKS_EXCLUDED(mutex_);
+  void OnUnplugged() override { Advance(); }
   // Fills in operation_ for the next write, unless the result is kNone.
   Write PrepareWrite() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void SetBytes(int64_t position, char* bytes, int64_t size_bytes);
@@ -174,6 +179,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
   // RequestWrite raises the number and then sets the flag; StartWrite takes the flag with acquire.
   std::atomic<bool> is_write_requested_{false};
   std::atomic<uint64_t> requested_end_entry_{0};
+  std::atomic<int64_t> last_frame_write_ns_{0};  // a duration; relaxed, since it is only a hint
 
   mutable Mutex mutex_;
   wal::Header header_ ABSL_GUARDED_BY(mutex_);  // as on the disk
@@ -201,6 +207,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog> {
   iovec unwritten_ = {};
   int64_t write_bytes_ = 0;
   Frame* written_frame_ = nullptr;
+  int64_t frame_submitted_at_ns_ = 0;
   wal::Mark written_tail_;
   std::vector<char> header_memory_;
   std::shared_ptr<WriteAheadLog> keep_alive_;

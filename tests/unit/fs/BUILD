@@ -9,6 +9,14 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "write_plug_test",
+    deps = [
+        "//engine/base:manual_clock",
+        "//engine/fs:write_plug",
+    ],
+)
+
+gyre_cc_test(
     name = "file_system_test",
     deps = [
         "//engine/fs:fault_injecting_file_system",
