@@ -182,7 +182,7 @@ TEST_P(ConnectionQuotaTest, OverridesOfListenersChangeAtRunTime) {
     options.listeners[1].num_network_threads = 1;
   });
   SocketServer& network = server->server();
-  EXPECT_FALSE(network.SetListenerOverrides("A.max_connections=1,B.num_network_threads=3").ok());
+  EXPECT_FALSE(network.SetListenerOverrides("A.max_connections=1,B.num_network_threads=7").ok());
   EXPECT_FALSE(network.SetListenerOverrides("C.max_connections=1").ok());
   ASSERT_TRUE(network.SetListenerOverrides("A.max_connections=1,B.num_network_threads=1").ok());
   const uint16_t port = network.bound_endpoints()[0].port;

@@ -24,6 +24,7 @@ import compacted_topics
 import coordinator_state
 import crowds
 import data_health
+import few_cpus
 import full_disks
 import hanging_disk
 import listening
@@ -53,7 +54,8 @@ from harness import IS_SANITIZED, Gyred, Runner, TemporaryDirectory, check_equal
 WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_disks, short_memory, startup,
                           server_properties, starting, listening, stopping, data_health, tail_consumers, cold_fetches,
                           small_commits, small_produces, writeback, topic_settings, alert_rules, takeover, standby,
-                          released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues)
+                          released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues,
+                          few_cpus)
 
 
 def run_clients(runner, port, scale, scratch):

@@ -17,19 +17,18 @@ CGROUP_BYTES = 256 * MIB
 NUMBERS = itertools.count()
 
 
-def make_cgroup():
-    """A new memory cgroup below this process's, or None."""
+def make_cgroup(controller, setting_v1, setting_v2):
+    """A new cgroup below this process's, or None. A setting is the name of a file and the file's value."""
     for line in Path("/proc/self/cgroup").read_text().splitlines():
         _, controllers, path = line.split(":", 2)
-        mount, setting = {"memory": ("/memory", "memory.limit_in_bytes"), "": ("", "memory.max")}.get(
-            controllers, (None, None))
-        parent = Path(f"/sys/fs/cgroup{mount}{path}")
-        if mount is None or not (parent / "cgroup.procs").exists():
+        parent = Path(f"/sys/fs/cgroup/{controllers}{path}")
+        if (controllers and controller not in controllers.split(",")) or not (parent / "cgroup.procs").exists():
             continue
         group = parent / f"gyre-{os.getpid()}-{next(NUMBERS)}"
+        name, value = setting_v1 if controllers else setting_v2
         try:
             group.mkdir()
-            (group / setting).write_text(str(CGROUP_BYTES))
+            (group / name).write_text(str(value))
             return group
         except OSError:
             with contextlib.suppress(OSError):
@@ -37,17 +36,25 @@ def make_cgroup():
     return None
 
 
+def launcher(script, binary, preparation):
+    """Writes a script that runs a shell command and then becomes `binary`. Returns the script's path."""
+    Path(script).write_text(f'#!/bin/sh\n{preparation} || exit\nexec {shlex.quote(binary)} "$@"\n')
+    Path(script).chmod(0o755)
+    return script
+
+
+def joining(cgroup):
+    return f"echo $$ >{shlex.quote(str(cgroup))}/cgroup.procs"
+
+
 class LimitedGyred(Gyred):
     def __init__(self, binary, directory, flags=()):
         super().__init__(binary, directory, [f"--memory_limit_bytes={LIMIT_BYTES}",
                                              "--socket_request_max_bytes=8500000", *flags], start_timeout=120)
-        self.cgroup = None if IS_SANITIZED else make_cgroup()
+        self.cgroup = None if IS_SANITIZED else make_cgroup("memory", ("memory.limit_in_bytes", CGROUP_BYTES),
+                                                            ("memory.max", CGROUP_BYTES))
         if self.cgroup:
-            script = Path(directory + ".sh")
-            script.write_text(f"#!/bin/sh\necho $$ >{shlex.quote(str(self.cgroup))}/cgroup.procs || exit\n"
-                              f'exec {shlex.quote(binary)} "$@"\n')
-            script.chmod(0o755)
-            self.binary = str(script)
+            self.binary = launcher(directory + ".sh", binary, joining(self.cgroup))
 
     def __enter__(self):
         try:

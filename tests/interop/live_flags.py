@@ -14,7 +14,7 @@ from admin_pages import AdminGyred, PATIENCE_SECONDS, ask, say_hello, until
 from harness import Trickle, check, check_equal
 
 # A rate lets one second's worth pass at once.
-FLAGS = ["--quota_window_num=2"]
+FLAGS = ["--quota_window_num=2", "--num_network_threads=3"]
 
 
 def connect(server): return wire.Connection(server.port, timeout=PATIENCE_SECONDS)

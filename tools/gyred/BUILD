@@ -91,6 +91,7 @@ gyre_cc_library(
         ":broker_server",
         "//engine/base:status_macros",
         "//engine/config:flag_text",
+        "//tools/gyred/doctor:gathering",
         "//tools/gyred/flags:cluster_values",
         "//tools/gyred/flags:flag_groups",
         "//tools/gyred/flags:flag_registry",

@@ -254,7 +254,8 @@ absl::Status BrokerServer::Start() {
   LOG(INFO) << state_->features.Describe();
   LOG(INFO) << "cluster " << broker().config().cluster_id << ", node " << broker().config().node_id
             << ", data in " << options.log_dir
-            << ", log_flush=" << FlushModeName(options.flush_mode);
+            << ", log_flush=" << FlushModeName(options.flush_mode)
+            << ", num_network_threads=" << state_->options.network.num_network_threads;
   return absl::OkStatus();
 }
 

@@ -330,6 +330,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   google::InitGoogleLogging(argv[0]);
+  gyre::FitNetworkThreadsToCpus();
   bool is_partial = false;
   const absl::StatusOr<std::vector<std::string>> remarks =
       gyre::ImportKafkaConfig(flags, &is_partial);

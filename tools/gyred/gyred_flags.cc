@@ -1,9 +1,13 @@
 #include "tools/gyred/gyred_flags.h"
 
+#include <algorithm>
+#include <cstdint>
+
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "engine/config/flag_text.h"
 #include "gflags/gflags.h"
+#include "tools/gyred/doctor/gathering.h"
 #include "tools/gyred/flags/cluster_values.h"
 #include "tools/gyred/flags/security_values.h"
 
@@ -13,6 +17,12 @@ namespace {
 
 bool IsSet(const char* flag) {
   return gflags::GetCommandLineFlagInfoOrDie(flag).current_value == "true";
+}
+
+// A flag that was given keeps its value.
+void SetFlagDefault(const char* flag, int64_t value) {
+  gflags::SetCommandLineOptionWithMode(flag, absl::StrCat(value).c_str(),
+                                       gflags::SET_FLAGS_DEFAULT);
 }
 
 constexpr char kLargestRequest[] = "socket_request_max_bytes";
@@ -26,8 +36,7 @@ absl::Status FitLargestRequest(BrokerServerOptions& options) {
   int64_t& bytes = options.network.processor.connection.socket_request_max_bytes;
   if (bytes == largest_bytes) return absl::OkStatus();
   bytes = largest_bytes;
-  gflags::SetCommandLineOptionWithMode(kLargestRequest, absl::StrCat(largest_bytes).c_str(),
-                                       gflags::SET_FLAGS_DEFAULT);
+  SetFlagDefault(kLargestRequest, largest_bytes);
   return absl::OkStatus();
 }
 
@@ -51,6 +60,14 @@ FlagValues LastingFlags(const FlagRegistry& flags) {
 }
 
 }  // namespace
+
+void FitNetworkThreadsToCpus() {
+  const doctor::ProcessFacts process = doctor::GatherProcess(/*pid=*/0);
+  const int64_t quota_cpu_count = (process.cgroup_cpu_percent - 1) / 100 + 1;
+  const int64_t count = std::clamp<int64_t>(std::min(process.cpu_count, quota_cpu_count), 1,
+                                            SocketServerOptions().num_network_threads);
+  SetFlagDefault("num_network_threads", count);
+}
 
 absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags) {
   BrokerServerOptions options;

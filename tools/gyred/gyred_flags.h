@@ -15,6 +15,10 @@
 
 namespace gyre {
 
+// Lowers the default of --num_network_threads to the number of CPUs that this process may use, by
+// its affinity and its cgroup's quota (decision 0077).
+void FitNetworkThreadsToCpus();
+
 // Builds the options from the flags, and reads the secrets. INVALID_ARGUMENT names the first bad
 // flag.
 absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags);

@@ -42,7 +42,7 @@ std::string NextListenerOverrides(const SocketServerOptions& from, const SocketS
 
 absl::Status CheckOneStep(const SocketServerOptions& from, const SocketServerOptions& to) {
   for (size_t i = 0; i < to.listeners.size(); ++i) {
-    GYRE_RETURN_IF_ERROR(CheckResize("num_network_threads", ThreadsOf(from, i), ThreadsOf(to, i)));
+    GYRE_RETURN_IF_ERROR(CheckNetworkResize(ThreadsOf(from, i), ThreadsOf(to, i)));
   }
   return CheckResize("num_io_threads", from.num_io_threads, to.num_io_threads);
 }

@@ -103,7 +103,8 @@ std::vector<Setting> ThreadFlags() {
       IntSetting("num_network_threads", network.num_network_threads)
           .Between(1, kMaxNetworkThreads)
           .Live()
-          .Text("The number of network threads (processors). Each thread has its own ring."),
+          .Text("The number of network threads (processors). Each thread has its own ring. With "
+                "fewer than three usable CPUs, the default is the number of CPUs."),
       IntSetting("num_io_threads", network.num_io_threads)
           .Between(1, kMaxIoThreads)
           .Live()

@@ -136,7 +136,7 @@ absl::Status ProcessorPool::CheckResize(int32_t count) const {
   if (!started_ || draining_ || closing_) {
     return absl::FailedPreconditionError("network threads change only while the server serves");
   }
-  return gyre::CheckResize("num_network_threads", static_cast<int32_t>(active_.size()), count);
+  return CheckNetworkResize(static_cast<int32_t>(active_.size()), count);
 }
 
 absl::Status ProcessorPool::Resize(int32_t count) {

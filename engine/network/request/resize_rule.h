@@ -15,6 +15,10 @@ namespace gyre {
 // OUT_OF_RANGE, which names the range.
 absl::Status CheckResize(absl::string_view what, int32_t from, int32_t to);
 
+// As CheckResize, but up to 6 threads are always allowed. A server with few CPUs may start with
+// fewer than the usual 3, and must still accept every count that is valid from 3.
+absl::Status CheckNetworkResize(int32_t from, int32_t to);
+
 }  // namespace gyre
 
 #endif  // GYRE_ENGINE_NETWORK_REQUEST_RESIZE_RULE_H_

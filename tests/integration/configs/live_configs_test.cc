@@ -137,7 +137,7 @@ TEST_F(LiveConfigsTest, AClientCanEndItsOwnNetworkThread) {
 TEST_F(LiveConfigsTest, ValuesThatTheFlagsPageRefusesAreRefusedAndNotStored) {
   Restart({{"memory_limit_bytes", "400000000"}});
   for (const Edit& edit :
-       {Set("num.io.threads", "many"), Set("num.io.threads", "3"), Set("num.network.threads", "3"),
+       {Set("num.io.threads", "many"), Set("num.io.threads", "3"), Set("num.network.threads", "7"),
         Set("max.connections", "0"), Set("max.connections.per.ip", "0"),
         Set("max.connections.per.ip.overrides", "127.0.0.1:x"),
         Set("socket.request.max.bytes", "300000000"), Set("file.transfer", "pigeon"),
