@@ -32,9 +32,9 @@ class WritePlug {
   WritePlug(const WritePlug&) = delete;
   WritePlug& operator=(const WritePlug&) = delete;
 
-  // Holds `writer` for the time that a write takes, at most for kMaxHoldNs, and for one more step.
-  // A longer hold would cost the first request more than it saves the others. False: this thread
-  // has no plug, or the plug holds another writer; the caller then starts its write itself.
+  // `write_ns` is the time that a write takes. The hold is overdue after that time, or kMaxHoldNs:
+  // a longer hold would cost the first request more than it saves the others. False: this thread
+  // has no plug, or the plug holds another writer. The caller then starts its write itself.
   static bool TryHold(std::shared_ptr<Writer> writer, int64_t write_ns);
 
   // Called before each step of the work. Flushes if the writer has been held for too long.

@@ -23,11 +23,19 @@ constexpr int64_t kPinnedShare = 4;
 constexpr int64_t kCacheShare = 4;
 constexpr int64_t kRoundingBytes = 16;
 
+int64_t ProcessorCountWith(int32_t num_network_threads, const SocketServerOptions& options) {
+  int64_t count = 0;
+  for (const ListenerOptions& listener : options.listeners) {
+    count += NetworkThreadsOf(num_network_threads, listener);
+  }
+  return count;
+}
+
 int64_t RingBytes(const SocketServerOptions& options) {
   const ProcessorOptions& processor = options.processor;
   return (int64_t{processor.receive_buffer_bytes} * processor.receive_buffer_count +
           kSlabMaxBytes) *
-         ProcessorCount(options);
+         PlannedProcessorCount(options);
 }
 
 int64_t SlabBytes(const SocketServerOptions& options, int64_t limit) {
@@ -57,11 +65,12 @@ int64_t LargestRequest(const SocketServerOptions& options) {
 }
 
 int64_t ProcessorCount(const SocketServerOptions& options) {
-  int64_t count = 0;
-  for (const ListenerOptions& listener : options.listeners) {
-    count += NetworkThreadsOf(options, listener);
-  }
-  return count;
+  return ProcessorCountWith(options.num_network_threads, options);
+}
+
+int64_t PlannedProcessorCount(const SocketServerOptions& options) {
+  return ProcessorCountWith(std::max(options.num_network_threads, options.planned_network_threads),
+                            options);
 }
 
 int64_t RingCount(const SocketServerOptions& options) {
@@ -100,7 +109,7 @@ absl::StatusOr<MemoryPlan> PlanMemory(const SocketServerOptions& options) {
   plan.response_bytes = left - plan.request_bytes;
   plan.cache_bytes = std::min(plan.cache_bytes, plan.response_bytes / kCacheShare);
   plan.response_bytes -= plan.cache_bytes;
-  const int64_t processors = std::max<int64_t>(1, ProcessorCount(options));
+  const int64_t processors = std::max<int64_t>(1, PlannedProcessorCount(options));
   plan.pinned_bytes = std::min(plan.pinned_bytes, plan.response_bytes / kPinnedShare / processors);
   plan.response_bytes -= plan.pinned_bytes * processors;
   if (options.has_application_part) plan.application_bytes = plan.response_bytes / 2;

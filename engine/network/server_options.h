@@ -271,6 +271,10 @@ struct SocketServerOptions {
   // Without a ring_factory. None: the process's default (uring/io_backend.h), which falls back to
   // epoll where io_uring is refused.
   std::optional<uring::IoBackend> io_backend = std::nullopt;
+
+  // If this is above num_network_threads, the memory limit is divided as for so many threads. The
+  // server can then grow to that count without taking memory from the answers.
+  int32_t planned_network_threads = 0;  // [0, kMaxNetworkThreads]
 };
 
 // INVALID_ARGUMENT names the first option that is out of range, and the range. SocketServer

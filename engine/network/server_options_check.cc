@@ -163,6 +163,7 @@ absl::Status CheckOptions(const SocketServerOptions& options) {
   GYRE_RETURN_IF_ERROR(CheckListeners(options.listeners));
   GYRE_RETURN_IF_ERROR(CheckAll({
       {"num_network_threads", options.num_network_threads, 1, kMaxNetworkThreads},
+      {"planned_network_threads", options.planned_network_threads, 0, kMaxNetworkThreads},
       {"num_io_threads", options.num_io_threads, 1, kMaxIoThreads},
       {"queued_max_requests", options.queued_max_requests, 1, kMaxQueuedRequests},
       {"slab_bytes", options.slab_bytes, 0, 512 * kGiB},

@@ -98,7 +98,8 @@ class SocketServer {
   void Stop();
 
   // Between half and double of the present number at a time, at least one: else
-  // OUT_OF_RANGE, which names the range, and nothing has changed.
+  // OUT_OF_RANGE, which names the range, and nothing has changed. For this rule, one or two
+  // network threads count as three.
   //
   // Network threads, of each listener without a number of its own: privileged ones and
   // those with an override keep theirs, as in Kafka. Connections of threads that go move

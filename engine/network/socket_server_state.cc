@@ -41,7 +41,7 @@ SocketServerOptions WithBudget(SocketServerOptions options) {
   const MemoryPlan plan = PlanOrNone(options);
   options.processor.connection.response_budget_bytes = plan.response_bytes;
   options.processor.connection.zero_copy_max_pinned_bytes = plan.pinned_bytes;
-  options.processor.response_budget_processors = ProcessorCount(options);
+  options.processor.response_budget_processors = PlannedProcessorCount(options);
   return options;
 }
 

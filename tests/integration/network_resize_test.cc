@@ -278,16 +278,19 @@ TEST_P(NetworkResizeTest, KafkasRuleBoundsEachStep) {
   EXPECT_EQ(server.server().handler_threads(), 10);
 }
 
-TEST_P(NetworkResizeTest, FewerThanThreeNetworkThreadsMayGoToSix) {
+TEST_P(NetworkResizeTest, OneNetworkThreadCountsAsThreeInThatRule) {
   TestServer server(disabled(), Echo,
                     [](SocketServerOptions& options) { options.num_network_threads = 1; });
   for (int count : {0, 7}) {
     EXPECT_EQ(server.server().ResizeNetworkThreads(count).message(),
               absl::StrCat("listener TEST: num_network_threads=", count,
-                           " is out of range; from 1 it can go to 1 to 6"));
+                           " is out of range; from 1 it can go to 1 to 6 in one change"));
   }
-  EXPECT_TRUE(server.server().ResizeNetworkThreads(6).ok());
-  EXPECT_EQ(server.server().network_threads(), 6);
+  for (int count : {6, 7, 1, 4, 8}) {
+    EXPECT_TRUE(server.server().ResizeNetworkThreads(count).ok()) << count;
+    EXPECT_EQ(server.server().network_threads(), count);
+  }
+  EXPECT_FALSE(server.server().ResizeNetworkThreads(1).ok());
 }
 
 // Listeners A, B with a number of its own, and the privileged C.

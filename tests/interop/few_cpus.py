@@ -4,9 +4,10 @@ import os
 from admin_pages import AdminGyred, ask, until
 from harness import Skip, check, check_equal
 from limited import joining, launcher, make_cgroup
-from live_flags import put, threads, value_of
+from live_flags import changed, put, threads, value_of
 
 CPUS = sorted(os.sched_getaffinity(0))
+LIMIT_FOR_SIX = 768 << 20  # A broker that was planned for one network thread could grow to four.
 
 
 def prepared(binary, directory, preparation, *flags):
@@ -38,10 +39,13 @@ def a_given_count_holds_on_one_cpu(binary, scratch):
             check_network_threads(server, 3)
 
 
-def one_cpu_accepts_each_count_that_is_valid_from_three(binary, scratch):
-    with on_one_cpu(binary, os.path.join(scratch, "more-threads")) as server:
+def one_cpu_accepts_each_step_from_and_to_three(binary, scratch):
+    with on_one_cpu(binary, os.path.join(scratch, "more-threads"), f"--memory_limit_bytes={LIMIT_FOR_SIX}") as server:
         status, text = ask(server, "PUT", "/flags/num_network_threads", "7")
         check(status == 400 and "from 1 it can go to 1 to 6" in text, f"7 threads gave {status}: {text}")
+        with changed(server, "listener_overrides", "PLAINTEXT.num_network_threads=6"):
+            until("6 network threads", lambda: threads(server, "processor-") == 6)
+        check_network_threads(server, 1)
         put(server, "num_network_threads", 6)
         check_network_threads(server, 6)
 
@@ -61,4 +65,4 @@ def a_cpu_quota_counts_in_whole_cpus(binary, scratch):
 
 
 ALL = [one_cpu_gets_one_network_thread, a_given_count_holds_on_one_cpu,
-       one_cpu_accepts_each_count_that_is_valid_from_three, a_cpu_quota_counts_in_whole_cpus]
+       one_cpu_accepts_each_step_from_and_to_three, a_cpu_quota_counts_in_whole_cpus]

@@ -34,6 +34,7 @@
 #include "glog/logging.h"
 #include "tools/gyred/broker_server.h"
 #include "tools/gyred/config_check.h"
+#include "tools/gyred/doctor/gathering.h"
 #include "tools/gyred/exposure.h"
 #include "tools/gyred/flags/command_line.h"
 #include "tools/gyred/gyred_admin.h"
@@ -330,7 +331,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   google::InitGoogleLogging(argv[0]);
-  gyre::FitNetworkThreadsToCpus();
+  gyre::FitNetworkThreadsToCpus(gyre::doctor::GatherProcess(/*pid=*/0));
   bool is_partial = false;
   const absl::StatusOr<std::vector<std::string>> remarks =
       gyre::ImportKafkaConfig(flags, &is_partial);

@@ -7,7 +7,6 @@
 #include "engine/base/status_macros.h"
 #include "engine/config/flag_text.h"
 #include "gflags/gflags.h"
-#include "tools/gyred/doctor/gathering.h"
 #include "tools/gyred/flags/cluster_values.h"
 #include "tools/gyred/flags/security_values.h"
 
@@ -25,6 +24,7 @@ void SetFlagDefault(const char* flag, int64_t value) {
                                        gflags::SET_FLAGS_DEFAULT);
 }
 
+constexpr char kNetworkThreads[] = "num_network_threads";
 constexpr char kLargestRequest[] = "socket_request_max_bytes";
 
 // If memory is short and the flag was not given, lowers its default to a size that fits.
@@ -61,12 +61,11 @@ FlagValues LastingFlags(const FlagRegistry& flags) {
 
 }  // namespace
 
-void FitNetworkThreadsToCpus() {
-  const doctor::ProcessFacts process = doctor::GatherProcess(/*pid=*/0);
+void FitNetworkThreadsToCpus(const doctor::ProcessFacts& process) {
   const int64_t quota_cpu_count = (process.cgroup_cpu_percent - 1) / 100 + 1;
   const int64_t count = std::clamp<int64_t>(std::min(process.cpu_count, quota_cpu_count), 1,
                                             SocketServerOptions().num_network_threads);
-  SetFlagDefault("num_network_threads", count);
+  SetFlagDefault(kNetworkThreads, count);
 }
 
 absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags) {
@@ -76,6 +75,10 @@ absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags) 
   GYRE_ASSIGN_OR_RETURN(options.broker.config.security,
                         SecurityFromFlags(flags, options.network.listeners));
   ShareLocalhost(options);
+  // A lowered default must not lower the count that a live change or a stored config can reach.
+  if (gflags::GetCommandLineFlagInfoOrDie(kNetworkThreads).is_default) {
+    options.network.planned_network_threads = SocketServerOptions().num_network_threads;
+  }
   GYRE_RETURN_IF_ERROR(FitLargestRequest(options));
   return options;
 }

@@ -10,14 +10,15 @@
 
 #include "absl/status/statusor.h"
 #include "tools/gyred/broker_server.h"
+#include "tools/gyred/doctor/facts.h"
 #include "tools/gyred/flags/flag_groups.h"
 #include "tools/gyred/flags/flag_registry.h"
 
 namespace gyre {
 
-// Lowers the default of --num_network_threads to the number of CPUs that this process may use, by
+// Lowers the default of --num_network_threads to the number of CPUs that `process` may use, by
 // its affinity and its cgroup's quota (decision 0077).
-void FitNetworkThreadsToCpus();
+void FitNetworkThreadsToCpus(const doctor::ProcessFacts& process);
 
 // Builds the options from the flags, and reads the secrets. INVALID_ARGUMENT names the first bad
 // flag.

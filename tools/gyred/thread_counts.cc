@@ -17,8 +17,12 @@ int32_t ThreadsOf(const SocketServerOptions& options, size_t listener_index) {
   return NetworkThreadsOf(options, options.listeners[listener_index]);
 }
 
-int32_t Towards(int32_t from, int32_t to) {
-  while (!CheckResize("", from, to).ok()) to += to < from ? 1 : -1;
+absl::Status CheckIoResize(int32_t from, int32_t to) {
+  return CheckResize("num_io_threads", from, to);
+}
+
+int32_t Towards(absl::Status (*check)(int32_t from, int32_t to), int32_t from, int32_t to) {
+  while (!check(from, to).ok()) to += to < from ? 1 : -1;
   return to;
 }
 
@@ -31,7 +35,7 @@ std::string NextListenerOverrides(const SocketServerOptions& from, const SocketS
       absl::StrAppend(&text, text.empty() ? "" : ",", listener.endpoint.listener_name, ".", option,
                       "=", *value);
     };
-    add("num_network_threads", Towards(ThreadsOf(from, i), ThreadsOf(to, i)));
+    add("num_network_threads", Towards(CheckNetworkResize, ThreadsOf(from, i), ThreadsOf(to, i)));
     add("max_connections", listener.max_connections);
     add("max_connection_creation_rate", listener.max_connection_creation_rate);
   }
@@ -44,16 +48,17 @@ absl::Status CheckOneStep(const SocketServerOptions& from, const SocketServerOpt
   for (size_t i = 0; i < to.listeners.size(); ++i) {
     GYRE_RETURN_IF_ERROR(CheckNetworkResize(ThreadsOf(from, i), ThreadsOf(to, i)));
   }
-  return CheckResize("num_io_threads", from.num_io_threads, to.num_io_threads);
+  return CheckIoResize(from.num_io_threads, to.num_io_threads);
 }
 
 std::string NextStep(absl::string_view flag, const SocketServerOptions& from,
                      const SocketServerOptions& to) {
   if (flag == "listener_overrides") return NextListenerOverrides(from, to);
   if (flag == "num_io_threads")
-    return absl::StrCat(Towards(from.num_io_threads, to.num_io_threads));
+    return absl::StrCat(Towards(CheckIoResize, from.num_io_threads, to.num_io_threads));
   DCHECK_EQ(flag, "num_network_threads");
-  return absl::StrCat(Towards(from.num_network_threads, to.num_network_threads));
+  return absl::StrCat(
+      Towards(CheckNetworkResize, from.num_network_threads, to.num_network_threads));
 }
 
 bool EndsNetworkThreads(const SocketServerOptions& from, const SocketServerOptions& to) {

@@ -1,5 +1,5 @@
-// Compares the threads of two sets of options. A pool can go to half or double in one change, but a
-// stored count may be many changes away from the count with which the server started.
+// Compares the threads of two sets of options. One change takes a pool only so far
+// (resize_rule.h), but a stored count may be many changes away from the count at the start.
 //
 // Threads: any; no state. Both sets of options have the same listeners.
 #ifndef GYRE_TOOLS_GYRED_THREAD_COUNTS_H_

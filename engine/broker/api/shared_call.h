@@ -81,7 +81,7 @@ class SharedCall {
 // shard's error replaces `part`, which lies in the call's result.
 template <typename Call, typename Part>
 auto ReplaceOnError(std::shared_ptr<Call> call, Part& part) {
-  // One pointer to the part that keeps the call alive fits into a callback without an allocation.
+  // The aliasing pointer keeps the call alive, and fits into a callback without an allocation.
   return [shared = std::shared_ptr<Part>(std::move(call), &part)](ErrorCode error) {
     if (error != ErrorCode::kNone) *shared = Part{error};
   };

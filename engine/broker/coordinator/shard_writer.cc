@@ -28,7 +28,7 @@ void ShardWriter::Open(BatchEnded batch_ended, Poster poster) {
   // The log may end in uncommitted records, which the load will read. Answers wait for those too.
   ++sent_count_;
   sent_at_ms_ = now_ms_;
-  journal_->AddWaiter(TellBatchEnded());
+  journal_->AddWaiter(BatchEndedCallback());
   journal_->AppendQueued();
 }
 
@@ -152,7 +152,7 @@ void ShardWriter::DeleteRecordsBefore(int64_t offset) {
 }
 
 // A copy of the function itself would allocate twice for each batch.
-Journal::Done ShardWriter::TellBatchEnded() const {
+Journal::Done ShardWriter::BatchEndedCallback() const {
   return [batch_ended = batch_ended_](bool committed) { (*batch_ended)(committed); };
 }
 
@@ -162,7 +162,7 @@ void ShardWriter::SendUnsent() {
     const bool must_get_through = writes_on_full_disk_ || RecordBatchView(batch).is_control();
     ++sent_count_;
     journal_->Add(
-        std::move(batch), TellBatchEnded(),
+        std::move(batch), BatchEndedCallback(),
         must_get_through ? Journal::Priority::kHighWhenFull : Journal::Priority::kOrdinary);
   });
   journal_->set_inline_lane(inline_lane());

@@ -124,7 +124,7 @@ class ShardWriter final : public StateMachineHost {
 
   void Add(ProducerIdAndEpoch producer, absl::string_view key,
            std::optional<absl::string_view> value);
-  Journal::Done TellBatchEnded() const;
+  Journal::Done BatchEndedCallback() const;
   void SendUnsent();
   void TimeOutAnswers();
   void ReleaseFirst(ErrorCode error);

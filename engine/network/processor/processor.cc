@@ -250,6 +250,7 @@ bool Processor::TakeCompletions() {
     reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
   }
   const size_t reaped = std::exchange(reaped_, 0);
+  // An overdue write goes to log-io, because this ring would submit it only after the last step.
   WritePlug plug(channel_.clock());
   for (size_t i = 0; i < reaped; ++i) {
     plug.BeforeStep();
@@ -262,7 +263,6 @@ bool Processor::TakeCompletions() {
   return reaped > 0 || has_run_posted;
 }
 
-// An earlier flush goes to log-io, because this ring would submit the write only now.
 void Processor::FlushToOwnRing(WritePlug& plug) {
   const uring::InlineWriter::Scope writing(writer_, turn_.now_ns);
   plug.Flush();

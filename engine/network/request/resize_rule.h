@@ -15,8 +15,8 @@ namespace gyre {
 // OUT_OF_RANGE, which names the range.
 absl::Status CheckResize(absl::string_view what, int32_t from, int32_t to);
 
-// As CheckResize, but up to 6 threads are always allowed. A server with few CPUs may start with
-// fewer than the usual 3, and must still accept every count that is valid from 3.
+// As CheckResize, but 1 and 2 threads count as 3. The default is lower than 3 on a server with few
+// CPUs, which must still accept every step that is valid from or to the usual default.
 absl::Status CheckNetworkResize(int32_t from, int32_t to);
 
 }  // namespace gyre

@@ -205,6 +205,26 @@ TEST(GyredFlagGroups, ListenersHaveRolesLimitsAndAdvertisedAddresses) {
   EXPECT_TRUE(network.listeners[2].privileged);
 }
 
+TEST(GyredFlagGroups, TheDefaultOfNetworkThreadsFollowsTheCpusUpToThree) {
+  const std::pair<doctor::ProcessFacts, int32_t> cases[] = {
+      {{.cpu_count = 1}, 1},
+      {{.cpu_count = 2, .cgroup_cpu_percent = 800}, 2},
+      {{.cpu_count = 64}, 3},
+      {{.cpu_count = 64, .cgroup_cpu_percent = 0}, 1},
+      {{.cpu_count = 64, .cgroup_cpu_percent = 150}, 2},
+      {{.cpu_count = 64, .cgroup_cpu_percent = 400}, 3}};
+  for (const auto& [process, count] : cases) {
+    const gflags::FlagSaver saver;
+    FitNetworkThreadsToCpus(process);
+    const SocketServerOptions network = WithFlags({})->network;
+    EXPECT_EQ(network.num_network_threads, count);
+    EXPECT_EQ(network.planned_network_threads, 3);
+    const SocketServerOptions given = WithFlags({{"num_network_threads", "1"}})->network;
+    EXPECT_EQ(given.num_network_threads, 1);
+    EXPECT_EQ(given.planned_network_threads, 0);
+  }
+}
+
 TEST(GyredFlagGroups, AWrongListenerFlagIsOneLineThatNamesIt) {
   struct Case {
     const char* flag;

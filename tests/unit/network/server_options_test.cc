@@ -136,6 +136,7 @@ std::vector<Case> StartCases() {
       {"splice_pipe_count", Of(&P::splice_pipe_count), {-1, INT32_MAX}, {0, 16}},
       {"splice_pipe_bytes", Of(&P::splice_pipe_bytes), {0, 4095, UINT32_MAX}, {4096, 1 << 30}},
       {"num_network_threads", Of(&S::num_network_threads), {-1, 0, 257}, {1, 256}},
+      {"planned_network_threads", Of(&S::planned_network_threads), {-1, 257}, {0, 256}},
       {"num_io_threads", Of(&S::num_io_threads), {-1, 0, 1025}, {1, 1024}},
       {"queued_max_requests", Of(&S::queued_max_requests), {-1, 0, INT32_MAX}, {1, 1 << 20}},
       {"slab_bytes", Of(&S::slab_bytes), {-1, INT64_MAX}, {0, 1 << 30}},

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -181,7 +182,10 @@ ProcessFacts GatherProcess(int pid, const std::string& root) {
   facts.descriptor_count = limit("Max open files", kHard);
   facts.file_size_bytes = limit("Max file size", kSoft);
   cpu_set_t cpus;
-  if (sched_getaffinity(pid, sizeof(cpus), &cpus) == 0) facts.cpu_count = CPU_COUNT(&cpus);
+  // The call fails on a kernel for more CPUs than the set holds.
+  facts.cpu_count = sched_getaffinity(pid, sizeof(cpus), &cpus) == 0
+                        ? CPU_COUNT(&cpus)
+                        : sysconf(_SC_NPROCESSORS_ONLN);
   for (const std::string& directory : CgroupDirectories(process, root)) {
     LowerToCgroup(directory, facts);
   }

@@ -27,6 +27,7 @@ gyre_cc_test(
         "//engine/base:crc32c",
         "//engine/base:endian",
         "//engine/base:random",
+        "//engine/fs:write_plug",
         "//engine/record:marker_batch",
         "//engine/storage:log_manager",
         "//engine/storage/wal:lazy_syncs",

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <string>
 
+#include "engine/fs/write_plug.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/wal/wal_fixture.h"
 
@@ -32,6 +33,43 @@ TEST_F(WalWritingTest, AppendsDuringAWriteShareTheNextWrite) {
   EXPECT_EQ(Log(1).durable_offset(), 0);
   while (Log(1).durable_offset() == 0) ASSERT_TRUE(file_io_.RunOne());
   EXPECT_EQ(Log(2).durable_offset(), 1);
+}
+
+TEST_F(WalWritingTest, AppendsUnderAPlugShareOneWrite) {
+  StartWith(3);
+  {
+    const WritePlug plug(clock_);
+    for (int i = 0; i < 3; ++i) Add(i);
+    EXPECT_TRUE(file_io_.idle());
+  }
+  ASSERT_TRUE(file_io_.RunOne());
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(Log(i).durable_offset(), 1);
+}
+
+TEST_F(WalWritingTest, APlugHoldsTheNextWriteForAsLongAsTheLastWriteTook) {
+  constexpr int64_t kWriteNs = WritePlug::kMaxHoldNs / 2;
+  StartWith(2);
+  Add(0);
+  Add(1);
+  clock_.AdvanceNs(kWriteNs);
+  WritePlug plug(clock_);
+  ASSERT_TRUE(file_io_.RunOne());
+  plug.BeforeStep();
+  clock_.AdvanceNs(kWriteNs - 1);
+  plug.BeforeStep();
+  EXPECT_TRUE(file_io_.idle());
+  clock_.AdvanceNs(1);
+  plug.BeforeStep();
+  EXPECT_FALSE(file_io_.idle());
+}
+
+TEST_F(WalWritingTest, AHeldWriteThatOutlivesItsDirectoryIsDropped) {
+  StartWith(1);
+  WritePlug plug(clock_);
+  Add(0);
+  Kill();
+  plug.Flush();
+  EXPECT_TRUE(file_io_.idle());
 }
 
 TEST_F(WalWritingTest, ALargeRunSyncsItsSegmentInstead) {
