@@ -32,9 +32,10 @@ class WritePlug {
   WritePlug(const WritePlug&) = delete;
   WritePlug& operator=(const WritePlug&) = delete;
 
-  // `write_ns` is the time that a write takes. The hold is overdue after that time, or kMaxHoldNs:
-  // a longer hold would cost the first request more than it saves the others. False: this thread
-  // has no plug, or the plug holds another writer. The caller then starts its write itself.
+  // `write_ns` is the time that a write takes. The hold is overdue after that time, or after
+  // kMaxHoldNs if that is shorter: a longer hold would cost the first request more than it saves
+  // the others. False: this thread has no plug, or the plug holds another writer. The caller then
+  // starts its write itself.
   static bool TryHold(std::shared_ptr<Writer> writer, int64_t write_ns);
 
   // Called before each step of the work. Flushes if the writer has been held for too long.

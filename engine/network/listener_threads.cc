@@ -30,6 +30,7 @@ absl::Status ListenerThreads::Resize(int32_t num_network_threads,
                                      const std::vector<ListenerOptions>& options) {
   SocketServerOptions resized = server_options_;
   resized.num_network_threads = num_network_threads;
+  resized.planned_network_threads = 0;  // The new counts may use up that reserve.
   resized.listeners = options;
   GYRE_RETURN_IF_ERROR(PlanMemory(resized).status(),
                        absl::StrCat(ProcessorCount(resized), " network threads"));

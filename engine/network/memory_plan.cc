@@ -136,11 +136,11 @@ absl::Status CheckRoomForProcessors(const SocketServerOptions& options, int64_t 
   const ProcessorOptions& processor = options.processor;
   const int64_t room_bytes = processor.connection.response_budget_bytes / 4 * 3;
   if (AddedProcessorsBytes(processor, processor_count) <= room_bytes) return absl::OkStatus();
-  const int64_t started_count = processor.response_budget_processors;
+  const int64_t planned_count = processor.response_budget_processors;
   return absl::InvalidArgumentError(absl::StrCat(
       processor_count, " network threads: memory_limit_bytes=", options.memory_limit_bytes,
       " has room for ",
-      started_count + room_bytes / AddedProcessorsBytes(processor, started_count + 1),
+      planned_count + room_bytes / AddedProcessorsBytes(processor, planned_count + 1),
       " while the server runs; start it with more threads, or with a higher limit"));
 }
 

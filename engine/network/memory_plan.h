@@ -36,7 +36,7 @@ int64_t LeastMemoryLimit(const SocketServerOptions& options);
 int64_t LargestRequest(const SocketServerOptions& options);
 // Over all listeners, as they start.
 int64_t ProcessorCount(const SocketServerOptions& options);
-// The same with planned_network_threads.
+// The processors for which the limit is divided: planned_network_threads may raise that count.
 int64_t PlannedProcessorCount(const SocketServerOptions& options);
 // The processors' rings and the acceptors'.
 int64_t RingCount(const SocketServerOptions& options);

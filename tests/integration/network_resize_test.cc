@@ -278,7 +278,7 @@ TEST_P(NetworkResizeTest, KafkasRuleBoundsEachStep) {
   EXPECT_EQ(server.server().handler_threads(), 10);
 }
 
-TEST_P(NetworkResizeTest, OneNetworkThreadCountsAsThreeInThatRule) {
+TEST_P(NetworkResizeTest, OneOrTwoNetworkThreadsCountAsThree) {
   TestServer server(disabled(), Echo,
                     [](SocketServerOptions& options) { options.num_network_threads = 1; });
   for (int count : {0, 7}) {
@@ -286,11 +286,11 @@ TEST_P(NetworkResizeTest, OneNetworkThreadCountsAsThreeInThatRule) {
               absl::StrCat("listener TEST: num_network_threads=", count,
                            " is out of range; from 1 it can go to 1 to 6 in one change"));
   }
-  for (int count : {6, 7, 1, 4, 8}) {
+  for (int count : {6, 7, 1, 2, 6, 8}) {
     EXPECT_TRUE(server.server().ResizeNetworkThreads(count).ok()) << count;
     EXPECT_EQ(server.server().network_threads(), count);
   }
-  EXPECT_FALSE(server.server().ResizeNetworkThreads(1).ok());
+  EXPECT_FALSE(server.server().ResizeNetworkThreads(3).ok());
 }
 
 // Listeners A, B with a number of its own, and the privileged C.

@@ -75,6 +75,19 @@ TEST(MemoryPlanTest, WhatZeroCopyPinsComesFromTheAnswersPart) {
             with.pinned_bytes * ProcessorCount(options));
 }
 
+TEST(MemoryPlanTest, PlannedThreadsGetTheMemoryOfStartedThreads) {
+  SocketServerOptions options = Options(int64_t{1} << 29);
+  options.num_network_threads = 3;
+  const MemoryPlan started = *PlanMemory(options);
+  options.num_network_threads = 1;
+  EXPECT_LT(PlanMemory(options)->ring_bytes, started.ring_bytes);
+  options.planned_network_threads = 3;
+  const MemoryPlan planned = *PlanMemory(options);
+  EXPECT_EQ(planned.ring_bytes, started.ring_bytes);
+  EXPECT_EQ(planned.pinned_bytes, started.pinned_bytes);
+  EXPECT_EQ(planned.response_bytes, started.response_bytes);
+}
+
 TEST(ResponseBudgetTest, OneMayAlwaysAskAndSmallAnswersTeachNothing) {
   ResponseBudget budget(1000);
   EXPECT_FALSE(budget.IsExhausted());

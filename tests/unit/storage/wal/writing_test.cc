@@ -67,6 +67,7 @@ TEST_F(WalWritingTest, AHeldWriteThatOutlivesItsDirectoryIsDropped) {
   StartWith(1);
   WritePlug plug(clock_);
   Add(0);
+  ASSERT_TRUE(file_io_.idle());
   Kill();
   plug.Flush();
   EXPECT_TRUE(file_io_.idle());
