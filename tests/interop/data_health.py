@@ -9,6 +9,7 @@ import moving_replicas
 import several_disks
 from admin_pages import AdminGyred, ask
 from harness import check, check_equal, skip_if_sanitized
+from limited import launcher
 
 KAFKA_STORAGE_ERROR = 56
 
@@ -26,10 +27,7 @@ def unwell(server, mention):
 
 def a_topic_has_more_partitions_than_there_are_descriptors(binary, scratch):
     skip_if_sanitized("sanitizers need descriptors themselves, to look into memory and to name functions")
-    limited = os.path.join(scratch, "limited-to-100")
-    with open(limited, "w") as file:
-        file.write('#!/bin/sh\nulimit -n 100\nexec %s "$@"\n' % os.path.abspath(binary))
-    os.chmod(limited, 0o755)
+    limited = launcher(os.path.join(scratch, "limited-to-100"), binary, "ulimit -n 100")
     with start(limited, scratch, "few-descriptors") as server:
         with wire.Connection(server.port) as connection:
             check_equal(connection.create_topic("wide", 120), 0, "CreateTopics")

@@ -38,7 +38,7 @@ def make_cgroup(controller, setting_v1, setting_v2):
 
 def launcher(script, binary, preparation):
     """Writes a script that runs a shell command and then becomes `binary`. Returns the script's path."""
-    Path(script).write_text(f'#!/bin/sh\n{preparation} || exit\nexec {shlex.quote(binary)} "$@"\n')
+    Path(script).write_text(f'#!/bin/sh\n{preparation} || exit\nexec {shlex.quote(os.path.abspath(binary))} "$@"\n')
     Path(script).chmod(0o755)
     return script
 

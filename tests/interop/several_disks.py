@@ -1,12 +1,12 @@
 """The procedures of engine/docs/disks.md, on a real gyred with two data directories."""
 import os
 import re
-import shlex
 import shutil
 
 import kafka_wire as wire
 from admin_pages import AdminGyred, ask
 from harness import check, check_equal
+from limited import launcher
 
 KAFKA_STORAGE_ERROR = 56
 
@@ -75,10 +75,7 @@ def a_takeover_reorders_and_adds_disks_and_lowers_the_reserve(binary, scratch):
 
 
 def the_limit_of_open_files_stays_below_ulimit(binary, scratch):
-    limited = os.path.join(scratch, "limited-gyred")
-    with open(limited, "w") as script:
-        script.write(f'#!/bin/sh\nulimit -n 256 && exec {shlex.quote(binary)} "$@"\n')
-    os.chmod(limited, 0o755)
+    limited = launcher(os.path.join(scratch, "limited-gyred"), binary, "ulimit -n 256")
     with start(limited, [limited + "-data"], "--log_max_open_files=100000",
                "--num_network_threads=1") as server:
         with wire.Connection(server.port) as connection:

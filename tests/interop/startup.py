@@ -11,6 +11,7 @@ from pathlib import Path
 
 import kafka_wire
 from harness import Gyred, Skip, check, check_equal, run_command
+from limited import launcher
 
 
 def refused(binary, arguments, mention, prefix=()):
@@ -288,10 +289,7 @@ def a_hangup_drains_unless_it_is_ignored(binary, scratch):
 
 
 def connections_leave_descriptors_for_the_rest(binary, scratch):
-    limited = os.path.join(scratch, "limited")
-    with open(limited, "w") as file:
-        file.write('#!/bin/sh\nulimit -n 80\nexec %s "$@"\n' % os.path.abspath(binary))
-    os.chmod(limited, 0o755)
+    limited = launcher(os.path.join(scratch, "limited"), binary, "ulimit -n 80")
     server = Gyred(limited, os.path.join(scratch, "descriptors"))
     server.start()
     try:
