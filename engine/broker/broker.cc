@@ -342,9 +342,17 @@ absl::Status Broker::Health() const {
 }
 
 void Broker::CheckInvariants() const {
+  logs_->CheckInvariants();
+  produce_order_.CheckInvariants();
+  produce_purgatory_.CheckInvariants();
+  fetch_purgatory_.CheckInvariants();
+  if (authenticator_ != nullptr) authenticator_->delayed_answers().CheckInvariants();
   replicas_.CheckInvariants();
   source_->CheckInvariants();
   groups_->runtime().CheckInvariants();
+  if (share_peers_ != nullptr) share_peers_->CheckInvariants();
+  share_channel_->CheckInvariants();
+  dead_letters_->CheckInvariants();
   share_leader_->CheckInvariants();
   share_coordinator_->runtime().CheckInvariants();
   transactions_->runtime().CheckInvariants();

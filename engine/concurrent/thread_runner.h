@@ -34,6 +34,8 @@ class ThreadBody {
   // On the thread, before the first RunOnce and after the last.
   virtual void OnThreadStart() {}
   virtual void OnThreadStop() {}
+  // Ends the process if the body's state is inconsistent. Only tests call it, between two turns.
+  virtual void CheckInvariants() const {}
 };
 
 // A waiting place of the body's own, such as a ring.

@@ -594,4 +594,33 @@ size_t Connector::RunOnce(int64_t wait_ns) {
   return count;
 }
 
+void Connector::CheckInvariants() const {
+  CHECK_EQ(open_count_ + free_slots_.size(), slots_.size());
+  for (const uint32_t index : free_slots_) CHECK(slots_[index]->state == State::kFree);
+  for (uint32_t index = 0; index < slots_.size(); ++index) CheckSlot(*slots_[index], index);
+}
+
+void Connector::CheckSlot(const Slot& slot, uint32_t index) const {
+  CHECK_EQ(slot.fd < 0, slot.state == State::kFree);
+  switch (slot.state) {
+    case State::kFree:
+      CHECK(slot.in_flight_count == 0 && !slot.receiving && slot.output.empty());
+      return;
+    case State::kClosing:
+      CHECK_GT(slot.in_flight_count, 0u) << "no completion will free the slot";
+      return;
+    case State::kConnecting:
+      CHECK(slot.in_flight_count > 0 && !slot.receiving && !slot.sending);
+      break;
+    case State::kOpen:
+      CHECK(slot.receiving || slot.paused) << "no receive is armed";
+      CHECK(slot.sending || slot.output.empty()) << "queued bytes wait for no send";
+      if (!slot.awaits_layer) return;
+      break;
+  }
+  const ConnectionHandle connection = {index, slot.generation};
+  CHECK(std::ranges::count(connect_deadlines_, connection, &Deadline::connection) == 1)
+      << "the connect has no deadline";
+}
+
 }  // namespace gyre

@@ -117,6 +117,9 @@ class Connector {
   size_t connection_count() const { return open_count_; }
   uring::Ring& ring() { return ring_; }
 
+  // Ends the process if a connection could hang or leak. Not within an event.
+  void CheckInvariants() const;
+
  private:
   enum class State : uint8_t { kFree, kConnecting, kOpen, kClosing };
   // A multishot receive may miss a reset (decision 0013), so a quiet connection gets a poll.
@@ -192,6 +195,7 @@ class Connector {
   void BeginClose(Slot& slot, uint32_t index);
   void FreeIfQuiet(Slot& slot, uint32_t index);
   void ExpireConnects(int64_t now_ns);
+  void CheckSlot(const Slot& slot, uint32_t index) const;
 
   uring::Ring& ring_;
   const Clock& clock_;

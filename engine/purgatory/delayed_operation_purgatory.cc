@@ -214,6 +214,9 @@ int64_t DelayedOperationPurgatory::key_count() const {
 }
 
 void DelayedOperationPurgatory::CheckInvariants() const {
+  // Most purgatories of a simulation are empty. A link that was left behind shows when the next
+  // operation waits.
+  if (pending_count() == 0) return;
   int64_t operation_count = 0;
   for (size_t i = 0; i < kShardCount; ++i) {
     Shard& shard = shards_[i];

@@ -427,6 +427,10 @@ void LogManager::MaintainWals() {
   for (const auto& directory : directories_) directory->wal().Maintain();
 }
 
+void LogManager::CheckInvariants() const {
+  for (const auto& directory : directories_) directory->wal().CheckInvariants();
+}
+
 absl::Status LogManager::WriteEach(absl::Status (LogDirectory::*write)()) {
   absl::Status status;
   for (const auto& directory : directories_) {

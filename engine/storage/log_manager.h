@@ -163,6 +163,9 @@ class LogManager {
   // offline or failed to sync, the clean-stop marker. Later calls do nothing.
   absl::Status Close(int64_t broker_epoch);
 
+  // Checks the write-ahead logs, with the precondition of WriteAheadLog::CheckInvariants.
+  void CheckInvariants() const;
+
   // The first directory, which holds the broker's metadata log.
   const DataDirectory& directory() const { return directories_.front()->data(); }
   // The directories that have not failed.

@@ -44,7 +44,7 @@ class Timer final : public ThreadBody {
   // Gauge: entries pending.
   size_t size() const;
   // As TimingWheel's. Any thread.
-  void CheckInvariants() const;
+  void CheckInvariants() const override;
 
  private:
   // on_expire calls per turn, so that a stop is seen between them.

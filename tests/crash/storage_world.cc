@@ -143,6 +143,7 @@ void StorageWorld::Step() {
   }
   clock_.AdvanceMs(1);
   timer_.RunOnce(clock_.NowNs());
+  manager_->CheckInvariants();
   CollectAcknowledgements();
 }
 

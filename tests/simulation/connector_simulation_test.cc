@@ -33,7 +33,9 @@ class ConnectorWorld final : public SimRun, private RequestHandler, private Conn
     server_.Start(*this, scheduler);
     EXPECT_TRUE(connector_.Attach().ok());
     AddNetwork(2);
-    scheduler.Add("connector", [this] { return connector_.RunOnce(0) > 0; }, {.host = kClientHost});
+    scheduler.Add(
+        "connector", [this] { return connector_.RunOnce(0) > 0; },
+        {.host = kClientHost, .check_invariants = [this] { connector_.CheckInvariants(); }});
   }
   ~ConnectorWorld() override { KillServer(); }
 

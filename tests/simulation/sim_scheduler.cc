@@ -70,8 +70,9 @@ bool SimScheduler::MayRun(const Actor& actor) const {
 bool SimScheduler::Step(const Actor& actor) {
   if (!MayRun(actor)) return false;
   const bool worked = actor.step();
-  if (actor.options.check_invariants && (worked || checks_idle_steps_)) {
-    actor.options.check_invariants();
+  if (worked || checks_idle_steps_) {
+    if (actor.body != nullptr) actor.body->CheckInvariants();
+    if (actor.options.check_invariants) actor.options.check_invariants();
   }
   return worked;
 }

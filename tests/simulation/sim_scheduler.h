@@ -44,7 +44,8 @@ class SimScheduler {
   // `step` does a little and says whether it did anything.
   void Add(std::string name, std::function<bool()> step, ActorOptions options = {});
   // A thread: one turn, and if that found nothing to do, a wait that does not
-  // wait, as after a wake-up without a reason. The body names the deadline.
+  // wait, as after a wake-up without a reason. The body names the deadline, and its invariants are
+  // checked after each step.
   void AddThread(std::string name, ThreadBody& body, ThreadWaiter* waiter = nullptr,
                  ActorOptions options = {});
   // A step may remove other actors, but not its own.

@@ -75,5 +75,18 @@ TEST_F(SimSchedulerTest, InvariantsAreCheckedAfterEveryStep) {
   EXPECT_EQ(second_, 100);
 }
 
+TEST_F(SimSchedulerTest, AThreadChecksItsOwnInvariantsAfterEveryStep) {
+  struct Body final : ThreadBody {
+    bool RunOnce(int64_t /*now_ns*/) override { return ++turn_count % 2 == 0; }
+    void CheckInvariants() const override { EXPECT_EQ(++check_count, turn_count); }
+
+    int turn_count = 0;
+    mutable int check_count = 0;
+  } body;
+  scheduler_.AddThread("thread", body);
+  Run(100);
+  EXPECT_EQ(body.check_count, 100);
+}
+
 }  // namespace
 }  // namespace gyre::sim

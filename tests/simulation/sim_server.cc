@@ -111,13 +111,8 @@ void SimServer::AddProcessor(std::unique_ptr<ProcessorSeat> seat) {
   processor.EnqueueOptions(connection_options_);
   processor.OnThreadStart();
   CHECK(processor.AwaitStart().ok()) << processor.AwaitStart();
-  ActorOptions actor = options_.actors;
-  actor.check_invariants = [&processor, check_others = options_.actors.check_invariants] {
-    processor.CheckInvariants();
-    if (check_others) check_others();
-  };
   scheduler_->AddThread(absl::StrCat("processor-", processor.index()), processor, &processor,
-                        std::move(actor));
+                        options_.actors);
   processor_set_.Add(seat.get());
   seats_.push_back(std::move(seat));
 }

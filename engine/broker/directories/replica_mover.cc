@@ -423,6 +423,24 @@ void ReplicaMover::RemoveOldFile() {
   old_files_.pop_front();
 }
 
+void ReplicaMover::CheckInvariants() const {
+  MutexLock work_lock(work_mutex_);
+  for (const auto& [name, transfer] : transfers_) {
+    const PartitionLog& log = transfer->partition->log();
+    CHECK(name == log.topic_partition() && transfer->future->log().get() == &log);
+    if (transfer->stage == Stage::kConfirmed) {
+      CHECK(std::ranges::count(confirmed_, transfer, &std::weak_ptr<Transfer>::lock) > 0)
+          << "a confirmed move gets no turn";
+    }
+    // The next review ends the move of any other replica.
+    if (transfer->partition->CheckUsable() != ErrorCode::kNone) continue;
+    const DataDirectory* const target = &transfer->future->target();
+    CHECK(logs().DirectoryOf(log) != target);
+    CHECK_EQ(logs().NextDirectoryOf(log) == target, transfer->stage != Stage::kCopying);
+  }
+  for (const auto& transfer : cancelled_) CHECK(transfer->stage == Stage::kCopying);
+}
+
 void ReplicaMover::Collect(MetricSink& sink) {
   int64_t count = 0;
   int64_t left_bytes = 0;

@@ -84,6 +84,7 @@ class ReplicaMover final : public ThreadBody, public MetricCollector {
   // A turn blocks on the disk for one step of a copy, one swap, or the removal of one file.
   bool RunOnce(int64_t now_ns) override ABSL_LOCKS_EXCLUDED(work_mutex_);
   int64_t NextDeadlineNs() const override { return deadline_ns_; }
+  void CheckInvariants() const override ABSL_LOCKS_EXCLUDED(work_mutex_);
 
   void Collect(MetricSink& sink) override;
 
@@ -139,7 +140,7 @@ class ReplicaMover final : public ThreadBody, public MetricCollector {
   std::atomic<int64_t> finished_count_{0};
   std::atomic<int64_t> failed_count_{0};
 
-  Mutex work_mutex_;
+  mutable Mutex work_mutex_;
   Random random_ ABSL_GUARDED_BY(work_mutex_);
   // The copying moves take their turns in the order of their names, from this name on.
   TopicPartition next_name_ ABSL_GUARDED_BY(work_mutex_);

@@ -335,4 +335,19 @@ void FollowedReplica::ShowLinkProblem(const std::string& problem) {
   if (failing_since_ms_ < 0) duty_->SetProblem(problem, false);
 }
 
+void FollowedReplica::CheckInvariants(Next next) const {
+  CHECK(!awaits_disk() || next == Next::kSync);
+  if (next == Next::kPause) return;
+  CHECK(partition_);
+  CHECK_EQ(position_.leader_epoch, duty_->leader_epoch());
+  CHECK_LE(position_.log_start_offset, position_.fetch_offset);
+  if (next == Next::kTruncate) CHECK_LT(truncation_offset_, position_.fetch_offset);
+  // After a change of role the log has another writer, and the leader refuses the old epoch.
+  if (next != Next::kFetch || !partition_->FollowsIn(duty_->leader_epoch())) return;
+  const PartitionLog& log = partition_->log();
+  CHECK_EQ(position_.fetch_offset, log.log_end_offset());
+  CHECK(!MustBeDurable(position_.fetch_offset) || log.committable_offset() == log.log_end_offset())
+      << "a fetch would acknowledge records that are not durable";
+}
+
 }  // namespace gyre

@@ -68,6 +68,9 @@ class FollowedReplica final : private LogListener {
   const FetchPosition& position() const { return position_; }
   int64_t leader_high_watermark() const { return leader_high_watermark_; }
   int64_t resume_at_ms() const { return resume_at_ms_; }
+  bool awaits_disk() const {
+    return awaited_offset_.load(std::memory_order_relaxed) != kNotWaiting;
+  }
 
   // Finds the replica and its position. The first call.
   Next Prepare(int64_t now_ms);
@@ -84,6 +87,9 @@ class FollowedReplica final : private LogListener {
   // Shows a problem of the whole link in the duty, unless the replica has a problem of its own. An
   // empty text ends the problem.
   void ShowLinkProblem(const std::string& problem);
+
+  // Ends the process if the state does not fit `next`, the step that the last call has returned.
+  void CheckInvariants(Next next) const;
 
  private:
   enum class Fault : uint8_t {

@@ -42,6 +42,11 @@ void FollowerSession::Drop(const FollowedKey& key) {
   List(found);
 }
 
+std::optional<FetchPosition> FollowerSession::Wanted(const FollowedKey& key) const {
+  const auto found = entries_.find(key);
+  return found == entries_.end() ? std::nullopt : found->second.wanted;
+}
+
 void FollowerSession::Fill(proto::FetchRequest& request, int32_t partition_max_bytes) {
   request.session_id = id_;
   request.session_epoch = epoch_;

@@ -33,6 +33,9 @@ class FollowerSession {
   void Want(const FollowedKey& key, const FetchPosition& position, uint64_t turn);
   void Drop(const FollowedKey& key);
   bool empty() const { return wanted_count_ == 0; }
+  size_t size() const { return wanted_count_; }
+  // None for a partition that is not wanted.
+  std::optional<FetchPosition> Wanted(const FollowedKey& key) const;
 
   // Sets the session's fields and the partitions of the next request. OnAnswer or Restart follows.
   void Fill(proto::FetchRequest& request, int32_t partition_max_bytes);

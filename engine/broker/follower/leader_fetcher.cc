@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/log_every.h"
@@ -142,6 +143,42 @@ void LeaderFetcher::FinishRound(int64_t now_ms) {
     if (followed.next == Next::kFetch && followed.replica.IsSubjectToThrottle()) {
       Schedule(followed, followed.replica.Prepare(now_ms));
     }
+  }
+}
+
+bool LeaderFetcher::IsScheduled(const FollowedKey& key, const Followed& followed) const {
+  switch (followed.next) {
+    case Next::kFetch:
+      return session_.Wanted(key) == followed.replica.position();
+    case Next::kSync:
+      return session_.Wanted(key).has_value() && absl::c_linear_search(syncing_, key);
+    case Next::kPause:
+      return paused_.contains({followed.paused_until_ms, key});
+    case Next::kTruncate:
+      return diverged_.contains(key);
+    case Next::kAskEnd:
+    case Next::kAskStart:
+      break;
+  }
+  return out_of_range_.contains(key);
+}
+
+void LeaderFetcher::CheckInvariants() const {
+  session_.CheckInvariants();
+  bool awaits_disk = false;
+  for (const auto& [key, followed] : followed_) {
+    followed.replica.CheckInvariants(followed.next);
+    CHECK(IsScheduled(key, followed)) << followed.replica.duty().name().ToString();
+    awaits_disk |= followed.replica.awaits_disk();
+  }
+  CHECK_EQ(session_.size() + paused_.size() + diverged_.size() + out_of_range_.size(),
+           followed_.size());
+  CHECK_EQ(awaits_disk, !disk_wait_.is_over());
+  CHECK(has_call_ ? link_ != nullptr : !is_long_poll_);
+  if (followed_.empty()) {
+    CHECK(link_ == nullptr);
+  } else {
+    CHECK(has_call_ || next_step_at_ms_ != INT64_MAX) << "nothing will wake the fetcher";
   }
 }
 

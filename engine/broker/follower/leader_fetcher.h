@@ -42,6 +42,9 @@ class LeaderFetcher {
   int64_t request_count() const { return request_count_.load(std::memory_order_relaxed); }
   int64_t fetched_bytes() const { return fetched_bytes_.load(std::memory_order_relaxed); }
 
+  // Ends the process if the schedule and the replicas disagree, or if no further step would come.
+  void CheckInvariants() const;
+
  private:
   using Next = FollowedReplica::Next;
   struct Followed {
@@ -62,6 +65,7 @@ class LeaderFetcher {
   void Schedule(Followed& followed, Next next);
   void Unschedule(const Followed& followed);
   void FinishRound(int64_t now_ms);
+  bool IsScheduled(const FollowedKey& key, const Followed& followed) const;
 
   void Fetch();
   std::string EncodeFetch(int16_t version);

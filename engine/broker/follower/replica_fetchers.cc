@@ -99,6 +99,11 @@ std::optional<FollowerStatus> ReplicaFetchers::StatusOf(const Uuid& topic_id,
   return found->second->status();
 }
 
+void ReplicaFetchers::CheckInvariants() const {
+  MutexLock lock(mutex_);
+  for (const auto& [id, fetcher] : fetchers_) fetcher->CheckInvariants();
+}
+
 void ReplicaFetchers::Collect(MetricSink& sink) {
   CollectLags(sink);
   const auto count = [&](const char* name, const char* help, const std::atomic<int64_t>& value) {

@@ -63,6 +63,8 @@ class ReplicaFetchers final : public MetricCollector {
       ABSL_LOCKS_EXCLUDED(mutex_);
 
   void Collect(MetricSink& sink) override ABSL_LOCKS_EXCLUDED(mutex_);
+  // Precondition: neither a fetcher thread nor log-io is in a turn.
+  void CheckInvariants() const ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   // The index of a thread, and the id of a leader.

@@ -61,6 +61,11 @@ void NodeClient::OnThreadStop() {
   connector_.reset();
 }
 
+void NodeClient::CheckInvariants() const {
+  connector_->CheckInvariants();
+  for (const auto& link : links_) link->CheckInvariants();
+}
+
 bool NodeClient::RunOnce(int64_t now_ns) {
   if (++turns_without_ring_ > kMostTurnsWithoutRing) Wait(now_ns, now_ns);
   const bool ran_tasks = RunTasks(now_ns);

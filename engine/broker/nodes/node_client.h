@@ -56,6 +56,7 @@ class NodeClient final : public NodeThread,
   int64_t NextDeadlineNs() const override;
   void OnThreadStart() override;
   void OnThreadStop() override;
+  void CheckInvariants() const override;
   void Wait(int64_t now_ns, int64_t deadline_ns) override;
   void Wake() override { options_.ring->Wake(); }
 

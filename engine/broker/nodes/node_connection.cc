@@ -83,6 +83,15 @@ void NodeConnection::Shut() {
   calls_.clear();
 }
 
+void NodeConnection::CheckInvariants() const {
+  if (is_open()) CHECK(address_.has_value());
+  if (state_ == State::kNegotiating) CHECK(sent_api_ == ApiKey::kApiVersions);
+  if (state_ == State::kCalling) CHECK(!calls_.empty() && calls_.front().call.api == sent_api_);
+  if (state_ == State::kShut) CHECK(calls_.empty());
+  for (const Waiting& each : calls_) CHECK(each.call.done != nullptr);
+  CHECK(rejection_.ok()) << "a rejected answer was not counted";
+}
+
 // --- turns -------------------------------------------------------------------------
 
 void NodeConnection::Turn(int64_t now_ns) {

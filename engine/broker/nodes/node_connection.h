@@ -62,6 +62,9 @@ class NodeConnection final : public NodeLink, public std::enable_shared_from_thi
   void OnFrame(absl::string_view payload);
   void OnClosed(const absl::Status& why);
 
+  // Ends the process if the state and the calls disagree. Not within a callback.
+  void CheckInvariants() const;
+
  private:
   enum class State : uint8_t { kDown, kConnecting, kNegotiating, kIdle, kCalling, kShut };
   struct Waiting {

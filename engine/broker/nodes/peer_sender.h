@@ -62,6 +62,8 @@ class PeerSender {
   void DropFencedPeers(const MetadataImage& image) ABSL_LOCKS_EXCLUDED(mutex_);
 
   void Collect(MetricSink& sink) const ABSL_LOCKS_EXCLUDED(mutex_);
+  // Ends the process if a queue is inconsistent, or if no answer will move its messages on.
+  void CheckInvariants() const ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   using Batch = std::vector<Message>;
@@ -234,6 +236,17 @@ void PeerSender<Protocol>::Collect(MetricSink& sink) const {
   sink.Counter(prefix + "bad_answers_total",
                "Answers of other brokers that were incomplete, or refused this broker's principal.",
                kind, static_cast<double>(bad_answer_count_));
+}
+
+template <typename Protocol>
+void PeerSender<Protocol>::CheckInvariants() const {
+  MutexLock lock(mutex_);
+  for (const auto& [id, peer] : peers_) {
+    peer->queue.CheckInvariants();
+    const auto has_call = [](const Connection& each) { return !each.batch.empty(); };
+    CHECK(peer->queue.waiting_bytes() == 0 || std::ranges::any_of(peer->connections, has_call))
+        << "messages for broker " << id << " wait behind no call";
+  }
 }
 
 }  // namespace gyre

@@ -79,7 +79,7 @@ class MetadataObserver final : public ThreadBody, public MetricCollector {
 
   // Ends the process if the observer or its publisher is inconsistent. Precondition: no other
   // thread uses the observer.
-  void CheckInvariants() const;
+  void CheckInvariants() const override;
 
   bool RunOnce(int64_t now_ns) override;
   int64_t NextDeadlineNs() const override;

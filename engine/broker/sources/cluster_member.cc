@@ -156,6 +156,8 @@ std::vector<MetricCollector*> ClusterMember::Collectors() {
 void ClusterMember::CheckInvariants() const {
   observer_.CheckInvariants();
   membership_.CheckInvariants();
+  fetchers_.CheckInvariants();
+  transaction_channel_->CheckInvariants();
 }
 
 }  // namespace gyre

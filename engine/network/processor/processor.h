@@ -123,7 +123,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Connecti
   // CHECK-fails, in every build mode, where the connections and the parts contradict each other.
   // Call between turns, while no other thread uses the budget of requests. The time is linear in
   // the connections. A processor that has stopped passes.
-  void CheckInvariants() const;
+  void CheckInvariants() const override;
 
  private:
   // Any thread.

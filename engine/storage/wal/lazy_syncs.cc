@@ -151,4 +151,21 @@ void LazySyncs::TakeAll(std::vector<Sync>& syncs) {
   running_count_ = 0;
 }
 
+void LazySyncs::CheckInvariants(const Mark& tail, const Mark& head) const {
+  int syncing_count = 0;
+  for (const Listed& listed : logs_) {
+    CHECK_EQ(&logs_.at(IndexOf(*listed.log)), &listed);
+    CHECK_LE(tail.progress_bytes, listed.oldest.progress_bytes) << "the tail would pass an entry";
+    CHECK_LE(listed.oldest.progress_bytes, head.progress_bytes);
+    CHECK(!listed.is_due_again || listed.state == State::kSyncing);
+    if (listed.state == State::kQueued) CHECK(std::ranges::count(queue_, listed.log) > 0);
+    if (listed.state != State::kSyncing) continue;
+    ++syncing_count;
+    CHECK_LE(listed.sync_offset, listed.end_offset);
+    CHECK_LE(listed.oldest.progress_bytes, listed.after_sync.progress_bytes);
+  }
+  CHECK_EQ(syncing_count, running_count_);
+  CHECK_LE(running_count_, kMaxRunning);
+}
+
 }  // namespace gyre::wal

@@ -67,6 +67,9 @@ class LazySyncs {
   // Moves every log to `syncs`, and empties the list.
   void TakeAll(std::vector<Sync>& syncs);
 
+  // Ends the process if the schedule is inconsistent, or if a log needs an entry before `tail`.
+  void CheckInvariants(const Mark& tail, const Mark& head) const;
+
  private:
   enum class State : uint8_t { kWaiting, kQueued, kSyncing };
   struct Listed {

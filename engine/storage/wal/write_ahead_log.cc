@@ -192,6 +192,12 @@ void WriteAheadLog::Advance() {
   RequestAll(syncs);
 }
 
+bool WriteAheadLog::IsFrameDue() const {
+  return sealed_count_ > 0 ||
+         (has_open_frame_ &&
+          requested_end_entry_.load(std::memory_order_relaxed) > space_.head().entry);
+}
+
 WriteAheadLog::Write WriteAheadLog::PrepareWrite() {
   const int64_t freed_bytes = next_tail_.progress_bytes - space_.tail().progress_bytes;
   const bool is_urgent = std::exchange(is_tail_urgent_, false) || is_full_;
@@ -204,10 +210,7 @@ WriteAheadLog::Write WriteAheadLog::PrepareWrite() {
     SetBytes(static_cast<int64_t>(sequence % 2) * wal::kBlockBytes, block, wal::kBlockBytes);
     return Write::kHeader;
   }
-  const bool is_frame_due =
-      sealed_count_ > 0 ||
-      (has_open_frame_ &&
-       requested_end_entry_.load(std::memory_order_relaxed) > space_.head().entry);
+  const bool is_frame_due = IsFrameDue();
   const int64_t growth_bytes =
       reserve_->is_full() ? 0 : space_.WantedGrowth(options_.config.buffer_bytes);
   // Growth takes at most every second write from waiting frames.
@@ -340,6 +343,30 @@ WalStats WriteAheadLog::stats() const {
   stats.file_bytes = operation_.file ? space_.file_bytes() : 0;
   stats.used_bytes = space_.head().progress_bytes - space_.tail().progress_bytes;
   return stats;
+}
+
+void WriteAheadLog::CheckInvariants() {
+  MutexLock lock(mutex_);
+  if (!is_running_.load(std::memory_order_relaxed)) return;
+  CHECK_LE(space_.tail().progress_bytes, next_tail_.progress_bytes);
+  lazy_syncs_.CheckInvariants(next_tail_, space_.head());
+
+  const size_t frame_count = sealed_count_ + (has_open_frame_ ? 1 : 0);
+  CHECK_LE(frame_count, frames_.size());
+  uint64_t entry = frame_count > 0 ? FrameAt(0).mark.entry : space_.head().entry;
+  for (size_t rank = 0; rank < frame_count; ++rank) {
+    const Frame& frame = FrameAt(rank);
+    CHECK_EQ(frame.mark.entry, entry);
+    CHECK_LE(frame.size_bytes, frame.room_bytes);
+    CHECK_LE(next_tail_.progress_bytes, frame.mark.progress_bytes);
+    entry += frame.entry_count;
+  }
+  CHECK_EQ(entry, end_entry_);
+
+  CHECK_EQ(written_frame_, outstanding_ == Write::kFrame ? &FrameAt(0) : nullptr);
+  CHECK(!IsFrameDue() || outstanding_ != Write::kNone ||
+        is_write_requested_.load(std::memory_order_relaxed))
+      << "a frame is due, but no write will follow";
 }
 
 }  // namespace gyre

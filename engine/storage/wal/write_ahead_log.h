@@ -121,6 +121,9 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   void Abandon();
 
   WalStats stats() const;
+  // Ends the process if an entry could be lost, or if a frame is due after StartWrite but no write
+  // runs. Precondition: no other call is under way, and no WritePlug holds this log.
+  void CheckInvariants() ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   enum class Write : uint8_t { kNone, kFrame, kZeros, kHeader };
@@ -154,6 +157,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   // As Advance, but under a WritePlug the thread's next appends may join the write.
   void AdvanceSoon() ABSL_LOCKS_EXCLUDED(mutex_);
   void OnUnplugged() override { Advance(); }
+  bool IsFrameDue() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Fills in operation_ for the next write, unless the result is kNone.
   Write PrepareWrite() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void SetBytes(int64_t position, char* bytes, int64_t size_bytes);

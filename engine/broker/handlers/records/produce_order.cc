@@ -47,4 +47,20 @@ void ProduceOrder::GiveTurns(const Queue& queue) {
   }
 }
 
+void ProduceOrder::CheckInvariants() const {
+  for (const Shard& shard : shards_) {
+    MutexLock lock(shard.mutex);
+    for (const auto& [id_hash, queue] : shard.queues) {
+      CHECK(!queue.empty());
+      uint64_t earlier_bits = 0;
+      for (size_t rank = 0; rank < queue.size(); ++rank) {
+        const Place& place = *queue[rank];
+        const bool is_due = rank < kMaxTurnCount && (place.partition_bits_ & earlier_bits) == 0;
+        CHECK_EQ(place.has_turn(), is_due);
+        earlier_bits |= place.partition_bits_;
+      }
+    }
+  }
+}
+
 }  // namespace gyre

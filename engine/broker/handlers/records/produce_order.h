@@ -51,6 +51,9 @@ class ProduceOrder {
   // May come before the turn. Precondition: `place` has entered.
   void Leave(Place& place);
 
+  // Ends the process if a place has its turn too early, or lacks a turn that is due.
+  void CheckInvariants() const;
+
  private:
   static constexpr size_t kShardCount = 16;
   // Places further back get no turn, which bounds the work of a call.
@@ -58,7 +61,7 @@ class ProduceOrder {
 
   using Queue = absl::InlinedVector<Place*, 2>;
   struct alignas(kCacheLineBytes) Shard {
-    Mutex mutex;
+    mutable Mutex mutex;
     absl::flat_hash_map<uint64_t, Queue> queues ABSL_GUARDED_BY(mutex);
   };
 

@@ -124,6 +124,7 @@ bool TransactionalAppends::TryEndStep() {
 }
 
 void TransactionalAppends::AppendUndecided() {
+  DCHECK_EQ(hold_count_.load(std::memory_order_relaxed), 1) << "a log still has an earlier append";
   // After a wait, the scope of the request's start is over.
   const CodecScope codecs(services_.codec_memory, CodecScope::ExpansionOf(request_bytes_));
   for (const Batch& batch : undecided_) {

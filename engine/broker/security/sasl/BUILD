@@ -122,6 +122,7 @@ gyre_cc_library(
         "//proto/wire:api_key",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "glog/logging.h"
 
 namespace gyre {
 namespace {
@@ -135,6 +136,15 @@ SaslAnswer SaslSession::Disconnect(std::string reason) {
   exchange_.reset();
   if (has_given_reason_) reason.clear();
   return {.kind = SaslAnswer::Kind::kDisconnect, .reason = std::move(reason)};
+}
+
+void SaslSession::CheckInvariants() const {
+  CHECK_EQ(exchange_ != nullptr, state_ == State::kExchanging || state_ == State::kExchangingRaw);
+  if (state_ == State::kFailed) return;
+  CHECK_EQ(offer_ == nullptr, state_ == State::kNew || state_ == State::kGreeted);
+  // Only a re-authentication, which is never raw, begins with a user.
+  if (state_ != State::kExchanging) CHECK_EQ(user_.empty(), state_ != State::kLoggedIn);
+  if (user_.empty()) CHECK(expires_ms_ == kNever && !is_by_delegation_token_);
 }
 
 }  // namespace gyre

@@ -86,6 +86,9 @@ class SaslSession {
     return offer_ == nullptr ? std::nullopt : std::optional(offer_->mechanism);
   }
 
+  // Ends the process if the state and the members disagree.
+  void CheckInvariants() const;
+
  private:
   enum class State : uint8_t { kNew, kGreeted, kExchanging, kExchangingRaw, kLoggedIn, kFailed };
   static constexpr int64_t kNever = INT64_MAX;

@@ -48,6 +48,7 @@ class BrokerShareChannel final : public ShareStateChannel, public MetricCollecto
   void Attach(ShareCoordinator& coordinator) { coordinator_ = &coordinator; }
   // Fails the calls that pause, and repeats none from now on. Precondition: no handler runs.
   void Stop() { pauses_.Shutdown(); }
+  void CheckInvariants() const { pauses_.CheckInvariants(); }
 
   // ShareStateChannel.
   void Call(ShareStateRequest request, ShareStateDone done) override;

@@ -72,4 +72,8 @@ void SharePeers::Collect(MetricSink& sink) const {
   senders_->ForEach([&](const auto& sender) { sender.Collect(sink); });
 }
 
+void SharePeers::CheckInvariants() const {
+  senders_->ForEach([](const auto& sender) { sender.CheckInvariants(); });
+}
+
 }  // namespace gyre

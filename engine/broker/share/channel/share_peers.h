@@ -37,6 +37,7 @@ class SharePeers {
   // Precondition: the metadata cache has `image`.
   void OnMetadataPublished(const MetadataImage& image);
   void Collect(MetricSink& sink) const;
+  void CheckInvariants() const;
 
  private:
   struct Senders;

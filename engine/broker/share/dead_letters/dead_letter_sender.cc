@@ -126,6 +126,13 @@ void DeadLetterSender::Stop() {
   queue_.swap(dropped);
 }
 
+void DeadLetterSender::CheckInvariants() const {
+  pauses_.CheckInvariants();
+  MutexLock lock(mutex_);
+  CHECK(round_count_ >= 0 && round_count_ <= kMaxRounds) << round_count_;
+  CHECK(queue_.empty() || (round_count_ == kMaxRounds && !is_stopped_)) << "a job gets no round";
+}
+
 void DeadLetterSender::Enqueue(JobPtr job) {
   MutexLock lock(mutex_);
   if (is_stopped_) return;

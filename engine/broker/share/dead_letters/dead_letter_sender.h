@@ -62,6 +62,7 @@ class DeadLetterSender final : public MetricCollector {
   // Drops the waiting calls. The next leader finds their records in the stored state.
   // Precondition: no handler runs, and the lane is dropped afterwards.
   void Stop() ABSL_LOCKS_EXCLUDED(mutex_);
+  void CheckInvariants() const ABSL_LOCKS_EXCLUDED(mutex_);
 
   // MetricCollector.
   void Collect(MetricSink& sink) override ABSL_LOCKS_EXCLUDED(mutex_);
@@ -96,7 +97,7 @@ class DeadLetterSender final : public MetricCollector {
   BatchProducer producer_;
   DelayedOperationPurgatory pauses_;
 
-  Mutex mutex_;
+  mutable Mutex mutex_;
   std::deque<JobPtr> queue_ ABSL_GUARDED_BY(mutex_);
   int round_count_ ABSL_GUARDED_BY(mutex_) = 0;
   bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;

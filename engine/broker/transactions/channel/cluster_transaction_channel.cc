@@ -135,6 +135,11 @@ void ClusterTransactionChannel::OnMetadataPublished(
   verifications_->DropFencedPeers(*image);
 }
 
+void ClusterTransactionChannel::CheckInvariants() const {
+  markers_->CheckInvariants();
+  verifications_->CheckInvariants();
+}
+
 void ClusterTransactionChannel::Collect(MetricSink& sink) {
   markers_->Collect(sink);
   verifications_->Collect(sink);

@@ -59,6 +59,8 @@ class ClusterTransactionChannel final : public TransactionChannel, public Metric
   void OnMetadataPublished(const MetadataChanges& changes,
                            const std::shared_ptr<const MetadataImage>& image);
 
+  void CheckInvariants() const;
+
   // MetricCollector.
   void Collect(MetricSink& sink) override;
 

@@ -104,6 +104,7 @@ class MovingBroker : public TestBroker {
     ReplicaMover& mover = broker->mover();
     const bool has_worked = mover.RunOnce(clock.NowNs());
     Pump();
+    mover.CheckInvariants();
     if (has_worked) return true;
     if (mover.NextDeadlineNs() == ThreadBody::kNever) return false;
     clock.AdvanceMs((mover.NextDeadlineNs() - clock.NowNs()) / 1'000'000 + 1);

@@ -118,6 +118,7 @@ void FollowerFixture::CheckAcknowledgesOnlyDurable(const proto::FetchRequest& re
 
 bool FollowerFixture::Serve(int32_t leader_id) {
   thread_->Run();
+  fetchers_->CheckInvariants();
   FakeNodeLink* const link = LinkTo(leader_id);
   if (link == nullptr || !link->has_request()) return false;
   ModelLeader& leader = leaders_.at(leader_id);

@@ -34,6 +34,7 @@ class Walk {
   Walk(uint64_t seed, Coverage& coverage) : random_(seed), coverage_(coverage) {}
 
   void Step() {
+    session_.CheckInvariants();
     now_ms_ += 250 * random_.Between(0, 2);
     const ApiKey api = ChooseApi();
     const Admission admission = session_.Admit(api, now_ms_);
