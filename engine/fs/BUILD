@@ -51,6 +51,7 @@ gyre_cc_library(
     hdrs = ["write_plug.h"],
     deps = [
         "//engine/base:clock",
+        "//engine/concurrent:blocking",
         "//tools/third_party:glog",
     ],
 )

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/concurrent/blocking.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -34,6 +35,7 @@ bool WritePlug::TryHold(std::shared_ptr<Writer> writer, int64_t write_ns) {
 void WritePlug::Flush() {
   if (writer_ == nullptr) return;
   deadline_ns_.reset();
+  const BlockingScope scope(Blocking::kForbidden);
   std::exchange(writer_, nullptr)->OnUnplugged();
 }
 

@@ -258,6 +258,7 @@ gyre_cc_library(
         ":completion",
         ":ring",
         "//engine/base:io_result",
+        "//engine/concurrent:blocking",
         "//engine/fs:file_io",
     ],
 )

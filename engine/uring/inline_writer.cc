@@ -4,6 +4,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "engine/concurrent/blocking.h"
+
 namespace gyre::uring {
 namespace {
 
@@ -43,6 +45,7 @@ void InlineWriter::OnCompletion(IoResult result, int64_t now_ns) {
     paused_until_ns_ = now_ns + kPausePerSlowWrite * std::max(taken_ns, kSlowWriteNs);
   }
   FileOperation* const operation = std::exchange(operation_, nullptr);
+  const BlockingScope scope(Blocking::kForbidden);
   if (is_undone) return fallback_->Submit(operation);
   operation->result = result;
   operation->on_done(operation);

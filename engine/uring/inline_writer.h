@@ -42,7 +42,7 @@ class InlineWriter {
   static bool TrySubmit(FileOperation* operation, FileIo& fallback);
 
   bool is_idle() const { return operation_ == nullptr; }
-  // Takes the result under kToken.
+  // Takes the result under kToken. The operation's on_done must not block.
   void OnCompletion(IoResult result, int64_t now_ns);
 
  private:

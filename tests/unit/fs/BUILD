@@ -12,6 +12,7 @@ gyre_cc_test(
     name = "write_plug_test",
     deps = [
         "//engine/base:manual_clock",
+        "//engine/concurrent:blocking",
         "//engine/fs:write_plug",
     ],
 )

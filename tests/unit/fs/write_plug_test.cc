@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engine/base/manual_clock.h"
+#include "engine/concurrent/blocking.h"
 #include "gtest/gtest.h"
 
 namespace gyre {
@@ -14,7 +15,10 @@ namespace {
 constexpr int64_t kWriteNs = 300'000;
 
 struct CountingWriter final : WritePlug::Writer {
-  void OnUnplugged() override { ++start_count; }
+  void OnUnplugged() override {
+    EXPECT_FALSE(MayBlock());
+    ++start_count;
+  }
 
   int start_count = 0;
 };

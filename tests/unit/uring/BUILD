@@ -90,6 +90,7 @@ gyre_cc_test(
     name = "inline_writer_test",
     deps = [
         ":uring_test_util",
+        "//engine/concurrent:blocking",
         "//engine/uring:inline_writer",
     ],
 )

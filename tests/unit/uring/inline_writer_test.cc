@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "engine/concurrent/blocking.h"
 #include "gtest/gtest.h"
 #include "tests/unit/uring/uring_test_util.h"
 
@@ -21,7 +22,10 @@ class InlineWriterTest : public ::testing::Test, private FileIo {
     write.may_be_inline = true;
     write.part_count = 1;
     write.context = &done_count;
-    write.on_done = [](FileOperation* done) { ++*static_cast<int*>(done->context); };
+    write.on_done = [](FileOperation* done) {
+      EXPECT_FALSE(MayBlock());
+      ++*static_cast<int*>(done->context);
+    };
   }
 
   bool TrySubmit() { return InlineWriter::TrySubmit(&write, *this); }

@@ -15,6 +15,7 @@ gyre_cc_test(
         ":write_fixture",
         "//engine/base:manual_clock",
         "//engine/base:random",
+        "//engine/concurrent:blocking",
         "//engine/storage/direct:direct_gate",
         "//engine/storage/direct:recent_runs",
         "//engine/storage/log:roll_rule",

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "engine/concurrent/blocking.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/writes/write_fixture.h"
 
@@ -118,6 +119,14 @@ bool CallerWrites(WriteFixture& f, size_t value_bytes = 20, int32_t leader_epoch
   EXPECT_EQ(append.done_count, 1);
   EXPECT_EQ(append.request.error, ErrorCode::kNone);
   return was_written;
+}
+
+TEST(LogWriterDeathTest, AnAppendThatMayWaitForTheWriterEndsADebugBuild) {
+  WriteFixture f;
+  Append append(MakeBatch("r", 1, 20));
+  ASSERT_FALSE(CallerWrites(f));
+  const BlockingScope scope(Blocking::kForbidden);
+  EXPECT_DEBUG_DEATH(f.log->Append(&append.request), "waits for a log's writer");
 }
 
 TEST(MustNotBlockTest, TheCallerWritesOnlyIntoAPageThatIsKnownToBeCached) {
