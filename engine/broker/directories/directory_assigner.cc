@@ -168,7 +168,7 @@ void DirectoryAssigner::MaybeSend() {
     topics_to_compare_.clear();
   }
   const Assignments assignments = FindDifferences(*broker);
-  if (assignments.empty()) return has_settled_.store(true, std::memory_order_relaxed);
+  if (assignments.empty()) return has_assigned_all_.store(true, std::memory_order_relaxed);
   Send(assignments, broker->epoch);
 }
 

@@ -60,7 +60,7 @@ class DirectoryAssigner final : public MetricCollector {
 
   // True once the metadata has been right about every replica. A broker should be unfenced only
   // then, because the controller elects no replica that it takes for offline.
-  bool has_settled() const { return has_settled_.load(std::memory_order_relaxed); }
+  bool has_assigned_all() const { return has_assigned_all_.load(std::memory_order_relaxed); }
 
   void Collect(MetricSink& sink) override;
 
@@ -86,7 +86,7 @@ class DirectoryAssigner final : public MetricCollector {
   LogEvery failure_log_{1};
   LogEvery lost_log_{1};
   // These atomics are only values; they order nothing.
-  std::atomic<bool> has_settled_{false};
+  std::atomic<bool> has_assigned_all_{false};
   std::atomic<int64_t> queued_count_{0};
   std::atomic<int64_t> failure_count_{0};
 

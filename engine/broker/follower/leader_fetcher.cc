@@ -14,9 +14,9 @@ namespace gyre {
 namespace {
 
 // After this time a round ends without the partitions whose disk is still writing.
-constexpr int64_t kRoundPatienceMs = 100;
+constexpr int64_t kRoundTimeoutMs = 100;
 // A new partition waits this long for the answer under way. A new connection is faster then.
-constexpr int64_t kLongPollPatienceMs = 5;
+constexpr int64_t kLongPollGraceMs = 5;
 // A leader that keeps answering early without news must not keep this thread busy.
 constexpr int32_t kMaxNeedlessAnswers = 20;
 constexpr int64_t kPauseAfterNeedlessAnswerMs = 20;
@@ -97,7 +97,7 @@ void LeaderFetcher::Schedule(Followed& followed, Next next) {
 }
 
 void LeaderFetcher::StepAt(int64_t time_ms, int64_t now_ms) {
-  // An earlier step asks again, so steady rounds need only one timer in each kRoundPatienceMs.
+  // An earlier step asks again, so steady rounds need only one timer in each kRoundTimeoutMs.
   if (time_ms >= next_step_at_ms_) return;
   next_step_at_ms_ = time_ms;
   thread_.PostAfter(time_ms - now_ms, [this, time_ms] {
@@ -214,7 +214,7 @@ std::string LeaderFetcher::EncodeFetch(int16_t version) {
       std::min<int64_t>({config.fetch_response_max_bytes, share_bytes, kLargestFetchLimitBytes}));
   session_.Fill(request, config.fetch_max_bytes);
   request.max_wait_ms = MaxWaitMs();
-  is_long_poll_ = request.max_wait_ms > kLongPollPatienceMs;
+  is_long_poll_ = request.max_wait_ms > kLongPollGraceMs;
   request_count_.fetch_add(1, std::memory_order_relaxed);
   return EncodeBody(request, version);
 }
@@ -245,7 +245,7 @@ void LeaderFetcher::OnFetchAnswer(const proto::FetchResponse& response) {
   const bool has_news = TakePartitions(response, now_ms);
   for (const FollowedKey& key : syncing_) followed_.at(key).replica.StartSync();
   disk_wait_.Cancel();
-  round_ends_at_ms_ = context_.clock.NowMs() + kRoundPatienceMs;
+  round_ends_at_ms_ = context_.clock.NowMs() + kRoundTimeoutMs;
 
   if (has_news || now_ms >= poll_ends_at_ms_) {
     needless_answer_count_ = 0;
@@ -372,7 +372,7 @@ void LeaderFetcher::OnCallFailed(const absl::Status& status) {
 
 void LeaderFetcher::InterruptLongPoll() {
   is_long_poll_ = false;
-  thread_.PostAfter(kLongPollPatienceMs, [this, number = call_number_] {
+  thread_.PostAfter(kLongPollGraceMs, [this, number = call_number_] {
     if (!has_call_ || call_number_ != number) return;
     CloseLink();
     was_interrupted_ = true;

@@ -35,17 +35,17 @@ std::string RemedyForNode(const absl::Status& failure, NodeKind kind) {
 
 // The memory of the last answer waits here for the next one, since a fresh block of megabytes costs
 // more in page faults than the receive does.
-class NodeConnection::AnswerMemory {
+class NodeConnection::SpareBuffer {
  public:
   struct Lent {
-    explicit Lent(std::shared_ptr<AnswerMemory> memory) : lender(std::move(memory)) {
+    explicit Lent(std::shared_ptr<SpareBuffer> spare) : lender(std::move(spare)) {
       lender->Swap(bytes);
     }
     ~Lent() { lender->Swap(bytes); }
     Lent(const Lent&) = delete;
     Lent& operator=(const Lent&) = delete;
 
-    const std::shared_ptr<AnswerMemory> lender;
+    const std::shared_ptr<SpareBuffer> lender;
     std::string bytes;
   };
 
@@ -62,7 +62,7 @@ class NodeConnection::AnswerMemory {
 NodeConnection::NodeConnection(LinkOptions options, Context context)
     : options_(std::move(options)),
       context_(std::move(context)),
-      memory_(std::make_shared<AnswerMemory>()) {}
+      spare_buffer_(std::make_shared<SpareBuffer>()) {}
 
 void NodeConnection::Call(NodeCall call) {
   context_.mailbox->Post({.task = [self = shared_from_this(), call = std::move(call)]() mutable {
@@ -246,7 +246,7 @@ void NodeConnection::Send(ApiKey api, int16_t version, std::string body) {
 }
 
 void NodeConnection::OnFrame(absl::string_view payload) {
-  auto kept = std::make_shared<AnswerMemory::Lent>(memory_);
+  auto kept = std::make_shared<SpareBuffer::Lent>(spare_buffer_);
   payload = context_.connector.KeepFrame(payload, kept->bytes);
   wire::Reader reader(payload);
   proto::ResponseHeader header;

@@ -71,7 +71,7 @@ class NodeConnection final : public NodeLink, public std::enable_shared_from_thi
     NodeCall call;
     int64_t deadline_ns = 0;
   };
-  class AnswerMemory;
+  class SpareBuffer;
 
   absl::Status RejectAnswer(ApiKey api) override;
 
@@ -93,7 +93,7 @@ class NodeConnection final : public NodeLink, public std::enable_shared_from_thi
 
   const LinkOptions options_;
   const Context context_;
-  const std::shared_ptr<AnswerMemory> memory_;
+  const std::shared_ptr<SpareBuffer> spare_buffer_;
   std::atomic<bool> is_closed_{false};  // relaxed: the mailbox orders the rest
 
   State state_ = State::kDown;

@@ -41,7 +41,7 @@ class ClusterMember final : public MetadataSource {
   // The reason why the broker cannot stay in its cluster, or OK. Never waits for a disk.
   absl::Status Failure() const;
   // True when the controller knows the directory of every replica, and so may elect each.
-  bool has_assigned_directories() const { return directory_assigner_.has_settled(); }
+  bool has_assigned_directories() const { return directory_assigner_.has_assigned_all(); }
   // Answers the forwarded requests that still wait. Precedes the stop of the NodeThreads.
   void EndForwarding() { forwarder_.Shutdown(); }
 

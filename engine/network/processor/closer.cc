@@ -11,7 +11,7 @@ namespace {
 
 constexpr int64_t kLingerCheckNs = 20'000'000;
 // A peer that is this far behind with its last answers (Pace) loses them.
-constexpr int64_t kLingerPatienceNs = 2'000'000'000;
+constexpr int64_t kMaxLingerLagNs = 2'000'000'000;
 
 bool CutsPushesOff(const ConnectionSlot& slot) {
   const CloseReason reason = slot.connection.close_reason();
@@ -82,7 +82,7 @@ bool Closer::KeepsTaking(ConnectionSlot& slot) {
   const int64_t taken_bytes = slot.traffic.sent_bytes - left_bytes;
   slot.send_pace.Move(turn_.now_ns, taken_bytes - slot.paced_sent_bytes);
   slot.paced_sent_bytes = taken_bytes;
-  return left_bytes > 0 && slot.send_pace.BehindNs(turn_.now_ns) < kLingerPatienceNs;
+  return left_bytes > 0 && slot.send_pace.BehindNs(turn_.now_ns) < kMaxLingerLagNs;
 }
 
 void Closer::Shutdown(ConnectionSlot& slot) {

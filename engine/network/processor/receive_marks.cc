@@ -36,7 +36,7 @@ void ReceiveMarks::Set(ReceiveMark& mark, int32_t bytes) {
     ring_.SetSocketOption(mark.fd, SOL_SOCKET, SO_RCVLOWAT, &value, sizeof(value));
   }
   mark.bytes = bytes;
-  mark.deadline_ns = turn_.now_ns + kPatienceNs;
+  mark.deadline_ns = turn_.now_ns + kTimeoutNs;
   mark.Unlink();
   if (bytes > 0) marks_.PushBack(&mark);
   if (!marks_.empty()) next_deadline_ns_ = marks_.front()->deadline_ns;

@@ -27,7 +27,7 @@ class ReceiveMarks {
   static constexpr int32_t kMaxBytes = 64 * 1024;
   // A lower mark saves less than its system call costs.
   static constexpr int32_t kMinBytes = 8 * 1024;
-  static constexpr int64_t kPatienceNs = 10'000'000;
+  static constexpr int64_t kTimeoutNs = 10'000'000;
 
   ReceiveMarks(const Turn& turn, uring::Ring& ring) : turn_(turn), ring_(ring) {}
   ~ReceiveMarks();

@@ -46,14 +46,14 @@ TEST_F(ReceiveMarksTest, APeerThatFillsTheReceivesCostsNoCall) {
 
 TEST_F(ReceiveMarksTest, ASlowPeerIsMarkedOnceForEachFrame) {
   EXPECT_TRUE(marks_.OnReceived(sockets_[0], 0, 1000, 500'000));
-  Pass(ReceiveMarks::kPatienceNs);
+  Pass(ReceiveMarks::kTimeoutNs);
   EXPECT_FALSE(marks_.OnReceived(sockets_[0], 0, 1000, 499'000));
   EXPECT_FALSE(marks_.OnReceived(sockets_[0], 0, 1000, 0));
   EXPECT_EQ(ring_.call_count, 2);
   EXPECT_TRUE(marks_.OnReceived(sockets_[0], 0, 1000, 500'000));
 }
 
-TEST_F(ReceiveMarksTest, NoMarkExceedsItsFrameOrOutlastsThePatience) {
+TEST_F(ReceiveMarksTest, NoMarkExceedsItsFrameOrOutlastsTheTimeout) {
   Random random(1);
   std::array<int64_t, kSocketCount> missing_bytes = {};
   std::array<int64_t, kSocketCount> received_ns = {};
@@ -66,14 +66,14 @@ TEST_F(ReceiveMarksTest, NoMarkExceedsItsFrameOrOutlastsThePatience) {
     const bool is_marked = marks_.OnReceived(sockets_[fd], fd, bytes, missing_bytes[fd]);
     ASSERT_EQ(is_marked, ring_.low_water[fd] > 1);
     if (random.OneIn(10)) marks_.Remove(sockets_[random.Below(kSocketCount)]);
-    Pass(random.Between(0, ReceiveMarks::kPatienceNs / 2));
+    Pass(random.Between(0, ReceiveMarks::kTimeoutNs / 2));
 
     int64_t deadline_ns = ThreadBody::kNever;
     for (int i = 0; i < kSocketCount; ++i) {
       ASSERT_LE(ring_.low_water[i], std::max<int64_t>(missing_bytes[i], 1));
       ASSERT_EQ(sockets_[i].linked(), ring_.low_water[i] > 1);
       if (!sockets_[i].linked()) continue;
-      deadline_ns = std::min(deadline_ns, received_ns[i] + ReceiveMarks::kPatienceNs);
+      deadline_ns = std::min(deadline_ns, received_ns[i] + ReceiveMarks::kTimeoutNs);
     }
     ASSERT_EQ(marks_.NextDeadlineNs(), deadline_ns);
     ASSERT_GT(deadline_ns, turn_.now_ns);

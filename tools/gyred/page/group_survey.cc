@@ -20,7 +20,7 @@
 namespace gyre {
 namespace {
 
-constexpr int64_t kPatienceNs = 2'000'000'000;
+constexpr int64_t kSurveyTimeoutNs = 2'000'000'000;
 // A page that polls a stuck broker must not fill the shards' queues.
 constexpr int kMaxOpenRounds = 16;
 
@@ -41,7 +41,7 @@ class Round {
   }
 
   std::vector<Answer> Await(size_t count) {
-    const int64_t deadline_ns = Clock::Real().NowNs() + kPatienceNs;
+    const int64_t deadline_ns = Clock::Real().NowNs() + kSurveyTimeoutNs;
     MutexLock lock(mutex_);
     while (answers_.size() < count) {
       if (!added_.WaitFor(mutex_, deadline_ns - Clock::Real().NowNs())) break;

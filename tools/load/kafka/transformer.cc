@@ -23,7 +23,7 @@ constexpr int64_t kRepeatPauseNs = 2'000'000;
 constexpr int64_t kStartOverPauseNs = 50'000'000;
 
 // The broker asks for the same request again, since it has earlier work to finish.
-bool AsksForPatience(ErrorCode error) {
+bool AsksForRetry(ErrorCode error) {
   return error == ErrorCode::kConcurrentTransactions || error == ErrorCode::kUnstableOffsetCommit ||
          error == ErrorCode::kCoordinatorLoadInProgress;
 }
@@ -300,7 +300,7 @@ bool Transformer::Receive(wire::Reader& reader) {
 
 void Transformer::OnError(ApiKey api, ErrorCode error) {
   last_trouble_ = absl::StrCat(ApiKeyName(api), ": ", ErrorCodeName(error));
-  if (AsksForPatience(error)) {
+  if (AsksForRetry(error)) {
     paused_until_ns_ = client_.NowNs() + kRepeatPauseNs;
     return;
   }

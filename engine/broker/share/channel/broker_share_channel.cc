@@ -55,7 +55,7 @@ BrokerShareChannel::BrokerShareChannel(const BrokerShareChannelOptions& options)
 
 void BrokerShareChannel::Call(ShareStateRequest request, ShareStateDone done) {
   Attempt(std::make_unique<PendingCall>(
-      PendingCall{std::move(request), std::move(done), options_.clock.NowMs() + kPatienceMs}));
+      PendingCall{std::move(request), std::move(done), options_.clock.NowMs() + kRetryTimeoutMs}));
 }
 
 void BrokerShareChannel::Attempt(CallPtr call) {
@@ -102,7 +102,7 @@ void BrokerShareChannel::GiveUp(PendingCall& call, ShareStateResult result) {
         "The share coordinator is not available; check the leaders of __share_group_state.";
   }
   LOG_EVERY_T(WARNING, 10) << "the state of " << QuotedForLog(call.request.key.ToString())
-                           << " could not be reached within " << kPatienceMs
+                           << " could not be reached within " << kRetryTimeoutMs
                            << " ms: " << result.message;
   // To the caller, an unknown partition would mean that the topic is gone.
   result.error = ErrorCode::kCoordinatorNotAvailable;

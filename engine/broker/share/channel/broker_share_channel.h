@@ -40,7 +40,7 @@ struct BrokerShareChannelOptions {
 class BrokerShareChannel final : public ShareStateChannel, public MetricCollector {
  public:
   // No attempt begins later than this after the call. Kafka's five attempts span the same time.
-  static constexpr int64_t kPatienceMs = 15'000;
+  static constexpr int64_t kRetryTimeoutMs = 15'000;
 
   explicit BrokerShareChannel(const BrokerShareChannelOptions& options);
 

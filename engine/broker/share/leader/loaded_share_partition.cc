@@ -133,7 +133,7 @@ LoadedSharePartition::Delivery LoadedSharePartition::Acquire(const Offer& offer,
     } else {
       delivery.ranges = records_->Acquire(member_id, limits, run.excerpt(), context_.clock.NowMs());
     }
-    Settle(effects);
+    Advance(effects);
   }
   Apply(std::move(effects));
   if (delivery.ranges.empty()) return delivery;
@@ -158,7 +158,7 @@ void LoadedSharePartition::Acknowledge(absl::string_view member_id,
       if (result.write_id != 0) {
         acknowledgements_.push_back({result.write_id, std::exchange(done, nullptr)});
       }
-      Settle(effects);
+      Advance(effects);
     }
   }
   Apply(std::move(effects));
@@ -171,7 +171,7 @@ void LoadedSharePartition::ReleaseMember(absl::string_view member_id) {
     MutexLock lock(mutex_);
     if (stage_ != Stage::kServing) return;
     records_->ReleaseMember(member_id);
-    Settle(effects);
+    Advance(effects);
     MaybeWakeFetch();
   }
   Apply(std::move(effects));
@@ -229,7 +229,7 @@ void LoadedSharePartition::Run() {
       stage_ = Stage::kReading;
       effects.must_load = true;
     }
-    Settle(effects);
+    Advance(effects);
     MaybeWakeFetch();
   }
   Apply(std::move(effects));

@@ -183,7 +183,7 @@ class LoadedSharePartition final : public CountedContinuation,
   void OnDeadLettersDone() ABSL_LOCKS_EXCLUDED(mutex_);
   void MarkUnloaded(ShareError why, Effects& effects) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Ends each change: finds the work that is due, sets the timer and counts the memory.
-  void Settle(Effects& effects) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Advance(Effects& effects) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Apply(Effects effects) ABSL_LOCKS_EXCLUDED(mutex_);
   SharePartitionRules Rules() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void CountMemory() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

@@ -115,7 +115,7 @@ void LoadedSharePartition::EndLoad(const ShareStateResult& result, const ShareSt
       MarkUnloaded(error, effects);
     }
     if (!error.ok()) context_.counts.CountStateFailure();
-    Settle(effects);
+    Advance(effects);
     MaybeWakeFetch();
   }
   Apply(std::move(effects));
@@ -133,7 +133,7 @@ SharePartitionRules LoadedSharePartition::Rules() const {
           .has_dead_letters = !values_->dead_letters.topic.empty()};
 }
 
-void LoadedSharePartition::Settle(Effects& effects) {
+void LoadedSharePartition::Advance(Effects& effects) {
   if (stage_ == Stage::kUnloaded) return;
   const bool is_pausing = pause_end_ms_ != kNever;
   int64_t deadline_ms = pause_end_ms_;
@@ -204,7 +204,7 @@ void LoadedSharePartition::OnWritten(uint64_t write_id, const ShareStateResult& 
       LogStateFailure("store", key_.group_id, *partition_, result);
       pause_end_ms_ = context_.clock.NowMs() + kPauseAfterStateFailureMs;
     }
-    Settle(effects);
+    Advance(effects);
     MaybeWakeFetch();
   }
   Apply(std::move(effects));
@@ -217,7 +217,7 @@ void LoadedSharePartition::OnDeadLettersDone() {
     if (stage_ != Stage::kServing) return;
     has_letters_out_ = false;
     records_->OnDeadLettersDone();
-    Settle(effects);
+    Advance(effects);
     MaybeWakeFetch();
   }
   Apply(std::move(effects));

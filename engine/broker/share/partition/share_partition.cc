@@ -138,11 +138,11 @@ SharePartition::SharePartition(const ShareState& stored, const SharePartitionRul
     }
     window_.Append(run);
   }
-  Settle();
+  FinishChange();
 }
 
 void SharePartition::SetRules(const SharePartitionRules& rules) {
-  if (std::exchange(rules_, rules) != rules) Settle();
+  if (std::exchange(rules_, rules) != rules) FinishChange();
 }
 
 std::vector<AcquiredRange> SharePartition::Acquire(absl::string_view member_id,
@@ -176,14 +176,14 @@ std::vector<AcquiredRange> SharePartition::Acquire(absl::string_view member_id,
     acquired.push_back({step.first_offset, step.last_offset, count});
     counts_.acquired += step.size();
   }
-  Settle();
+  FinishChange();
   return acquired;
 }
 
 void SharePartition::OnLogStart(int64_t offset) {
   if (offset <= window_.start_offset()) return;
   window_.DropBelow(offset);
-  Settle();
+  FinishChange();
 }
 
 AcknowledgeResult SharePartition::Acknowledge(absl::string_view member_id,
@@ -216,7 +216,7 @@ AcknowledgeResult SharePartition::Acknowledge(absl::string_view member_id,
                    }
                    if (type != AcknowledgeType::kRenew) result.write_id = last_write_id_ + 1;
                  });
-  Settle();
+  FinishChange();
   return result;
 }
 
@@ -301,7 +301,7 @@ void SharePartition::ReleaseMember(absl::string_view member_id) {
     Release(run);
     DropLock(run);
   }
-  Settle();
+  FinishChange();
 }
 
 void SharePartition::ExpireLocks(int64_t now_ms) {
@@ -312,7 +312,7 @@ void SharePartition::ExpireLocks(int64_t now_ms) {
     Release(run);
     DropLock(run);
   }
-  Settle();
+  FinishChange();
 }
 
 std::optional<SharePartitionWrite> SharePartition::TakeWrite() {
@@ -354,7 +354,7 @@ void SharePartition::OnWritten(bool is_stored) {
       run.is_tentative = false;
     }
   }
-  Settle();
+  FinishChange();
 }
 
 std::vector<DeadLetterRange> SharePartition::TakeDeadLetters() {
@@ -377,10 +377,10 @@ void SharePartition::OnDeadLettersDone() {
   for (const DeadLetterRange& each : letters) {
     for (RecordRun& run : window_.Overlapping(each.first_offset, each.last_offset)) Archive(run);
   }
-  Settle();
+  FinishChange();
 }
 
-void SharePartition::Settle() {
+void SharePartition::FinishChange() {
   window_.Compact();
   next_fetch_offset_.reset();
   next_deadline_ms_.reset();

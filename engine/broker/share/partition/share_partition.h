@@ -103,7 +103,7 @@ class SharePartition {
   // The write after which the offsets from `first_offset` to the start are stored as finished.
   uint64_t WriteThatFinishes(int64_t first_offset) const;
   // Ends each call that changes a run: compacts the window, and derives the members below.
-  void Settle();
+  void FinishChange();
 
   const int32_t state_epoch_;
   const int32_t leader_epoch_;

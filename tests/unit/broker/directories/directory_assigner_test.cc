@@ -111,7 +111,7 @@ class DirectoryAssignerTest : public testing::Test, public TestBroker {
     link().Answer(Answer());
     Publish({Place(0, b_), Place(1, a_)});
     thread_.AdvanceMs(DirectoryAssigner::kCheckIntervalMs);
-    ASSERT_TRUE(assigner_->has_settled());
+    ASSERT_TRUE(assigner_->has_assigned_all());
     ASSERT_EQ(Asked(), "");
   }
   // Lets a write to t-0 fail. With `lasts` the whole disk stays broken.
@@ -144,7 +144,7 @@ TEST_F(DirectoryAssignerTest, AssignmentsAreRepeatedUntilTheImageShowsThem) {
   Publish({Place(1, a_)});
   thread_.AdvanceMs(DirectoryAssigner::kCheckIntervalMs);
   EXPECT_EQ(Asked(), "0=b ");
-  EXPECT_FALSE(assigner_->has_settled());
+  EXPECT_FALSE(assigner_->has_assigned_all());
   Settle();
   MetricSink sink;
   assigner_->Collect(sink);

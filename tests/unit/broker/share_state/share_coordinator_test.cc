@@ -126,7 +126,7 @@ TEST_F(ShareCoordinatorTest, ChannelGivesUpInTimeAndAtAStop) {
   ASSERT_TRUE(Open().ok());
   const int64_t began_ms = clock.NowMs();
   EXPECT_EQ(Ask(Request::Initialize(key_, 1, 0)).error, kCoordinatorNotAvailable);
-  EXPECT_NEAR(clock.NowMs() - began_ms, BrokerShareChannel::kPatienceMs, 1'100);
+  EXPECT_NEAR(clock.NowMs() - began_ms, BrokerShareChannel::kRetryTimeoutMs, 1'100);
   EXPECT_TRUE(absl::StrContains(result_.message, "memory_limit_bytes"));
   Begin(Request::Initialize(key_, 1, 0));
   EXPECT_TRUE(Close().ok());
