@@ -96,6 +96,7 @@ gyre_cc_library(
         "//engine/record:compression",
         "//engine/record:marker_batch",
         "//engine/record:record_batch",
+        "//engine/storage/log:offset",
         "//tools/third_party:absl",
     ],
 )
@@ -158,6 +159,7 @@ gyre_cc_library(
     hdrs = ["state_machine.h"],
     deps = [
         "//engine/record:transaction_marker",
+        "//engine/storage/log:offset",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],

@@ -310,7 +310,7 @@ void CoordinatorShard::BeginLoad() {
         if (const auto shard = weak.lock()) shard->PostStep({load_count, std::move(step)});
       });
   const PartitionLog& log = partition_->log();
-  const int64_t start_offset = log.log_start_offset();
+  const Offset start_offset(log.log_start_offset());
   machine_ =
       options_.make_state_machine(writer_, log.topic_partition().partition, partition_count_);
   load_ = std::make_unique<Load>(Load{{log, start_offset}, {*machine_, start_offset}});

@@ -56,7 +56,8 @@ void Replayer::ReplayBatch(const RecordBatchView& batch) {
 void Replayer::ReplayRecords(const RecordBatchView& batch, absl::string_view payload) {
   RecordReader reader(batch, payload);
   for (Record record; reader.Next(&record);) {
-    if (record.offset >= start_offset_ && !TryReplayRecord(batch, record)) ++unreadable_count_;
+    if (Offset(record.offset) >= start_offset_ && !TryReplayRecord(batch, record))
+      ++unreadable_count_;
   }
   if (!reader.ok()) ++unreadable_count_;
 }

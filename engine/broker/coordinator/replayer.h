@@ -14,13 +14,14 @@
 #include "engine/broker/coordinator/state_machine.h"
 #include "engine/record/record.h"
 #include "engine/record/record_batch.h"
+#include "engine/storage/log/offset.h"
 
 namespace gyre {
 
 class Replayer {
  public:
   // Records below `start_offset` are deleted, although their batch may still be there.
-  Replayer(StateMachine& machine, int64_t start_offset)
+  Replayer(StateMachine& machine, Offset start_offset)
       : machine_(machine), start_offset_(start_offset) {}
 
   // DATA_LOSS for a damaged batch. Unreadable records in a sound batch are skipped and counted.
@@ -35,7 +36,7 @@ class Replayer {
   bool TryReplayRecord(const RecordBatchView& batch, const Record& record);
 
   StateMachine& machine_;
-  const int64_t start_offset_;
+  const Offset start_offset_;
   int64_t unreadable_count_ = 0;
 };
 

@@ -144,8 +144,8 @@ bool ShardWriter::has_only_brief_work() const {
          unsent_.size_bytes() <= AppendRequest::kMaxUnblockedBytes;
 }
 
-void ShardWriter::DeleteRecordsBefore(int64_t offset) {
-  if (partition_->DeleteRecordsBefore(Offset(offset)) != ErrorCode::kPolicyViolation) return;
+void ShardWriter::DeleteRecordsBefore(Offset offset) {
+  if (partition_->DeleteRecordsBefore(offset) != ErrorCode::kPolicyViolation) return;
   LOG_EVERY_T(WARNING, 600) << partition_->topic_partition().ToString()
                             << " is compacted, which loses records that its coordinator needs; "
                                "set the topic's cleanup.policy to delete";

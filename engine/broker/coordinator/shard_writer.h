@@ -110,8 +110,8 @@ class ShardWriter final : public StateMachineHost {
                           std::optional<absl::string_view> value) override;
   void EndAtomicWrite() override { unsent_.EndAtomicWrite(); }
   void WhenCommitted(Done done) override { AnswerWhenCommitted(std::move(done), nullptr); }
-  int64_t log_end_offset() const override { return partition_->log().log_end_offset(); }
-  void DeleteRecordsBefore(int64_t offset) override;
+  Offset log_end_offset() const override { return Offset(partition_->log().log_end_offset()); }
+  void DeleteRecordsBefore(Offset offset) override;
   Poster poster() const override { return poster_; }
 
  private:

@@ -14,6 +14,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/string_view.h"
 #include "engine/record/transaction_marker.h"
+#include "engine/storage/log/offset.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
@@ -68,10 +69,10 @@ class StateMachineHost {
   virtual void WhenCommitted(Done done) = 0;
 
   // For a log that is not compacted. No record that is written from now on gets a lower offset.
-  virtual int64_t log_end_offset() const { return 0; }
+  virtual Offset log_end_offset() const { return {}; }
   // Raises the log's start, unless the disk or a change of leader prevents that. Blocks on the
   // disk. Precondition: committed records from `offset` on give the whole state.
-  virtual void DeleteRecordsBefore(int64_t /*offset*/) {}
+  virtual void DeleteRecordsBefore(Offset /*offset*/) {}
 
   // Brings the results of outside work back to the present state machine.
   virtual Poster poster() const = 0;

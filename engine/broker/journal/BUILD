@@ -33,6 +33,7 @@ gyre_cc_library(
     hdrs = ["journal_reader.h"],
     deps = [
         "//engine/base:status_macros",
+        "//engine/storage/log:offset",
         "//engine/storage/log:partition_log",
         "//tools/third_party:absl",
     ],

@@ -6,11 +6,11 @@
 #ifndef GYRE_ENGINE_BROKER_JOURNAL_JOURNAL_READER_H_
 #define GYRE_ENGINE_BROKER_JOURNAL_JOURNAL_READER_H_
 
-#include <cstdint>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/storage/log/offset.h"
 #include "engine/storage/log/partition_log.h"
 
 namespace gyre {
@@ -18,7 +18,7 @@ namespace gyre {
 class JournalReader {
  public:
   // Reads from `offset` to the present end of the log.
-  JournalReader(const PartitionLog& log, int64_t offset)
+  JournalReader(const PartitionLog& log, Offset offset)
       : log_(log), offset_(offset), end_offset_(log.log_end_offset()) {}
 
   bool done() const { return offset_ >= end_offset_; }
@@ -29,8 +29,8 @@ class JournalReader {
 
  private:
   const PartitionLog& log_;
-  int64_t offset_;
-  const int64_t end_offset_;
+  Offset offset_;
+  const Offset end_offset_;
   std::string bytes_;
 };
 

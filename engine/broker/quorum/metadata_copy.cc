@@ -61,7 +61,7 @@ absl::StatusOr<FetchedLog> MetadataCopy::Load() {
 
   FetchedLog fetched({replayed_offset_, replayer_.last_epoch()});
   MetadataReplayer elections;
-  for (JournalReader reader(*log_, replayed_offset_); !reader.done();) {
+  for (JournalReader reader(*log_, Offset(replayed_offset_)); !reader.done();) {
     GYRE_ASSIGN_OR_RETURN(const absl::string_view slice, reader.NextSlice());
     const absl::StatusOr<absl::string_view> batches = fetched.Append(slice, INT32_MAX);
     if (!batches.ok()) return absl::DataLossError(batches.status().message());
@@ -73,7 +73,7 @@ absl::StatusOr<FetchedLog> MetadataCopy::Load() {
   const int64_t end_offset = log_->log_end_offset();
   if (end_offset > log_->log_start_offset() &&
       WasOwnController(config_.node_id, ReadVoters(elections, "").leader_id, *replayer_.Finish())) {
-    JournalReader reader(*log_, end_offset - 1);
+    JournalReader reader(*log_, Offset(end_offset - 1));
     GYRE_ASSIGN_OR_RETURN(const absl::string_view last_batch, reader.NextSlice());
     own_last_batch_ = std::string(last_batch);
   }

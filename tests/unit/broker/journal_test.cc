@@ -57,7 +57,7 @@ class JournalFixture : public LogFixture, private ContinuationLane {
   }
   Names Replay() {
     Names names;
-    for (JournalReader reader(*log, 0); !reader.done();) {
+    for (JournalReader reader(*log, Offset(0)); !reader.done();) {
       for (absl::string_view rest = reader.NextSlice().value(); !rest.empty();) {
         const RecordBatchView batch(rest);
         Record record;

@@ -304,7 +304,7 @@ void ShareStateTable::OnDeadline() {
   SnapshotFrom({.partition = INT32_MIN}, host_.log_end_offset());
 }
 
-void ShareStateTable::SnapshotFrom(const SharePartitionKey& first, int64_t start_offset) {
+void ShareStateTable::SnapshotFrom(const SharePartitionKey& first, Offset start_offset) {
   auto entry = entries_.lower_bound(first);
   for (size_t bytes = 0; entry != entries_.end() && bytes < kSnapshotSliceBytes; ++entry) {
     const size_t range_count = entry->second.state.ranges.size();

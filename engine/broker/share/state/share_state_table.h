@@ -74,7 +74,7 @@ class ShareStateTable final : public StateMachine {
   using Entry = Entries::value_type;
   struct Pruning {
     int64_t at_ms;
-    int64_t start_offset;
+    Offset start_offset;
   };
 
   // `entry` is null for a share-partition without state.
@@ -94,7 +94,7 @@ class ShareStateTable final : public StateMachine {
 
   int64_t NextSnapshotsMs() const;
   // Writes the snapshots from `first` on, a slice for each commit, and then plans the pruning.
-  void SnapshotFrom(const SharePartitionKey& first, int64_t start_offset);
+  void SnapshotFrom(const SharePartitionKey& first, Offset start_offset);
 
   const ShareStateContext context_;
   StateMachineHost& host_;

@@ -47,7 +47,7 @@ class ReplayerTest : public ::testing::Test, public StateMachine {
   }
 
   std::string applied_;
-  Replayer replayer_{*this, 0};
+  Replayer replayer_{*this, Offset(0)};
 };
 
 TEST_F(ReplayerTest, EveryCodecIsRead) {
@@ -75,7 +75,7 @@ TEST_F(ReplayerTest, ControlBatchOfAnotherTypeIsSkipped) {
 
 TEST_F(ReplayerTest, RecordsBelowTheLogStartAreSkipped) {
   const std::string batch = BatchBuilder().Add(0, "a", "1").Add(0, "b", "2").Build();
-  EXPECT_TRUE(Replayer(*this, 1).Replay(batch).ok());
+  EXPECT_TRUE(Replayer(*this, Offset(1)).Replay(batch).ok());
   EXPECT_EQ(applied_, "b=2 ");
 }
 

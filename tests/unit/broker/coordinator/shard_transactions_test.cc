@@ -174,7 +174,8 @@ class ShardTransactionsTest : public ::testing::Test, public TestBroker {
 
   std::vector<int32_t> RecordsByBatch() {
     std::vector<int32_t> counts;
-    for (JournalReader reader(broker->replicas().Find("state", 0)->log(), 0); !reader.done();) {
+    for (JournalReader reader(broker->replicas().Find("state", 0)->log(), Offset(0));
+         !reader.done();) {
       for (absl::string_view bytes = reader.NextSlice().value(); !bytes.empty();) {
         const RecordBatchView batch(bytes);
         counts.push_back(batch.record_count());

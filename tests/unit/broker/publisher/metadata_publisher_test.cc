@@ -345,7 +345,7 @@ TEST_F(PublisherTest, ShardNeverWritesUnderALaterEpoch) {
   Pump();
   EXPECT_EQ(outcome, kNotCoordinator);
   const PartitionLog& log = broker->replicas().Find(kOffsetsTopicName, 0)->log();
-  JournalReader reader(log, log.log_start_offset());
+  JournalReader reader(log, Offset(log.log_start_offset()));
   if (!reader.done()) EXPECT_EQ(RecordBatchView(reader.NextSlice().value()).leader_epoch(), 0);
 }
 

@@ -20,10 +20,10 @@ namespace gyre {
 struct PrunedTable final : FakeHost {
   PrunedTable() { Reload(); }
 
-  int64_t log_end_offset() const override { return log_start_offset + std::ssize(entries); }
-  void DeleteRecordsBefore(int64_t offset) override {
-    entries.erase(entries.begin(), entries.begin() + (offset - log_start_offset));
-    log_start_offset = offset;
+  Offset log_end_offset() const override { return Offset(log_start_offset) + std::ssize(entries); }
+  void DeleteRecordsBefore(Offset offset) override {
+    entries.erase(entries.begin(), entries.begin() + (offset.value() - log_start_offset));
+    log_start_offset = offset.value();
   }
   bool lacks_replicas() const override { return is_under_min_isr; }
 
