@@ -93,7 +93,7 @@ gyre_cc_library(
         "//engine/fs:file_io",
         "//engine/fs:file_system",
         "//engine/memory:buffer_allocator",
-        "//engine/storage/directory:disk_reserve",
+        "//engine/storage/directory:data_directory",
         "//engine/storage/log:flusher",
         "//engine/storage/wal:wal_config",
         "//engine/timer",

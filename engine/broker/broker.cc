@@ -192,11 +192,9 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::Open(const BrokerOptions& option
   set.lost_ids = options.lost_directory_ids;
   set.essential_name = MetadataLogPartition().ToString();
   set.is_essential_a_copy = options.config.cluster.is_member();
+  set.directory = options.directory;
   set.directory.node_id = options.config.node_id;
-  set.directory.cluster_id = options.cluster_id;
   set.directory.fresh_cluster_id = RandomUuid(random);
-  set.directory.max_open_files = options.max_open_files;
-  set.directory.min_free_bytes = options.min_free_bytes;
   GYRE_ASSIGN_OR_RETURN(
       DirectorySet directories,
       DirectorySet::Open(*options.file_system, set, [&] { return RandomUuid(random); }));

@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,7 +18,7 @@
 #include "engine/fs/file_io.h"
 #include "engine/fs/file_system.h"
 #include "engine/memory/buffer_allocator.h"
-#include "engine/storage/directory/disk_reserve.h"
+#include "engine/storage/directory/data_directory.h"
 #include "engine/storage/log/flusher.h"
 #include "engine/storage/wal/wal_config.h"
 #include "engine/timer/timer.h"
@@ -37,9 +36,8 @@ struct BrokerOptions {
   std::shared_ptr<const SaslSettings> sasl;  // may be null
   std::string log_dir;                       // one directory, or several with commas between them
   std::vector<Uuid> lost_directory_ids;
-  size_t max_open_files = 1024;
-  int64_t min_free_bytes = DiskReserve::kAutomatic;
-  std::optional<Uuid> cluster_id;  // An old directory must have this id; a new one gets it.
+  // Of the ids only cluster_id is the caller's. The directories share max_open_files.
+  DataDirectoryOptions directory;
   // Lets a single node open the directory of a cluster's member, and so take it out of the cluster.
   bool may_leave_cluster = false;
   FlushMode flush_mode = FlushMode::kGroup;

@@ -186,7 +186,7 @@ absl::Status BrokerServer::Assemble() {
         FileSystem::NewReal({.use_cachestat = state.features.Has(uring::Feature::kCachestat)});
     broker.file_system = state.own_file_system.get();
   }
-  broker.max_open_files = MaxOpenFiles(static_cast<size_t>(state.options.max_open_files));
+  broker.directory.max_open_files = MaxOpenFiles(static_cast<size_t>(state.options.max_open_files));
   state.security = std::make_unique<ListenerSecurity>(broker.config.security, metrics());
   broker.config.certificates = state.security.get();
   for (ListenerOptions& listener : network.listeners) {

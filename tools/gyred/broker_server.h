@@ -50,7 +50,8 @@ struct TakeoverOptions {
 // The server fills in spare_memory_bytes. A memory limit of 0 means the
 // default, and a null file system the kernel's.
 struct BrokerServerOptions : BrokerAssemblyOptions {
-  // The wish from which broker.max_open_files follows; 0: a share of the descriptor limit.
+  // The wish from which broker.directory.max_open_files follows; 0: a share of the descriptor
+  // limit.
   int32_t max_open_files = 0;
   AdminListenerOptions admin;
   TakeoverOptions takeover;

@@ -106,9 +106,8 @@ absl::Status CheckPlace(const std::string& path) {
 }
 
 absl::Status CheckData(const BrokerServerOptions& options) {
-  DataDirectoryOptions directory;
+  DataDirectoryOptions directory = options.broker.directory;
   directory.node_id = options.broker.config.node_id;
-  directory.cluster_id = options.broker.cluster_id;
   for (const std::string& path : DirectorySet::SplitPaths(options.broker.log_dir)) {
     absl::Status status = CheckPlace(path);
     if (status.ok()) status = DataDirectory::Check(FileSystem::Real(), path, directory);

@@ -83,7 +83,7 @@ Facts Gather(const BrokerServerOptions& options) {
   facts.exposures = ExposureWarnings(options);
   facts.kernel = GatherKernel(options.uring_hidden, options.io_backend, RingCountOf(options));
   for (const std::string& path : DirectorySet::SplitPaths(options.broker.log_dir)) {
-    facts.disks.push_back(GatherDisk(path, options.broker.min_free_bytes));
+    facts.disks.push_back(GatherDisk(path, options.broker.directory.min_free_bytes));
   }
   HostNames hosts;
   int broker_pid = 0;

@@ -109,7 +109,7 @@ int64_t MemberDriver::NextCheckNs() const {
 bool MemberDriver::TryIdentify() {
   const BrokerOptions& broker = options_.broker;
   if (probe_ == nullptr) {
-    if (broker.cluster_id.has_value() ||
+    if (broker.directory.cluster_id.has_value() ||
         DirectorySet::IsAnyFormatted(*broker.file_system, DirectorySet::SplitPaths(broker.log_dir)))
       return true;
     auto threads = NodeThreads::Make(options_, 0, platform_, node_metrics_);
@@ -130,7 +130,7 @@ bool MemberDriver::TryIdentify() {
 }
 
 absl::Status MemberDriver::Equip(BrokerOptions& broker) {
-  if (learned_cluster_id_.has_value()) broker.cluster_id = learned_cluster_id_;
+  if (learned_cluster_id_.has_value()) broker.directory.cluster_id = learned_cluster_id_;
   const int32_t fetcher_count = broker.config.cluster.replication.num_replica_fetchers;
   GYRE_ASSIGN_OR_RETURN(threads_,
                         NodeThreads::Make(options_, fetcher_count, platform_, node_metrics_));

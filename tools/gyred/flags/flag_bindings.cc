@@ -181,7 +181,7 @@ std::vector<FlagBinding> ListedBindings() {
 
       {"log_dirs", ApplyLogDirs},
       {"log_dirs_lost", ApplyLostLogDirs},
-      {"log_min_free_bytes", INTO(broker.min_free_bytes)},
+      {"log_min_free_bytes", INTO(broker.directory.min_free_bytes)},
       {"log_max_open_files", INTO(max_open_files)},
       {"num_recovery_threads_per_data_dir", INTO(broker.recovery_thread_count)},
       {"log_flush", INTO(broker.flush_mode)},

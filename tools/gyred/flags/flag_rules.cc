@@ -171,8 +171,8 @@ absl::Status ApplyLogDirs(const std::string& value, BrokerServerOptions& options
 
 absl::Status ApplyClusterId(const std::string& value, BrokerServerOptions& options) {
   if (value.empty()) return absl::OkStatus();
-  options.broker.cluster_id = Uuid::Parse(value);
-  if (options.broker.cluster_id.has_value()) return absl::OkStatus();
+  options.broker.directory.cluster_id = Uuid::Parse(value);
+  if (options.broker.directory.cluster_id.has_value()) return absl::OkStatus();
   return BadFlagValue("cluster_id", value, "22 characters of URL-safe base64");
 }
 

@@ -26,7 +26,7 @@ class MovingBroker : public TestBroker {
  public:
   MovingBroker() {
     options.log_dir = "/a,/b,/c";
-    options.max_open_files = 48;
+    options.directory.max_open_files = 48;
     options.wal = {.is_enabled = true,
                    .max_bytes = 16 * wal::kBlockBytes,
                    .buffer_bytes = 2 * wal::kBlockBytes,

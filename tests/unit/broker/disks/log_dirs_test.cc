@@ -45,7 +45,7 @@ class LogDirsTest : public testing::Test, public TestBroker {
  protected:
   void SetUp() override {
     options.file_system = &disks_;
-    options.max_open_files = 16;
+    options.directory.max_open_files = 16;
     ASSERT_TRUE(Restart("/a,/b").ok());
     ASSERT_EQ(CreateTopic("t", 2), kOk);
     for (const int partition : {0, 1}) ASSERT_EQ(Add("t", partition).base_offset, 0);
@@ -248,7 +248,7 @@ TEST_F(LogDirsTest, TheReserveCountsABatchAsItIsStored) {
 }
 
 TEST_F(LogDirsTest, MetadataChangesAndDeletionsGoOnInsideTheReserve) {
-  options.min_free_bytes = disks_.total_bytes;
+  options.directory.min_free_bytes = disks_.total_bytes;
   ASSERT_TRUE(Restart("/a,/b").ok());
   EXPECT_EQ(Add("t", 1).error_code, kStorageError);
   EXPECT_EQ(broker->replicas().Find("t", 1)->DeleteRecordsBefore(Offset(1)), kOk);
