@@ -37,6 +37,7 @@ IN_FLIGHT = 5
 METHODS = [
     ["--log_io=direct", "--log_direct_min_bytes=500"],  # about half of the batches
     ["--log_io=buffered"],
+    ["--log_direct_min_bytes=500"],  # the default, which writes direct only for acks=all
     ["--log_io=direct", "--log_direct_min_bytes=1"],
 ]
 

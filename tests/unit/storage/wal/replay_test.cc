@@ -115,6 +115,32 @@ TEST_F(WalReplayTest, ThePreviousChecksumAloneKeepsAnEntryOut) {
   EXPECT_EQ(Aside().size(), 1u);
 }
 
+TEST_F(WalReplayTest, AProducerSnapshotAboveTheSyncedRecordsNeitherLosesNorRepeatsABatch) {
+  constexpr int kCount = 45;  // Their bytes make a snapshot due.
+  options_.wal = {.is_enabled = true};
+  const auto add = [&](int sequence) {
+    AddBatch(0, MakeBatch("p", 1, 100'000, kTestNow,
+                          {.producer_id = 5, .producer_epoch = 0, .base_sequence = sequence}));
+  };
+  StartWith(1);
+  add(0);
+  ASSERT_TRUE(Log(0).SyncNow().ok());
+  for (int sequence = 1; sequence < kCount; ++sequence) {
+    file_io_.RunAll();
+    add(sequence);
+  }
+  ASSERT_TRUE(manager_->WriteCheckpoints().ok());
+  ASSERT_TRUE(*disk_.Exists(Log(0).path() + "/" + LogSegment::FileName(kCount, ".snapshot")));
+  ASSERT_EQ(Log(0).synced_offset(), 1);
+  ASSERT_EQ(Log(0).durable_offset(), kCount - 1);
+  CutPower();
+  Start();
+  add(kCount - 2);
+  EXPECT_EQ(Log(0).log_end_offset(), kCount - 1) << "the acknowledged batch is known";
+  add(kCount - 1);
+  EXPECT_EQ(Log(0).log_end_offset(), kCount) << "the lost batch is not";
+}
+
 TEST_F(WalReplayTest, EntriesLandIfAnotherBrokerWroteNothing) {
   const std::string records = LoseThreeRecords();
   RunAnotherBroker([] {});
