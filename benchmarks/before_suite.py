@@ -10,6 +10,7 @@ from harness import Server, Suite, Unavailable, per_operation
 from network_suite import ECHO_UNIT, with_servers
 
 AT_MOST = 1.05
+NOT_WORSE = round(1 / AT_MOST, 2)  # for a figure of which more is better
 Result = Dict[str, Any]
 
 

@@ -6,13 +6,12 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-from before_suite import AT_MOST
+from before_suite import NOT_WORSE
 from contenders import Broker, brokers, fill, ours, own_gyred, produce, take_turns
 from figures import MB_PER_CPU_SECOND, P50, P99, Result, add_rows, median, size
 from file_suite import make_file, scratch
 from harness import CLIENT_CORE, Suite
 
-NOT_WORSE = round(1 / AT_MOST, 2)
 BARE_SENDFILE = "header + sendfile"
 TAIL_BYTES = 4 << 20
 STEADY_PRODUCER = {"rate": 2000, "linger_ms": 0}

@@ -5,6 +5,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from before_suite import AT_MOST, NOT_WORSE
 from contenders import Broker, await_quiet, ours, own_gyred, produce, take_turns, warm_kafka
 from figures import MB_PER_CPU_SECOND, P50, Result, Rounds, add_rows, cpu_per, median, size
 from harness import CLIENT_CORE, Suite
@@ -25,14 +26,14 @@ def full_batches(suite: Suite) -> None:
         run = partial(produce, suite, acks=acks, records=size(suite, 3000, 250_000, 1_000_000))
         got = take_turns(suite, run, "batches", 15)
         add_rows(suite, f"full batches of 1 KiB, acks={acks}", MB_PER_CPU_SECOND, got, batch_note(suite, got),
-                 kafka=factor)
+                 kafka=factor, before=NOT_WORSE)
 
 
 def small_records(suite: Suite) -> None:
     """What does a record of 100 bytes cost in librdkafka's full batches?"""
     run = partial(produce, suite, record_bytes=100, records=size(suite, 30_000, 1_000_000, 5_000_000))
     got = take_turns(suite, run, "batches", 20)
-    add_rows(suite, "full batches of 100 B", CPU_PER_RECORD, got, batch_note(suite, got), kafka=1 / 4)
+    add_rows(suite, "full batches of 100 B", CPU_PER_RECORD, got, batch_note(suite, got), kafka=1 / 4, before=AT_MOST)
 
 
 def single_records(suite: Suite) -> None:
@@ -41,20 +42,21 @@ def single_records(suite: Suite) -> None:
         run = partial(produce, suite, acks=acks, unacknowledged=64, seconds=size(suite, 0.03, 0.5, 2), **ONE_RECORD)
         got = take_turns(suite, run, "requests", 45)
         add_rows(suite, f"one record a request, acks={acks}", CPU_PER_RECORD, got, batch_note(suite, got),
-                 kafka=1 / factor)
+                 kafka=1 / factor, before=AT_MOST)
 
 
 def lone_records(suite: Suite) -> None:
     """What does a request of one record cost that finds the broker idle (one at a time, acks=1)?"""
     run = partial(produce, suite, unacknowledged=1, seconds=size(suite, 0.03, 0.4, 2), **ONE_RECORD)
-    add_rows(suite, "one record at a time, acks=1", CPU_PER_RECORD, take_turns(suite, run, "requests", 45), kafka=1 / 6)
+    add_rows(suite, "one record at a time, acks=1", CPU_PER_RECORD, take_turns(suite, run, "requests", 45), kafka=1 / 6,
+             before=AT_MOST)
 
 
 def ack_latency(suite: Suite) -> None:
     """How long does acks=all take at 500 requests a second? gyred syncs each record; Kafka does not."""
     warm_kafka(suite, partial(produce, suite, unacknowledged=64, acks="all", seconds=2, **ONE_RECORD), "requests", 45)
     run = partial(produce, suite, acks="all", rate=500, seconds=size(suite, 0.03, 0.6, 3), **ONE_RECORD)
-    add_rows(suite, "acks=all at 500 a second", P50, take_turns(suite, run, "requests", 0), kafka=1.2)
+    add_rows(suite, "acks=all at 500 a second", P50, take_turns(suite, run, "requests", 0), kafka=1.2, before=AT_MOST)
 
 
 def bare_writes(suite: Suite) -> None:
