@@ -67,8 +67,8 @@ class DelayedOperationPurgatory {
   int64_t watched_count() const;
   // Keys that are watched.
   int64_t key_count() const;
-  // CHECK-fails unless the lists hold exactly the operations that wait. No other thread may use the
-  // purgatory meanwhile.
+  // CHECK-fails unless the lists hold exactly the operations that wait. Checks nothing while no
+  // operation waits. No other thread may use the purgatory meanwhile.
   void CheckInvariants() const;
 
  private:

@@ -45,7 +45,7 @@ class SimScheduler {
   void Add(std::string name, std::function<bool()> step, ActorOptions options = {});
   // A thread: one turn, and if that found nothing to do, a wait that does not
   // wait, as after a wake-up without a reason. The body names the deadline, and its invariants are
-  // checked after each step.
+  // checked whenever options.check_invariants would run.
   void AddThread(std::string name, ThreadBody& body, ThreadWaiter* waiter = nullptr,
                  ActorOptions options = {});
   // A step may remove other actors, but not its own.
