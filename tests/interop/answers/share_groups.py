@@ -1,4 +1,6 @@
 """Conversations about the members of share groups, and the administration of their offsets."""
+import time
+
 import calls
 import raw_clients
 import share_clients
@@ -10,12 +12,25 @@ from answers import configs, groups
 from answers.offsets import delete_offsets
 
 
+def has_met_a_lock(api, fields, answer):
+    """Kafka may still hold a partition's lock for a fetch that it has answered. A fetch without a wait then leaves
+    the partition out, even from the first answer of a session."""
+    return (api == "ShareFetch" and fields["share_session_epoch"] == share_clients.OPEN and fields["max_wait_ms"] == 0
+            and fields["topics"] and not answer["error_code"] and not answer["responses"])
+
+
 def new_member(talk, name, topic, group=None):
     """`topic` is a name and an id. A session ends with its connection, so each member has its own."""
     client = talk.enter_context(Client(talk.broker.port))
 
     def ask(api, version, **fields):
-        return talk.note(api, version, client.call(api, version, **fields))
+        answer = client.call(api, version, **fields)
+        for _ in range(100):
+            if not has_met_a_lock(api, fields, answer):
+                break
+            time.sleep(0.02)
+            answer = client.call(api, version, **fields)
+        return talk.note(api, version, answer)
     return ShareMember(client, group or talk.name, name, *topic, ask)
 
 
