@@ -4,6 +4,7 @@ import time
 import calls
 import raw_clients
 import share_clients
+from brokers import ApacheKafka
 from messages import Client
 from raw_clients import LEAVE
 from share_clients import ACCEPT, EARLIEST, RELEASE, ShareMember, append
@@ -25,7 +26,7 @@ def new_member(talk, name, topic, group=None):
 
     def ask(api, version, **fields):
         answer = client.call(api, version, **fields)
-        for _ in range(100):
+        for _ in range(100 if isinstance(talk.broker, ApacheKafka) else 0):
             if not has_met_a_lock(api, fields, answer):
                 break
             time.sleep(0.02)
