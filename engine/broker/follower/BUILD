@@ -40,6 +40,7 @@ gyre_cc_library(
         "//engine/broker/partitions:partition",
         "//engine/storage/log:append_request",
         "//engine/storage/log:log_listener",
+        "//engine/storage/log:offset",
         "//engine/storage/log:partition_log",
         "//proto:fetch",
         "//proto/wire:error_code",
@@ -67,6 +68,7 @@ gyre_cc_library(
         "//engine/record:batch_walker",
         "//engine/record:record_batch",
         "//engine/storage/index:leader_epoch_cache",
+        "//engine/storage/log:offset",
         "//tools/third_party:absl",
     ],
 )
@@ -77,6 +79,7 @@ gyre_cc_library(
     hdrs = ["follower_session.h"],
     deps = [
         ":followed_key",
+        "//engine/storage/log:offset",
         "//proto:fetch",
         "//tools/third_party:glog",
     ],
@@ -96,6 +99,7 @@ gyre_cc_library(
         "//engine/base:log_every",
         "//engine/broker/nodes:node_link",
         "//engine/storage/directory:topic_partition",
+        "//engine/storage/log:offset",
         "//proto:fetch",
         "//proto:list_offsets",
         "//tools/third_party:absl",

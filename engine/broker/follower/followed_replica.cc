@@ -14,7 +14,7 @@ namespace {
 
 constexpr int64_t kFaultReportIntervalMs = 60'000;
 // No log gets this far, and sums of such offsets would overflow.
-constexpr int64_t kLargestFollowedOffset = INT64_MAX / 2;
+constexpr Offset kLargestFollowedOffset(INT64_MAX / 2);
 
 }  // namespace
 
@@ -48,7 +48,7 @@ bool FollowedReplica::TryEndWait() {
   return awaited_offset_.exchange(kNotWaiting, std::memory_order_acq_rel) != kNotWaiting;
 }
 
-bool FollowedReplica::MustBeDurable(int64_t fetch_offset) const {
+bool FollowedReplica::MustBeDurable(Offset fetch_offset) const {
   // A fetch below the leader's high watermark commits nothing and joins no ISR. A replica that
   // catches up therefore fetches while its disk works.
   return context_.replication().ack == ReplicaAck::kDisk && fetch_offset >= leader_high_watermark_;
@@ -78,7 +78,7 @@ FollowedReplica::Next FollowedReplica::Prepare(int64_t now_ms) {
 
   const int64_t max_pause_ms = context_.replication().fetch_backoff_ms;
   const int64_t end_offset = log.log_end_offset();
-  if (MustBeDurable(end_offset) && log.committable_offset() < end_offset) {
+  if (MustBeDurable(Offset(end_offset)) && log.committable_offset() < end_offset) {
     // A former leader may have records whose sync nobody has asked for.
     log.SyncGathered();
     if (unsynced_since_ms_ < 0) unsynced_since_ms_ = now_ms;
@@ -96,8 +96,8 @@ FollowedReplica::Next FollowedReplica::Prepare(int64_t now_ms) {
   position_ = {.leader_epoch = duty_->leader_epoch(),
                .last_fetched_epoch =
                    end_offset > start_offset ? log.LeaderEpochAt(end_offset - 1) : kNoLeaderEpoch,
-               .fetch_offset = end_offset,
-               .log_start_offset = start_offset};
+               .fetch_offset = Offset(end_offset),
+               .log_start_offset = Offset(start_offset)};
   return Next::kFetch;
 }
 
@@ -113,12 +113,13 @@ FollowedReplica::Next FollowedReplica::OnFetched(const proto::FetchResponse::Par
     return OnDivergence(answer.diverging_epoch, now_ms);
   }
   // Only the latest value counts: one that was too high would end all waits for the disk.
-  leader_high_watermark_ = answer.high_watermark;
-  leader_log_start_ = answer.log_start_offset;
+  leader_high_watermark_ = Offset(answer.high_watermark);
+  leader_log_start_ = Offset(answer.log_start_offset);
   const absl::string_view records = answer.records.bytes();
   const FetchedBatches batches = TakeBatches(records, duty_->leader_epoch());
   if (batches.end_offset > kLargestFollowedOffset) {
-    return Fail(Fault::kBadAnswer, absl::StrCat("a batch ends at ", batches.end_offset), now_ms);
+    return Fail(Fault::kBadAnswer, absl::StrCat("a batch ends at ", batches.end_offset.value()),
+                now_ms);
   }
   if (!batches.bytes.empty()) return Append(batches, now_ms);
   if (!records.empty() && batches.rest == BatchShape::kOk) {
@@ -144,7 +145,7 @@ FollowedReplica::Next FollowedReplica::Append(const FetchedBatches& batches, int
   const bool is_awaited = MustBeDurable(batches.end_offset);
   if (is_awaited) {
     disk_wait_.Begin();
-    awaited_offset_.store(batches.end_offset, std::memory_order_release);
+    awaited_offset_.store(batches.end_offset.value(), std::memory_order_release);
   }
   AppendRequest request;
   request.origin = AppendOrigin::kReplication;
@@ -177,45 +178,48 @@ FollowedReplica::Next FollowedReplica::Append(const FetchedBatches& batches, int
 
 void FollowedReplica::TakeWatermark() {
   ClearProblem();
-  if (leader_high_watermark_ < 0) return;
-  partition_->OnLeaderHighWatermark(duty_->leader_epoch(), Offset(leader_high_watermark_));
-  duty_->set_lag(std::max<int64_t>(leader_high_watermark_ - partition_->log().log_end_offset(), 0));
+  if (leader_high_watermark_ < Offset(0)) return;
+  partition_->OnLeaderHighWatermark(duty_->leader_epoch(), leader_high_watermark_);
+  duty_->set_lag(
+      std::max<int64_t>(leader_high_watermark_.value() - partition_->log().log_end_offset(), 0));
 }
 
 absl::Status FollowedReplica::FollowLogStart() {
-  const int64_t offset =
-      std::min({leader_log_start_, leader_high_watermark_, partition_->log().log_end_offset()});
-  if (offset <= partition_->log().log_start_offset()) return absl::OkStatus();
+  const Offset offset = std::min(
+      {leader_log_start_, leader_high_watermark_, Offset(partition_->log().log_end_offset())});
+  if (offset <= Offset(partition_->log().log_start_offset())) return absl::OkStatus();
   return partition_->ChangeLogAsFollower(
-      duty_->leader_epoch(), [&](PartitionLog& log) { return log.RaiseStartTo(offset); });
+      duty_->leader_epoch(), [&](PartitionLog& log) { return log.RaiseStartTo(offset.value()); });
 }
 
 // --- Divergence.
 
 FollowedReplica::Next FollowedReplica::OnDivergence(
     const proto::FetchResponse::DivergingEpoch& diverging, int64_t now_ms) {
-  truncation_offset_ = TruncationOffset({diverging.epoch, diverging.end_offset},
-                                        partition_->log().EndOffsetForEpoch(diverging.epoch));
+  truncation_offset_ =
+      Offset(TruncationOffset({diverging.epoch, diverging.end_offset},
+                              partition_->log().EndOffsetForEpoch(diverging.epoch)));
   if (diverging.epoch >= 0 && diverging.epoch <= position_.last_fetched_epoch &&
       diverging.end_offset >= 0 && truncation_offset_ < position_.fetch_offset) {
     return Next::kTruncate;
   }
-  return Fail(Fault::kBadAnswer,
-              absl::StrCat("epoch ", diverging.epoch, " is said to diverge at offset ",
-                           diverging.end_offset, ", which contradicts a fetch of offset ",
-                           position_.fetch_offset, " after epoch ", position_.last_fetched_epoch),
-              now_ms);
+  return Fail(
+      Fault::kBadAnswer,
+      absl::StrCat("epoch ", diverging.epoch, " is said to diverge at offset ",
+                   diverging.end_offset, ", which contradicts a fetch of offset ",
+                   position_.fetch_offset.value(), " after epoch ", position_.last_fetched_epoch),
+      now_ms);
 }
 
 FollowedReplica::Next FollowedReplica::Truncate(int64_t now_ms) {
   const int64_t old_end = partition_->log().log_end_offset();
-  const int64_t committed_offset = partition_->high_watermark().value();
+  const Offset committed_offset = partition_->high_watermark();
   const absl::Status truncated =
-      truncation_offset_ < partition_->log().log_start_offset()
+      truncation_offset_ < Offset(partition_->log().log_start_offset())
           ? RestartAt(truncation_offset_)
           : partition_->ChangeLogAsFollower(
                 duty_->leader_epoch(),
-                [&](PartitionLog& log) { return log.TruncateTo(truncation_offset_); });
+                [&](PartitionLog& log) { return log.TruncateTo(truncation_offset_.value()); });
   if (!truncated.ok()) return FailLocally(truncated, now_ms);
   context_.truncation_count.fetch_add(1, std::memory_order_relaxed);
   const std::string done =
@@ -232,11 +236,12 @@ FollowedReplica::Next FollowedReplica::Truncate(int64_t now_ms) {
   return Prepare(now_ms);
 }
 
-FollowedReplica::Next FollowedReplica::OnListedOffset(Next asked, ErrorCode error, int64_t offset,
+FollowedReplica::Next FollowedReplica::OnListedOffset(Next asked, ErrorCode error, Offset offset,
                                                       int64_t now_ms) {
   if (error != ErrorCode::kNone) return OnError(error, now_ms);
-  if (offset < 0 || offset > kLargestFollowedOffset) {
-    return Fail(Fault::kBadAnswer, absl::StrCat("ListOffsets gave the offset ", offset), now_ms);
+  if (offset < Offset(0) || offset > kLargestFollowedOffset) {
+    return Fail(Fault::kBadAnswer, absl::StrCat("ListOffsets gave the offset ", offset.value()),
+                now_ms);
   }
   if (asked == Next::kAskEnd) {
     truncation_offset_ = offset;
@@ -254,9 +259,10 @@ FollowedReplica::Next FollowedReplica::OnListedOffset(Next asked, ErrorCode erro
   return Prepare(now_ms);
 }
 
-absl::Status FollowedReplica::RestartAt(int64_t offset) {
-  return partition_->ChangeLogAsFollower(
-      duty_->leader_epoch(), [&](PartitionLog& log) { return log.ClearAndStartAt(offset); });
+absl::Status FollowedReplica::RestartAt(Offset offset) {
+  return partition_->ChangeLogAsFollower(duty_->leader_epoch(), [&](PartitionLog& log) {
+    return log.ClearAndStartAt(offset.value());
+  });
 }
 
 // --- Faults.
@@ -303,10 +309,10 @@ FollowedReplica::Next FollowedReplica::Fail(Fault fault, absl::string_view why, 
   std::string problem(why);
   if (fault == Fault::kBadAnswer) {
     context_.bad_answer_count.fetch_add(1, std::memory_order_relaxed);
-    problem =
-        absl::StrCat("the leader's answer at offset ", position_.fetch_offset, " is refused (", why,
-                     "); check the leader's files and the network, or elect another "
-                     "leader");
+    problem = absl::StrCat("the leader's answer at offset ", position_.fetch_offset.value(),
+                           " is refused (", why,
+                           "); check the leader's files and the network, or elect another "
+                           "leader");
   }
   const bool is_lasting = fault != Fault::kPassing;
   if (uint64_t held_back = 0; (is_lasting || failing_for_ms >= kQuietFetchFaultMs) &&
@@ -345,7 +351,7 @@ void FollowedReplica::CheckInvariants(Next next) const {
   // After a change of role the log has another writer, and the leader refuses the old epoch.
   if (next != Next::kFetch || !partition_->FollowsIn(duty_->leader_epoch())) return;
   const PartitionLog& log = partition_->log();
-  CHECK_EQ(position_.fetch_offset, log.log_end_offset());
+  CHECK_EQ(position_.fetch_offset, Offset(log.log_end_offset()));
   CHECK(!MustBeDurable(position_.fetch_offset) || log.committable_offset() == log.log_end_offset())
       << "a fetch would acknowledge records that are not durable";
 }

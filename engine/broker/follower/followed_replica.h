@@ -24,6 +24,7 @@
 #include "engine/broker/follower/follower_session.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/storage/log/log_listener.h"
+#include "engine/storage/log/offset.h"
 #include "proto/fetch.h"
 #include "proto/wire/error_code.h"
 
@@ -66,7 +67,7 @@ class FollowedReplica final : private LogListener {
 
   const FollowerDuty& duty() const { return *duty_; }
   const FetchPosition& position() const { return position_; }
-  int64_t leader_high_watermark() const { return leader_high_watermark_; }
+  Offset leader_high_watermark() const { return leader_high_watermark_; }
   int64_t resume_at_ms() const { return resume_at_ms_; }
   bool awaits_disk() const {
     return awaited_offset_.load(std::memory_order_relaxed) != kNotWaiting;
@@ -80,7 +81,7 @@ class FollowedReplica final : private LogListener {
   // Starts the write that makes the appends of all partitions durable.
   void StartSync() const { partition_->log().StartWalWrite(); }
   Next Truncate(int64_t now_ms);
-  Next OnListedOffset(Next asked, ErrorCode error, int64_t offset, int64_t now_ms);
+  Next OnListedOffset(Next asked, ErrorCode error, Offset offset, int64_t now_ms);
   // Whether the throttle would hold the replica back while the rate is exceeded.
   bool IsSubjectToThrottle() const;
 
@@ -108,10 +109,10 @@ class FollowedReplica final : private LogListener {
   Next OnError(ErrorCode error, int64_t now_ms);
   Next OnDivergence(const proto::FetchResponse::DivergingEpoch& diverging, int64_t now_ms);
   Next Append(const FetchedBatches& batches, int64_t now_ms);
-  bool MustBeDurable(int64_t fetch_offset) const;
+  bool MustBeDurable(Offset fetch_offset) const;
   void TakeWatermark();
   absl::Status FollowLogStart();
-  absl::Status RestartAt(int64_t offset);
+  absl::Status RestartAt(Offset offset);
 
   Next PauseFor(int64_t pause_ms, int64_t now_ms);
   Next Fail(Fault fault, absl::string_view why, int64_t now_ms);
@@ -123,9 +124,9 @@ class FollowedReplica final : private LogListener {
   DiskWait& disk_wait_;
   PartitionRef partition_;  // null until Prepare has found the replica
   FetchPosition position_;
-  int64_t leader_high_watermark_ = -1;
-  int64_t leader_log_start_ = -1;
-  int64_t truncation_offset_ = -1;
+  Offset leader_high_watermark_{-1};
+  Offset leader_log_start_{-1};
+  Offset truncation_offset_{-1};
   int64_t resume_at_ms_ = 0;
   int64_t failing_since_ms_ = -1;
   int64_t unsynced_since_ms_ = -1;

@@ -11,10 +11,10 @@ FetchedBatches TakeBatches(absl::string_view records, int32_t leader_epoch) {
   size_t size_bytes = 0;
   BatchWalker walker(records);
   while (walker.Next() && walker.header().leader_epoch() <= leader_epoch) {
-    if (size_bytes == 0) taken.base_offset = walker.header().base_offset();
+    if (size_bytes == 0) taken.base_offset = Offset(walker.header().base_offset());
     // The offsets of one segment differ by at most this much.
-    if (walker.header().last_offset() - taken.base_offset > INT32_MAX) break;
-    taken.end_offset = walker.header().next_offset();
+    if (walker.header().last_offset() - taken.base_offset.value() > INT32_MAX) break;
+    taken.end_offset = Offset(walker.header().next_offset());
     size_bytes += walker.bytes().size();
   }
   taken.bytes = records.substr(0, size_bytes);

@@ -10,14 +10,15 @@
 #include "absl/strings/string_view.h"
 #include "engine/record/record_batch.h"
 #include "engine/storage/index/leader_epoch_cache.h"
+#include "engine/storage/log/offset.h"
 
 namespace gyre {
 
 // The start of a leader's bytes, as far as one append can take it. Checksums are left to the log.
 struct FetchedBatches {
   absl::string_view bytes;  // may be empty
-  int64_t base_offset = -1;
-  int64_t end_offset = -1;
+  Offset base_offset{-1};
+  Offset end_offset{-1};
   // The shape of the next batch. A Java leader ends its bytes with a kIncomplete batch.
   BatchShape rest = BatchShape::kOk;
 };

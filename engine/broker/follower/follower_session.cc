@@ -69,9 +69,9 @@ void FollowerSession::Fill(proto::FetchRequest& request, int32_t partition_max_b
       PartitionsOfLast(request.topics, key.topic_id)
           .push_back({.partition = key.partition,
                       .current_leader_epoch = position.leader_epoch,
-                      .fetch_offset = position.fetch_offset,
+                      .fetch_offset = position.fetch_offset.value(),
                       .last_fetched_epoch = position.last_fetched_epoch,
-                      .log_start_offset = position.log_start_offset,
+                      .log_start_offset = position.log_start_offset.value(),
                       .partition_max_bytes = partition_max_bytes});
       entry.sent = position;
     }

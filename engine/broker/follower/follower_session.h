@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "engine/broker/follower/followed_key.h"
+#include "engine/storage/log/offset.h"
 #include "proto/fetch.h"
 
 namespace gyre {
@@ -20,8 +21,8 @@ namespace gyre {
 struct FetchPosition {
   int32_t leader_epoch = -1;
   int32_t last_fetched_epoch = -1;
-  int64_t fetch_offset = 0;
-  int64_t log_start_offset = 0;
+  Offset fetch_offset;
+  Offset log_start_offset;
 
   bool operator==(const FetchPosition&) const = default;
 };

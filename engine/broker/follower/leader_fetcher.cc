@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/log_every.h"
 #include "engine/broker/follower/follower_rules.h"
+#include "engine/storage/log/offset.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -267,7 +268,7 @@ bool LeaderFetcher::TakePartitions(const proto::FetchResponse& response, int64_t
       if (!session_.IsCurrent(key)) continue;
       Followed& followed = followed_.at(key);
       if (followed.next != Next::kFetch) continue;
-      const int64_t old_watermark = followed.replica.leader_high_watermark();
+      const Offset old_watermark = followed.replica.leader_high_watermark();
       const Next next = followed.replica.OnFetched(answer, has_first_records, now_ms);
       has_news |= next != Next::kFetch || followed.replica.leader_high_watermark() > old_watermark;
       if (next == Next::kSync) followed.served_in_call = call_number_;
@@ -313,7 +314,7 @@ void LeaderFetcher::AskOffsets() {
 
 void LeaderFetcher::OnOffsets(const proto::ListOffsetsResponse& response) {
   const int64_t now_ms = context_.clock.NowMs();
-  const auto take = [&](const FollowedKey& key, ErrorCode error, int64_t offset) {
+  const auto take = [&](const FollowedKey& key, ErrorCode error, Offset offset) {
     Followed& followed = followed_.at(key);
     Schedule(followed, followed.replica.OnListedOffset(followed.next, error, offset, now_ms));
   };
@@ -325,11 +326,11 @@ void LeaderFetcher::OnOffsets(const proto::ListOffsetsResponse& response) {
       const auto asked = asked_.extract({std::string(topic.name), answer.partition_index});
       if (asked.empty()) continue;
       answered.insert(asked.mapped());
-      take(asked.mapped(), answer.error_code, answer.offset);
+      take(asked.mapped(), answer.error_code, Offset(answer.offset));
     }
   }
   for (const FollowedKey& key : all) {
-    if (!answered.contains(key)) take(key, ErrorCode::kNetworkException, -1);
+    if (!answered.contains(key)) take(key, ErrorCode::kNetworkException, Offset(-1));
   }
 }
 

@@ -14,6 +14,7 @@ gyre_cc_library(
     deps = [
         "//engine/broker/partitions:partition",
         "//engine/broker/partitions:replica_state",
+        "//engine/storage/log:offset",
     ],
 )
 

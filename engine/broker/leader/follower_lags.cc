@@ -10,9 +10,8 @@ std::vector<FollowerLag> FollowerLagsOf(const Partition& partition, int64_t now_
   std::vector<FollowerLag> lags;
   partition.Inspect([&](const ReplicaState& state) {
     for (const ReplicaState::Follower& follower : state.followers()) {
-      const int64_t end_offset = follower.end_offset.value();
-      const bool has_all = end_offset == partition.log().log_end_offset();
-      lags.push_back({follower.id, state.IsInIsr(follower.id), end_offset,
+      const bool has_all = follower.end_offset == Offset(partition.log().log_end_offset());
+      lags.push_back({follower.id, state.IsInIsr(follower.id), follower.end_offset,
                       has_all ? 0 : std::max<int64_t>(now_ms - follower.caught_up_at_ms, 0)});
     }
   });

@@ -8,13 +8,14 @@
 #include <vector>
 
 #include "engine/broker/partitions/partition.h"
+#include "engine/storage/log/offset.h"
 
 namespace gyre {
 
 struct FollowerLag {
   int32_t broker_id = -1;
   bool is_in_sync = false;
-  int64_t end_offset = -1;  // -1: the follower has not fetched from this leader yet
+  Offset end_offset{-1};  // -1: the follower has not fetched from this leader yet
   // The time since the follower last had every record; 0 while it has them all. The time counts
   // from this broker's election at most.
   int64_t behind_ms = 0;

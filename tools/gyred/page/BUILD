@@ -177,6 +177,7 @@ gyre_cc_library(
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:topic_defaults",
         "//engine/broker/partitions:replica_manager",
+        "//engine/storage/log:offset",
         "//tools/third_party:absl",
     ],
 )

@@ -9,6 +9,7 @@
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_defaults.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/storage/log/offset.h"
 
 namespace gyre {
 namespace {
@@ -32,8 +33,9 @@ void AddFollowerLags(const Partition& partition, int64_t now_ms, ReplicationFact
   for (const FollowerLag& follower : FollowerLagsOf(partition, now_ms)) {
     const auto replica =
         std::ranges::find(facts.replicas, follower.broker_id, &ReplicaFacts::broker_id);
-    if (replica == facts.replicas.end() || follower.end_offset < 0) continue;
-    replica->lag = std::max<int64_t>(partition.log().log_end_offset() - follower.end_offset, 0);
+    if (replica == facts.replicas.end() || follower.end_offset < Offset(0)) continue;
+    replica->lag =
+        std::max<int64_t>(partition.log().log_end_offset() - follower.end_offset.value(), 0);
     replica->behind_ms = follower.behind_ms;
   }
 }

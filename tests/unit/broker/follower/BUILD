@@ -49,6 +49,7 @@ gyre_cc_test(
         "//engine/base:random",
         "//engine/broker/follower:follower_session",
         "//engine/broker/follower:replica_fetchers",
+        "//engine/storage/log:offset",
         "//tests:sanitized",
         "//tools/third_party:absl",
     ],

@@ -18,6 +18,7 @@
 #include "engine/base/endian.h"
 #include "engine/base/random.h"
 #include "engine/broker/follower/follower_session.h"
+#include "engine/storage/log/offset.h"
 #include "gtest/gtest.h"
 #include "tests/sanitized.h"
 #include "tests/unit/broker/follower/follower_fixture.h"
@@ -495,7 +496,7 @@ TEST(FollowerSessionTest, LeaderHasTheWantedPositionsOnceNoChangeIsLeft) {
       const FollowedKey key = {Uuid{1, 1}, static_cast<int32_t>(random.Below(logs.size()))};
       if (random.OneIn(2)) {
         wanted[key.partition] = random.Between(0, 2);
-        session.Want(key, {.fetch_offset = wanted[key.partition]}, random.Below(3));
+        session.Want(key, {.fetch_offset = Offset(wanted[key.partition])}, random.Below(3));
       } else if (random.OneIn(2)) {
         wanted.erase(key.partition);
         session.Drop(key);
