@@ -311,6 +311,7 @@ gyre_cc_fuzz(
         "//engine/broker/quorum:observer_state",
         "//engine/record:batch_builder",
         "//engine/record:batch_walker",
+        "//engine/storage/log:offset",
         "//proto/wire:codec",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

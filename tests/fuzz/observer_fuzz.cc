@@ -11,6 +11,7 @@
 #include "engine/broker/quorum/observer_state.h"
 #include "engine/record/batch_builder.h"
 #include "engine/record/batch_walker.h"
+#include "engine/storage/log/offset.h"
 #include "glog/logging.h"
 #include "proto/wire/reader.h"
 
@@ -48,7 +49,7 @@ void CheckObserver(absl::string_view bytes) {
   config.cluster.quorum.controllers = {{-1, "host", 1}, {2, "host", 2}};
   ObserverState state(config, Uuid(), FetchedLog());
   for (wire::Reader input(bytes); input.ok() && input.remaining() > 0;) {
-    const int64_t committed = state.log().high_watermark();
+    const Offset committed = state.log().high_watermark();
     if (input.remaining() % 16 == 0) state.OnCallFailed(absl::UnavailableError("cut"), 0);
     const ObserverState::Request request = state.next_request();
     const ObserverState::Outcome outcome =

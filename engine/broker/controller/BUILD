@@ -198,6 +198,7 @@ gyre_cc_library(
         "//engine/fs:file",
         "//engine/fs:file_system",
         "//engine/record:record_batch",
+        "//engine/storage/log:offset",
         "//engine/storage/log:partition_log",
         "//proto/wire:error_code",
         "//tools/third_party:absl",

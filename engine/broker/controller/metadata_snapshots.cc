@@ -32,23 +32,24 @@ absl::StatusOr<int64_t> TimestampOfBatch(const File& file, int64_t position) {
 }
 
 // Finds batches from `offset` on, without reading their records.
-absl::StatusOr<ReadResult> Locate(const PartitionLog& log, int64_t offset, int64_t end_offset) {
-  ReadResult read = log.Read(offset, INT32_MAX, end_offset, /*min_one_batch=*/true);
+absl::StatusOr<ReadResult> Locate(const PartitionLog& log, Offset offset, Offset end_offset) {
+  ReadResult read = log.Read(offset.value(), INT32_MAX, end_offset.value(), /*min_one_batch=*/true);
   if (read.error == ErrorCode::kNone && read.slice.size_bytes > 0) return read;
-  return absl::DataLossError(absl::StrCat(log.path(), " cannot be read at offset ", offset));
+  return absl::DataLossError(
+      absl::StrCat(log.path(), " cannot be read at offset ", offset.value()));
 }
 
-absl::StatusOr<int64_t> TimestampAt(const PartitionLog& log, int64_t offset) {
-  GYRE_ASSIGN_OR_RETURN(const ReadResult read, Locate(log, offset, log.log_end_offset()));
+absl::StatusOr<int64_t> TimestampAt(const PartitionLog& log, Offset offset) {
+  GYRE_ASSIGN_OR_RETURN(const ReadResult read, Locate(log, offset, Offset(log.log_end_offset())));
   return TimestampOfBatch(*read.slice.file, read.slice.position);
 }
 
-absl::StatusOr<int64_t> BytesBetween(const PartitionLog& log, int64_t offset, int64_t end_offset) {
+absl::StatusOr<int64_t> BytesBetween(const PartitionLog& log, Offset offset, Offset end_offset) {
   int64_t size_bytes = 0;
   while (offset < end_offset) {
     GYRE_ASSIGN_OR_RETURN(const ReadResult read, Locate(log, offset, end_offset));
     size_bytes += read.slice.size_bytes;
-    offset = read.next_offset;
+    offset = Offset(read.next_offset);
   }
   return size_bytes;
 }
@@ -62,7 +63,7 @@ absl::StatusOr<std::vector<MetadataSnapshots::Snapshot>> MetadataSnapshots::List
     int64_t end_offset = 0;
     if (absl::EndsWith(name, ".checkpoint") &&
         absl::SimpleAtoi(name.substr(0, kOffsetDigits), &end_offset)) {
-      snapshots.push_back({absl::StrCat(log_.path(), "/", name), end_offset});
+      snapshots.push_back({absl::StrCat(log_.path(), "/", name), Offset(end_offset)});
     }
   }
   return snapshots;
@@ -79,17 +80,18 @@ void MetadataSnapshots::SetAside(const Snapshot& snapshot) {
   LOG(WARNING) << "setting the damaged snapshot " << snapshot.path << " aside: " << renamed;
 }
 
-absl::StatusOr<int64_t> MetadataSnapshots::Load(MetadataReplayer& replayer) {
+absl::StatusOr<Offset> MetadataSnapshots::Load(MetadataReplayer& replayer) {
   GYRE_ASSIGN_OR_RETURN(std::vector<Snapshot> snapshots, List());
-  if (!snapshots.empty() && snapshots.back().end_offset > log_.log_end_offset()) {
+  if (!snapshots.empty() && snapshots.back().end_offset > Offset(log_.log_end_offset())) {
     return absl::DataLossError(absl::StrCat("ends at offset ", log_.log_end_offset(), ", before ",
                                             snapshots.back().path,
                                             "; restore the log's last segments"));
   }
+  const Offset log_start(log_.log_start_offset());
   // Kafka's snapshot at offset 0 only proposes the first records of the log.
-  const int64_t first_useful_offset = std::max<int64_t>(log_.log_start_offset(), 1);
+  const Offset first_useful_offset = std::max(log_start, Offset(1));
   std::vector<Snapshot> damaged;
-  int64_t offset = 0;
+  Offset offset;
   for (; !snapshots.empty() && snapshots.back().end_offset >= first_useful_offset;
        snapshots.pop_back()) {
     const absl::StatusOr<std::string> bytes = Read(snapshots.back());
@@ -102,9 +104,9 @@ absl::StatusOr<int64_t> MetadataSnapshots::Load(MetadataReplayer& replayer) {
     LOG(WARNING) << bytes.status().message();
     damaged.push_back(snapshots.back());
   }
-  if (offset < log_.log_start_offset()) {
+  if (offset < log_start) {
     return absl::DataLossError(absl::StrCat(
-        "starts at offset ", log_.log_start_offset(),
+        "starts at offset ", log_start.value(),
         ", and no whole snapshot holds the earlier records; restore the .checkpoint files of ",
         log_.path()));
   }
@@ -112,9 +114,9 @@ absl::StatusOr<int64_t> MetadataSnapshots::Load(MetadataReplayer& replayer) {
   return offset;
 }
 
-absl::StatusOr<bool> MetadataSnapshots::IsDue(int64_t from_offset, int64_t end_offset) const {
+absl::StatusOr<bool> MetadataSnapshots::IsDue(Offset from_offset, Offset end_offset) const {
   // The snapshot that the log's start rested on is gone.
-  if (from_offset < log_.log_start_offset()) return true;
+  if (from_offset < Offset(log_.log_start_offset())) return true;
   if (from_offset >= end_offset) return false;
   GYRE_ASSIGN_OR_RETURN(const int64_t size_bytes, BytesBetween(log_, from_offset, end_offset));
   if (size_bytes >= settings_.bytes_between_snapshots) return true;
@@ -126,29 +128,31 @@ absl::StatusOr<bool> MetadataSnapshots::IsDue(int64_t from_offset, int64_t end_o
 absl::Status MetadataSnapshots::MaybeWrite(const MetadataImage& image,
                                            const QuorumRecords& quorum) {
   GYRE_ASSIGN_OR_RETURN(const std::vector<Snapshot> snapshots, List());
-  const int64_t end_offset = image.offset() + 1;
-  GYRE_ASSIGN_OR_RETURN(const bool is_due,
-                        IsDue(snapshots.empty() ? 0 : snapshots.back().end_offset, end_offset));
+  const Offset last_offset(image.offset());
+  const Offset end_offset = last_offset + 1;
+  GYRE_ASSIGN_OR_RETURN(
+      const bool is_due,
+      IsDue(snapshots.empty() ? Offset(0) : snapshots.back().end_offset, end_offset));
   if (!is_due) return absl::OkStatus();
   // When a lost snapshot is replaced, the image's last record may be gone already.
-  const int64_t timestamp_ms = TimestampAt(log_, image.offset()).value_or(clock_.WallTimeMs());
+  const int64_t timestamp_ms = TimestampAt(log_, last_offset).value_or(clock_.WallTimeMs());
   return Write(EncodeMetadataSnapshot(image, quorum, timestamp_ms), end_offset, image.epoch());
 }
 
-absl::Status MetadataSnapshots::Write(absl::string_view bytes, int64_t end_offset, int32_t epoch) {
+absl::Status MetadataSnapshots::Write(absl::string_view bytes, Offset end_offset, int32_t epoch) {
   const std::string path =
-      absl::StrFormat("%s/%020d-%010d.checkpoint", log_.path(), end_offset, epoch);
+      absl::StrFormat("%s/%020d-%010d.checkpoint", log_.path(), end_offset.value(), epoch);
   absl::Status written = file_system_.WriteFileAtomically(path, bytes);
   // The next attempt may have another name, and a full disk needs the room.
   if (!written.ok()) file_system_.Remove(path + ".tmp").IgnoreError();
   return written;
 }
 
-absl::Status MetadataSnapshots::ReplaceHistory(absl::string_view bytes, int64_t end_offset,
+absl::Status MetadataSnapshots::ReplaceHistory(absl::string_view bytes, Offset end_offset,
                                                int32_t epoch) {
   // Kafka completes this order of steps after a crash.
   GYRE_RETURN_IF_ERROR(Write(bytes, end_offset, epoch));
-  GYRE_RETURN_IF_ERROR(log_.ClearAndStartAt(end_offset));
+  GYRE_RETURN_IF_ERROR(log_.ClearAndStartAt(end_offset.value()));
   GYRE_ASSIGN_OR_RETURN(const std::vector<Snapshot> snapshots, List());
   for (const Snapshot& old : snapshots) {
     if (old.end_offset < end_offset) GYRE_RETURN_IF_ERROR(file_system_.Remove(old.path));
@@ -158,10 +162,10 @@ absl::Status MetadataSnapshots::ReplaceHistory(absl::string_view bytes, int64_t 
 
 absl::StatusOr<const MetadataSnapshots::Snapshot*> MetadataSnapshots::FindNewStart(
     const std::vector<Snapshot>& snapshots) const {
-  const int64_t log_start = log_.log_start_offset();
+  const Offset log_start(log_.log_start_offset());
   const Snapshot* later = nullptr;
   int64_t kept_bytes = 0;
-  int64_t kept_from = log_.log_end_offset();
+  Offset kept_from(log_.log_end_offset());
   const auto is_too_large = [&] {
     return settings_.retention_bytes >= 0 && kept_bytes > settings_.retention_bytes;
   };
@@ -185,14 +189,14 @@ absl::StatusOr<const MetadataSnapshots::Snapshot*> MetadataSnapshots::FindNewSta
   GYRE_ASSIGN_OR_RETURN(const int64_t first_bytes, BytesBetween(log_, log_start, kept_from));
   kept_bytes += first_bytes;
   // Once the log's beginning is gone, no start can use the history before the oldest snapshot.
-  return is_too_large() || log_start > 0 ? later : nullptr;
+  return is_too_large() || log_start > Offset(0) ? later : nullptr;
 }
 
 absl::Status MetadataSnapshots::RemoveOldHistory() {
   GYRE_ASSIGN_OR_RETURN(const std::vector<Snapshot> snapshots, List());
   GYRE_ASSIGN_OR_RETURN(const Snapshot* start, FindNewStart(snapshots));
   if (start == nullptr ||
-      (start == snapshots.data() && start->end_offset == log_.log_start_offset())) {
+      (start == snapshots.data() && start->end_offset == Offset(log_.log_start_offset()))) {
     return absl::OkStatus();
   }
   // The snapshot becomes the only copy of the history, so it must be whole and have a durable name.
@@ -200,7 +204,7 @@ absl::Status MetadataSnapshots::RemoveOldHistory() {
   if (absl::IsDataLoss(whole)) SetAside(*start);
   GYRE_RETURN_IF_ERROR(whole);
   GYRE_RETURN_IF_ERROR(file_system_.SyncDirectory(log_.path()));
-  GYRE_RETURN_IF_ERROR(log_.DeleteRecordsBefore(start->end_offset));
+  GYRE_RETURN_IF_ERROR(log_.DeleteRecordsBefore(start->end_offset.value()));
   for (const Snapshot* old = snapshots.data(); old != start; ++old) {
     GYRE_RETURN_IF_ERROR(file_system_.Remove(old->path));
   }

@@ -21,6 +21,7 @@
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/metadata/metadata_replayer.h"
 #include "engine/fs/file_system.h"
+#include "engine/storage/log/offset.h"
 #include "engine/storage/log/partition_log.h"
 
 namespace gyre {
@@ -33,30 +34,30 @@ class MetadataSnapshots {
 
   // Applies the newest whole snapshot, and returns the offset at which the replay continues.
   // Damaged snapshots are set aside if older files can replace them; otherwise DATA_LOSS.
-  absl::StatusOr<int64_t> Load(MetadataReplayer& replayer);
+  absl::StatusOr<Offset> Load(MetadataReplayer& replayer);
 
   // Writes a snapshot if the records since the last snapshot are large or old enough.
   // Precondition: the records of `image` are durable, and end with a batch outside a transaction.
   absl::Status MaybeWrite(const MetadataImage& image, const QuorumRecords& quorum);
   // Stores the `bytes` of another node's snapshot, and removes all records and older snapshots.
   // Must not run beside appends. May be repeated after a failure.
-  absl::Status ReplaceHistory(absl::string_view bytes, int64_t end_offset, int32_t epoch);
+  absl::Status ReplaceHistory(absl::string_view bytes, Offset end_offset, int32_t epoch);
   // Removes snapshots and records beyond the retention limits. The newest snapshot stays.
   absl::Status RemoveOldHistory();
 
  private:
   struct Snapshot {
     std::string path;
-    int64_t end_offset = 0;  // exclusive
+    Offset end_offset;  // exclusive
   };
 
   // Oldest first.
   absl::StatusOr<std::vector<Snapshot>> List() const;
   // DATA_LOSS for a damaged file.
   absl::StatusOr<std::string> Read(const Snapshot& snapshot) const;
-  absl::Status Write(absl::string_view bytes, int64_t end_offset, int32_t epoch);
+  absl::Status Write(absl::string_view bytes, Offset end_offset, int32_t epoch);
   void SetAside(const Snapshot& snapshot);
-  absl::StatusOr<bool> IsDue(int64_t from_offset, int64_t end_offset) const;
+  absl::StatusOr<bool> IsDue(Offset from_offset, Offset end_offset) const;
   // The newest of `snapshots` whose history is beyond the retention limits; null if there is none.
   absl::StatusOr<const Snapshot*> FindNewStart(const std::vector<Snapshot>& snapshots) const;
 

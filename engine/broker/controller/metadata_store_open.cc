@@ -95,8 +95,8 @@ absl::Status MetadataStore::Write(const std::vector<std::string>& records, bool 
 
 absl::StatusOr<bool> MetadataStore::Replay() {
   MetadataReplayer replayer;
-  GYRE_ASSIGN_OR_RETURN(const int64_t start, snapshots_->Load(replayer));
-  for (JournalReader reader(journal_->log(), Offset(start)); !reader.done();) {
+  GYRE_ASSIGN_OR_RETURN(const Offset start, snapshots_->Load(replayer));
+  for (JournalReader reader(journal_->log(), start); !reader.done();) {
     GYRE_ASSIGN_OR_RETURN(const absl::string_view batches, reader.NextSlice());
     // Nothing compacts the metadata log, so a gap at its end is a loss.
     if (batches.empty()) return absl::DataLossError("its last records are missing");

@@ -62,6 +62,7 @@ gyre_cc_library(
         "//engine/base:uuid",
         "//engine/record",
         "//engine/record:record_batch",
+        "//engine/storage/log:offset",
         "//proto:metadata_records",
         "//tools/third_party:absl",
     ],

@@ -19,6 +19,7 @@
 #include "engine/base/uuid.h"
 #include "engine/broker/metadata/control_record.h"
 #include "engine/broker/metadata/metadata_image.h"
+#include "engine/storage/log/offset.h"
 
 namespace gyre {
 
@@ -42,8 +43,8 @@ class MetadataReplayer {
 
   // The offsets within a snapshot count from 0, so the caller names the snapshot's place in the
   // log.
-  void EndSnapshot(int64_t end_offset, int32_t epoch) {
-    offset_ = end_offset - 1;
+  void EndSnapshot(Offset end_offset, int32_t epoch) {
+    offset_ = end_offset.value() - 1;
     epoch_ = epoch;
   }
 

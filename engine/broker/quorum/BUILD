@@ -15,6 +15,7 @@ gyre_cc_library(
 gyre_cc_library(
     name = "log_edit",
     hdrs = ["log_edit.h"],
+    deps = ["//engine/storage/log:offset"],
 )
 
 gyre_cc_library(
@@ -24,6 +25,7 @@ gyre_cc_library(
     deps = [
         ":log_edit",
         "//engine/record:record_batch",
+        "//engine/storage/log:offset",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
@@ -56,6 +58,7 @@ gyre_cc_library(
         "//engine/broker/metadata:topic_name",
         "//engine/record:batch_walker",
         "//engine/record:record_batch",
+        "//engine/storage/log:offset",
         "//proto:controller_api",
         "//proto:describe_cluster",
         "//proto:fetch",
@@ -130,6 +133,7 @@ gyre_cc_library(
         "//engine/record:batch_walker",
         "//engine/storage:log_manager",
         "//engine/storage/log:flusher",
+        "//engine/storage/log:offset",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],
@@ -162,6 +166,7 @@ gyre_cc_library(
         "//engine/concurrent:thread_runner",
         "//engine/fs:file_io",
         "//engine/metrics:exposition",
+        "//engine/storage/log:offset",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

@@ -18,7 +18,7 @@ namespace {
 std::string WhyBatchCannotFollow(LogBorder end, absl::string_view bytes, int32_t leader_epoch) {
   const RecordBatchView batch(bytes);
   if (batch.crc() != ComputeBatchCrc(bytes)) return "has a wrong checksum";
-  if (batch.base_offset() != end.end_offset) {
+  if (Offset(batch.base_offset()) != end.end_offset) {
     return absl::StrCat("begins at offset ", batch.base_offset());
   }
   if (batch.leader_epoch() < end.epoch || batch.leader_epoch() > leader_epoch) {
@@ -48,7 +48,7 @@ absl::StatusOr<absl::string_view> FetchedLog::Append(absl::string_view records,
   LogBorder border = end();
   const auto refusal = [&border](absl::string_view why) {
     return absl::InvalidArgumentError(
-        absl::StrCat("the batch for offset ", border.end_offset, " ", why));
+        absl::StrCat("the batch for offset ", border.end_offset.value(), " ", why));
   };
   absl::string_view rest = records;
   while (!rest.empty()) {
@@ -62,8 +62,9 @@ absl::StatusOr<absl::string_view> FetchedLog::Append(absl::string_view records,
     const absl::string_view bytes = rest.substr(0, static_cast<size_t>(batch.size_bytes()));
     const std::string why = WhyBatchCannotFollow(border, bytes, leader_epoch);
     if (!why.empty()) return refusal(why);
-    border = {batch.next_offset(), batch.leader_epoch()};
-    added.push_back({batch.base_offset(), border, batch.crc(), static_cast<int32_t>(bytes.size())});
+    border = {Offset(batch.next_offset()), batch.leader_epoch()};
+    added.push_back(
+        {Offset(batch.base_offset()), border, batch.crc(), static_cast<int32_t>(bytes.size())});
     rest.remove_prefix(bytes.size());
   }
   records.remove_suffix(rest.size());
@@ -72,7 +73,7 @@ absl::StatusOr<absl::string_view> FetchedLog::Append(absl::string_view records,
   return records;
 }
 
-void FetchedLog::CommitBelow(int64_t offset) {
+void FetchedLog::CommitBelow(Offset offset) {
   for (; !tail_.empty() && tail_.front().border.end_offset <= offset; tail_.pop_front()) {
     last_committed_ = tail_.front();
     committed_ = tail_.front().border;
@@ -82,13 +83,13 @@ void FetchedLog::CommitBelow(int64_t offset) {
 
 absl::Status FetchedLog::TruncateToMatch(LogBorder leaders) {
   const auto is_lacking = [leaders](LogBorder own) {
-    return own.end_offset > 0 && !LiesWithin(own, leaders);
+    return own.end_offset > Offset(0) && !LiesWithin(own, leaders);
   };
-  const std::string claim =
-      absl::StrCat("its log diverges at offset ", leaders.end_offset, " of epoch ", leaders.epoch);
+  const std::string claim = absl::StrCat("its log diverges at offset ", leaders.end_offset.value(),
+                                         " of epoch ", leaders.epoch);
   if (is_lacking(committed_)) {
     return absl::DataLossError(absl::StrCat(claim, ", but the records below offset ",
-                                            committed_.end_offset, " were committed"));
+                                            committed_.end_offset.value(), " were committed"));
   }
   if (!is_lacking(end())) return absl::InvalidArgumentError(claim + ", behind this broker's copy");
   for (; is_lacking(end()); tail_.pop_back()) uncommitted_bytes_ -= tail_.back().size_bytes;
@@ -98,7 +99,7 @@ absl::Status FetchedLog::TruncateToMatch(LogBorder leaders) {
 void FetchedLog::CheckInvariants() const {
   LogBorder before = committed_;
   int64_t size_bytes = 0;
-  CHECK_GE(before.end_offset, 0);
+  CHECK_GE(before.end_offset, Offset(0));
   for (const Batch& batch : tail_) {
     CHECK_EQ(batch.base_offset, before.end_offset);
     CHECK_GT(batch.border.end_offset, before.end_offset);

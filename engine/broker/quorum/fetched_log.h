@@ -13,13 +13,14 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "engine/broker/quorum/log_edit.h"
+#include "engine/storage/log/offset.h"
 
 namespace gyre {
 
 class FetchedLog {
  public:
   struct Batch {
-    int64_t base_offset = 0;
+    Offset base_offset;
     LogBorder border;
     uint32_t crc = 0;
     int32_t size_bytes = 0;
@@ -29,7 +30,7 @@ class FetchedLog {
   explicit FetchedLog(LogBorder committed = {}) : committed_(committed) {}
 
   LogBorder end() const { return tail_.empty() ? committed_ : tail_.back().border; }
-  int64_t high_watermark() const { return committed_.end_offset; }
+  Offset high_watermark() const { return committed_.end_offset; }
   int64_t uncommitted_bytes() const { return uncommitted_bytes_; }
   // The last batch that has neither a later offset nor a later epoch than `limit`. Of the committed
   // batches only the last is known, and none of a snapshot.
@@ -41,7 +42,7 @@ class FetchedLog {
   absl::StatusOr<absl::string_view> Append(absl::string_view records, int32_t leader_epoch);
   // Commits the batches that lie wholly below `offset`. Precondition: the leader that names the
   // offset has found no divergence.
-  void CommitBelow(int64_t offset);
+  void CommitBelow(Offset offset);
   // Drops the batches that a leader lacks whose largest epoch up to end().epoch ends at `leaders`.
   // DATA_LOSS if a committed batch would go, INVALID_ARGUMENT if no batch would; no change then.
   absl::Status TruncateToMatch(LogBorder leaders);

@@ -8,12 +8,14 @@
 #include <cstdint>
 #include <string>
 
+#include "engine/storage/log/offset.h"
+
 namespace gyre {
 
 // The end of a batch or of a snapshot.
 struct LogBorder {
-  int64_t end_offset = 0;  // exclusive
-  int32_t epoch = 0;       // of the last record
+  Offset end_offset;  // exclusive
+  int32_t epoch = 0;  // of the last record
 
   bool operator==(const LogBorder&) const = default;
 };

@@ -61,13 +61,13 @@ absl::StatusOr<FetchedLog> MetadataCopy::Load() {
 
   FetchedLog fetched({replayed_offset_, replayer_.last_epoch()});
   MetadataReplayer elections;
-  for (JournalReader reader(*log_, Offset(replayed_offset_)); !reader.done();) {
+  for (JournalReader reader(*log_, replayed_offset_); !reader.done();) {
     GYRE_ASSIGN_OR_RETURN(const absl::string_view slice, reader.NextSlice());
     const absl::StatusOr<absl::string_view> batches = fetched.Append(slice, INT32_MAX);
     if (!batches.ok()) return absl::DataLossError(batches.status().message());
     NoteControlBatches(*batches, elections);
   }
-  if (fetched.end().end_offset != log_->log_end_offset()) {
+  if (fetched.end().end_offset != Offset(log_->log_end_offset())) {
     return absl::DataLossError("its last records are missing");
   }
   const int64_t end_offset = log_->log_end_offset();
@@ -113,19 +113,19 @@ absl::Status MetadataCopy::Replace(absl::string_view snapshot, LogBorder end) {
   return absl::OkStatus();
 }
 
-absl::Status MetadataCopy::ApplySlice(int64_t high_watermark) {
+absl::Status MetadataCopy::ApplySlice(Offset high_watermark) {
   constexpr int64_t kSliceBytes = 4 << 20;
-  const ReadResult read =
-      log_->Read(replayed_offset_, kSliceBytes, high_watermark, /*min_one_batch=*/true);
+  const ReadResult read = log_->Read(replayed_offset_.value(), kSliceBytes, high_watermark.value(),
+                                     /*min_one_batch=*/true);
   if (read.error != ErrorCode::kNone || read.slice.size_bytes == 0) {
     return absl::DataLossError(
-        absl::StrCat(log_->path(), " cannot be read at offset ", replayed_offset_));
+        absl::StrCat(log_->path(), " cannot be read at offset ", replayed_offset_.value()));
   }
   std::string batches(static_cast<size_t>(read.slice.size_bytes), '\0');
   GYRE_RETURN_IF_ERROR(
       read.slice.file->ReadExactly(read.slice.position, batches.data(), batches.size()));
   GYRE_RETURN_IF_ERROR(replayer_.Apply(batches));
-  replayed_offset_ = read.next_offset;
+  replayed_offset_ = Offset(read.next_offset);
   return absl::OkStatus();
 }
 

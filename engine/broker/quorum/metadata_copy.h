@@ -25,6 +25,7 @@
 #include "engine/broker/quorum/fetched_log.h"
 #include "engine/fs/file_io.h"
 #include "engine/storage/log/flusher.h"
+#include "engine/storage/log/offset.h"
 #include "engine/storage/log_manager.h"
 
 namespace gyre {
@@ -42,7 +43,7 @@ class MetadataCopy {
 
   // The steps below that write may be repeated after a failure, unless is_offline().
   absl::Status Append(absl::string_view batches, LogBorder end);
-  absl::Status TruncateTo(int64_t offset) { return log_->TruncateTo(offset); }
+  absl::Status TruncateTo(Offset offset) { return log_->TruncateTo(offset.value()); }
   // Replaces the copy by a snapshot that has passed CheckMetadataSnapshot. Errors are also those of
   // ApplySlice, and the copy is unchanged after those.
   absl::Status Replace(absl::string_view snapshot, LogBorder end);
@@ -50,9 +51,9 @@ class MetadataCopy {
 
   // Gives the replayer the next batches below `high_watermark`. INVALID_ARGUMENT or UNIMPLEMENTED
   // for a record that does not apply.
-  absl::Status ApplySlice(int64_t high_watermark);
+  absl::Status ApplySlice(Offset high_watermark);
   // The end of the records that the replayer has got.
-  int64_t replayed_offset() const { return replayed_offset_; }
+  Offset replayed_offset() const { return replayed_offset_; }
   MetadataReplayer& replayer() { return replayer_; }
   // The topics whose removal was among the records, before the replayer had a listener.
   std::vector<Uuid> TakeRemovedTopicIds();
@@ -71,7 +72,7 @@ class MetadataCopy {
   LogRef log_;
   std::unique_ptr<MetadataSnapshots> snapshots_;
   MetadataReplayer replayer_;
-  int64_t replayed_offset_ = 0;
+  Offset replayed_offset_;
   std::string own_last_batch_;
   std::vector<Uuid> removed_topic_ids_;  // of replayers that a snapshot has replaced
 };

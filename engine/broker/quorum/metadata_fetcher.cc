@@ -30,7 +30,7 @@ MetadataFetcher::MetadataFetcher(ObserverState state, const QuorumConfig& config
       contacts_(contacts),
       wakeup_(wakeup) {
   static_assert(std::size(kQuorumFaultNames) == kFaultCount);
-  status_.log_end_offset = state_.log().end().end_offset;
+  status_.log_end_offset = state_.log().end().end_offset.value();
 }
 
 void MetadataFetcher::Start() {
@@ -142,7 +142,7 @@ void MetadataFetcher::Record(ObserverState::Outcome& outcome) {
   status_.controller_epoch = state_.finder().epoch();
   status_.controller_address = address.has_value() ? address->ToString() : "";
   status_.high_watermark = state_.leaders_high_watermark();
-  status_.log_end_offset = state_.log().end().end_offset;
+  status_.log_end_offset = state_.log().end().end_offset.value();
   log_end_epoch_ = state_.log().end().epoch;
   if (outcome.is_served) {
     status_.last_contact_ms = clock_.NowMs();

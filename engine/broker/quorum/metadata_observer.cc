@@ -305,7 +305,7 @@ void MetadataObserver::CheckInvariants() const {
   fetcher_->CheckInvariants();
   CHECK_EQ(is_publishing_, options_.publisher->image() != nullptr);
   if (has_failed_) return;
-  CHECK_LT(image_->offset(), copy_->replayed_offset());
+  CHECK_LT(Offset(image_->offset()), copy_->replayed_offset());
   CHECK_LE(copy_->replayed_offset(), high_watermark_);
   if (is_publishing_) CHECK(options_.publisher->image() == image_);
 }

@@ -33,6 +33,7 @@
 #include "engine/concurrent/thread_runner.h"
 #include "engine/fs/file_io.h"
 #include "engine/metrics/exposition.h"
+#include "engine/storage/log/offset.h"
 
 namespace gyre {
 
@@ -122,7 +123,7 @@ class MetadataObserver final : public ThreadBody, public MetricCollector {
 
   // The observer's thread uses these.
   ImagePtr image_;
-  int64_t high_watermark_ = 0;
+  Offset high_watermark_;
   std::optional<LogEdit> refused_edit_;  // by the disk
   int64_t retry_at_ns_ = 0;
   QuorumRecords followed_quorum_;

@@ -10,6 +10,7 @@
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/record/batch_walker.h"
 #include "engine/record/record_batch.h"
+#include "engine/storage/log/offset.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -21,7 +22,7 @@ constexpr int64_t kPauseForDiskMs = 100;
 constexpr int16_t kFetchVersionWithHighWatermark = 18;
 constexpr int32_t kWaitForCommitMs = 20;
 // Leaves room for all later offsets.
-constexpr int64_t kMaxSnapshotEndOffset = INT64_MAX / 2;
+constexpr Offset kMaxSnapshotEndOffset(INT64_MAX / 2);
 
 bool NamesAnotherLeader(ErrorCode error) {
   return error == ErrorCode::kNotLeaderOrFollower || error == ErrorCode::kFencedLeaderEpoch ||
@@ -60,16 +61,16 @@ proto::FetchRequest ObserverState::MakeFetch(int16_t version) const {
   topic.topic_id = kMetadataTopicId;
   proto::FetchRequest::Partition& partition = topic.partitions.emplace_back();
   partition.current_leader_epoch = finder_.epoch();
-  partition.fetch_offset = own_last_batch_.empty() ? log_.end().end_offset
+  partition.fetch_offset = own_last_batch_.empty() ? log_.end().end_offset.value()
                                                    : RecordBatchView(own_last_batch_).base_offset();
   partition.last_fetched_epoch = log_.end().epoch;
   partition.replica_directory_id = directory_id_;
-  partition.high_watermark = log_.high_watermark();
+  partition.high_watermark = log_.high_watermark().value();
   if (batch_to_compare_.has_value()) {
     // A leader warns of a replica whose offset falls.
     request.replica_id = request.replica_state.replica_id = -1;
     request.max_wait_ms = kWaitForCommitMs;
-    partition.fetch_offset = batch_to_compare_->base_offset;
+    partition.fetch_offset = batch_to_compare_->base_offset.value();
     partition.last_fetched_epoch = batch_to_compare_->border.epoch;
   }
   return request;
@@ -86,7 +87,7 @@ proto::FetchSnapshotRequest ObserverState::MakeFetchSnapshot() const {
   partition.current_leader_epoch = finder_.epoch();
   partition.replica_directory_id = directory_id_;
   if (download_.has_value()) {
-    partition.snapshot_id.end_offset = download_->id.end_offset;
+    partition.snapshot_id.end_offset = download_->id.end_offset.value();
     partition.snapshot_id.epoch = download_->id.epoch;
     partition.position = std::ssize(download_->bytes);
   }
@@ -115,7 +116,7 @@ ObserverState::Outcome ObserverState::OnFetched(const proto::FetchResponse& resp
   }
   finder_.OnServed(answer.current_leader.leader_id);
   was_ever_served_ = true;
-  leaders_high_watermark_ = std::max(answer.high_watermark, log_.high_watermark());
+  leaders_high_watermark_ = std::max(answer.high_watermark, log_.high_watermark().value());
   if (!own_last_batch_.empty()) {
     if (!absl::StartsWith(answer.records.bytes(), own_last_batch_)) return RefuseStrangeHistory();
     own_last_batch_.clear();
@@ -124,35 +125,36 @@ ObserverState::Outcome ObserverState::OnFetched(const proto::FetchResponse& resp
   if (batch_to_compare_.has_value()) return Compare(*batch_to_compare_, answer, now_ms);
   if (!has_room) return {.pause_ms = kPauseForDiskMs, .is_served = true};
   if (answer.diverging_epoch.epoch >= 0) {
-    return TakeDivergence({answer.diverging_epoch.end_offset, answer.diverging_epoch.epoch},
+    return TakeDivergence({Offset(answer.diverging_epoch.end_offset), answer.diverging_epoch.epoch},
                           now_ms);
   }
   if (answer.snapshot_id.end_offset >= 0) {
-    return BeginDownload({answer.snapshot_id.end_offset, answer.snapshot_id.epoch}, now_ms);
+    return BeginDownload({Offset(answer.snapshot_id.end_offset), answer.snapshot_id.epoch}, now_ms);
   }
   return TakeRecords(answer, now_ms);
 }
 
 ObserverState::Outcome ObserverState::TakeRecords(const proto::FetchResponse::Partition& answer,
                                                   int64_t now_ms) {
-  const int64_t committed_before = log_.high_watermark();
-  const bool commits = answer.high_watermark >= log_.end().end_offset;
+  const Offset high_watermark(answer.high_watermark);
+  const Offset committed_before = log_.high_watermark();
+  const bool commits = high_watermark >= log_.end().end_offset;
   if (!commits && !answer.records.empty() && log_.uncommitted_bytes() > kMaxUncommittedBytes) {
     return Nonsense(absl::StrCat("more than ", kMaxUncommittedBytes >> 20, " MiB behind offset ",
-                                 committed_before, " are not committed"),
+                                 committed_before.value(), " are not committed"),
                     now_ms);
   }
-  if (answer.records.empty() && answer.high_watermark > log_.end().end_offset &&
-      ++setback_count_ > 1) {
+  if (answer.records.empty() && high_watermark > log_.end().end_offset && ++setback_count_ > 1) {
     // The first such answer may have waited while the leader appended and committed.
-    return Nonsense(absl::StrCat("it has committed offset ", answer.high_watermark - 1,
-                                 ", but sends nothing from offset ", log_.end().end_offset, " on"),
-                    now_ms);
+    return Nonsense(
+        absl::StrCat("it has committed offset ", answer.high_watermark - 1,
+                     ", but sends nothing from offset ", log_.end().end_offset.value(), " on"),
+        now_ms);
   }
   const absl::StatusOr<absl::string_view> batches =
       log_.Append(answer.records.bytes(), finder_.epoch());
   if (!batches.ok()) return Nonsense(batches.status().message(), now_ms);
-  log_.CommitBelow(answer.high_watermark);
+  log_.CommitBelow(high_watermark);
 
   Outcome outcome{.is_served = true};
   if (!batches->empty()) {
@@ -161,8 +163,8 @@ ObserverState::Outcome ObserverState::TakeRecords(const proto::FetchResponse::Pa
   if (log_.high_watermark() > committed_before) {
     outcome.edits.push_back({LogEdit::Kind::kCommit, {log_.high_watermark()}});
   }
-  const bool is_caught_up = log_.high_watermark() >= answer.high_watermark;
-  if (is_caught_up && answer.high_watermark > 0 && !std::exchange(has_caught_up_, true)) {
+  const bool is_caught_up = log_.high_watermark() >= high_watermark;
+  if (is_caught_up && high_watermark > Offset(0) && !std::exchange(has_caught_up_, true)) {
     outcome.edits.push_back({LogEdit::Kind::kCaughtUp});
   }
   if (is_caught_up || !outcome.edits.empty()) setback_count_ = 0;
@@ -175,27 +177,27 @@ ObserverState::Outcome ObserverState::Compare(FetchedLog::Batch own,
   // The batches that the leader may have, if it lacks `own`.
   LogBorder shared{own.base_offset, own.border.epoch};
   if (answer.diverging_epoch.epoch >= 0) {
-    shared = {std::min(shared.end_offset, answer.diverging_epoch.end_offset),
+    shared = {std::min(shared.end_offset, Offset(answer.diverging_epoch.end_offset)),
               answer.diverging_epoch.epoch};
   } else if (answer.snapshot_id.end_offset >= 0) {
     shared = {};
   } else if (!answer.records.empty()) {
     BatchWalker leaders(answer.records.bytes());
     if (!leaders.Next() || !leaders.HasValidCrc() ||
-        leaders.header().base_offset() > own.base_offset ||
-        leaders.header().next_offset() <= own.base_offset) {
-      return Nonsense(absl::StrCat("it sends no intact batch for offset ", own.base_offset),
+        Offset(leaders.header().base_offset()) > own.base_offset ||
+        Offset(leaders.header().next_offset()) <= own.base_offset) {
+      return Nonsense(absl::StrCat("it sends no intact batch for offset ", own.base_offset.value()),
                       now_ms);
     }
     const RecordBatchView batch = leaders.header();
     if (batch.crc() == own.crc && batch.leader_epoch() == own.border.epoch) {
       shared = {};
     } else if (batch.leader_epoch() == own.border.epoch ||
-               (batch.leader_epoch() < own.border.epoch && own.base_offset > 0)) {
+               (batch.leader_epoch() < own.border.epoch && own.base_offset > Offset(0))) {
       // In one history, only a later leader replaces a batch. At offset 0 a leader reports no
       // divergence, so its batch may be older there.
       return RefuseControllers(absl::StrCat("has another history than this broker at offset ",
-                                            own.base_offset,
+                                            own.base_offset.value(),
                                             ", as if the controllers were formatted anew"));
     }
   }
@@ -214,7 +216,8 @@ ObserverState::Outcome ObserverState::RefuseStrangeHistory() {
 }
 
 ObserverState::Outcome ObserverState::TakeDivergence(LogBorder leaders, int64_t now_ms) {
-  if (leaders.end_offset < 0) return Nonsense("its log diverges at a negative offset", now_ms);
+  if (leaders.end_offset < Offset(0))
+    return Nonsense("its log diverges at a negative offset", now_ms);
   const absl::Status truncated = log_.TruncateToMatch(leaders);
   if (truncated.ok()) return {.edits = {{LogEdit::Kind::kTruncate, log_.end()}}, .is_served = true};
   if (!absl::IsDataLoss(truncated)) return Nonsense(truncated.message(), now_ms);
@@ -233,11 +236,11 @@ ObserverState::Outcome ObserverState::RefuseControllers(absl::string_view what) 
 // --- Snapshots.
 
 ObserverState::Outcome ObserverState::BeginDownload(LogBorder id, int64_t now_ms) {
-  if (id.end_offset < std::max<int64_t>(log_.high_watermark(), 1) || id == log_.end() ||
+  if (id.end_offset < std::max(log_.high_watermark(), Offset(1)) || id == log_.end() ||
       id.end_offset > kMaxSnapshotEndOffset || id.epoch < 0 || id.epoch > finder_.epoch()) {
     return Nonsense(
-        absl::StrCat("it offers a snapshot up to offset ", id.end_offset, " of epoch ", id.epoch,
-                     " to a copy that ends at offset ", log_.end().end_offset),
+        absl::StrCat("it offers a snapshot up to offset ", id.end_offset.value(), " of epoch ",
+                     id.epoch, " to a copy that ends at offset ", log_.end().end_offset.value()),
         now_ms);
   }
   download_ = Download{.id = id};
@@ -277,7 +280,7 @@ ObserverState::Outcome ObserverState::TakeChunk(
                     now_ms);
   }
   if (download.size_bytes < 0) download.size_bytes = chunk.size;
-  if (LogBorder{chunk.snapshot_id.end_offset, chunk.snapshot_id.epoch} != download.id ||
+  if (LogBorder{Offset(chunk.snapshot_id.end_offset), chunk.snapshot_id.epoch} != download.id ||
       chunk.size != download.size_bytes || chunk.position != position || bytes.empty() ||
       position + std::ssize(bytes) > chunk.size) {
     return Nonsense(absl::StrCat(bytes.size(), " bytes at position ", chunk.position, " of ",

@@ -21,6 +21,7 @@ gyre_cc_test(
         "//engine/broker/metadata:metadata_log",
         "//engine/broker/quorum:observer_state",
         "//engine/record:batch_builder",
+        "//engine/storage/log:offset",
         "//tests:sanitized",
         "//tools/third_party:absl",
     ],

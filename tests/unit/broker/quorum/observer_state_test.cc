@@ -14,6 +14,7 @@
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/metadata/metadata_log.h"
 #include "engine/record/batch_builder.h"
+#include "engine/storage/log/offset.h"
 #include "gtest/gtest.h"
 #include "tests/sanitized.h"
 
@@ -22,6 +23,12 @@ namespace {
 
 using Fetched = proto::FetchResponse::Partition;
 using Outcome = ObserverState::Outcome;
+
+// A LogBorder as the wire has it.
+struct WireBorder {
+  int64_t end_offset = 0;
+  int32_t epoch = 0;
+};
 
 // Three controllers, 0 to 2, whose ports are their ids plus 1. Every batch has two records.
 class QuorumModel {
@@ -57,7 +64,7 @@ class QuorumModel {
   proto::FetchResponse Fetch(int32_t node_id, const proto::FetchRequest& request) {
     const proto::FetchRequest::Partition& asked = request.topics.at(0).partitions.at(0);
     Fetched answer{.high_watermark = high_watermark, .current_leader = {leader_id, epoch}};
-    LogBorder common{end_offset(), EpochBefore(end_offset())};
+    WireBorder common{end_offset(), EpochBefore(end_offset())};
     while (common.epoch > asked.last_fetched_epoch) {
       common = {common.end_offset - 2, EpochBefore(common.end_offset - 2)};
     }
@@ -93,7 +100,7 @@ class QuorumModel {
   int32_t leader_id = 0;
   int32_t epoch = 0;
   int64_t high_watermark = 0;
-  LogBorder start;
+  WireBorder start;
   std::string snapshot;
   size_t answer_bytes = 200;
   std::string sent;  // the last answer points here
@@ -136,7 +143,7 @@ class ObservedQuorum {
   }
   bool is_level() const {
     return committed == quorum.high_watermark &&
-           state->log().end() == LogBorder{quorum.end_offset(), quorum.epoch};
+           state->log().end() == LogBorder{Offset(quorum.end_offset()), quorum.epoch};
   }
 
   Outcome Take(Outcome outcome) {
@@ -145,7 +152,7 @@ class ObservedQuorum {
     state->CheckInvariants();
     // The copy's committed records are the quorum's.
     EXPECT_LE(committed, quorum.high_watermark);
-    const std::string expected = quorum.Between(start.end_offset, committed);
+    const std::string expected = quorum.Between(start.end_offset.value(), committed);
     EXPECT_EQ(copy.substr(0, expected.size()), expected);
     return outcome;
   }
@@ -164,10 +171,11 @@ class ObservedQuorum {
   void Apply(const LogEdit& edit) {
     using enum LogEdit::Kind;
     if (edit.kind == kAppend) copy += edit.bytes;
-    if (edit.kind == kCommit || edit.kind == kSnapshot) committed = edit.border.end_offset;
+    if (edit.kind == kCommit || edit.kind == kSnapshot) committed = edit.border.end_offset.value();
     if (edit.kind == kTruncate) {
-      EXPECT_GE(edit.border.end_offset, committed);
-      copy.resize((edit.border.end_offset - start.end_offset) / 2 * quorum.batches.at(0).size());
+      EXPECT_GE(edit.border.end_offset, Offset(committed));
+      copy.resize((edit.border.end_offset.value() - start.end_offset.value()) / 2 *
+                  quorum.batches.at(0).size());
       ++truncation_count;
     }
     if (edit.kind == kSnapshot) {
@@ -387,7 +395,7 @@ void DisturbQuorum(ObservedQuorum& run, Random& random) {
         // A new process trusts only the snapshot.
         FetchedLog log(run.start);
         EXPECT_TRUE(log.Append(run.copy, INT32_MAX).ok());
-        run.committed = run.start.end_offset;
+        run.committed = run.start.end_offset.value();
         run.Restart(log);
       }
       return;
