@@ -42,11 +42,13 @@ Buffer LargeRanges::Acquire(uint32_t size_bytes) {
     MutexLock lock(mutex_);
     if (charged_bytes > config_.capacity_bytes - lent_bytes_) return Buffer();
     lent_bytes_ += charged_bytes;
+    if (next_trim_ns() == INT64_MAX) next_trim_ns_.store(0, std::memory_order_relaxed);
     RangeClass& range_class = classes_[class_index];
     range = range_class.free.PopFront();
     if (range != nullptr) {
       --range_class.free_count;
       range->inherited_bytes = range->open_bytes;
+      range->trim_count = 0;
     }
   }
   if (range == nullptr) {
@@ -69,7 +71,7 @@ void LargeRanges::Release(BufferBlock* block) {
     MutexLock lock(mutex_);
     lent_bytes_ -= block->capacity_bytes;
     cached_bytes_ -= std::exchange(range->inherited_bytes, 0);
-    keep_pages = range->open_bytes <= config_.cache_bytes - cached_bytes_;
+    keep_pages = range->open_bytes <= std::min(kTrimBytes, config_.cache_bytes - cached_bytes_);
     if (keep_pages) {
       cached_bytes_ += range->open_bytes;
       RangeClass& range_class = classes_[range->class_index];
@@ -89,6 +91,29 @@ void LargeRanges::Release(BufferBlock* block) {
     }
   }
   Unmap(range);
+}
+
+void LargeRanges::Trim(int64_t now_ns) {
+  IntrusiveList<Range, LargeRanges> unused;
+  {
+    MutexLock lock(mutex_);
+    if (now_ns < next_trim_ns()) return;
+    const int64_t least_cached_bytes = cached_bytes_ - kTrimBytes;
+    for (RangeClass& range_class : classes_) {
+      for (Range* next = range_class.free.front(); next != nullptr;) {
+        Range* const range = std::exchange(next, range_class.free.Next(next));
+        if (++range->trim_count <= kKeptTrimCount || cached_bytes_ <= least_cached_bytes) continue;
+        range->Unlink();
+        --range_class.free_count;
+        cached_bytes_ -= range->open_bytes;
+        unused.PushBack(range);
+      }
+    }
+    DCHECK_GE(cached_bytes_, 0);
+    const bool is_empty = lent_bytes_ == 0 && cached_bytes_ == 0;
+    next_trim_ns_.store(is_empty ? INT64_MAX : now_ns + kTrimIntervalNs, std::memory_order_relaxed);
+  }
+  while (Range* range = unused.PopFront()) Unmap(range);
 }
 
 bool LargeRanges::TryOpen(const Buffer& buffer, int64_t size_bytes) {

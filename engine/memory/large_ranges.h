@@ -2,9 +2,10 @@
 // until its bytes come: it is opened piece by piece as the frame comes in, and its pages are
 // backed as they are written, so a peer that announces 100 MiB and sends ten bytes holds one
 // page. Where the kernel promises no more memory than it has (vm.overcommit_memory = 2), what
-// is not open is not promised. On return all of it goes back, but for a small cache.
+// is not open is not promised. On return all of it goes back, but for a cache, which saves
+// the next frames a page fault for each page. Trim empties the cache as it falls out of use.
 //
-// Threads: any; a short lock, taken once per large frame. Release of a range
+// Threads: any; a short lock, taken for each large frame and each trim. Release of a range
 // whose pages are given back takes time in proportion to them (munmap).
 // Owns: the ranges. Every buffer must be back before it dies.
 // Invariant: lent bytes <= capacity; pages that free ranges have, or that lent ones had
@@ -12,6 +13,7 @@
 #ifndef GYRE_ENGINE_MEMORY_LARGE_RANGES_H_
 #define GYRE_ENGINE_MEMORY_LARGE_RANGES_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -34,6 +36,12 @@ class LargeRanges final : public BufferOwner {
  public:
   // The largest range; Kafka's frame limit is below it.
   static constexpr uint32_t kMaxRangeBytes = 1u << 30;
+  static constexpr int64_t kTrimIntervalNs = 1'000'000'000;
+  // A free range stays for so many trims.
+  static constexpr int kKeptTrimCount = 5;
+  // A trim stops when it has freed so many bytes, because its caller has connections to serve. A
+  // larger range is not cached.
+  static constexpr int64_t kTrimBytes = 16 << 20;
 
   explicit LargeRanges(const LargeRangesConfig& config) : config_(config) {}
   LargeRanges(const LargeRanges&) = delete;
@@ -48,6 +56,12 @@ class LargeRanges final : public BufferOwner {
   // and by whom it is handed to. False: the kernel has no memory to promise now.
   static bool TryOpen(const Buffer& buffer, int64_t size_bytes);
 
+  // When Trim is due; INT64_MAX while no range is lent or cached. Acquire may bring it forward,
+  // so its caller looks again.
+  int64_t next_trim_ns() const { return next_trim_ns_.load(std::memory_order_relaxed); }
+  // Gives back the ranges that nobody has needed lately. Does nothing before next_trim_ns.
+  void Trim(int64_t now_ns);
+
   int64_t lent_bytes() const;
   // Pages that were kept, also while they are used again.
   int64_t cached_bytes() const;
@@ -60,7 +74,7 @@ class LargeRanges final : public BufferOwner {
   static constexpr int kMinLog2 = 19;
   static constexpr int kMaxLog2 = 30;
   static constexpr int kClassCount = kMaxLog2 - kMinLog2 + 1;
-  // Free ranges of one class beyond this are unmapped.
+  // A range that keeps no pages is unmapped if its class has so many free ranges.
   static constexpr size_t kMaxFreePerClass = 16;
 
   struct Range : IntrusiveListNode<LargeRanges> {
@@ -69,6 +83,7 @@ class LargeRanges final : public BufferOwner {
     // May be touched; pages beyond are none.
     int64_t open_bytes = 0;
     int64_t inherited_bytes = 0;  // of those, when it was lent
+    int trim_count = 0;           // since it became free
   };
   struct RangeClass {
     IntrusiveList<Range, LargeRanges> free;  // those with pages in front
@@ -88,6 +103,7 @@ class LargeRanges final : public BufferOwner {
   RangeClass classes_[kClassCount] ABSL_GUARDED_BY(mutex_);
   int64_t lent_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   int64_t cached_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::atomic<int64_t> next_trim_ns_{INT64_MAX};  // written under the lock
 };
 
 }  // namespace gyre

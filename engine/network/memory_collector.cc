@@ -17,6 +17,8 @@ void MemoryCollector::Collect(MetricSink& sink) {
                "", static_cast<double>(slab_.exhausted_count()));
   sink.Gauge("gyre_large_ranges_lent_bytes", "Bytes of requests too large for a slot.", "",
              static_cast<double>(ranges_.lent_bytes()));
+  sink.Gauge("gyre_large_ranges_cached_bytes", "Pages that are kept for such requests.", "",
+             static_cast<double>(ranges_.cached_bytes()));
 }
 
 }  // namespace gyre

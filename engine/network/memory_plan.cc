@@ -12,7 +12,8 @@ namespace gyre {
 namespace {
 
 // The program, its stacks and tables, and what the heap keeps of freed memory until it
-// is trimmed: so much, and one eighth of the limit.
+// is trimmed: so much, and one eighth of the limit. The cache of large frames takes an eighth of
+// that eighth, and the broker's cleaner and write-ahead logs may take six more.
 constexpr int64_t kProgramBytes = 32 << 20;
 constexpr int64_t kProgramShare = 8;
 // The slab is at most one so many-th of the limit.
@@ -21,6 +22,11 @@ constexpr int64_t kSlabShare = 8;
 constexpr int64_t kPinnedShare = 4;
 // The application's cache is bounded likewise.
 constexpr int64_t kCacheShare = 4;
+// A frame that finds no kept pages costs about twice the CPU, so the cache should hold the large
+// frames of all busy connections. The least size is part of kProgramBytes.
+constexpr int64_t kFrameCacheShare = 64;
+constexpr int64_t kMinFrameCacheBytes = 4 << 20;
+constexpr int64_t kMaxFrameCacheBytes = 256 << 20;
 constexpr int64_t kRoundingBytes = 16;
 
 int64_t ProcessorCountWith(int32_t num_network_threads, const SocketServerOptions& options) {
@@ -90,8 +96,11 @@ absl::StatusOr<MemoryPlan> PlanMemory(const SocketServerOptions& options) {
   const int64_t limit = options.memory_limit_bytes;
   plan.privileged_request_bytes =
       asked > 0 || limit > 0 ? LargestRequest(options) : MemoryPool::kUnbounded;
+  plan.frame_cache_bytes = kMaxFrameCacheBytes;
   if (limit <= 0) return plan;
 
+  plan.frame_cache_bytes =
+      std::clamp(limit / kFrameCacheShare, kMinFrameCacheBytes, kMaxFrameCacheBytes);
   plan.slab_bytes = SlabBytes(options, limit);
   const int64_t left = LeftBytes(options, limit);
   if (!HasRoom(options, limit)) {

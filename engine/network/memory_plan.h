@@ -25,6 +25,8 @@ struct MemoryPlan {
   int64_t cache_bytes = 0;     // of the application, from the answers' half
   // With has_application_part, half of what the answers' half has left after the others.
   int64_t application_bytes = 0;
+  // The pages of large frames that are kept for later frames, from the program's part.
+  int64_t frame_cache_bytes = 0;
 };
 
 // INVALID_ARGUMENT when the limit has no room for one request of the largest size.

@@ -95,7 +95,8 @@ SocketServer::State::State(SocketServerOptions server_options, RequestHandler& r
       frame_decoder(options.processor.connection.socket_request_max_bytes),
       connection_options(options.processor.connection),
       max_frame_bytes(LargestRequest(options)),
-      large_ranges(LargeRangesConfig{.capacity_bytes = kLargeRangesBytes}),
+      large_ranges(LargeRangesConfig{.capacity_bytes = kLargeRangesBytes,
+                                     .cache_bytes = PlanOrNone(options).frame_cache_bytes}),
       descriptor_limit(RaiseDescriptorLimit()),
       connections_within(
           ConnectionsWithin(descriptor_limit, OpenDescriptorCount() + DescriptorsBeside(options))),

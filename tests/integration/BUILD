@@ -97,7 +97,10 @@ gyre_cc_test(
 
 gyre_cc_test(
     name = "large_frame_test",
-    deps = [":network_harness"],
+    deps = [
+        ":network_harness",
+        "//engine/concurrent:poll_until",
+    ],
 )
 
 gyre_cc_test(

@@ -1,8 +1,11 @@
 // Large frames are received where they stay.
 #include <cstdint>
+#include <deque>
+#include <iterator>
 #include <string>
 #include <utility>
 
+#include "engine/concurrent/poll_until.h"
 #include "gtest/gtest.h"
 #include "tests/integration/network_harness.h"
 
@@ -32,6 +35,22 @@ TEST(LargeFrameTest, OnlyTheFirstReceiveBufferOfEachFrameIsCopied) {
     client.Send(Framed("small") + Framed("small"));
     for (int i = 0; i < 2; ++i) EXPECT_EQ(client.ReadFrame(), "other");
   }
+}
+
+TEST(LargeFrameTest, ThePagesOfManyFramesAreKeptUntilTheServerIsIdle) {
+  constexpr int64_t kFrames = 12;
+  constexpr char kCached[] = "gyre_large_ranges_cached_bytes";
+  const std::string payload = Pattern(1'000'000, 1);
+  Held held;
+  TestServer server("", [&](RequestPtr request) { held.Add(std::move(request)); });
+  std::deque<Client> clients;
+  for (int i = 0; i < kFrames; ++i) clients.emplace_back(server.port()).SendFrame(payload);
+  EXPECT_TRUE(held.Await(kFrames));
+  for (RequestPtr& request : held.TakeAll()) ReplyFramed(std::move(request), "done");
+
+  EXPECT_TRUE(server.AwaitMetric(kCached, kFrames * std::ssize(payload)));
+  for (Client& client : clients) EXPECT_EQ(client.ReadFrame(), "done");
+  EXPECT_TRUE(PollUntil([&] { return server.Metric(kCached) == 0; }, 40'000));
 }
 
 }  // namespace

@@ -96,11 +96,13 @@ class RequestMemory {
 
   void RunOnce() {
     if (!range_waiters_.empty() && turn_.now_ns >= range_retry_ns_) RetryLargeRanges();
+    if (turn_.now_ns >= large_ranges_.next_trim_ns()) large_ranges_.Trim(turn_.now_ns);
     if (turn_.now_ns >= partial_check_ns_ && WatchesPartials()) BreakPartials();
   }
   int64_t NextDeadlineNs() const {
-    return std::min(range_waiters_.empty() ? ThreadBody::kNever : range_retry_ns_,
-                    WatchesPartials() ? partial_check_ns_ : ThreadBody::kNever);
+    return std::min({range_waiters_.empty() ? ThreadBody::kNever : range_retry_ns_,
+                     large_ranges_.next_trim_ns(),
+                     WatchesPartials() ? partial_check_ns_ : ThreadBody::kNever});
   }
   // CHECK-fails unless the waits are those of the slots. Checks the shared pool too.
   void CheckInvariants() const;

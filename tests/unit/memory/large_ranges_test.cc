@@ -184,5 +184,59 @@ TEST(LargeRangesTest, APageBackedByAnEarlierUseStillCountsAfterASmallerOne) {
   EXPECT_EQ(ranges.cached_bytes(), 1 << 20);
 }
 
+// Fills the cache with `count` ranges of 1 MiB.
+void UseAtOnce(LargeRanges& ranges, int count) {
+  std::vector<Buffer> buffers(count);
+  for (Buffer& buffer : buffers) buffer = AcquireOpen(ranges, 1 << 20);
+}
+
+void TrimWhenDue(LargeRanges& ranges) { ranges.Trim(ranges.next_trim_ns()); }
+
+TEST(LargeRangesTest, TrimsKeepOnlyTheRangesInUse) {
+  LargeRanges ranges({.cache_bytes = 64 << 20});
+  UseAtOnce(ranges, 8);
+  for (int i = 0; i <= LargeRanges::kKeptTrimCount; ++i) {
+    EXPECT_EQ(ranges.cached_bytes(), 8 << 20);
+    UseAtOnce(ranges, 3);
+    TrimWhenDue(ranges);
+  }
+  EXPECT_EQ(ranges.cached_bytes(), 3 << 20);
+}
+
+TEST(LargeRangesTest, ALargeCacheEmptiesInSteps) {
+  LargeRanges ranges({.cache_bytes = 64 << 20});
+  UseAtOnce(ranges, 40);
+  for (int i = 0; i <= LargeRanges::kKeptTrimCount; ++i) TrimWhenDue(ranges);
+  EXPECT_EQ(ranges.cached_bytes(), (40 << 20) - LargeRanges::kTrimBytes);
+  TrimWhenDue(ranges);
+  TrimWhenDue(ranges);
+  EXPECT_EQ(ranges.cached_bytes(), 0);
+  EXPECT_EQ(ranges.next_trim_ns(), INT64_MAX);
+}
+
+TEST(LargeRangesTest, ARangeThatWouldHoldUpATrimIsNotCached) {
+  LargeRanges ranges({.cache_bytes = 64 << 20});
+  AcquireOpen(ranges, LargeRanges::kTrimBytes + 1).Reset();
+  EXPECT_EQ(ranges.cached_bytes(), 0);
+}
+
+// Every processor sees the same deadline.
+TEST(LargeRangesTest, ATrimThatIsNotDueCountsNothing) {
+  LargeRanges ranges({});
+  UseAtOnce(ranges, 1);
+  for (int i = 0; i <= LargeRanges::kKeptTrimCount; ++i) ranges.Trim(7);
+  EXPECT_EQ(ranges.cached_bytes(), 1 << 20);
+  EXPECT_EQ(ranges.next_trim_ns(), 7 + LargeRanges::kTrimIntervalNs);
+}
+
+// A handler releases the range, and tells no processor.
+TEST(LargeRangesTest, TrimsGoOnWhileARangeIsLent) {
+  LargeRanges ranges({});
+  EXPECT_EQ(ranges.next_trim_ns(), INT64_MAX);
+  const Buffer held = AcquireOpen(ranges, 1 << 20);
+  for (int i = 0; i <= LargeRanges::kKeptTrimCount; ++i) TrimWhenDue(ranges);
+  EXPECT_LT(ranges.next_trim_ns(), INT64_MAX);
+}
+
 }  // namespace
 }  // namespace gyre

@@ -31,6 +31,15 @@ TEST(MemoryPlanTest, WithoutALimitNothingIsBounded) {
   EXPECT_EQ(plan->response_bytes, ResponseBudget::kUnbounded);
 }
 
+TEST(MemoryPlanTest, TheCacheOfLargeFramesGrowsWithTheLimit) {
+  SocketServerOptions small = Options(128 << 20);
+  small.processor.connection.socket_request_max_bytes = 1 << 20;
+  EXPECT_EQ(PlanMemory(small)->frame_cache_bytes, 4 << 20);
+  EXPECT_EQ(PlanMemory(Options(int64_t{2} << 30))->frame_cache_bytes, 32 << 20);
+  EXPECT_EQ(PlanMemory(Options(int64_t{64} << 30))->frame_cache_bytes, 256 << 20);
+  EXPECT_EQ(PlanMemory(Options(0))->frame_cache_bytes, 256 << 20);
+}
+
 TEST(MemoryPlanTest, TheLeastLimitIsTakenAndOneByteBelowIsRefused) {
   for (const int64_t largest :
        {int64_t{1}, int64_t{1000}, int64_t{1} << 16, int64_t{100} << 20, (int64_t{1} << 30) - 5}) {
