@@ -243,6 +243,7 @@ gyre_cc_library(
     hdrs = ["stream_gatherer.h"],
     deps = [
         ":output_queue",
+        "//engine/base:limits",
         "//engine/fs:file_slice",
         "//engine/memory:buffer",
         "//engine/network:server_options",

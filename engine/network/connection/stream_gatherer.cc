@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <variant>
 
+#include "engine/base/limits.h"
 #include "engine/fs/file_slice.h"
 #include "engine/network/request/response.h"
 
@@ -14,6 +15,10 @@ namespace {
 constexpr uint32_t kLargePieceBytes = 240 * 1024;
 constexpr uint32_t kMediumPieceBytes = 48 * 1024;
 constexpr uint32_t kSmallPieceBytes = 15 * 1024;
+// OpenSSL copies each record from the scratch buffer into a buffer that the heap often puts right
+// behind it. On AMD's Zen 3, glibc 2.36 copies at a twentieth of the speed if the
+// distance is whole pages and 1 to 31 bytes, so the scratch buffer must not be whole pages.
+constexpr uint32_t kScratchBytes = kLargePieceBytes + kPageBytes / 2;
 // A processor's memory for pieces above the smallest size.
 constexpr int64_t kMaxSpareBytes = int64_t{6} << 20;
 
@@ -48,7 +53,7 @@ uint32_t StreamGatherer::MaxPieceBytes() const {
 
 StreamGatherer::Piece StreamGatherer::Gather(OutputQueue& output, int64_t max_slice_bytes,
                                              absl::FunctionRef<void()> pop_front) {
-  if (scratch_.empty()) scratch_ = Buffer::Allocate(kLargePieceBytes);
+  if (scratch_.empty()) scratch_ = Buffer::Allocate(kScratchBytes);
   const uint32_t max_bytes = MaxPieceBytes();
   Piece piece = {.bytes = scratch_};
   uint32_t size_bytes = 0;
