@@ -1,6 +1,7 @@
 #include "engine/broker/handlers/records/transactional_appends.h"
 
 #include <cstddef>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -91,9 +92,23 @@ void TransactionalAppends::Start(Done done) {
 
 bool TransactionalAppends::TryComplete() {
   while (!undecided_.empty()) {
+    if (DCHECK_IS_ON()) CheckInvariants();
     if (!TryEndStep()) return false;
   }
   return ForceComplete();
+}
+
+void TransactionalAppends::CheckInvariants() const {
+  const bool has_verdicts = has_verdicts_.load(std::memory_order_acquire);
+  CHECK(step_ == Step::kVerifies || has_verdicts == (step_ == Step::kAppendsVerified));
+  CHECK(step_ == Step::kAwaitsTurn || place_.has_turn());
+  const int32_t append_count = hold_count_.load(std::memory_order_acquire) - 1;
+  CHECK(append_count >= 0 && append_count <= std::ssize(undecided_));
+  if (step_ == Step::kAppends || step_ == Step::kAppendsVerified) return;
+  CHECK_EQ(append_count, 0) << "a log still has an append";
+  for (const Batch& batch : undecided_) {
+    CHECK_EQ(batch.append->needs_verification, step_ == Step::kVerifies);
+  }
 }
 
 bool TransactionalAppends::TryEndStep() {
@@ -124,7 +139,6 @@ bool TransactionalAppends::TryEndStep() {
 }
 
 void TransactionalAppends::AppendUndecided() {
-  DCHECK_EQ(hold_count_.load(std::memory_order_relaxed), 1) << "a log still has an earlier append";
   // After a wait, the scope of the request's start is over.
   const CodecScope codecs(services_.codec_memory, CodecScope::ExpansionOf(request_bytes_));
   for (const Batch& batch : undecided_) {

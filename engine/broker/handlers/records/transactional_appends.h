@@ -58,6 +58,9 @@ class TransactionalAppends final : public DelayedOperation {
   void OnComplete() override { ReleaseHold(); }
   void OnDrop() override { ReleaseHold(); }
 
+  // Holds between two steps. The log's threads own an append's fields during kAppends and
+  // kAppendsVerified.
+  void CheckInvariants() const;
   // False: the step waits.
   bool TryEndStep();
   void AppendUndecided();
