@@ -281,9 +281,9 @@ gyre_cc_fuzz(
     name = "inline_produces_fuzz",
     srcs = ["inline_produces_fuzz.cc"],
     deps = [
-        "//engine/base:manual_clock",
         "//engine/broker/handlers/records:inline_fetches",
         "//engine/broker/handlers/records:inline_produces",
+        "//engine/network/request:session",
         "//engine/record:record_batch",
         "//tools/third_party:glog",
     ],

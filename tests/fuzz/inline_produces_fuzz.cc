@@ -5,17 +5,18 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "engine/base/manual_clock.h"
 #include "engine/broker/handlers/records/inline_fetches.h"
 #include "engine/broker/handlers/records/inline_produces.h"
+#include "engine/network/request/session.h"
 #include "engine/record/record_batch.h"
 #include "glog/logging.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const absl::string_view frame(reinterpret_cast<const char*>(data), size);
-  const gyre::ManualClock clock;
-  gyre::FetchSessionCache no_sessions(0, 0, clock, 0);
-  CHECK(!gyre::IsTailFetch(frame, no_sessions));
+  constexpr size_t kFixedHeaderBytes = 8;
+  gyre::Session at_tail;
+  at_tail.marks.Set(gyre::SessionMarks::kExpectsBriefRequest, true);
+  CHECK(!gyre::IsTailFetch(frame, at_tail) || size >= kFixedHeaderBytes);
   const bool is_admitted =
       gyre::InlineProduces().Admits(frame, /*now_ns=*/0, [](const auto&) { return true; });
   CHECK(!is_admitted || size > gyre::batch::kHeaderBytes);

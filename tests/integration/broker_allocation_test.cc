@@ -42,6 +42,20 @@ class BrokerAllocationTest : public ::testing::TestWithParam<Dispatch>, public B
     *end_offset += kCount;
   }
 
+  // A Fetch at the tail runs inline, and allocates as on a handler, unless it wants several bytes.
+  static proto::FetchRequest MakeFetch(int64_t offset, int32_t max_wait_ms = 0) {
+    proto::FetchRequest request = Client::MakeFetch("t", offset, max_wait_ms);
+    request.min_bytes = 2;
+    return request;
+  }
+  static size_t FetchedBytes(Client& client, int64_t offset) {
+    return client.Call(MakeFetch(offset), 12)
+        .responses.at(0)
+        .partitions.at(0)
+        .records.bytes()
+        .size();
+  }
+
   void Exchange(int rounds) {
     // A Produce that runs inline allocates as on a handler, so these batches are too large for
     // that.
@@ -53,9 +67,9 @@ class BrokerAllocationTest : public ::testing::TestWithParam<Dispatch>, public B
     for (int i = 0; i < rounds && !HasFatalFailure(); ++i) {
       ProduceAhead(producer, i % 4 == 0 ? large : small, &end_offset_);
       // Small ranges are copied beside the header, large ones leave the file.
-      ASSERT_GE(consumer.Fetch("t", end_offset_ - 1).size(), small.size());
-      ASSERT_GE(consumer.Fetch("t", end_offset_ - 15).size(), 15 * small.size());
-      ASSERT_TRUE(consumer.Send(Client::MakeFetch("t", end_offset_, 20'000), 12));
+      ASSERT_GE(FetchedBytes(consumer, end_offset_ - 1), small.size());
+      ASSERT_GE(FetchedBytes(consumer, end_offset_ - 15), 15 * small.size());
+      ASSERT_TRUE(consumer.Send(MakeFetch(end_offset_, 20'000), 12));
       ASSERT_FALSE(consumer.HasBytesWithin(1));
       ASSERT_EQ(producer.Produce("t", small), end_offset_++);
       ASSERT_TRUE(consumer.Receive());

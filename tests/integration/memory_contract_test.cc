@@ -46,7 +46,7 @@ void AnswerIfItFits(RequestPtr request, BufferAllocator& buffers) {
 void Answer(RequestPtr request) {
   uint32_t size_bytes = 0;
   const absl::string_view frame = request->frame();
-  if (frame == "peer") request->session().is_peer.store(true);
+  if (frame == "peer") request->session().marks.Set(SessionMarks::kPeer, true);
   if (absl::StartsWith(frame, "answer ") && absl::SimpleAtoi(frame.substr(7), &size_bytes)) {
     return ReplyFramed(std::move(request), std::string(size_bytes, 'A'));
   }

@@ -1,10 +1,13 @@
-"""A small produce to a quiet broker needs no thread but its network thread."""
+"""A small produce to a quiet broker, and the fetch that waits for it, need no thread but their network threads."""
 import concurrent.futures
 import contextlib
+import itertools
 import os
+import re
 import signal
 import threading
 import time
+from pathlib import Path
 
 import calls
 import kafka_wire as wire
@@ -34,6 +37,40 @@ def a_network_thread_makes_its_own_append_durable(binary, scratch):
         check(metric(server, LOG_IO_SUBMISSIONS) > 0, "log-io's writes of zeros are not counted")
         # A busy machine makes the network thread pause.
         calls.wait_until(lambda: produces_without_log_io(server, client), "a durable write without log-io")
+
+
+def handler_schedules(server):
+    """How often the kernel has given a core to a handler."""
+    tasks = Path(f"/proc/{server.process.pid}/task").iterdir()
+    handlers = [task for task in tasks if read_or_empty(task / "comm").startswith("handler-")]
+    check(handlers, "no thread is named as a handler")
+    return sum(int(count) for task in handlers
+               for count in re.findall(r"ctxt_switches:\s*(\d+)", (task / "status").read_text()))
+
+
+def read_or_empty(path):
+    with contextlib.suppress(OSError):  # The kernel's workers come and go.
+        return path.read_text()
+    return ""
+
+
+def a_consumer_without_a_fetch_session_wakes_no_handler(binary, scratch):
+    def is_relayed_without_a_handler():
+        before = handler_schedules(server)
+        wanted = dict(partition=0, fetch_offset=next(offsets), partition_max_bytes=1 << 20)
+        answer = consumer.begin("Fetch", 11, max_wait_ms=60_000, min_bytes=1, max_bytes=1 << 20,
+                                topics=[dict(topic="t", partitions=[wanted])])
+        check_equal(producer.produce("t", 0, BATCH, acks=-1)[0], 0, "produce")
+        check_equal(len(answer()["responses"][0]["partitions"][0]["records"]), len(BATCH), "fetched bytes")
+        return handler_schedules(server) == before
+
+    offsets = itertools.count()
+    with (broker(binary, [os.path.join(scratch, "inline-fetch")]) as server,
+          Client(server.port) as producer, Client(server.port) as consumer):
+        calls.create_topic(producer, "t")
+        await_room(server)
+        # Periodic work wakes handlers too, and a busy machine makes the network thread pause.
+        calls.wait_until(is_relayed_without_a_handler, "a record that reaches the consumer without a handler")
 
 
 def requests_that_arrive_together_share_a_write(binary, scratch):
@@ -151,4 +188,4 @@ def network_threads_come_and_go_between_their_writes(binary, scratch):
 ALL = [a_network_thread_makes_its_own_append_durable, network_threads_come_and_go_between_their_writes,
        a_network_thread_appends_a_compressed_batch_that_is_quick_to_check, after_a_stall_handlers_append_the_batches,
        with_two_directories_log_io_makes_every_write, under_a_small_memory_limit_handlers_expand_every_batch,
-       requests_that_arrive_together_share_a_write]
+       requests_that_arrive_together_share_a_write, a_consumer_without_a_fetch_session_wakes_no_handler]

@@ -28,6 +28,8 @@ namespace gyre {
 
 // The session id of a fetch without a session.
 inline constexpr int32_t kNoFetchSession = 0;
+// The epoch of a Fetch that wants no session.
+inline constexpr int32_t kNoSessionEpoch = -1;
 
 class FetchSession {
  public:
@@ -70,9 +72,6 @@ class FetchSession {
   // kNoFetchSession until the cache has admitted the session.
   int32_t id() const { return id_; }
   void set_id(int32_t id) { id_ = id; }
-  // Whether the last fetch wanted any byte at all, and reached the end of each partition.
-  bool is_at_tail() const { return is_at_tail_; }
-  void set_at_tail(bool value) { is_at_tail_ = value; }
   bool uses_topic_ids() const { return uses_topic_ids_; }
   int32_t follower_id() const { return follower_id_; }
   const std::string& principal() const { return principal_; }
@@ -132,7 +131,6 @@ class FetchSession {
   const int32_t follower_id_;
   const std::string principal_;
   int32_t id_ = kNoFetchSession;
-  bool is_at_tail_ = false;
   PartitionWatcher watcher_;  // outlives the entries
   absl::flat_hash_set<std::unique_ptr<Entry>, ByKey, ByKey> entries_;
   std::vector<Entry*> awake_;  // between Expand and Trim, in the order of the expanded request

@@ -10,7 +10,6 @@ namespace {
 
 // Both epochs mark a full fetch and close the session that the request names.
 constexpr int32_t kNewSessionEpoch = 0;
-constexpr int32_t kNoSessionEpoch = -1;
 
 constexpr int32_t NextEpoch(int32_t epoch) { return epoch == INT32_MAX ? 1 : epoch + 1; }
 static_assert(NextEpoch(1) == 2 && NextEpoch(INT32_MAX) == 1);
@@ -66,12 +65,6 @@ void FetchSessionCache::Finish(std::unique_ptr<FetchSession> session,
   slot->session = std::move(session);
   Resize(*slot, size);
   Touch(*slot, now_ms);
-}
-
-bool FetchSessionCache::IsAtTail(int32_t id) {
-  MutexLock lock(mutex_);
-  const Slot* const slot = Find(id);
-  return slot != nullptr && slot->session != nullptr && slot->session->is_at_tail();
 }
 
 void FetchSessionCache::Close(int32_t id, absl::string_view principal) {

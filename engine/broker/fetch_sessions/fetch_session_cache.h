@@ -58,9 +58,6 @@ class FetchSessionCache final : public MetricCollector {
   void Finish(std::unique_ptr<FetchSession> session, proto::FetchResponse& response)
       ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // FetchSession::is_at_tail of a session in the cache. False for a borrowed or unknown session.
-  bool IsAtTail(int32_t id) ABSL_LOCKS_EXCLUDED(mutex_);
-
   void Collect(MetricSink& sink) override;
 
  private:

@@ -122,7 +122,7 @@ bool ApiRequestHandler::RunsInline(const Request& request) const {
   if (AwaitsLogin(request.session())) return false;
   const ServedApi* api = ServedApiOf(request);
   if (api == nullptr || api->runs_inline) return true;
-  if (api->key == ApiKey::kFetch) return IsTailFetch(request.frame(), *services_->fetch_sessions);
+  if (api->key == ApiKey::kFetch) return IsTailFetch(request.frame(), request.session());
   if (api->key == ApiKey::kOffsetCommit)
     return request.frame().size() <= kMaxInlineCommitBytes && services_->groups->CommitsInline();
   if (api->key != ApiKey::kProduce) return false;

@@ -1,7 +1,6 @@
 #include "engine/network/processor/response_memory.h"
 
 #include <algorithm>
-#include <atomic>
 #include <cstddef>
 #include <utility>
 #include <vector>
@@ -24,9 +23,7 @@ constexpr int64_t kLoginsPart = 4;
 
 constexpr int64_t kPeersPart = 2;
 
-bool IsPeer(const ConnectionSlot& slot) {
-  return slot.session.is_peer.load(std::memory_order_relaxed);
-}
+bool IsPeer(const ConnectionSlot& slot) { return slot.session.marks.Has(SessionMarks::kPeer); }
 
 // Takes peers out of the candidates for closing, as long as the peers fit into their part.
 void SparePeers(int64_t capacity_bytes, std::vector<ReaderHolder>& holders) {

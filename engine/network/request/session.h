@@ -7,7 +7,7 @@
 //
 // Threads: written by the processor before the first request; the client's software
 // and id the processor alone.
-// `gone`: raised by the processor, read by anyone who holds a request.
+// `marks`: see SessionMarks. `gone`: raised by the processor, read by anyone who holds a request.
 #ifndef GYRE_ENGINE_NETWORK_REQUEST_SESSION_H_
 #define GYRE_ENGINE_NETWORK_REQUEST_SESSION_H_
 
@@ -34,6 +34,40 @@ struct ClientSoftware {
   std::string version;
 };
 
+// What handlers have learnt of a connection. The marks share a byte, since a connection's cache
+// lines are full.
+//
+// Threads: any. Relaxed: no data hangs on a mark.
+class SessionMarks {
+ public:
+  enum Mark : uint8_t {
+    // The other end is a server on which clients' requests wait. Such connections do not wait for
+    // the memory of answers, and are not closed as slow readers while they hold at most half of
+    // that memory together.
+    kPeer = 1,
+    // A hint for RequestHandler::RunsInline, which the engine does not read.
+    kExpectsBriefRequest = 2,
+  };
+
+  SessionMarks& operator=(SessionMarks&& other) noexcept {
+    bits_.store(other.bits_.load(std::memory_order_relaxed), std::memory_order_relaxed);
+    return *this;
+  }
+
+  bool Has(Mark mark) const { return (bits_.load(std::memory_order_relaxed) & mark) != 0; }
+  void Set(Mark mark, bool is_raised) {
+    if (Has(mark) == is_raised) return;
+    if (is_raised) {
+      bits_.fetch_or(mark, std::memory_order_relaxed);
+    } else {
+      bits_.fetch_and(static_cast<uint8_t>(~mark), std::memory_order_relaxed);
+    }
+  }
+
+ private:
+  std::atomic<uint8_t> bits_{0};
+};
+
 struct Session {
   static constexpr absl::string_view kAnonymous = Login::kAnonymous;
   static constexpr absl::string_view kUnknown = "unknown";
@@ -57,14 +91,11 @@ struct Session {
     }
   };
   Flag gone;
-  // Raised by a handler that knows the other end as a server on which clients' requests wait. Such
-  // connections do not wait for the memory of answers, and are not closed as slow readers while
-  // they hold at most half of that memory together.
-  Flag is_peer;
+  SessionMarks marks;
 
   // The processor's own.
   ClientId client_id;  // of the last request that was answered
-  // Only this member is set by a handler: by that of a request that runs alone, before the answer.
+  // Of these, a handler sets only the tag: for a request that runs alone, before the answer.
   // Unless the tag is 0, RequestHandler::OnTaggedConnectionClosed gets it at the connection's end.
   // The tag fills padding here; at the end it would cost each connection another cache line.
   uint32_t close_tag = 0;

@@ -165,7 +165,8 @@ gyre_cc_library(
     hdrs = ["inline_fetches.h"],
     deps = [
         ":fetch_operation",
-        "//engine/broker/fetch_sessions:fetch_session_cache",
+        "//engine/broker/fetch_sessions:fetch_session",
+        "//engine/network/request:session",
         "//proto:frame",
         "//proto/wire:codec",
         "//tools/third_party:absl",

@@ -1,6 +1,5 @@
 #include "engine/broker/handlers/records/fetch.h"
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -51,7 +50,7 @@ int32_t FollowerIdOf(const BrokerServices& services, const RequestContext& conte
 
 void HandleFetch(const BrokerServices& services, RequestContext context) {
   proto::FetchRequest request;
-  const bool was_peer = context.session().is_peer.load(std::memory_order_relaxed);
+  const bool was_peer = context.session().marks.Has(SessionMarks::kPeer);
   // The requests that hold the memory for items may be waiting for this follower.
   if (was_peer && context.request()->frame().size() <= kMaxUndeferredFollowerBytes) {
     context.set_item_memory(nullptr);
@@ -64,10 +63,10 @@ void HandleFetch(const BrokerServices& services, RequestContext context) {
     image = services.metadata.Current();
     const FollowerFetch& made =
         follower.emplace(services, image, follower_id, request.replica_state.replica_epoch);
-    context.session().is_peer.store(made.is_registered(), std::memory_order_relaxed);
+    context.session().marks.Set(SessionMarks::kPeer, made.is_registered());
     context.ExemptFromQuotas();
   } else if (was_peer) {
-    context.session().is_peer.store(false, std::memory_order_relaxed);
+    context.session().marks.Set(SessionMarks::kPeer, false);
   }
   if (context.quota()) request.max_bytes = context.quota()->LimitFetchBytes(request.max_bytes);
   const bool uses_topic_ids = context.version() >= FetchOperation::kFirstVersionWithTopicIds;

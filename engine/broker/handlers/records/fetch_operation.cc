@@ -442,10 +442,10 @@ void FetchOperation::Answer() {
     }
   }
   // The session must be back in the cache before the client can send its next request.
-  if (session_ != nullptr) {
-    session_->set_at_tail(is_at_tail_ && is_content_with_one_batch());
-    services_.fetch_sessions->Finish(std::move(session_), response);
-  }
+  if (session_ != nullptr) services_.fetch_sessions->Finish(std::move(session_), response);
+  // For IsTailFetch.
+  context_.session().marks.Set(SessionMarks::kExpectsBriefRequest,
+                               is_at_tail_ && is_content_with_one_batch());
   context_.Reply(response, absl::MakeSpan(records));
 }
 

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "engine/broker/fetch_sessions/fetch_session.h"
 #include "engine/broker/handlers/records/fetch_operation.h"
 #include "proto/frame.h"
 #include "proto/wire/reader.h"
@@ -13,17 +14,22 @@ namespace {
 
 // Holds the new positions of about 250 partitions.
 constexpr size_t kMaxFetchFrameBytes = size_t{8} << 10;
+// Without a session every fetch visits all its partitions. Beyond about 64, that work outweighs
+// the wake-ups of a handler, and there are more handlers than processors.
+constexpr size_t kMaxSessionlessFrameBytes = size_t{2} << 10;
 constexpr int16_t kFirstVersionWithSessions = 7;
 
 }  // namespace
 
-bool IsTailFetch(absl::string_view frame, FetchSessionCache& sessions) {
+bool IsTailFetch(absl::string_view frame, const Session& connection) {
+  if (!connection.marks.Has(SessionMarks::kExpectsBriefRequest)) return false;
   if (frame.size() > kMaxFetchFrameBytes) return false;
   wire::Reader reader(frame);
   proto::RequestHeader header;
   if (!proto::DecodeRequestHeader(reader, header)) return false;
   const int16_t version = header.request_api_version;
-  if (version < kFirstVersionWithSessions) return false;
+  const bool has_few_partitions = frame.size() <= kMaxSessionlessFrameBytes;
+  if (version < kFirstVersionWithSessions) return has_few_partitions;
   if (version < FetchOperation::kFirstVersionWithReplicaState) reader.ReadInt32();  // replica_id
   reader.ReadInt32();                                                               // max_wait_ms
   reader.ReadInt32();                                                               // min_bytes
@@ -31,7 +37,10 @@ bool IsTailFetch(absl::string_view frame, FetchSessionCache& sessions) {
   reader.ReadInt8();  // isolation_level
   const int32_t session_id = reader.ReadInt32();
   const int32_t session_epoch = reader.ReadInt32();
-  return reader.ok() && session_epoch > 0 && sessions.IsAtTail(session_id);
+  if (!reader.ok()) return false;
+  if (session_id == kNoFetchSession && session_epoch == kNoSessionEpoch) return has_few_partitions;
+  // Opening or closing a session may free a session's many partitions.
+  return session_epoch > 0;
 }
 
 }  // namespace gyre

@@ -6,12 +6,13 @@
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_INLINE_FETCHES_H_
 
 #include "absl/strings/string_view.h"
-#include "engine/broker/fetch_sessions/fetch_session_cache.h"
+#include "engine/network/request/session.h"
 
 namespace gyre {
 
-// True for a small incremental Fetch whose session's last answer reached the end of each partition.
-bool IsTailFetch(absl::string_view frame, FetchSessionCache& sessions);
+// True for a small Fetch if the connection's last Fetch reached the end of each partition, unless
+// this one opens or closes a fetch session.
+bool IsTailFetch(absl::string_view frame, const Session& connection);
 
 }  // namespace gyre
 

@@ -187,7 +187,7 @@ TEST_F(IncrementalFetchTest, OnlyASessionThatHasReadToTheEndStartsOnTheProcessor
   Append(0);
   const auto is_next_inline = [this](int16_t version) {
     const proto::FetchRequest next{.session_id = session_id_, .session_epoch = epoch_};
-    return IsTailFetch(FrameOf(next, version), *broker->services().fetch_sessions);
+    return IsTailFetch(FrameOf(next, version), session);
   };
   for (int16_t version = 7; version <= kById; ++version) {
     epoch_ = 0;
@@ -201,15 +201,37 @@ TEST_F(IncrementalFetchTest, OnlyASessionThatHasReadToTheEndStartsOnTheProcessor
   }
 }
 
+TEST_F(IncrementalFetchTest, WithoutASessionTheConnectionsLastFetchDecides) {
+  Append(0);
+  Append(0);
+  for (int16_t version = 4; version <= kById; ++version) {
+    proto::FetchRequest request{.min_bytes = 1, .max_bytes = 1, .topics = {Wanting(0, 0)}};
+    const auto is_inline = [&] { return IsTailFetch(FrameOf(request, version), session); };
+    Call(request, version);
+    EXPECT_FALSE(is_inline()) << version;
+    request.topics = {Wanting(0, 1)};
+    Call(request, version);
+    EXPECT_TRUE(is_inline()) << version;
+    request.topics.resize(100, Wanting(1, 0));
+    EXPECT_FALSE(is_inline()) << "has many partitions in version " << version;
+    if (version < 7) continue;
+    request.topics.resize(1);
+    request.session_id = 5;
+    EXPECT_FALSE(is_inline()) << "closes a session in version " << version;
+  }
+}
+
 TEST_F(IncrementalFetchTest, TheProcessorServesAConsumerAtTheTailWithoutAHandler) {
   Append(0);
   Fetch(Next({0}));
   processor_lane.Open();
-  const auto waiting = StartOnProcessor(FrameOf(Waiting(Next({0}, 1)), kById));
+  const proto::FetchRequest sessionless{.min_bytes = 1, .topics = {Wanting(0, 1)}};
+  const auto waiting = {StartOnProcessor(FrameOf(Waiting(Next({0}, 1)), kById)),
+                        StartOnProcessor(FrameOf(Waiting(sessionless), kById))};
   Append(0);
-  EXPECT_FALSE(waiting->answered());
+  for (const auto& fetch : waiting) EXPECT_FALSE(fetch->answered());
   processor_lane.RunPosted();
-  EXPECT_EQ(Text(waiting->As<proto::FetchResponse>(kById)), "0+");
+  for (const auto& fetch : waiting) EXPECT_EQ(Text(fetch->As<proto::FetchResponse>(kById)), "0+");
 }
 
 TEST_F(IncrementalFetchTest, TheProcessorLeavesASearchInASegmentToAHandler) {

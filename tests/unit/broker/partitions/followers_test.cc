@@ -177,7 +177,7 @@ TEST_F(FollowersTest, ARoundOfReplicationNeedsNoHandler) {
   Call(InSession(1, 0), kFollowerVersion);
   processor_lane.Open();
   const std::string frame = FrameOf(InSession(-1), kFollowerVersion);
-  ASSERT_TRUE(IsTailFetch(frame, *broker->services().fetch_sessions));
+  ASSERT_TRUE(IsTailFetch(frame, session));
   const auto fetch = StartOnProcessor(frame);
   const auto produce = StartOnProcessor(FrameOf(MakeProduce("t", batch_), 9));
   processor_lane.RunPosted();
@@ -243,16 +243,16 @@ TEST_F(FollowersTest, AnOldRegistrationAndAStrangerMoveNothing) {
   Register(2, 22);
   Asked(newer).fetch_offset = 1;
   EXPECT_EQ(Ask(newer).current_leader.leader_id, 1);
-  EXPECT_FALSE(session.is_peer.load());
+  EXPECT_FALSE(session.marks.Has(SessionMarks::kPeer));
   EXPECT_EQ(Refusals("old_broker_epoch"), 2);
   EXPECT_EQ(partition()->high_watermark(), Offset(0));
 }
 
 TEST_F(FollowersTest, AConnectionIsAPeersOnlyWhileItFetchesAsAFollower) {
   Ask(AsFollower(0));
-  EXPECT_TRUE(session.is_peer.load());
+  EXPECT_TRUE(session.marks.Has(SessionMarks::kPeer));
   Ask(MakeFetch(0));
-  EXPECT_FALSE(session.is_peer.load());
+  EXPECT_FALSE(session.marks.Has(SessionMarks::kPeer));
 }
 
 TEST_F(FollowersTest, AColdFetchEndsAtAnIndexEntry) {
