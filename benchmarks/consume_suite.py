@@ -6,9 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-from before_suite import NOT_WORSE
+from before_suite import AT_MOST, NOT_WORSE
 from contenders import Broker, brokers, fill, ours, own_gyred, produce, take_turns
-from figures import MB_PER_CPU_SECOND, P50, P99, Result, add_rows, median, size
+from figures import MB_PER_CPU_SECOND, P50, P99, Result, add_rows, cpu_per, median, size
 from file_suite import make_file, scratch
 from harness import CLIENT_CORE, Suite
 
@@ -82,6 +82,14 @@ def end_to_end(suite: Suite) -> None:
     add_rows(suite, "producer and consumer, acks=all, CPU", MB_PER_CPU_SECOND, got)
 
 
+def light_relay(suite: Suite) -> None:
+    """What do 1,000 records a second cost from librdkafka's producer to its consumer, which has no fetch session?"""
+    run = partial(produce, suite, mode="relay", acks="all", rate=1000, linger_ms=5, seconds=size(suite, 0.02, 2, 5))
+    got = take_turns(suite, run, "light relay", 45)
+    add_rows(suite, "librdkafka at 1,000 records a second, CPU", cpu_per("record"), got, before=AT_MOST)
+    add_rows(suite, "librdkafka at 1,000 records a second, producer to consumer", P50, got)
+
+
 def bytes_from_disk(pid: int) -> int:
     return int(re.findall(r"read_bytes: (\d+)", Path(f"/proc/{pid}/io").read_text())[0])
 
@@ -111,4 +119,4 @@ def cold_reader(suite: Suite) -> None:
 
 
 BENCHMARKS = {"fetch_sizes": fetch_sizes, "consume_start": consume_start, "consume_tail": consume_tail,
-              "end_to_end": end_to_end, "cold_reader": cold_reader}
+              "end_to_end": end_to_end, "light_relay": light_relay, "cold_reader": cold_reader}

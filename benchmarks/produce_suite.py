@@ -59,25 +59,41 @@ def ack_latency(suite: Suite) -> None:
     add_rows(suite, "acks=all at 500 a second", P50, take_turns(suite, run, "requests", 0), kafka=1.2, before=AT_MOST)
 
 
+def send_megabytes(suite: Suite, server: Any, **flags: Any) -> Result:
+    """Batches of 1 MB, each connection to its own partition and with one request under way."""
+    return suite.client("broker_client", server, mode="produce", records=1000, warmup_megabytes=size(suite, 1, 16, 16),
+                        megabytes=size(suite, 4, 128, 512), **flags)
+
+
+def send_to_new_topic(suite: Suite, broker: Broker, connections: int, acks: int) -> Result:
+    with broker.topic(connections) as topic:
+        return send_megabytes(suite, broker, topic=topic, connections=connections, acks=acks)
+
+
+def many_producers(suite: Suite) -> None:
+    """What does a batch of 1 MB cost while 32 producers send such batches with acks=all?"""
+    run = partial(send_to_new_topic, suite, connections=size(suite, 4, 32, 32), acks=-1)
+    add_rows(suite, "many producers of 1 MB, acks=all", MB_PER_CPU_SECOND, take_turns(suite, run, "batches", 15),
+             before=NOT_WORSE)
+
+
 def bare_writes(suite: Suite) -> None:
     """What does a batch of 1 MB cost beside loops that only receive and write (one request at a time)?"""
-    send = partial(suite.client, "broker_client", mode="produce", connections=1, records=1000,
-                   warmup_megabytes=size(suite, 1, 16, 16), megabytes=size(suite, 4, 128, 512))
-
-    def to_broker(broker: Broker) -> Result:
-        with broker.topic() as topic:
-            return send(broker, topic=topic)
-
     def to_loop(loop: Any) -> Result:
-        result = send(loop)
+        result = send_megabytes(suite, loop, connections=1)
         await_quiet(loop.pid)
         return result
 
-    with contextlib.ExitStack() as running:
-        loops = {title: running.enter_context(suite.peer("log_writer", method=method, directory=suite.options.scratch))
-                 for method, title in BARE_LOOPS.items()}
-        got = take_turns(suite, to_broker, "batches", 15, {name: partial(to_loop, loops[name]) for name in loops})
-    add_rows(suite, "1 MB at a time", MB_PER_CPU_SECOND, got)
+    for title, acks in (("1 MB at a time", 1), ("1 MB at a time, acks=all", -1)):
+        with contextlib.ExitStack() as running:
+            start = partial(suite.peer, "log_writer", directory=suite.options.scratch, durable=acks == -1)
+            loops = {name: partial(to_loop, running.enter_context(start(method=method)))
+                     for method, name in BARE_LOOPS.items()}
+            got = take_turns(suite, partial(send_to_new_topic, suite, connections=1, acks=acks), "batches", 15, loops)
+        add_rows(suite, title, MB_PER_CPU_SECOND, got)
+        if acks == -1 and "kafka" in got:  # Shows whether the target of full_batches is reachable on this machine.
+            for name in BARE_LOOPS.values():
+                add_rows(suite, f"{title}, {name}", MB_PER_CPU_SECOND, {name: got[name], "kafka": got["kafka"]})
 
 
 def status_megabytes(pid: int, name: str) -> float:
@@ -106,4 +122,4 @@ def write_memory(suite: Suite) -> None:
 
 BENCHMARKS = {"single_records": single_records, "lone_records": lone_records, "ack_latency": ack_latency,
               "full_batches": full_batches, "small_records": small_records, "bare_writes": bare_writes,
-              "write_memory": write_memory}
+              "many_producers": many_producers, "write_memory": write_memory}

@@ -50,6 +50,7 @@ gyre_cc_library(
     "log_writer": [
         ":files",
         ":tls_server",
+        "//engine/base:crc32c",
         "//tools/third_party:openssl",
     ],
     "produce_loop": [

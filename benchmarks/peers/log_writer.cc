@@ -4,6 +4,7 @@
 //   --method=buffered   receive, pwrite into the page cache
 //   --method=copy       receive, copy behind the last partial block, pwrite with O_DIRECT
 //   --method=in_place   receive behind the last partial block, pwrite with O_DIRECT
+// With --durable the loop also takes the frame's CRC, and syncs the file before the answer.
 // With --key_store the connections speak TLS, and the loop sleeps until 64 KiB have gathered.
 #include <fcntl.h>
 #include <gflags/gflags.h>
@@ -20,11 +21,13 @@
 #include "benchmarks/peers/files.h"
 #include "benchmarks/peers/tls_server.h"
 #include "benchmarks/sockets.h"
+#include "engine/base/crc32c.h"
 
 DEFINE_int32(port, 0, "port on 127.0.0.1; 0 picks one and prints it");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
 DEFINE_string(directory, "/var/tmp", "a directory on the disk to write to");
 DEFINE_string(method, "buffered", "buffered, copy or in_place");
+DEFINE_bool(durable, false, "the least work of acks=all: a checksum and an fdatasync");
 DEFINE_string(key_store, "", "PEM file with the key and the certificate; empty: plain text");
 
 namespace gyre::bench {
@@ -98,12 +101,14 @@ void Serve(Client& client, int file, char* frame, char* blocks) {
     const size_t size = GetInt32(length), kept = end % kBlockBytes;
     char* to = FLAGS_method == "in_place" ? blocks + kept : frame;
     if (size > kMaxFrameBytes || !client.Read(to, size)) return;
+    if (FLAGS_durable) PutInt32(to, Crc32c(to, size));
     if (FLAGS_method == "copy") memcpy(blocks + kept, frame, size);
     if (FLAGS_method == "buffered") {
       WriteAt(file, frame, size, end);
     } else {
       WriteBlocks(file, blocks, kept + size, end - kept);
     }
+    if (FLAGS_durable) Checked(fdatasync(file), "fdatasync");
     end += size;
     if (!client.Write(answer, sizeof(answer))) return;
   }

@@ -12,8 +12,9 @@ HERE = Path(__file__).resolve().parent
 # their own branches from counting as never taken.
 SHARES = {"everyday_4": 64, "everyday_32": 64, "producer_performance": 32, "cluster_light_32": 8, "groups": 8,
           **dict.fromkeys(["everyday_epoll", "single_records", "full_batches", "small_records", "consume_start",
-                           "consume_tail", "compaction", "transactions", "share", "tls_records", "echo",
-                           "dispatch", "pipelined", "accept", "files", "broadcast", "http_files", "redis_example"], 1)}
+                           "consume_tail", "light_relay", "many_producers", "compaction", "transactions", "share",
+                           "tls_records", "echo", "dispatch", "pipelined", "accept", "files", "broadcast", "http_files",
+                           "redis_example"], 1)}
 KEPT_SHARE_OF_COUNTS = 0.999  # The rest lies in thousands of functions that run at a start or a stop.
 SERVER_FUNCTION = "_ZN4gyre9Processor7RunOnceEl"
 # Each CPU runs only some loops of CRC-32C, and the loops for other CPUs must not count as cold.
