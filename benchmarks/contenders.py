@@ -4,7 +4,7 @@ import contextlib
 import itertools
 import os
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache, partial
 from pathlib import Path
@@ -134,7 +134,7 @@ def warm_kafka(suite: Suite, run: Callable[[Broker], Result], work: str, warming
 
 
 def take_turns(suite: Suite, run: Callable[[Broker], Result], work: str, warming_seconds: float,
-               peers: dict[str, Callable[[], Result]] | None = None) -> Rounds:
+               peers: Mapping[str, Callable[[], Result]] | None = None) -> Rounds:
     """The rounds of all brokers and of `peers`, after `warm_kafka`."""
     warm_kafka(suite, run, work, warming_seconds)
     return suite.rounds({**{name: partial(run, broker) for name, broker in brokers(suite).items()}, **(peers or {})})
