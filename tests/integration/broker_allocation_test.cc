@@ -1,4 +1,4 @@
-// The broker's own requests take nothing from the heap on I/O threads after a warm-up:
+// Requests that run on handlers take nothing from the heap on I/O threads after a warm-up:
 // produces (sent ahead, with every acks), fetches of what is there and of what comes later.
 // allocation_test has the engine's other paths, with a handler of its own.
 #include <string>
@@ -42,7 +42,7 @@ class BrokerAllocationTest : public ::testing::TestWithParam<Dispatch>, public B
     *end_offset += kCount;
   }
 
-  // A Fetch at the tail runs inline, and allocates as on a handler, unless it wants several bytes.
+  // An inline Fetch allocates as on a handler. Wanting two bytes keeps a Fetch on the handlers.
   static proto::FetchRequest MakeFetch(int64_t offset, int32_t max_wait_ms = 0) {
     proto::FetchRequest request = Client::MakeFetch("t", offset, max_wait_ms);
     request.min_bytes = 2;

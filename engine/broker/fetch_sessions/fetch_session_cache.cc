@@ -8,7 +8,7 @@
 namespace gyre {
 namespace {
 
-// Both epochs mark a full fetch and close the session that the request names.
+// Like kNoSessionEpoch, marks a full fetch and closes the session that the request names.
 constexpr int32_t kNewSessionEpoch = 0;
 
 constexpr int32_t NextEpoch(int32_t epoch) { return epoch == INT32_MAX ? 1 : epoch + 1; }

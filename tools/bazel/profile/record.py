@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-# Each benchmark's share of the profile. The light loads weigh most, because they run on cold caches. The others keep
-# their own branches from counting as never taken.
+# Each benchmark's share of the profile. The everyday loads weigh most, because they run on cold caches. The others
+# keep their own branches from counting as never taken.
 SHARES = {"everyday_4": 64, "everyday_32": 64, "producer_performance": 32, "cluster_light_32": 8, "groups": 8,
           **dict.fromkeys(["everyday_epoll", "single_records", "full_batches", "small_records", "consume_start",
                            "consume_tail", "light_relay", "many_producers", "compaction", "transactions", "share",

@@ -10,8 +10,8 @@
 
 namespace gyre {
 
-// True for a small Fetch if the connection's last Fetch reached the end of each partition, unless
-// this one opens or closes a fetch session.
+// True for a small Fetch if the connection's last Fetch wanted any byte at all and reached the end
+// of each partition, unless this one opens or closes a fetch session.
 bool IsTailFetch(absl::string_view frame, const Session& connection);
 
 }  // namespace gyre
