@@ -197,13 +197,19 @@ def drain_timeout_ms(binary, scratch):
 
 # ---- threads and lanes --------------------------------------------------------------------------
 
-def threads(server, name):
-    """Threads of the broker whose name begins so."""
-    count = 0
+def thread_directories(server, name):
+    """The directories under /proc of the broker's threads whose name begins so."""
+    found = []
     for path in glob.glob("/proc/%d/task/*/comm" % server.process.pid):
         with contextlib.suppress(OSError), open(path) as file:
-            count += file.read().startswith(name)
-    return count
+            if file.read().startswith(name):
+                found.append(os.path.dirname(path))
+    return found
+
+
+def threads(server, name):
+    """Threads of the broker whose name begins so."""
+    return len(thread_directories(server, name))
 
 
 def resized(server, flag, name, before, during):

@@ -13,7 +13,7 @@ import calls
 import kafka_wire as wire
 from harness import Gyred, Skip, check, check_equal
 from held_calls import watching
-from live_flags import changed, metric, threads
+from live_flags import changed, metric, thread_directories, threads
 from memory_limit import zstd_batch
 from messages import Client
 from power_cut import await_room, broker
@@ -40,18 +40,11 @@ def a_network_thread_makes_its_own_append_durable(binary, scratch):
 
 
 def handler_schedules(server):
-    """How often the kernel has given a core to a handler."""
-    tasks = Path(f"/proc/{server.process.pid}/task").iterdir()
-    handlers = [task for task in tasks if read_or_empty(task / "comm").startswith("handler-")]
+    """Counts the times that the kernel has given a core to a handler."""
+    handlers = thread_directories(server, "handler-")
     check(handlers, "no thread is named as a handler")
     return sum(int(count) for task in handlers
-               for count in re.findall(r"ctxt_switches:\s*(\d+)", (task / "status").read_text()))
-
-
-def read_or_empty(path):
-    with contextlib.suppress(OSError):  # The kernel's workers come and go.
-        return path.read_text()
-    return ""
+               for count in re.findall(r"ctxt_switches:\s*(\d+)", Path(task, "status").read_text()))
 
 
 def a_consumer_without_a_fetch_session_wakes_no_handler(binary, scratch):
