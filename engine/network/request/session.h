@@ -34,7 +34,7 @@ struct ClientSoftware {
   std::string version;
 };
 
-// What handlers have learnt of a connection. The marks share a byte, since a connection's cache
+// Handlers set these marks on a connection. The marks share a byte, since a connection's cache
 // lines are full.
 //
 // Threads: any. Relaxed: no data hangs on a mark.
