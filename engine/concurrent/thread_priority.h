@@ -13,6 +13,10 @@ namespace gyre {
 // Returns false, with errno set, if the kernel refuses.
 bool TryLowerThreadPriority(uint32_t policy, int nice_increment, uint64_t slice_ns);
 
+// Gives the thread a tenth of a busy core, or with `is_idle` only spare time, and the lowest
+// best-effort priority for I/O. A refusal by the kernel costs only the latency of other threads.
+void LowerToBackground(bool is_idle = false);
+
 }  // namespace gyre
 
 #endif  // GYRE_ENGINE_CONCURRENT_THREAD_PRIORITY_H_

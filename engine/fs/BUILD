@@ -182,3 +182,22 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "mounts",
+    srcs = ["mounts.cc"],
+    hdrs = ["mounts.h"],
+    deps = ["//tools/third_party:absl"],
+)
+
+gyre_cc_library(
+    name = "removed_file",
+    srcs = ["removed_file.cc"],
+    hdrs = ["removed_file.h"],
+    deps = [
+        ":file",
+        ":mounts",
+        "//engine/base:status_macros",
+        "//tools/third_party:absl",
+    ],
+)

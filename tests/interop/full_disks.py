@@ -26,7 +26,7 @@ SMALL_BATCH = wire.batch([(None, b"x")])
 class SmallVolume(Volume):
     """A tmpfs, or an ext4 without blocks for root, that another program can fill."""
 
-    def __init__(self, scratch, mebibytes, kind="tmpfs", inodes=400):
+    def __init__(self, scratch, mebibytes, kind="tmpfs", inodes=400, mount_options=()):
         home = Path(tempfile.mkdtemp(dir=scratch)).resolve()
         if kind == "tmpfs":
             super().__init__(home / "volume", "-t", "tmpfs", "-o", f"size={mebibytes}m,nr_inodes={inodes}", "none")
@@ -35,7 +35,7 @@ class SmallVolume(Volume):
             raise Skip("mkfs.ext4 is missing")
         run_command(["mkfs.ext4", "-q", "-b", "4096", "-m", "0", "-N", str(inodes), "-E",
                      "lazy_itable_init=0,lazy_journal_init=0", home / "image", f"{mebibytes}M"])
-        super().__init__(home / "volume", "-o", "loop", home / "image")
+        super().__init__(home / "volume", "-o", ",".join(["loop", *mount_options]), home / "image")
 
     def broker(self, binary, *flags, first=None):
         """A broker on this volume, with its metadata log in the directory `first` if that is given."""

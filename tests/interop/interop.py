@@ -32,6 +32,7 @@ import live_flags
 import memory_limit
 import newest_versions
 import queues
+import reclaiming
 import released_state
 import server_properties
 import setting_checks
@@ -55,7 +56,7 @@ WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_d
                           server_properties, starting, listening, stopping, data_health, tail_consumers, cold_fetches,
                           small_commits, small_produces, writeback, topic_settings, alert_rules, takeover, standby,
                           released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues,
-                          few_cpus)
+                          few_cpus, reclaiming)
 
 
 def run_clients(runner, port, scale, scratch):

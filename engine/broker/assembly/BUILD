@@ -83,6 +83,7 @@ gyre_cc_library(
         "//engine/storage/cleaning:cleaner_threads",
         "//engine/storage/directory:directory_set",
         "//engine/storage/log:write_path",
+        "//engine/storage/open_files:block_reclaimer",
         "//engine/timer",
         "//engine/uring:file_ring",
         "//engine/uring:ring_metrics",

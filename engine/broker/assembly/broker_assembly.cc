@@ -18,6 +18,7 @@
 #include "engine/network/memory_plan.h"
 #include "engine/storage/cleaning/cleaner_threads.h"
 #include "engine/storage/directory/directory_set.h"
+#include "engine/storage/open_files/block_reclaimer.h"
 #include "engine/uring/ring_metrics.h"
 #include "glog/logging.h"
 
@@ -264,6 +265,12 @@ absl::Status BrokerAssembly::Serve() {
     GYRE_ASSIGN_OR_RETURN(mover_thread_,
                           platform_.threads().Start("log-mover", mover, mover.wakeup()));
   }
+  for (const DirectoryState& state : broker_->logs().DirectoryStates()) {
+    if (!state.status.ok()) continue;
+    BlockReclaimer& reclaimer = state.directory->file_system().reclaimer();
+    GYRE_ASSIGN_OR_RETURN(reclaim_threads_.emplace_back(),
+                          platform_.threads().Start("log-reclaim", reclaimer, reclaimer.wakeup()));
+  }
   GYRE_RETURN_IF_ERROR(network_->Start());
   StartPeriodicWork();
   return absl::OkStatus();
@@ -344,6 +351,7 @@ void BrokerAssembly::Halt() {
   if (member_ != nullptr) member_->Stop();
   if (network_ != nullptr) network_->Stop();
   timer_thread_.reset();
+  reclaim_threads_.clear();
 }
 
 void BrokerAssembly::Release() {

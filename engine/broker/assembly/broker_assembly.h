@@ -105,6 +105,7 @@ class BrokerAssembly {
   std::unique_ptr<RunningThread> log_io_thread_;
   std::unique_ptr<CleanerThreads> cleaner_threads_;
   std::unique_ptr<RunningThread> mover_thread_;  // null with a single data directory
+  std::vector<std::unique_ptr<RunningThread>> reclaim_threads_;
 };
 
 }  // namespace gyre

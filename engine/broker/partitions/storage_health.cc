@@ -53,6 +53,8 @@ void CollectUsage(const DataDirectory& directory, const std::string& label, Metr
   }
   sink.Counter("gyre_log_directory_refused_batches_total", "Batches refused to keep the reserve.",
                label, static_cast<double>(reserve.refusal_count()));
+  sink.Gauge("gyre_log_directory_reclaiming_bytes", "Space of removed files that is not free yet.",
+             label, static_cast<double>(directory.file_system().reclaimer().held_bytes()));
   const OpenFileStats files = directory.file_system().stats();
   sink.Gauge("gyre_log_open_files", "Files of logs that have a descriptor.", label,
              static_cast<double>(files.open_count));

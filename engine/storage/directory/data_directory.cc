@@ -1,5 +1,6 @@
 #include "engine/storage/directory/data_directory.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -24,6 +25,8 @@ constexpr absl::string_view kLogStartName = "log-start-offset-checkpoint";
 constexpr absl::string_view kCleanerName = "cleaner-offset-checkpoint";
 constexpr absl::string_view kPartitionMetadataName = "partition.metadata";
 constexpr int kMetaVersion = 1;
+// The reclaimer's descriptors come on top of the cache's.
+constexpr size_t kOpenFilesPerReclaimed = 8;
 
 using Properties = std::map<std::string, std::string>;
 
@@ -93,7 +96,10 @@ std::string Get(const Properties& properties, const std::string& key) {
 DataDirectory::DataDirectory(FileSystem& file_system, std::string path,
                              const DataDirectoryOptions& options)
     : ballast_(std::make_shared<Ballast>(file_system, path)),
-      file_system_(file_system, options.max_open_files, ballast_),
+      file_system_(file_system, options.max_open_files, ballast_,
+                   {.directory = path,
+                    .max_files = options.max_open_files / kOpenFilesPerReclaimed,
+                    .reserved_bytes = std::max<int64_t>(options.min_free_bytes, 0)}),
       path_(std::move(path)),
       reserve_(
           std::make_shared<DiskReserve>(file_system_, path_, options.min_free_bytes, ballast_)) {}

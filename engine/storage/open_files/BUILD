@@ -9,10 +9,29 @@ package(default_visibility = [
 ])
 
 gyre_cc_library(
+    name = "block_reclaimer",
+    srcs = ["block_reclaimer.cc"],
+    hdrs = ["block_reclaimer.h"],
+    deps = [
+        "//engine/base:clock",
+        "//engine/base:status_macros",
+        "//engine/concurrent:event_count",
+        "//engine/concurrent:mutex",
+        "//engine/concurrent:thread_priority",
+        "//engine/concurrent:thread_runner",
+        "//engine/fs:file_system",
+        "//engine/fs:removed_file",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "open_file_cache",
     srcs = ["open_file_cache.cc"],
     hdrs = ["open_file_cache.h"],
     deps = [
+        ":block_reclaimer",
         ":open_file_table",
         "//engine/base:io_result",
         "//engine/base:status_macros",

@@ -180,7 +180,8 @@ absl::Status OpenFileCache::Rename(const std::string& from, const std::string& t
 
 absl::Status OpenFileCache::Remove(const std::string& path) {
   // An overlay needs a new name to hide a file of its lower layer.
-  return AddName([&] { return shared_->table.Remove(path); });
+  return AddName(
+      [&] { return reclaimer_.Remove(path, [&] { return shared_->table.Remove(path); }); });
 }
 
 absl::Status OpenFileCache::CreateDirectory(const std::string& path) {

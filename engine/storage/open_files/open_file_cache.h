@@ -6,7 +6,8 @@
 // removed files stay readable up to a quarter of the capacity, and then answer ENOENT.
 //
 // All I/O of a data directory passes here. The cache therefore also counts the calls that may wait
-// for the disk, and repeats a call that found no space if the ballast makes room.
+// for the disk, repeats a call that found no space if the ballast makes room, and offers removed
+// files to the BlockReclaimer.
 //
 // Threads: any; see OpenFileTable.
 // Borrows: the wrapped FileSystem, which outlives the files. The files may outlive the cache.
@@ -27,6 +28,7 @@
 #include "engine/fs/disk_watch.h"
 #include "engine/fs/file.h"
 #include "engine/fs/file_system.h"
+#include "engine/storage/open_files/block_reclaimer.h"
 #include "engine/storage/open_files/open_file_table.h"
 
 namespace gyre {
@@ -34,13 +36,17 @@ namespace gyre {
 class OpenFileCache : public FileSystem {
  public:
   // `ballast` may be null.
-  OpenFileCache(FileSystem& disk, size_t capacity, std::shared_ptr<Ballast> ballast = nullptr)
-      : disk_(disk), shared_(std::make_shared<Shared>(disk, capacity, std::move(ballast))) {}
+  OpenFileCache(FileSystem& disk, size_t capacity, std::shared_ptr<Ballast> ballast = nullptr,
+                BlockReclaimerOptions reclaimer = {})
+      : disk_(disk),
+        shared_(std::make_shared<Shared>(disk, capacity, std::move(ballast))),
+        reclaimer_(disk, std::move(reclaimer)) {}
 
   size_t capacity() const { return shared_->table.capacity(); }
   OpenFileStats stats() const { return shared_->table.stats(); }
   // The user of an uncached file counts its own calls.
   std::shared_ptr<DiskWatch> watch() const { return {shared_, &shared_->watch}; }
+  BlockReclaimer& reclaimer() { return reclaimer_; }
 
   absl::StatusOr<FileRef> Open(const std::string& path, OpenMode mode) override;
   absl::StatusOr<FileRef> OpenUncached(const std::string& path, bool is_direct) override;
@@ -80,6 +86,7 @@ class OpenFileCache : public FileSystem {
 
   FileSystem& disk_;
   const std::shared_ptr<Shared> shared_;
+  BlockReclaimer reclaimer_;
 };
 
 }  // namespace gyre

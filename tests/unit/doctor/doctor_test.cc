@@ -46,7 +46,8 @@ struct Machine : Facts {
               .thread_count = 12,
               .listen_backlog_size = 4096};
   bool is_mounted = true;
-  MountFacts mount{.point = "/data", .device = "8:1", .type = "xfs", .options = {"rw", "noatime"}};
+  MountFacts mount{
+      {.point = "/data", .device = "8:1", .type = "xfs", .options = {"rw", "noatime"}}};
   DiskFacts disk{.path = "/data/a",
                  .total_bytes = 100 * kGiB,
                  .free_bytes = 50 * kGiB,

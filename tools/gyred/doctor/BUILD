@@ -9,6 +9,7 @@ gyre_cc_library(
     name = "facts",
     hdrs = ["facts.h"],
     deps = [
+        "//engine/fs:mounts",
         "//engine/network:endpoint",
         "//engine/network/accept:address_holder",
         "//engine/uring:features",
@@ -33,6 +34,7 @@ gyre_cc_library(
         "//engine/base:unique_fd",
         "//engine/client:host_names",
         "//engine/fs:file_system",
+        "//engine/fs:mounts",
         "//engine/network:endpoint",
         "//engine/storage/directory:disk_reserve",
         "//engine/uring:features",

@@ -7,11 +7,11 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "engine/fs/mounts.h"
 #include "engine/network/accept/address_holder.h"
 #include "engine/network/endpoint.h"
 #include "engine/uring/features.h"
@@ -63,11 +63,7 @@ struct ProcessFacts {
   int64_t cgroup_task_count = kUnlimited;
 };
 
-struct MountFacts {
-  std::string point;
-  std::string device;  // "major:minor"
-  std::string type;
-  std::set<std::string> options;
+struct MountFacts : Mount {
   bool is_rotating = false;
 };
 

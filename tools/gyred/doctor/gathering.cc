@@ -16,8 +16,6 @@
 #include <system_error>
 #include <vector>
 
-#include "absl/algorithm/container.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -26,6 +24,7 @@
 #include "absl/strings/strip.h"
 #include "engine/base/unique_fd.h"
 #include "engine/fs/file_system.h"
+#include "engine/fs/mounts.h"
 #include "engine/storage/directory/disk_reserve.h"
 
 namespace gyre::doctor {
@@ -101,20 +100,6 @@ bool IgnoresMemlockLimit(const std::string& process) {
   uint64_t capabilities = 0;
   return absl::SimpleHexAtoi(WordOf(process + "/status", "CapEff:"), &capabilities) &&
          (capabilities & CAP_TO_MASK(CAP_IPC_LOCK)) != 0;
-}
-
-// A line of mountinfo (proc(5)): id, parent, device, root, point, options, tags, "-", type, source,
-// further options.
-std::optional<MountFacts> ParseMount(absl::string_view line) {
-  const std::vector<std::string> fields = absl::StrSplit(line, ' ');
-  const auto dash = absl::c_find(fields, "-");
-  if (dash - fields.begin() < 6 || fields.end() - dash < 4) return std::nullopt;
-  MountFacts mount;
-  if (!absl::CUnescape(fields[4], &mount.point)) return std::nullopt;
-  mount.device = fields[2];
-  mount.type = dash[1];
-  mount.options = absl::StrSplit(absl::StrCat(fields[5], ",", dash[3]), ',');
-  return mount;
 }
 
 bool IsRotating(const std::string& device, const std::string& root) {
@@ -194,12 +179,11 @@ ProcessFacts GatherProcess(int pid, const std::string& root) {
 
 std::optional<MountFacts> GatherMount(const std::string& path, const std::string& root) {
   std::optional<MountFacts> nearest;
-  for (const std::string& line : LinesOf(root + "/proc/self/mountinfo")) {
-    const std::optional<MountFacts> mount = ParseMount(line);
-    if (!mount.has_value()) continue;
-    if (mount->point != "/" && !absl::StartsWith(path + "/", mount->point + "/")) continue;
+  for (const Mount& mount : ReadMounts(root)) {
+    if (mount.point != "/" && !absl::StartsWith(path + "/", mount.point + "/")) continue;
     // A later mount hides an earlier mount of the same point.
-    if (!nearest.has_value() || mount->point.size() >= nearest->point.size()) nearest = mount;
+    if (!nearest.has_value() || mount.point.size() >= nearest->point.size())
+      nearest = MountFacts{mount};
   }
   if (nearest.has_value()) nearest->is_rotating = IsRotating(nearest->device, root);
   return nearest;

@@ -35,3 +35,13 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "block_reclaimer_test",
+    deps = [
+        "//engine/base:manual_clock",
+        "//engine/base:unique_fd",
+        "//engine/storage/open_files:block_reclaimer",
+        "//tools/third_party:absl",
+    ],
+)

@@ -1,0 +1,95 @@
+// Frees the blocks of one data directory's large removed files on a thread of its own, so that
+// neither the remover nor the file's last reader waits for that. Where the disk discards freed
+// blocks, the files shrink in small steps, and durable writes pass between the steps
+// (decision 0078).
+//
+// The reclaimer takes no file while its thread does not run, while it holds `max_files`, or while
+// the disk is short of space. The last close then frees the file at once.
+//
+// Threads: the ThreadBody on the thread `log-reclaim`; the rest any.
+// Owns: a descriptor of each file; the destructor frees the files that are left.
+// Borrows: the FileSystem.
+#ifndef GYRE_ENGINE_STORAGE_OPEN_FILES_BLOCK_RECLAIMER_H_
+#define GYRE_ENGINE_STORAGE_OPEN_FILES_BLOCK_RECLAIMER_H_
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "engine/base/clock.h"
+#include "engine/concurrent/event_count.h"
+#include "engine/concurrent/mutex.h"
+#include "engine/concurrent/thread_runner.h"
+#include "engine/fs/file_system.h"
+#include "engine/fs/removed_file.h"
+
+namespace gyre {
+
+struct BlockReclaimerOptions {
+  std::string directory;
+  size_t max_files = 0;
+  // The disk is short of space below these bytes plus a tenth of its size.
+  int64_t reserved_bytes = 0;
+  std::optional<bool> discards;  // unset: as the mount says
+  bool lowers_priority = true;   // of the thread, at its first file
+  const Clock* clock = &Clock::Real();
+};
+
+class BlockReclaimer final : public ThreadBody {
+ public:
+  // A smaller file is not worth a descriptor.
+  static constexpr int64_t kMinFileBytes = 1 << 20;
+
+  BlockReclaimer(FileSystem& disk, BlockReclaimerOptions options)
+      : disk_(disk), options_(std::move(options)), is_priority_due_(options_.lowers_priority) {}
+
+  // Returns the result of `unlink`, which removes the name `path`.
+  absl::Status Remove(const std::string& path, absl::FunctionRef<absl::Status()> unlink)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+  // The bytes that have no name any more, and are not free yet.
+  int64_t held_bytes() const { return held_bytes_.load(std::memory_order_relaxed); }
+
+  EventCount& wakeup() { return wakeup_; }
+  void OnThreadStart() override { is_running_.store(true, std::memory_order_relaxed); }
+  void OnThreadStop() override { is_running_.store(false, std::memory_order_relaxed); }
+  // Takes one step, which waits for the disk.
+  bool RunOnce(int64_t now_ns) override ABSL_LOCKS_EXCLUDED(mutex_);
+  int64_t NextDeadlineNs() const override ABSL_LOCKS_EXCLUDED(mutex_);
+
+ private:
+  struct Held {
+    RemovedFile file;
+    int64_t size_bytes = 0;
+    int64_t removed_at_ns = 0;
+    std::optional<bool> is_discarded;
+  };
+  using ByDueNs = std::multimap<int64_t, Held>;
+
+  bool IsSpaceShort() const;
+  std::optional<Held> MaybeHold(const std::string& path) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Returns the time of the file's next step, or nothing if the file is to be closed.
+  std::optional<int64_t> Step(Held& held, int64_t due_ns, int64_t now_ns);
+
+  FileSystem& disk_;
+  const BlockReclaimerOptions options_;
+  bool is_priority_due_;  // only the thread uses it
+  EventCount wakeup_;
+  // Relaxed: no other data depends on these values.
+  std::atomic<bool> is_running_{false};
+  std::atomic<int64_t> held_bytes_{0};
+
+  mutable Mutex mutex_;  // never held over I/O
+  // Only the thread changes or erases an element, so it uses an element without the lock.
+  ByDueNs files_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_STORAGE_OPEN_FILES_BLOCK_RECLAIMER_H_

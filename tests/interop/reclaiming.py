@@ -1,0 +1,108 @@
+"""A real gyred frees large removed files in the background, and never under a reader."""
+import contextlib
+import os
+import shutil
+
+import calls
+from full_disks import LARGE_BATCH, SmallVolume
+from harness import check, check_equal
+from held_calls import watching
+from live_flags import metric
+from messages import Client
+
+HELD = "gyre_log_directory_reclaiming_bytes"
+SEGMENT = "data/%s-0/00000000000000000000.log"
+BATCHES = 100  # three steps
+TOPIC_BYTES = BATCHES * len(LARGE_BATCH)
+
+
+@contextlib.contextmanager
+def broker_on(binary, scratch, mount_option):
+    """Yields a volume, a broker there, a client, and the watch over the broker's truncations."""
+    with SmallVolume(scratch, 96, "ext4", mount_options=[mount_option]) as volume:
+        server = volume.broker(binary, "--log_io=buffered")
+        with watching(server, "ftruncate") as truncations, Client(server.port) as client:
+            yield volume, server, client, truncations
+
+
+def fill(client, topic, **configs):
+    calls.create_topic(client, topic, configs=configs)
+    for _ in range(BATCHES):
+        check_equal(client.produce(topic, 0, LARGE_BATCH)[0], 0, "the error of a produce")
+
+
+def await_freed(server):
+    calls.wait_until(lambda: metric(server, HELD) == 0, "the removed files to be freed")
+
+
+def steps(truncations):
+    return truncations.callers.count("log-reclaim")
+
+
+def a_deleted_topic_is_freed_in_steps_while_the_broker_serves(binary, scratch):
+    with broker_on(binary, scratch, "discard") as (volume, server, client, truncations):
+        fill(client, "old")
+        calls.create_topic(client, "busy")
+        with volume.outside(SEGMENT % "old").open("rb"):  # Puts off the steps until they are held.
+            check_equal(client.delete_topic("old"), 0, "the error of DeleteTopics")
+            truncations.hold()
+        calls.wait_until(lambda: steps(truncations) == 1, "the first step")
+        truncations.pass_later_calls()
+        check_equal(list(volume.outside("data").glob("old-*")), [], "the topic's directories")
+        check_equal(metric(server, HELD), TOPIC_BYTES, HELD)
+        check_equal(client.produce("busy", 0, LARGE_BATCH)[0], 0, "the error of a produce meanwhile")
+        free_bytes = volume.free_bytes()
+        truncations.release()
+        await_freed(server)
+        check_equal(steps(truncations), 3, "steps")
+        check(volume.free_bytes() - free_bytes > TOPIC_BYTES / 2, "the space is not free")
+        check_equal(server.stop(), 0, "exit code")
+
+
+def retention_frees_in_steps_too(binary, scratch):
+    with broker_on(binary, scratch, "discard") as (_, server, client, truncations):
+        fill(client, "brief", **{"segment.bytes": str(6 << 20), "retention.bytes": "1", "file.delete.delay.ms": "0"})
+        calls.wait_until(lambda: steps(truncations) == 2, "the steps of the first segment")
+        await_freed(server)
+
+
+def a_backup_that_reads_or_links_a_removed_segment_gets_all_of_it(binary, scratch):
+    with broker_on(binary, scratch, "discard") as (volume, server, client, truncations):
+        for topic in ("read", "linked", "unused"):
+            fill(client, topic)
+        os.link(volume.outside(SEGMENT % "linked"), volume.outside("backup"))
+        with volume.outside(SEGMENT % "read").open("rb") as reader:
+            for topic in ("read", "linked", "unused"):
+                client.delete_topic(topic)
+            calls.wait_until(lambda: metric(server, HELD) == TOPIC_BYTES, "all files but the reader's to be closed")
+            check_equal(steps(truncations), 3, "steps")
+            check_equal(len(reader.read()), TOPIC_BYTES, "the reader's bytes")
+            check_equal(volume.outside("backup").stat().st_size, TOPIC_BYTES, "the link's bytes")
+            check_equal(server.stop(), 0, "exit code while the reader has the file")
+
+
+def without_discard_no_file_is_truncated(binary, scratch):
+    with broker_on(binary, scratch, "nodiscard") as (volume, server, client, truncations):
+        fill(client, "old")
+        with volume.outside(SEGMENT % "old").open("rb"):
+            client.delete_topic("old")
+            check_equal(metric(server, HELD), TOPIC_BYTES, HELD)
+        await_freed(server)
+        check_equal(steps(truncations), 0, "steps")
+
+
+def a_disk_that_is_short_of_space_gets_it_back_at_once(binary, scratch):
+    with broker_on(binary, scratch, "discard") as (volume, server, client, truncations):
+        fill(client, "old")
+        with volume.outside("filler").open("wb") as filler:
+            usage = shutil.disk_usage(volume.outside(""))
+            os.posix_fallocate(filler.fileno(), 0, usage.free - usage.total // 12)
+        with volume.outside(SEGMENT % "old").open("rb"):
+            client.delete_topic("old")
+            check_equal(metric(server, HELD), 0, HELD)
+        check_equal(steps(truncations), 0, "steps")
+
+
+ALL = [a_deleted_topic_is_freed_in_steps_while_the_broker_serves, retention_frees_in_steps_too,
+       a_backup_that_reads_or_links_a_removed_segment_gets_all_of_it, without_discard_no_file_is_truncated,
+       a_disk_that_is_short_of_space_gets_it_back_at_once]
