@@ -3,6 +3,7 @@ Kafka. Each is started once for all benchmarks of a run, because a JVM takes lon
 import contextlib
 import itertools
 import os
+import re
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -67,7 +68,18 @@ class Broker:
         deadline = time.monotonic() + 1 + partitions / 100
         while self.segments(topic, "") and time.monotonic() < deadline:
             time.sleep(0.01)
+        calls.wait_until(lambda: not any(holds_removed_segment(pid, topic) for pid in self.pids),
+                         "the deleted topic's space", pause=0.01)
         self.await_quiet()
+
+
+def holds_removed_segment(pid: int, topic: str) -> bool:
+    """gyred frees large files after their removal, which keeps the disk busy but not the core."""
+    for descriptor in Path(f"/proc/{pid}/fd").glob("*"):
+        with contextlib.suppress(FileNotFoundError):  # The descriptor was closed.
+            if re.search(rf"/{topic}-\d+\..*\.log \(deleted\)$", os.readlink(descriptor)):
+                return True
+    return False
 
 
 def await_quiet(pid: int) -> None:

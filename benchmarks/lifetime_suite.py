@@ -4,10 +4,12 @@ import json
 import signal
 import subprocess
 import time
+from collections.abc import Callable
 from functools import partial
+from typing import Any
 
 from consume_suite import STEADY_PRODUCER
-from contenders import Broker, await_quiet, fill, gyred, ours, own_gyred, produce, shared
+from contenders import Broker, await_quiet, brokers, fill, gyred, ours, own_gyred, produce, shared, warm_kafka
 from figures import P99, Figure, Result, add_rows, median, size
 from file_suite import scratch
 from group_load import cpu_seconds
@@ -82,24 +84,34 @@ def compaction(suite: Suite) -> None:
     add_rows(suite, "compaction", CPU_PER_MB, {name: [each[name] for each in rounds] for name in cleaners}, kafka=1 / 3)
 
 
-def produce_while_cleaning(suite: Suite, broker: Broker, records: int) -> Result:
-    """Produces until a log of `records` is compacted and another has expired."""
-    with broker.topic() as compacted, broker.topic() as expired, broker.topic() as topic, Client(broker.port) as client:
-        full_bytes = {compacted: fill_and_roll(suite, broker, compacted, records),
-                      expired: fill_and_roll(suite, broker, expired, records // 4)}
+def produce_during(suite: Suite, broker: Broker, work: Callable[[], None], **flags: Any) -> Result:
+    """The figures of a steady producer that runs for as long as `work` takes."""
+    with broker.topic() as topic, Client(broker.port) as client:
         command = suite.client_command("rdkafka_client", broker, CLIENT_CORE, topic=topic, warmup_seconds=0.1,
-                                       **STEADY_PRODUCER)
+                                       **STEADY_PRODUCER, **flags)
         with subprocess.Popen(command, stdout=subprocess.PIPE) as producer:
             try:
                 calls.wait_until(lambda: calls.end_offsets(client, topic, 1)[0] > 0.1 * STEADY_PRODUCER["rate"],
                                  "the end of the producer's warm-up", seconds=30)
-                configure(broker, compacted, COMPACT)
-                configure(broker, expired, {"retention.ms": "1"})
-                for name, count in full_bytes.items():
-                    await_shrinking(broker, name, count)
+                work()
             finally:
                 producer.send_signal(signal.SIGINT)
             return json.loads(producer.communicate()[0])
+
+
+def produce_while_cleaning(suite: Suite, broker: Broker, records: int) -> Result:
+    """Produces until a log of `records` is compacted and another has expired."""
+    with broker.topic() as compacted, broker.topic() as expired:
+        full_bytes = {compacted: fill_and_roll(suite, broker, compacted, records),
+                      expired: fill_and_roll(suite, broker, expired, records // 4)}
+
+        def clean() -> None:
+            configure(broker, compacted, COMPACT)
+            configure(broker, expired, {"retention.ms": "1"})
+            for name, count in full_bytes.items():
+                await_shrinking(broker, name, count)
+
+        return produce_during(suite, broker, clean)
 
 
 def cleaning_latency(suite: Suite) -> None:
@@ -111,6 +123,28 @@ def cleaning_latency(suite: Suite) -> None:
             alone.append(produce(suite, broker, seconds=min(busy[-1]["seconds"], 3), **STEADY_PRODUCER))
     add_rows(suite, "producer beside cleaner and retention", P99, {"busy": busy, "alone": alone},
              f"{median(busy, 'operations'):.0f} records a round", alone=1.2)
+
+
+def produce_while_deleting(suite: Suite, broker: Broker) -> Result:
+    """The time is the same for all brokers, because some file systems discard only after the removal."""
+    with broker.topic() as old, Client(broker.port) as client:
+        fill(suite, broker, old, size(suite, 4000, 960_000, 960_000))
+
+        def delete() -> None:
+            end = time.monotonic() + size(suite, 0.1, 4, 4)
+            client.delete_topic(old)
+            time.sleep(max(0, end - time.monotonic()))
+
+        return produce_during(suite, broker, delete, acks="all")
+
+
+def removal_latency(suite: Suite) -> None:
+    """What is the p99 of a producer with acks=all in the four seconds after the deletion of a topic of 1 GB?"""
+    alone = partial(produce, suite, brokers(suite)[ours(suite)], seconds=size(suite, 0.1, 4, 4), acks="all",
+                    **STEADY_PRODUCER)
+    warm_kafka(suite, partial(produce, suite, seconds=3, acks="all", **STEADY_PRODUCER), "steady", 15)
+    turns = {name: partial(produce_while_deleting, suite, broker) for name, broker in brokers(suite).items()}
+    add_rows(suite, "producer beside a deletion", P99, suite.rounds({**turns, "alone": alone}), before=1.05)
 
 
 def add_partitions(suite: Suite, server: Server, topic: str, count: int) -> None:
@@ -162,4 +196,5 @@ def many_partitions(suite: Suite) -> None:
               f"files in the page cache, ListOffsets included; the stop took {stop_seconds:.1f} s", bound=2)
 
 
-BENCHMARKS = {"compaction": compaction, "cleaning_latency": cleaning_latency, "many_partitions": many_partitions}
+BENCHMARKS = {"compaction": compaction, "cleaning_latency": cleaning_latency, "removal_latency": removal_latency,
+              "many_partitions": many_partitions}
