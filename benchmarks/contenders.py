@@ -77,7 +77,7 @@ def holds_removed_segment(pid: int, topic: str) -> bool:
     """gyred frees large files after their removal, which keeps the disk busy but not the core."""
     for descriptor in Path(f"/proc/{pid}/fd").glob("*"):
         with contextlib.suppress(FileNotFoundError):  # The descriptor was closed.
-            if re.search(rf"/{topic}-\d+\..*\.log \(deleted\)$", os.readlink(descriptor)):
+            if re.search(rf"/{topic}-\d.* \(deleted\)$", os.readlink(descriptor)):
                 return True
     return False
 

@@ -15,7 +15,7 @@ bool TryLowerThreadPriority(uint32_t policy, int nice_increment, uint64_t slice_
 
 // Gives the thread a tenth of a busy core, or with `is_idle` only spare time, and the lowest
 // best-effort priority for I/O. A refusal by the kernel costs only the latency of other threads.
-void LowerToBackground(bool is_idle = false);
+void LowerToBackground(bool is_idle);
 
 }  // namespace gyre
 

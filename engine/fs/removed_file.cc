@@ -28,10 +28,14 @@ int64_t ShrinkStepBytes() {
 
 }  // namespace
 
-RemovedFile::Users RemovedFile::OtherUsers() const {
-  const int fd = file_->fd();
+bool RemovedFile::HasName() const {
   struct stat info;
-  if (fstat(fd, &info) != 0 || info.st_nlink > 0) return Users::kUnknown;
+  return fstat(file_->fd(), &info) != 0 || info.st_nlink > 0;
+}
+
+RemovedFile::Users RemovedFile::OtherUsers() const {
+  if (HasName()) return Users::kUnknown;
+  const int fd = file_->fd();
   // Only a file's single opener gets this lease. An open through /proc meanwhile would send SIGIO,
   // which ends the process, whereas SIGURG is ignored.
   if (fcntl(fd, F_SETSIG, SIGURG) != 0) return Users::kUnknown;

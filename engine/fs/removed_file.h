@@ -24,8 +24,12 @@ class RemovedFile {
 
   explicit RemovedFile(FileRef file) : file_(std::move(file)) {}
 
+  // True also when the kernel does not tell.
+  bool HasName() const;
+  // On an overlay the answer misses mappings, which hold the file of a layer.
   Users OtherUsers() const;
-  // True when the file system has the disk discard the blocks that become free.
+  // True when the file system has the disk discard the blocks that become free. Never true on
+  // an overlay.
   bool IsDiscarded() const;
   // Frees the last `step_count` steps of the file, and returns the size that is left. A step is
   // 4 MiB on a machine with pages of 4 KiB. Precondition: OtherUsers() is kNone.

@@ -1,34 +1,45 @@
 """A real gyred frees large removed files in the background, and never under a reader."""
 import contextlib
+import mmap
 import os
 import shutil
+from pathlib import Path
 
 import calls
+import moving_replicas
 from full_disks import LARGE_BATCH, SmallVolume
-from harness import check, check_equal
+from harness import Skip, check, check_equal
 from held_calls import watching
-from live_flags import metric
+from live_flags import metric, thread_directories
 from messages import Client
 
 HELD = "gyre_log_directory_reclaiming_bytes"
+COPIED = "gyre_log_move_copied_bytes_total"
 SEGMENT = "data/%s-0/00000000000000000000.log"
 BATCHES = 100  # three steps
 TOPIC_BYTES = BATCHES * len(LARGE_BATCH)
 
 
 @contextlib.contextmanager
-def broker_on(binary, scratch, mount_option):
+def broker_on(binary, scratch, mount_option, *flags, first=None):
     """Yields a volume, a broker there, a client, and the watch over the broker's truncations."""
+    if mmap.PAGESIZE != 4096:
+        raise Skip("the steps differ with larger pages")
     with SmallVolume(scratch, 96, "ext4", mount_options=[mount_option]) as volume:
-        server = volume.broker(binary, "--log_io=buffered")
+        server = volume.broker(binary, "--log_io=buffered", *flags, first=first)
         with watching(server, "ftruncate") as truncations, Client(server.port) as client:
             yield volume, server, client, truncations
 
 
-def fill(client, topic, **configs):
+def fill(client, topic, count=BATCHES, **configs):
     calls.create_topic(client, topic, configs=configs)
-    for _ in range(BATCHES):
+    for _ in range(count):
         check_equal(client.produce(topic, 0, LARGE_BATCH)[0], 0, "the error of a produce")
+
+
+def leave_free(volume, size_bytes):
+    with volume.outside("filler").open("wb") as filler:
+        os.posix_fallocate(filler.fileno(), 0, volume.free_bytes() - size_bytes)
 
 
 def await_freed(server):
@@ -94,15 +105,47 @@ def without_discard_no_file_is_truncated(binary, scratch):
 def a_disk_that_is_short_of_space_gets_it_back_at_once(binary, scratch):
     with broker_on(binary, scratch, "discard") as (volume, server, client, truncations):
         fill(client, "old")
-        with volume.outside("filler").open("wb") as filler:
-            usage = shutil.disk_usage(volume.outside(""))
-            os.posix_fallocate(filler.fileno(), 0, usage.free - usage.total // 12)
+        leave_free(volume, shutil.disk_usage(volume.outside("")).total // 12)
         with volume.outside(SEGMENT % "old").open("rb"):
             client.delete_topic("old")
             check_equal(metric(server, HELD), 0, HELD)
+        calls.wait_until(lambda: volume.free_bytes() > TOPIC_BYTES, "the space")
         check_equal(steps(truncations), 0, "steps")
+
+
+def a_move_counts_on_the_space_of_removed_files(binary, scratch):
+    first = Path(scratch, "reclaiming-first").resolve()
+    with broker_on(binary, scratch, "discard", first=first) as (volume, server, client, _):
+        for topic, directory, count in (("old", volume.path / "data", BATCHES), ("coming", first, 2 * BATCHES)):
+            fill(client, topic, count)
+            check_equal(moving_replicas.move(client, topic, str(directory)), 0, "the error of a move")
+            moving_replicas.await_moved(client, topic, str(directory))
+        await_freed(server)
+        # Above the reserve, this is too little for the copy without the removed file's space.
+        leave_free(volume, 2 * TOPIC_BYTES)
+        with volume.outside(SEGMENT % "old").open("rb"):
+            client.delete_topic("old")
+            check_equal(metric(server, HELD), TOPIC_BYTES, HELD)
+            moving_replicas.throttle(client, 200_000)
+            copied = metric(server, COPIED)
+            check_equal(moving_replicas.move(client, "coming", str(volume.path / "data")), 0, "the error of a move")
+            calls.wait_until(lambda: metric(server, COPIED) > copied, "the copy to begin", seconds=60)
+        await_freed(server)
+        moving_replicas.throttle(client, None)
+        moving_replicas.await_moved(client, "coming", str(volume.path / "data"))
+
+
+def the_thread_has_the_priority_of_the_cleaner(binary, scratch):
+    for setting, policy in (("share", os.SCHED_BATCH), ("idle", os.SCHED_IDLE)):
+        with broker_on(binary, scratch, "nodiscard", f"--log_cleaner_cpu={setting}") as (_, server, client, _):
+            fill(client, "old", 20)
+            client.delete_topic("old")
+            [thread] = thread_directories(server, "log-reclaim")
+            calls.wait_until(lambda tid=int(os.path.basename(thread)), wanted=policy: os.sched_getscheduler(tid) == wanted,
+                             f"the policy of {setting}")
 
 
 ALL = [a_deleted_topic_is_freed_in_steps_while_the_broker_serves, retention_frees_in_steps_too,
        a_backup_that_reads_or_links_a_removed_segment_gets_all_of_it, without_discard_no_file_is_truncated,
-       a_disk_that_is_short_of_space_gets_it_back_at_once]
+       a_disk_that_is_short_of_space_gets_it_back_at_once, a_move_counts_on_the_space_of_removed_files,
+       the_thread_has_the_priority_of_the_cleaner]

@@ -78,6 +78,8 @@ gyre_cc_library(
         "//engine/broker/security/sasl:sasl_settings",
         "//engine/broker/sources:cluster_member",
         "//engine/concurrent:thread_factory",
+        "//engine/concurrent:thread_priority",
+        "//engine/fs:removed_file",
         "//engine/metrics:metric_registry",
         "//engine/network:memory_plan",
         "//engine/storage/cleaning:cleaner_threads",

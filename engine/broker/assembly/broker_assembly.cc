@@ -15,6 +15,7 @@
 #include "engine/broker/quotas/quota_rules.h"
 #include "engine/broker/security/sasl/sasl_settings.h"
 #include "engine/broker/sources/cluster_member.h"
+#include "engine/concurrent/thread_priority.h"
 #include "engine/network/memory_plan.h"
 #include "engine/storage/cleaning/cleaner_threads.h"
 #include "engine/storage/directory/directory_set.h"
@@ -265,14 +266,24 @@ absl::Status BrokerAssembly::Serve() {
     GYRE_ASSIGN_OR_RETURN(mover_thread_,
                           platform_.threads().Start("log-mover", mover, mover.wakeup()));
   }
+  GYRE_RETURN_IF_ERROR(StartReclaimers());
+  GYRE_RETURN_IF_ERROR(network_->Start());
+  StartPeriodicWork();
+  return absl::OkStatus();
+}
+
+absl::Status BrokerAssembly::StartReclaimers() {
+  const bool is_idle = broker_->cleaner().config().cpu == CleanerCpu::kIdle;
   for (const DirectoryState& state : broker_->logs().DirectoryStates()) {
     if (!state.status.ok()) continue;
     BlockReclaimer& reclaimer = state.directory->file_system().reclaimer();
-    GYRE_ASSIGN_OR_RETURN(reclaim_threads_.emplace_back(),
+    // Freeing the cached pages of a large file takes much CPU time. The simulation, which runs all
+    // bodies on one thread, has no such file.
+    reclaimer.BeforeFirstFile([is_idle] { LowerToBackground(is_idle); });
+    GYRE_ASSIGN_OR_RETURN(std::unique_ptr<RunningThread> thread,
                           platform_.threads().Start("log-reclaim", reclaimer, reclaimer.wakeup()));
+    reclaim_threads_.emplace_back(&reclaimer, std::move(thread));
   }
-  GYRE_RETURN_IF_ERROR(network_->Start());
-  StartPeriodicWork();
   return absl::OkStatus();
 }
 
@@ -351,7 +362,10 @@ void BrokerAssembly::Halt() {
   if (member_ != nullptr) member_->Stop();
   if (network_ != nullptr) network_->Stop();
   timer_thread_.reset();
-  reclaim_threads_.clear();
+  for (auto& [reclaimer, thread] : std::exchange(reclaim_threads_, {})) {
+    thread.reset();
+    unfreed_files_.push_back(reclaimer->TakeFiles());
+  }
 }
 
 void BrokerAssembly::Release() {

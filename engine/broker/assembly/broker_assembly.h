@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -23,6 +24,7 @@
 #include "engine/broker/broker.h"
 #include "engine/broker/handlers/apis.h"
 #include "engine/concurrent/thread_factory.h"
+#include "engine/fs/removed_file.h"
 #include "engine/metrics/metric_registry.h"
 #include "engine/storage/log/write_path.h"
 #include "engine/timer/timer.h"
@@ -30,6 +32,7 @@
 
 namespace gyre {
 
+class BlockReclaimer;
 class CleanerThreads;
 class MemberDriver;
 
@@ -76,6 +79,7 @@ class BrokerAssembly {
   absl::Status OpenBroker();
   std::vector<BrokerEndpointImage> AdvertisedEndpoints() const;
   absl::Status Serve();
+  absl::Status StartReclaimers();
   void StartPeriodicWork();
   void BeginDrain();
   bool TryFinishDrain();
@@ -105,7 +109,9 @@ class BrokerAssembly {
   std::unique_ptr<RunningThread> log_io_thread_;
   std::unique_ptr<CleanerThreads> cleaner_threads_;
   std::unique_ptr<RunningThread> mover_thread_;  // null with a single data directory
-  std::vector<std::unique_ptr<RunningThread>> reclaim_threads_;
+  std::vector<std::pair<BlockReclaimer*, std::unique_ptr<RunningThread>>> reclaim_threads_;
+  // The destructor frees these files, so that neither a clean stop nor a takeover waits for that.
+  std::vector<std::vector<RemovedFile>> unfreed_files_;
 };
 
 }  // namespace gyre

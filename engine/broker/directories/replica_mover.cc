@@ -65,9 +65,12 @@ std::optional<RecordedDirectory> FindRecorded(const MetadataImage& image, const 
 // A copy that cannot fit would only take the room of the target's producers for a while.
 absl::Status CheckRoomForCopy(const FutureLog& future) {
   const DataDirectory& target = future.target();
+  // The reclaimer frees its files before the space runs out.
+  const int64_t held_bytes = target.file_system().reclaimer().held_bytes();
   const absl::StatusOr<DiskSpace> space = target.file_system().Space(target.path());
   if (!space.ok()) return absl::OkStatus();
-  const int64_t room_bytes = space->usable_bytes - target.reserve()->ReservedOf(space->total_bytes);
+  const int64_t room_bytes =
+      space->usable_bytes + held_bytes - target.reserve()->ReservedOf(space->total_bytes);
   const int64_t needed_bytes = future.log()->size_bytes() - future.size_bytes();
   if (needed_bytes <= room_bytes) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat("the copy needs ", needed_bytes,

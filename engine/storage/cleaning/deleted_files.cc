@@ -25,7 +25,7 @@ bool DeletedFiles::TryRemoveOne(CleanerCpu cpu) {
     file = std::move(by_due_ms_.extract(by_due_ms_.begin()).mapped());
   }
   const auto remove = [&] { return file.file_system->Remove(file.path); };
-  // Freeing the cached pages of a large file takes much CPU time.
+  // Unless the BlockReclaimer takes the file, this call frees its pages, which takes much CPU time.
   const absl::Status removed =
       absl::EndsWith(file.path, ".log.deleted") ? RunAtLowPriority(cpu, remove) : remove();
   // The file's topic may have been deleted meanwhile.

@@ -13,11 +13,9 @@ gyre_cc_library(
     srcs = ["block_reclaimer.cc"],
     hdrs = ["block_reclaimer.h"],
     deps = [
-        "//engine/base:clock",
         "//engine/base:status_macros",
         "//engine/concurrent:event_count",
         "//engine/concurrent:mutex",
-        "//engine/concurrent:thread_priority",
         "//engine/concurrent:thread_runner",
         "//engine/fs:file_system",
         "//engine/fs:removed_file",

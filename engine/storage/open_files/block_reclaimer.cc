@@ -4,7 +4,6 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/status_macros.h"
-#include "engine/concurrent/thread_priority.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -13,9 +12,9 @@ namespace {
 // The wait for a file's readers doubles within these bounds.
 constexpr int64_t kMinReaderWaitNs = 10'000'000;
 constexpr int64_t kMaxReaderWaitNs = 5'000'000'000;
-// A turn takes one more step for each such time that its file is late, so that the thread keeps up
-// with any rate of removals.
-constexpr int64_t kLatenessPerStepNs = 60'000'000'000;
+// A turn frees one more step for each such time in which the thread has not rested, so that the
+// thread keeps up with any rate of removals.
+constexpr int64_t kBusyNsPerStep = 60'000'000'000;
 
 }  // namespace
 
@@ -23,11 +22,11 @@ absl::Status BlockReclaimer::Remove(const std::string& path,
                                     absl::FunctionRef<absl::Status()> unlink) {
   std::optional<Held> held = MaybeHold(path);
   GYRE_RETURN_IF_ERROR(unlink());
-  if (!held.has_value()) return absl::OkStatus();
+  if (!held.has_value() || held->file.HasName()) return absl::OkStatus();
   held_bytes_.fetch_add(held->size_bytes, std::memory_order_relaxed);
   {
     MutexLock lock(mutex_);
-    files_.emplace(held->removed_at_ns, *std::move(held));
+    files_.emplace(last_turn_ns_, *std::move(held));
   }
   wakeup_.NotifyOne();
   return absl::OkStatus();
@@ -44,8 +43,7 @@ std::optional<BlockReclaimer::Held> BlockReclaimer::MaybeHold(const std::string&
   if (size_bytes < kMinFileBytes || IsSpaceShort()) return std::nullopt;
   absl::StatusOr<FileRef> file = disk_.Open(path, OpenMode::kReadWrite);
   if (!file.ok()) return std::nullopt;
-  return Held{RemovedFile(*std::move(file)), size_bytes, options_.clock->NowNs(),
-              options_.discards};
+  return Held{RemovedFile(*std::move(file)), size_bytes, options_.discards};
 }
 
 bool BlockReclaimer::IsSpaceShort() const {
@@ -57,55 +55,64 @@ bool BlockReclaimer::RunOnce(int64_t now_ns) {
   ByDueNs::iterator first;
   {
     MutexLock lock(mutex_);
+    last_turn_ns_ = now_ns;
     first = files_.begin();
-    if (first == files_.end() || first->first > now_ns) return false;
+    if (first == files_.end() || first->first > now_ns) {
+      busy_since_ns_.reset();
+      return false;
+    }
   }
-  // Freeing the cached pages of a large file takes much CPU time. OnThreadStart cannot lower the
-  // priority, because a simulation calls that function on its only thread.
-  if (std::exchange(is_priority_due_, false)) LowerToBackground();
-  const std::optional<int64_t> next_ns = Step(first->second, first->first, now_ns);
-  if (next_ns == first->first) return true;
+  if (prepare_) std::exchange(prepare_, nullptr)();
+  busy_since_ns_ = busy_since_ns_.value_or(now_ns);
+  Held& held = first->second;
+  const Next next = Work(held, now_ns - *busy_since_ns_);
+  if (next == Next::kShrink) return true;
   ByDueNs::node_type node;
   {
     MutexLock lock(mutex_);
     node = files_.extract(first);
-    if (next_ns.has_value()) {
-      node.key() = *next_ns;
+    if (next == Next::kAwaitReaders) {
+      held.reader_wait_ns = std::clamp(2 * held.reader_wait_ns, kMinReaderWaitNs, kMaxReaderWaitNs);
+      node.key() = now_ns + held.reader_wait_ns;
       files_.insert(std::move(node));
       return true;
     }
   }
-  const int64_t size_bytes = node.mapped().size_bytes;
-  node = {};
+  const int64_t size_bytes = held.size_bytes;
+  node = {};  // Closes the file.
   held_bytes_.fetch_sub(size_bytes, std::memory_order_relaxed);
   return true;
 }
 
-std::optional<int64_t> BlockReclaimer::Step(Held& held, int64_t due_ns, int64_t now_ns) {
-  DCHECK_LE(due_ns, now_ns);
-  if (IsSpaceShort()) return std::nullopt;
-  switch (held.file.OtherUsers()) {
-    case RemovedFile::Users::kUnknown:
-      return std::nullopt;
-    case RemovedFile::Users::kReaders:
-      return now_ns + std::clamp(now_ns - held.removed_at_ns, kMinReaderWaitNs, kMaxReaderWaitNs);
-    case RemovedFile::Users::kNone:
-      break;
-  }
+BlockReclaimer::Next BlockReclaimer::Work(Held& held, int64_t busy_ns) {
+  if (IsSpaceShort()) return Next::kClose;
+  const RemovedFile::Users users = held.file.OtherUsers();
+  if (users == RemovedFile::Users::kReaders) return Next::kAwaitReaders;
   if (!held.is_discarded.has_value()) held.is_discarded = held.file.IsDiscarded();
-  if (!*held.is_discarded) return std::nullopt;
-  // After a failure the close frees the rest.
-  const int64_t left_bytes =
-      held.file.Shrink(1 + (now_ns - due_ns) / kLatenessPerStepNs).value_or(0);
-  if (left_bytes == 0) return std::nullopt;
-  held_bytes_.fetch_sub(std::exchange(held.size_bytes, left_bytes) - left_bytes,
+  if (users == RemovedFile::Users::kUnknown || !*held.is_discarded) return Next::kClose;
+  const absl::StatusOr<int64_t> left_bytes = held.file.Shrink(1 + busy_ns / kBusyNsPerStep);
+  LOG_IF(WARNING, !left_bytes.ok())
+      << left_bytes.status().message() << "; the rest of that removed file is freed in one piece";
+  if (left_bytes.value_or(0) == 0) return Next::kClose;
+  held_bytes_.fetch_sub(std::exchange(held.size_bytes, *left_bytes) - *left_bytes,
                         std::memory_order_relaxed);
-  return due_ns;
+  return Next::kShrink;
 }
 
 int64_t BlockReclaimer::NextDeadlineNs() const {
   MutexLock lock(mutex_);
   return files_.empty() ? kNever : files_.begin()->first;
+}
+
+std::vector<RemovedFile> BlockReclaimer::TakeFiles() {
+  DCHECK(!is_running_.load(std::memory_order_relaxed));
+  std::vector<RemovedFile> files;
+  MutexLock lock(mutex_);
+  for (auto& [due_ns, held] : std::exchange(files_, {})) {
+    held_bytes_.fetch_sub(held.size_bytes, std::memory_order_relaxed);
+    files.push_back(std::move(held.file));
+  }
+  return files;
 }
 
 }  // namespace gyre

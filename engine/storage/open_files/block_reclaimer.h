@@ -7,7 +7,7 @@
 // the disk is short of space. The last close then frees the file at once.
 //
 // Threads: the ThreadBody on the thread `log-reclaim`; the rest any.
-// Owns: a descriptor of each file; the destructor frees the files that are left.
+// Owns: a descriptor of each file.
 // Borrows: the FileSystem.
 #ifndef GYRE_ENGINE_STORAGE_OPEN_FILES_BLOCK_RECLAIMER_H_
 #define GYRE_ENGINE_STORAGE_OPEN_FILES_BLOCK_RECLAIMER_H_
@@ -15,15 +15,16 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "engine/base/clock.h"
 #include "engine/concurrent/event_count.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/concurrent/thread_runner.h"
@@ -38,8 +39,6 @@ struct BlockReclaimerOptions {
   // The disk is short of space below these bytes plus a tenth of its size.
   int64_t reserved_bytes = 0;
   std::optional<bool> discards;  // unset: as the mount says
-  bool lowers_priority = true;   // of the thread, at its first file
-  const Clock* clock = &Clock::Real();
 };
 
 class BlockReclaimer final : public ThreadBody {
@@ -48,13 +47,18 @@ class BlockReclaimer final : public ThreadBody {
   static constexpr int64_t kMinFileBytes = 1 << 20;
 
   BlockReclaimer(FileSystem& disk, BlockReclaimerOptions options)
-      : disk_(disk), options_(std::move(options)), is_priority_due_(options_.lowers_priority) {}
+      : disk_(disk), options_(std::move(options)) {}
 
   // Returns the result of `unlink`, which removes the name `path`.
   absl::Status Remove(const std::string& path, absl::FunctionRef<absl::Status()> unlink)
       ABSL_LOCKS_EXCLUDED(mutex_);
   // The bytes that have no name any more, and are not free yet.
   int64_t held_bytes() const { return held_bytes_.load(std::memory_order_relaxed); }
+
+  // Before the thread starts. The thread calls `prepare` before it works on its first file.
+  void BeforeFirstFile(std::function<void()> prepare) { prepare_ = std::move(prepare); }
+  // After the thread has ended. The caller chooses the time to free these files.
+  std::vector<RemovedFile> TakeFiles() ABSL_LOCKS_EXCLUDED(mutex_);
 
   EventCount& wakeup() { return wakeup_; }
   void OnThreadStart() override { is_running_.store(true, std::memory_order_relaxed); }
@@ -67,27 +71,31 @@ class BlockReclaimer final : public ThreadBody {
   struct Held {
     RemovedFile file;
     int64_t size_bytes = 0;
-    int64_t removed_at_ns = 0;
     std::optional<bool> is_discarded;
+    int64_t reader_wait_ns = 0;
   };
+  enum class Next : uint8_t { kShrink, kAwaitReaders, kClose };
   using ByDueNs = std::multimap<int64_t, Held>;
 
   bool IsSpaceShort() const;
   std::optional<Held> MaybeHold(const std::string& path) ABSL_LOCKS_EXCLUDED(mutex_);
-  // Returns the time of the file's next step, or nothing if the file is to be closed.
-  std::optional<int64_t> Step(Held& held, int64_t due_ns, int64_t now_ns);
+  Next Work(Held& held, int64_t busy_ns);
 
   FileSystem& disk_;
   const BlockReclaimerOptions options_;
-  bool is_priority_due_;  // only the thread uses it
   EventCount wakeup_;
   // Relaxed: no other data depends on these values.
   std::atomic<bool> is_running_{false};
   std::atomic<int64_t> held_bytes_{0};
 
+  // Only the thread uses these.
+  std::function<void()> prepare_;
+  std::optional<int64_t> busy_since_ns_;
+
   mutable Mutex mutex_;  // never held over I/O
   // Only the thread changes or erases an element, so it uses an element without the lock.
   ByDueNs files_ ABSL_GUARDED_BY(mutex_);
+  int64_t last_turn_ns_ ABSL_GUARDED_BY(mutex_) = 0;  // a new file is due from then on
 };
 
 }  // namespace gyre

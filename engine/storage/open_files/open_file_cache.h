@@ -5,9 +5,9 @@
 // calls spell its path alike. A removed file stays readable when it has a second reference. Other
 // removed files stay readable up to a quarter of the capacity, and then answer ENOENT.
 //
-// All I/O of a data directory passes here. The cache therefore also counts the calls that may wait
-// for the disk, repeats a call that found no space if the ballast makes room, and offers removed
-// files to the BlockReclaimer.
+// All I/O of a data directory's named files passes here. The cache therefore also counts the calls
+// that may wait for the disk, repeats a call that found no space if the ballast makes room, and
+// offers removed files to the BlockReclaimer.
 //
 // Threads: any; see OpenFileTable.
 // Borrows: the wrapped FileSystem, which outlives the files. The files may outlive the cache.

@@ -1,7 +1,9 @@
 #include "engine/storage/open_files/block_reclaimer.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/mman.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include <array>
@@ -55,12 +57,10 @@ class BlockReclaimerTest : public ::testing::Test {
   ~BlockReclaimerTest() override { EXPECT_TRUE(FileSystem::Real().RemoveRecursively(root_).ok()); }
 
   void Start(bool discards) {
-    reclaimer_.emplace(disk_, BlockReclaimerOptions{.directory = root_,
-                                                    .max_files = 2,
-                                                    .reserved_bytes = 50 * kMiB,
-                                                    .discards = discards,
-                                                    .lowers_priority = false,
-                                                    .clock = &clock_});
+    reclaimer_.emplace(
+        disk_,
+        BlockReclaimerOptions{
+            .directory = root_, .max_files = 2, .reserved_bytes = 50 * kMiB, .discards = discards});
     reclaimer_->OnThreadStart();
   }
 
@@ -110,10 +110,13 @@ TEST_F(BlockReclaimerTest, WithoutDiscardsAFileGoesInOneTurn) {
   EXPECT_EQ(RunTurns(), Turns{0});
 }
 
-TEST_F(BlockReclaimerTest, ALateFileTakesLargerSteps) {
+TEST_F(BlockReclaimerTest, TheStepsGrowUntilTheThreadRests) {
   Remove(NewFile(17 * kMiB));
+  ASSERT_TRUE(reclaimer_->RunOnce(clock_.NowNs()));
   clock_.AdvanceMs(60'000);
-  EXPECT_EQ(RunTurns(), (Turns{12, 4, 0}));
+  EXPECT_EQ(RunTurns(), (Turns{8, 0}));
+  Remove(NewFile(8 * kMiB));
+  EXPECT_EQ(RunTurns(), (Turns{4, 0}));
 }
 
 TEST_F(BlockReclaimerTest, AReaderKeepsItsFileWholeAndHoldsUpNoOtherFile) {
@@ -131,10 +134,13 @@ TEST_F(BlockReclaimerTest, AReaderKeepsItsFileWholeAndHoldsUpNoOtherFile) {
   EXPECT_EQ(reader->SizeBytes().value(), 5 * kMiB);
   reader = FileRef();
   AwaitNextTurn();
-  EXPECT_EQ(RunTurns(), (Turns{4, 0})) << "the wait for the reader is no lateness";
+  EXPECT_EQ(RunTurns(), (Turns{4, 0}));
 }
 
 TEST_F(BlockReclaimerTest, AMappingKeepsItsFileWhole) {
+  struct statfs volume = {};
+  ASSERT_EQ(statfs(root_.c_str(), &volume), 0);
+  if (volume.f_type == OVERLAYFS_SUPER_MAGIC) GTEST_SKIP() << "no file of an overlay shrinks";
   const std::string path = NewFile(5 * kMiB);
   void* const mapping = mmap(nullptr, 5 * kMiB, PROT_READ, MAP_SHARED,
                              UniqueFd(open(path.c_str(), O_RDONLY | O_CLOEXEC)).get(), 0);
@@ -171,7 +177,7 @@ TEST_F(BlockReclaimerTest, AFileWithAnotherNameStaysWhole) {
     const std::string other_name = path + ".link";
     ASSERT_EQ(make_link(path.c_str(), other_name.c_str()), 0);
     Remove(other_name);
-    EXPECT_EQ(RunTurns(), Turns{0});
+    EXPECT_EQ(RunTurns(), Turns{});
     EXPECT_EQ(FileSystem::Real().Stamp(path).value().size_bytes, 5 * kMiB);
   }
 }
@@ -191,7 +197,9 @@ TEST_F(BlockReclaimerTest, SmallFilesAndFilesBeyondTheBoundAreNotHeld) {
 }
 
 TEST_F(BlockReclaimerTest, NoFileIsHeldWithoutTheThread) {
+  Remove(NewFile(1 * kMiB));
   reclaimer_->OnThreadStop();
+  EXPECT_EQ(reclaimer_->TakeFiles().size(), 1);
   Remove(NewFile(1 * kMiB));
   EXPECT_EQ(reclaimer_->held_bytes(), 0);
 }
