@@ -18,14 +18,19 @@ COPIED = "gyre_log_move_copied_bytes_total"
 SEGMENT = "data/%s-0/00000000000000000000.log"
 BATCHES = 100  # three steps
 TOPIC_BYTES = BATCHES * len(LARGE_BATCH)
+BRIEF = {"segment.bytes": str(6 << 20), "retention.bytes": "1"}
+
+
+def small_volume(scratch, mount_option):
+    if mmap.PAGESIZE != 4096:
+        raise Skip("the steps differ with larger pages")
+    return SmallVolume(scratch, 96, "ext4", mount_options=[mount_option])
 
 
 @contextlib.contextmanager
 def broker_on(binary, scratch, mount_option, *flags, first=None):
     """Yields a volume, a broker there, a client, and the watch over the broker's truncations."""
-    if mmap.PAGESIZE != 4096:
-        raise Skip("the steps differ with larger pages")
-    with SmallVolume(scratch, 96, "ext4", mount_options=[mount_option]) as volume:
+    with small_volume(scratch, mount_option) as volume:
         server = volume.broker(binary, "--log_io=buffered", *flags, first=first)
         with watching(server, "ftruncate") as truncations, Client(server.port) as client:
             yield volume, server, client, truncations
@@ -72,9 +77,19 @@ def a_deleted_topic_is_freed_in_steps_while_the_broker_serves(binary, scratch):
 
 def retention_frees_in_steps_too(binary, scratch):
     with broker_on(binary, scratch, "discard") as (_, server, client, truncations):
-        fill(client, "brief", **{"segment.bytes": str(6 << 20), "retention.bytes": "1", "file.delete.delay.ms": "0"})
+        fill(client, "brief", **BRIEF, **{"file.delete.delay.ms": "0"})
         calls.wait_until(lambda: steps(truncations) == 2, "the steps of the first segment")
         await_freed(server)
+
+
+def a_start_frees_the_files_of_deleted_segments_in_steps(binary, scratch):
+    with small_volume(scratch, "discard") as volume:
+        with volume.broker(binary) as server, Client(server.port) as client:
+            fill(client, "brief", **BRIEF)
+            calls.wait_until(volume.outside(SEGMENT % "brief" + ".deleted").exists, "retention")
+            check_equal(server.stop(), 0, "exit code")
+        with watching(volume.broker(binary), "ftruncate") as truncations:
+            calls.wait_until(lambda: steps(truncations) == 2, "the steps of the first segment")
 
 
 def a_backup_that_reads_or_links_a_removed_segment_gets_all_of_it(binary, scratch):
@@ -146,6 +161,7 @@ def the_thread_has_the_priority_of_the_cleaner(binary, scratch):
 
 
 ALL = [a_deleted_topic_is_freed_in_steps_while_the_broker_serves, retention_frees_in_steps_too,
+       a_start_frees_the_files_of_deleted_segments_in_steps,
        a_backup_that_reads_or_links_a_removed_segment_gets_all_of_it, without_discard_no_file_is_truncated,
        a_disk_that_is_short_of_space_gets_it_back_at_once, a_move_counts_on_the_space_of_removed_files,
        the_thread_has_the_priority_of_the_cleaner]

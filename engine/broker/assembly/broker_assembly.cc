@@ -226,6 +226,7 @@ absl::Status BrokerAssembly::OpenBroker() {
   broker.config.quota_windows = {network.quota_window_num, network.quota_window_size_seconds};
   broker.file_io = &platform_.FileIoOf(*log_io_);
   broker.write_path = write_path_.get();
+  broker.directory.reclaims_in_background = true;
   broker.clock = &clock_;
   broker.timer = &timer_;
   broker.lane = &network_->continuations();
@@ -239,7 +240,23 @@ absl::Status BrokerAssembly::OpenBroker() {
   if (member_ != nullptr) GYRE_RETURN_IF_ERROR(member_->Equip(broker));
   GYRE_ASSIGN_OR_RETURN(broker_, Broker::Open(broker));
   broker_->AddMetrics(metrics_);
+  GYRE_RETURN_IF_ERROR(StartReclaimers());
   return member_ != nullptr ? member_->Start(*broker_->member()) : absl::OkStatus();
+}
+
+absl::Status BrokerAssembly::StartReclaimers() {
+  const bool is_idle = broker_->cleaner().config().cpu == CleanerCpu::kIdle;
+  for (const DirectoryState& state : broker_->logs().DirectoryStates()) {
+    if (!state.status.ok()) continue;
+    BlockReclaimer& reclaimer = state.directory->file_system().reclaimer();
+    // Freeing the cached pages of a large file takes much CPU time. The simulation, which runs all
+    // bodies on one thread, has no such file.
+    reclaimer.BeforeFirstFile([is_idle] { LowerToBackground(is_idle); });
+    GYRE_ASSIGN_OR_RETURN(std::unique_ptr<RunningThread> thread,
+                          platform_.threads().Start("log-reclaim", reclaimer, reclaimer.wakeup()));
+    reclaim_threads_.emplace_back(&reclaimer, std::move(thread));
+  }
+  return absl::OkStatus();
 }
 
 std::vector<BrokerEndpointImage> BrokerAssembly::AdvertisedEndpoints() const {
@@ -266,24 +283,8 @@ absl::Status BrokerAssembly::Serve() {
     GYRE_ASSIGN_OR_RETURN(mover_thread_,
                           platform_.threads().Start("log-mover", mover, mover.wakeup()));
   }
-  GYRE_RETURN_IF_ERROR(StartReclaimers());
   GYRE_RETURN_IF_ERROR(network_->Start());
   StartPeriodicWork();
-  return absl::OkStatus();
-}
-
-absl::Status BrokerAssembly::StartReclaimers() {
-  const bool is_idle = broker_->cleaner().config().cpu == CleanerCpu::kIdle;
-  for (const DirectoryState& state : broker_->logs().DirectoryStates()) {
-    if (!state.status.ok()) continue;
-    BlockReclaimer& reclaimer = state.directory->file_system().reclaimer();
-    // Freeing the cached pages of a large file takes much CPU time. The simulation, which runs all
-    // bodies on one thread, has no such file.
-    reclaimer.BeforeFirstFile([is_idle] { LowerToBackground(is_idle); });
-    GYRE_ASSIGN_OR_RETURN(std::unique_ptr<RunningThread> thread,
-                          platform_.threads().Start("log-reclaim", reclaimer, reclaimer.wakeup()));
-    reclaim_threads_.emplace_back(&reclaimer, std::move(thread));
-  }
   return absl::OkStatus();
 }
 

@@ -77,9 +77,9 @@ class BrokerAssembly {
   absl::Status StartThreads();
   absl::Status OpenNetwork();
   absl::Status OpenBroker();
+  absl::Status StartReclaimers();
   std::vector<BrokerEndpointImage> AdvertisedEndpoints() const;
   absl::Status Serve();
-  absl::Status StartReclaimers();
   void StartPeriodicWork();
   void BeginDrain();
   bool TryFinishDrain();

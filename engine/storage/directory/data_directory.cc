@@ -25,8 +25,6 @@ constexpr absl::string_view kLogStartName = "log-start-offset-checkpoint";
 constexpr absl::string_view kCleanerName = "cleaner-offset-checkpoint";
 constexpr absl::string_view kPartitionMetadataName = "partition.metadata";
 constexpr int kMetaVersion = 1;
-// The reclaimer's descriptors come on top of the cache's.
-constexpr size_t kOpenFilesPerReclaimed = 8;
 
 using Properties = std::map<std::string, std::string>;
 
@@ -91,15 +89,21 @@ std::string Get(const Properties& properties, const std::string& key) {
   return found == properties.end() ? std::string() : found->second;
 }
 
+BlockReclaimerOptions ReclaimerOptionsOf(const std::string& path,
+                                         const DataDirectoryOptions& options) {
+  // The reclaimer's descriptors come on top of the cache's.
+  return {.directory = path,
+          .max_files = options.reclaims_in_background ? options.max_open_files / 8 : 0,
+          .reserved_bytes = std::max<int64_t>(options.min_free_bytes, 0)};
+}
+
 }  // namespace
 
 DataDirectory::DataDirectory(FileSystem& file_system, std::string path,
                              const DataDirectoryOptions& options)
     : ballast_(std::make_shared<Ballast>(file_system, path)),
       file_system_(file_system, options.max_open_files, ballast_,
-                   {.directory = path,
-                    .max_files = options.max_open_files / kOpenFilesPerReclaimed,
-                    .reserved_bytes = std::max<int64_t>(options.min_free_bytes, 0)}),
+                   ReclaimerOptionsOf(path, options)),
       path_(std::move(path)),
       reserve_(
           std::make_shared<DiskReserve>(file_system_, path_, options.min_free_bytes, ballast_)) {}

@@ -39,6 +39,8 @@ struct DataDirectoryOptions {
   Uuid fresh_directory_id;
   size_t max_open_files = 1024;  // see OpenFileCache
   int64_t min_free_bytes = DiskReserve::kAutomatic;
+  // True if the caller will give the directory's BlockReclaimer a thread.
+  bool reclaims_in_background = false;
 };
 
 class DataDirectory {

@@ -33,7 +33,6 @@ absl::Status BlockReclaimer::Remove(const std::string& path,
 }
 
 std::optional<BlockReclaimer::Held> BlockReclaimer::MaybeHold(const std::string& path) {
-  if (!is_running_.load(std::memory_order_relaxed)) return std::nullopt;
   {
     // Concurrent removers may exceed the bound by one file each.
     MutexLock lock(mutex_);
@@ -105,7 +104,6 @@ int64_t BlockReclaimer::NextDeadlineNs() const {
 }
 
 std::vector<RemovedFile> BlockReclaimer::TakeFiles() {
-  DCHECK(!is_running_.load(std::memory_order_relaxed));
   std::vector<RemovedFile> files;
   MutexLock lock(mutex_);
   for (auto& [due_ns, held] : std::exchange(files_, {})) {

@@ -3,8 +3,8 @@
 // blocks, the files shrink in small steps, and durable writes pass between the steps
 // (decision 0078).
 //
-// The reclaimer takes no file while its thread does not run, while it holds `max_files`, or while
-// the disk is short of space. The last close then frees the file at once.
+// The reclaimer takes no file while it holds `max_files`, or while the disk is short of space. The
+// last close then frees the file at once.
 //
 // Threads: the ThreadBody on the thread `log-reclaim`; the rest any.
 // Owns: a descriptor of each file.
@@ -61,8 +61,6 @@ class BlockReclaimer final : public ThreadBody {
   std::vector<RemovedFile> TakeFiles() ABSL_LOCKS_EXCLUDED(mutex_);
 
   EventCount& wakeup() { return wakeup_; }
-  void OnThreadStart() override { is_running_.store(true, std::memory_order_relaxed); }
-  void OnThreadStop() override { is_running_.store(false, std::memory_order_relaxed); }
   // Takes one step, which waits for the disk.
   bool RunOnce(int64_t now_ns) override ABSL_LOCKS_EXCLUDED(mutex_);
   int64_t NextDeadlineNs() const override ABSL_LOCKS_EXCLUDED(mutex_);
@@ -84,9 +82,7 @@ class BlockReclaimer final : public ThreadBody {
   FileSystem& disk_;
   const BlockReclaimerOptions options_;
   EventCount wakeup_;
-  // Relaxed: no other data depends on these values.
-  std::atomic<bool> is_running_{false};
-  std::atomic<int64_t> held_bytes_{0};
+  std::atomic<int64_t> held_bytes_{0};  // Relaxed: no other data depends on the value.
 
   // Only the thread uses these.
   std::function<void()> prepare_;

@@ -61,7 +61,6 @@ class BlockReclaimerTest : public ::testing::Test {
         disk_,
         BlockReclaimerOptions{
             .directory = root_, .max_files = 2, .reserved_bytes = 50 * kMiB, .discards = discards});
-    reclaimer_->OnThreadStart();
   }
 
   std::string NewFile(int64_t size_bytes) {
@@ -196,11 +195,10 @@ TEST_F(BlockReclaimerTest, SmallFilesAndFilesBeyondTheBoundAreNotHeld) {
   EXPECT_EQ(RunTurns(), (Turns{1, 0}));
 }
 
-TEST_F(BlockReclaimerTest, NoFileIsHeldWithoutTheThread) {
+TEST_F(BlockReclaimerTest, TheOwnerMayTakeTheFilesThatAreLeft) {
   Remove(NewFile(1 * kMiB));
-  reclaimer_->OnThreadStop();
   EXPECT_EQ(reclaimer_->TakeFiles().size(), 1);
-  Remove(NewFile(1 * kMiB));
+  EXPECT_EQ(RunTurns(), Turns{});
   EXPECT_EQ(reclaimer_->held_bytes(), 0);
 }
 
