@@ -39,6 +39,7 @@ class FileRing final : public FileIo, public ThreadBody, public ThreadWaiter {
   void Wake() override;
 
   size_t in_flight() const { return slots_.size() - free_slots_.size(); }
+  bool is_arena_registered() const { return is_arena_registered_; }
   RingStats ring_stats() const { return ring_->stats(); }
 
  private:

@@ -110,6 +110,7 @@ TEST_P(FileRingTest, WritesDurablyFromTheRegisteredArenaAndFromOtherMemory) {
     expected.append(File::kPageBytes, letter);
   }
   EXPECT_EQ(*FileSystem::Real().ReadFile(path), expected);
+  EXPECT_EQ(ring_.is_arena_registered(), FeaturesOf(GetParam()).Has(Feature::kRegisteredBuffers));
 }
 
 TEST_P(FileRingTest, ReportsTheErrorOfTheKernel) {
