@@ -1,4 +1,5 @@
 """A fetch of records that are only on the disk leaves the kernel's read-ahead undisturbed."""
+import itertools
 import os
 import resource
 from functools import partial
@@ -80,5 +81,34 @@ def hot_and_cold_pages_are_told_apart_on_an_overlay(binary, scratch):
         check_fetches(volume.enter(binary), volume.path / "data", home / "upper/data")
 
 
+def a_cold_fetch_of_many_partitions_serves_some_at_a_time(binary, scratch):
+    directory, count = Path(scratch, "cold-partitions"), 16
+    with Gyred(binary, str(directory)) as server, Client(server.port) as client:
+        def served(**fields):
+            wanted = [dict(partition=index, partition_max_bytes=FETCH_BYTES) for index in range(count)]
+            answer = client.call("Fetch", 12, max_wait_ms=60_000, max_bytes=50 << 20,
+                                 topics=[dict(topic="t", partitions=wanted)], **fields)
+            partitions = answer["responses"][0]["partitions"]
+            check_equal({(each["error_code"], each["high_watermark"]) for each in partitions}, {(0, 110)}, "the ends")
+            return sum(bool(each["records"]) for each in partitions)
+
+        def served_cold(min_bytes):
+            for segment in segments:
+                evict(segment)
+            return served(min_bytes=min_bytes)
+
+        # Without an index the handler reads through each range, whatever the disk's read-ahead is.
+        calls.create_topic(client, "t", count, {"index.interval.bytes": str(2 * FETCH_BYTES)})
+        for index, _ in itertools.product(range(count), range(110)):
+            check_equal(client.produce("t", index, BATCH, acks=1)[0], 0, "produce")
+        calls.wait_until(lambda: set(calls.end_offsets(client, "t", count).values()) == {110}, "the syncs")
+        segments = list(directory.glob("t-*/*.log"))
+        if not can_be_cold(segments[0]):
+            raise Skip("the file system reads from no disk")
+        calls.wait_until(lambda: 4 < served_cold(1) < count, "a shortened fetch", seconds=30)
+        check_equal(served_cold((count - 1) * FETCH_BYTES), count, "partitions for a large min_bytes")
+        calls.wait_until(lambda: served(min_bytes=1) == count, "a whole fetch of cached records", seconds=30)
+
+
 ALL = [a_cold_fetch_ends_at_an_index_entry_and_asks_for_more_read_ahead,
-       hot_and_cold_pages_are_told_apart_on_an_overlay]
+       hot_and_cold_pages_are_told_apart_on_an_overlay, a_cold_fetch_of_many_partitions_serves_some_at_a_time]

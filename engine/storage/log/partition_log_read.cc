@@ -227,6 +227,8 @@ std::optional<ReadResult> PartitionLog::TryRead(int64_t offset, int64_t max_byte
     NoteReader(0);
     return result;
   }
+  // The search for the first batch could read from the disk.
+  if (max_bytes <= 0 && !min_one_batch) return result;
   // The log start may pass `offset` during this read, and a deleted file may be unreadable.
   const auto out_of_range = [&] {
     result.log_start_offset = log_start_offset();

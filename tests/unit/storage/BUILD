@@ -33,6 +33,7 @@ gyre_cc_test(
         ":storage_test_util",
         "//engine/base:endian",
         "//engine/base:random",
+        "//engine/concurrent:blocking",
         "//engine/record:compression",
         "//engine/storage/index:offset_index",
         "//engine/storage/log:partition_log",

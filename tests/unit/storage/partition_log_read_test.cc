@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "engine/base/random.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/record/compression.h"
 #include "engine/storage/log/partition_log.h"
 #include "gtest/gtest.h"
@@ -93,6 +94,19 @@ TEST(PartitionLogTest, TheFirstBatchIsReturnedEvenIfLargerThanTheLimit) {
   f.Add(MakeBatch("a", 2));
   EXPECT_GT(f.Read(0, 1).slice.size_bytes, 1);
   EXPECT_EQ(f.Read(0, 1, INT64_MAX, /*min_one_batch=*/false).slice.size_bytes, 0);
+}
+
+TEST(PartitionLogTest, AReadThatMayGetNoByteNeedsNoSearch) {
+  LogFixture f;
+  f.Create();
+  f.Add(MakeBatch("a", 2));
+  const BlockingScope no_search(Blocking::kForbidden);
+  EXPECT_FALSE(f.log->TryRead(1, 0, INT64_MAX, /*min_one_batch=*/true).has_value());
+  const ReadResult read = f.log->TryRead(1, 0, INT64_MAX, /*min_one_batch=*/false)
+                              .value_or(ReadResult{.error = ErrorCode::kUnknownServerError});
+  EXPECT_EQ(read.error, ErrorCode::kNone);
+  EXPECT_EQ(read.slice.size_bytes, 0);
+  EXPECT_EQ(read.next_offset, 1);
 }
 
 TEST(PartitionLogTest, AnOffsetInsideABatchReturnsTheWholeBatch) {

@@ -37,6 +37,7 @@ gyre_cc_library(
     ],
     hdrs = ["fetch_operation.h"],
     deps = [
+        ":cold_read_limit",
         ":follower_fetch",
         ":leader_hints",
         ":outgoing_records",
@@ -245,4 +246,9 @@ gyre_cc_library(
         "//engine/broker/partitions:replica_manager",
         "//tools/third_party:absl",
     ],
+)
+
+gyre_cc_library(
+    name = "cold_read_limit",
+    hdrs = ["cold_read_limit.h"],
 )

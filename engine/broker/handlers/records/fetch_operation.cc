@@ -7,6 +7,7 @@
 #include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
+#include "engine/broker/handlers/records/cold_read_limit.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
@@ -168,13 +169,15 @@ void FetchOperation::ReadEach() {
   read_bytes_ = 0;
   ready_bytes_ = 0;
   must_tell_ = has_lost_partition_;
+  ColdReadLimit cold_limit;
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
       if (needs_read_) return;
       // The first batch of the answer is given whole, whatever its size, so that
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;
-      const int64_t max_bytes = std::min(state.max_bytes, max_bytes_ - read_bytes_);
+      const bool is_full = cold_limit.IsReached(read_bytes_) && read_bytes_ >= min_bytes_;
+      const int64_t max_bytes = is_full ? 0 : std::min(state.max_bytes, max_bytes_ - read_bytes_);
       Read(state, std::max<int64_t>(max_bytes, 0), first_data);
       read_bytes_ += state.slice.size_bytes;
       ready_bytes_ += state.ready_bytes;

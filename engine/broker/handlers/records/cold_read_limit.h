@@ -1,0 +1,48 @@
+// Ends a fetch over many partitions early, once its reads have asked the disk for many bytes. Each
+// partition's read starts the kernel's read-ahead, and durable writes wait behind the sum of those
+// reads (decision 0079).
+//
+// Threads: one object for each pass over the partitions, on that pass's thread.
+#ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_COLD_READ_LIMIT_H_
+#define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_COLD_READ_LIMIT_H_
+
+#include <sys/resource.h>
+
+#include <cstdint>
+#include <optional>
+
+namespace gyre {
+
+class ColdReadLimit {
+ public:
+  // `response_bytes`: the records that the pass has found so far. Once true, the answer stays true.
+  bool IsReached(int64_t response_bytes) {
+    if (!is_reached_ && response_bytes >= next_look_bytes_) {
+      next_look_bytes_ = response_bytes + kBytesPerLook;
+      const int64_t disk_bytes = DiskBytesOfThisThread();
+      first_disk_bytes_ = first_disk_bytes_.value_or(disk_bytes);
+      is_reached_ = disk_bytes - *first_disk_bytes_ >= kMaxDiskBytes;
+    }
+    return is_reached_;
+  }
+
+ private:
+  static constexpr int64_t kMaxDiskBytes = 8 << 20;
+  // A look is a system call, which the small fetches at the tail never make.
+  static constexpr int64_t kBytesPerLook = 512 << 10;
+
+  // The kernel counts a read, also one ahead, when the thread submits it.
+  static int64_t DiskBytesOfThisThread() {
+    rusage usage = {};
+    getrusage(RUSAGE_THREAD, &usage);
+    return int64_t{usage.ru_inblock} * 512;
+  }
+
+  int64_t next_look_bytes_ = kBytesPerLook;
+  std::optional<int64_t> first_disk_bytes_;
+  bool is_reached_ = false;
+};
+
+}  // namespace gyre
+
+#endif  // GYRE_ENGINE_BROKER_HANDLERS_RECORDS_COLD_READ_LIMIT_H_
