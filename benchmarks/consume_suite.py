@@ -1,16 +1,29 @@
 """The read path beside Apache Kafka, an earlier build and bare sendfile, and its effect on producers."""
 import contextlib
+import itertools
+import json
 import os
 import re
+import signal
+import subprocess
+import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from before_suite import AT_MOST, NOT_WORSE
 from contenders import Broker, brokers, fill, ours, own_gyred, produce, take_turns
-from figures import MB_PER_CPU_SECOND, P50, P99, Result, add_rows, cpu_per, median, size
+from everyday_suite import serving_cpu_seconds
+from figures import MB_PER_CPU_SECOND, P50, P99, Figure, Result, add_rows, cpu_per, median, size
 from file_suite import make_file, scratch
 from harness import CLIENT_CORE, Suite
+from java_clients import java_clients
+
+# The modules above have put tests/interop on the path.
+import calls
+from messages import Client
 
 BARE_SENDFILE = "header + sendfile"
 TAIL_BYTES = 4 << 20
@@ -94,6 +107,13 @@ def bytes_from_disk(pid: int) -> int:
     return int(re.findall(r"read_bytes: (\d+)", Path(f"/proc/{pid}/io").read_text())[0])
 
 
+def evict(broker: Broker, topic: str) -> None:
+    for path in broker.segments(topic, ""):
+        with path.open("rb") as file:
+            os.fsync(file)
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
 def cold_reader(suite: Suite) -> None:
     """What does a consumer of cold data, at 100 MB/s, do to the p99 of a producer of 2,000 records a second?"""
     seconds, megabytes = size(suite, 0.05, 1.5, 4), size(suite, 8, 170, 440)
@@ -102,9 +122,7 @@ def cold_reader(suite: Suite) -> None:
         alone = partial(produce, suite, broker, seconds=seconds, **STEADY_PRODUCER)
 
         def beside_reader() -> Result:
-            for path in broker.segments(topic):
-                with path.open("rb") as file:
-                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            evict(broker, topic)
             before = bytes_from_disk(broker.pid)
             reader = background.submit(suite.run_client, "broker_client", broker, CLIENT_CORE, mode="fetch",
                                        topic=topic, connections=1, warmup_megabytes=0, megabytes=megabytes,
@@ -118,5 +136,47 @@ def cold_reader(suite: Suite) -> None:
              f"the disk read {median(got['beside'], 'cold'):.0%} of the fetched bytes", alone=1.2)
 
 
+def produce_during(suite: Suite, broker: Broker, work: Callable[[], None], **flags: Any) -> Result:
+    """The figures of a steady producer that runs for as long as `work` takes."""
+    with broker.topic() as topic, Client(broker.port) as client:
+        command = suite.client_command("rdkafka_client", broker, CLIENT_CORE, topic=topic, warmup_seconds=0.1,
+                                       **STEADY_PRODUCER, **flags)
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as producer:
+            try:
+                calls.wait_until(lambda: calls.end_offsets(client, topic, 1)[0] > 0.1 * STEADY_PRODUCER["rate"],
+                                 "the end of the producer's warm-up", seconds=30)
+                work()
+            finally:
+                producer.send_signal(signal.SIGINT)
+            return json.loads(producer.communicate()[0])
+
+
+def catch_up(suite: Suite) -> None:
+    """How fast does Java's consumer read 64 partitions from the disk, and how long does acks=all take meanwhile?"""
+    clients, records, groups = java_clients(suite), size(suite, 1000, 700_000, 2_000_000), itertools.count()
+
+    def run(broker: Broker, topic: str) -> Result:
+        result = {"operations": records, "bytes": records * 1024.0}
+
+        def consume() -> None:
+            began, cpu = time.monotonic(), serving_cpu_seconds(broker)
+            clients.consumer_performance(broker.port, topic, f"catch-up-{next(groups)}", records)
+            result.update(seconds=time.monotonic() - began, server_cpu_us=(serving_cpu_seconds(broker) - cpu) * 1e6)
+
+        evict(broker, topic)
+        return {**produce_during(suite, broker, consume, acks="all"), **result}
+
+    with contextlib.ExitStack() as topics:
+        filled = {}
+        for broker in brokers(suite).values():
+            filled[broker.port] = topics.enter_context(broker.topic(size(suite, 4, 64, 64)))
+            clients.producer_performance(broker.port, filled[broker.port], records, ["--record-size", "1024"])
+        got = take_turns(suite, lambda broker: run(broker, filled[broker.port]), "catching up", 15)
+    add_rows(suite, "catching up, time", Figure("s", lambda r: r["seconds"]), got, before=AT_MOST)
+    add_rows(suite, "catching up, CPU with the producer's", MB_PER_CPU_SECOND, got)
+    add_rows(suite, "catching up, a producer's p50", P50, got)
+    add_rows(suite, "catching up, a producer's p99", P99, got)
+
+
 BENCHMARKS = {"fetch_sizes": fetch_sizes, "consume_start": consume_start, "consume_tail": consume_tail,
-              "end_to_end": end_to_end, "light_relay": light_relay, "cold_reader": cold_reader}
+              "end_to_end": end_to_end, "light_relay": light_relay, "cold_reader": cold_reader, "catch_up": catch_up}

@@ -75,6 +75,10 @@ class JavaClients(contextlib.ExitStack):
         self._ask("performance", "--bootstrap-server", f"127.0.0.1:{port}", "--topic", topic,
                   "--num-records", records, "--throughput", -1, *arguments)
 
+    def consumer_performance(self, port: int, topic: str, group: str, records: int) -> None:
+        self._ask("consume", "--bootstrap-server", f"127.0.0.1:{port}", "--topic", topic, "--group", group,
+                  "--num-records", records, "--timeout", 60_000)
+
     def share_consumer_performance(self, port: int, topic: str, group: str, records: int, consumers: int) -> None:
         self._ask("share", "--bootstrap-server", f"127.0.0.1:{port}", "--topic", topic, "--group", group,
                   "--num-records", records, "--threads", consumers, "--timeout", 60_000)

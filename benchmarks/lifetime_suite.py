@@ -1,14 +1,10 @@
 """A log that runs for years: the cost of compaction and retention, and of many partitions."""
 import contextlib
-import json
-import signal
 import subprocess
 import time
-from collections.abc import Callable
 from functools import partial
-from typing import Any
 
-from consume_suite import STEADY_PRODUCER
+from consume_suite import STEADY_PRODUCER, produce_during
 from contenders import Broker, await_quiet, brokers, fill, gyred, ours, own_gyred, produce, shared, warm_kafka
 from figures import P99, Figure, Result, add_rows, median, size
 from file_suite import scratch
@@ -82,21 +78,6 @@ def compaction(suite: Suite) -> None:
         rounds = [{name: accounted(partial(compact, suite, cleaner, records)) for name, cleaner in cleaners.items()}
                   for _ in range(size(suite, 1, 2, 5))]
     add_rows(suite, "compaction", CPU_PER_MB, {name: [each[name] for each in rounds] for name in cleaners}, kafka=1 / 3)
-
-
-def produce_during(suite: Suite, broker: Broker, work: Callable[[], None], **flags: Any) -> Result:
-    """The figures of a steady producer that runs for as long as `work` takes."""
-    with broker.topic() as topic, Client(broker.port) as client:
-        command = suite.client_command("rdkafka_client", broker, CLIENT_CORE, topic=topic, warmup_seconds=0.1,
-                                       **STEADY_PRODUCER, **flags)
-        with subprocess.Popen(command, stdout=subprocess.PIPE) as producer:
-            try:
-                calls.wait_until(lambda: calls.end_offsets(client, topic, 1)[0] > 0.1 * STEADY_PRODUCER["rate"],
-                                 "the end of the producer's warm-up", seconds=30)
-                work()
-            finally:
-                producer.send_signal(signal.SIGINT)
-            return json.loads(producer.communicate()[0])
 
 
 def produce_while_cleaning(suite: Suite, broker: Broker, records: int) -> Result:

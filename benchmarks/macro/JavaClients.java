@@ -9,6 +9,7 @@
 //   open HOST:PORT TOPIC SECONDS   connects new clients, and loads them for SECONDS without a result
 //   run SECONDS                    loads the open clients, closes them, and gives the latencies
 //   performance ARGUMENT...        runs Kafka's ProducerPerformance; tabs separate a line's words
+//   consume ARGUMENT...            runs Kafka's ConsumerPerformance
 //   share ARGUMENT...              runs Kafka's ShareConsumerPerformance
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -35,6 +36,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.tools.ConsumerPerformance;
 import org.apache.kafka.tools.ProducerPerformance;
 import org.apache.kafka.tools.ShareConsumerPerformance;
 
@@ -193,6 +195,7 @@ public class JavaClients {
           clients.close();
         }
         case "performance" -> runProducerPerformance(Arrays.copyOfRange(words, 1, words.length));
+        case "consume" -> ConsumerPerformance.main(Arrays.copyOfRange(words, 1, words.length));
         case "share" -> ShareConsumerPerformance.main(Arrays.copyOfRange(words, 1, words.length));
         default -> throw new IllegalArgumentException("no command " + words[0]);
       }
