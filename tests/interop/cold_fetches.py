@@ -1,6 +1,8 @@
 """A fetch of records that are only on the disk leaves the kernel's read-ahead undisturbed."""
 import itertools
 import os
+import random
+import re
 import resource
 from functools import partial
 from pathlib import Path
@@ -12,7 +14,7 @@ from held_calls import watching
 from messages import Client
 from volumes import Overlay
 
-BATCH = wire.batch([(None, bytes(10_000))])
+BATCH = wire.batch([(None, random.Random(1).randbytes(10_000))])  # A file system may compress zeros.
 BATCH_COUNT = 400
 BATCHES_PER_INDEX_ENTRY = 10
 FETCH_BYTES = 1 << 20  # 104 batches
@@ -84,18 +86,27 @@ def hot_and_cold_pages_are_told_apart_on_an_overlay(binary, scratch):
 def a_cold_fetch_of_many_partitions_serves_some_at_a_time(binary, scratch):
     directory, count = Path(scratch, "cold-partitions"), 16
     with Gyred(binary, str(directory)) as server, Client(server.port) as client:
-        def served(**fields):
-            wanted = [dict(partition=index, partition_max_bytes=FETCH_BYTES) for index in range(count)]
-            answer = client.call("Fetch", 12, max_wait_ms=60_000, max_bytes=50 << 20,
-                                 topics=[dict(topic="t", partitions=wanted)], **fields)
+        def served(min_bytes=1, max_bytes=50 << 20, offset=0):
+            wanted = [dict(partition=index, fetch_offset=offset, partition_max_bytes=FETCH_BYTES)
+                      for index in range(count)]
+            answer = client.call("Fetch", 12, max_wait_ms=60_000, min_bytes=min_bytes, max_bytes=max_bytes,
+                                 topics=[dict(topic="t", partitions=wanted)])
             partitions = answer["responses"][0]["partitions"]
             check_equal({(each["error_code"], each["high_watermark"]) for each in partitions}, {(0, 110)}, "the ends")
             return sum(bool(each["records"]) for each in partitions)
 
-        def served_cold(min_bytes):
+        def served_cold(**fields):
             for segment in segments:
                 evict(segment)
-            return served(min_bytes=min_bytes)
+            return served(**fields)
+
+        def disk_bytes():
+            return int(re.search(r"read_bytes: (\d+)", Path(f"/proc/{server.process.pid}/io").read_text())[1])
+
+        def searches_stop_in_a_full_response():
+            before = disk_bytes()
+            check_equal(served_cold(max_bytes=len(BATCH) + 1, offset=100), 1, "partitions with room")
+            return FETCH_BYTES < disk_bytes() - before < 12 * FETCH_BYTES
 
         # Without an index the handler reads through each range, whatever the disk's read-ahead is.
         calls.create_topic(client, "t", count, {"index.interval.bytes": str(2 * FETCH_BYTES)})
@@ -105,9 +116,10 @@ def a_cold_fetch_of_many_partitions_serves_some_at_a_time(binary, scratch):
         segments = list(directory.glob("t-*/*.log"))
         if not can_be_cold(segments[0]):
             raise Skip("the file system reads from no disk")
-        calls.wait_until(lambda: 4 < served_cold(1) < count, "a shortened fetch", seconds=30)
-        check_equal(served_cold((count - 1) * FETCH_BYTES), count, "partitions for a large min_bytes")
-        calls.wait_until(lambda: served(min_bytes=1) == count, "a whole fetch of cached records", seconds=30)
+        calls.wait_until(lambda: 4 < served_cold() < count, "a shortened fetch", seconds=30)
+        calls.wait_until(searches_stop_in_a_full_response, "a fetch with few searches", seconds=30)
+        check_equal(served_cold(min_bytes=(count - 1) * FETCH_BYTES), count, "partitions for a large min_bytes")
+        calls.wait_until(lambda: served() == count, "a whole fetch of cached records", seconds=30)
 
 
 ALL = [a_cold_fetch_ends_at_an_index_entry_and_asks_for_more_read_ahead,

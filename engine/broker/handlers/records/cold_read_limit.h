@@ -15,10 +15,14 @@ namespace gyre {
 
 class ColdReadLimit {
  public:
-  // `response_bytes`: the records that the pass has found so far. Once true, the answer stays true.
-  bool IsReached(int64_t response_bytes) {
-    if (!is_reached_ && response_bytes >= next_look_bytes_) {
-      next_look_bytes_ = response_bytes + kBytesPerLook;
+  // After a partition's read. A search that found no room for a batch may have read the disk too.
+  void OnRead(int64_t slice_bytes, bool has_more_records) {
+    bytes_since_look_ += has_more_records ? kBytesPerLook : slice_bytes;
+  }
+  // Once true, the answer stays true.
+  bool IsReached() {
+    if (!is_reached_ && bytes_since_look_ >= kBytesPerLook) {
+      bytes_since_look_ = 0;
       const int64_t disk_bytes = DiskBytesOfThisThread();
       first_disk_bytes_ = first_disk_bytes_.value_or(disk_bytes);
       is_reached_ = disk_bytes - *first_disk_bytes_ >= kMaxDiskBytes;
@@ -38,7 +42,7 @@ class ColdReadLimit {
     return int64_t{usage.ru_inblock} * 512;
   }
 
-  int64_t next_look_bytes_ = kBytesPerLook;
+  int64_t bytes_since_look_ = 0;
   std::optional<int64_t> first_disk_bytes_;
   bool is_reached_ = false;
 };

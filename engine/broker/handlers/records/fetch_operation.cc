@@ -176,14 +176,15 @@ void FetchOperation::ReadEach() {
       // The first batch of the answer is given whole, whatever its size, so that
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;
-      const bool is_full = cold_limit.IsReached(read_bytes_) && read_bytes_ >= min_bytes_;
+      const bool is_full = cold_limit.IsReached() && read_bytes_ >= min_bytes_;
       const int64_t max_bytes = is_full ? 0 : std::min(state.max_bytes, max_bytes_ - read_bytes_);
       Read(state, std::max<int64_t>(max_bytes, 0), first_data);
       read_bytes_ += state.slice.size_bytes;
       ready_bytes_ += state.ready_bytes;
       must_tell_ |= state.must_tell || HasUrgentError(state);
-      is_at_tail_ &=
-          state.error == ErrorCode::kNone && Offset(state.next_offset) >= state.visible_end;
+      const bool has_more = Offset(state.next_offset) < state.visible_end;
+      is_at_tail_ &= state.error == ErrorCode::kNone && !has_more;
+      if (max_bytes > 0) cold_limit.OnRead(state.slice.size_bytes, has_more);
     }
   }
 }
