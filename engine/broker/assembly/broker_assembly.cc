@@ -247,7 +247,7 @@ absl::Status BrokerAssembly::OpenBroker() {
 absl::Status BrokerAssembly::StartReclaimers() {
   const bool is_idle = broker_->cleaner().config().cpu == CleanerCpu::kIdle;
   for (const DirectoryState& state : broker_->logs().DirectoryStates()) {
-    if (!state.status.ok()) continue;
+    if (state.directory == nullptr) continue;
     BlockReclaimer& reclaimer = state.directory->file_system().reclaimer();
     // Freeing the cached pages of a large file takes much CPU time. The simulation, which runs all
     // bodies on one thread, has no such file.

@@ -110,7 +110,7 @@ class BrokerAssembly {
   std::unique_ptr<CleanerThreads> cleaner_threads_;
   std::unique_ptr<RunningThread> mover_thread_;  // null with a single data directory
   std::vector<std::pair<BlockReclaimer*, std::unique_ptr<RunningThread>>> reclaim_threads_;
-  // The destructor frees these files, so that neither a clean stop nor a takeover waits for that.
+  // Only the destructor frees these files, so that a successor need not wait for a long backlog.
   std::vector<std::vector<RemovedFile>> unfreed_files_;
 };
 

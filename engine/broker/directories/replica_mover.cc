@@ -65,7 +65,8 @@ std::optional<RecordedDirectory> FindRecorded(const MetadataImage& image, const 
 // A copy that cannot fit would only take the room of the target's producers for a while.
 absl::Status CheckRoomForCopy(const FutureLog& future) {
   const DataDirectory& target = future.target();
-  // The reclaimer frees its files before the space runs out.
+  // The reclaimer closes its files before the space runs out. If a reader still has one of them
+  // then, the reserve refuses the copy later.
   const int64_t held_bytes = target.file_system().reclaimer().held_bytes();
   const absl::StatusOr<DiskSpace> space = target.file_system().Space(target.path());
   if (!space.ok()) return absl::OkStatus();

@@ -87,8 +87,9 @@ BlockReclaimer::Next BlockReclaimer::Work(Held& held, int64_t busy_ns) {
   if (IsSpaceShort()) return Next::kClose;
   const RemovedFile::Users users = held.file.OtherUsers();
   if (users == RemovedFile::Users::kReaders) return Next::kAwaitReaders;
+  if (users == RemovedFile::Users::kUnknown) return Next::kClose;
   if (!held.is_discarded.has_value()) held.is_discarded = held.file.IsDiscarded();
-  if (users == RemovedFile::Users::kUnknown || !*held.is_discarded) return Next::kClose;
+  if (!*held.is_discarded) return Next::kClose;
   const absl::StatusOr<int64_t> left_bytes = held.file.Shrink(1 + busy_ns / kBusyNsPerStep);
   LOG_IF(WARNING, !left_bytes.ok())
       << left_bytes.status().message() << "; the rest of that removed file is freed in one piece";

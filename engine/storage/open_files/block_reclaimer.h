@@ -7,7 +7,7 @@
 // last close then frees the file at once.
 //
 // Threads: the ThreadBody on the thread `log-reclaim`; the rest any.
-// Owns: a descriptor of each file.
+// Owns: a descriptor of each file; the destructor closes those that are left.
 // Borrows: the FileSystem.
 #ifndef GYRE_ENGINE_STORAGE_OPEN_FILES_BLOCK_RECLAIMER_H_
 #define GYRE_ENGINE_STORAGE_OPEN_FILES_BLOCK_RECLAIMER_H_

@@ -96,7 +96,7 @@ TEST(PartitionLogTest, TheFirstBatchIsReturnedEvenIfLargerThanTheLimit) {
   EXPECT_EQ(f.Read(0, 1, INT64_MAX, /*min_one_batch=*/false).slice.size_bytes, 0);
 }
 
-TEST(PartitionLogTest, AReadThatMayGetNoByteNeedsNoSearch) {
+TEST(PartitionLogTest, AReadWithoutRoomNeedsNoSearch) {
   LogFixture f;
   f.Create();
   f.Add(MakeBatch("a", 2));
