@@ -150,14 +150,17 @@ def a_move_counts_on_the_space_of_removed_files(binary, scratch):
         moving_replicas.await_moved(client, "coming", str(volume.path / "data"))
 
 
+def check_policy(binary, scratch, setting, policy):
+    with broker_on(binary, scratch, "nodiscard", f"--log_cleaner_cpu={setting}") as (_, server, client, _):
+        fill(client, "old", 20)
+        client.delete_topic("old")
+        [thread] = thread_directories(server, "log-reclaim")
+        calls.wait_until(lambda: os.sched_getscheduler(int(Path(thread).name)) == policy, f"the policy of {setting}")
+
+
 def the_thread_has_the_priority_of_the_cleaner(binary, scratch):
-    for setting, policy in (("share", os.SCHED_BATCH), ("idle", os.SCHED_IDLE)):
-        with broker_on(binary, scratch, "nodiscard", f"--log_cleaner_cpu={setting}") as (_, server, client, _):
-            fill(client, "old", 20)
-            client.delete_topic("old")
-            [thread] = thread_directories(server, "log-reclaim")
-            calls.wait_until(lambda tid=int(os.path.basename(thread)), wanted=policy: os.sched_getscheduler(tid) == wanted,
-                             f"the policy of {setting}")
+    check_policy(binary, scratch, "share", os.SCHED_BATCH)
+    check_policy(binary, scratch, "idle", os.SCHED_IDLE)
 
 
 ALL = [a_deleted_topic_is_freed_in_steps_while_the_broker_serves, retention_frees_in_steps_too,

@@ -9,7 +9,6 @@
 #include <array>
 #include <cstdlib>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -57,7 +56,7 @@ class BlockReclaimerTest : public ::testing::Test {
   ~BlockReclaimerTest() override { EXPECT_TRUE(FileSystem::Real().RemoveRecursively(root_).ok()); }
 
   void Start(bool discards) {
-    reclaimer_.emplace(
+    reclaimer_ = std::make_unique<BlockReclaimer>(
         disk_,
         BlockReclaimerOptions{
             .directory = root_, .max_files = 2, .reserved_bytes = 50 * kMiB, .discards = discards});
@@ -91,7 +90,7 @@ class BlockReclaimerTest : public ::testing::Test {
   int file_count_ = 0;
   DiskWithSpace disk_;
   ManualClock clock_;
-  std::optional<BlockReclaimer> reclaimer_;
+  std::unique_ptr<BlockReclaimer> reclaimer_;
 };
 
 TEST_F(BlockReclaimerTest, FilesShrinkInAlignedStepsOneAfterTheOther) {
