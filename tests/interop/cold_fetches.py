@@ -105,7 +105,9 @@ def a_cold_fetch_of_many_partitions_serves_some_at_a_time(binary, scratch):
 
         def searches_stop_in_a_full_response():
             before = disk_bytes()
-            check_equal(served_cold(max_bytes=len(BATCH) + 1, offset=100), 1, "partitions with room")
+            # The offset lies before the last appends, whose positions a segment remembers.
+            room = len(BATCH) + 1
+            check_equal(served_cold(min_bytes=room, max_bytes=room, offset=100), 1, "partitions with room")
             return FETCH_BYTES < disk_bytes() - before < 12 * FETCH_BYTES
 
         # Without an index the handler reads through each range, whatever the disk's read-ahead is.
@@ -118,7 +120,7 @@ def a_cold_fetch_of_many_partitions_serves_some_at_a_time(binary, scratch):
             raise Skip("the file system reads from no disk")
         calls.wait_until(lambda: 4 < served_cold() < count, "a shortened fetch", seconds=30)
         calls.wait_until(searches_stop_in_a_full_response, "a fetch with few searches", seconds=30)
-        check_equal(served_cold(min_bytes=(count - 1) * FETCH_BYTES), count, "partitions for a large min_bytes")
+        check_equal(served_cold(min_bytes=(count - 1) * FETCH_BYTES + 1), count, "partitions for a large min_bytes")
         calls.wait_until(lambda: served() == count, "a whole fetch of cached records", seconds=30)
 
 

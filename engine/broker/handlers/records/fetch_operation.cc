@@ -176,7 +176,7 @@ void FetchOperation::ReadEach() {
       // The first batch of the answer is given whole, whatever its size, so that
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;
-      const bool is_full = cold_limit.IsReached() && read_bytes_ >= min_bytes_;
+      const bool is_full = cold_limit.IsReached() && ready_bytes_ >= min_bytes_;
       const int64_t max_bytes = is_full ? 0 : std::min(state.max_bytes, max_bytes_ - read_bytes_);
       Read(state, std::max<int64_t>(max_bytes, 0), first_data);
       read_bytes_ += state.slice.size_bytes;
