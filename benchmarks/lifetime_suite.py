@@ -4,6 +4,7 @@ import subprocess
 import time
 from functools import partial
 
+from before_suite import AT_MOST
 from consume_suite import STEADY_PRODUCER, produce_during
 from contenders import Broker, await_quiet, brokers, fill, gyred, ours, own_gyred, produce, shared, warm_kafka
 from figures import P99, Figure, Result, add_rows, median, size
@@ -121,11 +122,11 @@ def produce_while_deleting(suite: Suite, broker: Broker) -> Result:
 
 def removal_latency(suite: Suite) -> None:
     """What is the p99 of a producer with acks=all in the four seconds after the deletion of a topic of 1 GB?"""
-    alone = partial(produce, suite, brokers(suite)[ours(suite)], seconds=size(suite, 0.1, 4, 4), acks="all",
-                    **STEADY_PRODUCER)
-    warm_kafka(suite, partial(produce, suite, seconds=3, acks="all", **STEADY_PRODUCER), "steady", 15)
+    steady = partial(produce, suite, acks="all", **STEADY_PRODUCER)
+    warm_kafka(suite, partial(steady, seconds=3), "steady", 15)
+    alone = partial(steady, brokers(suite)[ours(suite)], seconds=size(suite, 0.1, 4, 4))
     turns = {name: partial(produce_while_deleting, suite, broker) for name, broker in brokers(suite).items()}
-    add_rows(suite, "producer beside a deletion", P99, suite.rounds({**turns, "alone": alone}), before=1.05)
+    add_rows(suite, "producer beside a deletion", P99, suite.rounds({**turns, "alone": alone}), before=AT_MOST)
 
 
 def add_partitions(suite: Suite, server: Server, topic: str, count: int) -> None:
