@@ -25,6 +25,7 @@ from power_cut import (
 from volumes import Volume
 
 KAFKA_STORAGE_ERROR = 56
+WINDOW_READ = "gyre_log_window_read_bytes_total"
 
 
 def cost_of_a_request(server, orders):
@@ -214,8 +215,29 @@ def a_consumer_at_the_end_gets_small_appends_without_a_read_of_the_file(binary, 
             check_equal(client.produce("small", 0, batch, acks=-1)[0], 0, "produce")
         from_window = client.fetch("small", 0, 0)[2]
         check_equal(from_window, next((home / "data" / "small-0").glob("*.log")).read_bytes(), "fetched records")
-        check_equal(metric(server, "gyre_log_window_read_bytes_total"), sum(map(len, batches)), "bytes from the window")
+        check_equal(metric(server, WINDOW_READ), sum(map(len, batches)), "bytes from the window")
         check_equal(metric(server, "network_file_copied_bytes_total"), 0, "bytes from the file")
+
+
+def a_full_batch_is_kept_for_a_consumer_at_the_end_only_if_its_request_is_small(binary, home):
+    batch = wire.batch([(None, b"full" * 4000)])
+    with broker(binary, [home / "data"]) as server, Client(server.port) as client:
+        def bytes_from_the_window(partition_count):
+            before = metric(server, WINDOW_READ)
+            end = calls.end_offsets(client, "full", 1)[0]
+            client.fetch("full", 0, end, max_wait_ms=0)
+            topic = dict(name="full", partition_data=[dict(index=i, records=batch) for i in range(partition_count)])
+            [answer] = client.call("Produce", 7, acks=-1, timeout_ms=30_000, topic_data=[topic])["responses"]
+            check_equal({each["error_code"] for each in answer["partition_responses"]}, {0}, "errors of the produce")
+            fetched = client.fetch("full", 0, end)[2]
+            stored = next((home / "data" / "full-0").glob("*.log")).read_bytes()
+            check_equal(fetched, stored[-len(batch):], "fetched records")
+            return metric(server, WINDOW_READ) - before
+
+        calls.create_topic(client, "full", 20)
+        # After a stall, handlers take the small requests for a while.
+        calls.wait_until(lambda: bytes_from_the_window(1) == len(batch), "a batch from the window")
+        check_equal(bytes_from_the_window(20), 0, "bytes from the window after a request above 256 KiB")
 
 
 ALL = [
@@ -232,6 +254,7 @@ ALL = [
     a_topic_that_was_made_again_gets_no_old_record,
     by_default_only_awaited_large_runs_are_written_direct,
     a_consumer_at_the_end_gets_small_appends_without_a_read_of_the_file,
+    a_full_batch_is_kept_for_a_consumer_at_the_end_only_if_its_request_is_small,
 ]
 
 

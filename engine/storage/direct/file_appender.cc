@@ -70,7 +70,8 @@ absl::Status FileAppender::Append(int64_t position, absl::Span<const iovec> part
   GYRE_RETURN_IF_ERROR(Write(parts, size_bytes, route));
   end_ += size_bytes;
   if (DirectIo* const io = route.direct_io) {
-    if (RecentRuns& runs = io->window.small_runs(); route.has_reader && runs.Takes(size_bytes)) {
+    RecentRuns& runs = io->window.small_runs();
+    if (route.has_reader && runs.Takes(size_bytes, route.is_inline)) {
       runs.Add(IdIn(io->window), position, parts, size_bytes);
     }
     auto& count = was_last_run_buffered_ ? io->buffered_bytes : io->direct_bytes;

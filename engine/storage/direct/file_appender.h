@@ -35,6 +35,8 @@ struct AppendRoute {
   bool has_reader = false;
   // The run's producers get no answer before the run is on the disk.
   bool is_awaited = false;
+  // A network thread began the run's first request.
+  bool is_inline = false;
 };
 
 class FileAppender {

@@ -25,9 +25,10 @@ class RecentRuns {
   // Takes at most `capacity_bytes`, in blocks of about `block_bytes`, from the first run on.
   RecentRuns(int64_t capacity_bytes, int32_t block_bytes);
 
-  // With blocks of 64 KiB, a larger run's copy would cost as much as the system call that it saves.
-  bool Takes(int64_t size_bytes) const {
-    return block_count_ > 0 && size_bytes <= block_bytes_ / 7;
+  // With blocks of 64 KiB a run may have 8 KiB. The run of an inline request may have 18 KiB, which
+  // holds a client's full batch. Larger requests lead to fetches that are too large to use copies.
+  bool Takes(int64_t size_bytes, bool is_inline) const {
+    return block_count_ > 0 && size_bytes <= block_bytes_ / (is_inline ? 3 : 7);
   }
   // Copies `parts`, the `size_bytes` that a file has from `position` on. Precondition: Takes.
   void Add(uint64_t file_id, int64_t position, absl::Span<const iovec> parts, int64_t size_bytes)

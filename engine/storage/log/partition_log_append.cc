@@ -425,7 +425,8 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
   const AppendRoute route = {
       .direct_io = write_path_ != nullptr ? &write_path_->direct_io() : nullptr,
       .has_reader = appended_bytes < reader_expires_at_bytes_.load(std::memory_order_relaxed),
-      .is_awaited = run.is_awaited && flusher_->mode() == FlushMode::kGroup};
+      .is_awaited = run.is_awaited && flusher_->mode() == FlushMode::kGroup,
+      .is_inline = run.requests[0]->must_not_block};
   std::optional<uint32_t> previous_crc;
   // Runs that gather count together, because one sync would serve them all.
   if (wal() != nullptr && run.is_replayable &&

@@ -18,6 +18,7 @@ gyre_cc_test(
         "//engine/concurrent:blocking",
         "//engine/storage/direct:direct_gate",
         "//engine/storage/direct:recent_runs",
+        "//engine/storage/log:append_request",
         "//engine/storage/log:roll_rule",
         "//engine/storage/recovery:log_recovery",
     ],

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "engine/base/random.h"
+#include "engine/storage/log/append_request.h"
 #include "gtest/gtest.h"
 
 namespace gyre {
@@ -36,9 +37,12 @@ TEST(RecentRunsTest, FindsWholeRangesFromTheStartOfARun) {
 }
 
 TEST(RecentRunsTest, TakesOnlySmallRunsAndNoneWithoutCapacity) {
-  EXPECT_TRUE(RecentRuns(1 << 20, 64 << 10).Takes(8 << 10));
-  EXPECT_FALSE(RecentRuns(1 << 20, 64 << 10).Takes((8 << 10) + 1));
-  EXPECT_FALSE(RecentRuns(0, 64 << 10).Takes(1));
+  const RecentRuns runs(1 << 20, 64 << 10);
+  EXPECT_TRUE(runs.Takes(8 << 10, /*is_inline=*/false));
+  EXPECT_FALSE(runs.Takes((8 << 10) + 1, /*is_inline=*/false));
+  EXPECT_TRUE(runs.Takes(AppendRequest::kMaxUnblockedBytes, /*is_inline=*/true));
+  EXPECT_FALSE(runs.Takes(19 << 10, /*is_inline=*/true));
+  EXPECT_FALSE(RecentRuns(0, 64 << 10).Takes(1, /*is_inline=*/true));
 }
 
 TEST(RecentRunsTest, GivesItsMemoryBackAfterAQuietPeriod) {
@@ -63,7 +67,7 @@ TEST(RecentRunsTest, ServesOnlyTheFilesBytesAndNeverChangesThem) {
     std::vector<std::pair<Buffer, std::string>> held;
     for (int step = 0; step < 500; ++step) {
       const auto id = static_cast<uint64_t>(random.Between(0, 2));
-      std::string bytes(static_cast<size_t>(random.Between(1, 256)), '\0');
+      std::string bytes(static_cast<size_t>(random.Between(1, 597)), '\0');
       random.Fill(bytes.data(), bytes.size());
       AddRun(runs, id, starts[id].emplace_back(std::ssize(files[id])), bytes);
       files[id] += bytes;
