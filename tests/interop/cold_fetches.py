@@ -86,19 +86,35 @@ def hot_and_cold_pages_are_told_apart_on_an_overlay(binary, scratch):
 def a_cold_fetch_of_many_partitions_serves_some_at_a_time(binary, scratch):
     directory, count = Path(scratch, "cold-partitions"), 16
     with Gyred(binary, str(directory)) as server, Client(server.port) as client:
-        def served(min_bytes=1, max_bytes=50 << 20, offset=0):
+        def fetch(min_bytes=1, max_bytes=50 << 20, offset=0, **session):
             wanted = [dict(partition=index, fetch_offset=offset, partition_max_bytes=FETCH_BYTES)
                       for index in range(count)]
-            answer = client.call("Fetch", 12, max_wait_ms=60_000, min_bytes=min_bytes, max_bytes=max_bytes,
-                                 topics=[dict(topic="t", partitions=wanted)])
-            partitions = answer["responses"][0]["partitions"]
+            return client.call("Fetch", 12, max_wait_ms=60_000, min_bytes=min_bytes, max_bytes=max_bytes,
+                               topics=[dict(topic="t", partitions=wanted)], **session)
+
+        def served(**fields):
+            partitions = fetch(**fields)["responses"][0]["partitions"]
             check_equal({(each["error_code"], each["high_watermark"]) for each in partitions}, {(0, 110)}, "the ends")
             return sum(bool(each["records"]) for each in partitions)
 
-        def served_cold(**fields):
+        def evict_all():
             for segment in segments:
                 evict(segment)
+
+        def served_cold(**fields):
+            evict_all()
             return served(**fields)
+
+        def shortened_fetches_of_a_session_reach_all_partitions():
+            session_id, reached = fetch(session_epoch=0)["session_id"], set()
+            for epoch in range(1, 5):
+                evict_all()
+                partitions = fetch(session_id=session_id, session_epoch=epoch)["responses"][0]["partitions"]
+                indexes = {each["partition_index"] for each in partitions if each["records"]}
+                if len(indexes) == count:  # The kernel has kept the pages.
+                    return False
+                reached |= indexes
+            return len(reached) == count
 
         def disk_bytes():
             return int(re.search(r"read_bytes: (\d+)", Path(f"/proc/{server.process.pid}/io").read_text())[1])
@@ -119,6 +135,7 @@ def a_cold_fetch_of_many_partitions_serves_some_at_a_time(binary, scratch):
         if not can_be_cold(segments[0]):
             raise Skip("the file system reads from no disk")
         calls.wait_until(lambda: 4 < served_cold() < count, "a shortened fetch", seconds=30)
+        calls.wait_until(shortened_fetches_of_a_session_reach_all_partitions, "each partition's turn", seconds=30)
         calls.wait_until(searches_stop_in_a_full_response, "a fetch with few searches", seconds=30)
         check_equal(served_cold(min_bytes=(count - 1) * FETCH_BYTES + 1), count, "partitions for a large min_bytes")
         calls.wait_until(lambda: served() == count, "a whole fetch of cached records", seconds=30)
