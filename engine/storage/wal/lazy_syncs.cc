@@ -9,10 +9,14 @@
 namespace gyre::wal {
 namespace {
 
+// The logs of one phase share a commit of the file system's journal. Fewer phases would save more
+// writes, but their longer bursts of syncs would delay the WAL's own writes.
+constexpr int kPhaseBits = 5;
+
 // Multiples of the golden ratio spread evenly over a circle, whatever their number.
 double PhaseOf(const PartitionId& id) {
   const uint64_t turn = (id.topic_id.lo + static_cast<uint64_t>(id.partition)) * 0x9e3779b97f4a7c15;
-  return static_cast<double>(turn >> 11) * 0x1.0p-53;
+  return static_cast<double>(turn >> (64 - kPhaseBits)) / (1 << kPhaseBits);
 }
 
 // The interval (since, now] of one clock.

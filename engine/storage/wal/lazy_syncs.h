@@ -2,7 +2,7 @@
 // write-backs.
 //
 // A log is synced once in each period of two clocks: the WAL's progress and the time. Each log has
-// its own phase within the periods, so the syncs of many logs that began together spread evenly.
+// one of 32 phases in the periods, so the syncs of many logs that began together spread evenly.
 // The time counts only while it runs ahead of the WAL's progress, whose sync otherwise comes soon
 // enough.
 //

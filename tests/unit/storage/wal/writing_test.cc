@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <string>
+#include <vector>
 
 #include "engine/fs/write_plug.h"
 #include "gtest/gtest.h"
@@ -132,6 +133,22 @@ TEST_F(WalWritingTest, ManyLapsSpreadTheSyncsAndNeverFillTheFile) {
   CutPower();
   Start();
   for (int i = 0; i < kPartitions; ++i) EXPECT_EQ(Log(i).log_end_offset(), kRounds);
+}
+
+TEST_F(WalWritingTest, ManyLogsAreSyncedInGroups) {
+  options_.wal.max_bytes = 1024 * wal::kBlockBytes;
+  constexpr int kPartitions = 96;  // three for each phase
+  StartWith(kPartitions);
+  std::vector<uint64_t> group_sizes;
+  for (int round = 0; round < 400; ++round) {  // more than a lap
+    const uint64_t syncs_before = manager_->flusher().sync_count();
+    AddRound(kPartitions);
+    const uint64_t sync_count = manager_->flusher().sync_count() - syncs_before;
+    if (sync_count > 0) group_sizes.push_back(sync_count);
+  }
+  ASSERT_GE(group_sizes.size(), 32u);
+  EXPECT_GE(std::ranges::min(group_sizes), 2u);
+  EXPECT_LE(std::ranges::max(group_sizes), 5u);
 }
 
 TEST_F(WalWritingTest, AnIdleBrokerSyncsItsSegmentsAndEmptiesTheFile) {
