@@ -206,7 +206,7 @@ def everyday_limited(suite: Suite) -> None:
         got = take_turns(suite, {"limited": Broker(server.port, server.pid, disk / "data"),
                                  "the free disk": brokers(suite, [ours(suite)])[ours(suite)]}, 200)
     title = "limited disk"
-    add_rows(suite, f"{title}, ack p50", ACK_P50, got, **{"the free disk": 1.5})
+    add_rows(suite, f"{title}, ack p50", ACK_P50, got, note="", **{"the free disk": 1.5})
     add_rows(suite, f"{title}, ack p99", LATENCIES["ack p99"][0], got)
     add_disk_rows(suite, title, got)
     add_behind_row(suite, title, got)

@@ -107,7 +107,7 @@ def a_cold_fetch_of_many_partitions_serves_some_at_a_time(binary, scratch):
 
         def shortened_fetches_of_a_session_reach_all_partitions():
             session_id, reached = fetch(session_epoch=0)["session_id"], set()
-            for epoch in range(1, 5):
+            for epoch in range(1, 5):  # A shortened fetch serves more than four partitions.
                 evict_all()
                 partitions = fetch(session_id=session_id, session_epoch=epoch)["responses"][0]["partitions"]
                 indexes = {each["partition_index"] for each in partitions if each["records"]}

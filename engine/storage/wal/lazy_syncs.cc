@@ -9,8 +9,8 @@
 namespace gyre::wal {
 namespace {
 
-// The logs of one phase share a commit of the file system's journal. Fewer phases would save more
-// writes, but their longer bursts of syncs would delay the WAL's own writes.
+// The logs of one phase share the commits of the file system's journal. Fewer phases would save
+// more writes, but their longer bursts of syncs would delay the WAL's own writes.
 constexpr int kPhaseBits = 5;
 
 // Multiples of the golden ratio spread evenly over a circle, whatever their number.

@@ -58,6 +58,7 @@ TEST(RecentRunsTest, GivesItsMemoryBackAfterAQuietPeriod) {
 
 TEST(RecentRunsTest, ServesOnlyTheFilesBytesAndNeverChangesThem) {
   constexpr int64_t kCapacityBytes = 8192;
+  constexpr int64_t kMaxRunBytes = 597;  // a third of a block, without its slots
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     Random random(seed);
@@ -67,7 +68,7 @@ TEST(RecentRunsTest, ServesOnlyTheFilesBytesAndNeverChangesThem) {
     std::vector<std::pair<Buffer, std::string>> held;
     for (int step = 0; step < 500; ++step) {
       const auto id = static_cast<uint64_t>(random.Between(0, 2));
-      std::string bytes(static_cast<size_t>(random.Between(1, 597)), '\0');
+      std::string bytes(static_cast<size_t>(random.Between(1, kMaxRunBytes)), '\0');
       random.Fill(bytes.data(), bytes.size());
       AddRun(runs, id, starts[id].emplace_back(std::ssize(files[id])), bytes);
       files[id] += bytes;
