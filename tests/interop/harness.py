@@ -38,6 +38,13 @@ def check_equal(got, wanted, what):
         raise AssertionError("%s: got %.200r, wanted %.200r" % (what, got, wanted))
 
 
+def pause(process):
+    """Returns when all threads have stopped or ended. On busy cores they go on serving well after the signal."""
+    process.send_signal(signal.SIGSTOP)
+    if process.returncode is None:
+        os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
+
 class Gyred:
     """One gyred process on a port of its own choice and a data directory. Use with `with`."""
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import calls
 import kafka_wire as wire
-from harness import Gyred, Skip, check, check_equal
+from harness import Gyred, Skip, check, check_equal, pause
 from held_calls import watching
 from live_flags import changed, metric, thread_directories, threads
 from memory_limit import zstd_batch
@@ -69,8 +69,7 @@ def a_consumer_without_a_fetch_session_wakes_no_handler(binary, scratch):
 def requests_that_arrive_together_share_a_write(binary, scratch):
     def two_produces_take_one_write():
         writes = metric(server, "gyre_log_wal_writes_total")
-        server.process.send_signal(signal.SIGSTOP)
-        os.waitpid(server.process.pid, os.WUNTRACED)
+        pause(server.process)
         answers = [client.begin("Produce", 9, transactional_id=None, acks=-1, timeout_ms=60000,
                                 topic_data=[dict(name="t", partition_data=[dict(index=index, records=BATCH)])])
                    for index, client in enumerate((first, second))]

@@ -4,7 +4,7 @@ import signal
 import time
 
 import kafka_wire
-from harness import Gyred, Trickle, check, check_equal
+from harness import Gyred, Trickle, check, check_equal, pause
 from startup import refused
 from takeover import Manager, Writers, accept_modes, mode_flags, read_values, takeover_socket, wait_for_file
 
@@ -85,7 +85,7 @@ def a_successor_killed_when_all_is_released(binary, scratch):
     for mode in accept_modes(binary):
         with Succession(binary, os.path.join(scratch, "released-" + mode), mode_flags(mode, binary)) as both:
             both.commit()
-            both.successor.process.send_signal(signal.SIGSTOP)
+            pause(both.successor.process)
             both.drain()
             await_said(both.server, "standing by")
             both.successor.kill()
@@ -124,7 +124,7 @@ def a_successor_that_gives_up_leaves_the_service_up(binary, scratch):
     with Succession(binary, os.path.join(scratch, "gives-up"), ["--drain_timeout_ms=5000"]) as both:
         both.successor.flags.append("--takeover_timeout_ms=5100")
         both.commit()
-        both.server.process.send_signal(signal.SIGSTOP)
+        pause(both.server.process)
         check_equal(both.successor.process.wait(PATIENCE_SECONDS), 1, "exit code of the successor")
         both.server.process.send_signal(signal.SIGCONT)
         both.drain()
@@ -166,7 +166,7 @@ def it_serves_again_as_it_was_and_refuses_the_next_for_a_while(binary, scratch):
 def a_signal_ends_one_that_stands_by(binary, scratch):
     with Succession(binary, os.path.join(scratch, "signal")) as both:
         both.commit()
-        both.successor.process.send_signal(signal.SIGSTOP)
+        pause(both.successor.process)
         both.drain()
         await_said(both.server, "standing by")
         check_equal(both.server.stop(), 0, "exit code")

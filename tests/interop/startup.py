@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 
 import kafka_wire
-from harness import Gyred, Skip, check, check_equal, run_command
+from harness import Gyred, Skip, check, check_equal, pause, run_command
 from limited import launcher
 
 
@@ -443,8 +443,7 @@ def only_processors_poll_the_card(binary, scratch):
     def rings(flags):
         with Gyred(binary, os.path.join(scratch, "polling"), ["--num_network_threads=2", *flags]) as server:
             # The kernel does not describe a ring that is in use at the moment.
-            server.process.send_signal(signal.SIGSTOP)
-            os.waitid(os.P_PID, server.process.pid, os.WSTOPPED)
+            pause(server.process)
             try:
                 texts = [path.read_text() for path in Path(f"/proc/{server.process.pid}/fdinfo").iterdir()]
             finally:

@@ -8,7 +8,7 @@ import time
 
 import kafka_wire
 from brokers import fixed_port
-from harness import Gyred, Skip, Trickle, check, check_equal, run_command
+from harness import Gyred, Skip, Trickle, check, check_equal, pause, run_command
 from startup import refused
 
 HELLO = b"gyre-takeover 1 hello "
@@ -182,7 +182,7 @@ def a_killed_process_leaves_nothing_that_hinders(binary, scratch):
 def a_hung_process_is_left_as_it_is(binary, scratch):
     with Gyred(binary, os.path.join(scratch, "hung")) as server:
         wait_for_file(takeover_socket(server.directory))
-        server.process.send_signal(signal.SIGSTOP)
+        pause(server.process)
         line = refused(binary, ["--listeners=PLAINTEXT://127.0.0.1:0", "--log_dirs=" + server.directory,
                                 "--takeover", "--takeover_timeout_ms=500"], r"does not answer")
         server.process.send_signal(signal.SIGCONT)
@@ -203,7 +203,7 @@ def one_that_does_not_end_is_named(binary, scratch):
                 while "took the listening sockets over" not in server.stderr():
                     check(time.monotonic() < deadline, "nothing is taken over")
                     time.sleep(0.01)
-                server.process.send_signal(signal.SIGSTOP)
+                pause(server.process)
                 check_equal(successor.process.wait(20), 1, "exit code of the successor")
                 said = "gyred: process %d handed its sockets over and does not end" % server.process.pid
                 check(said in successor.stderr(), "it is not named: " + successor.stderr()[-300:])

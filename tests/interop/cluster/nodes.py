@@ -9,7 +9,7 @@ import kafka_wire as wire
 from brokers import fixed_port
 from calls import wait_until
 from cluster.formatting import new_directory_id
-from harness import check, check_equal
+from harness import check, check_equal, pause
 from installed import kafka_tools
 from messages import Client
 
@@ -108,7 +108,7 @@ class Node:
             self.process.wait()
 
     def pause(self):
-        self.process.send_signal(signal.SIGSTOP)
+        pause(self.process)
 
     def resume(self):
         self.process.send_signal(signal.SIGCONT)
