@@ -99,7 +99,8 @@ class FaultInjectingFileSystem::MemoryFile final : public File {
     return disk_->WriteVAt(*this, position, parts, part_count, /*is_direct=*/true);
   }
   absl::Status Truncate(int64_t size_bytes) override { return disk_->Truncate(*this, size_bytes); }
-  absl::Status Sync() override { return disk_->Sync(*this); }
+  absl::Status Sync() override { return SyncPrefix(INT64_MAX); }
+  absl::Status SyncPrefix(int64_t size_bytes) override { return disk_->Sync(*this, size_bytes); }
   // A power loss may keep or drop any unsynced page, whether its write-back began or not.
   bool TryStartWriteback(int64_t end_position) override {
     AssertMayBlock("writes a file back");
@@ -450,7 +451,7 @@ absl::Status FaultInjectingFileSystem::Truncate(const MemoryFile& file, int64_t 
   return absl::OkStatus();
 }
 
-absl::Status FaultInjectingFileSystem::Sync(const MemoryFile& file) {
+absl::Status FaultInjectingFileSystem::Sync(const MemoryFile& file, int64_t prefix_bytes) {
   AssertMayBlock("syncs a file");
   MutexLock lock(mutex_);
   if (!file.Alive(epoch_)) return FileError("fdatasync", file.path(), ESTALE);
@@ -464,7 +465,7 @@ absl::Status FaultInjectingFileSystem::Sync(const MemoryFile& file) {
   if (file.sync_error() != 0) return FileError("fdatasync", file.path(), file.sync_error());
   ++syncs_;
   if (sync_disabled_) return absl::OkStatus();
-  node.bytes.Sync();
+  node.bytes.SyncPrefix(prefix_bytes);
   return absl::OkStatus();
 }
 

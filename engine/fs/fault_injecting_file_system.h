@@ -126,7 +126,7 @@ class FaultInjectingFileSystem final : public FileSystem {
   IoResult WriteVAt(const MemoryFile& file, int64_t position, const iovec* parts, int part_count,
                     bool is_direct);
   absl::Status Truncate(const MemoryFile& file, int64_t size_bytes);
-  absl::Status Sync(const MemoryFile& file);
+  absl::Status Sync(const MemoryFile& file, int64_t prefix_bytes);
   bool DropCached(const MemoryFile& file, int64_t position);
   absl::StatusOr<int64_t> SizeBytes(const MemoryFile& file);
 

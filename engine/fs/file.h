@@ -57,10 +57,14 @@ class File {
   // fdatasync, one at a time for an open file. After one that failed every later one fails, too:
   // the kernel has given up what was to be written, and would answer OK.
   virtual absl::Status Sync() = 0;
+  // As Sync, but only the first `size_bytes` are sure to become durable.
+  virtual absl::Status SyncPrefix(int64_t size_bytes) { return Sync(); }
   // For whoever has the fdatasync carried out through a ring: takes the turn, false when another
   // has it (ask again), and then tells its errno, or 0. The answer is what Sync would say.
   virtual bool TryBeginSync() { return true; }
   virtual int EndSync(int error) { return error; }
+  // TryBeginSync for the sync of a prefix, after which the file may still be dirty.
+  virtual bool TryBeginPrefixSync() { return TryBeginSync(); }
   // Starts writing the dirty pages that lie wholly below `end_position`. Nothing becomes
   // durable, and the next Sync reports a failed write. May wait for room in the disk's queue. False
   // when only a Sync would write the pages.

@@ -9,8 +9,7 @@ namespace gyre {
 namespace {
 
 // Returns `on_success`, or the error of the sync.
-IoResult Sync(File& file, IoResult on_success) {
-  const absl::Status synced = file.Sync();
+IoResult ResultOf(const absl::Status& synced, IoResult on_success) {
   if (synced.ok()) return on_success;
   LOG(ERROR) << synced.message();
   return IoResult::Error(absl::IsResourceExhausted(synced) ? ENOSPC : EIO);
@@ -36,10 +35,12 @@ IoResult CarryOut(const FileOperation& operation) {
     case FileOperation::Kind::kWriteDurably: {
       const IoResult written =
           file.WriteVAt(operation.position, operation.parts, operation.part_count);
-      return written.ok() ? Sync(file, written) : written;
+      return written.ok() ? ResultOf(file.Sync(), written) : written;
     }
     case FileOperation::Kind::kSync:
-      return Sync(file, IoResult::Bytes(0));
+      return ResultOf(
+          operation.prefix_bytes > 0 ? file.SyncPrefix(operation.prefix_bytes) : file.Sync(),
+          IoResult::Bytes(0));
   }
   return IoResult::Error(EINVAL);
 }

@@ -38,6 +38,8 @@ struct FileOperation : MpscNode {
   // For kWriteDurably: a processor that submits the operation may use its own ring, and then runs
   // on_done too (uring/inline_writer.h).
   bool may_be_inline = false;
+  // For kSync, unless 0: only this many bytes at the file's start need to become durable.
+  int64_t prefix_bytes = 0;
 };
 
 // Performs `operation` on this thread, which waits for the disk. Does not call on_done.

@@ -82,9 +82,24 @@ uint64_t SimulatedBytes::Cache(int64_t position, size_t size_bytes) {
   return count_before - uncached_pages_.size();
 }
 
-void SimulatedBytes::Sync() {
-  for (const Change& change : unsynced_) Apply(durable_, change);
-  unsynced_.clear();
+void SimulatedBytes::SyncPrefix(int64_t size_bytes) {
+  std::vector<Change> left;
+  for (Change& change : unsynced_) {
+    // The inode has one size, so a truncation is not left behind.
+    if (change.kind == Change::Kind::kTruncate) {
+      for (const Change& earlier : std::exchange(left, {})) Apply(durable_, earlier);
+      Apply(durable_, change);
+      continue;
+    }
+    const auto inside_bytes = static_cast<size_t>(
+        std::clamp<int64_t>(size_bytes - change.position, 0, std::ssize(change.bytes)));
+    if (inside_bytes > 0)
+      ApplyWrite(durable_, change.position, change.bytes.substr(0, inside_bytes));
+    change.bytes.erase(0, inside_bytes);
+    change.position += static_cast<int64_t>(inside_bytes);
+    if (!change.bytes.empty()) left.push_back(std::move(change));
+  }
+  unsynced_ = std::move(left);
 }
 
 void SimulatedBytes::DropCached(size_t position) {

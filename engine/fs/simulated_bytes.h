@@ -48,7 +48,9 @@ class SimulatedBytes {
   // Brings the pages of a range into the page cache, and returns the number that were missing.
   uint64_t Cache(int64_t position, size_t size_bytes);
 
-  void Sync();
+  void Sync() { SyncPrefix(INT64_MAX); }
+  // Leaves the written bytes from `size_bytes` on unsynced.
+  void SyncPrefix(int64_t size_bytes);
   // The unsynced changes stay readable and never reach the disk.
   void FailSync() { unsynced_.clear(); }
   // Readers see the disk's bytes from `position` on.

@@ -57,6 +57,7 @@ class EpollRing final : public InlineCalls {
   bool TryWriteFileDurably(Token token, const File& file, int64_t position, const iovec& part,
                            int registered_index) override;
   void SyncFile(Token token, const File& file) override;
+  void SyncFilePrefix(Token token, const File& file, int64_t size_bytes) override;
   void ClosePipe(const PipeFds& pipe) override;
   void Close(int fd) override;
   absl::Status ProvideBuffers(char* base, uint32_t size_bytes, uint32_t count) override {
@@ -280,6 +281,13 @@ bool EpollRing::TryWriteFileDurably(Token token, const File& file, int64_t posit
 
 void EpollRing::SyncFile(Token token, const File& file) {
   Submit({.kind = FileJob::Kind::kSync, .token = token, .file = Hold(file)});
+}
+
+void EpollRing::SyncFilePrefix(Token token, const File& file, int64_t size_bytes) {
+  Submit({.kind = FileJob::Kind::kSyncPrefix,
+          .token = token,
+          .file = Hold(file),
+          .size_bytes = static_cast<size_t>(size_bytes)});
 }
 
 void EpollRing::ClosePipe(const PipeFds& pipe) {

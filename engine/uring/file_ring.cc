@@ -105,8 +105,10 @@ void FileRing::Start(uint32_t slot) {
       }
       return;
     case FileOperation::Kind::kSync:
-      if (operation.file->TryBeginSync()) {
+      if (operation.prefix_bytes == 0 && operation.file->TryBeginSync()) {
         ring_->SyncFile(token, *operation.file);
+      } else if (operation.prefix_bytes > 0 && operation.file->TryBeginPrefixSync()) {
+        ring_->SyncFilePrefix(token, *operation.file, operation.prefix_bytes);
       } else {
         deferred_syncs_.push_back(slot);
       }

@@ -1,6 +1,7 @@
 #include "engine/uring/file_workers.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,6 +10,20 @@
 
 namespace gyre::uring {
 namespace {
+
+// Only msync offers the fdatasync of a range without io_uring. The kernel syncs the range of the
+// file, whoever wrote its pages, but skips the mapping of a descriptor that cannot write.
+// PROT_WRITE refuses such a descriptor. No page is touched, and O_NOATIME keeps mmap from waiting
+// for the journal.
+int SyncPrefix(int fd, size_t size_bytes) {
+  void* const mapping = mmap(nullptr, size_bytes, PROT_WRITE, MAP_SHARED, fd, 0);
+  if (mapping == MAP_FAILED) return fdatasync(fd);
+  const int result = msync(mapping, size_bytes, MS_SYNC);
+  const int error = errno;
+  munmap(mapping, size_bytes);
+  errno = error;
+  return result;
+}
 
 // Makes the job's system call, and returns as that call does.
 ssize_t CallFor(FileJob& job) {
@@ -25,6 +40,8 @@ ssize_t CallFor(FileJob& job) {
       return pwritev2(fd, job.parts.data(), part_count, position, RWF_DSYNC);
     case FileJob::Kind::kSync:
       return fdatasync(fd);
+    case FileJob::Kind::kSyncPrefix:
+      return SyncPrefix(fd, job.size_bytes);
     case FileJob::Kind::kSplice:
       return splice(fd, &position, job.pipe_fd, nullptr, job.size_bytes,
                     SPLICE_F_MOVE | SPLICE_F_NONBLOCK);

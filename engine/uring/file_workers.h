@@ -31,7 +31,7 @@ namespace gyre::uring {
 inline constexpr char kFileWorkerName[] = "gyre-file";
 
 struct FileJob {
-  enum class Kind : uint8_t { kRead, kWrite, kWriteDurably, kSync, kSplice };
+  enum class Kind : uint8_t { kRead, kWrite, kWriteDurably, kSync, kSyncPrefix, kSplice };
 
   Kind kind = Kind::kSync;
   Token token;
@@ -40,7 +40,7 @@ struct FileJob {
   int64_t position = 0;
   absl::InlinedVector<iovec, 1> parts;  // reads and writes
   int pipe_fd = -1;                     // kSplice
-  size_t size_bytes = 0;                // kRead and kSplice
+  size_t size_bytes = 0;                // kRead, kSyncPrefix and kSplice
 
   IoResult result;
   std::vector<char> read_bytes;

@@ -130,6 +130,10 @@ class Ring {
   }
   // fdatasync.
   virtual void SyncFile(Token token, const File& file) = 0;
+  // As SyncFile, but only the first `size_bytes` are sure to become durable.
+  virtual void SyncFilePrefix(Token token, const File& file, int64_t size_bytes) {
+    SyncFile(token, file);
+  }
   // True when no operation with a token of kFile or kSplice is outstanding; false if unknown.
   virtual bool file_workers_are_idle() const { return false; }
 

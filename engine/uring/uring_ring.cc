@@ -85,6 +85,7 @@ class UringRing final : public InlineCalls {
   bool TryWriteFileDurably(Token token, const File& file, int64_t position, const iovec& part,
                            int registered_index) override;
   void SyncFile(Token token, const File& file) override;
+  void SyncFilePrefix(Token token, const File& file, int64_t size_bytes) override;
   bool file_workers_are_idle() const override { return file_operation_count_ == 0; }
   absl::Status ProvideBuffers(char* base, uint32_t size_bytes, uint32_t count) override;
   void ReturnBuffer(uint32_t id) override;
@@ -406,9 +407,15 @@ bool UringRing::TryWriteFileDurably(Token token, const File& file, int64_t posit
   return true;
 }
 
-void UringRing::SyncFile(Token token, const File& file) {
+void UringRing::SyncFile(Token token, const File& file) { SyncFilePrefix(token, file, INT64_MAX); }
+
+void UringRing::SyncFilePrefix(Token token, const File& file, int64_t size_bytes) {
+  DCHECK_GT(size_bytes, 0);
   ++stats_.worker_operations;
-  io_uring_prep_fsync(NextSqe(token), file.fd(), IORING_FSYNC_DATASYNC);
+  io_uring_sqe* const sqe = NextSqe(token);
+  io_uring_prep_fsync(sqe, file.fd(), IORING_FSYNC_DATASYNC);
+  // A length of 0 stands for the whole file.
+  if (size_bytes <= INT32_MAX) sqe->len = static_cast<uint32_t>(size_bytes);
 }
 
 // --- buffers --------------------------------------------------------------------

@@ -168,8 +168,12 @@ bool SimRing::TryWriteFileDurably(Token token, const File& file, int64_t positio
   return true;
 }
 
-void SimRing::SyncFile(Token token, const File& file) {
-  Queue(Kind::kSync, token, -1).file = Hold(file);
+void SimRing::SyncFile(Token token, const File& file) { SyncFilePrefix(token, file, INT64_MAX); }
+
+void SimRing::SyncFilePrefix(Token token, const File& file, int64_t size_bytes) {
+  Operation& operation = Queue(Kind::kSync, token, -1);
+  operation.file = Hold(file);
+  operation.position = size_bytes;
 }
 
 bool SimRing::file_workers_are_idle() const {
@@ -492,7 +496,9 @@ bool SimRing::Attempt(Operation& operation) {
     case Kind::kWriteDurably:
       return AttemptWriteDurably(operation);
     case Kind::kSync:
-      Complete(operation, operation.file->Sync().ok() ? IoResult::Bytes(0) : IoResult::Error(EIO));
+      Complete(operation, operation.file->SyncPrefix(operation.position).ok()
+                              ? IoResult::Bytes(0)
+                              : IoResult::Error(EIO));
       return true;
   }
   return true;

@@ -97,6 +97,7 @@ class SimRing final : public uring::Ring {
   bool TryWriteFileDurably(uring::Token token, const File& file, int64_t position,
                            const iovec& part, int registered_index) override;
   void SyncFile(uring::Token token, const File& file) override;
+  void SyncFilePrefix(uring::Token token, const File& file, int64_t size_bytes) override;
   bool file_workers_are_idle() const override;
   IoResult OpenSocket(int address_family) override;
   IoResult SendFileNow(int socket_fd, const File& file, int64_t position, size_t size_bytes,

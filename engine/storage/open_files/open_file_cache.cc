@@ -86,18 +86,21 @@ class OpenFileCache::CachedFile final : public File {
     return shared_->table.Sync(entry_);
   }
 
+  // The file stays dirty, and so gets a whole sync before its descriptor is closed.
+  absl::Status SyncPrefix(int64_t size_bytes) override {
+    const FileRef file = entry_->Use();
+    if (!file) return Sync();
+    const DiskWatch::Call call = shared_->watch.Begin();
+    return entry_->OnSyncEnded(file->SyncPrefix(size_bytes));
+  }
+
   bool TryBeginSync() override {
-    // A ring may have more syncs waiting than the cache has descriptors.
-    if (!entry_->Use() && !shared_->table.TryMakeRoom()) return false;
-    absl::StatusOr<FileRef> file = Acquire();
-    if (absl::IsResourceExhausted(file.status())) return false;
-    if (!file.ok()) return true;  // The sync fails for lack of a descriptor.
-    if (!(*file)->TryBeginSync()) return false;
-    syncing_ = *std::move(file);
-    sync_call_ = shared_->watch.Begin();
-    entry_->OnSyncBegun();
+    if (!TryTakeSyncTurn()) return false;
+    if (syncing_) entry_->OnSyncBegun();
     return true;
   }
+
+  bool TryBeginPrefixSync() override { return TryTakeSyncTurn(); }
 
   int EndSync(int error) override {
     sync_call_.reset();
@@ -129,6 +132,18 @@ class OpenFileCache::CachedFile final : public File {
   }
 
  private:
+  bool TryTakeSyncTurn() {
+    // A ring may have more syncs waiting than the cache has descriptors.
+    if (!entry_->Use() && !shared_->table.TryMakeRoom()) return false;
+    absl::StatusOr<FileRef> file = Acquire();
+    if (absl::IsResourceExhausted(file.status())) return false;
+    if (!file.ok()) return true;  // The sync fails for lack of a descriptor.
+    if (!(*file)->TryBeginSync()) return false;
+    syncing_ = *std::move(file);
+    sync_call_ = shared_->watch.Begin();
+    return true;
+  }
+
   absl::StatusOr<FileRef> Acquire() const { return shared_->table.Acquire(entry_); }
 
   template <typename WriteOnce>

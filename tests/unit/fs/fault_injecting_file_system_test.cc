@@ -67,6 +67,14 @@ TEST_F(FaultInjectingFileSystemTest, WhenOnlyTheProcessDiesUnsyncedBytesStayAndS
   EXPECT_FALSE(*disk_.Exists("/g"));
 }
 
+TEST_F(FaultInjectingFileSystemTest, TheSyncOfAPrefixLeavesTheRestUnsynced) {
+  const FileRef file = DurableFile("/f", "one");
+  Write(file, 3, " two three");
+  ASSERT_TRUE(file->SyncPrefix(7).ok());
+  disk_.PowerLoss(PowerLossMode::kDropUnsynced);
+  EXPECT_EQ(Read("/f"), "one two");
+}
+
 TEST_F(FaultInjectingFileSystemTest, AnUnsyncedTruncateIsUndone) {
   const FileRef file = DurableFile("/f", "durable");
   ASSERT_TRUE(file->Truncate(2).ok());

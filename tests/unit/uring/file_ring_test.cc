@@ -85,6 +85,17 @@ TEST_P(FileRingTest, WritesSyncsAndReads) {
   EXPECT_EQ(back.substr(0, 7), "durable");
 }
 
+TEST_P(FileRingTest, SyncsAPrefixOfAnyLength) {
+  ASSERT_TRUE(runner_.Start().ok());
+  Awaited operation;
+  operation.file = NewFile(directory_, "content");
+  for (const int64_t prefix_bytes : {int64_t{1}, int64_t{1} << 32, INT64_MAX}) {
+    operation.prefix_bytes = prefix_bytes;
+    ring_.Submit(&operation);
+    EXPECT_EQ(operation.Await(), IoResult::Bytes(0)) << prefix_bytes;
+  }
+}
+
 TEST_P(FileRingTest, WritesDurablyFromTheRegisteredArenaAndFromOtherMemory) {
   struct alignas(File::kPageBytes) Arena {
     char page[File::kPageBytes];

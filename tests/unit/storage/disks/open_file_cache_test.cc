@@ -139,6 +139,18 @@ TEST_F(OpenFileCacheTest, AWriteBackErrorOutlastsTheDescriptor) {
   EXPECT_EQ(file->EndSync(0), EIO);
 }
 
+TEST_F(OpenFileCacheTest, AFileIsSyncedWholeAtItsCloseAfterTheSyncOfAPrefix) {
+  const FileRef called = Make("/called");
+  ASSERT_TRUE(called->SyncPrefix(1).ok());
+  const FileRef by_ring = Make("/by_ring");
+  ASSERT_TRUE(by_ring->TryBeginPrefixSync());
+  ASSERT_EQ(by_ring->EndSync(0), 0);
+  CloseIdleFiles();
+  ASSERT_TRUE(disk_.SyncDirectory("/").ok());
+  disk_.PowerLoss(PowerLossMode::kDropUnsynced);
+  for (const char* path : {"/called", "/by_ring"}) EXPECT_EQ(*disk_.ReadFile(path), path);
+}
+
 TEST_F(OpenFileCacheTest, PinsTakeAtMostHalfOfTheCacheAndAreGivenBack) {
   const std::vector<FileRef> files = MakeMany("/f");
   std::vector<FileRef> pins;
