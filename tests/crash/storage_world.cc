@@ -52,6 +52,7 @@ void ScheduledFileIo::RunOne(Random& random) {
   std::swap(pending_[random.Below(pending_.size())], pending_.back());
   FileOperation* operation = pending_.back();
   pending_.pop_back();
+  if (operation->prefix_bytes > 0) ++prefix_sync_count_;
   operation->result = CarryOut(*operation);
   operation->on_done(operation);
 }
@@ -75,7 +76,7 @@ StorageWorld::StorageWorld(uint64_t seed, FlushMode mode)
   if (seed % 4 == 3) options_.default_config.segment_bytes += File::kPageBytes;
   options_.default_config.index_interval_bytes = static_cast<int32_t>(random_.Between(50, 500));
   options_.wal = WalOf(seed, random_);
-  disk_.SetWritebackSupported(seed % 4 == 0);  // The syncs in its place have more fault points.
+  disk_.SetWritebackSupported(seed % 4 < 2);  // The syncs in its place have more fault points.
   partitions_ = {{"steady", 0}, {"steady", 1}, {"brief", 0}};
 }
 
@@ -125,8 +126,10 @@ void StorageWorld::Step() {
   const uint64_t dice = random_.Below(100);
   if (has_transactions_ && dice < 35) {
     StepTransaction(partitions_[random_.Below(partitions_.size())]);
-  } else if (dice < 55) {
+  } else if (dice < 52) {
     StepAppend(partitions_[random_.Below(partitions_.size())]);
+  } else if (dice < 55) {
+    StepSyncPrefix(partitions_[random_.Below(partitions_.size())]);
   } else if (dice < 87) {
     file_io_.RunOne(random_);
     lane_.RunAll();
@@ -236,6 +239,18 @@ void StorageWorld::StepTransaction(const TopicPartition& partition) {
     return Violate(partition, absl::StrCat("a transaction cannot go on: ", request.message));
   }
   pending_[partition].push_back(std::move(append));
+}
+
+// The short segments of this world roll before most lazy syncs reach their last step.
+void StorageWorld::StepSyncPrefix(const TopicPartition& partition) {
+  const LogRef log = manager_->Find(partition);
+  if (log == nullptr) return;
+  StepAppend(partition);
+  const int64_t goal = log->log_end_offset();
+  StepAppend(partition);
+  wal::Client& client = *log;
+  client.StartWriteback(goal);
+  client.RequestSync(goal);
 }
 
 void StorageWorld::StepDeleteRecords(const TopicPartition& partition) {

@@ -35,9 +35,11 @@ class ScheduledFileIo final : public FileIo {
   // Carries one of the pending operations out.
   void RunOne(Random& random);
   void RunAll(Random& random);
+  int64_t prefix_sync_count() const { return prefix_sync_count_; }
 
  private:
   std::vector<FileOperation*> pending_;
+  int64_t prefix_sync_count_ = 0;
 };
 
 class StorageWorld {
@@ -65,6 +67,7 @@ class StorageWorld {
   int64_t retry_count() const { return retry_count_; }
   int64_t checked_abort_count() const { return checked_abort_count_; }
   int64_t wal_write_count() const { return wal_write_count_; }
+  int64_t prefix_sync_count() const { return file_io_.prefix_sync_count(); }
   int64_t direct_bytes() { return write_path_.direct_io().direct_bytes; }
 
  private:
@@ -97,6 +100,7 @@ class StorageWorld {
 
   void StepAppend(const TopicPartition& partition);
   void StepTransaction(const TopicPartition& partition);
+  void StepSyncPrefix(const TopicPartition& partition);
   void StepDeleteRecords(const TopicPartition& partition);
   void StepTruncate(const TopicPartition& partition);
   void StepCreateOrDelete();

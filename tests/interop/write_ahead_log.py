@@ -57,17 +57,18 @@ def a_power_cut_loses_acknowledged_work_only_without_the_file(binary, home):
         check_equal(orders.stored(server), ([orders.values[:3]] * PARTITIONS, {0: 3}), "the work without the file")
 
 
-def a_snapshot_of_the_volume_holds_all_acknowledged_work(binary, home):
-    """A copy of the device lacks the page cache, so this case shows that the writes are durable."""
+def check_snapshot_after(work, binary, home, size, *flags, partitions=PARTITIONS):
+    """Runs `work` on an ext4 that commits its journal only on demand. A copy of the device lacks the page cache,
+    so that copy shows whether the writes are durable."""
     if not shutil.which("mkfs.ext4"):
         raise Skip("mkfs.ext4 is missing")
-    run_command(["mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init=0,lazy_journal_init=0",
-                 home / "image", "96M"])
+    run_command(["mkfs.ext4", "-q", "-b", "4096", "-O", "has_journal", "-E", "lazy_itable_init=0,lazy_journal_init=0",
+                 home / "image", size])
     with (Volume(home / "live", "-o", "loop,commit=600", home / "image") as volume,
-          broker(volume.enter(binary), [volume.path / "data"]) as server):
-        orders = Orders(server)
+          broker(volume.enter(binary), [volume.path / "data"], *flags) as server):
+        orders = Orders(server, partitions)
         await_room(server)
-        orders.work(server)
+        work(volume, server, orders)
         check(metric(server, "gyre_log_wal_used_bytes") > 0, "the write-ahead log has no entries")
         server.kill()
         run_command(["cp", "--sparse=always", home / "image", home / "snapshot"])
@@ -76,6 +77,33 @@ def a_snapshot_of_the_volume_holds_all_acknowledged_work(binary, home):
         orders.check_kept(server)
         # The kernel may have written the segments by itself.
         return (re.findall(r"replayed .*", server.stderr()) or ["the segments were whole"])[0]
+
+
+def a_snapshot_of_the_volume_holds_all_acknowledged_work(binary, home):
+    return check_snapshot_after(lambda _, server, orders: orders.work(server), binary, home, "96M")
+
+
+def journal_commits(volume):
+    device = volume.outside("").stat().st_dev
+    name = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}").resolve().name
+    return int(Path(f"/proc/fs/jbd2/{name}-8/info").read_text().split()[0])
+
+
+def lazy_syncs_force_few_commits_of_the_journal_and_lose_nothing(binary, home, *flags):
+    def work_for_laps(volume, server, orders):
+        counts = []
+        for _ in range(4):  # each about a lap of the 12 MB that this volume gives the write-ahead log
+            commits, syncs = journal_commits(volume), metric(server, "gyre_log_syncs")
+            orders.work(server, rounds=80, padding=bytes(2000))
+            counts.append((journal_commits(volume) - commits, metric(server, "gyre_log_syncs") - syncs))
+        # Whole syncs would force a commit for each phase, which has two logs. A late handler has that effect too.
+        check(any(syncs >= 64 and commits <= syncs / 4 for commits, syncs in counts), f"commits and syncs: {counts}")
+
+    return check_snapshot_after(work_for_laps, binary, home, "256M", *flags, partitions=64)
+
+
+def lazy_syncs_do_likewise_on_epoll(binary, home):
+    return lazy_syncs_force_few_commits_of_the_journal_and_lose_nothing(binary, home, "--io_backend=epoll")
 
 
 def a_clean_stop_leaves_a_file_without_entries(binary, home):
@@ -244,6 +272,8 @@ ALL = [
     a_request_over_many_partitions_costs_one_write_and_no_sync,
     a_power_cut_loses_acknowledged_work_only_without_the_file,
     a_snapshot_of_the_volume_holds_all_acknowledged_work,
+    lazy_syncs_force_few_commits_of_the_journal_and_lose_nothing,
+    lazy_syncs_do_likewise_on_epoll,
     a_clean_stop_leaves_a_file_without_entries,
     a_disabled_log_is_replayed_and_removed_and_each_segment_is_synced,
     the_file_takes_a_twentieth_of_a_small_volume_and_is_used_again,

@@ -38,6 +38,7 @@ void Flusher::Continue(Flushable& log) {
       log.keep_alive_ = log.KeepAlive();
       log.operation_.kind = FileOperation::Kind::kSync;
       log.operation_.file = std::move(sync.file);
+      log.operation_.prefix_bytes = sync.prefix_bytes;
       log.operation_.result = IoResult();
       log.operation_.on_done = &Flusher::OnDone;
       log.operation_.context = &log;

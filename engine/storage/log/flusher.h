@@ -37,9 +37,10 @@ class Flusher;
 class Flushable {
  public:
   struct Sync {
-    FileRef file;             // null: nothing to sync
-    int64_t end_offset = 0;   // synced with the file
-    uint64_t generation = 0;  // given back to OnSynced
+    FileRef file;              // null: nothing to sync
+    int64_t end_offset = 0;    // synced with the file
+    uint64_t generation = 0;   // given back to OnSynced
+    int64_t prefix_bytes = 0;  // not 0: the file's further bytes need no sync
   };
 
   virtual ~Flushable() = default;

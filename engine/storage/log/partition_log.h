@@ -379,7 +379,7 @@ class PartitionLog : public Flushable,
   wal::PartitionId wal_id() const override { return {topic_id_, topic_partition_.partition}; }
   void RequestSync(int64_t offset) override { flusher_->RequestFlush(*this, offset); }
   void OnEntryWritten(const wal::Coverage& coverage) override;
-  void StartWriteback() override;
+  void StartWriteback(int64_t sync_offset) override;
 
  private:
   // The requests of one pwritev.

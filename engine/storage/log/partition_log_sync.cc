@@ -78,8 +78,13 @@ Flushable::Sync PartitionLog::NextSync(int64_t wanted_offset) {
   const LogSegmentRef segment = segments_.FirstEndingAfter(synced_end);
   if (!segment) return {};
   // The writer publishes a segment's extent a moment before the log end.
-  return {segment->file(), std::min(segment->extent().end_offset, log_end_offset()),
-          on_disk_.generation()};
+  const int64_t end_offset = std::min(segment->extent().end_offset, log_end_offset());
+  // The later pages would need blocks, and so a commit of the file system's journal.
+  if (const OffsetPosition clean = segment->written_back();
+      wanted_offset <= clean.offset && clean.offset < end_offset) {
+    return {segment->file(), clean.offset, on_disk_.generation(), clean.position};
+  }
+  return {segment->file(), end_offset, on_disk_.generation()};
 }
 
 void PartitionLog::OnSynced(int64_t end_offset, uint64_t generation) {
@@ -106,9 +111,8 @@ void PartitionLog::OnEntryWritten(const wal::Coverage& coverage) {
   TellIfCommittable(has_risen);
 }
 
-void PartitionLog::StartWriteback() {
-  const LogSegmentRef active = segments_.Active();
-  if (active->file()->TryStartWriteback(active->extent().size_bytes)) return;
+void PartitionLog::StartWriteback(int64_t sync_offset) {
+  if (segments_.Active()->TryStartWriteback(sync_offset)) return;
   if (WriteAheadLog* const log = wal()) log->SyncSoon(*this);
 }
 

@@ -1,5 +1,7 @@
 #include "engine/storage/segment/log_segment.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <numeric>
 #include <utility>
@@ -255,6 +257,27 @@ absl::Status LogSegment::SyncAll() {
   GYRE_RETURN_IF_ERROR(SyncIndexes());
   is_dirty_ = false;
   return absl::OkStatus();
+}
+
+bool LogSegment::TryStartWriteback(int64_t sync_offset) {
+  const Extent now = extent();
+  if (sync_offset <= base_offset_) return file_->TryStartWriteback(now.size_bytes);
+  OffsetPosition end = {now.end_offset, now.size_bytes};
+  if (sync_offset < now.end_offset) {
+    const absl::StatusOr<Batch> next = FindBatch(sync_offset, now.size_bytes);
+    if (!next.ok()) return false;
+    end = {next->base_offset, next->position};
+  }
+  const int64_t last_page_end = end.position + getpagesize() - 1;
+  if (!file_->TryStartWriteback(std::max(now.size_bytes, last_page_end))) return false;
+  MutexLock lock(mutex_);
+  written_back_ = end;
+  return true;
+}
+
+OffsetPosition LogSegment::written_back() const {
+  MutexLock lock(mutex_);
+  return written_back_;
 }
 
 absl::Status LogSegment::SyncIndexes() {

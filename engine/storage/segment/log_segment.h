@@ -129,6 +129,13 @@ class LogSegment : public RefCounted {
   // Writes the index entries that wait in memory.
   absl::Status FlushIndexes();
 
+  // --- For lazy syncs; any thread.
+
+  // File::TryStartWriteback for the whole pages, and for every record below `sync_offset`.
+  bool TryStartWriteback(int64_t sync_offset) ABSL_LOCKS_EXCLUDED(mutex_);
+  // The end of the records below the last such offset. Their pages have blocks on the disk.
+  OffsetPosition written_back() const ABSL_LOCKS_EXCLUDED(mutex_);
+
   // --- For finished segments; any thread.
 
   bool has_unsynced_indexes() const {
@@ -190,6 +197,7 @@ class LogSegment : public RefCounted {
 
   mutable Mutex mutex_;
   Extent extent_ ABSL_GUARDED_BY(mutex_);
+  OffsetPosition written_back_ ABSL_GUARDED_BY(mutex_) = {};
   // The starts of the last runs, newest first. The index would lead a reader at the log's end to
   // the batch before its own, which may have left the window.
   std::array<OffsetPosition, 8> run_starts_ ABSL_GUARDED_BY(mutex_) = {};

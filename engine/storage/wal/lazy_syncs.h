@@ -1,10 +1,14 @@
 // The logs that have records in the write-ahead log alone, and the schedule of their syncs and
 // write-backs.
 //
-// A log is synced once in each period of two clocks: the WAL's progress and the time. Each log has
-// one of 32 phases in the periods, so the syncs of many logs that began together spread evenly.
+// A log is synced once in each cycle of two clocks: the WAL's progress and the time. Each log has
+// one of 32 phases in the cycles, so the syncs of many logs that began together spread evenly.
 // The time counts only while it runs ahead of the WAL's progress, whose sync otherwise comes soon
 // enough.
+//
+// A sync has three steps, so that it forces no commit of the file system's journal (decision 0080):
+//
+//   phase: the log's end becomes the goal --> the goal's pages are written back --> they are synced
 //
 // Threads: one at a time.
 // Owns: a reference to each listed log.
@@ -31,6 +35,7 @@ class LazySyncs {
   // More syncs at once would take the disk and the kernel's workers from the WAL's own writes.
   static constexpr int kMaxRunning = 4;
 
+  // The age at which a sync is due at the latest. A cycle and its three steps fit into a period.
   struct Periods {
     int64_t progress_bytes = 1;
     int64_t time_ns = 1;
@@ -54,16 +59,21 @@ class LazySyncs {
   }
   bool AreAllSynced() const;
 
-  // Queues the logs whose period has ended, and returns the oldest mark that a log needs, or
-  // `head`.
+  // Takes each log to the step that is due, and returns the oldest mark that a log needs, or
+  // `head`. Later entries go to frames from `head` on.
   Mark Review(const Periods& periods, const Mark& head, int64_t now_ns);
-  // Queues `log`, if it has an entry. A log that is syncing joins the queue when its sync ends.
+  int64_t reviewed_at_ns() const { return reviewed_at_ns_; }
+  // As of the last Review.
+  bool has_due_writeback() const { return has_due_writeback_; }
+  // Queues `log` for a sync of all its entries, if it has any. A log that is syncing joins the
+  // queue when its sync ends.
   void Queue(const Client& log);
   // Moves queued logs to `syncs`, while fewer than kMaxRunning syncs run. Later entries go to
   // frames from `head` on.
   void TakeDue(const Mark& head, std::vector<Sync>& syncs);
-  // Returns the logs of one step of write-back, dirtiest first, and counts them as clean.
-  std::vector<std::weak_ptr<Client>> TakeDirtiest(const WritebackLimits& limits);
+  // Returns the logs of one step of write-back, and counts them as clean: those with a goal, and
+  // then the dirtiest.
+  std::vector<DueWriteback> TakeWritebacks(const WritebackLimits& limits);
   // Moves every log to `syncs`, and empties the list.
   void TakeAll(std::vector<Sync>& syncs);
 
@@ -71,31 +81,38 @@ class LazySyncs {
   void CheckInvariants(const Mark& tail, const Mark& head) const;
 
  private:
-  enum class State : uint8_t { kWaiting, kQueued, kSyncing };
+  // In the order of a cycle. A log that is late goes to kQueued at once.
+  enum class State : uint8_t { kWaiting, kPlanned, kWritebackDue, kWrittenBack, kQueued, kSyncing };
+  // A sync covers the records below `offset`. The clocks are those at which the goal was set.
+  struct Goal {
+    int64_t offset = 0;  // 0: none
+    Mark mark;
+    int64_t since_ns = 0;
+  };
   struct Listed {
     std::shared_ptr<Client> log;
     double phase = 0;  // in [0, 1)
     State state = State::kWaiting;
     bool is_due_again = false;  // only while kSyncing
     int64_t end_offset = 0;     // of the newest entry
-    // The two clocks at the log's last sync, or at its first entry since.
+    // The two clocks of the last goal that was reached, or at its first entry since.
     Mark oldest;
     int64_t since_ns = 0;
     int64_t dirty_bytes = 0;  // added since the last lazy sync or write-back began
-    // While kSyncing: the sync's goal, and `oldest` afterwards.
-    int64_t sync_offset = 0;
-    Mark after_sync;
+    Goal goal;                // none while kWaiting, and perhaps none while kQueued
   };
 
   static size_t IndexOf(const Client& log) {
     return log.list_index_.load(std::memory_order_relaxed);
   }
   void Remove(Client& log);
+  void Enqueue(Listed& listed);
 
   std::vector<Listed> logs_;
   std::deque<std::shared_ptr<Client>> queue_;  // may hold logs that are no longer kQueued
   int running_count_ = 0;
   int64_t reviewed_at_ns_ = 0;  // spares Add a reading of the clock
+  bool has_due_writeback_ = false;
 };
 
 }  // namespace gyre::wal

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 
 #include "engine/storage/wal/wal_format.h"
 
@@ -32,15 +33,21 @@ class Client {
   // Starts syncing the segments up to `offset`. WriteAheadLog::OnSynced or OnOffline follows.
   virtual void RequestSync(int64_t offset) = 0;
   virtual void OnEntryWritten(const Coverage& coverage) = 0;
-  // Starts writing the active segment's dirty pages. Calls WriteAheadLog::SyncSoon if the file
-  // system refuses or ignores that request.
-  virtual void StartWriteback() = 0;
+  // Starts writing the active segment's dirty pages: the whole ones, and those that
+  // RequestSync(sync_offset) will need. Calls WriteAheadLog::SyncSoon if the file system refuses or
+  // ignores that request.
+  virtual void StartWriteback(int64_t sync_offset) = 0;
 
  private:
   friend class LazySyncs;
   // The log's place in a list, if that place holds the log. Relaxed: a list changes the index under
   // its WAL's lock, but a late call may ask the WAL of the directory that the log has left.
   std::atomic<size_t> list_index_{0};
+};
+
+struct DueWriteback {
+  std::weak_ptr<Client> log;
+  int64_t sync_offset = 0;  // 0: no sync is planned
 };
 
 }  // namespace gyre::wal

@@ -14,9 +14,11 @@ namespace gyre {
 // segments are written back in small steps (decision 0072).
 struct WritebackLimits {
   // The new bytes between two steps, and the dirty bytes that always make a segment due. A step
-  // takes due segments, dirtiest first, until it has twice this size.
+  // takes the goals of lazy syncs and then due segments, dirtiest first, until it has twice this
+  // size.
   int64_t step_bytes = 1 << 20;
-  // While all segments have more dirty bytes than this, each with the minimum is due too.
+  // While all segments have more dirty bytes than this, each with the minimum is due too, unless
+  // the write-back of its goal is near.
   int64_t max_total_bytes = 16 << 20;
   // Smaller writes would use up the disk's operations.
   int64_t min_bytes = 64 << 10;

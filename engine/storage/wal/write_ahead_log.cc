@@ -87,17 +87,17 @@ std::optional<uint64_t> WriteAheadLog::TryAdd(const std::shared_ptr<wal::Client>
     has_work = outstanding_ == Write::kNone && (sealed_count_ > 0 || is_full_);
   }
   if (has_work) Advance();
-  if (is_writeback_due) LimitDirtyBytes();
+  if (is_writeback_due) StartWritebacks();
   return end_entry;
 }
 
-void WriteAheadLog::LimitDirtyBytes() {
+void WriteAheadLog::StartWritebacks() {
   if (!writeback_ || !writeback_->TryClaim()) return;
-  std::vector<std::weak_ptr<wal::Client>> logs;
+  std::vector<wal::DueWriteback> logs;
   {
     MutexLock lock(mutex_);
     bytes_until_writeback_ = options_.config.writeback.step_bytes;
-    logs = lazy_syncs_.TakeDirtiest(options_.config.writeback);
+    logs = lazy_syncs_.TakeWritebacks(options_.config.writeback);
     stats_.writeback_count += std::ssize(logs);
   }
   writeback_->Start(std::move(logs));
@@ -150,6 +150,8 @@ void WriteAheadLog::Review() {
     next_tail_ = FrameAt(0).mark;
   }
   reviewed_at_bytes_ = space_.head().progress_bytes;
+  // The next append starts the step. Without appends no inode changes, and commits are small.
+  if (lazy_syncs_.has_due_writeback()) bytes_until_writeback_ = 0;
 }
 
 void WriteAheadLog::RequestWrite(uint64_t end_entry) {
@@ -278,6 +280,12 @@ void WriteAheadLog::FinishWrite(const absl::Status& status) {
     case Write::kFrame:
       first_frame_ = (first_frame_ + 1) % frames_.size();
       --sealed_count_;
+      // Under a light load the time ends the periods, and Maintain comes too seldom for their
+      // steps.
+      if (frame_submitted_at_ns_ - lazy_syncs_.reviewed_at_ns() >=
+          options_.config.sync_ms * 1'000'000 / kReviewsPerLap) {
+        Review();
+      }
       return;
     case Write::kZeros:
       return space_.Grow(write_bytes_);

@@ -150,8 +150,8 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   void SealOpenFrame() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Queues the syncs that are due, and finds the place to which the tail may move.
   void Review() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Starts the write-back of the dirtiest segments, unless one is being started.
-  void LimitDirtyBytes() ABSL_LOCKS_EXCLUDED(mutex_);
+  // Starts the write-backs that are due, unless some are being started.
+  void StartWritebacks() ABSL_LOCKS_EXCLUDED(mutex_);
   // Starts the next write and the lazy syncs, as far as they are due.
   void Advance() ABSL_LOCKS_EXCLUDED(mutex_);
   // As Advance, but under a WritePlug the thread's next appends may join the write.

@@ -1,18 +1,19 @@
 #include "engine/storage/wal/writeback.h"
 
+#include <memory>
 #include <utility>
 
 namespace gyre::wal {
 
-void Writeback::Start(std::vector<std::weak_ptr<Client>> logs) {
+void Writeback::Start(std::vector<DueWriteback> logs) {
   if (logs.empty()) return is_claimed_.store(false, std::memory_order_release);
   logs_ = std::move(logs);
   PostOn(lane_);
 }
 
 void Writeback::Run() {
-  for (const std::weak_ptr<Client>& each : std::exchange(logs_, {})) {
-    if (const std::shared_ptr<Client> log = each.lock()) log->StartWriteback();
+  for (const DueWriteback& due : std::exchange(logs_, {})) {
+    if (const std::shared_ptr<Client> log = due.log.lock()) log->StartWriteback(due.sync_offset);
   }
   is_claimed_.store(false, std::memory_order_release);
 }

@@ -7,7 +7,6 @@
 #define GYRE_ENGINE_STORAGE_WAL_WRITEBACK_H_
 
 #include <atomic>
-#include <memory>
 #include <vector>
 
 #include "engine/concurrent/counted_continuation.h"
@@ -22,14 +21,14 @@ class Writeback final : public CountedContinuation {
   // False from a successful call until the handler has ended.
   bool TryClaim() { return !is_claimed_.exchange(true, std::memory_order_acquire); }
   // Follows each successful TryClaim. Does not block.
-  void Start(std::vector<std::weak_ptr<Client>> logs);
+  void Start(std::vector<DueWriteback> logs);
 
  private:
   void Run() override;
 
   ContinuationLane& lane_;
   std::atomic<bool> is_claimed_{false};  // hands logs_ on, with release and acquire
-  std::vector<std::weak_ptr<Client>> logs_;
+  std::vector<DueWriteback> logs_;
 };
 
 }  // namespace gyre::wal

@@ -17,7 +17,7 @@ namespace gyre {
 class WalFixture : public ::testing::Test {
  protected:
   static constexpr const char* kWalPath = "/data/.gyre-wal";
-  // Partition 0 of this id has phase 0, so its first lazy sync comes after whole periods.
+  // Partition 0 of this id has phase 0, so its first lazy sync ends a whole period.
   static constexpr Uuid kTopicId{7, 0};
 
   WalFixture() {

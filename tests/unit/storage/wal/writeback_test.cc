@@ -1,4 +1,5 @@
 // The write-back of the segments whose records are durable in the write-ahead log.
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <utility>
@@ -27,13 +28,25 @@ class WritebackScheduleTest : public WalFixture {
   }
   std::vector<int> Step() {
     std::vector<int> partitions;
-    for (const auto& log : schedule_.TakeDirtiest(kLimits)) {
-      partitions.push_back(log.lock()->wal_id().partition);
+    for (const wal::DueWriteback& due : schedule_.TakeWritebacks(kLimits)) {
+      partitions.push_back(due.log.lock()->wal_id().partition);
     }
     return partitions;
   }
+  // Returns the offsets of the syncs that begin. A cycle takes 600 bytes, and each step 100.
+  std::vector<int64_t> AdvanceTo(int64_t progress_bytes) {
+    const wal::Mark head = {.progress_bytes = progress_bytes};
+    oldest_ = schedule_.Review({.progress_bytes = 800}, head, 0);
+    std::vector<wal::LazySyncs::Sync> syncs;
+    schedule_.TakeDue(head, syncs);
+    schedule_.CheckInvariants(oldest_, head);
+    std::vector<int64_t> offsets(syncs.size());
+    std::ranges::transform(syncs, offsets.begin(), &wal::LazySyncs::Sync::offset);
+    return offsets;
+  }
 
   wal::LazySyncs schedule_;
+  wal::Mark oldest_;
   int64_t end_offset_ = 0;
 };
 
@@ -63,6 +76,52 @@ TEST_F(WritebackScheduleTest, ASyncLeavesNothingToWriteBack) {
   schedule_.TakeDue({}, syncs);
   ASSERT_EQ(syncs.size(), 1u);
   EXPECT_TRUE(Step().empty());
+}
+
+TEST_F(WritebackScheduleTest, TheGoalIsWrittenBackAndThenSyncedWithoutTheLaterRecords) {
+  StartWithDirty({1});
+  AdvanceTo(600);
+  Dirty(0, 1);
+  AdvanceTo(699);
+  EXPECT_TRUE(Step().empty());
+  EXPECT_TRUE(AdvanceTo(700).empty());
+  EXPECT_EQ(Step(), std::vector{0});
+  EXPECT_TRUE(AdvanceTo(799).empty());
+  EXPECT_TRUE(Step().empty());
+  EXPECT_EQ(AdvanceTo(800), std::vector<int64_t>{1});
+}
+
+TEST_F(WritebackScheduleTest, ALateGoalIsSyncedAtTheEndOfThePeriodWithoutItsWriteback) {
+  StartWithDirty({1});
+  EXPECT_TRUE(AdvanceTo(790).empty());
+  EXPECT_EQ(AdvanceTo(800).size(), 1u);
+}
+
+TEST_F(WritebackScheduleTest, AnotherSyncThatReachesTheGoalEndsTheCycle) {
+  StartWithDirty({1});
+  AddDurably(0);
+  AdvanceTo(600);
+  Dirty(0, 1);
+  ASSERT_TRUE(Log(0).SyncNow().ok());
+  schedule_.OnSynced(Log(0));
+  EXPECT_TRUE(AdvanceTo(800).empty());
+  EXPECT_EQ(oldest_.progress_bytes, 600);
+  AdvanceTo(1200);
+  EXPECT_EQ(AdvanceTo(1400), std::vector<int64_t>{2});
+}
+
+TEST_F(WritebackScheduleTest, ALogWithAGoalWaitsForItsWritebackUnlessItHasAWholeStep) {
+  StartWithDirty({99, 99, 99, 99, 99, 100});
+  AdvanceTo(600);
+  EXPECT_EQ(Step(), std::vector{5});
+}
+
+TEST_F(WritebackScheduleTest, ManyGoalsTakeSeveralSteps) {
+  StartWithDirty(std::vector<int64_t>(40, 1));
+  AdvanceTo(600);
+  AdvanceTo(700);
+  EXPECT_EQ(Step().size(), 32u);
+  EXPECT_EQ(Step().size(), 8u);
 }
 
 TEST_F(WritebackScheduleTest, BytesThatArriveDuringASyncAreDueAndCanQueueTheNextSync) {
@@ -134,6 +193,64 @@ TEST_F(WritebackTest, TheRecordsStillNeedTheWriteAheadLog) {
   EXPECT_EQ(Log(0).log_end_offset(), 3);
 }
 
+TEST_F(WritebackTest, TheSyncOfAGoalCoversNoLaterByte) {
+  AddDurably(0);
+  const std::string goal = SegmentBytes(0);
+  AddDurably(0);
+  wal::Client& client = Log(0);
+  client.StartWriteback(1);
+  client.RequestSync(1);
+  file_io_.RunAll();
+  EXPECT_EQ(Log(0).synced_offset(), 1);
+  CutPower();
+  EXPECT_EQ(Bytes("/data/t-0/00000000000000000000.log"), goal);
+  Start();
+  EXPECT_EQ(Log(0).log_end_offset(), 2);
+}
+
+TEST_F(WritebackTest, ATruncationDiscardsThePositionOfAGoal) {
+  for (int i = 0; i < 3; ++i) AddDurably(0);
+  wal::Client& client = Log(0);
+  client.StartWriteback(2);
+  ASSERT_TRUE(Log(0).TruncateTo(1).ok());
+  for (int i = 0; i < 2; ++i) AddDurably(0, 500);
+  client.RequestSync(2);
+  file_io_.RunAll();
+  const std::string whole = SegmentBytes(0);
+  CutPower();
+  EXPECT_EQ(Bytes("/data/t-0/00000000000000000000.log"), whole);
+}
+
+TEST_F(WritebackTest, UnderALightLoadTheTimeTakesASyncThroughItsSteps) {
+  constexpr int kRecordsInPeriod = 16;
+  for (int i = 0; i <= kRecordsInPeriod; ++i) {
+    AddDurably(0);
+    lane_.RunAll();
+    clock_.AdvanceMs(options_.wal.sync_ms / kRecordsInPeriod);
+  }
+  EXPECT_GT(Log(0).synced_offset(), 0);
+  EXPECT_LT(Log(0).synced_offset(), kRecordsInPeriod) << "the sync was a whole one";
+}
+
+TEST_F(WritebackTest, PowerCutsAmidTheStepsOfManyLapsLoseNoDurableRecord) {
+  constexpr int kPartitions = 6;
+  for (int i = 1; i < kPartitions; ++i) Create(i);
+  Random random(1);
+  for (int life = 0; life < 20; ++life) {
+    for (int64_t left = random.Between(1, 400); left > 0; --left) {
+      Add(static_cast<int>(random.Below(kPartitions)), random.Below(3000));
+      if (random.OneIn(2)) lane_.RunAll();
+      for (uint64_t count = random.Below(4); count > 0; --count) file_io_.RunOne();
+    }
+    std::vector<int64_t> durable(kPartitions);
+    for (int i = 0; i < kPartitions; ++i) durable[i] = Log(i).durable_offset();
+    CutPower();
+    lane_.RunAll();
+    Start();
+    for (int i = 0; i < kPartitions; ++i) ASSERT_GE(Log(i).log_end_offset(), durable[i]) << life;
+  }
+}
+
 TEST_F(WritebackTest, AFileWithoutWritebackIsSynced) {
   disk_.SetWritebackSupported(false);
   for (int i = 0; i < 3; ++i) AddDurably(0, 1000);
@@ -147,7 +264,7 @@ TEST_F(WritebackTest, SyncsInPlaceOfWritebacksKeepTheLimitOfLazySyncs) {
   disk_.SetWritebackSupported(false);
   for (int i = 1; i < kPartitions; ++i) Create(i);
   AddRound(kPartitions);
-  for (int i = 0; i < kPartitions; ++i) static_cast<wal::Client&>(Log(i)).StartWriteback();
+  for (int i = 0; i < kPartitions; ++i) static_cast<wal::Client&>(Log(i)).StartWriteback(0);
   EXPECT_EQ(file_io_.pending_count(), wal::LazySyncs::kMaxRunning);
   file_io_.RunAll();
   for (int i = 0; i < kPartitions; ++i) EXPECT_EQ(Log(i).synced_offset(), 1);

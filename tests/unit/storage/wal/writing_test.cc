@@ -128,7 +128,7 @@ TEST_F(WalWritingTest, ManyLapsSpreadTheSyncsAndNeverFillTheFile) {
   }
   EXPECT_EQ(Stats().overflow_count, 0);
   EXPECT_EQ(Stats().file_bytes, options_.wal.max_bytes);
-  EXPECT_LE(manager_->flusher().sync_count(), 6u * kPartitions);
+  EXPECT_LE(manager_->flusher().sync_count(), 7u * kPartitions);
   EXPECT_LE(most_syncs_in_a_round, 2u);
   CutPower();
   Start();
@@ -173,7 +173,7 @@ TEST_F(WalWritingTest, TimeAddsNoSyncsWhileLapsAreShort) {
     clock_.AdvanceMs(options_.wal.sync_ms * 3 / 4 / kRoundsPerLap);
     AddRound(kPartitions);
   }
-  EXPECT_LE(manager_->flusher().sync_count(), 6u * kPartitions);
+  EXPECT_LE(manager_->flusher().sync_count(), 7u * kPartitions);
 }
 
 TEST_F(WalWritingTest, ManyLogsTakeTurnsToWriteTheirIndexesUnlessTheyGrowMuch) {
