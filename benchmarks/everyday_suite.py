@@ -194,12 +194,15 @@ def everyday_epoll(suite: Suite) -> None:
     add_behind_row(suite, "epoll", got)
 
 
+def volume_bytes(suite: Suite, broker_count: int) -> int:
+    """gyred sizes its write-ahead log by the volume, so the volume is no smaller than a real one."""
+    return (8 << 30) + int(2 * broker_count * LOAD_BYTES_PER_SECOND * turn_seconds(suite) * round_count(suite))
+
+
 def everyday_limited(suite: Suite) -> None:
     """How much later are the records of 200 partitions acknowledged on a disk of 3,000 writes a second?"""
     java_clients(suite)
-    # gyred sizes its write-ahead log by the volume, so the volume is no smaller than a real one.
-    size_bytes = (8 << 30) + int(2 * LOAD_BYTES_PER_SECOND * turn_seconds(suite) * round_count(suite))
-    with (scratch(suite) as directory, disks.loop_disk(Path(directory), size_bytes) as disk,
+    with (scratch(suite) as directory, disks.loop_disk(Path(directory), volume_bytes(suite, 1)) as disk,
           disks.write_limit(disk, LIMITED_WRITES_PER_SECOND) as limited_processes,
           gyred(suite, ours(suite), str(disk / "data"), PROMPT_GROUPS) as server):
         limited_processes.write_text(str(server.pid))
@@ -210,6 +213,23 @@ def everyday_limited(suite: Suite) -> None:
     add_rows(suite, f"{title}, ack p99", LATENCIES["ack p99"][0], got)
     add_disk_rows(suite, title, got)
     add_behind_row(suite, title, got)
+
+
+def everyday_journal(suite: Suite) -> None:
+    """How much do 2,000 partitions write to an ext4 with a journal, where a sync may store every changed inode?"""
+    java_clients(suite)
+    names = brokers(suite, [name for name in suite.options.everyday_brokers if name in (ours(suite), "before")])
+    with (scratch(suite) as directory, disks.loop_disk(Path(directory), volume_bytes(suite, len(names))) as disk,
+          contextlib.ExitStack() as servers):
+        contenders = {}
+        for name in names:
+            server = servers.enter_context(gyred(suite, name, str(disk / name), PROMPT_GROUPS))
+            contenders[name] = Broker(server.port, server.pid, disk / name)
+        got = take_turns(suite, contenders, 2000)
+    title = "2,000 partitions with a journal"
+    add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got)
+    add_rows(suite, f"{title}, ack p99", LATENCIES["ack p99"][0], got)
+    add_disk_rows(suite, title, got)
 
 
 def write_events(path: Path) -> None:
@@ -273,5 +293,6 @@ def producer_performance(suite: Suite) -> None:
 
 # The largest shape comes last, because a broker may go on removing its partitions for a while.
 EVERYDAY = {**{f"everyday_{partitions}": shape(partitions) for partitions in (4, 32, 200)},
-            "everyday_epoll": everyday_epoll, "everyday_limited": everyday_limited, "everyday_2000": shape(2000)}
+            "everyday_epoll": everyday_epoll, "everyday_limited": everyday_limited, "everyday_journal": everyday_journal,
+            "everyday_2000": shape(2000)}
 BENCHMARKS = {"producer_performance": producer_performance, **EVERYDAY}
