@@ -293,6 +293,6 @@ def producer_performance(suite: Suite) -> None:
 
 # The largest shape comes last, because a broker may go on removing its partitions for a while.
 EVERYDAY = {**{f"everyday_{partitions}": shape(partitions) for partitions in (4, 32, 200)},
-            "everyday_epoll": everyday_epoll, "everyday_limited": everyday_limited, "everyday_journal": everyday_journal,
-            "everyday_2000": shape(2000)}
+            "everyday_epoll": everyday_epoll, "everyday_limited": everyday_limited,
+            "everyday_journal": everyday_journal, "everyday_2000": shape(2000)}
 BENCHMARKS = {"producer_performance": producer_performance, **EVERYDAY}
