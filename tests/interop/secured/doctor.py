@@ -1,10 +1,12 @@
 """gyred --doctor under real limits, and from a client's side of plain and secured listeners."""
 import resource
+import shutil
 import socket
 import subprocess
 
-from harness import Gyred, check, check_equal, run_command
+from harness import Gyred, Skip, check, check_equal, run_command
 from io_backend import limit_locked_memory
+from volumes import Volume
 
 from secured.harness import check_in
 from secured.own_clients import PASSWORD, client_config, secured_broker, topics_of, write_token
@@ -48,6 +50,20 @@ def the_machine_is_examined_and_left_as_it_is(site):
     on_every_address = examine(site, address=":0")
     check_in("clients are sent to 127.0.0.1, which is loopback", on_every_address)
     check_in("WARNING  flags: ", on_every_address)
+
+
+def an_ext4_without_a_journal_gets_a_warning(site):
+    if not shutil.which("mkfs.ext4"):
+        raise Skip("mkfs.ext4 is missing")
+    for name, feature in (("with", "has_journal"), ("without", "^has_journal")):
+        image = site.home / f"{name}.image"
+        run_command(["mkfs.ext4", "-q", "-O", feature, image, "32M"])
+        with Volume(site.home / name, "-o", "loop", image) as volume:
+            result = subprocess.run([volume.enter(site.binary), "--doctor", f"--log_dirs={volume.path}/data",
+                                     "--listeners=PLAINTEXT://127.0.0.1:0"],
+                                    capture_output=True, text=True, timeout=120, check=False)
+        check_in(f" disk {volume.path}/data: ", result.stdout)
+        check_equal("ext4 without a journal" in result.stdout, name == "without", result.stdout)
 
 
 def lowered_limits_are_found(site):
@@ -145,7 +161,7 @@ def a_missing_right_gets_its_command(site):
         check_fails_at("create topic", "--operation All --topic gyre-doctor- ", visit(site, broker.port))
 
 
-ALL = [the_machine_is_examined_and_left_as_it_is, lowered_limits_are_found,
+ALL = [the_machine_is_examined_and_left_as_it_is, an_ext4_without_a_journal_gets_a_warning, lowered_limits_are_found,
        a_running_broker_is_judged_by_its_own_limits, wrong_flags_end_with_one,
        a_round_trip_names_its_steps_and_leaves_no_topic, a_failed_produce_leaves_no_topic, wrong_addresses_are_named,
        a_wrong_protocol_is_named, wrong_credentials_are_named, the_certificate_must_be_trusted_and_name_each_address,

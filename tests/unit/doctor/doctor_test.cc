@@ -193,6 +193,8 @@ TEST_F(JudgementTest, UnsuitableDisksAreNamed) {
   }
   machine_.disk.path = "/tmp/kraft-combined-logs";
   ExpectWarning("temporary files");
+  machine_.mount.lacks_journal = true;
+  ExpectWarning("without a journal");
   machine_.mount.is_rotating = true;
   ExpectWarning("rotates");
   machine_.is_mounted = false;

@@ -65,6 +65,7 @@ struct ProcessFacts {
 
 struct MountFacts : Mount {
   bool is_rotating = false;
+  bool lacks_journal = false;
 };
 
 struct DiskFacts {

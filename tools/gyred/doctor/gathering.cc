@@ -111,6 +111,13 @@ bool IsRotating(const std::string& device, const std::string& root) {
   return WordOf(path + "/queue/rotational") == "1" || WordOf(path + "/../queue/rotational") == "1";
 }
 
+// Only the driver of ext2, ext3 and ext4 has this file.
+bool LacksJournal(const std::string& device, const std::string& root) {
+  std::error_code error;
+  const std::string name = fs::canonical(root + "/sys/dev/block/" + device, error).filename();
+  return !error && WordOf(absl::StrCat(root, "/sys/fs/ext4/", name, "/journal_task")) == "<none>";
+}
+
 // Binds port 0, because the real port may be wanted by a broker that starts meanwhile.
 absl::Status CheckBindable(Endpoint endpoint) {
   endpoint.port = 0;
@@ -185,7 +192,9 @@ std::optional<MountFacts> GatherMount(const std::string& path, const std::string
     if (!nearest.has_value() || mount.point.size() >= nearest->point.size())
       nearest = MountFacts{mount};
   }
-  if (nearest.has_value()) nearest->is_rotating = IsRotating(nearest->device, root);
+  if (!nearest.has_value()) return nearest;
+  nearest->is_rotating = IsRotating(nearest->device, root);
+  nearest->lacks_journal = LacksJournal(nearest->device, root);
   return nearest;
 }
 

@@ -277,6 +277,11 @@ void JudgeFileSystem(const MountFacts& mount, Subject& subject) {
     subject.Warn(fact, "copy-on-write adds work to each sync, and acks=all waits for a sync",
                  kMove);
   }
+  if (mount.lacks_journal) {
+    subject.Warn(StrCat(fact, " without a journal"),
+                 "a power cut can damage that file system, and so lose even synced records",
+                 "unmount the disk, and run sudo tune2fs -O has_journal on its device");
+  }
   if (mount.is_rotating) {
     subject.Warn("the disk rotates", "each sync costs a seek, and acks=all waits for a sync",
                  kMove);
