@@ -268,8 +268,9 @@ bool LogSegment::TryStartWriteback(int64_t sync_offset) {
     if (!next.ok()) return false;
     end = {next->base_offset, next->position};
   }
-  const int64_t last_page_end = end.position + getpagesize() - 1;
-  if (!file_->TryStartWriteback(std::max(now.size_bytes, last_page_end))) return false;
+  // The file rounds down to a page.
+  const int64_t padded_end = end.position + getpagesize() - 1;
+  if (!file_->TryStartWriteback(std::max(now.size_bytes, padded_end))) return false;
   MutexLock lock(mutex_);
   written_back_ = end;
   return true;

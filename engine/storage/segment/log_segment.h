@@ -131,9 +131,10 @@ class LogSegment : public RefCounted {
 
   // --- For lazy syncs; any thread.
 
-  // File::TryStartWriteback for the whole pages, and for every record below `sync_offset`.
+  // File::TryStartWriteback for the whole pages, and for every record below `sync_offset`, which
+  // may be 0.
   bool TryStartWriteback(int64_t sync_offset) ABSL_LOCKS_EXCLUDED(mutex_);
-  // The end of the records below the last such offset. Their pages have blocks on the disk.
+  // The end of the records below the last such offset.
   OffsetPosition written_back() const ABSL_LOCKS_EXCLUDED(mutex_);
 
   // --- For finished segments; any thread.

@@ -11,7 +11,7 @@ namespace gyre::wal {
 namespace {
 
 // Shares of a period. The first wait lets further appends fill the goal's last page, which is then
-// written only once. During the second wait the file system commits the blocks of the write-back.
+// written only once. The second wait lets one commit of the journal serve many write-backs.
 constexpr double kWritebackAfterShare = 0.125;
 constexpr double kSyncAfterShare = 0.25;
 constexpr double kCycleShare = 1 - kSyncAfterShare;
