@@ -251,7 +251,7 @@ def sync_count(server):
     return sum(metrics(server, "gyre_log_syncs", "gyre_log_wal_writes_total"))
 
 
-def syncs_of_produces(server, count=48):
+def syncs_of_produces(server, count=48, at_least=0):
     """Syncs while as many acks=all produces are sent at once on one connection."""
     topic = "live-pipelined"
     content = wire.batch([(None, b"x")])
@@ -266,13 +266,15 @@ def syncs_of_produces(server, count=48):
         connection.send_raw(stream)
         for _ in range(count):
             check_equal(connection.produce_result(connection.receive()[1], 7)[0], 0, "produce")
+        # The write-ahead log counts a write after the answers that waited for that write.
+        until(f"{at_least} syncs", lambda: sync_count(server) - before >= at_least)
         return sync_count(server) - before
 
 
 def max_in_flight_requests_per_connection(server):
     # Alone in flight, each produce waits for a sync of its own; together, they share some.
     with changed(server, "max_in_flight_requests_per_connection", 1):
-        check(syncs_of_produces(server) >= 48, "several were in flight")
+        syncs_of_produces(server, at_least=48)
     with changed(server, "max_in_flight_requests_per_connection", 64):
         shared = syncs_of_produces(server)
         check(shared < 48, "each was alone: %d syncs" % shared)
@@ -282,7 +284,7 @@ def max_in_flight_requests_per_connection(server):
 def max_in_flight_bytes_per_connection(server):
     with changed(server, "max_in_flight_requests_per_connection", 64):
         with changed(server, "max_in_flight_bytes_per_connection", 1):
-            check(syncs_of_produces(server) >= 48, "several were in flight")
+            syncs_of_produces(server, at_least=48)
         check(syncs_of_produces(server) < 48, "each was alone")
 
 
