@@ -8,7 +8,7 @@ from harness import Gyred, Skip, check, check_equal, run_command
 from io_backend import limit_locked_memory
 from volumes import Volume
 
-from secured.harness import check_in
+from secured.harness import Site, check_in
 from secured.own_clients import PASSWORD, client_config, secured_broker, topics_of, write_token
 
 STEPS = ["resolve", "connect", "versions", "metadata", "advertised address", "create topic", "produce", "read back",
@@ -59,11 +59,9 @@ def an_ext4_without_a_journal_gets_a_warning(site):
         image = site.home / f"{name}.image"
         run_command(["mkfs.ext4", "-q", "-O", feature, image, "32M"])
         with Volume(site.home / name, "-o", "loop", image) as volume:
-            result = subprocess.run([volume.enter(site.binary), "--doctor", f"--log_dirs={volume.path}/data",
-                                     "--listeners=PLAINTEXT://127.0.0.1:0"],
-                                    capture_output=True, text=True, timeout=120, check=False)
-        check_in(f" disk {volume.path}/data: ", result.stdout)
-        check_equal("ext4 without a journal" in result.stdout, name == "without", result.stdout)
+            text = examine(Site(volume.enter(site.binary), volume.path))
+        check_in(f" disk {volume.path}/data: ", text)
+        check_equal("ext4 without a journal" in text, name == "without", text)
 
 
 def lowered_limits_are_found(site):

@@ -310,6 +310,9 @@ TEST_F(GatheringTest, APathBelongsToItsNearestVisibleMount) {
   EXPECT_FALSE(MountOf("/my data").is_rotating);
   EXPECT_TRUE(MountOf("/my database").options.contains("nobarrier"));
   EXPECT_TRUE(MountOf("/").is_rotating);
+  EXPECT_FALSE(MountOf("/").lacks_journal);
+  Write("/sys/fs/ext4/8:1/journal_task", "<none>");
+  EXPECT_TRUE(MountOf("/").lacks_journal);
 }
 
 TEST_F(GatheringTest, SysctlsAndSwapAreRead) {

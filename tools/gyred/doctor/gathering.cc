@@ -111,7 +111,7 @@ bool IsRotating(const std::string& device, const std::string& root) {
   return WordOf(path + "/queue/rotational") == "1" || WordOf(path + "/../queue/rotational") == "1";
 }
 
-// Only the driver of ext2, ext3 and ext4 has this file.
+// Only the driver of ext2, ext3 and ext4 has `journal_task`.
 bool LacksJournal(const std::string& device, const std::string& root) {
   std::error_code error;
   const std::string name = fs::canonical(root + "/sys/dev/block/" + device, error).filename();

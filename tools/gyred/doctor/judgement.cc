@@ -280,7 +280,8 @@ void JudgeFileSystem(const MountFacts& mount, Subject& subject) {
   if (mount.lacks_journal) {
     subject.Warn(StrCat(fact, " without a journal"),
                  "a power cut can damage that file system, and so lose even synced records",
-                 "unmount the disk, and run sudo tune2fs -O has_journal on its device");
+                 StrCat("run sudo tune2fs -O has_journal on the device of ", mount.point,
+                        ", and mount that device anew"));
   }
   if (mount.is_rotating) {
     subject.Warn("the disk rotates", "each sync costs a seek, and acks=all waits for a sync",
