@@ -177,6 +177,8 @@ class WritebackTest : public WalFixture {
     options_.wal.writeback = {.step_bytes = 1000, .min_bytes = 100};
     StartWith(1);
   }
+  // A step that waits in the lane holds a reference to itself.
+  ~WritebackTest() override { lane_.RunAll(); }
 
   QueuedLane lane_;
 };
