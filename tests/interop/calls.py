@@ -39,6 +39,13 @@ def create_topic(client, topic, partitions=1, configs=None):
     return created["topic_id"]
 
 
+def produce_to_all(client, topic, partitions, batch, acks=-1):
+    """One request with `batch` for every partition. Returns the set of the base offsets."""
+    data = dict(name=topic, partition_data=[dict(index=n, records=batch) for n in range(partitions)])
+    answer = client.call("Produce", 9, transactional_id=None, acks=acks, timeout_ms=60000, topic_data=[data])
+    return {succeeded(each)["base_offset"] for each in answer["responses"][0]["partition_responses"]}
+
+
 def end_offsets(client, topic, partitions):
     return {p: client.list_offset(topic, p, -1)[2] for p in range(partitions)}
 

@@ -12,9 +12,9 @@ import kafka_wire as wire
 import moving_replicas
 import power_cut
 from admin_pages import ask
-from harness import Skip, check, check_equal, run_command
+from harness import check, check_equal
 from messages import Client
-from volumes import Overlay, Volume
+from volumes import Overlay, Volume, make_ext4
 
 KAFKA_STORAGE_ERROR = 56
 NOT_LEADER_OR_FOLLOWER = 6  # stands for the storage error in old versions of Fetch
@@ -31,10 +31,7 @@ class SmallVolume(Volume):
         if kind == "tmpfs":
             super().__init__(home / "volume", "-t", "tmpfs", "-o", f"size={mebibytes}m,nr_inodes={inodes}", "none")
             return
-        if not shutil.which("mkfs.ext4"):
-            raise Skip("mkfs.ext4 is missing")
-        run_command(["mkfs.ext4", "-q", "-b", "4096", "-m", "0", "-N", str(inodes), "-E",
-                     "lazy_itable_init=0,lazy_journal_init=0", home / "image", f"{mebibytes}M"])
+        make_ext4(home / "image", f"{mebibytes}M", "-m", "0", "-N", str(inodes))
         super().__init__(home / "volume", "-o", ",".join(["loop", *mount_options]), home / "image")
 
     def broker(self, binary, *flags, first=None):

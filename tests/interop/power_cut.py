@@ -1,4 +1,5 @@
 """A broker whose small appends can be taken out of its segments again, as a power cut would do."""
+import contextlib
 import os
 from pathlib import Path
 
@@ -23,7 +24,7 @@ def broker(binary, directories, *flags):
 
 
 def await_room(server, directory_count=1):
-    """Appends bypass a new write-ahead log until the file has got its first zeros."""
+    """Appends wait for a new write-ahead log until the file has got its first zeros."""
     calls.wait_until(lambda: metric(server, "gyre_log_wal_file_bytes") >= directory_count * (2 << 20),
                      "the write-ahead log to grow", seconds=60)
 
@@ -48,14 +49,11 @@ class Orders:
             calls.await_coordinator(client)
             calls.create_topic(client, "orders", partitions)
 
-    def produce(self, client, padding=b""):
+    def produce(self, client, padding=b"", acks=-1):
         """One request adds a record to every partition."""
         value = b"order%d%s" % (len(self.values), padding)
-        batch = wire.batch([(None, value)])
-        topic = dict(name="orders", partition_data=[dict(index=n, records=batch) for n in range(self.partitions)])
-        answer = client.call("Produce", 9, transactional_id=None, acks=-1, timeout_ms=60000, topic_data=[topic])
-        results = {(each["error_code"], each["base_offset"]) for each in answer["responses"][0]["partition_responses"]}
-        check_equal(results, {(0, len(self.values))}, "the answers to a request")
+        offsets = calls.produce_to_all(client, "orders", self.partitions, wire.batch([(None, value)]), acks)
+        check_equal(offsets, {len(self.values)}, "the offsets of a request")
         self.values.append(value)
 
     def work(self, server, rounds=3, padding=b""):
@@ -80,19 +78,25 @@ class Orders:
         check_equal(committed, {0: len(self.values)}, "the committed offset")
 
 
-def work_until_power_cut(server, directories, orders, **how):
-    """Kills the broker after some work, and cuts all bytes of that work off the segments."""
+@contextlib.contextmanager
+def until_power_cut(server, directories):
+    """Kills the broker after the work in the context, and cuts all bytes of that work off the segments."""
     await_room(server, len(directories))
     # The metadata log syncs its own segments.
     sizes = {path: path.stat().st_size for directory in directories for path in Path(directory).glob("*/*.log")
              if path.parent.name != "__cluster_metadata-0"}
     bypassed = metric(server, "gyre_log_wal_overflows_total")
-    orders.work(server, **how)
+    yield
     check_equal(metric(server, "gyre_log_wal_overflows_total"), bypassed, "appends that found no room")
     server.kill()
     check(any(path.stat().st_size > size for path, size in sizes.items()), "no segment has grown")
     for path, size in sizes.items():
         os.truncate(path, size)
+
+
+def work_until_power_cut(server, directories, orders, **how):
+    with until_power_cut(server, directories):
+        orders.work(server, **how)
 
 
 def prepare(binary, *directories, **how):

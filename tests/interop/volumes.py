@@ -1,10 +1,19 @@
 """A file system of a test's own. The mount lies in a private namespace, and so cannot outlive the test."""
 import os
 import shlex
+import shutil
 import subprocess
 from pathlib import Path
 
-from harness import Skip
+from harness import Skip, run_command
+
+
+def make_ext4(image, size, *options):
+    """Makes an image for `-o loop`, to which the kernel writes nothing of its own later."""
+    if not shutil.which("mkfs.ext4"):
+        raise Skip("mkfs.ext4 is missing")
+    run_command(["mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init=0,lazy_journal_init=0", *options,
+                 image, size])
 
 
 class Volume:

@@ -22,7 +22,7 @@ from power_cut import (
     prepare,
     work_until_power_cut,
 )
-from volumes import Volume
+from volumes import Volume, make_ext4
 
 KAFKA_STORAGE_ERROR = 56
 WINDOW_READ = "gyre_log_window_read_bytes_total"
@@ -60,10 +60,7 @@ def a_power_cut_loses_acknowledged_work_only_without_the_file(binary, home):
 def check_snapshot_after(work, binary, home, size, *flags, partitions=PARTITIONS):
     """Runs `work` on an ext4 that commits its journal only on demand. A copy of the device lacks the page cache,
     so that copy shows whether the writes are durable."""
-    if not shutil.which("mkfs.ext4"):
-        raise Skip("mkfs.ext4 is missing")
-    run_command(["mkfs.ext4", "-q", "-b", "4096", "-O", "has_journal", "-E", "lazy_itable_init=0,lazy_journal_init=0",
-                 home / "image", size])
+    make_ext4(home / "image", size, "-O", "has_journal")
     with (Volume(home / "live", "-o", "loop,commit=600", home / "image") as volume,
           broker(volume.enter(binary), [volume.path / "data"], *flags) as server):
         orders = Orders(server, partitions)
@@ -254,9 +251,7 @@ def a_full_batch_is_kept_for_a_consumer_at_the_end_only_if_its_request_is_small(
             before = metric(server, WINDOW_READ)
             end = calls.end_offsets(client, "full", 1)[0]
             client.fetch("full", 0, end, max_wait_ms=0)
-            topic = dict(name="full", partition_data=[dict(index=i, records=batch) for i in range(partition_count)])
-            [answer] = client.call("Produce", 7, acks=-1, timeout_ms=30_000, topic_data=[topic])["responses"]
-            check_equal({each["error_code"] for each in answer["partition_responses"]}, {0}, "errors of the produce")
+            calls.produce_to_all(client, "full", partition_count, batch)
             fetched = client.fetch("full", 0, end)[2]
             stored = next((home / "data" / "full-0").glob("*.log")).read_bytes()
             check_equal(fetched, stored[-len(batch):], "fetched records")

@@ -1,12 +1,11 @@
 """gyred --doctor under real limits, and from a client's side of plain and secured listeners."""
 import resource
-import shutil
 import socket
 import subprocess
 
-from harness import Gyred, Skip, check, check_equal, run_command
+from harness import Gyred, check, check_equal, run_command
 from io_backend import limit_locked_memory
-from volumes import Volume
+from volumes import Volume, make_ext4
 
 from secured.harness import Site, check_in
 from secured.own_clients import PASSWORD, client_config, secured_broker, topics_of, write_token
@@ -53,11 +52,9 @@ def the_machine_is_examined_and_left_as_it_is(site):
 
 
 def an_ext4_without_a_journal_gets_a_warning(site):
-    if not shutil.which("mkfs.ext4"):
-        raise Skip("mkfs.ext4 is missing")
     for name, feature in (("with", "has_journal"), ("without", "^has_journal")):
         image = site.home / f"{name}.image"
-        run_command(["mkfs.ext4", "-q", "-O", feature, image, "32M"])
+        make_ext4(image, "32M", "-O", feature)
         with Volume(site.home / name, "-o", "loop", image) as volume:
             text = examine(Site(volume.enter(site.binary), volume.path))
         check_in(f" disk {volume.path}/data: ", text)
