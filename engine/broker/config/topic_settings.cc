@@ -90,7 +90,8 @@ std::vector<Setting> SegmentConfigs() {
           .AtLeast(0)
           .Follows("log.roll.jitter.ms")
           .OwnDefault()
-          .Text("The longest random time that is subtracted from segment.ms."),
+          .Text("The longest random time that is subtracted from segment.ms. With 0, a segment.ms "
+                "of a minute or more loses up to a tenth, and at most five minutes."),
       BoolSetting("preallocate", false)
           .Follows("log.preallocate")
           .OnlyStored()

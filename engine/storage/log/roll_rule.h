@@ -1,4 +1,5 @@
-// The conditions under which a batch begins a new segment, as in Kafka.
+// The conditions under which a batch begins a new segment. They are Kafka's, but for a default
+// jitter.
 //
 // Threads: any; no state.
 #ifndef GYRE_ENGINE_STORAGE_LOG_ROLL_RULE_H_

@@ -65,6 +65,25 @@ TEST(RollingTest, JitterShortensEachSegmentByItsOwnAmount) {
   EXPECT_EQ(ages, (std::set<int64_t>{17, 18, 19, 20, 21}));
 }
 
+TEST(RollingTest, FromAMinuteOnTheDefaultJitterIsATenthOfTheAgeAndAtMostFiveMinutes) {
+  const auto percent_due = [](int64_t segment_ms, int64_t early_ms) {
+    int count = 0;
+    for (uint64_t partition = 0; partition < 1000; ++partition) {
+      const SegmentFill fill = {
+          .size_bytes = 1, .index_room = 1, .first_timestamp = 0, .jitter_seed = partition << 40};
+      if (IsRollDue({.segment_ms = segment_ms}, fill, {.max_timestamp = segment_ms - early_ms}))
+        ++count;
+    }
+    return count / 10.0;
+  };
+  EXPECT_EQ(percent_due(59'999, 0), 0);
+  EXPECT_EQ(percent_due(60'000, 6000), 0);
+  EXPECT_NEAR(percent_due(60'000, 3000), 50, 5);
+  EXPECT_EQ(percent_due(60'000, -1), 100);
+  EXPECT_EQ(percent_due(INT64_MAX, 300'000), 0);
+  EXPECT_NEAR(percent_due(INT64_MAX, 150'000), 50, 5);
+}
+
 TEST(RollingTest, JitterStaysBelowTheCompactionLag) {
   LogConfig config{.is_compacted = true, .max_compaction_lag_ms = 100};
   config.segment_jitter_ms = 1'000'000;
