@@ -32,6 +32,7 @@ TEST_F(StorageCrashTest, RandomLivesKeepTheirPromises) {
   int64_t abort_count = 0;
   int64_t direct_bytes = 0;
   int64_t wal_write_count = 0;
+  int64_t deferral_count = 0;
   int64_t prefix_sync_count = 0;
   for (uint64_t seed = 1; seed <= 100 / kSampleDivisor; ++seed) {
     SCOPED_TRACE(::testing::Message() << "seed " << seed);
@@ -63,6 +64,7 @@ TEST_F(StorageCrashTest, RandomLivesKeepTheirPromises) {
     abort_count += world.checked_abort_count();
     direct_bytes += world.direct_bytes();
     wal_write_count += world.wal_write_count();
+    deferral_count += world.deferral_count();
     prefix_sync_count += world.prefix_sync_count();
   }
   // The test is about something.
@@ -71,6 +73,7 @@ TEST_F(StorageCrashTest, RandomLivesKeepTheirPromises) {
   EXPECT_GT(abort_count, 500 / kSampleDivisor);
   EXPECT_GT(direct_bytes, 500'000 / kSampleDivisor);
   EXPECT_GT(wal_write_count, 3000 / kSampleDivisor);
+  EXPECT_GT(deferral_count, 1000 / kSampleDivisor);
   EXPECT_GT(prefix_sync_count, 50 / kSampleDivisor);
 }
 

@@ -99,7 +99,11 @@ bool StorageWorld::Start() {
 }
 
 void StorageWorld::Kill() {
-  if (manager_ != nullptr) wal_write_count_ += manager_->DirectoryStates()[0].wal.write_count;
+  if (manager_ != nullptr) {
+    const WalStats stats = manager_->DirectoryStates()[0].wal;
+    wal_write_count_ += stats.write_count;
+    deferral_count_ += stats.deferral_count;
+  }
   // The kernel finishes or fails what was submitted; nobody hears of it.
   pending_.clear();
   lane_.RunAll();
@@ -107,6 +111,7 @@ void StorageWorld::Kill() {
     while (!file_io_.idle()) file_io_.RunOne(random_);
   }
   manager_.reset();
+  lane_.RunAll();
   directory_.reset();
 }
 

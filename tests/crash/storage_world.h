@@ -67,6 +67,7 @@ class StorageWorld {
   int64_t retry_count() const { return retry_count_; }
   int64_t checked_abort_count() const { return checked_abort_count_; }
   int64_t wal_write_count() const { return wal_write_count_; }
+  int64_t deferral_count() const { return deferral_count_; }
   int64_t prefix_sync_count() const { return file_io_.prefix_sync_count(); }
   int64_t direct_bytes() { return write_path_.direct_io().direct_bytes; }
 
@@ -132,6 +133,7 @@ class StorageWorld {
   int64_t retry_count_ = 0;
   int64_t checked_abort_count_ = 0;
   int64_t wal_write_count_ = 0;
+  int64_t deferral_count_ = 0;
   std::vector<std::string> violations_;
 };
 

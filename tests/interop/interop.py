@@ -18,6 +18,7 @@ import sys
 import admin_pages
 import alert_rules
 import bad_input
+import bursts
 import clients
 import cold_fetches
 import compacted_topics
@@ -56,7 +57,7 @@ WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_d
                           server_properties, starting, listening, stopping, data_health, tail_consumers, cold_fetches,
                           small_commits, small_produces, writeback, topic_settings, alert_rules, takeover, standby,
                           released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues,
-                          few_cpus, reclaiming)
+                          few_cpus, reclaiming, bursts)
 
 
 def run_clients(runner, port, scale, scratch):

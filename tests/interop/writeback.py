@@ -54,6 +54,15 @@ def the_limit_also_holds_on_an_overlay(binary, scratch):
         return check_dirty_pages(volume.enter(binary), volume.path / "data", home / "upper/data")
 
 
+def a_light_load_is_written_back_in_smaller_steps(binary, scratch):
+    with broker(binary, [Path(scratch, "writeback-light")]) as server, Client(server.port) as client:
+        orders = Orders(server, 1)
+        await_room(server)
+        for _ in range(60):  # below 1 MiB
+            orders.produce(client, bytes(16_000))
+        check(metric(server, "gyre_log_writebacks_total") > 0, "no write-back was counted")
+
+
 def a_write_back_that_hangs_holds_one_handler_and_no_produce(binary, scratch):
     server = broker(binary, [Path(scratch, "writeback-held")])
     with watching(server, "sync_file_range") as write_backs, Client(server.port) as client:
@@ -72,4 +81,4 @@ def a_write_back_that_hangs_holds_one_handler_and_no_produce(binary, scratch):
 
 
 ALL = [the_dirty_pages_of_many_partitions_stay_near_the_limit, the_limit_also_holds_on_an_overlay,
-       a_write_back_that_hangs_holds_one_handler_and_no_produce]
+       a_light_load_is_written_back_in_smaller_steps, a_write_back_that_hangs_holds_one_handler_and_no_produce]

@@ -83,7 +83,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
   // Runs the callbacks that are due on this thread instead of leaving them to a handler.
   void RunDue();
   // Appends, and runs callbacks on this thread until the journal is idle: for a start or a stop,
-  // when no handler runs.
+  // when no handler runs. The log must not use the write-ahead log, whose backlog needs a handler.
   void AwaitAll();
 
   // Ends a failure, if every entry was answered and the journal has not ended (a full disk may have

@@ -74,9 +74,12 @@ void CollectWal(const WalStats& wal, const std::string& label, MetricSink& sink)
                static_cast<double>(wal.write_count));
   sink.Counter("gyre_log_wal_written_bytes_total", "Bytes of those writes.", label,
                static_cast<double>(wal.written_bytes));
+  sink.Counter("gyre_log_wal_deferrals_total",
+               "Small appends that waited for room in the write-ahead log.", label,
+               static_cast<double>(wal.deferral_count));
   sink.Counter("gyre_log_wal_overflows_total",
-               "Small appends that synced their segment because the write-ahead log had no room.",
-               label, static_cast<double>(wal.overflow_count));
+               "Small appends that the write-ahead log left to a sync of their segment.", label,
+               static_cast<double>(wal.overflow_count));
   sink.Counter("gyre_log_writebacks_total",
                "Requests to write back a segment's dirty pages; on overlayfs, to sync the segment.",
                label, static_cast<double>(wal.writeback_count));

@@ -240,7 +240,7 @@ class PartitionLog : public Flushable,
 
   bool is_offline() const final { return offline_.load(std::memory_order_acquire); }
   // Refuses appends and reads until the log is opened again. The first reason is kept.
-  void GoOffline(const absl::Status& reason) ABSL_LOCKS_EXCLUDED(mutex_);
+  void GoOffline(const absl::Status& reason) final ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status offline_reason() const ABSL_LOCKS_EXCLUDED(mutex_);
   // Not OK when an append was refused for want of space (or of descriptors) in the last
   // `within_ms` and none was accepted since: the log is online, readers notice nothing.
@@ -431,10 +431,10 @@ class PartitionLog : public Flushable,
   // for free space applies. A failure takes the log offline.
   void StoreReplayed(absl::string_view batches, int64_t end_offset)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  // Has the write-ahead log cover the stored `run`, or else leaves the run to a sync of its
+  // Has the write-ahead log cover the `run` at `position`, or else leaves the run to a sync of its
   // segment. `previous_crc` is absent for a run that bypasses the WAL.
-  void AddToWal(const Run& run, std::optional<uint32_t> previous_crc)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  void AddToWal(const Run& run, const FileRef& file, int64_t position,
+                std::optional<uint32_t> previous_crc) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Measures the disk if `request` awaits room; false when the request is refused.
   bool Admit(AppendRequest* request);
   // Gives `request` its offsets from `next_offset` on; false when it is refused.

@@ -448,7 +448,7 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
   DCHECK_GT(extent.end_offset, log_end_offset());
   segment.PublishRun(extent);
   log_end_offset_.store(extent.end_offset, std::memory_order_release);
-  AddToWal(run, previous_crc);
+  AddToWal(run, segment.file(), extent.size_bytes - run.size_bytes, previous_crc);
   appended_bytes_.store(appended_bytes + run.size_bytes, std::memory_order_relaxed);
   last_append_ms_ = run.requests[0]->received_at_ms;
   MaybePrepareRoll(extent.size_bytes, config);
@@ -457,18 +457,20 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
   }
 }
 
-void PartitionLog::AddToWal(const Run& run, std::optional<uint32_t> previous_crc) {
+void PartitionLog::AddToWal(const Run& run, const FileRef& file, int64_t position,
+                            std::optional<uint32_t> previous_crc) {
   const wal::Coverage coverage = {
       .bypassed_offset = bypassed_offset_.load(std::memory_order_relaxed),
       .end_offset = log_end_offset(),
       .generation = on_disk_.generation()};
   const std::optional<uint64_t> end_entry =
-      previous_crc.has_value()
-          ? wal()->TryAdd(shared_from_this(), {{run.parts, static_cast<size_t>(run.part_count)},
-                                               run.size_bytes,
-                                               *previous_crc,
-                                               coverage})
-          : std::nullopt;
+      previous_crc.has_value() ? wal()->TryAdd(shared_from_this(),
+                                               {{run.parts, static_cast<size_t>(run.part_count)},
+                                                run.size_bytes,
+                                                *previous_crc,
+                                                coverage},
+                                               file, position)
+                               : std::nullopt;
   if (end_entry.has_value()) {
     wal_end_entry_.store(*end_entry, std::memory_order_relaxed);
   } else {

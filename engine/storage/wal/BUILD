@@ -35,6 +35,7 @@ gyre_cc_library(
     hdrs = ["wal_client.h"],
     deps = [
         ":wal_format",
+        "//tools/third_party:absl",
     ],
 )
 
@@ -86,6 +87,20 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "backlog",
+    srcs = ["backlog.cc"],
+    hdrs = ["backlog.h"],
+    deps = [
+        ":wal_client",
+        "//engine/base:status_macros",
+        "//engine/fs:file_slice",
+        "//engine/record:batch_walker",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "writeback",
     srcs = ["writeback.cc"],
     hdrs = ["writeback.h"],
@@ -124,10 +139,12 @@ gyre_cc_library(
     name = "write_ahead_log",
     srcs = [
         "write_ahead_log.cc",
+        "write_ahead_log_backlog.cc",
         "write_ahead_log_open.cc",
     ],
     hdrs = ["write_ahead_log.h"],
     deps = [
+        ":backlog",
         ":lazy_syncs",
         ":retired_entries",
         ":wal_buffers",
@@ -143,6 +160,7 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/concurrent:atomic_max",
         "//engine/concurrent:continuation",
+        "//engine/concurrent:counted_continuation",
         "//engine/concurrent:mutex",
         "//engine/concurrent:notify_batch",
         "//engine/fs:disk_watch",

@@ -167,6 +167,7 @@ void LazySyncs::TakeDue(const Mark& head, std::vector<Sync>& syncs) {
 std::vector<DueWriteback> LazySyncs::TakeWritebacks(const WritebackLimits& limits) {
   // More than arrives in a step, so that a late handler catches up.
   const int64_t enough_bytes = 2 * limits.step_bytes;
+  has_due_writeback_ = false;
   std::vector<DueWriteback> taken;
   int64_t taken_bytes = 0;
   int64_t total_bytes = 0;

@@ -58,12 +58,13 @@ class LazySyncs {
     return index < logs_.size() && logs_[index].log.get() == &log;
   }
   bool AreAllSynced() const;
+  bool is_syncing() const { return running_count_ > 0; }
 
   // Takes each log to the step that is due, and returns the oldest mark that a log needs, or
   // `head`. Later entries go to frames from `head` on.
   Mark Review(const Periods& periods, const Mark& head, int64_t now_ns);
   int64_t reviewed_at_ns() const { return reviewed_at_ns_; }
-  // As of the last Review.
+  // From the Review that finds one to the next TakeWritebacks.
   bool has_due_writeback() const { return has_due_writeback_; }
   // Queues `log` for a sync of all its entries, if it has any. A log that is syncing joins the
   // queue when its sync ends.

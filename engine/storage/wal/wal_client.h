@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "absl/status/status.h"
 #include "engine/storage/wal/wal_format.h"
 
 namespace gyre::wal {
@@ -30,6 +31,8 @@ class Client {
   virtual int64_t synced_offset() const = 0;
   virtual bool is_offline() const = 0;
 
+  // WriteAheadLog::OnOffline follows.
+  virtual void GoOffline(const absl::Status& reason) = 0;
   // Starts syncing the segments up to `offset`. WriteAheadLog::OnSynced or OnOffline follows.
   virtual void RequestSync(int64_t offset) = 0;
   virtual void OnEntryWritten(const Coverage& coverage) = 0;
@@ -39,10 +42,13 @@ class Client {
   virtual void StartWriteback(int64_t sync_offset) = 0;
 
  private:
+  friend class Backlog;
   friend class LazySyncs;
   // The log's place in a list, if that place holds the log. Relaxed: a list changes the index under
   // its WAL's lock, but a late call may ask the WAL of the directory that the log has left.
   std::atomic<size_t> list_index_{0};
+  // The end of the last range that the backlog has dropped. The lock of the log's WAL guards it.
+  int64_t dropped_offset_ = 0;
 };
 
 struct DueWriteback {

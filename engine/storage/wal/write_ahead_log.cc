@@ -1,10 +1,11 @@
 // The write-ahead log at work: entries, frames and writes. write_ahead_log_open.cc has the calls
-// that block.
+// that block, and write_ahead_log_backlog.cc the steps of the backlog.
 #include "engine/storage/wal/write_ahead_log.h"
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <list>
 #include <utility>
 
 #include "engine/concurrent/atomic_max.h"
@@ -21,6 +22,12 @@ constexpr double kSyncPeriodShare = 0.75;
 constexpr int64_t kTailMovesPerLap = 16;
 constexpr int64_t kReviewsPerLap = 512;
 
+// A step of write-back delays the next frame, so small frames get smaller steps.
+constexpr int64_t kFramesPerWriteback = 4;
+constexpr int64_t kLightLoadStepDivisor = 4;
+
+constexpr int64_t kHeadersBytes = wal::kFrameHeaderBytes + wal::kEntryHeaderBytes;
+
 // Never written, so the pages take no memory.
 alignas(wal::kBlockBytes) char zeros[wal::kMaxFrameBytes];
 
@@ -30,7 +37,10 @@ char* FirstWholeBlock(std::vector<char>& memory) {
   return static_cast<char*>(std::align(wal::kBlockBytes, wal::kBlockBytes, block, room_bytes));
 }
 
-void RequestAll(const std::vector<wal::LazySyncs::Sync>& syncs) {
+void RequestSyncs(const std::vector<wal::LazySyncs::Sync>& syncs,
+                  const std::list<wal::Backlog::Range>& dropped) {
+  for (const wal::Backlog::Range& range : dropped)
+    range.log->RequestSync(range.coverage.end_offset);
   for (const auto& [log, offset] : syncs) log->RequestSync(offset);
 }
 
@@ -43,6 +53,8 @@ WriteAheadLog::WriteAheadLog(DataDirectory& directory, WalOptions options)
       max_unsynced_logs_(directory.file_system().capacity() / 4 * 3),
       writeback_(options_.lane != nullptr ? MakeRef<wal::Writeback>(*options_.lane) : nullptr),
       file_(directory, options_.config.max_bytes),
+      backlog_(std::min<int64_t>(options_.config.bypass_bytes - 1,
+                                 options_.config.buffer_bytes - kHeadersBytes)),
       header_memory_(2 * wal::kBlockBytes) {
   DCHECK_LE(options_.config.buffer_bytes, wal::kMaxFrameBytes);
   operation_.kind = FileOperation::Kind::kWriteDurably;
@@ -55,78 +67,96 @@ WriteAheadLog::WriteAheadLog(DataDirectory& directory, WalOptions options)
 }
 
 std::optional<uint64_t> WriteAheadLog::TryAdd(const std::shared_ptr<wal::Client>& log,
-                                              const Run& run) {
-  const int64_t entry_bytes = wal::kEntryHeaderBytes + run.size_bytes;
+                                              const Run& run, const FileRef& segment,
+                                              int64_t position) {
   std::optional<uint64_t> end_entry;
   bool has_work = false;
-  bool is_writeback_due = false;
   {
     MutexLock lock(mutex_);
     // OnOffline may have come first, and would not come again.
     if (!Takes(run.size_bytes) || log->is_offline()) return std::nullopt;
-    const bool may_list = lazy_syncs_.Contains(*log) || lazy_syncs_.size() < max_unsynced_logs_;
-    if (Frame* const frame = may_list ? FrameFor(entry_bytes) : nullptr) {
-      char* to = frame->bytes + frame->size_bytes;
-      wal::EncodeEntryHeader(log->wal_id(), run.previous_crc, run.size_bytes, to);
-      to += wal::kEntryHeaderBytes;
-      for (const iovec& part : run.parts) {
-        to = std::copy_n(static_cast<const char*>(part.iov_base), part.iov_len, to);
-      }
-      frame->size_bytes += entry_bytes;
-      ++frame->entry_count;
-      if (frame->members.empty() || frame->members.back().log != log)
-        frame->members.push_back({log});
-      frame->members.back().coverage = run.coverage;
-      lazy_syncs_.Add(log, frame->mark, run.coverage.end_offset, run.size_bytes);
-      end_entry = ++end_entry_;
-      bytes_until_writeback_ -= run.size_bytes;
-      is_writeback_due = bytes_until_writeback_ <= 0;
+    const bool may_list = MayList(*log);
+    // No run overtakes the backlog, which may hold earlier records of its log.
+    if (may_list && backlog_.empty() && TryMakeRoom(run.size_bytes)) {
+      AddEntry(log, run);
+      end_entry = end_entry_;
+    } else if (may_list && options_.lane != nullptr) {
+      backlog_.Add({log, {segment, position, run.size_bytes}, run.previous_crc, run.coverage});
+      ++stats_.deferral_count;
+      end_entry = end_entry_;
+      has_work = true;
     } else {
       ++stats_.overflow_count;
     }
-    has_work = outstanding_ == Write::kNone && (sealed_count_ > 0 || is_full_);
+    has_work |= outstanding_ == Write::kNone && (sealed_count_ > 0 || is_full_);
   }
   if (has_work) Advance();
-  if (is_writeback_due) StartWritebacks();
   return end_entry;
 }
 
-void WriteAheadLog::StartWritebacks() {
-  if (!writeback_ || !writeback_->TryClaim()) return;
+void WriteAheadLog::AddEntry(const std::shared_ptr<wal::Client>& log, const Run& run) {
+  if (!has_open_frame_) OpenFrame();
+  Frame& frame = FrameAt(sealed_count_);
+  char* to = frame.bytes + frame.size_bytes;
+  frame.size_bytes += wal::kEntryHeaderBytes + run.size_bytes;
+  DCHECK_LE(frame.size_bytes, frame.room_bytes);
+  wal::EncodeEntryHeader(log->wal_id(), run.previous_crc, run.size_bytes, to);
+  to += wal::kEntryHeaderBytes;
+  for (const iovec& part : run.parts) {
+    to = std::copy_n(static_cast<const char*>(part.iov_base), part.iov_len, to);
+  }
+  ++frame.entry_count;
+  ++end_entry_;
+  if (frame.members.empty() || frame.members.back().log != log) frame.members.push_back({log});
+  frame.members.back().coverage = wal::Backlog::WithoutDropped(*log, run.coverage);
+  lazy_syncs_.Add(log, frame.mark, run.coverage.end_offset, run.size_bytes);
+  writeback_debt_bytes_ += run.size_bytes;
+}
+
+void WriteAheadLog::MaybeStartWritebacks(int64_t frame_bytes) {
+  WritebackLimits limits = options_.config.writeback;
+  limits.step_bytes = std::clamp(kFramesPerWriteback * frame_bytes,
+                                 limits.step_bytes / kLightLoadStepDivisor, limits.step_bytes);
   std::vector<wal::DueWriteback> logs;
   {
     MutexLock lock(mutex_);
-    bytes_until_writeback_ = options_.config.writeback.step_bytes;
-    logs = lazy_syncs_.TakeWritebacks(options_.config.writeback);
+    const bool is_due =
+        writeback_debt_bytes_ >= limits.step_bytes || lazy_syncs_.has_due_writeback();
+    if (!is_due || !is_running_.load(std::memory_order_relaxed)) return;
+    if (!writeback_ || !writeback_->TryClaim()) return;
+    // The following frames make up for the steps that a burst or a late handler has missed.
+    writeback_debt_bytes_ =
+        std::clamp<int64_t>(writeback_debt_bytes_ - limits.step_bytes, 0, limits.max_total_bytes);
+    logs = lazy_syncs_.TakeWritebacks(limits);
     stats_.writeback_count += std::ssize(logs);
   }
   writeback_->Start(std::move(logs));
 }
 
-WriteAheadLog::Frame* WriteAheadLog::FrameFor(int64_t entry_bytes) {
-  const int64_t alone_bytes = wal::RoundUpToBlock(wal::kFrameHeaderBytes + entry_bytes);
-  if (alone_bytes > options_.config.buffer_bytes) return nullptr;
+bool WriteAheadLog::TryMakeRoom(int64_t run_bytes) {
+  const int64_t alone_bytes = wal::RoundUpToBlock(kHeadersBytes + run_bytes);
+  if (alone_bytes > options_.config.buffer_bytes) return false;
   if (has_open_frame_) {
-    Frame& open = FrameAt(sealed_count_);
-    if (open.size_bytes + entry_bytes <= open.room_bytes) return &open;
+    const Frame& open = FrameAt(sealed_count_);
+    if (open.size_bytes + wal::kEntryHeaderBytes + run_bytes <= open.room_bytes) return true;
     SealOpenFrame();
   }
-  if (sealed_count_ == frames_.size()) return nullptr;
-  const int64_t room_bytes = space_.FindRoom(alone_bytes);
-  const bool was_full = std::exchange(is_full_, room_bytes == 0);
-  if (is_full_) {
-    if (!was_full) Review();
-    return nullptr;
-  }
+  if (sealed_count_ == frames_.size()) return false;
+  const bool was_full = std::exchange(is_full_, space_.FindRoom(alone_bytes) == 0);
+  if (is_full_ && !was_full) Review();
+  return !is_full_;
+}
+
+void WriteAheadLog::OpenFrame() {
   // The first buffer is the one that is warm in the processor's cache.
   if (sealed_count_ == 0) first_frame_ = 0;
   Frame& frame = FrameAt(sealed_count_);
   frame.mark = space_.head();
   frame.size_bytes = wal::kFrameHeaderBytes;
-  frame.room_bytes = std::min<int64_t>(room_bytes, options_.config.buffer_bytes);
+  frame.room_bytes =
+      std::min<int64_t>(space_.FindRoom(wal::kBlockBytes), options_.config.buffer_bytes);
   frame.entry_count = 0;
   has_open_frame_ = true;
-  return &frame;
 }
 
 void WriteAheadLog::SealOpenFrame() {
@@ -150,8 +180,6 @@ void WriteAheadLog::Review() {
     next_tail_ = FrameAt(0).mark;
   }
   reviewed_at_bytes_ = space_.head().progress_bytes;
-  // The next append starts the step. Without appends no inode changes, and commits are small.
-  if (lazy_syncs_.has_due_writeback()) bytes_until_writeback_ = 0;
 }
 
 void WriteAheadLog::RequestWrite(uint64_t end_entry) {
@@ -170,13 +198,27 @@ void WriteAheadLog::AdvanceSoon() {
 
 void WriteAheadLog::Advance() {
   std::vector<wal::LazySyncs::Sync> syncs;
+  std::list<wal::Backlog::Range> dropped;
   Write write = Write::kNone;
   uint64_t salt = 0;
+  bool is_step_due = false;
   {
     MutexLock lock(mutex_);
     if (!is_running_.load(std::memory_order_relaxed)) return;
-    if (outstanding_ == Write::kNone) outstanding_ = write = PrepareWrite();
-    lazy_syncs_.TakeDue(space_.head(), syncs);
+    if (!has_backlog_step_) has_backlog_step_ = is_step_due = TryMakeRoomForBacklog();
+    const auto take_due_work = [&] {
+      mutex_.AssertHeld();
+      if (outstanding_ == Write::kNone) outstanding_ = write = PrepareWrite();
+      lazy_syncs_.TakeDue(space_.head(), syncs);
+    };
+    take_due_work();
+    if (!backlog_.empty() && !is_busy()) {
+      // The logs that held the tail may have left. Otherwise no room will come, as on a full disk.
+      Review();
+      take_due_work();
+      if (!is_busy()) backlog_.DropAll();
+    }
+    dropped = backlog_.TakeDropped();
     salt = header_.salt;
   }
   if (write == Write::kFrame) {
@@ -191,7 +233,8 @@ void WriteAheadLog::Advance() {
     call_ = watch_->Begin();
     options_.file_io->Submit(&operation_);
   }
-  RequestAll(syncs);
+  RequestSyncs(syncs, dropped);
+  if (is_step_due) PostBacklogStep();
 }
 
 bool WriteAheadLog::IsFrameDue() const {
@@ -248,6 +291,7 @@ void WriteAheadLog::OnWritten() {
   const absl::Status status = written_bytes > 0 ? absl::OkStatus()
                                                 : FileError("write", operation_.file->path(),
                                                             result.ok() ? EIO : result.error());
+  const int64_t frame_bytes = written_frame_ != nullptr ? write_bytes_ : 0;
   if (Frame* const frame = std::exchange(written_frame_, nullptr)) {
     last_frame_write_ns_.store(options_.clock->NowNs() - frame_submitted_at_ns_,
                                std::memory_order_relaxed);
@@ -265,6 +309,9 @@ void WriteAheadLog::OnWritten() {
     FinishWrite(status);
   }
   AdvanceSoon();
+  // Under a light load the disk is now idle until the next frame. Without frames no inode changes,
+  // and the syncs need no write-back.
+  if (frame_bytes > 0) MaybeStartWritebacks(frame_bytes);
 }
 
 void WriteAheadLog::FinishWrite(const absl::Status& status) {
@@ -319,9 +366,9 @@ void WriteAheadLog::OnSynced(wal::Client& log) {
 }
 
 void WriteAheadLog::OnOffline(wal::Client& log) {
+  OnSynced(log);
   {
     MutexLock lock(mutex_);
-    lazy_syncs_.OnSynced(log);
     if (!lazy_syncs_.Contains(log)) return;
   }
   Fail(absl::UnavailableError("a partition went offline before its segment was synced"));
@@ -329,10 +376,13 @@ void WriteAheadLog::OnOffline(wal::Client& log) {
 
 void WriteAheadLog::Fail(const absl::Status& reason) {
   std::vector<wal::LazySyncs::Sync> syncs;
+  std::list<wal::Backlog::Range> dropped;
   {
     MutexLock lock(mutex_);
     if (!is_running_.exchange(false, std::memory_order_relaxed)) return;
     lazy_syncs_.TakeAll(syncs);
+    backlog_.DropAll();
+    dropped = backlog_.TakeDropped();
     // A log that is deleted later must be able to close its files.
     for (size_t rank = outstanding_ == Write::kFrame ? 1 : 0; rank < frames_.size(); ++rank) {
       FrameAt(rank).members.clear();
@@ -341,13 +391,14 @@ void WriteAheadLog::Fail(const absl::Status& reason) {
   LOG(ERROR) << "the write-ahead log " << operation_.file->path()
              << " stops and stays as it is: " << reason.message()
              << "; until the next start every partition syncs its own segment, which is slower";
-  RequestAll(syncs);
+  RequestSyncs(syncs, dropped);
 }
 
 WalStats WriteAheadLog::stats() const {
   MutexLock lock(mutex_);
   WalStats stats = stats_;
   stats.is_running = is_running_.load(std::memory_order_relaxed);
+  stats.overflow_count += backlog_.sync_count();
   stats.file_bytes = operation_.file ? space_.file_bytes() : 0;
   stats.used_bytes = space_.head().progress_bytes - space_.tail().progress_bytes;
   return stats;
@@ -358,6 +409,8 @@ void WriteAheadLog::CheckInvariants() {
   if (!is_running_.load(std::memory_order_relaxed)) return;
   CHECK_LE(space_.tail().progress_bytes, next_tail_.progress_bytes);
   lazy_syncs_.CheckInvariants(next_tail_, space_.head());
+  backlog_.CheckInvariants();
+  CHECK(backlog_.empty() || is_busy()) << "the backlog waits for nothing";
 
   const size_t frame_count = sealed_count_ + (has_open_frame_ ? 1 : 0);
   CHECK_LE(frame_count, frames_.size());

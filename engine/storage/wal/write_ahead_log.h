@@ -3,8 +3,9 @@
 // frame until somebody waits for them. Segments are synced lazily (lazy_syncs.h), and only then
 // does the tail pass their entries.
 //
-// The WAL may refuse any run: while it is off, full, behind or has failed, or serves too many logs.
-// The log then syncs its own segment.
+// A run that finds the frames or the file full waits in the backlog (backlog.h). The WAL may refuse
+// any run: while it is off or has failed, or serves too many logs. The log then syncs its own
+// segment.
 //
 // Threads: any; completions run on log-io or a processor. The lock covers the copy of a run, but
 // no I/O and no call that a client acts on.
@@ -35,6 +36,7 @@
 #include "engine/fs/file_io.h"
 #include "engine/fs/write_plug.h"
 #include "engine/storage/directory/data_directory.h"
+#include "engine/storage/wal/backlog.h"
 #include "engine/storage/wal/lazy_syncs.h"
 #include "engine/storage/wal/retired_entries.h"
 #include "engine/storage/wal/wal_buffers.h"
@@ -55,7 +57,8 @@ struct WalOptions {
   uint64_t seed = 0;  // of the salt; secret
   // False beside other directories, whose disks might stall a processor that holds the write.
   bool may_write_inline = false;
-  ContinuationLane* lane = nullptr;  // null: the segments' write-back is left to the kernel
+  // Null: the segments' write-back is left to the kernel, and a run without room is refused.
+  ContinuationLane* lane = nullptr;
 };
 
 struct WalStats {
@@ -64,7 +67,8 @@ struct WalStats {
   int64_t used_bytes = 0;  // between the tail and the head
   int64_t write_count = 0;
   int64_t written_bytes = 0;
-  int64_t overflow_count = 0;  // runs that found no room
+  int64_t deferral_count = 0;  // runs that went to the backlog
+  int64_t overflow_count = 0;  // runs, and ranges of the backlog, that were left to a sync
   int64_t writeback_count = 0;
 };
 
@@ -94,8 +98,10 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   bool Takes(int64_t size_bytes) const {
     return size_bytes < options_.config.bypass_bytes && is_running_.load(std::memory_order_relaxed);
   }
-  // Returns the number after the new entry's, for RequestWrite. A log adds its runs in order.
-  std::optional<uint64_t> TryAdd(const std::shared_ptr<wal::Client>& log, const Run& run);
+  // Adds a run that lies at `position` of `segment`, and returns the number for RequestWrite. A run
+  // in the backlog is written without a request. A log adds its runs in order.
+  std::optional<uint64_t> TryAdd(const std::shared_ptr<wal::Client>& log, const Run& run,
+                                 const FileRef& segment, int64_t position);
   // Has the next StartWrite write the entries below the number `end_entry`.
   void RequestWrite(uint64_t end_entry);
   // Starts the requested write, or leaves that to the thread's WritePlug. Behind an outstanding
@@ -126,6 +132,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   void CheckInvariants() ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
+  class BacklogStep;
   enum class Write : uint8_t { kNone, kFrame, kZeros, kHeader };
   struct Frame {
     struct Member {
@@ -142,21 +149,38 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   };
 
   absl::Status Begin();
-  // The open frame with room for `entry_bytes`; null when buffers or file are full.
-  Frame* FrameFor(int64_t entry_bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool MayList(const wal::Client& log) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return lazy_syncs_.Contains(log) || lazy_syncs_.size() < max_unsynced_logs_;
+  }
+  // Seals the open frame unless a run of that size fits. False when buffers or file are full.
+  bool TryMakeRoom(int64_t run_bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Precondition: TryMakeRoom has just succeeded for at least the size of `run`.
+  void AddEntry(const std::shared_ptr<wal::Client>& log, const Run& run)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void OpenFrame() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Frame& FrameAt(size_t age_rank) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return frames_[(first_frame_ + age_rank) % frames_.size()];
   }
   void SealOpenFrame() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Queues the syncs that are due, and finds the place to which the tail may move.
   void Review() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Starts the write-backs that are due, unless some are being started.
-  void StartWritebacks() ABSL_LOCKS_EXCLUDED(mutex_);
-  // Starts the next write and the lazy syncs, as far as they are due.
+  // Starts the write-backs that are due after a frame, unless some are being started.
+  void MaybeStartWritebacks(int64_t frame_bytes) ABSL_LOCKS_EXCLUDED(mutex_);
+  // As TryMakeRoom, for the backlog's first range that can have an entry. Drops the ranges before.
+  bool TryMakeRoomForBacklog() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void PostBacklogStep();
+  void RunBacklogStep() ABSL_LOCKS_EXCLUDED(mutex_);
+  void OnReadFailed(const wal::Backlog::Range& range, const absl::Status& status)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+  // Starts the next write, the backlog's next step and the syncs, as far as they are due.
   void Advance() ABSL_LOCKS_EXCLUDED(mutex_);
   // As Advance, but under a WritePlug the thread's next appends may join the write.
   void AdvanceSoon() ABSL_LOCKS_EXCLUDED(mutex_);
   void OnUnplugged() override { Advance(); }
+  // Whether some work is under way whose end calls Advance.
+  bool is_busy() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return has_backlog_step_ || outstanding_ != Write::kNone || lazy_syncs_.is_syncing();
+  }
   bool IsFrameDue() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Fills in operation_ for the next write, unless the result is kNone.
   Write PrepareWrite() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -190,13 +214,15 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   uint64_t end_entry_ ABSL_GUARDED_BY(mutex_) = 0;
   wal::Space space_ ABSL_GUARDED_BY(mutex_);
   wal::LazySyncs lazy_syncs_ ABSL_GUARDED_BY(mutex_);
+  wal::Backlog backlog_ ABSL_GUARDED_BY(mutex_);
+  bool has_backlog_step_ ABSL_GUARDED_BY(mutex_) = false;  // posted or running
   // A queue: sealed frames, oldest first, and then the open frame, which lies at the head.
   std::array<Frame, WalConfig::kBufferCount> frames_ ABSL_GUARDED_BY(mutex_);
   size_t first_frame_ ABSL_GUARDED_BY(mutex_) = 0;
   size_t sealed_count_ ABSL_GUARDED_BY(mutex_) = 0;
   bool has_open_frame_ ABSL_GUARDED_BY(mutex_) = false;
   int64_t reviewed_at_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
-  int64_t bytes_until_writeback_ ABSL_GUARDED_BY(mutex_) = 0;
+  int64_t writeback_debt_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   wal::Mark next_tail_ ABSL_GUARDED_BY(mutex_);
   bool is_tail_urgent_ ABSL_GUARDED_BY(mutex_) = false;  // even a small move is worth a write
   bool is_full_ ABSL_GUARDED_BY(mutex_) = false;         // the last run found no room in the file

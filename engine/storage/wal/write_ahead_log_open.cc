@@ -1,6 +1,7 @@
 // The calls of the write-ahead log that block: its start, its upkeep, retiring entries, its close.
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/wal/write_ahead_log.h"
@@ -71,20 +72,18 @@ void WriteAheadLog::Maintain() {
 }
 
 absl::Status WriteAheadLog::Retire(absl::Span<wal::Client* const> logs) {
+  // A log whose sync was running makes way for the next log.
+  const absl::Cleanup advance = [this] { Advance(); };
+  MutexLock file_lock(file_mutex_);
   {
-    MutexLock file_lock(file_mutex_);
-    {
-      MutexLock lock(mutex_);
-      lazy_syncs_.Forget(logs);
-      if (header_.tail_entry == end_entry_) return absl::OkStatus();
-      retired_.DropBelow(header_.tail_entry);
-      for (const wal::Client* log : logs) retired_.Add(log->wal_id(), end_entry_);
-    }
-    GYRE_RETURN_IF_ERROR(file_.WriteRetired(retired_));
+    MutexLock lock(mutex_);
+    lazy_syncs_.Forget(logs);
+    backlog_.Forget(logs);
+    if (header_.tail_entry == end_entry_) return absl::OkStatus();
+    retired_.DropBelow(header_.tail_entry);
+    for (const wal::Client* log : logs) retired_.Add(log->wal_id(), end_entry_);
   }
-  // A log whose sync was running has made way for the next log.
-  Advance();
-  return absl::OkStatus();
+  return file_.WriteRetired(retired_);
 }
 
 void WriteAheadLog::Abandon() {

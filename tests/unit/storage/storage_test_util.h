@@ -33,6 +33,12 @@ class ManualFileIo final : public FileIo {
   bool idle() const { return queue_.empty(); }
   size_t pending_count() const { return queue_.size(); }
 
+  // The caller finishes the operation, or submits it again.
+  FileOperation* TakeLast() {
+    FileOperation* const operation = queue_.back();
+    queue_.pop_back();
+    return operation;
+  }
   bool RunOne() {
     if (queue_.empty()) return false;
     CarryOutOne();

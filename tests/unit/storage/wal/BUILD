@@ -16,6 +16,7 @@ gyre_cc_library(
 gyre_cc_test(
     name = "wal_test",
     srcs = [
+        "backlog_test.cc",
         "following_test.cc",
         "replay_test.cc",
         "writeback_test.cc",
@@ -30,6 +31,7 @@ gyre_cc_test(
         "//engine/fs:write_plug",
         "//engine/record:marker_batch",
         "//engine/storage:log_manager",
+        "//engine/storage/wal:backlog",
         "//engine/storage/wal:lazy_syncs",
         "//tests/unit/storage:storage_test_util",
         "//tests/unit/storage/writes:queued_lane",

@@ -178,7 +178,10 @@ class WritebackTest : public WalFixture {
     StartWith(1);
   }
   // A step that waits in the lane holds a reference to itself.
-  ~WritebackTest() override { lane_.RunAll(); }
+  ~WritebackTest() override {
+    Kill();
+    lane_.RunAll();
+  }
 
   QueuedLane lane_;
 };
@@ -193,6 +196,23 @@ TEST_F(WritebackTest, TheRecordsStillNeedTheWriteAheadLog) {
   CutPower();
   Start();
   EXPECT_EQ(Log(0).log_end_offset(), 3);
+}
+
+TEST_F(WritebackTest, AStepFollowsTheDurableWrite) {
+  Add(0, 1000);
+  EXPECT_TRUE(lane_.idle());
+  file_io_.RunAll();
+  EXPECT_FALSE(lane_.idle());
+}
+
+TEST_F(WritebackTest, LaterFramesMakeUpForTheStepsOfABurst) {
+  for (int i = 1; i < 4; ++i) Create(i);
+  for (int i = 0; i < 4; ++i) Add(i, 2000);
+  for (int i = 0; i < 4; ++i) {
+    AddDurably(0);
+    lane_.RunAll();
+  }
+  EXPECT_EQ(Stats().writeback_count, 4);
 }
 
 TEST_F(WritebackTest, TheSyncOfAGoalCoversNoLaterByte) {

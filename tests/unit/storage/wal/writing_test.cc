@@ -200,7 +200,7 @@ TEST_F(WalWritingTest, ManyLogsTakeTurnsToWriteTheirIndexesUnlessTheyGrowMuch) {
   for (const int i : {0, 1}) EXPECT_EQ(Log(i).Segments()[0]->offset_index().entry_count(), 10);
 }
 
-TEST_F(WalWritingTest, AppendsThatFindTheBuffersFullSyncTheirSegments) {
+TEST_F(WalWritingTest, WithoutALaneAppendsThatFindTheBuffersFullSyncTheirSegments) {
   StartWith(1);
   for (int i = 0; i < 40; ++i) Add(0, 4000);
   EXPECT_GT(Stats().overflow_count, 0);

@@ -1,0 +1,61 @@
+"""Moments at which many partitions need the disk at once: a burst of small appends, and segments of equal age."""
+import time
+from pathlib import Path
+
+import calls
+import kafka_wire as wire
+from harness import check, check_equal
+from held_calls import watching
+from live_flags import metric
+from messages import Client
+from power_cut import Orders, broker, until_power_cut, work_until_power_cut
+
+PARTITIONS = 64
+PADDING = bytes(100_000)  # 6 MiB a request, for 4 MiB of buffers
+
+
+def a_burst_goes_wholly_into_the_write_ahead_log(binary, scratch):
+    directory = Path(scratch, "burst")
+    with broker(binary, [directory]) as server:
+        orders = Orders(server, PARTITIONS)
+        work_until_power_cut(server, [directory], orders, rounds=1, padding=PADDING)
+        server.start()
+        orders.check_kept(server)
+
+
+def appends_wait_for_a_write_ahead_log_that_stalls(binary, scratch):
+    directory = Path(scratch, "burst-held")
+    # Only on epoll is the durable write a system call.
+    server = broker(binary, [directory], "--io_backend=epoll")
+    with watching(server, "pwritev2", "pread64") as disk:
+        orders = Orders(server, PARTITIONS)
+        with until_power_cut(server, [directory]), Client(server.port) as client:
+            disk.hold()
+            orders.produce(client, PADDING, acks=1)
+            disk.release_until("handler")
+            orders.produce(client, acks=1)  # These appends join a range that the handler is reading.
+            disk.release()
+            orders.work(server, rounds=1)
+            check(metric(server, "gyre_log_wal_deferrals_total") > PARTITIONS, "few appends have waited")
+        server.start()
+        orders.check_kept(server)
+
+
+def segments_of_equal_age_roll_over_five_minutes_unless_a_jitter_is_set(binary, scratch):
+    directory, hour_ms = Path(scratch, "equal-age"), 3_600_000
+    began_ms = int(time.time() * 1000) - hour_ms
+    with broker(binary, [directory]) as server, Client(server.port) as client:
+        def count_rolls(topic, configs):
+            calls.create_topic(client, topic, PARTITIONS, {"segment.ms": str(hour_ms), **configs})
+            for age_ms in 0, hour_ms - 300_000, hour_ms - 150_000, hour_ms + 1:
+                calls.produce_to_all(client, topic, PARTITIONS, wire.batch([(None, b"")], timestamp=began_ms + age_ms))
+                yield len(list(directory.glob(f"{topic}-*/*.log"))) - PARTITIONS
+
+        _, before, halfway, after = count_rolls("spread", {})
+        check_equal((before, after), (0, PARTITIONS), "rolls before and after the five minutes")
+        check(8 < halfway < PARTITIONS - 8, f"{halfway} of {PARTITIONS} partitions have rolled halfway")
+        check_equal(list(count_rolls("exact", {"segment.jitter.ms": "1"})), [0, 0, 0, PARTITIONS], "rolls as in Kafka")
+
+
+ALL = [a_burst_goes_wholly_into_the_write_ahead_log, appends_wait_for_a_write_ahead_log_that_stalls,
+       segments_of_equal_age_roll_over_five_minutes_unless_a_jitter_is_set]
