@@ -6,7 +6,7 @@ import random
 import select
 import subprocess
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from pathlib import Path
 
@@ -98,11 +98,15 @@ def warm(suite: Suite, broker: Broker, seconds: float) -> None:
                 broker.warmed_seconds["everyday"] += take_turn(suite, broker, topic, 10)["seconds"]
 
 
+def warm_all(suite: Suite, contenders: dict[str, Broker]) -> None:
+    for name in sorted(contenders, key=lambda name: name != "kafka"):  # Kafka's long warming serves the clients too.
+        warm(suite, contenders[name], size(suite, 0, 50, 150) if name == "kafka" else 10)
+
+
 def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int,
                others: Mapping[str, Callable[[], Result]] | None = None) -> Rounds:
     """The rounds of all contenders, each on one topic that a dropped turn has written to, and of `others`."""
-    for name in sorted(contenders, key=lambda name: name != "kafka"):  # Kafka's long warming serves the clients too.
-        warm(suite, contenders[name], size(suite, 0, 50, 150) if name == "kafka" else 10)
+    warm_all(suite, contenders)
     with contextlib.ExitStack() as topics:
         turns: dict[str, Callable[[], Result]] = {}
         for name, broker in contenders.items():
@@ -215,16 +219,26 @@ def everyday_limited(suite: Suite) -> None:
     add_behind_row(suite, title, got)
 
 
+@contextlib.contextmanager
+def builds_on_a_loop_disk(suite: Suite, size_bytes: int, writes_per_second: int = 0) -> Iterator[dict[str, Broker]]:
+    """Our gyred and the earlier build on one ext4 with a journal. 0 writes a second set no limit."""
+    names = brokers(suite, [name for name in suite.options.everyday_brokers if name in (ours(suite), "before")])
+    with (scratch(suite) as directory, disks.loop_disk(Path(directory), size_bytes) as disk,
+          contextlib.ExitStack() as made):
+        limited = made.enter_context(disks.write_limit(disk, writes_per_second)) if writes_per_second else None
+        builds = {}
+        for name in names:
+            server = made.enter_context(gyred(suite, name, str(disk / name), PROMPT_GROUPS))
+            if limited:
+                limited.write_text(str(server.pid))
+            builds[name] = Broker(server.port, server.pid, disk / name)
+        yield builds
+
+
 def everyday_journal(suite: Suite) -> None:
     """How much do 2,000 partitions write to an ext4 with a journal, where a sync may store every changed inode?"""
     java_clients(suite)
-    names = brokers(suite, [name for name in suite.options.everyday_brokers if name in (ours(suite), "before")])
-    with (scratch(suite) as directory, disks.loop_disk(Path(directory), volume_bytes(suite, len(names))) as disk,
-          contextlib.ExitStack() as servers):
-        contenders = {}
-        for name in names:
-            server = servers.enter_context(gyred(suite, name, str(disk / name), PROMPT_GROUPS))
-            contenders[name] = Broker(server.port, server.pid, disk / name)
+    with builds_on_a_loop_disk(suite, volume_bytes(suite, 2)) as contenders:
         got = take_turns(suite, contenders, 2000)
     title = "2,000 partitions with a journal"
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got)

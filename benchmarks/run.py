@@ -12,6 +12,7 @@ import time
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import before_suite  # noqa: E402
 import broker_suite  # noqa: E402
+import burst_suite  # noqa: E402
 import cluster_suite  # noqa: E402
 import consume_suite  # noqa: E402
 import debian_suite  # noqa: E402
@@ -36,7 +37,7 @@ from report import page  # noqa: E402
 # These come last, because their brokers stay until the run ends.
 BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS, **lifetime_suite.BENCHMARKS,
                 **everyday_suite.BENCHMARKS, **transaction_suite.BENCHMARKS, **share_suite.BENCHMARKS,
-                **cluster_suite.BENCHMARKS}
+                **burst_suite.BENCHMARKS, **cluster_suite.BENCHMARKS}
 GROUPS = {"everyday": everyday_suite.EVERYDAY, "cluster": cluster_suite.BENCHMARKS}
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,

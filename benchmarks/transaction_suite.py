@@ -45,6 +45,7 @@ def run_load(suite: Suite, broker: Broker, seconds: float, *flags: str, tolerate
         raise RuntimeError(f"gyre_load: {reasons}")
     return {"operations": part["latency_ns"]["count"], "seconds": part["measured_s"], "server_cpu_us": cpu * 1e6,
             "bytes": part["bytes_per_s"] * part["measured_s"], "p50_us": part["service_ns"]["percentiles"]["50"] / 1e3,
+            "due_p50_us": part["latency_ns"]["percentiles"]["50"] / 1e3,
             "commit_p50_us": part["ack_latency_ns"]["percentiles"]["50"] / 1e3}
 
 
