@@ -305,16 +305,27 @@ void LyingBroker::OnProduce(RequestPtr request, absl::string_view body, int32_t 
   }
   if (treatment == Treatment::kCloseBefore) return request.CloseConnection("before");
   if (treatment == Treatment::kStall) SleepMs(1000);
+  ErrorCode error = ErrorCode::kNone;
   {
     MutexLock lock(mutex_);
-    base = Keep(partitions_.at(static_cast<size_t>(data.index)), std::string(data.records.bytes()),
-                treatment);
+    Partition& partition = partitions_.at(static_cast<size_t>(data.index));
+    const bool follows_gap =
+        checks_sequences &&
+        RecordBatchView(data.records.bytes()).base_sequence() != partition.end_offset;
+    if (treatment == Treatment::kDiskError) {
+      error = ErrorCode::kKafkaStorageError;
+    } else if (treatment == Treatment::kOutOfOrder || follows_gap) {
+      error = ErrorCode::kOutOfOrderSequenceNumber;
+    } else {
+      base = Keep(partition, std::string(data.records.bytes()), treatment);
+    }
   }
   if (treatment == Treatment::kCloseAfter) return request.CloseConnection("after");
   proto::ProduceResponse response;
   auto& topic = response.responses.emplace_back();
   topic.name = "gyre_load";
-  topic.partition_responses.push_back({.index = data.index, .base_offset = base});
+  topic.partition_responses.push_back(
+      {.index = data.index, .error_code = error, .base_offset = base});
   Reply(std::move(request), response, correlation_id, kVersion);
 }
 

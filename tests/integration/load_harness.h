@@ -67,6 +67,8 @@ class LyingBroker {
     kCloseBefore,  // the connection is closed instead, without keeping it
     kCloseAfter,   // kept, and then the connection is closed without an answer
     kStall,        // a second passes first
+    kDiskError,    // refused with KAFKA_STORAGE_ERROR
+    kOutOfOrder,   // refused with OUT_OF_ORDER_SEQUENCE_NUMBER
   };
   explicit LyingBroker(std::function<Treatment(int64_t n)> treat, LyingCoordinator::Lies lies = {});
 
@@ -75,6 +77,7 @@ class LyingBroker {
 
   // Set before the run.
   std::atomic<bool> offers_identities{false};
+  std::atomic<bool> checks_sequences{false};  // of one producer
   std::atomic<ErrorCode> create_topic_error{ErrorCode::kNone};
   // Changes the bytes of answers to Produce and Fetch.
   void set_garble(std::function<void(std::string* frame)> garble);

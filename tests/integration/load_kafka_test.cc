@@ -131,6 +131,28 @@ TEST_P(LoadKafkaTest, ARetryExplainsItsDuplicatesButOnlyWithoutIdempotence) {
   }
 }
 
+TEST(LoadKafkaProduceTest, BatchesBehindARefusedBatchAreSentAgainAsOftenAsNeeded) {
+  // The stall lets the later batches queue, so that every attempt has several in flight.
+  LyingBroker broker([](int64_t n) {
+    if (n == 0) return Treatment::kStall;
+    return n < 100 && n % 2 == 1 ? Treatment::kDiskError : Treatment::kKeep;
+  });
+  broker.offers_identities = broker.checks_sequences = true;
+  const RunResult result =
+      RunAgainst(broker, "produce", {"--partitions=1", "--min_rate_percent=0"});
+  EXPECT_TRUE(result.valid()) << VerdictText(result);
+  EXPECT_EQ(broker.kept_count(), 300);
+}
+
+TEST(LoadKafkaProduceTest, ASequenceThatIsRefusedWithoutAReasonIsAnError) {
+  LyingBroker broker([](int64_t n) { return n < 290 ? Treatment::kKeep : Treatment::kOutOfOrder; });
+  broker.offers_identities = true;
+  const RunResult result = RunAgainst(broker, "produce");
+  EXPECT_EQ(result.parts[0].unanswered, 0);
+  EXPECT_TRUE(absl::StrContains(VerdictText(result), "OUT_OF_ORDER_SEQUENCE_NUMBER"))
+      << VerdictText(result);
+}
+
 TEST_P(LoadKafkaTest, AStallShowsInThePercentiles) {
   LyingBroker broker([](int64_t n) { return n == 60 ? Treatment::kStall : Treatment::kKeep; });
   const RunResult result =

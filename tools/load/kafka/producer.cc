@@ -16,6 +16,8 @@ namespace {
 constexpr size_t kMaxUnsentBytes = 1 << 20;
 // A broker recognises a retry only among this many latest batches of a producer and partition.
 constexpr int32_t kRememberedBatches = 5;
+// After a change of leader, the earlier batch may still be under way on another connection.
+constexpr int32_t kMaxUnexplainedGaps = 3;
 
 // MurmurHash2 with Kafka's seed.
 uint32_t Murmur2(absl::string_view bytes) {
@@ -320,13 +322,19 @@ void Producer::Drop(const Batch& batch, absl::string_view why, int64_t now_ns) {
   buffered_count_ -= static_cast<int64_t>(batch.records.size());
 }
 
+bool Producer::MayComeIntoOrder(Batch& batch) {
+  const auto& ready = StreamOf(batch.partition).ready;
+  if (!ready.empty() && ready.front()->first_number < batch.first_number) return true;
+  return ++batch.unexplained_gap_count < kMaxUnexplainedGaps;
+}
+
 void Producer::OnAnswer(std::unique_ptr<Batch> batch, ErrorCode error, int64_t base_offset,
                         int64_t now_ns) {
   // DUPLICATE_SEQUENCE_NUMBER means that an earlier attempt was appended.
   if (error == ErrorCode::kNone || error == ErrorCode::kDuplicateSequenceNumber) {
     Acknowledge(*batch, std::max<int64_t>(base_offset, 0), now_ns);
   } else if (IsRetriable(error) ||
-             (batch->times_sent < 3 && error == ErrorCode::kOutOfOrderSequenceNumber)) {
+             (error == ErrorCode::kOutOfOrderSequenceNumber && MayComeIntoOrder(*batch))) {
     client_.AskForMetadata();
     TakeBack(std::move(batch));
   } else {

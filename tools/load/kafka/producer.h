@@ -68,6 +68,7 @@ class Producer final : public ChannelEvents {
     int32_t partition = 0;
     int64_t first_number = 0;
     int32_t times_sent = 0;
+    int32_t unexplained_gap_count = 0;  // refusals of its sequence while no earlier batch waited
     int64_t value_bytes = 0;
     std::vector<Made> records;
     std::string bytes;
@@ -103,6 +104,8 @@ class Producer final : public ChannelEvents {
   // Returns whether a batch of the partition was sent.
   bool SendOne(int32_t partition);
   void Send(Channel& channel, Batches batches);
+  // Judges a refusal of the batch's sequence. The refusal is due if an earlier batch has failed.
+  bool MayComeIntoOrder(Batch& batch);
   void OnAnswer(std::unique_ptr<Batch> batch, ErrorCode error, int64_t base_offset, int64_t now_ns);
   void TakeBack(std::unique_ptr<Batch> batch);
   void Acknowledge(const Batch& batch, int64_t base_offset, int64_t now_ns);
