@@ -32,6 +32,7 @@ gyre_cc_test(
         "//engine/storage/moving:future_log",
         "//engine/storage/moving:old_files",
         "//tests/unit/storage:storage_test_util",
+        "//tests/unit/storage/writes:queued_lane",
         "//tools/third_party:absl",
     ],
 )

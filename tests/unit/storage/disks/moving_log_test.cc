@@ -16,6 +16,7 @@
 #include "engine/storage/moving/old_files.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/storage_test_util.h"
+#include "tests/unit/storage/writes/queued_lane.h"
 
 namespace gyre {
 namespace {
@@ -88,6 +89,7 @@ class MovingLogTest : public testing::Test {
   FaultInjectingFileSystem disk_{1};
   ManualClock clock_{0, kTestNow};
   SharedFileIo file_io_;
+  QueuedLane lane_;
   LogManagerOptions options_;
   std::unique_ptr<DataDirectory> directories_[2];
   std::unique_ptr<LogManager> logs_;
@@ -98,6 +100,39 @@ TEST_F(MovingLogTest, ANewReplicaGoesToTheDirectoryThatWasWishedForIt) {
   EXPECT_EQ(CreateUnassigned(0)->path(), "/1/t-0");
   EXPECT_EQ(CreateUnassigned(1)->path(), "/1/t-1");
   EXPECT_EQ(CreateUnassigned(2)->path(), "/0/t-2");
+}
+
+TEST_F(MovingLogTest, ALogMovesWhileItsRunsWaitForTheWriteAheadLog) {
+  Kill();
+  options_.lane = &lane_;
+  options_.wal.buffer_bytes = wal::kBlockBytes;
+  Start();
+  const auto add = [](PartitionLog& log) {
+    Append append(MakeBatch("v", 1, 20));
+    log.Append(&append.request);
+    EXPECT_EQ(append.request.error, ErrorCode::kNone) << append.request.message;
+  };
+  for (const int32_t index : {0, 1}) logs_->PreferDirectory({"t", index}, Uuid{2, 0});
+  {
+    const LogRef moved = CreateUnassigned(0);
+    const LogRef busy = CreateUnassigned(1);
+    for (int i = 0; i < 1000 && logs_->DirectoryStates()[0].wal.deferral_count == 0; ++i)
+      add(*busy);
+    add(*moved);
+    ASSERT_EQ(logs_->DirectoryStates()[0].wal.deferral_count, 2);
+    ASSERT_EQ(Move(moved, *directories_[1]), absl::OkStatus());
+    EXPECT_EQ(moved->durable_offset(), 1);
+    add(*moved);
+    while (file_io_.RunOne() || !lane_.idle()) lane_.RunAll();
+    logs_->CheckInvariants();
+    EXPECT_EQ(moved->durable_offset(), 2);
+    EXPECT_EQ(moved->synced_offset(), 1);  // The other record rests on the new directory's WAL.
+    EXPECT_EQ(busy->durable_offset(), busy->log_end_offset());
+  }
+  disk_.PowerLoss(PowerLossMode::kDropUnsynced);
+  Kill();
+  Start();
+  EXPECT_EQ(logs_->Find({"t", 0})->log_end_offset(), 2);
 }
 
 TEST_F(MovingLogTest, ALogMovesBackAndForthBesideAppendsReadsSyncsAndCheckpoints) {
