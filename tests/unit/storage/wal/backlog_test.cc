@@ -251,11 +251,8 @@ TEST_F(WalBacklogTest, PowerCutsAmidBurstsLoseNoDurableRecord) {
     }
     deferral_count += Stats().deferral_count;
     if (random.OneIn(3)) ExpectAllToSurvive();
-    std::vector<int64_t> durable(kPartitions);
-    for (int i = 0; i < kPartitions; ++i) durable[i] = Log(i).durable_offset();
-    CutPower();
-    Start();
-    for (int i = 0; i < kPartitions; ++i) ASSERT_GE(Log(i).log_end_offset(), durable[i]) << life;
+    ExpectDurableRecordsToSurvive(kPartitions);
+    ASSERT_FALSE(HasFailure()) << "life " << life;
   }
   EXPECT_GT(deferral_count, 500);
 }

@@ -2,6 +2,7 @@
 #ifndef GYRE_TESTS_UNIT_STORAGE_WAL_WAL_FIXTURE_H_
 #define GYRE_TESTS_UNIT_STORAGE_WAL_WAL_FIXTURE_H_
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -59,6 +60,13 @@ class WalFixture : public ::testing::Test {
   void CutPower() {
     disk_.PowerLoss(PowerLossMode::kDropUnsynced);
     Kill();
+  }
+  void ExpectDurableRecordsToSurvive(int partition_count) {
+    std::vector<int64_t> durable(partition_count);
+    for (int i = 0; i < partition_count; ++i) durable[i] = Log(i).durable_offset();
+    CutPower();
+    Start();
+    for (int i = 0; i < partition_count; ++i) EXPECT_GE(Log(i).log_end_offset(), durable[i]) << i;
   }
 
   PartitionLog& Log(int partition) { return *manager_->Find({"t", partition}); }

@@ -264,12 +264,9 @@ TEST_F(WritebackTest, PowerCutsAmidTheStepsOfManyLapsLoseNoDurableRecord) {
       if (random.OneIn(2)) lane_.RunAll();
       for (uint64_t count = random.Below(4); count > 0; --count) file_io_.RunOne();
     }
-    std::vector<int64_t> durable(kPartitions);
-    for (int i = 0; i < kPartitions; ++i) durable[i] = Log(i).durable_offset();
-    CutPower();
+    ExpectDurableRecordsToSurvive(kPartitions);
     lane_.RunAll();
-    Start();
-    for (int i = 0; i < kPartitions; ++i) ASSERT_GE(Log(i).log_end_offset(), durable[i]) << life;
+    ASSERT_FALSE(HasFailure()) << "life " << life;
   }
 }
 
