@@ -65,7 +65,7 @@ def warm_brokers(suite: Suite) -> dict[str, Broker]:
 
 
 def builds_on_the_limited_disk(suite: Suite) -> contextlib.AbstractContextManager[dict[str, Broker]]:
-    return builds_on_a_loop_disk(suite, (8 + 4 * round_count(suite)) << 30, LIMITED_WRITES_PER_SECOND)
+    return builds_on_a_loop_disk(suite, (2 << 30) * round_count(suite), LIMITED_WRITES_PER_SECOND)
 
 
 def saturation(suite: Suite) -> None:

@@ -198,31 +198,19 @@ def everyday_epoll(suite: Suite) -> None:
     add_behind_row(suite, "epoll", got)
 
 
-def volume_bytes(suite: Suite, broker_count: int) -> int:
-    """gyred sizes its write-ahead log by the volume, so the volume is no smaller than a real one."""
-    return (8 << 30) + int(2 * broker_count * LOAD_BYTES_PER_SECOND * turn_seconds(suite) * round_count(suite))
-
-
-def everyday_limited(suite: Suite) -> None:
-    """How much later are the records of 200 partitions acknowledged on a disk of 3,000 writes a second?"""
-    java_clients(suite)
-    with (scratch(suite) as directory, disks.loop_disk(Path(directory), volume_bytes(suite, 1)) as disk,
-          disks.write_limit(disk, LIMITED_WRITES_PER_SECOND) as limited_processes,
-          gyred(suite, ours(suite), str(disk / "data"), PROMPT_GROUPS) as server):
-        limited_processes.write_text(str(server.pid))
-        got = take_turns(suite, {"limited": Broker(server.port, server.pid, disk / "data"),
-                                 "the free disk": brokers(suite, [ours(suite)])[ours(suite)]}, 200)
-    title = "limited disk"
-    add_rows(suite, f"{title}, ack p50", ACK_P50, got, note="", **{"the free disk": 1.5})
-    add_rows(suite, f"{title}, ack p99", LATENCIES["ack p99"][0], got)
-    add_disk_rows(suite, title, got)
-    add_behind_row(suite, title, got)
+def load_bytes(suite: Suite) -> int:
+    """Room for all turns of one broker."""
+    return int(2 * LOAD_BYTES_PER_SECOND * turn_seconds(suite) * round_count(suite))
 
 
 @contextlib.contextmanager
-def builds_on_a_loop_disk(suite: Suite, size_bytes: int, writes_per_second: int = 0) -> Iterator[dict[str, Broker]]:
+def builds_on_a_loop_disk(suite: Suite, bytes_per_build: int, writes_per_second: int = 0,
+                          with_earlier: bool = True) -> Iterator[dict[str, Broker]]:
     """Our gyred and the earlier build on one ext4 with a journal. 0 writes a second set no limit."""
-    names = brokers(suite, [name for name in suite.options.everyday_brokers if name in (ours(suite), "before")])
+    names = brokers(suite, [name for name in suite.options.everyday_brokers
+                            if name == ours(suite) or (with_earlier and name == "before")])
+    # gyred sizes its write-ahead log by the volume, so the volume is no smaller than a real one.
+    size_bytes = (8 << 30) + len(names) * bytes_per_build
     with (scratch(suite) as directory, disks.loop_disk(Path(directory), size_bytes) as disk,
           contextlib.ExitStack() as made):
         limited = made.enter_context(disks.write_limit(disk, writes_per_second)) if writes_per_second else None
@@ -235,10 +223,23 @@ def builds_on_a_loop_disk(suite: Suite, size_bytes: int, writes_per_second: int 
         yield builds
 
 
+def everyday_limited(suite: Suite) -> None:
+    """How much later are the records of 200 partitions acknowledged on a disk of 3,000 writes a second?"""
+    java_clients(suite)
+    with builds_on_a_loop_disk(suite, load_bytes(suite), LIMITED_WRITES_PER_SECOND, with_earlier=False) as builds:
+        got = take_turns(suite, {"limited": builds[ours(suite)],
+                                 "the free disk": brokers(suite, [ours(suite)])[ours(suite)]}, 200)
+    title = "limited disk"
+    add_rows(suite, f"{title}, ack p50", ACK_P50, got, note="", **{"the free disk": 1.5})
+    add_rows(suite, f"{title}, ack p99", LATENCIES["ack p99"][0], got)
+    add_disk_rows(suite, title, got)
+    add_behind_row(suite, title, got)
+
+
 def everyday_journal(suite: Suite) -> None:
     """How much do 2,000 partitions write to an ext4 with a journal, where a sync may store every changed inode?"""
     java_clients(suite)
-    with builds_on_a_loop_disk(suite, volume_bytes(suite, 2)) as contenders:
+    with builds_on_a_loop_disk(suite, load_bytes(suite)) as contenders:
         got = take_turns(suite, contenders, 2000)
     title = "2,000 partitions with a journal"
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got)
