@@ -309,14 +309,15 @@ void LyingBroker::OnProduce(RequestPtr request, absl::string_view body, int32_t 
   {
     MutexLock lock(mutex_);
     Partition& partition = partitions_.at(static_cast<size_t>(data.index));
-    const bool follows_gap =
-        checks_sequences &&
-        RecordBatchView(data.records.bytes()).base_sequence() != partition.end_offset;
-    if (treatment == Treatment::kDiskError) {
-      error = ErrorCode::kKafkaStorageError;
-    } else if (treatment == Treatment::kOutOfOrder || follows_gap) {
+    const RecordBatchView batch(data.records.bytes());
+    const bool is_out_of_order = checks_sequences && partition.end_offset > 0 &&
+                                 batch.base_sequence() != partition.next_sequence;
+    if (is_out_of_order || treatment == Treatment::kOutOfOrder) {
       error = ErrorCode::kOutOfOrderSequenceNumber;
+    } else if (treatment == Treatment::kDiskError) {
+      error = ErrorCode::kKafkaStorageError;
     } else {
+      partition.next_sequence = batch.base_sequence() + batch.record_count();
       base = Keep(partition, std::string(data.records.bytes()), treatment);
     }
   }

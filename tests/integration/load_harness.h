@@ -77,7 +77,8 @@ class LyingBroker {
 
   // Set before the run.
   std::atomic<bool> offers_identities{false};
-  std::atomic<bool> checks_sequences{false};  // of one producer
+  // A partition's batches must continue its first batch, so only one producer may write.
+  std::atomic<bool> checks_sequences{false};
   std::atomic<ErrorCode> create_topic_error{ErrorCode::kNone};
   // Changes the bytes of answers to Produce and Fetch.
   void set_garble(std::function<void(std::string* frame)> garble);
@@ -86,6 +87,7 @@ class LyingBroker {
   struct Partition {
     std::map<int64_t, std::string> batches;  // by base offset
     int64_t end_offset = 0;
+    int32_t next_sequence = 0;
   };
 
   void Serve(RequestPtr request);

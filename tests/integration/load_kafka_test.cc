@@ -1,7 +1,10 @@
 // gyre_load's produce, consume and end-to-end against a broker that lies: each lie is
 // seen, and counted right.
 #include <algorithm>
+#include <chrono>
+#include <cstdint>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/match.h"
@@ -131,25 +134,40 @@ TEST_P(LoadKafkaTest, ARetryExplainsItsDuplicatesButOnlyWithoutIdempotence) {
   }
 }
 
-TEST(LoadKafkaProduceTest, BatchesBehindARefusedBatchAreSentAgainAsOftenAsNeeded) {
-  // The stall lets the later batches queue, so that every attempt has several in flight.
-  LyingBroker broker([](int64_t n) {
-    if (n == 0) return Treatment::kStall;
-    return n < 100 && n % 2 == 1 ? Treatment::kDiskError : Treatment::kKeep;
+// An idempotent producer's run, in which the batches from number `first` to before `end` are
+// refused. The broker pauses before the first refusal, so that further batches are in flight.
+RunResult RunWithRefusals(Treatment refusal, int64_t first, int64_t end) {
+  LyingBroker broker([=](int64_t n) {
+    if (n == first) std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    return first <= n && n < end ? refusal : Treatment::kKeep;
   });
   broker.offers_identities = broker.checks_sequences = true;
-  const RunResult result =
-      RunAgainst(broker, "produce", {"--partitions=1", "--min_rate_percent=0"});
-  EXPECT_TRUE(result.valid()) << VerdictText(result);
-  EXPECT_EQ(broker.kept_count(), 300);
+  return RunAgainst(broker, "produce", {"--partitions=1", "--min_rate_percent=0"});
 }
 
-TEST(LoadKafkaProduceTest, ASequenceThatIsRefusedWithoutAReasonIsAnError) {
-  LyingBroker broker([](int64_t n) { return n < 290 ? Treatment::kKeep : Treatment::kOutOfOrder; });
-  broker.offers_identities = true;
-  const RunResult result = RunAgainst(broker, "produce");
+TEST(LoadKafkaProduceTest, BatchesBehindARefusedBatchAreSentAgainAsOftenAsNeeded) {
+  const RunResult result = RunWithRefusals(Treatment::kDiskError, 50, 150);
+  EXPECT_TRUE(result.valid()) << VerdictText(result);
+  EXPECT_GE(result.parts[0].sent_again, 100);
+}
+
+TEST(LoadKafkaProduceTest, NoBatchOvertakesARefusedFirstBatch) {
+  const RunResult result = RunWithRefusals(Treatment::kDiskError, 0, 1);
+  EXPECT_TRUE(result.valid()) << VerdictText(result);
+  EXPECT_EQ(result.parts[0].sent_again, 1);
+}
+
+TEST(LoadKafkaProduceTest, ASequenceThatIsRefusedOnceIsSentAgain) {
+  const RunResult result = RunWithRefusals(Treatment::kOutOfOrder, 50, 51);
+  EXPECT_TRUE(result.valid()) << VerdictText(result);
+  EXPECT_GE(result.parts[0].sent_again, 1);
+}
+
+TEST(LoadKafkaProduceTest, ASequenceThatIsAlwaysRefusedIsAnError) {
+  const RunResult result = RunWithRefusals(Treatment::kOutOfOrder, 290, INT64_MAX);
   EXPECT_EQ(result.parts[0].unanswered, 0);
-  EXPECT_TRUE(absl::StrContains(VerdictText(result), "OUT_OF_ORDER_SEQUENCE_NUMBER"))
+  EXPECT_TRUE(
+      absl::StrContains(VerdictText(result), " 10 errors: produce: OUT_OF_ORDER_SEQUENCE_NUMBER"))
       << VerdictText(result);
 }
 

@@ -16,7 +16,8 @@ namespace {
 constexpr size_t kMaxUnsentBytes = 1 << 20;
 // A broker recognises a retry only among this many latest batches of a producer and partition.
 constexpr int32_t kRememberedBatches = 5;
-// After a change of leader, the earlier batch may still be under way on another connection.
+// A batch fails at this many refusals of its sequence that no waiting batch explains. After a
+// change of leader, an earlier batch may still be under way on another connection.
 constexpr int32_t kMaxUnexplainedGaps = 3;
 
 // MurmurHash2 with Kafka's seed.
@@ -203,8 +204,10 @@ int64_t Producer::Turn(int64_t now_ns) {
 
 bool Producer::MaySend(const Stream& stream) const {
   if (stream.recovering && stream.under_way_count > 0) return false;
-  const bool relies_on_retries = identity_.id != kNoProducerId && options_.allow_reconnects;
-  return !relies_on_retries || stream.under_way_count < kRememberedBatches;
+  if (identity_.id == kNoProducerId) return true;
+  // A broker takes any sequence from a new producer, so a batch could overtake a refused first one.
+  if (stream.last_offset < 0) return stream.under_way_count == 0;
+  return !options_.allow_reconnects || stream.under_way_count < kRememberedBatches;
 }
 
 std::unique_ptr<Producer::Batch> Producer::TakeReady(Stream& stream) {
@@ -322,7 +325,7 @@ void Producer::Drop(const Batch& batch, absl::string_view why, int64_t now_ns) {
   buffered_count_ -= static_cast<int64_t>(batch.records.size());
 }
 
-bool Producer::MayComeIntoOrder(Batch& batch) {
+bool Producer::TryExcuseGap(Batch& batch) {
   const auto& ready = StreamOf(batch.partition).ready;
   if (!ready.empty() && ready.front()->first_number < batch.first_number) return true;
   return ++batch.unexplained_gap_count < kMaxUnexplainedGaps;
@@ -334,7 +337,7 @@ void Producer::OnAnswer(std::unique_ptr<Batch> batch, ErrorCode error, int64_t b
   if (error == ErrorCode::kNone || error == ErrorCode::kDuplicateSequenceNumber) {
     Acknowledge(*batch, std::max<int64_t>(base_offset, 0), now_ns);
   } else if (IsRetriable(error) ||
-             (error == ErrorCode::kOutOfOrderSequenceNumber && MayComeIntoOrder(*batch))) {
+             (error == ErrorCode::kOutOfOrderSequenceNumber && TryExcuseGap(*batch))) {
     client_.AskForMetadata();
     TakeBack(std::move(batch));
   } else {

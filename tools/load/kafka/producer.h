@@ -104,8 +104,9 @@ class Producer final : public ChannelEvents {
   // Returns whether a batch of the partition was sent.
   bool SendOne(int32_t partition);
   void Send(Channel& channel, Batches batches);
-  // Judges a refusal of the batch's sequence. The refusal is due if an earlier batch has failed.
-  bool MayComeIntoOrder(Batch& batch);
+  // Returns whether to send a batch again after OUT_OF_ORDER_SEQUENCE_NUMBER. Counts the refusal,
+  // unless an earlier batch waits to be sent again.
+  bool TryExcuseGap(Batch& batch);
   void OnAnswer(std::unique_ptr<Batch> batch, ErrorCode error, int64_t base_offset, int64_t now_ns);
   void TakeBack(std::unique_ptr<Batch> batch);
   void Acknowledge(const Batch& batch, int64_t base_offset, int64_t now_ns);
