@@ -199,14 +199,15 @@ def everyday_epoll(suite: Suite) -> None:
 
 
 def load_bytes(suite: Suite) -> int:
-    """Room for all turns of one broker."""
+    """Twice the records of one broker's rounds, which leaves room for the warming."""
     return int(2 * LOAD_BYTES_PER_SECOND * turn_seconds(suite) * round_count(suite))
 
 
 @contextlib.contextmanager
 def builds_on_a_loop_disk(suite: Suite, bytes_per_build: int, writes_per_second: int = 0,
                           with_earlier: bool = True) -> Iterator[dict[str, Broker]]:
-    """Our gyred and the earlier build on one ext4 with a journal. 0 writes a second set no limit."""
+    """Our gyred, and the earlier build if wanted, on one ext4 with a journal.
+    0 writes a second set no limit."""
     names = brokers(suite, [name for name in suite.options.everyday_brokers
                             if name == ours(suite) or (with_earlier and name == "before")])
     # gyred sizes its write-ahead log by the volume, so the volume is no smaller than a real one.

@@ -265,7 +265,6 @@ TEST_F(WritebackTest, PowerCutsAmidTheStepsOfManyLapsLoseNoDurableRecord) {
       for (uint64_t count = random.Below(4); count > 0; --count) file_io_.RunOne();
     }
     ExpectDurableRecordsToSurvive(kPartitions);
-    lane_.RunAll();
     ASSERT_FALSE(HasFailure()) << "life " << life;
   }
 }
