@@ -78,7 +78,7 @@ LogManager::LogManager(absl::Span<DataDirectory* const> directories,
   for (size_t i = 0; i < directories.size(); ++i) {
     WalOptions wal_options = {wal, options.file_io, options.clock, arena.ShareOf(i),
                               options.wal_seed + i};
-    wal_options.may_write_inline = directories.size() == 1;
+    wal_options.is_only_directory = directories.size() == 1;
     wal_options.lane = options.lane;
     directories_.push_back(std::make_unique<LogDirectory>(
         *directories[i], log_options, std::move(wal_options), options.recovery_thread_count));

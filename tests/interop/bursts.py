@@ -4,6 +4,7 @@ from pathlib import Path
 
 import calls
 import kafka_wire as wire
+from full_disks import SmallVolume
 from harness import check, check_equal
 from held_calls import watching
 from live_flags import metric
@@ -41,6 +42,24 @@ def appends_wait_for_a_write_ahead_log_that_stalls(binary, scratch):
         orders.check_kept(server)
 
 
+def more_segments_are_synced_at_once_while_the_write_ahead_log_is_nearly_full(binary, scratch):
+    with SmallVolume(scratch, 80, inodes=1000) as volume:  # The log takes 4 MiB.
+        # Only on epoll are the syncs system calls.
+        server = volume.broker(binary, "--io_backend=epoll")
+        with watching(server, "fdatasync", "msync") as syncs, Client(server.port) as client:
+            orders = Orders(server, PARTITIONS)
+            orders.produce(client)
+            before = metric(server, "gyre_log_syncs")
+            syncs.hold()
+
+            def count_syncs_at(share):
+                while metric(server, "gyre_log_wal_used_bytes") < share * (4 << 20):
+                    orders.produce(client, bytes(1000))
+                return metric(server, "gyre_log_syncs") - before
+
+            check_equal([count_syncs_at(0.8), count_syncs_at(0.92)], [4, 12], "syncs under way")
+
+
 def segments_of_equal_age_roll_over_five_minutes_unless_a_jitter_is_set(binary, scratch):
     directory, hour_ms = Path(scratch, "equal-age"), 3_600_000
     began_ms = int(time.time() * 1000) - hour_ms
@@ -58,4 +77,5 @@ def segments_of_equal_age_roll_over_five_minutes_unless_a_jitter_is_set(binary, 
 
 
 ALL = [a_burst_goes_wholly_into_the_write_ahead_log, appends_wait_for_a_write_ahead_log_that_stalls,
+       more_segments_are_synced_at_once_while_the_write_ahead_log_is_nearly_full,
        segments_of_equal_age_roll_over_five_minutes_unless_a_jitter_is_set]

@@ -147,8 +147,8 @@ void LazySyncs::Queue(const Client& log) {
   if (listed.state != State::kQueued) Enqueue(listed);
 }
 
-void LazySyncs::TakeDue(const Mark& head, std::vector<Sync>& syncs) {
-  for (; running_count_ < kMaxRunning && !queue_.empty(); queue_.pop_front()) {
+void LazySyncs::TakeDue(const Mark& head, std::vector<Sync>& syncs, int max_running) {
+  for (; running_count_ < max_running && !queue_.empty(); queue_.pop_front()) {
     const std::shared_ptr<Client>& log = queue_.front();
     // A sync may have overtaken the log's last Add.
     OnSynced(*log);
@@ -218,7 +218,7 @@ void LazySyncs::CheckInvariants(const Mark& tail, const Mark& head) const {
     CHECK_LE(listed.oldest.progress_bytes, listed.goal.mark.progress_bytes);
   }
   CHECK_EQ(syncing_count, running_count_);
-  CHECK_LE(running_count_, kMaxRunning);
+  CHECK_LE(running_count_, kMaxRunningWhenBehind);
 }
 
 }  // namespace gyre::wal

@@ -34,6 +34,8 @@ class LazySyncs {
  public:
   // More syncs at once would take the disk and the kernel's workers from the WAL's own writes.
   static constexpr int kMaxRunning = 4;
+  // While the syncs are behind, all writes are about to wait for them. Four workers stay free.
+  static constexpr int kMaxRunningWhenBehind = 12;
 
   // The age at which a sync is due at the latest. A cycle and its three steps fit into a period.
   struct Periods {
@@ -69,9 +71,9 @@ class LazySyncs {
   // Queues `log` for a sync of all its entries, if it has any. A log that is syncing joins the
   // queue when its sync ends.
   void Queue(const Client& log);
-  // Moves queued logs to `syncs`, while fewer than kMaxRunning syncs run. Later entries go to
+  // Moves queued logs to `syncs`, while fewer than `max_running` syncs run. Later entries go to
   // frames from `head` on.
-  void TakeDue(const Mark& head, std::vector<Sync>& syncs);
+  void TakeDue(const Mark& head, std::vector<Sync>& syncs, int max_running = kMaxRunning);
   // Returns the logs of one step of write-back, and counts them as clean: those with a goal, and
   // then the dirtiest.
   std::vector<DueWriteback> TakeWritebacks(const WritebackLimits& limits);

@@ -57,7 +57,7 @@ void Space::CheckInvariants() const {
   DCHECK_LE(std::max(head_.position, tail_.position), file_bytes_);
   DCHECK_LE(tail_.entry, head_.entry);
   DCHECK_LE(tail_.progress_bytes, head_.progress_bytes);
-  DCHECK_LE(head_.progress_bytes - tail_.progress_bytes, file_bytes_ - kFirstPosition);
+  DCHECK_LE(used_bytes(), file_bytes_ - kFirstPosition);
 }
 
 }  // namespace gyre::wal

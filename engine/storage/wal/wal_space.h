@@ -28,6 +28,7 @@ class Space {
   // As the file's header has it.
   const Mark& tail() const { return tail_; }
   int64_t file_bytes() const { return file_bytes_; }
+  int64_t used_bytes() const { return head_.progress_bytes - tail_.progress_bytes; }
   // The length of a lap once the file has grown.
   int64_t lap_bytes() const;
 

@@ -21,6 +21,8 @@ namespace {
 constexpr double kSyncPeriodShare = 0.75;
 constexpr int64_t kTailMovesPerLap = 16;
 constexpr int64_t kReviewsPerLap = 512;
+// With less than this part of a lap free, the syncs are behind.
+constexpr int64_t kLeastFreeDivisor = 8;
 
 // A step of write-back delays the next frame, so small frames get smaller steps.
 constexpr int64_t kFramesPerWriteback = 4;
@@ -193,7 +195,7 @@ void WriteAheadLog::StartWrite() {
 
 void WriteAheadLog::AdvanceSoon() {
   const int64_t write_ns = last_frame_write_ns_.load(std::memory_order_relaxed);
-  if (!options_.may_write_inline || !WritePlug::TryHold(shared_from_this(), write_ns)) Advance();
+  if (!options_.is_only_directory || !WritePlug::TryHold(shared_from_this(), write_ns)) Advance();
 }
 
 void WriteAheadLog::Advance() {
@@ -209,7 +211,7 @@ void WriteAheadLog::Advance() {
     const auto take_due_work = [&] {
       mutex_.AssertHeld();
       if (outstanding_ == Write::kNone) outstanding_ = write = PrepareWrite();
-      lazy_syncs_.TakeDue(space_.head(), syncs);
+      lazy_syncs_.TakeDue(space_.head(), syncs, MaxRunningSyncs());
     };
     take_due_work();
     if (!backlog_.empty() && !is_busy()) {
@@ -228,13 +230,21 @@ void WriteAheadLog::Advance() {
   }
   if (write != Write::kNone) {
     operation_.arena = write == Write::kFrame ? options_.buffers.arena : nullptr;
-    operation_.may_be_inline = write == Write::kFrame && options_.may_write_inline;
+    operation_.may_be_inline = write == Write::kFrame && options_.is_only_directory;
     keep_alive_ = shared_from_this();
     call_ = watch_->Begin();
     options_.file_io->Submit(&operation_);
   }
   RequestSyncs(syncs, dropped);
   if (is_step_due) PostBacklogStep();
+}
+
+int WriteAheadLog::MaxRunningSyncs() const {
+  const int64_t free_bytes = space_.lap_bytes() - space_.used_bytes();
+  // All directories share the workers, of which a slow disk must not take most.
+  const bool may_hurry =
+      options_.is_only_directory && free_bytes < space_.lap_bytes() / kLeastFreeDivisor;
+  return may_hurry ? wal::LazySyncs::kMaxRunningWhenBehind : wal::LazySyncs::kMaxRunning;
 }
 
 bool WriteAheadLog::IsFrameDue() const {
@@ -400,7 +410,7 @@ WalStats WriteAheadLog::stats() const {
   stats.is_running = is_running_.load(std::memory_order_relaxed);
   stats.overflow_count += backlog_.sync_count();
   stats.file_bytes = operation_.file ? space_.file_bytes() : 0;
-  stats.used_bytes = space_.head().progress_bytes - space_.tail().progress_bytes;
+  stats.used_bytes = space_.used_bytes();
   return stats;
 }
 

@@ -55,8 +55,8 @@ struct WalOptions {
   const Clock* clock = nullptr;
   wal::Buffers buffers;
   uint64_t seed = 0;  // of the salt; secret
-  // False beside other directories, whose disks might stall a processor that holds the write.
-  bool may_write_inline = false;
+  // Beside other directories no processor holds the write, because their disks might stall it.
+  bool is_only_directory = false;
   // Null: the segments' write-back is left to the kernel, and a run without room is refused.
   ContinuationLane* lane = nullptr;
 };
@@ -181,6 +181,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   bool is_busy() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return has_backlog_step_ || outstanding_ != Write::kNone || lazy_syncs_.is_syncing();
   }
+  int MaxRunningSyncs() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool IsFrameDue() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Fills in operation_ for the next write, unless the result is kNone.
   Write PrepareWrite() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
