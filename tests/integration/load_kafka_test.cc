@@ -142,7 +142,9 @@ RunResult RunWithRefusals(Treatment refusal, int64_t first, int64_t end) {
     return first <= n && n < end ? refusal : Treatment::kKeep;
   });
   broker.offers_identities = broker.checks_sequences = true;
-  return RunAgainst(broker, "produce", {"--partitions=1", "--min_rate_percent=0"});
+  RunResult result = RunAgainst(broker, "produce", {"--partitions=1", "--min_rate_percent=0"});
+  EXPECT_EQ(broker.kept_count(), end == INT64_MAX ? first : 300);
+  return result;
 }
 
 TEST(LoadKafkaProduceTest, BatchesBehindARefusedBatchAreSentAgainAsOftenAsNeeded) {

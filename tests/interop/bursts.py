@@ -42,22 +42,29 @@ def appends_wait_for_a_write_ahead_log_that_stalls(binary, scratch):
         orders.check_kept(server)
 
 
-def more_segments_are_synced_at_once_while_the_write_ahead_log_is_nearly_full(binary, scratch):
-    with SmallVolume(scratch, 80, inodes=1000) as volume:  # The log takes 4 MiB.
+def count_hanging_syncs(binary, scratch, directory_count):
+    """The lazy syncs that have begun when 80 % and 91 % of the write-ahead logs are used."""
+    with SmallVolume(scratch, 80, inodes=1000) as volume:  # Each log takes 4 MiB.
         # Only on epoll are the syncs system calls.
-        server = volume.broker(binary, "--io_backend=epoll")
+        server = broker(volume.enter(binary), [volume.path / str(n) for n in range(directory_count)],
+                        "--io_backend=epoll")
         with watching(server, "fdatasync", "msync") as syncs, Client(server.port) as client:
             orders = Orders(server, PARTITIONS)
             orders.produce(client)
             before = metric(server, "gyre_log_syncs")
             syncs.hold()
-
-            def count_syncs_at(share):
-                while metric(server, "gyre_log_wal_used_bytes") < share * (4 << 20):
+            for share in 0.8, 0.91:
+                while metric(server, "gyre_log_wal_used_bytes") < share * directory_count * (4 << 20):
                     orders.produce(client, bytes(1000))
-                return metric(server, "gyre_log_syncs") - before
+                yield metric(server, "gyre_log_syncs") - before
 
-            check_equal([count_syncs_at(0.8), count_syncs_at(0.92)], [4, 12], "syncs under way")
+
+def more_segments_are_synced_at_once_while_the_write_ahead_log_is_nearly_full(binary, scratch):
+    check_equal(list(count_hanging_syncs(binary, scratch, 1)), [4, 12], "syncs under way")
+
+
+def a_nearly_full_write_ahead_log_leaves_the_workers_to_other_directories(binary, scratch):
+    check_equal(list(count_hanging_syncs(binary, scratch, 2)), [8, 8], "syncs under way")
 
 
 def segments_of_equal_age_roll_over_five_minutes_unless_a_jitter_is_set(binary, scratch):
@@ -78,4 +85,5 @@ def segments_of_equal_age_roll_over_five_minutes_unless_a_jitter_is_set(binary, 
 
 ALL = [a_burst_goes_wholly_into_the_write_ahead_log, appends_wait_for_a_write_ahead_log_that_stalls,
        more_segments_are_synced_at_once_while_the_write_ahead_log_is_nearly_full,
+       a_nearly_full_write_ahead_log_leaves_the_workers_to_other_directories,
        segments_of_equal_age_roll_over_five_minutes_unless_a_jitter_is_set]

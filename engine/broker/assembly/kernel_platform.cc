@@ -13,6 +13,7 @@ constexpr size_t kLogIoMaxInFlight = 256;
 // The kernel's workers that sync files: as many partitions as are synced at the same time. With
 // 16 the syncs of 64 partitions take less than half as long as with 4 on a disk of 1 ms a sync,
 // with 64 hardly less again (benchmarks/micro/file_sync_benchmark). An idle worker ends.
+// LazySyncs::kMaxRunningWhenBehind must stay below this count.
 constexpr uint32_t kLogIoWorkers = 16;
 
 class KernelNetwork final : public BrokerNetwork {

@@ -34,7 +34,8 @@ class LazySyncs {
  public:
   // More syncs at once would take the disk and the kernel's workers from the WAL's own writes.
   static constexpr int kMaxRunning = 4;
-  // While the syncs are behind, all writes are about to wait for them. Four workers stay free.
+  // While the syncs are behind, all writes are about to wait for them. This limit leaves four of
+  // log-io's workers to other work.
   static constexpr int kMaxRunningWhenBehind = 12;
 
   // The age at which a sync is due at the latest. A cycle and its three steps fit into a period.

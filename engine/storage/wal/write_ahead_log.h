@@ -55,7 +55,8 @@ struct WalOptions {
   const Clock* clock = nullptr;
   wal::Buffers buffers;
   uint64_t seed = 0;  // of the salt; secret
-  // Beside other directories no processor holds the write, because their disks might stall it.
+  // Allows inline writes and more lazy syncs. Beside other directories, a slow disk would stall a
+  // processor that holds another disk's write, or would take the others' workers.
   bool is_only_directory = false;
   // Null: the segments' write-back is left to the kernel, and a run without room is refused.
   ContinuationLane* lane = nullptr;
