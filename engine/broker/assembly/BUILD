@@ -103,6 +103,7 @@ gyre_cc_library(
         "//engine/base:status_macros",
         "//engine/network:socket_server",
         "//engine/network/accept:listen_socket",
+        "//engine/storage/wal:lazy_syncs",
         "//engine/uring:features",
         "//engine/uring:uring_ring",
         "//tools/third_party:absl",

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "engine/base/status_macros.h"
+#include "engine/storage/wal/lazy_syncs.h"
 #include "engine/uring/uring_ring.h"
 
 namespace gyre {
@@ -13,8 +14,9 @@ constexpr size_t kLogIoMaxInFlight = 256;
 // The kernel's workers that sync files: as many partitions as are synced at the same time. With
 // 16 the syncs of 64 partitions take less than half as long as with 4 on a disk of 1 ms a sync,
 // with 64 hardly less again (benchmarks/micro/file_sync_benchmark). An idle worker ends.
-// LazySyncs::kMaxRunningWhenBehind must stay below this count.
 constexpr uint32_t kLogIoWorkers = 16;
+static_assert(wal::LazySyncs::kMaxRunningWhenBehind < kLogIoWorkers,
+              "lazy syncs must leave workers to the writes and syncs that clients wait for");
 
 class KernelNetwork final : public BrokerNetwork {
  public:

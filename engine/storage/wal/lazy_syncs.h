@@ -34,8 +34,7 @@ class LazySyncs {
  public:
   // More syncs at once would take the disk and the kernel's workers from the WAL's own writes.
   static constexpr int kMaxRunning = 4;
-  // While the syncs are behind, all writes are about to wait for them. This limit leaves four of
-  // log-io's workers to other work.
+  // While the syncs are behind, all writes are about to wait for them.
   static constexpr int kMaxRunningWhenBehind = 12;
 
   // The age at which a sync is due at the latest. A cycle and its three steps fit into a period.
@@ -74,7 +73,7 @@ class LazySyncs {
   void Queue(const Client& log);
   // Moves queued logs to `syncs`, while fewer than `max_running` syncs run. Later entries go to
   // frames from `head` on.
-  void TakeDue(const Mark& head, std::vector<Sync>& syncs, int max_running = kMaxRunning);
+  void TakeDue(const Mark& head, std::vector<Sync>& syncs, int max_running);
   // Returns the logs of one step of write-back, and counts them as clean: those with a goal, and
   // then the dirtiest.
   std::vector<DueWriteback> TakeWritebacks(const WritebackLimits& limits);

@@ -16,6 +16,7 @@ namespace {
 
 class WritebackScheduleTest : public WalFixture {
  protected:
+  static constexpr int kMaxRunning = wal::LazySyncs::kMaxRunning;
   static constexpr WritebackLimits kLimits = {
       .step_bytes = 100, .max_total_bytes = 400, .min_bytes = 10};
 
@@ -38,7 +39,7 @@ class WritebackScheduleTest : public WalFixture {
     const wal::Mark head = {.progress_bytes = progress_bytes};
     oldest_ = schedule_.Review({.progress_bytes = 800}, head, 0);
     std::vector<wal::LazySyncs::Sync> syncs;
-    schedule_.TakeDue(head, syncs);
+    schedule_.TakeDue(head, syncs, kMaxRunning);
     schedule_.CheckInvariants(oldest_, head);
     std::vector<int64_t> offsets(syncs.size());
     std::ranges::transform(syncs, offsets.begin(), &wal::LazySyncs::Sync::offset);
@@ -73,7 +74,7 @@ TEST_F(WritebackScheduleTest, ASyncLeavesNothingToWriteBack) {
   StartWithDirty({500});
   schedule_.Review({}, {.progress_bytes = 1}, 0);
   std::vector<wal::LazySyncs::Sync> syncs;
-  schedule_.TakeDue({}, syncs);
+  schedule_.TakeDue({}, syncs, kMaxRunning);
   ASSERT_EQ(syncs.size(), 1u);
   EXPECT_TRUE(Step().empty());
 }
@@ -129,17 +130,17 @@ TEST_F(WritebackScheduleTest, BytesThatArriveDuringASyncAreDueAndCanQueueTheNext
   AddDurably(0);
   schedule_.Queue(Log(0));
   std::vector<wal::LazySyncs::Sync> syncs;
-  schedule_.TakeDue({}, syncs);
+  schedule_.TakeDue({}, syncs, kMaxRunning);
   Dirty(0, 500);
   EXPECT_EQ(Step(), std::vector{0});
   schedule_.Queue(Log(0));
-  schedule_.TakeDue({}, syncs);
+  schedule_.TakeDue({}, syncs, kMaxRunning);
   EXPECT_EQ(syncs.size(), 1u);
 
   const auto finish_sync = [&] {
     ASSERT_TRUE(Log(0).SyncNow().ok());
     schedule_.OnSynced(Log(0));
-    schedule_.TakeDue({}, syncs);
+    schedule_.TakeDue({}, syncs, kMaxRunning);
   };
   finish_sync();
   EXPECT_EQ(syncs.size(), 2u);
