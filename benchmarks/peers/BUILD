@@ -46,6 +46,7 @@ gyre_cc_library(
         ":files",
         "//benchmarks/macro:measurement",
         "//engine/base:crc32c",
+        "//engine/record:record_batch",
     ],
     "log_writer": [
         ":files",

@@ -1,7 +1,7 @@
 // What does the everyday load cost when a broker makes only the system calls that any broker needs?
 // Every 5 ms a child process sends 50 records of 1 KiB. One thread receives and checksums them,
-// appends a piece to each of up to 50 files, and makes them durable with one direct write. The
-// thread then answers the producer, reads the pieces back for a consumer, and now and then syncs
+// appends a batch to each of up to 50 files, and makes them durable with one direct write. The
+// thread then answers the producer, reads the batches back for a consumer, and now and then syncs
 // or writes back one file. The loop parses nothing and keeps no index. The result is two lines of
 // JSON: the CPU time, and the writes of the disk.
 //
@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
@@ -32,6 +33,7 @@
 #include "benchmarks/peers/files.h"
 #include "benchmarks/sockets.h"
 #include "engine/base/crc32c.h"
+#include "engine/record/record_batch.h"
 
 DEFINE_string(directory, "/var/tmp", "a directory on the disk to write to");
 DEFINE_int32(partitions, 32, "the number of partitions");
@@ -45,7 +47,7 @@ namespace {
 
 constexpr int64_t kPeriodNs = 5'000'000;
 constexpr size_t kRecordsOfPeriod = 50;
-constexpr size_t kRecordBytes = 1088;  // with its key and header
+constexpr size_t kRecordBytes = 1043;  // with its key and fields
 constexpr size_t kWalWrites = 256;
 constexpr size_t kSmallBytes = 128;  // of an acknowledgement and of a fetch
 // gyred syncs a segment after this many bytes of all partitions.
@@ -57,11 +59,21 @@ struct Shape {
   size_t record_count;  // of a request
   size_t partition_count;
 
-  size_t request_bytes() const { return record_count * kRecordBytes; }
+  // The expected number of partitions that a request's random keys reach.
+  size_t batch_count = [this] {
+    const auto partitions = static_cast<double>(partition_count);
+    const double miss_chance = std::pow(1 - 1 / partitions, static_cast<double>(record_count));
+    return static_cast<size_t>(std::lround(partitions * (1 - miss_chance)));
+  }();
+
+  size_t batch_bytes() const {
+    return batch::kHeaderBytes + record_count * kRecordBytes / batch_count;
+  }
+  size_t request_bytes() const { return batch_count * batch_bytes(); }
 };
 
 struct alignas(kBlockBytes) RequestBytes {
-  char data[kRecordsOfPeriod * kRecordBytes] = {};
+  char data[kRecordsOfPeriod * (batch::kHeaderBytes + kRecordBytes)] = {};
 };
 
 // One copy of a leader's partitions, with a write-ahead log of its own.
@@ -77,10 +89,10 @@ class Replica {
   void Append(int from, size_t number) {
     if (!ReadAll(from, bytes(), shape_.request_bytes())) Die("a sender has gone");
     PutInt32(bytes(), Crc32c(bytes(), shape_.request_bytes()));
-    for (size_t p = 0; p < piece_count_; ++p) {
+    for (size_t p = 0; p < shape_.batch_count; ++p) {
       auto& [file, end] = PartitionOf(number, p);
-      WriteAt(file, bytes() + p * piece_bytes_, piece_bytes_, static_cast<size_t>(end));
-      end += static_cast<off_t>(piece_bytes_);
+      WriteAt(file, bytes() + p * batch_bytes_, batch_bytes_, static_cast<size_t>(end));
+      end += static_cast<off_t>(batch_bytes_);
     }
   }
 
@@ -91,10 +103,10 @@ class Replica {
   }
 
   void ReadBack(size_t number) {
-    for (size_t p = 0; p < piece_count_; ++p) {
+    for (size_t p = 0; p < shape_.batch_count; ++p) {
       const auto [file, end] = PartitionOf(number, p);
-      const off_t position = end - static_cast<off_t>(piece_bytes_);
-      if (pread(file, bytes() + p * piece_bytes_, piece_bytes_, position) < 0) Die("pread");
+      const off_t position = end - static_cast<off_t>(batch_bytes_);
+      if (pread(file, bytes() + p * batch_bytes_, batch_bytes_, position) < 0) Die("pread");
     }
   }
 
@@ -120,14 +132,13 @@ class Replica {
     off_t end = 0;
   };
 
-  Partition& PartitionOf(size_t number, size_t piece) {
-    return partitions_[(number * piece_count_ + piece) % partitions_.size()];
+  Partition& PartitionOf(size_t number, size_t place) {
+    return partitions_[(number * shape_.batch_count + place) % partitions_.size()];
   }
 
   RequestBytes request_;
   const Shape shape_;
-  const size_t piece_count_ = std::min(shape_.partition_count, shape_.record_count);
-  const size_t piece_bytes_ = shape_.request_bytes() / piece_count_;
+  const size_t batch_bytes_ = shape_.batch_bytes();
   const int wal_ = OpenUnnamed(FLAGS_directory, O_DIRECT | O_DSYNC);
   std::vector<Partition> partitions_;
   size_t sync_count_ = 0;
