@@ -39,6 +39,16 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "limited_log",
+    hdrs = ["limited_log.h"],
+    deps = [
+        ":clock",
+        ":log_every",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "limits",
     hdrs = ["limits.h"],
 )

@@ -22,6 +22,7 @@ gyre_cc_library(
     deps = [
         "//engine/base:clock",
         "//engine/base:intrusive_list",
+        "//engine/base:limited_log",
         "//engine/base:limits",
         "//engine/base:ref_ptr",
         "//engine/concurrent:blocking",

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/hash/hash.h"
+#include "engine/base/limited_log.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -51,7 +52,7 @@ bool DelayedOperationPurgatory::TryCompleteElseWatch(RefPtr<DelayedOperation> op
                                                      absl::Span<const WatchKey> keys) {
   DCHECK(operation->purgatory_ == nullptr) << "a delayed operation waits once";
   if (operation->purgatory_ != nullptr) [[unlikely]] {
-    LOG_EVERY_N(ERROR, 1000) << "a delayed operation was to wait for a second time";
+    GYRE_LOG_EVERY(ERROR, 10) << "a delayed operation was to wait for a second time";
     return operation->completed();
   }
   operation->purgatory_ = this;

@@ -100,8 +100,8 @@ gyre_cc_library(
     hdrs = ["inline_calls.h"],
     deps = [
         ":ring",
+        "//engine/base:limited_log",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 
@@ -157,6 +157,7 @@ gyre_cc_library(
     hdrs = ["epoll_set.h"],
     deps = [
         "//engine/base:io_result",
+        "//engine/base:limited_log",
         "//engine/base:unique_fd",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

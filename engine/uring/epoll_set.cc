@@ -13,6 +13,7 @@
 
 #include "absl/base/attributes.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/limited_log.h"
 #include "glog/logging.h"
 
 namespace gyre::uring {
@@ -53,7 +54,7 @@ IoResult EpollSet::Watch(int fd, bool is_likely_member) {
   if (result.error() == ENOENT || result.error() == EEXIST) result = control(!is_likely_member);
   if (result.error() == ENOSPC || result.error() == ENOMEM) {
     const absl::Status shortage = EpollSetError("epoll_ctl");
-    LOG_EVERY_N(WARNING, 10'000) << "a socket cannot be watched: " << shortage.message();
+    GYRE_LOG_EVERY(WARNING, 10) << "a socket cannot be watched: " << shortage.message();
   }
   return result;
 }

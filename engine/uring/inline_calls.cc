@@ -12,7 +12,7 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
-#include "glog/logging.h"
+#include "engine/base/limited_log.h"
 
 namespace gyre::uring {
 
@@ -25,7 +25,7 @@ void IgnoreSigpipe() {
 
 void NoteUnstartedOperation(RingStats& stats) {
   ++stats.unstarted_operations;
-  LOG_EVERY_T(WARNING, 60)
+  GYRE_LOG_EVERY(WARNING, 60)
       << "the kernel can start no worker thread for reads and syncs of files; the threads that "
          "ask for them do them themselves and wait for the disk. Allow more threads (ulimit -u, "
          "the container's pids limit, systemd's TasksMax)";

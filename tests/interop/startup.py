@@ -3,6 +3,7 @@ import contextlib
 import os
 import re
 import resource
+import shlex
 import signal
 import socket
 import subprocess
@@ -12,6 +13,7 @@ from pathlib import Path
 import kafka_wire
 from harness import Gyred, Skip, check, check_equal, pause, run_command
 from limited import launcher
+from messages import Client
 
 
 def refused(binary, arguments, mention, prefix=()):
@@ -250,6 +252,19 @@ def a_refused_request_is_named_in_the_log(binary, scratch):
         check_equal(server.stop(), 0, "exit code")
 
 
+def a_repeatable_warning_is_logged_on_a_machine_that_has_just_booted(binary, scratch):
+    just_booted = ["unshare", "--time", f"--monotonic=-{int(time.monotonic())}"]
+    if run_command([*just_booted, "true"], ok=False)[0] != 0:
+        raise Skip("a time namespace needs a privileged user")
+    script = Path(scratch, "just-booted.sh")
+    script.write_text(f'#!/bin/sh\nexec {shlex.join([*just_booted, os.path.abspath(binary)])} "$@"\n')
+    script.chmod(0o755)
+    with Gyred(str(script), os.path.join(scratch, "just-booted")) as server, Client(server.port) as client:
+        client.call("ListTransactions", 2, transactional_id_pattern="(")
+        check_equal(server.stop(), 0, "exit code")
+        check("ListTransactions is refused" in server.stderr(), "no line names the refusal")
+
+
 def sigterm_drains_and_ends_with_zero(binary, scratch):
     with Gyred(binary, os.path.join(scratch, "drain")) as server:
         with kafka_wire.Connection(server.port) as connection:
@@ -474,6 +489,7 @@ ALL = [
     a_full_disk_at_start_is_one_line,
     a_newer_directory_format_is_refused,
     a_refused_request_is_named_in_the_log,
+    a_repeatable_warning_is_logged_on_a_machine_that_has_just_booted,
     sigterm_drains_and_ends_with_zero,
     a_hangup_drains_unless_it_is_ignored,
     connections_leave_descriptors_for_the_rest,

@@ -18,6 +18,7 @@ gyre_cc_library(
         "request_context.h",
     ],
     deps = [
+        "//engine/base:limited_log",
         "//engine/broker/metrics:broker_metrics",
         "//engine/broker/quotas:mutation_gate",
         "//engine/broker/quotas:quota_ticket",

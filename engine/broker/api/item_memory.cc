@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "glog/logging.h"
+#include "engine/base/limited_log.h"
 
 namespace gyre {
 namespace {
@@ -120,9 +120,9 @@ bool ItemMemory::TryWait(int64_t bytes, ItemLease& lease) {
     waiting_bytes_.fetch_sub(bytes, std::memory_order_relaxed);
   }
   refused_wait_count_.fetch_add(1, std::memory_order_relaxed);
-  LOG_EVERY_T(WARNING, 60) << "fetches are answered before their max_wait_ms, because the waiting "
-                           << "fetches would take more than " << max_bytes
-                           << " bytes; raise memory_limit_bytes";
+  GYRE_LOG_EVERY(WARNING, 60)
+      << "fetches are answered before their max_wait_ms, because the waiting "
+      << "fetches would take more than " << max_bytes << " bytes; raise memory_limit_bytes";
   return false;
 }
 

@@ -45,6 +45,7 @@ gyre_cc_library(
     deps = [
         ":provisioner",
         ":requester",
+        "//engine/base:limited_log",
         "//engine/base:uuid",
         "//engine/broker/config:config_resource",
         "//engine/broker/config:server_flags",
@@ -55,7 +56,6 @@ gyre_cc_library(
         "//engine/broker/security/acl",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 

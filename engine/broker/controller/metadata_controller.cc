@@ -1,7 +1,7 @@
 #include "engine/broker/controller/metadata_controller.h"
 
 #include "absl/strings/str_cat.h"
-#include "glog/logging.h"
+#include "engine/base/limited_log.h"
 
 namespace gyre {
 
@@ -12,7 +12,7 @@ void MetadataController::CreateInternalTopic(NewTopic topic, TopicDone done) {
       return done(absl::OkStatus());
     }
     const std::string why = absl::StrCat(made.name, " cannot be made: ", made.message);
-    LOG_EVERY_N(ERROR, 100) << why;
+    GYRE_LOG_EVERY(ERROR, 10) << why;
     done(absl::UnavailableError(why));
   };
   CreateTopics({std::move(topic)}, /*validate_only=*/false, /*gate=*/nullptr, std::move(on_result));

@@ -13,9 +13,9 @@ gyre_cc_library(
     hdrs = ["coordinator_memory.h"],
     deps = [
         ":quoted_for_log",
+        "//engine/base:limited_log",
         "//engine/metrics:exposition",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 
@@ -119,6 +119,7 @@ gyre_cc_library(
         ":shard_operation",
         ":shard_writer",
         ":state_machine",
+        "//engine/base:limited_log",
         "//engine/broker/transactions/channel:transaction_channel",
         "//engine/record:transaction_marker",
         "//engine/storage/log:partition_log",
@@ -139,6 +140,7 @@ gyre_cc_library(
         ":state_machine",
         ":unsent_batches",
         "//engine/base:clock",
+        "//engine/base:limited_log",
         "//engine/broker/journal",
         "//engine/broker/partitions:partition",
         "//engine/concurrent:continuation",

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
-#include "glog/logging.h"
 
 namespace gyre {
 namespace {
@@ -25,29 +25,29 @@ int64_t CoordinatorMemory::MaxBytes() const {
 
 void CoordinatorMemory::MaybeWarn() const {
   if (used_bytes() < limits_.share_bytes / 2) return;
-  LOG_EVERY_T(WARNING, 600) << words_.state << " take " << used_bytes() << " bytes, and new "
-                            << words_.entry << "s are refused from " << NewEntriesBytes() << "; "
-                            << words_.remedy << kOrRaiseTheLimit;
+  GYRE_LOG_EVERY(WARNING, 600) << words_.state << " take " << used_bytes() << " bytes, and new "
+                               << words_.entry << "s are refused from " << NewEntriesBytes() << "; "
+                               << words_.remedy << kOrRaiseTheLimit;
 }
 
 bool CoordinatorMemory::AdmitsNewEntry(absl::string_view id) {
   MaybeWarn();
   if (HasRoomForNewEntry()) return true;
   refusal_count_.fetch_add(1, std::memory_order_relaxed);
-  LOG_EVERY_T(WARNING, 10) << "the new " << words_.entry << " " << QuotedForLog(id)
-                           << " is refused, because " << words_.state << " take " << used_bytes()
-                           << " bytes, and the bound for new " << words_.entry << "s is "
-                           << NewEntriesBytes() << "; " << words_.remedy << kOrRaiseTheLimit;
+  GYRE_LOG_EVERY(WARNING, 10) << "the new " << words_.entry << " " << QuotedForLog(id)
+                              << " is refused, because " << words_.state << " take " << used_bytes()
+                              << " bytes, and the bound for new " << words_.entry << "s is "
+                              << NewEntriesBytes() << "; " << words_.remedy << kOrRaiseTheLimit;
   return false;
 }
 
 bool CoordinatorMemory::AdmitsGrowth(absl::string_view id, int64_t bytes) {
   if (HasRoomFor(bytes)) return true;
   refusal_count_.fetch_add(1, std::memory_order_relaxed);
-  LOG_EVERY_T(WARNING, 10) << words_.entry << " " << QuotedForLog(id) << " may not grow by "
-                           << bytes << " bytes, because " << words_.state << " take "
-                           << used_bytes() << " of " << MaxBytes() << " bytes; " << words_.remedy
-                           << kOrRaiseTheLimit;
+  GYRE_LOG_EVERY(WARNING, 10) << words_.entry << " " << QuotedForLog(id) << " may not grow by "
+                              << bytes << " bytes, because " << words_.state << " take "
+                              << used_bytes() << " of " << MaxBytes() << " bytes; " << words_.remedy
+                              << kOrRaiseTheLimit;
   return false;
 }
 

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "engine/base/limited_log.h"
 #include "engine/broker/transactions/channel/transaction_channel.h"
 #include "engine/storage/producers/producer_state.h"
 #include "glog/logging.h"
@@ -89,7 +90,7 @@ void ShardTransactions::WriteMarker(const TransactionMarker& marker, StateMachin
   if (producer_id < 0) return done(ErrorCode::kInvalidRecord);
   Producer producer = Find(producer_id);
   if (const ProducerVerdict verdict = producer.CheckMarker(marker); !verdict.is_new_batch()) {
-    LOG_EVERY_N(WARNING, 100) << log_.topic_partition().ToString() << ": " << verdict.message;
+    GYRE_LOG_EVERY(WARNING, 10) << log_.topic_partition().ToString() << ": " << verdict.message;
     return done(verdict.error);
   }
   guards_.OnMarker(marker);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "engine/base/limited_log.h"
 #include "engine/concurrent/notify_batch.h"
 #include "engine/record/record_batch.h"
 #include "engine/storage/log/append_request.h"
@@ -65,10 +66,10 @@ void ShardWriter::OnBatchesEnded(int64_t committed_count, int64_t failed_count) 
 }
 
 void ShardWriter::TimeOutAnswers() {
-  LOG_EVERY_T(WARNING, 10) << partition_->topic_partition().ToString()
-                           << " has not committed a change within " << timeout_ms_
-                           << " ms, so its coordinator answers COORDINATOR_NOT_AVAILABLE; "
-                           << "check the brokers and the disks of the partition's replicas";
+  GYRE_LOG_EVERY(WARNING, 10) << partition_->topic_partition().ToString()
+                              << " has not committed a change within " << timeout_ms_
+                              << " ms, so its coordinator answers COORDINATOR_NOT_AVAILABLE; "
+                              << "check the brokers and the disks of the partition's replicas";
   while (next_deadline_ms() <= now_ms_) ReleaseFirst(ErrorCode::kCoordinatorNotAvailable);
 }
 
@@ -98,9 +99,10 @@ bool ShardWriter::is_disk_full() const {
 
 bool ShardWriter::lacks_replicas() const {
   if (!partition_->is_under_min_isr()) return false;
-  LOG_EVERY_T(WARNING, 10) << partition_->topic_partition().ToString()
-                           << " has fewer replicas in sync than min.insync.replicas demands, so "
-                              "its coordinator takes no changes; start the brokers that are down";
+  GYRE_LOG_EVERY(WARNING, 10)
+      << partition_->topic_partition().ToString()
+      << " has fewer replicas in sync than min.insync.replicas demands, so "
+         "its coordinator takes no changes; start the brokers that are down";
   return true;
 }
 
@@ -146,9 +148,9 @@ bool ShardWriter::has_only_brief_work() const {
 
 void ShardWriter::DeleteRecordsBefore(Offset offset) {
   if (partition_->DeleteRecordsBefore(offset) != ErrorCode::kPolicyViolation) return;
-  LOG_EVERY_T(WARNING, 600) << partition_->topic_partition().ToString()
-                            << " is compacted, which loses records that its coordinator needs; "
-                               "set the topic's cleanup.policy to delete";
+  GYRE_LOG_EVERY(WARNING, 600) << partition_->topic_partition().ToString()
+                               << " is compacted, which loses records that its coordinator needs; "
+                                  "set the topic's cleanup.policy to delete";
 }
 
 // A copy of the function itself would allocate twice for each batch.

@@ -7,10 +7,10 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/limited_log.h"
 #include "engine/broker/groups/classic_group.h"
 #include "engine/broker/groups/log_words.h"
 #include "engine/broker/metadata/topic_name.h"
-#include "glog/logging.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
@@ -43,21 +43,21 @@ ErrorCode ClassicGroup::CheckJoin(const GroupContext& context, absl::string_view
   const MemberProfile& profile = request.profile;
   if (profile.session_timeout_ms < config.min_session_timeout_ms ||
       profile.session_timeout_ms > config.max_session_timeout_ms) {
-    LOG_EVERY_N(WARNING, 100) << "group " << QuotedForLog(group_id)
-                              << " refuses session.timeout.ms=" << profile.session_timeout_ms
-                              << "; choose a value from group_min_session_timeout_ms="
-                              << config.min_session_timeout_ms
-                              << " to group_max_session_timeout_ms="
-                              << config.max_session_timeout_ms;
+    GYRE_LOG_EVERY(WARNING, 10) << "group " << QuotedForLog(group_id)
+                                << " refuses session.timeout.ms=" << profile.session_timeout_ms
+                                << "; choose a value from group_min_session_timeout_ms="
+                                << config.min_session_timeout_ms
+                                << " to group_max_session_timeout_ms="
+                                << config.max_session_timeout_ms;
     return ErrorCode::kInvalidSessionTimeout;
   }
   if (request.protocol_type.empty() || profile.protocols.empty()) {
     return ErrorCode::kInconsistentGroupProtocol;
   }
   if (profile.protocols.size() > kMaxProtocols) {
-    LOG_EVERY_N(WARNING, 100) << "group " << QuotedForLog(group_id) << " refuses a member with "
-                              << profile.protocols.size() << " protocols; name at most "
-                              << kMaxProtocols << " in partition.assignment.strategy";
+    GYRE_LOG_EVERY(WARNING, 10) << "group " << QuotedForLog(group_id) << " refuses a member with "
+                                << profile.protocols.size() << " protocols; name at most "
+                                << kMaxProtocols << " in partition.assignment.strategy";
     return ErrorCode::kMessageTooLarge;
   }
   // The group's record holds only the elected protocol.
@@ -67,10 +67,11 @@ ErrorCode ClassicGroup::CheckJoin(const GroupContext& context, absl::string_view
   }
   size_bytes += kFixedGroupRecordBytes + group_id.size() + request.protocol_type.size();
   if (size_bytes > context.host.max_record_bytes()) {
-    LOG_EVERY_N(WARNING, 100) << "group " << QuotedForLog(group_id) << " refuses a subscription of "
-                              << size_bytes << " bytes, since a record holds "
-                              << context.host.max_record_bytes() << "; raise max.message.bytes of "
-                              << kOffsetsTopicName;
+    GYRE_LOG_EVERY(WARNING, 10) << "group " << QuotedForLog(group_id)
+                                << " refuses a subscription of " << size_bytes
+                                << " bytes, since a record holds "
+                                << context.host.max_record_bytes()
+                                << "; raise max.message.bytes of " << kOffsetsTopicName;
     return ErrorCode::kMessageTooLarge;
   }
   return ErrorCode::kNone;
@@ -83,9 +84,9 @@ void ClassicGroup::Join(JoinRequest request, JoinAnswer answer) {
   if (member_id.empty()) member = members_.FindInstance(request.profile.instance_id);
 
   if (!HasRoomFor(member)) {
-    LOG_EVERY_N(WARNING, 100) << "group " << QuotedForLog(id_)
-                              << " is full and refuses a member; raise group_max_size="
-                              << context_.config.max_size;
+    GYRE_LOG_EVERY(WARNING, 10) << "group " << QuotedForLog(id_)
+                                << " is full and refuses a member; raise group_max_size="
+                                << context_.config.max_size;
     if (member != nullptr) Remove(*member);
     promised_ids_.erase(member_id);
     MaybeEndJoinPhase();
@@ -135,9 +136,9 @@ std::string ClassicGroup::NewMemberId(const MemberProfile& profile) {
 
 void ClassicGroup::PromiseMemberId(const MemberProfile& profile, JoinAnswer answer) {
   if (promised_ids_.size() >= kMaxPromisedIds) {
-    LOG_EVERY_N(WARNING, 100) << "group " << QuotedForLog(id_) << " refuses a member, because "
-                              << kMaxPromisedIds << " member ids were given out and not used; "
-                              << "look for a client that ignores MEMBER_ID_REQUIRED";
+    GYRE_LOG_EVERY(WARNING, 10) << "group " << QuotedForLog(id_) << " refuses a member, because "
+                                << kMaxPromisedIds << " member ids were given out and not used; "
+                                << "look for a client that ignores MEMBER_ID_REQUIRED";
     return answer({.error = ErrorCode::kGroupMaxSizeReached});
   }
   std::string member_id = NewMemberId(profile);

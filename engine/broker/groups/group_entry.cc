@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/groups/group_records.h"
 #include "glog/logging.h"
@@ -76,7 +77,7 @@ ConsumerHeartbeatResult GroupEntry::Upgrade(const proto::ConsumerGroupHeartbeatR
   if (!obstacle.empty()) {
     std::string message = absl::StrCat("The classic group ", QuotedForLog(id_),
                                        " cannot become a consumer group, because ", obstacle);
-    LOG_EVERY_T(WARNING, 10) << message;
+    GYRE_LOG_EVERY(WARNING, 10) << message;
     return {ErrorCode::kGroupIdNotFound, std::move(message)};
   }
   // A member that is refused anyway must not cost the others a rebalance.

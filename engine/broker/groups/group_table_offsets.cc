@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "absl/strings/string_view.h"
+#include "engine/base/limited_log.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/coordinator/java_string.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
@@ -104,10 +105,10 @@ bool AdmitsMetadata(const GroupConfig& config, absl::string_view group_id,
                     absl::string_view metadata) {
   if (JavaStringLength(metadata) <= static_cast<size_t>(config.offset_metadata_max_bytes))
     return true;
-  LOG_EVERY_N(WARNING, 1000) << "group " << QuotedForLog(group_id) << " refuses an offset with "
-                             << metadata.size()
-                             << " bytes of metadata; raise offset_metadata_max_bytes="
-                             << config.offset_metadata_max_bytes;
+  GYRE_LOG_EVERY(WARNING, 10) << "group " << QuotedForLog(group_id) << " refuses an offset with "
+                              << metadata.size()
+                              << " bytes of metadata; raise offset_metadata_max_bytes="
+                              << config.offset_metadata_max_bytes;
   return false;
 }
 
@@ -186,10 +187,10 @@ ErrorCode GroupTable::AdmitCommit(const Request& request, int16_t version) {
   if (context_.host.lacks_replicas()) return ErrorCode::kCoordinatorNotAvailable;
   const size_t max_bytes = MaxCommitBytes(context_.counts.memory);
   if (!FitsInLog(request, context_.host.max_record_bytes(), max_bytes)) {
-    LOG_EVERY_N(WARNING, 100) << "group " << QuotedForLog(request.group_id)
-                              << " refuses a commit of more than " << max_bytes
-                              << " bytes, or more than " << context_.host.max_record_bytes()
-                              << " for one partition; commit less at a time";
+    GYRE_LOG_EVERY(WARNING, 10) << "group " << QuotedForLog(request.group_id)
+                                << " refuses a commit of more than " << max_bytes
+                                << " bytes, or more than " << context_.host.max_record_bytes()
+                                << " for one partition; commit less at a time";
     return ErrorCode::kInvalidCommitOffsetSize;
   }
   const int32_t generation = request.generation_id_or_member_epoch;

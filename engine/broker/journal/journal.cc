@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "engine/base/limited_log.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/record/record_batch.h"
 #include "glog/logging.h"
@@ -140,8 +141,8 @@ void Journal::OnAppended(AppendRequest* append) {
                          journal.partition_->CheckUsable() == ErrorCode::kNone;
   // The loss of the leadership is no fault.
   if (!is_written && !must_wait && journal.partition_->LeadsIn(append->leader_epoch)) {
-    LOG_EVERY_N(ERROR, 100) << journal.log().topic_partition().ToString()
-                            << " refuses a change: " << append->message;
+    GYRE_LOG_EVERY(ERROR, 10) << journal.log().topic_partition().ToString()
+                              << " refuses a change: " << append->message;
   }
   std::shared_ptr<Journal> keep_alive;
   bool is_refused = false;

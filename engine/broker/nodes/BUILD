@@ -23,11 +23,11 @@ gyre_cc_library(
     hdrs = ["cluster_contacts.h"],
     deps = [
         ":node_link",
+        "//engine/base:limited_log",
         "//engine/broker/config:cluster_config",
         "//engine/broker/metadata:metadata_cache",
         "//engine/concurrent:mutex",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 
@@ -87,6 +87,7 @@ gyre_cc_library(
         ":cluster_contacts",
         ":node_link",
         ":peer_queue",
+        "//engine/base:limited_log",
         "//engine/broker/metadata:metadata_cache",
         "//engine/broker/metadata:metadata_image",
         "//engine/concurrent:mutex",

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "glog/logging.h"
+#include "engine/base/limited_log.h"
 
 namespace gyre {
 
@@ -40,9 +40,10 @@ std::optional<NodeAddress> ClusterContacts::FindBroker(int32_t broker_id) const 
       return NodeAddress{endpoint.host, endpoint.port};
     }
   }
-  LOG_EVERY_T(ERROR, 60) << "broker " << broker_id << " has no listener " << listener
-                         << ", so this broker cannot reach it; give every broker the listener that "
-                            "--inter_broker_listener_name names";
+  GYRE_LOG_EVERY(ERROR, 60)
+      << "broker " << broker_id << " has no listener " << listener
+      << ", so this broker cannot reach it; give every broker the listener that "
+         "--inter_broker_listener_name names";
   return std::nullopt;
 }
 

@@ -23,6 +23,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
+#include "engine/base/limited_log.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/nodes/cluster_contacts.h"
@@ -123,10 +124,10 @@ bool PeerSender<Protocol>::TryEnqueue(int32_t broker_id, Message& message) {
   }
   if (!peer->queue.TryAdd(message)) {
     ++overflow_count_;
-    LOG_EVERY_T(WARNING, 10) << "broker " << broker_id << " does not keep up with the "
-                             << Protocol::kDescription << ", of which "
-                             << peer->queue.waiting_bytes() << " bytes wait; further ones are "
-                             << "repeated later; check that broker and its replicas";
+    GYRE_LOG_EVERY(WARNING, 10) << "broker " << broker_id << " does not keep up with the "
+                                << Protocol::kDescription << ", of which "
+                                << peer->queue.waiting_bytes() << " bytes wait; further ones are "
+                                << "repeated later; check that broker and its replicas";
     return false;
   }
   StartCalls(peer);
@@ -188,12 +189,13 @@ void PeerSender<Protocol>::OnAnswer(const PeerPtr& peer, Connection& connection,
 template <typename Protocol>
 void PeerSender<Protocol>::CheckAnswer(int32_t broker_id, const Results& results) {
   if (!results.has_value()) {
-    LOG_EVERY_T(ERROR, 10) << "broker " << broker_id << " leaves partitions out of its answer to "
-                           << Protocol::kDescription << "; see that broker's log";
+    GYRE_LOG_EVERY(ERROR, 10) << "broker " << broker_id
+                              << " leaves partitions out of its answer to "
+                              << Protocol::kDescription << "; see that broker's log";
   } else if (std::ranges::any_of(*results, Protocol::IsRefusal)) {
-    LOG_EVERY_T(ERROR, 10) << "broker " << broker_id << " refuses the " << Protocol::kDescription
-                           << "; allow this broker's principal CLUSTER_ACTION on "
-                              "the cluster, or add the principal to super.users";
+    GYRE_LOG_EVERY(ERROR, 10) << "broker " << broker_id << " refuses the " << Protocol::kDescription
+                              << "; allow this broker's principal CLUSTER_ACTION on "
+                                 "the cluster, or add the principal to super.users";
   } else {
     return;
   }

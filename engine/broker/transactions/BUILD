@@ -113,6 +113,7 @@ gyre_cc_library(
         ":transaction_messages",
         ":transaction_metadata",
         ":transaction_rules",
+        "//engine/base:limited_log",
         "//engine/broker/config:transaction_config",
         "//engine/broker/coordinator:quoted_for_log",
         "//engine/broker/coordinator:state_machine",

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <iterator>
 
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/record/transaction_marker.h"
 #include "glog/logging.h"
@@ -213,11 +214,11 @@ void TransactionTable::OnMarkersAnswered(Entry& entry, const std::vector<ErrorCo
     if (!NeedsMarkerAgain(errors[i]) || !context_.has_partition(partition)) continue;
     unmarked.push_back(partition);
     if (entry.ending->retry_pause_ms < kLongestMarkerPauseMs) continue;
-    LOG_EVERY_T(WARNING, 10) << "the transaction of " << QuotedForLog(entry.id)
-                             << " cannot end, because " << partition.ToString()
-                             << " answers its marker with " << ErrorCodeName(errors[i])
-                             << "; the coordinator keeps trying, and /health of the partition's "
-                                "leader names its trouble";
+    GYRE_LOG_EVERY(WARNING, 10) << "the transaction of " << QuotedForLog(entry.id)
+                                << " cannot end, because " << partition.ToString()
+                                << " answers its marker with " << ErrorCodeName(errors[i])
+                                << "; the coordinator keeps trying, and /health of the partition's "
+                                   "leader names its trouble";
   }
   if (unmarked.empty()) return Complete(entry);
   context_.counts.marker_retries.Add(std::ssize(unmarked));
@@ -288,10 +289,11 @@ void TransactionTable::OnEntryDue(Entry& entry) {
   const int64_t now_ms = context_.host.now_ms();
   if (entry.metadata.state == TransactionState::kOngoing) {
     context_.counts.timeouts.Add(1);
-    LOG_EVERY_T(WARNING, 1) << "the transaction of " << QuotedForLog(entry.id)
-                            << " is aborted, because it has been open for "
-                            << entry.metadata.timeout_ms << " ms; if the producer still runs, let "
-                            << "it commit sooner or raise its transaction.timeout.ms";
+    GYRE_LOG_EVERY(WARNING, 1) << "the transaction of " << QuotedForLog(entry.id)
+                               << " is aborted, because it has been open for "
+                               << entry.metadata.timeout_ms
+                               << " ms; if the producer still runs, let "
+                               << "it commit sooner or raise its transaction.timeout.ms";
     Store(entry,
           AfterFence(entry.metadata, context_.feature_level(), context_.host.wall_time_ms()));
   }

@@ -3,9 +3,9 @@
 #include <iterator>
 #include <utility>
 
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/transactions/transaction_table.h"
-#include "glog/logging.h"
 
 namespace gyre {
 namespace {
@@ -20,8 +20,8 @@ constexpr int kMaxExpirationsPerNewId = 100;
 
 ErrorCode ErrorForUnknownId(absl::string_view transactional_id) {
   if (transactional_id.empty()) return ErrorCode::kInvalidRequest;
-  LOG_EVERY_T(WARNING, 10) << "the transactional id " << QuotedForLog(transactional_id)
-                           << " is unknown, or has expired; its producer must start anew";
+  GYRE_LOG_EVERY(WARNING, 10) << "the transactional id " << QuotedForLog(transactional_id)
+                              << " is unknown, or has expired; its producer must start anew";
   return ErrorCode::kInvalidProducerIdMapping;
 }
 
@@ -54,9 +54,10 @@ void TransactionTable::AnswerOrWait(Entry& entry, Ruling ruling, Method<Request>
   }
   if (ruling.step == Ruling::Step::kRefuse) {
     if (ruling.error == ErrorCode::kProducerFenced) {
-      LOG_EVERY_T(WARNING, 10) << "a producer of " << QuotedForLog(entry.id)
-                               << " is fenced: its transaction has ended or timed out, or another "
-                                  "producer has taken the transactional id";
+      GYRE_LOG_EVERY(WARNING, 10)
+          << "a producer of " << QuotedForLog(entry.id)
+          << " is fenced: its transaction has ended or timed out, or another "
+             "producer has taken the transactional id";
     }
     return Answer(std::move(answer), {ruling.error});
   }
@@ -77,9 +78,9 @@ void TransactionTable::AnswerOrWait(Entry& entry, Ruling ruling, Method<Request>
 bool TransactionTable::AdmitsWrite(absl::string_view transactional_id) const {
   if (context_.host.lacks_replicas()) return false;
   if (!context_.host.is_disk_full()) return true;
-  LOG_EVERY_T(WARNING, 10) << "the producer of " << QuotedForLog(transactional_id)
-                           << " may only end its transaction, because the disk of "
-                              "__transaction_state is full; free some space";
+  GYRE_LOG_EVERY(WARNING, 10) << "the producer of " << QuotedForLog(transactional_id)
+                              << " may only end its transaction, because the disk of "
+                                 "__transaction_state is full; free some space";
   return false;
 }
 
@@ -88,16 +89,16 @@ bool TransactionTable::AdmitsWrite(absl::string_view transactional_id) const {
 ErrorCode TransactionTable::CheckInit(const InitProducerRequest& request) const {
   const absl::string_view id = request.transactional_id;
   if (id.empty() || id.size() > kMaxTransactionalIdBytes) {
-    LOG_EVERY_T(WARNING, 10) << "the transactional id " << QuotedForLog(id)
-                             << " is refused: an id has 1 to " << kMaxTransactionalIdBytes
-                             << " bytes";
+    GYRE_LOG_EVERY(WARNING, 10) << "the transactional id " << QuotedForLog(id)
+                                << " is refused: an id has 1 to " << kMaxTransactionalIdBytes
+                                << " bytes";
     return ErrorCode::kInvalidRequest;
   }
   if (request.timeout_ms <= 0 || request.timeout_ms > context_.config.max_timeout_ms) {
-    LOG_EVERY_T(WARNING, 10) << "the producer of " << QuotedForLog(id)
-                             << " is refused: its transaction.timeout.ms of " << request.timeout_ms
-                             << " is not between 1 and " << context_.config.max_timeout_ms
-                             << "; change that setting, or the broker's transaction_max_timeout_ms";
+    GYRE_LOG_EVERY(WARNING, 10)
+        << "the producer of " << QuotedForLog(id) << " is refused: its transaction.timeout.ms of "
+        << request.timeout_ms << " is not between 1 and " << context_.config.max_timeout_ms
+        << "; change that setting, or the broker's transaction_max_timeout_ms";
     return ErrorCode::kInvalidTransactionTimeout;
   }
   return ErrorCode::kNone;
@@ -133,9 +134,10 @@ void TransactionTable::InitNewId(const InitProducerRequest& request, Transaction
   const absl::string_view id = request.transactional_id;
   // The producer may have been fenced, and would take the id from a successor that merely pauses.
   if (request.producer.has_value() && MayHaveExpiredEarly()) {
-    LOG_EVERY_T(WARNING, 10) << "the transactional id " << QuotedForLog(id)
-                             << " may have expired early for lack of memory, so its producer must "
-                                "start anew; raise memory_limit_bytes to keep idle ids";
+    GYRE_LOG_EVERY(WARNING, 10)
+        << "the transactional id " << QuotedForLog(id)
+        << " may have expired early for lack of memory, so its producer must "
+           "start anew; raise memory_limit_bytes to keep idle ids";
     return Answer(std::move(answer), {ErrorCode::kProducerFenced});
   }
   if (!AdmitsWrite(id)) return answer({ErrorCode::kCoordinatorNotAvailable});
@@ -161,9 +163,9 @@ void TransactionTable::MakeRoomForNewId() {
   for (int count = 0; count < kMaxExpirationsPerNewId; ++count) {
     if (context_.counts.memory.HasRoomForNewEntry() || !TryExpireOne(idle_ms)) return;
     context_.counts.early_expirations.Add(1);
-    LOG_EVERY_T(WARNING, 600) << "transactional ids that have been idle for " << idle_ms
-                              << " ms expire early, to make room for new ids; raise "
-                                 "memory_limit_bytes to keep them";
+    GYRE_LOG_EVERY(WARNING, 600) << "transactional ids that have been idle for " << idle_ms
+                                 << " ms expire early, to make room for new ids; raise "
+                                    "memory_limit_bytes to keep them";
   }
 }
 
@@ -181,20 +183,20 @@ bool TransactionTable::FitsRecord(absl::string_view transactional_id,
   const size_t size_bytes = transactional_id.size() + value.size() + kTransactionRecordSlackBytes;
   const size_t max_bytes = std::min(kMaxRecordBytes, context_.host.max_record_bytes());
   if (size_bytes <= max_bytes) return true;
-  LOG_EVERY_T(WARNING, 10) << "the record of " << QuotedForLog(transactional_id) << " would take "
-                           << size_bytes << " bytes, and may take " << max_bytes
-                           << "; write to fewer partitions in one transaction"
-                           << (max_bytes < kMaxRecordBytes
-                                   ? ", or raise max.message.bytes of __transaction_state"
-                                   : "");
+  GYRE_LOG_EVERY(WARNING, 10) << "the record of " << QuotedForLog(transactional_id)
+                              << " would take " << size_bytes << " bytes, and may take "
+                              << max_bytes << "; write to fewer partitions in one transaction"
+                              << (max_bytes < kMaxRecordBytes
+                                      ? ", or raise max.message.bytes of __transaction_state"
+                                      : "");
   return false;
 }
 
 bool TransactionTable::AdmitsGrowth(const Entry& entry, const TransactionMetadata& grown) {
   if (grown.partitions.size() > kMaxPartitions) {
-    LOG_EVERY_T(WARNING, 10) << "the transaction of " << QuotedForLog(entry.id)
-                             << " may not have more than " << kMaxPartitions
-                             << " partitions; commit more often";
+    GYRE_LOG_EVERY(WARNING, 10) << "the transaction of " << QuotedForLog(entry.id)
+                                << " may not have more than " << kMaxPartitions
+                                << " partitions; commit more often";
     return false;
   }
   return context_.counts.memory.AdmitsGrowth(

@@ -93,6 +93,7 @@ gyre_cc_library(
         "//engine/base:clock",
         "//engine/base:fifo",
         "//engine/base:intrusive_list",
+        "//engine/base:limited_log",
         "//engine/base:ref_ptr",
         "//engine/concurrent:continuation",
         "//engine/concurrent:event_count",

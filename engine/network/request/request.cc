@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "engine/base/limited_log.h"
 #include "engine/memory/buffer_allocator.h"
 #include "engine/network/request/request_channel.h"
 #include "engine/network/request/request_run.h"
@@ -120,7 +121,7 @@ void Request::Respond(ResponseKind response_kind, NetworkSend send, Ending endin
 void RequestPtr::Respond(ResponseKind response_kind, NetworkSend send, Request::Ending ending) {
   DCHECK(request_ != nullptr) << "a request was answered twice";
   if (request_ == nullptr) [[unlikely]] {
-    LOG_EVERY_N(ERROR, 1000) << "a request was answered twice: the second answer is dropped";
+    GYRE_LOG_EVERY(ERROR, 10) << "a request was answered twice: the second answer is dropped";
     return;
   }
   std::exchange(request_, nullptr)->Respond(response_kind, std::move(send), ending);
@@ -140,9 +141,9 @@ void RequestPtr::RespondWithCopy(std::initializer_list<absl::string_view> pieces
 }
 
 void RequestPtr::Forget() {
-  LOG_EVERY_N(ERROR, 1000) << "a handler forgot to answer a request of api " << request_->api
-                           << " of " << request_->session().peer.ToString()
-                           << ": its connection is closed";
+  GYRE_LOG_EVERY(ERROR, 10) << "a handler forgot to answer a request of api " << request_->api
+                            << " of " << request_->session().peer.ToString()
+                            << ": its connection is closed";
   CloseConnection("a handler forgot to answer");
 }
 

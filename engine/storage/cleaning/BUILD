@@ -172,6 +172,7 @@ gyre_cc_library(
         ":log_facts",
         ":segment_reader",
         "//engine/base:clock",
+        "//engine/base:limited_log",
         "//engine/base:random",
         "//engine/base:status_macros",
         "//engine/concurrent:mutex",

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/cleaning/log_facts.h"
 #include "glog/logging.h"
@@ -66,11 +67,12 @@ absl::Status LogCleaner::Retain(const Log& shared_log) {
   const int64_t now_ms = clock_.WallTimeMs();
   LogFacts facts = FactsOf(log, now_ms);
   if (const std::optional<OpenTransaction> hanging = FindHangingTransaction(shared_log)) {
-    LOG_EVERY_T(WARNING, 60) << log.topic_partition().ToString() << ": the transaction of producer "
-                             << hanging->producer_id << " from offset " << hanging->first_offset
-                             << " has outlasted every timeout, and holds back compaction and "
-                             << "read_committed consumers, but no longer retention; end it with "
-                             << "`kafka-transactions.sh find-hanging` and `abort`";
+    GYRE_LOG_EVERY(WARNING, 60) << log.topic_partition().ToString()
+                                << ": the transaction of producer " << hanging->producer_id
+                                << " from offset " << hanging->first_offset
+                                << " has outlasted every timeout, and holds back compaction and "
+                                << "read_committed consumers, but no longer retention; end it with "
+                                << "`kafka-transactions.sh find-hanging` and `abort`";
     facts.last_stable_offset = INT64_MAX;
   }
   const RetentionPlan plan =

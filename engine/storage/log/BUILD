@@ -36,6 +36,7 @@ gyre_cc_library(
         ":write_path",
         "//engine/base:clock",
         "//engine/base:endian",
+        "//engine/base:limited_log",
         "//engine/base:status_macros",
         "//engine/base:uuid",
         "//engine/concurrent:blocking",

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
+#include "engine/base/limited_log.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/record/batch_walker.h"
 #include "engine/record/marker_batch.h"
@@ -531,7 +532,7 @@ void PartitionLog::OnWriteFailed(LogSegment& segment, const absl::Status& status
   // A full disk refuses appends and goes on serving reads.
   if (cut.ok() && absl::IsResourceExhausted(status)) {
     RememberRefusal(status);
-    LOG_EVERY_N(ERROR, 100) << topic_partition_.ToString() << ": append refused: " << status;
+    GYRE_LOG_EVERY(ERROR, 10) << topic_partition_.ToString() << ": append refused: " << status;
     return;
   }
   GoOffline(status);

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/record/compression.h"
@@ -109,8 +110,8 @@ absl::Status FindRecord(const LogSegment& segment, const LogSegment::Batch& foun
   if (!scanner.status().ok()) {
     // The records are unreadable, but the batch's largest timestamp matches. The client begins at
     // this batch, because an error would block every lookup that leads here.
-    LOG_EVERY_N(WARNING, 100) << segment.file()->path() << ": offset " << view.base_offset() << ": "
-                              << scanner.status();
+    GYRE_LOG_EVERY(WARNING, 10) << segment.file()->path() << ": offset " << view.base_offset()
+                                << ": " << scanner.status();
     result->offset = std::max(view.base_offset(), from_offset);
     result->timestamp = view.max_timestamp();
     result->leader_epoch = view.leader_epoch();
@@ -239,8 +240,8 @@ std::optional<ReadResult> PartitionLog::TryRead(int64_t offset, int64_t max_byte
   };
   const auto failed = [&](const absl::Status& status) {
     if (offset < log_start_offset()) return out_of_range();
-    LOG_EVERY_N(ERROR, 100) << topic_partition_.ToString() << ": read at offset " << offset << ": "
-                            << status;
+    GYRE_LOG_EVERY(ERROR, 10) << topic_partition_.ToString() << ": read at offset " << offset
+                              << ": " << status;
     result.error = ErrorCode::kKafkaStorageError;
     return result;
   };

@@ -34,6 +34,7 @@ gyre_cc_library(
         ":producer",
         ":producer_budget",
         ":verification_guards",
+        "//engine/base:limited_log",
         "//engine/record:record_batch",
         "//engine/record:transaction_marker",
         "//tools/third_party:absl",
@@ -110,8 +111,8 @@ gyre_cc_library(
     hdrs = ["verification_guards.h"],
     deps = [
         ":producer_budget",
+        "//engine/base:limited_log",
         "//engine/record:transaction_marker",
-        "//tools/third_party:glog",
     ],
 )
 
@@ -122,6 +123,7 @@ gyre_cc_library(
     deps = [
         ":log_location",
         ":producer_budget",
+        "//engine/base:limited_log",
         "//engine/base:status_macros",
         "//engine/fs:file_system",
         "//engine/storage/index:aborted_transactions",

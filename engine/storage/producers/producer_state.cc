@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/limited_log.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -44,7 +45,7 @@ ProducerVerdict ProducerState::CheckOpening(const RecordBatchView& header, const
             "the broker's partitions have reached their limit of ",
             budget_->max_open_transactions(),
             " open transactions. End transactions sooner, or raise --max_producer_states"));
-    LOG_EVERY_N(WARNING, 1000) << refusal.message;
+    GYRE_LOG_EVERY(WARNING, 10) << refusal.message;
     return refusal;
   }
   if (guard == VerificationGuard::kNone) {
@@ -205,10 +206,10 @@ void ProducerState::FitBudget() {
                                   reported_count_ - open_count_ - ProducerBudget::kMinShare);
   // The search passes the open transactions too, so it has to be worth their number.
   if (excess <= open_count_ / 8) return;
-  LOG_EVERY_N(WARNING, 1000) << "a partition forgets the oldest " << excess << " of its "
-                             << reported_count_
-                             << " idempotent producers, whose retries would now be stored twice; "
-                                "let clients reuse their producers, or raise --max_producer_states";
+  GYRE_LOG_EVERY(WARNING, 10)
+      << "a partition forgets the oldest " << excess << " of its " << reported_count_
+      << " idempotent producers, whose retries would now be stored twice; "
+         "let clients reuse their producers, or raise --max_producer_states";
   ForgetOldest(excess);
   ReportCount();
 }

@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
 #include "glog/logging.h"
 
@@ -44,7 +45,7 @@ absl::Status TransactionIndex::CheckRoom() const {
       "the broker's partitions have reached their limit of ", budget_->max_aborts(),
       " aborted transactions, and this partition holds ", count_,
       ". Delete old records or shorten their retention, or raise --max_producer_states");
-  LOG_EVERY_N(WARNING, 1000) << location_.directory << ": a transaction is refused: " << why;
+  GYRE_LOG_EVERY(WARNING, 10) << location_.directory << ": a transaction is refused: " << why;
   return absl::ResourceExhaustedError(why);
 }
 
@@ -102,11 +103,11 @@ void TransactionIndex::Add(const AbortedTransaction& transaction) {
   first_unsaved_offset_ = std::min(first_unsaved_offset_, transaction.last_offset);
   SetCount(count_ + 1);
   if (budget_ == nullptr || budget_->abort_count() < budget_->max_aborts() / 2) return;
-  LOG_EVERY_N(WARNING, 10'000) << "the partitions hold " << budget_->abort_count()
-                               << " aborted transactions, " << count_ << " of them in "
-                               << location_.directory << "; new transactions are refused at "
-                               << budget_->max_aborts()
-                               << ". Shorten the retention, or raise --max_producer_states";
+  GYRE_LOG_EVERY(WARNING, 10) << "the partitions hold " << budget_->abort_count()
+                              << " aborted transactions, " << count_ << " of them in "
+                              << location_.directory << "; new transactions are refused at "
+                              << budget_->max_aborts()
+                              << ". Shorten the retention, or raise --max_producer_states";
 }
 
 absl::Status TransactionIndex::Save() {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "glog/logging.h"
+#include "engine/base/limited_log.h"
 
 namespace gyre {
 
@@ -59,9 +59,10 @@ void VerificationGuards::Clear() {
 }
 
 void VerificationGuards::ForgetOlderHalf() {
-  LOG_EVERY_N(WARNING, 1000) << "a partition forgets half of its " << count()
-                             << " transactions that were never verified; a client may be inventing "
-                                "producer ids, or else raise --max_producer_states";
+  GYRE_LOG_EVERY(WARNING, 10)
+      << "a partition forgets half of its " << count()
+      << " transactions that were never verified; a client may be inventing "
+         "producer ids, or else raise --max_producer_states";
   std::vector<uint64_t> numbers;
   numbers.reserve(guards_.size());
   for (const auto& [producer, entry] : guards_) numbers.push_back(entry.number);

@@ -14,6 +14,7 @@ gyre_cc_library(
     hdrs = ["log_segment.h"],
     deps = [
         ":batch_cursor",
+        "//engine/base:limited_log",
         "//engine/base:ref_ptr",
         "//engine/base:status_macros",
         "//engine/concurrent:mutex",

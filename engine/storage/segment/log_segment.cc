@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/segment/batch_cursor.h"
 #include "glog/logging.h"
@@ -298,8 +299,8 @@ absl::StatusOr<LogSegment::Batch> LogSegment::FindBatch(int64_t offset,
   absl::StatusOr<Batch> found = FindBatchFrom(start, offset, end_position, &misled);
   if (!misled || start == 0) return found;
   // The index is damaged; the log need not be.
-  LOG_EVERY_N(WARNING, 1000) << file_->path() << ": the index entry for offset " << offset
-                             << " is wrong; searching from the start";
+  GYRE_LOG_EVERY(WARNING, 10) << file_->path() << ": the index entry for offset " << offset
+                              << " is wrong; searching from the start";
   return FindBatchFrom(0, offset, end_position, &misled);
 }
 

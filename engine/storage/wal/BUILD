@@ -155,6 +155,7 @@ gyre_cc_library(
         ":wal_space",
         ":writeback",
         "//engine/base:clock",
+        "//engine/base:limited_log",
         "//engine/base:random",
         "//engine/base:ref_ptr",
         "//engine/base:status_macros",

@@ -4,10 +4,10 @@
 #include <string>
 #include <utility>
 
+#include "engine/base/limited_log.h"
 #include "engine/concurrent/atomic_max.h"
 #include "engine/concurrent/counted_continuation.h"
 #include "engine/storage/wal/write_ahead_log.h"
-#include "glog/logging.h"
 
 namespace gyre {
 
@@ -71,7 +71,7 @@ void WriteAheadLog::OnReadFailed(const wal::Backlog::Range& range, const absl::S
   }
   // A sync might succeed, and so acknowledge the damaged records.
   if (absl::IsDataLoss(status)) return range.log->GoOffline(status);
-  LOG_EVERY_N(WARNING, 100)
+  GYRE_LOG_EVERY(WARNING, 10)
       << status.message()
       << "; the partition syncs its segment instead of using the write-ahead log";
 }

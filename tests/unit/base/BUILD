@@ -1,4 +1,12 @@
-load("//tools/bazel:defs.bzl", "gyre_cc_test")
+load("//tools/bazel:defs.bzl", "gyre_cc_library", "gyre_cc_test")
+
+gyre_cc_library(
+    name = "log_text",
+    testonly = True,
+    hdrs = ["log_text.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = ["//tools/third_party:glog"],
+)
 
 gyre_cc_test(
     name = "clock_test",
@@ -29,6 +37,15 @@ gyre_cc_test(
 gyre_cc_test(
     name = "intrusive_list_test",
     deps = ["//engine/base:intrusive_list"],
+)
+
+gyre_cc_test(
+    name = "limited_log_test",
+    deps = [
+        ":log_text",
+        "//engine/base:limited_log",
+        "//engine/base:log_every",
+    ],
 )
 
 gyre_cc_test(

@@ -46,6 +46,7 @@ gyre_cc_library(
         ":regex_resolver",
         ":regex_scan",
         ":target_assignment",
+        "//engine/base:limited_log",
         "//engine/base:uuid",
         "//engine/broker/coordinator:quoted_for_log",
         "//engine/broker/groups:group_context",
@@ -150,11 +151,11 @@ gyre_cc_library(
     srcs = ["regex_scan.cc"],
     hdrs = ["regex_scan.h"],
     deps = [
+        "//engine/base:limited_log",
         "//engine/broker/coordinator:quoted_for_log",
         "//engine/broker/groups/epochs:subscription_table",
         "//engine/broker/metadata:metadata_image",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
         "//tools/third_party:re2",
     ],
 )

@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/groups/assignors/assignors.h"
 #include "engine/broker/groups/consumer/consumer_group.h"
 #include "engine/broker/groups/consumer/regex_scan.h"
 #include "engine/broker/groups/epochs/member_rules.h"
 #include "engine/broker/metadata/topic_name.h"
-#include "glog/logging.h"
 
 namespace gyre {
 
@@ -198,9 +198,10 @@ void ConsumerGroup::ResolveRegex(const ConsumerMember& member, const HeartbeatSe
   const GroupRecord record =
       records_.Matches(regex, topics, found->image_offset, context_.host.wall_time_ms());
   if (record.size_bytes() > context_.host.max_record_bytes()) {
-    LOG_EVERY_T(ERROR, 10) << "group " << QuotedForLog(id_) << " ignores the " << topics.size()
-                           << " matches of " << QuotedForLog(regex) << ", which do not fit into a "
-                           << "record; raise max.message.bytes of " << kOffsetsTopicName;
+    GYRE_LOG_EVERY(ERROR, 10) << "group " << QuotedForLog(id_) << " ignores the " << topics.size()
+                              << " matches of " << QuotedForLog(regex)
+                              << ", which do not fit into a "
+                              << "record; raise max.message.bytes of " << kOffsetsTopicName;
     return;
   }
   const int64_t added_bytes =

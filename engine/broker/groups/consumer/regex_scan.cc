@@ -8,8 +8,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
-#include "glog/logging.h"
 #include "re2/re2.h"
 
 namespace gyre {
@@ -112,9 +112,9 @@ int64_t RegexScan::Advance(int64_t step_budget) {
     if (is_parsed && IsWithinRegexBounds(*compiled_)) {
       unseen_ = image_->UnsortedTopics();
     } else {
-      LOG_EVERY_T(WARNING, 10) << "the stored subscription " << QuotedForLog(regex_)
-                               << " matches no topic: "
-                               << absl::Utf8SafeCHexEscape(WhyRegexIsRefused(regex_));
+      GYRE_LOG_EVERY(WARNING, 10) << "the stored subscription " << QuotedForLog(regex_)
+                                  << " matches no topic: "
+                                  << absl::Utf8SafeCHexEscape(WhyRegexIsRefused(regex_));
     }
     constexpr int64_t kCompileStepsPerByte = 200;
     steps = kCompileStepsPerByte * (std::ssize(regex_) + compiled_->ProgramSize()) +

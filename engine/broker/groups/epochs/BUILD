@@ -27,6 +27,7 @@ gyre_cc_library(
         ":group_record",
         ":noted_state",
         ":rebalance_trigger",
+        "//engine/base:limited_log",
         "//engine/broker/coordinator:quoted_for_log",
         "//engine/broker/groups:group_context",
         "//engine/broker/metadata:metadata_image",
@@ -57,6 +58,7 @@ gyre_cc_library(
     deps = [
         ":epoch_group",
         ":group_record",
+        "//engine/base:limited_log",
         "//engine/broker/coordinator:coordinator_memory",
         "//engine/broker/coordinator:quoted_for_log",
         "//engine/broker/coordinator:state_machine",
@@ -64,7 +66,6 @@ gyre_cc_library(
         "//engine/broker/metadata:topic_name",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 

@@ -18,6 +18,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/groups/epochs/epoch_group.h"
 #include "engine/broker/groups/epochs/group_record.h"
@@ -74,10 +75,11 @@ class EpochGroupBase {
     for (const auto& [id, member] : members()) {
       const Work& work = *target++;
       if (records_.MaxAssignmentBytes(id, work) <= context_.host.max_record_bytes()) continue;
-      LOG_EVERY_T(ERROR, 10) << "group " << QuotedForLog(id_) << " keeps its old assignment: the "
-                             << work.size() << " " << units << " of member " << QuotedForLog(id)
-                             << " do not fit into a record; add members, or raise "
-                             << "max.message.bytes of " << kOffsetsTopicName;
+      GYRE_LOG_EVERY(ERROR, 10) << "group " << QuotedForLog(id_)
+                                << " keeps its old assignment: the " << work.size() << " " << units
+                                << " of member " << QuotedForLog(id)
+                                << " do not fit into a record; add members, or raise "
+                                << "max.message.bytes of " << kOffsetsTopicName;
       return false;
     }
     return true;

@@ -5,9 +5,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/metadata/topic_name.h"
-#include "glog/logging.h"
 
 namespace gyre {
 
@@ -17,8 +17,8 @@ bool IsBlankField(std::optional<absl::string_view> text) {
 }
 
 GroupVerdict RefuseMember(absl::string_view group_id, ErrorCode error, std::string message) {
-  LOG_EVERY_T(WARNING, 1) << "group " << QuotedForLog(group_id)
-                          << " refuses a member: " << absl::Utf8SafeCHexEscape(message);
+  GYRE_LOG_EVERY(WARNING, 1) << "group " << QuotedForLog(group_id)
+                             << " refuses a member: " << absl::Utf8SafeCHexEscape(message);
   return {error, std::move(message)};
 }
 

@@ -23,6 +23,7 @@ gyre_cc_library(
         ":streams_state",
         ":task_reconciliation",
         ":task_set",
+        "//engine/base:limited_log",
         "//engine/base:uuid",
         "//engine/broker/coordinator:quoted_for_log",
         "//engine/broker/groups:group_context",

@@ -9,10 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/groups/streams/streams_group.h"
 #include "engine/broker/groups/streams/topology/sticky_assignor.h"
-#include "glog/logging.h"
 
 namespace gyre {
 
@@ -204,12 +204,12 @@ void StreamsGroup::TellEndpoints(const MetadataImage& image, StreamsHeartbeatRes
                          inputs_of(member.assigned.standby.With(member.assigned.warmup))});
     bytes += kItemBytes + std::ssize(endpoint->host);
     if (bytes <= max_bytes) continue;
-    LOG_EVERY_T(ERROR, 10) << "group " << QuotedForLog(id_)
-                           << " tells its members no endpoints, so "
-                           << "queries find no other instance: the list takes more than "
-                           << max_bytes << " bytes; run fewer stream threads, or "
-                           << (max_bytes < kMaxListBytes ? "raise memory_limit_bytes"
-                                                         : "split the application");
+    GYRE_LOG_EVERY(ERROR, 10) << "group " << QuotedForLog(id_)
+                              << " tells its members no endpoints, so "
+                              << "queries find no other instance: the list takes more than "
+                              << max_bytes << " bytes; run fewer stream threads, or "
+                              << (max_bytes < kMaxListBytes ? "raise memory_limit_bytes"
+                                                            : "split the application");
     // A null list would leave the member with endpoints that are no longer true.
     endpoints.clear();
     return;

@@ -77,6 +77,7 @@ gyre_cc_library(
     hdrs = ["consumer_groups.h"],
     deps = [
         ":epoch_calls",
+        "//engine/base:limited_log",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/api:rights",
@@ -90,7 +91,6 @@ gyre_cc_library(
         "//engine/broker/metadata:metadata_cache",
         "//proto:group_api",
         "//proto/wire:error_code",
-        "//tools/third_party:glog",
     ],
 )
 

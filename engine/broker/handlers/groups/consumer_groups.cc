@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "engine/base/limited_log.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/api/shared_call.h"
 #include "engine/broker/config/broker_config.h"
@@ -14,7 +15,6 @@
 #include "engine/broker/handlers/groups/epoch_calls.h"
 #include "engine/broker/metadata/features.h"
 #include "engine/broker/metadata/metadata_cache.h"
-#include "glog/logging.h"
 #include "proto/consumer_group_describe.h"
 #include "proto/consumer_group_heartbeat.h"
 #include "proto/wire/error_code.h"
@@ -49,9 +49,9 @@ ConsumerHeartbeatResult CheckConsumerHeartbeat(const BrokerServices& services, c
                                                const ConsumerHeartbeatCall& call) {
   const proto::ConsumerGroupHeartbeatRequest& request = call.request;
   if (!IsConsumerProtocolOn(services)) {
-    LOG_EVERY_T(WARNING, 10) << "group " << QuotedForLog(request.group_id) << " refuses client "
-                             << QuotedForLog(call.context().client_id()) << ". "
-                             << kConsumerProtocolIsOff;
+    GYRE_LOG_EVERY(WARNING, 10) << "group " << QuotedForLog(request.group_id) << " refuses client "
+                                << QuotedForLog(call.context().client_id()) << ". "
+                                << kConsumerProtocolIsOff;
     return {ErrorCode::kUnsupportedVersion, kConsumerProtocolIsOff};
   }
   if (const GroupVerdict verdict = CheckHeartbeatRights(rights, request); verdict.refuses())

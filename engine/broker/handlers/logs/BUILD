@@ -43,6 +43,7 @@ gyre_cc_library(
     hdrs = ["delete_records.h"],
     deps = [
         ":gathered_records",
+        "//engine/base:limited_log",
         "//engine/base:ref_ptr",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
@@ -53,7 +54,6 @@ gyre_cc_library(
         "//engine/broker/security/acl",
         "//engine/purgatory:delayed_operation_purgatory",
         "//proto:admin_api",
-        "//tools/third_party:glog",
     ],
 )
 
@@ -111,6 +111,7 @@ gyre_cc_library(
     srcs = ["write_txn_markers.cc"],
     hdrs = ["write_txn_markers.h"],
     deps = [
+        "//engine/base:limited_log",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/api:rights",
@@ -120,7 +121,6 @@ gyre_cc_library(
         "//engine/broker/transactions/channel:transaction_channel",
         "//engine/record:transaction_marker",
         "//proto:transaction_api",
-        "//tools/third_party:glog",
     ],
 )
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/limited_log.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/handlers/logs/gathered_records.h"
@@ -16,7 +17,6 @@
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
 #include "engine/purgatory/delayed_operation.h"
-#include "glog/logging.h"
 #include "proto/delete_records.h"
 
 namespace gyre {
@@ -162,7 +162,7 @@ void Answer(const BrokerServices& services, RequestContext context,
   if (!any_is_allowed) return context.Reply(response);
   // The checkpoint comes last, because on a full disk the removed segments make room for it.
   if (const absl::Status written = services.replicas.logs().WriteLogStarts(); !written.ok()) {
-    LOG_EVERY_N(ERROR, 100)
+    GYRE_LOG_EVERY(ERROR, 10)
         << written << "; a crash may bring deleted records back until DeleteRecords is repeated";
     WithdrawSuccesses(response);
     deletions.clear();

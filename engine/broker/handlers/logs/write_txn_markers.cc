@@ -8,13 +8,13 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/limited_log.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/api/shared_call.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/security/acl/acl.h"
 #include "engine/broker/transactions/channel/transaction_channel.h"
 #include "engine/record/transaction_marker.h"
-#include "glog/logging.h"
 #include "proto/write_txn_markers.h"
 
 namespace gyre {
@@ -90,9 +90,9 @@ void HandleWriteTxnMarkers(const BrokerServices& services, RequestContext contex
     if (!is_allowed || marker.producer.id < 0 || marker.producer.epoch < 0) continue;
     // In a cluster, the other brokers send markers all the time.
     if (is_single_node) {
-      LOG_EVERY_T(INFO, 1) << "a client has asked to " << (marker.commits ? "commit" : "abort")
-                           << " the transaction of producer " << marker.producer.id << " in "
-                           << partitions.size() << " partitions";
+      GYRE_LOG_EVERY(INFO, 1) << "a client has asked to " << (marker.commits ? "commit" : "abort")
+                              << " the transaction of producer " << marker.producer.id << " in "
+                              << partitions.size() << " partitions";
     }
     services.transaction_channel->local().WriteMarkers(
         marker, std::move(partitions),

@@ -74,6 +74,7 @@ gyre_cc_library(
     srcs = ["outgoing_records.cc"],
     hdrs = ["outgoing_records.h"],
     deps = [
+        "//engine/base:limited_log",
         "//engine/concurrent:blocking",
         "//engine/fs:file_slice",
         "//engine/memory:buffer",
@@ -81,7 +82,6 @@ gyre_cc_library(
         "//engine/storage/direct:tail_window",
         "//proto/wire:records_view",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 
@@ -194,6 +194,7 @@ gyre_cc_library(
     hdrs = ["transactional_appends.h"],
     deps = [
         ":produce_order",
+        "//engine/base:limited_log",
         "//engine/base:ref_ptr",
         "//engine/broker/api:broker_services",
         "//engine/broker/coordinator:quoted_for_log",

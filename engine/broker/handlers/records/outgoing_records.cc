@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "engine/base/limited_log.h"
 #include "engine/concurrent/blocking.h"
-#include "glog/logging.h"
 
 namespace gyre {
 
@@ -22,7 +22,7 @@ bool OutgoingRecords::TryPinOrCopy(int64_t& recent_left_bytes) {
   copy = Buffer::Allocate(static_cast<uint32_t>(slice.size_bytes));
   const absl::Status read = file->ReadExactly(slice.position, copy.data(), copy.size_bytes());
   if (read.ok()) return true;
-  LOG_EVERY_N(ERROR, 100) << read;
+  GYRE_LOG_EVERY(ERROR, 10) << read;
   slice = FileSlice();
   return false;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/limited_log.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/partitions/replica_manager.h"
@@ -191,10 +192,10 @@ void TransactionalAppends::Refuse(const Batch& batch, ErrorCode verification_err
   RefuseTransactionalBatch(*batch.append, error, ExplainVerification(verification_error));
   // Producers repeat these two by themselves.
   if (error == ErrorCode::kNotEnoughReplicas || error == ErrorCode::kConcurrentTransactions) return;
-  LOG_EVERY_T(WARNING, 10) << batch.partition->topic_partition().ToString()
-                           << " refuses a batch of transactional id "
-                           << QuotedForLog(transaction_.transactional_id) << ": "
-                           << batch.append->message;
+  GYRE_LOG_EVERY(WARNING, 10) << batch.partition->topic_partition().ToString()
+                              << " refuses a batch of transactional id "
+                              << QuotedForLog(transaction_.transactional_id) << ": "
+                              << batch.append->message;
 }
 
 void TransactionalAppends::Finish() {

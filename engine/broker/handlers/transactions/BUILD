@@ -83,6 +83,7 @@ gyre_cc_library(
     hdrs = ["inspection.h"],
     deps = [
         "//engine/base:clock",
+        "//engine/base:limited_log",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/api:rights",
@@ -98,7 +99,6 @@ gyre_cc_library(
         "//proto:transaction_api",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 

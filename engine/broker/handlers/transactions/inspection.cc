@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
+#include "engine/base/limited_log.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/api/shared_call.h"
 #include "engine/broker/coordinator/coordinator_runtime.h"
@@ -21,7 +22,6 @@
 #include "engine/broker/transactions/transaction_metadata.h"
 #include "engine/broker/transactions/transaction_table.h"
 #include "engine/storage/directory/topic_partition.h"
-#include "glog/logging.h"
 #include "proto/describe_transactions.h"
 #include "proto/list_transactions.h"
 #include "proto/wire/error_code.h"
@@ -143,7 +143,7 @@ void HandleListTransactions(const BrokerServices& services, RequestContext conte
       TransactionFilter::Make(call->request, services.clock.WallTimeMs());
   if (!filter.ok()) {
     // The response has no message.
-    LOG_EVERY_T(WARNING, 10) << "ListTransactions is refused: " << filter.status().message();
+    GYRE_LOG_EVERY(WARNING, 10) << "ListTransactions is refused: " << filter.status().message();
     return;
   }
   const std::vector<CoordinatorRuntime::ShardPtr> shards = services.transactions->runtime().All();

@@ -56,6 +56,7 @@ gyre_cc_library(
         ":share_peers",
         ":share_state_channel",
         "//engine/base:clock",
+        "//engine/base:limited_log",
         "//engine/base:ref_ptr",
         "//engine/broker/config:broker_config",
         "//engine/broker/controller:internal_topics",
@@ -73,6 +74,5 @@ gyre_cc_library(
         "//engine/timer",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "engine/base/limited_log.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/controller/internal_topics.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
@@ -12,7 +13,6 @@
 #include "engine/broker/share/state/share_coordinator.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/purgatory/delayed_operation.h"
-#include "glog/logging.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
@@ -101,9 +101,9 @@ void BrokerShareChannel::GiveUp(PendingCall& call, ShareStateResult result) {
     result.message =
         "The share coordinator is not available; check the leaders of __share_group_state.";
   }
-  LOG_EVERY_T(WARNING, 10) << "the state of " << QuotedForLog(call.request.key.ToString())
-                           << " could not be reached within " << kRetryTimeoutMs
-                           << " ms: " << result.message;
+  GYRE_LOG_EVERY(WARNING, 10) << "the state of " << QuotedForLog(call.request.key.ToString())
+                              << " could not be reached within " << kRetryTimeoutMs
+                              << " ms: " << result.message;
   // To the caller, an unknown partition would mean that the topic is gone.
   result.error = ErrorCode::kCoordinatorNotAvailable;
   call.done(std::move(result));

@@ -63,6 +63,7 @@ gyre_cc_library(
         ":batch_producer",
         ":dead_letter_batch",
         "//engine/base:clock",
+        "//engine/base:limited_log",
         "//engine/base:ref_ptr",
         "//engine/broker/api:broker_services",
         "//engine/broker/config:broker_config",

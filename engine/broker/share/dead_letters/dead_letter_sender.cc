@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
+#include "engine/base/limited_log.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/config/topic_config.h"
@@ -223,7 +224,7 @@ void DeadLetterSender::Produce(JobPtr job, const DeadLetterValues& values, const
           return GiveUp(std::move(job), WhyLettersFailed(error));
         }
         if (batch.uncopied_count > 0) {
-          LOG_EVERY_T(WARNING, 10)
+          GYRE_LOG_EVERY(WARNING, 10)
               << batch.uncopied_count << " dead letters " << job->route
               << " lack key and value: the records are gone or unreadable, or "
                  "exceed the dead-letter topic's max.message.bytes or segment.bytes";
@@ -252,10 +253,10 @@ void DeadLetterSender::Retry(JobPtr job, absl::string_view why) {
 void DeadLetterSender::GiveUp(JobPtr job, absl::string_view why) {
   int64_t count = 0;
   for (const DeadLetterRange& each : job->ranges) count += each.last_offset - each.first_offset + 1;
-  LOG_EVERY_T(ERROR, 10) << "share group " << absl::CHexEscape(job->key.group_id) << " loses "
-                         << count << " dead letters " << job->route << ", for offsets between "
-                         << job->ranges.front().first_offset << " and "
-                         << job->ranges.back().last_offset << ": " << why;
+  GYRE_LOG_EVERY(ERROR, 10) << "share group " << absl::CHexEscape(job->key.group_id) << " loses "
+                            << count << " dead letters " << job->route << ", for offsets between "
+                            << job->ranges.front().first_offset << " and "
+                            << job->ranges.back().last_offset << ": " << why;
   {
     MutexLock lock(mutex_);
     counts_.lost += count;

@@ -10,6 +10,7 @@ gyre_cc_library(
     srcs = ["batch_run.cc"],
     hdrs = ["batch_run.h"],
     deps = [
+        "//engine/base:limited_log",
         "//engine/broker/share/partition:share_partition_messages",
         "//engine/fs:file",
         "//engine/fs:file_slice",
@@ -37,6 +38,7 @@ gyre_cc_library(
         ":share_leader_counts",
         "//engine/base:clock",
         "//engine/base:intrusive_list",
+        "//engine/base:limited_log",
         "//engine/base:ref_ptr",
         "//engine/broker/coordinator:coordinator_memory",
         "//engine/broker/coordinator:quoted_for_log",
@@ -102,6 +104,7 @@ gyre_cc_library(
     hdrs = ["share_sessions.h"],
     deps = [
         "//engine/base:intrusive_list",
+        "//engine/base:limited_log",
         "//engine/base:uuid",
         "//engine/broker/coordinator:coordinator_memory",
         "//engine/broker/coordinator:quoted_for_log",

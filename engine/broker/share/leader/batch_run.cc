@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "engine/base/limited_log.h"
 #include "engine/record/legacy_message.h"
 #include "engine/record/record_batch.h"
 #include "engine/storage/index/aborted_transactions.h"
@@ -68,7 +69,7 @@ BatchRun WalkBatchHeaders(const PartitionLog& log, const BatchRunLimits& limits)
     count += run.end_offset - std::max(first_offset, limits.from_offset);
   }
   if (run.batches.empty() && !cursor.status().ok()) {
-    LOG_EVERY_N(ERROR, 100) << cursor.status();
+    GYRE_LOG_EVERY(ERROR, 10) << cursor.status();
     run.error = ErrorCode::kKafkaStorageError;
   }
   MarkAbortedBatches(log.aborted_transactions(), transactional, run);

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/share/leader/loaded_share_partition.h"
 #include "engine/storage/log/partition_log.h"
-#include "glog/logging.h"
 
 namespace gyre {
 namespace {
@@ -41,9 +41,9 @@ bool OutdatesLoadedState(ErrorCode code) {
 
 void LogStateFailure(const char* action, absl::string_view group_id, const Partition& partition,
                      const ShareStateResult& result) {
-  LOG_EVERY_T(WARNING, 10) << "share group " << QuotedForLog(group_id) << " cannot " << action
-                           << " its state of " << partition.topic_partition().ToString() << ": "
-                           << ErrorCodeName(result.error) << ". " << result.message;
+  GYRE_LOG_EVERY(WARNING, 10) << "share group " << QuotedForLog(group_id) << " cannot " << action
+                              << " its state of " << partition.topic_partition().ToString() << ": "
+                              << ErrorCodeName(result.error) << ". " << result.message;
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "glog/logging.h"
 
@@ -24,9 +25,10 @@ bool MayHavePartitions(const ShareSession& session, int64_t count,
                        const CoordinatorMemory& memory) {
   const int64_t max_count = memory.share_bytes() / 8 / kShareSessionPartitionBytes;
   if (count <= max_count) return true;
-  LOG_EVERY_T(WARNING, 10) << "a share session of group " << QuotedForLog(session.group_id)
-                           << " is refused, because it names more than " << max_count
-                           << " partitions; subscribe to fewer topics, or raise memory_limit_bytes";
+  GYRE_LOG_EVERY(WARNING, 10)
+      << "a share session of group " << QuotedForLog(session.group_id)
+      << " is refused, because it names more than " << max_count
+      << " partitions; subscribe to fewer topics, or raise memory_limit_bytes";
   return false;
 }
 
@@ -42,10 +44,10 @@ ShareSession* ShareSessions::TryOpen(const ShareSessionKey& key, uint32_t& close
   if (ShareSession* const old = Find(key)) {
     Remove(*old);
   } else if (count() >= max_sessions_) {
-    LOG_EVERY_T(WARNING, 10) << "a member of share group " << QuotedForLog(key.group_id)
-                             << " gets no share session, because this broker has " << count()
-                             << "; run fewer share consumers, or raise "
-                                "group_share_max_share_sessions";
+    GYRE_LOG_EVERY(WARNING, 10) << "a member of share group " << QuotedForLog(key.group_id)
+                                << " gets no share session, because this broker has " << count()
+                                << "; run fewer share consumers, or raise "
+                                   "group_share_max_share_sessions";
     return nullptr;
   } else if (!HasRoomFor(key.group_id, kShareSessionBytes)) {
     return nullptr;
@@ -65,7 +67,7 @@ ShareSession* ShareSessions::TryOpen(const ShareSessionKey& key, uint32_t& close
 bool ShareSessions::HasRoomFor(absl::string_view group_id, int64_t bytes) const {
   // Anybody who may read a group can open sessions, so they leave room for offsets and for locks.
   if (memory_.HasRoomFor(bytes + memory_.share_bytes() / 8)) return true;
-  LOG_EVERY_T(WARNING, 10)
+  GYRE_LOG_EVERY(WARNING, 10)
       << "a share session of group " << QuotedForLog(group_id)
       << " is refused, because groups take " << memory_.used_bytes() << " of "
       << memory_.share_bytes() << " bytes, with " << partition_count_

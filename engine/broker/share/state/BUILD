@@ -60,6 +60,7 @@ gyre_cc_library(
         ":share_state",
         ":share_state_messages",
         ":state_merge",
+        "//engine/base:limited_log",
         "//engine/base:uuid",
         "//engine/broker/config:group_config",
         "//engine/broker/coordinator:coordinator_memory",

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/limited_log.h"
 #include "engine/broker/coordinator/quoted_for_log.h"
 #include "engine/broker/share/state/share_records.h"
 #include "engine/broker/share/state/state_merge.h"
@@ -309,9 +310,9 @@ void ShareStateTable::SnapshotFrom(const SharePartitionKey& first, Offset start_
   for (size_t bytes = 0; entry != entries_.end() && bytes < kSnapshotSliceBytes; ++entry) {
     const size_t range_count = entry->second.state.ranges.size();
     if (!FitsRecord(entry->first, range_count)) {
-      LOG_EVERY_T(WARNING, 600) << "the state of " << QuotedForLog(entry->first.ToString())
-                                << " does not fit into a record, so __share_group_state keeps "
-                                   "growing; raise that topic's max.message.bytes";
+      GYRE_LOG_EVERY(WARNING, 600) << "the state of " << QuotedForLog(entry->first.ToString())
+                                   << " does not fit into a record, so __share_group_state keeps "
+                                      "growing; raise that topic's max.message.bytes";
       return;
     }
     bytes += MaxShareRecordBytes(entry->first, range_count);

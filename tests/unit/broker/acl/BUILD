@@ -69,9 +69,9 @@ gyre_cc_library(
         "//proto:fetch",
         "//proto/wire:error_code",
         "//tests/integration:counting_allocator",
+        "//tests/unit/base:log_text",
         "//tests/unit/broker:topics_test_util",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
         "//tools/third_party:gtest",
     ],
 )

@@ -18,13 +18,13 @@
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/security/acl/acl.h"
 #include "engine/network/request/login.h"
-#include "glog/logging.h"
 #include "gtest/gtest.h"
 #include "proto/create_acls.h"
 #include "proto/delete_acls.h"
 #include "proto/fetch.h"
 #include "proto/wire/error_code.h"
 #include "tests/integration/counting_allocator.h"
+#include "tests/unit/base/log_text.h"
 #include "tests/unit/broker/topics_test_util.h"
 
 namespace gyre {
@@ -93,21 +93,6 @@ int64_t AllocationsOf(Function function) {
   function();
   return count.Stop();
 }
-
-class LogText : private google::LogSink {
- public:
-  LogText() { google::AddLogSink(this); }
-  ~LogText() override { google::RemoveLogSink(this); }
-  // The lines since the last call.
-  std::string Take() { return std::exchange(text_, ""); }
-
- private:
-  void send(google::LogSeverity, const char*, const char*, int, const google::LogMessageTime&,
-            const char* message, size_t size) override {
-    text_.append(message, size).append("\n");
-  }
-  std::string text_;
-};
 
 // Begins with the topic "t", and with the super user as the client.
 class AclBrokerTest : public TopicsTest {
