@@ -53,18 +53,19 @@ constexpr size_t kSmallBytes = 128;  // of an acknowledgement and of a fetch
 // gyred syncs a segment after this many bytes of all partitions.
 constexpr size_t kSyncAllBytes = 192 << 20;
 
+// The expected number of partitions that the random keys of a request reach.
+size_t ExpectedBatchCount(size_t record_count, size_t partition_count) {
+  const auto partitions = static_cast<double>(partition_count);
+  const double miss_chance = std::pow(1 - 1 / partitions, static_cast<double>(record_count));
+  return static_cast<size_t>(std::lround(partitions * (1 - miss_chance)));
+}
+
 // The load of one leader.
 struct Shape {
   size_t request_count;
   size_t record_count;  // of a request
   size_t partition_count;
-
-  // The expected number of partitions that a request's random keys reach.
-  size_t batch_count = [this] {
-    const auto partitions = static_cast<double>(partition_count);
-    const double miss_chance = std::pow(1 - 1 / partitions, static_cast<double>(record_count));
-    return static_cast<size_t>(std::lround(partitions * (1 - miss_chance)));
-  }();
+  size_t batch_count;  // of a request
 
   size_t batch_bytes() const {
     return batch::kHeaderBytes + record_count * kRecordBytes / batch_count;
@@ -241,10 +242,13 @@ void Run() {
   files.rlim_cur = files.rlim_max;
   setrlimit(RLIMIT_NOFILE, &files);
   const auto count = static_cast<size_t>(FLAGS_brokers);
+  const size_t records_of_request = (kRecordsOfPeriod + count / 2) / count;
+  const size_t partition_count = static_cast<size_t>(FLAGS_partitions) / count;
   const Shape shape = {
       .request_count = static_cast<size_t>(std::max(FLAGS_seconds * 1e9 / kPeriodNs, 1.0)),
-      .record_count = (kRecordsOfPeriod + count / 2) / count,
-      .partition_count = static_cast<size_t>(FLAGS_partitions) / count};
+      .record_count = records_of_request,
+      .partition_count = partition_count,
+      .batch_count = ExpectedBatchCount(records_of_request, partition_count)};
   std::deque<Replica> replicas;
   for (size_t i = 0; i < count * count; ++i) replicas.emplace_back(shape);
   const int listener = Listen("everyday_loop", 0, "reno");
