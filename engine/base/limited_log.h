@@ -2,8 +2,8 @@
 //
 //   GYRE_LOG_EVERY(WARNING, 10) << "…";
 //
-// Each statement logs its first line, and then at most one line in that many seconds. A line ends
-// with the number of lines that were held back before it, whose operands were not evaluated.
+// Each statement has a LogEvery that passes the first line, and then one line in that many seconds.
+// The operands of the other lines are not evaluated. The next line says how many were held back.
 //
 // glog's LOG_EVERY_T logs nothing until the machine has been up for the interval. Its LOG_EVERY_N
 // floods the log under load, and hides the second of two rare events.

@@ -7,6 +7,7 @@ import shlex
 import signal
 import socket
 import subprocess
+import sys
 import time
 from pathlib import Path
 
@@ -254,8 +255,10 @@ def a_refused_request_is_named_in_the_log(binary, scratch):
 
 def a_repeatable_warning_is_logged_on_a_machine_that_has_just_booted(binary, scratch):
     just_booted = ["unshare", "--time", f"--monotonic=-{int(time.monotonic())}"]
-    if run_command([*just_booted, "true"], ok=False)[0] != 0:
-        raise Skip("a time namespace needs a privileged user")
+    # Older kernels put only a child into the namespace, and then let the parent start no thread.
+    probe = f"import time; assert time.monotonic() < {time.monotonic()}"
+    if run_command([*just_booted, sys.executable, "-c", probe], ok=False)[0] != 0:
+        raise Skip("a time namespace needs a privileged user, and a kernel that enters it at exec")
     script = Path(scratch, "just-booted.sh")
     script.write_text(f'#!/bin/sh\nexec {shlex.join([*just_booted, os.path.abspath(binary)])} "$@"\n')
     script.chmod(0o755)

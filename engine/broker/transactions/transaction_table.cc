@@ -292,8 +292,8 @@ void TransactionTable::OnEntryDue(Entry& entry) {
     GYRE_LOG_EVERY(WARNING, 1) << "the transaction of " << QuotedForLog(entry.id)
                                << " is aborted, because it has been open for "
                                << entry.metadata.timeout_ms
-                               << " ms; if the producer still runs, let "
-                               << "it commit sooner or raise its transaction.timeout.ms";
+                               << " ms; if the producer still runs, let it commit sooner or raise "
+                                  "its transaction.timeout.ms";
     Store(entry,
           AfterFence(entry.metadata, context_.feature_level(), context_.host.wall_time_ms()));
   }

@@ -206,7 +206,7 @@ void ProducerState::FitBudget() {
                                   reported_count_ - open_count_ - ProducerBudget::kMinShare);
   // The search passes the open transactions too, so it has to be worth their number.
   if (excess <= open_count_ / 8) return;
-  GYRE_LOG_EVERY(WARNING, 10)
+  GYRE_LOG_EVERY(WARNING, 600)
       << "a partition forgets the oldest " << excess << " of its " << reported_count_
       << " idempotent producers, whose retries would now be stored twice; "
          "let clients reuse their producers, or raise --max_producer_states";

@@ -103,11 +103,11 @@ void TransactionIndex::Add(const AbortedTransaction& transaction) {
   first_unsaved_offset_ = std::min(first_unsaved_offset_, transaction.last_offset);
   SetCount(count_ + 1);
   if (budget_ == nullptr || budget_->abort_count() < budget_->max_aborts() / 2) return;
-  GYRE_LOG_EVERY(WARNING, 10) << "the partitions hold " << budget_->abort_count()
-                              << " aborted transactions, " << count_ << " of them in "
-                              << location_.directory << "; new transactions are refused at "
-                              << budget_->max_aborts()
-                              << ". Shorten the retention, or raise --max_producer_states";
+  GYRE_LOG_EVERY(WARNING, 600) << "the partitions hold " << budget_->abort_count()
+                               << " aborted transactions, " << count_ << " of them in "
+                               << location_.directory << "; new transactions are refused at "
+                               << budget_->max_aborts()
+                               << ". Shorten the retention, or raise --max_producer_states";
 }
 
 absl::Status TransactionIndex::Save() {

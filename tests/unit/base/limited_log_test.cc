@@ -12,7 +12,7 @@
 namespace gyre {
 namespace {
 
-TEST(LimitedLogTest, ALineEndsWithTheNumberOfLinesThatWereHeldBack) {
+TEST(LimitedLogTest, TheNextLineFollowsTheIntervalAndCountsTheLinesHeldBack) {
   LogText log;
   int line_count = 0;
   // Returns the number of calls before the call that logged.
@@ -24,9 +24,11 @@ TEST(LimitedLogTest, ALineEndsWithTheNumberOfLinesThatWereHeldBack) {
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }
   };
+  const auto began = std::chrono::steady_clock::now();
   log_one_line();
   log.Take();
   const uint64_t held_back_count = log_one_line();
+  EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::seconds(1));
   EXPECT_EQ(log.Take(), "line 2" + HeldBackSuffix(held_back_count) + "\n");
 }
 

@@ -200,8 +200,8 @@ void ConsumerGroup::ResolveRegex(const ConsumerMember& member, const HeartbeatSe
   if (record.size_bytes() > context_.host.max_record_bytes()) {
     GYRE_LOG_EVERY(ERROR, 10) << "group " << QuotedForLog(id_) << " ignores the " << topics.size()
                               << " matches of " << QuotedForLog(regex)
-                              << ", which do not fit into a "
-                              << "record; raise max.message.bytes of " << kOffsetsTopicName;
+                              << ", which do not fit into a record; raise max.message.bytes of "
+                              << kOffsetsTopicName;
     return;
   }
   const int64_t added_bytes =

@@ -34,7 +34,6 @@ gyre_cc_library(
         "//engine/broker/metadata:topic_name",
         "//proto/wire:codec",
         "//tools/third_party:absl",
-        "//tools/third_party:glog",
     ],
 )
 

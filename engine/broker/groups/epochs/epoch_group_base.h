@@ -27,7 +27,6 @@
 #include "engine/broker/groups/group_context.h"
 #include "engine/broker/metadata/metadata_image.h"
 #include "engine/broker/metadata/topic_name.h"
-#include "glog/logging.h"
 #include "proto/wire/reader.h"
 
 namespace gyre {
