@@ -251,19 +251,22 @@ def a_replay_that_finds_no_room_is_finished_when_a_deletion_makes_room(binary, s
         check_equal(power_cut.aside_files(volume.outside("data")), [], "records set aside")
 
 
-def appends_that_find_no_room_log_one_line_in_ten_seconds(binary, scratch):
+def writes_that_find_no_room_log_one_line_in_ten_seconds(binary, scratch):
     # Without a reserve the writes themselves fail, as they do when another program has just filled the disk.
     with (SmallVolume(scratch, 16) as volume, volume.broker(binary, "--log_min_free_bytes=0") as server,
           Client(server.port) as client):
         calls.create_topic(client, "t")
+        calls.await_coordinator(client)
         volume.take_blocks()
         began = time.monotonic()
         for _ in range(500):
             check_equal(client.produce("t", 0, LARGE_BATCH)[0], KAFKA_STORAGE_ERROR, "the error of a full disk")
+        for number in range(10):
+            client.call("OffsetCommit", 8, **calls.commit_fields("t", {0: 0}, f"group-{number}"))
         volume.give_back()
         check_equal(server.stop(), 0, "exit code")
-        line_count = server.stderr().count("append refused")
-        check(1 <= line_count <= 1 + (time.monotonic() - began) / 10, f"{line_count} lines name the refusal")
+        for text in "append refused", "a write failed":
+            server.check_limited_line(text, began)
 
 
 def commits_and_config_changes_leave_half_of_the_reserve(binary, scratch):
@@ -375,7 +378,7 @@ ALL = [
     a_partition_moves_off_a_full_volume_and_not_back_without_room,
     a_small_replay_on_a_full_volume_is_served_at_once,
     a_replay_that_finds_no_room_is_finished_when_a_deletion_makes_room,
-    appends_that_find_no_room_log_one_line_in_ten_seconds,
+    writes_that_find_no_room_log_one_line_in_ten_seconds,
     commits_and_config_changes_leave_half_of_the_reserve,
     snapshots_of_many_producers_stay_small_beside_the_records,
     a_topic_in_the_lower_layer_of_an_overlay_is_deleted_and_made_again,

@@ -96,6 +96,11 @@ class Gyred:
         with open(self.stderr_path, errors="replace") as file:
             return file.read()
 
+    def check_limited_line(self, text, began):
+        """The log has `text`, but only once for each ten seconds since the monotonic time `began`."""
+        count = self.stderr().count(text)
+        check(1 <= count <= 1 + (time.monotonic() - began) / 10, f"{count} lines have `{text}`")
+
     def alive(self): return self.process.poll() is None
 
     def stop(self, timeout=30):

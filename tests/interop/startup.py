@@ -11,6 +11,7 @@ import sys
 import time
 from pathlib import Path
 
+import calls
 import kafka_wire
 from harness import Gyred, Skip, check, check_equal, pause, run_command
 from limited import launcher
@@ -253,6 +254,21 @@ def a_refused_request_is_named_in_the_log(binary, scratch):
         check_equal(server.stop(), 0, "exit code")
 
 
+def a_group_that_cannot_be_stored_logs_one_line_in_ten_seconds(binary, scratch):
+    server = Gyred(binary, os.path.join(scratch, "large-group"), ["--group_initial_rebalance_delay_ms=0"])
+    large = bytes(600_000)
+    with server, Client(server.port) as client:
+        calls.await_coordinator(client)
+        began = time.monotonic()
+        for number in range(3):
+            group = f"group-{number}"
+            fields = calls.join_fields(group, "t", protocols=[dict(name="range", metadata=large)])
+            member = calls.membership(group, calls.succeeded(client.call("JoinGroup", 3, **fields)))
+            client.call("SyncGroup", 2, **member, assignments=[dict(member_id=member["member_id"], assignment=large)])
+        check_equal(server.stop(), 0, "exit code")
+        server.check_limited_line("cannot be stored", began)
+
+
 def a_repeatable_warning_is_logged_on_a_machine_that_has_just_booted(binary, scratch):
     just_booted = ["unshare", "--time", f"--monotonic=-{int(time.monotonic())}"]
     # Older kernels put only a child into the namespace, and then let the parent start no thread.
@@ -492,6 +508,7 @@ ALL = [
     a_full_disk_at_start_is_one_line,
     a_newer_directory_format_is_refused,
     a_refused_request_is_named_in_the_log,
+    a_group_that_cannot_be_stored_logs_one_line_in_ten_seconds,
     a_repeatable_warning_is_logged_on_a_machine_that_has_just_booted,
     sigterm_drains_and_ends_with_zero,
     a_hangup_drains_unless_it_is_ignored,

@@ -63,6 +63,7 @@ gyre_cc_library(
         ":shard_writer",
         ":state_machine",
         "//engine/base:clock",
+        "//engine/base:limited_log",
         "//engine/base:status_macros",
         "//engine/broker/journal:journal_reader",
         "//engine/broker/partitions:partition",

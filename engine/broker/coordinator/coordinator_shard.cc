@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
 #include "engine/concurrent/blocking.h"
 #include "glog/logging.h"
@@ -174,7 +175,8 @@ void CoordinatorShard::TakeTurn() {
   transactions_.ForgetWritten();
   if (news.must_stop) Stop();
   if (news.failed_count > 0 && machine_ != nullptr) {
-    LOG(WARNING) << name() << ": a write failed; the coordinator goes back to the state in its log";
+    GYRE_LOG_EVERY(WARNING, 10)
+        << name() << ": a write failed; the coordinator goes back to the state in its log";
     Unload(Phase::kWaiting, now_ms + kPauseAfterFailedWriteMs);
   }
   if (load_at_ms_ <= now_ms && !writer_.has_batches_in_flight()) {

@@ -10,11 +10,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/limited_log.h"
 #include "engine/broker/groups/classic_group.h"
 #include "engine/broker/groups/group_records.h"
 #include "engine/broker/groups/log_words.h"
 #include "engine/broker/metadata/topic_name.h"
-#include "glog/logging.h"
 #include "proto/consumer_protocol_assignment.h"
 #include "proto/group_metadata_record.h"
 #include "proto/wire/array.h"
@@ -75,10 +75,10 @@ bool ClassicGroup::TryStore() {
   const std::string key = EncodeGroupKey(id_);
   const std::string value = EncodeGroupValue(stored);
   if (key.size() + value.size() > context_.host.max_record_bytes()) {
-    LOG(ERROR) << "group " << QuotedForLog(id_) << " cannot be stored: its members take "
-               << key.size() + value.size() << " bytes, and a record holds "
-               << context_.host.max_record_bytes() << "; raise max.message.bytes of "
-               << kOffsetsTopicName;
+    GYRE_LOG_EVERY(ERROR, 10) << "group " << QuotedForLog(id_)
+                              << " cannot be stored: its members take " << key.size() + value.size()
+                              << " bytes, and a record holds " << context_.host.max_record_bytes()
+                              << "; raise max.message.bytes of " << kOffsetsTopicName;
     return false;
   }
   context_.host.Write(key, value);
