@@ -36,9 +36,11 @@ def make_cgroup(controller, setting_v1, setting_v2):
     return None
 
 
-def launcher(script, binary, preparation):
-    """Writes a script that runs a shell command and then becomes `binary`. Returns the script's path."""
-    Path(script).write_text(f'#!/bin/sh\n{preparation} || exit\nexec {shlex.quote(os.path.abspath(binary))} "$@"\n')
+def launcher(script, binary, preparation="true", prefix=()):
+    """Writes a script that runs a shell command and then becomes `binary`, through the command `prefix` if there is
+    one. Returns the script's path."""
+    command = shlex.join([*prefix, os.path.abspath(binary)])
+    Path(script).write_text(f'#!/bin/sh\n{preparation} || exit\nexec {command} "$@"\n')
     Path(script).chmod(0o755)
     return script
 

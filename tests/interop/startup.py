@@ -3,7 +3,6 @@ import contextlib
 import os
 import re
 import resource
-import shlex
 import signal
 import socket
 import subprocess
@@ -275,10 +274,8 @@ def a_repeatable_warning_is_logged_on_a_machine_that_has_just_booted(binary, scr
     probe = f"import time; assert time.monotonic() < {time.monotonic()}"
     if run_command([*just_booted, sys.executable, "-c", probe], ok=False)[0] != 0:
         raise Skip("a time namespace needs a privileged user, and a kernel that enters it at exec")
-    script = Path(scratch, "just-booted.sh")
-    script.write_text(f'#!/bin/sh\nexec {shlex.join([*just_booted, os.path.abspath(binary)])} "$@"\n')
-    script.chmod(0o755)
-    with Gyred(str(script), os.path.join(scratch, "just-booted")) as server, Client(server.port) as client:
+    script = launcher(os.path.join(scratch, "just-booted.sh"), binary, prefix=just_booted)
+    with Gyred(script, os.path.join(scratch, "just-booted")) as server, Client(server.port) as client:
         client.call("ListTransactions", 2, transactional_id_pattern="(")
         check_equal(server.stop(), 0, "exit code")
         check("ListTransactions is refused" in server.stderr(), "no line names the refusal")

@@ -1,11 +1,10 @@
 """A file system of a test's own. The mount lies in a private namespace, and so cannot outlive the test."""
-import os
-import shlex
 import shutil
 import subprocess
 from pathlib import Path
 
 from harness import Skip, run_command
+from limited import launcher
 
 
 def make_ext4(image, size, *options):
@@ -43,11 +42,7 @@ class Volume:
 
     def enter(self, binary):
         """Returns a program that runs `binary` where the volume is mounted."""
-        script = self.path.with_name(self.path.name + ".sh")
-        command = shlex.join(["nsenter", f"--mount=/proc/{self.holder.pid}/ns/mnt", os.path.abspath(binary)])
-        script.write_text(f'#!/bin/sh\nexec {command} "$@"\n')
-        script.chmod(0o755)
-        return str(script)
+        return launcher(f"{self.path}.sh", binary, prefix=["nsenter", f"--mount=/proc/{self.holder.pid}/ns/mnt"])
 
 
 class Overlay(Volume):
