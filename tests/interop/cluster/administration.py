@@ -157,7 +157,8 @@ def the_controller_judges_the_principal_and_the_address_of_a_client(cluster):
         succeeded(cluster[2].call("CreateAcls", 3, creations=[acl])["results"][0])
     allow_creation("from-here", "127.0.0.1")
     allow_creation("from-elsewhere", "127.0.0.2")
-    check_equal(len(await_equal(cluster, "DescribeAcls", 3, **ALL_ACLS)["resources"]), 2, "resources with ACLs")
+    # Both brokers may lag behind the controller by the same record.
+    wait_until(lambda: len(await_equal(cluster, "DescribeAcls", 3, **ALL_ACLS)["resources"]) == 2, "both ACLs")
     with add_user(cluster, "stranger") as stranger:
         names = ("from-here", "from-elsewhere", "forbidden")
         created = stranger.call("CreateTopics", 7, topics=[new_topic(name) for name in names])["topics"]
