@@ -112,7 +112,7 @@ bool Lz4ExpandsQuickly(absl::string_view payload) {
 bool ZstdExpandsQuickly(absl::string_view payload) {
   const std::optional<ZstdFrame> frame = MeasureZstdFrame(payload);
   return frame.has_value() && frame->size_bytes == payload.size() &&
-         (!frame->has_content_size || frame->window_bytes <= kQuickExpansionBytes) &&
+         (!frame->content_bytes.has_value() || frame->window_bytes <= kQuickExpansionBytes) &&
          frame->max_content_bytes <= kQuickExpansionBytes;
 }
 
@@ -239,6 +239,16 @@ absl::StatusOr<absl::string_view> Decompressor::NextChunk() {
   contexts_->expanded_bytes += std::ssize(*chunk);
   if (!CodecScope::TryExpand(std::ssize(*chunk))) return status_ = BeyondWork(codec_);
   return chunk;
+}
+
+absl::StatusOr<std::string> Decompressor::ReadAll() {
+  std::string all;
+  while (true) {
+    const absl::StatusOr<absl::string_view> chunk = NextChunk();
+    if (!chunk.ok()) return chunk.status();
+    if (chunk->empty()) return all;
+    all.append(chunk->data(), chunk->size());
+  }
 }
 
 absl::StatusOr<absl::string_view> Decompressor::NextGzip() {
@@ -389,7 +399,7 @@ absl::Status Decompressor::BeginZstdFrame() {
     return Damaged(codec_, "consumers can't read a window above 128 MiB");
   const int64_t max_bytes = CodecScope::MaxLeasedBytes();
   auto needed_bytes = static_cast<int64_t>(frame->window_bytes);
-  if (!frame->has_content_size) {
+  if (!frame->content_bytes.has_value()) {
     needed_bytes =
         std::min(needed_bytes, std::max<int64_t>(frame->max_content_bytes, ZSTD_BLOCKSIZE_MAX));
   } else if (needed_bytes > max_bytes) {
@@ -398,6 +408,10 @@ absl::Status Decompressor::BeginZstdFrame() {
   const int64_t window_bytes = std::min(needed_bytes, max_bytes);
   // The wait for a larger lease gives the present lease back.
   if (needed_bytes > contexts_->zstd_window_bytes) contexts_->FreeZstd();
+  // libzstd refuses a match beyond its buffer, not one beyond the window, and a consumer's buffer
+  // has the size for this frame alone.
+  if (needed_bytes < contexts_->zstd_window_bytes && frame->may_exceed_window())
+    contexts_->FreeZstd();
   if (!contexts_->lease.TryCover(window_bytes)) return BeyondMemory(codec_);
   contexts_->zstd_window_bytes = std::max(contexts_->zstd_window_bytes, needed_bytes);
   if (contexts_->zstd == nullptr) {
@@ -406,6 +420,7 @@ absl::Status Decompressor::BeginZstdFrame() {
   }
   ZSTD_DCtx_reset(contexts_->zstd, ZSTD_reset_session_only);
   started_ = frame_open_ = true;
+  zstd_left_bytes_ = frame->content_bytes;
   if (is_legacy || std::cmp_equal(window_bytes, frame->window_bytes)) return absl::OkStatus();
   const auto head = ZstdHeadWithWindow(input_, static_cast<uint64_t>(window_bytes));
   input_.remove_prefix(head.size());
@@ -437,6 +452,13 @@ absl::StatusOr<absl::string_view> Decompressor::NextZstd() {
       return BeyondMemory(codec_);
     }
     if (result == 0) frame_open_ = false;
+    // libzstd does not check the content size of a stream that ends with an empty block.
+    if (zstd_left_bytes_.has_value()) {
+      if (out.pos > *zstd_left_bytes_) return Damaged(codec_, "more content than announced");
+      *zstd_left_bytes_ -= out.pos;
+      // Java's reader takes less content; librdkafka refuses it.
+      if (!frame_open_ && *zstd_left_bytes_ > 0) is_read_by_all_ = false;
+    }
     if (out.pos > 0) return absl::string_view(window, out.pos);
     if (frame_open_ && in.pos == 0) return Damaged(codec_, "cut short");
   }
@@ -446,13 +468,7 @@ absl::StatusOr<std::string> Decompress(Codec codec, absl::string_view payload,
                                        int64_t limit_bytes) {
   Decompressor decompressor;
   decompressor.Start(codec, payload, limit_bytes);
-  std::string all;
-  while (true) {
-    const absl::StatusOr<absl::string_view> chunk = decompressor.NextChunk();
-    if (!chunk.ok()) return chunk.status();
-    if (chunk->empty()) return all;
-    all.append(chunk->data(), chunk->size());
-  }
+  return decompressor.ReadAll();
 }
 
 namespace {

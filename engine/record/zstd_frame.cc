@@ -37,7 +37,7 @@ ZstdFrame TakeZstdHeader(absl::string_view& rest, uint64_t descriptor) {
   const size_t field_bytes = content_size_bytes[descriptor >> 6];
   if (field_bytes == 0) return {.window_bytes = window_bytes};
   const uint64_t content_bytes = TakeNumber(rest, field_bytes) + (field_bytes == 2 ? 256 : 0);
-  return {.has_content_size = true, .window_bytes = std::min(window_bytes, content_bytes)};
+  return {.content_bytes = content_bytes, .window_bytes = std::min(window_bytes, content_bytes)};
 }
 
 }  // namespace
@@ -47,13 +47,15 @@ std::optional<ZstdFrame> MeasureZstdFrame(absl::string_view payload) {
   absl::string_view rest = payload.substr(kZstdMagic.size());
   const uint64_t descriptor = TakeNumber(rest, 1);
   ZstdFrame frame = TakeZstdHeader(rest, descriptor);
+  const auto max_block_bytes =
+      static_cast<uint32_t>(std::min<uint64_t>(frame.window_bytes, ZSTD_BLOCKSIZE_MAX));
   for (bool is_last = false; !is_last;) {
     if (rest.size() < kZstdBlockHeaderBytes) return std::nullopt;
     const auto header = static_cast<uint32_t>(TakeNumber(rest, kZstdBlockHeaderBytes));
     is_last = (header & 1) != 0;
     const auto type = static_cast<ZstdBlock>(header >> 1 & 3);
     const uint32_t size_bytes = header >> 3;
-    frame.max_content_bytes += type == ZstdBlock::kCompressed ? ZSTD_BLOCKSIZE_MAX : size_bytes;
+    frame.max_content_bytes += type == ZstdBlock::kCompressed ? max_block_bytes : size_bytes;
     size_t stored_bytes = type == ZstdBlock::kRepeatedByte ? 1 : size_bytes;
     if (is_last && (descriptor & kZstdChecksum) != 0) stored_bytes += 4;
     if (rest.size() < stored_bytes) return std::nullopt;

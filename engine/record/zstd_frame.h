@@ -14,9 +14,13 @@ namespace gyre {
 
 struct ZstdFrame {
   size_t size_bytes = 0;
-  bool has_content_size = false;
-  uint64_t window_bytes = 0;      // as announced, but at most the content size
-  int64_t max_content_bytes = 0;  // of intact blocks
+  std::optional<uint64_t> content_bytes;  // as announced
+  uint64_t window_bytes = 0;              // as announced, but at most the content size
+  int64_t max_content_bytes = 0;          // of intact blocks
+
+  bool may_exceed_window() const {
+    return content_bytes.value_or(max_content_bytes) > window_bytes;
+  }
 };
 
 // Empty unless `payload` begins with a whole frame of blocks. The blocks are not opened.

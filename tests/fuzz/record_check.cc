@@ -55,6 +55,23 @@ void CheckQuickExpansion(const RecordBatchView& view) {
       Decompress(view.codec(), view.payload(), kQuickExpansionBytes).status()));
 }
 
+// The validator keeps its decompressor, and a consumer does not. True if the payload is intact.
+bool CheckUsedDecompressor(const RecordBatchView& view) {
+  constexpr int64_t kLimitBytes = 4 << 20;
+  // An empty frame that leaves libzstd with the buffers for a window of 128 KiB.
+  constexpr absl::string_view kEarlierFrame("\x28\xb5\x2f\xfd\0\x38\1\0\0", 9);
+  Decompressor used;
+  used.Start(Codec::kZstd, kEarlierFrame);
+  CHECK(used.ReadAll().ok());
+  used.Start(view.codec(), view.payload(), kLimitBytes);
+  const absl::StatusOr<std::string> actual = used.ReadAll();
+  const absl::StatusOr<std::string> expected =
+      Decompress(view.codec(), view.payload(), kLimitBytes);
+  CHECK_EQ(actual.ok(), expected.ok()) << actual.status() << expected.status();
+  CHECK(!expected.ok() || *actual == *expected);
+  return expected.ok();
+}
+
 // A topic's compression.type changes no record of a valid batch.
 void CheckRecompression(absl::string_view bytes, absl::string_view records) {
   const RecordBatchView sent(bytes);
@@ -78,12 +95,15 @@ bool CheckRecords(absl::string_view input) {
   std::string stored = BatchAround(attributes, count, input.substr(kPrefix));
   CheckAsReplicated(stored + std::string(input));
   CheckQuickExpansion(RecordBatchView(stored));
+  const bool is_intact = CheckUsedDecompressor(RecordBatchView(stored));
   ValidationRules rules;
   rules.now_ms = kNow;
   const ValidationResult result = ValidateBatch(stored, rules);
   rules.passes_ordinary_records = false;
   const ValidationResult plain = ValidateBatch(stored, rules);
-  CHECK_EQ(result.message, plain.message);
+  CHECK_EQ(result.ok(), plain.ok());
+  // libzstd names a damaged block after the buffers that it happens to have.
+  if (is_intact) CHECK_EQ(result.message, plain.message);
   CHECK_EQ(result.max_timestamp, plain.max_timestamp);
   CHECK(result.rewritten == plain.rewritten);
   if (!result.ok()) {

@@ -15,6 +15,7 @@ import lz4.frame
 import snappy
 
 import kafka_wire as wire
+import zstd_frames as zstd
 from calls import wait_until
 from clients import consume_lines, consumer, create, take
 from harness import Skip, check, check_equal
@@ -261,6 +262,7 @@ def odd_batches_reach_every_client_whole(port, gyred):
                                                 wire.record(9, b"key", b"value"), count=2)),
         ("gzip members", wire.batch(gzip(records[0]) + gzip(records[1]), count=2, attributes=1)),
         ("xerial streams", wire.batch(streams, count=2, attributes=2)),
+        ("less zstd content than announced", zstd.batch_of(zstd.raw(b"".join(records)), 17, 70_000, count=2)),
         ("stray bytes", wire.batch(b"".join(records), count=2) + b"stray"),
         ("the LogAppendTime bit", wire.batch(b"".join(records), count=2, attributes=8)),
     ]
@@ -287,6 +289,25 @@ def a_damaged_lz4_frame_spoils_no_other(port, gyred):
         for n in range(50):
             check(connection.produce("lz4", 0, damaged)[0] != 0, "a damaged frame was taken")
             check_equal(connection.produce("lz4", 0, good), (0, n), "a good frame after a damaged one")
+
+
+def a_zstd_frame_is_judged_as_a_consumer_reads_it(port, gyred):
+    """A consumer's decompressor is new. The broker's has the buffers of the large frames before."""
+    create(port, "zstd")
+    far_match = bytes([0, 1, 0x54, 0, 12, 0, 0x5b, 0x1b])  # no literals, and 3 bytes from 7,000 bytes back
+    looks_back = (zstd.raw(zstd.record_head(8003)) + zstd.zeros(8000, 1000) +
+                  zstd.block(zstd.COMPRESSED, len(far_match), far_match) + zstd.zeros(1))
+    large = zstd.raw(zstd.record_head(100_000)) + zstd.zeros(100_001, 1000)
+    damaged = {"a match beyond the window": zstd.batch_of(looks_back, window_log=10),
+               "more content than announced": zstd.batch_of(large, window_log=17, content_bytes=70_000)}
+    with wire.Connection(port) as connection:
+        for what, content in list(damaged.items()) * 10:
+            for size in (100_000, 200_000):  # for the network thread, and for a handler thread
+                check_equal(connection.produce("zstd", 0, zstd.zstd_batch(size))[0], 0, "a large frame")
+            check(connection.produce("zstd", 0, content)[0] != 0, f"a frame with {what} was taken")
+        check_equal(connection.produce("zstd", 0, zstd.batch_of(looks_back, window_log=13))[0], 0, "a wider window")
+    check_equal(consume_lines(port, "zstd", "-f", "%S\\n"), [b"100000", b"200000"] * 20 + [b"8003"],
+                "the sizes that kcat read")
 
 
 def batches_cut_or_of_another_magic(port, gyred):
@@ -407,6 +428,7 @@ ALL = [
     damaged_batches_get_kafkas_answers,
     odd_batches_reach_every_client_whole,
     a_damaged_lz4_frame_spoils_no_other,
+    a_zstd_frame_is_judged_as_a_consumer_reads_it,
     batches_cut_or_of_another_magic,
     unknown_topics_partitions_and_offsets,
     a_failed_acks_zero_produce_closes,

@@ -12,12 +12,12 @@ import kafka_wire as wire
 from harness import IS_SANITIZED, Gyred, Skip, check, check_equal, skip_if_sanitized
 from limited import MIB, LimitedGyred
 from messages import Client, Codec, schemas
+from zstd_frames import MAGIC, ZSTD, block, zstd_batch
 
 TOPIC = "t"
 FRAME_BYTES = 8_000_000
 MOST_ITEMS = 49_000  # that the smallest limit admits
 INVALID_COMMIT_OFFSET_SIZE, GROUP_MAX_SIZE_REACHED = 28, 81
-ZSTD = 4
 CONFIG_LISTS = {("CreateTopicsRequest", "topics"), ("DescribeConfigsRequest", "resources")}
 
 
@@ -185,19 +185,6 @@ def a_small_limit_lowers_the_bound_of_fetch_sessions(binary, scratch):
 
 # --- Codecs.
 
-def block(kind, size, content, is_last=False):
-    return struct.pack("<I", size << 3 | kind << 1 | is_last)[:3] + content
-
-
-def zstd_batch(value_bytes, window_log=27):
-    """One record of zeros, in a frame like Java's at level 22: no content size, and a window of 128 MiB."""
-    head = b"\0\0\0" + wire.varint(-1) + wire.varint(value_bytes)
-    head = wire.varint(len(head) + value_bytes + 1) + head
-    runs = [block(1, min(value_bytes - at, 1 << 17), b"\0") for at in range(0, value_bytes, 1 << 17)]
-    frame = b"\x28\xb5\x2f\xfd\0" + bytes([window_log - 10 << 3]) + block(0, len(head), head)
-    return wire.batch(frame + b"".join(runs) + block(0, 1, b"\0", True), count=1, attributes=ZSTD)
-
-
 def produce_errors(port, batches, topic=TOPIC):
     with Client(port) as client:
         data = [dict(name=topic, partition_data=[dict(index=0, records=batch) for batch in batches])]
@@ -240,7 +227,7 @@ def a_damaged_zstd_block_fills_no_uncounted_window(binary, scratch):
     blocks = block(0, 16, bytes(16)) + block(2, len(matches), matches)
     window, content_size = b"\0\x88", b"\xa0" + struct.pack("<I", 127 * MIB)
     frames = [window + blocks, window + blocks + block(1, 1 << 17, b"\0") * 1000, content_size + blocks]
-    batches = [wire.batch(b"\x28\xb5\x2f\xfd" + frame + end, count=1, attributes=ZSTD)
+    batches = [wire.batch(MAGIC + frame + end, count=1, attributes=ZSTD)
                for frame in frames for end in (block(0, 0, b"", True), b"")]
     with LimitedGyred(binary, os.path.join(scratch, "damaged-blocks")) as server:
         with Client(server.port) as client:

@@ -14,9 +14,9 @@ import kafka_wire as wire
 from harness import Gyred, Skip, check, check_equal, pause
 from held_calls import watching
 from live_flags import changed, metric, thread_directories, threads
-from memory_limit import zstd_batch
 from messages import Client
 from power_cut import await_room, broker
+from zstd_frames import zstd_batch
 
 BATCH = wire.batch([(None, b"x")])
 LOG_IO_SUBMISSIONS = 'gyre_uring_submissions_total{thread="log-io"}'

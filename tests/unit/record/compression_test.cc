@@ -63,15 +63,10 @@ TEST(CompressionTest, LegacyZstdFramesAreReadUnlessRefused) {
 std::string DecompressedBy(Codec codec, absl::string_view payload, bool* is_read_by_all) {
   Decompressor decompressor;
   decompressor.Start(codec, payload);
-  std::string all;
-  while (true) {
-    const absl::StatusOr<absl::string_view> chunk = decompressor.NextChunk();
-    EXPECT_TRUE(chunk.ok()) << chunk.status();
-    if (!chunk.ok() || chunk->empty()) break;
-    all.append(chunk->data(), chunk->size());
-  }
+  const absl::StatusOr<std::string> all = decompressor.ReadAll();
+  EXPECT_TRUE(all.ok()) << all.status();
   *is_read_by_all = decompressor.is_read_by_all();
-  return all;
+  return all.value_or("");
 }
 
 // Seen with Kafka 4.4 and kcat 1.7.1: the broker and Java's consumer read every
@@ -283,6 +278,44 @@ TEST(CompressionTest, ZstdFramesOfEveryFormAreReadInTheirLoweredWindows) {
     const absl::StatusOr<std::string> back = Decompress(Codec::kZstd, payload);
     ASSERT_TRUE(back.ok() && *back == content) << "round " << round << ": " << back.status();
   }
+}
+
+// A consumer's context is new, and the broker's is not.
+TEST(CompressionTest, EarlierZstdFramesDoNotDecideWhetherAFrameIsRead) {
+  constexpr size_t kWindowAt = 5;
+  Random random(2);
+  Decompressor used;
+  int refused_count = 0;
+  for (int round = 0; round < 300; ++round) {
+    std::string bytes(random.Below(uint64_t{1} << (14 + random.Below(6))), '\0');
+    random.Fill(bytes.data(), bytes.size());
+    std::string frame = RandomZstdFrame(bytes + bytes, random);
+    // Announces a window of 128 KiB, which the second half may exceed.
+    if (random.Below(2) == 0) frame[kWindowAt] = 7 << 3;
+    const absl::StatusOr<std::string> expected = Decompress(Codec::kZstd, frame);
+    used.Start(Codec::kZstd, frame);
+    const absl::StatusOr<std::string> actual = used.ReadAll();
+    ASSERT_EQ(actual.ok(), expected.ok()) << "round " << round;
+    ASSERT_TRUE(actual.value_or("") == expected.value_or("")) << "round " << round;
+    refused_count += expected.ok() ? 0 : 1;
+  }
+  EXPECT_GT(refused_count, 10);
+}
+
+// Kafka 4.4 and Java's consumer read a frame that ends early, kcat refuses it.
+TEST(CompressionTest, AZstdFrameMayHoldLessThanItAnnouncesButNotMore) {
+  // 70,000 bytes in a window of 1 KiB, and an empty last block, after which libzstd checks no size.
+  const auto frame_of = [](int thousands) {
+    std::string frame("\x28\xb5\x2f\xfd\x80\0\x70\x11\1\0", 10);
+    for (int i = 0; i < thousands; ++i) frame.append("\x42\x1f\0x", 4);
+    return frame.append("\1\0\0", 3);
+  };
+  bool is_read_by_all = false;
+  EXPECT_EQ(DecompressedBy(Codec::kZstd, frame_of(70), &is_read_by_all).size(), 70'000U);
+  EXPECT_TRUE(is_read_by_all);
+  EXPECT_EQ(DecompressedBy(Codec::kZstd, frame_of(69), &is_read_by_all).size(), 69'000U);
+  EXPECT_FALSE(is_read_by_all);
+  EXPECT_TRUE(absl::IsInvalidArgument(Decompress(Codec::kZstd, frame_of(71)).status()));
 }
 
 TEST(CompressionTest, AZstdWindowThatConsumersRefuseIsNotLowered) {
