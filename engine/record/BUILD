@@ -61,6 +61,7 @@ gyre_cc_library(
         ":record_batch",
         ":zstd_frame",
         "//engine/base:endian",
+        "//engine/base:status_macros",
         "//tools/third_party:absl",
         "//tools/third_party:lz4",
         "//tools/third_party:snappy",

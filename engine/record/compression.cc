@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
+#include "engine/base/status_macros.h"
 #include "engine/record/codec_memory.h"
 #include "engine/record/lz4_frame.h"
 #include "engine/record/zstd_frame.h"
@@ -25,6 +26,9 @@ constexpr int kGzipWindowBits = 15 + 16;  // zlib's way to ask for the gzip wrap
 // A three-byte snappy copy yields at most 64 bytes, so no block expands more.
 constexpr size_t kSnappyMaxExpansion = 22;
 constexpr uint64_t kMaxZstdWindowBytes = 128 << 20;  // libzstd's default limit
+constexpr size_t kMinZstdWindowBytes = 1 << 10;
+// A new zstd context takes about as long as expanding this much.
+constexpr int64_t kZstdContextWorkBytes = 64 << 10;
 constexpr size_t kXerialBlockBytes = 32 * 1024;
 constexpr size_t kXerialHeaderBytes = 16;
 constexpr size_t kXerialLengthBytes = 4;
@@ -147,6 +151,8 @@ struct Decompressor::Contexts {
   bool lz4_is_clean = false;
   ZSTD_DCtx* zstd = nullptr;
   int64_t zstd_window_bytes = 0;  // the most that a frame has needed of this context
+  // The open frame, with the window that it needs and the content that it has yet to yield.
+  ZstdFrame zstd_frame;
   int64_t expanded_bytes = 0;
   int64_t lz4_block_bytes = 0;
   CodecLease lease;
@@ -154,6 +160,17 @@ struct Decompressor::Contexts {
   void FreeZstd() {
     ZSTD_freeDCtx(std::exchange(zstd, nullptr));
     zstd_window_bytes = 0;
+  }
+
+  // Keeps the context only if it suits `frame`. Growing takes a wait for a larger lease, which
+  // gives the present lease back. And a larger buffer from an earlier frame would admit a match
+  // beyond the window, which a consumer's new context refuses.
+  void ChooseZstd(const ZstdFrame& frame, int64_t needed_bytes) {
+    if (needed_bytes > zstd_window_bytes ||
+        (needed_bytes < zstd_window_bytes && frame.may_exceed_window))
+      FreeZstd();
+    zstd_frame = frame;
+    zstd_frame.window_bytes = static_cast<uint64_t>(needed_bytes);
   }
 
   // Frees the contexts that the payload has made large.
@@ -241,13 +258,11 @@ absl::StatusOr<absl::string_view> Decompressor::NextChunk() {
   return chunk;
 }
 
-absl::StatusOr<std::string> Decompressor::ReadAll() {
-  std::string all;
+absl::Status Decompressor::AppendAll(std::string& to) {
   while (true) {
     const absl::StatusOr<absl::string_view> chunk = NextChunk();
-    if (!chunk.ok()) return chunk.status();
-    if (chunk->empty()) return all;
-    all.append(chunk->data(), chunk->size());
+    if (!chunk.ok() || chunk->empty()) return chunk.status();
+    to.append(chunk->data(), chunk->size());
   }
 }
 
@@ -406,12 +421,9 @@ absl::Status Decompressor::BeginZstdFrame() {
     return BeyondMemory(codec_);
   }
   const int64_t window_bytes = std::min(needed_bytes, max_bytes);
-  // The wait for a larger lease gives the present lease back.
-  if (needed_bytes > contexts_->zstd_window_bytes) contexts_->FreeZstd();
-  // libzstd refuses a match beyond its buffer, not one beyond the window, and a consumer's buffer
-  // has the size for this frame alone.
-  if (needed_bytes < contexts_->zstd_window_bytes && frame->may_exceed_window())
-    contexts_->FreeZstd();
+  if (frame->may_exceed_window && !CodecScope::TryExpand(kZstdContextWorkBytes))
+    return BeyondWork(codec_);
+  contexts_->ChooseZstd(*frame, needed_bytes);
   if (!contexts_->lease.TryCover(window_bytes)) return BeyondMemory(codec_);
   contexts_->zstd_window_bytes = std::max(contexts_->zstd_window_bytes, needed_bytes);
   if (contexts_->zstd == nullptr) {
@@ -420,7 +432,6 @@ absl::Status Decompressor::BeginZstdFrame() {
   }
   ZSTD_DCtx_reset(contexts_->zstd, ZSTD_reset_session_only);
   started_ = frame_open_ = true;
-  zstd_left_bytes_ = frame->content_bytes;
   if (is_legacy || std::cmp_equal(window_bytes, frame->window_bytes)) return absl::OkStatus();
   const auto head = ZstdHeadWithWindow(input_, static_cast<uint64_t>(window_bytes));
   input_.remove_prefix(head.size());
@@ -430,19 +441,34 @@ absl::Status Decompressor::BeginZstdFrame() {
   return ZSTD_isError(result) ? Damaged(codec_, ZSTD_getErrorName(result)) : absl::OkStatus();
 }
 
+// libzstd does not check the content size of a stream that ends with an empty block.
+absl::Status Decompressor::CountZstdContent(size_t size_bytes) {
+  std::optional<uint64_t>& left_bytes = contexts_->zstd_frame.content_bytes;
+  if (!left_bytes.has_value()) return absl::OkStatus();
+  if (size_bytes > *left_bytes) return Damaged(codec_, "more content than announced");
+  *left_bytes -= size_bytes;
+  // Java's reader takes less content; librdkafka refuses it.
+  if (!frame_open_ && *left_bytes > 0) is_read_by_all_ = false;
+  return absl::OkStatus();
+}
+
 absl::StatusOr<absl::string_view> Decompressor::NextZstd() {
   char* window = Window(kWindowBytes);
   while (true) {
+    ZSTD_outBuffer out{window, kWindowBytes, 0};
     if (!frame_open_) {
       if (started_ && input_.empty()) return absl::string_view();
-      if (absl::Status begun = BeginZstdFrame(); !begun.ok()) return begun;
+      GYRE_RETURN_IF_ERROR(BeginZstdFrame());
+      // Given room for all content, libzstd ignores the window. Java's reader gives less room.
+      if (contexts_->zstd_frame.may_exceed_window) out.size = kMinZstdWindowBytes;
     }
     ZSTD_inBuffer in{input_.data(), input_.size(), 0};
-    ZSTD_outBuffer out{window, kWindowBytes, 0};
     const size_t result = ZSTD_decompressStream(contexts_->zstd, &out, &in);
     if (ZSTD_isError(result)) {
-      // The damaged block may have filled the window.
-      CodecScope::TryExpand(contexts_->zstd_window_bytes);
+      // The damaged block may have filled the buffer. Only the frame's own window is counted, so
+      // the next block must not find a larger one.
+      CodecScope::TryExpand(static_cast<int64_t>(contexts_->zstd_frame.window_bytes));
+      contexts_->FreeZstd();
       return Damaged(codec_, ZSTD_getErrorName(result));
     }
     input_.remove_prefix(in.pos);
@@ -452,13 +478,7 @@ absl::StatusOr<absl::string_view> Decompressor::NextZstd() {
       return BeyondMemory(codec_);
     }
     if (result == 0) frame_open_ = false;
-    // libzstd does not check the content size of a stream that ends with an empty block.
-    if (zstd_left_bytes_.has_value()) {
-      if (out.pos > *zstd_left_bytes_) return Damaged(codec_, "more content than announced");
-      *zstd_left_bytes_ -= out.pos;
-      // Java's reader takes less content; librdkafka refuses it.
-      if (!frame_open_ && *zstd_left_bytes_ > 0) is_read_by_all_ = false;
-    }
+    GYRE_RETURN_IF_ERROR(CountZstdContent(out.pos));
     if (out.pos > 0) return absl::string_view(window, out.pos);
     if (frame_open_ && in.pos == 0) return Damaged(codec_, "cut short");
   }
@@ -468,7 +488,9 @@ absl::StatusOr<std::string> Decompress(Codec codec, absl::string_view payload,
                                        int64_t limit_bytes) {
   Decompressor decompressor;
   decompressor.Start(codec, payload, limit_bytes);
-  return decompressor.ReadAll();
+  std::string all;
+  GYRE_RETURN_IF_ERROR(decompressor.AppendAll(all));
+  return all;
 }
 
 namespace {

@@ -14,7 +14,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -33,7 +32,7 @@ inline constexpr int64_t kMaxDecompressedBytes = int64_t{1} << 30;
 
 // Decompresses one payload after another; the codecs' contexts and the window
 // are made at first use and kept. Earlier payloads may change the text of an error,
-// but never whether a payload is read.
+// but never whether a payload is accepted.
 //
 // Threads: one at a time.
 // Owns: its window and contexts.  Borrows: the payload, from Start to the end.
@@ -55,8 +54,8 @@ class Decompressor {
   // payload. INVALID_ARGUMENT: damaged or cut short. RESOURCE_EXHAUSTED: more
   // than the limit. Errors are sticky.
   absl::StatusOr<absl::string_view> NextChunk();
-  // The remaining chunks in one piece.
-  absl::StatusOr<std::string> ReadAll();
+  // Appends the remaining chunks to `to`.
+  absl::Status AppendAll(std::string& to);
   // True if the error of NextChunk is due to `limit_bytes`, and not to a lack of memory.
   bool is_beyond_limit() const { return left_bytes_ < 0; }
 
@@ -72,6 +71,7 @@ class Decompressor {
   absl::StatusOr<absl::string_view> NextLz4();
   absl::StatusOr<absl::string_view> NextZstd();
   absl::Status BeginZstdFrame();
+  absl::Status CountZstdContent(size_t size_bytes);
   absl::StatusOr<absl::string_view> UncompressSnappyBlock(absl::string_view block);
   // At least `size_bytes` of window; contents are not kept.
   char* Window(size_t size_bytes);
@@ -88,7 +88,6 @@ class Decompressor {
   bool frame_open_ = false;
   bool in_later_member_ = false;  // of a gzip payload
   bool snappy_is_xerial_ = false;
-  std::optional<uint64_t> zstd_left_bytes_;  // of the content size that the open frame announces
   bool is_read_by_all_ = true;
   absl::Status status_;
 };

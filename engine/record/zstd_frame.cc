@@ -47,21 +47,25 @@ std::optional<ZstdFrame> MeasureZstdFrame(absl::string_view payload) {
   absl::string_view rest = payload.substr(kZstdMagic.size());
   const uint64_t descriptor = TakeNumber(rest, 1);
   ZstdFrame frame = TakeZstdHeader(rest, descriptor);
-  const auto max_block_bytes =
-      static_cast<uint32_t>(std::min<uint64_t>(frame.window_bytes, ZSTD_BLOCKSIZE_MAX));
+  // Go's encoder gives a tiny batch no content size and the least window, which bounds each block.
+  uint64_t allowed_bytes = 0;
   for (bool is_last = false; !is_last;) {
     if (rest.size() < kZstdBlockHeaderBytes) return std::nullopt;
     const auto header = static_cast<uint32_t>(TakeNumber(rest, kZstdBlockHeaderBytes));
     is_last = (header & 1) != 0;
     const auto type = static_cast<ZstdBlock>(header >> 1 & 3);
     const uint32_t size_bytes = header >> 3;
-    frame.max_content_bytes += type == ZstdBlock::kCompressed ? max_block_bytes : size_bytes;
+    frame.max_content_bytes += type == ZstdBlock::kCompressed ? ZSTD_BLOCKSIZE_MAX : size_bytes;
+    allowed_bytes += type == ZstdBlock::kCompressed
+                         ? std::min<uint64_t>(frame.window_bytes, ZSTD_BLOCKSIZE_MAX)
+                         : size_bytes;
     size_t stored_bytes = type == ZstdBlock::kRepeatedByte ? 1 : size_bytes;
     if (is_last && (descriptor & kZstdChecksum) != 0) stored_bytes += 4;
     if (rest.size() < stored_bytes) return std::nullopt;
     rest.remove_prefix(stored_bytes);
   }
   frame.size_bytes = payload.size() - rest.size();
+  frame.may_exceed_window = frame.content_bytes.value_or(allowed_bytes) > frame.window_bytes;
   return frame;
 }
 

@@ -16,11 +16,9 @@ struct ZstdFrame {
   size_t size_bytes = 0;
   std::optional<uint64_t> content_bytes;  // as announced
   uint64_t window_bytes = 0;              // as announced, but at most the content size
-  int64_t max_content_bytes = 0;          // of intact blocks
-
-  bool may_exceed_window() const {
-    return content_bytes.value_or(max_content_bytes) > window_bytes;
-  }
+  int64_t max_content_bytes = 0;          // of intact blocks, each compressed one as 128 KiB
+  // The content may be longer than the window, so a match can reach beyond the window.
+  bool may_exceed_window = false;
 };
 
 // Empty unless `payload` begins with a whole frame of blocks. The blocks are not opened.

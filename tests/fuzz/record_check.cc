@@ -62,13 +62,14 @@ bool CheckUsedDecompressor(const RecordBatchView& view) {
   constexpr absl::string_view kEarlierFrame("\x28\xb5\x2f\xfd\0\x38\1\0\0", 9);
   Decompressor used;
   used.Start(Codec::kZstd, kEarlierFrame);
-  CHECK(used.ReadAll().ok());
+  std::string content;
+  CHECK(used.AppendAll(content).ok());
   used.Start(view.codec(), view.payload(), kLimitBytes);
-  const absl::StatusOr<std::string> actual = used.ReadAll();
+  const absl::Status status = used.AppendAll(content);
   const absl::StatusOr<std::string> expected =
       Decompress(view.codec(), view.payload(), kLimitBytes);
-  CHECK_EQ(actual.ok(), expected.ok()) << actual.status() << expected.status();
-  CHECK(!expected.ok() || *actual == *expected);
+  CHECK_EQ(status.ok(), expected.ok()) << status << expected.status();
+  CHECK(!expected.ok() || content == *expected);
   return expected.ok();
 }
 
@@ -101,8 +102,8 @@ bool CheckRecords(absl::string_view input) {
   const ValidationResult result = ValidateBatch(stored, rules);
   rules.passes_ordinary_records = false;
   const ValidationResult plain = ValidateBatch(stored, rules);
-  CHECK_EQ(result.ok(), plain.ok());
-  // libzstd names a damaged block after the buffers that it happens to have.
+  CHECK(result.error == plain.error);
+  // libzstd's error text depends on the size of its buffers.
   if (is_intact) CHECK_EQ(result.message, plain.message);
   CHECK_EQ(result.max_timestamp, plain.max_timestamp);
   CHECK(result.rewritten == plain.rewritten);

@@ -299,14 +299,16 @@ def a_zstd_frame_is_judged_as_a_consumer_reads_it(port, gyred):
                   zstd.block(zstd.COMPRESSED, len(far_match), far_match) + zstd.zeros(1))
     large = zstd.raw(zstd.record_head(100_000)) + zstd.zeros(100_001, 1000)
     damaged = {"a match beyond the window": zstd.batch_of(looks_back, window_log=10),
-               "more content than announced": zstd.batch_of(large, window_log=17, content_bytes=70_000)}
+               "more content than announced": zstd.batch_of(large, window_log=17, content_bytes=70_000),
+               "a block larger than the window": zstd.batch_of(zstd.raw(zstd.record_head(50_000)) + zstd.zeros(50_001),
+                                                               window_log=10, content_bytes=50_011)}
     with wire.Connection(port) as connection:
         for what, content in list(damaged.items()) * 10:
             for size in (100_000, 200_000):  # for the network thread, and for a handler thread
                 check_equal(connection.produce("zstd", 0, zstd.zstd_batch(size))[0], 0, "a large frame")
             check(connection.produce("zstd", 0, content)[0] != 0, f"a frame with {what} was taken")
         check_equal(connection.produce("zstd", 0, zstd.batch_of(looks_back, window_log=13))[0], 0, "a wider window")
-    check_equal(consume_lines(port, "zstd", "-f", "%S\\n"), [b"100000", b"200000"] * 20 + [b"8003"],
+    check_equal(consume_lines(port, "zstd", "-f", "%S\\n"), [b"100000", b"200000"] * 30 + [b"8003"],
                 "the sizes that kcat read")
 
 

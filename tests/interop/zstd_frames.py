@@ -1,4 +1,4 @@
-"""zstd frames (RFC 8878) that no compressor writes."""
+"""zstd frames (RFC 8878), built block by block."""
 import struct
 
 import kafka_wire as wire

@@ -76,11 +76,7 @@ absl::Status BatchFilter::Expand() {
   if (batch_.codec() > Codec::kZstd) return absl::InvalidArgumentError("the codec is unknown");
   expanded_.clear();
   decompressor_.Start(batch_.codec(), batch_.payload(), max_payload_bytes_);
-  while (true) {
-    GYRE_ASSIGN_OR_RETURN(const absl::string_view chunk, decompressor_.NextChunk());
-    if (chunk.empty()) break;
-    expanded_.append(chunk.data(), chunk.size());
-  }
+  GYRE_RETURN_IF_ERROR(decompressor_.AppendAll(expanded_));
   payload_ = expanded_;
   return absl::OkStatus();
 }

@@ -72,6 +72,7 @@ gyre_cc_test(
     deps = [
         "//engine/record:batch_builder",
         "//engine/record:codec_memory",
+        "//engine/record:compression",
         "//engine/record:validator",
     ],
 )

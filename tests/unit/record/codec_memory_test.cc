@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/record/batch_builder.h"
+#include "engine/record/compression.h"
 #include "engine/record/validator.h"
 #include "gtest/gtest.h"
 
@@ -43,6 +44,39 @@ TEST(CodecMemoryTest, TheExpansionIsBoundedOverAllBatchesOfAScopeInEveryCodec) {
     EXPECT_EQ(ErrorOf(batch), ErrorCode::kMessageTooLarge);
     EXPECT_EQ(ErrorOf(Zeros({}, kMiB / 2)), ErrorCode::kNone);
   }
+}
+
+absl::Status Expand(Decompressor& decompressor, absl::string_view zstd_payload) {
+  std::string content;
+  decompressor.Start(Codec::kZstd, zstd_payload);
+  return decompressor.AppendAll(content);
+}
+
+TEST(CodecMemoryTest, ADamagedZstdFrameCountsItsOwnWindowAndNoEarlierOne) {
+  const std::string damaged("\x28\xb5\x2f\xfd\0\0\x0d\0\0x", 10);
+  Decompressor decompressor;
+  ASSERT_TRUE(Expand(decompressor, Compress(Codec::kZstd, std::string(kMiB, 'x'))).ok());
+  const CodecScope scope(nullptr, kMiB / 2);
+  EXPECT_TRUE(absl::IsInvalidArgument(Expand(decompressor, damaged)));
+  EXPECT_TRUE(Expand(decompressor, Compress(Codec::kZstd, "intact")).ok());
+}
+
+TEST(CodecMemoryTest, OnlyZstdFramesThatMayNeedANewContextCountOne) {
+  const std::string head("\x28\xb5\x2f\xfd\0\0", 6);
+  // Compressed, with one literal and no match.
+  const std::string block("\x1c\0\0\x08x\0", 6);
+  const std::string end("\1\0\0", 3);
+  std::string within_window;
+  std::string beyond_window;
+  for (int i = 0; i < 100; ++i) {
+    within_window += head + block + end;
+    beyond_window += head + block + block + end;
+  }
+  Decompressor decompressor;
+  EXPECT_TRUE(Expand(decompressor, beyond_window).ok());
+  const CodecScope scope(nullptr, kMiB);
+  EXPECT_TRUE(Expand(decompressor, within_window).ok());
+  EXPECT_TRUE(absl::IsResourceExhausted(Expand(decompressor, beyond_window)));
 }
 
 TEST(CodecMemoryTest, LeasesOfSeveralThreadsNeverExceedTheCapacity) {

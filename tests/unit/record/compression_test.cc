@@ -63,10 +63,11 @@ TEST(CompressionTest, LegacyZstdFramesAreReadUnlessRefused) {
 std::string DecompressedBy(Codec codec, absl::string_view payload, bool* is_read_by_all) {
   Decompressor decompressor;
   decompressor.Start(codec, payload);
-  const absl::StatusOr<std::string> all = decompressor.ReadAll();
-  EXPECT_TRUE(all.ok()) << all.status();
+  std::string all;
+  const absl::Status status = decompressor.AppendAll(all);
+  EXPECT_TRUE(status.ok()) << status;
   *is_read_by_all = decompressor.is_read_by_all();
-  return all.value_or("");
+  return all;
 }
 
 // Seen with Kafka 4.4 and kcat 1.7.1: the broker and Java's consumer read every
@@ -294,9 +295,9 @@ TEST(CompressionTest, EarlierZstdFramesDoNotDecideWhetherAFrameIsRead) {
     if (random.Below(2) == 0) frame[kWindowAt] = 7 << 3;
     const absl::StatusOr<std::string> expected = Decompress(Codec::kZstd, frame);
     used.Start(Codec::kZstd, frame);
-    const absl::StatusOr<std::string> actual = used.ReadAll();
-    ASSERT_EQ(actual.ok(), expected.ok()) << "round " << round;
-    ASSERT_TRUE(actual.value_or("") == expected.value_or("")) << "round " << round;
+    std::string content;
+    ASSERT_EQ(used.AppendAll(content).ok(), expected.ok()) << "round " << round;
+    ASSERT_TRUE(!expected.ok() || content == *expected) << "round " << round;
     refused_count += expected.ok() ? 0 : 1;
   }
   EXPECT_GT(refused_count, 10);
@@ -316,6 +317,24 @@ TEST(CompressionTest, AZstdFrameMayHoldLessThanItAnnouncesButNotMore) {
   EXPECT_EQ(DecompressedBy(Codec::kZstd, frame_of(69), &is_read_by_all).size(), 69'000U);
   EXPECT_FALSE(is_read_by_all);
   EXPECT_TRUE(absl::IsInvalidArgument(Decompress(Codec::kZstd, frame_of(71)).status()));
+}
+
+// Java's reader refuses it, though libzstd would read it in a single pass.
+TEST(CompressionTest, AZstdBlockLargerThanItsWindowIsRefused) {
+  // 50,000 bytes as announced, in one block and a window of 1 KiB.
+  std::string frame("\x28\xb5\x2f\xfd\x40\0\x50\xc2\x83\x1a\6x", 12);
+  EXPECT_FALSE(Decompress(Codec::kZstd, frame).ok());
+  frame[5] = 6 << 3;
+  EXPECT_EQ(Decompress(Codec::kZstd, frame).value_or("").size(), 50'000U);
+}
+
+// Each compressed block can have libzstd build its tables anew, however little the block yields.
+TEST(CompressionTest, SeveralCompressedZstdBlocksDoNotExpandQuickly) {
+  const std::string head("\x28\xb5\x2f\xfd\0\0", 6);
+  const std::string block("\x14\0\0\0\0", 5);
+  const std::string end("\1\0\0", 3);
+  EXPECT_TRUE(ExpandsQuickly(Codec::kZstd, head + block + end));
+  EXPECT_FALSE(ExpandsQuickly(Codec::kZstd, head + block + block + end));
 }
 
 TEST(CompressionTest, AZstdWindowThatConsumersRefuseIsNotLowered) {
