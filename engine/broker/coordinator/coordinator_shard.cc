@@ -167,8 +167,9 @@ void CoordinatorShard::TakeTurn() {
     return;
   }
   const News news = TakeMail(kMaxOperationsPerTurn);
-  writer_.BeginTurn(*options_.clock);
-  const int64_t now_ms = writer_.now_ms();
+  const int64_t now_ms = options_.clock->NowMs();
+  writer_.BeginTurn(now_ms);
+  writer_.PrepareWrites(*options_.clock);
   // The log may no longer hold the records of a deposed shard, so the shard confirms nothing more.
   if (writer_.is_deposed()) Stop();
   writer_.OnBatchesEnded(news.committed_count, news.failed_count);
@@ -194,7 +195,7 @@ void CoordinatorShard::TakeTurn() {
 
 bool CoordinatorShard::TryTakeBriefTurn() {
   const int64_t start_ns = options_.clock->NowNs();
-  writer_.BeginTurn(*options_.clock);
+  writer_.BeginTurn(start_ns / 1'000'000);
   if (!Serves() || !writer_.has_only_brief_work() || NextDeadlineMs() <= writer_.now_ms() ||
       options_.stall_guard->IsPaused(start_ns)) {
     return false;
@@ -208,6 +209,7 @@ bool CoordinatorShard::TryTakeBriefTurn() {
   }
   writer_.OnBatchesEnded(news.committed_count, /*failed_count=*/0);
   transactions_.ForgetWritten();
+  if (!taken_.empty()) writer_.PrepareWrites(*options_.clock);
   RunTaken();
   writer_.EndTurn();
   options_.stall_guard->OnWorkDone(start_ns, options_.clock->NowNs());

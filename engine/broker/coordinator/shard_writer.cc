@@ -45,8 +45,7 @@ void ShardWriter::Close() {
   journal_.reset();
 }
 
-void ShardWriter::BeginTurn(const Clock& clock) {
-  now_ms_ = clock.NowMs();
+void ShardWriter::PrepareWrites(const Clock& clock) {
   wall_time_ms_ = clock.WallTimeMs();
   const LogConfig config = partition_->log().config();
   unsent_.set_max_batch_bytes(std::min<int64_t>(config.max_message_bytes, config.segment_bytes));

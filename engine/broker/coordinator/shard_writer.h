@@ -64,7 +64,9 @@ class ShardWriter final : public StateMachineHost {
   // As Fail, and lets go of the journal: batches in flight may never be reported.
   void Close();
 
-  void BeginTurn(const Clock& clock);
+  void BeginTurn(int64_t now_ms) { now_ms_ = now_ms; }
+  // Comes before the state machine runs. A turn that only releases answers spares itself this.
+  void PrepareWrites(const Clock& clock);
   void OnBatchesEnded(int64_t committed_count, int64_t failed_count);
   // Times out answers, and sends the unsent batches unless a batch is in flight.
   void EndTurn();
