@@ -25,7 +25,6 @@ constexpr size_t kWindowBytes = 64 * 1024;
 constexpr int kGzipWindowBits = 15 + 16;  // zlib's way to ask for the gzip wrapper
 // A three-byte snappy copy yields at most 64 bytes, so no block expands more.
 constexpr size_t kSnappyMaxExpansion = 22;
-constexpr uint64_t kMaxZstdWindowBytes = 128 << 20;  // libzstd's default limit
 constexpr size_t kMinZstdWindowBytes = 1 << 10;
 // A new zstd context takes about as long as expanding this much.
 constexpr int64_t kZstdContextWorkBytes = 64 << 10;
@@ -151,8 +150,11 @@ struct Decompressor::Contexts {
   bool lz4_is_clean = false;
   ZSTD_DCtx* zstd = nullptr;
   int64_t zstd_window_bytes = 0;  // the most that a frame has needed of this context
-  // The open frame, with the window that it needs and the content that it has yet to yield.
-  ZstdFrame zstd_frame;
+  // Of the open frame: the window that it needs, and the announced content that it has yet to
+  // yield.
+  int64_t zstd_needed_bytes = 0;
+  std::optional<uint64_t> zstd_left_bytes;
+  bool zstd_may_exceed_window = false;
   int64_t expanded_bytes = 0;
   int64_t lz4_block_bytes = 0;
   CodecLease lease;
@@ -169,8 +171,9 @@ struct Decompressor::Contexts {
     if (needed_bytes > zstd_window_bytes ||
         (needed_bytes < zstd_window_bytes && frame.may_exceed_window))
       FreeZstd();
-    zstd_frame = frame;
-    zstd_frame.window_bytes = static_cast<uint64_t>(needed_bytes);
+    zstd_needed_bytes = needed_bytes;
+    zstd_left_bytes = frame.content_bytes;
+    zstd_may_exceed_window = frame.may_exceed_window;
   }
 
   // Frees the contexts that the payload has made large.
@@ -421,6 +424,8 @@ absl::Status Decompressor::BeginZstdFrame() {
     return BeyondMemory(codec_);
   }
   const int64_t window_bytes = std::min(needed_bytes, max_bytes);
+  if (!frame->is_read_by_all) is_read_by_all_ = false;
+  // A kept context counts too, so that earlier frames do not decide.
   if (frame->may_exceed_window && !CodecScope::TryExpand(kZstdContextWorkBytes))
     return BeyondWork(codec_);
   contexts_->ChooseZstd(*frame, needed_bytes);
@@ -443,7 +448,7 @@ absl::Status Decompressor::BeginZstdFrame() {
 
 // libzstd does not check the content size of a stream that ends with an empty block.
 absl::Status Decompressor::CountZstdContent(size_t size_bytes) {
-  std::optional<uint64_t>& left_bytes = contexts_->zstd_frame.content_bytes;
+  std::optional<uint64_t>& left_bytes = contexts_->zstd_left_bytes;
   if (!left_bytes.has_value()) return absl::OkStatus();
   if (size_bytes > *left_bytes) return Damaged(codec_, "more content than announced");
   *left_bytes -= size_bytes;
@@ -459,15 +464,16 @@ absl::StatusOr<absl::string_view> Decompressor::NextZstd() {
     if (!frame_open_) {
       if (started_ && input_.empty()) return absl::string_view();
       GYRE_RETURN_IF_ERROR(BeginZstdFrame());
-      // Given room for all content, libzstd ignores the window. Java's reader gives less room.
-      if (contexts_->zstd_frame.may_exceed_window) out.size = kMinZstdWindowBytes;
+      // If its first call has room for all content, libzstd ignores the window. Java's reader gives
+      // less room. This content is longer than the least window.
+      if (contexts_->zstd_may_exceed_window) out.size = kMinZstdWindowBytes;
     }
     ZSTD_inBuffer in{input_.data(), input_.size(), 0};
     const size_t result = ZSTD_decompressStream(contexts_->zstd, &out, &in);
     if (ZSTD_isError(result)) {
       // The damaged block may have filled the buffer. Only the frame's own window is counted, so
       // the next block must not find a larger one.
-      CodecScope::TryExpand(static_cast<int64_t>(contexts_->zstd_frame.window_bytes));
+      CodecScope::TryExpand(contexts_->zstd_needed_bytes);
       contexts_->FreeZstd();
       return Damaged(codec_, ZSTD_getErrorName(result));
     }

@@ -59,7 +59,7 @@ class Decompressor {
   // True if the error of NextChunk is due to `limit_bytes`, and not to a lack of memory.
   bool is_beyond_limit() const { return left_bytes_ < 0; }
 
-  // At the clean end of the payload: false when librdkafka would refuse it, or
+  // At the clean end of the payload: false when librdkafka or Java's consumer would refuse it, or
   // see less than what the chunks held.
   bool is_read_by_all() const { return is_read_by_all_; }
 

@@ -37,7 +37,9 @@ ZstdFrame TakeZstdHeader(absl::string_view& rest, uint64_t descriptor) {
   const size_t field_bytes = content_size_bytes[descriptor >> 6];
   if (field_bytes == 0) return {.window_bytes = window_bytes};
   const uint64_t content_bytes = TakeNumber(rest, field_bytes) + (field_bytes == 2 ? 256 : 0);
-  return {.content_bytes = content_bytes, .window_bytes = std::min(window_bytes, content_bytes)};
+  return {.content_bytes = content_bytes,
+          .window_bytes = std::min(window_bytes, content_bytes),
+          .is_read_by_all = is_single_segment || window_bytes <= kMaxZstdWindowBytes};
 }
 
 }  // namespace
@@ -59,6 +61,7 @@ std::optional<ZstdFrame> MeasureZstdFrame(absl::string_view payload) {
     allowed_bytes += type == ZstdBlock::kCompressed
                          ? std::min<uint64_t>(frame.window_bytes, ZSTD_BLOCKSIZE_MAX)
                          : size_bytes;
+    if (type == ZstdBlock::kCompressed && size_bytes == 0) frame.is_read_by_all = false;
     size_t stored_bytes = type == ZstdBlock::kRepeatedByte ? 1 : size_bytes;
     if (is_last && (descriptor & kZstdChecksum) != 0) stored_bytes += 4;
     if (rest.size() < stored_bytes) return std::nullopt;

@@ -12,6 +12,8 @@
 
 namespace gyre {
 
+inline constexpr uint64_t kMaxZstdWindowBytes = 128 << 20;  // libzstd's default limit
+
 struct ZstdFrame {
   size_t size_bytes = 0;
   std::optional<uint64_t> content_bytes;  // as announced
@@ -19,6 +21,9 @@ struct ZstdFrame {
   int64_t max_content_bytes = 0;          // of intact blocks, each compressed one as 128 KiB
   // The content may be longer than the window, so a match can reach beyond the window.
   bool may_exceed_window = false;
+  // Java's reader may refuse a window above the limit however short the content is, and librdkafka
+  // refuses a compressed block without bytes.
+  bool is_read_by_all = true;
 };
 
 // Empty unless `payload` begins with a whole frame of blocks. The blocks are not opened.

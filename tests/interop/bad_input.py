@@ -263,6 +263,8 @@ def odd_batches_reach_every_client_whole(port, gyred):
         ("gzip members", wire.batch(gzip(records[0]) + gzip(records[1]), count=2, attributes=1)),
         ("xerial streams", wire.batch(streams, count=2, attributes=2)),
         ("less zstd content than announced", zstd.batch_of(zstd.raw(b"".join(records)), 17, 70_000, count=2)),
+        ("an empty compressed zstd block",
+         zstd.batch_of(zstd.raw(b"".join(records)) + zstd.block(zstd.COMPRESSED, 0, b""), 17, count=2)),
         ("stray bytes", wire.batch(b"".join(records), count=2) + b"stray"),
         ("the LogAppendTime bit", wire.batch(b"".join(records), count=2, attributes=8)),
     ]

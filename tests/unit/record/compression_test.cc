@@ -319,6 +319,22 @@ TEST(CompressionTest, AZstdFrameMayHoldLessThanItAnnouncesButNotMore) {
   EXPECT_TRUE(absl::IsInvalidArgument(Decompress(Codec::kZstd, frame_of(71)).status()));
 }
 
+TEST(CompressionTest, ZstdFramesThatOnlyOneClientReadsAreOdd) {
+  // 50,000 bytes as announced, in one block and a window of 128 MiB.
+  std::string frame("\x28\xb5\x2f\xfd\x40\x88\x50\xc2\x83\x1a\6x", 12);
+  bool is_read_by_all = false;
+  EXPECT_EQ(DecompressedBy(Codec::kZstd, frame, &is_read_by_all).size(), 50'000U);
+  EXPECT_TRUE(is_read_by_all);
+  ++frame[5];  // Java's consumer refuses a larger window, and kcat does not.
+  EXPECT_EQ(DecompressedBy(Codec::kZstd, frame, &is_read_by_all).size(), 50'000U);
+  EXPECT_FALSE(is_read_by_all);
+
+  // kcat refuses a compressed block without bytes, and Java's consumer does not.
+  const std::string ends_empty("\x28\xb5\x2f\xfd\0\0\x08\0\0x\5\0\0", 13);
+  EXPECT_EQ(DecompressedBy(Codec::kZstd, ends_empty, &is_read_by_all), "x");
+  EXPECT_FALSE(is_read_by_all);
+}
+
 // Java's reader refuses it, though libzstd would read it in a single pass.
 TEST(CompressionTest, AZstdBlockLargerThanItsWindowIsRefused) {
   // 50,000 bytes as announced, in one block and a window of 1 KiB.
