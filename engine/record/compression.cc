@@ -154,7 +154,6 @@ struct Decompressor::Contexts {
   // yield.
   int64_t zstd_needed_bytes = 0;
   std::optional<uint64_t> zstd_left_bytes;
-  bool zstd_may_exceed_window = false;
   int64_t expanded_bytes = 0;
   int64_t lz4_block_bytes = 0;
   CodecLease lease;
@@ -164,16 +163,12 @@ struct Decompressor::Contexts {
     zstd_window_bytes = 0;
   }
 
-  // Keeps the context only if it suits `frame`. Growing takes a wait for a larger lease, which
-  // gives the present lease back. And a larger buffer from an earlier frame would admit a match
-  // beyond the window, which a consumer's new context refuses.
-  void ChooseZstd(const ZstdFrame& frame, int64_t needed_bytes) {
-    if (needed_bytes > zstd_window_bytes ||
-        (needed_bytes < zstd_window_bytes && frame.may_exceed_window))
-      FreeZstd();
-    zstd_needed_bytes = needed_bytes;
-    zstd_left_bytes = frame.content_bytes;
-    zstd_may_exceed_window = frame.may_exceed_window;
+  // Growing takes a wait for a larger lease, which gives the present lease back. And a larger
+  // buffer from an earlier frame would admit a match beyond the window, which a consumer's new
+  // context refuses.
+  bool ZstdSuits(const ZstdFrame& frame, int64_t needed_bytes) const {
+    return frame.may_exceed_window ? needed_bytes == zstd_window_bytes
+                                   : needed_bytes <= zstd_window_bytes;
   }
 
   // Frees the contexts that the payload has made large.
@@ -425,10 +420,12 @@ absl::Status Decompressor::BeginZstdFrame() {
   }
   const int64_t window_bytes = std::min(needed_bytes, max_bytes);
   if (!frame->is_read_by_all) is_read_by_all_ = false;
-  // A kept context counts too, so that earlier frames do not decide.
+  // A kept context counts too, so that earlier frames do not decide whether the request passes.
   if (frame->may_exceed_window && !CodecScope::TryExpand(kZstdContextWorkBytes))
     return BeyondWork(codec_);
-  contexts_->ChooseZstd(*frame, needed_bytes);
+  if (!contexts_->ZstdSuits(*frame, needed_bytes)) contexts_->FreeZstd();
+  contexts_->zstd_needed_bytes = needed_bytes;
+  contexts_->zstd_left_bytes = frame->content_bytes;
   if (!contexts_->lease.TryCover(window_bytes)) return BeyondMemory(codec_);
   contexts_->zstd_window_bytes = std::max(contexts_->zstd_window_bytes, needed_bytes);
   if (contexts_->zstd == nullptr) {
@@ -466,13 +463,14 @@ absl::StatusOr<absl::string_view> Decompressor::NextZstd() {
       GYRE_RETURN_IF_ERROR(BeginZstdFrame());
       // If its first call has room for all content, libzstd ignores the window. Java's reader gives
       // less room. This content is longer than the least window.
-      if (contexts_->zstd_may_exceed_window) out.size = kMinZstdWindowBytes;
+      if (std::cmp_greater(contexts_->zstd_left_bytes.value_or(0), contexts_->zstd_needed_bytes))
+        out.size = kMinZstdWindowBytes;
     }
     ZSTD_inBuffer in{input_.data(), input_.size(), 0};
     const size_t result = ZSTD_decompressStream(contexts_->zstd, &out, &in);
     if (ZSTD_isError(result)) {
       // The damaged block may have filled the buffer. Only the frame's own window is counted, so
-      // the next block must not find a larger one.
+      // the next frame must not find a larger one.
       CodecScope::TryExpand(contexts_->zstd_needed_bytes);
       contexts_->FreeZstd();
       return Damaged(codec_, ZSTD_getErrorName(result));

@@ -6,8 +6,8 @@
 // xerial blocks or one raw block, told apart by the first 8 bytes; lz4 is one
 // frame of the LZ4 frame format with independent blocks; zstd is zstd frames.
 // Kafka's Java clients decide what a payload holds: of an odd one, the
-// decompressor hands out the bytes that they see, and tells whether clients built
-// on librdkafka see the same.
+// decompressor hands out the bytes that they see, and tells whether every client
+// reads the same.
 #ifndef GYRE_ENGINE_RECORD_COMPRESSION_H_
 #define GYRE_ENGINE_RECORD_COMPRESSION_H_
 

@@ -46,8 +46,7 @@ class RecordScanner {
   // What stopped the scan; OK after exactly record_count() well-formed records
   // that fill the payload.
   const absl::Status& status() const { return status_; }
-  // After a whole scan: false when librdkafka would not read the records that
-  // Kafka's Java clients do.
+  // After a whole scan: false when some client would not read these records.
   bool is_read_by_all() const { return is_read_by_all_ && decompressor_.is_read_by_all(); }
 
  private:

@@ -49,7 +49,8 @@ std::optional<ZstdFrame> MeasureZstdFrame(absl::string_view payload) {
   absl::string_view rest = payload.substr(kZstdMagic.size());
   const uint64_t descriptor = TakeNumber(rest, 1);
   ZstdFrame frame = TakeZstdHeader(rest, descriptor);
-  // Go's encoder gives a tiny batch no content size and the least window, which bounds each block.
+  // The most content if each compressed block keeps to the window. By max_content_bytes, every tiny
+  // batch of Go's encoder would seem to exceed its window.
   uint64_t allowed_bytes = 0;
   for (bool is_last = false; !is_last;) {
     if (rest.size() < kZstdBlockHeaderBytes) return std::nullopt;

@@ -65,7 +65,7 @@ class ShardWriter final : public StateMachineHost {
   void Close();
 
   void BeginTurn(int64_t now_ms) { now_ms_ = now_ms; }
-  // Comes before the state machine runs. A turn that only releases answers spares itself this.
+  // Reads the wall clock and the limit of a batch. A turn calls this before the state machine runs.
   void PrepareWrites(const Clock& clock);
   void OnBatchesEnded(int64_t committed_count, int64_t failed_count);
   // Times out answers, and sends the unsent batches unless a batch is in flight.
