@@ -74,5 +74,6 @@ gyre_cc_test(
         "//engine/record:codec_memory",
         "//engine/record:compression",
         "//engine/record:validator",
+        "//tools/third_party:absl",
     ],
 )

@@ -6,6 +6,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "engine/record/batch_builder.h"
 #include "engine/record/compression.h"
 #include "engine/record/validator.h"
@@ -69,8 +70,8 @@ TEST(CodecMemoryTest, OnlyZstdFramesThatMayNeedANewContextCountOne) {
   std::string within_window;
   std::string beyond_window;
   for (int i = 0; i < 100; ++i) {
-    within_window += head + block + end;
-    beyond_window += head + block + block + end;
+    absl::StrAppend(&within_window, head, block, end);
+    absl::StrAppend(&beyond_window, head, block, block, end);
   }
   Decompressor decompressor;
   EXPECT_TRUE(Expand(decompressor, beyond_window).ok());
