@@ -104,7 +104,9 @@ bool CheckRecords(absl::string_view input) {
   const ValidationResult plain = ValidateBatch(stored, rules);
   CHECK(result.error == plain.error);
   // libzstd's error text depends on the size of its buffers.
-  if (is_intact) CHECK_EQ(result.message, plain.message);
+  if (is_intact || RecordBatchView(stored).codec() != Codec::kZstd) {
+    CHECK_EQ(result.message, plain.message);
+  }
   CHECK_EQ(result.max_timestamp, plain.max_timestamp);
   CHECK(result.rewritten == plain.rewritten);
   if (!result.ok()) {

@@ -58,7 +58,7 @@ TEST(CompressionTest, LegacyZstdFramesAreReadUnlessRefused) {
   EXPECT_TRUE(absl::IsInvalidArgument(decompressor.NextChunk().status()));
 }
 
-// What the chunks of `payload` hold; is_read_by_all tells whether every client reads the same.
+// Returns the content of `payload`. is_read_by_all tells whether every client reads the same.
 std::string DecompressedBy(Codec codec, absl::string_view payload, bool* is_read_by_all) {
   Decompressor decompressor;
   decompressor.Start(codec, payload);
