@@ -51,15 +51,42 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "codec_error",
+    hdrs = ["codec_error.h"],
+    deps = [
+        ":codec_memory",
+        ":record_batch",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "zstd_stream",
+    srcs = ["zstd_stream.cc"],
+    hdrs = ["zstd_stream.h"],
+    deps = [
+        ":codec_error",
+        ":codec_memory",
+        ":record_batch",
+        ":zstd_frame",
+        "//engine/base:status_macros",
+        "//tools/third_party:absl",
+        "//tools/third_party:zstd",
+    ],
+)
+
+gyre_cc_library(
     name = "compression",
     srcs = ["compression.cc"],
     hdrs = ["compression.h"],
     deps = [
+        ":codec_error",
         ":codec_memory",
         ":compression_choice",
         ":lz4_frame",
         ":record_batch",
         ":zstd_frame",
+        ":zstd_stream",
         "//engine/base:endian",
         "//engine/base:status_macros",
         "//tools/third_party:absl",

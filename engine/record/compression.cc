@@ -11,12 +11,13 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
 #include "engine/base/status_macros.h"
+#include "engine/record/codec_error.h"
 #include "engine/record/codec_memory.h"
 #include "engine/record/lz4_frame.h"
 #include "engine/record/zstd_frame.h"
+#include "engine/record/zstd_stream.h"
 
 namespace gyre {
 namespace {
@@ -25,19 +26,12 @@ constexpr size_t kWindowBytes = 64 * 1024;
 constexpr int kGzipWindowBits = 15 + 16;  // zlib's way to ask for the gzip wrapper
 // A three-byte snappy copy yields at most 64 bytes, so no block expands more.
 constexpr size_t kSnappyMaxExpansion = 22;
-constexpr size_t kMinZstdWindowBytes = 1 << 10;
-// A new zstd context takes about as long as expanding this much.
-constexpr int64_t kZstdContextWorkBytes = 64 << 10;
 constexpr size_t kXerialBlockBytes = 32 * 1024;
 constexpr size_t kXerialHeaderBytes = 16;
 constexpr size_t kXerialLengthBytes = 4;
 constexpr char kGzipMagic[3] = {'\x1f', '\x8b', '\x08'};
 constexpr size_t kMinGzipMemberBytes = 20;
 constexpr char kXerialMagic[8] = {'\x82', 'S', 'N', 'A', 'P', 'P', 'Y', '\0'};
-
-absl::Status Damaged(Codec codec, absl::string_view why) {
-  return absl::InvalidArgumentError(absl::StrCat(CodecName(codec), ": ", why));
-}
 
 bool StartsWithXerialHeader(absl::string_view bytes) {
   return bytes.size() >= kXerialHeaderBytes &&
@@ -49,34 +43,12 @@ bool StartsWithGzipMember(absl::string_view bytes) {
          std::memcmp(bytes.data(), kGzipMagic, sizeof kGzipMagic) == 0;
 }
 
-absl::Status BeyondLimit(Codec codec) {
-  return absl::ResourceExhaustedError(absl::StrCat(CodecName(codec), ": expands beyond the limit"));
-}
-
-absl::Status BeyondMemory(Codec codec) {
-  return absl::ResourceExhaustedError(
-      absl::StrCat(CodecName(codec), ": expands to more than the ", CodecScope::MaxLeasedBytes(),
-                   " bytes that memory_limit_bytes has for one window"));
-}
-
-absl::Status BeyondWork(Codec codec) {
-  return absl::ResourceExhaustedError(absl::StrCat(
-      CodecName(codec), ": the batches of the request expand too far for the request's size"));
-}
-
 // The most that liblz4 holds of a measured frame: one block.
 int64_t Lz4BlockBytes(absl::string_view frame) {
   constexpr size_t kBlockSizeAt = 5;
   constexpr int64_t kMaxExpansion = 255;
   const int size_id = (static_cast<uint8_t>(frame[kBlockSizeAt]) >> 4) & 7;
   return std::min(int64_t{1} << (8 + 2 * size_id), std::ssize(frame) * kMaxExpansion);
-}
-
-// A legacy frame counts as the worst case.
-std::optional<ZstdFrame> MeasureAnyZstdFrame(absl::string_view payload) {
-  if (StartsWithSkippableZstdFrame(payload)) return ZstdFrame();
-  if (!StartsWithLegacyZstdFrame(payload)) return MeasureZstdFrame(payload);
-  return ZstdFrame{.window_bytes = kMaxZstdWindowBytes, .max_content_bytes = INT64_MAX};
 }
 
 // Removes a block and its length from `rest`. Empty if the block is cut short.
@@ -127,56 +99,21 @@ bool ExpandsQuickly(Codec codec, absl::string_view payload) {
   return codec == Codec::kZstd && ZstdExpandsQuickly(payload);
 }
 
-absl::string_view CodecName(Codec codec) {
-  switch (codec) {
-    case Codec::kNone:
-      return "none";
-    case Codec::kGzip:
-      return "gzip";
-    case Codec::kSnappy:
-      return "snappy";
-    case Codec::kLz4:
-      return "lz4";
-    case Codec::kZstd:
-      return "zstd";
-  }
-  return "unknown codec";
-}
-
 struct Decompressor::Contexts {
   z_stream gzip{};
   bool gzip_ready = false;
   LZ4F_dctx* lz4 = nullptr;
   bool lz4_is_clean = false;
-  ZSTD_DCtx* zstd = nullptr;
-  int64_t zstd_window_bytes = 0;  // the most that a frame has needed of this context
-  // Of the open frame: the window that it needs, and the announced content that it has yet to
-  // yield.
-  int64_t zstd_needed_bytes = 0;
-  std::optional<uint64_t> zstd_left_bytes;
   int64_t expanded_bytes = 0;
   int64_t lz4_block_bytes = 0;
   CodecLease lease;
-
-  void FreeZstd() {
-    ZSTD_freeDCtx(std::exchange(zstd, nullptr));
-    zstd_window_bytes = 0;
-  }
-
-  // Growing takes a wait for a larger lease, which gives the present lease back. And a larger
-  // buffer from an earlier frame would admit a match beyond the window, which a consumer's new
-  // context refuses.
-  bool ZstdSuits(const ZstdFrame& frame, int64_t needed_bytes) const {
-    return frame.may_exceed_window ? needed_bytes == zstd_window_bytes
-                                   : needed_bytes <= zstd_window_bytes;
-  }
+  ZstdStream zstd{lease};
 
   // Frees the contexts that the payload has made large.
   void EndPayload() {
-    const int64_t kept_bytes = CodecScope::UnleasedBytes();
-    if (zstd_window_bytes > kept_bytes) FreeZstd();
+    zstd.FreeLargeContext();
     // liblz4 touches only as much of a block's buffer as the frame yields.
-    if (std::min(std::exchange(expanded_bytes, 0), lz4_block_bytes) > kept_bytes)
+    if (std::min(std::exchange(expanded_bytes, 0), lz4_block_bytes) > CodecScope::UnleasedBytes())
       lz4_is_clean = false;
     if (!lz4_is_clean) LZ4F_freeDecompressionContext(std::exchange(lz4, nullptr));
     lz4_block_bytes = 0;
@@ -186,7 +123,6 @@ struct Decompressor::Contexts {
   ~Contexts() {
     if (gzip_ready) inflateEnd(&gzip);
     if (lz4 != nullptr) LZ4F_freeDecompressionContext(lz4);
-    if (zstd != nullptr) ZSTD_freeDCtx(zstd);
   }
 };
 
@@ -221,7 +157,7 @@ void Decompressor::Start(Codec codec, absl::string_view payload, int64_t limit_b
 absl::StatusOr<absl::string_view> Decompressor::NextChunk() {
   if (!status_.ok()) return status_;
   const bool is_compressed = codec_ != Codec::kNone;
-  if (is_compressed && !CodecScope::TryExpand(0)) return status_ = BeyondWork(codec_);
+  if (is_compressed && !CodecScope::TryExpand(0)) return status_ = codec_error::BeyondWork(codec_);
   absl::StatusOr<absl::string_view> chunk = absl::string_view();
   switch (codec_) {
     case Codec::kNone:
@@ -247,12 +183,12 @@ absl::StatusOr<absl::string_view> Decompressor::NextChunk() {
   }
   left_bytes_ -= static_cast<int64_t>(chunk->size());
   if (left_bytes_ < 0) {
-    status_ = BeyondLimit(codec_);
+    status_ = codec_error::BeyondLimit(codec_);
     return status_;
   }
   if (!is_compressed) return chunk;
   contexts_->expanded_bytes += std::ssize(*chunk);
-  if (!CodecScope::TryExpand(std::ssize(*chunk))) return status_ = BeyondWork(codec_);
+  if (!CodecScope::TryExpand(std::ssize(*chunk))) return status_ = codec_error::BeyondWork(codec_);
   return chunk;
 }
 
@@ -282,7 +218,8 @@ absl::StatusOr<absl::string_view> Decompressor::NextGzip() {
         if (!std::exchange(input_, absl::string_view()).empty()) is_read_by_all_ = false;
         return absl::string_view();
       }
-      if (inflateReset2(&stream, kGzipWindowBits) != Z_OK) return Damaged(codec_, "bad state");
+      if (inflateReset2(&stream, kGzipWindowBits) != Z_OK)
+        return codec_error::Damaged(codec_, "bad state");
       frame_open_ = true;
       in_later_member_ = true;
     }
@@ -295,38 +232,39 @@ absl::StatusOr<absl::string_view> Decompressor::NextGzip() {
     const size_t produced = kWindowBytes - stream.avail_out;
     if (result == Z_STREAM_END) frame_open_ = false;
     if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR) {
-      return Damaged(codec_, stream.msg != nullptr ? stream.msg : "damaged stream");
+      return codec_error::Damaged(codec_, stream.msg != nullptr ? stream.msg : "damaged stream");
     }
     if (produced > 0) {
       // librdkafka reads the first member only.
       if (in_later_member_) is_read_by_all_ = false;
       return absl::string_view(window, produced);
     }
-    if (frame_open_ && input_.empty()) return Damaged(codec_, "cut short");
-    if (result == Z_BUF_ERROR) return Damaged(codec_, "no progress");
+    if (frame_open_ && input_.empty()) return codec_error::Damaged(codec_, "cut short");
+    if (result == Z_BUF_ERROR) return codec_error::Damaged(codec_, "no progress");
   }
 }
 
 absl::StatusOr<absl::string_view> Decompressor::UncompressSnappyBlock(absl::string_view block) {
   size_t size_bytes = 0;
   if (!snappy::GetUncompressedLength(block.data(), block.size(), &size_bytes)) {
-    return Damaged(codec_, "bad block length");
+    return codec_error::Damaged(codec_, "bad block length");
   }
   if (size_bytes > block.size() * kSnappyMaxExpansion) {
-    return Damaged(codec_, "block claims more than it can hold");
+    return codec_error::Damaged(codec_, "block claims more than it can hold");
   }
   if (static_cast<int64_t>(size_bytes) > left_bytes_) {
     left_bytes_ -= static_cast<int64_t>(size_bytes);
-    return BeyondLimit(codec_);
+    return codec_error::BeyondLimit(codec_);
   }
   if (size_bytes > window_bytes_) {
     window_.reset();
     window_bytes_ = 0;
-    if (!contexts_->lease.TryCover(static_cast<int64_t>(size_bytes))) return BeyondMemory(codec_);
+    if (!contexts_->lease.TryCover(static_cast<int64_t>(size_bytes)))
+      return codec_error::BeyondMemory(codec_);
   }
   char* window = Window(std::max(size_bytes, kWindowBytes));
   if (!snappy::RawUncompress(block.data(), block.size(), window)) {
-    return Damaged(codec_, "damaged block");
+    return codec_error::Damaged(codec_, "damaged block");
   }
   return absl::string_view(window, size_bytes);
 }
@@ -336,7 +274,7 @@ absl::StatusOr<absl::string_view> Decompressor::NextSnappy() {
     snappy_is_xerial_ = StartsWithXerialHeader(input_);
     if (!snappy_is_xerial_) {
       const absl::string_view block = std::exchange(input_, absl::string_view());
-      if (block.empty()) return Damaged(codec_, "empty");
+      if (block.empty()) return codec_error::Damaged(codec_, "empty");
       return UncompressSnappyBlock(block);
     }
     input_.remove_prefix(kXerialHeaderBytes);
@@ -355,7 +293,7 @@ absl::StatusOr<absl::string_view> Decompressor::NextSnappy() {
       break;
     }
     const std::optional<absl::string_view> block = TakeXerialBlock(input_);
-    if (!block.has_value()) return Damaged(codec_, "block beyond the end");
+    if (!block.has_value()) return codec_error::Damaged(codec_, "block beyond the end");
     absl::StatusOr<absl::string_view> chunk = UncompressSnappyBlock(*block);
     if (!chunk.ok() || !chunk->empty()) return chunk;
   }
@@ -370,7 +308,8 @@ absl::StatusOr<absl::string_view> Decompressor::NextLz4() {
     if (*frame_bytes < input_.size()) is_read_by_all_ = false;
     input_ = input_.substr(0, *frame_bytes);
     contexts_->lz4_block_bytes = Lz4BlockBytes(input_);
-    if (!contexts_->lease.TryCover(contexts_->lz4_block_bytes)) return BeyondMemory(codec_);
+    if (!contexts_->lease.TryCover(contexts_->lz4_block_bytes))
+      return codec_error::BeyondMemory(codec_);
     // liblz4's reset keeps the content size that an unfinished frame had promised,
     // and then refuses the next frame for it.
     if (!std::exchange(contexts_->lz4_is_clean, false)) {
@@ -387,105 +326,24 @@ absl::StatusOr<absl::string_view> Decompressor::NextLz4() {
     size_t consumed = input_.size();
     const size_t result = LZ4F_decompress(contexts_->lz4, window, &produced, input_.data(),
                                           &consumed, /*dOptPtr=*/nullptr);
-    if (LZ4F_isError(result)) return Damaged(codec_, LZ4F_getErrorName(result));
+    if (LZ4F_isError(result)) return codec_error::Damaged(codec_, LZ4F_getErrorName(result));
     input_.remove_prefix(consumed);
     if (result == 0) {
       frame_open_ = false;
       contexts_->lz4_is_clean = true;
     }
     if (produced > 0) return absl::string_view(window, produced);
-    if (frame_open_ && consumed == 0) return Damaged(codec_, "cut short");
+    if (frame_open_ && consumed == 0) return codec_error::Damaged(codec_, "cut short");
   }
   return absl::string_view();
 }
 
-// libzstd lets a damaged block fill the whole window before it refuses the block, so the window
-// counts from the start. Java announces 128 MiB at level 22 for every batch, so libzstd is told
-// only the window that the blocks can need.
-absl::Status Decompressor::BeginZstdFrame() {
-  const bool is_legacy = StartsWithLegacyZstdFrame(input_);
-  if (is_legacy && refuses_legacy_zstd_)
-    return Damaged(codec_, "the format is older than zstd 0.8; use a newer library");
-  const std::optional<ZstdFrame> frame = MeasureAnyZstdFrame(input_);
-  if (!frame.has_value()) return Damaged(codec_, "cut short, or no frame");
-  if (frame->window_bytes > kMaxZstdWindowBytes)
-    return Damaged(codec_, "consumers can't read a window above 128 MiB");
-  const int64_t max_bytes = CodecScope::MaxLeasedBytes();
-  auto needed_bytes = static_cast<int64_t>(frame->window_bytes);
-  if (!frame->content_bytes.has_value()) {
-    needed_bytes =
-        std::min(needed_bytes, std::max<int64_t>(frame->max_content_bytes, ZSTD_BLOCKSIZE_MAX));
-  } else if (needed_bytes > max_bytes) {
-    return BeyondMemory(codec_);
-  }
-  const int64_t window_bytes = std::min(needed_bytes, max_bytes);
-  if (!frame->is_read_by_all) is_read_by_all_ = false;
-  // A kept context counts too, so that earlier frames do not decide whether the request passes.
-  if (frame->may_exceed_window && !CodecScope::TryExpand(kZstdContextWorkBytes))
-    return BeyondWork(codec_);
-  if (!contexts_->ZstdSuits(*frame, needed_bytes)) contexts_->FreeZstd();
-  contexts_->zstd_needed_bytes = needed_bytes;
-  contexts_->zstd_left_bytes = frame->content_bytes;
-  if (!contexts_->lease.TryCover(window_bytes)) return BeyondMemory(codec_);
-  contexts_->zstd_window_bytes = std::max(contexts_->zstd_window_bytes, needed_bytes);
-  if (contexts_->zstd == nullptr) {
-    contexts_->zstd = ZSTD_createDCtx();
-    if (contexts_->zstd == nullptr) return absl::ResourceExhaustedError("zstd: no memory");
-  }
-  ZSTD_DCtx_reset(contexts_->zstd, ZSTD_reset_session_only);
-  started_ = frame_open_ = true;
-  if (is_legacy || std::cmp_equal(window_bytes, frame->window_bytes)) return absl::OkStatus();
-  const auto head = ZstdHeadWithWindow(input_, static_cast<uint64_t>(window_bytes));
-  input_.remove_prefix(head.size());
-  ZSTD_inBuffer in{head.data(), head.size(), 0};
-  ZSTD_outBuffer out{};
-  const size_t result = ZSTD_decompressStream(contexts_->zstd, &out, &in);
-  return ZSTD_isError(result) ? Damaged(codec_, ZSTD_getErrorName(result)) : absl::OkStatus();
-}
-
-// libzstd does not check the content size of a stream that ends with an empty block.
-absl::Status Decompressor::CountZstdContent(size_t size_bytes) {
-  std::optional<uint64_t>& left_bytes = contexts_->zstd_left_bytes;
-  if (!left_bytes.has_value()) return absl::OkStatus();
-  if (size_bytes > *left_bytes) return Damaged(codec_, "more content than announced");
-  *left_bytes -= size_bytes;
-  // Java's reader takes less content; librdkafka refuses it.
-  if (!frame_open_ && *left_bytes > 0) is_read_by_all_ = false;
-  return absl::OkStatus();
-}
-
 absl::StatusOr<absl::string_view> Decompressor::NextZstd() {
-  char* window = Window(kWindowBytes);
-  while (true) {
-    ZSTD_outBuffer out{window, kWindowBytes, 0};
-    if (!frame_open_) {
-      if (started_ && input_.empty()) return absl::string_view();
-      GYRE_RETURN_IF_ERROR(BeginZstdFrame());
-      // If its first call has room for all content, libzstd ignores the window. Java's reader gives
-      // less room. This content is longer than the least window.
-      if (std::cmp_greater(contexts_->zstd_left_bytes.value_or(0), contexts_->zstd_needed_bytes))
-        out.size = kMinZstdWindowBytes;
-    }
-    ZSTD_inBuffer in{input_.data(), input_.size(), 0};
-    const size_t result = ZSTD_decompressStream(contexts_->zstd, &out, &in);
-    if (ZSTD_isError(result)) {
-      // The damaged block may have filled the buffer. Only the frame's own window is counted, so
-      // the next frame must not find a larger one.
-      CodecScope::TryExpand(contexts_->zstd_needed_bytes);
-      contexts_->FreeZstd();
-      return Damaged(codec_, ZSTD_getErrorName(result));
-    }
-    input_.remove_prefix(in.pos);
-    if (std::min(contexts_->zstd_window_bytes,
-                 contexts_->expanded_bytes + static_cast<int64_t>(out.pos)) >
-        CodecScope::MaxLeasedBytes()) {
-      return BeyondMemory(codec_);
-    }
-    if (result == 0) frame_open_ = false;
-    GYRE_RETURN_IF_ERROR(CountZstdContent(out.pos));
-    if (out.pos > 0) return absl::string_view(window, out.pos);
-    if (frame_open_ && in.pos == 0) return Damaged(codec_, "cut short");
-  }
+  ZstdStream& stream = contexts_->zstd;
+  if (!started_) stream.Start(input_, refuses_legacy_zstd_);
+  absl::StatusOr<absl::string_view> chunk = stream.Next({Window(kWindowBytes), kWindowBytes});
+  is_read_by_all_ = stream.is_read_by_all();
+  return chunk;
 }
 
 absl::StatusOr<std::string> Decompress(Codec codec, absl::string_view payload,

@@ -24,9 +24,6 @@
 
 namespace gyre {
 
-// "none", "gzip", "snappy", "lz4", "zstd".
-absl::string_view CodecName(Codec codec);
-
 // No batch may expand to more than this, whatever the topic allows compressed.
 inline constexpr int64_t kMaxDecompressedBytes = int64_t{1} << 30;
 
@@ -70,8 +67,6 @@ class Decompressor {
   absl::StatusOr<absl::string_view> NextSnappy();
   absl::StatusOr<absl::string_view> NextLz4();
   absl::StatusOr<absl::string_view> NextZstd();
-  absl::Status BeginZstdFrame();
-  absl::Status CountZstdContent(size_t size_bytes);
   absl::StatusOr<absl::string_view> UncompressSnappyBlock(absl::string_view block);
   // At least `size_bytes` of window; contents are not kept.
   char* Window(size_t size_bytes);

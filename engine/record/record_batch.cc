@@ -4,6 +4,22 @@
 
 namespace gyre {
 
+absl::string_view CodecName(Codec codec) {
+  switch (codec) {
+    case Codec::kNone:
+      return "none";
+    case Codec::kGzip:
+      return "gzip";
+    case Codec::kSnappy:
+      return "snappy";
+    case Codec::kLz4:
+      return "lz4";
+    case Codec::kZstd:
+      return "zstd";
+  }
+  return "unknown codec";
+}
+
 BatchShape CheckBatchShape(absl::string_view bytes) {
   if (bytes.size() < batch::kMinPrefixBytes) return BatchShape::kTooShort;
   const RecordBatchView view(bytes);

@@ -53,6 +53,8 @@ inline constexpr int16_t kDeleteHorizonBit = 0x40;
 }  // namespace batch
 
 enum class Codec : int8_t { kNone = 0, kGzip = 1, kSnappy = 2, kLz4 = 3, kZstd = 4 };
+// "none", "gzip", "snappy", "lz4", "zstd".
+absl::string_view CodecName(Codec codec);
 
 inline constexpr int64_t kNoTimestamp = -1;
 inline constexpr int64_t kNoProducerId = -1;
