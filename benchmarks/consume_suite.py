@@ -26,8 +26,20 @@ import calls
 from messages import Client
 
 BARE_SENDFILE = "header + sendfile"
+COLD_SENDFILE = "sendfile from the disk"
 TAIL_BYTES = 4 << 20
 STEADY_PRODUCER = {"rate": 2000, "linger_ms": 0}
+
+
+def evict_file(path: Path) -> None:
+    with path.open("rb") as file:
+        os.fsync(file)
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def evict(broker: Broker, topic: str) -> None:
+    for path in broker.segments(topic, ""):
+        evict_file(path)
 
 
 def fetch_sizes(suite: Suite) -> None:
@@ -56,13 +68,27 @@ def fetch_sizes(suite: Suite) -> None:
 def consume_start(suite: Suite) -> None:
     """What does it cost that librdkafka reads a log from its start, for the first time after it was written?"""
     records = size(suite, 3000, 200_000, 1_000_000)
+    megabytes = records >> 10
 
     def run(broker: Broker) -> Result:
         with broker.topic() as topic:
             fill(suite, broker, topic, records)
             return suite.client("rdkafka_client", broker, mode="consume", topic=topic, records=records)
 
-    add_rows(suite, "consume from the start", MB_PER_CPU_SECOND, take_turns(suite, run, "reads", 5), before=NOT_WORSE)
+    with (scratch(suite) as directory,
+          suite.peer("sendfile_server", file=(file := make_file(directory, megabytes << 20)), congestion="") as peer):
+        cached = partial(suite.client, "broker_client", peer, mode="ranges", connections=1,
+                         file_bytes=megabytes << 20, warmup_megabytes=0, megabytes=megabytes)
+
+        def cold() -> Result:
+            evict_file(Path(file))
+            return cached()
+
+        got = take_turns(suite, run, "reads", 5, {COLD_SENDFILE: cold, BARE_SENDFILE: cached})
+    bare = {COLD_SENDFILE: got[COLD_SENDFILE], BARE_SENDFILE: got.pop(BARE_SENDFILE)}
+    add_rows(suite, "consume from the start", MB_PER_CPU_SECOND, got, before=NOT_WORSE)
+    # gyred wrote these records direct. A build that left them in the page cache is spared this cost.
+    add_rows(suite, COLD_SENDFILE, MB_PER_CPU_SECOND, bare)
 
 
 def consume_tail(suite: Suite) -> None:
@@ -105,13 +131,6 @@ def light_relay(suite: Suite) -> None:
 
 def bytes_from_disk(pid: int) -> int:
     return int(re.findall(r"read_bytes: (\d+)", Path(f"/proc/{pid}/io").read_text())[0])
-
-
-def evict(broker: Broker, topic: str) -> None:
-    for path in broker.segments(topic, ""):
-        with path.open("rb") as file:
-            os.fsync(file)
-            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def cold_reader(suite: Suite) -> None:
