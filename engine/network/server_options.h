@@ -145,7 +145,8 @@ struct ConnectionOptions {
   // A request that takes at least this long gets a line in the log; < 0: none does. Else
   // [0, kMaxTimeMs]
   int64_t slow_request_log_ms = -1;
-  // How much one connection may send of a file before the others get a turn.
+  // How much one connection may send of a file before the others get a turn. While no other
+  // connection has work, a plain connection may send four times as much at once, up to 1 MiB.
   int64_t send_quantum_bytes = 256 * 1024;  // [1, INT64_MAX]
   // Responses gathered to at least this many bytes are sent without a copy; < 0:
   // none. Below about 16 KiB pinning pages costs more than copying them, on cards

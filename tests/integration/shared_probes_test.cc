@@ -1,6 +1,8 @@
-// A processor shares its probes of the page cache within a turn, and not beyond.
+// A processor shares its probes of the page cache within a turn, and not beyond. The probes also
+// show the length of each chunk.
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,7 +16,8 @@ namespace {
 // Has a real file's descriptor, and counts the probes.
 class ProbeCountingFile final : public File {
  public:
-  explicit ProbeCountingFile(FileRef file) : file_(std::move(file)) {}
+  explicit ProbeCountingFile(FileRef file, std::function<void(int64_t size_bytes)> on_probe = {})
+      : file_(std::move(file)), on_probe_(std::move(on_probe)) {}
 
   int fd() const override { return file_->fd(); }
   const std::string& path() const override { return file_->path(); }
@@ -29,12 +32,17 @@ class ProbeCountingFile final : public File {
     ++probe_count;
     return is_hot;
   }
+  size_t ResidentBytes(int64_t position, size_t min_bytes, size_t max_bytes) const override {
+    if (on_probe_) on_probe_(static_cast<int64_t>(min_bytes));
+    return File::ResidentBytes(position, min_bytes, max_bytes);
+  }
 
   std::atomic<bool> is_hot{true};
   mutable std::atomic<int> probe_count{0};
 
  private:
   const FileRef file_;
+  const std::function<void(int64_t size_bytes)> on_probe_;
 };
 
 class SharedProbesTest : public ::testing::TestWithParam<const char*> {};
@@ -79,6 +87,74 @@ TEST_P(SharedProbesTest, ResponsesOfATurnShareAProbeAndLaterResponsesDoNot) {
 
   counting->is_hot = false;
   EXPECT_GE(count_probes_of_a_round(), kClientCount);
+}
+
+class LongChunksTest : public SharedProbesTest {
+ protected:
+  static constexpr int64_t kQuantumBytes = 1024;
+  static constexpr int kQuantumCount = 64;
+  static constexpr int64_t kBytes = kQuantumCount * kQuantumBytes;
+
+  // Runs on the processor before each chunk is sent, so the next turn finds the other's frame.
+  void OnProbe(int64_t size_bytes) {
+    EXPECT_LE(size_bytes, 4 * kQuantumBytes);
+    if (size_bytes > kQuantumBytes) ++long_count_;
+    if (other_is_busy_) other_.SendFrame("noise");
+    if (other_asks_.exchange(false)) other_.SendFrame("get");
+  }
+  void ReadFile(Client& client) { EXPECT_TRUE(client.Read(4 + kBytes) == "head" + content_); }
+  int CountLongChunksOfAResponse() {
+    reader_.SendFrame("get");
+    ReadFile(reader_);
+    return long_count_.exchange(0);
+  }
+
+  const std::string content_ = Pattern(kBytes, 1);
+  const TempFile real_{content_};
+  const FileRef file_{
+      new ProbeCountingFile(real_.file(), [this](int64_t size_bytes) { OnProbe(size_bytes); })};
+  std::atomic<int> long_count_{0};
+  std::atomic<bool> other_is_busy_{false};
+  std::atomic<bool> other_asks_{false};
+  TestServer server_{GetParam(),
+                     [this](RequestPtr request) {
+                       if (request->frame() != "get") return request.ReplyNothing();
+                       NetworkSend send(Buffer::CopyOf("head"));
+                       send.Append(FileSlice{file_, 0, kBytes});
+                       request.Reply(std::move(send));
+                     },
+                     [](SocketServerOptions& options) {
+                       options.num_network_threads = 1;
+                       options.processor.connection.dispatch = Dispatch::kInline;
+                       options.processor.connection.send_quantum_bytes = kQuantumBytes;
+                     }};
+  Client reader_{server_.port()};
+  Client other_{server_.port()};
+};
+
+INSTANTIATE_TEST_SUITE_P(Rungs, LongChunksTest, ::testing::Values("", "epoll"),
+                         [](const auto& info) { return NameOfRung(info.param); });
+
+// These tests try again, because a busy kernel may deliver a frame late.
+
+TEST_P(LongChunksTest, ALoneReaderGetsFourQuantaAtOnce) {
+  EXPECT_TRUE(AwaitTrue([&] { return CountLongChunksOfAResponse() >= kQuantumCount / 5; }));
+}
+
+TEST_P(LongChunksTest, AReaderBesideRequestsGetsSingleQuanta) {
+  other_is_busy_ = true;
+  // The first chunk precedes the other's first frame.
+  EXPECT_TRUE(AwaitTrue([&] { return CountLongChunksOfAResponse() <= 1; }));
+}
+
+TEST_P(LongChunksTest, TwoReadersGetSingleQuanta) {
+  EXPECT_TRUE(AwaitTrue([&] {
+    other_asks_ = true;
+    const int count = CountLongChunksOfAResponse();
+    ReadFile(other_);
+    // One reader begins alone, and the other ends alone.
+    return count + long_count_.exchange(0) <= 4;
+  }));
 }
 
 }  // namespace

@@ -18,6 +18,9 @@ using SendOperation = ConnectionSlot::SendOperation;
 constexpr int64_t kSendMaxBytes = 1 << 20;
 // One read through the ring, where a file is copied.
 constexpr int64_t kReadMaxBytes = 64 * 1024;
+// A longer sendfile would save little more, and a new request waits for its end.
+constexpr int64_t kLongChunkMaxBytes = 1 << 20;
+constexpr int64_t kLongChunkQuanta = 4;
 
 constexpr char kSendFailed[] = "sending failed";
 constexpr char kFileEnded[] = "a file that was to be sent ended early";
@@ -204,6 +207,15 @@ bool ResponseSender::YieldsTurn(ConnectionSlot& slot) {
   return true;
 }
 
+int64_t ResponseSender::TakeQuantum(const ConnectionSlot& slot) {
+  const int64_t bytes = options_.connection.send_quantum_bytes;
+  // Encoding takes long, and makes the cost of a call negligible.
+  if (slot.stream != nullptr || bytes >= kLongChunkMaxBytes) return bytes;
+  return std::exchange(allows_long_chunk_, false)
+             ? std::min(kLongChunkQuanta * bytes, kLongChunkMaxBytes)
+             : bytes;
+}
+
 void ResponseSender::StartSend(ConnectionSlot& slot, iovec* parts, int count, int64_t bytes,
                                bool more_follows) {
   const msghdr* message = nullptr;
@@ -233,9 +245,8 @@ bool ResponseSender::ContinueSlice(ConnectionSlot& slot, std::optional<uint32_t>
   const FileSlice& slice = std::get<FileSlice>(slot.output.front_part());
   const int64_t position = slice.position + slot.output.part_offset();
   const int64_t left_bytes = slice.size_bytes - slot.output.part_offset();
-  const int64_t quantum_left = options_.connection.send_quantum_bytes - slot.turn_bytes;
   if (YieldsTurn(slot)) return false;
-  const int64_t chunk_bytes = std::min(left_bytes, quantum_left);
+  const int64_t chunk_bytes = std::min(left_bytes, TakeQuantum(slot) - slot.turn_bytes);
   const bool is_small =
       slice.size_bytes <= options_.connection.file_copy_max_bytes && slot.output.part_offset() == 0;
   if (is_small && CopyParts()) return CopySmallSlice(slot, position, chunk_bytes);

@@ -83,6 +83,8 @@ class ResponseSender {
   // Sends from where the front response stands until an operation is in flight,
   // the quantum is used up, or nothing is ready.
   void Continue(ConnectionSlot& slot) { Continue(slot, std::nullopt); }
+  // Whether the next chunk of a file may take several quanta, because no other connection waits.
+  void set_allows_long_chunk(bool allows) { allows_long_chunk_ = allows; }
   // Queues the goodbye of the connection's stream.
   static void EndStream(ConnectionSlot& slot);
   // An operation of the sending side was retired. The completions of one `turn` were reaped
@@ -121,6 +123,8 @@ class ResponseSender {
   bool ContinueSlice(ConnectionSlot& slot, std::optional<uint32_t> turn);
   // True: the quantum is used up, and the connection now waits for its next turn.
   bool YieldsTurn(ConnectionSlot& slot);
+  // The quantum for the slot's next chunk, which uses up the permission for a long chunk.
+  int64_t TakeQuantum(const ConnectionSlot& slot);
   bool CopySmallSlice(ConnectionSlot& slot, int64_t position, int64_t chunk_bytes);
   bool Sendfile(ConnectionSlot& slot, const FileSlice& slice, int64_t position,
                 int64_t chunk_bytes);
@@ -163,6 +167,7 @@ class ResponseSender {
   StreamGatherer gatherer_;
   std::unique_ptr<uring::SplicePipePool> pipes_;
   ObjectPool<Transfer, 4> transfers_;
+  bool allows_long_chunk_ = false;
 };
 
 }  // namespace gyre

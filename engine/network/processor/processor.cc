@@ -250,6 +250,7 @@ bool Processor::TakeCompletions() {
     reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
   }
   const size_t reaped = std::exchange(reaped_, 0);
+  responder_.BeginTurn(reaped);
   // An overdue write goes to log-io, because this ring would submit it only after the last step.
   WritePlug plug(channel_.clock());
   for (size_t i = 0; i < reaped; ++i) {

@@ -94,6 +94,11 @@ class Responder final : private ResponseSender::Host, private PushSender::Host {
   void DropResponses(ConnectionSlot& slot);
   void CancelSending(ConnectionSlot& slot);
   bool has_turns() const { return !turns_.empty(); }
+  // Allows one long chunk of a file in a turn that serves at most one connection (decision 0065).
+  void BeginTurn(size_t completion_count) {
+    sender_.set_allows_long_chunk(turns_.front() == turns_.back() &&
+                                  completion_count <= (has_turns() ? 0 : 1));
+  }
   // Gives another quantum to each connection that is in line now. Requires has_turns().
   void ServeTurns();
 
