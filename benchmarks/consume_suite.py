@@ -15,7 +15,7 @@ from typing import Any
 
 from before_suite import AT_MOST, NOT_WORSE
 from contenders import Broker, brokers, fill, ours, own_gyred, produce, take_turns
-from everyday_suite import serving_cpu_seconds
+from everyday_suite import serving_cpu_seconds, without
 from figures import MB_PER_CPU_SECOND, P50, P99, Figure, Result, add_rows, cpu_per, median, size
 from file_suite import make_file, scratch
 from harness import CLIENT_CORE, Suite
@@ -29,6 +29,10 @@ BARE_SENDFILE = "header + sendfile"
 COLD_SENDFILE = "sendfile from the disk"
 TAIL_BYTES = 4 << 20
 STEADY_PRODUCER = {"rate": 2000, "linger_ms": 0}
+
+
+def bytes_from_disk(pid: int) -> int:
+    return int(re.findall(r"read_bytes: (\d+)", Path(f"/proc/{pid}/io").read_text())[0])
 
 
 def evict_file(path: Path) -> None:
@@ -68,7 +72,7 @@ def fetch_sizes(suite: Suite) -> None:
 def consume_start(suite: Suite) -> None:
     """What does it cost that librdkafka reads a log from its start, for the first time after it was written?"""
     records = size(suite, 3000, 200_000, 1_000_000)
-    megabytes = records >> 10
+    megabytes = max(records >> 10, 32)
 
     def run(broker: Broker) -> Result:
         with broker.topic() as topic:
@@ -82,13 +86,15 @@ def consume_start(suite: Suite) -> None:
 
         def cold() -> Result:
             evict_file(Path(file))
-            return cached()
+            before = bytes_from_disk(peer.pid)
+            result = cached()
+            return {**result, "cold": (bytes_from_disk(peer.pid) - before) / result["bytes"]}
 
         got = take_turns(suite, run, "reads", 5, {COLD_SENDFILE: cold, BARE_SENDFILE: cached})
-    bare = {COLD_SENDFILE: got[COLD_SENDFILE], BARE_SENDFILE: got.pop(BARE_SENDFILE)}
-    add_rows(suite, "consume from the start", MB_PER_CPU_SECOND, got, before=NOT_WORSE)
-    # gyred wrote these records direct. A build that left them in the page cache is spared this cost.
-    add_rows(suite, COLD_SENDFILE, MB_PER_CPU_SECOND, bare)
+    add_rows(suite, "consume from the start", MB_PER_CPU_SECOND, without(got, BARE_SENDFILE), before=NOT_WORSE)
+    # gyred's direct writes leave nothing in the page cache. This row shows what reading from the disk costs.
+    add_rows(suite, COLD_SENDFILE, MB_PER_CPU_SECOND, {name: got[name] for name in (COLD_SENDFILE, BARE_SENDFILE)},
+             f"the disk read {median(got[COLD_SENDFILE], 'cold'):.0%} of the bytes")
 
 
 def consume_tail(suite: Suite) -> None:
@@ -127,10 +133,6 @@ def light_relay(suite: Suite) -> None:
     got = take_turns(suite, run, "light relay", 45)
     add_rows(suite, "librdkafka at 1,000 records a second, CPU", cpu_per("record"), got, before=AT_MOST)
     add_rows(suite, "librdkafka at 1,000 records a second, producer to consumer", P50, got)
-
-
-def bytes_from_disk(pid: int) -> int:
-    return int(re.findall(r"read_bytes: (\d+)", Path(f"/proc/{pid}/io").read_text())[0])
 
 
 def cold_reader(suite: Suite) -> None:

@@ -107,7 +107,7 @@ struct Decompressor::Contexts {
   int64_t expanded_bytes = 0;
   int64_t lz4_block_bytes = 0;
   CodecLease lease;
-  ZstdStream zstd{lease};
+  ZstdStream zstd{lease};  // frees its context before the lease ends
 
   // Frees the contexts that the payload has made large.
   void EndPayload() {

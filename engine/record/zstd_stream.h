@@ -28,7 +28,7 @@ class ZstdStream {
   ZstdStream(const ZstdStream&) = delete;
   ZstdStream& operator=(const ZstdStream&) = delete;
 
-  // `refuses_legacy` concerns the formats before zstd 0.8.
+  // With `refuses_legacy`, a frame from before zstd 0.8 is an error.
   void Start(absl::string_view payload, bool refuses_legacy);
   // The next piece, which lies in `room`; empty at the clean end of the payload.
   // Precondition: `room` has at least 1 KiB, and no call has failed since Start.

@@ -18,8 +18,6 @@ using SendOperation = ConnectionSlot::SendOperation;
 constexpr int64_t kSendMaxBytes = 1 << 20;
 // One read through the ring, where a file is copied.
 constexpr int64_t kReadMaxBytes = 64 * 1024;
-// A longer sendfile would save little more, and a new request waits for its end.
-constexpr int64_t kLongChunkMaxBytes = 1 << 20;
 constexpr int64_t kLongChunkQuanta = 4;
 
 constexpr char kSendFailed[] = "sending failed";
@@ -209,11 +207,10 @@ bool ResponseSender::YieldsTurn(ConnectionSlot& slot) {
 
 int64_t ResponseSender::TakeQuantum(const ConnectionSlot& slot) {
   const int64_t bytes = options_.connection.send_quantum_bytes;
+  if (bytes >= kSendMaxBytes) return bytes;
   // Encoding takes long, and makes the cost of a call negligible.
-  if (slot.stream != nullptr || bytes >= kLongChunkMaxBytes) return bytes;
-  return std::exchange(allows_long_chunk_, false)
-             ? std::min(kLongChunkQuanta * bytes, kLongChunkMaxBytes)
-             : bytes;
+  if (slot.stream != nullptr || !std::exchange(allows_long_chunk_, false)) return bytes;
+  return std::min(kLongChunkQuanta * bytes, kSendMaxBytes);
 }
 
 void ResponseSender::StartSend(ConnectionSlot& slot, iovec* parts, int count, int64_t bytes,

@@ -7,7 +7,8 @@
 //                 (from zero_copy_min_bytes on without a copy, zero_copy.h)
 //   small slices  copied behind the header (pages that are resident; else read
 //                 through the ring)
-//   hot slices    inline sendfile, a quantum per turn, then the others' turn
+//   hot slices    inline sendfile, a quantum per turn, then the others' turn; a long chunk
+//                 while no other connection waits (decision 0065)
 //   cold slices   spliced into a pooled pipe by the ring's workers, from there to
 //                 the socket inline; with no pipe free, or no worker, read through
 //                 the ring

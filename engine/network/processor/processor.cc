@@ -184,7 +184,7 @@ bool Processor::RunOnce(int64_t now_ns) {
   shortage_.RunOnce();
   if (response_memory_.is_short()) responder_.MaybeMeasureReaders();
   response_memory_.RunOnce(responder_.zero_copy_excess_bytes());
-  worked |= ServeLines();
+  worked |= ServeLines(worked);
   response_memory_.Enforce(/*has_pushes=*/push_sender_ != nullptr);
   receiver_.gate().RunOnce();
   if (migrator_.retiring() && HoldsNothing()) retired_.store(true, std::memory_order_release);
@@ -250,7 +250,7 @@ bool Processor::TakeCompletions() {
     reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
   }
   const size_t reaped = std::exchange(reaped_, 0);
-  responder_.BeginTurn(reaped);
+  responder_.set_allows_long_chunk(reaped == 1 && !HasLines() && MailboxesEmpty());
   // An overdue write goes to log-io, because this ring would submit it only after the last step.
   WritePlug plug(channel_.clock());
   for (size_t i = 0; i < reaped; ++i) {
@@ -271,8 +271,12 @@ void Processor::FlushToOwnRing(WritePlug& plug) {
   if (!writer_.is_idle() && (HasLines() || !MailboxesEmpty())) ring_->SubmitAndReap({}, 0);
 }
 
-bool Processor::ServeLines() {
+bool Processor::ServeLines(bool has_worked) {
   const bool had_lines = HasLines();
+  // The sends of this turn's other work reach the kernel only after the lines.
+  responder_.set_allows_long_chunk(!has_worked && responder_.has_turns() &&
+                                   !responder_.has_several_turns() && !dispatcher_.has_yielded() &&
+                                   MailboxesEmpty());
   if (dispatcher_.has_yielded()) dispatcher_.ServeYielded();
   if (responder_.has_turns()) responder_.ServeTurns();
   if (!HasPushes()) return had_lines;

@@ -94,15 +94,12 @@ class Responder final : private ResponseSender::Host, private PushSender::Host {
   void DropResponses(ConnectionSlot& slot);
   void CancelSending(ConnectionSlot& slot);
   bool has_turns() const { return !turns_.empty(); }
-  // Allows one long chunk of a file in a turn that serves at most one connection (decision 0065).
-  void BeginTurn(size_t completion_count) {
-    sender_.set_allows_long_chunk(turns_.front() == turns_.back() &&
-                                  completion_count <= (has_turns() ? 0 : 1));
-  }
+  bool has_several_turns() { return turns_.front() != turns_.back(); }
   // Gives another quantum to each connection that is in line now. Requires has_turns().
   void ServeTurns();
 
   // As in ResponseSender.
+  void set_allows_long_chunk(bool allows) { sender_.set_allows_long_chunk(allows); }
   void OnSlabRegistered() { sender_.OnSlabRegistered(); }
   int64_t zero_copy_excess_bytes() const { return sender_.zero_copy_excess_bytes(); }
   void Abandon(ConnectionSlot& slot) { sender_.Abandon(slot); }

@@ -35,6 +35,7 @@ class FakeRing : public uring::Ring {
   bool zero_copy = true;
   bool zero_copy_reported = true;
   bool has_pipes = false;
+  int64_t last_sendfile_bytes = 0;
   int open_pipe_count = 0;
   std::vector<Submission> submissions;
 
@@ -90,7 +91,8 @@ class FakeRing : public uring::Ring {
   }
   void WriteFile(uring::Token, const File&, int64_t, const iovec*, int) override {}
   void SyncFile(uring::Token, const File&) override {}
-  IoResult SendFileNow(int, const File&, int64_t, size_t, bool) override {
+  IoResult SendFileNow(int, const File&, int64_t, size_t size_bytes, bool) override {
+    last_sendfile_bytes = static_cast<int64_t>(size_bytes);
     return IoResult::Error(EAGAIN);
   }
   IoResult SplicePipeToSocketNow(const uring::PipeFds&, int, size_t, bool) override {

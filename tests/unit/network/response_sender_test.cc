@@ -295,6 +295,28 @@ TEST_F(ResponseSenderTest, AColdSliceIsSentAlthoughTheKernelBeginsNeitherSpliceN
   EXPECT_EQ(failures_, 0);
 }
 
+TEST_F(ResponseSenderTest, OneLongChunkHasFourQuantaUpToAMebibyte) {
+  constexpr int64_t kSliceBytes = 8 << 20;
+  options_.connection.file_transfer = FileTransfer::kSendfile;
+  FaultInjectingFileSystem disk(1);
+  NetworkSend response;
+  response.Append(FileSlice{*disk.Open("/file", OpenMode::kCreate), 0, kSliceBytes});
+  Respond(std::move(response));
+  // The socket is always full, so each poll leads to one more try.
+  const auto next_chunk_bytes = [&] {
+    Polled(POLLOUT);
+    return ring_.last_sendfile_bytes;
+  };
+  const std::pair<int64_t, int64_t> cases[] = {
+      {2000, 8000}, {512 << 10, 1 << 20}, {2 << 20, 2 << 20}, {INT64_MAX, kSliceBytes}};
+  for (const auto& [quantum_bytes, long_bytes] : cases) {
+    options_.connection.send_quantum_bytes = quantum_bytes;
+    Sender().set_allows_long_chunk(true);
+    EXPECT_EQ(next_chunk_bytes(), long_bytes);
+    EXPECT_EQ(next_chunk_bytes(), std::min(quantum_bytes, kSliceBytes));
+  }
+}
+
 // As when a stop does not wait any longer for a slow disk.
 TEST_F(ResponseSenderTest, ThePipeOfAnUnfinishedSpliceIsClosedWithTheSender) {
   ring_.has_pipes = true;
