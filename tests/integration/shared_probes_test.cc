@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -96,10 +97,15 @@ class LongChunksTest : public SharedProbesTest {
   static constexpr int64_t kBytes = kQuantumCount * kQuantumBytes;
 
   // The processor must not use a client that is gone.
-  void TearDown() override { other_is_busy_ = other_asks_ = false; }
+  void TearDown() override { server_.reset(); }
   // Runs on the processor before each chunk is sent, so the next turn finds the other's frame.
   void OnProbe(int64_t size_bytes) {
     if (size_bytes > kQuantumBytes) ++long_count_;
+    if (std::exchange(has_mailed_, false)) bytes_after_mail_ = size_bytes;
+    if (--probes_until_mail_ == 0) {
+      for (RequestPtr& request : held_.TakeAll()) Echo(std::move(request));
+      has_mailed_ = true;
+    }
     if (other_is_busy_) other_.SendFrame("noise");
     if (other_asks_.exchange(false)) other_.SendFrame("get");
   }
@@ -117,36 +123,52 @@ class LongChunksTest : public SharedProbesTest {
   std::atomic<int> long_count_{0};
   std::atomic<bool> other_is_busy_{false};
   std::atomic<bool> other_asks_{false};
-  TestServer server_{GetParam(),
-                     [this](RequestPtr request) {
-                       if (request->frame() != "get") return request.ReplyNothing();
-                       NetworkSend send(Buffer::CopyOf("head"));
-                       send.Append(FileSlice{file_, 0, kBytes});
-                       request.Reply(std::move(send));
-                     },
-                     [](SocketServerOptions& options) {
-                       options.num_network_threads = 1;
-                       options.processor.connection.dispatch = Dispatch::kInline;
-                       options.processor.connection.send_quantum_bytes = kQuantumBytes;
-                     }};
-  Client reader_{server_.port()};
-  Client other_{server_.port()};
+  Held held_;
+  std::atomic<int> probes_until_mail_{-1};
+  bool has_mailed_ = false;
+  std::atomic<int64_t> bytes_after_mail_{0};
+  std::optional<TestServer> server_{std::in_place, GetParam(),
+                                    [this](RequestPtr request) {
+                                      if (request->frame() == "hold")
+                                        return held_.Add(std::move(request));
+                                      if (request->frame() != "get") return request.ReplyNothing();
+                                      NetworkSend send(Buffer::CopyOf("head"));
+                                      send.Append(FileSlice{file_, 0, kBytes});
+                                      request.Reply(std::move(send));
+                                    },
+                                    [](SocketServerOptions& options) {
+                                      options.num_network_threads = 1;
+                                      options.processor.connection.dispatch = Dispatch::kInline;
+                                      options.processor.connection.send_quantum_bytes =
+                                          kQuantumBytes;
+                                    }};
+  Client reader_{server_->port()};
+  Client other_{server_->port()};
 };
 
 INSTANTIATE_TEST_SUITE_P(Rungs, LongChunksTest, ::testing::Values("", "epoll"),
                          [](const auto& info) { return NameOfRung(info.param); });
 
-// These tests try again, because a busy kernel may deliver a frame late.
+// Tests that count chunks try again, because a busy kernel may deliver a frame late.
 
 TEST_P(LongChunksTest, ALoneReaderGetsLongChunks) {
-  // A long chunk has four quanta, and the first turn adds a single quantum.
-  EXPECT_TRUE(AwaitTrue([&] { return CountLongChunksOfAResponse() >= kQuantumCount / 5; }));
+  EXPECT_TRUE(AwaitTrue([&] { return CountLongChunksOfAResponse() == kQuantumCount / 4; }));
 }
 
 TEST_P(LongChunksTest, AReaderBesideRequestsGetsSingleQuanta) {
   other_is_busy_ = true;
   // The first chunk precedes the other's first frame.
   EXPECT_TRUE(AwaitTrue([&] { return CountLongChunksOfAResponse() <= 1; }));
+}
+
+// The processor is awake, so no completion tells of the answer.
+TEST_P(LongChunksTest, AnAnswerInTheMailboxPreventsALongChunk) {
+  other_.SendFrame("hold");
+  ASSERT_TRUE(held_.Await(1));
+  probes_until_mail_ = 5;
+  CountLongChunksOfAResponse();
+  EXPECT_EQ(other_.ReadFrame(), "hold");
+  EXPECT_EQ(bytes_after_mail_, kQuantumBytes);
 }
 
 TEST_P(LongChunksTest, TwoReadersGetSingleQuanta) {

@@ -315,6 +315,7 @@ TEST_F(ResponseSenderTest, OneLongChunkHasFourQuantaUpToAMebibyte) {
     EXPECT_EQ(next_chunk_bytes(), long_bytes);
     EXPECT_EQ(next_chunk_bytes(), std::min(quantum_bytes, kSliceBytes));
   }
+  OnFrontSent(*slot_);  // The file must not outlive its disk.
 }
 
 // As when a stop does not wait any longer for a slow disk.
