@@ -46,6 +46,12 @@ class ProbeCountingFile final : public File {
   const std::function<void(int64_t size_bytes)> on_probe_;
 };
 
+NetworkSend HeadAndFile(const FileRef& file, int64_t size_bytes) {
+  NetworkSend send(Buffer::CopyOf("head"));
+  send.Append(FileSlice{file, 0, size_bytes});
+  return send;
+}
+
 class SharedProbesTest : public ::testing::TestWithParam<const char*> {};
 
 INSTANTIATE_TEST_SUITE_P(Rungs, SharedProbesTest, ::testing::Values("", "epoll"),
@@ -64,9 +70,7 @@ TEST_P(SharedProbesTest, ResponsesOfATurnShareAProbeAndLaterResponsesDoNot) {
       [&](RequestPtr request) {
         // The first request holds the processor up, so that the others come in one turn.
         EXPECT_TRUE(AwaitTrue([&] { return all_have_asked.load(); }));
-        NetworkSend send(Buffer::CopyOf("head"));
-        send.Append(FileSlice{file, 0, kBytes});
-        request.Reply(std::move(send));
+        request.Reply(HeadAndFile(file, kBytes));
       },
       [](SocketServerOptions& options) {
         options.num_network_threads = 1;
@@ -132,9 +136,7 @@ class LongChunksTest : public SharedProbesTest {
                                       if (request->frame() == "hold")
                                         return held_.Add(std::move(request));
                                       if (request->frame() != "get") return request.ReplyNothing();
-                                      NetworkSend send(Buffer::CopyOf("head"));
-                                      send.Append(FileSlice{file_, 0, kBytes});
-                                      request.Reply(std::move(send));
+                                      request.Reply(HeadAndFile(file_, kBytes));
                                     },
                                     [](SocketServerOptions& options) {
                                       options.num_network_threads = 1;
