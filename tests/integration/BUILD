@@ -331,9 +331,24 @@ gyre_cc_test(
     ],
 )
 
+gyre_cc_library(
+    name = "clear_stream",
+    testonly = True,
+    hdrs = ["clear_stream.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//engine/network/stream",
+        "//tools/third_party:gtest",
+    ],
+)
+
 gyre_cc_test(
     name = "shared_probes_test",
-    deps = [":network_harness"],
+    deps = [
+        ":clear_stream",
+        ":network_harness",
+        "//engine/network/stream",
+    ],
 )
 
 gyre_cc_test(

@@ -8,7 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "engine/network/stream/stream.h"
 #include "gtest/gtest.h"
+#include "tests/integration/clear_stream.h"
 #include "tests/integration/network_harness.h"
 
 namespace gyre::testing {
@@ -100,6 +102,8 @@ class LongChunksTest : public SharedProbesTest {
   static constexpr int kQuantumCount = 64;
   static constexpr int64_t kBytes = kQuantumCount * kQuantumBytes;
 
+  explicit LongChunksTest(StreamFactory* streams = nullptr) : streams_(streams) {}
+
   // The processor must not use a client that is gone.
   void TearDown() override { server_.reset(); }
   // Runs on the processor before each chunk is sent, so the next turn finds the other's frame.
@@ -120,6 +124,7 @@ class LongChunksTest : public SharedProbesTest {
     return long_count_.exchange(0);
   }
 
+  StreamFactory* const streams_;
   const std::string content_ = Pattern(kBytes, 1);
   const TempFile real_{content_};
   const FileRef file_{
@@ -138,7 +143,8 @@ class LongChunksTest : public SharedProbesTest {
                                       if (request->frame() != "get") return request.ReplyNothing();
                                       request.Reply(HeadAndFile(file_, kBytes));
                                     },
-                                    [](SocketServerOptions& options) {
+                                    [this](SocketServerOptions& options) {
+                                      options.listeners[0].streams = streams_;
                                       options.num_network_threads = 1;
                                       options.processor.connection.dispatch = Dispatch::kInline;
                                       options.processor.connection.send_quantum_bytes =
@@ -181,6 +187,19 @@ TEST_P(LongChunksTest, TwoReadersGetSingleQuanta) {
     // One reader begins alone, and the other ends alone.
     return count + long_count_.exchange(0) <= 4;
   }));
+}
+
+class OffloadedChunksTest : public LongChunksTest {
+ protected:
+  OffloadedChunksTest() : LongChunksTest(ClearStreams()) {}
+};
+
+INSTANTIATE_TEST_SUITE_P(Rungs, OffloadedChunksTest, ::testing::Values("", "epoll"),
+                         [](const auto& info) { return NameOfRung(info.param); });
+
+TEST_P(OffloadedChunksTest, AStreamGetsSingleQuanta) {
+  EXPECT_EQ(CountLongChunksOfAResponse(), 0);
+  EXPECT_EQ(server_->Metric("network_file_copied_bytes_total"), 0);
 }
 
 }  // namespace

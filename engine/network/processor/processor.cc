@@ -274,9 +274,8 @@ void Processor::FlushToOwnRing(WritePlug& plug) {
 bool Processor::ServeLines(bool has_worked) {
   const bool had_lines = HasLines();
   // The sends of this turn's other work reach the kernel only after the lines.
-  responder_.set_allows_long_chunk(!has_worked && responder_.has_turns() &&
-                                   !responder_.has_several_turns() && !dispatcher_.has_yielded() &&
-                                   MailboxesEmpty());
+  responder_.set_allows_long_chunk(!has_worked && responder_.has_one_turn() &&
+                                   !dispatcher_.has_yielded() && MailboxesEmpty());
   if (dispatcher_.has_yielded()) dispatcher_.ServeYielded();
   if (responder_.has_turns()) responder_.ServeTurns();
   if (!HasPushes()) return had_lines;

@@ -94,7 +94,7 @@ class Responder final : private ResponseSender::Host, private PushSender::Host {
   void DropResponses(ConnectionSlot& slot);
   void CancelSending(ConnectionSlot& slot);
   bool has_turns() const { return !turns_.empty(); }
-  bool has_several_turns() { return turns_.front() != turns_.back(); }
+  bool has_one_turn() { return has_turns() && turns_.front() == turns_.back(); }
   // Gives another quantum to each connection that is in line now. Requires has_turns().
   void ServeTurns();
 

@@ -19,6 +19,7 @@ gyre_cc_test(
         "//engine/tls/stream:handshake_pool",
         "//engine/tls/stream:kernel_tls",
         "//engine/tls/stream:ssl_engine",
+        "//tests/integration:clear_stream",
         "//tests/integration:network_harness",
         "//tests/integration:network_modes",
         "//tests/integration/push:push_harness",
