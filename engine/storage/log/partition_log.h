@@ -414,16 +414,19 @@ class PartitionLog : public Flushable,
   void AppendWithoutBlocking(AppendRequest* request);
   // Precondition: the caller has the writer's turn.
   bool TryWriteAtOnce(AppendRequest* request) ABSL_LOCKS_EXCLUDED(write_mutex_);
-  bool MightWaitForDisk(const AppendRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  bool MightWaitForDisk(const AppendRequest& request, const LogConfig& config)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   void LeaveQueueToLane();
   // The writer's loop: until the queue is empty or the lane takes over.
   void RunWriter();
   static void ContinueWriting(Continuation* continuation);
   // Writes the requests of `list` in runs; leaves their results in them.
-  Written WriteAll(AppendRequest* list) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  Written WriteAll(AppendRequest* list, const LogConfig& config)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Writes requests from `first` on to the active segment with one pwritev, up
   // to a bound or to where a roll is due; returns the first that is left.
-  AppendRequest* WriteRun(AppendRequest* first) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  AppendRequest* WriteRun(AppendRequest* first, const LogConfig& config)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Writes and publishes `run`, or refuses all its requests.
   void Store(Run& run, LogSegment& segment, const LogConfig& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);

@@ -229,7 +229,7 @@ void PartitionLog::Append(AppendRequest* request) {
   Written written;
   {
     MutexLock lock(write_mutex_);
-    written = WriteAll(request);
+    written = WriteAll(request, config());
   }
   AfterWrite(written);
   request->on_done(request);
@@ -246,18 +246,20 @@ void PartitionLog::AppendWithoutBlocking(AppendRequest* request) {
 
 bool PartitionLog::TryWriteAtOnce(AppendRequest* request) {
   if (!write_mutex_.TryLock()) return false;
-  if (MightWaitForDisk(*request)) {
+  // Read once, because a changed setting could demand a roll that the check did not foresee.
+  const LogConfig config = this->config();
+  if (MightWaitForDisk(*request, config)) {
     write_mutex_.Unlock();
     return false;
   }
   request->next = nullptr;
-  const Written written = WriteAll(request);
+  const Written written = WriteAll(request, config);
   write_mutex_.Unlock();
   AfterWrite(written);
   return true;
 }
 
-bool PartitionLog::MightWaitForDisk(const AppendRequest& request) {
+bool PartitionLog::MightWaitForDisk(const AppendRequest& request, const LogConfig& config) {
   NextBatch batch = AsNextBatch(request);
   if (request.origin == AppendOrigin::kReplication || request.awaits_room ||
       batch.size_bytes > AppendRequest::kMaxUnblockedBytes ||
@@ -273,7 +275,6 @@ bool PartitionLog::MightWaitForDisk(const AppendRequest& request) {
   // A file that the cache of open files has closed has not even an empty range at hand.
   const size_t tail_bytes = request.received_at_ms - last_append_ms_ > kTailStaysCachedMs ? 1 : 0;
   if (!segment->file()->IsResident(segment->extent().size_bytes - 1, tail_bytes)) return true;
-  const LogConfig config = this->config();
   // A full block of an index is written to a file that may have to be opened again.
   if (segment->MightWriteIndexes(config.index_interval_bytes)) return true;
   batch.last_offset = log_end_offset() + RecordBatchView(request.header).last_offset_delta();
@@ -302,7 +303,7 @@ void PartitionLog::RunWriter() {
     Written written;
     {
       MutexLock lock(write_mutex_);
-      written = WriteAll(list);
+      written = WriteAll(list, config());
     }
     AfterWrite(written);
     while (list != nullptr) {
@@ -381,8 +382,7 @@ void PartitionLog::Account(const AppendRequest& request, LogSegment& segment, in
   extent->max_timestamp = segment.largest_timestamp().timestamp;
 }
 
-AppendRequest* PartitionLog::WriteRun(AppendRequest* first) {
-  const LogConfig config = this->config();
+AppendRequest* PartitionLog::WriteRun(AppendRequest* first, const LogConfig& config) {
   LogSegmentRef segment = segments_.Active();
   SegmentFill fill = FillOf(*segment, config);
   Run run;
@@ -493,7 +493,7 @@ void PartitionLog::StoreReplayed(absl::string_view batches, int64_t end_offset) 
   if (request.error != ErrorCode::kNone) GoOffline(absl::UnavailableError(request.message));
 }
 
-PartitionLog::Written PartitionLog::WriteAll(AppendRequest* list) {
+PartitionLog::Written PartitionLog::WriteAll(AppendRequest* list, const LogConfig& config) {
   const int64_t bytes_before = appended_bytes_.load(std::memory_order_relaxed);
   Written written;
   for (const AppendRequest* request = list; request != nullptr; request = request->next) {
@@ -503,7 +503,7 @@ PartitionLog::Written PartitionLog::WriteAll(AppendRequest* list) {
     written.is_wal_write_left_to_callers &= request->is_one_of_many;
   }
   const bool is_deleted = deleted_.load(std::memory_order_acquire);
-  while (list != nullptr && !is_deleted && !closed_ && !is_offline()) list = WriteRun(list);
+  while (list != nullptr && !is_deleted && !closed_ && !is_offline()) list = WriteRun(list, config);
   written.size_bytes = appended_bytes_.load(std::memory_order_relaxed) - bytes_before;
   written.roll_sync_offset = std::exchange(roll_sync_offset_, 0);
   if (list != nullptr) {

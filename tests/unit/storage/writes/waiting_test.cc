@@ -1,7 +1,9 @@
 // Syncs that nobody waits for, and appends whose caller must not wait.
+#include <atomic>
 #include <cerrno>
 #include <cstdint>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "engine/concurrent/blocking.h"
@@ -150,6 +152,21 @@ TEST(MustNotBlockTest, LargeAppendsRollsAndNewEpochsGoToTheLane) {
   EXPECT_FALSE(CallerWrites(f, 6000));
   EXPECT_TRUE(CallerWrites(f, 6000));
   EXPECT_FALSE(CallerWrites(f, 20, /*leader_epoch=*/1));
+}
+
+TEST(MustNotBlockTest, ASettingThatChangesDuringAnAppendCausesNoRollInTheCaller) {
+  WriteFixture f;
+  f.AddRecord(20);
+  std::atomic<bool> is_over{false};
+  std::thread administrator([&] {
+    while (!is_over) {
+      f.log->UpdateConfig({.segment_bytes = 100});
+      f.log->UpdateConfig({});
+    }
+  });
+  for (int i = 0; i < 1000 && !HasFailure(); ++i) CallerWrites(f);
+  is_over = true;
+  administrator.join();
 }
 
 // Appends once, from a place where the log is busy, as another thread might.
