@@ -140,6 +140,13 @@ def a_network_thread_appends_a_compressed_batch_that_is_quick_to_check(binary, s
         calls.wait_until(lambda: is_inline("kept", zstd_batch(1000)), "an append on a network thread")
 
 
+def a_handler_compresses_a_plain_batch_for_its_topic(binary, scratch):
+    with watched_appends(binary, os.path.join(scratch, "inline-plain")) as (_, is_inline):
+        calls.wait_until(lambda: is_inline("kept", BATCH), "an append on a network thread")
+        for _ in range(10):
+            check(not is_inline("converted", BATCH), "a network thread compressed a batch")
+
+
 def under_a_small_memory_limit_handlers_expand_every_batch(binary, scratch):
     with watched_appends(binary, os.path.join(scratch, "inline-limited"), f"--memory_limit_bytes={256 << 20}",
                          "--socket_request_max_bytes=8500000") as (_, is_inline):
@@ -180,4 +187,5 @@ def network_threads_come_and_go_between_their_writes(binary, scratch):
 ALL = [a_network_thread_makes_its_own_append_durable, network_threads_come_and_go_between_their_writes,
        a_network_thread_appends_a_compressed_batch_that_is_quick_to_check, after_a_stall_handlers_append_the_batches,
        with_two_directories_log_io_makes_every_write, under_a_small_memory_limit_handlers_expand_every_batch,
-       requests_that_arrive_together_share_a_write, a_consumer_without_a_fetch_session_wakes_no_handler]
+       requests_that_arrive_together_share_a_write, a_consumer_without_a_fetch_session_wakes_no_handler,
+       a_handler_compresses_a_plain_batch_for_its_topic]

@@ -66,8 +66,8 @@ bool HasSpareMemory(const CodecMemory* memory) {
   return memory == nullptr || memory->capacity_bytes() >= 64 << 20;
 }
 
-// Compressing a batch anew would take too long for a processor.
-bool KeepsCodec(const ReplicaManager& replicas, const InlineProduces::CompressedBatch& batch) {
+// Compressing a batch for its topic would take too long for a processor.
+bool KeepsCodec(const ReplicaManager& replicas, const InlineProduces::Batch& batch) {
   const PartitionRef partition = batch.topic.empty()
                                      ? replicas.Find(batch.topic_id, batch.partition)
                                      : replicas.Find(batch.topic, batch.partition);
@@ -128,8 +128,8 @@ bool ApiRequestHandler::RunsInline(const Request& request) const {
   if (api->key != ApiKey::kProduce) return false;
   // A run is admitted as a whole, so no pause could end a run of slow expansions.
   return inline_produces_.Admits(request.frame(), services_->clock.NowNs(), [&](const auto& batch) {
-    return request.begins_run() && HasSpareMemory(services_->codec_memory) &&
-           KeepsCodec(services_->replicas, batch);
+    const bool may_expand = request.begins_run() && HasSpareMemory(services_->codec_memory);
+    return (batch.codec == Codec::kNone || may_expand) && KeepsCodec(services_->replicas, batch);
   });
 }
 

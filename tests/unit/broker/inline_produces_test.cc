@@ -20,6 +20,9 @@ class InlineProducesTest : public BrokerTest {
     const std::string records =
         BatchBuilder({.codec = codec}).Add(-1, "key", std::string(value_bytes, 'v')).Build();
     proto::ProduceRequest request = MakeProduce("t", records, /*acks=*/1);
+    if (const auto topic = broker->metadata().Current()->FindTopic("t")) {
+      request.topic_data[0].topic_id = topic->id;
+    }
     request.topic_data[0].partition_data.resize(partitions,
                                                 {.records = absl::string_view(records)});
     return FrameOf(request, version);
@@ -34,6 +37,7 @@ class InlineProducesTest : public BrokerTest {
 };
 
 TEST_F(InlineProducesTest, OnlyAFewSmallBatchesRunInline) {
+  ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
   EXPECT_TRUE(RunsInline(ProduceFrame(16'000)));
   EXPECT_FALSE(RunsInline(ProduceFrame(20'000)));
   EXPECT_TRUE(RunsInline(ProduceFrame(1000, Codec::kNone, 64)));
@@ -52,7 +56,21 @@ TEST_F(InlineProducesTest, CompressedBatchesRunInlineIfTheirWorkIsBounded) {
   EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kZstd), &earlier));
 }
 
+TEST_F(InlineProducesTest, APlainBatchThatItsTopicCompressesNeedsAHandler) {
+  ASSERT_EQ(CreateTopic("t", 1, {{"compression.type", "gzip"}}), ErrorCode::kNone);
+  for (const int16_t version : {int16_t{9}, FindServedApi(ApiKey::kProduce)->max_version}) {
+    EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kNone, 1, version))) << version;
+  }
+}
+
+TEST_F(InlineProducesTest, PlainBatchesRunInlineAnywhereInARun) {
+  ASSERT_EQ(CreateTopic("t", 1, {{"compression.type", "uncompressed"}}), ErrorCode::kNone);
+  ConnectionRequest earlier;
+  EXPECT_TRUE(RunsInline(ProduceFrame(100), &earlier));
+}
+
 TEST_F(InlineProducesTest, TheBatchesOfEveryServedVersionAreCounted) {
+  ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
   const ServedApi& produce = *FindServedApi(ApiKey::kProduce);
   for (int16_t version = produce.min_version; version <= produce.max_version; ++version) {
     EXPECT_TRUE(RunsInline(ProduceFrame(100, Codec::kNone, 64, version))) << version;

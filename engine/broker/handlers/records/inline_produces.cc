@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <utility>
 
 #include "engine/broker/handlers/records/produce_operation.h"
@@ -27,22 +28,19 @@ void SkipTaggedFields(wire::Reader& reader, bool is_flexible) {
   for (wire::TagReader tags(reader); tags.Next();) tags.TakeValue();
 }
 
-// What `records` count towards kMaxBatchCount; 0 if they need a handler. `batch` still has the
-// codec of the topic's previous compressed batch.
-size_t WeighBatch(absl::string_view records, InlineProduces::CompressedBatch& batch,
-                  InlineProduces::CompressionFilter allows) {
+// What `records` count towards kMaxBatchCount; 0 if they need a handler.
+size_t WeighBatch(absl::string_view records) {
   if (records.size() < batch::kHeaderBytes || records.size() > kMaxSmallFrameBytes) return 0;
   const RecordBatchView header(records);
   const Codec codec = header.codec();
   if (codec == Codec::kNone) return 1;
-  const bool is_allowed = std::exchange(batch.codec, codec) == codec || allows(batch);
   const bool is_whole = header.size_bytes() == std::ssize(records);
-  return is_allowed && is_whole && ExpandsQuickly(codec, header.payload()) ? 2 : 0;
+  return is_whole && ExpandsQuickly(codec, header.payload()) ? 2 : 0;
 }
 
 // Decoding the request would allocate on the processor, also for the requests that then go to a
 // handler.
-bool HasFewSmallBatches(absl::string_view frame, InlineProduces::CompressionFilter allows) {
+bool HasFewSmallBatches(absl::string_view frame, InlineProduces::BatchFilter allows) {
   wire::Reader reader(frame);
   proto::RequestHeader header;
   if (!proto::DecodeRequestHeader(reader, header)) return false;
@@ -55,7 +53,8 @@ bool HasFewSmallBatches(absl::string_view frame, InlineProduces::CompressionFilt
   reader.ReadInt32();                      // timeout_ms
   size_t count = 0;
   for (size_t topics = read_count(); topics > 0 && reader.ok(); --topics) {
-    InlineProduces::CompressedBatch batch;
+    InlineProduces::Batch batch;
+    std::optional<Codec> previous_codec;
     if (header.request_api_version >= ProduceOperation::kFirstVersionWithTopicIds) {
       batch.topic_id = reader.ReadUuid();
     } else {
@@ -64,9 +63,11 @@ bool HasFewSmallBatches(absl::string_view frame, InlineProduces::CompressionFilt
     for (size_t partitions = read_count(); partitions > 0; --partitions) {
       batch.partition = reader.ReadInt32();
       const absl::string_view records = reader.ReadNullableBytes(is_flexible).value_or("");
-      const size_t weight = WeighBatch(records, batch, allows);
+      const size_t weight = WeighBatch(records);
       count += weight;
       if (weight == 0 || count > kMaxBatchCount) return false;
+      batch.codec = RecordBatchView(records).codec();
+      if (std::exchange(previous_codec, batch.codec) != batch.codec && !allows(batch)) return false;
       SkipTaggedFields(reader, is_flexible);
     }
     SkipTaggedFields(reader, is_flexible);
@@ -76,22 +77,21 @@ bool HasFewSmallBatches(absl::string_view frame, InlineProduces::CompressionFilt
 
 }  // namespace
 
-bool InlineProduces::Admits(absl::string_view frame, int64_t now_ns,
-                            CompressionFilter allows) const {
+bool InlineProduces::Admits(absl::string_view frame, int64_t now_ns, BatchFilter allows) const {
   const bool may_be_large =
       now_ns + kPauseCreditNs >= large_paused_until_ns_.load(std::memory_order_relaxed);
   if (frame.size() > (may_be_large ? kMaxProduceFrameBytes : kMaxSmallFrameBytes) ||
       stall_guard_.IsPaused(now_ns)) {
     return false;
   }
-  const auto allows_now = [&](const CompressedBatch& batch) {
-    return may_be_large && allows(batch);
+  const auto allows_now = [&](const Batch& batch) {
+    return (may_be_large || batch.codec == Codec::kNone) && allows(batch);
   };
   return HasFewSmallBatches(frame, allows_now);
 }
 
 bool InlineProduces::Admits(absl::string_view frame, int64_t now_ns) const {
-  return Admits(frame, now_ns, [](const CompressedBatch&) { return false; });
+  return Admits(frame, now_ns, [](const Batch& batch) { return batch.codec == Codec::kNone; });
 }
 
 void InlineProduces::OnServed(size_t frame_bytes, int64_t start_ns, int64_t end_ns) {

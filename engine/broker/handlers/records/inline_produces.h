@@ -31,16 +31,17 @@ class InlineProduces {
   static constexpr int64_t kLargeRequestNs = 20'000;
 
   // The request has either the name or the id of the topic.
-  struct CompressedBatch {
+  struct Batch {
     absl::string_view topic;
     Uuid topic_id;
     int32_t partition = 0;
     Codec codec = Codec::kNone;
   };
-  using CompressionFilter = absl::FunctionRef<bool(const CompressedBatch&)>;
+  // Of a topic's consecutive batches with one codec, the filter sees only the first.
+  using BatchFilter = absl::FunctionRef<bool(const Batch&)>;
 
   // True for a frame of small batches that `allows` passes, unless a pause applies.
-  bool Admits(absl::string_view frame, int64_t now_ns, CompressionFilter allows) const;
+  bool Admits(absl::string_view frame, int64_t now_ns, BatchFilter allows) const;
   // The same for uncompressed batches only.
   bool Admits(absl::string_view frame, int64_t now_ns) const;
   void OnServed(size_t frame_bytes, int64_t start_ns, int64_t end_ns);
