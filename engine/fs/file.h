@@ -38,6 +38,9 @@ class File {
   // cache has no descriptor to spare; the calls below work even then. May block; where blocking is
   // forbidden, the result is null instead.
   virtual FileRef Pin();
+  // Null if a cache of open files has closed this file. Otherwise the cache leaves the file open
+  // while the result is held, which must be brief. Never blocks.
+  virtual FileRef KeepOpen();
 
   // Up to `size_bytes` at `position`; fewer only at the end of the file or on
   // a short read of the device. 0 at the end.

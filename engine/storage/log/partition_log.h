@@ -414,7 +414,7 @@ class PartitionLog : public Flushable,
   void AppendWithoutBlocking(AppendRequest* request);
   // Precondition: the caller has the writer's turn.
   bool TryWriteAtOnce(AppendRequest* request) ABSL_LOCKS_EXCLUDED(write_mutex_);
-  bool MightWaitForDisk(const AppendRequest& request, const LogConfig& config)
+  bool MightWaitForDisk(const AppendRequest& request, LogSegment& segment, const LogConfig& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   void LeaveQueueToLane();
   // The writer's loop: until the queue is empty or the lane takes over.

@@ -246,9 +246,12 @@ void PartitionLog::AppendWithoutBlocking(AppendRequest* request) {
 
 bool PartitionLog::TryWriteAtOnce(AppendRequest* request) {
   if (!write_mutex_.TryLock()) return false;
-  // Read once, because a changed setting could demand a roll that the check did not foresee.
+  // The check and the write must see the same settings and the same open file, although other
+  // threads change settings and close files without the writer's lock.
   const LogConfig config = this->config();
-  if (MightWaitForDisk(*request, config)) {
+  const LogSegmentRef segment = segments_.Active();
+  const FileRef open_file = segment->file()->KeepOpen();
+  if (!open_file || MightWaitForDisk(*request, *segment, config)) {
     write_mutex_.Unlock();
     return false;
   }
@@ -259,7 +262,8 @@ bool PartitionLog::TryWriteAtOnce(AppendRequest* request) {
   return true;
 }
 
-bool PartitionLog::MightWaitForDisk(const AppendRequest& request, const LogConfig& config) {
+bool PartitionLog::MightWaitForDisk(const AppendRequest& request, LogSegment& segment,
+                                    const LogConfig& config) {
   NextBatch batch = AsNextBatch(request);
   if (request.origin == AppendOrigin::kReplication || request.awaits_room ||
       batch.size_bytes > AppendRequest::kMaxUnblockedBytes ||
@@ -270,15 +274,15 @@ bool PartitionLog::MightWaitForDisk(const AppendRequest& request, const LogConfi
   if (request.leader_epoch != epochs_.latest_epoch() || epochs_changed_ || unfinished_roll_ >= 0) {
     return true;
   }
-  const LogSegmentRef segment = segments_.Active();
-  if (!segment->appender().was_last_run_buffered()) return true;
-  // A file that the cache of open files has closed has not even an empty range at hand.
-  const size_t tail_bytes = request.received_at_ms - last_append_ms_ > kTailStaysCachedMs ? 1 : 0;
-  if (!segment->file()->IsResident(segment->extent().size_bytes - 1, tail_bytes)) return true;
+  if (!segment.appender().was_last_run_buffered() || !segment.knows_first_timestamp()) return true;
+  if (request.received_at_ms - last_append_ms_ > kTailStaysCachedMs &&
+      !segment.file()->IsResident(segment.extent().size_bytes - 1, 1)) {
+    return true;
+  }
   // A full block of an index is written to a file that may have to be opened again.
-  if (segment->MightWriteIndexes(config.index_interval_bytes)) return true;
+  if (segment.MightWriteIndexes(config.index_interval_bytes)) return true;
   batch.last_offset = log_end_offset() + RecordBatchView(request.header).last_offset_delta();
-  return IsRollDue(config, FillOf(*segment, config), batch);
+  return IsRollDue(config, FillOf(segment, config), batch);
 }
 
 void PartitionLog::LeaveQueueToLane() {

@@ -44,6 +44,7 @@ class OpenFileCache::CachedFile final : public File {
   int fd() const override { return syncing_ ? syncing_->fd() : -1; }
   const std::string& path() const override { return path_; }
   FileRef Pin() override { return shared_->table.Pin(entry_); }
+  FileRef KeepOpen() override { return entry_->Use(); }
 
   IoResult ReadAt(int64_t position, void* to, size_t size_bytes) const override {
     const DiskWatch::Call call = shared_->watch.Begin();

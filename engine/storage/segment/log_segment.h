@@ -109,6 +109,7 @@ class LogSegment : public RefCounted {
   // The largest timestamp of the first batch; -1 when there is none. The first call may read the
   // file.
   int64_t FirstTimestamp();
+  bool knows_first_timestamp() const { return first_timestamp_.has_value(); }
   // The checksum of the last batch; 0 when there is none. The first call may read the file.
   absl::StatusOr<uint32_t> LastCrc();
   // Accounts for a batch that was written: an index entry when

@@ -16,10 +16,12 @@ gyre_cc_test(
         "//engine/base:manual_clock",
         "//engine/base:random",
         "//engine/concurrent:blocking",
+        "//engine/record:record_batch",
         "//engine/storage/direct:direct_gate",
         "//engine/storage/direct:recent_runs",
         "//engine/storage/log:append_request",
         "//engine/storage/log:roll_rule",
+        "//engine/storage/open_files:open_file_cache",
         "//engine/storage/recovery:log_recovery",
     ],
 )

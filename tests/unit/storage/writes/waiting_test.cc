@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "engine/concurrent/blocking.h"
+#include "engine/record/record_batch.h"
+#include "engine/storage/open_files/open_file_cache.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/writes/write_fixture.h"
 
@@ -167,6 +169,58 @@ TEST(MustNotBlockTest, ASettingThatChangesDuringAnAppendCausesNoRollInTheCaller)
   for (int i = 0; i < 1000 && !HasFailure(); ++i) CallerWrites(f);
   is_over = true;
   administrator.join();
+}
+
+TEST(MustNotBlockTest, TheCallerReadsNoFileAfterAReplay) {
+  constexpr int kCount = 200;  // so many that the recovery skips the segment's beginning
+  WriteFixture f({}, {.io = LogIo::kBuffered});
+  for (int i = 0; i < kCount; ++i) f.Add(MakeBatch("r", 1, 1000, kTestNow + i));
+  const uint32_t previous_crc = RecordBatchView(f.BytesOf(f.Read(kCount - 1).slice)).crc();
+  f.file_io.RunAll();
+  ASSERT_TRUE(f.log->Close().ok());
+  f.Open(/*clean=*/false, /*recovery_point=*/kCount);
+  const std::string batch =
+      MakeBatch("lost", 1, 20, kTestNow, {.base_offset = kCount, .leader_epoch = 0});
+  ASSERT_EQ(f.log
+                ->Replay({.previous_crc = previous_crc,
+                          .batches = batch,
+                          .base_offset = kCount,
+                          .end_offset = kCount + 1})
+                .value(),
+            EntryFate::kAppended);
+
+  f.disk.InjectFault({.operation = Fault::Operation::kRead, .path_contains = ".log"});
+  Append append(MakeBatch("r"));
+  append.request.must_not_block = true;
+  f.log->Append(&append.request);
+  EXPECT_FALSE(f.disk.ReadFile(f.log->Segments()[0]->file()->path()).ok()) << "the fault is spent";
+  f.lane.RunAll();
+  EXPECT_TRUE(CallerWrites(f));
+}
+
+TEST(MustNotBlockTest, TheCallerOpensNoFileThatTheCacheClosesDuringAnAppend) {
+  LogFixture f(FlushMode::kNone);
+  OpenFileCache cache(f.disk, /*capacity=*/1);
+  QueuedLane lane;
+  f.options.file_system = &cache;
+  f.options.lane = &lane;
+  f.Create();
+  std::atomic<bool> is_over{false};
+  std::thread other_user([&] {
+    while (!is_over) EXPECT_TRUE(cache.Open("/data/meta", OpenMode::kCreate).ok());
+  });
+  for (int i = 0; i < 20'000 && !HasFailure(); ++i) {
+    Append append(MakeBatch("r"));
+    append.request.must_not_block = true;
+    const uint64_t reopen_count = cache.stats().reopen_count;
+    f.log->Append(&append.request);
+    EXPECT_EQ(cache.stats().reopen_count, reopen_count);
+    lane.RunAll();
+  }
+  is_over = true;
+  other_user.join();
+  f.file_io.RunAll();
+  f.log.reset();  // The log must not outlive its cache.
 }
 
 // Appends once, from a place where the log is busy, as another thread might.
