@@ -66,7 +66,8 @@ bool HasSpareMemory(const CodecMemory* memory) {
   return memory == nullptr || memory->capacity_bytes() >= 64 << 20;
 }
 
-// Compressing a batch for its topic would take too long for a processor.
+// Compressing a batch for its topic would take too long for a processor. A partition that is not
+// here cannot tell its topic's codec, and the answer also counts for the topic's later batches.
 bool KeepsCodec(const ReplicaManager& replicas, const InlineProduces::Batch& batch) {
   const PartitionRef partition = batch.topic.empty()
                                      ? replicas.Find(batch.topic_id, batch.partition)

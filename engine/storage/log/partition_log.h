@@ -414,6 +414,8 @@ class PartitionLog : public Flushable,
   void AppendWithoutBlocking(AppendRequest* request);
   // Precondition: the caller has the writer's turn.
   bool TryWriteAtOnce(AppendRequest* request) ABSL_LOCKS_EXCLUDED(write_mutex_);
+  std::optional<Written> WriteUnlessItMightWait(AppendRequest* request)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   bool MightWaitForDisk(const AppendRequest& request, LogSegment& segment, const LogConfig& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   void LeaveQueueToLane();

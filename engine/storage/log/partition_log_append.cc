@@ -246,20 +246,21 @@ void PartitionLog::AppendWithoutBlocking(AppendRequest* request) {
 
 bool PartitionLog::TryWriteAtOnce(AppendRequest* request) {
   if (!write_mutex_.TryLock()) return false;
+  const std::optional<Written> written = WriteUnlessItMightWait(request);
+  write_mutex_.Unlock();
+  if (written.has_value()) AfterWrite(*written);
+  return written.has_value();
+}
+
+std::optional<PartitionLog::Written> PartitionLog::WriteUnlessItMightWait(AppendRequest* request) {
   // The check and the write must see the same settings and the same open file, although other
   // threads change settings and close files without the writer's lock.
   const LogConfig config = this->config();
   const LogSegmentRef segment = segments_.Active();
   const FileRef open_file = segment->file()->KeepOpen();
-  if (!open_file || MightWaitForDisk(*request, *segment, config)) {
-    write_mutex_.Unlock();
-    return false;
-  }
+  if (!open_file || MightWaitForDisk(*request, *segment, config)) return std::nullopt;
   request->next = nullptr;
-  const Written written = WriteAll(request, config);
-  write_mutex_.Unlock();
-  AfterWrite(written);
-  return true;
+  return WriteAll(request, config);
 }
 
 bool PartitionLog::MightWaitForDisk(const AppendRequest& request, LogSegment& segment,

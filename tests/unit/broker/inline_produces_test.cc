@@ -37,6 +37,7 @@ class InlineProducesTest : public BrokerTest {
 };
 
 TEST_F(InlineProducesTest, OnlyAFewSmallBatchesRunInline) {
+  EXPECT_FALSE(RunsInline(ProduceFrame(100))) << "the partition is unknown";
   ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
   EXPECT_TRUE(RunsInline(ProduceFrame(16'000)));
   EXPECT_FALSE(RunsInline(ProduceFrame(20'000)));

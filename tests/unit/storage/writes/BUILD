@@ -10,7 +10,6 @@ gyre_cc_test(
         "rolling_test.cc",
         "waiting_test.cc",
     ],
-    tags = ["notsan"],
     deps = [
         ":write_fixture",
         "//engine/base:manual_clock",
@@ -23,6 +22,7 @@ gyre_cc_test(
         "//engine/storage/log:roll_rule",
         "//engine/storage/open_files:open_file_cache",
         "//engine/storage/recovery:log_recovery",
+        "//tools/third_party:absl",
     ],
 )
 

@@ -1,4 +1,5 @@
 // Syncs that nobody waits for, and appends whose caller must not wait.
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <cstdint>
@@ -6,6 +7,7 @@
 #include <thread>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/record/record_batch.h"
 #include "engine/storage/open_files/open_file_cache.h"
@@ -156,19 +158,33 @@ TEST(MustNotBlockTest, LargeAppendsRollsAndNewEpochsGoToTheLane) {
   EXPECT_FALSE(CallerWrites(f, 20, /*leader_epoch=*/1));
 }
 
+// Repeats `append`, which tells whether its caller wrote, while another thread repeats `disturb`.
+// On a busy core a race may go unseen, but both ways of writing must occur.
+void AppendBeside(absl::FunctionRef<void()> disturb, absl::FunctionRef<bool()> append) {
+  constexpr int kWantedCount = 500;
+  std::atomic<bool> is_over{false};
+  std::thread other([&] {
+    while (!is_over) disturb();
+  });
+  int by_caller = 0;
+  int by_lane = 0;
+  for (int i = 0; i < 20'000 && std::min(by_caller, by_lane) < kWantedCount; ++i) {
+    ++(append() ? by_caller : by_lane);
+    if (::testing::Test::HasFailure()) break;
+  }
+  is_over = true;
+  other.join();
+  EXPECT_GT(by_caller, 0);
+  EXPECT_GT(by_lane, 0);
+}
+
 TEST(MustNotBlockTest, ASettingThatChangesDuringAnAppendCausesNoRollInTheCaller) {
   WriteFixture f;
-  f.AddRecord(20);
-  std::atomic<bool> is_over{false};
-  std::thread administrator([&] {
-    while (!is_over) {
-      f.log->UpdateConfig({.segment_bytes = 100});
-      f.log->UpdateConfig({});
-    }
-  });
-  for (int i = 0; i < 1000 && !HasFailure(); ++i) CallerWrites(f);
-  is_over = true;
-  administrator.join();
+  const auto change_twice = [&] {
+    f.log->UpdateConfig({.segment_bytes = 100});
+    f.log->UpdateConfig({});
+  };
+  AppendBeside(change_twice, [&] { return CallerWrites(f); });
 }
 
 TEST(MustNotBlockTest, TheCallerReadsNoFileAfterAReplay) {
@@ -205,20 +221,17 @@ TEST(MustNotBlockTest, TheCallerOpensNoFileThatTheCacheClosesDuringAnAppend) {
   f.options.file_system = &cache;
   f.options.lane = &lane;
   f.Create();
-  std::atomic<bool> is_over{false};
-  std::thread other_user([&] {
-    while (!is_over) EXPECT_TRUE(cache.Open("/data/meta", OpenMode::kCreate).ok());
-  });
-  for (int i = 0; i < 20'000 && !HasFailure(); ++i) {
+  const auto evict = [&] { EXPECT_TRUE(cache.Open("/data/meta", OpenMode::kCreate).ok()); };
+  AppendBeside(evict, [&] {
     Append append(MakeBatch("r"));
     append.request.must_not_block = true;
     const uint64_t reopen_count = cache.stats().reopen_count;
     f.log->Append(&append.request);
     EXPECT_EQ(cache.stats().reopen_count, reopen_count);
+    const bool was_written = append.done_count == 1;
     lane.RunAll();
-  }
-  is_over = true;
-  other_user.join();
+    return was_written;
+  });
   f.file_io.RunAll();
   f.log.reset();  // The log must not outlive its cache.
 }
