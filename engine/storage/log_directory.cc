@@ -197,7 +197,10 @@ absl::Status LogDirectory::SetAside(absl::Span<const LogRef> logs) {
   for (const LogRef& log : logs) {
     LOG(ERROR) << log->topic_partition().ToString() << ": its files, of topic id "
                << log->topic_id().ToString() << ", are kept in " << log->path();
-    if (log->synced_offset() == log->log_end_offset()) synced.push_back(log.get());
+    // A log that failed to open looks empty, although the write-ahead log may have its records.
+    if (!log->is_offline() && log->synced_offset() == log->log_end_offset()) {
+      synced.push_back(log.get());
+    }
   }
   const absl::Status retired = wal_->Retire(synced);
   LOG_IF(WARNING, !retired.ok()) << retired;
