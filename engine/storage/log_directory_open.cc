@@ -180,13 +180,6 @@ absl::Status LogDirectory::ReplayWal(const std::vector<LogRef>& all, bool accept
              << "syncs its own segment, which is slower: " << replay.is_complete.message();
   is_wal_kept_ = true;
   wal_->Keep(std::move(replay.found));
-  // A truncation retires entries only in its log's own directory.
-  std::vector<wal::Client*> moved_away;
-  for (PartitionLog* log : replay.completed) {
-    if (Find(log->topic_partition()).get() != log) moved_away.push_back(log);
-  }
-  const absl::Status retired = moved_away.empty() ? absl::OkStatus() : wal_->Retire(moved_away);
-  LOG_IF(WARNING, !retired.ok()) << retired;
   return absl::OkStatus();
 }
 

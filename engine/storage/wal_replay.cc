@@ -75,7 +75,6 @@ class Replayer {
     if (!fate.ok()) {
       return status_.Update(Annotate(fate.status(), log->topic_partition().ToString()));
     }
-    if (log != nullptr) visited_.emplace(entry.id, log);
     switch (*fate) {
       case EntryFate::kPresent:
         return;
@@ -84,7 +83,7 @@ class Replayer {
         appended_.insert(entry.id);
         return;
       case EntryFate::kUnmatched:
-        return aside_status_.Update(aside_[entry.id].Append(directory_, entry));
+        return status_.Update(aside_[entry.id].Append(directory_, entry));
     }
   }
 
@@ -100,7 +99,7 @@ class Replayer {
                                 << logs.size() << " logs";
     for (auto& [id, file] : aside_) {
       const PartitionLog* const log = Find(id);
-      aside_status_.Update(file.Finish(
+      status_.Update(file.Finish(
           log == nullptr ? absl::StrCat("of partition ", id.partition, " of topic id ",
                                         id.topic_id.ToString(), ", which no data directory has")
                          : absl::StrCat("that do not continue ", log->topic_partition().ToString(),
@@ -108,20 +107,8 @@ class Replayer {
                                         "was changed or lost records "
                                         "before this replay")));
     }
-    if (!aside_.empty()) {
-      aside_status_.Update(directory_.file_system().SyncDirectory(directory_.path()));
-    }
-    status_.Update(aside_status_);
+    if (!aside_.empty()) status_.Update(directory_.file_system().SyncDirectory(directory_.path()));
     return status_;
-  }
-
-  // Precondition: Finish has run. A log goes offline when its write or its sync fails.
-  std::vector<PartitionLog*> CompletedLogs() const {
-    std::vector<PartitionLog*> logs;
-    for (const auto& [id, log] : visited_) {
-      if (!log->is_offline() && (aside_status_.ok() || !aside_.contains(id))) logs.push_back(log);
-    }
-    return logs;
   }
 
  private:
@@ -147,12 +134,10 @@ class Replayer {
   const ReplayScope scope_;
   std::map<wal::PartitionId, PartitionLog*> logs_;
   std::vector<PartitionLog*> without_id_;
-  std::map<wal::PartitionId, PartitionLog*> visited_;
   std::set<wal::PartitionId> appended_;
   int64_t appended_bytes_ = 0;
   std::map<wal::PartitionId, AsideFile> aside_;
   absl::Status status_;
-  absl::Status aside_status_;
 };
 
 }  // namespace
@@ -168,7 +153,7 @@ absl::StatusOr<WalReplay> ReplayWal(DataDirectory& directory,
       absl::StrCat(
           "the write-ahead log may hold acknowledged records; to start without them, move ",
           wal::kFileName, " out of the directory"));
-  return WalReplay{std::move(found), replayer.Finish(thread_count), replayer.CompletedLogs()};
+  return WalReplay{std::move(found), replayer.Finish(thread_count)};
 }
 
 }  // namespace gyre

@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -23,8 +22,6 @@ struct WalReplay {
   wal::Contents found;
   // Not OK: some entries are neither in a synced segment nor set aside, so the file must stay.
   absl::Status is_complete;
-  // The logs that had entries, and need none of them any more.
-  std::vector<PartitionLog*> completed;
 };
 
 enum class ReplayScope : uint8_t {

@@ -1,5 +1,6 @@
-// The entries of a write-ahead log that no start may replay, because their partition was truncated
-// or deleted. The list is a file of its own, since a log that has failed must stay untouched.
+// The entries of a write-ahead log that no start may replay, because their partition was truncated,
+// deleted, moved or set aside. The list is a file of its own, since a log that has failed must stay
+// untouched.
 //
 // Threads: one at a time.
 #ifndef GYRE_ENGINE_STORAGE_WAL_RETIRED_ENTRIES_H_

@@ -228,24 +228,6 @@ TEST_F(WalReplayTest, AStrayLogThatNeverOpenedHasItsRecordsSetAside) {
   EXPECT_EQ(Aside(), std::vector{records});
 }
 
-TEST_F(WalReplayTest, AKeptFileUndoesNoTruncationInAnotherDirectory) {
-  StartWith(2);
-  AddRound(2);
-  CutPower();
-  const auto other = *DataDirectory::Open(
-      disk_, "/other", {.fresh_cluster_id = Uuid{1, 1}, .fresh_directory_id = Uuid{3, 3}});
-  ASSERT_TRUE(disk_.Rename("/data/t-0", "/other/t-0").ok());
-  disk_.InjectFault({Fault::Operation::kOpen, 1, EIO, true, "t-1/00000000000000000000.log"});
-  for (const int64_t end_offset : {1, 0}) {
-    directory_ = *DataDirectory::Open(disk_, "/data", {});
-    manager_ = *LogManager::Open(std::vector{directory_.get(), other.get()}, options_);
-    EXPECT_TRUE(Log(1).is_offline());
-    EXPECT_EQ(Log(0).log_end_offset(), end_offset);
-    EXPECT_TRUE(Log(0).TruncateTo(0).ok());
-    Kill();
-  }
-}
-
 TEST_F(WalReplayTest, ALogWithoutItsTopicIdIsKnownByItsLastBatch) {
   const std::string records = LoseThreeRecords();
   Overwrite(kSegmentPath, 0, records.substr(0, records.size() / 3));
