@@ -3,7 +3,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <optional>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -136,20 +136,19 @@ class LongChunksTest : public SharedProbesTest {
   std::atomic<int> probes_until_mail_{-1};
   bool has_mailed_ = false;
   std::atomic<int64_t> bytes_after_mail_{0};
-  std::optional<TestServer> server_{std::in_place, GetParam(),
-                                    [this](RequestPtr request) {
-                                      if (request->frame() == "hold")
-                                        return held_.Add(std::move(request));
-                                      if (request->frame() != "get") return request.ReplyNothing();
-                                      request.Reply(HeadAndFile(file_, kBytes));
-                                    },
-                                    [this](SocketServerOptions& options) {
-                                      options.listeners[0].streams = streams_;
-                                      options.num_network_threads = 1;
-                                      options.processor.connection.dispatch = Dispatch::kInline;
-                                      options.processor.connection.send_quantum_bytes =
-                                          kQuantumBytes;
-                                    }};
+  std::unique_ptr<TestServer> server_ = std::make_unique<TestServer>(
+      GetParam(),
+      [this](RequestPtr request) {
+        if (request->frame() == "hold") return held_.Add(std::move(request));
+        if (request->frame() != "get") return request.ReplyNothing();
+        request.Reply(HeadAndFile(file_, kBytes));
+      },
+      [this](SocketServerOptions& options) {
+        options.listeners[0].streams = streams_;
+        options.num_network_threads = 1;
+        options.processor.connection.dispatch = Dispatch::kInline;
+        options.processor.connection.send_quantum_bytes = kQuantumBytes;
+      });
   Client reader_{server_->port()};
   Client other_{server_->port()};
 };
