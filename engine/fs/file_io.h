@@ -40,6 +40,9 @@ struct FileOperation : MpscNode {
   bool may_be_inline = false;
   // For kSync, unless 0: only this many bytes at the file's start need to become durable.
   int64_t prefix_bytes = 0;
+  // For kWriteDurably: asks for a plain write and an fdatasync (uring/durable_write.h). A ring
+  // that uses RWF_DSYNC all the same clears the field.
+  bool has_separate_sync = false;
 };
 
 // Performs `operation` on this thread, which waits for the disk. Does not call on_done.

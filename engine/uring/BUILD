@@ -235,11 +235,24 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "durable_write",
+    srcs = ["durable_write.cc"],
+    hdrs = ["durable_write.h"],
+    deps = [
+        ":completion",
+        ":ring",
+        "//engine/base:io_result",
+        "//engine/fs:file_io",
+    ],
+)
+
+gyre_cc_library(
     name = "file_ring",
     srcs = ["file_ring.cc"],
     hdrs = ["file_ring.h"],
     deps = [
         ":completion",
+        ":durable_write",
         ":inline_writer",
         ":ring",
         "//engine/base:io_result",
@@ -257,6 +270,7 @@ gyre_cc_library(
     hdrs = ["inline_writer.h"],
     deps = [
         ":completion",
+        ":durable_write",
         ":ring",
         "//engine/base:io_result",
         "//engine/concurrent:blocking",

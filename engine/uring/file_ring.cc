@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <optional>
 #include <utility>
 
 #include "engine/uring/inline_writer.h"
@@ -16,7 +17,10 @@ constexpr int64_t kTurnRetryNs = 1'000'000;
 }  // namespace
 
 FileRing::FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight)
-    : ring_(std::move(ring)), slots_(max_in_flight) {
+    : FileRing(std::move(ring), max_in_flight, /*worker_count=*/0) {}
+
+FileRing::FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight, size_t worker_count)
+    : ring_(std::move(ring)), worker_count_(worker_count), slots_(max_in_flight) {
   free_slots_.reserve(max_in_flight);
   deferred_syncs_.reserve(2 * max_in_flight);
   for (size_t slot = max_in_flight; slot > 0; --slot) {
@@ -87,7 +91,7 @@ bool FileRing::SubmitQueued() {
 }
 
 void FileRing::Start(uint32_t slot) {
-  const FileOperation& operation = *slots_[slot].operation;
+  FileOperation& operation = *slots_[slot].operation;
   const Token token = {OpKind::kFile, slot, slots_[slot].generation};
   switch (operation.kind) {
     case FileOperation::Kind::kRead:
@@ -99,8 +103,8 @@ void FileRing::Start(uint32_t slot) {
                        operation.part_count);
       return;
     case FileOperation::Kind::kWriteDurably:
-      if (!ring_->TryWriteFileDurably(token, *operation.file, operation.position, *operation.parts,
-                                      RegisteredIndexOf(operation.arena))) {
+      if (!slots_[slot].durable_write.TryStart(
+              *ring_, token, operation, RegisteredIndexOf(operation.arena), has_free_worker())) {
         OnCompletion({.token = token, .result = IoResult::Error(EAGAIN)});
       }
       return;
@@ -143,11 +147,16 @@ void FileRing::OnCompletion(const Completion& completion) {
   CHECK(index < slots_.size() && slots_[index].generation == completion.token.generation)
       << "a file completion that nobody waits for";
   Slot& slot = slots_[index];
+  IoResult result = completion.result;
+  if (slot.operation->kind == FileOperation::Kind::kWriteDurably) {
+    const std::optional<IoResult> end = slot.durable_write.OnCompletion(result, has_free_worker());
+    if (!end.has_value()) return;
+    result = *end;
+  }
   FileOperation* operation = std::exchange(slot.operation, nullptr);
   ++slot.generation;
   free_slots_.push_back(index);
   const bool is_sync = operation->kind == FileOperation::Kind::kSync;
-  IoResult result = completion.result;
   if (is_sync) {
     const int error = operation->file->EndSync(NotBegun(result) ? 0 : result.error());
     if (error != 0) result = IoResult::Error(error);

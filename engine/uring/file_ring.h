@@ -19,6 +19,7 @@
 #include "engine/concurrent/mpsc_queue.h"
 #include "engine/concurrent/thread_runner.h"
 #include "engine/fs/file_io.h"
+#include "engine/uring/durable_write.h"
 #include "engine/uring/ring.h"
 
 namespace gyre::uring {
@@ -26,7 +27,9 @@ namespace gyre::uring {
 class FileRing final : public FileIo, public ThreadBody, public ThreadWaiter {
  public:
   // At most `max_in_flight` operations are with the kernel at once; the rest
-  // wait in the queue.
+  // wait in the queue. A durable write gets a separate sync only while one of
+  // `worker_count` workers is free.
+  FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight, size_t worker_count);
   FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight);
   ~FileRing() override;
 
@@ -46,8 +49,11 @@ class FileRing final : public FileIo, public ThreadBody, public ThreadWaiter {
   struct Slot {
     FileOperation* operation = nullptr;
     uint32_t generation = 0;
+    DurableWrite durable_write;  // of an operation of that kind
   };
 
+  // For the next step of an operation that has a slot.
+  bool has_free_worker() const { return in_flight() <= worker_count_; }
   bool SubmitQueued();
   void Start(uint32_t slot);
   // Another thread syncs the file of each of these right now, which is rare.
@@ -61,6 +67,7 @@ class FileRing final : public FileIo, public ThreadBody, public ThreadWaiter {
   std::shared_ptr<const iovec> arena_;  // outlives the ring
   bool is_arena_registered_ = false;
   const std::unique_ptr<Ring> ring_;
+  const size_t worker_count_;
   MpscQueue queue_;
   // True while the owner may sleep. Written before the queue is looked at for
   // the last time; read after a push. seq_cst on both sides, as is the push.

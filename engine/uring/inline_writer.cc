@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <optional>
 #include <utility>
 
 #include "engine/concurrent/blocking.h"
@@ -28,9 +29,8 @@ bool InlineWriter::TrySubmit(FileOperation* operation, FileIo& fallback) {
     return false;
   // The write must not queue behind reads, which may be waiting for another disk.
   if (!writer->ring_.file_workers_are_idle() ||
-      !writer->ring_.TryWriteFileDurably(kToken, *operation->file, operation->position,
-                                         *operation->parts,
-                                         /*registered_index=*/-1)) {
+      !writer->write_.TryStart(writer->ring_, kToken, *operation, /*registered_index=*/-1,
+                               /*has_free_worker=*/true)) {
     return false;
   }
   writer->operation_ = operation;
@@ -40,14 +40,16 @@ bool InlineWriter::TrySubmit(FileOperation* operation, FileIo& fallback) {
 }
 
 void InlineWriter::OnCompletion(IoResult result, int64_t now_ns) {
-  const bool is_undone = NotBegun(result) || result.error() == EINTR;
+  const std::optional<IoResult> end = write_.OnCompletion(result, ring_.file_workers_are_idle());
+  if (!end.has_value()) return;
+  const bool is_undone = NotBegun(*end) || end->error() == EINTR;
   if (const int64_t taken_ns = now_ns - began_ns_; is_undone || taken_ns >= kSlowWriteNs) {
     paused_until_ns_ = now_ns + kPausePerSlowWrite * std::max(taken_ns, kSlowWriteNs);
   }
   FileOperation* const operation = std::exchange(operation_, nullptr);
   const BlockingScope scope(Blocking::kForbidden);
   if (is_undone) return fallback_->Submit(operation);
-  operation->result = result;
+  operation->result = *end;
   operation->on_done(operation);
 }
 

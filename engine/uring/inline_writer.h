@@ -13,6 +13,7 @@
 #include "engine/base/io_result.h"
 #include "engine/fs/file_io.h"
 #include "engine/uring/completion.h"
+#include "engine/uring/durable_write.h"
 #include "engine/uring/ring.h"
 
 namespace gyre::uring {
@@ -42,12 +43,13 @@ class InlineWriter {
   static bool TrySubmit(FileOperation* operation, FileIo& fallback);
 
   bool is_idle() const { return operation_ == nullptr; }
-  // Takes the result under kToken. The operation's on_done must not block.
+  // Takes each result under kToken. The operation's on_done must not block.
   void OnCompletion(IoResult result, int64_t now_ns);
 
  private:
   Ring& ring_;
   FileOperation* operation_ = nullptr;
+  DurableWrite write_;  // of operation_
   FileIo* fallback_ = nullptr;
   int64_t scope_ns_ = 0;
   int64_t began_ns_ = 0;

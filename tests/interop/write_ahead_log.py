@@ -25,6 +25,7 @@ from power_cut import (
 from volumes import Volume, make_ext4
 
 KAFKA_STORAGE_ERROR = 56
+SEPARATE_SYNCS = "gyre_log_wal_separate_syncs_total"
 WINDOW_READ = "gyre_log_window_read_bytes_total"
 
 
@@ -80,10 +81,39 @@ def a_snapshot_of_the_volume_holds_all_acknowledged_work(binary, home):
     return check_snapshot_after(lambda _, server, orders: orders.work(server), binary, home, "96M")
 
 
-def journal_commits(volume):
+def device_of(volume):
     device = volume.outside("").stat().st_dev
-    name = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}").resolve().name
-    return int(Path(f"/proc/fs/jbd2/{name}-8/info").read_text().split()[0])
+    return Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}").resolve()
+
+
+def cache_flushes(volume):
+    return int((device_of(volume) / "stat").read_text().split()[15])
+
+
+def slow_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, dispatch="inline"):
+    def work_through_a_trial(volume, server, orders):
+        before = metric(server, SEPARATE_SYNCS)
+        with Client(server.port) as client:
+            for _ in range(60):
+                orders.produce(client, bytes(100_000))  # A write of this size is slow enough for a trial.
+                for _ in range(20):
+                    flushes = cache_flushes(volume)
+                    orders.produce(client)
+                    check(cache_flushes(volume) > flushes, "an answer came before a flush of the disk's cache")
+                if metric(server, SEPARATE_SYNCS) >= before + 2:
+                    return orders.work(server, rounds=1)
+        raise AssertionError("no trial of the separate sync")
+
+    return check_snapshot_after(work_through_a_trial, binary, home, "256M", "--io_backend=io_uring",
+                                f"--dispatch={dispatch}", partitions=10)
+
+
+def log_io_tries_a_separate_sync_likewise(binary, home):
+    return slow_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, "pool")
+
+
+def journal_commits(volume):
+    return int(Path(f"/proc/fs/jbd2/{device_of(volume).name}-8/info").read_text().split()[0])
 
 
 def lazy_syncs_force_few_commits_of_the_journal_and_lose_nothing(binary, home, *flags):
@@ -267,6 +297,8 @@ ALL = [
     a_request_over_many_partitions_costs_one_write_and_no_sync,
     a_power_cut_loses_acknowledged_work_only_without_the_file,
     a_snapshot_of_the_volume_holds_all_acknowledged_work,
+    slow_writes_try_a_separate_sync_which_precedes_the_answer,
+    log_io_tries_a_separate_sync_likewise,
     lazy_syncs_force_few_commits_of_the_journal_and_lose_nothing,
     lazy_syncs_do_likewise_on_epoll,
     a_clean_stop_leaves_a_file_without_entries,

@@ -74,6 +74,9 @@ void CollectWal(const WalStats& wal, const std::string& label, MetricSink& sink)
                static_cast<double>(wal.write_count));
   sink.Counter("gyre_log_wal_written_bytes_total", "Bytes of those writes.", label,
                static_cast<double>(wal.written_bytes));
+  sink.Counter("gyre_log_wal_separate_syncs_total",
+               "Writes of the write-ahead log that a separate sync made durable.", label,
+               static_cast<double>(wal.separate_sync_count));
   sink.Counter("gyre_log_wal_deferrals_total",
                "Small appends that waited for room in the write-ahead log.", label,
                static_cast<double>(wal.deferral_count));

@@ -101,6 +101,15 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "sync_choice",
+    srcs = ["sync_choice.cc"],
+    hdrs = ["sync_choice.h"],
+    deps = [
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "writeback",
     srcs = ["writeback.cc"],
     hdrs = ["writeback.h"],
@@ -147,6 +156,7 @@ gyre_cc_library(
         ":backlog",
         ":lazy_syncs",
         ":retired_entries",
+        ":sync_choice",
         ":wal_buffers",
         ":wal_client",
         ":wal_config",

@@ -231,6 +231,7 @@ void WriteAheadLog::Advance() {
   if (write != Write::kNone) {
     operation_.arena = write == Write::kFrame ? options_.buffers.arena : nullptr;
     operation_.may_be_inline = write == Write::kFrame && options_.is_only_directory;
+    operation_.has_separate_sync = sync_choice_.prefers_separate_sync();
     keep_alive_ = shared_from_this();
     call_ = watch_->Begin();
     options_.file_io->Submit(&operation_);
@@ -303,8 +304,9 @@ void WriteAheadLog::OnWritten() {
                                                             result.ok() ? EIO : result.error());
   const int64_t frame_bytes = written_frame_ != nullptr ? write_bytes_ : 0;
   if (Frame* const frame = std::exchange(written_frame_, nullptr)) {
-    last_frame_write_ns_.store(options_.clock->NowNs() - frame_submitted_at_ns_,
-                               std::memory_order_relaxed);
+    const int64_t write_ns = options_.clock->NowNs() - frame_submitted_at_ns_;
+    last_frame_write_ns_.store(write_ns, std::memory_order_relaxed);
+    sync_choice_.OnWritten(write_ns);
     if (status.ok()) {
       // A thread that woke at the first log would find the request's other partitions uncommitted.
       const NotifyBatch batch;
@@ -332,6 +334,7 @@ void WriteAheadLog::FinishWrite(const absl::Status& status) {
     return space_.set_max_file_bytes(0);
   }
   ++stats_.write_count;
+  stats_.separate_sync_count += static_cast<int>(operation_.has_separate_sync);
   stats_.written_bytes += write_bytes_;
   switch (previous_) {
     case Write::kFrame:
@@ -420,6 +423,7 @@ void WriteAheadLog::CheckInvariants() {
   CHECK_LE(space_.tail().progress_bytes, next_tail_.progress_bytes);
   lazy_syncs_.CheckInvariants(next_tail_, space_.head());
   backlog_.CheckInvariants();
+  sync_choice_.CheckInvariants();
   CHECK(backlog_.empty() || is_busy()) << "the backlog waits for nothing";
 
   const size_t frame_count = sealed_count_ + (has_open_frame_ ? 1 : 0);

@@ -39,6 +39,7 @@
 #include "engine/storage/wal/backlog.h"
 #include "engine/storage/wal/lazy_syncs.h"
 #include "engine/storage/wal/retired_entries.h"
+#include "engine/storage/wal/sync_choice.h"
 #include "engine/storage/wal/wal_buffers.h"
 #include "engine/storage/wal/wal_client.h"
 #include "engine/storage/wal/wal_config.h"
@@ -71,6 +72,7 @@ struct WalStats {
   int64_t deferral_count = 0;  // runs that went to the backlog
   int64_t overflow_count = 0;  // runs, and ranges of the backlog, that were left to a sync
   int64_t writeback_count = 0;
+  int64_t separate_sync_count = 0;  // writes with an fdatasync instead of RWF_DSYNC
 };
 
 class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public WritePlug::Writer {
@@ -240,6 +242,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   int64_t write_bytes_ = 0;
   Frame* written_frame_ = nullptr;
   int64_t frame_submitted_at_ns_ = 0;
+  wal::SyncChoice sync_choice_;
   wal::Mark written_tail_;
   std::vector<char> header_memory_;
   std::shared_ptr<WriteAheadLog> keep_alive_;

@@ -87,6 +87,16 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "durable_write_test",
+    tags = ["notsan"],
+    deps = [
+        ":uring_test_util",
+        "//engine/uring:durable_write",
+        "//tests/unit/network:fake_ring",
+    ],
+)
+
+gyre_cc_test(
     name = "inline_writer_test",
     deps = [
         ":uring_test_util",

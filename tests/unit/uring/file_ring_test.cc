@@ -124,6 +124,26 @@ TEST_P(FileRingTest, WritesDurablyFromTheRegisteredArenaAndFromOtherMemory) {
   EXPECT_EQ(ring_.is_arena_registered(), FeaturesOf(GetParam()).Has(Feature::kRegisteredBuffers));
 }
 
+TEST_P(FileRingTest, GivesAWriteASeparateSyncOnlyWithAWorker) {
+  for (const size_t worker_count : {0, 1}) {
+    FileRing ring(MakeRing(GetParam()), 4, worker_count);
+    char byte = 'y';
+    const iovec part = {&byte, 1};
+    Awaited operation;
+    operation.file = NewFile(directory_, "x");
+    operation.kind = FileOperation::Kind::kWriteDurably;
+    operation.parts = &part;
+    operation.part_count = 1;
+    operation.has_separate_sync = true;
+    ring.OnThreadStart();
+    ring.Submit(&operation);
+    ring.OnThreadStop();
+    EXPECT_EQ(operation.result, IoResult::Bytes(1));
+    EXPECT_EQ(operation.has_separate_sync, worker_count == 1);
+    EXPECT_EQ(*FileSystem::Real().ReadFile(operation.file->path()), "y");
+  }
+}
+
 TEST_P(FileRingTest, ReportsTheErrorOfTheKernel) {
   ASSERT_TRUE(runner_.Start().ok());
   NewFile(directory_, "x");

@@ -67,6 +67,18 @@ TEST_F(InlineWriterTest, TakesOneDurableWriteAtATimeWithinAScope) {
   EXPECT_FALSE(TrySubmitAt(0));
 }
 
+TEST_F(InlineWriterTest, StaysBusyUntilASeparateSyncHasEnded) {
+  write.has_separate_sync = true;
+  ASSERT_TRUE(TrySubmitAt(0));
+  writer.OnCompletion(Reap(), 0);
+  ASSERT_FALSE(writer.is_idle());
+  EXPECT_EQ(done_count, 0);
+  writer.OnCompletion(Reap(), 0);
+  EXPECT_EQ(done_count, 1);
+  EXPECT_EQ(write.result, IoResult::Bytes(7));
+  EXPECT_TRUE(write.has_separate_sync);
+}
+
 TEST_F(InlineWriterTest, TakesNoWriteBehindARead) {
   ring->ReadFile({OpKind::kFile}, *write.file, 0, &part, 1);
   EXPECT_FALSE(TrySubmitAt(0));

@@ -1,0 +1,39 @@
+#include "engine/uring/durable_write.h"
+
+#include <cerrno>
+
+namespace gyre::uring {
+
+bool DurableWrite::TryStart(Ring& ring, Token token, FileOperation& operation, int registered_index,
+                            bool has_free_worker) {
+  ring_ = &ring;
+  operation_ = &operation;
+  token_ = token;
+  registered_index_ = registered_index;
+  if (!operation.has_separate_sync || !has_free_worker) return TryWriteWithSync();
+  step_ = Step::kWrite;
+  ring.WriteFile(token, *operation.file, operation.position, operation.parts, /*part_count=*/1);
+  return true;
+}
+
+std::optional<IoResult> DurableWrite::OnCompletion(IoResult result, bool has_free_worker) {
+  if (step_ == Step::kWriteWithSync || !result.ok()) return result;
+  if (step_ == Step::kSync) return written_;
+  if (has_free_worker) {
+    step_ = Step::kSync;
+    written_ = result;
+    ring_->SyncFile(token_, *operation_->file);
+  } else if (!TryWriteWithSync()) {
+    return IoResult::Error(EAGAIN);
+  }
+  return std::nullopt;
+}
+
+bool DurableWrite::TryWriteWithSync() {
+  step_ = Step::kWriteWithSync;
+  operation_->has_separate_sync = false;
+  return ring_->TryWriteFileDurably(token_, *operation_->file, operation_->position,
+                                    *operation_->parts, registered_index_);
+}
+
+}  // namespace gyre::uring
