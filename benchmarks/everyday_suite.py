@@ -159,6 +159,12 @@ def add_behind_row(suite: Suite, title: str, got: Rounds) -> None:
               "nothing", "; ".join(of_the_others(got, lambda results: str(behind(results)))), bound=0)
 
 
+def add_latency_rows(suite: Suite, title: str, got: Rounds, note: str = "") -> None:
+    for name, (figure, target) in LATENCIES.items():
+        add_rows(suite, f"{title}, {name}", figure, got, note, kafka=target)
+    add_behind_row(suite, title, got)
+
+
 def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
     title = f"{partitions:,} partitions"
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, without(got, UNSYNCED_LOOP), kafka=CPU_TARGETS[partitions],
@@ -168,9 +174,7 @@ def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
     add_disk_rows(suite, title, got)
     got = without(got, BARE_LOOP)
     busy = f"the clients use {median(next(iter(got.values())), 'client_busy'):.0%} of their core"
-    for name, (figure, target) in LATENCIES.items():
-        add_rows(suite, f"{title}, {name}", figure, got, busy, kafka=target)
-    add_behind_row(suite, title, got)
+    add_latency_rows(suite, title, got, busy)
 
 
 def shape(partitions: int) -> Callable[[Suite], None]:
@@ -193,9 +197,7 @@ def everyday_epoll(suite: Suite) -> None:
     peers = [name for name in suite.options.everyday_brokers if name == "kafka"]
     got = take_turns(suite, brokers(suite, ["epoll", "default", *peers]), 32)
     add_rows(suite, "epoll, CPU", CPU_PER_RECORD, got, kafka=1)
-    for name, (figure, target) in LATENCIES.items():
-        add_rows(suite, f"epoll, {name}", figure, got, kafka=target)
-    add_behind_row(suite, "epoll", got)
+    add_latency_rows(suite, "epoll", got)
 
 
 def load_bytes(suite: Suite) -> int:

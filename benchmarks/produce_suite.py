@@ -52,11 +52,16 @@ def lone_records(suite: Suite) -> None:
              before=AT_MOST)
 
 
-def ack_latency(suite: Suite) -> None:
-    """How long does acks=all take at 500 requests a second? gyred syncs each record; Kafka does not."""
+def paced_rounds(suite: Suite) -> Rounds:
+    """Requests of one record with acks=all, 500 a second."""
     warm_kafka(suite, partial(produce, suite, unacknowledged=64, acks="all", seconds=2, **ONE_RECORD), "requests", 45)
     run = partial(produce, suite, acks="all", rate=500, seconds=size(suite, 0.03, 0.6, 3), **ONE_RECORD)
-    add_rows(suite, "acks=all at 500 a second", P50, take_turns(suite, run, "requests", 0), kafka=1.2, before=AT_MOST)
+    return take_turns(suite, run, "requests", 0)
+
+
+def ack_latency(suite: Suite) -> None:
+    """How long does acks=all take at 500 requests a second? gyred syncs each record; Kafka does not."""
+    add_rows(suite, "acks=all at 500 a second", P50, paced_rounds(suite), kafka=1.2, before=AT_MOST)
 
 
 def send_megabytes(suite: Suite, server: Any, **flags: Any) -> Result:

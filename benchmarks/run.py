@@ -13,6 +13,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import before_suite  # noqa: E402
 import broker_suite  # noqa: E402
 import burst_suite  # noqa: E402
+import busy_suite  # noqa: E402
 import cluster_suite  # noqa: E402
 import consume_suite  # noqa: E402
 import debian_suite  # noqa: E402
@@ -37,7 +38,7 @@ from report import page  # noqa: E402
 # These come last, because their brokers stay until the run ends.
 BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS, **lifetime_suite.BENCHMARKS,
                 **everyday_suite.BENCHMARKS, **transaction_suite.BENCHMARKS, **share_suite.BENCHMARKS,
-                **burst_suite.BENCHMARKS, **cluster_suite.BENCHMARKS}
+                **burst_suite.BENCHMARKS, **busy_suite.BENCHMARKS, **cluster_suite.BENCHMARKS}
 GROUPS = {"everyday": everyday_suite.EVERYDAY, "cluster": cluster_suite.BENCHMARKS}
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,
