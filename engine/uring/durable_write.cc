@@ -17,16 +17,22 @@ bool DurableWrite::TryStart(Ring& ring, Token token, FileOperation& operation, i
 }
 
 std::optional<IoResult> DurableWrite::OnCompletion(IoResult result, bool has_free_worker) {
-  if (step_ == Step::kWriteWithSync || !result.ok()) return result;
-  if (step_ == Step::kSync) return written_;
-  if (has_free_worker) {
-    step_ = Step::kSync;
-    written_ = result;
-    ring_->SyncFile(token_, *operation_->file);
-  } else if (!TryWriteWithSync()) {
-    return IoResult::Error(EAGAIN);
+  switch (step_) {
+    case Step::kWriteWithSync:
+      return result;
+    case Step::kWrite:
+      if (!result.ok()) return result;
+      if (!has_free_worker) break;
+      step_ = Step::kSync;
+      written_ = result;
+      ring_->SyncFile(token_, *operation_->file);
+      return std::nullopt;
+    case Step::kSync:
+      if (NotBegun(result)) break;
+      return result.ok() ? written_ : result;
   }
-  return std::nullopt;
+  // The sync has no worker, and a direct write with RWF_DSYNC usually needs none.
+  return TryWriteWithSync() ? std::nullopt : std::optional(IoResult::Error(EAGAIN));
 }
 
 bool DurableWrite::TryWriteWithSync() {

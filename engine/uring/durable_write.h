@@ -1,5 +1,7 @@
 // Takes a FileOperation of the kind kWriteDurably through a ring: as one write with RWF_DSYNC, or
-// as a plain write and then an fdatasync (decision 0082).
+// as a plain write and then an fdatasync (decision 0082). Either sync takes the file's pending
+// error, so no other sync of the file may run meanwhile. An interrupted operation may be repeated,
+// because its bytes are then written again.
 //
 // Threads: the ring's owner.
 // Borrows: the ring and the operation, until the result.

@@ -16,9 +16,6 @@ constexpr int64_t kTurnRetryNs = 1'000'000;
 
 }  // namespace
 
-FileRing::FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight)
-    : FileRing(std::move(ring), max_in_flight, /*worker_count=*/0) {}
-
 FileRing::FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight, size_t worker_count)
     : ring_(std::move(ring)), worker_count_(worker_count), slots_(max_in_flight) {
   free_slots_.reserve(max_in_flight);

@@ -29,8 +29,7 @@ class FileRing final : public FileIo, public ThreadBody, public ThreadWaiter {
   // At most `max_in_flight` operations are with the kernel at once; the rest
   // wait in the queue. A durable write gets a separate sync only while one of
   // `worker_count` workers is free.
-  FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight, size_t worker_count);
-  FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight);
+  FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight, size_t worker_count = 0);
   ~FileRing() override;
 
   void Submit(FileOperation* operation) override;

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -26,7 +27,7 @@ struct HeldOperation final : WritePlug::Writer {
   FileOperation& operation;
 };
 
-TEST(InlineWriteTest, AStopWaitsForTheProcessorsWrite) {
+void ExpectAStopToAwait(IoResult expected, bool has_separate_sync) {
   // A full pipe stands for a slow disk.
   const uring::TemporaryDirectory directory;
   const std::string path = directory.path() + "/pipe";
@@ -41,6 +42,7 @@ TEST(InlineWriteTest, AStopWaitsForTheProcessorsWrite) {
   operation.file = *FileSystem::Real().Open(path, OpenMode::kReadWrite);
   operation.parts = &part;
   operation.may_be_inline = true;
+  operation.has_separate_sync = has_separate_sync;
   operation.part_count = 1;
   operation.on_done = [](FileOperation*) {};
 
@@ -64,7 +66,16 @@ TEST(InlineWriteTest, AStopWaitsForTheProcessorsWrite) {
     EXPECT_GT(read(disk.get(), all.data(), all.size()), 0);
   });
   server.server().Stop();
-  EXPECT_EQ(operation.result, IoResult::Bytes(4096));
+  EXPECT_EQ(operation.result, expected);
+}
+
+TEST(InlineWriteTest, AStopWaitsForTheProcessorsWrite) {
+  ExpectAStopToAwait(IoResult::Bytes(4096), /*has_separate_sync=*/false);
+}
+
+TEST(InlineWriteTest, AStopWaitsForTheSeparateSyncToo) {
+  // A pipe takes the write and refuses the sync.
+  ExpectAStopToAwait(IoResult::Error(EINVAL), /*has_separate_sync=*/true);
 }
 
 }  // namespace

@@ -3,12 +3,15 @@ import os
 import re
 import resource
 import shutil
+import signal
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import calls
 import kafka_wire as wire
 from admin_pages import ask
-from harness import Skip, check, check_equal, run_command
+from harness import Skip, check, check_equal, pause, run_command
 from live_flags import metric
 from messages import Client
 from power_cut import (
@@ -90,26 +93,40 @@ def cache_flushes(volume):
     return int((device_of(volume) / "stat").read_text().split()[15])
 
 
-def slow_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, dispatch="inline"):
-    def work_through_a_trial(volume, server, orders):
-        before = metric(server, SEPARATE_SYNCS)
-        with Client(server.port) as client:
-            for _ in range(60):
-                orders.produce(client, bytes(100_000))  # A write of this size is slow enough for a trial.
-                for _ in range(20):
-                    flushes = cache_flushes(volume)
-                    orders.produce(client)
-                    check(cache_flushes(volume) > flushes, "an answer came before a flush of the disk's cache")
-                if metric(server, SEPARATE_SYNCS) >= before + 2:
-                    return orders.work(server, rounds=1)
-        raise AssertionError("no trial of the separate sync")
+def pause_often(server, done):
+    """A write that a pause interrupts is slow on any disk."""
+    while not done.wait(0.005):
+        pause(server.process)
+        done.wait(0.002)
+        server.process.send_signal(signal.SIGCONT)
 
-    return check_snapshot_after(work_through_a_trial, binary, home, "256M", "--io_backend=io_uring",
-                                f"--dispatch={dispatch}", partitions=10)
+
+def slow_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, *flags):
+    def work_through_a_trial(volume, server, orders):
+        if metric(server, 'gyre_io_backend_info{backend="epoll"}'):
+            raise Skip("on epoll no write has a separate sync")
+        before, done = metric(server, SEPARATE_SYNCS), threading.Event()
+
+        def has_tried():
+            for _ in range(10):
+                flushes = cache_flushes(volume)
+                orders.produce(client)
+                check(cache_flushes(volume) > flushes, "an answer came before a flush of the disk's cache")
+            return metric(server, SEPARATE_SYNCS) >= before + 2
+
+        with Client(server.port) as client, ThreadPoolExecutor(1) as pauser:
+            pauser.submit(pause_often, server, done)
+            try:
+                check(any(has_tried() for _ in range(300)), "no trial of the separate sync")
+            finally:
+                done.set()
+        orders.work(server, rounds=1)
+
+    return check_snapshot_after(work_through_a_trial, binary, home, "96M", *flags)
 
 
 def log_io_tries_a_separate_sync_likewise(binary, home):
-    return slow_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, "pool")
+    return slow_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, "--dispatch=pool")
 
 
 def journal_commits(volume):

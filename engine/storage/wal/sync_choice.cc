@@ -30,13 +30,15 @@ void SyncChoice::OnPair(int64_t separate_ns) {
   lead_of_separate_ += has_won ? 1 : -1;
   if (lead_of_separate_ == kLeadOfSeparate) return EndTrial(State::kSeparate, kSeparateFrames);
   if (lead_of_separate_ == -kLeadOfCombined || ++pair_count_ == kMaxPairs) {
-    return EndTrial(State::kCombined, kCombinedFrames);
+    // A busy CPU spares some writes, so one lost trial does not show that the CPU is free.
+    return EndTrial(State::kCombined, has_separate_won_ ? 0 : kCombinedFrames);
   }
   state_ = State::kTryingCombined;
 }
 
 void SyncChoice::EndTrial(State winner, int frame_count) {
   state_ = winner;
+  has_separate_won_ = winner == State::kSeparate;
   frames_before_trial_ = frame_count;
   pair_count_ = lead_of_separate_ = 0;
 }

@@ -18,14 +18,14 @@ class SyncChoice {
   static constexpr int kLeadOfSeparate = 4;
   static constexpr int kLeadOfCombined = 2;
   static constexpr int kMaxPairs = 16;
-  // The winner's frames. The loser's writes in the trials then stay out of the 99th percentile.
+  // The winner's frames, beside which the trials' slower writes are rare.
   static constexpr int kSeparateFrames = 2048;
   static constexpr int kCombinedFrames = 512;
 
   bool prefers_separate_sync() const {
     return state_ == State::kSeparate || state_ == State::kTryingSeparate;
   }
-  // Takes the time of a frame that followed the preference.
+  // Takes the time of each frame. If the ring could not follow the preference, that counts too.
   void OnWritten(int64_t write_ns);
 
   void CheckInvariants() const;
@@ -38,6 +38,7 @@ class SyncChoice {
 
   State state_ = State::kCombined;
   int frames_before_trial_ = 0;
+  bool has_separate_won_ = false;  // the last trial
   int pair_count_ = 0;
   int lead_of_separate_ = 0;
   int64_t combined_ns_ = 0;  // in kTryingSeparate

@@ -39,6 +39,8 @@ struct WalConfig {
   // entries.
   int64_t sync_ms = 30'000;
   WritebackLimits writeback;
+  // Overrides SyncChoice, for simulations, whose writes take no time.
+  bool prefers_separate_sync = false;
 };
 
 }  // namespace gyre

@@ -60,7 +60,7 @@ TEST_F(DurableWriteTest, ReportsAWholeOrShortWriteOnlyAfterItsSync) {
 }
 
 TEST_F(DurableWriteTest, ReportsTheErrorOfEitherStep) {
-  for (const int error : {EIO, ECANCELED}) {
+  for (const int error : {EIO, EINTR}) {
     Start(/*has_separate_sync=*/true);
     EXPECT_EQ(Complete(-error), IoResult::Error(error));
     EXPECT_EQ(steps, "write;");
@@ -68,6 +68,14 @@ TEST_F(DurableWriteTest, ReportsTheErrorOfEitherStep) {
     EXPECT_EQ(Complete(7), std::nullopt);
     EXPECT_EQ(Complete(-error), IoResult::Error(error));
   }
+}
+
+TEST_F(DurableWriteTest, WritesAgainIfTheKernelStartsNoWorker) {
+  Start(/*has_separate_sync=*/true);
+  EXPECT_EQ(Complete(7), std::nullopt);
+  EXPECT_EQ(Complete(-ECANCELED), std::nullopt);
+  EXPECT_EQ(steps, "write;sync;both;");
+  EXPECT_EQ(Complete(7), IoResult::Bytes(7));
 }
 
 TEST_F(DurableWriteTest, WritesAgainIfTheWorkersWereTakenMeanwhile) {

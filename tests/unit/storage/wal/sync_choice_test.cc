@@ -55,6 +55,14 @@ TEST_P(SyncChoiceTest, TheSeparateSyncComesAndGoesWithABusyCpu) {
   }
 }
 
+TEST_P(SyncChoiceTest, TheLastWinnerGetsASecondTrialAtOnce) {
+  constexpr int kFramesToWin = 1 + 2 * SyncChoice::kLeadOfSeparate;
+  Write(kFramesToWin + SyncChoice::kSeparateFrames, kUntilATick, kQuick);
+  Write(2 * SyncChoice::kLeadOfCombined, kQuick, kQuick);
+  Write(kFramesToWin, kUntilATick, kQuick);
+  EXPECT_EQ(Write(100, kUntilATick, kQuick), 1);
+}
+
 TEST_P(SyncChoiceTest, AnEvenTrialEndsWithTheCheaperMethod) {
   Write(1, kUntilATick, kQuick);
   for (int pair = 0; pair < SyncChoice::kMaxPairs; ++pair) {
