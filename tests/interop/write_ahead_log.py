@@ -3,15 +3,12 @@ import os
 import re
 import resource
 import shutil
-import signal
-import threading
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import calls
 import kafka_wire as wire
 from admin_pages import ask
-from harness import Skip, check, check_equal, pause, run_command
+from harness import Skip, check, check_equal, run_command
 from live_flags import metric
 from messages import Client
 from power_cut import (
@@ -93,40 +90,26 @@ def cache_flushes(volume):
     return int((device_of(volume) / "stat").read_text().split()[15])
 
 
-def pause_often(server, done):
-    """A write that a pause interrupts is slow on any disk."""
-    while not done.wait(0.005):
-        pause(server.process)
-        done.wait(0.002)
-        server.process.send_signal(signal.SIGCONT)
-
-
-def slow_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, *flags):
+def the_first_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, *flags):
     def work_through_a_trial(volume, server, orders):
-        if metric(server, 'gyre_io_backend_info{backend="epoll"}'):
-            raise Skip("on epoll no write has a separate sync")
-        before, done = metric(server, SEPARATE_SYNCS), threading.Event()
-
-        def has_tried():
-            for _ in range(10):
+        with Client(server.port) as client:
+            for _ in range(6):
                 flushes = cache_flushes(volume)
                 orders.produce(client)
                 check(cache_flushes(volume) > flushes, "an answer came before a flush of the disk's cache")
-            return metric(server, SEPARATE_SYNCS) >= before + 2
-
-        with Client(server.port) as client, ThreadPoolExecutor(1) as pauser:
-            pauser.submit(pause_often, server, done)
-            try:
-                check(any(has_tried() for _ in range(300)), "no trial of the separate sync")
-            finally:
-                done.set()
+        count, is_epoll = metric(server, SEPARATE_SYNCS), metric(server, 'gyre_io_backend_info{backend="epoll"}')
+        check(count == 0 if is_epoll else count >= 2, f"{count} separate syncs")
         orders.work(server, rounds=1)
 
     return check_snapshot_after(work_through_a_trial, binary, home, "96M", *flags)
 
 
 def log_io_tries_a_separate_sync_likewise(binary, home):
-    return slow_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, "--dispatch=pool")
+    return the_first_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, "--dispatch=pool")
+
+
+def epoll_needs_no_separate_sync(binary, home):
+    return the_first_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, "--io_backend=epoll")
 
 
 def journal_commits(volume):
@@ -314,8 +297,9 @@ ALL = [
     a_request_over_many_partitions_costs_one_write_and_no_sync,
     a_power_cut_loses_acknowledged_work_only_without_the_file,
     a_snapshot_of_the_volume_holds_all_acknowledged_work,
-    slow_writes_try_a_separate_sync_which_precedes_the_answer,
+    the_first_writes_try_a_separate_sync_which_precedes_the_answer,
     log_io_tries_a_separate_sync_likewise,
+    epoll_needs_no_separate_sync,
     lazy_syncs_force_few_commits_of_the_journal_and_lose_nothing,
     lazy_syncs_do_likewise_on_epoll,
     a_clean_stop_leaves_a_file_without_entries,

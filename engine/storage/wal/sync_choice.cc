@@ -5,16 +5,35 @@
 #include "glog/logging.h"
 
 namespace gyre::wal {
+namespace {
+
+// A smaller gain is not worth the CPU.
+constexpr int64_t kMinGainNs = 750'000;
+// Leads of the separate sync. Chance seldom favours the dearer method by this much.
+constexpr int kLeadForTrial = 12;
+constexpr int kLeadToWin = 4;
+constexpr int kLeadToLose = -2;
+constexpr int kMaxTrialPairs = 16;
+// So many that the next trial's delayed writes stay out of the 99th percentile.
+constexpr int kSeparateFrames = 1024;
+// A trial may have met a slow moment of the disk, so its time loses this part with each frame.
+constexpr int64_t kDecayDivisor = 1024;
+
+int ScoreOfSeparate(int64_t combined_ns, int64_t separate_ns) {
+  return combined_ns - separate_ns >= std::max(kMinGainNs, separate_ns) ? 1 : -1;
+}
+
+}  // namespace
 
 void SyncChoice::OnWritten(int64_t write_ns) {
-  if (frames_before_trial_ > 0 && --frames_before_trial_ > 0) return;
   switch (state_) {
     case State::kCombined:
-      // This write is no part of the trial, because it was picked for being slow.
-      if (write_ns > kMinGainNs) state_ = State::kTryingCombined;
+      separate_ns_ -= separate_ns_ / kDecayDivisor;
+      lead_of_separate_ = std::max(lead_of_separate_ + ScoreOfSeparate(write_ns, separate_ns_), 0);
+      if (lead_of_separate_ == kLeadForTrial) Begin(State::kTryingCombined);
       return;
     case State::kSeparate:
-      state_ = State::kTryingCombined;
+      if (++separate_count_ == kSeparateFrames) Begin(State::kTryingCombined);
       return;
     case State::kTryingCombined:
       combined_ns_ = write_ns;
@@ -26,28 +45,24 @@ void SyncChoice::OnWritten(int64_t write_ns) {
 }
 
 void SyncChoice::OnPair(int64_t separate_ns) {
-  const bool has_won = combined_ns_ - separate_ns >= std::max(kMinGainNs, combined_ns_ / 3);
-  lead_of_separate_ += has_won ? 1 : -1;
-  if (lead_of_separate_ == kLeadOfSeparate) return EndTrial(State::kSeparate, kSeparateFrames);
-  if (lead_of_separate_ == -kLeadOfCombined || ++pair_count_ == kMaxPairs) {
-    // A busy CPU spares some writes, so one lost trial does not show that the CPU is free.
-    return EndTrial(State::kCombined, has_separate_won_ ? 0 : kCombinedFrames);
+  separate_ns_ += (separate_ns - separate_ns_) / ++separate_count_;
+  lead_of_separate_ += ScoreOfSeparate(combined_ns_, separate_ns);
+  if (lead_of_separate_ == kLeadToWin) return Begin(State::kSeparate);
+  if (lead_of_separate_ == kLeadToLose || separate_count_ == kMaxTrialPairs) {
+    return Begin(State::kCombined);
   }
   state_ = State::kTryingCombined;
 }
 
-void SyncChoice::EndTrial(State winner, int frame_count) {
-  state_ = winner;
-  has_separate_won_ = winner == State::kSeparate;
-  frames_before_trial_ = frame_count;
-  pair_count_ = lead_of_separate_ = 0;
+void SyncChoice::Begin(State state) {
+  state_ = state;
+  separate_count_ = lead_of_separate_ = 0;
 }
 
 void SyncChoice::CheckInvariants() const {
-  const bool is_trying = state_ == State::kTryingCombined || state_ == State::kTryingSeparate;
-  CHECK_EQ(is_trying ? frames_before_trial_ : pair_count_, 0);
-  CHECK_LT(pair_count_, kMaxPairs);
-  CHECK(-kLeadOfCombined < lead_of_separate_ && lead_of_separate_ < kLeadOfSeparate);
+  CHECK_LT(separate_count_, state_ == State::kSeparate ? kSeparateFrames : kMaxTrialPairs);
+  CHECK_LT(lead_of_separate_, state_ == State::kCombined ? kLeadForTrial : kLeadToWin);
+  CHECK_GT(lead_of_separate_, kLeadToLose);
 }
 
 }  // namespace gyre::wal

@@ -16,6 +16,7 @@ class SyncChoiceTest : public ::testing::TestWithParam<uint64_t> {
   };
   static constexpr Microseconds kQuick = {400, 700};
   static constexpr Microseconds kUntilATick = {1500, 5000};
+  static constexpr Microseconds kSlow = {8000, 11'000};
 
   // Returns the share of the frames that had a separate sync.
   double Write(int frame_count, Microseconds combined, Microseconds separate) {
@@ -36,39 +37,42 @@ class SyncChoiceTest : public ::testing::TestWithParam<uint64_t> {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SyncChoiceTest, ::testing::Range<uint64_t>(1, 4));
 
-TEST_P(SyncChoiceTest, QuickWritesBeginNoTrial) { EXPECT_EQ(Write(10'000, kQuick, kQuick), 0); }
+TEST_P(SyncChoiceTest, OnlyTheFirstFramesAreATrialWhileFewWritesAreDelayed) {
+  EXPECT_EQ(Write(4, kQuick, kQuick), 0.5);
+  for (int i = 0; i < 1000; ++i) {
+    ASSERT_EQ(Write(3, kUntilATick, kQuick), 0);
+    ASSERT_EQ(Write(7, kQuick, kQuick), 0);
+  }
+}
 
 TEST_P(SyncChoiceTest, ASlowDiskGetsFewSeparateSyncs) {
-  EXPECT_LT(Write(50'000, {8000, 11'000}, {8000, 11'000}), 0.005);
+  EXPECT_LT(Write(50'000, kSlow, kSlow), 0.005);
 }
 
 TEST_P(SyncChoiceTest, ChanceSeldomChoosesTheSeparateSync) {
-  EXPECT_LT(Write(200'000, kUntilATick, kUntilATick), 0.05);
+  EXPECT_LT(Write(200'000, kUntilATick, kUntilATick), 0.01);
 }
 
-TEST_P(SyncChoiceTest, TheSeparateSyncComesAndGoesWithABusyCpu) {
+TEST_P(SyncChoiceTest, TheSeparateSyncComesAtOnceAndGoesWithABusyCpu) {
   for (int spell = 0; spell < 3; ++spell) {
-    Write(SyncChoice::kCombinedFrames + 2 * SyncChoice::kMaxPairs, kUntilATick, kQuick);
-    EXPECT_GT(Write(10'000, kUntilATick, kQuick), 0.995);
-    Write(SyncChoice::kSeparateFrames + 2 * SyncChoice::kMaxPairs, kQuick, kQuick);
+    Write(1100, kQuick, kQuick);
     EXPECT_EQ(Write(100, kQuick, kQuick), 0);
+    Write(20, kUntilATick, kQuick);
+    EXPECT_GT(Write(10'000, kUntilATick, kQuick), 0.995);
   }
 }
 
-TEST_P(SyncChoiceTest, TheLastWinnerGetsASecondTrialAtOnce) {
-  constexpr int kFramesToWin = 1 + 2 * SyncChoice::kLeadOfSeparate;
-  Write(kFramesToWin + SyncChoice::kSeparateFrames, kUntilATick, kQuick);
-  Write(2 * SyncChoice::kLeadOfCombined, kQuick, kQuick);
-  Write(kFramesToWin, kUntilATick, kQuick);
-  EXPECT_EQ(Write(100, kUntilATick, kQuick), 1);
+TEST_P(SyncChoiceTest, ATrialInASlowMomentIsForgotten) {
+  Write(4, kSlow, kSlow);
+  Write(3000, kUntilATick, kQuick);
+  EXPECT_GT(Write(1000, kUntilATick, kQuick), 0.99);
 }
 
 TEST_P(SyncChoiceTest, AnEvenTrialEndsWithTheCheaperMethod) {
-  Write(1, kUntilATick, kQuick);
-  for (int pair = 0; pair < SyncChoice::kMaxPairs; ++pair) {
+  for (int pair = 0; pair < 16; ++pair) {
     EXPECT_EQ(Write(2, pair % 2 == 0 ? kUntilATick : kQuick, kQuick), 0.5);
   }
-  EXPECT_EQ(Write(SyncChoice::kCombinedFrames, kUntilATick, kQuick), 0);
+  EXPECT_EQ(Write(10, kUntilATick, kQuick), 0);
 }
 
 }  // namespace
