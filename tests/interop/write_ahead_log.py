@@ -92,6 +92,7 @@ def cache_flushes(volume):
 
 def the_first_writes_try_a_separate_sync_which_precedes_the_answer(binary, home, *flags):
     def work_through_a_trial(volume, server, orders):
+        check_equal(metric(server, SEPARATE_SYNCS), 0, "separate syncs before the first record")
         with Client(server.port) as client:
             for _ in range(6):
                 flushes = cache_flushes(volume)

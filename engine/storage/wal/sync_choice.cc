@@ -45,7 +45,8 @@ void SyncChoice::OnWritten(int64_t write_ns) {
 }
 
 void SyncChoice::OnPair(int64_t separate_ns) {
-  separate_ns_ += (separate_ns - separate_ns_) / ++separate_count_;
+  // The quicker write counts, or one outlier would put off the next trial for long.
+  separate_ns_ += (std::min(separate_ns, combined_ns_) - separate_ns_) / ++separate_count_;
   lead_of_separate_ += ScoreOfSeparate(combined_ns_, separate_ns);
   if (lead_of_separate_ == kLeadToWin) return Begin(State::kSeparate);
   if (lead_of_separate_ == kLeadToLose || separate_count_ == kMaxTrialPairs) {

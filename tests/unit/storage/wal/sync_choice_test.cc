@@ -68,6 +68,13 @@ TEST_P(SyncChoiceTest, ATrialInASlowMomentIsForgotten) {
   EXPECT_GT(Write(1000, kUntilATick, kQuick), 0.99);
 }
 
+TEST_P(SyncChoiceTest, OneSlowSeparateSyncDoesNotPutOffTheNextTrial) {
+  Write(2, kQuick, kSlow);
+  Write(2, kQuick, kQuick);
+  Write(20, kUntilATick, kQuick);
+  EXPECT_EQ(Write(100, kUntilATick, kQuick), 1);
+}
+
 TEST_P(SyncChoiceTest, AnEvenTrialEndsWithTheCheaperMethod) {
   for (int pair = 0; pair < 16; ++pair) {
     EXPECT_EQ(Write(2, pair % 2 == 0 ? kUntilATick : kQuick, kQuick), 0.5);

@@ -36,6 +36,20 @@ TEST_F(WalWritingTest, AppendsDuringAWriteShareTheNextWrite) {
   EXPECT_EQ(Log(2).durable_offset(), 1);
 }
 
+TEST_F(WalWritingTest, FramesGetASeparateSyncIfThatIsMuchQuicker) {
+  StartWith(1);
+  int separate_count = 0;
+  for (int i = 0; i < 20; ++i) {
+    Add(0);
+    FileOperation* const write = file_io_.TakeLast();
+    if (write->has_separate_sync) ++separate_count;
+    clock_.AdvanceMs(write->has_separate_sync ? 1 : 4);
+    file_io_.Submit(write);
+    file_io_.RunAll();
+  }
+  EXPECT_EQ(separate_count, 16);  // The trial has four pairs.
+}
+
 TEST_F(WalWritingTest, AppendsUnderAPlugShareOneWrite) {
   StartWith(3);
   {
