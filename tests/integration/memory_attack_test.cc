@@ -7,6 +7,7 @@
 //
 // There are fewer attackers where the descriptor limit is lower, and under a sanitizer,
 // where resident memory says nothing.
+#include <poll.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -308,6 +309,14 @@ TEST_F(MemoryAttackTest, MemoryStaysUnderTheLimitAndOthersAreServed) {
   Check("at the end");
 }
 
+// True after all refusals, the start of a huge answer, or a close.
+bool HasAnswersOrEnd(Client& client) {
+  std::string refusals(kHugeInFlight * Framed("busy").size(), '\0');
+  pollfd end = {client.fd(), POLLRDHUP, 0};
+  return poll(&end, 1, 0) > 0 || recv(client.fd(), refusals.data(), refusals.size(),
+                                      MSG_PEEK | MSG_DONTWAIT) == std::ssize(refusals);
+}
+
 class HugeAnswersTest : public MemoryAttackTest {
  protected:
   HugeAnswersTest() {
@@ -326,6 +335,10 @@ TEST_F(HugeAnswersTest, HandlersThatAskForRoomStayUnderTheLimitAndReadersAreServ
   }
   ASSERT_TRUE(good.AwaitServed(200));
   EXPECT_TRUE(AwaitTrue([&] { return PeakResidentBytes() > before_bytes + kHugeAnswerBytes; }));
+  // An attacker whose answer began later than the reader's would be less behind, and would stay.
+  for (const auto& attacker : attackers_) {
+    ASSERT_TRUE(AwaitTrue([&] { return HasAnswersOrEnd(*attacker); }));
+  }
   // Those who take nothing give way to one who does.
   Client reader(port_);
   size_t answer_bytes = 0;
