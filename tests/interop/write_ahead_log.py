@@ -42,11 +42,9 @@ def a_request_over_many_partitions_costs_one_write_and_no_sync(binary, home):
     with broker(binary, [home / "data"]) as server:
         orders = Orders(server)
         await_room(server)
-        # The file's growth may fall into some requests, and on a slow machine two cycles of lazy syncs into most.
+        # The file's growth and the lazy syncs may fall into some of the requests.
         costs = [cost_of_a_request(server, orders) for _ in range(9)]
-        writes, syncs = zip(*costs, strict=True)
-        check((1, 0) in costs and writes.count(1) > len(costs) / 2 and sum(syncs) <= 2 * PARTITIONS,
-              f"writes and syncs of each request: {costs}")
+        check(costs.count((1, 0)) > len(costs) / 2, f"writes and syncs of each request: {costs}")
 
 
 def a_power_cut_loses_acknowledged_work_only_without_the_file(binary, home):
