@@ -4,25 +4,25 @@
 
 namespace gyre::uring {
 
-bool DurableWrite::TryStart(Ring& ring, Token token, FileOperation& operation, int registered_index,
-                            bool has_free_worker) {
+bool DurableWrite::TryStart(Ring& ring, Token token, FileOperation& operation,
+                            int registered_index) {
   ring_ = &ring;
   operation_ = &operation;
   token_ = token;
   registered_index_ = registered_index;
-  if (!operation.has_separate_sync || !has_free_worker) return TryWriteWithSync();
+  if (!operation.has_separate_sync || !ring.has_free_file_worker()) return TryWriteWithSync();
   step_ = Step::kWrite;
   ring.WriteFile(token, *operation.file, operation.position, operation.parts, /*part_count=*/1);
   return true;
 }
 
-std::optional<IoResult> DurableWrite::OnCompletion(IoResult result, bool has_free_worker) {
+std::optional<IoResult> DurableWrite::OnCompletion(IoResult result) {
   switch (step_) {
     case Step::kWriteWithSync:
       return result;
     case Step::kWrite:
       if (!result.ok()) return result;
-      if (!has_free_worker) break;
+      if (!ring_->has_free_file_worker()) break;
       step_ = Step::kSync;
       written_ = result;
       ring_->SyncFile(token_, *operation_->file);

@@ -19,17 +19,15 @@
 
 namespace gyre::uring {
 
-// `has_free_worker` says that an fdatasync would not queue behind other operations of the ring,
-// which may be waiting for another disk.
+// A separate sync needs a free worker, because the busy ones may be waiting for another disk.
 class DurableWrite {
  public:
   // registered_index < 0: the bytes are in no registered buffer. False when the ring has no durable
   // write; nothing is submitted then.
-  bool TryStart(Ring& ring, Token token, FileOperation& operation, int registered_index,
-                bool has_free_worker);
+  bool TryStart(Ring& ring, Token token, FileOperation& operation, int registered_index);
   // Takes each completion under the token. Returns the operation's result, which may be NotBegun,
   // or nothing while another step runs.
-  std::optional<IoResult> OnCompletion(IoResult result, bool has_free_worker);
+  std::optional<IoResult> OnCompletion(IoResult result);
 
  private:
   enum class Step : uint8_t { kWriteWithSync, kWrite, kSync };

@@ -16,8 +16,8 @@ constexpr int64_t kTurnRetryNs = 1'000'000;
 
 }  // namespace
 
-FileRing::FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight, size_t worker_count)
-    : ring_(std::move(ring)), worker_count_(worker_count), slots_(max_in_flight) {
+FileRing::FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight)
+    : ring_(std::move(ring)), slots_(max_in_flight) {
   free_slots_.reserve(max_in_flight);
   deferred_syncs_.reserve(2 * max_in_flight);
   for (size_t slot = max_in_flight; slot > 0; --slot) {
@@ -100,8 +100,8 @@ void FileRing::Start(uint32_t slot) {
                        operation.part_count);
       return;
     case FileOperation::Kind::kWriteDurably:
-      if (!slots_[slot].durable_write.TryStart(
-              *ring_, token, operation, RegisteredIndexOf(operation.arena), has_free_worker())) {
+      if (!slots_[slot].durable_write.TryStart(*ring_, token, operation,
+                                               RegisteredIndexOf(operation.arena))) {
         OnCompletion({.token = token, .result = IoResult::Error(EAGAIN)});
       }
       return;
@@ -146,7 +146,7 @@ void FileRing::OnCompletion(const Completion& completion) {
   Slot& slot = slots_[index];
   IoResult result = completion.result;
   if (slot.operation->kind == FileOperation::Kind::kWriteDurably) {
-    const std::optional<IoResult> end = slot.durable_write.OnCompletion(result, has_free_worker());
+    const std::optional<IoResult> end = slot.durable_write.OnCompletion(result);
     if (!end.has_value()) return;
     result = *end;
   }

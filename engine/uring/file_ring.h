@@ -27,9 +27,8 @@ namespace gyre::uring {
 class FileRing final : public FileIo, public ThreadBody, public ThreadWaiter {
  public:
   // At most `max_in_flight` operations are with the kernel at once; the rest
-  // wait in the queue. A durable write gets a separate sync only while one of
-  // `worker_count` workers is free.
-  FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight, size_t worker_count = 0);
+  // wait in the queue.
+  FileRing(std::unique_ptr<Ring> ring, size_t max_in_flight);
   ~FileRing() override;
 
   void Submit(FileOperation* operation) override;
@@ -51,8 +50,6 @@ class FileRing final : public FileIo, public ThreadBody, public ThreadWaiter {
     DurableWrite durable_write;  // of an operation of that kind
   };
 
-  // For the next step of an operation that has a slot.
-  bool has_free_worker() const { return in_flight() <= worker_count_; }
   bool SubmitQueued();
   void Start(uint32_t slot);
   // Another thread syncs the file of each of these right now, which is rare.
@@ -66,7 +63,6 @@ class FileRing final : public FileIo, public ThreadBody, public ThreadWaiter {
   std::shared_ptr<const iovec> arena_;  // outlives the ring
   bool is_arena_registered_ = false;
   const std::unique_ptr<Ring> ring_;
-  const size_t worker_count_;
   MpscQueue queue_;
   // True while the owner may sleep. Written before the queue is looked at for
   // the last time; read after a push. seq_cst on both sides, as is the push.

@@ -29,8 +29,7 @@ bool InlineWriter::TrySubmit(FileOperation* operation, FileIo& fallback) {
     return false;
   // The write must not queue behind reads, which may be waiting for another disk.
   if (!writer->ring_.file_workers_are_idle() ||
-      !writer->write_.TryStart(writer->ring_, kToken, *operation, /*registered_index=*/-1,
-                               /*has_free_worker=*/true)) {
+      !writer->write_.TryStart(writer->ring_, kToken, *operation, /*registered_index=*/-1)) {
     return false;
   }
   writer->operation_ = operation;
@@ -40,7 +39,7 @@ bool InlineWriter::TrySubmit(FileOperation* operation, FileIo& fallback) {
 }
 
 void InlineWriter::OnCompletion(IoResult result, int64_t now_ns) {
-  const std::optional<IoResult> end = write_.OnCompletion(result, ring_.file_workers_are_idle());
+  const std::optional<IoResult> end = write_.OnCompletion(result);
   if (!end.has_value()) return;
   const bool is_undone = NotBegun(*end) || end->error() == EINTR;
   if (const int64_t taken_ns = now_ns - began_ns_; is_undone || taken_ns >= kSlowWriteNs) {

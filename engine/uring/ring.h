@@ -136,6 +136,8 @@ class Ring {
   }
   // True when no operation with a token of kFile or kSplice is outstanding; false if unknown.
   virtual bool file_workers_are_idle() const { return false; }
+  // True when a worker of the kernel would begin one more such operation at once; false if unknown.
+  virtual bool has_free_file_worker() const { return false; }
 
   // --- inline, non-blocking --------------------------------------------------
   // A TCP socket for Connect, non-blocking and close-on-exec. The result is its descriptor.

@@ -87,6 +87,9 @@ class UringRing final : public InlineCalls {
   void SyncFile(Token token, const File& file) override;
   void SyncFilePrefix(Token token, const File& file, int64_t size_bytes) override;
   bool file_workers_are_idle() const override { return file_operation_count_ == 0; }
+  bool has_free_file_worker() const override {
+    return file_operation_count_ < options_.bounded_workers;
+  }
   absl::Status ProvideBuffers(char* base, uint32_t size_bytes, uint32_t count) override;
   void ReturnBuffer(uint32_t id) override;
   absl::Status RegisterBuffers(absl::Span<const iovec> buffers) override;

@@ -61,7 +61,7 @@ BrokerAssemblyOptions SimBroker::DrawOptions(const ProcessorOptions& processor) 
   broker.seed = random_.Next();
   broker.cleaner_seed = random_.Next();
   broker.wal_seed = random_.Next();
-  broker.wal.prefers_separate_sync = broker.wal_seed % 3 == 0;
+  broker.wal.always_prefers_separate_sync = broker.wal_seed % 3 == 0;
   broker.file_system = &disk_;
   configure_(options);
   return options;

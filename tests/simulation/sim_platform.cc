@@ -78,7 +78,7 @@ SimPlatform::SimPlatform(uint64_t seed, ActorOptions actors, const SimRing::Opti
 absl::StatusOr<std::unique_ptr<uring::FileRing>> SimPlatform::MakeLogIo() {
   auto log_io = std::make_unique<uring::FileRing>(
       std::make_unique<SimRing>(random_.Next(), SimRing::Options{}, network_, actors_.host),
-      kFileOperationsInFlight, /*worker_count=*/2);
+      kFileOperationsInFlight);
   log_io_ = log_io.get();
   return log_io;
 }

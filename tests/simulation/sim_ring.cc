@@ -180,6 +180,12 @@ bool SimRing::file_workers_are_idle() const {
   return std::ranges::all_of(operations_, [](const Operation& each) { return !each.file; });
 }
 
+bool SimRing::has_free_file_worker() const {
+  constexpr int kWorkerCount = 2;  // so few that simulations run out of them
+  const auto is_on_file = [](const Operation& each) { return static_cast<bool>(each.file); };
+  return std::ranges::count_if(operations_, is_on_file) < kWorkerCount;
+}
+
 // --- inline calls -----------------------------------------------------------------
 
 IoResult SimRing::OpenSocket(int address_family) {

@@ -99,6 +99,7 @@ class SimRing final : public uring::Ring {
   void SyncFile(uring::Token token, const File& file) override;
   void SyncFilePrefix(uring::Token token, const File& file, int64_t size_bytes) override;
   bool file_workers_are_idle() const override;
+  bool has_free_file_worker() const override;
   IoResult OpenSocket(int address_family) override;
   IoResult SendFileNow(int socket_fd, const File& file, int64_t position, size_t size_bytes,
                        bool more_follows) override;

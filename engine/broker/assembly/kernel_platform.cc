@@ -49,10 +49,7 @@ KernelPlatform::KernelPlatform(const uring::Features& features, int32_t busy_pol
 absl::StatusOr<std::unique_ptr<uring::FileRing>> KernelPlatform::MakeLogIo() {
   GYRE_ASSIGN_OR_RETURN(std::unique_ptr<uring::Ring> ring,
                         uring::CreateUringRing(features_, {.bounded_workers = kLogIoWorkers}));
-  // On epoll a durable write blocks a thread of ours, so a separate sync would gain nothing.
-  const bool is_epoll = features_.backend == uring::IoBackend::kEpoll;
-  return std::make_unique<uring::FileRing>(std::move(ring), kLogIoMaxInFlight,
-                                           is_epoll ? 0 : kLogIoWorkers);
+  return std::make_unique<uring::FileRing>(std::move(ring), kLogIoMaxInFlight);
 }
 
 absl::StatusOr<std::unique_ptr<uring::Ring>> KernelPlatform::MakeRing() {

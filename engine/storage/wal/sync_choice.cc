@@ -28,8 +28,8 @@ int ScoreOfSeparate(int64_t combined_ns, int64_t separate_ns) {
 void SyncChoice::OnWritten(int64_t write_ns) {
   switch (state_) {
     case State::kCombined:
-      separate_ns_ -= separate_ns_ / kDecayDivisor;
-      lead_of_separate_ = std::max(lead_of_separate_ + ScoreOfSeparate(write_ns, separate_ns_), 0);
+      quicker_ns_ -= quicker_ns_ / kDecayDivisor;
+      lead_of_separate_ = std::max(lead_of_separate_ + ScoreOfSeparate(write_ns, quicker_ns_), 0);
       if (lead_of_separate_ == kLeadForTrial) Begin(State::kTryingCombined);
       return;
     case State::kSeparate:
@@ -46,7 +46,7 @@ void SyncChoice::OnWritten(int64_t write_ns) {
 
 void SyncChoice::OnPair(int64_t separate_ns) {
   // The quicker write counts, or one outlier would put off the next trial for long.
-  separate_ns_ += (std::min(separate_ns, combined_ns_) - separate_ns_) / ++separate_count_;
+  quicker_ns_ += (std::min(separate_ns, combined_ns_) - quicker_ns_) / ++separate_count_;
   lead_of_separate_ += ScoreOfSeparate(combined_ns_, separate_ns);
   if (lead_of_separate_ == kLeadToWin) return Begin(State::kSeparate);
   if (lead_of_separate_ == kLeadToLose || separate_count_ == kMaxTrialPairs) {

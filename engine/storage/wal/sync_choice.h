@@ -32,7 +32,7 @@ class SyncChoice {
   int lead_of_separate_ = 0;  // won comparisons less lost ones
 
   int64_t combined_ns_ = 0;  // of the trial's last such write
-  int64_t separate_ns_ = 0;  // the last trial's mean, which shrinks in kCombined
+  int64_t quicker_ns_ = 0;   // mean of the last trial's quicker writes; shrinks in kCombined
 };
 
 }  // namespace gyre::wal

@@ -40,7 +40,7 @@ struct WalConfig {
   int64_t sync_ms = 30'000;
   WritebackLimits writeback;
   // Overrides SyncChoice, for simulations, whose writes take no time.
-  bool prefers_separate_sync = false;
+  bool always_prefers_separate_sync = false;
 };
 
 }  // namespace gyre

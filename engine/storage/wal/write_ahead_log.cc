@@ -232,7 +232,7 @@ void WriteAheadLog::Advance() {
     operation_.arena = write == Write::kFrame ? options_.buffers.arena : nullptr;
     operation_.may_be_inline = write == Write::kFrame && options_.is_only_directory;
     operation_.has_separate_sync =
-        options_.config.prefers_separate_sync || sync_choice_.prefers_separate_sync();
+        options_.config.always_prefers_separate_sync || sync_choice_.prefers_separate_sync();
     keep_alive_ = shared_from_this();
     call_ = watch_->Begin();
     options_.file_io->Submit(&operation_);

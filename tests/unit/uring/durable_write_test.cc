@@ -16,13 +16,15 @@ class DurableWriteTest : public ::testing::Test, private FakeRing {
  protected:
   void Start(bool has_separate_sync, bool has_free_worker = true) {
     steps.clear();
+    has_free_worker_ = has_free_worker;
     operation.file = NewFile(directory, "");
     operation.parts = &part;
     operation.has_separate_sync = has_separate_sync;
-    ASSERT_TRUE(write.TryStart(*this, {OpKind::kFile}, operation, -1, has_free_worker));
+    ASSERT_TRUE(write.TryStart(*this, {OpKind::kFile}, operation, -1));
   }
   std::optional<IoResult> Complete(int32_t res, bool has_free_worker = true) {
-    return write.OnCompletion(IoResult::FromRes(res), has_free_worker);
+    has_free_worker_ = has_free_worker;
+    return write.OnCompletion(IoResult::FromRes(res));
   }
 
   TemporaryDirectory directory;
@@ -38,6 +40,9 @@ class DurableWriteTest : public ::testing::Test, private FakeRing {
     steps += "both;";
     return true;
   }
+  bool has_free_file_worker() const override { return has_free_worker_; }
+
+  bool has_free_worker_ = true;
 };
 
 TEST_F(DurableWriteTest, TakesOneStepUnlessASeparateSyncIsWantedAndHasAWorker) {

@@ -124,9 +124,9 @@ TEST_P(FileRingTest, WritesDurablyFromTheRegisteredArenaAndFromOtherMemory) {
   EXPECT_EQ(ring_.is_arena_registered(), FeaturesOf(GetParam()).Has(Feature::kRegisteredBuffers));
 }
 
-TEST_P(FileRingTest, GivesAWriteASeparateSyncOnlyWithAWorker) {
-  for (const size_t worker_count : {0, 1}) {
-    FileRing ring(MakeRing(GetParam()), 4, worker_count);
+TEST_P(FileRingTest, GivesAWriteASeparateSyncOnlyWithAFreeWorkerOfTheKernel) {
+  for (const uint32_t worker_count : {1, 2}) {
+    FileRing ring(MakeRing(GetParam(), {.bounded_workers = worker_count}), 4);
     char byte = 'y';
     const iovec part = {&byte, 1};
     Awaited operation;
@@ -135,11 +135,17 @@ TEST_P(FileRingTest, GivesAWriteASeparateSyncOnlyWithAWorker) {
     operation.parts = &part;
     operation.part_count = 1;
     operation.has_separate_sync = true;
+    const TemporaryDirectory other_directory;
+    Awaited other;
+    other.file = NewFile(other_directory, "x");
+    other.kind = FileOperation::Kind::kSync;
     ring.OnThreadStart();
+    ring.Submit(&other);
     ring.Submit(&operation);
     ring.OnThreadStop();
     EXPECT_EQ(operation.result, IoResult::Bytes(1));
-    EXPECT_EQ(operation.has_separate_sync, worker_count == 1);
+    EXPECT_EQ(operation.has_separate_sync,
+              worker_count == 2 && GetParam().backend == IoBackend::kIoUring);
     EXPECT_EQ(*FileSystem::Real().ReadFile(operation.file->path()), "y");
   }
 }
