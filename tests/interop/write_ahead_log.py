@@ -3,13 +3,14 @@ import os
 import re
 import resource
 import shutil
+from itertools import pairwise
 from pathlib import Path
 
 import calls
 import kafka_wire as wire
 from admin_pages import ask
 from harness import Skip, check, check_equal, run_command
-from live_flags import metric
+from live_flags import metric, metrics
 from messages import Client
 from power_cut import (
     PARTITIONS,
@@ -29,13 +30,15 @@ SEPARATE_SYNCS = "gyre_log_wal_separate_syncs_total"
 WINDOW_READ = "gyre_log_window_read_bytes_total"
 
 
-def cost_of_a_request(server, orders):
-    """Writes to the write-ahead log, and syncs of segments."""
+def costs_of_requests(server, orders, count):
+    """Writes to the write-ahead log, and syncs of segments, for each request."""
     names = ("gyre_log_wal_writes_total", "gyre_log_syncs")
     with Client(server.port) as client:
-        before = [metric(server, name) for name in names]
-        orders.produce(client)
-        return tuple(metric(server, name) - old for name, old in zip(names, before, strict=True))
+        totals = [metrics(server, *names)]
+        for _ in range(count):
+            orders.produce(client)
+            totals.append(metrics(server, *names))
+    return [(new[0] - old[0], new[1] - old[1]) for old, new in pairwise(totals)]
 
 
 def a_request_over_many_partitions_costs_one_write_and_no_sync(binary, home):
@@ -43,7 +46,7 @@ def a_request_over_many_partitions_costs_one_write_and_no_sync(binary, home):
         orders = Orders(server)
         await_room(server)
         # The file's growth and the lazy syncs may fall into some of the requests.
-        costs = [cost_of_a_request(server, orders) for _ in range(9)]
+        costs = costs_of_requests(server, orders, 9)
         check(costs.count((1, 0)) > len(costs) / 2, f"writes and syncs of each request: {costs}")
 
 
