@@ -163,26 +163,29 @@ void Producer::List(int32_t partition) {
   sendable_.push_back(partition);
 }
 
+bool Producer::TakesRequest(const Channel* channel) const {
+  return channel != nullptr && channel->up() &&
+         channel->in_flight_count() < static_cast<size_t>(options_.depth());
+}
+
 // A batch that is not full leaves after its linger, as soon as its broker has room.
 int64_t Producer::SealLingering(int64_t now_ns) {
-  int64_t next_ns = INT64_MAX;
+  if (!open_loop_ && !flushing_) return INT64_MAX;
   for (size_t i = 0; i < opened_.size();) {
     const int32_t partition = opened_[i];
-    Stream& stream = StreamOf(partition);
-    const int64_t due_ns = stream.open->records.front().made_ns + options_.linger_ns;
-    const Channel* const channel = channels_.ToLeader(partition);
-    const bool room = channel != nullptr && channel->up() && stream.ready.empty() &&
-                      channel->in_flight_count() < static_cast<size_t>(options_.depth());
-    if (flushing_ || (open_loop_ && now_ns >= due_ns && room)) {
-      Seal(partition);
-      List(partition);
-      continue;
+    if (!flushing_) {
+      // A batch that waits for room needs no deadline: the next answer causes a turn.
+      if (!TakesRequest(channels_.ToLeader(partition)) || !StreamOf(partition).ready.empty()) {
+        ++i;
+        continue;
+      }
+      const int64_t due_ns = StreamOf(partition).open->records.front().made_ns + options_.linger_ns;
+      if (due_ns > now_ns) return due_ns;
     }
-    // A batch that waits for room needs no deadline: the next answer causes a turn.
-    if (open_loop_ && due_ns > now_ns) next_ns = std::min(next_ns, due_ns);
-    ++i;
+    Seal(partition);
+    List(partition);
   }
-  return next_ns;
+  return INT64_MAX;
 }
 
 // --- sending ---------------------------------------------------------------------------
@@ -238,9 +241,7 @@ void Producer::TakeAlong(const Channel& channel, Batches* batches) {
 bool Producer::SendOne(int32_t partition) {
   Stream& stream = StreamOf(partition);
   Channel* const channel = channels_.ToLeader(partition);
-  if (channel == nullptr || !channel->up() || stream.ready.empty()) return false;
-  if (!MaySend(stream)) return false;
-  if (channel->in_flight_count() >= static_cast<size_t>(options_.depth())) return false;
+  if (!TakesRequest(channel) || stream.ready.empty() || !MaySend(stream)) return false;
   if (options_.acks == 0 && channel->unsent_bytes() > kMaxUnsentBytes) return false;
   Batches batches;
   batches.push_back(TakeReady(stream));

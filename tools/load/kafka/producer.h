@@ -96,6 +96,7 @@ class Producer final : public ChannelEvents {
   void OpenBatch(int32_t partition);
   void Seal(int32_t partition);
   void List(int32_t partition);
+  bool TakesRequest(const Channel* channel) const;
   int64_t SealLingering(int64_t now_ns);
   bool MaySend(const Stream& stream) const;
   std::unique_ptr<Batch> TakeReady(Stream& stream);
@@ -124,7 +125,7 @@ class Producer final : public ChannelEvents {
   PayloadSource source_;
   Random random_;
   std::vector<Stream> streams_;            // by partition
-  std::vector<int32_t> opened_;            // partitions with an open batch
+  std::vector<int32_t> opened_;            // partitions with an open batch, oldest first
   std::deque<int32_t> sendable_;           // partitions with ready batches
   std::map<uint64_t, Batches> under_way_;  // by tag
   uint64_t next_tag_ = 1;
