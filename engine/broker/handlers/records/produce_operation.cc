@@ -224,7 +224,12 @@ bool ProduceOperation::TryDecide(PartitionState& state) {
 bool ProduceOperation::TryComplete() {
   bool are_all_decided = true;
   for (TopicState& topic : topics_) {
-    for (PartitionState& state : topic.partitions) are_all_decided &= TryDecide(state);
+    for (PartitionState& state : topic.partitions) {
+      are_all_decided &= TryDecide(state);
+      // Under a backlog each write commits a few of hundreds of partitions. Only in a cluster can
+      // a later check miss a commit, because the leader has changed meanwhile.
+      if (!are_all_decided && services_.replicas.is_standalone()) return false;
+    }
   }
   return are_all_decided && ForceComplete();
 }
