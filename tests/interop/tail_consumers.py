@@ -1,19 +1,22 @@
-"""A consumer at the end of its partitions needs no handler."""
+"""A consumer at the end of its partitions needs no handler, and no read of a partition without news."""
 import os
 
+import calls
 import kafka_wire as wire
 import messages
 from harness import Gyred, check, check_equal
 from held_calls import watching
+from live_flags import metric, metrics
+from power_cut import broker
 
 BATCH = wire.batch([(b"key", b"value")])
 
 
-def fetch(client, session, epoch, offsets):
+def fetch(client, session, epoch, offsets, max_wait_ms=100):
     """The session's id, and the partitions of the answer that have records."""
     wanted = [{"partition": index, "fetch_offset": offset, "partition_max_bytes": 1 << 20}
               for index, offset in offsets.items()]
-    answer = client.call("Fetch", 11, max_wait_ms=100, min_bytes=1, session_id=session, session_epoch=epoch,
+    answer = client.call("Fetch", 11, max_wait_ms=max_wait_ms, min_bytes=1, session_id=session, session_epoch=epoch,
                          topics=[{"topic": "t", "partitions": wanted}])
     return answer["session_id"], [partition["partition_index"] for topic in answer["responses"]
                                   for partition in topic["partitions"] if partition["records"]]
@@ -52,5 +55,37 @@ def no_network_thread_reads_a_file_while_descriptors_are_short(binary, scratch):
         check_equal(reads.network_callers(), [], "network threads that read")
 
 
+def a_consumer_without_a_session_has_only_its_news_read(binary, scratch):
+    reads = 'kafka_server_brokertopicmetrics_totalfetchrequests_total{topic="t"}'
+    for slots, expected_reads in (1000, 1), (0, 40):
+        with (broker(binary, [os.path.join(scratch, f"implicit-{slots}")],
+                     f"--max_incremental_fetch_session_cache_slots={slots}") as server,
+              messages.Client(server.port) as client):
+            check_equal(client.create_topic("t", partitions=40), 0, "CreateTopics")
+            offsets = dict.fromkeys(range(40), 0)
+            for _ in range(2):
+                check_equal(fetch(client, 0, -1, offsets), (0, []), "the fetch of empty partitions")
+            before, session_bytes = metrics(server, reads, "gyre_fetch_implicit_session_bytes")
+            check_equal(session_bytes > 0, slots > 0, "whether the broker keeps a session")
+            check_equal(client.produce("t", 7, BATCH, acks=-1), (0, 0), "produce")
+            check_equal(fetch(client, 0, -1, offsets, max_wait_ms=60_000), (0, [7]), "the fetch of one record")
+            check_equal(metrics(server, reads), [before + expected_reads], "partitions read")
+
+
+def the_resting_partitions_of_an_implicit_session_count_towards_the_memory_limit(binary, scratch):
+    with (broker(binary, [os.path.join(scratch, "implicit-memory")]) as server,
+          messages.Client(server.port) as client):
+        calls.create_topic(client, "t", 100)
+        for _ in range(2):
+            fetch(client, 0, -1, dict.fromkeys(range(100), 0))
+        check(metric(server, "gyre_fetch_implicit_session_bytes") > 0, "the broker keeps no session")
+        wanted = [{"partition": index, "partition_max_bytes": 1 << 20} for index in range(100)]
+        client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=1, topics=[{"topic": "t", "partitions": wanted}])
+        calls.wait_until(lambda: metric(server, 'gyre_request_item_bytes{state="waiting"}') >= 100 * 512,
+                         "the waiting fetch to count")
+
+
 ALL = [a_consumer_at_the_tail_is_served_while_the_only_handler_hangs,
-       no_network_thread_reads_a_file_while_descriptors_are_short]
+       no_network_thread_reads_a_file_while_descriptors_are_short,
+       a_consumer_without_a_session_has_only_its_news_read,
+       the_resting_partitions_of_an_implicit_session_count_towards_the_memory_limit]

@@ -62,6 +62,7 @@ BrokerAssemblyOptions SimBroker::DrawOptions(const ProcessorOptions& processor) 
   broker.cleaner_seed = random_.Next();
   broker.wal_seed = random_.Next();
   broker.wal.always_prefers_separate_sync = broker.wal_seed % 3 == 0;
+  if (broker.seed % 2 == 0) broker.config.implicit_session_min_partitions = 1;
   broker.file_system = &disk_;
   configure_(options);
   return options;

@@ -60,6 +60,8 @@ struct BrokerConfig {
   int32_t fetch_max_bytes = 57671680;
   int32_t fetch_session_cache_slots = 1000;
   int32_t fetch_session_cache_bytes = 32 << 20;
+  // No flag: only simulations, whose readers have few partitions, change it (decision 0083).
+  int32_t implicit_session_min_partitions = 16;
   ClusterConfig cluster;
   ProducerLimits producers;
   CleanerConfig cleaner;

@@ -9,11 +9,15 @@ package(default_visibility = [
 
 gyre_cc_library(
     name = "fetch_session",
-    srcs = ["fetch_session.cc"],
+    srcs = [
+        "fetch_session.cc",
+        "fetch_session_implicit.cc",
+    ],
     hdrs = ["fetch_session.h"],
     deps = [
         "//engine/base:uuid",
         "//engine/broker/partitions:partition_watch",
+        "//engine/network:endpoint",
         "//proto:fetch",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
@@ -27,6 +31,7 @@ gyre_cc_library(
     hdrs = ["fetch_session_cache.h"],
     deps = [
         ":fetch_session",
+        ":implicit_sessions",
         "//engine/base:clock",
         "//engine/base:intrusive_list",
         "//engine/base:random",
@@ -34,6 +39,16 @@ gyre_cc_library(
         "//engine/metrics:exposition",
         "//proto:fetch",
         "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "implicit_sessions",
+    srcs = ["implicit_sessions.cc"],
+    hdrs = ["implicit_sessions.h"],
+    deps = [
+        ":fetch_session",
         "//tools/third_party:absl",
     ],
 )

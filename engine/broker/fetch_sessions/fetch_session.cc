@@ -37,12 +37,31 @@ int64_t FetchSession::BytesAddedBy(const FetchRequest& request) {
 }
 
 int64_t FetchSession::size_bytes() const {
-  return static_cast<int64_t>(entries_.size() * kEntryBytes + name_bytes_);
+  // Only their bytes limit the number of implicit sessions.
+  const size_t implicit_bytes =
+      is_implicit_ ? sizeof(*this) + principal_.size() + named_.capacity() * sizeof(void*) : 0;
+  return static_cast<int64_t>(entries_.size() * kEntryBytes + name_bytes_ + implicit_bytes);
 }
 
-FetchSession::Key FetchSession::ByKey::Of(const std::unique_ptr<Entry>& entry) {
-  const absl::string_view name = entry->topic;
-  return {entry->topic_id.is_zero() ? name : "", entry->topic_id, entry->wanted.partition};
+FetchSession::Wanted FetchSession::WantedOf(const FetchRequest::Partition& partition) {
+  return CopyWanted<Wanted>(partition);
+}
+
+FetchSession::Entry& FetchSession::FindOrAdd(const Key& key) {
+  if (const auto found = entries_.find(key); found != entries_.end()) return **found;
+  const auto& [topic, topic_id, partition] = key;
+  auto entry = std::make_unique<Entry>(watcher_);
+  entry->topic = std::string(topic);
+  entry->topic_id = topic_id;
+  entry->wanted.partition = partition;
+  name_bytes_ += topic.size();
+  return **entries_.insert(std::move(entry)).first;
+}
+
+void FetchSession::LearnName(Entry& entry, absl::string_view name) {
+  if (!entry.topic.empty() || entry.topic_id.is_zero()) return;
+  entry.topic = std::string(name);
+  name_bytes_ += name.size();
 }
 
 void FetchSession::Wake(Entry& entry) {
@@ -56,32 +75,31 @@ bool FetchSession::WakeFired() {
 void FetchSession::Update(const std::vector<FetchRequest::Topic>& topics) {
   for (const FetchRequest::Topic& topic : topics) {
     for (const FetchRequest::Partition& wanted : topic.partitions) {
-      auto found = entries_.find(Key(topic.topic, topic.topic_id, wanted.partition));
-      if (found == entries_.end()) {
-        auto entry = std::make_unique<Entry>(watcher_);
-        entry->topic = std::string(topic.topic);
-        entry->topic_id = topic.topic_id;
-        entry->wanted.partition = wanted.partition;
-        entry->turn = ++last_turn_;
-        name_bytes_ += topic.topic.size();
-        found = entries_.insert(std::move(entry)).first;
-      }
-      (*found)->wanted = CopyWanted<Wanted>(wanted);
-      Wake(**found);
+      Entry& entry = FindOrAdd({topic.topic, topic.topic_id, wanted.partition});
+      if (entry.turn == 0) entry.turn = ++last_turn_;
+      entry.wanted = WantedOf(wanted);
+      Wake(entry);
     }
   }
 }
 
 void FetchSession::Forget(const std::vector<FetchRequest::ForgottenTopic>& topics) {
-  std::vector<std::unique_ptr<Entry>> forgotten;
+  std::vector<Key> keys;
   for (const FetchRequest::ForgottenTopic& topic : topics) {
-    for (const int32_t partition : topic.partitions) {
-      auto node = entries_.extract(Key(topic.topic, topic.topic_id, partition));
-      if (node.empty()) continue;
-      node.value()->is_awake = false;
-      name_bytes_ -= node.value()->topic.size();
-      forgotten.push_back(std::move(node.value()));
-    }
+    for (const int32_t index : topic.partitions)
+      keys.emplace_back(topic.topic, topic.topic_id, index);
+  }
+  Remove(keys);
+}
+
+void FetchSession::Remove(const std::vector<Key>& keys) {
+  std::vector<std::unique_ptr<Entry>> forgotten;
+  for (const Key& key : keys) {
+    auto node = entries_.extract(key);
+    if (node.empty()) continue;
+    node.value()->is_awake = false;
+    name_bytes_ -= node.value()->topic.size();
+    forgotten.push_back(std::move(node.value()));
   }
   if (forgotten.empty()) return;
   std::erase_if(awake_, [](const Entry* entry) { return !entry->is_awake; });
@@ -106,6 +124,10 @@ void FetchSession::List(size_t first, std::vector<FetchRequest::Topic>& topics) 
 void FetchSession::Expand(FetchRequest& request) {
   Update(request.topics);
   if (id_ != kNoFetchSession) Forget(request.forgotten_topics_data);
+  ListAwake(request);
+}
+
+void FetchSession::ListAwake(FetchRequest& request) {
   WakeFired();
   request.topics.clear();
   List(0, request.topics);
@@ -149,10 +171,7 @@ void FetchSession::Trim(FetchResponse& response) {
     size_t kept_count = 0;
     for (FetchResponse::Partition& answer : topic.partitions) {
       Entry& entry = *awake_[next++];
-      if (entry.topic.empty() && !entry.topic_id.is_zero()) {
-        entry.topic = std::string(topic.topic);
-        name_bytes_ += entry.topic.size();
-      }
+      LearnName(entry, topic.topic);
       if (!is_first && !answer.records.empty()) entry.turn = ++last_turn_;
       if (entry.NoteSent(answer) || is_first) std::swap(topic.partitions[kept_count++], answer);
     }

@@ -6,6 +6,9 @@
 // A partition that was read to its end rests: requests leave it out until the client names it or
 // its watch fires. A request therefore costs time only for the partitions that are awake.
 //
+// An implicit session serves a client that knows of no session (decision 0083). There TryReduce
+// takes the place of Expand, and Complete that of Trim.
+//
 // Threads: handoff, between the cache and one request at a time.
 // Invariants: no partition is listed twice; the watch of a resting partition is armed or has fired.
 #ifndef GYRE_ENGINE_BROKER_FETCH_SESSIONS_FETCH_SESSION_H_
@@ -15,6 +18,7 @@
 #include <memory>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
@@ -22,6 +26,7 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/uuid.h"
 #include "engine/broker/partitions/partition_watch.h"
+#include "engine/network/endpoint.h"
 #include "proto/fetch.h"
 
 namespace gyre {
@@ -39,9 +44,35 @@ class FetchSession {
     int64_t log_start_offset = -1;
   };
 
+  // Tells implicit sessions apart: the connection, and the fields of its requests on which the
+  // answer for a resting partition depends.
+  struct Reader {
+    AddressKey address = {};
+    uint16_t port = 0;
+    int16_t version = 0;
+    bool has_rack = false;
+
+    bool operator==(const Reader&) const = default;
+    template <typename H>
+    friend H AbslHashValue(H hash, const Reader& reader) {
+      return H::combine(std::move(hash), reader.address, reader.port);
+    }
+  };
+  struct NamedTopic {
+    std::string name;
+    Uuid id;
+    size_t partition_count = 0;
+  };
+
   // `follower_id` is -1 for a consumer.
   FetchSession(bool uses_topic_ids, absl::string_view principal, int32_t follower_id = -1)
       : uses_topic_ids_(uses_topic_ids), follower_id_(follower_id), principal_(principal) {}
+  // An implicit session.
+  FetchSession(bool uses_topic_ids, absl::string_view principal, const Reader& reader)
+      : uses_topic_ids_(uses_topic_ids),
+        is_implicit_(true),
+        reader_(reader),
+        principal_(principal) {}
 
   // The most that `request` can add to size_bytes() of a session in Expand.
   static int64_t BytesAddedBy(const proto::FetchRequest& request);
@@ -69,6 +100,20 @@ class FetchSession {
   // Precondition: `response` has the partitions of the expanded request, in the same order.
   void Trim(proto::FetchResponse& response);
 
+  // Makes the partitions of `request` the session's, and leaves the request only those that are
+  // awake. False for a request that names a partition twice; only the session is spoilt then.
+  bool TryReduce(proto::FetchRequest& request);
+  // The place at which the client has named the reduced request's partition at `index`.
+  size_t place_in_request(size_t index) const {
+    return named_.size() - 1 - (last_turn_ - awake_[index]->turn);
+  }
+  // Notes the offsets of `response`, which then answers the client's whole request in its order.
+  // The names of the response point into the result. The precondition is Trim's.
+  [[nodiscard]] std::vector<NamedTopic> Complete(proto::FetchResponse& response,
+                                                 bool lists_aborted);
+  bool is_implicit() const { return is_implicit_; }
+  const Reader& reader() const { return reader_; }
+
   // kNoFetchSession until the cache has admitted the session.
   int32_t id() const { return id_; }
   void set_id(int32_t id) { id_ = id; }
@@ -91,10 +136,15 @@ class FetchSession {
     int32_t last_fetched_epoch;
     int32_t partition_max_bytes;
     int64_t log_start_offset;
+
+    bool operator==(const Wanted&) const = default;
   };
   struct Entry : PartitionWatch {
     using PartitionWatch::PartitionWatch;
 
+    Key key() const {
+      return {topic_id.is_zero() ? absl::string_view(topic) : "", topic_id, wanted.partition};
+    }
     // Returns whether `answer` has news for the client.
     bool NoteSent(const proto::FetchResponse::Partition& answer);
 
@@ -103,7 +153,7 @@ class FetchSession {
     Uuid topic_id;
     Wanted wanted = {};
     Sent sent;
-    uint64_t turn = 0;  // The reading order is that of ascending turns.
+    uint64_t turn = 0;  // The reading order is that of ascending turns; 0: the entry is new.
     bool is_awake = false;
     bool stays_awake = false;
   };
@@ -112,7 +162,7 @@ class FetchSession {
     using is_transparent = void;
 
     static Key Of(const Key& key) { return key; }
-    static Key Of(const std::unique_ptr<Entry>& entry);
+    static Key Of(const std::unique_ptr<Entry>& entry) { return entry->key(); }
     size_t operator()(const auto& value) const { return absl::Hash<Key>()(Of(value)); }
     bool operator()(const auto& a, const auto& b) const { return Of(a) == Of(b); }
   };
@@ -120,20 +170,30 @@ class FetchSession {
   // With the allocator's header and the places in the table and in awake_.
   static constexpr size_t kEntryBytes = sizeof(Entry) + 48;
 
+  static Wanted WantedOf(const proto::FetchRequest::Partition& partition);
+  Entry& FindOrAdd(const Key& key);
+  void Remove(const std::vector<Key>& keys);
+  void LearnName(Entry& entry, absl::string_view name);
   void Update(const std::vector<proto::FetchRequest::Topic>& topics);
   void Forget(const std::vector<proto::FetchRequest::ForgottenTopic>& topics);
   void Wake(Entry& entry);
   bool WakeFired();
   // Sorts awake_ from `first` on, and appends those entries to `topics`.
   void List(size_t first, std::vector<proto::FetchRequest::Topic>& topics);
+  void ListAwake(proto::FetchRequest& request);
 
   const bool uses_topic_ids_;
-  const int32_t follower_id_;
+  const bool is_implicit_ = false;
+  const Reader reader_ = {};
+  const int32_t follower_id_ = -1;
   const std::string principal_;
   int32_t id_ = kNoFetchSession;
   PartitionWatcher watcher_;  // outlives the entries
   absl::flat_hash_set<std::unique_ptr<Entry>, ByKey, ByKey> entries_;
   std::vector<Entry*> awake_;  // between Expand and Trim, in the order of the expanded request
+  // An implicit session's latest request, in its order. The topics last until Complete.
+  std::vector<Entry*> named_;
+  std::vector<NamedTopic> named_topics_;
   size_t name_bytes_ = 0;
   uint64_t last_turn_ = 0;
   uint64_t acls_version_ = 0;

@@ -2,14 +2,14 @@
 
 #include <iterator>
 
-#include "engine/broker/fetch_sessions/fetch_session.h"
-#include "proto/fetch.h"
-
 namespace gyre {
 namespace {
 
 // Like kNoSessionEpoch, marks a full fetch and closes the session that the request names.
 constexpr int32_t kNewSessionEpoch = 0;
+// A session that found no room after its request would be built anew for each fetch. So a new
+// implicit session needs this multiple of its estimate, which lacks the names of topic ids.
+constexpr int64_t kRoomPerImplicitByte = 3;
 
 constexpr int32_t NextEpoch(int32_t epoch) { return epoch == INT32_MAX ? 1 : epoch + 1; }
 static_assert(NextEpoch(1) == 2 && NextEpoch(INT32_MAX) == 1);
@@ -65,6 +65,41 @@ void FetchSessionCache::Finish(std::unique_ptr<FetchSession> session,
   slot->session = std::move(session);
   Resize(*slot, size);
   Touch(*slot, now_ms);
+  ShrinkImplicit(now_ms, removed);
+}
+
+std::unique_ptr<FetchSession> FetchSessionCache::BeginImplicit(proto::FetchRequest& request,
+                                                               bool uses_topic_ids,
+                                                               absl::string_view principal,
+                                                               const FetchSession::Reader& reader,
+                                                               bool may_create) {
+  if (max_sessions_ == 0) return nullptr;
+  const int64_t bytes = FetchSession::BytesAddedBy(request);
+  std::unique_ptr<FetchSession> session;
+  {
+    MutexLock lock(mutex_);
+    session = implicit_.Take(reader);
+    const int64_t needed_bytes = session == nullptr ? kRoomPerImplicitByte * bytes : bytes;
+    if (!HasRoom(needed_bytes, /*is_of_follower=*/false)) return nullptr;
+  }
+  // Another user's connection may have had the port before.
+  if (session == nullptr || session->principal() != principal) {
+    if (!may_create) return nullptr;
+    session = std::make_unique<FetchSession>(uses_topic_ids, principal, reader);
+  }
+  return session->TryReduce(request) ? std::move(session) : nullptr;
+}
+
+void FetchSessionCache::FinishImplicit(std::unique_ptr<FetchSession> session) {
+  ImplicitSessions::Dropped dropped;
+  MutexLock lock(mutex_);
+  const int64_t now_ms = clock_.NowMs();
+  implicit_.Put(std::move(session), now_ms, dropped);
+  ShrinkImplicit(now_ms, dropped);
+}
+
+void FetchSessionCache::ShrinkImplicit(int64_t now_ms, ImplicitSessions::Dropped& dropped) {
+  implicit_.Shrink(max_bytes_ - total_.bytes, now_ms - kEvictionAgeMs, dropped);
 }
 
 void FetchSessionCache::Close(int32_t id, absl::string_view principal) {
@@ -202,6 +237,9 @@ void FetchSessionCache::Collect(MetricSink& sink) {
                static_cast<double>(eviction_count_));
   sink.Gauge("gyre_fetch_session_cache_bytes", "Memory of the partitions of all fetch sessions.",
              "", static_cast<double>(total_.bytes));
+  sink.Gauge("gyre_fetch_implicit_session_bytes",
+             "Memory of the implicit fetch sessions that lie between two requests.", "",
+             static_cast<double>(implicit_.size_bytes()));
 }
 
 }  // namespace gyre

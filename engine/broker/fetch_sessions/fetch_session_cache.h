@@ -4,9 +4,10 @@
 // A full cache evicts by Kafka's rules for consumers: first a session that has been idle for over
 // two minutes, else the smallest session that is over two minutes old and has fewer partitions than
 // the newcomer. A follower's session may also evict any consumer's, and gives way only when it is
-// idle. A client that gets no session continues with full fetches.
+// idle. A client that gets no session continues with full fetches. Implicit sessions take no slot,
+// and only the bytes that the others leave.
 //
-// Threads: any. A fetch without a session takes no lock.
+// Threads: any.
 // Owns: the sessions that no request has borrowed.  Borrows: the clock.
 #ifndef GYRE_ENGINE_BROKER_FETCH_SESSIONS_FETCH_SESSION_CACHE_H_
 #define GYRE_ENGINE_BROKER_FETCH_SESSIONS_FETCH_SESSION_CACHE_H_
@@ -25,18 +26,14 @@
 #include "engine/base/clock.h"
 #include "engine/base/intrusive_list.h"
 #include "engine/base/random.h"
+#include "engine/broker/fetch_sessions/fetch_session.h"
+#include "engine/broker/fetch_sessions/implicit_sessions.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/metrics/exposition.h"
+#include "proto/fetch.h"
 #include "proto/wire/error_code.h"
 
 namespace gyre {
-
-namespace proto {
-struct FetchRequest;
-struct FetchResponse;
-}  // namespace proto
-
-class FetchSession;
 
 class FetchSessionCache final : public MetricCollector {
  public:
@@ -57,6 +54,15 @@ class FetchSessionCache final : public MetricCollector {
   // session has ended or found no room. Precondition: `response` does not point into the session.
   void Finish(std::unique_ptr<FetchSession> session, proto::FetchResponse& response)
       ABSL_LOCKS_EXCLUDED(mutex_);
+
+  // For a request to which Begin gave no session. Returns the reader's implicit session, which has
+  // reduced `request`, or null. The request answers for the session's memory until FinishImplicit.
+  std::unique_ptr<FetchSession> BeginImplicit(proto::FetchRequest& request, bool uses_topic_ids,
+                                              absl::string_view principal,
+                                              const FetchSession::Reader& reader, bool may_create)
+      ABSL_LOCKS_EXCLUDED(mutex_);
+  // Follows FetchSession::Complete.
+  void FinishImplicit(std::unique_ptr<FetchSession> session) ABSL_LOCKS_EXCLUDED(mutex_);
 
   void Collect(MetricSink& sink) override;
 
@@ -95,6 +101,8 @@ class FetchSessionCache final : public MetricCollector {
   // Leaves the session in removed_. A borrowed session counts until its Finish.
   void Remove(Slot& slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Uncount(int32_t id) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void ShrinkImplicit(int64_t now_ms, ImplicitSessions::Dropped& dropped)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const int32_t max_sessions_;
   const int64_t max_bytes_;
@@ -108,6 +116,7 @@ class FetchSessionCache final : public MetricCollector {
   // last use.
   std::set<std::pair<int64_t, int32_t>> old_by_size_ ABSL_GUARDED_BY(mutex_);
   Size total_ ABSL_GUARDED_BY(mutex_);
+  ImplicitSessions implicit_ ABSL_GUARDED_BY(mutex_);  // not part of total_
   // The bytes of each session that has ended while a request holds it. They are part of total_.
   absl::flat_hash_map<int32_t, int64_t> ended_bytes_ ABSL_GUARDED_BY(mutex_);
   int64_t ended_total_bytes_ ABSL_GUARDED_BY(mutex_) = 0;

@@ -60,7 +60,7 @@ inline constexpr TopicCounter kTopicCounters[] = {
      &TopicMetrics::produce_requests, &PartitionCounts::produce_requests},
     {"failedproducerequests", "Partitions of Produce requests that were not appended.",
      &TopicMetrics::failed_produce_requests, &PartitionCounts::failed_produce_requests},
-    {"totalfetchrequests", "Partitions of Fetch requests, each as one request.",
+    {"totalfetchrequests", "Partitions that Fetch requests have read, each as one request.",
      &TopicMetrics::fetch_requests, &PartitionCounts::fetch_requests},
     {"failedfetchrequests", "Partitions of Fetch requests that were answered with an error.",
      &TopicMetrics::failed_fetch_requests, &PartitionCounts::failed_fetch_requests},

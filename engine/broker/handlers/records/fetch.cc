@@ -8,11 +8,13 @@
 
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/api/rights.h"
+#include "engine/broker/config/broker_config.h"
 #include "engine/broker/fetch_sessions/fetch_session.h"
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
 #include "engine/broker/handlers/records/fetch_operation.h"
 #include "engine/broker/handlers/records/follower_fetch.h"
 #include "engine/broker/metadata/metadata_cache.h"
+#include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/quotas/quota_ticket.h"
 #include "engine/broker/security/acl/acl.h"
@@ -25,6 +27,7 @@ namespace {
 
 // Names about 7,000 partitions.
 constexpr size_t kMaxUndeferredFollowerBytes = size_t{256} << 10;
+constexpr int64_t kMaxImplicitPartitionCount = 10'000;
 
 // Fills in the missing names of known topic ids. The names point into `image`, which may be null
 // at first.
@@ -44,6 +47,21 @@ int32_t FollowerIdOf(const BrokerServices& services, const RequestContext& conte
   if (id < 0 || services.replicas.is_standalone()) return -1;
   const Rights rights(services, context);
   return rights.WouldAllow(AclOperation::kClusterAction, kClusterResource) ? id : -1;
+}
+
+// Decision 0083 gives the reason for each condition.
+bool SuitsImplicitSession(const BrokerConfig& config, const proto::FetchRequest& request,
+                          int16_t version) {
+  if (FetchOperation::ReplicaIdOf(request, version) >= 0) return false;
+  if (request.max_wait_ms <= 0 || request.min_bytes != 1 || request.max_bytes <= 0) return false;
+  if (config.cluster.replication.fetch_from_rack && !request.rack_id.empty()) return false;
+  int64_t partition_count = 0;
+  for (const proto::FetchRequest::Topic& topic : request.topics) {
+    if (topic.partitions.empty() || topic.topic.size() > kMaxTopicNameLength) return false;
+    partition_count += std::ssize(topic.partitions);
+  }
+  return partition_count >= config.implicit_session_min_partitions &&
+         partition_count <= kMaxImplicitPartitionCount;
 }
 
 }  // namespace
@@ -74,6 +92,15 @@ void HandleFetch(const BrokerServices& services, RequestContext context) {
   const ErrorCode error = services.fetch_sessions->Begin(
       request, uses_topic_ids, session, context.session().principal(), follower_id);
   if (error != ErrorCode::kNone) return context.Reply(proto::FetchResponse{.error_code = error});
+  if (session == nullptr && SuitsImplicitSession(services.config, request, context.version())) {
+    const Session& connection = context.session();
+    const bool was_at_tail = connection.marks.Has(SessionMarks::kExpectsBriefRequest);
+    session =
+        services.fetch_sessions->BeginImplicit(request, uses_topic_ids, connection.principal(),
+                                               {connection.peer.address, connection.peer.port,
+                                                context.version(), !request.rack_id.empty()},
+                                               /*may_create=*/was_at_tail);
+  }
   if (session != nullptr && services.authorizer != nullptr) {
     session->ExpandAfterAclChange(services.authorizer->acls_version(), request.topics);
   }

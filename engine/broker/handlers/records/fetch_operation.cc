@@ -27,6 +27,8 @@ constexpr int16_t kFirstVersionWithRack = 11;
 constexpr int16_t kFirstVersionWithLeaderHints = 16;
 // Reading more would hold up the processor's other connections for too long.
 constexpr size_t kMaxInlinePartitionCount = 512;
+// The half of a waiting item's bytes that its PartitionState leaves.
+constexpr int64_t kSessionBytesPerItem = 256;
 
 void TellAborted(const std::vector<AbortedTransaction>& transactions,
                  proto::FetchResponse::Partition& partition) {
@@ -135,7 +137,13 @@ void FetchOperation::Start() {
 }
 
 bool FetchOperation::TryWait() {
-  if (!may_wait_) may_wait_ = context_.TryWait(topics_.size() + partition_count_, max_wait_ms_);
+  if (may_wait_) return true;
+  size_t item_count = partition_count_;
+  if (has_implicit_session()) {
+    item_count = static_cast<size_t>(
+        std::max(session_->partition_count(), session_->size_bytes() / kSessionBytesPerItem));
+  }
+  may_wait_ = context_.TryWait(topics_.size() + item_count, max_wait_ms_);
   return may_wait_;
 }
 
@@ -417,11 +425,28 @@ void FetchOperation::CountAnswer(const PartitionState& state) const {
                                       state.error, consumed_bytes);
 }
 
+std::vector<NetworkSend::Part> FetchOperation::TakeRecords() {
+  std::vector<std::pair<size_t, PartitionState*>> by_place;
+  size_t index = 0;
+  for (TopicState& topic : topics_) {
+    for (PartitionState& state : topic.partitions) {
+      if (state.slice.file) {
+        by_place.emplace_back(has_implicit_session() ? session_->place_in_request(index) : index,
+                              &state);
+      }
+      ++index;
+    }
+  }
+  std::ranges::sort(by_place);
+  std::vector<NetworkSend::Part> records;
+  records.reserve(by_place.size());
+  for (const auto& [place, state] : by_place) state->MoveTo(records);
+  return records;
+}
+
 void FetchOperation::Answer() {
   LeaderHints hints(services_, context_);
   proto::FetchResponse response;
-  std::vector<NetworkSend::Part> records;
-  records.reserve(partition_count_);
   response.responses.resize(topics_.size());
   int64_t recent_left_bytes = OutgoingRecords::kRecentBytesPerAnswer;
   size_t place = 0;  // in the expanded request
@@ -442,12 +467,18 @@ void FetchOperation::Answer() {
       if (follower_.has_value() && session_ != nullptr && !state.may_rest) {
         session_->KeepAwake(place);
       }
-      state.MoveTo(records);
     }
   }
+  std::vector<NetworkSend::Part> records = TakeRecords();
+  std::vector<FetchSession::NamedTopic> owner_of_names;
   // The session must be back in the cache before the client can send its next request.
-  if (session_ != nullptr) services_.fetch_sessions->Finish(std::move(session_), response);
-  // For IsTailFetch.
+  if (has_implicit_session()) {
+    owner_of_names = session_->Complete(response, /*lists_aborted=*/read_committed_);
+    services_.fetch_sessions->FinishImplicit(std::move(session_));
+  } else if (session_ != nullptr) {
+    services_.fetch_sessions->Finish(std::move(session_), response);
+  }
+  // For IsTailFetch, and for the start of an implicit session.
   context_.session().marks.Set(SessionMarks::kExpectsBriefRequest,
                                is_at_tail_ && is_content_with_one_batch());
   context_.Reply(response, absl::MakeSpan(records));

@@ -143,7 +143,10 @@ class FetchOperation final : public DelayedOperation {
   bool TakeSessionChanges();
   bool MustAnswer() const;
   bool is_content_with_one_batch() const { return min_bytes_ <= 1; }
+  bool has_implicit_session() const { return session_ != nullptr && session_->is_implicit(); }
   void Answer();
+  // The records that the response has not copied, in the order of its partitions.
+  std::vector<NetworkSend::Part> TakeRecords();
   void Describe(const PartitionState& state, proto::FetchResponse::Partition& partition) const;
   void MaybeTellLeader(const TopicState& topic, const PartitionState& state, LeaderHints& hints,
                        proto::FetchResponse::Partition& partition,

@@ -14,9 +14,6 @@ namespace {
 
 // Holds the new positions of about 250 partitions.
 constexpr size_t kMaxFetchFrameBytes = size_t{8} << 10;
-// Without a session every fetch visits all its partitions. Beyond about 64, that work outweighs
-// the wake-ups of a handler, and there are more handlers than processors.
-constexpr size_t kMaxSessionlessFrameBytes = size_t{2} << 10;
 constexpr int16_t kFirstVersionWithSessions = 7;
 
 }  // namespace
@@ -28,8 +25,7 @@ bool IsTailFetch(absl::string_view frame, const Session& connection) {
   proto::RequestHeader header;
   if (!proto::DecodeRequestHeader(reader, header)) return false;
   const int16_t version = header.request_api_version;
-  const bool has_few_partitions = frame.size() <= kMaxSessionlessFrameBytes;
-  if (version < kFirstVersionWithSessions) return has_few_partitions;
+  if (version < kFirstVersionWithSessions) return true;
   if (version < FetchOperation::kFirstVersionWithReplicaState) reader.ReadInt32();  // replica_id
   reader.ReadInt32();                                                               // max_wait_ms
   reader.ReadInt32();                                                               // min_bytes
@@ -38,7 +34,7 @@ bool IsTailFetch(absl::string_view frame, const Session& connection) {
   const int32_t session_id = reader.ReadInt32();
   const int32_t session_epoch = reader.ReadInt32();
   if (!reader.ok()) return false;
-  if (session_id == kNoFetchSession && session_epoch == kNoSessionEpoch) return has_few_partitions;
+  if (session_id == kNoFetchSession && session_epoch == kNoSessionEpoch) return true;
   // Opening or closing a session may free a session's many partitions.
   return session_epoch > 0;
 }

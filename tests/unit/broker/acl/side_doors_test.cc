@@ -116,6 +116,23 @@ TEST_F(SideDoorsTest, ASessionAtTheEndOfATopicIsToldOfALostRight) {
   EXPECT_EQ(Call(request, 17).responses.at(0).partitions.at(0).error_code, kRefused);
 }
 
+TEST_F(SideDoorsTest, AnImplicitSessionIsToldOfALostRight) {
+  proto::FetchRequest request{.max_wait_ms = 5, .min_bytes = 1, .topics = {StartOf("t")}};
+  request.topics[0].partitions[0].fetch_offset = 1;
+  Call(proto::FetchRequest{.min_bytes = 1, .topics = request.topics}, 17);
+  for (int32_t i = 1; i < 16; ++i) request.topics[0].partitions.push_back({.partition = i});
+  const auto fetch = [&] {
+    const auto waiting = Send(request, 17);
+    AdvanceMs(10);
+    return waiting->As<proto::FetchResponse>(17).responses.at(0).partitions.at(0).error_code;
+  };
+  fetch();
+  EXPECT_EQ(fetch(), ErrorCode::kNone);
+  ASSERT_EQ(broker->replicas().Find("t", 0)->counts().fetch_requests, 2) << "has not rested";
+  AddAcls({Deny(kRead, TopicResource("t"))});
+  EXPECT_EQ(fetch(), kRefused);
+}
+
 TEST_F(SideDoorsTest, AnotherPrincipalCanNeitherUseNorCloseAFetchSession) {
   proto::FetchRequest request{.session_epoch = 0, .topics = {StartOf("t")}};
   request = {.session_id = Call(request, 12).session_id, .session_epoch = 1};

@@ -13,6 +13,19 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "implicit_fetch_test",
+    tags = ["notsan"],
+    deps = [
+        "//engine/base:random",
+        "//proto:admin_api",
+        "//proto:delete_topics",
+        "//proto:fetch",
+        "//tests/unit/broker:broker_test_util",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
     name = "incremental_fetch_test",
     tags = ["notsan"],
     deps = [

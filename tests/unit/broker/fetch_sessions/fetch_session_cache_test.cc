@@ -291,5 +291,51 @@ TEST(FetchSessionModelTest, RandomClientsGetExactlyTheirNewsFromABoundedCache) {
   }
 }
 
+class ImplicitSessionCacheTest : public FetchSessionCacheTest {
+ protected:
+  // Whether the fetch has had a session.
+  bool FetchFrom(uint16_t port, int32_t count, bool may_create, const char* principal = "") {
+    FetchRequest request = MakeRequest(0, kNoSessionEpoch, count);
+    auto session = cache_.BeginImplicit(request, false, principal, {.port = port}, may_create);
+    if (session == nullptr) return false;
+    FetchResponse response = BlankAnswerTo(request);
+    EXPECT_EQ(session->Complete(response, /*lists_aborted=*/false).size(), 1u);
+    cache_.FinishImplicit(std::move(session));
+    return true;
+  }
+  bool Open(uint16_t port, int32_t count = 3) {
+    return FetchFrom(port, count, /*may_create=*/true);
+  }
+  bool Has(uint16_t port) { return FetchFrom(port, 1, /*may_create=*/false); }
+};
+
+TEST_F(ImplicitSessionCacheTest, TheLongestIdleSessionMakesRoom) {
+  ASSERT_TRUE(Open(1) && Open(2) && Open(1) && Open(3));
+  EXPECT_FALSE(Has(2));
+  EXPECT_TRUE(Has(1) && Has(3));
+  EXPECT_FALSE(Open(4, 10)) << "fits only by its estimate";
+  EXPECT_TRUE(Has(1));
+}
+
+TEST_F(ImplicitSessionCacheTest, OtherSessionsGetAllSlotsAndBytes) {
+  ASSERT_TRUE(Open(1) && Open(2));
+  EXPECT_NE(Create(4), 0);
+  EXPECT_NE(Create(4), 0);
+  EXPECT_FALSE(Has(2) || Has(1) || Open(3));
+  EXPECT_EQ(Metric(cache_, "incrementalfetchsessionevictions_total"), 0);
+}
+
+TEST_F(ImplicitSessionCacheTest, AnUnusedSessionEnds) {
+  ASSERT_TRUE(Open(1) && Open(2));
+  clock_.AdvanceMs(kAgeMs + 1);
+  EXPECT_TRUE(Has(2));
+  EXPECT_FALSE(Has(1));
+}
+
+TEST_F(ImplicitSessionCacheTest, AnotherPrincipalOnThePortDoesNotGetTheSession) {
+  ASSERT_TRUE(Open(1));
+  EXPECT_FALSE(FetchFrom(1, 3, /*may_create=*/false, "User:bob"));
+}
+
 }  // namespace
 }  // namespace gyre

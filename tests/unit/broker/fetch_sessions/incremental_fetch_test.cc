@@ -213,6 +213,8 @@ TEST_F(IncrementalFetchTest, WithoutASessionTheConnectionsLastFetchDecides) {
     Call(request, version);
     EXPECT_TRUE(is_inline()) << version;
     request.topics.resize(100, Wanting(1, 0));
+    EXPECT_TRUE(is_inline()) << version;
+    request.topics.resize(400, Wanting(1, 0));
     EXPECT_FALSE(is_inline()) << "has many partitions in version " << version;
     if (version < 7) continue;
     request.topics.resize(1);

@@ -334,6 +334,20 @@ TEST_F(TransactionalRecordsTest, ProduceFindsATopicByIdAndNotItsSuccessorOfTheSa
 
 // --- Markers.
 
+TEST_F(TransactionalRecordsTest, AnImplicitSessionRepeatsAStableOffsetBelowTheHighWatermark) {
+  Add(7);
+  Call(CommittedFetch(1), 11);
+  proto::FetchRequest request = CommittedFetch(1, /*max_wait_ms=*/5);
+  for (int32_t i = 1; i < 16; ++i) request.topics[0].partitions.push_back({.partition = i});
+  for (int round = 0; round < 2; ++round) {
+    const ExchangePtr waiting = Send(request, 11);
+    EXPECT_EQ(broker->replicas().fetch_purgatory().watched_count(), 1);
+    AdvanceMs(10);
+    const auto response = waiting->As<proto::FetchResponse>(11);
+    EXPECT_EQ(response.responses.at(0).partitions.at(0).last_stable_offset, 0);
+  }
+}
+
 TEST_F(TransactionalRecordsTest, OneDurableWriteSettlesTheMarkersOfAllPartitions) {
   MakeOffsetsTopic();
   proto::WriteTxnMarkersRequest request = Marker(7, true, {0, 1, 2, 3});
