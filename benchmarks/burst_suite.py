@@ -36,9 +36,12 @@ DUE_P50 = Figure("ms", lambda r: r["due_p50_us"] / 1e3)
 
 
 def produce(suite: Suite, rate: int, seconds: float, broker: Broker, topic: str) -> Result:
+    # Unthrottled producers first fill a batch for each partition, while the broker idles.
+    warmup_seconds = 0 if rate else size(suite, 0, 3, 3)
     # A broker that falls behind is a result, which the latency from the due time shows.
     return run_load(suite, broker, seconds, *LIKE_JAVA, f"--topic={topic}", f"--connections={size(suite, 2, 16, 16)}",
-                    f"--rate={rate}", "--noverify", tolerated="the schedule was not kept")
+                    f"--rate={rate}", f"--warmup={warmup_seconds}", "--noverify",
+                    tolerated="the schedule was not kept")
 
 
 def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int,

@@ -135,6 +135,21 @@ def light_relay(suite: Suite) -> None:
     add_rows(suite, "librdkafka at 1,000 records a second, producer to consumer", P50, got)
 
 
+def wide_relay(suite: Suite) -> None:
+    """What does light_relay's load cost over many partitions, all of which each of librdkafka's fetches names?"""
+    def run(partitions: int, broker: Broker) -> Result:
+        with broker.topic(partitions) as topic:
+            return suite.client("rdkafka_client", broker, mode="relay", topic=topic, partitions=partitions, acks="all",
+                                rate=1000, linger_ms=5, warmup_seconds=size(suite, 0.01, 2, 4),
+                                seconds=size(suite, 0.02, 3, 6))
+
+    for partitions in [32] if suite.options.smoke else [32, 200, 2000]:
+        got = take_turns(suite, partial(run, partitions), "wide relay", 45)
+        title = f"librdkafka over {partitions:,} partitions"
+        add_rows(suite, f"{title}, CPU", cpu_per("record"), got, before=AT_MOST)
+        add_rows(suite, f"{title}, producer to consumer", P50, got)
+
+
 def cold_reader(suite: Suite) -> None:
     """What does a consumer of cold data, at 100 MB/s, do to the p99 of a producer of 2,000 records a second?"""
     seconds, megabytes = size(suite, 0.05, 1.5, 4), size(suite, 8, 170, 440)
@@ -200,4 +215,5 @@ def catch_up(suite: Suite) -> None:
 
 
 BENCHMARKS = {"fetch_sizes": fetch_sizes, "consume_start": consume_start, "consume_tail": consume_tail,
-              "end_to_end": end_to_end, "light_relay": light_relay, "cold_reader": cold_reader, "catch_up": catch_up}
+              "end_to_end": end_to_end, "light_relay": light_relay, "wide_relay": wide_relay,
+              "cold_reader": cold_reader, "catch_up": catch_up}

@@ -1,4 +1,4 @@
-// The load of a real client: librdkafka, on partition 0 of a topic.
+// The load of a real client: librdkafka, on the first --partitions of a topic.
 //   --mode=produce   produces; with --rate, latencies run from the call to the acknowledgement
 //   --mode=relay     produces to an empty topic at --rate while a consumer follows; latencies run
 //                    from the producer's call to the consumer
@@ -32,6 +32,8 @@ DEFINE_int32(tls_port, 0, "a TLS port to use instead; the certificate is not che
 DEFINE_int32(server_pid, 0, "the broker's process");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
 DEFINE_string(topic, "bench", "topic");
+DEFINE_int32(partitions, 1,
+             "each record goes to a random one of these, and one consumer reads all");
 DEFINE_string(acks, "1", "1 or all");
 DEFINE_uint32(record_bytes, 1024, "bytes of a value, at least 8");
 DEFINE_uint64(keys, 0, "the number of keys to draw from; 0: records have no key");
@@ -133,12 +135,15 @@ std::jthread StartConsumer(Arrivals& consumed) {
   const Client client(
       RD_KAFKA_CONSUMER,
       {{"queued.min.messages", "10000000"}, {"queued.max.messages.kbytes", "1000000"}}, consumed);
-  Checked(rd_kafka_consume_start(client.topic, 0, 0), "rd_kafka_consume_start");
-  return std::jthread([client, &consumed](const std::stop_token& stop) {
+  rd_kafka_queue_t* const queue = rd_kafka_queue_new(client.handle);
+  for (int32_t partition = 0; partition < FLAGS_partitions; ++partition) {
+    Checked(rd_kafka_consume_start_queue(client.topic, partition, 0, queue), "consume_start");
+  }
+  return std::jthread([queue, &consumed](const std::stop_token& stop) {
     const auto add = [](rd_kafka_message_t* message, void* arrivals) {
       static_cast<Arrivals*>(arrivals)->Add(*message);
     };
-    while (!stop.stop_requested()) rd_kafka_consume_callback(client.topic, 0, 10, add, &consumed);
+    while (!stop.stop_requested()) rd_kafka_consume_callback_queue(queue, 10, add, &consumed);
   });
 }
 
@@ -201,7 +206,9 @@ class Producer {
     }
     const bool has_key = FLAGS_keys > 0;
     const uint64_t key = has_key ? random_() % FLAGS_keys : 0;
-    Checked(rd_kafka_produce(client_.topic, 0, flags, value_.data(), value_.size(),
+    const auto partition =
+        static_cast<int32_t>(random_() % static_cast<uint64_t>(FLAGS_partitions));
+    Checked(rd_kafka_produce(client_.topic, partition, flags, value_.data(), value_.size(),
                              has_key ? &key : nullptr, has_key ? sizeof(key) : 0, nullptr),
             "rd_kafka_produce");
     ++sent_;
@@ -245,6 +252,7 @@ void Consume() {
 
 void Run() {
   if (FLAGS_record_bytes < sizeof(int64_t)) Fail("--record_bytes", "give at least 8");
+  if (FLAGS_partitions < 1) Fail("--partitions", "give at least 1");
   std::signal(SIGINT, [](int) { interrupted = true; });
   if (FLAGS_mode == "consume") return Consume();
   if (FLAGS_mode == "produce" || FLAGS_mode == "relay") return Produce(FLAGS_mode == "relay");
