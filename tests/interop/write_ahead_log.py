@@ -153,7 +153,7 @@ def a_disabled_log_is_replayed_and_removed_and_each_segment_is_synced(binary, ho
     orders = prepare(binary, home / "data")
     with broker(binary, [home / "data"], "--log_wal=false") as server:
         orders.check_kept(server)
-        writes, syncs = cost_of_a_request(server, orders)
+        [(writes, syncs)] = costs_of_requests(server, orders, 1)
         check(writes == 0 and syncs >= PARTITIONS, f"a request took {writes} writes and {syncs} syncs")
         check_equal(metric(server, "gyre_log_wal_running"), 0, "gyre_log_wal_running")
         check_equal(list((home / "data").glob(WAL + "*")), [], "files of the write-ahead log")
