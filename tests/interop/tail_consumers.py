@@ -75,13 +75,13 @@ def a_consumer_without_a_session_has_only_its_news_read(binary, scratch):
 def the_resting_partitions_of_an_implicit_session_count_towards_the_memory_limit(binary, scratch):
     with (broker(binary, [os.path.join(scratch, "implicit-memory")]) as server,
           messages.Client(server.port) as client):
-        calls.create_topic(client, "t", 100)
+        name = "t" * 240  # Each partition of the session has a copy.
+        calls.create_topic(client, name, 100)
+        topics = [{"topic": name, "partitions": [{"partition": index} for index in range(100)]}]
         for _ in range(2):
-            fetch(client, 0, -1, dict.fromkeys(range(100), 0))
-        check(metric(server, "gyre_fetch_implicit_session_bytes") > 0, "the broker keeps no session")
-        wanted = [{"partition": index, "partition_max_bytes": 1 << 20} for index in range(100)]
-        client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=1, topics=[{"topic": "t", "partitions": wanted}])
-        calls.wait_until(lambda: metric(server, 'gyre_request_item_bytes{state="waiting"}') >= 100 * 512,
+            client.call("Fetch", 11, max_wait_ms=1, min_bytes=1, topics=topics)
+        client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=1, topics=topics)
+        calls.wait_until(lambda: metric(server, 'gyre_request_item_bytes{state="waiting"}') >= 150 * 512,
                          "the waiting fetch to count")
 
 

@@ -192,7 +192,7 @@ class Consumer {
   void Ask() {
     proto::FetchRequest request;
     request.max_wait_ms = static_cast<int32_t>(random_.Below(20));
-    request.min_bytes = static_cast<int32_t>(random_.Below(300));
+    request.min_bytes = random_.OneIn(2) ? 1 : static_cast<int32_t>(random_.Below(300));
     request.max_bytes = 1 << 20;
     auto& topic = request.topics.emplace_back();
     topic.topic = kTopic;
