@@ -174,13 +174,13 @@ int64_t Producer::SealLingering(int64_t now_ns) {
   for (size_t i = 0; i < opened_.size();) {
     const int32_t partition = opened_[i];
     if (!flushing_) {
+      const int64_t due_ns = StreamOf(partition).open->records.front().made_ns + options_.linger_ns;
+      if (due_ns > now_ns) return due_ns;
       // A batch that waits for room needs no deadline: the next answer causes a turn.
       if (!TakesRequest(channels_.ToLeader(partition)) || !StreamOf(partition).ready.empty()) {
         ++i;
         continue;
       }
-      const int64_t due_ns = StreamOf(partition).open->records.front().made_ns + options_.linger_ns;
-      if (due_ns > now_ns) return due_ns;
     }
     Seal(partition);
     List(partition);
