@@ -134,6 +134,16 @@ def shared_requests_lose_nothing_in_a_closed_loop(load, server):
         check_equal(result["verdict"], "VALID", flag)
 
 
+def unacknowledged_records_are_read_to_the_end(load, server):
+    # The broker holds each fetch until long after the last write.
+    for flags in (["--workload=produce"], ["--workload=end-to-end"], ["--workload=end-to-end", "--group=unacknowledged"]):
+        _, result = load.measure(server.port, *flags, "--topic=unacknowledged", "--nokeep_topic", "--acks=0",
+                                 "--rate=1000", "--duration=100ms", "--warmup=0", "--min_rate_percent=0", "--threads=2",
+                                 "--connections=2", "--fetch_min_bytes=1000000", "--fetch_max_wait_ms=1500")
+        checks = result["parts"][0]["checks"]
+        check_equal((checks["checked"], checks["never_written"]), (100, 0), " ".join(flags))
+
+
 def consumes_what_was_produced(load, server):
     _, written = load.measure(server.port, "--workload=produce", "--topic=read", "--connections=2", "--threads=2")
     code, read = load.measure(server.port, "--workload=consume", "--topic=read", "--connections=3", "--warmup=0",
@@ -375,7 +385,8 @@ def help_teaches(load, _):
 
 
 ALL = [produces, each_codec_end_to_end, the_everyday_load_has_both_latencies, a_request_carries_the_batches_that_fit,
-       shared_requests_lose_nothing_in_a_closed_loop, consumes_what_was_produced,
+       shared_requests_lose_nothing_in_a_closed_loop, unacknowledged_records_are_read_to_the_end,
+       consumes_what_was_produced,
        the_lines_of_a_file_are_read_as_they_are, acks_zero_and_one,
        a_scenario_runs_its_parts_at_once, the_highest_rate_is_found, the_report_shows_the_brokers_metrics,
        results_are_compared, a_killed_broker_that_returns_loses_nothing, shared_requests_are_sent_again_after_a_kill,

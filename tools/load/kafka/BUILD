@@ -67,6 +67,12 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "read_progress",
+    hdrs = ["read_progress.h"],
+    deps = ["//tools/load:options"],
+)
+
+gyre_cc_library(
     name = "kafka_load",
     srcs = ["kafka_load.cc"],
     hdrs = ["kafka_load.h"],
@@ -75,6 +81,7 @@ gyre_cc_library(
         ":consumer",
         ":membership",
         ":producer",
+        ":read_progress",
         "//tools/load:workload",
         "//tools/third_party:absl",
     ],
@@ -111,6 +118,7 @@ gyre_cc_library(
     deps = [
         ":client",
         ":kafka_load",
+        ":read_progress",
         ":setup",
         ":transaction_load",
         "//engine/base:status_macros",

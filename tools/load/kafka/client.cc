@@ -14,6 +14,15 @@ void KafkaShared::NoteAcknowledged(int32_t partition, int64_t end_offset) {
   StoreMax(acknowledged_end[static_cast<size_t>(partition)], end_offset, std::memory_order_relaxed);
 }
 
+int64_t KafkaShared::SumReadOffsets() {
+  uint64_t sum = 0;  // A broker may name any offset.
+  for (CheckedPartition& checked : partitions) {
+    MutexLock lock(checked.mutex);
+    sum += static_cast<uint64_t>(checked.reader.next_offset());
+  }
+  return static_cast<int64_t>(sum);
+}
+
 bool KafkaShared::AllReadTo(const std::vector<int64_t>& ends) {
   for (size_t i = 0; i < partitions.size(); ++i) {
     CheckedPartition& checked = partitions[i];

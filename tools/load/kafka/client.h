@@ -71,6 +71,8 @@ struct KafkaShared {
   }
   // True when every partition was read up to its entry of `ends`, or is unreadable.
   bool AllReadTo(const std::vector<int64_t>& ends);
+  // The sum of the offsets up to which the partitions were read.
+  int64_t SumReadOffsets();
   // True when all members have their assignment of the same generation.
   bool GroupIsFormed() const;
 };

@@ -170,12 +170,16 @@ bool KafkaLoad::Done(int64_t) const {
                               [](const auto& each) { return each->member().is_outside(); });
 }
 
-bool KafkaLoad::ConsumersDone(int64_t now_ns) const {
+bool KafkaLoad::ConsumersDone(int64_t now_ns) {
   if (consumers_.empty()) return true;
   std::vector<int64_t> ends = shared_.end_offsets;
   if (part_.options.workload == Workload::kEndToEnd) {
     // Pairs with the release of the last thread that wrote.
     if (shared_.writing_threads.load(std::memory_order_acquire) > 0) return false;
+    if (part_.options.acks == 0) {
+      // A member that has left must not join again for a late record.
+      return done_ || read_progress_.HasStopped(part_.options, shared_.SumReadOffsets(), now_ns);
+    }
     for (size_t i = 0; i < ends.size(); ++i) {
       ends[i] = shared_.acknowledged_end[i].load(std::memory_order_relaxed);
     }

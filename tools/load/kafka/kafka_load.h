@@ -9,6 +9,7 @@
 #include "tools/load/kafka/consumer.h"
 #include "tools/load/kafka/membership.h"
 #include "tools/load/kafka/producer.h"
+#include "tools/load/kafka/read_progress.h"
 #include "tools/load/workload.h"
 
 namespace gyre::load {
@@ -44,13 +45,14 @@ class KafkaLoad final : public ClientLoad {
   // The producer that takes the next record; nullptr: none has room.
   Producer* NextWithRoom();
   void UpdateDone(int64_t now_ns);
-  bool ConsumersDone(int64_t now_ns) const;
+  bool ConsumersDone(int64_t now_ns);
 
   Schedule schedule_;  // from Start on
   Recorder* recorder_ = nullptr;
   std::vector<IndexedProducer> producers_;
   std::vector<std::unique_ptr<Consumer>> consumers_;
   std::vector<std::unique_ptr<Membership>> memberships_;  // with --group, one per consumer
+  ReadProgress read_progress_;                            // after the last write
   size_t next_producer_ = 0;
   bool writing_ = false;
   bool done_ = false;  // with producing and consuming; members may still have to leave

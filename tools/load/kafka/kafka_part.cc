@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 #include "tools/load/kafka/kafka_load.h"
+#include "tools/load/kafka/read_progress.h"
 #include "tools/load/kafka/setup.h"
 #include "tools/load/kafka/transaction_load.h"
 #include "tools/load/load_ring.h"
@@ -154,19 +155,11 @@ void KafkaPart::ReadBack(const std::atomic<bool>& interrupted, PartResult* resul
   Consumer consumer(client, partitions, ConsumerMode::kVerify);
   consumer.Open();
   consumer.Start(nullptr);
-  // With acks=0 the end offsets are unknown, so reading stops when no more records arrive.
-  const bool to_the_end = part_.options.acks != 0;
-  const int64_t patience_ns = to_the_end ? part_.options.timeout_ns : 1'000'000'000;
-  int64_t progress = -1;
-  int64_t progress_ns = 0;
+  ReadProgress progress;
   while (!interrupted.load(std::memory_order_relaxed)) {
     const int64_t now_ns = part_.clock->NowNs();
-    if (consumer.progress() != progress) {
-      progress = consumer.progress();
-      progress_ns = now_ns;
-    }
-    if (to_the_end && consumer.AllReadTo(ends)) break;
-    if (now_ns - progress_ns > patience_ns) break;
+    if (part_.options.acks != 0 && consumer.AllReadTo(ends)) break;
+    if (progress.HasStopped(part_.options, consumer.progress(), now_ns)) break;
     client.Turn(now_ns);
     consumer.Turn(now_ns);
     connector.RunOnce(kMaxPartWaitNs);
