@@ -137,15 +137,15 @@ def light_relay(suite: Suite) -> None:
 
 def wide_relay(suite: Suite) -> None:
     """What does light_relay's load cost over many partitions, all of which each of librdkafka's fetches names?"""
-    def run(partitions: int, broker: Broker) -> Result:
+    def run(partitions: int, min_bytes: int, broker: Broker) -> Result:
         with broker.topic(partitions) as topic:
             return suite.client("rdkafka_client", broker, mode="relay", topic=topic, partitions=partitions, acks="all",
                                 rate=1000, linger_ms=5, warmup_seconds=size(suite, 0.01, 2, 4),
-                                seconds=size(suite, 0.02, 3, 6))
+                                seconds=size(suite, 0.02, 3, 6), fetch_min_bytes=min_bytes)
 
-    for partitions in [32] if suite.options.smoke else [32, 200, 2000]:
-        got = take_turns(suite, partial(run, partitions), "wide relay", 45)
-        title = f"librdkafka over {partitions:,} partitions"
+    for partitions, min_bytes in [(32, 1)] if suite.options.smoke else [(32, 1), (200, 1), (2000, 1), (2000, 16384)]:
+        got = take_turns(suite, partial(run, partitions, min_bytes), "wide relay", 45)
+        title = f"librdkafka over {partitions:,} partitions" + (f", fetch.min.bytes={min_bytes}" if min_bytes > 1 else "")
         add_rows(suite, f"{title}, CPU", cpu_per("record"), got, before=AT_MOST)
         add_rows(suite, f"{title}, producer to consumer", P50, got)
 

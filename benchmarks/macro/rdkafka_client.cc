@@ -38,6 +38,7 @@ DEFINE_string(acks, "1", "1 or all");
 DEFINE_uint32(record_bytes, 1024, "bytes of a value, at least 8");
 DEFINE_uint64(keys, 0, "the number of keys to draw from; 0: records have no key");
 DEFINE_int32(batch_records, 10'000, "the most records of a batch, which also ends at 1 MB");
+DEFINE_int32(fetch_min_bytes, 1, "the bytes that a fetch waits for");
 DEFINE_int32(linger_ms, 50, "the longest wait for a batch to fill");
 DEFINE_int64(unacknowledged, 0, "without --rate: the most records under way; 0: 5 MB of values");
 DEFINE_int64(rate, 0, "records a second; 0: as many as the broker takes");
@@ -132,9 +133,11 @@ struct Client {
 
 std::jthread StartConsumer(Arrivals& consumed) {
   // librdkafka pauses for a second whenever its queue is full.
-  const Client client(
-      RD_KAFKA_CONSUMER,
-      {{"queued.min.messages", "10000000"}, {"queued.max.messages.kbytes", "1000000"}}, consumed);
+  const Client client(RD_KAFKA_CONSUMER,
+                      {{"queued.min.messages", "10000000"},
+                       {"queued.max.messages.kbytes", "1000000"},
+                       {"fetch.min.bytes", std::to_string(FLAGS_fetch_min_bytes)}},
+                      consumed);
   rd_kafka_queue_t* const queue = rd_kafka_queue_new(client.handle);
   for (int32_t partition = 0; partition < FLAGS_partitions; ++partition) {
     Checked(rd_kafka_consume_start_queue(client.topic, partition, 0, queue), "consume_start");

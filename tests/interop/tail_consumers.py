@@ -12,12 +12,12 @@ from power_cut import broker
 BATCH = wire.batch([(b"key", b"value")])
 
 
-def fetch(client, session, epoch, offsets, max_wait_ms=100):
+def fetch(client, session, epoch, offsets, max_wait_ms=100, min_bytes=1):
     """The session's id, and the partitions of the answer that have records."""
     wanted = [{"partition": index, "fetch_offset": offset, "partition_max_bytes": 1 << 20}
               for index, offset in offsets.items()]
-    answer = client.call("Fetch", 11, max_wait_ms=max_wait_ms, min_bytes=1, session_id=session, session_epoch=epoch,
-                         topics=[{"topic": "t", "partitions": wanted}])
+    answer = client.call("Fetch", 11, max_wait_ms=max_wait_ms, min_bytes=min_bytes, session_id=session,
+                         session_epoch=epoch, topics=[{"topic": "t", "partitions": wanted}])
     return answer["session_id"], [partition["partition_index"] for topic in answer["responses"]
                                   for partition in topic["partitions"] if partition["records"]]
 
@@ -57,32 +57,35 @@ def no_network_thread_reads_a_file_while_descriptors_are_short(binary, scratch):
 
 def a_consumer_without_a_session_has_only_its_news_read(binary, scratch):
     reads = 'kafka_server_brokertopicmetrics_totalfetchrequests_total{topic="t"}'
-    for slots, expected_reads in (1000, 1), (0, 40):
-        with (broker(binary, [os.path.join(scratch, f"implicit-{slots}")],
+    for slots, min_bytes, expected_reads in (1000, 1, 1), (1000, len(BATCH), 1), (0, 1, 40):
+        with (broker(binary, [os.path.join(scratch, f"implicit-{slots}-{min_bytes}")],
                      f"--max_incremental_fetch_session_cache_slots={slots}") as server,
               messages.Client(server.port) as client):
             check_equal(client.create_topic("t", partitions=40), 0, "CreateTopics")
             offsets = dict.fromkeys(range(40), 0)
             for _ in range(2):
-                check_equal(fetch(client, 0, -1, offsets), (0, []), "the fetch of empty partitions")
+                check_equal(fetch(client, 0, -1, offsets, min_bytes=min_bytes), (0, []), "the fetch of no record")
             before, session_bytes = metrics(server, reads, "gyre_fetch_implicit_session_bytes")
             check_equal(session_bytes > 0, slots > 0, "whether the broker keeps a session")
             check_equal(client.produce("t", 7, BATCH, acks=-1), (0, 0), "produce")
-            check_equal(fetch(client, 0, -1, offsets, max_wait_ms=60_000), (0, [7]), "the fetch of one record")
+            check_equal(fetch(client, 0, -1, offsets, max_wait_ms=60_000, min_bytes=min_bytes), (0, [7]),
+                        "the fetch of one record")
             check_equal(metrics(server, reads), [before + expected_reads], "partitions read")
 
 
 def the_resting_partitions_of_an_implicit_session_count_towards_the_memory_limit(binary, scratch):
-    with (broker(binary, [os.path.join(scratch, "implicit-memory")]) as server,
-          messages.Client(server.port) as client):
-        name = "t" * 240  # Each partition of the session has a copy.
-        calls.create_topic(client, name, 100)
-        topics = [{"topic": name, "partitions": [{"partition": index} for index in range(100)]}]
-        for _ in range(2):
-            client.call("Fetch", 11, max_wait_ms=1, min_bytes=1, topics=topics)
-        client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=1, topics=topics)
-        calls.wait_until(lambda: metric(server, 'gyre_request_item_bytes{state="waiting"}') >= 150 * 512,
-                         "the waiting fetch to count")
+    waiting = 'gyre_request_item_bytes{state="waiting"}'
+    for min_bytes, item_count in (1, 150), (2, 225):
+        with (broker(binary, [os.path.join(scratch, f"implicit-memory-{min_bytes}")]) as server,
+              messages.Client(server.port) as client):
+            name = "t" * 240  # Each partition of the session has a copy.
+            calls.create_topic(client, name, 100)
+            topics = [{"topic": name, "partitions": [{"partition": index} for index in range(100)]}]
+            for _ in range(2):
+                client.call("Fetch", 11, max_wait_ms=1, min_bytes=min_bytes, topics=topics)
+            client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=min_bytes, topics=topics)
+            calls.wait_until(lambda least=item_count * 512: metric(server, waiting) >= least,
+                             "the waiting fetch to count")
 
 
 ALL = [a_consumer_at_the_tail_is_served_while_the_only_handler_hangs,

@@ -53,7 +53,7 @@ int32_t FollowerIdOf(const BrokerServices& services, const RequestContext& conte
 bool SuitsImplicitSession(const BrokerConfig& config, const proto::FetchRequest& request,
                           int16_t version) {
   if (FetchOperation::ReplicaIdOf(request, version) >= 0) return false;
-  if (request.max_wait_ms <= 0 || request.min_bytes != 1 || request.max_bytes <= 0) return false;
+  if (request.max_wait_ms <= 0 || request.min_bytes <= 0 || request.max_bytes <= 0) return false;
   if (config.cluster.replication.fetch_from_rack && !request.rack_id.empty()) return false;
   int64_t partition_count = 0;
   for (const proto::FetchRequest::Topic& topic : request.topics) {

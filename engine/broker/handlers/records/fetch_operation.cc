@@ -142,6 +142,9 @@ bool FetchOperation::TryWait() {
   if (has_implicit_session()) {
     item_count = static_cast<size_t>(
         std::max(session_->partition_count(), session_->size_bytes() / kSessionBytesPerItem));
+    // Partitions that wake one by one get a TopicState each. Those take less than the session,
+    // which has at most half of the items' bytes.
+    if (!is_content_with_one_batch()) item_count += item_count / 2;
   }
   may_wait_ = context_.TryWait(topics_.size() + item_count, max_wait_ms_);
   return may_wait_;
@@ -479,8 +482,7 @@ void FetchOperation::Answer() {
     services_.fetch_sessions->Finish(std::move(session_), response);
   }
   // For IsTailFetch, and for the start of an implicit session.
-  context_.session().marks.Set(SessionMarks::kExpectsBriefRequest,
-                               is_at_tail_ && is_content_with_one_batch());
+  context_.session().marks.Set(SessionMarks::kExpectsBriefRequest, is_at_tail_);
   context_.Reply(response, absl::MakeSpan(records));
 }
 

@@ -25,12 +25,12 @@ bool IsTailFetch(absl::string_view frame, const Session& connection) {
   proto::RequestHeader header;
   if (!proto::DecodeRequestHeader(reader, header)) return false;
   const int16_t version = header.request_api_version;
-  if (version < kFirstVersionWithSessions) return true;
   if (version < FetchOperation::kFirstVersionWithReplicaState) reader.ReadInt32();  // replica_id
   reader.ReadInt32();                                                               // max_wait_ms
-  reader.ReadInt32();                                                               // min_bytes
-  reader.ReadInt32();                                                               // max_bytes
-  reader.ReadInt8();  // isolation_level
+  if (const int32_t min_bytes = reader.ReadInt32(); min_bytes > 1) return false;
+  if (version < kFirstVersionWithSessions) return true;
+  reader.ReadInt32();  // max_bytes
+  reader.ReadInt8();   // isolation_level
   const int32_t session_id = reader.ReadInt32();
   const int32_t session_epoch = reader.ReadInt32();
   if (!reader.ok()) return false;

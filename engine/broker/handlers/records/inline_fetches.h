@@ -10,7 +10,7 @@
 
 namespace gyre {
 
-// True for a small Fetch if the connection's last Fetch wanted any byte at all and reached the end
+// True for a small Fetch that wants any byte at all, if the connection's last Fetch reached the end
 // of each partition, unless this one opens or closes a fetch session.
 bool IsTailFetch(absl::string_view frame, const Session& connection);
 

@@ -110,6 +110,8 @@ class ImplicitFetchTest : public BrokerTest {
         partitions.push_back({.partition = random.Below(4) == 0 ? chosen->partition : 99});
         return;
       case 10:
+        request_.min_bytes = 1 + 100 * static_cast<int32_t>(random.Below(3));
+        return NameAll();
       case 11:
       case 12:
         return NameAll();
@@ -133,11 +135,39 @@ TEST_F(ImplicitFetchTest, OnlyPartitionsWithNewsAreRead) {
 }
 
 TEST_F(ImplicitFetchTest, AFetchThatDoesNotWaitForAnyByteReadsEveryPartition) {
-  request_.min_bytes = 2;
+  request_.min_bytes = 0;
   EXPECT_EQ(PartitionsReadByAFetch(), 2 * kPartitionsPerTopic);
   request_.min_bytes = 1;
   request_.max_wait_ms = 0;
   EXPECT_EQ(PartitionsReadByAFetch(), 2 * kPartitionsPerTopic);
+}
+
+TEST_F(ImplicitFetchTest, AFetchThatWantsMoreGathersTheRecordsOfRestingPartitions) {
+  version_ = 12;  // begins a new session
+  request_.min_bytes = 4 * static_cast<int32_t>(MakeBatch("a0").size());
+  FetchWithoutSession();
+  Fetch();
+  const int64_t read_count = ReadCount();
+  const auto waiting = Send(request_, version_);
+  Append("b", 5);
+  Append("a", 9);
+  Append("b", 5);
+  EXPECT_FALSE(waiting->answered());
+  Append("a", 1);
+  ASSERT_TRUE(waiting->answered());
+  EXPECT_EQ(ReadCount() - read_count, 3);
+  EXPECT_EQ(waiting->bytes(), FetchWithoutSession());
+}
+
+TEST_F(ImplicitFetchTest, TheDeadlineBringsRecordsThatFallShortOfMinBytes) {
+  request_.min_bytes = 1 << 20;
+  const auto waiting = Send(request_, version_);
+  Append("b", 5);
+  Append("a", 9);
+  EXPECT_FALSE(waiting->answered());
+  AdvanceMs(2 * int64_t{kWaitMs});
+  ASSERT_TRUE(waiting->answered());
+  EXPECT_EQ(waiting->bytes(), FetchWithoutSession());
 }
 
 TEST_F(ImplicitFetchTest, AHugeFetchGetsNoSession) {

@@ -212,6 +212,9 @@ TEST_F(IncrementalFetchTest, WithoutASessionTheConnectionsLastFetchDecides) {
     request.topics = {Wanting(0, 1)};
     Call(request, version);
     EXPECT_TRUE(is_inline()) << version;
+    request.min_bytes = 2;
+    EXPECT_FALSE(is_inline()) << "wants more than any byte in version " << version;
+    request.min_bytes = 1;
     request.topics.resize(100, Wanting(1, 0));
     EXPECT_TRUE(is_inline()) << version;
     request.topics.resize(400, Wanting(1, 0));
