@@ -145,7 +145,9 @@ def wide_relay(suite: Suite) -> None:
 
     for partitions, min_bytes in [(32, 1)] if suite.options.smoke else [(32, 1), (200, 1), (2000, 1), (2000, 16384)]:
         got = take_turns(suite, partial(run, partitions, min_bytes), "wide relay", 45)
-        title = f"librdkafka over {partitions:,} partitions" + (f", fetch.min.bytes={min_bytes}" if min_bytes > 1 else "")
+        title = f"librdkafka over {partitions:,} partitions"
+        if min_bytes > 1:
+            title += f", fetch.min.bytes={min_bytes}"
         add_rows(suite, f"{title}, CPU", cpu_per("record"), got, before=AT_MOST)
         add_rows(suite, f"{title}, producer to consumer", P50, got)
 
