@@ -135,11 +135,12 @@ def shared_requests_lose_nothing_in_a_closed_loop(load, server):
 
 
 def unacknowledged_records_are_read_to_the_end(load, server):
-    # The broker holds each fetch until long after the last write.
-    for flags in (["--workload=produce"], ["--workload=end-to-end"], ["--workload=end-to-end", "--group=unacknowledged"]):
+    # The records linger until the run's last turn, and the broker holds each fetch until long after that.
+    for flags in (["--workload=produce"], ["--workload=end-to-end"], ["--workload=end-to-end", "--group=no-acks"]):
         _, result = load.measure(server.port, *flags, "--topic=unacknowledged", "--nokeep_topic", "--acks=0",
                                  "--rate=1000", "--duration=100ms", "--warmup=0", "--min_rate_percent=0", "--threads=2",
-                                 "--connections=2", "--fetch_min_bytes=1000000", "--fetch_max_wait_ms=1500")
+                                 "--connections=2", "--linger=10s", "--fetch_min_bytes=1000000",
+                                 "--fetch_max_wait_ms=1500")
         checks = result["parts"][0]["checks"]
         check_equal((checks["checked"], checks["never_written"]), (100, 0), " ".join(flags))
 

@@ -1,5 +1,7 @@
 #include "tools/load/kafka/client.h"
 
+#include <algorithm>
+
 #include "engine/concurrent/atomic_max.h"
 
 namespace gyre::load {
@@ -101,6 +103,11 @@ void ChannelSet::Turn(int64_t now_ns) {
 void ChannelSet::LetGo() {
   lost_before_ = lost_connections();
   by_node_.clear();
+}
+
+bool ChannelSet::HasUnsentBytes() const {
+  return std::ranges::any_of(by_node_,
+                             [](const auto& each) { return each.second->unsent_bytes() > 0; });
 }
 
 LostConnections ChannelSet::lost_connections() const {

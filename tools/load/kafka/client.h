@@ -151,6 +151,7 @@ class ChannelSet {
   // Closes and forgets all channels.
   void LetGo();
   LostConnections lost_connections() const;
+  bool HasUnsentBytes() const;
 
  private:
   KafkaClient& client_;

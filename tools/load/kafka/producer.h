@@ -42,7 +42,8 @@ class Producer final : public ChannelEvents {
   void Flush() { flushing_ = true; }
   // Sends the batches that have room. Returns the time at which the next linger ends.
   int64_t Turn(int64_t now_ns);
-  bool drained() const { return buffered_count_ == 0; }
+  // With acks=0 a record leaves the buffer before the socket has taken the request.
+  bool drained() const { return buffered_count_ == 0 && !channels_.HasUnsentBytes(); }
 
   const StreamSent& sent(int32_t partition) const {
     return streams_[static_cast<size_t>(partition)].sent;
