@@ -140,9 +140,9 @@ def unacknowledged_records_are_read_to_the_end(load, server):
         _, result = load.measure(server.port, *flags, "--topic=unacknowledged", "--nokeep_topic", "--acks=0",
                                  "--rate=1000", "--duration=100ms", "--warmup=0", "--min_rate_percent=0", "--threads=2",
                                  "--connections=2", "--linger=10s", "--fetch_min_bytes=1000000",
-                                 "--fetch_max_wait_ms=1500")
+                                 "--fetch_max_wait_ms=3000")
         checks = result["parts"][0]["checks"]
-        check_equal((checks["checked"], checks["never_written"]), (100, 0), " ".join(flags))
+        check_equal((checks["checked"], checks["never_written"], result["verdict"]), (100, 0, "VALID"), " ".join(flags))
 
 
 def consumes_what_was_produced(load, server):
