@@ -295,9 +295,10 @@ def producer_performance(suite: Suite) -> None:
     contenders = brokers(suite, suite.options.everyday_brokers)
     with scratch(suite) as directory:
         write_events(events := Path(directory, "events.json"))
-        for title, arguments in (("plain", ["--record-size", "1024"]),
-                                 ("zstd", ["--payload-file", str(events), "--command-property",
-                                           "compression.type=zstd"])):
+        loads = {"plain": ["--record-size", "1024"]}
+        for codec in "zstd", "gzip":
+            loads[codec] = ["--payload-file", str(events), "--command-property", f"compression.type={codec}"]
+        for title, arguments in loads.items():
             run = partial(run_producer_performance, suite, size(suite, 1000, 150_000, 500_000), arguments)
             warm_at = time.monotonic() + size(suite, 0, 25, 60)
             while "kafka" in contenders and time.monotonic() < warm_at:

@@ -63,6 +63,7 @@ gyre_cc_library(
         "//proto:metadata",
         "//proto:produce",
         "//tools/third_party:absl",
+        "//tools/third_party:deflate",
         "//tools/third_party:zstd",
     ],
     "sendfile_server": [],

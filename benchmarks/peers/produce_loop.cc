@@ -1,11 +1,12 @@
 // This loop shows the cost of a real producer to a broker that only stores batches durably. One
-// thread receives the waiting requests, checks each batch's CRC, expands a batch of zstd, and
+// thread receives the waiting requests, checks each batch's CRC, expands a compressed batch, and
 // appends the batch to its partition's file. One direct write then makes all these requests
 // durable, and one send answers them. A file is written back after each MiB.
 //
 // The loop reads no record, and keeps no index and no producer state. Every topic has the same
 // partitions. The program prints the number of stored records when its producer leaves.
 #include <gflags/gflags.h>
+#include <libdeflate.h>
 #include <zstd.h>
 
 #include <cstddef>
@@ -58,11 +59,7 @@ class Store {
     if (CheckBatchShape(bytes) != BatchShape::kOk) Die("a batch is malformed");
     const RecordBatchView batch(bytes);
     if (ComputeBatchCrc(bytes) != batch.crc()) Die("a batch has a wrong CRC");
-    if (batch.codec() != Codec::kNone &&
-        ZSTD_isError(ZSTD_decompressDCtx(zstd_, expanded_.data(), expanded_.size(),
-                                         batch.payload().data(), batch.payload().size())) != 0) {
-      Die("a batch is neither plain nor zstd");
-    }
+    if (!TryExpand(batch.codec(), batch.payload())) Die("a batch is not plain, gzip or zstd");
     Partition& to = partitions_.at(static_cast<size_t>(index));
     WriteAt(to.file, bytes.data(), bytes.size(), to.end);
     to.end += bytes.size();
@@ -92,10 +89,22 @@ class Store {
     int64_t end_offset = 0;
   };
 
+  bool TryExpand(Codec codec, absl::string_view payload) {
+    if (codec == Codec::kGzip) {
+      size_t size = 0;
+      return libdeflate_gzip_decompress(gzip_, payload.data(), payload.size(), expanded_.data(),
+                                        expanded_.size(), &size) == LIBDEFLATE_SUCCESS;
+    }
+    return codec == Codec::kNone ||
+           ZSTD_isError(ZSTD_decompressDCtx(zstd_, expanded_.data(), expanded_.size(),
+                                            payload.data(), payload.size())) == 0;
+  }
+
   std::mutex mutex_;
   std::vector<Partition> partitions_;
   const int wal_ = OpenUnnamed(FLAGS_directory, O_DIRECT | O_DSYNC);
   size_t wal_end_ = 0;
+  libdeflate_decompressor* const gzip_ = libdeflate_alloc_decompressor();
   ZSTD_DCtx* const zstd_ = ZSTD_createDCtx();
   std::vector<char> expanded_ = std::vector<char>(kMaxExpandedBytes);
 };

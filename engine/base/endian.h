@@ -31,6 +31,12 @@ T LoadBigEndian(const void* from) {
   return std::endian::native == std::endian::little ? ByteSwap(value) : value;
 }
 
+// For the formats of the codecs.
+template <std::integral T>
+T LoadLittleEndian(const void* from) {
+  return ByteSwap(LoadBigEndian<T>(from));
+}
+
 // Writes sizeof(T) bytes at `to`, which need not be aligned.
 template <std::integral T>
 void StoreBigEndian(void* to, T value) {

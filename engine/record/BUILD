@@ -61,6 +61,32 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "gzip_member",
+    srcs = ["gzip_member.cc"],
+    hdrs = ["gzip_member.h"],
+    deps = [
+        "//engine/base:endian",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "gzip_stream",
+    srcs = ["gzip_stream.cc"],
+    hdrs = ["gzip_stream.h"],
+    deps = [
+        ":codec_error",
+        ":codec_memory",
+        ":gzip_member",
+        ":record_batch",
+        "//engine/base:endian",
+        "//tools/third_party:absl",
+        "//tools/third_party:deflate",
+        "//tools/third_party:zlib",
+    ],
+)
+
+gyre_cc_library(
     name = "zstd_stream",
     srcs = ["zstd_stream.cc"],
     hdrs = ["zstd_stream.h"],
@@ -83,6 +109,7 @@ gyre_cc_library(
         ":codec_error",
         ":codec_memory",
         ":compression_choice",
+        ":gzip_stream",
         ":lz4_frame",
         ":record_batch",
         ":zstd_frame",

@@ -15,6 +15,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/record/codec_error.h"
 #include "engine/record/codec_memory.h"
+#include "engine/record/gzip_stream.h"
 #include "engine/record/lz4_frame.h"
 #include "engine/record/zstd_frame.h"
 #include "engine/record/zstd_stream.h"
@@ -23,24 +24,16 @@ namespace gyre {
 namespace {
 
 constexpr size_t kWindowBytes = 64 * 1024;
-constexpr int kGzipWindowBits = 15 + 16;  // zlib's way to ask for the gzip wrapper
 // A three-byte snappy copy yields at most 64 bytes, so no block expands more.
 constexpr size_t kSnappyMaxExpansion = 22;
 constexpr size_t kXerialBlockBytes = 32 * 1024;
 constexpr size_t kXerialHeaderBytes = 16;
 constexpr size_t kXerialLengthBytes = 4;
-constexpr char kGzipMagic[3] = {'\x1f', '\x8b', '\x08'};
-constexpr size_t kMinGzipMemberBytes = 20;
 constexpr char kXerialMagic[8] = {'\x82', 'S', 'N', 'A', 'P', 'P', 'Y', '\0'};
 
 bool StartsWithXerialHeader(absl::string_view bytes) {
   return bytes.size() >= kXerialHeaderBytes &&
          std::memcmp(bytes.data(), kXerialMagic, sizeof kXerialMagic) == 0;
-}
-
-bool StartsWithGzipMember(absl::string_view bytes) {
-  return bytes.size() >= kMinGzipMemberBytes &&
-         std::memcmp(bytes.data(), kGzipMagic, sizeof kGzipMagic) == 0;
 }
 
 // The most that liblz4 holds of a measured frame: one block.
@@ -100,8 +93,7 @@ bool ExpandsQuickly(Codec codec, absl::string_view payload) {
 }
 
 struct Decompressor::Contexts {
-  z_stream gzip{};
-  bool gzip_ready = false;
+  GzipStream gzip;
   LZ4F_dctx* lz4 = nullptr;
   bool lz4_is_clean = false;
   int64_t expanded_bytes = 0;
@@ -121,7 +113,6 @@ struct Decompressor::Contexts {
   }
 
   ~Contexts() {
-    if (gzip_ready) inflateEnd(&gzip);
     if (lz4 != nullptr) LZ4F_freeDecompressionContext(lz4);
   }
 };
@@ -143,7 +134,6 @@ void Decompressor::Start(Codec codec, absl::string_view payload, int64_t limit_b
   left_bytes_ = limit_bytes;
   started_ = false;
   frame_open_ = false;
-  in_later_member_ = false;
   snappy_is_xerial_ = false;
   is_read_by_all_ = true;
   status_ = absl::OkStatus();
@@ -201,47 +191,12 @@ absl::Status Decompressor::AppendAll(std::string& to) {
 }
 
 absl::StatusOr<absl::string_view> Decompressor::NextGzip() {
-  z_stream& stream = contexts_->gzip;
-  if (!started_) {
-    const int result = contexts_->gzip_ready ? inflateReset2(&stream, kGzipWindowBits)
-                                             : inflateInit2(&stream, kGzipWindowBits);
-    if (result != Z_OK) return absl::ResourceExhaustedError("gzip: no memory");
-    contexts_->gzip_ready = true;
-    frame_open_ = true;
-  }
-  char* window = Window(kWindowBytes);
-  while (true) {
-    if (!frame_open_) {
-      // Java's reader goes on where another member begins, and ignores anything
-      // else; Python's wants nothing else there.
-      if (!StartsWithGzipMember(input_)) {
-        if (!std::exchange(input_, absl::string_view()).empty()) is_read_by_all_ = false;
-        return absl::string_view();
-      }
-      if (inflateReset2(&stream, kGzipWindowBits) != Z_OK)
-        return codec_error::Damaged(codec_, "bad state");
-      frame_open_ = true;
-      in_later_member_ = true;
-    }
-    stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(input_.data()));
-    stream.avail_in = static_cast<uInt>(input_.size());
-    stream.next_out = reinterpret_cast<Bytef*>(window);
-    stream.avail_out = kWindowBytes;
-    const int result = inflate(&stream, Z_NO_FLUSH);
-    input_.remove_prefix(input_.size() - stream.avail_in);
-    const size_t produced = kWindowBytes - stream.avail_out;
-    if (result == Z_STREAM_END) frame_open_ = false;
-    if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR) {
-      return codec_error::Damaged(codec_, stream.msg != nullptr ? stream.msg : "damaged stream");
-    }
-    if (produced > 0) {
-      // librdkafka reads the first member only.
-      if (in_later_member_) is_read_by_all_ = false;
-      return absl::string_view(window, produced);
-    }
-    if (frame_open_ && input_.empty()) return codec_error::Damaged(codec_, "cut short");
-    if (result == Z_BUF_ERROR) return codec_error::Damaged(codec_, "no progress");
-  }
+  GzipStream& stream = contexts_->gzip;
+  if (!started_) stream.Start(input_);
+  const size_t room_bytes = std::max(stream.wanted_room_bytes(), kWindowBytes);
+  absl::StatusOr<absl::string_view> chunk = stream.Next({Window(room_bytes), room_bytes});
+  is_read_by_all_ = stream.is_read_by_all();
+  return chunk;
 }
 
 absl::StatusOr<absl::string_view> Decompressor::UncompressSnappyBlock(absl::string_view block) {

@@ -81,14 +81,13 @@ class Decompressor {
   int64_t left_bytes_ = 0;
   bool started_ = false;
   bool frame_open_ = false;
-  bool in_later_member_ = false;  // of a gzip payload
   bool snappy_is_xerial_ = false;
   bool is_read_by_all_ = true;
   absl::Status status_;
 };
 
 // True if the outer form of a compressed payload shows that it expands quickly, to at most
-// kQuickExpansionBytes. gzip is slow, and its form shows nothing.
+// kQuickExpansionBytes. The form of gzip gives no such bound.
 inline constexpr int64_t kQuickExpansionBytes = 128 << 10;
 bool ExpandsQuickly(Codec codec, absl::string_view payload);
 

@@ -20,15 +20,13 @@ constexpr uint32_t kStoredPlain = uint32_t{1} << 31;
 // A compressed block of one byte is a token without literals: it holds nothing.
 constexpr uint32_t kEmptyBlock = 1;
 
-uint32_t LoadLittleEndian(const char* from) { return ByteSwap(LoadBigEndian<uint32_t>(from)); }
-
 absl::Status Refused(absl::string_view why) { return absl::InvalidArgumentError(why); }
 
 }  // namespace
 
 absl::StatusOr<size_t> MeasureLz4Frame(absl::string_view payload, int64_t* block_count) {
   if (payload.size() < kMinHeaderBytes) return Refused("lz4: cut short in the frame's header");
-  const uint32_t magic = LoadLittleEndian(payload.data());
+  const uint32_t magic = LoadLittleEndian<uint32_t>(payload.data());
   if ((magic & ~uint32_t{0xf}) == kSkippableMagic) {
     return Refused("lz4: consumers can't read a payload that begins with a skippable frame");
   }
@@ -46,7 +44,7 @@ absl::StatusOr<size_t> MeasureLz4Frame(absl::string_view payload, int64_t* block
   bool has_empty_block = false;
   while (true) {
     if (at + 4 > payload.size()) return Refused("lz4: cut short in front of a block");
-    const uint32_t block = LoadLittleEndian(payload.data() + at);
+    const uint32_t block = LoadLittleEndian<uint32_t>(payload.data() + at);
     at += 4;
     if (block == 0) break;
     if (block_count != nullptr) ++*block_count;

@@ -364,3 +364,36 @@ gyre_cc_library(
         "//tools/third_party:glog",
     ],
 )
+
+gyre_cc_library(
+    name = "gzip_check",
+    testonly = True,
+    srcs = ["gzip_check.cc"],
+    hdrs = ["gzip_check.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//engine/record:compression",
+        "//engine/record:gzip_member",
+        "//engine/record:gzip_stream",
+        "//tools/third_party:absl",
+        "//tools/third_party:deflate",
+        "//tools/third_party:glog",
+        "//tools/third_party:zlib",
+    ],
+)
+
+gyre_cc_fuzz(
+    name = "gzip_fuzz",
+    srcs = ["gzip_fuzz.cc"],
+    deps = [":gzip_check"],
+)
+
+gyre_cc_binary(
+    name = "gzip_seeds",
+    testonly = True,
+    srcs = ["gzip_seeds.cc"],
+    deps = [
+        ":gzip_check",
+        ":write_seeds",
+    ],
+)

@@ -14,6 +14,7 @@ import zlib
 import lz4.frame
 import snappy
 
+import gzip_members
 import kafka_wire as wire
 import zstd_frames as zstd
 from calls import wait_until
@@ -279,6 +280,18 @@ def odd_batches_reach_every_client_whole(port, gyred):
     reader.close()
 
 
+def gzip_that_consumers_cannot_read_is_refused(port, gyred):
+    create(port, "gzip-codes")
+    with wire.Connection(port) as connection:
+        def produce(member):
+            return connection.produce("gzip-codes", 0, wire.batch(member, count=1, attributes=gzip_members.GZIP))
+
+        for what, member in gzip_members.read_only_by_libdeflate().items():
+            check(produce(member)[0] in {wire.CORRUPT_MESSAGE, wire.INVALID_RECORD, -1}, what + " was not refused")
+        check_equal(produce(gzip_members.member(gzip_members.block())), (0, 0), "the member without damage")
+    check_equal(consume_lines(port, "gzip-codes"), [gzip_members.VALUE], "read by kcat")
+
+
 def a_damaged_lz4_frame_spoils_no_other(port, gyred):
     """Every handler thread keeps its decompressor, and gets both kinds here."""
     create(port, "lz4")
@@ -431,6 +444,7 @@ ALL = [
     bodies_that_end_early,
     damaged_batches_get_kafkas_answers,
     odd_batches_reach_every_client_whole,
+    gzip_that_consumers_cannot_read_is_refused,
     a_damaged_lz4_frame_spoils_no_other,
     a_zstd_frame_is_judged_as_a_consumer_reads_it,
     batches_cut_or_of_another_magic,

@@ -77,3 +77,15 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "gzip_stream_test",
+    deps = [
+        "//engine/base:random",
+        "//engine/record:codec_memory",
+        "//engine/record:compression",
+        "//engine/record:gzip_member",
+        "//tests/fuzz:gzip_check",
+        "//tools/third_party:absl",
+    ],
+)
