@@ -305,10 +305,19 @@ TimestampResult PartitionLog::OffsetForTimestamp(int64_t timestamp,
 }
 
 TimestampResult PartitionLog::OffsetOfMaxTimestamp(int64_t upper_bound_offset) const {
-  int64_t largest = kNoTimestamp;
   const int64_t log_start = log_start_offset();
+  std::vector<LogSegmentRef> left = Segments();
+  int64_t largest_written = kNoTimestamp;
+  for (const LogSegmentRef& segment : left) {
+    largest_written = std::max(largest_written, segment->extent().max_timestamp);
+  }
+  if (largest_written < 0) return {};
+  // That timestamp's record is usually neither removed nor beyond the bound.
+  const TimestampResult found = OffsetForTimestamp(largest_written, upper_bound_offset);
+  if (found.offset >= 0) return found;
+  int64_t largest = kNoTimestamp;
   // The newest segment comes first, because its timestamps usually rule out all other segments.
-  for (std::vector<LogSegmentRef> left = Segments(); !left.empty(); left.pop_back()) {
+  for (; !left.empty(); left.pop_back()) {
     if (left.back()->extent().max_timestamp <= largest) continue;
     const absl::StatusOr<int64_t> timestamp =
         MaxTimestampInSegment(*left.back(), log_start, upper_bound_offset);

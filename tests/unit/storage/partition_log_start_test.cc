@@ -63,6 +63,15 @@ TEST(LogStartTest, AReaderBesideDeletionsGetsItsBatchOrOutOfRange) {
   reader.join();
 }
 
+TEST(LogStartTest, TheLargestTimestampOfAWholeLogTakesOneSearch) {
+  LogFixture f;
+  f.Create();
+  for (const int64_t timestamp : {5, 9, 7}) f.Add(BatchBuilder().Add(timestamp, "k", "v").Build());
+  // A search reads the headers, and then one batch.
+  f.disk.InjectFault({.operation = Fault::Operation::kRead, .nth = 3, .permanent = true});
+  EXPECT_EQ(f.log->OffsetOfMaxTimestamp(3).offset, 1);
+}
+
 TEST(LogStartTest, TheLargestTimestampIsFoundBetweenAnyStartAndBound) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
