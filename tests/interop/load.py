@@ -22,7 +22,7 @@ import time
 import kafka_wire as wire
 from brokers import fixed_listener, fixed_port
 from calls import wait_until
-from harness import Gyred, Runner, Skip, check, check_equal
+from harness import Gyred, Runner, Skip, check, check_equal, pause
 
 SHORT = ["--duration=1s", "--warmup=200ms", "--progress=off"]
 
@@ -143,6 +143,21 @@ def unacknowledged_records_are_read_to_the_end(load, server):
                                  "--fetch_max_wait_ms=3000")
         checks = result["parts"][0]["checks"]
         check_equal((checks["checked"], checks["never_written"], result["verdict"]), (100, 0, "VALID"), " ".join(flags))
+
+
+def requests_that_the_broker_never_took_are_told(load, server):
+    process = subprocess.Popen(
+        load.command(server.port, "--workload=produce", "--topic=unsent", "--acks=0", "--noverify", "--warmup=0",
+                     "--rate=5000", "--duration=5s", "--drain=100ms", "--progress=off"),
+        stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    try:
+        await_records(server, process, 1)
+        pause(server.process)
+        out = process.communicate(timeout=60)[0].decode()
+    finally:
+        server.process.send_signal(signal.SIGCONT)
+        process.kill()
+    check("a longer --drain" in out, out)
 
 
 def consumes_what_was_produced(load, server):
@@ -387,6 +402,7 @@ def help_teaches(load, _):
 
 ALL = [produces, each_codec_end_to_end, the_everyday_load_has_both_latencies, a_request_carries_the_batches_that_fit,
        shared_requests_lose_nothing_in_a_closed_loop, unacknowledged_records_are_read_to_the_end,
+       requests_that_the_broker_never_took_are_told,
        consumes_what_was_produced,
        the_lines_of_a_file_are_read_as_they_are, acks_zero_and_one,
        a_scenario_runs_its_parts_at_once, the_highest_rate_is_found, the_report_shows_the_brokers_metrics,

@@ -117,7 +117,6 @@ bool Consumer::OnResponse(Channel& channel, uint64_t tag, wire::Reader& reader) 
       sum.bytes += read.bytes;
     }
   }
-  progress_ += sum.records;
   if (mode_ == ConsumerMode::kMeasureFetches && sum.records > 0 && recorder_ != nullptr) {
     recorder_->Done(under.sent_ns, under.sent_ns, now_ns_, sum.bytes, sum.records);
   }

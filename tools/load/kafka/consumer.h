@@ -43,8 +43,6 @@ class Consumer final : public ChannelEvents, private RecordSink {
 
   // True when every partition was read up to its entry of `ends`, or has failed.
   bool AllReadTo(const std::vector<int64_t>& ends) const;
-  // The number of records read so far.
-  int64_t progress() const { return progress_; }
 
   void LetGo() { channels_.LetGo(); }
   LostConnections lost_connections() const { return channels_.lost_connections(); }
@@ -80,7 +78,6 @@ class Consumer final : public ChannelEvents, private RecordSink {
   OnAdvance on_advance_;
   std::map<Channel*, Under> under_way_;
   size_t rotation_ = 0;
-  int64_t progress_ = 0;
   int64_t now_ns_ = 0;  // of the response that is read
 };
 

@@ -214,8 +214,15 @@ void KafkaLoad::LetGo() {
 }
 
 void KafkaLoad::Collect(PartResult* result) {
+  constexpr char kUnsentNote[] =
+      "acks=0: the run ended before the broker took the last requests; a longer --drain waits for "
+      "them";
   for (const IndexedProducer& each : producers_) {
     result->unanswered += each.producer->unanswered_count();
+    if (part_.options.acks == 0 && !each.producer->drained() &&
+        std::ranges::count(result->notes, kUnsentNote) == 0) {
+      result->notes.emplace_back(kUnsentNote);
+    }
     result->sent_again += each.producer->sent_again_count();
     result->lost_connections.Add(each.producer->lost_connections());
     result->checks.reordered += each.producer->bad_offset_count();

@@ -159,7 +159,7 @@ void KafkaPart::ReadBack(const std::atomic<bool>& interrupted, PartResult* resul
   while (!interrupted.load(std::memory_order_relaxed)) {
     const int64_t now_ns = part_.clock->NowNs();
     if (part_.options.acks != 0 && consumer.AllReadTo(ends)) break;
-    if (progress.HasStopped(part_.options, consumer.progress(), now_ns)) break;
+    if (progress.HasStopped(part_.options, shared_.SumReadOffsets(), now_ns)) break;
     client.Turn(now_ns);
     consumer.Turn(now_ns);
     connector.RunOnce(kMaxPartWaitNs);

@@ -1,5 +1,5 @@
-// Tells when a reader has stopped getting records. With acks=0 the end offsets are unknown, so only
-// that can end the reading.
+// Tells when a reader has stopped getting records. That ends the reading of a run with acks=0,
+// whose end offsets are unknown, and is the timeout of any other run's read-back.
 #ifndef GYRE_TOOLS_LOAD_KAFKA_READ_PROGRESS_H_
 #define GYRE_TOOLS_LOAD_KAFKA_READ_PROGRESS_H_
 
