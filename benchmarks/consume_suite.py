@@ -143,7 +143,8 @@ def wide_relay(suite: Suite) -> None:
                                 rate=1000, linger_ms=5, warmup_seconds=size(suite, 0.01, 2, 4),
                                 seconds=size(suite, 0.02, 3, 6), fetch_min_bytes=min_bytes)
 
-    for partitions, min_bytes in [(32, 1)] if suite.options.smoke else [(32, 1), (200, 1), (2000, 1), (2000, 16384)]:
+    shapes = [(32, 1), (200, 1), (2000, 1), (2000, 16384), (2000, 1 << 20)]
+    for partitions, min_bytes in shapes[:1] if suite.options.smoke else shapes:
         got = take_turns(suite, partial(run, partitions, min_bytes), "wide relay", 45)
         title = f"librdkafka over {partitions:,} partitions"
         if min_bytes > 1:

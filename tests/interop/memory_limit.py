@@ -155,6 +155,28 @@ def waiting_fetches_are_bounded(binary, scratch):
         return server.check_peak("waiting fetches")
 
 
+def a_fetch_that_outgrows_the_limit_during_its_wait_is_answered(binary, scratch):
+    topics = [f"t{n}" for n in range(100)]
+    with LimitedGyred(binary, os.path.join(scratch, "growing")) as server, contextlib.ExitStack() as stack:
+        producer, consumers = stack.enter_context(Client(server.port)), {}
+        for topic in topics:
+            calls.create_topic(producer, topic)
+        wanted = [dict(topic=topic, partitions=[dict(partition=0, partition_max_bytes=MIB)]) for topic in topics]
+        for _ in range(100):
+            consumer = stack.enter_context(Client(server.port))
+            if not (session := consumer.call("Fetch", 11, session_epoch=0, topics=wanted)["session_id"]):
+                break  # The sessions have filled their share.
+            consumer.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=MIB, session_id=session, session_epoch=1)
+            consumers[consumer.socket] = consumer
+        check(not select.select(consumers, [], [], 0.5)[0], "a fetch of resting partitions did not wait")
+        for topic in topics:
+            check_equal(producer.produce(topic, 0, wire.batch([(None, b"v")]))[0], 0, "the produce")
+        check(answered := select.select(consumers, [], [], 60)[0], "no early answer")
+        answer = Client.decode("Fetch", 11, consumers[answered[0]].receive()[1])
+        check(answer["responses"][0]["partitions"][0]["records"], "no records")
+        return server.check_peak("growing fetches")
+
+
 def idle_long_polls_do_not_hold_up_a_busy_consumer(binary, scratch):
     def wanted(topic):
         return [dict(topic=topic, partitions=[dict(partition=n, partition_max_bytes=MIB) for n in range(2_000)])]
@@ -344,6 +366,7 @@ def groups_do_not_grow_with_each_restart(binary, scratch):
 
 ALL = [every_array_of_every_api_is_bounded, large_requests_take_turns_and_keep_their_order,
        waiting_fetches_are_bounded, decompression_is_bounded, recompression_and_record_errors_are_bounded,
+       a_fetch_that_outgrows_the_limit_during_its_wait_is_answered,
        new_groups_are_refused_while_old_groups_go_on, a_directory_with_more_groups_than_memory_starts,
        groups_do_not_grow_with_each_restart, idle_long_polls_do_not_hold_up_a_busy_consumer,
        a_small_limit_lowers_the_bound_of_fetch_sessions, a_damaged_zstd_block_fills_no_uncounted_window,

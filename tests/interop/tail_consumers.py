@@ -10,6 +10,7 @@ from live_flags import metric, metrics
 from power_cut import broker
 
 BATCH = wire.batch([(b"key", b"value")])
+WAITING_BYTES = 'gyre_request_item_bytes{state="waiting"}'
 
 
 def fetch(client, session, epoch, offsets, max_wait_ms=100, min_bytes=1):
@@ -74,21 +75,41 @@ def a_consumer_without_a_session_has_only_its_news_read(binary, scratch):
 
 
 def the_resting_partitions_of_an_implicit_session_count_towards_the_memory_limit(binary, scratch):
-    waiting = 'gyre_request_item_bytes{state="waiting"}'
-    for min_bytes, item_count in (1, 150), (2, 225):
-        with (broker(binary, [os.path.join(scratch, f"implicit-memory-{min_bytes}")]) as server,
-              messages.Client(server.port) as client):
-            name = "t" * 240  # Each partition of the session has a copy.
-            calls.create_topic(client, name, 100)
-            topics = [{"topic": name, "partitions": [{"partition": index} for index in range(100)]}]
-            for _ in range(2):
-                client.call("Fetch", 11, max_wait_ms=1, min_bytes=min_bytes, topics=topics)
-            client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=min_bytes, topics=topics)
-            calls.wait_until(lambda least=item_count * 512: metric(server, waiting) >= least,
-                             "the waiting fetch to count")
+    with (broker(binary, [os.path.join(scratch, "implicit-memory")]) as server,
+          messages.Client(server.port) as client, messages.Client(server.port) as producer):
+        name = "t" * 240  # Each partition of the session has a copy.
+        calls.create_topic(client, name, 100)
+        topics = [{"topic": name, "partitions": [{"partition": index} for index in range(100)]}]
+        for _ in range(2):
+            client.call("Fetch", 11, max_wait_ms=1, min_bytes=1, topics=topics)
+        calls.wait_until(lambda: metric(server, WAITING_BYTES) == 0, "the answered fetches to end")
+        client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=1 << 20, topics=topics)
+        calls.wait_until(lambda: metric(server, WAITING_BYTES) >= 150 * 512, "the waiting fetch to count")
+        expect_growth(server, producer, name, 512)
 
 
-ALL = [a_consumer_at_the_tail_is_served_while_the_only_handler_hangs,
+def expect_growth(server, producer, topic, bytes_per_partition):
+    for index in range(3):
+        grown = metric(server, WAITING_BYTES) + bytes_per_partition
+        check_equal(producer.produce(topic, index, BATCH, acks=-1), (0, 0), "produce")
+        calls.wait_until(lambda grown=grown: metric(server, WAITING_BYTES) == grown, "the woken partition to count")
+
+
+def partitions_that_wake_in_a_clients_session_count_towards_the_memory_limit(binary, scratch):
+    with (broker(binary, [os.path.join(scratch, "woken-memory")]) as server,
+          messages.Client(server.port) as client, messages.Client(server.port) as producer):
+        calls.create_topic(client, "t", 4)
+        session, _ = fetch(client, 0, 0, dict.fromkeys(range(4), 0), max_wait_ms=0)
+        client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=4 * len(BATCH), session_id=session, session_epoch=1,
+                     topics=[{"topic": "t", "partitions": [{"partition": 3, "partition_max_bytes": 1 << 20}]}])
+        calls.wait_until(lambda: metric(server, WAITING_BYTES) > 0, "the waiting fetch to count")
+        expect_growth(server, producer, "t", 2 * 512)
+        check_equal(producer.produce("t", 3, BATCH, acks=-1), (0, 0), "produce")
+        calls.wait_until(lambda: metric(server, WAITING_BYTES) == 0, "the fetch to end")
+
+
+ALL = [partitions_that_wake_in_a_clients_session_count_towards_the_memory_limit,
+       a_consumer_at_the_tail_is_served_while_the_only_handler_hangs,
        no_network_thread_reads_a_file_while_descriptors_are_short,
        a_consumer_without_a_session_has_only_its_news_read,
        the_resting_partitions_of_an_implicit_session_count_towards_the_memory_limit]

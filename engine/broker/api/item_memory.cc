@@ -111,13 +111,14 @@ bool ItemMemory::TryWait(int64_t bytes, ItemLease& lease) {
   const int64_t max_bytes =
       limits_.waiting_bytes - (bytes <= kSmallBytes ? 0 : limits_.waiting_bytes / 4);
   if (bytes <= max_bytes) {
-    if (waiting_bytes_.fetch_add(bytes, std::memory_order_relaxed) <= max_bytes - bytes) {
-      Release(lease);
+    const int64_t added = bytes - lease.waiting_bytes_;
+    if (waiting_bytes_.fetch_add(added, std::memory_order_relaxed) <= max_bytes - added) {
+      ReleaseRunning(std::exchange(lease.running_bytes_, 0), /*was_used=*/true);
       lease.memory_ = this;
       lease.waiting_bytes_ = bytes;
       return true;
     }
-    waiting_bytes_.fetch_sub(bytes, std::memory_order_relaxed);
+    waiting_bytes_.fetch_sub(added, std::memory_order_relaxed);
   }
   refused_wait_count_.fetch_add(1, std::memory_order_relaxed);
   GYRE_LOG_EVERY(WARNING, 60)

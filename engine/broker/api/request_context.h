@@ -122,6 +122,7 @@ class RequestContext {
   }
   // Precedes a wait for a time that the client chooses, during which the request keeps `item_count`
   // items. False: there is no room, so the handler answers now, and the connection pauses briefly.
+  // A request that grows during its wait calls again with the new sum.
   bool TryWait(size_t item_count, int64_t wait_ms);
   // The decoded request is gone, and the answer does not depend on its size.
   void ReleaseItems() { lease_ = ItemLease(); }

@@ -17,6 +17,7 @@ void PartitionWatch::Arm(PartitionWatchList& list) {
     Disarm();
     list_ = RefPtr<PartitionWatchList>(&list);
   }
+  is_unchanged_ = true;
   MutexLock lock(list.mutex_);
   if (!IntrusiveListNode<PartitionWatchList>::linked()) list.armed_.PushBack(this);
 }
@@ -37,7 +38,10 @@ bool PartitionWatcher::AddFired(PartitionWatch& watch) {
 bool PartitionWatcher::TakeFired(absl::FunctionRef<void(PartitionWatch&)> visit) {
   MutexLock lock(mutex_);
   const bool has_fired = !fired_.empty();
-  while (PartitionWatch* watch = fired_.PopFront()) visit(*watch);
+  while (PartitionWatch* watch = fired_.PopFront()) {
+    watch->is_unchanged_ = false;
+    visit(*watch);
+  }
   return has_fired;
 }
 

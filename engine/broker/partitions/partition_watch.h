@@ -33,14 +33,18 @@ class PartitionWatch : public IntrusiveListNode<PartitionWatchList>,
   // The next change of the list's partition fires the watch. Arm before reading the partition.
   void Arm(PartitionWatchList& list);
   bool was_ever_armed() const { return static_cast<bool>(list_); }
+  // True from Arm until the reader takes the watch as fired.
+  bool is_unchanged() const { return is_unchanged_; }
 
  private:
+  friend class PartitionWatcher;
   friend class PartitionWatchList;
 
   void Disarm();
 
   PartitionWatcher& watcher_;
   RefPtr<PartitionWatchList> list_;
+  bool is_unchanged_ = false;
 };
 
 // The fired watches of one reader.

@@ -137,17 +137,16 @@ void FetchOperation::Start() {
 }
 
 bool FetchOperation::TryWait() {
-  if (may_wait_) return true;
   size_t item_count = partition_count_;
   if (has_implicit_session()) {
     item_count = static_cast<size_t>(
         std::max(session_->partition_count(), session_->size_bytes() / kSessionBytesPerItem));
-    // Partitions that wake one by one get a TopicState each. Those take less than the session,
-    // which has at most half of the items' bytes.
-    if (!is_content_with_one_batch()) item_count += item_count / 2;
   }
-  may_wait_ = context_.TryWait(topics_.size() + item_count, max_wait_ms_);
-  return may_wait_;
+  item_count += topics_.size();
+  if (item_count != waiting_item_count_ && !context_.TryWait(item_count, max_wait_ms_))
+    return false;
+  waiting_item_count_ = item_count;
+  return true;
 }
 
 std::vector<WatchKey> FetchOperation::WatchKeys() const {
@@ -188,8 +187,9 @@ void FetchOperation::ReadEach() {
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;
       const bool is_full = cold_limit.IsReached() && ready_bytes_ >= min_bytes_;
-      const int64_t max_bytes = is_full ? 0 : std::min(state.max_bytes, max_bytes_ - read_bytes_);
-      Read(state, std::max<int64_t>(max_bytes, 0), first_data);
+      const int64_t max_bytes =
+          is_full ? 0 : std::clamp<int64_t>(max_bytes_ - read_bytes_, 0, state.max_bytes);
+      if (!IsUpToDate(state, max_bytes)) Read(state, max_bytes, first_data);
       read_bytes_ += state.slice.size_bytes;
       ready_bytes_ += state.ready_bytes;
       must_tell_ |= state.must_tell || HasUrgentError(state);
@@ -198,6 +198,12 @@ void FetchOperation::ReadEach() {
       if (max_bytes > 0) cold_limit.OnRead(state.slice.size_bytes, has_more);
     }
   }
+}
+
+bool FetchOperation::IsUpToDate(const PartitionState& state, int64_t max_bytes) {
+  if (!state.is_complete || state.watch == nullptr || !state.watch->is_unchanged()) return false;
+  // A handler's read has not pinned the file, which a processor's answer needs.
+  return state.slice.size_bytes == 0 || (state.slice.size_bytes <= max_bytes && MayBlock());
 }
 
 bool FetchOperation::HasUrgentError(const PartitionState& state) const {
@@ -210,7 +216,7 @@ bool FetchOperation::HasUrgentError(const PartitionState& state) const {
 }
 
 void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one_batch) {
-  state.has_diverged = state.must_tell = state.may_rest = false;
+  state.has_diverged = state.must_tell = state.may_rest = state.is_complete = false;
   state.preferred_replica = NearestReplica::kNone;
   state.slice = FileSlice();
   state.ready_bytes = 0;
@@ -291,6 +297,8 @@ void FetchOperation::ReadForConsumer(PartitionState& state, int64_t max_bytes, b
   if (!needs_read_ && state.error == ErrorCode::kNone &&
       Offset(state.next_offset) >= state.high_watermark) {
     log.OnReaderAtEnd();
+    // No watch reports a change of the nearest replica.
+    state.is_complete = !nearest_.has_candidates();
   }
 }
 

@@ -87,6 +87,8 @@ class FetchOperation final : public DelayedOperation {
     int64_t ready_bytes = 0;
     // The result is worth an answer however few bytes there are.
     bool must_tell = false;
+    // A consumer's read reached the end, so only a change of the partition can add to the result.
+    bool is_complete = false;
 
     // A partition that the client may not read counts as unknown.
     bool is_unknown() const {
@@ -115,6 +117,8 @@ class FetchOperation final : public DelayedOperation {
   // Sets needs_read_ to whether the thread must not block and the read would have to.
   void ReadAll();
   void ReadEach();
+  // Whether another read would only repeat the latest result.
+  static bool IsUpToDate(const PartitionState& state, int64_t max_bytes);
   void Read(PartitionState& state, int64_t max_bytes, bool min_one_batch);
   void ReadForConsumer(PartitionState& state, int64_t max_bytes, bool min_one_batch);
   void ReadForFollower(const FollowerFetch& follower, PartitionState& state, int64_t max_bytes,
@@ -135,7 +139,7 @@ class FetchOperation final : public DelayedOperation {
   // PartitionLog::TryRead below the last stable offset, which also fills `state.aborted`.
   static std::optional<ReadResult> TryReadCommitted(PartitionState& state, int64_t max_bytes,
                                                     bool min_one_batch);
-  // False: the memory limit has no room for the wait.
+  // False: the memory limit has no room for the wait, or for the partitions that have woken in it.
   bool TryWait();
   std::vector<WatchKey> WatchKeys() const;
   bool HasNewData() const;
@@ -169,8 +173,8 @@ class FetchOperation final : public DelayedOperation {
   size_t found_count_ = 0;  // of the partitions, those that are here
   // A partition that vanishes during the wait is urgent, also one that was resting.
   bool has_lost_partition_ = false;
-  bool may_wait_ = false;
-  bool needs_read_ = true;  // The results of the latest read are incomplete.
+  std::optional<size_t> waiting_item_count_;  // for which the memory limit has given room
+  bool needs_read_ = true;                    // The results of the latest read are incomplete.
   // Sums of the latest read.
   int64_t read_bytes_ = 0;
   int64_t ready_bytes_ = 0;

@@ -170,6 +170,47 @@ TEST_F(ImplicitFetchTest, TheDeadlineBringsRecordsThatFallShortOfMinBytes) {
   EXPECT_EQ(waiting->bytes(), FetchWithoutSession());
 }
 
+TEST_F(ImplicitFetchTest, AWakeUpReadsOnlyThePartitionsThatHaveChanged) {
+  request_.min_bytes = 1 << 20;
+  const auto waiting = Send(request_, version_);
+  // The segment forgets where its older runs begin, so a read of them has to search the file.
+  for (int i = 0; i < 50; ++i) Append("a", 3);
+  disk.InjectFault(
+      {.operation = Fault::Operation::kRead, .permanent = true, .path_contains = "a-3"});
+  Append("b", 5);
+  EXPECT_FALSE(waiting->answered());
+  Append("a", 3);
+  disk.ClearFaults();
+  EXPECT_TRUE(waiting->answered());
+}
+
+TEST_F(ImplicitFetchTest, AnEarlierPartitionTakesTheRoomOfRecordsThatWereReadAlready) {
+  request_.min_bytes = request_.max_bytes = 4 * static_cast<int32_t>(MakeBatch("a0").size()) - 1;
+  const auto waiting = Send(request_, version_);
+  for (const int32_t index : {1, 2, 2, 1}) Append("a", index);
+  ASSERT_TRUE(waiting->answered());
+  EXPECT_EQ(waiting->bytes(), FetchWithoutSession());
+}
+
+TEST_F(ImplicitFetchTest, RandomChangesDuringTheWaitGiveTheBytesOfAFetchWithoutASession) {
+  request_.min_bytes = 1 << 20;
+  Random random(1);
+  for (int step = 0; step < 100; ++step) {
+    NameAll();
+    const auto waiting = Send(request_, version_);
+    for (uint64_t left = random.Below(10); left > 0 && !waiting->answered(); --left) {
+      const auto index = static_cast<int32_t>(random.Below(4));
+      if (random.Below(5) == 0) {
+        Call(proto::DeleteRecordsRequest{.topics = {{"a", {{index, -1}}}}}, 2);
+      } else {
+        Append("a", index, random.Below(2) == 0 ? int16_t{1} : int16_t{-1});
+      }
+    }
+    AdvanceMs(2 * int64_t{kWaitMs});
+    ASSERT_EQ(waiting->bytes(), FetchWithoutSession()) << "step " << step;
+  }
+}
+
 TEST_F(ImplicitFetchTest, AHugeFetchGetsNoSession) {
   for (int32_t i = kPartitionsPerTopic; i < 10'000; ++i) {
     request_.topics[0].partitions.push_back({.partition = i});
