@@ -146,18 +146,20 @@ def unacknowledged_records_are_read_to_the_end(load, server):
 
 
 def requests_that_the_broker_never_took_are_told(load, server):
+    # All records linger, and leave at the end in one request that is larger than the sockets' buffers.
     process = subprocess.Popen(
         load.command(server.port, "--workload=produce", "--topic=unsent", "--acks=0", "--noverify", "--warmup=0",
-                     "--rate=5000", "--duration=5s", "--drain=100ms", "--progress=off"),
+                     "--rate=100", "--record_size=32000", "--batch_bytes=30000000", "--partitions=1", "--linger=1m",
+                     "--duration=5s", "--drain=1s", "--progress=on"),
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     try:
-        await_records(server, process, 1)
+        check(any(b"% measure" in line for line in process.stdout), "the run did not begin")
         pause(server.process)
         out = process.communicate(timeout=60)[0].decode()
     finally:
         server.process.send_signal(signal.SIGCONT)
         process.kill()
-    check("a longer --drain" in out, out)
+    check("a longer --drain" in out and "never answered" not in out, out)
 
 
 def consumes_what_was_produced(load, server):

@@ -207,7 +207,10 @@ void KafkaLoad::UpdateDone(int64_t now_ns) {
 }
 
 void KafkaLoad::LetGo() {
-  for (const IndexedProducer& each : producers_) each.producer->LetGo();
+  for (const IndexedProducer& each : producers_) {
+    was_drained_ &= each.producer->drained();
+    each.producer->LetGo();
+  }
   for (const auto& consumer : consumers_) consumer->LetGo();
   for (const auto& each : memberships_) each->LetGo();
   if (client_ != nullptr) client_->LetGo();
@@ -217,12 +220,12 @@ void KafkaLoad::Collect(PartResult* result) {
   constexpr char kUnsentNote[] =
       "acks=0: the run ended before the broker took the last requests; a longer --drain waits for "
       "them";
+  if (part_.options.acks == 0 && !was_drained_ &&
+      std::ranges::count(result->notes, kUnsentNote) == 0) {
+    result->notes.emplace_back(kUnsentNote);
+  }
   for (const IndexedProducer& each : producers_) {
     result->unanswered += each.producer->unanswered_count();
-    if (part_.options.acks == 0 && !each.producer->drained() &&
-        std::ranges::count(result->notes, kUnsentNote) == 0) {
-      result->notes.emplace_back(kUnsentNote);
-    }
     result->sent_again += each.producer->sent_again_count();
     result->lost_connections.Add(each.producer->lost_connections());
     result->checks.reordered += each.producer->bad_offset_count();

@@ -55,7 +55,8 @@ class KafkaLoad final : public ClientLoad {
   ReadProgress read_progress_;                            // after the last write
   size_t next_producer_ = 0;
   bool writing_ = false;
-  bool done_ = false;  // with producing and consuming; members may still have to leave
+  bool was_drained_ = true;  // when LetGo closed the producers' channels
+  bool done_ = false;        // with producing and consuming; members may still have to leave
   int64_t opened_ns_ = 0;
   absl::Status first_failure_;
 };
