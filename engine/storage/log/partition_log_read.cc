@@ -286,6 +286,7 @@ TimestampResult PartitionLog::OffsetForTimestamp(int64_t timestamp,
       const absl::StatusOr<LogSegment::Batch> found =
           segment->FindBatchByTimestamp(timestamp, from_offset, extent.size_bytes);
       if (absl::IsOutOfRange(found.status())) break;
+      if (found.ok() && found->base_offset >= upper_bound_offset) return result;
       const absl::Status status =
           found.ok() ? FindRecord(*segment, *found, timestamp, from_offset, &result)
                      : found.status();
