@@ -86,7 +86,7 @@ absl::string_view GzipStream::TryExpandWholeMember(absl::Span<char> room) {
   if (libdeflate_gzip_decompress_ex(libdeflate_, input_.data(), input_.size(), room.data(),
                                     room.size(), &consumed, &produced) != LIBDEFLATE_SUCCESS) {
     // The attempt may have filled the room, and so may zlib before it finds the damage.
-    CodecScope::TryExpand(std::ssize(room));
+    CodecScope::TryExpand(2 * std::ssize(room));
     return {};
   }
   input_.remove_prefix(consumed);

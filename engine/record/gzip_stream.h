@@ -37,7 +37,8 @@ class GzipStream {
   bool is_read_by_all() const { return is_read_by_all_; }
 
  private:
-  // Empty when the member is left to zlib, which also names any damage.
+  // The member's content. A failure gives none, and leaves the member to zlib, which names the
+  // damage.
   absl::string_view TryExpandWholeMember(absl::Span<char> room);
   bool TryBeginMember();
 

@@ -96,7 +96,8 @@ TEST_F(GzipStreamTest, DamagedStreamsAreReadAsZlibReadsThem) {
     }
   }
   EXPECT_GT(counts[GzipReaders::kNone], 0);
-  EXPECT_GT(counts[GzipReaders::kOnlyLibdeflate], 0);
+  EXPECT_GT(counts[GzipReaders::kOnlyLibdeflate], 0)
+      << "libdeflate has become stricter; see whether decision 0084 still holds";
   EXPECT_GT(counts[GzipReaders::kZlib], 0);
 }
 
