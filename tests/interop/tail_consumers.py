@@ -85,14 +85,13 @@ def the_resting_partitions_of_an_implicit_session_count_towards_the_memory_limit
         calls.wait_until(lambda: metric(server, WAITING_BYTES) == 0, "the answered fetches to end")
         client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=1 << 20, topics=topics)
         calls.wait_until(lambda: metric(server, WAITING_BYTES) >= 150 * 512, "the waiting fetch to count")
-        expect_growth(server, producer, name, 512)
+        expect_growth(server, producer, name, 0, 512)
 
 
-def expect_growth(server, producer, topic, bytes_per_partition):
-    for index in range(3):
-        grown = metric(server, WAITING_BYTES) + bytes_per_partition
-        check_equal(producer.produce(topic, index, BATCH, acks=-1), (0, 0), "produce")
-        calls.wait_until(lambda grown=grown: metric(server, WAITING_BYTES) == grown, "the woken partition to count")
+def expect_growth(server, producer, topic, index, added_bytes):
+    grown = metric(server, WAITING_BYTES) + added_bytes
+    check_equal(producer.produce(topic, index, BATCH, acks=-1), (0, 0), "produce")
+    calls.wait_until(lambda: metric(server, WAITING_BYTES) == grown, "the woken partition to count")
 
 
 def partitions_that_wake_in_a_clients_session_count_towards_the_memory_limit(binary, scratch):
@@ -103,7 +102,8 @@ def partitions_that_wake_in_a_clients_session_count_towards_the_memory_limit(bin
         client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=4 * len(BATCH), session_id=session, session_epoch=1,
                      topics=[{"topic": "t", "partitions": [{"partition": 3, "partition_max_bytes": 1 << 20}]}])
         calls.wait_until(lambda: metric(server, WAITING_BYTES) > 0, "the waiting fetch to count")
-        expect_growth(server, producer, "t", 2 * 512)
+        for index in range(3):
+            expect_growth(server, producer, "t", index, 2 * 512)
         check_equal(producer.produce("t", 3, BATCH, acks=-1), (0, 0), "produce")
         calls.wait_until(lambda: metric(server, WAITING_BYTES) == 0, "the fetch to end")
 

@@ -137,12 +137,14 @@ void FetchOperation::Start() {
 }
 
 bool FetchOperation::TryWait() {
-  size_t item_count = partition_count_;
+  size_t item_count = topics_.size() + partition_count_;
   if (has_implicit_session()) {
     item_count = static_cast<size_t>(
         std::max(session_->partition_count(), session_->size_bytes() / kSessionBytesPerItem));
+    // Partitions that wake one by one get a TopicState each, which is smaller than their entry in
+    // the session.
+    item_count += (topics_.size() + 1) / 2;
   }
-  item_count += topics_.size();
   if (item_count != waiting_item_count_ && !context_.TryWait(item_count, max_wait_ms_))
     return false;
   waiting_item_count_ = item_count;
@@ -201,7 +203,8 @@ void FetchOperation::ReadEach() {
 }
 
 bool FetchOperation::IsUpToDate(const PartitionState& state, int64_t max_bytes) {
-  if (!state.is_complete || state.watch == nullptr || !state.watch->is_unchanged()) return false;
+  if (!state.has_reached_end || state.watch == nullptr || !state.watch->is_unchanged())
+    return false;
   // A handler's read has not pinned the file, which a processor's answer needs.
   return state.slice.size_bytes == 0 || (state.slice.size_bytes <= max_bytes && MayBlock());
 }
@@ -216,7 +219,7 @@ bool FetchOperation::HasUrgentError(const PartitionState& state) const {
 }
 
 void FetchOperation::Read(PartitionState& state, int64_t max_bytes, bool min_one_batch) {
-  state.has_diverged = state.must_tell = state.may_rest = state.is_complete = false;
+  state.has_diverged = state.must_tell = state.may_rest = state.has_reached_end = false;
   state.preferred_replica = NearestReplica::kNone;
   state.slice = FileSlice();
   state.ready_bytes = 0;
@@ -298,7 +301,7 @@ void FetchOperation::ReadForConsumer(PartitionState& state, int64_t max_bytes, b
       Offset(state.next_offset) >= state.high_watermark) {
     log.OnReaderAtEnd();
     // No watch reports a change of the nearest replica.
-    state.is_complete = !nearest_.has_candidates();
+    state.has_reached_end = !nearest_.has_candidates();
   }
 }
 

@@ -88,7 +88,7 @@ class FetchOperation final : public DelayedOperation {
     // The result is worth an answer however few bytes there are.
     bool must_tell = false;
     // A consumer's read reached the end, so only a change of the partition can add to the result.
-    bool is_complete = false;
+    bool has_reached_end = false;
 
     // A partition that the client may not read counts as unknown.
     bool is_unknown() const {
