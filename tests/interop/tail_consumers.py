@@ -108,7 +108,22 @@ def partitions_that_wake_in_a_clients_session_count_towards_the_memory_limit(bin
         calls.wait_until(lambda: metric(server, WAITING_BYTES) == 0, "the fetch to end")
 
 
-ALL = [partitions_that_wake_in_a_clients_session_count_towards_the_memory_limit,
+def a_waiting_fetch_answers_from_the_segments_that_compaction_has_left(binary, scratch):
+    with (broker(binary, [os.path.join(scratch, "compacted-wait")], "--log_cleaner_backoff_ms=300") as server,
+          messages.Client(server.port) as client, messages.Client(server.port) as producer):
+        calls.create_topic(client, "t", 2, {"cleanup.policy": "compact", "max.compaction.lag.ms": "500"})
+        session, _ = fetch(client, 0, 0, {0: 0, 1: 0}, max_wait_ms=0)
+        client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=1000, session_id=session, session_epoch=1)
+        check_equal(producer.produce("t", 0, wire.batch([(b"key", b"older"), (b"key", b"newer")]))[0], 0, "produce")
+        calls.wait_until(lambda: calls.stored_values(server.port, "t")[0] == ["newer"], "the compaction")
+        check_equal(producer.produce("t", 1, wire.batch([(b"key", bytes(1000))]))[0], 0, "produce")
+        answer = client.decode("Fetch", 11, client.receive()[1])
+        records = answer["responses"][0]["partitions"][0]["records"]
+        check(b"newer" in records and b"older" not in records, f"the records are {records}")
+
+
+ALL = [a_waiting_fetch_answers_from_the_segments_that_compaction_has_left,
+       partitions_that_wake_in_a_clients_session_count_towards_the_memory_limit,
        a_consumer_at_the_tail_is_served_while_the_only_handler_hangs,
        no_network_thread_reads_a_file_while_descriptors_are_short,
        a_consumer_without_a_session_has_only_its_news_read,

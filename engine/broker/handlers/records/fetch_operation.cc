@@ -191,7 +191,8 @@ void FetchOperation::ReadEach() {
       const bool is_full = cold_limit.IsReached() && ready_bytes_ >= min_bytes_;
       const int64_t max_bytes =
           is_full ? 0 : std::clamp<int64_t>(max_bytes_ - read_bytes_, 0, state.max_bytes);
-      if (!IsUpToDate(state, max_bytes)) Read(state, max_bytes, first_data);
+      state.is_kept = IsUpToDate(state, max_bytes);
+      if (!state.is_kept) Read(state, max_bytes, first_data);
       read_bytes_ += state.slice.size_bytes;
       ready_bytes_ += state.ready_bytes;
       must_tell_ |= state.must_tell || HasUrgentError(state);
@@ -207,6 +208,18 @@ bool FetchOperation::IsUpToDate(const PartitionState& state, int64_t max_bytes) 
     return false;
   // A handler's read has not pinned the file, which a processor's answer needs.
   return state.slice.size_bytes == 0 || (state.slice.size_bytes <= max_bytes && MayBlock());
+}
+
+void FetchOperation::RereadKeptSlices() {
+  bool has_any = false;
+  for (TopicState& topic : topics_) {
+    for (PartitionState& state : topic.partitions) {
+      if (!state.is_kept || state.slice.size_bytes == 0) continue;
+      state.has_reached_end = false;
+      has_any = true;
+    }
+  }
+  if (has_any) ReadAll();
 }
 
 bool FetchOperation::HasUrgentError(const PartitionState& state) const {
@@ -387,6 +400,7 @@ void FetchOperation::OnComplete() {
     if (session_ != nullptr) TakeSessionChanges();
     ReadAll();
   }
+  RereadKeptSlices();
   Answer();
 }
 

@@ -89,6 +89,7 @@ class FetchOperation final : public DelayedOperation {
     bool must_tell = false;
     // A consumer's read reached the end, so only a change of the partition can add to the result.
     bool has_reached_end = false;
+    bool is_kept = false;  // The latest pass did not read the partition again.
 
     // A partition that the client may not read counts as unknown.
     bool is_unknown() const {
@@ -117,8 +118,10 @@ class FetchOperation final : public DelayedOperation {
   // Sets needs_read_ to whether the thread must not block and the read would have to.
   void ReadAll();
   void ReadEach();
-  // Whether another read would only repeat the latest result.
+  // Whether another read could add nothing to the latest result.
   static bool IsUpToDate(const PartitionState& state, int64_t max_bytes);
+  // Compaction and a move between directories replace a slice's file, and fire no watch.
+  void RereadKeptSlices();
   void Read(PartitionState& state, int64_t max_bytes, bool min_one_batch);
   void ReadForConsumer(PartitionState& state, int64_t max_bytes, bool min_one_batch);
   void ReadForFollower(const FollowerFetch& follower, PartitionState& state, int64_t max_bytes,
