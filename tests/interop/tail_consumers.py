@@ -77,20 +77,22 @@ def a_consumer_without_a_session_has_only_its_news_read(binary, scratch):
 def the_resting_partitions_of_an_implicit_session_count_towards_the_memory_limit(binary, scratch):
     with (broker(binary, [os.path.join(scratch, "implicit-memory")]) as server,
           messages.Client(server.port) as client, messages.Client(server.port) as producer):
-        name = "t" * 240  # Each partition of the session has a copy.
-        calls.create_topic(client, name, 100)
-        topics = [{"topic": name, "partitions": [{"partition": index} for index in range(100)]}]
+        names = [letter * 240 for letter in "abcd"]  # Each partition of the session has a copy.
+        for name in names:
+            calls.create_topic(client, name, 25)
+        topics = [{"topic": name, "partitions": [{"partition": index} for index in range(25)]} for name in names]
         for _ in range(2):
             client.call("Fetch", 11, max_wait_ms=1, min_bytes=1, topics=topics)
         calls.wait_until(lambda: metric(server, WAITING_BYTES) == 0, "the answered fetches to end")
         client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=1 << 20, topics=topics)
         calls.wait_until(lambda: metric(server, WAITING_BYTES) >= 150 * 512, "the waiting fetch to count")
-        expect_growth(server, producer, name, 0, 512)
+        expect_growth(server, producer, names, 0, 4 * 256)
 
 
-def expect_growth(server, producer, topic, index, added_bytes):
+def expect_growth(server, producer, topics, index, added_bytes):
     grown = metric(server, WAITING_BYTES) + added_bytes
-    check_equal(producer.produce(topic, index, BATCH, acks=-1), (0, 0), "produce")
+    for topic in topics:
+        check_equal(producer.produce(topic, index, BATCH, acks=-1), (0, 0), "produce")
     calls.wait_until(lambda: metric(server, WAITING_BYTES) == grown, "the woken partition to count")
 
 
@@ -103,7 +105,7 @@ def partitions_that_wake_in_a_clients_session_count_towards_the_memory_limit(bin
                      topics=[{"topic": "t", "partitions": [{"partition": 3, "partition_max_bytes": 1 << 20}]}])
         calls.wait_until(lambda: metric(server, WAITING_BYTES) > 0, "the waiting fetch to count")
         for index in range(3):
-            expect_growth(server, producer, "t", index, 2 * 512)
+            expect_growth(server, producer, ["t"], index, 2 * 512)
         check_equal(producer.produce("t", 3, BATCH, acks=-1), (0, 0), "produce")
         calls.wait_until(lambda: metric(server, WAITING_BYTES) == 0, "the fetch to end")
 

@@ -72,7 +72,7 @@ TEST_F(GzipStreamTest, TheLimitsHoldForAMemberInOnePiece) {
       absl::IsResourceExhausted(Decompress(Codec::kGzip, member_, size_bytes - 1).status()));
   std::string damaged = member_;
   damaged[damaged.size() - 8] ^= 1;
-  const CodecScope scope(nullptr, size_bytes);
+  const CodecScope scope(nullptr, 2 * size_bytes);
   EXPECT_EQ(FirstChunkBytes(damaged), size_t{0});
   EXPECT_FALSE(CodecScope::TryExpand(1));
 }

@@ -72,6 +72,16 @@ TEST(LogStartTest, TheLargestTimestampOfAWholeLogTakesOneSearch) {
   EXPECT_EQ(f.log->OffsetOfMaxTimestamp(3).offset, 1);
 }
 
+TEST(LogStartTest, ASearchByTimeOpensNoBatchBeyondItsBound) {
+  LogFixture f;
+  f.Create();
+  for (const int64_t timestamp : {5, 9}) f.Add(BatchBuilder().Add(timestamp, "k", "v").Build());
+  f.disk.InjectFault({.operation = Fault::Operation::kRead, .nth = 2, .permanent = true});
+  const TimestampResult found = f.log->OffsetForTimestamp(9, /*upper_bound_offset=*/1);
+  EXPECT_EQ(found.error, ErrorCode::kNone);
+  EXPECT_EQ(found.offset, -1);
+}
+
 TEST(LogStartTest, TheLargestTimestampIsFoundBetweenAnyStartAndBound) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);

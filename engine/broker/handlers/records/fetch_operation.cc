@@ -203,11 +203,12 @@ void FetchOperation::ReadEach() {
   }
 }
 
-bool FetchOperation::IsUpToDate(const PartitionState& state, int64_t max_bytes) {
+bool FetchOperation::IsUpToDate(const PartitionState& state, int64_t max_bytes) const {
   if (!state.has_reached_end || state.watch == nullptr || !state.watch->is_unchanged())
     return false;
-  // A handler's read has not pinned the file, which a processor's answer needs.
-  return state.slice.size_bytes == 0 || (state.slice.size_bytes <= max_bytes && MayBlock());
+  if (state.slice.size_bytes == 0) return true;
+  // Kept records cost the answer another pass, which may block and only pays after a longer wait.
+  return state.slice.size_bytes <= max_bytes && !is_content_with_one_batch() && MayBlock();
 }
 
 void FetchOperation::RereadKeptSlices() {

@@ -119,7 +119,7 @@ class FetchOperation final : public DelayedOperation {
   void ReadAll();
   void ReadEach();
   // Whether another read could add nothing to the latest result.
-  static bool IsUpToDate(const PartitionState& state, int64_t max_bytes);
+  bool IsUpToDate(const PartitionState& state, int64_t max_bytes) const;
   // Compaction and a move between directories replace a slice's file, and fire no watch.
   void RereadKeptSlices();
   void Read(PartitionState& state, int64_t max_bytes, bool min_one_batch);
