@@ -60,10 +60,11 @@ class Trio(Broker):
         return [broker.pid for broker in self.cluster.brokers]
 
     @contextlib.contextmanager
-    def topic(self, partitions: int = 1, replica_count: int = len(IDS)) -> Iterator[str]:
+    def topic(self, partitions: int = 1, replica_count: int = len(IDS), *,
+              configs: dict[str, str] | None = None) -> Iterator[str]:
         name = f"bench-{os.getpid()}-{next(_topic_numbers)}"
         replicas = [[IDS[(first + each) % len(IDS)] for each in range(replica_count)] for first in range(partitions)]
-        self.cluster.create_topic(name, replicas, TOPIC_CONFIGS)
+        self.cluster.create_topic(name, replicas, TOPIC_CONFIGS | (configs or {}))
         try:
             yield name
         finally:

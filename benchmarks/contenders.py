@@ -53,11 +53,11 @@ class Broker:
         return []
 
     @contextlib.contextmanager
-    def topic(self, partitions: int = 1) -> Iterator[str]:
+    def topic(self, partitions: int = 1, *, configs: dict[str, str] | None = None) -> Iterator[str]:
         """A new topic. Its deletion is awaited, so that the next run has the core to itself."""
         name = f"bench-{os.getpid()}-{next(_topic_numbers)}"
         with Client(self.port) as client:
-            calls.create_topic(client, name, partitions, {"file.delete.delay.ms": "0"})
+            calls.create_topic(client, name, partitions, {"file.delete.delay.ms": "0"} | (configs or {}))
             try:
                 yield name
             finally:

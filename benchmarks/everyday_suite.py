@@ -2,10 +2,7 @@
 import contextlib
 import json
 import os
-import random
-import select
 import subprocess
-import time
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from pathlib import Path
@@ -17,10 +14,6 @@ from file_suite import scratch
 from group_load import cpu_seconds
 from harness import CLIENT_CORE, SERVER_CORE, Suite, accounted, pinned, significant
 from java_clients import java_clients
-
-# The modules above have put tests/interop on the path.
-import calls
-from messages import Client
 
 CPU_TARGETS = {4: 1 / 3, 32: 1 / 3, 200: 1 / 2, 2000: 1 / 2}  # By partitions, as a share of Kafka's CPU.
 LOAD_BYTES_PER_SECOND = 10_000 * 1024
@@ -250,68 +243,7 @@ def everyday_journal(suite: Suite) -> None:
     add_disk_rows(suite, title, got)
 
 
-def write_events(path: Path) -> None:
-    """Lines of JSON of about 1 KiB, whose names repeat and whose values differ, as an application's events do."""
-    chance = random.Random(1)
-    with path.open("w") as file:
-        for _ in range(5000):
-            items = [{"sku": f"SKU-{chance.randrange(10**5):05}", "quantity": chance.randrange(1, 9),
-                      "price_cents": chance.randrange(10**4), "currency": "EUR",
-                      "state": chance.choice(["reserved", "packed", "shipped"])} for _ in range(9)]
-            print(json.dumps({"order": f"{chance.getrandbits(128):032x}", "customer": chance.randrange(10**6),
-                              "time_ms": 1_700_000_000_000 + chance.randrange(10**9), "items": items}), file=file)
-
-
-def run_producer_performance(suite: Suite, records: int, arguments: list[str], broker: Broker, topic: str,
-                             count_stored: Callable[[], int]) -> Result:
-    began, cpu = time.monotonic(), serving_cpu_seconds(broker)
-    java_clients(suite).producer_performance(broker.port, topic, records, arguments)
-    seconds = time.monotonic() - began
-    broker.await_quiet()
-    cpu = serving_cpu_seconds(broker) - cpu
-    # The tool only prints the sends that failed.
-    if (stored := count_stored()) != records:
-        raise RuntimeError(f"the broker has {stored} of ProducerPerformance's {records} records")
-    return {"operations": records, "bytes": 0, "seconds": seconds, "server_cpu_us": cpu * 1e6}
-
-
-def produce_to_broker(run: Callable[..., Result], broker: Broker) -> Result:
-    with broker.topic(32) as topic, Client(broker.port) as client:
-        return run(broker, topic, lambda: sum(calls.end_offsets(client, topic, 32).values()))
-
-
-def produce_to_bare_loop(run: Callable[..., Result], suite: Suite) -> Result:
-    with suite.peer("produce_loop", directory=suite.options.scratch, partitions=32) as loop:
-        def count_stored() -> int:
-            has_printed = select.select([loop.process.stdout], [], [], 30)[0]
-            return int(has_printed and loop.process.stdout.readline() or 0)
-
-        return run(Broker(loop.port, loop.pid, None), "any", count_stored)
-
-
-def producer_performance(suite: Suite) -> None:
-    """What does Kafka's ProducerPerformance cost, unthrottled and at its defaults, over 32 partitions?"""
-    java_clients(suite)
-    contenders = brokers(suite, suite.options.everyday_brokers)
-    with scratch(suite) as directory:
-        write_events(events := Path(directory, "events.json"))
-        loads = {"plain": ["--record-size", "1024"]}
-        for codec in "zstd", "gzip":
-            loads[codec] = ["--payload-file", str(events), "--command-property", f"compression.type={codec}"]
-        for title, arguments in loads.items():
-            run = partial(run_producer_performance, suite, size(suite, 1000, 150_000, 500_000), arguments)
-            warm_at = time.monotonic() + size(suite, 0, 25, 60)
-            while "kafka" in contenders and time.monotonic() < warm_at:
-                produce_to_broker(run, contenders["kafka"])
-            turns = {name: partial(produce_to_broker, run, broker) for name, broker in contenders.items()}
-            turns[BARE_LOOP] = partial(produce_to_bare_loop, run, suite)
-            got = suite.rounds({name: partial(accounted, turn) for name, turn in turns.items()})
-            add_rows(suite, f"ProducerPerformance, {title}", CPU_PER_RECORD, got, kafka=1 / 2)
-            add_bare_loop_rows(suite, f"ProducerPerformance, {title}", got)
-
-
 # The largest shape comes last, because a broker may go on removing its partitions for a while.
 EVERYDAY = {**{f"everyday_{partitions}": shape(partitions) for partitions in (4, 32, 200)},
             "everyday_epoll": everyday_epoll, "everyday_limited": everyday_limited,
             "everyday_journal": everyday_journal, "everyday_2000": shape(2000)}
-BENCHMARKS = {"producer_performance": producer_performance, **EVERYDAY}
