@@ -102,6 +102,19 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "compressor",
+    srcs = ["compressor.cc"],
+    hdrs = ["compressor.h"],
+    deps = [
+        ":codec_memory",
+        "//tools/third_party:absl",
+        "//tools/third_party:deflate",
+        "//tools/third_party:glog",
+        "//tools/third_party:zstd",
+    ],
+)
+
+gyre_cc_library(
     name = "compression",
     srcs = ["compression.cc"],
     hdrs = ["compression.h"],
@@ -109,6 +122,7 @@ gyre_cc_library(
         ":codec_error",
         ":codec_memory",
         ":compression_choice",
+        ":compressor",
         ":gzip_stream",
         ":lz4_frame",
         ":record_batch",
@@ -119,8 +133,6 @@ gyre_cc_library(
         "//tools/third_party:absl",
         "//tools/third_party:lz4",
         "//tools/third_party:snappy",
-        "//tools/third_party:zlib",
-        "//tools/third_party:zstd",
     ],
 )
 

@@ -5,7 +5,6 @@
 #include "engine/base/endian.h"
 #include "engine/base/status_macros.h"
 #include "engine/record/batch_builder.h"
-#include "engine/record/compression.h"
 #include "engine/record/record.h"
 
 namespace gyre {
@@ -39,10 +38,18 @@ absl::StatusOr<std::string> RewriteBatch(const RecordBatchView& batch) {
 
 absl::StatusOr<std::string> RecompressBatch(const RecordBatchView& batch, Codec codec,
                                             const CompressionLevels& levels) {
+  Decompressor decompressor;
+  return RecompressBatch(batch, codec, levels, decompressor);
+}
+
+absl::StatusOr<std::string> RecompressBatch(const RecordBatchView& batch, Codec codec,
+                                            const CompressionLevels& levels,
+                                            Decompressor& decompressor) {
   std::string expanded;
   absl::string_view records = batch.payload();
   if (batch.codec() != Codec::kNone) {
-    GYRE_ASSIGN_OR_RETURN(expanded, Decompress(batch.codec(), records, kMaxRewrittenBytes));
+    GYRE_ASSIGN_OR_RETURN(expanded,
+                          decompressor.ExpandWhole(batch.codec(), records, kMaxRewrittenBytes));
     records = expanded;
   }
   std::string bytes(batch.data(), batch::kHeaderBytes);

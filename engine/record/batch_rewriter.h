@@ -12,6 +12,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "engine/record/compression.h"
 #include "engine/record/compression_choice.h"
 #include "engine/record/record_batch.h"
 
@@ -29,6 +30,10 @@ absl::StatusOr<std::string> RewriteBatch(const RecordBatchView& batch);
 // The same batch with its records in another codec. The precondition and the limit are those above.
 absl::StatusOr<std::string> RecompressBatch(const RecordBatchView& batch, Codec codec,
                                             const CompressionLevels& levels);
+// The same, with the contexts that `decompressor` has kept.
+absl::StatusOr<std::string> RecompressBatch(const RecordBatchView& batch, Codec codec,
+                                            const CompressionLevels& levels,
+                                            Decompressor& decompressor);
 
 }  // namespace gyre
 

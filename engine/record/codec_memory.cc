@@ -100,6 +100,7 @@ int ZstdWindowLog(int level, int64_t size_bytes) {
 }
 
 int64_t CompressorBytes(Codec codec, const CompressionLevels& levels, int64_t size_bytes) {
+  if (codec == Codec::kGzip) return kGzipCompressorBytes;
   if (codec != Codec::kZstd) return kFixedCompressorBytes;
   const auto window_bytes = static_cast<uint32_t>(std::min(size_bytes, MaxZstdWindowBytes()));
   const int64_t bytes =

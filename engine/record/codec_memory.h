@@ -54,7 +54,8 @@ class CodecScope {
 
   // The most that one lease can get.
   static int64_t MaxLeasedBytes();
-  // A thread uses this much without a lease, and may keep as much while it is idle.
+  // A thread uses this much without a lease, and may keep as much while it is idle. The thread's
+  // Compressor keeps up to half as much again.
   static int64_t UnleasedBytes();
   // Counts decompressed bytes. False once the request has passed its bound.
   static bool TryExpand(int64_t bytes);
@@ -98,6 +99,8 @@ class CodecLease {
 // The largest window in which zstd compresses at `level` on this thread, as a power of two; 0 when
 // the level's own window is small enough for `size_bytes`.
 int ZstdWindowLog(int level, int64_t size_bytes);
+// libdeflate has no call that tells the size of its context, which is 653 KiB in version 1.14.
+inline constexpr int64_t kGzipCompressorBytes = 768 << 10;
 // The most memory of the context that compresses `size_bytes` on this thread.
 int64_t CompressorBytes(Codec codec, const CompressionLevels& levels, int64_t size_bytes);
 

@@ -3,8 +3,6 @@
 #include <lz4frame.h>
 #include <lz4hc.h>
 #include <snappy.h>
-#include <zlib.h>
-#include <zstd.h>
 
 #include <algorithm>
 #include <cstring>
@@ -15,6 +13,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/record/codec_error.h"
 #include "engine/record/codec_memory.h"
+#include "engine/record/compressor.h"
 #include "engine/record/gzip_stream.h"
 #include "engine/record/lz4_frame.h"
 #include "engine/record/zstd_frame.h"
@@ -190,6 +189,16 @@ absl::Status Decompressor::AppendAll(std::string& to) {
   }
 }
 
+absl::StatusOr<std::string> Decompressor::ExpandWhole(Codec codec, absl::string_view payload,
+                                                      int64_t limit_bytes) {
+  Start(codec, payload, limit_bytes);
+  std::string all;
+  const absl::Status status = AppendAll(all);
+  Start(Codec::kNone, "");
+  GYRE_RETURN_IF_ERROR(status);
+  return all;
+}
+
 absl::StatusOr<absl::string_view> Decompressor::NextGzip() {
   GzipStream& stream = contexts_->gzip;
   if (!started_) stream.Start(input_);
@@ -296,35 +305,18 @@ absl::StatusOr<absl::string_view> Decompressor::NextLz4() {
 absl::StatusOr<absl::string_view> Decompressor::NextZstd() {
   ZstdStream& stream = contexts_->zstd;
   if (!started_) stream.Start(input_, refuses_legacy_zstd_);
-  absl::StatusOr<absl::string_view> chunk = stream.Next({Window(kWindowBytes), kWindowBytes});
+  const size_t room_bytes = std::max(stream.wanted_room_bytes(), kWindowBytes);
+  absl::StatusOr<absl::string_view> chunk = stream.Next({Window(room_bytes), room_bytes});
   is_read_by_all_ = stream.is_read_by_all();
   return chunk;
 }
 
 absl::StatusOr<std::string> Decompress(Codec codec, absl::string_view payload,
                                        int64_t limit_bytes) {
-  Decompressor decompressor;
-  decompressor.Start(codec, payload, limit_bytes);
-  std::string all;
-  GYRE_RETURN_IF_ERROR(decompressor.AppendAll(all));
-  return all;
+  return Decompressor().ExpandWhole(codec, payload, limit_bytes);
 }
 
 namespace {
-
-std::string CompressGzip(absl::string_view bytes, int level) {
-  z_stream stream{};
-  deflateInit2(&stream, level, Z_DEFLATED, kGzipWindowBits, 8, Z_DEFAULT_STRATEGY);
-  std::string out(deflateBound(&stream, bytes.size()), '\0');
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
-  stream.avail_in = static_cast<uInt>(bytes.size());
-  stream.next_out = reinterpret_cast<Bytef*>(out.data());
-  stream.avail_out = static_cast<uInt>(out.size());
-  deflate(&stream, Z_FINISH);
-  out.resize(out.size() - stream.avail_out);
-  deflateEnd(&stream);
-  return out;
-}
 
 std::string CompressXerial(absl::string_view bytes) {
   std::string out(kXerialMagic, sizeof kXerialMagic);
@@ -356,25 +348,16 @@ std::string CompressLz4(absl::string_view bytes, int level) {
   return out;
 }
 
-std::string CompressZstd(absl::string_view bytes, int level) {
-  std::string out(ZSTD_compressBound(bytes.size()), '\0');
-  const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> context(ZSTD_createCCtx(),
-                                                                     &ZSTD_freeCCtx);
-  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_compressionLevel, level);
-  ZSTD_CCtx_setParameter(context.get(), ZSTD_c_windowLog, ZstdWindowLog(level, std::ssize(bytes)));
-  out.resize(ZSTD_compress2(context.get(), out.data(), out.size(), bytes.data(), bytes.size()));
-  return out;
-}
-
 }  // namespace
 
 std::string Compress(Codec codec, absl::string_view bytes, SnappyFraming framing,
                      const CompressionLevels& levels) {
+  thread_local Compressor compressor;
   switch (codec) {
     case Codec::kNone:
       return std::string(bytes);
     case Codec::kGzip:
-      return CompressGzip(bytes, levels.gzip);
+      return compressor.Gzip(bytes, levels.gzip);
     case Codec::kSnappy: {
       if (framing == SnappyFraming::kXerial) return CompressXerial(bytes);
       std::string out;
@@ -384,7 +367,7 @@ std::string Compress(Codec codec, absl::string_view bytes, SnappyFraming framing
     case Codec::kLz4:
       return CompressLz4(bytes, levels.lz4);
     case Codec::kZstd:
-      return CompressZstd(bytes, levels.zstd);
+      return compressor.Zstd(bytes, levels.zstd);
   }
   return std::string(bytes);
 }

@@ -53,6 +53,9 @@ class Decompressor {
   absl::StatusOr<absl::string_view> NextChunk();
   // Appends the remaining chunks to `to`.
   absl::Status AppendAll(std::string& to);
+  // Start and AppendAll, after which large contexts and their lease are given up.
+  absl::StatusOr<std::string> ExpandWhole(Codec codec, absl::string_view payload,
+                                          int64_t limit_bytes);
   // True if the error of NextChunk is due to `limit_bytes`, and not to a lack of memory.
   bool is_beyond_limit() const { return left_bytes_ < 0; }
 
@@ -98,7 +101,7 @@ absl::StatusOr<std::string> Decompress(Codec codec, absl::string_view payload,
 enum class SnappyFraming : uint8_t { kXerial, kRaw };
 
 // As Kafka's own clients write it (snappy: xerial unless asked otherwise; lz4:
-// independent 64 KiB blocks).
+// independent 64 KiB blocks). The calling thread keeps a Compressor.
 std::string Compress(Codec codec, absl::string_view bytes,
                      SnappyFraming framing = SnappyFraming::kXerial,
                      const CompressionLevels& levels = {});

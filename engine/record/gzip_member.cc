@@ -17,8 +17,8 @@ class DeflateBits {
   explicit DeflateBits(absl::string_view bytes) : bytes_(bytes) {}
 
   uint32_t Peek(uint32_t count) const {
+    if (has_reached_trailer()) return 0;
     const size_t at = position_ / 8;
-    if (at + sizeof(uint32_t) > bytes_.size()) return 0;
     return (LoadLittleEndian<uint32_t>(bytes_.data() + at) >> position_ % 8) & ((1U << count) - 1);
   }
   void Skip(uint32_t count) { position_ += count; }

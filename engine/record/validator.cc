@@ -229,10 +229,16 @@ ValidationResult RefuseRewrite() {
                 "memory_limit_bytes. Send smaller batches, in the topic's compression.type");
 }
 
+// A codec's context costs more to make than a small batch to check.
+Decompressor& DecompressorOfThread() {
+  thread_local Decompressor decompressor;
+  decompressor.RefuseLegacyZstd();
+  return decompressor;
+}
+
 // The validator's own scan passes ordinary records without counting their headers.
 int32_t MaxHeaderCount(const RecordBatchView& view) {
-  Decompressor decompressor;
-  RecordScanner scanner(view, decompressor);
+  RecordScanner scanner(view, DecompressorOfThread());
   int32_t count = 0;
   for (ScannedRecord record; scanner.Next(&record);) count = std::max(count, record.header_count);
   return count;
@@ -260,9 +266,7 @@ ValidationResult Rewrite(const RecordBatchView& view, const Expansion& expansion
 
 ValidationResult CheckRecords(const RecordBatchView& view, const ValidationRules& rules,
                               RunningCrc& crc, Expansion& expansion) {
-  // A codec's context costs more to make than a small batch to check.
-  thread_local Decompressor decompressor;
-  decompressor.RefuseLegacyZstd();
+  Decompressor& decompressor = DecompressorOfThread();
   const bool is_plain = view.codec() == Codec::kNone;
   RecordScanner scanner(
       view, decompressor,
@@ -333,8 +337,9 @@ void ApplyCompression(const RecordBatchView& sent, const CompressionChoice& choi
     result = RefuseRewrite();
     return;
   }
-  absl::StatusOr<std::string> bytes = RecompressBatch(
-      result.rewritten.empty() ? sent : RecordBatchView(result.rewritten), codec, choice.levels);
+  absl::StatusOr<std::string> bytes =
+      RecompressBatch(result.rewritten.empty() ? sent : RecordBatchView(result.rewritten), codec,
+                      choice.levels, DecompressorOfThread());
   if (bytes.ok()) {
     result.rewritten = *std::move(bytes);
     return;

@@ -24,10 +24,23 @@ std::optional<ZstdFrame> MeasureAnyZstdFrame(absl::string_view payload) {
   return ZstdFrame{.window_bytes = kMaxZstdWindowBytes, .max_content_bytes = INT64_MAX};
 }
 
+// In one pass libzstd checks neither the window nor a block's expanded size, so the room must do
+// that: the frame holds no more than one block may, and its window is no smaller. For a frame that
+// announces its content size, libzstd chooses the single pass itself.
+size_t OnePassRoomBytes(absl::string_view payload) {
+  const std::optional<ZstdFrame> frame = MeasureZstdFrame(payload);
+  const bool fits =
+      frame.has_value() && frame->size_bytes == payload.size() && frame->is_read_by_all &&
+      !frame->content_bytes.has_value() && frame->max_content_bytes <= ZSTD_BLOCKSIZE_MAX &&
+      frame->window_bytes >= ZSTD_BLOCKSIZE_MAX && frame->window_bytes <= kMaxZstdWindowBytes;
+  return fits ? ZSTD_BLOCKSIZE_MAX : 0;
+}
+
 }  // namespace
 
 void ZstdStream::Start(absl::string_view payload, bool refuses_legacy) {
   input_ = payload;
+  wanted_room_bytes_ = OnePassRoomBytes(payload);
   refuses_legacy_ = refuses_legacy;
   expanded_bytes_ = 0;
   is_read_by_all_ = true;
@@ -35,6 +48,10 @@ void ZstdStream::Start(absl::string_view payload, bool refuses_legacy) {
 }
 
 absl::StatusOr<absl::string_view> ZstdStream::Next(absl::Span<char> room) {
+  if (const size_t room_bytes = std::exchange(wanted_room_bytes_, 0); room_bytes > 0) {
+    const absl::string_view whole = TryExpandInOnePass(room.subspan(0, room_bytes));
+    if (!whole.empty()) return whole;
+  }
   while (true) {
     ZSTD_outBuffer out{room.data(), room.size(), 0};
     if (!is_frame_open_) {
@@ -63,6 +80,19 @@ absl::StatusOr<absl::string_view> ZstdStream::Next(absl::Span<char> room) {
     if (out.pos > 0) return absl::string_view(room.data(), out.pos);
     if (is_frame_open_ && in.pos == 0) return DamagedZstd("cut short");
   }
+}
+
+absl::string_view ZstdStream::TryExpandInOnePass(absl::Span<char> room) {
+  if (!TryMakeContext()) return {};
+  const size_t result =
+      ZSTD_decompressDCtx(context_, room.data(), room.size(), input_.data(), input_.size());
+  if (ZSTD_isError(result)) {
+    CodecScope::TryExpand(std::ssize(room));
+    return {};
+  }
+  input_ = absl::string_view();
+  has_begun_frame_ = true;
+  return {room.data(), result};
 }
 
 // libzstd lets a damaged block fill the whole window before it refuses the block, so the window
@@ -100,10 +130,7 @@ absl::Status ZstdStream::BeginFrame() {
   frame_left_bytes_ = frame->content_bytes;
   if (!lease_.TryCover(window_bytes)) return codec_error::BeyondMemory(Codec::kZstd);
   context_window_bytes_ = std::max(context_window_bytes_, needed_bytes);
-  if (context_ == nullptr) {
-    context_ = ZSTD_createDCtx();
-    if (context_ == nullptr) return absl::ResourceExhaustedError("zstd: no memory");
-  }
+  if (!TryMakeContext()) return absl::ResourceExhaustedError("zstd: no memory");
   ZSTD_DCtx_reset(context_, ZSTD_reset_session_only);
   has_begun_frame_ = is_frame_open_ = true;
   if (is_legacy || std::cmp_equal(window_bytes, frame->window_bytes)) return absl::OkStatus();
@@ -123,6 +150,11 @@ absl::Status ZstdStream::CountContent(size_t size_bytes) {
   // Java's reader takes less content; librdkafka refuses it.
   if (!is_frame_open_ && *frame_left_bytes_ > 0) is_read_by_all_ = false;
   return absl::OkStatus();
+}
+
+bool ZstdStream::TryMakeContext() {
+  if (context_ == nullptr) context_ = ZSTD_createDCtx();
+  return context_ != nullptr;
 }
 
 void ZstdStream::FreeLargeContext() {

@@ -30,6 +30,8 @@ class ZstdStream {
 
   // With `refuses_legacy`, a frame from before zstd 0.8 is an error.
   void Start(absl::string_view payload, bool refuses_legacy);
+  // The room in which the next call can expand the payload in one pass, which saves a copy; or 0.
+  size_t wanted_room_bytes() const { return wanted_room_bytes_; }
   // The next piece, which lies in `room`; empty at the clean end of the payload.
   // Precondition: `room` has at least 1 KiB, and no call has failed since Start.
   absl::StatusOr<absl::string_view> Next(absl::Span<char> room);
@@ -40,8 +42,12 @@ class ZstdStream {
   bool is_read_by_all() const { return is_read_by_all_; }
 
  private:
+  // The payload's content. A failure gives none, and leaves the payload to the stream, which reads
+  // some frames that one pass refuses.
+  absl::string_view TryExpandInOnePass(absl::Span<char> room);
   absl::Status BeginFrame();
   absl::Status CountContent(size_t size_bytes);
+  bool TryMakeContext();
   void FreeContext();
 
   CodecLease& lease_;
@@ -49,6 +55,7 @@ class ZstdStream {
   int64_t context_window_bytes_ = 0;  // the most that a frame has needed of this context
 
   absl::string_view input_;
+  size_t wanted_room_bytes_ = 0;
   bool refuses_legacy_ = false;
   int64_t expanded_bytes_ = 0;
   bool is_read_by_all_ = true;

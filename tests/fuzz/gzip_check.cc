@@ -69,12 +69,28 @@ GzipReaders CheckGzip(absl::string_view stream) {
   return wrapped.has_value() ? GzipReaders::kOnlyLibdeflate : GzipReaders::kNone;
 }
 
+std::string GzipWithZlib(std::string text) {
+  z_stream stream{};
+  CHECK_EQ(deflateInit2(&stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, kGzipWindowBits, 8,
+                        Z_DEFAULT_STRATEGY),
+           Z_OK);
+  std::string member(deflateBound(&stream, text.size()), '\0');
+  stream.next_in = reinterpret_cast<Bytef*>(text.data());
+  stream.avail_in = static_cast<uInt>(text.size());
+  stream.next_out = reinterpret_cast<Bytef*>(member.data());
+  stream.avail_out = static_cast<uInt>(member.size());
+  CHECK_EQ(deflate(&stream, Z_FINISH), Z_STREAM_END);
+  member.resize(stream.total_out);
+  deflateEnd(&stream);
+  return member;
+}
+
 std::vector<std::string> GzipSeeds() {
   std::vector<std::string> seeds;
   for (const int modulus : {1, 7, 97, 9973}) {
     std::string text;
     for (int i = 0; i < 300; ++i) absl::StrAppend(&text, i * i % modulus, ",");
-    std::string& seed = seeds.emplace_back(Compress(Codec::kGzip, text), kGzipHeader.size());
+    std::string& seed = seeds.emplace_back(GzipWithZlib(text), kGzipHeader.size());
     seed.resize(seed.size() - kGzipTrailerBytes);
   }
   return seeds;

@@ -16,6 +16,9 @@ enum class GzipReaders : uint8_t { kNone, kOnlyLibdeflate, kZlib };
 // Dies unless Gyre refuses or reads that member exactly as zlib does.
 GzipReaders CheckGzip(absl::string_view stream);
 
+// A member as Java and librdkafka write it. Gyre's own compressor ends its blocks elsewhere.
+std::string GzipWithZlib(std::string text);
+
 // Deflate streams of one block each.
 std::vector<std::string> GzipSeeds();
 

@@ -89,3 +89,24 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "zstd_stream_test",
+    deps = [
+        "//engine/base:random",
+        "//engine/record:codec_memory",
+        "//engine/record:compression",
+        "//tools/third_party:absl",
+        "//tools/third_party:zstd",
+    ],
+)
+
+gyre_cc_test(
+    name = "compressor_test",
+    deps = [
+        "//engine/base:random",
+        "//engine/record:codec_memory",
+        "//engine/record:compression",
+        "//engine/record:compressor",
+    ],
+)

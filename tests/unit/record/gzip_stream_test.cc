@@ -34,13 +34,13 @@ class GzipStreamTest : public testing::Test {
 
   Decompressor decompressor_;
   const std::string text_ = Events(100'000);
-  const std::string member_ = Compress(Codec::kGzip, text_);
+  const std::string member_ = GzipWithZlib(text_);
 };
 
 TEST_F(GzipStreamTest, OnlyASmallMemberComesInOnePiece) {
   constexpr size_t kMaxBytes = 512 << 10;
-  EXPECT_EQ(FirstChunkBytes(Compress(Codec::kGzip, Events(kMaxBytes))), kMaxBytes);
-  EXPECT_EQ(FirstChunkBytes(Compress(Codec::kGzip, Events(kMaxBytes + 1))), size_t{64} << 10);
+  EXPECT_EQ(FirstChunkBytes(GzipWithZlib(Events(kMaxBytes))), kMaxBytes);
+  EXPECT_EQ(FirstChunkBytes(GzipWithZlib(Events(kMaxBytes + 1))), size_t{64} << 10);
 }
 
 TEST_F(GzipStreamTest, BytesBehindASimpleMemberMakeThePayloadOdd) {
@@ -48,7 +48,7 @@ TEST_F(GzipStreamTest, BytesBehindASimpleMemberMakeThePayloadOdd) {
   const std::map<std::string, std::string> content_by_rest = {
       {"", ""},
       {member_, text_},
-      {Compress(Codec::kGzip, shorter), shorter},
+      {GzipWithZlib(shorter), shorter},
       {member_.substr(member_.size() - 8), ""}};
   for (const auto& [rest, content] : content_by_rest) {
     EXPECT_TRUE(Expand(member_ + rest) == text_ + content) << rest.size();

@@ -95,7 +95,8 @@ void PartitionReader::ReadBatch(absl::string_view bytes, uint32_t wanted_run, Re
   absl::string_view payload = view.payload();
   bool readable = view.codec_id() <= static_cast<int>(Codec::kZstd);
   if (readable && view.codec() != Codec::kNone) {
-    absl::StatusOr<std::string> plain = Decompress(view.codec(), payload, kMaxBatchBytes);
+    thread_local Decompressor decompressor;  // A new context costs more than a small batch.
+    absl::StatusOr<std::string> plain = decompressor.ExpandWhole(view.codec(), payload, kMaxBatchBytes);
     readable = plain.ok();
     if (readable) decompressed = *std::move(plain);
     payload = decompressed;

@@ -1,0 +1,61 @@
+#include "engine/record/compressor.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "engine/base/random.h"
+#include "engine/record/codec_memory.h"
+#include "engine/record/compression.h"
+#include "gtest/gtest.h"
+
+namespace gyre {
+namespace {
+
+class CompressorTest : public testing::Test {
+ protected:
+  // Anything from one repeated byte to bytes that do not compress.
+  std::string Draw(size_t size_bytes) {
+    const uint64_t symbol_count = uint64_t{1} << random_.Below(9);
+    std::string bytes(size_bytes, '\0');
+    for (char& byte : bytes) byte = static_cast<char>(random_.Below(symbol_count));
+    return bytes;
+  }
+
+  Random random_{1};
+  Compressor used_;
+};
+
+TEST_F(CompressorTest, EarlierCallsChangeNoResult) {
+  for (int round = 0; round < 200; ++round) {
+    SCOPED_TRACE(round);
+    const std::string bytes = Draw(random_.Below(uint64_t{1} << random_.Below(18)));
+    const int level = round / 3 % 11 - 1;
+    const std::string member = used_.Gzip(bytes, level);
+    ASSERT_TRUE(member == Compressor().Gzip(bytes, level));
+    ASSERT_TRUE(Decompress(Codec::kGzip, member).value_or("refused") == bytes);
+    const std::string frame = used_.Zstd(bytes, level);
+    ASSERT_TRUE(frame == Compressor().Zstd(bytes, level));
+    ASSERT_TRUE(Decompress(Codec::kZstd, frame).value_or("refused") == bytes);
+  }
+}
+
+TEST_F(CompressorTest, BothContextsAreKeptAtTheDefaultLevels) {
+  used_.Gzip("small", CompressionLevels().gzip);
+  used_.Zstd(Draw(1 << 20), CompressionLevels().zstd);
+  EXPECT_GT(used_.KeptBytes(), kGzipCompressorBytes + (1 << 20));
+}
+
+TEST_F(CompressorTest, OnlyASmallContextIsKeptUnderALowLimit) {
+  CodecMemory memory(24 << 20);
+  const CodecScope scope(&memory, CodecScope::kUnbounded);
+  used_.Zstd(Draw(16 << 10), 3);
+  EXPECT_GT(used_.KeptBytes(), 0);
+  used_.Zstd(Draw(1 << 20), 3);
+  EXPECT_EQ(used_.KeptBytes(), 0);
+  used_.Gzip("small", 6);
+  EXPECT_EQ(used_.KeptBytes(), 0);
+}
+
+}  // namespace
+}  // namespace gyre
