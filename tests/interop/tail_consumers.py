@@ -7,6 +7,7 @@ import messages
 from harness import Gyred, check, check_equal
 from held_calls import watching
 from live_flags import metric, metrics
+from moving_replicas import await_moved, move_to_other
 from power_cut import broker
 
 BATCH = wire.batch([(b"key", b"value")])
@@ -124,7 +125,22 @@ def a_waiting_fetch_answers_from_the_segments_that_compaction_has_left(binary, s
         check(b"newer" in records and b"older" not in records, f"the records are {records}")
 
 
-ALL = [a_waiting_fetch_answers_from_the_segments_that_compaction_has_left,
+def a_waiting_fetch_keeps_its_records_through_a_move_between_directories(binary, scratch):
+    directories = [os.path.join(scratch, "moved-wait-" + each) for each in "ab"]
+    with (broker(binary, directories) as server,
+          messages.Client(server.port) as client, messages.Client(server.port) as admin):
+        calls.create_topic(client, "t", 2, {"file.delete.delay.ms": "0"})
+        session, _ = fetch(client, 0, 0, {0: 0, 1: 0}, max_wait_ms=0)
+        client.begin("Fetch", 11, max_wait_ms=600_000, min_bytes=1000, session_id=session, session_epoch=1)
+        check_equal(admin.produce("t", 0, BATCH, acks=-1), (0, 0), "produce")
+        await_moved(admin, "t", move_to_other(admin, "t", directories))
+        check_equal(admin.produce("t", 1, wire.batch([(b"key", bytes(1000))]))[0], 0, "produce")
+        moved = client.decode("Fetch", 11, client.receive()[1])["responses"][0]["partitions"][0]
+        check(moved["error_code"] == 0 and b"value" in moved["records"], f"the answer is {moved}")
+
+
+ALL = [a_waiting_fetch_keeps_its_records_through_a_move_between_directories,
+       a_waiting_fetch_answers_from_the_segments_that_compaction_has_left,
        partitions_that_wake_in_a_clients_session_count_towards_the_memory_limit,
        a_consumer_at_the_tail_is_served_while_the_only_handler_hangs,
        no_network_thread_reads_a_file_while_descriptors_are_short,

@@ -172,7 +172,7 @@ bool KafkaLoad::Done(int64_t) const {
 
 bool KafkaLoad::ConsumersDone(int64_t now_ns) {
   if (consumers_.empty()) return true;
-  std::vector<int64_t> ends = shared_.end_offsets;
+  std::vector<int64_t> ends;
   if (part_.options.workload == Workload::kEndToEnd) {
     // Pairs with the release of the last thread that wrote.
     if (shared_.writing_threads.load(std::memory_order_acquire) > 0) return false;
@@ -180,13 +180,15 @@ bool KafkaLoad::ConsumersDone(int64_t now_ns) {
       // A member that has left must not join again for a late record.
       return done_ || read_progress_.HasStopped(part_.options, shared_.SumReadOffsets(), now_ns);
     }
-    for (size_t i = 0; i < ends.size(); ++i) {
-      ends[i] = shared_.acknowledged_end[i].load(std::memory_order_relaxed);
+    for (size_t i = 0; i < shared_.end_offsets.size(); ++i) {
+      ends.push_back(shared_.acknowledged_end[i].load(std::memory_order_relaxed));
     }
   } else if (now_ns >= recorder_->window().end_ns) {
     return true;
   } else if (part_.options.at_end != AtEnd::kStop) {
     return false;
+  } else {
+    ends = shared_.end_offsets;
   }
   // A member stays until the whole group is done, because any partition may still come to it.
   if (!memberships_.empty()) return shared_.AllReadTo(ends);

@@ -212,6 +212,7 @@ bool FetchOperation::IsUpToDate(const PartitionState& state, int64_t max_bytes) 
 }
 
 void FetchOperation::RereadKeptSlices() {
+  if (is_content_with_one_batch()) return;
   bool has_any = false;
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
