@@ -79,7 +79,6 @@ gyre_cc_library(
         ":codec_memory",
         ":gzip_member",
         ":record_batch",
-        "//engine/base:endian",
         "//tools/third_party:absl",
         "//tools/third_party:deflate",
         "//tools/third_party:zlib",

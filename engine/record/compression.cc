@@ -136,6 +136,10 @@ void Decompressor::Start(Codec codec, absl::string_view payload, int64_t limit_b
   snappy_is_xerial_ = false;
   is_read_by_all_ = true;
   status_ = absl::OkStatus();
+  FreeLargeMemory();
+}
+
+void Decompressor::FreeLargeMemory() {
   if (std::cmp_greater(window_bytes_, CodecScope::UnleasedBytes())) {
     window_.reset();
     window_bytes_ = 0;
@@ -194,7 +198,7 @@ absl::StatusOr<std::string> Decompressor::ExpandWhole(Codec codec, absl::string_
   Start(codec, payload, limit_bytes);
   std::string all;
   const absl::Status status = AppendAll(all);
-  Start(Codec::kNone, "");
+  FreeLargeMemory();
   GYRE_RETURN_IF_ERROR(status);
   return all;
 }

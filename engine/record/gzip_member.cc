@@ -123,6 +123,11 @@ bool StartsWithGzipMember(absl::string_view bytes) {
   return bytes.size() >= kMinMemberBytes && absl::StartsWith(bytes, "\x1f\x8b\x08");
 }
 
+uint32_t AnnouncedGzipBytes(absl::string_view payload) {
+  if (!StartsWithGzipMember(payload)) return 0;
+  return LoadLittleEndian<uint32_t>(&payload[payload.size() - sizeof(uint32_t)]);
+}
+
 bool StartsWithSimpleGzipMember(absl::string_view bytes) {
   constexpr size_t kFlagsAt = 3;
   constexpr size_t kFirstBlockAt = 10;

@@ -3,11 +3,17 @@
 #ifndef GYRE_ENGINE_RECORD_GZIP_MEMBER_H_
 #define GYRE_ENGINE_RECORD_GZIP_MEMBER_H_
 
+#include <cstdint>
+
 #include "absl/strings/string_view.h"
 
 namespace gyre {
 
 bool StartsWithGzipMember(absl::string_view bytes);
+
+// The content size with which a payload ends; 0 if the payload begins with no member. The size is
+// only a hint, since it may be wrong or belong to a later member.
+uint32_t AnnouncedGzipBytes(absl::string_view payload);
 
 // A simple member has no optional header field, and one block. The block has its own Huffman codes,
 // which are complete and have no reserved symbol. Every string of bits then has one meaning, so

@@ -1,10 +1,8 @@
 #include "engine/record/gzip_stream.h"
 
-#include <cstdint>
 #include <utility>
 
 #include "absl/status/status.h"
-#include "engine/base/endian.h"
 #include "engine/record/codec_error.h"
 #include "engine/record/codec_memory.h"
 #include "engine/record/gzip_member.h"
@@ -20,11 +18,8 @@ constexpr size_t kMaxWholeMemberBytes = 512 << 10;
 
 absl::Status DamagedGzip(absl::string_view why) { return codec_error::Damaged(Codec::kGzip, why); }
 
-// A member ends with the size of its content. That size is only a hint, since it may be wrong or
-// belong to a later member.
 size_t WholeMemberBytes(absl::string_view payload) {
-  if (!StartsWithGzipMember(payload)) return 0;
-  const size_t bytes = LoadLittleEndian<uint32_t>(&payload[payload.size() - sizeof(uint32_t)]);
+  const size_t bytes = AnnouncedGzipBytes(payload);
   const bool fits = bytes >= kMinWholeMemberBytes && bytes <= kMaxWholeMemberBytes;
   return fits && StartsWithSimpleGzipMember(payload) ? bytes : 0;
 }

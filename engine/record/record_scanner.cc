@@ -8,12 +8,17 @@
 namespace gyre {
 
 RecordScanner::RecordScanner(const RecordBatchView& batch, Decompressor& decompressor,
-                             int32_t max_record_bytes, int64_t limit_bytes)
+                             int32_t max_record_bytes, int64_t limit_bytes,
+                             absl::string_view expanded_payload)
     : batch_(batch),
       decompressor_(decompressor),
       record_count_(batch.record_count()),
       max_record_bytes_(max_record_bytes) {
-  decompressor_.Start(batch.codec(), batch.payload(), limit_bytes);
+  if (expanded_payload.empty()) {
+    decompressor_.Start(batch.codec(), batch.payload(), limit_bytes);
+  } else {
+    decompressor_.Start(Codec::kNone, expanded_payload, limit_bytes);
+  }
 }
 
 bool RecordScanner::Fail(absl::string_view why) {

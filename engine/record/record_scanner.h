@@ -29,10 +29,11 @@ class RecordScanner {
  public:
   // The whole batch is at `batch`; its codec is one of the known ones. A record
   // of more than `max_record_bytes` ends the scan, and so does a payload that expands to more than
-  // `limit_bytes`.
+  // `limit_bytes`. A caller that has expanded the payload already passes the result.
   RecordScanner(const RecordBatchView& batch, Decompressor& decompressor,
                 int32_t max_record_bytes = std::numeric_limits<int32_t>::max(),
-                int64_t limit_bytes = kMaxDecompressedBytes);
+                int64_t limit_bytes = kMaxDecompressedBytes,
+                absl::string_view expanded_payload = {});
   // Has the decompressor give its large memory back.
   ~RecordScanner() { decompressor_.Start(Codec::kNone, ""); }
 

@@ -268,11 +268,13 @@ ValidationResult CheckRecords(const RecordBatchView& view, const ValidationRules
                               RunningCrc& crc, Expansion& expansion) {
   Decompressor& decompressor = DecompressorOfThread();
   const bool is_plain = view.codec() == Codec::kNone;
+  const int64_t limit_bytes = is_plain
+                                  ? kMaxDecompressedBytes
+                                  : std::min(rules.max_decompressed_bytes, kMaxDecompressedBytes);
   RecordScanner scanner(
       view, decompressor,
       is_plain ? std::numeric_limits<int32_t>::max() : rules.max_decompressed_record_bytes,
-      is_plain ? kMaxDecompressedBytes
-               : std::min(rules.max_decompressed_bytes, kMaxDecompressedBytes));
+      limit_bytes, rules.expanded_payload);
   const OrdinaryLimits limits = LimitsOf(rules);
   ValidationResult result;
   RecordErrors errors;
@@ -386,6 +388,14 @@ ValidationResult ValidateBatch(absl::string_view records, const ValidationRules&
     if (added_bytes > 0 && !CodecScope::TryKeep(added_bytes)) return RefuseRewrite();
   }
   return result;
+}
+
+std::string ExpandForValidation(const RecordBatchView& batch, int64_t limit_bytes) {
+  Decompressor& decompressor = DecompressorOfThread();
+  std::string payload =
+      decompressor.ExpandWhole(batch.codec(), batch.payload(), limit_bytes).value_or("");
+  if (!decompressor.is_read_by_all()) payload.clear();
+  return payload;
 }
 
 ValidationResult ValidateReplicated(absl::string_view records) {

@@ -44,6 +44,8 @@ struct ValidationRules {
   CompressionChoice compression;  // for the batches of clients
   // False checks each record on its own. The results are the same; tests and benchmarks compare.
   bool passes_ordinary_records = true;
+  // Empty, or the batch's ExpandForValidation, which saves expanding it again.
+  absl::string_view expanded_payload;
 };
 
 struct RecordError {
@@ -86,6 +88,10 @@ void StampLogAppendTime(char* header, absl::string_view payload, int64_t append_
 void StampCreateTime(char* header, absl::string_view payload, int64_t max_timestamp);
 // Sets only the largest timestamp and the CRC.
 void StampMaxTimestamp(char* header, absl::string_view payload, int64_t max_timestamp);
+
+// The records of a whole batch with a known codec. Empty if the payload is damaged, is not read by
+// every client, or expands beyond `limit_bytes`.
+std::string ExpandForValidation(const RecordBatchView& batch, int64_t limit_bytes);
 
 }  // namespace gyre
 

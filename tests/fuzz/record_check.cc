@@ -73,6 +73,17 @@ bool CheckUsedDecompressor(const RecordBatchView& view) {
   return expected.ok();
 }
 
+// A payload that was expanded beforehand gets the same verdict.
+void CheckEarlyExpansion(absl::string_view bytes, const ValidationResult& expected) {
+  const std::string payload = ExpandForValidation(RecordBatchView(bytes), kQuickExpansionBytes);
+  if (payload.empty()) return;
+  const ValidationResult result =
+      ValidateBatch(bytes, {.now_ms = kNow, .expanded_payload = payload});
+  CHECK(result.error == expected.error);
+  CHECK_EQ(result.max_timestamp, expected.max_timestamp);
+  CHECK(result.rewritten == expected.rewritten);
+}
+
 // A topic's compression.type changes no record of a valid batch.
 void CheckRecompression(absl::string_view bytes, absl::string_view records) {
   const RecordBatchView sent(bytes);
@@ -109,6 +120,7 @@ bool CheckRecords(absl::string_view input) {
   }
   CHECK_EQ(result.max_timestamp, plain.max_timestamp);
   CHECK(result.rewritten == plain.rewritten);
+  CheckEarlyExpansion(stored, result);
   if (!result.ok()) {
     CHECK(!result.message.empty());
     return false;

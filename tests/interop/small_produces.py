@@ -1,6 +1,7 @@
 """A small produce to a quiet broker, and the fetch that waits for it, need no thread but their network threads."""
 import concurrent.futures
 import contextlib
+import gzip
 import itertools
 import os
 import re
@@ -140,6 +141,59 @@ def a_network_thread_appends_a_compressed_batch_that_is_quick_to_check(binary, s
         calls.wait_until(lambda: is_inline("kept", zstd_batch(1000)), "an append on a network thread")
 
 
+def gzip_batch(value, key=None, rest=b""):
+    return wire.batch(gzip.compress(wire.record(0, key, value)) + rest, count=1, attributes=1)
+
+
+def produce_fields(topic, *batches):
+    return dict(transactional_id=None, acks=1, timeout_ms=60000,
+                topic_data=[dict(name=topic, partition_data=[dict(index=index, records=batch)
+                                                             for index, batch in enumerate(batches)])])
+
+
+def results_of(answer):
+    return [(each["error_code"], each["base_offset"]) for each in answer["responses"][0]["partition_responses"]]
+
+
+def a_network_thread_checks_each_gzip_batch_by_its_own_records(binary, scratch):
+    def is_checked_inline():
+        before = len(writes.callers)
+        results = results_of(client.call("Produce", 9, **produce_fields("keyed", *batches)))
+        check_equal([error for error, _ in results], [0, 87, 87, 0], "the errors")
+        return bool(writes.network_callers(before))
+
+    batches = gzip_batch(b"first", b"key"), gzip_batch(b"no key"), BATCH, gzip_batch(bytes(100_000), b"key")
+    server = Gyred(binary, os.path.join(scratch, "inline-gzip"), ["--memory_limit_bytes=-1"])
+    with watching(server, "pwritev") as writes, Client(server.port) as client:
+        calls.create_topic(client, "keyed", len(batches), {"cleanup.policy": "compact"})
+        calls.wait_until(is_checked_inline, "an append on a network thread")
+
+
+def a_handler_gets_a_gzip_batch_that_is_larger_than_announced_and_keeps_the_order(binary, scratch):
+    def is_inline(client):
+        before = len(writes.callers)
+        check_equal(client.produce("t", 0, gzip_batch(b"small"), acks=1)[0], 0, "produce")
+        return bool(writes.network_callers(before))
+
+    def fails_a_trial():
+        with Client(server.port) as client, Client(server.port) as other:
+            calls.wait_until(lambda: is_inline(client), "an append on a network thread")
+            before = len(writes.callers)
+            client.send_raw(b"".join(client.frame("Produce", 9, **produce_fields("t", batch))
+                                     for batch in (understated, BATCH, BATCH)))
+            results = [results_of(client.decode("Produce", 9, client.receive()[1]))[0] for _ in range(3)]
+            check_equal(results, [(0, results[0][1] + index) for index in range(3)], "the errors and offsets")
+            check(len(writes.network_callers(before)) < 3, "a network thread expanded the large batch")
+            # On a busy machine a pause may have kept the batch from its trial.
+            return all(not is_inline(client) and is_inline(other) for _ in range(2))
+
+    understated = gzip_batch(bytes(200_000), rest=(1000).to_bytes(4, "little"))
+    server = Gyred(binary, os.path.join(scratch, "understated-gzip"), ["--memory_limit_bytes=-1"])
+    with watching(server, "pwritev") as writes, Client(server.port) as admin:
+        calls.create_topic(admin, "t")
+        calls.wait_until(fails_a_trial, "a connection whose gzip batches go to handlers")
+
+
 def a_handler_compresses_a_plain_batch_for_its_topic(binary, scratch):
     with watched_appends(binary, os.path.join(scratch, "inline-plain")) as (_, is_inline):
         calls.wait_until(lambda: is_inline("kept", BATCH), "an append on a network thread")
@@ -188,4 +242,5 @@ ALL = [a_network_thread_makes_its_own_append_durable, network_threads_come_and_g
        a_network_thread_appends_a_compressed_batch_that_is_quick_to_check, after_a_stall_handlers_append_the_batches,
        with_two_directories_log_io_makes_every_write, under_a_small_memory_limit_handlers_expand_every_batch,
        requests_that_arrive_together_share_a_write, a_consumer_without_a_fetch_session_wakes_no_handler,
-       a_handler_compresses_a_plain_batch_for_its_topic]
+       a_handler_compresses_a_plain_batch_for_its_topic, a_network_thread_checks_each_gzip_batch_by_its_own_records,
+       a_handler_gets_a_gzip_batch_that_is_larger_than_announced_and_keeps_the_order]

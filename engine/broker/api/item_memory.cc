@@ -50,8 +50,19 @@ bool ItemMemory::TryAdmit(const Session& session, int64_t bytes, ItemLease& leas
 
 void ItemMemory::Defer(RequestContext context, int64_t bytes) {
   MutexLock lock(mutex_);
-  if (is_shut_down_) return context.Close("the broker stops");
   ++deferral_count_;
+  Enqueue(std::move(context), bytes);
+}
+
+void ItemMemory::Restart(RequestContext context) {
+  const int64_t bytes = context.lease_.running_bytes_;
+  context.ReleaseItems();
+  MutexLock lock(mutex_);
+  Enqueue(std::move(context), bytes);
+}
+
+void ItemMemory::Enqueue(RequestContext context, int64_t bytes) {
+  if (is_shut_down_) return context.Close("the broker stops");
   ++deferred_counts_[&context.session()];
   has_deferred_.store(true, std::memory_order_relaxed);
   deferred_.push_back({std::move(context), bytes});

@@ -51,6 +51,8 @@ class ItemMemory final : public MetricCollector, private Continuation {
   bool TryAdmit(const Session& session, int64_t bytes, ItemLease& lease)
       ABSL_LOCKS_EXCLUDED(mutex_);
   void Defer(RequestContext context, int64_t bytes) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Defers an admitted request, which gives its lease back meanwhile.
+  void Restart(RequestContext context) ABSL_LOCKS_EXCLUDED(mutex_);
   // Lowers the lease of a request that was deferred before its size was known.
   void Shrink(ItemLease& lease, int64_t bytes);
   // Exchanges the lease for `bytes` of the budget of waiting requests. False changes nothing.
@@ -68,6 +70,7 @@ class ItemMemory final : public MetricCollector, private Continuation {
     int64_t bytes;
   };
 
+  void Enqueue(RequestContext context, int64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ReleaseRunning(int64_t bytes, bool was_used) ABSL_LOCKS_EXCLUDED(mutex_);
   void TakeTurn() ABSL_LOCKS_EXCLUDED(mutex_);
   bool Fits(int64_t bytes) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

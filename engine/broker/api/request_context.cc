@@ -107,6 +107,12 @@ bool RequestContext::TryAdmit(const wire::Reader& reader, size_t item_limit,
   return false;
 }
 
+bool RequestContext::TryRestartOnHandler() {
+  if (item_memory_ == nullptr) return false;
+  item_memory_->Restart(std::move(*this));
+  return true;
+}
+
 bool RequestContext::TryWait(size_t item_count, int64_t wait_ms) {
   const int64_t bytes = static_cast<int64_t>(item_count) * kBytesPerWaitingItem + text_bytes_;
   if (item_memory_ == nullptr || item_memory_->TryWait(bytes, lease_)) return true;

@@ -120,6 +120,9 @@ class RequestContext {
     message.Decode(reader, version_);
     return TryAdmit(reader, item_limit, ConfigListCount(message));
   }
+  // For a decoded request that proves too long for a processor, and has had no effect. True spends
+  // the context as a deferral does. False: there is no ItemMemory to keep the connection's order.
+  bool TryRestartOnHandler();
   // Precedes a wait for a time that the client chooses, during which the request keeps `item_count`
   // items. False: there is no room, so the handler answers now, and the connection pauses briefly.
   // A request that grows during its wait calls again with the new sum.

@@ -129,6 +129,8 @@ bool ApiRequestHandler::RunsInline(const Request& request) const {
   if (api->key != ApiKey::kProduce) return false;
   // A run is admitted as a whole, so no pause could end a run of slow expansions.
   return inline_produces_.Admits(request.frame(), services_->clock.NowNs(), [&](const auto& batch) {
+    if (batch.codec == Codec::kGzip && request.session().marks.Has(SessionMarks::kHadLongRequest))
+      return false;
     const bool may_expand = request.begins_run() && HasSpareMemory(services_->codec_memory);
     return (batch.codec == Codec::kNone || may_expand) && KeepsCodec(services_->replicas, batch);
   });

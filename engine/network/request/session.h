@@ -45,8 +45,9 @@ class SessionMarks {
     // the memory of answers, and are not closed as slow readers while they hold at most half of
     // that memory together.
     kPeer = 1,
-    // A hint for RequestHandler::RunsInline, which the engine does not read.
+    // Hints for RequestHandler::RunsInline, which the engine does not read.
     kExpectsBriefRequest = 2,
+    kHadLongRequest = 4,
   };
 
   SessionMarks& operator=(SessionMarks&& other) noexcept {

@@ -148,6 +148,8 @@ struct PartitionLog::Run {
 };
 
 bool PartitionLog::Prepare(AppendRequest* request) {
+  ValidationRules rules;
+  rules.expanded_payload = std::exchange(request->expanded_payload, {});
   request->error = ErrorCode::kNone;
   request->needs_verification = false;
   request->message.clear();
@@ -162,7 +164,6 @@ bool PartitionLog::Prepare(AppendRequest* request) {
     return false;
   }
   const LogConfig config = this->config();
-  ValidationRules rules;
   rules.origin = request->origin;
   rules.produce_version = request->produce_version;
   rules.max_message_bytes = config.max_message_bytes;

@@ -178,6 +178,7 @@ gyre_cc_test(
     tags = ["notsan"],
     deps = [
         ":broker_test_util",
+        "//engine/base:random",
         "//engine/broker/handlers:served_apis",
         "//engine/broker/handlers/records:inline_produces",
         "//engine/concurrent:stall_guard",
@@ -191,6 +192,7 @@ gyre_cc_test(
     deps = [
         ":broker_test_util",
         "//engine/broker/api:request_context",
+        "//engine/record:batch_builder",
         "//proto:fetch",
         "//proto:metadata",
     ],

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "engine/base/random.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/concurrent/stall_guard.h"
 #include "engine/record/batch_builder.h"
@@ -17,8 +18,12 @@ class InlineProducesTest : public BrokerTest {
  protected:
   std::string ProduceFrame(size_t value_bytes, Codec codec = Codec::kNone, int partitions = 1,
                            int16_t version = 9) {
-    const std::string records =
-        BatchBuilder({.codec = codec}).Add(-1, "key", std::string(value_bytes, 'v')).Build();
+    return FrameWith(
+        BatchBuilder({.codec = codec}).Add(-1, "key", std::string(value_bytes, 'v')).Build(),
+        partitions, version);
+  }
+
+  std::string FrameWith(const std::string& records, int partitions = 1, int16_t version = 9) {
     proto::ProduceRequest request = MakeProduce("t", records, /*acks=*/1);
     if (const auto topic = broker->metadata().Current()->FindTopic("t")) {
       request.topic_data[0].topic_id = topic->id;
@@ -55,6 +60,19 @@ TEST_F(InlineProducesTest, CompressedBatchesRunInlineIfTheirWorkIsBounded) {
   EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kLz4)));
   ConnectionRequest earlier;
   EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kZstd), &earlier));
+}
+
+TEST_F(InlineProducesTest, GzipBatchesRunInlineByTheirOwnAndTheirAnnouncedSize) {
+  ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
+  EXPECT_TRUE(RunsInline(ProduceFrame(100'000, Codec::kGzip, 32)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(200'000, Codec::kGzip)));
+  std::string noise(16'000, '\0');
+  Random(1).Fill(noise.data(), noise.size());
+  const std::string full = BatchBuilder({.codec = Codec::kGzip}).Add(-1, "key", noise).Build();
+  EXPECT_TRUE(RunsInline(FrameWith(full, 3)));
+  EXPECT_FALSE(RunsInline(FrameWith(full, 4)));
+  BatchBuilder in_transaction({.codec = Codec::kGzip, .is_transactional = true});
+  EXPECT_FALSE(RunsInline(FrameWith(in_transaction.Add(-1, "key", "value").Build())));
 }
 
 TEST_F(InlineProducesTest, APlainBatchThatItsTopicCompressesNeedsAHandler) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "engine/record/batch_builder.h"
 #include "gtest/gtest.h"
 #include "proto/fetch.h"
 #include "proto/metadata.h"
@@ -65,6 +66,29 @@ TEST_F(ItemMemoryTest, ADeferredRequestKeepsItsPlaceInItsConnection) {
     EXPECT_EQ(BaseOffset(*deferred), BaseOffset(*running) + 1);
     EXPECT_EQ(BaseOffset(*small), BaseOffset(*running) + 2);
   }
+}
+
+TEST_F(ItemMemoryTest, ARequestThatRestartsOnAHandlerKeepsItsPlaceAndHasOneEffect) {
+  const std::string large =
+      BatchBuilder({.codec = Codec::kGzip}).Add(-1, "key", std::string(200'000, 'v')).Build();
+  int64_t offset = 0;
+  // The larger count would wait for its own lease if it kept that lease.
+  for (const size_t count : {0, 800}) {
+    proto::ProduceRequest request = MakeProduce("t", batch_);
+    const std::string plain_frame = FrameOf(request, 9);
+    auto& partitions = request.topic_data[0].partition_data;
+    partitions.push_back({.records = absl::string_view(large)});
+    partitions.resize(2 + count, {.index = 1});
+    const auto restarted = StartOnProcessor(FrameOf(request, 9));
+    const auto next = StartOnProcessor(plain_frame);
+    EXPECT_TRUE(restarted->holds_frame());
+    EXPECT_TRUE(next->holds_frame());
+    Sync();
+    EXPECT_EQ(BaseOffset(*restarted), offset);
+    EXPECT_EQ(BaseOffset(*next), offset + 2);
+    offset += 3;
+  }
+  EXPECT_TRUE(session.marks.Has(SessionMarks::kHadLongRequest));
 }
 
 TEST_F(ItemMemoryTest, ARequestAboveTheBoundClosesItsConnectionAndHoldsNothing) {

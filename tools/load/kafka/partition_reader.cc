@@ -96,7 +96,8 @@ void PartitionReader::ReadBatch(absl::string_view bytes, uint32_t wanted_run, Re
   bool readable = view.codec_id() <= static_cast<int>(Codec::kZstd);
   if (readable && view.codec() != Codec::kNone) {
     thread_local Decompressor decompressor;  // A new context costs more than a small batch.
-    absl::StatusOr<std::string> plain = decompressor.ExpandWhole(view.codec(), payload, kMaxBatchBytes);
+    absl::StatusOr<std::string> plain =
+        decompressor.ExpandWhole(view.codec(), payload, kMaxBatchBytes);
     readable = plain.ok();
     if (readable) decompressed = *std::move(plain);
     payload = decompressed;

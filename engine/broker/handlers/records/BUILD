@@ -88,10 +88,24 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "expanded_batches",
+    srcs = ["expanded_batches.cc"],
+    hdrs = ["expanded_batches.h"],
+    deps = [
+        "//engine/record:compression",
+        "//engine/record:record_batch",
+        "//engine/record:validator",
+        "//proto:produce",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "produce",
     srcs = ["produce.cc"],
     hdrs = ["produce.h"],
     deps = [
+        ":expanded_batches",
         ":produce_operation",
         ":transactional_appends",
         "//engine/base:ref_ptr",
@@ -111,6 +125,7 @@ gyre_cc_library(
     srcs = ["produce_operation.cc"],
     hdrs = ["produce_operation.h"],
     deps = [
+        ":expanded_batches",
         ":leader_hints",
         ":transactional_appends",
         "//engine/base:ref_ptr",
@@ -154,6 +169,7 @@ gyre_cc_library(
         "//engine/base:uuid",
         "//engine/concurrent:stall_guard",
         "//engine/record:compression",
+        "//engine/record:gzip_member",
         "//engine/record:record_batch",
         "//engine/storage/log:append_request",
         "//proto:frame",

@@ -7,6 +7,7 @@
 
 #include "engine/broker/handlers/records/produce_operation.h"
 #include "engine/record/compression.h"
+#include "engine/record/gzip_member.h"
 #include "engine/record/record_batch.h"
 #include "engine/storage/log/append_request.h"
 #include "proto/frame.h"
@@ -34,8 +35,15 @@ size_t WeighBatch(absl::string_view records) {
   const RecordBatchView header(records);
   const Codec codec = header.codec();
   if (codec == Codec::kNone) return 1;
-  const bool is_whole = header.size_bytes() == std::ssize(records);
-  return is_whole && ExpandsQuickly(codec, header.payload()) ? 2 : 0;
+  if (header.size_bytes() != std::ssize(records)) return 0;
+  if (codec != Codec::kGzip) return ExpandsQuickly(codec, header.payload()) ? 2 : 0;
+  // ExpandedBatches tests the announcement. A transaction's batch may be appended later, and would
+  // be expanded twice.
+  const int64_t announced_bytes = AnnouncedGzipBytes(header.payload());
+  if (announced_bytes == 0 || announced_bytes > kQuickExpansionBytes || header.is_transactional())
+    return 0;
+  // Every dozen bytes can begin a block with new tables, however little the block yields.
+  return 2 + (records.size() >> 10);
 }
 
 // Decoding the request would allocate on the processor, also for the requests that then go to a

@@ -5,6 +5,7 @@
 
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/api/rights.h"
+#include "engine/broker/handlers/records/expanded_batches.h"
 #include "engine/broker/handlers/records/produce_operation.h"
 #include "engine/broker/handlers/records/transactional_appends.h"
 #include "engine/broker/security/acl/acl.h"
@@ -59,11 +60,17 @@ ErrorCode CheckRequest(const Rights& rights, const proto::ProduceRequest& reques
 void HandleProduce(const BrokerServices& services, RequestContext context) {
   proto::ProduceRequest request;
   if (!context.Decode(request)) return;
+  ExpandedBatches expanded;
+  if (context.starts_on_processor() && !expanded.TryExpand(request)) {
+    // Restarted requests run one at a time, so a connection gets no second trial.
+    context.session().marks.Set(SessionMarks::kHadLongRequest, true);
+    if (context.TryRestartOnHandler()) return;
+  }
   const TransactionalProducers producers = FindTransactionalProducers(request);
   const ErrorCode error = CheckRequest(Rights(services, context), request, producers);
   const auto operation = MakeRef<ProduceOperation>(services, std::move(context), request);
   operation->Prepare(request, error);
-  if (error != ErrorCode::kNone || !producers.first.has_value()) return operation->Start();
+  if (error != ErrorCode::kNone || !producers.first.has_value()) return operation->Start(expanded);
   operation->StartInTransaction({request.transactional_id.value_or(""), *producers.first});
 }
 

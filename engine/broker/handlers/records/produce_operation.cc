@@ -120,7 +120,7 @@ void ProduceOperation::PrepareAppend(absl::string_view records, PartitionState& 
   append.context = this;
 }
 
-void ProduceOperation::Start() {
+void ProduceOperation::Start(const ExpandedBatches& expanded) {
   // FinishAppend releases this reference after the last append, on any thread.
   AddReference();
   // A follower that woke for the first batch would fetch the others only after its sync.
@@ -130,6 +130,7 @@ void ProduceOperation::Start() {
     for (PartitionState& state : topic.partitions) {
       if (state.error != ErrorCode::kNone) continue;
       unfinished_appends_.fetch_add(1, std::memory_order_relaxed);
+      state.append.expanded_payload = expanded.PayloadOf(state.append.records);
       state.partition->AppendAsLeader(&state.append);
     }
   }

@@ -22,6 +22,7 @@
 #include "engine/base/uuid.h"
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
+#include "engine/broker/handlers/records/expanded_batches.h"
 #include "engine/broker/handlers/records/leader_hints.h"
 #include "engine/broker/handlers/records/transactional_appends.h"
 #include "engine/broker/metadata/metadata_image.h"
@@ -47,7 +48,7 @@ class ProduceOperation final : public DelayedOperation {
   void Prepare(const proto::ProduceRequest& request, ErrorCode request_error);
   // One of these two follows Prepare, and leads to the answer. Start queues every batch for its
   // log.
-  void Start();
+  void Start(const ExpandedBatches& expanded = {});
   void StartInTransaction(const ProduceTransaction& transaction);
 
  private:
