@@ -58,12 +58,13 @@ def produce_to_bare_loop(run: Callable[..., Result], suite: Suite) -> Result:
         return run(Broker(loop.port, loop.pid, None), "any", count_stored)
 
 
-def take_turns(suite: Suite, produce: Callable[[Broker], Result], others: Mapping[str, Callable[[], Result]]) -> Rounds:
+def run_rounds(suite: Suite, produce: Callable[[Broker], Result], others: Mapping[str, Callable[[], Result]]) -> Rounds:
     contenders = brokers(suite, suite.options.everyday_brokers)
     warm_at = time.monotonic() + size(suite, 0, 25, 60)
     while "kafka" in contenders and time.monotonic() < warm_at:
         produce(contenders["kafka"])
-    turns = {**{name: partial(produce, broker) for name, broker in contenders.items()}, **others}
+    turns: dict[str, Callable[[], Result]] = {name: partial(produce, broker) for name, broker in contenders.items()}
+    turns.update(others)
     return suite.rounds({name: partial(accounted, turn) for name, turn in turns.items()})
 
 
@@ -77,7 +78,7 @@ def producer_performance(suite: Suite) -> None:
             loads[codec] = ["--payload-file", str(events), "--command-property", f"compression.type={codec}"]
         for title, arguments in loads.items():
             run = partial(run_producer_performance, suite, size(suite, 1000, 150_000, 500_000), arguments)
-            got = take_turns(suite, partial(produce_to_broker, run),
+            got = run_rounds(suite, partial(produce_to_broker, run),
                              {BARE_LOOP: partial(produce_to_bare_loop, run, suite)})
             add_rows(suite, f"ProducerPerformance, {title}", CPU_PER_RECORD, got, kafka=1 / 2)
             add_bare_loop_rows(suite, f"ProducerPerformance, {title}", got)
@@ -93,7 +94,7 @@ def topic_compression(suite: Suite) -> None:
             for title, batch_bytes in ("full batches", 16384), ("batches of one record", 1500):
                 run = partial(run_producer_performance, suite, size(suite, 100, 50_000, 200_000),
                               ["--payload-file", str(events), "--command-property", f"batch.size={batch_bytes}"])
-                got = take_turns(suite, partial(produce_to_broker, run, codec=codec), {})
+                got = run_rounds(suite, partial(produce_to_broker, run, codec=codec), {})
                 add_rows(suite, f"compression.type={codec}, {title}", CPU_PER_RECORD, got, kafka=1)
 
 

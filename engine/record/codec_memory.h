@@ -55,7 +55,7 @@ class CodecScope {
   // The most that one lease can get.
   static int64_t MaxLeasedBytes();
   // A thread uses this much without a lease, and may keep as much while it is idle. The thread's
-  // Compressor keeps up to half as much again.
+  // Compressor keeps up to half of this amount on top.
   static int64_t UnleasedBytes();
   // Counts decompressed bytes. False once the request has passed its bound.
   static bool TryExpand(int64_t bytes);

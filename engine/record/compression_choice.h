@@ -9,7 +9,7 @@
 
 namespace gyre {
 
-// compression.{gzip,lz4,zstd}.level, with Kafka's defaults and meanings.
+// compression.{gzip,lz4,zstd}.level, with Kafka's defaults and scales.
 struct CompressionLevels {
   // Selects lz4's fast compressor. Every other level selects the high-compression one.
   static constexpr int32_t kFastLz4 = 9;

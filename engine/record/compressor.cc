@@ -9,6 +9,11 @@
 
 namespace gyre {
 
+Compressor::~Compressor() {
+  libdeflate_free_compressor(gzip_);
+  ZSTD_freeCCtx(zstd_);
+}
+
 std::string Compressor::Gzip(absl::string_view bytes, int level) {
   // zlib's scale. libdeflate's further levels take more memory than kGzipCompressorBytes.
   constexpr int kDefaultLevel = 6;
@@ -46,12 +51,10 @@ int64_t Compressor::KeptBytes() const {
 }
 
 void Compressor::FreeLargeContexts() {
-  if (KeptBytes() > CodecScope::UnleasedBytes() / 2) FreeContexts();
-}
-
-void Compressor::FreeContexts() {
-  libdeflate_free_compressor(std::exchange(gzip_, nullptr));
-  ZSTD_freeCCtx(std::exchange(zstd_, nullptr));
+  const int64_t max_bytes = CodecScope::UnleasedBytes() / 2;
+  // zstd's context saves more for its size, so it goes last.
+  if (KeptBytes() > max_bytes) libdeflate_free_compressor(std::exchange(gzip_, nullptr));
+  if (KeptBytes() > max_bytes) ZSTD_freeCCtx(std::exchange(zstd_, nullptr));
 }
 
 }  // namespace gyre

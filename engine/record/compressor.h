@@ -20,7 +20,7 @@ namespace gyre {
 class Compressor {
  public:
   Compressor() = default;
-  ~Compressor() { FreeContexts(); }
+  ~Compressor();
   Compressor(const Compressor&) = delete;
   Compressor& operator=(const Compressor&) = delete;
 
@@ -33,7 +33,6 @@ class Compressor {
 
  private:
   void FreeLargeContexts();
-  void FreeContexts();
 
   libdeflate_compressor* gzip_ = nullptr;
   int gzip_level_ = 0;

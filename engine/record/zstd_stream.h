@@ -33,7 +33,8 @@ class ZstdStream {
   // The room in which the next call can expand the payload in one pass, which saves a copy; or 0.
   size_t wanted_room_bytes() const { return wanted_room_bytes_; }
   // The next piece, which lies in `room`; empty at the clean end of the payload.
-  // Precondition: `room` has at least 1 KiB, and no call has failed since Start.
+  // Precondition: `room` has at least 1 KiB and the wanted size, and no call has failed since
+  // Start.
   absl::StatusOr<absl::string_view> Next(absl::Span<char> room);
   // Frees a context that needs the lease. Precedes the lease's release.
   void FreeLargeContext();

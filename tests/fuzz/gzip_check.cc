@@ -37,6 +37,8 @@ std::optional<std::string> WrapIfLibdeflateReads(absl::string_view stream) {
   return member;
 }
 
+}  // namespace
+
 std::optional<std::string> ExpandWithZlib(std::string member) {
   std::string content(kMaxGzipContentBytes, '\0');
   z_stream stream{};
@@ -50,8 +52,6 @@ std::optional<std::string> ExpandWithZlib(std::string member) {
   inflateEnd(&stream);
   return is_whole ? std::optional(content) : std::nullopt;
 }
-
-}  // namespace
 
 GzipReaders CheckGzip(absl::string_view stream) {
   const std::optional<std::string> wrapped = WrapIfLibdeflateReads(stream);

@@ -3,6 +3,7 @@
 #define GYRE_TESTS_FUZZ_GZIP_CHECK_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,8 @@ GzipReaders CheckGzip(absl::string_view stream);
 
 // A member as Java and librdkafka write it. Gyre's own compressor ends its blocks elsewhere.
 std::string GzipWithZlib(std::string text);
+// None if zlib refuses the member, or its content exceeds 128 KiB.
+std::optional<std::string> ExpandWithZlib(std::string member);
 
 // Deflate streams of one block each.
 std::vector<std::string> GzipSeeds();

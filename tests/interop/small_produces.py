@@ -8,6 +8,7 @@ import re
 import signal
 import threading
 import time
+from functools import partial
 from pathlib import Path
 
 import calls
@@ -169,29 +170,33 @@ def a_network_thread_checks_each_gzip_batch_by_its_own_records(binary, scratch):
         calls.wait_until(is_checked_inline, "an append on a network thread")
 
 
-def a_handler_gets_a_gzip_batch_that_is_larger_than_announced_and_keeps_the_order(binary, scratch):
+def a_handler_gets_a_gzip_batch_that_fails_its_trial_and_keeps_the_order(binary, scratch):
     def is_inline(client):
         before = len(writes.callers)
         check_equal(client.produce("t", 0, gzip_batch(b"small"), acks=1)[0], 0, "produce")
         return bool(writes.network_callers(before))
 
-    def fails_a_trial():
+    def fails_a_trial(first, error):
         with Client(server.port) as client, Client(server.port) as other:
             calls.wait_until(lambda: is_inline(client), "an append on a network thread")
             before = len(writes.callers)
             client.send_raw(b"".join(client.frame("Produce", 9, **produce_fields("t", batch))
-                                     for batch in (understated, BATCH, BATCH)))
+                                     for batch in (first, BATCH, BATCH)))
             results = [results_of(client.decode("Produce", 9, client.receive()[1]))[0] for _ in range(3)]
-            check_equal(results, [(0, results[0][1] + index) for index in range(3)], "the errors and offsets")
-            check(len(writes.network_callers(before)) < 3, "a network thread expanded the large batch")
+            offset = results[1][1]
+            check_equal(results, [(error, -1 if error else offset - 1), (0, offset), (0, offset + 1)], "the results")
+            check(error or writes.callers[before].startswith("handler"), "a network thread rewrote the batch")
             # On a busy machine a pause may have kept the batch from its trial.
             return all(not is_inline(client) and is_inline(other) for _ in range(2))
 
-    understated = gzip_batch(bytes(200_000), rest=(1000).to_bytes(4, "little"))
+    size = (1000).to_bytes(4, "little")
+    understated, odd = gzip_batch(bytes(200_000), rest=size), gzip_batch(b"small", rest=size)
+    damaged = wire.batch(gzip.compress(wire.record(0, None, b"small"))[:-4] + size, count=1, attributes=1)
     server = Gyred(binary, os.path.join(scratch, "understated-gzip"), ["--memory_limit_bytes=-1"])
     with watching(server, "pwritev") as writes, Client(server.port) as admin:
         calls.create_topic(admin, "t")
-        calls.wait_until(fails_a_trial, "a connection whose gzip batches go to handlers")
+        for batch, error in (understated, 0), (odd, 0), (damaged, 87):
+            calls.wait_until(partial(fails_a_trial, batch, error), "a connection whose gzip batches go to handlers")
 
 
 def a_handler_compresses_a_plain_batch_for_its_topic(binary, scratch):
@@ -243,4 +248,4 @@ ALL = [a_network_thread_makes_its_own_append_durable, network_threads_come_and_g
        with_two_directories_log_io_makes_every_write, under_a_small_memory_limit_handlers_expand_every_batch,
        requests_that_arrive_together_share_a_write, a_consumer_without_a_fetch_session_wakes_no_handler,
        a_handler_compresses_a_plain_batch_for_its_topic, a_network_thread_checks_each_gzip_batch_by_its_own_records,
-       a_handler_gets_a_gzip_batch_that_is_larger_than_announced_and_keeps_the_order]
+       a_handler_gets_a_gzip_batch_that_fails_its_trial_and_keeps_the_order]

@@ -163,8 +163,9 @@ void ItemMemory::Collect(MetricSink& sink) {
                "Fetches that were answered early for lack of memory.", "",
                static_cast<double>(refused_wait_count_.load(std::memory_order_relaxed)));
   MutexLock lock(mutex_);
-  sink.Counter("gyre_requests_deferred_total", "Requests that waited for memory for their items.",
-               "", static_cast<double>(deferral_count_));
+  sink.Counter("gyre_requests_deferred_total",
+               "Requests that waited for memory for their items, or behind a deferred request.", "",
+               static_cast<double>(deferral_count_));
 }
 
 }  // namespace gyre

@@ -59,7 +59,7 @@ struct AppendRequest {
   // the batch, holding no lock. Must not block; may Append again (to any log).
   void (*on_done)(AppendRequest* request) = nullptr;
   void* context = nullptr;
-  // See ValidationRules. Append clears the view, so its bytes need to last only for that call.
+  // See ValidationRules. The bytes need to last only until Append returns.
   absl::string_view expanded_payload;
 
   // --- Filled by the log before on_done.

@@ -183,6 +183,7 @@ gyre_cc_test(
         "//engine/broker/handlers/records:inline_produces",
         "//engine/concurrent:stall_guard",
         "//engine/record:batch_builder",
+        "//engine/record:codec_memory",
     ],
 )
 

@@ -36,6 +36,8 @@ class Exchange {
   bool answered() const { return request_.ready; }
   // Precondition: not answered.
   bool holds_frame() const { return !request_.frame().empty(); }
+  // For a test that calls an API's function itself.
+  RequestPtr TakeRequest() { return RequestPtr(&request_); }
   ResponseKind kind() { return request_.response_kind(); }
   const char* close_reason() const { return request_.close_reason(); }
   // The response's bytes, files read in.

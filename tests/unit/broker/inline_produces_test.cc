@@ -3,11 +3,13 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "engine/base/random.h"
 #include "engine/broker/handlers/served_apis.h"
 #include "engine/concurrent/stall_guard.h"
 #include "engine/record/batch_builder.h"
+#include "engine/record/codec_memory.h"
 #include "gtest/gtest.h"
 #include "tests/unit/broker/broker_test_util.h"
 
@@ -73,6 +75,24 @@ TEST_F(InlineProducesTest, GzipBatchesRunInlineByTheirOwnAndTheirAnnouncedSize) 
   EXPECT_FALSE(RunsInline(FrameWith(full, 4)));
   BatchBuilder in_transaction({.codec = Codec::kGzip, .is_transactional = true});
   EXPECT_FALSE(RunsInline(FrameWith(in_transaction.Add(-1, "key", "value").Build())));
+}
+
+TEST_F(InlineProducesTest, AProcessorExpandsAGzipBatchOnlyOnce) {
+  ASSERT_EQ(CreateTopic("t"), ErrorCode::kNone);
+  const std::string records =
+      BatchBuilder({.codec = Codec::kGzip}).Add(-1, "key", std::string(1000, 'v')).Build();
+  const std::string frame = FrameOf(MakeProduce("t", records, /*acks=*/0), 9);
+  wire::Reader reader(frame);
+  proto::RequestHeader header;
+  ASSERT_TRUE(proto::DecodeRequestHeader(reader, header));
+  RequestContext context(MakeExchange(frame)->TakeRequest(), nullptr,
+                         &broker->services().metrics.errors, ApiKey::kProduce, 9, 0, "",
+                         reader.ReadRaw(reader.remaining()));
+  context.set_starts_on_processor(true);
+  const CodecScope one_expansion(nullptr, 1500);
+  FindServedApi(ApiKey::kProduce)->handle(broker->services(), std::move(context));
+  Pump();
+  EXPECT_EQ(Produce("t", records).base_offset, 1);
 }
 
 TEST_F(InlineProducesTest, APlainBatchThatItsTopicCompressesNeedsAHandler) {

@@ -108,5 +108,6 @@ gyre_cc_test(
         "//engine/record:codec_memory",
         "//engine/record:compression",
         "//engine/record:compressor",
+        "//tests/fuzz:gzip_check",
     ],
 )

@@ -8,6 +8,7 @@
 #include "engine/record/codec_memory.h"
 #include "engine/record/compression.h"
 #include "gtest/gtest.h"
+#include "tests/fuzz/gzip_check.h"
 
 namespace gyre {
 namespace {
@@ -33,7 +34,7 @@ TEST_F(CompressorTest, EarlierCallsChangeNoResult) {
     const int level = round / 3 % 11 - 1;
     const std::string member = used_.Gzip(bytes, level);
     ASSERT_TRUE(member == Compressor().Gzip(bytes, level));
-    ASSERT_TRUE(Decompress(Codec::kGzip, member).value_or("refused") == bytes);
+    ASSERT_TRUE(ExpandWithZlib(member) == bytes);
     const std::string frame = used_.Zstd(bytes, level);
     ASSERT_TRUE(frame == Compressor().Zstd(bytes, level));
     ASSERT_TRUE(Decompress(Codec::kZstd, frame).value_or("refused") == bytes);
@@ -42,18 +43,19 @@ TEST_F(CompressorTest, EarlierCallsChangeNoResult) {
 
 TEST_F(CompressorTest, BothContextsAreKeptAtTheDefaultLevels) {
   used_.Gzip("small", CompressionLevels().gzip);
-  used_.Zstd(Draw(1 << 20), CompressionLevels().zstd);
-  EXPECT_GT(used_.KeptBytes(), kGzipCompressorBytes + (1 << 20));
+  used_.Zstd(Draw(100'000), CompressionLevels().zstd);
+  EXPECT_GT(used_.KeptBytes(), kGzipCompressorBytes + 100'000);
 }
 
 TEST_F(CompressorTest, OnlyASmallContextIsKeptUnderALowLimit) {
   CodecMemory memory(24 << 20);
   const CodecScope scope(&memory, CodecScope::kUnbounded);
   used_.Zstd(Draw(16 << 10), 3);
-  EXPECT_GT(used_.KeptBytes(), 0);
-  used_.Zstd(Draw(1 << 20), 3);
-  EXPECT_EQ(used_.KeptBytes(), 0);
+  const int64_t zstd_bytes = used_.KeptBytes();
+  EXPECT_GT(zstd_bytes, 0);
   used_.Gzip("small", 6);
+  EXPECT_EQ(used_.KeptBytes(), zstd_bytes);
+  used_.Zstd(Draw(1 << 20), 3);
   EXPECT_EQ(used_.KeptBytes(), 0);
 }
 
