@@ -185,7 +185,8 @@ def a_handler_gets_a_gzip_batch_that_fails_its_trial_and_keeps_the_order(binary,
             results = [results_of(client.decode("Produce", 9, client.receive()[1]))[0] for _ in range(3)]
             offset = results[1][1]
             check_equal(results, [(error, -1 if error else offset - 1), (0, offset), (0, offset + 1)], "the results")
-            check(error or writes.callers[before].startswith("handler"), "a network thread rewrote the batch")
+            appenders = [name for name in writes.callers[before:] if name.startswith(("handler", "processor"))]
+            check(error or appenders[0].startswith("handler"), "a network thread rewrote the batch")
             # On a busy machine a pause may have kept the batch from its trial.
             return all(not is_inline(client) and is_inline(other) for _ in range(2))
 
