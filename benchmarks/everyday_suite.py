@@ -97,13 +97,17 @@ def warm_all(suite: Suite, contenders: dict[str, Broker]) -> None:
 
 
 def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int,
-               others: Mapping[str, Callable[[], Result]] | None = None) -> Rounds:
-    """The rounds of all contenders, each on one topic that a dropped turn has written to, and of `others`."""
+               others: Mapping[str, Callable[[], Result]] | None = None,
+               prepare: Callable[[Broker, str], None] | None = None) -> Rounds:
+    """The rounds of all contenders, each on one topic that a dropped turn has written to, and of `others`.
+    `prepare` gets each new topic."""
     warm_all(suite, contenders)
     with contextlib.ExitStack() as topics:
         turns: dict[str, Callable[[], Result]] = {}
         for name, broker in contenders.items():
             topic = topics.enter_context(broker.topic(size(suite, min(partitions, 40), partitions, partitions)))
+            if prepare:
+                prepare(broker, topic)
             if not suite.options.smoke:
                 take_turn(suite, broker, topic, size(suite, 0, 2, 10))
             turns[name] = partial(take_turn, suite, broker, topic, turn_seconds(suite))

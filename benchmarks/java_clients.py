@@ -60,6 +60,14 @@ class JavaClients(contextlib.ExitStack):
         finally:
             self._ask("rate", RECORDS_PER_SECOND)
 
+    @contextlib.contextmanager
+    def in_share_groups(self) -> Iterator[None]:
+        self._ask("group", "share")
+        try:
+            yield
+        finally:
+            self._ask("group", "consumer")
+
     def open(self, port: int, topic: str, lead_in_seconds: float) -> None:
         self._ask("open", f"127.0.0.1:{port}", topic, lead_in_seconds)
 

@@ -1,10 +1,10 @@
-"""Share groups under Kafka's kafka-share-consumer-perf-test, beside Apache Kafka."""
+"""Share groups under Kafka's kafka-share-consumer-perf-test and under the everyday load, beside Apache Kafka."""
 import contextlib
 import time
 from functools import partial
 
 from contenders import Broker, brokers, ours, warm_kafka
-from everyday_suite import CPU_PER_RECORD, serving_cpu_seconds
+from everyday_suite import CPU_PER_RECORD, add_latency_rows, serving_cpu_seconds, take_turn, take_turns, warm_all
 from figures import Result, add_rows, size
 from group_load import new_group
 from harness import Suite, accounted
@@ -20,20 +20,21 @@ PARTITIONS = 4
 PROMPT_ASSIGNMENT = {"share.assignment.interval.ms": 0}
 
 
-def start_group(client: Client, topic: str) -> str:
-    """A group whose state exists, so that the first heartbeat brings partitions."""
-    group = f"{topic}-{new_group()}"
+def start_group(client: Client, group: str, topic: str, partition_count: int) -> None:
+    """Gives the group its state, so that the first heartbeat brings partitions."""
+    calls.await_coordinator(client)
+    share_clients.await_share_coordinator(client)
     share_clients.configure(client, group, PROMPT_ASSIGNMENT)
-    partitions = [{"partition_index": partition, "start_offset": 0} for partition in range(PARTITIONS)]
+    partitions = [{"partition_index": partition, "start_offset": 0} for partition in range(partition_count)]
     calls.succeeded(client.call("AlterShareGroupOffsets", 0, group_id=group,
                                 topics=[{"topic_name": topic, "partitions": partitions}]))
-    return group
 
 
 def consume(suite: Suite, topic: str, records: int, record_bytes: int, consumers: int, broker: Broker) -> Result:
     """One run of the tool. Only records whose acknowledgement the broker has stored count."""
     with Client(broker.port) as client:
-        group = start_group(client, topic)
+        group = f"{topic}-{new_group()}"
+        start_group(client, group, topic, PARTITIONS)
         began, cpu = time.monotonic(), serving_cpu_seconds(broker)
         java_clients(suite).share_consumer_performance(broker.port, topic, group, records, consumers)
         seconds = time.monotonic() - began
@@ -51,9 +52,6 @@ def compare(suite: Suite, record_bytes: int, records: int) -> None:
         runs = {}
         for name, broker in contenders.items():
             topic = running.enter_context(broker.topic(PARTITIONS))
-            with Client(broker.port) as client:
-                calls.await_coordinator(client)
-                share_clients.await_share_coordinator(client)
             java_clients(suite).producer_performance(broker.port, topic, records, ["--record-size", str(record_bytes)])
             runs[name] = partial(consume, suite, topic, records, record_bytes)
         if "kafka" in runs:
@@ -73,4 +71,25 @@ def share(suite: Suite) -> None:
         compare(suite, 100, size(suite, 0, 1_000_000, 3_000_000))
 
 
-BENCHMARKS = {"share": share}
+def prepare_everyday(suite: Suite, partition_count: int, kafka: Broker | None, broker: Broker, topic: str) -> None:
+    with Client(broker.port) as client:
+        start_group(client, topic, topic, partition_count)
+    if broker is kafka:
+        warm_kafka(suite, partial(take_turn, suite, topic=topic, seconds=10), "everyday share groups", 40)
+
+
+def share_everyday(suite: Suite) -> None:
+    """What does the everyday load cost if a share consumer reads and acknowledges its records?"""
+    clients = java_clients(suite)
+    contenders = brokers(suite, [name for name in suite.options.brokers if name in (ours(suite), "before", "kafka")])
+    warm_all(suite, contenders)
+    for count, rate in [(8, 1000)] if suite.options.smoke else [(32, 10_000), (200, 10_000), (2000, 1000)]:
+        with clients.in_share_groups(), clients.at_rate(rate):
+            got = take_turns(suite, contenders, count,
+                             prepare=partial(prepare_everyday, suite, count, contenders.get("kafka")))
+        title = f"share consumer, {count:,} partitions, {rate:,}/s"
+        add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=1 / 2)
+        add_latency_rows(suite, title, got)
+
+
+BENCHMARKS = {"share": share, "share_everyday": share_everyday}

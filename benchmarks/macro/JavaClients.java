@@ -6,6 +6,7 @@
 // program answers each line of its input with a line of JSON, so that one warm JVM serves all brokers:
 //
 //   rate RECORDS                   sets the records a second of later loads; 10,000 at first
+//   group consumer|share           sets the kind of later clients' group; its id is the topic's name
 //   open HOST:PORT TOPIC SECONDS   connects new clients, and loads them for SECONDS without a result
 //   run SECONDS                    loads the open clients, closes them, and gives the latencies
 //   performance ARGUMENT...        runs Kafka's ProducerPerformance; tabs separate a line's words
@@ -28,9 +29,12 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.WakeupException;
@@ -44,6 +48,7 @@ public class JavaClients {
   static final int RECORD_BYTES = 1024;
   static final int PATIENCE_SECONDS = 90;
   static volatile int recordsPerSecond = 10_000;
+  static boolean usesShareGroup = false;
 
   /** The latencies of one stretch of load, by the records' numbers. Both count from the due time. */
   static final class Load {
@@ -97,11 +102,40 @@ public class JavaClients {
     }
   }
 
+  /** Java's two consumers have no common interface. */
+  record Member(
+      Function<Duration, ConsumerRecords<byte[], byte[]>> poll, Runnable wakeup, Runnable leave) {}
+
+  static Member joinConsumerGroup(Map<String, Object> configs, String topic) {
+    var consumer =
+        new KafkaConsumer<>(configs, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    consumer.subscribe(List.of(topic));
+    long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+    while (consumer.assignment().isEmpty()) {
+      if (System.nanoTime() > deadlineNs) throw new IllegalStateException("no group formed");
+      consumer.poll(Duration.ofMillis(10));
+    }
+    // A new group starts at the end, and would skip the records sent before it has found the end.
+    consumer.assignment().forEach(consumer::position);
+    return new Member(consumer::poll, consumer::wakeup, consumer::close);
+  }
+
+  /** The group must have its start offsets already. */
+  static Member joinShareGroup(Map<String, Object> configs, String topic) {
+    var consumer =
+        new KafkaShareConsumer<>(configs, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    consumer.subscribe(List.of(topic));
+    return new Member(consumer::poll, consumer::wakeup, () -> {
+      consumer.commitSync(); // The close would release the last records to the next member.
+      consumer.close();
+    });
+  }
+
   /** A producer, and a consumer at the end of the topic. */
   static final class Clients implements AutoCloseable {
     final String topic;
     final KafkaProducer<byte[], byte[]> producer;
-    final KafkaConsumer<byte[], byte[]> consumer;
+    final Member member;
     final Thread reader = new Thread(this::read, "consumer");
     final Random random = new Random(1);
     volatile Load load;
@@ -110,31 +144,22 @@ public class JavaClients {
       this.topic = topic;
       producer = new KafkaProducer<>(
           Map.of("bootstrap.servers", broker), new ByteArraySerializer(), new ByteArraySerializer());
-      consumer = new KafkaConsumer<>(
-          Map.of("bootstrap.servers", broker, "group.id", topic),
-          new ByteArrayDeserializer(), new ByteArrayDeserializer());
       producer.partitionsFor(topic);
-      consumer.subscribe(List.of(topic));
-      long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-      while (consumer.assignment().isEmpty()) {
-        if (System.nanoTime() > deadlineNs) throw new IllegalStateException("no group formed");
-        consumer.poll(Duration.ofMillis(10));
-      }
-      // A new group starts at the end, and would skip the records sent before it has found the end.
-      consumer.assignment().forEach(consumer::position);
+      Map<String, Object> configs = Map.of("bootstrap.servers", broker, "group.id", topic);
+      member = usesShareGroup ? joinShareGroup(configs, topic) : joinConsumerGroup(configs, topic);
       reader.setDaemon(true);
       reader.start();
     }
 
     void read() {
-      try (consumer) {
+      try {
         while (true) {
-          for (var record : consumer.poll(Duration.ofSeconds(1))) {
+          for (var record : member.poll.apply(Duration.ofSeconds(1))) {
             load.settle(load.endToEndNs, ByteBuffer.wrap(record.value()).getInt());
           }
         }
       } catch (WakeupException closing) {
-        // The consumer has committed and left its group.
+        member.leave.run();
       } catch (RuntimeException failure) {
         load.failure = failure;
       }
@@ -163,7 +188,7 @@ public class JavaClients {
 
     @Override
     public void close() throws InterruptedException {
-      consumer.wakeup();
+      member.wakeup.run();
       producer.close(Duration.ofSeconds(5));
       reader.join();
     }
@@ -186,6 +211,7 @@ public class JavaClients {
       String answer = "{}";
       switch (words[0]) {
         case "rate" -> recordsPerSecond = Integer.parseInt(words[1]);
+        case "group" -> usesShareGroup = words[1].equals("share");
         case "open" -> {
           clients = new Clients(words[1], words[2]);
           clients.run(Double.parseDouble(words[3]));
