@@ -38,6 +38,7 @@ gyre_cc_library(
     hdrs = ["counted_continuation.h"],
     deps = [
         ":continuation",
+        ":inline_lane",
         "//engine/base:ref_ptr",
     ],
 )

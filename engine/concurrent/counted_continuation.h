@@ -7,6 +7,7 @@
 
 #include "engine/base/ref_ptr.h"
 #include "engine/concurrent/continuation.h"
+#include "engine/concurrent/inline_lane.h"
 
 namespace gyre {
 
@@ -17,9 +18,9 @@ class CountedContinuation : public RefCounted, private Continuation {
     drop = [](Continuation* self) { TakeFromLane(self); };
   }
 
-  void PostOn(ContinuationLane& lane) {
+  void PostOn(ContinuationLane& lane, InlineLane* preferred = nullptr) {
     AddReference();
-    lane.Post(this);
+    PostPreferringInline(preferred, lane, this);
   }
 
  private:

@@ -37,6 +37,7 @@ import reclaiming
 import released_state
 import server_properties
 import setting_checks
+import share_tail_consumers
 import short_memory
 import slow_peers
 import small_commits
@@ -57,7 +58,7 @@ WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_d
                           server_properties, starting, listening, stopping, data_health, tail_consumers, cold_fetches,
                           small_commits, small_produces, writeback, topic_settings, alert_rules, takeover, standby,
                           released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues,
-                          few_cpus, reclaiming, bursts)
+                          few_cpus, reclaiming, bursts, share_tail_consumers)
 
 
 def run_clients(runner, port, scale, scratch):

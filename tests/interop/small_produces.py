@@ -115,8 +115,9 @@ def watched_appends(binary, directory, *flags):
         yield writes, is_inline
 
 
-def check_pause_after_a_stall(writes, is_inline):
+def check_pause_after_a_stall(writes, is_inline, prepare=lambda: None):
     def stalls_a_network_thread():
+        prepare()
         writes.hold()
         request = pool.submit(is_inline)
         if writes.await_held().startswith("processor"):
@@ -126,7 +127,9 @@ def check_pause_after_a_stall(writes, is_inline):
 
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         calls.wait_until(stalls_a_network_thread, "an append on a network thread")
-    check(not any(is_inline() for _ in range(5)), "a network thread appended right after a stall")
+    for _ in range(5):
+        prepare()
+        check(not is_inline(), "a network thread appended right after a stall")
 
 
 def after_a_stall_handlers_append_the_batches(binary, scratch):

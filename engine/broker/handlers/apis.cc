@@ -28,6 +28,8 @@ namespace {
 constexpr size_t kFixedHeaderBytes = 8;
 // A commit of about a hundred partitions.
 constexpr size_t kMaxInlineCommitBytes = 2 << 10;
+// The acknowledgements of about 250 partitions.
+constexpr size_t kMaxInlineShareBytes = 6 << 10;
 
 // Why a request is refused. The texts outlive every request.
 const char* ReasonToRefuse(int16_t key, bool is_api_served) {
@@ -126,6 +128,10 @@ bool ApiRequestHandler::RunsInline(const Request& request) const {
   if (api->key == ApiKey::kFetch) return IsTailFetch(request.frame(), request.session());
   if (api->key == ApiKey::kOffsetCommit)
     return request.frame().size() <= kMaxInlineCommitBytes && services_->groups->CommitsInline();
+  if (api->key == ApiKey::kShareFetch || api->key == ApiKey::kShareAcknowledge) {
+    return request.session().marks.Has(SessionMarks::kExpectsBriefRequest) &&
+           request.frame().size() <= kMaxInlineShareBytes && services_->groups->CommitsInline();
+  }
   if (api->key != ApiKey::kProduce) return false;
   // A run is admitted as a whole, so no pause could end a run of slow expansions.
   return inline_produces_.Admits(request.frame(), services_->clock.NowNs(), [&](const auto& batch) {

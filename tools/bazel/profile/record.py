@@ -11,7 +11,7 @@ HERE = Path(__file__).resolve().parent
 # Each benchmark's share of the profile. The everyday loads weigh most, because they run on cold caches. The others
 # keep their own branches from counting as never taken.
 SHARES = {"everyday_4": 64, "everyday_32": 64, "producer_performance": 32, "cluster_light_32": 8, "groups": 8,
-          "wide_relay": 8,
+          "wide_relay": 8, "share_everyday": 8,
           **dict.fromkeys(["everyday_epoll", "single_records", "full_batches", "small_records", "consume_start",
                            "consume_tail", "light_relay", "many_producers", "compaction", "transactions", "share",
                            "tls_records", "echo", "dispatch", "pipelined", "accept", "files", "broadcast", "http_files",

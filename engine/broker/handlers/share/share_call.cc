@@ -8,6 +8,7 @@
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
 #include "engine/broker/share/leader/share_leader.h"
+#include "engine/concurrent/notify_batch.h"
 
 namespace gyre {
 namespace {
@@ -40,8 +41,16 @@ ShareError ShareCall::Admit(std::optional<absl::string_view> group_id,
 
 void ShareCall::Acknowledge(const AcknowledgementLists& lists, int32_t epoch, bool may_renew,
                             Next next) {
-  ShareLeader& leader = *services_.share_leader;
   next_ = std::move(next);
+  StartWrites(lists, may_renew);
+  if (epoch == kClosingShareEpoch) services_.share_leader->CloseSession(key());
+  context_.ReleaseFrame();
+  if (CountDown()) Run();
+}
+
+void ShareCall::StartWrites(const AcknowledgementLists& lists, bool may_renew) {
+  const NotifyBatch batch;  // A coordinator's shard then finds all of its writes in one turn.
+  ShareLeader& leader = *services_.share_leader;
   results_.reserve(lists.size());  // The callbacks point into the vector.
   for (const auto& [id, list] : lists) {
     PartitionRef partition;
@@ -53,15 +62,12 @@ void ShareCall::Acknowledge(const AcknowledgementLists& lists, int32_t epoch, bo
       continue;
     }
     pending_count_.fetch_add(1, std::memory_order_relaxed);
-    loaded->Acknowledge(member_id_, list, may_renew,
+    loaded->Acknowledge(member_id_, list, may_renew, context_.inline_lane(),
                         [self = RefPtr(this), &error, &lane = leader.lane()](ShareError result) {
                           error = result;
-                          if (self->CountDown()) self->PostOn(lane);
+                          if (self->CountDown()) self->PostOn(lane, self->context_.inline_lane());
                         });
   }
-  if (epoch == kClosingShareEpoch) leader.CloseSession(key());
-  context_.ReleaseFrame();
-  if (CountDown()) Run();
 }
 
 void ShareCall::Run() { std::exchange(next_, nullptr)(RefPtr(this)); }
@@ -73,6 +79,12 @@ bool ShareCall::MayRead(const Uuid& topic_id, absl::string_view name) {
         .second;
   }
   return last_right_->second;
+}
+
+bool ShareCall::WouldRefuse(const Uuid& topic_id) const {
+  const MetadataImage::TopicPtr topic = services_.metadata.Current()->FindTopic(topic_id);
+  return topic != nullptr &&
+         !Rights(services_, context_).WouldAllow(AclOperation::kRead, TopicResource(topic->name));
 }
 
 ErrorCode ShareCall::FindLedPartition(const TopicIdPartition& id, PartitionRef& partition) {

@@ -1,7 +1,7 @@
 // The part that ShareFetch and ShareAcknowledge have in common: the checks before the session, the
 // lookup of partitions, and the acknowledgements. The call goes on once all of these are stored.
 //
-// Threads: handoff between handlers; each write's end fills in its own result on any thread.
+// Threads: handoff; each write's end fills in its own result on any thread.
 // Owns: the right to answer.  Borrows: the services, which its destructor does not use.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_SHARE_SHARE_CALL_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_SHARE_SHARE_CALL_H_
@@ -77,10 +77,12 @@ class ShareCall final : public CountedContinuation {
   ShareError Admit(std::optional<absl::string_view> group_id,
                    std::optional<absl::string_view> member_id);
   // Applies the acknowledgements, closes the session if `epoch` says so, and releases the request's
-  // bytes. `next` runs on a handler, once every result is known.
+  // bytes. `next` runs on a handler or on the request's processor, once every result is known.
   void Acknowledge(const AcknowledgementLists& lists, int32_t epoch, bool may_renew, Next next);
   // Sets `partition` if the client may read the partition and this broker leads it.
   ErrorCode FindLedPartition(const TopicIdPartition& id, PartitionRef& partition);
+  // Whether the client lacks the right to read the topic. The decision leaves no trace.
+  bool WouldRefuse(const Uuid& topic_id) const;
 
   // Adds the leader to the response's last partition, if `error` is about leadership.
   template <typename Response>
@@ -108,10 +110,11 @@ class ShareCall final : public CountedContinuation {
  private:
   ~ShareCall() override;
 
+  void StartWrites(const AcknowledgementLists& lists, bool may_renew);
   // The partitions of a topic come one after the other, so one decision serves them all.
   bool MayRead(const Uuid& topic_id, absl::string_view name);
   Partition::Leader FindLeader(const TopicIdPartition& id);
-  // True for the last of the acknowledgements and of the starting handler.
+  // True for the last of the acknowledgements and of the starting thread.
   bool CountDown() { return pending_count_.fetch_sub(1, std::memory_order_acq_rel) == 1; }
   // Runs `next_`.
   void Run() override;

@@ -83,8 +83,8 @@ void HandleShareFetch(const BrokerServices& services, RequestContext context) {
   // that no lock runs while its records wait for the answer.
   call->Acknowledge(
       lists, request.share_session_epoch, request.is_renew_ack,
-      [wish = WishOf(*call, request), visit = std::move(visit)](RefPtr<ShareCall> done) {
-        MakeRef<ShareFetchOperation>(std::move(done), wish, visit)->Start();
+      [wish = WishOf(*call, request), visit = std::move(visit)](RefPtr<ShareCall> done) mutable {
+        MakeRef<ShareFetchOperation>(std::move(done), wish, std::move(visit))->Start();
       });
 }
 

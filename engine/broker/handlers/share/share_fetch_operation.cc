@@ -1,12 +1,15 @@
 #include "engine/broker/handlers/share/share_fetch_operation.h"
 
 #include <algorithm>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/purgatory/delayed_operation_purgatory.h"
 
 namespace gyre {
@@ -14,40 +17,38 @@ namespace {
 
 // A long run of aborted batches is passed in steps, between which the deadline is checked.
 constexpr int kMaxAcquireRoundsPerTurn = 16;
+// Bounds for a processor. A request that changes or closes its session visits all partitions.
+constexpr size_t kMaxInlineSourceCount = 256;
+constexpr size_t kMaxInlineSessionSize = 4096;
 
 }  // namespace
 
 ShareFetchOperation::ShareFetchOperation(RefPtr<ShareCall> call, const Wish& wish,
-                                         const ShareLeader::Visit& visit)
+                                         ShareLeader::Visit visit)
     : DelayedOperation(std::max<int64_t>(wish.deadline_ms - call->services().clock.NowMs(), 0)),
       call_(std::move(call)),
       wish_(wish),
-      lock_duration_ms_(visit.lock_duration_ms),
-      fetch_number_(visit.fetch_number),
-      sources_(visit.partitions.size()) {
-  const bool wants_records =
-      wish.limits.max_records > 0 && wish.max_bytes > 0 && !call_->context().abandoned();
-  ShareLeader& leader = *call_->services().share_leader;
-  for (size_t i = 0; i < sources_.size(); ++i) {
-    Source& source = sources_[i];
-    source.id = visit.partitions[i].first;
-    source.must_answer = visit.partitions[i].second;
-    source.waiter.operation = this;
-    source.waiter.may_decline = wish.min_bytes > 1;
-    source.error = {call_->FindLedPartition(source.id, source.partition)};
-    if (source.error.ok() && wants_records) {
-      source.error = leader.FindOrLoad(call_->key().group_id, source.partition, source.loaded);
-    }
-  }
-}
+      visit_(std::move(visit)),
+      wants_records_(wish.limits.max_records > 0 && wish.max_bytes > 0 &&
+                     !call_->context().abandoned()) {}
 
 int64_t ShareFetchOperation::NowMs() const { return call_->services().clock.NowMs(); }
 
 void ShareFetchOperation::Start() {
   RequestContext& context = call_->context();
+  ShareWatches& watches = *visit_.watches;
+  // No share-partition reports a lost right.
+  if (call_->services().authorizer != nullptr) {
+    watches.WakeTopicsIf([this](const Uuid& topic_id) { return call_->WouldRefuse(topic_id); });
+  }
+  if (wants_records_) watches.Attach(*this, /*may_decline=*/wish_.min_bytes > 1);
   if (TryAcquire(wish_.min_bytes)) return Answer();
   const int64_t wait_ms = wish_.deadline_ms - NowMs();
-  if (wait_ms <= 0 || !context.TryWait(sources_.size(), wait_ms)) return AnswerWithLess();
+  if (wait_ms <= 0 || !context.TryWait(watches.size(), wait_ms)) {
+    if (!needs_handler_) return AnswerWithLess();
+    RequestComplete();
+  }
+  CheckInline(context.inline_lane());
   // A client that has closed would keep its connection, and so its records, until max_wait_ms.
   context.request()->WatchPeer(RefPtr<RefCounted>(this), [](RefCounted& self) {
     static_cast<ShareFetchOperation&>(self).RequestComplete();
@@ -57,18 +58,19 @@ void ShareFetchOperation::Start() {
 }
 
 bool ShareFetchOperation::TryComplete() {
-  return (call_->context().abandoned() || TryAcquire(wish_.min_bytes)) && ForceComplete();
+  if (call_->context().abandoned() || TryAcquire(wish_.min_bytes)) return ForceComplete();
+  return needs_handler_ && RetryOnHandler();
 }
 
 void ShareFetchOperation::OnComplete() {
   // A wait that a close or a drain has cut short acquires nothing.
-  const bool has_expired = NowMs() >= wish_.deadline_ms && !call_->context().abandoned();
-  if (has_expired && !has_records_) return AnswerWithLess();
+  const bool is_over = needs_handler_ || NowMs() >= wish_.deadline_ms;
+  if (is_over && !has_records_ && !call_->context().abandoned()) return AnswerWithLess();
   Answer();
 }
 
 void ShareFetchOperation::OnDrop() {
-  LeaveQueues();
+  GiveWatchesBack();
   call_->context().Close("the broker stops");
 }
 
@@ -76,6 +78,10 @@ void ShareFetchOperation::OnDrop() {
 
 bool ShareFetchOperation::TryAcquire(int64_t min_bytes) {
   for (int round = 0; round < kMaxAcquireRoundsPerTurn; ++round) {
+    needs_handler_ =
+        !MayBlock() && (needs_handler_ || !IsBrief(sources_.size() + visit_.watches->due_count()));
+    if (needs_handler_) return false;
+    AddDueSources();
     const bool has_offer = PollAll();
     const bool is_urgent = HasUrgentError();
     if (!has_offer || !(is_urgent || HasReadyBytes(min_bytes))) return is_urgent;
@@ -86,12 +92,32 @@ bool ShareFetchOperation::TryAcquire(int64_t min_bytes) {
   return false;
 }
 
+bool ShareFetchOperation::IsBrief(size_t source_count) const {
+  return wish_.min_bytes <= 1 && source_count <= kMaxInlineSourceCount &&
+         visit_.watches->size() <= kMaxInlineSessionSize;
+}
+
+void ShareFetchOperation::AddDueSources() {
+  std::vector<ShareWatches::Due> due = visit_.watches->TakeDue();
+  if (sources_.empty()) sources_.reserve(due.size());
+  for (auto& [watch, woken_by] : due) {
+    Source& source = sources_.emplace_back(Source{.watch = watch, .loaded = std::move(woken_by)});
+    ShareError error = {call_->FindLedPartition(source.id(), source.partition)};
+    if (error.ok() && wants_records_ && !source.loaded) {
+      error = call_->services().share_leader->FindOrLoad(call_->key().group_id, source.partition,
+                                                         source.loaded);
+    }
+    if (!error.ok()) Fail(source, error);
+  }
+  std::ranges::inplace_merge(sources_, sources_.end() - std::ssize(due), {}, &Source::watch);
+}
+
 bool ShareFetchOperation::PollAll() {
   bool has_offer = false;
   for (Source& source : sources_) {
     source.offer = {};
     if (!source.loaded || !source.error.ok()) continue;
-    source.offer = source.loaded->Poll(source.waiter);
+    source.offer = source.loaded->Poll(*source.watch);
     has_offer |= source.offer.has_records();
     if (!source.offer.error.ok()) Fail(source, source.offer.error);
   }
@@ -100,12 +126,12 @@ bool ShareFetchOperation::PollAll() {
 
 void ShareFetchOperation::Fail(Source& source, const ShareError& error) {
   source.error = error;
-  source.loaded->Leave(source.waiter);
+  if (source.loaded) source.loaded->Leave(*source.watch);
 }
 
 bool ShareFetchOperation::HasUrgentError() const {
   // Other errors last, and the client would ask again at once. They wait for the other partitions.
-  bool can_get_records = false;
+  bool can_get_records = wants_records_ && sources_.size() < visit_.watches->size();
   for (const Source& source : sources_) {
     if (source.error.code == ErrorCode::kNotLeaderOrFollower) return true;
     can_get_records |= source.loaded && source.error.ok();
@@ -129,39 +155,53 @@ void ShareFetchOperation::AcquireOffered() {
   AcquireLimits limits = wish_.limits;
   int64_t bytes_left = wish_.max_bytes;
   for (size_t i = 0; i < sources_.size() && limits.max_records > 0 && bytes_left > 0; ++i) {
-    Source& source = sources_[(i + fetch_number_) % sources_.size()];
+    Source& source = sources_[(i + visit_.fetch_number) % sources_.size()];
     if (!source.offer.has_records()) continue;
     // The answer's first batch is given whole, so that a small limit cannot stop the client.
-    LoadedSharePartition::Delivery delivery = source.loaded->Acquire(
+    std::optional<LoadedSharePartition::Delivery> delivery = source.loaded->TryAcquire(
         source.offer, call_->key().member_id, limits, bytes_left, /*min_one_batch=*/!has_records_);
-    if (delivery.error != ErrorCode::kNone) Fail(source, {delivery.error});
-    if (delivery.ranges.empty()) continue;
+    if (!delivery.has_value()) {
+      needs_handler_ = true;
+      return;
+    }
+    if (delivery->error != ErrorCode::kNone) Fail(source, {delivery->error});
+    if (delivery->ranges.empty()) continue;
     has_records_ = true;
-    bytes_left -= delivery.slice.size_bytes;
-    for (const AcquiredRange& range : delivery.ranges) {
+    bytes_left -= delivery->slice.size_bytes;
+    for (const AcquiredRange& range : delivery->ranges) {
       limits.max_records -= static_cast<int32_t>(range.last_offset - range.first_offset + 1);
     }
-    source.acquired = std::move(delivery.ranges);
-    source.records = {.slice = std::move(delivery.slice), .recent = delivery.recent};
+    source.acquired = std::move(delivery->ranges);
+    source.records = {.slice = std::move(delivery->slice), .recent = delivery->recent};
   }
 }
 
-void ShareFetchOperation::LeaveQueues() {
-  for (Source& source : sources_) {
-    if (source.loaded) source.loaded->Leave(source.waiter);
+void ShareFetchOperation::GiveWatchesBack() {
+  const std::shared_ptr<ShareWatches> watches = std::move(visit_.watches);
+  watches->Detach();
+  for (const Source& source : sources_) {
+    if (source.loaded && source.error.ok()) {
+      watches->Rest(*source.watch, source.loaded);
+    } else {
+      watches->MakeDue(*source.watch, source.loaded.get());
+    }
   }
+  watches->GiveBack();
 }
 
 // --- Answering.
 
 void ShareFetchOperation::AnswerWithLess() {
-  if (wish_.min_bytes > 1) TryAcquire(/*min_bytes=*/0);
+  if (wish_.min_bytes > 1 || needs_handler_) TryAcquire(/*min_bytes=*/0);
   Answer();
 }
 
 void ShareFetchOperation::Answer() {
-  LeaveQueues();
-  proto::ShareFetchResponse response{.acquisition_lock_timeout_ms = lock_duration_ms_};
+  // Records that this fetch leaves behind may have to come from the disk.
+  call_->context().session().marks.Set(
+      SessionMarks::kExpectsBriefRequest,
+      IsBrief(sources_.size()) && std::ranges::none_of(sources_, &Source::has_records_left));
+  proto::ShareFetchResponse response{.acquisition_lock_timeout_ms = visit_.lock_duration_ms};
   std::vector<NetworkSend::Part> parts;
   std::vector<TopicIdPartition> failed;
   int64_t recent_left_bytes = OutgoingRecords::kRecentBytesPerAnswer;
@@ -169,24 +209,26 @@ void ShareFetchOperation::Answer() {
   auto result = call_->results().begin();
   const auto results_end = call_->results().end();
   for (Source& source : sources_) {
-    for (; result != results_end && result->id < source.id; ++result) {
+    for (; result != results_end && result->id < source.id(); ++result) {
       AddAcknowledged(*result, response);
     }
     if (!source.acquired.empty() && !source.records.TryPinOrCopy(recent_left_bytes)) {
       source.error = {ErrorCode::kKafkaStorageError};
       source.acquired.clear();
     }
-    if (result != results_end && result->id == source.id) {
+    if (result != results_end && result->id == source.id()) {
       Describe(source, AddAcknowledged(*result++, response), parts);
-    } else if (source.must_answer || !source.error.ok() || !source.acquired.empty()) {
-      Describe(source, AddSharePartition(source.id, response), parts);
+    } else if (!source.error.ok() || !source.acquired.empty() ||
+               std::ranges::binary_search(visit_.must_answer, source.id())) {
+      Describe(source, AddSharePartition(source.id(), response), parts);
     }
     if (source.error.ok()) continue;
-    failed.push_back(source.id);
+    failed.push_back(source.id());
     call_->MaybeTellLeader(source.error.code, response);
   }
   for (; result != results_end; ++result) AddAcknowledged(*result, response);
   if (!failed.empty()) call_->services().share_leader->NoteErrors(call_->key(), failed);
+  GiveWatchesBack();
   call_->context().Reply(response, absl::MakeSpan(parts));
 }
 

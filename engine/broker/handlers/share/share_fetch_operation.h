@@ -4,7 +4,7 @@
 // Records are acquired only in the turn that answers, and only from the batches that the answer
 // carries. So a client that leaves during the wait costs no record a delivery.
 //
-// Threads: handoff between handlers.
+// Threads: handoff between handlers, and the request's processor if the request started there.
 // Owns: the call, until the answer.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_SHARE_SHARE_FETCH_OPERATION_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_SHARE_SHARE_FETCH_OPERATION_H_
@@ -19,6 +19,7 @@
 #include "engine/broker/partitions/partition.h"
 #include "engine/broker/share/leader/loaded_share_partition.h"
 #include "engine/broker/share/leader/share_leader.h"
+#include "engine/broker/share/leader/share_watches.h"
 #include "engine/broker/share/partition/share_partition_messages.h"
 #include "engine/network/request/network_send.h"
 #include "engine/purgatory/delayed_operation.h"
@@ -37,20 +38,24 @@ class ShareFetchOperation final : public DelayedOperation {
   };
 
   // Precondition: the call's acknowledgements have their results.
-  ShareFetchOperation(RefPtr<ShareCall> call, const Wish& wish, const ShareLeader::Visit& visit);
+  ShareFetchOperation(RefPtr<ShareCall> call, const Wish& wish, ShareLeader::Visit visit);
 
   // Leads to the answer, now or later. Call once.
   void Start();
 
  private:
-  // One partition of the session.
+  // A partition of the session whose watch this fetch has taken.
   struct Source {
-    TopicIdPartition id;
-    bool must_answer = false;
+    const TopicIdPartition& id() const { return watch->id(); }
+    bool has_records_left() const {
+      return (acquired.empty() ? offer.from_offset : acquired.back().last_offset + 1) <
+             offer.bound_offset;
+    }
+
+    ShareWatches::Watch* watch = nullptr;
     ShareError error;
     PartitionRef partition;
-    ShareLeader::PartitionPtr loaded;  // null: nothing is fetched
-    LoadedSharePartition::Waiter waiter;
+    ShareLeader::PartitionPtr loaded;   // null: nothing is fetched
     LoadedSharePartition::Offer offer;  // of the latest poll
     std::vector<AcquiredRange> acquired;
     OutgoingRecords records;
@@ -63,8 +68,11 @@ class ShareFetchOperation final : public DelayedOperation {
 
   int64_t NowMs() const;
   // Acquires if at least `min_bytes` are ready. Returns whether there are records, or errors that
-  // should not wait.
+  // should not wait. Sets needs_handler_.
   bool TryAcquire(int64_t min_bytes);
+  // Whether a processor has the time for this fetch with so many sources.
+  bool IsBrief(size_t source_count) const;
+  void AddDueSources();
   // Returns whether any source offers records.
   bool PollAll();
   bool HasReadyBytes(int64_t min_bytes) const;
@@ -72,9 +80,10 @@ class ShareFetchOperation final : public DelayedOperation {
   void AcquireOffered();
   // The source offers nothing from now on, and passes a wake-up on.
   static void Fail(Source& source, const ShareError& error);
-  void LeaveQueues();
+  // The sources must not be used afterwards.
+  void GiveWatchesBack();
 
-  // Acquires the records that are too few for min_bytes, and answers.
+  // Acquires the records that are too few for min_bytes or have needed a handler, and answers.
   void AnswerWithLess();
   void Answer();
   proto::ShareFetchResponse::Partition& AddAcknowledged(const ShareCall::Result& result,
@@ -84,10 +93,11 @@ class ShareFetchOperation final : public DelayedOperation {
 
   const RefPtr<ShareCall> call_;
   const Wish wish_;
-  const int32_t lock_duration_ms_;
-  const uint32_t fetch_number_;  // chooses the partition that is asked first
+  ShareLeader::Visit visit_;
+  const bool wants_records_;
   std::vector<Source> sources_;  // ascending
   bool has_records_ = false;
+  bool needs_handler_ = false;
 };
 
 }  // namespace gyre

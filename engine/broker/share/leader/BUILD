@@ -12,6 +12,7 @@ gyre_cc_library(
     deps = [
         "//engine/base:limited_log",
         "//engine/broker/share/partition:share_partition_messages",
+        "//engine/concurrent:blocking",
         "//engine/fs:file",
         "//engine/fs:file_slice",
         "//engine/record:legacy_message",
@@ -50,7 +51,6 @@ gyre_cc_library(
         "//engine/concurrent:counted_continuation",
         "//engine/concurrent:mutex",
         "//engine/fs:file_slice",
-        "//engine/purgatory:delayed_operation_purgatory",
         "//engine/storage/direct:tail_window",
         "//engine/storage/log:partition_log",
         "//engine/timer",
@@ -68,6 +68,7 @@ gyre_cc_library(
         ":loaded_share_partition",
         ":share_leader_counts",
         ":share_sessions",
+        ":share_watches",
         "//engine/base:clock",
         "//engine/base:ref_ptr",
         "//engine/broker/config:group_config",
@@ -108,6 +109,22 @@ gyre_cc_library(
         "//engine/base:uuid",
         "//engine/broker/coordinator:coordinator_memory",
         "//engine/broker/coordinator:quoted_for_log",
+        "//tools/third_party:absl",
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "share_watches",
+    srcs = ["share_watches.cc"],
+    hdrs = ["share_watches.h"],
+    deps = [
+        ":loaded_share_partition",
+        ":share_sessions",
+        "//engine/base:ref_ptr",
+        "//engine/base:uuid",
+        "//engine/concurrent:mutex",
+        "//engine/purgatory:delayed_operation_purgatory",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

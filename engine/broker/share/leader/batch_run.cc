@@ -8,6 +8,7 @@
 
 #include "absl/types/span.h"
 #include "engine/base/limited_log.h"
+#include "engine/concurrent/blocking.h"
 #include "engine/record/legacy_message.h"
 #include "engine/record/record_batch.h"
 #include "engine/storage/index/aborted_transactions.h"
@@ -76,19 +77,22 @@ BatchRun WalkBatchHeaders(const PartitionLog& log, const BatchRunLimits& limits)
   return run;
 }
 
-// None if the batches must be told apart after all.
+// None if the batches must be told apart after all, or if this thread cannot read them.
 std::optional<BatchRun> TryJoinBatches(const PartitionLog& log, const BatchRunLimits& limits) {
   // The holes that compaction leaves would be delivered, instead of being archived at once.
   if (!limits.may_join || log.config().is_compacted) return std::nullopt;
   const int64_t from_offset = limits.from_offset;
   int64_t end_offset = limits.bound_offset;
   if (limits.offset_count < end_offset - from_offset) {
+    if (!MayBlock()) return std::nullopt;
     const ReadResult last = log.Read(from_offset + limits.offset_count - 1, /*max_bytes=*/0,
                                      end_offset, /*min_one_batch=*/true);
     if (last.slice.size_bytes == 0) return std::nullopt;
     end_offset = last.next_offset;
   }
-  const ReadResult read = log.Read(from_offset, limits.max_bytes, end_offset, limits.min_one_batch);
+  const ReadResult read =
+      log.TryRead(from_offset, limits.max_bytes, end_offset, limits.min_one_batch)
+          .value_or(ReadResult());
   const FileSlice& slice = read.slice;
   if (slice.size_bytes == 0 ||
       (limits.marks_aborted &&
@@ -115,11 +119,11 @@ FileSlice BatchRun::SliceOf(int64_t first_offset, int64_t last_offset) const {
   return {file, position, positions[index_of(last_offset) + 1] - position};
 }
 
-BatchRun ReadBatchRun(const PartitionLog& log, const BatchRunLimits& limits) {
+std::optional<BatchRun> TryReadBatchRun(const PartitionLog& log, const BatchRunLimits& limits) {
   while (true) {
     const uint64_t removal_count = log.aborted_transactions().removal_count();
-    std::optional<BatchRun> joined = TryJoinBatches(log, limits);
-    BatchRun run = joined.has_value() ? *std::move(joined) : WalkBatchHeaders(log, limits);
+    std::optional<BatchRun> run = TryJoinBatches(log, limits);
+    if (!run.has_value() && MayBlock()) run = WalkBatchHeaders(log, limits);
     // A file outlives the cleaning of its segment, but the segment's aborted transactions do not.
     if (log.aborted_transactions().removal_count() == removal_count) return run;
   }

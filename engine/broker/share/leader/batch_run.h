@@ -1,11 +1,12 @@
 // Finds the batches from which one share fetch acquires. The search ends as soon as the batches
 // hold enough offsets, so its cost follows the answer and not the client's max_bytes.
 //
-// Threads: any that may block.
+// Threads: any.
 #ifndef GYRE_ENGINE_BROKER_SHARE_LEADER_BATCH_RUN_H_
 #define GYRE_ENGINE_BROKER_SHARE_LEADER_BATCH_RUN_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/container/inlined_vector.h"
 #include "engine/broker/share/partition/share_partition_messages.h"
@@ -45,7 +46,8 @@ struct BatchRun {
   RecentBytes recent = {};
 };
 
-BatchRun ReadBatchRun(const PartitionLog& log, const BatchRunLimits& limits);
+// Unless MayBlock(), there is a result only for a run that may be joined, at the end of the log.
+std::optional<BatchRun> TryReadBatchRun(const PartitionLog& log, const BatchRunLimits& limits);
 
 }  // namespace gyre
 

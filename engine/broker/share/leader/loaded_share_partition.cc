@@ -71,6 +71,10 @@ LoadedSharePartition::Offer LoadedSharePartition::MakeOffer() const {
           .reads_committed = values_->reads_committed};
 }
 
+bool LoadedSharePartition::IsAtEnd(const Offer& offer) const {
+  return offer.is_new && Offset(offer.from_offset) >= partition_->high_watermark();
+}
+
 LoadedSharePartition::Offer LoadedSharePartition::Poll(Waiter& waiter) {
   Offer offer;
   {
@@ -78,9 +82,7 @@ LoadedSharePartition::Offer LoadedSharePartition::Poll(Waiter& waiter) {
     if (!waiter.linked()) fetches_.PushBack(&waiter);
     offer = MakeOffer();
   }
-  if (offer.is_new && Offset(offer.from_offset) >= partition_->high_watermark()) {
-    partition_->log().OnReaderAtEnd();
-  }
+  if (IsAtEnd(offer)) partition_->log().OnReaderAtEnd();
   return offer;
 }
 
@@ -90,11 +92,15 @@ void LoadedSharePartition::Leave(Waiter& waiter) {
   MaybeWakeFetch();
 }
 
+bool LoadedSharePartition::IsWaiting(const Waiter& waiter) const {
+  MutexLock lock(mutex_);
+  return waiter.linked() && !MakeOffer().has_records();
+}
+
 void LoadedSharePartition::MaybeWakeFetch() {
   if (fetches_.empty() || !MakeOffer().has_records()) return;
-  while (const Waiter* const waiter = fetches_.PopFront()) {
-    waiter->operation->RequestCheck();
-    if (!waiter->may_decline) return;
+  while (Waiter* const waiter = fetches_.PopFront()) {
+    if (waiter->Wake()) return;
   }
 }
 
@@ -104,14 +110,12 @@ int64_t LoadedSharePartition::CountReadyBytes(const Offer& offer, int64_t enough
   return read.next_offset < offer.bound_offset ? enough_bytes : read.slice.size_bytes;
 }
 
-LoadedSharePartition::Delivery LoadedSharePartition::Acquire(const Offer& offer,
-                                                             absl::string_view member_id,
-                                                             const AcquireLimits& limits,
-                                                             int64_t max_bytes,
-                                                             bool min_one_batch) {
+std::optional<LoadedSharePartition::Delivery> LoadedSharePartition::TryAcquire(
+    const Offer& offer, absl::string_view member_id, const AcquireLimits& limits, int64_t max_bytes,
+    bool min_one_batch) {
   const PartitionLog& log = partition_->log();
   const int64_t offset_count = std::min<int64_t>(limits.max_records, offer.room);
-  const BatchRun run = ReadBatchRun(
+  const std::optional<BatchRun> read = TryReadBatchRun(
       log, {.from_offset = offer.from_offset,
             .bound_offset = offer.bound_offset,
             .offset_count = offset_count,
@@ -119,15 +123,17 @@ LoadedSharePartition::Delivery LoadedSharePartition::Acquire(const Offer& offer,
             .min_one_batch = min_one_batch,
             .marks_aborted = offer.reads_committed,
             .may_join = offer.is_new && (limits.is_exact || limits.batch_size >= offset_count)});
+  if (!read.has_value()) return std::nullopt;
+  const BatchRun& run = *read;
   const bool is_deleted = run.error == ErrorCode::kOffsetOutOfRange;
-  if (run.error != ErrorCode::kNone && !is_deleted) return {.error = run.error};
+  if (run.error != ErrorCode::kNone && !is_deleted) return Delivery{run.error};
   // The log of a former leader may have been truncated during the read.
-  if (const ErrorCode error = CheckLeadership(); error != ErrorCode::kNone) return {.error = error};
+  if (const ErrorCode error = CheckLeadership(); error != ErrorCode::kNone) return Delivery{error};
   Delivery delivery;
   Effects effects;
   {
     MutexLock lock(mutex_);
-    if (stage_ != Stage::kServing) return {};
+    if (stage_ != Stage::kServing) return delivery;
     if (is_deleted) {
       records_->OnLogStart(log.log_start_offset());
     } else {
@@ -147,8 +153,8 @@ LoadedSharePartition::Delivery LoadedSharePartition::Acquire(const Offer& offer,
 
 void LoadedSharePartition::Acknowledge(absl::string_view member_id,
                                        absl::Span<const Acknowledgement> acknowledgements,
-                                       bool may_renew, Acknowledged done) {
-  Effects effects;
+                                       bool may_renew, InlineLane* inline_lane, Acknowledged done) {
+  Effects effects{.inline_lane = inline_lane};
   AcknowledgeResult result{kShareStateNotLoaded.code, kShareStateNotLoaded.message};
   {
     MutexLock lock(mutex_);
@@ -159,6 +165,8 @@ void LoadedSharePartition::Acknowledge(absl::string_view member_id,
         acknowledgements_.push_back({result.write_id, std::exchange(done, nullptr)});
       }
       Advance(effects);
+      // Advance may have widened the window. Otherwise the write's end wakes.
+      if (result.write_id == 0) MaybeWakeFetch();
     }
   }
   Apply(std::move(effects));

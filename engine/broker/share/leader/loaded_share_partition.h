@@ -2,14 +2,14 @@
 // change, ends locks on time, reads the log for fetches, and wakes the fetches that wait. It lives
 // for one leader epoch; after an unload a new object starts from the stored state.
 //
-// Waiting fetches are woken one at a time, the oldest first, and a fetch that leaves wakes the
+// Waiting fetches are woken one at a time, in turns, and a fetch that leaves wakes the
 // next if records are left. So a freed batch costs one turn, however many members wait.
 //
-// Threads: any; Acquire and CountReadyBytes block on the disk. The lock is never held over I/O,
+// Threads: any; CountReadyBytes blocks on the disk. The lock is never held over I/O,
 // over a call of the channel or over a callback.
-// Lock order: ShareLeader's lock, the Partition's lock, mutex_, the timer's lock.
-// Owns: itself, by references: one each of the leader's table, the timer, the lane and a call.
-// Borrows: the context, until it is unloaded.
+// Lock order: ShareLeader's lock, the Partition's lock, mutex_, a waiter's or the timer's lock.
+// Owns: itself, by references: one each of the leader's table, the timer, the lane, a call and a
+// session. Borrows: the context, until it is unloaded.
 #ifndef GYRE_ENGINE_BROKER_SHARE_LEADER_LOADED_SHARE_PARTITION_H_
 #define GYRE_ENGINE_BROKER_SHARE_LEADER_LOADED_SHARE_PARTITION_H_
 
@@ -37,7 +37,6 @@
 #include "engine/concurrent/counted_continuation.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/file_slice.h"
-#include "engine/purgatory/delayed_operation.h"
 #include "engine/storage/direct/tail_window.h"
 #include "engine/timer/timer.h"
 #include "proto/wire/error_code.h"
@@ -78,11 +77,15 @@ class LoadedSharePartition final : public CountedContinuation,
   using GroupValues = std::shared_ptr<const ShareGroupValues>;
   using Acknowledged = absl::AnyInvocable<void(ShareError error)>;
 
-  // A fetch's place in the queue, from Poll to Leave. The share-partition's lock guards the links.
-  struct Waiter : IntrusiveListNode<> {
-    DelayedOperation* operation = nullptr;  // gets RequestCheck
-    // The fetch waits for more bytes than one batch, so its wake-up does not count.
-    bool may_decline = false;
+  // A session's place in the queue, from Poll to Leave or Wake. The share-partition's lock guards
+  // the links.
+  class Waiter : public IntrusiveListNode<> {
+   public:
+    // Runs under that lock. True: a fetch will acquire or Leave, so the next waiter may sleep on.
+    virtual bool Wake() = 0;
+
+   protected:
+    ~Waiter() = default;
   };
   // The offsets among which a fetch would find records.
   struct Offer {
@@ -126,19 +129,24 @@ class LoadedSharePartition final : public CountedContinuation,
   // loads, the offer is empty.
   Offer Poll(Waiter& waiter) ABSL_LOCKS_EXCLUDED(mutex_);
   void Leave(Waiter& waiter) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Whether the waiter is still queued, and nothing is on offer.
+  bool IsWaiting(const Waiter& waiter) const ABSL_LOCKS_EXCLUDED(mutex_);
   // The size of the offer's batches, or `enough_bytes` if waiting would add nothing.
   int64_t CountReadyBytes(const Offer& offer, int64_t enough_bytes) const;
   // The delivery is empty if another fetch was quicker, if the first batch is too large, or if the
-  // batches were all aborted. The caller then polls again, or leaves.
-  Delivery Acquire(const Offer& offer, absl::string_view member_id, const AcquireLimits& limits,
-                   int64_t max_bytes, bool min_one_batch) ABSL_LOCKS_EXCLUDED(mutex_);
+  // batches were all aborted. The caller then polls again, or leaves. None: the read needs a thread
+  // that may block.
+  std::optional<Delivery> TryAcquire(const Offer& offer, absl::string_view member_id,
+                                     const AcquireLimits& limits, int64_t max_bytes,
+                                     bool min_one_batch) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // --- For acknowledgements.
 
   // `done` runs on any thread, before or after the return, and must not block. Without an error,
-  // the change is stored.
+  // the change is stored. See ShareStateRequest for `inline_lane`.
   void Acknowledge(absl::string_view member_id, absl::Span<const Acknowledgement> acknowledgements,
-                   bool may_renew, Acknowledged done) ABSL_LOCKS_EXCLUDED(mutex_);
+                   bool may_renew, InlineLane* inline_lane, Acknowledged done)
+      ABSL_LOCKS_EXCLUDED(mutex_);
   void ReleaseMember(absl::string_view member_id) ABSL_LOCKS_EXCLUDED(mutex_);
 
   void CheckInvariants() const override ABSL_LOCKS_EXCLUDED(mutex_);
@@ -165,8 +173,10 @@ class LoadedSharePartition final : public CountedContinuation,
     bool must_load = false;
     std::optional<ShareOffsetReset> reset;  // for StoreStart
     std::optional<SharePartitionWrite> write;
+    InlineLane* inline_lane = nullptr;  // of the write
     std::vector<DeadLetterRange> dead_letters;
     absl::InlinedVector<Answer, 2> answers;
+    bool has_reader_at_end = false;
     bool has_unloaded = false;
   };
   static constexpr int64_t kNever = INT64_MAX;
@@ -192,6 +202,7 @@ class LoadedSharePartition final : public CountedContinuation,
   // kNone while this broker leads in leader_epoch_.
   ErrorCode CheckLeadership() const;
   Offer MakeOffer() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool IsAtEnd(const Offer& offer) const;
   void MaybeWakeFetch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void SetTimer(int64_t deadline_ms) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnTimer() ABSL_LOCKS_EXCLUDED(mutex_);

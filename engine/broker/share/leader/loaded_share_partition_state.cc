@@ -145,6 +145,8 @@ void LoadedSharePartition::Advance(Effects& effects) {
     if (!is_pausing) effects.write = records_->TakeWrite();
     effects.dead_letters = records_->TakeDeadLetters();
     has_letters_out_ |= !effects.dead_letters.empty();
+    // A queued session polls again only after a wake-up.
+    effects.has_reader_at_end = !fetches_.empty() && IsAtEnd(MakeOffer());
     is_idle = !records_->has_unstored_changes();
     deadline_ms = std::min(deadline_ms, records_->next_deadline_ms().value_or(kNever));
     context_.counts.Add(records_->TakeCounts());
@@ -172,12 +174,15 @@ void LoadedSharePartition::Apply(Effects effects) {
     partition_->RemoveListener(this);
     context_.on_unloaded(*this);
   }
+  if (effects.has_reader_at_end) partition_->log().OnReaderAtEnd();
   if (effects.must_load) Load();
   if (effects.reset.has_value()) StoreStart(*effects.reset);
   if (effects.write.has_value()) {
-    context_.channel.Call(ShareStateRequest::Write(key_, std::move(effects.write->change)),
-                          [self = RefPtr(this), id = effects.write->id](
-                              const ShareStateResult& result) { self->OnWritten(id, result); });
+    context_.channel.Call(
+        ShareStateRequest::Write(key_, std::move(effects.write->change), effects.inline_lane),
+        [self = RefPtr(this), id = effects.write->id](const ShareStateResult& result) {
+          self->OnWritten(id, result);
+        });
   }
   if (!effects.dead_letters.empty()) {
     context_.dead_letters.Send(key_, std::move(effects.dead_letters),
@@ -241,7 +246,7 @@ void LoadedSharePartition::MarkUnloaded(ShareError why, Effects& effects) {
   CountMemory();
   // The caller holds another reference.
   if (context_.timer.Cancel(this)) ReleaseReference();
-  while (const Waiter* const waiter = fetches_.PopFront()) waiter->operation->RequestCheck();
+  while (Waiter* const waiter = fetches_.PopFront()) waiter->Wake();
   for (WaitingAcknowledgement& waiting : acknowledgements_) {
     effects.answers.push_back({std::move(waiting.done), why});
   }

@@ -1,5 +1,7 @@
 #include "engine/broker/share/leader/share_leader.h"
 
+#include <utility>
+
 #include "engine/broker/metadata/features.h"
 #include "engine/broker/metadata/group_configs.h"
 #include "glog/logging.h"
@@ -91,7 +93,11 @@ ShareLeader::Visit ShareLeader::BeginFetch(const ShareSessionKey& key, int32_t e
                                            absl::Span<const TopicIdPartition> named,
                                            absl::Span<const TopicIdPartition> forgotten,
                                            uint32_t& close_tag) {
-  if (epoch == kClosingShareEpoch) return BeginAcknowledge(key, epoch);
+  if (epoch == kClosingShareEpoch) {
+    Visit visit = BeginAcknowledge(key, epoch);
+    visit.watches = std::make_shared<ShareWatches>(ShareSession());
+    return visit;
+  }
   {
     MutexLock lock(mutex_);
     if (!is_enabled()) return {kShareGroupsAreOff};
@@ -102,10 +108,12 @@ ShareLeader::Visit ShareLeader::BeginFetch(const ShareSessionKey& key, int32_t e
     Visit visit{.lock_duration_ms = GroupOf(key.group_id).values->record_lock_duration_ms};
     if (sessions_.TryChange(*session, named, forgotten)) {
       visit.fetch_number = session->fetch_count++;
-      visit.partitions.reserve(session->partitions.size());
-      for (auto& [id, must_answer] : session->partitions) {
-        visit.partitions.emplace_back(id, std::exchange(must_answer, false));
+      // The member's last fetch may still wait on another connection.
+      if (session->watches == nullptr || !session->watches->TryBorrow()) {
+        session->watches = std::make_shared<ShareWatches>(*session);
       }
+      visit.watches = session->watches;
+      visit.must_answer = session->TakeMarked();
       return visit;
     }
   }
@@ -127,6 +135,7 @@ void ShareLeader::NoteErrors(const ShareSessionKey& key,
   MutexLock lock(mutex_);
   ShareSession* const session = sessions_.Find(key);
   if (session == nullptr) return;
+  session->may_have_marks = true;
   for (const TopicIdPartition& id : partitions) {
     const auto found = session->partitions.find(id);
     if (found != session->partitions.end()) found->second = true;

@@ -16,7 +16,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -34,6 +33,7 @@
 #include "engine/broker/share/leader/loaded_share_partition.h"
 #include "engine/broker/share/leader/share_leader_counts.h"
 #include "engine/broker/share/leader/share_sessions.h"
+#include "engine/broker/share/leader/share_watches.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/metrics/exposition.h"
@@ -65,8 +65,9 @@ class ShareLeader final : public MetricCollector, private Continuation {
     ShareError error = {};  // of the whole request
     int32_t lock_duration_ms = 0;
     uint32_t fetch_number = 0;  // in the session
-    // ShareSession::partitions, ascending; only for a fetch that does not close the session.
-    std::vector<std::pair<TopicIdPartition, bool>> partitions;
+    // Only for a fetch, which has borrowed the watches. A closing fetch watches no partition.
+    std::shared_ptr<ShareWatches> watches = nullptr;
+    std::vector<TopicIdPartition> must_answer;  // ascending
   };
 
   explicit ShareLeader(const ShareLeaderOptions& options);

@@ -11,19 +11,19 @@ namespace gyre {
 namespace {
 
 // With the session's entries in the tables, and with the leader's entry for the group.
-constexpr int64_t kShareSessionBytes = 768;
-constexpr int64_t kShareSessionPartitionBytes = 80;
+constexpr int64_t kShareSessionBytes = 896;
+constexpr int64_t kShareSessionPartitionBytes = 160;  // with the watch
 
 int64_t BytesOfSession(const ShareSession& session) {
   return kShareSessionBytes + 2 * std::ssize(session.group_id) +
          kShareSessionPartitionBytes * std::ssize(session.partitions);
 }
 
-// Each fetch, however small its request, takes about eight times the session's memory while it
+// A fetch, however small its request, may take about four times the session's memory while it
 // runs.
 bool MayHavePartitions(const ShareSession& session, int64_t count,
                        const CoordinatorMemory& memory) {
-  const int64_t max_count = memory.share_bytes() / 8 / kShareSessionPartitionBytes;
+  const int64_t max_count = memory.share_bytes() / 4 / kShareSessionPartitionBytes;
   if (count <= max_count) return true;
   GYRE_LOG_EVERY(WARNING, 10)
       << "a share session of group " << QuotedForLog(session.group_id)
@@ -38,6 +38,15 @@ bool ShareSession::TryAdvance(int32_t epoch) {
   if (epoch != next_epoch) return epoch == kClosingShareEpoch;
   next_epoch = epoch == INT32_MAX ? 1 : epoch + 1;
   return true;
+}
+
+std::vector<TopicIdPartition> ShareSession::TakeMarked() {
+  std::vector<TopicIdPartition> marked;
+  if (!std::exchange(may_have_marks, false)) return marked;
+  for (auto& [id, is_marked] : partitions) {
+    if (std::exchange(is_marked, false)) marked.push_back(id);
+  }
+  return marked;
 }
 
 ShareSession* ShareSessions::TryOpen(const ShareSessionKey& key, uint32_t& close_tag) {
@@ -95,6 +104,8 @@ bool ShareSessions::TryChange(ShareSession& session, absl::Span<const TopicIdPar
   for (const TopicIdPartition& id : added) partitions.try_emplace(id, true);
   for (const TopicIdPartition& id : forgotten) partitions.erase(id);
   const int64_t growth = std::ssize(partitions) - old_count;
+  session.may_have_marks |= new_count > 0;
+  if (new_count > 0 || growth != 0) session.watches = nullptr;
   partition_count_ += growth;
   memory_.Add(growth * kShareSessionPartitionBytes);
   return true;

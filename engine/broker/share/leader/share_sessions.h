@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/container/node_hash_map.h"
 #include "absl/strings/string_view.h"
@@ -22,6 +23,8 @@
 #include "engine/broker/coordinator/coordinator_memory.h"
 
 namespace gyre {
+
+class ShareWatches;
 
 inline constexpr int32_t kOpeningShareEpoch = 0;
 inline constexpr int32_t kClosingShareEpoch = -1;
@@ -45,6 +48,8 @@ struct ShareSessionKey {
 struct ShareSession : IntrusiveListNode<> {
   // Takes a request's epoch. False leaves the session unchanged. The closing epoch always passes.
   bool TryAdvance(int32_t epoch);
+  // Clears the marks in `partitions`, and returns the partitions that had one, ascending.
+  std::vector<TopicIdPartition> TakeMarked();
 
   std::string group_id;
   std::string member_id;
@@ -54,6 +59,8 @@ struct ShareSession : IntrusiveListNode<> {
   // True: the next answer lists the partition even without records, because the partition is new or
   // has had an error.
   std::map<TopicIdPartition, bool> partitions;
+  bool may_have_marks = false;
+  std::shared_ptr<ShareWatches> watches;  // null after a change of the partitions
 };
 
 class ShareSessions {

@@ -46,9 +46,12 @@ ShardOperation ShareCoordinator::OperationOf(const ShareStateRequest& request,
   auto run = [&request, &result = held->result](ShareStateTable& table) {
     result = table.Handle(request);
   };
-  return ShardOperation::Of<ShareStateTable>(run, [held = std::move(held)](ErrorCode error) {
-    held->done(error == ErrorCode::kNone ? std::move(held->result) : ShareStateResult{error});
-  });
+  ShardOperation operation =
+      ShardOperation::Of<ShareStateTable>(run, [held = std::move(held)](ErrorCode error) {
+        held->done(error == ErrorCode::kNone ? std::move(held->result) : ShareStateResult{error});
+      });
+  operation.inline_lane = request.inline_lane;
+  return operation;
 }
 
 void ShareCoordinator::OnMetadataPublished(bool topics_were_removed) {

@@ -14,6 +14,8 @@
 
 namespace gyre {
 
+class InlineLane;
+
 struct ShareStateRequest {
   enum class Kind : uint8_t { kInitialize, kRead, kWrite, kDelete, kSummarize };
 
@@ -33,8 +35,9 @@ struct ShareStateRequest {
   // Merges `change` into the state. The start offset never falls. Where ranges overlap, the higher
   // delivery count wins, then the higher state, so writes may be repeated and reordered.
   // INVALID_REQUEST without state; FENCED_LEADER_EPOCH; FENCED_STATE_EPOCH.
-  static ShareStateRequest Write(SharePartitionKey key, ShareState change) {
-    return {Kind::kWrite, std::move(key), std::move(change)};
+  static ShareStateRequest Write(SharePartitionKey key, ShareState change,
+                                 InlineLane* inline_lane = nullptr) {
+    return {Kind::kWrite, std::move(key), std::move(change), inline_lane};
   }
   // Succeeds also without state.
   static ShareStateRequest Delete(SharePartitionKey key) { return {Kind::kDelete, std::move(key)}; }
@@ -46,6 +49,8 @@ struct ShareStateRequest {
   Kind kind = Kind::kSummarize;
   SharePartitionKey key;
   ShareState state = {};
+  // Of the calling processor, which then does the work of a coordinator on this broker itself.
+  InlineLane* inline_lane = nullptr;
 };
 
 struct ShareStateResult {

@@ -81,7 +81,7 @@ ShareStateResult ShareStateTable::Handle(const ShareStateRequest& request) {
 ShareStateResult ShareStateTable::Judge(const ShareStateRequest& request,
                                         const Entry* entry) const {
   using enum ShareStateRequest::Kind;
-  const auto& [kind, key, asked] = request;
+  const auto& [kind, key, asked, inline_lane] = request;
   const bool is_leaders = kind == kRead || kind == kWrite;
   const bool has_state_epoch = kind == kInitialize || kind == kWrite;
   if (key.partition < 0) return {ErrorCode::kInvalidRequest, "The partition is negative."};

@@ -46,3 +46,12 @@ gyre_cc_test(
         "//engine/broker/share/leader:share_sessions",
     ],
 )
+
+gyre_cc_test(
+    name = "share_watches_test",
+    tags = ["notsan"],
+    deps = [
+        ":share_fetch_test_util",
+        "//engine/base:random",
+    ],
+)

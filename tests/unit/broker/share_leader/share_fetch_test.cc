@@ -451,6 +451,22 @@ class ShareRightsTest : public ShareFetchTest {
   }
 };
 
+TEST_F(ShareRightsTest, ALostRightIsReportedForAPartitionWithoutNews) {
+  EXPECT_EQ(Take(a), "");
+  ReserveForBob(TopicResource("t"));
+  EXPECT_EQ(Take(a), "TOPIC_AUTHORIZATION_FAILED");
+}
+
+TEST_F(ShareRightsTest, ARightThatIsLostDuringTheWaitYieldsNoRecords) {
+  Add(1);
+  EXPECT_EQ(Take(b), "0-0");
+  EXPECT_EQ(Take(a), "");
+  const auto waiting = Begin(a);
+  ReserveForBob(TopicResource("t"));
+  AdvanceMs(kLockMs + 1);
+  EXPECT_EQ(Acquired(*waiting), "TOPIC_AUTHORIZATION_FAILED");
+}
+
 TEST_F(ShareRightsTest, ALostRightEndsFetchingAndAcknowledgingWithinASession) {
   Add(1);
   EXPECT_EQ(Take(a), "0-0");

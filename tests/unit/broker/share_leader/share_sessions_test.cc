@@ -43,7 +43,7 @@ TEST_F(ShareSessionsTest, WithoutMemoryASessionKeepsItsPartitionsButGetsNoMore) 
   EXPECT_NE(sessions_.TryOpen({"g", "m"}, tag_), nullptr);
 }
 
-TEST_F(ShareSessionsTest, OneSessionTakesAtMostAnEighthOfTheMemory) {
+TEST_F(ShareSessionsTest, OneSessionTakesAtMostAQuarterOfTheMemory) {
   memory_.SetLimits({.share_bytes = 64'000});
   ShareSession& session = *sessions_.TryOpen({"g", "m"}, tag_);
   int32_t count = 0;

@@ -1,0 +1,99 @@
+"""A share consumer at the end of its partitions needs no thread but its network thread."""
+import contextlib
+import os
+
+import calls
+import share_clients
+from harness import Gyred, check, check_equal
+from held_calls import watching
+from messages import Client
+from power_cut import await_room, broker
+from small_produces import BATCH, check_pause_after_a_stall, handler_schedules
+
+FLAGS = [f"--{name.replace('.', '_')}={value}" for name, value in share_clients.SETTINGS.items()]
+
+
+@contextlib.contextmanager
+def share_consumer(server, partition_count=1):
+    """Yields a function that relays one record through each partition, and one that acknowledges those records."""
+    with Client(server.port) as client:
+        calls.create_topic(client, "t", partition_count)
+        topic_id = client.call("Metadata", 12, topics=[dict(name="t")])["topics"][0]["topic_id"]
+        calls.await_coordinator(client)
+        share_clients.configure(client, "g", share_clients.EARLIEST)
+        member = share_clients.ShareMember(client, "g", "m", "t", topic_id).enter(partition_count)
+        indexes, offset = list(range(partition_count)), -1
+
+        def relay():
+            nonlocal offset
+            offset += 1
+            for index in indexes:
+                check_equal(client.produce("t", index, BATCH, acks=-1), (0, offset), "produce")
+            filled = []
+            while len(filled) < partition_count:
+                answer = member.fetch(partitions=indexes)
+                check_equal(share_clients.acquired(answer), {offset: 1}, "the acquired records")
+                filled += [each["partition_index"] for each in share_clients.partitions_of(answer) if each["records"]]
+            check_equal(sorted(filled), indexes, "the partitions with records")
+
+        def acknowledge():
+            answer = member.acknowledge((offset, offset, share_clients.ACCEPT), partitions=indexes)
+            for partition in share_clients.partitions_of(answer):
+                calls.succeeded(partition)
+
+        yield relay, acknowledge
+
+
+@contextlib.contextmanager
+def watched_acknowledgements(binary, directory, *flags):
+    """Yields the watch over the appends, `relay`, and a function that tells whether a network thread acknowledges."""
+    server = Gyred(binary, directory, [*FLAGS, *flags])
+    with watching(server, "pwritev") as writes, share_consumer(server) as (relay, acknowledge):
+        def is_inline():
+            before = len(writes.callers)
+            acknowledge()
+            return bool(writes.network_callers(before))
+
+        yield writes, relay, is_inline
+
+
+def a_share_consumer_at_the_tail_wakes_no_handler(binary, scratch):
+    def needs_no_handler():
+        before = handler_schedules(server)
+        relay()
+        acknowledge()
+        return handler_schedules(server) == before
+
+    with (broker(binary, [os.path.join(scratch, "inline-share")], *FLAGS) as server,
+          share_consumer(server, 3) as (relay, acknowledge)):
+        await_room(server)
+        calls.wait_until(needs_no_handler, "records that are fetched and acknowledged without a handler")
+
+
+def with_pool_dispatch_or_two_directories_handlers_store_a_share_consumers_state(binary, scratch):
+    pooled, first, second = (os.path.join(scratch, "handled-share-" + name) for name in "abc")
+    for directory, flag in ((pooled, "--dispatch=pool"), (first, f"--log_dirs={first},{second}")):
+        with watched_acknowledgements(binary, directory, flag) as (_, relay, is_inline):
+            for _ in range(5):
+                relay()
+                check(not is_inline(), "a network thread stored an acknowledgement with " + flag)
+
+
+def after_a_stall_handlers_store_a_share_consumers_state(binary, scratch):
+    with watched_acknowledgements(binary, os.path.join(scratch, "stalled-share")) as (writes, relay, is_inline):
+        check_pause_after_a_stall(writes, is_inline, prepare=relay)
+
+
+def no_network_thread_reads_a_file_for_a_share_consumer(binary, scratch):
+    server = Gyred(binary, os.path.join(scratch, "share-files"), [*FLAGS, "--log_max_open_files=64"])
+    with watching(server, "pread64") as reads, share_consumer(server, 45) as (relay, acknowledge):
+        for _ in range(4):
+            relay()
+            acknowledge()
+        check_equal(reads.network_callers(), [], "network threads that read")
+
+
+ALL = [a_share_consumer_at_the_tail_wakes_no_handler,
+       with_pool_dispatch_or_two_directories_handlers_store_a_share_consumers_state,
+       after_a_stall_handlers_store_a_share_consumers_state,
+       no_network_thread_reads_a_file_for_a_share_consumer]

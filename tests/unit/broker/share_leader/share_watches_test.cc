@@ -1,0 +1,175 @@
+// Sessions that keep their places between fetches, and fetches that run on their processor.
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "engine/base/random.h"
+#include "gtest/gtest.h"
+#include "tests/unit/broker/share_leader/share_fetch_test_util.h"
+
+namespace gyre {
+namespace {
+
+class ShareWatchesTest : public ShareFetchTest {
+ protected:
+  // Member a rests at offset 1 of partition 0, and at the start of partition 1.
+  void SetUp() override {
+    ShareFetchTest::SetUp();
+    processor_lane.Open();
+    Add(1);
+    proto::ShareFetchRequest request = FetchOf(a);
+    request.topics[0].partitions.push_back({1});
+    ASSERT_EQ(Take(request), "0-0");
+    ASSERT_EQ(Take(a, {{0, 0}}), "");
+  }
+
+  // Runs the processor and log-io, but no handler. Returns whether the processor had work.
+  bool RunProcessor() {
+    for (bool has_worked = false;; has_worked = true) {
+      file_io.set_immediate(false);
+      const bool has_run = processor_lane.RunPosted();
+      file_io.set_immediate(true);
+      file_io.RunAll();
+      if (!has_run) return has_worked;
+    }
+  }
+  std::shared_ptr<Exchange> StartInline(const proto::ShareFetchRequest& request) {
+    auto exchange = StartOnProcessor(FrameOf(request, kVersion));
+    RunProcessor();
+    return exchange;
+  }
+  bool ExpectsBriefRequest() const { return session.marks.Has(SessionMarks::kExpectsBriefRequest); }
+};
+
+TEST_F(ShareWatchesTest, AFetchVisitsOnlyPartitionsWithNews) {
+  Add(1, 1);
+  const ShareLeader::Visit visit =
+      broker->services().share_leader->BeginFetch({"g", a.id}, a.epoch, {}, {}, session.close_tag);
+  EXPECT_EQ(visit.watches->size(), 2);
+  EXPECT_EQ(visit.watches->due_count(), 1);
+}
+
+TEST_F(ShareWatchesTest, ASessionBetweenFetchesDoesNotUseUpAWakeUp) {
+  const auto waiting = Begin(b);
+  Add(1);
+  EXPECT_EQ(Acquired(*waiting), "1-1");
+}
+
+TEST_F(ShareWatchesTest, AFetchThatEndsPassesItsWakeUpOn) {
+  const auto leaving = StartInline(FetchOf(a));
+  const auto waiting = Begin(b);
+  Add(1);
+  EXPECT_EQ(Acquired(*waiting), "waiting");
+  session.gone.store(true);
+  RunProcessor();
+  session.gone.store(false);
+  Pump();
+  EXPECT_EQ(Acquired(*leaving), "");
+  EXPECT_EQ(Acquired(*waiting), "1-1");
+}
+
+TEST_F(ShareWatchesTest, TwoFetchesOfOneSessionBothGetRecords) {
+  const auto first = Begin(a);
+  const auto second = Begin(a);
+  Add(1);
+  Add(1);
+  EXPECT_EQ(Acquired(*first), "1-1");
+  EXPECT_EQ(Acquired(*second), "2-2");
+}
+
+TEST_F(ShareWatchesTest, AnIdleSessionKeepsNoDeletedLogAlive) {
+  const auto log = broker->services().replicas.Find("t", 0)->log().weak_from_this();
+  ASSERT_EQ(Delete("t"), ErrorCode::kNone);
+  EXPECT_TRUE(log.expired());
+  EXPECT_EQ(Take(a), "UNKNOWN_TOPIC_ID 1:UNKNOWN_TOPIC_ID");
+}
+
+TEST_F(ShareWatchesTest, AProcessorAcknowledgesAndFetchesAtTheEndOfTheLog) {
+  Add(1);
+  EXPECT_EQ(Acquired(*StartInline(FetchOf(a))), "1-1");
+  Add(2);
+  EXPECT_EQ(Acquired(*StartInline(FetchOf(a, {{1, 1}}))), "2-3");
+  EXPECT_TRUE(ExpectsBriefRequest());
+  EXPECT_EQ(CallCoordinator(ShareStateRequest::Summarize(Key())).start_offset, 2);
+}
+
+TEST_F(ShareWatchesTest, AHandlerSearchesTheLogAlsoForAFetchThatDoesNotWait) {
+  Add(1);
+  Add(1);
+  proto::ShareFetchRequest request = FetchOf(a, {}, /*max_wait_ms=*/0);
+  request.max_records = 1;
+  const auto exchange = StartInline(request);
+  EXPECT_EQ(Acquired(*exchange), "waiting");
+  Pump();
+  EXPECT_EQ(Acquired(*exchange), "1-1");
+  EXPECT_FALSE(ExpectsBriefRequest());
+}
+
+class ShareWatchesModelTest : public ShareWatchesTest,
+                              public ::testing::WithParamInterface<uint64_t> {
+ protected:
+  struct Client {
+    Member member;
+    std::shared_ptr<Exchange> pending = nullptr;
+    bool takes_any = false;
+  };
+
+  void SendRandom(Client& client) {
+    proto::ShareFetchRequest request =
+        FetchOf(client.member, {}, 10 * static_cast<int32_t>(random_.Below(8)));
+    request.topics[0].partitions.push_back({1});
+    request.max_records = static_cast<int32_t>(random_.Below(4));
+    client.takes_any = random_.Below(5) > 0;
+    request.min_bytes = client.takes_any ? 1 : 300;
+    client.pending = random_.Below(2) == 0 ? Send(request, kVersion)
+                                           : StartOnProcessor(FrameOf(request, kVersion));
+  }
+  void TakeAnswer(Client& client) {
+    if (client.pending == nullptr || !client.pending->answered()) return;
+    const std::shared_ptr<Exchange> exchange = std::exchange(client.pending, nullptr);
+    for (const auto& topic : exchange->As<Answer>(kVersion).responses) {
+      for (const auto& partition : topic.partitions) {
+        for (const auto& range : partition.acquired_records) {
+          available_count_ -= range.last_offset - range.first_offset + 1;
+        }
+      }
+    }
+  }
+  void RunAllThreads() {
+    Pump();
+    while (RunProcessor()) Pump();
+  }
+
+  Random random_{GetParam()};
+  int64_t available_count_ = 0;
+};
+
+TEST_P(ShareWatchesModelTest, NoFetchWaitsWhileARecordIsAvailable) {
+  std::vector<Client> clients = {{a}, {b}, {c}};
+  const auto waits = [](const Client& each) { return each.pending != nullptr && each.takes_any; };
+  for (int step = 0; step < 1000 && !HasFailure(); ++step) {
+    const uint64_t choice = random_.Below(10);
+    Client& client = clients[random_.Below(clients.size())];
+    if (choice < 2) {
+      Add(1, static_cast<int32_t>(choice));
+      ++available_count_;
+    } else if (choice == 2) {
+      AdvanceMs(10);
+    } else if (choice < 5) {
+      RunAllThreads();
+      for (Client& each : clients) TakeAnswer(each);
+      EXPECT_TRUE(available_count_ == 0 || std::ranges::none_of(clients, waits)) << "step " << step;
+    } else if (client.pending == nullptr) {
+      SendRandom(client);
+    }
+  }
+  RunAllThreads();
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, ShareWatchesModelTest, ::testing::Range<uint64_t>(1, 9),
+                         ::testing::PrintToStringParamName());
+
+}  // namespace
+}  // namespace gyre
