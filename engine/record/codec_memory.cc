@@ -10,6 +10,7 @@ namespace gyre {
 namespace {
 
 constexpr int64_t kMiB = 1 << 20;
+constexpr int64_t kMaxUnleasedBytes = 4 * kMiB;
 // Up to this level the tables of zstd have a small fixed size.
 constexpr int kLastLightZstdLevel = 3;
 constexpr int64_t kLightZstdBytes = 3 * kMiB / 2;
@@ -26,6 +27,11 @@ int64_t MaxZstdWindowBytes() {
 }
 
 }  // namespace
+
+int64_t CodecMemory::UnleasedBytes() const {
+  return std::min(std::clamp(capacity_bytes_ / 32, kMiB, kMaxUnleasedBytes),
+                  capacity_bytes_ / 3 / thread_count_.load(std::memory_order_relaxed));
+}
 
 void CodecMemory::Acquire(int64_t bytes) {
   MutexLock lock(mutex_);
@@ -54,7 +60,10 @@ int64_t CodecScope::MaxLeasedBytes() {
   return current_scope->memory_->capacity_bytes();
 }
 
-int64_t CodecScope::UnleasedBytes() { return std::clamp(MaxLeasedBytes() / 32, kMiB, 4 * kMiB); }
+int64_t CodecScope::UnleasedBytes() {
+  if (current_scope == nullptr || current_scope->memory_ == nullptr) return kMaxUnleasedBytes;
+  return current_scope->memory_->UnleasedBytes();
+}
 
 bool CodecScope::TryExpand(int64_t bytes) {
   return current_scope == nullptr || (current_scope->expansion_left_bytes_ -= bytes) >= 0;

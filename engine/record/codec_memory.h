@@ -4,6 +4,7 @@
 #ifndef GYRE_ENGINE_RECORD_CODEC_MEMORY_H_
 #define GYRE_ENGINE_RECORD_CODEC_MEMORY_H_
 
+#include <atomic>
 #include <cstdint>
 
 #include "absl/base/thread_annotations.h"
@@ -21,12 +22,17 @@ class CodecMemory {
   explicit CodecMemory(int64_t capacity_bytes) : capacity_bytes_(capacity_bytes) {}
 
   int64_t capacity_bytes() const { return capacity_bytes_; }
+  // The threads that open scopes together use a third of the capacity on top, without leases.
+  void SetThreadCount(int32_t count) { thread_count_.store(count, std::memory_order_relaxed); }
+  // See CodecScope::UnleasedBytes.
+  int64_t UnleasedBytes() const;
   // Precondition: bytes <= capacity_bytes(), and the thread holds none.
   void Acquire(int64_t bytes) ABSL_LOCKS_EXCLUDED(mutex_);
   void Release(int64_t bytes) ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   const int64_t capacity_bytes_;
+  std::atomic<int32_t> thread_count_{1};  // publishes nothing
   Mutex mutex_;
   CondVar changed_;
   int64_t used_bytes_ ABSL_GUARDED_BY(mutex_) = 0;

@@ -52,9 +52,10 @@ int64_t Compressor::KeptBytes() const {
 
 void Compressor::FreeLargeContexts() {
   const int64_t max_bytes = CodecScope::UnleasedBytes() / 2;
-  // zstd's context saves more for its size, so it goes last.
+  if (std::cmp_greater(ZSTD_sizeof_CCtx(zstd_), max_bytes))
+    ZSTD_freeCCtx(std::exchange(zstd_, nullptr));
+  // If only one of the two fits, zstd's context saves more for its size.
   if (KeptBytes() > max_bytes) libdeflate_free_compressor(std::exchange(gzip_, nullptr));
-  if (KeptBytes() > max_bytes) ZSTD_freeCCtx(std::exchange(zstd_, nullptr));
 }
 
 }  // namespace gyre

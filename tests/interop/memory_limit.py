@@ -11,6 +11,7 @@ import calls
 import kafka_wire as wire
 from harness import IS_SANITIZED, Gyred, Skip, check, check_equal, skip_if_sanitized
 from limited import MIB, LimitedGyred
+from live_flags import threads
 from messages import Client, Codec, schemas
 from zstd_frames import MAGIC, ZSTD, block, zstd_batch
 
@@ -285,6 +286,26 @@ def recompression_and_record_errors_are_bounded(binary, scratch):
         return server.check_peak("batches that grow, and faulty records")
 
 
+def many_handlers_share_the_memory_of_the_codecs(binary, scratch):
+    os.environ["MALLOC_ARENA_TEST"] = "256"  # glibc then makes as many heaps as for 32 CPUs.
+    # Each context is just small enough for one of eight handlers to keep it.
+    batches = [zstd_batch(size, 20) for size in (MIB, 16_000)]
+    for at_start in 128, 8:
+        flags = [f"--num_io_threads={at_start}"]
+        with LimitedGyred(binary, os.path.join(scratch, f"handlers-{at_start}"), flags) as server:
+            with Client(server.port) as client:
+                for count in (16, 32, 64, 128) if at_start == 8 else ():
+                    config = dict(name="num.io.threads", value=str(count))
+                    change = dict(resource_type=4, resource_name="", configs=[config])
+                    calls.succeeded(client.call("IncrementalAlterConfigs", 0, resources=[change])["responses"][0])
+                    calls.wait_until(lambda count=count: threads(server, "handler-") == count, f"{count} handlers")
+                calls.create_topic(client, TOPIC, configs={"compression.type": "gzip"})
+            errors = at_once(128, lambda _: [produce_errors(server.port, batches) for _ in range(3)])
+            check_equal(errors, [[[0, 0]] * 3] * 128, "the errors")
+            peak = server.check_peak(f"a start with {at_start} handlers")
+    return peak
+
+
 # --- Groups.
 
 PARTITIONS = 50
@@ -366,7 +387,7 @@ def groups_do_not_grow_with_each_restart(binary, scratch):
 
 ALL = [every_array_of_every_api_is_bounded, large_requests_take_turns_and_keep_their_order,
        waiting_fetches_are_bounded, decompression_is_bounded, recompression_and_record_errors_are_bounded,
-       a_fetch_that_outgrows_the_limit_during_its_wait_is_answered,
+       a_fetch_that_outgrows_the_limit_during_its_wait_is_answered, many_handlers_share_the_memory_of_the_codecs,
        new_groups_are_refused_while_old_groups_go_on, a_directory_with_more_groups_than_memory_starts,
        groups_do_not_grow_with_each_restart, idle_long_polls_do_not_hold_up_a_busy_consumer,
        a_small_limit_lowers_the_bound_of_fetch_sessions, a_damaged_zstd_block_fills_no_uncounted_window,

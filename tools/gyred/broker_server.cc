@@ -1,8 +1,10 @@
 #include "tools/gyred/broker_server.h"
 
 #include <malloc.h>
+#include <sys/sysinfo.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -67,6 +69,10 @@ void LimitIdleHeap(int64_t limit_bytes) {
       static_cast<int>(std::clamp<int64_t>(limit_bytes / 128, 1 << 20, 4 << 20));
   mallopt(M_MMAP_THRESHOLD, block_bytes);
   mallopt(M_TRIM_THRESHOLD, 2 * block_bytes);
+  // glibc makes up to eight heaps for each CPU, and each keeps its own free memory.
+  if (std::getenv("MALLOC_ARENA_MAX") != nullptr) return;
+  const int64_t heap_count = std::max<int64_t>(limit_bytes / (32 << 20), 8);
+  mallopt(M_ARENA_MAX, static_cast<int>(std::min(heap_count, int64_t{8} * get_nprocs())));
 }
 
 }  // namespace

@@ -82,6 +82,7 @@ gyre_cc_library(
         "//engine/fs:removed_file",
         "//engine/metrics:metric_registry",
         "//engine/network:memory_plan",
+        "//engine/record:codec_memory",
         "//engine/storage/cleaning:cleaner_threads",
         "//engine/storage/directory:directory_set",
         "//engine/storage/log:write_path",

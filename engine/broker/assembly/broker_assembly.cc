@@ -17,6 +17,7 @@
 #include "engine/broker/sources/cluster_member.h"
 #include "engine/concurrent/thread_priority.h"
 #include "engine/network/memory_plan.h"
+#include "engine/record/codec_memory.h"
 #include "engine/storage/cleaning/cleaner_threads.h"
 #include "engine/storage/directory/directory_set.h"
 #include "engine/storage/open_files/block_reclaimer.h"
@@ -212,7 +213,6 @@ absl::Status BrokerAssembly::OpenNetwork() {
   if (network.memory_limit_bytes > 0) FitToMemoryLimit(plan, options_);
   writes.window_bytes = plan.cache_bytes;
   write_path_ = std::make_unique<WritePath>(writes, timer_, clock_);
-  OnHandlersResized(network.num_io_threads);
   metrics_.AddCollector(write_path_.get());
   return absl::OkStatus();
 }
@@ -239,6 +239,7 @@ absl::Status BrokerAssembly::OpenBroker() {
   };
   if (member_ != nullptr) GYRE_RETURN_IF_ERROR(member_->Equip(broker));
   GYRE_ASSIGN_OR_RETURN(broker_, Broker::Open(broker));
+  OnHandlersResized(network.num_io_threads);
   broker_->AddMetrics(metrics_);
   GYRE_RETURN_IF_ERROR(StartReclaimers());
   return member_ != nullptr ? member_->Start(*broker_->member()) : absl::OkStatus();
@@ -321,6 +322,7 @@ void BrokerAssembly::StartPeriodicWork() {
 
 void BrokerAssembly::OnHandlersResized(int32_t count) {
   write_path_->direct_io().gate.SetHandlerCount(count);
+  broker_->services().codec_memory->SetThreadCount(count);
 }
 
 void BrokerAssembly::SetDrainTimeout(int64_t timeout_ms) {

@@ -47,6 +47,12 @@ TEST_F(CompressorTest, BothContextsAreKeptAtTheDefaultLevels) {
   EXPECT_GT(used_.KeptBytes(), kGzipCompressorBytes + 100'000);
 }
 
+TEST_F(CompressorTest, AnOversizedZstdContextLeavesThatOfGzip) {
+  used_.Gzip("small", 6);
+  used_.Zstd(Draw(1 << 20), 9);
+  EXPECT_EQ(used_.KeptBytes(), kGzipCompressorBytes);
+}
+
 TEST_F(CompressorTest, OnlyASmallContextIsKeptUnderALowLimit) {
   CodecMemory memory(24 << 20);
   const CodecScope scope(&memory, CodecScope::kUnbounded);
