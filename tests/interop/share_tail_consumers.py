@@ -1,6 +1,8 @@
 """A share consumer at the end of its partitions needs no thread but its network thread."""
+import concurrent.futures
 import contextlib
 import os
+import threading
 
 import calls
 import share_clients
@@ -13,15 +15,19 @@ from small_produces import BATCH, check_pause_after_a_stall, handler_schedules
 FLAGS = [f"--{name.replace('.', '_')}={value}" for name, value in share_clients.SETTINGS.items()]
 
 
+def first_member(client, partition_count):
+    calls.create_topic(client, "t", partition_count)
+    topic_id = client.call("Metadata", 12, topics=[dict(name="t")])["topics"][0]["topic_id"]
+    calls.await_coordinator(client)
+    share_clients.configure(client, "g", share_clients.EARLIEST)
+    return share_clients.ShareMember(client, "g", "m", "t", topic_id).enter(partition_count)
+
+
 @contextlib.contextmanager
 def share_consumer(server, partition_count=1):
     """Yields a function that relays one record through each partition, and one that acknowledges those records."""
     with Client(server.port) as client:
-        calls.create_topic(client, "t", partition_count)
-        topic_id = client.call("Metadata", 12, topics=[dict(name="t")])["topics"][0]["topic_id"]
-        calls.await_coordinator(client)
-        share_clients.configure(client, "g", share_clients.EARLIEST)
-        member = share_clients.ShareMember(client, "g", "m", "t", topic_id).enter(partition_count)
+        member = first_member(client, partition_count)
         indexes, offset = list(range(partition_count)), -1
 
         def relay():
@@ -93,7 +99,48 @@ def no_network_thread_reads_a_file_for_a_share_consumer(binary, scratch):
         check_equal(reads.network_callers(), [], "network threads that read")
 
 
-ALL = [a_share_consumer_at_the_tail_wakes_no_handler,
+def competing_share_consumers_get_each_record_once(binary, scratch):
+    def consume(number):
+        with Client(server.port) as client:
+            member = share_clients.ShareMember(client, "g", f"m{number}", "t", topic_id)
+            while not has_ended.is_set():
+                # Deadlines and new sessions race with the wake-ups.
+                member.session_epoch %= 20 + number
+                answer = member.fetch(partitions=range(3), max_wait_ms=number, max_records=1 + number)
+                for partition in share_clients.partitions_of(answer):
+                    for each in partition["acquired_records"]:
+                        delivered.extend([(offset, partition["partition_index"])
+                                          for offset in range(each["first_offset"], each["last_offset"] + 1)])
+
+    delivered, has_ended = [], threading.Event()
+    sent = [(offset, index) for offset in range(100) for index in range(3)]
+    with (Gyred(binary, os.path.join(scratch, "competing-share"), [*FLAGS, "--num_network_threads=3"]) as server,
+          Client(server.port) as producer, concurrent.futures.ThreadPoolExecutor(4) as pool):
+        topic_id = first_member(producer, 3).topic_id
+        consumers = pool.map(consume, range(1, 5))
+        try:
+            for offset, index in sent:
+                check_equal(producer.produce("t", index, BATCH, acks=1), (0, offset), "produce")
+            calls.wait_until(lambda: len(delivered) >= len(sent), "all records")
+            # A consumer's end releases its records to the others.
+            check_equal(sorted(delivered), sent, "the delivered records")
+        finally:
+            has_ended.set()
+            list(consumers)
+
+
+def no_sync_is_put_off_while_a_share_consumer_waits(binary, scratch):
+    with (Gyred(binary, os.path.join(scratch, "gathered-share"), [*FLAGS, "--log_flush_gather_ms=60000"]) as server,
+          Client(server.port) as client):
+        member = first_member(client, 1)
+        for offset in range(3):
+            check_equal(client.produce("t", 0, BATCH, acks=1), (0, offset), "produce")
+            check_equal(share_clients.acquired(member.fetch(max_wait_ms=50_000)), {offset: 1}, "the acquired records")
+
+
+ALL = [no_sync_is_put_off_while_a_share_consumer_waits,
+       competing_share_consumers_get_each_record_once,
+       a_share_consumer_at_the_tail_wakes_no_handler,
        with_pool_dispatch_or_two_directories_handlers_store_a_share_consumers_state,
        after_a_stall_handlers_store_a_share_consumers_state,
        no_network_thread_reads_a_file_for_a_share_consumer]

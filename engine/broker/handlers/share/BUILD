@@ -91,6 +91,7 @@ gyre_cc_library(
         "//engine/broker/share/leader:share_watches",
         "//engine/broker/share/partition:share_partition_messages",
         "//engine/concurrent:blocking",
+        "//engine/concurrent:counted_continuation",
         "//engine/network/request:network_send",
         "//engine/purgatory:delayed_operation_purgatory",
         "//proto:share_api",

@@ -26,7 +26,7 @@ void AnswerShareAcknowledge(ShareCall& call, int32_t lock_duration_ms) {
 
 void HandleShareAcknowledge(const BrokerServices& services, RequestContext context) {
   proto::ShareAcknowledgeRequest request;
-  if (!context.Decode(request)) return;
+  if (!context.Decode(request) || TryLeaveToHandler(request.share_session_epoch, context)) return;
   const auto call = MakeRef<ShareCall>(services, std::move(context));
   const int32_t epoch = request.share_session_epoch;
   ShareLeader::Visit visit{call->Admit(request.group_id, request.member_id)};

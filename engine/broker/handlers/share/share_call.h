@@ -63,6 +63,13 @@ inline std::optional<absl::string_view> MessageOf(const ShareError& error) {
   return error.message.empty() ? std::nullopt : std::optional(error.message);
 }
 
+// Opening or closing a session may visit all partitions of the group, which takes a processor too
+// long. True spends the context.
+inline bool TryLeaveToHandler(int32_t epoch, RequestContext& context) {
+  return epoch <= kOpeningShareEpoch && context.starts_on_processor() &&
+         context.TryRestartOnHandler();
+}
+
 class ShareCall final : public CountedContinuation {
  public:
   using Next = absl::AnyInvocable<void(RefPtr<ShareCall> call)>;

@@ -68,7 +68,7 @@ ShareFetchOperation::Wish WishOf(ShareCall& call, const proto::ShareFetchRequest
 
 void HandleShareFetch(const BrokerServices& services, RequestContext context) {
   proto::ShareFetchRequest request;
-  if (!context.Decode(request)) return;
+  if (!context.Decode(request) || TryLeaveToHandler(request.share_session_epoch, context)) return;
   const auto call = MakeRef<ShareCall>(services, std::move(context));
   const AcknowledgementLists lists = AcknowledgementsOf(request);
   ShareLeader::Visit visit{call->Admit(request.group_id, request.member_id)};

@@ -10,6 +10,7 @@
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/concurrent/blocking.h"
+#include "engine/concurrent/counted_continuation.h"
 #include "engine/purgatory/delayed_operation_purgatory.h"
 
 namespace gyre {
@@ -17,11 +18,26 @@ namespace {
 
 // A long run of aborted batches is passed in steps, between which the deadline is checked.
 constexpr int kMaxAcquireRoundsPerTurn = 16;
-// Bounds for a processor. A request that changes or closes its session visits all partitions.
+// Bounds for a processor. A request that changes its session visits all partitions.
 constexpr size_t kMaxInlineSourceCount = 256;
 constexpr size_t kMaxInlineSessionSize = 4096;
 
 }  // namespace
+
+// Takes a fetch that has not begun to wait from its processor to a handler.
+class ShareFetchOperation::Handover final : public CountedContinuation {
+ public:
+  explicit Handover(ShareFetchOperation& fetch) : fetch_(&fetch) {}
+  using CountedContinuation::PostOn;
+
+ private:
+  ~Handover() override {
+    if (fetch_) fetch_->OnDrop();
+  }
+  void Run() override { std::exchange(fetch_, nullptr)->AnswerOrWait(); }
+
+  RefPtr<ShareFetchOperation> fetch_;
+};
 
 ShareFetchOperation::ShareFetchOperation(RefPtr<ShareCall> call, const Wish& wish,
                                          ShareLeader::Visit visit)
@@ -29,25 +45,27 @@ ShareFetchOperation::ShareFetchOperation(RefPtr<ShareCall> call, const Wish& wis
       call_(std::move(call)),
       wish_(wish),
       visit_(std::move(visit)),
-      wants_records_(wish.limits.max_records > 0 && wish.max_bytes > 0 &&
-                     !call_->context().abandoned()) {}
+      wants_records_(wish.limits.max_records > 0 && wish.max_bytes > 0) {}
 
 int64_t ShareFetchOperation::NowMs() const { return call_->services().clock.NowMs(); }
 
 void ShareFetchOperation::Start() {
-  RequestContext& context = call_->context();
   ShareWatches& watches = *visit_.watches;
   // No share-partition reports a lost right.
   if (call_->services().authorizer != nullptr) {
     watches.WakeTopicsIf([this](const Uuid& topic_id) { return call_->WouldRefuse(topic_id); });
   }
   if (wants_records_) watches.Attach(*this, /*may_decline=*/wish_.min_bytes > 1);
-  if (TryAcquire(wish_.min_bytes)) return Answer();
+  AnswerOrWait();
+}
+
+void ShareFetchOperation::AnswerOrWait() {
+  RequestContext& context = call_->context();
+  if (context.abandoned() || TryAcquire(wish_.min_bytes)) return Answer();
+  if (awaits_handler_)
+    return MakeRef<Handover>(*this)->PostOn(call_->services().share_leader->lane());
   const int64_t wait_ms = wish_.deadline_ms - NowMs();
-  if (wait_ms <= 0 || !context.TryWait(watches.size(), wait_ms)) {
-    if (!needs_handler_) return AnswerWithLess();
-    RequestComplete();
-  }
+  if (wait_ms <= 0 || !context.TryWait(visit_.watches->size(), wait_ms)) return AnswerWithLess();
   CheckInline(context.inline_lane());
   // A client that has closed would keep its connection, and so its records, until max_wait_ms.
   context.request()->WatchPeer(RefPtr<RefCounted>(this), [](RefCounted& self) {
@@ -59,13 +77,13 @@ void ShareFetchOperation::Start() {
 
 bool ShareFetchOperation::TryComplete() {
   if (call_->context().abandoned() || TryAcquire(wish_.min_bytes)) return ForceComplete();
-  return needs_handler_ && RetryOnHandler();
+  return awaits_handler_ && RetryOnHandler();
 }
 
 void ShareFetchOperation::OnComplete() {
   // A wait that a close or a drain has cut short acquires nothing.
-  const bool is_over = needs_handler_ || NowMs() >= wish_.deadline_ms;
-  if (is_over && !has_records_ && !call_->context().abandoned()) return AnswerWithLess();
+  const bool has_expired = NowMs() >= wish_.deadline_ms && !call_->context().abandoned();
+  if (has_expired && !has_records_) return AnswerWithLess();
   Answer();
 }
 
@@ -78,9 +96,9 @@ void ShareFetchOperation::OnDrop() {
 
 bool ShareFetchOperation::TryAcquire(int64_t min_bytes) {
   for (int round = 0; round < kMaxAcquireRoundsPerTurn; ++round) {
-    needs_handler_ =
-        !MayBlock() && (needs_handler_ || !IsBrief(sources_.size() + visit_.watches->due_count()));
-    if (needs_handler_) return false;
+    awaits_handler_ =
+        !MayBlock() && (awaits_handler_ || !IsBrief(sources_.size() + visit_.watches->due_count()));
+    if (awaits_handler_) return false;
     AddDueSources();
     const bool has_offer = PollAll();
     const bool is_urgent = HasUrgentError();
@@ -161,7 +179,7 @@ void ShareFetchOperation::AcquireOffered() {
     std::optional<LoadedSharePartition::Delivery> delivery = source.loaded->TryAcquire(
         source.offer, call_->key().member_id, limits, bytes_left, /*min_one_batch=*/!has_records_);
     if (!delivery.has_value()) {
-      needs_handler_ = true;
+      awaits_handler_ = true;
       return;
     }
     if (delivery->error != ErrorCode::kNone) Fail(source, {delivery->error});
@@ -192,7 +210,7 @@ void ShareFetchOperation::GiveWatchesBack() {
 // --- Answering.
 
 void ShareFetchOperation::AnswerWithLess() {
-  if (wish_.min_bytes > 1 || needs_handler_) TryAcquire(/*min_bytes=*/0);
+  if (wish_.min_bytes > 1 || awaits_handler_) TryAcquire(/*min_bytes=*/0);
   Answer();
 }
 
@@ -205,7 +223,7 @@ void ShareFetchOperation::Answer() {
   std::vector<NetworkSend::Part> parts;
   std::vector<TopicIdPartition> failed;
   int64_t recent_left_bytes = OutgoingRecords::kRecentBytesPerAnswer;
-  // A client may acknowledge records of a partition that has left its session.
+  // An acknowledged partition is no source if it has no news, or has left the session.
   auto result = call_->results().begin();
   const auto results_end = call_->results().end();
   for (Source& source : sources_) {

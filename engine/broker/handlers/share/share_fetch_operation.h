@@ -44,6 +44,7 @@ class ShareFetchOperation final : public DelayedOperation {
   void Start();
 
  private:
+  class Handover;
   // A partition of the session whose watch this fetch has taken.
   struct Source {
     const TopicIdPartition& id() const { return watch->id(); }
@@ -67,8 +68,9 @@ class ShareFetchOperation final : public DelayedOperation {
   void OnDrop() override;
 
   int64_t NowMs() const;
+  void AnswerOrWait();
   // Acquires if at least `min_bytes` are ready. Returns whether there are records, or errors that
-  // should not wait. Sets needs_handler_.
+  // should not wait. Sets awaits_handler_.
   bool TryAcquire(int64_t min_bytes);
   // Whether a processor has the time for this fetch with so many sources.
   bool IsBrief(size_t source_count) const;
@@ -97,7 +99,7 @@ class ShareFetchOperation final : public DelayedOperation {
   const bool wants_records_;
   std::vector<Source> sources_;  // ascending
   bool has_records_ = false;
-  bool needs_handler_ = false;
+  bool awaits_handler_ = false;
 };
 
 }  // namespace gyre

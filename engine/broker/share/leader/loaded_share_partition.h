@@ -9,7 +9,8 @@
 // over a call of the channel or over a callback.
 // Lock order: ShareLeader's lock, the Partition's lock, mutex_, a waiter's or the timer's lock.
 // Owns: itself, by references: one each of the leader's table, the timer, the lane, a call and a
-// session. Borrows: the context, until it is unloaded.
+// session.
+// Borrows: the context, until it is unloaded.
 #ifndef GYRE_ENGINE_BROKER_SHARE_LEADER_LOADED_SHARE_PARTITION_H_
 #define GYRE_ENGINE_BROKER_SHARE_LEADER_LOADED_SHARE_PARTITION_H_
 

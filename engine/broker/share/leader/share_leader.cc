@@ -98,11 +98,15 @@ ShareLeader::Visit ShareLeader::BeginFetch(const ShareSessionKey& key, int32_t e
     visit.watches = std::make_shared<ShareWatches>(ShareSession());
     return visit;
   }
+  // Watches that get replaced leave their queues after the lock, which processors wait for.
+  std::shared_ptr<ShareWatches> earlier;
   {
     MutexLock lock(mutex_);
     if (!is_enabled()) return {kShareGroupsAreOff};
     const bool opens = epoch == kOpeningShareEpoch;
-    ShareSession* const session = opens ? sessions_.TryOpen(key, close_tag) : sessions_.Find(key);
+    ShareSession* session = sessions_.Find(key);
+    if (session != nullptr) earlier = session->watches;
+    if (opens) session = sessions_.TryOpen(key, close_tag);
     if (session == nullptr) return {opens ? kNoRoomForShareSession : kNoShareSession};
     if (!opens && !session->TryAdvance(epoch)) return {kWrongShareEpoch};
     Visit visit{.lock_duration_ms = GroupOf(key.group_id).values->record_lock_duration_ms};

@@ -1,7 +1,7 @@
 // The coordinator of the share-partitions whose state is on this broker: a coordinator runtime over
 // `__share_group_state` whose state machines are ShareStateTables.
 //
-// Threads: any. Callbacks run on any handler.
+// Threads: any. Callbacks run on any thread.
 // Owns: the runtime.  Borrows: all that the options refer to.
 #ifndef GYRE_ENGINE_BROKER_SHARE_STATE_SHARE_COORDINATOR_H_
 #define GYRE_ENGINE_BROKER_SHARE_STATE_SHARE_COORDINATOR_H_

@@ -107,6 +107,39 @@ TEST_F(ShareWatchesTest, AHandlerSearchesTheLogAlsoForAFetchThatDoesNotWait) {
   EXPECT_FALSE(ExpectsBriefRequest());
 }
 
+TEST_F(ShareWatchesTest, AHandlerOpensAndClosesASession) {
+  a.epoch = kClosingShareEpoch;
+  for (Member* const member : {&a, &b}) {
+    const auto exchange = StartInline(FetchOf(*member, {}, /*max_wait_ms=*/0));
+    EXPECT_EQ(Acquired(*exchange), "waiting");
+    Pump();
+    EXPECT_EQ(Acquired(*exchange), "");
+  }
+}
+
+TEST_F(ShareWatchesTest, ADrainOnTheWayToAHandlerAcquiresNothing) {
+  proto::ShareFetchRequest request = FetchOf(a);
+  request.max_records = 1;
+  const auto exchange = StartInline(request);
+  Add(2);
+  RunProcessor();
+  broker->CompleteDelayedFetches();
+  Pump();
+  EXPECT_EQ(Acquired(*exchange), "");
+  EXPECT_EQ(Take(b), "1-2");
+}
+
+TEST_F(ShareWatchesTest, ARestingSessionLearnsOfAReleaseAndOfAnEndedLock) {
+  Add(2);
+  EXPECT_EQ(Take(b), "1-2");
+  EXPECT_EQ(Take(a), "");
+  EXPECT_EQ(Acknowledge(b, {{1, 1, kRelease}}), ErrorCode::kNone);
+  EXPECT_EQ(Take(a), "1-1x2");
+  EXPECT_EQ(Take(a, {{1, 1}}), "");
+  AdvanceMs(kLockMs + 1);
+  EXPECT_EQ(Take(a), "2-2x2");
+}
+
 class ShareWatchesModelTest : public ShareWatchesTest,
                               public ::testing::WithParamInterface<uint64_t> {
  protected:
