@@ -104,7 +104,13 @@ public class JavaClients {
 
   /** Java's two consumers have no common interface. */
   record Member(
-      Function<Duration, ConsumerRecords<byte[], byte[]>> poll, Runnable wakeup, Runnable leave) {}
+      Function<Duration, ConsumerRecords<byte[], byte[]>> poll, Runnable wakeup, Runnable leave)
+      implements AutoCloseable {
+    @Override
+    public void close() {
+      leave.run();
+    }
+  }
 
   static Member joinConsumerGroup(Map<String, Object> configs, String topic) {
     var consumer =
@@ -126,8 +132,9 @@ public class JavaClients {
         new KafkaShareConsumer<>(configs, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     consumer.subscribe(List.of(topic));
     return new Member(consumer::poll, consumer::wakeup, () -> {
-      consumer.commitSync(); // The close would release the last records to the next member.
-      consumer.close();
+      try (consumer) {
+        consumer.commitSync(); // The close would release the last records to the next member.
+      }
     });
   }
 
@@ -152,14 +159,14 @@ public class JavaClients {
     }
 
     void read() {
-      try {
+      try (member) {
         while (true) {
           for (var record : member.poll.apply(Duration.ofSeconds(1))) {
             load.settle(load.endToEndNs, ByteBuffer.wrap(record.value()).getInt());
           }
         }
       } catch (WakeupException closing) {
-        member.leave.run();
+        // The consumer has committed and left its group.
       } catch (RuntimeException failure) {
         load.failure = failure;
       }

@@ -10,6 +10,7 @@ namespace gyre {
 namespace {
 
 constexpr int64_t kMiB = 1 << 20;
+constexpr int64_t kMinUnleasedBytes = 128 << 10;  // the window of an ordinary batch
 constexpr int64_t kMaxUnleasedBytes = 4 * kMiB;
 // Up to this level the tables of zstd have a small fixed size.
 constexpr int kLastLightZstdLevel = 3;
@@ -29,8 +30,9 @@ int64_t MaxZstdWindowBytes() {
 }  // namespace
 
 int64_t CodecMemory::UnleasedBytes() const {
-  return std::min(std::clamp(capacity_bytes_ / 32, kMiB, kMaxUnleasedBytes),
-                  capacity_bytes_ / 3 / thread_count_.load(std::memory_order_relaxed));
+  const int64_t max_bytes = std::clamp(capacity_bytes_ / 32, kMiB, kMaxUnleasedBytes);
+  return std::clamp(capacity_bytes_ / 3 / thread_count_.load(std::memory_order_relaxed),
+                    kMinUnleasedBytes, max_bytes);
 }
 
 void CodecMemory::Acquire(int64_t bytes) {

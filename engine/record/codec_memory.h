@@ -22,7 +22,7 @@ class CodecMemory {
   explicit CodecMemory(int64_t capacity_bytes) : capacity_bytes_(capacity_bytes) {}
 
   int64_t capacity_bytes() const { return capacity_bytes_; }
-  // The threads that open scopes together use a third of the capacity on top, without leases.
+  // The more threads open scopes, the less each of them uses without a lease.
   void SetThreadCount(int32_t count) { thread_count_.store(count, std::memory_order_relaxed); }
   // See CodecScope::UnleasedBytes.
   int64_t UnleasedBytes() const;

@@ -207,6 +207,8 @@ absl::StatusOr<absl::string_view> Decompressor::NextGzip() {
   GzipStream& stream = contexts_->gzip;
   if (!started_) stream.Start(input_);
   const size_t room_bytes = std::max(stream.wanted_room_bytes(), kWindowBytes);
+  if (!contexts_->lease.TryCover(static_cast<int64_t>(room_bytes)))
+    return codec_error::BeyondMemory(codec_);
   absl::StatusOr<absl::string_view> chunk = stream.Next({Window(room_bytes), room_bytes});
   is_read_by_all_ = stream.is_read_by_all();
   return chunk;

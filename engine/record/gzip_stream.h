@@ -27,7 +27,7 @@ class GzipStream {
   GzipStream& operator=(const GzipStream&) = delete;
 
   void Start(absl::string_view payload);
-  // The room in which the next call can use libdeflate, or 0. That much needs no CodecLease.
+  // The room in which the next call can use libdeflate, or 0.
   size_t wanted_room_bytes() const { return wanted_room_bytes_; }
   // The next piece, which lies in `room`; empty at the clean end of the payload.
   // Precondition: `room` is not empty, and no call has failed since Start.

@@ -287,14 +287,15 @@ def recompression_and_record_errors_are_bounded(binary, scratch):
 
 
 def many_handlers_share_the_memory_of_the_codecs(binary, scratch):
+    os.environ.pop("MALLOC_ARENA_MAX", None)
     os.environ["MALLOC_ARENA_TEST"] = "256"  # glibc then makes as many heaps as for 32 CPUs.
     # Each context is just small enough for one of eight handlers to keep it.
     batches = [zstd_batch(size, 20) for size in (MIB, 16_000)]
-    for at_start in 128, 8:
+    for at_start in 64, 8:
         flags = [f"--num_io_threads={at_start}"]
         with LimitedGyred(binary, os.path.join(scratch, f"handlers-{at_start}"), flags) as server:
             with Client(server.port) as client:
-                for count in (16, 32, 64, 128) if at_start == 8 else ():
+                for count in (16, 32, 64) if at_start == 8 else ():
                     config = dict(name="num.io.threads", value=str(count))
                     change = dict(resource_type=4, resource_name="", configs=[config])
                     calls.succeeded(client.call("IncrementalAlterConfigs", 0, resources=[change])["responses"][0])

@@ -129,7 +129,7 @@ class BrokerServer {
 
   // --- while serving: from one thread at a time --------------------------------
   SocketServer& network();
-  // As SocketServer::ResizeHandlerThreads; the share that may write direct follows the count.
+  // As SocketServer::ResizeHandlerThreads; direct writes and codecs follow the count.
   absl::Status ResizeHandlerThreads(int32_t count);
   // Applies to the next drain.
   void SetDrainTimeout(int64_t drain_timeout_ms);

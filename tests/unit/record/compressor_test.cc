@@ -53,6 +53,16 @@ TEST_F(CompressorTest, AnOversizedZstdContextLeavesThatOfGzip) {
   EXPECT_EQ(used_.KeptBytes(), kGzipCompressorBytes);
 }
 
+TEST_F(CompressorTest, ManyThreadsKeepLess) {
+  CodecMemory memory(96 << 20);
+  const CodecScope scope(&memory, CodecScope::kUnbounded);
+  for (const int32_t count : {8, 64}) {
+    memory.SetThreadCount(count);
+    used_.Gzip("small", 6);
+    EXPECT_EQ(used_.KeptBytes(), count == 8 ? kGzipCompressorBytes : 0);
+  }
+}
+
 TEST_F(CompressorTest, OnlyASmallContextIsKeptUnderALowLimit) {
   CodecMemory memory(24 << 20);
   const CodecScope scope(&memory, CodecScope::kUnbounded);

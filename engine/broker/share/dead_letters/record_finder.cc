@@ -44,8 +44,9 @@ void RecordFinder::LoadBatchOf(int64_t offset) {
 }
 
 absl::StatusOr<std::string> RecordFinder::Expand(const RecordBatchView& batch) {
-  absl::StatusOr<std::string> small =
-      Decompress(batch.codec(), batch.payload(), CodecScope::UnleasedBytes());
+  // The count of finders does not grow with the handlers, so their allowance need not shrink.
+  const int64_t small_bytes = std::max<int64_t>(CodecScope::UnleasedBytes(), 1 << 20);
+  absl::StatusOr<std::string> small = Decompress(batch.codec(), batch.payload(), small_bytes);
   const int64_t leased_bytes = std::min<int64_t>(CodecScope::MaxLeasedBytes(), 256 << 20);
   if (!absl::IsResourceExhausted(small.status()) || !lease_.TryCover(leased_bytes)) return small;
   // A growing string needs up to three times its size, and the codec needs a window.

@@ -117,7 +117,15 @@ TEST_F(ShareWatchesTest, AHandlerOpensAndClosesASession) {
   }
 }
 
-TEST_F(ShareWatchesTest, ADrainOnTheWayToAHandlerAcquiresNothing) {
+TEST_F(ShareWatchesTest, AStopClosesAFetchOnItsWayToAHandler) {
+  proto::ShareFetchRequest request = FetchOf(a);
+  request.min_bytes = 1000;
+  const auto exchange = StartInline(request);
+  Crash();
+  EXPECT_STREQ(exchange->close_reason(), "the broker stops");
+}
+
+TEST_F(ShareWatchesTest, AWokenFetchThatADrainEndsAcquiresNothing) {
   proto::ShareFetchRequest request = FetchOf(a);
   request.max_records = 1;
   const auto exchange = StartInline(request);
