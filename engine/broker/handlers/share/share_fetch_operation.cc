@@ -172,8 +172,11 @@ bool ShareFetchOperation::HasReadyBytes(int64_t min_bytes) const {
 void ShareFetchOperation::AcquireOffered() {
   AcquireLimits limits = wish_.limits;
   int64_t bytes_left = wish_.max_bytes;
+  const auto first =
+      std::ranges::upper_bound(sources_, visit_.watches->first_served(), {}, &Source::id);
+  const auto first_index = static_cast<size_t>(first - sources_.begin());
   for (size_t i = 0; i < sources_.size() && limits.max_records > 0 && bytes_left > 0; ++i) {
-    Source& source = sources_[(i + visit_.fetch_number) % sources_.size()];
+    Source& source = sources_[(first_index + i) % sources_.size()];
     if (!source.offer.has_records()) continue;
     // The answer's first batch is given whole, so that a small limit cannot stop the client.
     std::optional<LoadedSharePartition::Delivery> delivery = source.loaded->TryAcquire(
@@ -184,7 +187,7 @@ void ShareFetchOperation::AcquireOffered() {
     }
     if (delivery->error != ErrorCode::kNone) Fail(source, {delivery->error});
     if (delivery->ranges.empty()) continue;
-    has_records_ = true;
+    if (!std::exchange(has_records_, true)) visit_.watches->set_first_served(source.id());
     bytes_left -= delivery->slice.size_bytes;
     for (const AcquiredRange& range : delivery->ranges) {
       limits.max_records -= static_cast<int32_t>(range.last_offset - range.first_offset + 1);

@@ -111,10 +111,10 @@ ShareLeader::Visit ShareLeader::BeginFetch(const ShareSessionKey& key, int32_t e
     if (!opens && !session->TryAdvance(epoch)) return {kWrongShareEpoch};
     Visit visit{.lock_duration_ms = GroupOf(key.group_id).values->record_lock_duration_ms};
     if (sessions_.TryChange(*session, named, forgotten)) {
-      visit.fetch_number = session->fetch_count++;
       // The member's last fetch may still wait on another connection.
       if (session->watches == nullptr || !session->watches->TryBorrow()) {
         session->watches = std::make_shared<ShareWatches>(*session);
+        if (earlier != nullptr) session->watches->set_first_served(earlier->first_served());
       }
       visit.watches = session->watches;
       visit.must_answer = session->TakeMarked();

@@ -64,7 +64,6 @@ class ShareLeader final : public MetricCollector, private Continuation {
   struct Visit {
     ShareError error = {};  // of the whole request
     int32_t lock_duration_ms = 0;
-    uint32_t fetch_number = 0;  // in the session
     // Only for a fetch, which has borrowed the watches. A closing fetch watches no partition.
     std::shared_ptr<ShareWatches> watches = nullptr;
     std::vector<TopicIdPartition> must_answer;  // ascending

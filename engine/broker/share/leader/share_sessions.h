@@ -55,7 +55,6 @@ struct ShareSession : IntrusiveListNode<> {
   std::string member_id;
   uint32_t close_tag = 0;
   int32_t next_epoch = 1;
-  uint32_t fetch_count = 0;  // wraps
   // True: the next answer lists the partition even without records, because the partition is new or
   // has had an error.
   std::map<TopicIdPartition, bool> partitions;

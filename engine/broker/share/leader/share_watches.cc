@@ -27,6 +27,16 @@ bool ShareWatches::TryBorrow() {
   return !std::exchange(is_borrowed_, true);
 }
 
+TopicIdPartition ShareWatches::first_served() const {
+  MutexLock lock(mutex_);
+  return first_served_;
+}
+
+void ShareWatches::set_first_served(const TopicIdPartition& id) {
+  MutexLock lock(mutex_);
+  first_served_ = id;
+}
+
 void ShareWatches::WakeTopicsIf(absl::FunctionRef<bool(const Uuid&)> is_chosen) {
   for (auto first = watches_.begin(); first != watches_.end();) {
     const Uuid& topic_id = first->id_.topic_id;

@@ -4,7 +4,7 @@
 // A watch is in one of three states: it is due for a visit; the fetch has taken it; or it rests in
 // its share-partition's queue, until a wake-up makes it due.
 //
-// Threads: the fetch that has borrowed the watches; TryBorrow and wake-ups any.
+// Threads: the fetch that has borrowed the watches; TryBorrow, first_served and wake-ups any.
 // Lock order: the share-partition's lock, mutex_.
 // Owns: references to share-partitions. Between fetches none of them is unloaded, so an idle
 // session keeps no deleted log alive.
@@ -54,6 +54,9 @@ class ShareWatches {
   size_t size() const { return watches_.size(); }
   // False while another fetch has the watches.
   bool TryBorrow() ABSL_LOCKS_EXCLUDED(mutex_);
+  // The partition that the latest fetch with records served first. The next fetch begins behind it.
+  TopicIdPartition first_served() const ABSL_LOCKS_EXCLUDED(mutex_);
+  void set_first_served(const TopicIdPartition& id) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // --- The steps of a fetch, in this order.
 
@@ -84,6 +87,7 @@ class ShareWatches {
   mutable Mutex mutex_;
   std::vector<Due> due_ ABSL_GUARDED_BY(mutex_);
   DelayedOperation* fetch_ ABSL_GUARDED_BY(mutex_) = nullptr;
+  TopicIdPartition first_served_ ABSL_GUARDED_BY(mutex_);
   bool may_decline_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_borrowed_ ABSL_GUARDED_BY(mutex_) = true;
 };

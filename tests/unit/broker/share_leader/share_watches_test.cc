@@ -70,6 +70,23 @@ TEST_F(ShareWatchesTest, AFetchThatEndsPassesItsWakeUpOn) {
   EXPECT_EQ(Acquired(*waiting), "1-1");
 }
 
+TEST_F(ShareWatchesTest, PartitionsTakeTurnsWhileTheirNewsAndTheSessionChange) {
+  const auto take_one = [&](int32_t named_index) {
+    proto::ShareFetchRequest request = FetchOf(a);
+    request.topics[0].partitions.push_back({named_index});
+    request.max_records = 1;
+    return Take(request);
+  };
+  for (int i = 0; i < 4; ++i) Add(1, 1);
+  EXPECT_EQ(take_one(1), "1:0-0");
+  EXPECT_EQ(take_one(1), "1:1-1");
+  EXPECT_EQ(take_one(1), "1:2-2");
+  Add(1);
+  Add(1);
+  EXPECT_EQ(take_one(1), "1-1");
+  EXPECT_EQ(take_one(7), "1:3-3 7:UNKNOWN_TOPIC_OR_PARTITION");
+}
+
 TEST_F(ShareWatchesTest, TwoFetchesOfOneSessionBothGetRecords) {
   const auto first = Begin(a);
   const auto second = Begin(a);
