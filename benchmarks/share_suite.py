@@ -16,8 +16,19 @@ import share_clients
 from messages import Client
 
 PARTITIONS = 4
+SHARE_FETCH = 78
 # Consumers that join after the first would else get their partitions a heartbeat later, when the run is over.
 PROMPT_ASSIGNMENT = {"share.assignment.interval.ms": 0}
+
+
+def has_share_groups(broker: Broker) -> bool:
+    with Client(broker.port) as client:
+        return any(api["api_key"] == SHARE_FETCH for api in client.call("ApiVersions", 0)["api_keys"])
+
+
+def share_brokers(suite: Suite) -> dict[str, Broker]:
+    found = brokers(suite, [name for name in suite.options.brokers if name in (ours(suite), "before", "kafka")])
+    return {name: broker for name, broker in found.items() if name != "before" or has_share_groups(broker)}
 
 
 def start_group(client: Client, group: str, topic: str, partition_count: int) -> None:
@@ -47,7 +58,7 @@ def consume(suite: Suite, topic: str, records: int, record_bytes: int, consumers
 
 
 def compare(suite: Suite, record_bytes: int, records: int) -> None:
-    contenders = brokers(suite, [name for name in suite.options.brokers if name in (ours(suite), "kafka")])
+    contenders = share_brokers(suite)
     with contextlib.ExitStack() as running:
         runs = {}
         for name, broker in contenders.items():
@@ -81,7 +92,7 @@ def prepare_everyday(suite: Suite, partition_count: int, kafka: Broker | None, b
 def share_everyday(suite: Suite) -> None:
     """What does the everyday load cost if a share consumer reads and acknowledges its records?"""
     clients = java_clients(suite)
-    contenders = brokers(suite, [name for name in suite.options.brokers if name in (ours(suite), "before", "kafka")])
+    contenders = share_brokers(suite)
     warm_all(suite, contenders)
     for count, rate in [(8, 1000)] if suite.options.smoke else [(32, 10_000), (200, 10_000), (2000, 1000)]:
         with clients.in_share_groups(), clients.at_rate(rate):
