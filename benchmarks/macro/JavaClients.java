@@ -166,7 +166,7 @@ public class JavaClients {
           }
         }
       } catch (WakeupException closing) {
-        // The consumer has committed and left its group.
+        for (Throwable failedLeave : closing.getSuppressed()) failedLeave.printStackTrace();
       } catch (RuntimeException failure) {
         load.failure = failure;
       }

@@ -61,6 +61,8 @@ TEST_F(CompressorTest, ManyThreadsKeepLess) {
     used_.Gzip("small", 6);
     EXPECT_EQ(used_.KeptBytes(), count == 8 ? kGzipCompressorBytes : 0);
   }
+  memory.SetThreadCount(1024);
+  EXPECT_EQ(CodecScope::UnleasedBytes(), kQuickExpansionBytes);
 }
 
 TEST_F(CompressorTest, OnlyASmallContextIsKeptUnderALowLimit) {
