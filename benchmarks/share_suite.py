@@ -15,7 +15,6 @@ import calls
 import share_clients
 from messages import Client
 
-PARTITIONS = 4
 SHARE_FETCH = 78
 # Consumers that join after the first would else get their partitions a heartbeat later, when the run is over.
 PROMPT_ASSIGNMENT = {"share.assignment.interval.ms": 0}
@@ -41,11 +40,12 @@ def start_group(client: Client, group: str, topic: str, partition_count: int) ->
                                 topics=[{"topic_name": topic, "partitions": partitions}]))
 
 
-def consume(suite: Suite, topic: str, records: int, record_bytes: int, consumers: int, broker: Broker) -> Result:
+def consume(suite: Suite, topic: str, partition_count: int, records: int, record_bytes: int, consumers: int,
+            broker: Broker) -> Result:
     """One run of the tool. Only records whose acknowledgement the broker has stored count."""
     with Client(broker.port) as client:
         group = f"{topic}-{new_group()}"
-        start_group(client, group, topic, PARTITIONS)
+        start_group(client, group, topic, partition_count)
         began, cpu = time.monotonic(), serving_cpu_seconds(broker)
         java_clients(suite).share_consumer_performance(broker.port, topic, group, records, consumers)
         seconds = time.monotonic() - began
@@ -57,29 +57,35 @@ def consume(suite: Suite, topic: str, records: int, record_bytes: int, consumers
     return {"operations": finished, "bytes": finished * record_bytes, "seconds": seconds, "server_cpu_us": cpu * 1e6}
 
 
-def compare(suite: Suite, record_bytes: int, records: int) -> None:
+def compare(suite: Suite, partition_count: int, record_bytes: int, records: int) -> None:
     contenders = share_brokers(suite)
     with contextlib.ExitStack() as running:
         runs = {}
         for name, broker in contenders.items():
-            topic = running.enter_context(broker.topic(PARTITIONS))
+            topic = running.enter_context(broker.topic(partition_count))
             java_clients(suite).producer_performance(broker.port, topic, records, ["--record-size", str(record_bytes)])
-            runs[name] = partial(consume, suite, topic, records, record_bytes)
+            runs[name] = partial(consume, suite, topic, partition_count, records, record_bytes)
         if "kafka" in runs:
             warm_kafka(suite, partial(runs["kafka"], 4), "share groups", 40)
         for consumers in (2,) if suite.options.smoke else (1, 16):
             got = suite.rounds({name: partial(accounted, partial(run, consumers, contenders[name]))
                                 for name, run in runs.items()})
-            title = f"share group of {consumers}, records of {record_bytes} B"
+            title = f"share group of {consumers}, {partition_count:,} partitions, records of {record_bytes} B"
             add_rows(suite, title, CPU_PER_RECORD, got, kafka=1 / 2)
 
 
 def share(suite: Suite) -> None:
     """What does it cost to deliver a record to a share group of 1 or 16 consumers, and to store its acknowledgement?"""
     java_clients(suite)
-    compare(suite, 1024, size(suite, 2000, 400_000, 1_000_000))
+    compare(suite, 4, 1024, size(suite, 2000, 400_000, 1_000_000))
     if not suite.options.smoke:
-        compare(suite, 100, size(suite, 0, 1_000_000, 3_000_000))
+        compare(suite, 4, 100, size(suite, 0, 1_000_000, 3_000_000))
+
+
+def share_backlog(suite: Suite) -> None:
+    """What does the load of `share` cost if the records wait in 2,000 partitions?"""
+    java_clients(suite)
+    compare(suite, size(suite, 8, 2000, 2000), 100, size(suite, 2000, 1_000_000, 3_000_000))
 
 
 def prepare_everyday(suite: Suite, partition_count: int, kafka: Broker | None, broker: Broker, topic: str) -> None:
@@ -103,4 +109,4 @@ def share_everyday(suite: Suite) -> None:
         add_latency_rows(suite, title, got)
 
 
-BENCHMARKS = {"share": share, "share_everyday": share_everyday}
+BENCHMARKS = {"share": share, "share_backlog": share_backlog, "share_everyday": share_everyday}
