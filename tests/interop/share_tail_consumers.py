@@ -1,18 +1,20 @@
 """A share consumer at the end of its partitions needs no thread but its network thread."""
 import concurrent.futures
 import contextlib
+import itertools
 import os
 import threading
 
 import calls
 import share_clients
+from brokers import as_flags
 from harness import Gyred, check, check_equal
 from held_calls import watching
 from messages import Client
 from power_cut import await_room, broker
 from small_produces import BATCH, check_pause_after_a_stall, handler_schedules
 
-FLAGS = [f"--{name.replace('.', '_')}={value}" for name, value in share_clients.SETTINGS.items()]
+FLAGS = as_flags(share_clients.SETTINGS)
 
 
 def first_member(client, partition_count):
@@ -21,6 +23,13 @@ def first_member(client, partition_count):
     calls.await_coordinator(client)
     share_clients.configure(client, "g", share_clients.EARLIEST)
     return share_clients.ShareMember(client, "g", "m", "t", topic_id).enter(partition_count)
+
+
+def places_of(answer):
+    """The offset and the partition of each acquired record."""
+    return [(offset, partition["partition_index"]) for partition in share_clients.partitions_of(answer)
+            for each in partition["acquired_records"]
+            for offset in range(each["first_offset"], each["last_offset"] + 1)]
 
 
 @contextlib.contextmanager
@@ -99,6 +108,21 @@ def no_network_thread_reads_a_file_for_a_share_consumer(binary, scratch):
         check_equal(reads.network_callers(), [], "network threads that read")
 
 
+def a_share_consumer_reads_a_backlog_in_turns_and_in_full_answers(binary, scratch):
+    with Gyred(binary, os.path.join(scratch, "share-backlog"), FLAGS) as server, Client(server.port) as client:
+        member = first_member(client, 12)
+        # The first record of each partition shows that its state is loaded.
+        for index in range(12):
+            check_equal(client.produce("t", index, BATCH, acks=-1), (0, 0), "produce")
+            check_equal(places_of(member.fetch(partitions=range(12))), [(0, index)], "the first record")
+        for offset, index in itertools.product(range(1, 5), range(12)):
+            check_equal(client.produce("t", index, BATCH, acks=-1), (0, offset), "produce")
+        for index in range(12):
+            check_equal(places_of(member.fetch(max_records=3)), [(1, index), (2, index), (3, index)], "a whole turn")
+        for first in range(0, 12, 3):
+            check_equal(places_of(member.fetch(max_records=3)), [(4, first + each) for each in range(3)], "the rests")
+
+
 def competing_share_consumers_get_each_record_once(binary, scratch):
     def consume(number):
         with Client(server.port) as client:
@@ -107,10 +131,7 @@ def competing_share_consumers_get_each_record_once(binary, scratch):
                 # Deadlines and new sessions race with the wake-ups.
                 member.session_epoch %= 20 + number
                 answer = member.fetch(partitions=range(3), max_wait_ms=number, max_records=1 + number)
-                for partition in share_clients.partitions_of(answer):
-                    for each in partition["acquired_records"]:
-                        delivered.extend([(offset, partition["partition_index"])
-                                          for offset in range(each["first_offset"], each["last_offset"] + 1)])
+                delivered.extend(places_of(answer))
 
     delivered, has_ended = [], threading.Event()
     sent = [(offset, index) for offset in range(100) for index in range(3)]
@@ -139,6 +160,7 @@ def no_sync_is_put_off_while_a_share_consumer_waits(binary, scratch):
 
 
 ALL = [no_sync_is_put_off_while_a_share_consumer_waits,
+       a_share_consumer_reads_a_backlog_in_turns_and_in_full_answers,
        competing_share_consumers_get_each_record_once,
        a_share_consumer_at_the_tail_wakes_no_handler,
        with_pool_dispatch_or_two_directories_handlers_store_a_share_consumers_state,

@@ -44,8 +44,7 @@ ShareFetchOperation::ShareFetchOperation(RefPtr<ShareCall> call, const Wish& wis
     : DelayedOperation(std::max<int64_t>(wish.deadline_ms - call->services().clock.NowMs(), 0)),
       call_(std::move(call)),
       wish_(wish),
-      visit_(std::move(visit)),
-      wants_records_(wish.limits.max_records > 0 && wish.max_bytes > 0) {}
+      visit_(std::move(visit)) {}
 
 int64_t ShareFetchOperation::NowMs() const { return call_->services().clock.NowMs(); }
 
@@ -55,7 +54,7 @@ void ShareFetchOperation::Start() {
   if (call_->services().authorizer != nullptr) {
     watches.WakeTopicsIf([this](const Uuid& topic_id) { return call_->WouldRefuse(topic_id); });
   }
-  if (wants_records_) watches.Attach(*this, /*may_decline=*/wish_.min_bytes > 1);
+  if (wish_.wants_records()) watches.Attach(*this, /*may_decline=*/wish_.min_bytes > 1);
   AnswerOrWait();
 }
 
@@ -99,8 +98,8 @@ bool ShareFetchOperation::TryAcquire(int64_t min_bytes) {
     awaits_handler_ =
         !MayBlock() && (awaits_handler_ || !IsBrief(sources_.size() + visit_.watches->due_count()));
     if (awaits_handler_) return false;
-    AddDueSources();
-    const bool has_offer = PollAll();
+    CollectOffers();
+    const bool has_offer = std::ranges::any_of(sources_, &Source::has_offer);
     const bool is_urgent = HasUrgentError();
     if (!has_offer || !(is_urgent || HasReadyBytes(min_bytes))) return is_urgent;
     AcquireOffered();
@@ -112,34 +111,43 @@ bool ShareFetchOperation::TryAcquire(int64_t min_bytes) {
 
 bool ShareFetchOperation::IsBrief(size_t source_count) const {
   return wish_.min_bytes <= 1 && source_count <= kMaxInlineSourceCount &&
-         visit_.watches->size() <= kMaxInlineSessionSize;
+         visit_.watches->size() <= kMaxInlineSessionSize && visit_.watches->backlog_count() == 0;
 }
 
-void ShareFetchOperation::AddDueSources() {
-  std::vector<ShareWatches::Due> due = visit_.watches->TakeDue();
+void ShareFetchOperation::CollectOffers() {
+  ShareWatches& watches = *visit_.watches;
+  for (Source& source : sources_) Poll(source);
+  std::vector<ShareWatches::Due> due = watches.TakeDue();
   if (sources_.empty()) sources_.reserve(due.size());
-  for (auto& [watch, woken_by] : due) {
-    Source& source = sources_.emplace_back(Source{.watch = watch, .loaded = std::move(woken_by)});
-    ShareError error = {call_->FindLedPartition(source.id(), source.partition)};
-    if (error.ok() && wants_records_ && !source.loaded) {
-      error = call_->services().share_leader->FindOrLoad(call_->key().group_id, source.partition,
-                                                         source.loaded);
-    }
-    if (!error.ok()) Fail(source, error);
+  for (ShareWatches::Due& each : due) AddSource(std::move(each));
+  // The other sources do not count, because their turn may come after the whole backlog's.
+  int64_t wanted_count = wish_.wants_records() ? wish_.limits.max_records : 0;
+  while (wanted_count > 0 && watches.backlog_count() > 0) {
+    wanted_count -= AddSource({&watches.TakeFromBacklog()}).offer.likely_count();
   }
-  std::ranges::inplace_merge(sources_, sources_.end() - std::ssize(due), {}, &Source::watch);
+  if (!std::ranges::is_sorted(sources_, {}, &Source::watch)) {
+    std::ranges::sort(sources_, {}, &Source::watch);
+  }
 }
 
-bool ShareFetchOperation::PollAll() {
-  bool has_offer = false;
-  for (Source& source : sources_) {
-    source.offer = {};
-    if (!source.loaded || !source.error.ok()) continue;
-    source.offer = source.loaded->Poll(*source.watch);
-    has_offer |= source.offer.has_records();
-    if (!source.offer.error.ok()) Fail(source, source.offer.error);
+const ShareFetchOperation::Source& ShareFetchOperation::AddSource(ShareWatches::Due due) {
+  Source& source =
+      sources_.emplace_back(Source{.watch = due.watch, .loaded = std::move(due.woken_by)});
+  ShareError error = {call_->FindLedPartition(source.id(), source.partition)};
+  if (error.ok() && wish_.wants_records() && !source.loaded) {
+    error = call_->services().share_leader->FindOrLoad(call_->key().group_id, source.partition,
+                                                       source.loaded);
   }
-  return has_offer;
+  if (!error.ok()) Fail(source, error);
+  Poll(source);
+  return source;
+}
+
+void ShareFetchOperation::Poll(Source& source) {
+  source.offer = {};
+  if (!source.loaded || !source.error.ok()) return;
+  source.offer = source.loaded->Poll(*source.watch);
+  if (!source.offer.error.ok()) Fail(source, source.offer.error);
 }
 
 void ShareFetchOperation::Fail(Source& source, const ShareError& error) {
@@ -149,7 +157,7 @@ void ShareFetchOperation::Fail(Source& source, const ShareError& error) {
 
 bool ShareFetchOperation::HasUrgentError() const {
   // Other errors last, and the client would ask again at once. They wait for the other partitions.
-  bool can_get_records = wants_records_ && sources_.size() < visit_.watches->size();
+  bool can_get_records = wish_.wants_records() && sources_.size() < visit_.watches->size();
   for (const Source& source : sources_) {
     if (source.error.code == ErrorCode::kNotLeaderOrFollower) return true;
     can_get_records |= source.loaded && source.error.ok();
@@ -158,9 +166,10 @@ bool ShareFetchOperation::HasUrgentError() const {
 }
 
 bool ShareFetchOperation::HasReadyBytes(int64_t min_bytes) const {
-  if (min_bytes <= 1) return true;
+  // A backlog remains only beside offers that fill the answer, so a wait would add nothing.
+  if (min_bytes <= 1 || visit_.watches->backlog_count() > 0) return true;
   for (const Source& source : sources_) {
-    if (!source.offer.has_records()) continue;
+    if (!source.has_offer()) continue;
     min_bytes -= source.loaded->CountReadyBytes(source.offer, min_bytes);
     if (min_bytes <= 0) return true;
   }
@@ -177,7 +186,7 @@ void ShareFetchOperation::AcquireOffered() {
   const auto first_index = static_cast<size_t>(first - sources_.begin());
   for (size_t i = 0; i < sources_.size() && limits.max_records > 0 && bytes_left > 0; ++i) {
     Source& source = sources_[(first_index + i) % sources_.size()];
-    if (!source.offer.has_records()) continue;
+    if (!source.has_offer()) continue;
     // The answer's first batch is given whole, so that a small limit cannot stop the client.
     std::optional<LoadedSharePartition::Delivery> delivery = source.loaded->TryAcquire(
         source.offer, call_->key().member_id, limits, bytes_left, /*min_one_batch=*/!has_records_);
@@ -201,10 +210,12 @@ void ShareFetchOperation::GiveWatchesBack() {
   const std::shared_ptr<ShareWatches> watches = std::move(visit_.watches);
   watches->Detach();
   for (const Source& source : sources_) {
-    if (source.loaded && source.error.ok()) {
-      watches->Rest(*source.watch, source.loaded);
-    } else {
+    if (!source.loaded || !source.error.ok()) {
       watches->MakeDue(*source.watch, source.loaded.get());
+    } else if (source.has_records_left()) {
+      watches->AddToBacklog(*source.watch, *source.loaded);
+    } else {
+      watches->Rest(*source.watch, source.loaded);
     }
   }
   watches->GiveBack();

@@ -31,6 +31,8 @@ class ShareFetchOperation final : public DelayedOperation {
  public:
   // The limits are those of all partitions together.
   struct Wish {
+    bool wants_records() const { return limits.max_records > 0 && max_bytes > 0; }
+
     AcquireLimits limits;
     int32_t min_bytes = 0;
     int32_t max_bytes = 0;
@@ -48,6 +50,7 @@ class ShareFetchOperation final : public DelayedOperation {
   // A partition of the session whose watch this fetch has taken.
   struct Source {
     const TopicIdPartition& id() const { return watch->id(); }
+    bool has_offer() const { return offer.has_records(); }
     bool has_records_left() const {
       return (acquired.empty() ? offer.from_offset : acquired.back().last_offset + 1) <
              offer.bound_offset;
@@ -74,9 +77,10 @@ class ShareFetchOperation final : public DelayedOperation {
   bool TryAcquire(int64_t min_bytes);
   // Whether a processor has the time for this fetch with so many sources.
   bool IsBrief(size_t source_count) const;
-  void AddDueSources();
-  // Returns whether any source offers records.
-  bool PollAll();
+  // Renews the offers, and adds the due partitions and enough of the backlog to fill the answer.
+  void CollectOffers();
+  const Source& AddSource(ShareWatches::Due due);
+  static void Poll(Source& source);
   bool HasReadyBytes(int64_t min_bytes) const;
   bool HasUrgentError() const;
   void AcquireOffered();
@@ -96,7 +100,6 @@ class ShareFetchOperation final : public DelayedOperation {
   const RefPtr<ShareCall> call_;
   const Wish wish_;
   ShareLeader::Visit visit_;
-  const bool wants_records_;
   std::vector<Source> sources_;  // ascending
   bool has_records_ = false;
   bool awaits_handler_ = false;

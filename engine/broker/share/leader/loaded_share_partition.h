@@ -5,8 +5,8 @@
 // Waiting fetches are woken one at a time, in turns, and a fetch that leaves wakes the
 // next if records are left. So a freed batch costs one turn, however many members wait.
 //
-// Threads: any; CountReadyBytes blocks on the disk. The lock is never held over I/O,
-// over a call of the channel or over a callback.
+// Threads: any; CountReadyBytes blocks on the disk, and so does TryAcquire on a handler. The lock
+// is never held over I/O, over a call of the channel or over a callback other than Waiter::Wake.
 // Lock order: ShareLeader's lock, the Partition's lock, mutex_, a waiter's or the timer's lock.
 // Owns: itself, by references: one each of the leader's table, the timer, the lane, a call and a
 // session.
@@ -14,6 +14,7 @@
 #ifndef GYRE_ENGINE_BROKER_SHARE_LEADER_LOADED_SHARE_PARTITION_H_
 #define GYRE_ENGINE_BROKER_SHARE_LEADER_LOADED_SHARE_PARTITION_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -91,6 +92,10 @@ class LoadedSharePartition final : public CountedContinuation,
   // The offsets among which a fetch would find records.
   struct Offer {
     bool has_records() const { return from_offset < bound_offset; }
+    // Among offsets that were delivered before, only the first is known to be available.
+    int64_t likely_count() const {
+      return has_records() ? std::min(bound_offset - from_offset, is_new ? room : 1) : 0;
+    }
 
     ShareError error = {};
     int64_t from_offset = 0;

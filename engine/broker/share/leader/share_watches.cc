@@ -1,6 +1,7 @@
 #include "engine/broker/share/leader/share_watches.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "glog/logging.h"
@@ -19,7 +20,7 @@ ShareWatches::ShareWatches(const ShareSession& session) : watches_(session.parti
 
 ShareWatches::~ShareWatches() {
   for (Watch& watch : watches_) EndRest(watch);
-  DCHECK_EQ(due_.size(), watches_.size()) << "a watch was lost, or is due twice";
+  DCHECK_EQ(due_.size() + backlog_.size(), watches_.size()) << "a watch was lost, or is due twice";
 }
 
 bool ShareWatches::TryBorrow() {
@@ -42,7 +43,12 @@ void ShareWatches::WakeTopicsIf(absl::FunctionRef<bool(const Uuid&)> is_chosen) 
     const Uuid& topic_id = first->id_.topic_id;
     const auto end = std::partition_point(
         first, watches_.end(), [&](const Watch& watch) { return watch.id_.topic_id == topic_id; });
-    if (is_chosen(topic_id)) std::for_each(first, end, [this](Watch& watch) { EndRest(watch); });
+    if (is_chosen(topic_id)) {
+      std::for_each(first, end, [this](Watch& watch) {
+        if (backlog_.erase(&watch) > 0) MakeDue(watch, nullptr);
+        EndRest(watch);
+      });
+    }
     first = end;
   }
 }
@@ -68,12 +74,21 @@ std::vector<ShareWatches::Due> ShareWatches::TakeDue() {
   return taken;
 }
 
+ShareWatches::Watch& ShareWatches::TakeFromBacklog() {
+  DCHECK(!backlog_.empty());
+  const auto behind = std::ranges::upper_bound(watches_, first_served(), {}, &Watch::id);
+  const auto next = backlog_.lower_bound(std::to_address(behind));
+  return *backlog_.extract(next == backlog_.end() ? backlog_.begin() : next).value();
+}
+
 void ShareWatches::Detach() {
+  std::vector<Due> untaken;
   {
     MutexLock lock(mutex_);
     fetch_ = nullptr;
+    untaken.swap(due_);
   }
-  for (const auto& [watch, woken_by] : TakeDue()) MakeDue(*watch, woken_by.get());
+  for (const auto& [watch, woken_by] : untaken) MakeDue(*watch, woken_by.get());
 }
 
 void ShareWatches::Rest(Watch& watch, const RefPtr<LoadedSharePartition>& polled) {
@@ -89,6 +104,11 @@ void ShareWatches::MakeDue(Watch& watch, LoadedSharePartition* polled) {
   if (polled != nullptr) polled->Leave(watch);
   MutexLock lock(mutex_);
   due_.push_back({&watch});
+}
+
+void ShareWatches::AddToBacklog(Watch& watch, LoadedSharePartition& polled) {
+  polled.Leave(watch);
+  backlog_.insert(&watch);
 }
 
 void ShareWatches::GiveBack() {

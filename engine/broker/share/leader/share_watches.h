@@ -1,11 +1,12 @@
 // A share session's places in the queues of its share-partitions. The places outlast a fetch, so
 // the next fetch visits only the partitions that may have news (decision 0068).
 //
-// A watch is in one of three states: it is due for a visit; the fetch has taken it; or it rests in
-// its share-partition's queue, until a wake-up makes it due.
+// A watch is in one of four states: it is due for a visit; the fetch has taken it; it rests in its
+// share-partition's queue, until a wake-up makes it due; or it is in the backlog, because a fetch
+// has left records there. The backlog gets no wake-ups, so a fetch must empty it before a wait.
 //
 // Threads: the fetch that has borrowed the watches; TryBorrow, first_served and wake-ups any.
-// Lock order: the share-partition's lock, mutex_.
+// Lock order: ShareLeader's lock, the share-partition's lock, mutex_.
 // Owns: references to share-partitions. Between fetches none of them is unloaded, so an idle
 // session keeps no deleted log alive.
 #ifndef GYRE_ENGINE_BROKER_SHARE_LEADER_SHARE_WATCHES_H_
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/container/btree_set.h"
 #include "absl/functional/function_ref.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/base/uuid.h"
@@ -69,12 +71,16 @@ class ShareWatches {
   size_t due_count() const ABSL_LOCKS_EXCLUDED(mutex_);
   // Ascending by partition.
   std::vector<Due> TakeDue() ABSL_LOCKS_EXCLUDED(mutex_);
+  size_t backlog_count() const { return backlog_.size(); }
+  // Takes the next watch behind first_served(). Precondition: backlog_count() > 0.
+  Watch& TakeFromBacklog() ABSL_LOCKS_EXCLUDED(mutex_);
   // Passes the wake-ups that the fetch has not taken on to other sessions.
   void Detach() ABSL_LOCKS_EXCLUDED(mutex_);
-  // Each taken watch gets one of these two calls. Rest makes the watch due after all if the
+  // Each taken watch gets one of these three calls. Rest makes the watch due after all if the
   // share-partition has news. `polled` of MakeDue may be null.
   void Rest(Watch& watch, const RefPtr<LoadedSharePartition>& polled) ABSL_LOCKS_EXCLUDED(mutex_);
   void MakeDue(Watch& watch, LoadedSharePartition* polled) ABSL_LOCKS_EXCLUDED(mutex_);
+  void AddToBacklog(Watch& watch, LoadedSharePartition& polled) ABSL_LOCKS_EXCLUDED(mutex_);
   void GiveBack() ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
@@ -83,6 +89,7 @@ class ShareWatches {
   void EndRest(Watch& watch) ABSL_LOCKS_EXCLUDED(mutex_);
 
   std::vector<Watch> watches_;  // ascending
+  absl::btree_set<Watch*> backlog_;
 
   mutable Mutex mutex_;
   std::vector<Due> due_ ABSL_GUARDED_BY(mutex_);

@@ -434,6 +434,20 @@ TEST_F(ShareFetchTest, WithoutMemoryOnlyLoadedPartitionsGoOnAndByOneBatchAtATime
   EXPECT_EQ(Take(a, {{1, 1}}), "2-3");
 }
 
+TEST_F(ShareFetchTest, AnAcknowledgementWithoutAWriteWakesAFetchIfMemoryHasComeBack) {
+  Add(1);
+  EXPECT_EQ(Take(a), "0-0");
+  const auto waiting = Begin(b);
+  CoordinatorMemory& memory = broker->services().groups->memory();
+  memory.Add(memory.share_bytes());
+  EXPECT_EQ(Acknowledge(a, {{0, 0, kRenew}}), ErrorCode::kInvalidRequest);
+  Add(1);
+  EXPECT_EQ(Acquired(*waiting), "waiting");
+  memory.Add(-memory.share_bytes());
+  EXPECT_EQ(Acknowledge(a, {{0, 0, kRenew}}), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(Acquired(*waiting), "1-1");
+}
+
 class ShareRightsTest : public ShareFetchTest {
  protected:
   void SetUp() override {
@@ -455,6 +469,18 @@ TEST_F(ShareRightsTest, ALostRightIsReportedForAPartitionWithoutNews) {
   EXPECT_EQ(Take(a), "");
   ReserveForBob(TopicResource("t"));
   EXPECT_EQ(Take(a), "TOPIC_AUTHORIZATION_FAILED");
+}
+
+TEST_F(ShareRightsTest, ALostRightIsReportedForABacklogThatTheFetchDoesNotNeed) {
+  Add(1);
+  Add(1);
+  for (const auto& [max_records, expected] :
+       {std::pair(1, "0-0"), std::pair(0, "TOPIC_AUTHORIZATION_FAILED")}) {
+    proto::ShareFetchRequest request = FetchOf(a);
+    request.max_records = max_records;
+    EXPECT_EQ(Take(request), expected);
+    ReserveForBob(TopicResource("t"));
+  }
 }
 
 TEST_F(ShareRightsTest, ARightThatIsLostDuringTheWaitYieldsNoRecords) {

@@ -165,6 +165,69 @@ TEST_F(ShareWatchesTest, ARestingSessionLearnsOfAReleaseAndOfAnEndedLock) {
   EXPECT_EQ(Take(a), "2-2x2");
 }
 
+TEST_F(ShareWatchesTest, AHandlerTakesOverAFetchThatVisitsManyPartitions) {
+  // Each fetch visits a partition with an error.
+  proto::ShareFetchRequest request = FetchOf(a);
+  for (int32_t i = 0; i < 256; ++i) request.topics[0].partitions.push_back({2 + i});
+  Take(request);
+  EXPECT_TRUE(StartInline(FetchOf(a, {}, /*max_wait_ms=*/0))->answered());
+  Add(1);
+  const auto exchange = StartInline(FetchOf(a));
+  EXPECT_FALSE(exchange->answered());
+  Pump();
+  EXPECT_TRUE(Acquired(*exchange).starts_with("1-1 "));
+}
+
+class ShareBacklogTest : public ShareWatchesTest {
+ protected:
+  // Member a has left the offsets 1 to 3 in both partitions, and partition 0 has the next turn.
+  void SetUp() override {
+    ShareWatchesTest::SetUp();
+    for (int i = 0; i < 7; ++i) Add(1, 1 - i % 2);
+    ASSERT_EQ(TakeUpTo(1), "1:0-0");
+  }
+  std::string TakeUpTo(int32_t max_records) {
+    proto::ShareFetchRequest request = FetchOf(a);
+    request.max_records = max_records;
+    return Take(request);
+  }
+};
+
+TEST_F(ShareBacklogTest, AFetchVisitsNoMorePartitionsThanFillItsAnswer) {
+  broker->services().share_leader->Find("g", {topic_id, 1})->Unload(kShareStateNotLoaded);
+  EXPECT_EQ(TakeUpTo(3), "1-3");
+  EXPECT_EQ(Metric(kLoaded), 1);
+  EXPECT_FALSE(ExpectsBriefRequest());
+  EXPECT_EQ(TakeUpTo(4), "1:0-3");
+  EXPECT_TRUE(ExpectsBriefRequest());
+}
+
+TEST_F(ShareBacklogTest, AnAnswerIsFilledAcrossTheEndOfTheSession) {
+  EXPECT_EQ(TakeUpTo(1), "1-1");
+  EXPECT_EQ(TakeUpTo(4), "2-2 1:1-3");
+}
+
+TEST_F(ShareBacklogTest, APartitionThatAnotherMemberHasEmptiedRestsAgain) {
+  EXPECT_EQ(Take(b), "1-3");
+  EXPECT_EQ(TakeUpTo(3), "1:1-3");
+  const auto waiting = Begin(a);
+  Add(1);
+  EXPECT_EQ(Acquired(*waiting), "4-4");
+}
+
+TEST_F(ShareBacklogTest, ALoneRedeliveryDoesNotShortenTheAnswer) {
+  EXPECT_EQ(Take(b), "1-3");
+  EXPECT_EQ(Acknowledge(b, {{1, 1, kRelease}}), ErrorCode::kNone);
+  EXPECT_EQ(TakeUpTo(3), "1-1x2 1:1-2");
+}
+
+TEST_F(ShareBacklogTest, MinBytesDoesNotWaitBesideUnvisitedPartitions) {
+  proto::ShareFetchRequest request = FetchOf(a);
+  request.max_records = 1;
+  request.min_bytes = 4 * Add(1, 1);
+  EXPECT_EQ(Acquired(*Send(request, kVersion)), "1-1");
+}
+
 class ShareWatchesModelTest : public ShareWatchesTest,
                               public ::testing::WithParamInterface<uint64_t> {
  protected:
