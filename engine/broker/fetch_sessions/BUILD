@@ -15,6 +15,7 @@ gyre_cc_library(
     ],
     hdrs = ["fetch_session.h"],
     deps = [
+        ":full_fetch_response",
         "//engine/base:uuid",
         "//engine/broker/partitions:partition_watch",
         "//engine/network:endpoint",
@@ -38,6 +39,20 @@ gyre_cc_library(
         "//engine/concurrent:mutex",
         "//engine/metrics:exposition",
         "//proto:fetch",
+        "//proto/wire:error_code",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "full_fetch_response",
+    srcs = ["full_fetch_response.cc"],
+    hdrs = ["full_fetch_response.h"],
+    deps = [
+        "//engine/base:uuid",
+        "//proto:fetch",
+        "//proto/wire:api_key",
+        "//proto/wire:codec",
         "//proto/wire:error_code",
         "//tools/third_party:absl",
     ],

@@ -25,6 +25,7 @@
 #include "absl/hash/hash.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/uuid.h"
+#include "engine/broker/fetch_sessions/full_fetch_response.h"
 #include "engine/broker/partitions/partition_watch.h"
 #include "engine/network/endpoint.h"
 #include "proto/fetch.h"
@@ -57,11 +58,6 @@ class FetchSession {
     friend H AbslHashValue(H hash, const Reader& reader) {
       return H::combine(std::move(hash), reader.address, reader.port);
     }
-  };
-  struct NamedTopic {
-    std::string name;
-    Uuid id;
-    size_t partition_count = 0;
   };
 
   // `follower_id` is -1 for a consumer.
@@ -107,10 +103,9 @@ class FetchSession {
   size_t place_in_request(size_t index) const {
     return named_.size() - 1 - (last_turn_ - awake_[index]->turn);
   }
-  // Notes the offsets of `response`, which then answers the client's whole request in its order.
-  // The names of the response point into the result. The precondition is Trim's.
-  [[nodiscard]] std::vector<NamedTopic> Complete(proto::FetchResponse& response,
-                                                 bool lists_aborted);
+  // Notes the offsets of `response`, and returns the answer to the client's whole request.
+  // The precondition is Trim's.
+  FullFetchResponse Complete(proto::FetchResponse response, bool lists_aborted);
   bool is_implicit() const { return is_implicit_; }
   const Reader& reader() const { return reader_; }
 
@@ -193,7 +188,8 @@ class FetchSession {
   std::vector<Entry*> awake_;  // between Expand and Trim, in the order of the expanded request
   // An implicit session's latest request, in its order. The topics last until Complete.
   std::vector<Entry*> named_;
-  std::vector<NamedTopic> named_topics_;
+  std::vector<FullFetchResponse::Topic> named_topics_;
+  std::string topic_names_;
   size_t name_bytes_ = 0;
   uint64_t last_turn_ = 0;
   uint64_t acls_version_ = 0;

@@ -2,6 +2,7 @@
 // each response (decision 0083).
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -9,19 +10,36 @@
 #include "glog/logging.h"
 
 namespace gyre {
+namespace {
+
+// A large session does not stay in the CPU's caches from one request to the next.
+constexpr size_t kEntryPrefetchDistance = 8;
+
+}  // namespace
 
 bool FetchSession::TryReduce(proto::FetchRequest& request) {
   // The turns of a request are consecutive, so a turn tells the entry's place in that request.
   const std::vector<Entry*> earlier = std::exchange(named_, {});
   const uint64_t earlier_last_turn = last_turn_;
   size_t named_count = 0;
-  for (const auto& topic : request.topics) named_count += topic.partitions.size();
+  size_t name_bytes = 0;
+  for (const proto::FetchRequest::Topic& topic : request.topics) {
+    named_count += topic.partitions.size();
+    name_bytes += topic.topic.size();
+  }
+  topic_names_.reserve(name_bytes);
   named_.reserve(named_count);
   named_topics_.reserve(request.topics.size());
   size_t guess = 0;
   for (const proto::FetchRequest::Topic& topic : request.topics) {
-    named_topics_.push_back({std::string(topic.topic), topic.topic_id, topic.partitions.size()});
+    named_topics_.push_back({topic.topic_id, topic.topic.size(), topic.partitions.size()});
+    topic_names_.append(topic.topic.data(), topic.topic.size());
     for (const proto::FetchRequest::Partition& partition : topic.partitions) {
+      if (const size_t ahead = guess + kEntryPrefetchDistance; ahead < earlier.size()) {
+        __builtin_prefetch(&earlier[ahead]->topic);
+        __builtin_prefetch(&earlier[ahead]->wanted);
+        __builtin_prefetch(&earlier[ahead]->turn);
+      }
       // Most clients repeat their order, or rotate it.
       const Key key(topic.topic, topic.topic_id, partition.partition);
       const bool is_next = guess < earlier.size() && earlier[guess]->key() == key;
@@ -51,45 +69,34 @@ bool FetchSession::TryReduce(proto::FetchRequest& request) {
   return true;
 }
 
-std::vector<FetchSession::NamedTopic> FetchSession::Complete(proto::FetchResponse& response,
-                                                             bool lists_aborted) {
-  std::vector<proto::FetchResponse::Topic> read = std::exchange(response.responses, {});
-  std::vector<proto::FetchResponse::Partition*> answers(named_.size());
-  size_t next = 0;
-  for (proto::FetchResponse::Topic& topic : read) {
-    CHECK_LE(next + topic.partitions.size(), awake_.size());
+FullFetchResponse FetchSession::Complete(proto::FetchResponse response, bool lists_aborted) {
+  FullFetchResponse full{.lists_aborted = lists_aborted,
+                         .names = std::exchange(topic_names_, {}),
+                         .topics = std::exchange(named_topics_, {}),
+                         .node_endpoints = std::move(response.node_endpoints)};
+  full.partitions.reserve(named_.size());
+  for (const Entry* entry : named_) {
+    full.partitions.push_back(
+        {entry->sent.high_watermark, entry->sent.log_start_offset, entry->wanted.partition});
+  }
+  full.read.reserve(awake_.size());
+  for (proto::FetchResponse::Topic& topic : response.responses) {
+    CHECK_LE(full.read.size() + topic.partitions.size(), awake_.size());
     for (proto::FetchResponse::Partition& answer : topic.partitions) {
-      answers[place_in_request(next)] = &answer;
-      Entry& entry = *awake_[next++];
+      const auto next = static_cast<uint32_t>(full.read.size());
+      full.partitions[place_in_request(next)] = {.place_in_read = next,
+                                                 .error_code = answer.error_code};
+      Entry& entry = *awake_[next];
       LearnName(entry, topic.topic);
       // The entry has no room for a stable offset of its own.
       entry.stays_awake = answer.last_stable_offset != answer.high_watermark;
       entry.NoteSent(answer);
+      full.read.push_back(std::move(answer));
     }
   }
-  DCHECK_EQ(next, awake_.size());
+  DCHECK_EQ(full.read.size(), awake_.size());
   std::erase_if(awake_, [](const Entry* entry) { return !entry->is_awake; });
-
-  size_t place = 0;
-  response.responses.reserve(named_topics_.size());
-  for (const NamedTopic& topic : named_topics_) {
-    response.responses.push_back({.topic = topic.name, .topic_id = topic.id});
-    auto& partitions = response.responses.back().partitions;
-    partitions.reserve(topic.partition_count);
-    for (; partitions.size() < topic.partition_count; ++place) {
-      if (answers[place] != nullptr) {
-        partitions.push_back(std::move(*answers[place]));
-        continue;
-      }
-      const Entry& resting = *named_[place];
-      proto::FetchResponse::Partition& answer = partitions.emplace_back();
-      answer.partition_index = resting.wanted.partition;
-      answer.high_watermark = answer.last_stable_offset = resting.sent.high_watermark;
-      answer.log_start_offset = resting.sent.log_start_offset;
-      if (!lists_aborted) answer.aborted_transactions.reset();
-    }
-  }
-  return std::exchange(named_topics_, {});
+  return full;
 }
 
 }  // namespace gyre

@@ -500,16 +500,15 @@ void FetchOperation::Answer() {
     }
   }
   std::vector<NetworkSend::Part> records = TakeRecords();
-  std::vector<FetchSession::NamedTopic> owner_of_names;
-  // The session must be back in the cache before the client can send its next request.
-  if (has_implicit_session()) {
-    owner_of_names = session_->Complete(response, /*lists_aborted=*/read_committed_);
-    services_.fetch_sessions->FinishImplicit(std::move(session_));
-  } else if (session_ != nullptr) {
-    services_.fetch_sessions->Finish(std::move(session_), response);
-  }
   // For IsTailFetch, and for the start of an implicit session.
   context_.session().marks.Set(SessionMarks::kExpectsBriefRequest, is_at_tail_);
+  // The session must be back in the cache before the client can send its next request.
+  if (has_implicit_session()) {
+    const auto full = session_->Complete(std::move(response), /*lists_aborted=*/read_committed_);
+    services_.fetch_sessions->FinishImplicit(std::move(session_));
+    return context_.Reply(full, absl::MakeSpan(records));
+  }
+  if (session_ != nullptr) services_.fetch_sessions->Finish(std::move(session_), response);
   context_.Reply(response, absl::MakeSpan(records));
 }
 

@@ -13,6 +13,19 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "full_fetch_response_test",
+    tags = ["notsan"],
+    deps = [
+        "//engine/base:random",
+        "//engine/broker/fetch_sessions:full_fetch_response",
+        "//engine/broker/metrics:broker_metrics",
+        "//proto:fetch",
+        "//proto/wire:codec",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_test(
     name = "implicit_fetch_test",
     tags = ["notsan"],
     deps = [

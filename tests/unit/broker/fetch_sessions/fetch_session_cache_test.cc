@@ -298,8 +298,7 @@ class ImplicitSessionCacheTest : public FetchSessionCacheTest {
     FetchRequest request = MakeRequest(0, kNoSessionEpoch, count);
     auto session = cache_.BeginImplicit(request, false, principal, {.port = port}, may_create);
     if (session == nullptr) return false;
-    FetchResponse response = BlankAnswerTo(request);
-    EXPECT_EQ(session->Complete(response, /*lists_aborted=*/false).size(), 1u);
+    EXPECT_EQ(session->Complete(BlankAnswerTo(request), /*lists_aborted=*/false).topics.size(), 1u);
     cache_.FinishImplicit(std::move(session));
     return true;
   }
@@ -308,6 +307,17 @@ class ImplicitSessionCacheTest : public FetchSessionCacheTest {
   }
   bool Has(uint16_t port) { return FetchFrom(port, 1, /*may_create=*/false); }
 };
+
+TEST_F(ImplicitSessionCacheTest, TheFullResponseKeepsErrorsAndTheLeadersAddresses) {
+  FetchRequest request = MakeRequest(0, kNoSessionEpoch, 3);
+  const auto session = cache_.BeginImplicit(request, false, "", {}, /*may_create=*/true);
+  FetchResponse response = BlankAnswerTo(request);
+  response.responses[0].partitions[1].error_code = ErrorCode::kNotLeaderOrFollower;
+  response.node_endpoints = {{2, "host", 9092}};
+  const auto full = session->Complete(response, /*lists_aborted=*/false);
+  EXPECT_EQ(full.partitions[1].error_code, ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(full.node_endpoints, response.node_endpoints);
+}
 
 TEST_F(ImplicitSessionCacheTest, TheLongestIdleSessionMakesRoom) {
   ASSERT_TRUE(Open(1) && Open(2) && Open(1) && Open(3));
