@@ -5,7 +5,8 @@
 //
 // Threads: one at a time.
 // Borrows: the records and the hosts, like a generated response.
-// Invariant: the topics divide `names` and `partitions` among them, in order.
+// Invariants: the topics divide `names` and `partitions` among them, in order; exactly one
+// partition refers to each element of `read`.
 #ifndef GYRE_ENGINE_BROKER_FETCH_SESSIONS_FULL_FETCH_RESPONSE_H_
 #define GYRE_ENGINE_BROKER_FETCH_SESSIONS_FULL_FETCH_RESPONSE_H_
 
@@ -35,7 +36,7 @@ struct FullFetchResponse {
     int64_t high_watermark = 0;
     int64_t log_start_offset = 0;
     int32_t index = 0;
-    uint32_t place_in_read = kResting;        // That answer is encoded instead of the fields above.
+    uint32_t place_in_read = kResting;        // Any other value makes the fields above unused.
     ErrorCode error_code = ErrorCode::kNone;  // for the metrics
   };
 

@@ -1,6 +1,7 @@
 // The generated encoder is the model for FullFetchResponse.
 #include "engine/broker/fetch_sessions/full_fetch_response.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -25,6 +26,13 @@ class FullFetchResponseTest : public ::testing::TestWithParam<uint64_t> {
     model_.node_endpoints.resize(GetParam() % 3, {Number(), "host", Number()});
     full_.node_endpoints = model_.node_endpoints;
     for (size_t left = GetParam() < 4 ? 125 + GetParam() : 3; left > 0; --left) AddTopic();
+    // Partitions are read in the order in which they wake.
+    std::ranges::reverse(full_.read);
+    const auto last = static_cast<uint32_t>(full_.read.size() - 1);
+    for (FullFetchResponse::Partition& each : full_.partitions) {
+      if (each.place_in_read == FullFetchResponse::kResting) continue;
+      each.place_in_read = last - each.place_in_read;
+    }
   }
   int32_t Number() { return static_cast<int32_t>(random_.Below(INT32_MAX)); }
   // From 127 on, a compact length takes a second byte.
