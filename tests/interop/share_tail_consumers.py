@@ -1,7 +1,6 @@
 """A share consumer at the end of its partitions needs no thread but its network thread."""
 import concurrent.futures
 import contextlib
-import itertools
 import os
 import threading
 
@@ -108,15 +107,38 @@ def no_network_thread_reads_a_file_for_a_share_consumer(binary, scratch):
         check_equal(reads.network_callers(), [], "network threads that read")
 
 
+def lagging_member(client, lags):
+    """A member that has the offset 0 of each partition, and lags by that many records. Partition 0 has the turn."""
+    member = first_member(client, len(lags))
+    for index in range(len(lags)):
+        check_equal(client.produce("t", index, BATCH, acks=-1), (0, 0), "produce")
+        check_equal(places_of(member.fetch(partitions=range(len(lags)))), [(0, index)], "the first record")
+    for index, lag in enumerate(lags):
+        for offset in range(1, 1 + lag):
+            check_equal(client.produce("t", index, BATCH, acks=-1), (0, offset), "produce")
+    return member
+
+
+def a_share_consumers_backlog_keeps_its_turn_beside_news(binary, scratch):
+    def take_beside_news():
+        check_equal(client.produce("t", 3, BATCH, acks=-1)[0], 0, "produce")
+        return places_of(member.fetch(max_records=1))
+
+    with Gyred(binary, os.path.join(scratch, "share-turns"), FLAGS) as server, Client(server.port) as client:
+        member = lagging_member(client, [3, 3, 3, 0])
+        check_equal(places_of(member.fetch(max_records=1)), [(1, 0)], "the first turn")
+        # Partition 1 offers records in its turn, and then delivers none.
+        answer = client.call("DeleteRecords", 2, timeout_ms=60_000,
+                             topics=[dict(name="t", partitions=[dict(partition_index=1, offset=2)])])
+        calls.succeeded(answer["topics"][0]["partitions"][0])
+        check_equal(take_beside_news(), [(1, 2)], "the answer in the turn of partition 1")
+        check_equal(take_beside_news(), [(1, 3)], "the turn of the news")
+        check_equal(take_beside_news(), [(2, 0)], "the next lap")
+
+
 def a_share_consumer_reads_a_backlog_in_turns_and_in_full_answers(binary, scratch):
     with Gyred(binary, os.path.join(scratch, "share-backlog"), FLAGS) as server, Client(server.port) as client:
-        member = first_member(client, 12)
-        # The first record of each partition shows that its state is loaded.
-        for index in range(12):
-            check_equal(client.produce("t", index, BATCH, acks=-1), (0, 0), "produce")
-            check_equal(places_of(member.fetch(partitions=range(12))), [(0, index)], "the first record")
-        for offset, index in itertools.product(range(1, 5), range(12)):
-            check_equal(client.produce("t", index, BATCH, acks=-1), (0, offset), "produce")
+        member = lagging_member(client, [4] * 12)
         for index in range(12):
             check_equal(places_of(member.fetch(max_records=3)), [(1, index), (2, index), (3, index)], "a whole turn")
         for first in range(0, 12, 3):
@@ -161,6 +183,7 @@ def no_sync_is_put_off_while_a_share_consumer_waits(binary, scratch):
 
 ALL = [no_sync_is_put_off_while_a_share_consumer_waits,
        a_share_consumer_reads_a_backlog_in_turns_and_in_full_answers,
+       a_share_consumers_backlog_keeps_its_turn_beside_news,
        competing_share_consumers_get_each_record_once,
        a_share_consumer_at_the_tail_wakes_no_handler,
        with_pool_dispatch_or_two_directories_handlers_store_a_share_consumers_state,

@@ -98,10 +98,8 @@ bool ShareFetchOperation::TryAcquire(int64_t min_bytes) {
     awaits_handler_ =
         !MayBlock() && (awaits_handler_ || !IsBrief(sources_.size() + visit_.watches->due_count()));
     if (awaits_handler_) return false;
-    CollectOffers();
-    const bool has_offer = std::ranges::any_of(sources_, &Source::has_offer);
-    const bool is_urgent = HasUrgentError();
-    if (!has_offer || !(is_urgent || HasReadyBytes(min_bytes))) return is_urgent;
+    const bool may_acquire = CollectOffers() && (TryFindBytes(min_bytes) || HasUrgentError());
+    if (!may_acquire) return HasUrgentError();
     AcquireOffered();
     if (has_records_) return true;
   }
@@ -111,26 +109,20 @@ bool ShareFetchOperation::TryAcquire(int64_t min_bytes) {
 
 bool ShareFetchOperation::IsBrief(size_t source_count) const {
   return wish_.min_bytes <= 1 && source_count <= kMaxInlineSourceCount &&
-         visit_.watches->size() <= kMaxInlineSessionSize && visit_.watches->backlog_count() == 0;
+         visit_.watches->size() <= kMaxInlineSessionSize && !visit_.watches->has_backlog();
 }
 
-void ShareFetchOperation::CollectOffers() {
+bool ShareFetchOperation::CollectOffers() {
   ShareWatches& watches = *visit_.watches;
   for (Source& source : sources_) Poll(source);
   std::vector<ShareWatches::Due> due = watches.TakeDue();
   if (sources_.empty()) sources_.reserve(due.size());
   for (ShareWatches::Due& each : due) AddSource(std::move(each));
-  // The other sources do not count, because their turn may come after the whole backlog's.
-  int64_t wanted_count = wish_.wants_records() ? wish_.limits.max_records : 0;
-  while (wanted_count > 0 && watches.backlog_count() > 0) {
-    wanted_count -= AddSource({&watches.TakeFromBacklog()}).offer.likely_count();
-  }
-  if (!std::ranges::is_sorted(sources_, {}, &Source::watch)) {
-    std::ranges::sort(sources_, {}, &Source::watch);
-  }
+  return std::ranges::any_of(sources_, &Source::has_offer) ||
+         (wish_.wants_records() && watches.has_backlog());
 }
 
-const ShareFetchOperation::Source& ShareFetchOperation::AddSource(ShareWatches::Due due) {
+void ShareFetchOperation::AddSource(ShareWatches::Due due) {
   Source& source =
       sources_.emplace_back(Source{.watch = due.watch, .loaded = std::move(due.woken_by)});
   ShareError error = {call_->FindLedPartition(source.id(), source.partition)};
@@ -140,7 +132,17 @@ const ShareFetchOperation::Source& ShareFetchOperation::AddSource(ShareWatches::
   }
   if (!error.ok()) Fail(source, error);
   Poll(source);
-  return source;
+}
+
+bool ShareFetchOperation::TryAddFromBacklog(const ShareWatches::Watch* rival) {
+  ShareWatches::Watch* const watch = visit_.watches->TryTakeFromBacklog(rival);
+  if (watch != nullptr) AddSource({watch});
+  return watch != nullptr;
+}
+
+void ShareFetchOperation::SortSources() {
+  if (std::ranges::is_sorted(sources_, {}, &Source::watch)) return;
+  std::ranges::sort(sources_, {}, &Source::watch);
 }
 
 void ShareFetchOperation::Poll(Source& source) {
@@ -165,10 +167,10 @@ bool ShareFetchOperation::HasUrgentError() const {
   return !can_get_records;
 }
 
-bool ShareFetchOperation::HasReadyBytes(int64_t min_bytes) const {
-  // A backlog remains only beside offers that fill the answer, so a wait would add nothing.
-  if (min_bytes <= 1 || visit_.watches->backlog_count() > 0) return true;
-  for (const Source& source : sources_) {
+bool ShareFetchOperation::TryFindBytes(int64_t min_bytes) {
+  if (min_bytes <= 1) return true;
+  for (size_t i = 0; i < sources_.size() || TryAddFromBacklog(); ++i) {
+    const Source& source = sources_[i];
     if (!source.has_offer()) continue;
     min_bytes -= source.loaded->CountReadyBytes(source.offer, min_bytes);
     if (min_bytes <= 0) return true;
@@ -181,11 +183,18 @@ bool ShareFetchOperation::HasReadyBytes(int64_t min_bytes) const {
 void ShareFetchOperation::AcquireOffered() {
   AcquireLimits limits = wish_.limits;
   int64_t bytes_left = wish_.max_bytes;
+  SortSources();
   const auto first =
       std::ranges::upper_bound(sources_, visit_.watches->first_served(), {}, &Source::id);
   const auto first_index = static_cast<size_t>(first - sources_.begin());
-  for (size_t i = 0; i < sources_.size() && limits.max_records > 0 && bytes_left > 0; ++i) {
-    Source& source = sources_[(first_index + i) % sources_.size()];
+  const size_t polled_count = sources_.size();
+  const auto polled = [&](size_t turn) -> Source& {
+    return sources_[(first_index + turn) % polled_count];
+  };
+  for (size_t turn = 0; limits.max_records > 0 && bytes_left > 0;) {
+    const bool is_added = TryAddFromBacklog(turn < polled_count ? polled(turn).watch : nullptr);
+    if (!is_added && turn == polled_count) return;
+    Source& source = is_added ? sources_.back() : polled(turn++);
     if (!source.has_offer()) continue;
     // The answer's first batch is given whole, so that a small limit cannot stop the client.
     std::optional<LoadedSharePartition::Delivery> delivery = source.loaded->TryAcquire(
@@ -229,7 +238,8 @@ void ShareFetchOperation::AnswerWithLess() {
 }
 
 void ShareFetchOperation::Answer() {
-  // Records that this fetch leaves behind may have to come from the disk.
+  // Records that this fetch leaves behind may have to come from the disk. They are not yet in the
+  // backlog that IsBrief sees.
   call_->context().session().marks.Set(
       SessionMarks::kExpectsBriefRequest,
       IsBrief(sources_.size()) && std::ranges::none_of(sources_, &Source::has_records_left));
@@ -237,6 +247,7 @@ void ShareFetchOperation::Answer() {
   std::vector<NetworkSend::Part> parts;
   std::vector<TopicIdPartition> failed;
   int64_t recent_left_bytes = OutgoingRecords::kRecentBytesPerAnswer;
+  SortSources();
   // An acknowledged partition is no source if it has no news, or has left the session.
   auto result = call_->results().begin();
   const auto results_end = call_->results().end();

@@ -77,11 +77,15 @@ class ShareFetchOperation final : public DelayedOperation {
   bool TryAcquire(int64_t min_bytes);
   // Whether a processor has the time for this fetch with so many sources.
   bool IsBrief(size_t source_count) const;
-  // Renews the offers, and adds the due partitions and enough of the backlog to fill the answer.
-  void CollectOffers();
-  const Source& AddSource(ShareWatches::Due due);
+  // Renews the offers, and adds the due partitions. Returns whether any records may be available.
+  bool CollectOffers();
+  void AddSource(ShareWatches::Due due);
+  // Appends the next partition of the backlog, unless `rival` has its turn earlier.
+  bool TryAddFromBacklog(const ShareWatches::Watch* rival = nullptr);
+  void SortSources();
   static void Poll(Source& source);
-  bool HasReadyBytes(int64_t min_bytes) const;
+  // This function and AcquireOffered add as much of the backlog as they need.
+  bool TryFindBytes(int64_t min_bytes);
   bool HasUrgentError() const;
   void AcquireOffered();
   // The source offers nothing from now on, and passes a wake-up on.
@@ -100,7 +104,7 @@ class ShareFetchOperation final : public DelayedOperation {
   const RefPtr<ShareCall> call_;
   const Wish wish_;
   ShareLeader::Visit visit_;
-  std::vector<Source> sources_;  // ascending
+  std::vector<Source> sources_;
   bool has_records_ = false;
   bool awaits_handler_ = false;
 };

@@ -14,7 +14,6 @@
 #ifndef GYRE_ENGINE_BROKER_SHARE_LEADER_LOADED_SHARE_PARTITION_H_
 #define GYRE_ENGINE_BROKER_SHARE_LEADER_LOADED_SHARE_PARTITION_H_
 
-#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -92,10 +91,6 @@ class LoadedSharePartition final : public CountedContinuation,
   // The offsets among which a fetch would find records.
   struct Offer {
     bool has_records() const { return from_offset < bound_offset; }
-    // Among offsets that were delivered before, only the first is known to be available.
-    int64_t likely_count() const {
-      return has_records() ? std::min(bound_offset - from_offset, is_new ? room : 1) : 0;
-    }
 
     ShareError error = {};
     int64_t from_offset = 0;

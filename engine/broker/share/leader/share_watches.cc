@@ -74,11 +74,15 @@ std::vector<ShareWatches::Due> ShareWatches::TakeDue() {
   return taken;
 }
 
-ShareWatches::Watch& ShareWatches::TakeFromBacklog() {
-  DCHECK(!backlog_.empty());
-  const auto behind = std::ranges::upper_bound(watches_, first_served(), {}, &Watch::id);
-  const auto next = backlog_.lower_bound(std::to_address(behind));
-  return *backlog_.extract(next == backlog_.end() ? backlog_.begin() : next).value();
+ShareWatches::Watch* ShareWatches::TryTakeFromBacklog(const Watch* rival) {
+  if (backlog_.empty()) return nullptr;
+  Watch* const first =
+      std::to_address(std::ranges::upper_bound(watches_, first_served(), {}, &Watch::id));
+  auto next = backlog_.lower_bound(first);
+  if (next == backlog_.end()) next = backlog_.begin();
+  const auto turn_of = [first](const Watch* watch) { return std::pair(watch < first, watch); };
+  if (rival != nullptr && turn_of(rival) < turn_of(*next)) return nullptr;
+  return backlog_.extract(next).value();
 }
 
 void ShareWatches::Detach() {

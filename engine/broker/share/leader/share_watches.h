@@ -71,9 +71,10 @@ class ShareWatches {
   size_t due_count() const ABSL_LOCKS_EXCLUDED(mutex_);
   // Ascending by partition.
   std::vector<Due> TakeDue() ABSL_LOCKS_EXCLUDED(mutex_);
-  size_t backlog_count() const { return backlog_.size(); }
-  // Takes the next watch behind first_served(). Precondition: backlog_count() > 0.
-  Watch& TakeFromBacklog() ABSL_LOCKS_EXCLUDED(mutex_);
+  bool has_backlog() const { return !backlog_.empty(); }
+  // The backlog's next watch behind first_served(). Null if there is none, or if `rival` has its
+  // turn earlier. `rival` may be null.
+  Watch* TryTakeFromBacklog(const Watch* rival) ABSL_LOCKS_EXCLUDED(mutex_);
   // Passes the wake-ups that the fetch has not taken on to other sessions.
   void Detach() ABSL_LOCKS_EXCLUDED(mutex_);
   // Each taken watch gets one of these three calls. Rest makes the watch due after all if the

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -221,7 +222,16 @@ TEST_F(ShareBacklogTest, ALoneRedeliveryDoesNotShortenTheAnswer) {
   EXPECT_EQ(TakeUpTo(3), "1-1x2 1:1-2");
 }
 
-TEST_F(ShareBacklogTest, MinBytesDoesNotWaitBesideUnvisitedPartitions) {
+TEST_F(ShareBacklogTest, ABacklogThatIsShortOfMinBytesWakesTheFetch) {
+  proto::ShareFetchRequest request = FetchOf(a);
+  request.min_bytes = 8 * Add(1);
+  const auto waiting = Send(request, kVersion);
+  EXPECT_EQ(Acquired(*waiting), "waiting");
+  Add(1, 1);
+  EXPECT_EQ(Acquired(*waiting), "1-4 1:1-4");
+}
+
+TEST_F(ShareBacklogTest, MinBytesCountsTheWholeBacklog) {
   proto::ShareFetchRequest request = FetchOf(a);
   request.max_records = 1;
   request.min_bytes = 4 * Add(1, 1);
