@@ -142,7 +142,7 @@ def a_share_consumer_reads_a_backlog_in_turns_and_in_full_answers(binary, scratc
         for index in range(12):
             check_equal(places_of(member.fetch(max_records=3)), [(1, index), (2, index), (3, index)], "a whole turn")
         for first in range(0, 12, 3):
-            check_equal(places_of(member.fetch(max_records=3)), [(4, first + each) for each in range(3)], "the rests")
+            check_equal(places_of(member.fetch(max_records=3)), [(4, first + each) for each in range(3)], "the ends")
 
 
 def competing_share_consumers_get_each_record_once(binary, scratch):

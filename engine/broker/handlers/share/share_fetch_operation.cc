@@ -141,6 +141,7 @@ bool ShareFetchOperation::TryAddFromBacklog(const ShareWatches::Watch* rival) {
 }
 
 void ShareFetchOperation::SortSources() {
+  // The sources are mostly in order, and a sort would move each of them even then.
   if (std::ranges::is_sorted(sources_, {}, &Source::watch)) return;
   std::ranges::sort(sources_, {}, &Source::watch);
 }
@@ -205,6 +206,7 @@ void ShareFetchOperation::AcquireOffered() {
     }
     if (delivery->error != ErrorCode::kNone) Fail(source, {delivery->error});
     if (delivery->ranges.empty()) continue;
+    // The partitions up to this one are visited, so the others keep their order.
     if (!std::exchange(has_records_, true)) visit_.watches->set_first_served(source.id());
     bytes_left -= delivery->slice.size_bytes;
     for (const AcquiredRange& range : delivery->ranges) {

@@ -84,7 +84,7 @@ class ShareFetchOperation final : public DelayedOperation {
   bool TryAddFromBacklog(const ShareWatches::Watch* rival = nullptr);
   void SortSources();
   static void Poll(Source& source);
-  // This function and AcquireOffered add as much of the backlog as they need.
+  // Whether `min_bytes` are ready. Like AcquireOffered, adds as much of the backlog as it needs.
   bool TryFindBytes(int64_t min_bytes);
   bool HasUrgentError() const;
   void AcquireOffered();
@@ -104,7 +104,7 @@ class ShareFetchOperation final : public DelayedOperation {
   const RefPtr<ShareCall> call_;
   const Wish wish_;
   ShareLeader::Visit visit_;
-  std::vector<Source> sources_;
+  std::vector<Source> sources_;  // ascending after SortSources; additions move them
   bool has_records_ = false;
   bool awaits_handler_ = false;
 };

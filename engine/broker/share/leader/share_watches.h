@@ -72,8 +72,8 @@ class ShareWatches {
   // Ascending by partition.
   std::vector<Due> TakeDue() ABSL_LOCKS_EXCLUDED(mutex_);
   bool has_backlog() const { return !backlog_.empty(); }
-  // The backlog's next watch behind first_served(). Null if there is none, or if `rival` has its
-  // turn earlier. `rival` may be null.
+  // The backlog's next watch behind first_served(), wrapping around. Null if there is none, or if
+  // `rival` has its turn earlier. `rival` may be null.
   Watch* TryTakeFromBacklog(const Watch* rival) ABSL_LOCKS_EXCLUDED(mutex_);
   // Passes the wake-ups that the fetch has not taken on to other sessions.
   void Detach() ABSL_LOCKS_EXCLUDED(mutex_);
