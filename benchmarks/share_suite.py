@@ -25,8 +25,8 @@ def has_share_groups(broker: Broker) -> bool:
         return any(api["api_key"] == SHARE_FETCH for api in client.call("ApiVersions", 0)["api_keys"])
 
 
-def share_brokers(suite: Suite) -> dict[str, Broker]:
-    found = brokers(suite, [name for name in suite.options.brokers if name in (ours(suite), "before", "kafka")])
+def share_brokers(suite: Suite, peers: tuple[str, ...] = ("before", "kafka")) -> dict[str, Broker]:
+    found = brokers(suite, [name for name in suite.options.brokers if name in (ours(suite), *peers)])
     return {name: broker for name, broker in found.items() if name != "before" or has_share_groups(broker)}
 
 
@@ -57,8 +57,7 @@ def consume(suite: Suite, topic: str, partition_count: int, records: int, record
     return {"operations": finished, "bytes": finished * record_bytes, "seconds": seconds, "server_cpu_us": cpu * 1e6}
 
 
-def compare(suite: Suite, partition_count: int, record_bytes: int, records: int) -> None:
-    contenders = share_brokers(suite)
+def compare(suite: Suite, contenders: dict[str, Broker], partition_count: int, record_bytes: int, records: int) -> None:
     with contextlib.ExitStack() as running:
         runs = {}
         for name, broker in contenders.items():
@@ -77,15 +76,17 @@ def compare(suite: Suite, partition_count: int, record_bytes: int, records: int)
 def share(suite: Suite) -> None:
     """What does it cost to deliver a record to a share group of 1 or 16 consumers, and to store its acknowledgement?"""
     java_clients(suite)
-    compare(suite, 4, 1024, size(suite, 2000, 400_000, 1_000_000))
+    contenders = share_brokers(suite)
+    compare(suite, contenders, 4, 1024, size(suite, 2000, 400_000, 1_000_000))
     if not suite.options.smoke:
-        compare(suite, 4, 100, size(suite, 0, 1_000_000, 3_000_000))
+        compare(suite, contenders, 4, 100, size(suite, 0, 1_000_000, 3_000_000))
 
 
 def share_backlog(suite: Suite) -> None:
     """What does the load of `share` cost if the records wait in 2,000 partitions?"""
     java_clients(suite)
-    compare(suite, size(suite, 8, 2000, 2000), 100, size(suite, 2000, 1_000_000, 3_000_000))
+    contenders = share_brokers(suite, peers=("before",))  # On one core, Kafka needs minutes for each round.
+    compare(suite, contenders, size(suite, 8, 2000, 2000), 100, size(suite, 2000, 1_000_000, 3_000_000))
 
 
 def prepare_everyday(suite: Suite, partition_count: int, kafka: Broker | None, broker: Broker, topic: str) -> None:
