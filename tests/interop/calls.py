@@ -59,6 +59,13 @@ def stored_values(port, topic):
     return values
 
 
+def delete_records(client, topic, offset=-1, partition=0):
+    """Deletes the records below `offset`, by default all. Returns the log's new start."""
+    topics = [dict(name=topic, partitions=[dict(partition_index=partition, offset=offset)])]
+    answer = client.call("DeleteRecords", 2, timeout_ms=60_000, topics=topics)
+    return succeeded(answer["topics"][0]["partitions"][0])["low_watermark"]
+
+
 def await_coordinator(client):
     """Waits until every partition of __consumer_offsets is loaded, if there are no more than 50."""
     groups = [chr(ord("A") + n) for n in range(50)]  # Their hash codes are consecutive.

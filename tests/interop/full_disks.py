@@ -91,16 +91,11 @@ def delete_topic(client, topic):
     check_equal(client.delete_topic(topic), 0, "DeleteTopics")
 
 
-def delete_records(client, topic):
-    answer = client.call("DeleteRecords", 2, timeout_ms=60000, topics=[dict(name=topic, partitions=[dict(offset=-1)])])
-    calls.succeeded(answer["topics"][0]["partitions"][0])
-
-
 def lower_retention(client, topic):
     calls.succeeded(alter(client, topic, {"retention.ms": "1", "file.delete.delay.ms": "0"}))
 
 
-WAYS_OUT = (delete_topic, delete_records, lower_retention)
+WAYS_OUT = (delete_topic, calls.delete_records, lower_retention)
 
 
 def await_free(volume, size_bytes, what):

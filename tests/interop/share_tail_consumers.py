@@ -128,9 +128,7 @@ def a_share_consumers_backlog_keeps_its_turn_beside_news(binary, scratch):
         member = lagging_member(client, [3, 3, 3, 0])
         check_equal(places_of(member.fetch(max_records=1)), [(1, 0)], "the first turn")
         # Partition 1 offers records in its turn, and then delivers none.
-        answer = client.call("DeleteRecords", 2, timeout_ms=60_000,
-                             topics=[dict(name="t", partitions=[dict(partition_index=1, offset=2)])])
-        calls.succeeded(answer["topics"][0]["partitions"][0])
+        calls.delete_records(client, "t", offset=2, partition=1)
         check_equal(take_beside_news(), [(1, 2)], "the answer in the turn of partition 1")
         check_equal(take_beside_news(), [(1, 3)], "the turn of the news")
         check_equal(take_beside_news(), [(2, 0)], "the next lap")

@@ -2,6 +2,7 @@
 import contextlib
 from pathlib import Path
 
+import calls
 import kafka_wire as wire
 import raw_clients
 from calls import succeeded, wait_until
@@ -22,9 +23,7 @@ def last_segment(broker, topic):
 
 def delete_records(cluster, topic, offset):
     """The leader answers once its followers have raised their log start."""
-    topics = [dict(name=topic, partitions=[dict(offset=offset)])]
-    answer = cluster.leader(topic).call("DeleteRecords", 2, timeout_ms=60_000, topics=topics)
-    check_equal(succeeded(answer["topics"][0]["partitions"][0])["low_watermark"], offset, "the low watermark")
+    check_equal(calls.delete_records(cluster.leader(topic), topic, offset), offset, "the low watermark")
 
 
 def tail_that_a_java_leader_lacks_is_truncated(cluster):
