@@ -13,7 +13,8 @@ from typing import Any
 from unittest import mock
 
 import group_suite
-from contenders import KAFKA_SETTINGS, Broker, fill, ours
+from before_suite import earlier
+from contenders import KAFKA_SETTINGS, Broker, fill, ours_and_peers
 from everyday_suite import (
     BARE_LOOP,
     CPU_PER_RECORD,
@@ -32,7 +33,7 @@ from java_clients import RECORDS_PER_SECOND, find_kafka, java_clients
 
 # The modules above have put tests/interop on the path.
 import kafka_wire as wire
-from calls import wait_until
+from calls import await_end_offsets, produce_to_all, succeeded, wait_until
 
 # tests/interop has a module `harness` too, and the rig must get that one.
 with mock.patch.dict(sys.modules), mock.patch.object(sys, "path", [str(Path(wire.__file__).parent), *sys.path]):
@@ -62,14 +63,19 @@ class Trio(Broker):
     @contextlib.contextmanager
     def topic(self, partitions: int = 1, replica_count: int = len(IDS), *,
               configs: dict[str, str] | None = None) -> Iterator[str]:
-        name = f"bench-{os.getpid()}-{next(_topic_numbers)}"
         replicas = [[IDS[(first + each) % len(IDS)] for each in range(replica_count)] for first in range(partitions)]
+        with self.topic_on(replicas, configs) as name:
+            yield name
+
+    @contextlib.contextmanager
+    def topic_on(self, replicas: list[list[int]], configs: dict[str, str] | None = None) -> Iterator[str]:
+        name = f"bench-{os.getpid()}-{next(_topic_numbers)}"
         self.cluster.create_topic(name, replicas, TOPIC_CONFIGS | (configs or {}))
         try:
             yield name
         finally:
             self.cluster.delete_topic(name)
-        self.await_removal(name, partitions)
+        self.await_removal(name, len(replicas))
 
     def segments(self, topic: str, partition: str = "0") -> list[Path]:
         return [path for each in self.cluster.brokers
@@ -83,8 +89,11 @@ def trio(suite: Suite, name: str) -> Trio:
         raise Unavailable(f"Kafka's controller is missing: {found.stderr.strip()}")
     home, kind = suite.until_the_end.enter_context(scratch(suite)), JAVA if name == "kafka" else GYRED
     settings = group_suite.SETTINGS | (KAFKA_SETTINGS if kind == JAVA else {})
-    cluster = Cluster(home, suite.options.gyred, " ".join([kind] * len(IDS)), settings=settings,
-                      flags=suite.options.flag, quick=suite.options.smoke)
+    program, flags = suite.options.gyred, suite.options.flag
+    if name == "before":
+        program, flags = earlier(suite, "tools/gyred/gyred"), []
+    cluster = Cluster(home, program, " ".join([kind] * len(IDS)), settings=settings, flags=flags,
+                      quick=suite.options.smoke)
     for broker in cluster.brokers:
         broker.launcher = pinned(SERVER_CORE, ["env", group_suite.SERVER_JVM])
     suite.until_the_end.enter_context(cluster)
@@ -94,7 +103,7 @@ def trio(suite: Suite, name: str) -> Trio:
 
 
 def trios(suite: Suite) -> dict[str, Trio]:
-    return {name: trio(suite, name) for name in suite.options.brokers if name in (ours(suite), "kafka")}
+    return {name: trio(suite, name) for name in ours_and_peers(suite)}
 
 
 def partition_seen_by(client: Any, topic: str) -> Any:
@@ -171,6 +180,34 @@ def cluster_catch_up(suite: Suite) -> None:
     add_rows(suite, "a new replica, CPU", MB_PER_CPU_SECOND, got)
 
 
+def move_leaders(brokers: Trio, partitions: int) -> Result:
+    cluster, batch = brokers.cluster, wire.batch([(None, b"x")])
+
+    def produce_through(leader: int, end_offset: int) -> None:
+        with cluster[leader].client() as client:
+            await_end_offsets(client, topic, partitions, end_offset)
+            produce_to_all(client, topic, partitions, batch)
+
+    with brokers.topic_on([IDS] * partitions) as topic:
+        produce_through(1, 0)
+        orders = [{"partition_index": index, "replicas": [2, 3, 1]} for index in range(partitions)]
+        succeeded(cluster.ask_controller("AlterPartitionReassignments", 0,
+                                         topics=[{"name": topic, "partitions": orders}]))
+        brokers.await_quiet()
+        began = time.monotonic()
+        succeeded(cluster.ask_controller("ElectLeaders", 2,
+                                         topic_partitions=[{"topic": topic, "partitions": list(range(partitions))}]))
+        produce_through(2, 1)
+        return {"operations": partitions, "bytes": 0, "seconds": time.monotonic() - began}
+
+
+def cluster_leader_move(suite: Suite) -> None:
+    """How long do 1,000 partitions accept no record when their leadership moves, as in a rolling restart?"""
+    partitions = size(suite, 10, 1000, 1000)
+    got = suite.rounds({name: partial(move_leaders, brokers, partitions) for name, brokers in trios(suite).items()})
+    add_rows(suite, f"election of {partitions:,} leaders to an accepted produce", SECONDS, got, kafka=1)
+
+
 def fail_over(brokers: Trio) -> Result:
     cluster, batch = brokers.cluster, wire.batch([(None, b"x")])
     with brokers.topic() as topic, cluster[2].client() as successor:
@@ -206,4 +243,4 @@ def cluster_fail_over(suite: Suite) -> None:
 BENCHMARKS = {"cluster_everyday_32": shape(32), "cluster_everyday_200": shape(200),
               "cluster_light_32": shape(32, LIGHT_RATE), "cluster_light_200": shape(200, LIGHT_RATE),
               "cluster_full_batches": cluster_full_batches, "cluster_catch_up": cluster_catch_up,
-              "cluster_fail_over": cluster_fail_over}
+              "cluster_leader_move": cluster_leader_move, "cluster_fail_over": cluster_fail_over}

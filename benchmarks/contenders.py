@@ -95,6 +95,12 @@ def ours(suite: Suite) -> str:
     return suite.options.brokers[0]
 
 
+def ours_and_peers(suite: Suite) -> list[str]:
+    """The names of --brokers without the further settings of our gyred."""
+    peers = ("before", "kafka") if suite.options.before else ("kafka",)
+    return [name for name in suite.options.brokers if name in (ours(suite), *peers)]
+
+
 def gyred(suite: Suite, name: str, directory: str, flags: Sequence[str] = ()) -> Any:
     """A started gyred with its default threads and congestion control, as Kafka has its defaults."""
     if name == "before":

@@ -139,11 +139,8 @@ def add_partitions(suite: Suite, server: Server, topic: str, count: int) -> None
 
 
 def all_have_records(port: int, topics: list[str], count: int) -> bool:
-    partitions = [{"partition_index": index, "timestamp": -1} for index in range(count)]
     with Client(port) as client:
-        answer = client.call("ListOffsets", 1, replica_id=-1,
-                             topics=[{"name": topic, "partitions": partitions} for topic in topics])
-    return all(partition["offset"] > 0 for topic in answer["topics"] for partition in topic["partitions"])
+        return all(min(calls.end_offsets(client, topic, count).values()) > 0 for topic in topics)
 
 
 def stop_cleanly(server: Server) -> float:

@@ -28,6 +28,7 @@ import network_suite  # noqa: E402
 import produce_suite  # noqa: E402
 import producer_performance_suite  # noqa: E402
 import redis_suite  # noqa: E402
+import restart_suite  # noqa: E402
 import share_suite  # noqa: E402
 import simultaneous_suite  # noqa: E402
 import tls_suite  # noqa: E402
@@ -39,7 +40,7 @@ from report import page  # noqa: E402
 # These come last, because their brokers stay until the run ends.
 BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS, **lifetime_suite.BENCHMARKS,
                 **producer_performance_suite.BENCHMARKS, **everyday_suite.EVERYDAY,
-                **transaction_suite.BENCHMARKS, **share_suite.BENCHMARKS,
+                **transaction_suite.BENCHMARKS, **share_suite.BENCHMARKS, **restart_suite.BENCHMARKS,
                 **burst_suite.BENCHMARKS, **busy_suite.BENCHMARKS, **cluster_suite.BENCHMARKS}
 GROUPS = {"everyday": everyday_suite.EVERYDAY, "cluster": cluster_suite.BENCHMARKS}
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,

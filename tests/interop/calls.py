@@ -47,7 +47,23 @@ def produce_to_all(client, topic, partitions, batch, acks=-1):
 
 
 def end_offsets(client, topic, partitions):
-    return {p: client.list_offset(topic, p, -1)[2] for p in range(partitions)}
+    """A partition that the broker does not serve has the offset -1."""
+    wanted = dict(name=topic, partitions=[dict(partition_index=index, timestamp=-1) for index in range(partitions)])
+    answer = client.call("ListOffsets", 1, replica_id=-1, topics=[wanted])
+    return dict(sorted((each["partition_index"], each["offset"]) for each in answer["topics"][0]["partitions"]))
+
+
+def await_end_offsets(client, topic, partitions, offset):
+    wait_until(lambda: set(end_offsets(client, topic, partitions).values()) == {offset},
+               f"every partition of {topic} to end at {offset}")
+
+
+def epoch_end(client, topic, epoch, partition=0):
+    """The highest leader epoch up to `epoch` that the leader knows, and the offset at which that epoch ends."""
+    wanted = dict(topic=topic, partitions=[dict(partition=partition, current_leader_epoch=-1, leader_epoch=epoch)])
+    answer = client.call("OffsetForLeaderEpoch", 4, replica_id=-1, topics=[wanted])
+    found = succeeded(answer["topics"][0]["partitions"][0])
+    return found["leader_epoch"], found["end_offset"]
 
 
 def stored_values(port, topic):

@@ -14,7 +14,7 @@ import sys
 from pathlib import Path
 
 import kafka_wire as wire
-from calls import succeeded, wait_until
+from calls import end_offsets, succeeded, wait_until
 from cluster.formatting import CONTROL_BATCH, RELEASES, format_controller, format_directory
 from cluster.nodes import GYRED, JAVA, SMALL_JVM, UNREACHABLE, Broker, Controller
 from harness import check
@@ -172,8 +172,13 @@ class Cluster:
                        assignments=[dict(partition_index=index, broker_ids=ids) for index, ids in enumerate(replicas)],
                        configs=[dict(name=name, value=str(value)) for name, value in (configs or {}).items()])
         created = succeeded(self.ask_controller("CreateTopics", 7, topics=[request])["topics"][0])
-        for partition in range(len(replicas)):
+        # One request for each leader spares most partitions a wait of their own.
+        waiting = set(range(len(replicas)))
+        while waiting:
+            partition = waiting.pop()
             self.end_offset(topic, partition)
+            with self.leader(topic, partition).client() as client:
+                waiting -= {index for index, end in end_offsets(client, topic, len(replicas)).items() if end >= 0}
         return created["topic_id"]
 
     def delete_topic(self, topic):
