@@ -189,8 +189,11 @@ absl::Status LogDirectory::SetAside(absl::Span<const LogRef> logs) {
     Forget(logs);  // A later start meets the logs again.
     return absl::OkStatus();
   }
-  // No start replays the write-ahead log into a stray directory.
-  ParallelFor(logs.size(), thread_count_, [&](size_t i) { logs[i]->SyncNow().IgnoreError(); });
+  // No start replays the write-ahead log into a stray directory, and no checkpoint visits it.
+  ParallelFor(logs.size(), thread_count_, [&](size_t i) {
+    logs[i]->SyncNow().IgnoreError();
+    logs[i]->MaybeSaveEpochs();
+  });
   const Ballast::Permit permit = directory_.reserve()->AllowBallast(Ballast::Share::kHalf);
   GYRE_RETURN_IF_ERROR(Watch(Retire(logs, "-stray")));
   std::vector<wal::Client*> synced;
@@ -306,7 +309,14 @@ void LogDirectory::SaveResumePoints() {
   }
 }
 
+void LogDirectory::SaveEpochs() {
+  std::vector<LogRef> logs = All();
+  std::erase_if(logs, [](const LogRef& log) { return !log->has_unsaved_epochs(); });
+  ParallelFor(logs.size(), thread_count_, [&](size_t i) { logs[i]->MaybeSaveEpochs(); });
+}
+
 absl::Status LogDirectory::WriteCheckpoints() {
+  SaveEpochs();
   SaveResumePoints();
   GYRE_RETURN_IF_ERROR(WriteLogStarts());
   MutexLock lock(checkpoint_mutex_);

@@ -159,6 +159,7 @@ class LogDirectory final : private LogCheckpoints {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   absl::Status ReplaceCleanedOffsets(OffsetMap offsets)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  void SaveEpochs();
   void SaveResumePoints();
   OffsetMap CurrentLogStarts() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   OffsetMap CurrentHighWatermarks() const;

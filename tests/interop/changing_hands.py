@@ -66,6 +66,8 @@ class Tenant:
         check_equal(self.send(client, last), (0, last), f"{name}: the answer to a repeated batch")
         check_equal(self.send(client, last + 2)[0], OUT_OF_ORDER_SEQUENCE_NUMBER, f"{name}: the answer to a gap")
         check_equal(calls.stored_values(port, name)[0], self.values[1:], f"{name}: records")
+        ends = {batch.leader_epoch: batch.base_offset + 1 for batch in client.read_all(name, 0, 1)}
+        check_equal(dict(calls.epoch_end(client, name, epoch) for epoch in ends), ends, f"{name}: leader epochs")
         check_equal(calls.committed(client, name), {0: last + 1}, f"{name}: committed offsets")
         check_equal(calls.describe_group(client, name), self.group, f"{name}: the group")
         check_equal(client.call("Heartbeat", 4, **self.member)["error_code"], 0, f"{name}: the member's heartbeat")

@@ -15,6 +15,14 @@ absl::Status Damaged(const std::string& path, absl::string_view why) {
   return absl::DataLossError(absl::StrCat(path, ": ", why));
 }
 
+std::string FormatEpochs(const std::vector<LeaderEpochCache::Entry>& entries) {
+  std::string text = absl::StrCat("0\n", entries.size(), "\n");
+  for (const auto& [epoch, start_offset] : entries) {
+    absl::StrAppend(&text, epoch, " ", start_offset, "\n");
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string LeaderEpochCache::PathIn(absl::string_view directory) {
@@ -59,23 +67,33 @@ void LeaderEpochCache::Adopt(std::vector<Entry> entries) {
   entries_ = std::move(entries);
   PublishLatest();
   persisted_ = entries_;
+  first_unsaved_offset_ = INT64_MAX;
 }
 
 absl::Status LeaderEpochCache::Persist(FileSystem& file_system, const std::string& path) {
   std::vector<Entry> entries = this->entries();
-  {
-    MutexLock lock(mutex_);
-    if (persisted_ == entries) return absl::OkStatus();
-    persisted_.reset();
+  if (persisted() != entries) {
+    absl::Status written = file_system.WriteFileAtomically(path, FormatEpochs(entries));
+    if (!written.ok()) {
+      MutexLock lock(mutex_);
+      persisted_.reset();
+      return written;
+    }
   }
-  std::string text = absl::StrCat("0\n", entries.size(), "\n");
-  for (const Entry& entry : entries) {
-    absl::StrAppend(&text, entry.epoch, " ", entry.start_offset, "\n");
-  }
-  GYRE_RETURN_IF_ERROR(file_system.WriteFileAtomically(path, text));
   MutexLock lock(mutex_);
   persisted_ = std::move(entries);
+  first_unsaved_offset_ = INT64_MAX;
   return absl::OkStatus();
+}
+
+std::optional<std::vector<LeaderEpochCache::Entry>> LeaderEpochCache::persisted() const {
+  MutexLock lock(mutex_);
+  return persisted_;
+}
+
+int64_t LeaderEpochCache::first_unsaved_offset() const {
+  MutexLock lock(mutex_);
+  return first_unsaved_offset_;
 }
 
 bool LeaderEpochCache::Assign(int32_t epoch, int64_t start_offset) {
@@ -84,6 +102,7 @@ bool LeaderEpochCache::Assign(int32_t epoch, int64_t start_offset) {
   if (epoch <= latest_epoch()) return false;  // Another thread came first.
   while (!entries_.empty() && entries_.back().start_offset >= start_offset) entries_.pop_back();
   entries_.push_back({epoch, start_offset});
+  first_unsaved_offset_ = std::min(first_unsaved_offset_, start_offset);
   PublishLatest();
   return true;
 }

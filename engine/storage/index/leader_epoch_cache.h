@@ -1,7 +1,7 @@
 // The offsets that each leadership wrote: (epoch, start offset) pairs, both rising, kept in
 // `leader-epoch-checkpoint` in Kafka's text form.
 //
-// Threads: any; one lock. Persist writes the file on the calling thread.
+// Threads: changes and Persist one at a time; lookups any. Persist writes on the calling thread.
 // Owns: its entries.
 #ifndef GYRE_ENGINE_STORAGE_INDEX_LEADER_EPOCH_CACHE_H_
 #define GYRE_ENGINE_STORAGE_INDEX_LEADER_EPOCH_CACHE_H_
@@ -50,6 +50,10 @@ class LeaderEpochCache {
   void Adopt(std::vector<Entry> entries);
   // Writes nothing when the file holds the entries already.
   absl::Status Persist(FileSystem& file_system, const std::string& path);
+  // The content of the file, where known.
+  std::optional<std::vector<Entry>> persisted() const;
+  // The lowest start among the epochs that were assigned since the file was current, or INT64_MAX.
+  int64_t first_unsaved_offset() const;
 
   // Starts `epoch` at `start_offset`; false when it is not above the latest.
   // Entries of epochs that wrote nothing (same start offset) are replaced.
@@ -75,8 +79,8 @@ class LeaderEpochCache {
   std::atomic<int32_t> latest_epoch_{-1};
   mutable Mutex mutex_;
   std::vector<Entry> entries_ ABSL_GUARDED_BY(mutex_);
-  // The content of the file, where known.
   std::optional<std::vector<Entry>> persisted_ ABSL_GUARDED_BY(mutex_);
+  int64_t first_unsaved_offset_ ABSL_GUARDED_BY(mutex_) = INT64_MAX;
 };
 
 }  // namespace gyre

@@ -14,6 +14,7 @@ gyre_cc_library(
         "partition_log.cc",
         "partition_log_append.cc",
         "partition_log_clean.cc",
+        "partition_log_epochs.cc",
         "partition_log_move.cc",
         "partition_log_open.cc",
         "partition_log_read.cc",

@@ -9,7 +9,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
-#include "engine/fs/file_error.h"
 #include "engine/storage/wal/write_ahead_log.h"
 #include "glog/logging.h"
 
@@ -68,8 +67,6 @@ std::string PartitionLog::path() const {
   MutexLock lock(mutex_);
   return path_;
 }
-
-std::string PartitionLog::EpochPath() const { return LeaderEpochCache::PathIn(path()); }
 
 absl::Status PartitionLog::SyncDirectory() { return file_system().SyncDirectory(path()); }
 
@@ -172,37 +169,6 @@ void PartitionLog::GoOffline(const absl::Status& reason) {
   LOG(ERROR) << "partition " << topic_partition_.ToString() << " is offline: " << reason;
   if (wal() != nullptr) wal()->OnOffline(*this);
   listeners_.Tell(&LogListener::OnOffline, *this);
-}
-
-void PartitionLog::FenceEpochsBelow(int32_t epoch) {
-  MutexLock lock(write_mutex_);
-  first_open_epoch_ = std::max(first_open_epoch_, epoch);
-}
-
-absl::Status PartitionLog::StartLeaderEpoch(int32_t epoch) {
-  MutexLock lock(write_mutex_);
-  if (is_offline()) return offline_reason();
-  const int32_t latest = epochs_.latest_epoch();
-  if (epoch == latest && !epochs_changed_) return absl::OkStatus();
-  if (epoch < latest) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        topic_partition_.ToString(), ": leader epoch ", epoch, " is below the latest, ", latest));
-  }
-  epochs_.Assign(epoch, log_end_offset());
-  epochs_changed_ = true;
-  const absl::Status written = epochs_.Persist(file_system(), EpochPath());
-  epochs_changed_ = !written.ok();
-  return IsOutOfSpace(written) ? absl::OkStatus() : written;
-}
-
-absl::Status PartitionLog::DropLeaderEpochsAbove(int32_t epoch) {
-  MutexLock write_lock(write_mutex_);
-  LOG(WARNING) << EpochPath() << ": has epoch " << epochs_.latest_epoch()
-               << ", above the latest that was given out, " << epoch << "; rebuilding it";
-  GYRE_RETURN_IF_ERROR(MakeLoader().RebuildEpochs());
-  if (epochs_.latest_epoch() <= epoch) return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat(path(), ": batches of leader epoch ",
-                                          epochs_.latest_epoch(), ", above ", epoch));
 }
 
 absl::Status PartitionLog::MarkDeleted(const std::string& new_path, bool keeps_files) {

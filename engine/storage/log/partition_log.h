@@ -265,10 +265,14 @@ class PartitionLog : public Flushable,
   // Orders a change of role with the appends. Once the call has returned, each append of a lower
   // epoch is either in the log or gets kNotLeaderOrFollower, also an append that is queued already.
   void FenceEpochsBelow(int32_t epoch) ABSL_LOCKS_EXCLUDED(write_mutex_);
-  // Starts leadership `epoch` at the log end, durably, before a leader's first append. Repeating
-  // the latest epoch does nothing; a lower epoch is FAILED_PRECONDITION. On a full disk the epoch
-  // is written with the next append, whose batch names it too.
+  // Starts leadership `epoch` at the log end, before a leader's first append. Repeating the latest
+  // epoch does nothing; a lower epoch is FAILED_PRECONDITION. The call writes no file, and a
+  // restart may forget an epoch without records.
   absl::Status StartLeaderEpoch(int32_t epoch);
+  // True while an epoch with records is missing from its file, and holds the recovery point back.
+  bool has_unsaved_epochs() const;
+  // Writes such epochs, and logs a failure. May run beside appends.
+  void MaybeSaveEpochs() ABSL_LOCKS_EXCLUDED(write_mutex_);
   // Rebuilds, from the batches, an epoch checkpoint that names an epoch which was never assigned.
   // DATA_LOSS when the batches have an epoch above `epoch` too.
   absl::Status DropLeaderEpochsAbove(int32_t epoch);
@@ -502,6 +506,10 @@ class PartitionLog : public Flushable,
 
   void CheckOffsets() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::string EpochPath() const;
+  // Drops an epoch without records before batches of a lower epoch are appended. The drop is
+  // durable, or a recovery would give those batches to the dropped epoch.
+  absl::Status DropEpochAtEnd(int64_t end_offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  absl::Status SaveEpochsAtClose() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   DiskReserve* reserve() const { return reserve_.load(std::memory_order_acquire); }
   WriteAheadLog* wal() const { return wal_.load(std::memory_order_acquire); }
 
@@ -562,7 +570,6 @@ class PartitionLog : public Flushable,
   // by the cold calls that must keep writers out; never by readers.
   Mutex write_mutex_;
   bool closed_ ABSL_GUARDED_BY(write_mutex_) = false;
-  bool epochs_changed_ ABSL_GUARDED_BY(write_mutex_) = false;
   int32_t first_open_epoch_ ABSL_GUARDED_BY(write_mutex_) = INT32_MIN;
   int64_t last_append_ms_ ABSL_GUARDED_BY(write_mutex_) = 0;
   int64_t resume_point_bytes_ ABSL_GUARDED_BY(write_mutex_) = 0;  // a value of appended_bytes_

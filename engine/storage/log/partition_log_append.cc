@@ -272,10 +272,7 @@ bool PartitionLog::MightWaitForDisk(const AppendRequest& request, LogSegment& se
       (write_path_ != nullptr && batch.size_bytes >= write_path_->direct_io().min_bytes)) {
     return true;
   }
-  // A new epoch is written to a file of its own, and a failed roll is repeated.
-  if (request.leader_epoch != epochs_.latest_epoch() || epochs_changed_ || unfinished_roll_ >= 0) {
-    return true;
-  }
+  if (unfinished_roll_ >= 0) return true;  // The append repeats the roll.
   if (!segment.appender().was_last_run_buffered() || !segment.knows_first_timestamp()) return true;
   if (request.received_at_ms - last_append_ms_ > kTailStaysCachedMs &&
       !segment.file()->IsResident(segment.extent().size_bytes - 1, 1)) {
@@ -357,30 +354,25 @@ bool PartitionLog::PlaceReplicated(AppendRequest* request, int64_t next_offset) 
            absl::StrCat("replicated offset is below the log end ", next_offset));
     return false;
   }
-  const int32_t latest_epoch = epochs_.latest_epoch();
-  if (first_epoch < 0 || first_epoch >= latest_epoch) return true;
+  if (first_epoch < 0 || first_epoch >= epochs_.latest_epoch()) return true;
   if (const int32_t last_epoch = epochs_.EpochOf(next_offset - 1); first_epoch < last_epoch) {
     Refuse(request, ErrorCode::kCorruptMessage,
            absl::StrCat("a batch of leader epoch ", first_epoch, " would follow one of epoch ",
                         last_epoch));
     return false;
   }
-  // This broker has led an epoch without records. A recovery would give these batches to that
-  // epoch, so the epoch leaves its file first.
-  epochs_.TruncateFromEnd(next_offset);
-  const absl::Status written = epochs_.Persist(file_system(), EpochPath());
-  if (written.ok()) return true;
-  epochs_.Assign(latest_epoch, next_offset);
-  Refuse(request, ErrorCode::kKafkaStorageError, std::string(written.message()));
+  // This broker has led an epoch without records.
+  const absl::Status dropped = DropEpochAtEnd(next_offset);
+  if (dropped.ok()) return true;
+  Refuse(request, ErrorCode::kKafkaStorageError, std::string(dropped.message()));
   return false;
 }
 
 void PartitionLog::Account(const AppendRequest& request, LogSegment& segment, int64_t position,
                            int32_t index_interval_bytes, LogSegment::Extent* extent) {
   ForEachHeader(request, [&](const RecordBatchView& header) {
-    write_mutex_.AssertHeld();
     segment.IndexBatch(position, header, index_interval_bytes);
-    if (epochs_.Assign(header.leader_epoch(), header.base_offset())) epochs_changed_ = true;
+    epochs_.Assign(header.leader_epoch(), header.base_offset());
     position += header.size_bytes();
   });
   extent->size_bytes = position;
@@ -512,17 +504,11 @@ PartitionLog::Written PartitionLog::WriteAll(AppendRequest* list, const LogConfi
   while (list != nullptr && !is_deleted && !closed_ && !is_offline()) list = WriteRun(list, config);
   written.size_bytes = appended_bytes_.load(std::memory_order_relaxed) - bytes_before;
   written.roll_sync_offset = std::exchange(roll_sync_offset_, 0);
-  if (list != nullptr) {
-    for (; list != nullptr; list = list->next) {
-      Refuse(list, is_deleted ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kKafkaStorageError,
-             is_deleted ? "the partition was deleted"
-             : closed_  ? "the log is closed"
-                        : "the partition is offline");
-    }
-  } else if (std::exchange(epochs_changed_, false)) {
-    const absl::Status status = epochs_.Persist(file_system(), EpochPath());
-    // The epochs are in the batches too: recovery finds them there.
-    if (!status.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << status;
+  for (; list != nullptr; list = list->next) {
+    Refuse(list, is_deleted ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kKafkaStorageError,
+           is_deleted ? "the partition was deleted"
+           : closed_  ? "the log is closed"
+                      : "the partition is offline");
   }
   return written;
 }

@@ -19,6 +19,7 @@ absl::StatusOr<std::shared_ptr<PartitionLog>> PartitionLog::Create(
   // This write syncs the directory, and so the segment's names too.
   GYRE_RETURN_IF_ERROR(WriteTopicId(file_system, path, topic_id));
   log->segments_.Append(std::move(segment));
+  log->epochs_.Adopt({});
   return log;
 }
 

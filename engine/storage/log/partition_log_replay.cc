@@ -38,7 +38,11 @@ absl::StatusOr<EntryFate> PartitionLog::Replay(const wal::Entry& entry) {
     return EntryFate::kUnmatched;
   }
   // A broker that did not replay may have begun an epoch at this offset.
-  epochs_changed_ |= epochs_.TruncateFromEnd(end_offset);
+  if (first.leader_epoch() < epochs_.latest_epoch()) {
+    const absl::Status dropped = DropEpochAtEnd(end_offset);
+    if (!dropped.ok()) GoOffline(dropped);
+    GYRE_RETURN_IF_ERROR(dropped);
+  }
   StoreReplayed(missing, entry.end_offset);
   GYRE_RETURN_IF_ERROR(offline_reason());
   return EntryFate::kAppended;

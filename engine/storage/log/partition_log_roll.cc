@@ -73,6 +73,8 @@ absl::Status PartitionLog::Roll(int64_t base_offset) {
   GYRE_ASSIGN_OR_RETURN(LogSegmentRef segment,
                         LogSegment::Create(file_system(), path, base_offset));
   GYRE_RETURN_IF_ERROR(file_system().SyncDirectory(path));
+  // Cleaning may remove the batches of a finished segment, and with them the start of an epoch.
+  if (has_unsaved_epochs()) GYRE_RETURN_IF_ERROR(epochs_.Persist(file_system(), EpochPath()));
   unfinished_roll_ = -1;
   // A finished segment is synced in every mode, as in Kafka.
   roll_sync_offset_ = base_offset;

@@ -60,7 +60,9 @@ absl::StatusOr<LogSummary> PartitionLog::Summarize() const {
   }
   GYRE_ASSIGN_OR_RETURN(summary.fingerprint, Fingerprint(file_system(), path, names));
   summary.topic_id = topic_id_;
-  summary.epochs = epochs_.entries();
+  // A start takes these for the content of the file. Close has made that known, if there are
+  // epochs.
+  if (auto epochs = epochs_.persisted()) summary.epochs = *std::move(epochs);
   return summary;
 }
 

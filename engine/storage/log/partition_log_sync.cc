@@ -141,9 +141,11 @@ absl::Status PartitionLog::SyncNow() {
 }
 
 int64_t PartitionLog::MakeRecoveryPoint() {
+  // The epochs are asked second, so that they include the epochs of all synced batches.
   const int64_t synced_end = synced_offset();
+  const int64_t point = std::min(synced_end, epochs_.first_unsaved_offset());
   const std::vector<LogSegmentRef> segments = Segments();
-  for (size_t i = 1; i < segments.size() && segments[i]->base_offset() <= synced_end; ++i) {
+  for (size_t i = 1; i < segments.size() && segments[i]->base_offset() <= point; ++i) {
     const LogSegmentRef& segment = segments[i - 1];
     if (!segment->has_unsynced_indexes()) continue;
     const absl::Status synced = segment->SyncIndexes();
@@ -152,7 +154,7 @@ int64_t PartitionLog::MakeRecoveryPoint() {
     LOG(WARNING) << topic_partition_.ToString() << ": " << synced;
     return segment->base_offset();
   }
-  return synced_end;
+  return point;
 }
 
 absl::Status PartitionLog::Close() {
@@ -182,8 +184,7 @@ absl::Status PartitionLog::SyncEverything() {
     GYRE_RETURN_IF_ERROR(producers_.MaybeSnapshot(log_end_offset()));
   }
   GYRE_RETURN_IF_ERROR(SyncDirectory());
-  if (epochs_.latest_epoch() < 0) return absl::OkStatus();
-  return epochs_.Persist(file_system(), EpochPath());
+  return SaveEpochsAtClose();
 }
 
 }  // namespace gyre

@@ -132,10 +132,12 @@ absl::Status LogLoader::Load(bool clean, int64_t recovery_point, int64_t log_sta
                  << ": the records before were deleted, or are lost";
   }
   if (!epochs.ok() && end.end_offset > 0) return RebuildEpochs();
-  if (epochs_.TruncateFromEnd(end.end_offset + 1) || findings_.was_recovered) {
-    return OkIfOutOfSpace(epochs_.Persist(file_system_, LeaderEpochCache::PathIn(path_)));
-  }
-  return absl::OkStatus();
+  if (absl::IsNotFound(epochs)) epochs_.Adopt({});  // An empty log needs no file.
+  const bool has_lost_epochs = epochs_.TruncateFromEnd(end.end_offset + 1);
+  if (!has_lost_epochs && !findings_.was_recovered) return absl::OkStatus();
+  const absl::Status written = epochs_.Persist(file_system_, LeaderEpochCache::PathIn(path_));
+  // The next recovery would give new batches to a lost epoch that stayed in the file.
+  return has_lost_epochs ? written : OkIfOutOfSpace(written);
 }
 
 absl::StatusOr<SegmentScan> LogLoader::Rescan(LogSegment& segment, int64_t recovery_point,

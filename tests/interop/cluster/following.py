@@ -80,6 +80,32 @@ def killed_leader_drops_its_unreplicated_tail(site):
         wait_until(lambda: checkpoint.exists() and "orders 0 2\n" in checkpoint.read_text(), "the high watermark")
 
 
+def leader_changes_wait_for_no_sync_and_their_epochs_outlast_a_kill(site):
+    """Broker 1 follows, leads and follows again. Only directories are synced with fsync."""
+    with HeldCalls("fsync") as syncs, ScriptedController() as controller:
+        cluster = site.cluster("gyred gyred", quorum=controller.address(), settings=NEVER_LAGS)
+        cluster.format()
+        syncs.spawn(cluster[1].launch)
+        with cluster:
+            cluster[1].await_serving()
+            controller.create_topic("orders", [[2, 1]])
+            cluster.produce("orders", [b"in epoch 0"])
+            syncs.hold()
+            for leader in 1, 2:
+                controller.change_partition("orders", leader=leader)
+                cluster.await_leader("orders", leader)
+                cluster.produce("orders", [b"in a new epoch"])
+            cluster[1].kill()
+            syncs.release()
+            cluster.start(cluster[1])
+            cluster.await_isr("orders", {1, 2})
+            controller.change_partition("orders", leader=1)
+            cluster.await_leader("orders", 1)
+            check_equal(cluster.end_offset("orders"), 3, "the end offset")
+            check_equal([calls.epoch_end(cluster[1], "orders", epoch) for epoch in range(3)],
+                        [(0, 1), (1, 2), (2, 3)], "the ends of the epochs")
+
+
 def fetch_after_a_truncation_gets_no_dropped_batch_from_the_window(site):
     """The successor has the dropped batch's position and size, and arrives in a run too large for the window."""
     with (scripted_cluster(site, "gyred gyred", settings=NEVER_LAGS) as (controller, cluster),
@@ -234,6 +260,7 @@ def register(suite):
     suite.share(lambda site: site.cluster("java gyred", settings=SMALL_FETCHES),
                 [tail_that_a_java_leader_lacks_is_truncated, new_replica_begins_at_the_log_start_of_a_java_leader])
     suite.add(killed_leader_drops_its_unreplicated_tail, damaged_batch_stops_only_its_partition,
+              leader_changes_wait_for_no_sync_and_their_epochs_outlast_a_kill,
               fetch_after_a_truncation_gets_no_dropped_batch_from_the_window,
               restarted_follower_tells_of_an_abort_above_the_high_watermark,
               marker_that_outlasts_a_truncation_still_awaits_its_commit,

@@ -134,8 +134,11 @@ TEST_F(TopicsTest, FilesThatADeletionLeavesAreNamedAndRemovedLater) {
 }
 
 TEST_F(TopicsTest, ADeletionRemovesTheLogOfAPartitionThatWasNeverServed) {
-  disk.InjectFault({Fault::Operation::kWrite, 1, EIO, true, "t-0/leader-epoch"});
+  disk.InjectFault({Fault::Operation::kWrite, 1, EIO, true, "t-0/partition.metadata"});
   ASSERT_EQ(CreateTopic("t"), ErrorCode::kKafkaStorageError);
+  disk.ClearFaults();
+  const Uuid id = broker->metadata().Current()->FindTopic("t")->id;
+  ASSERT_TRUE(broker->replicas().logs().Create({"t", 0}, id, {}).ok());
   ASSERT_TRUE(*disk.Exists("/data/t-0"));
   EXPECT_EQ(Delete("t"), ErrorCode::kNone);
   EXPECT_FALSE(*disk.Exists("/data/t-0"));

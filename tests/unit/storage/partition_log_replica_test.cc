@@ -121,12 +121,14 @@ TEST(PartitionLogTest, ASyncThatBeganBeforeATruncationProvesNothingAfterIt) {
 TEST(PartitionLogTest, ALeaderEpochThatCouldNotBeMadeDurableIsWrittenAgain) {
   LogFixture f;
   f.Create();
+  f.Add(MakeBatch("a"), 3);
   f.disk.InjectFault({Fault::Operation::kSyncDirectory});
-  EXPECT_FALSE(f.log->StartLeaderEpoch(3).ok());
-  EXPECT_TRUE(f.log->StartLeaderEpoch(3).ok());
+  f.log->MaybeSaveEpochs();
+  EXPECT_TRUE(f.log->has_unsaved_epochs());
+  f.log->MaybeSaveEpochs();
+  EXPECT_FALSE(f.log->has_unsaved_epochs());
   f.disk.PowerLoss(PowerLossMode::kDropUnsynced);
-  f.Open(/*clean=*/false);
-  EXPECT_EQ(f.log->latest_leader_epoch(), 3);
+  EXPECT_EQ(f.disk.ReadFile("/data/t-0/leader-epoch-checkpoint").value_or(""), "0\n1\n3 0\n");
 }
 
 TEST(PartitionLogTest, ATruncationThatFailedHalfWayTakesTheLogOffline) {

@@ -18,6 +18,7 @@ gyre_cc_test(
     srcs = [
         "backlog_test.cc",
         "following_test.cc",
+        "leader_epochs_test.cc",
         "replay_test.cc",
         "sync_choice_test.cc",
         "writeback_test.cc",

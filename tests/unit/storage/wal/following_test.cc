@@ -205,6 +205,8 @@ TEST_F(FollowingTest, OwnEpochWithoutRecordsGivesWayToTheLeadersOlderBatches) {
   StartWith(1);
   Copy(AsStored(0, 2, MakeBatch("a")));
   ASSERT_EQ(Log(0).StartLeaderEpoch(5), absl::OkStatus());
+  ASSERT_EQ(manager_->WriteCheckpoints(), absl::OkStatus());
+  ASSERT_EQ(Bytes("/data/t-0/leader-epoch-checkpoint"), "0\n2\n2 0\n5 1\n");
   EXPECT_EQ(TryCopy(AsStored(1, 1, MakeBatch("b"))), ErrorCode::kCorruptMessage);
   Copy(AsStored(1, 3, MakeBatch("b")));
   Restart();

@@ -147,6 +147,9 @@ TEST_F(WalReplayTest, EntriesLandIfAnotherBrokerWroteNothing) {
   Start();
   EXPECT_EQ(SegmentBytes(0), records);
   EXPECT_EQ(Log(0).LeaderEpochAt(2), 0);
+  CutPower();
+  Start();
+  EXPECT_EQ(Log(0).LeaderEpochAt(2), 0) << "the other broker's epoch came back";
 }
 
 TEST_F(WalReplayTest, NoEntryLandsInATopicThatAnotherBrokerMadeAgain) {

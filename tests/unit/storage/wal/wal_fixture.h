@@ -117,6 +117,8 @@ class WalFixture : public ::testing::Test {
         wal::ReadEntries(disk_, "/data", [&](const wal::Entry&, int64_t) { ++count; }).ok());
     return count;
   }
+  // Kafka and Gyre's releases also write an epoch without records to its file.
+  void SaveEveryEpoch() { ASSERT_EQ(Log(0).CopyEpochsTo(disk_, Log(0).path()), absl::OkStatus()); }
   // Runs `work` as a broker that knows no write-ahead log, and stops that broker cleanly.
   template <typename Work>
   void RunAnotherBroker(Work work) {
@@ -125,6 +127,7 @@ class WalFixture : public ::testing::Test {
     ASSERT_TRUE(Log(0).StartLeaderEpoch(++epoch_).ok());
     work();
     ASSERT_TRUE(manager_->Close(1).ok());
+    SaveEveryEpoch();
     Kill();
     ASSERT_TRUE(disk_.Rename("/unknown", kWalPath).ok());
   }

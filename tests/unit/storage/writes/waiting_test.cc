@@ -149,13 +149,13 @@ TEST(MustNotBlockTest, TheCallerWritesOnlyIntoAPageThatIsKnownToBeCached) {
   EXPECT_FALSE(CallerWrites(f));
 }
 
-TEST(MustNotBlockTest, LargeAppendsRollsAndNewEpochsGoToTheLane) {
+TEST(MustNotBlockTest, LargeAppendsAndRollsGoToTheLaneButNewEpochsDoNot) {
   WriteFixture f({.segment_bytes = 30'000}, {.io = LogIo::kBuffered});
   f.AddRecord(20);
   EXPECT_FALSE(CallerWrites(f, 25'000));
   EXPECT_FALSE(CallerWrites(f, 6000));
   EXPECT_TRUE(CallerWrites(f, 6000));
-  EXPECT_FALSE(CallerWrites(f, 20, /*leader_epoch=*/1));
+  EXPECT_TRUE(CallerWrites(f, 20, /*leader_epoch=*/1));
 }
 
 // Repeats `append`, which tells whether its caller wrote, while another thread repeats `disturb`.
