@@ -33,7 +33,7 @@ from java_clients import RECORDS_PER_SECOND, find_kafka, java_clients
 
 # The modules above have put tests/interop on the path.
 import kafka_wire as wire
-from calls import await_end_offsets, produce_to_all, succeeded, wait_until
+from calls import end_offsets, produce_to_all, succeeded, wait_until
 
 # tests/interop has a module `harness` too, and the rig must get that one.
 with mock.patch.dict(sys.modules), mock.patch.object(sys, "path", [str(Path(wire.__file__).parent), *sys.path]):
@@ -180,16 +180,16 @@ def cluster_catch_up(suite: Suite) -> None:
     add_rows(suite, "a new replica, CPU", MB_PER_CPU_SECOND, got)
 
 
+def produce_once_leading(leader: Any, topic: str, partitions: int, acks: int = -1) -> None:
+    with leader.client(timeout=120) as client:
+        wait_until(lambda: min(end_offsets(client, topic, partitions).values()) >= 0, f"the leader of {topic}")
+        produce_to_all(client, topic, partitions, wire.batch([(None, b"x")]), acks)
+
+
 def move_leaders(brokers: Trio, partitions: int) -> Result:
-    cluster, batch = brokers.cluster, wire.batch([(None, b"x")])
-
-    def produce_through(leader: int, end_offset: int) -> None:
-        with cluster[leader].client() as client:
-            await_end_offsets(client, topic, partitions, end_offset)
-            produce_to_all(client, topic, partitions, batch)
-
+    cluster = brokers.cluster
     with brokers.topic_on([IDS] * partitions) as topic:
-        produce_through(1, 0)
+        produce_once_leading(cluster[1], topic, partitions)
         orders = [{"partition_index": index, "replicas": [2, 3, 1]} for index in range(partitions)]
         succeeded(cluster.ask_controller("AlterPartitionReassignments", 0,
                                          topics=[{"name": topic, "partitions": orders}]))
@@ -197,7 +197,7 @@ def move_leaders(brokers: Trio, partitions: int) -> Result:
         began = time.monotonic()
         succeeded(cluster.ask_controller("ElectLeaders", 2,
                                          topic_partitions=[{"topic": topic, "partitions": list(range(partitions))}]))
-        produce_through(2, 1)
+        produce_once_leading(cluster[2], topic, partitions)
         return {"operations": partitions, "bytes": 0, "seconds": time.monotonic() - began}
 
 
@@ -239,8 +239,39 @@ def cluster_fail_over(suite: Suite) -> None:
     add_rows(suite, "election to an accepted produce", Figure("ms", lambda r: r["after_election_ms"]), got)
 
 
-# The fail-over comes last, because a Java broker that was killed is cold again.
+def fail_over_diverged(brokers: Trio, partitions: int) -> Result:
+    cluster = brokers.cluster
+    with brokers.topic_on([IDS] * partitions) as topic:
+        produce_once_leading(cluster[1], topic, partitions)
+        cluster[2].pause()
+        time.sleep(1)  # The successor's waiting fetch runs out, and so gets none of the next records.
+        produce_once_leading(cluster[1], topic, partitions, acks=1)
+        brokers.await_quiet()
+        cluster[1].kill()
+        cluster[2].resume()
+        diverged = sum(cluster[3].stored_bytes(topic, n) != cluster[2].stored_bytes(topic, n)
+                       for n in range(partitions))
+        successor = cluster.leader(topic)
+        elected = time.monotonic()
+        produce_once_leading(successor, topic, partitions)
+        seconds = time.monotonic() - elected
+        cluster.start(cluster[1])
+        brokers.pid = cluster[1].pid
+    return {"operations": diverged, "bytes": 0, "seconds": seconds}
+
+
+def cluster_divergence(suite: Suite) -> None:
+    """How long does a fail-over take after the election, if a follower must truncate 1,000 partitions?"""
+    partitions = size(suite, 10, 1000, 1000)
+    got = suite.warm_rounds({name: partial(fail_over_diverged, brokers, partitions)
+                             for name, brokers in trios(suite).items()}, suite.options.rounds)
+    add_rows(suite, f"{partitions:,} truncations, election to an accepted produce", SECONDS, got,
+             f"at least {min(r['operations'] for each in got.values() for r in each)} partitions diverged")
+
+
+# The fail-overs come last, because a Java broker that was killed is cold again.
 BENCHMARKS = {"cluster_everyday_32": shape(32), "cluster_everyday_200": shape(200),
               "cluster_light_32": shape(32, LIGHT_RATE), "cluster_light_200": shape(200, LIGHT_RATE),
               "cluster_full_batches": cluster_full_batches, "cluster_catch_up": cluster_catch_up,
-              "cluster_leader_move": cluster_leader_move, "cluster_fail_over": cluster_fail_over}
+              "cluster_leader_move": cluster_leader_move, "cluster_fail_over": cluster_fail_over,
+              "cluster_divergence": cluster_divergence}

@@ -44,6 +44,7 @@ gyre_cc_library(
     name = "log_directory",
     srcs = [
         "log_directory.cc",
+        "log_directory_checkpoints.cc",
         "log_directory_move.cc",
         "log_directory_open.cc",
     ],

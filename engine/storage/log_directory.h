@@ -132,7 +132,12 @@ class LogDirectory final : private LogCheckpoints {
   static constexpr absl::string_view kSummariesName = ".gyre-log-summaries";
 
   absl::Status LowerAround(const TopicPartition& topic_partition, int64_t kept_offset,
-                           absl::FunctionRef<absl::Status()> remove_records) override;
+                           RemoveRecords remove_records) override;
+  absl::Status LowerOffsets(const TopicPartition& topic_partition, int64_t kept_offset)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  // Precedes a checkpoint of the logs' present offsets, which a truncation may be about to take
+  // back.
+  void AwaitTruncations() ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
 
   std::string PathOf(absl::string_view name) const;
   // Removes the directories `names` of interrupted deletions, and their recovery points unless a
@@ -193,6 +198,8 @@ class LogDirectory final : private LogCheckpoints {
   // After a failed write the file may hold either the old or the new offsets.
   bool are_log_starts_uncertain_ ABSL_GUARDED_BY(checkpoint_mutex_) = false;
   bool are_recovery_points_uncertain_ ABSL_GUARDED_BY(checkpoint_mutex_) = false;
+  int truncating_count_ ABSL_GUARDED_BY(checkpoint_mutex_) = 0;
+  CondVar truncations_ended_;
 
   mutable Mutex mutex_;
   std::map<TopicPartition, LogRef> logs_ ABSL_GUARDED_BY(mutex_);

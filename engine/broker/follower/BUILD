@@ -98,6 +98,7 @@ gyre_cc_library(
         ":follower_session",
         "//engine/base:log_every",
         "//engine/broker/nodes:node_link",
+        "//engine/storage:parallel_for",
         "//engine/storage/directory:topic_partition",
         "//engine/storage/log:offset",
         "//proto:fetch",

@@ -211,16 +211,16 @@ FollowedReplica::Next FollowedReplica::OnDivergence(
       now_ms);
 }
 
-FollowedReplica::Next FollowedReplica::Truncate(int64_t now_ms) {
+absl::Status FollowedReplica::Truncate() {
   const int64_t old_end = partition_->log().log_end_offset();
   const Offset committed_offset = partition_->high_watermark();
-  const absl::Status truncated =
+  absl::Status truncated =
       truncation_offset_ < Offset(partition_->log().log_start_offset())
           ? RestartAt(truncation_offset_)
           : partition_->ChangeLogAsFollower(
                 duty_->leader_epoch(),
                 [&](PartitionLog& log) { return log.TruncateTo(truncation_offset_.value()); });
-  if (!truncated.ok()) return FailLocally(truncated, now_ms);
+  if (!truncated.ok()) return truncated;
   context_.truncation_count.fetch_add(1, std::memory_order_relaxed);
   const std::string done =
       absl::StrCat(duty_->name().ToString(), ": truncated from offset ", old_end, " to ",
@@ -233,7 +233,11 @@ FollowedReplica::Next FollowedReplica::Truncate(int64_t now_ms) {
     LOG(WARNING) << done << "; records up to offset " << committed_offset << " were committed and "
                  << "are lost. Check unclean.leader.election.enable and min.insync.replicas";
   }
-  return Prepare(now_ms);
+  return absl::OkStatus();
+}
+
+FollowedReplica::Next FollowedReplica::OnTruncated(const absl::Status& truncated, int64_t now_ms) {
+  return truncated.ok() ? Prepare(now_ms) : FailLocally(truncated, now_ms);
 }
 
 FollowedReplica::Next FollowedReplica::OnListedOffset(Next asked, ErrorCode error, Offset offset,

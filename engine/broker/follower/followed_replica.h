@@ -56,7 +56,7 @@ class FollowedReplica final : private LogListener {
     kFetch,     // from position()
     kSync,      // StartSync, and Prepare once the DiskWait is over
     kPause,     // Prepare at resume_at_ms()
-    kTruncate,  // Truncate
+    kTruncate,  // Truncate, and OnTruncated with the result
     kAskEnd,    // OnListedOffset with the leader's log end
     kAskStart,  // OnListedOffset with the leader's log start
   };
@@ -80,7 +80,9 @@ class FollowedReplica final : private LogListener {
                  int64_t now_ms);
   // Starts the write that makes the appends of all partitions durable.
   void StartSync() const { partition_->log().StartWalWrite(); }
-  Next Truncate(int64_t now_ms);
+  // May run on another thread, while the fetcher waits.
+  absl::Status Truncate();
+  Next OnTruncated(const absl::Status& truncated, int64_t now_ms);
   Next OnListedOffset(Next asked, ErrorCode error, Offset offset, int64_t now_ms);
   // Whether the throttle would hold the replica back while the rate is exceeded.
   bool IsSubjectToThrottle() const;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
@@ -9,6 +10,7 @@
 #include "engine/base/log_every.h"
 #include "engine/broker/follower/follower_rules.h"
 #include "engine/storage/log/offset.h"
+#include "engine/storage/parallel_for.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -116,16 +118,27 @@ void LeaderFetcher::Step() {
     Followed& followed = followed_.at(paused_.begin()->second);
     Schedule(followed, followed.replica.Prepare(now_ms));
   }
-  // A truncation takes several syncs, so the other partitions get a round after each.
-  if (!diverged_.empty()) {
-    Followed& followed = followed_.at(*diverged_.begin());
-    Schedule(followed, followed.replica.Truncate(now_ms));
-  }
+  if (!diverged_.empty()) TruncateSome(now_ms);
   if (now_ms < next_call_at_ms_) return StepAt(next_call_at_ms_, now_ms);
   if (!out_of_range_.empty()) return AskOffsets();
   if (!session_.empty()) return Fetch();
   if (!diverged_.empty()) return StepAt(now_ms, now_ms);
   if (!paused_.empty()) StepAt(paused_.begin()->first, now_ms);
+}
+
+// A truncation takes several syncs, so the other partitions get a round after one on each thread.
+void LeaderFetcher::TruncateSome(int64_t now_ms) {
+  std::vector<Followed*> chosen;
+  for (const FollowedKey& key : diverged_) {
+    chosen.push_back(&followed_.at(key));
+    if (std::ssize(chosen) >= context_.truncation_thread_count) break;
+  }
+  std::vector<absl::Status> truncated(chosen.size());
+  ParallelFor(chosen.size(), context_.truncation_thread_count,
+              [&](size_t i) { truncated[i] = chosen[i]->replica.Truncate(); });
+  for (size_t i = 0; i < chosen.size(); ++i) {
+    Schedule(*chosen[i], chosen[i]->replica.OnTruncated(truncated[i], now_ms));
+  }
 }
 
 void LeaderFetcher::FinishRound(int64_t now_ms) {

@@ -30,7 +30,8 @@ ReplicaFetchers::ReplicaFetchers(ReplicaFetchersOptions options)
                                   .contacts = *options.contacts,
                                   .find_replica = std::move(options.find_replica),
                                   .throttle = *options.throttle,
-                                  .memory_bytes = options.memory_bytes}) {
+                                  .memory_bytes = options.memory_bytes,
+                                  .truncation_thread_count = options.truncation_thread_count}) {
   CHECK(!threads_.empty());
 }
 

@@ -100,7 +100,7 @@ absl::Status PartitionLog::DropRecords(int64_t kept_offset,
   GYRE_RETURN_IF_ERROR(SyncUpTo(log_end_offset()));
   if (wal() != nullptr) GYRE_RETURN_IF_ERROR(wal()->Retire({this}));
   bool has_begun = false;
-  const auto drop = [&]() -> absl::Status {
+  const auto drop = [&]() -> absl::StatusOr<int64_t> {
     write_mutex_.AssertHeld();
     has_begun = true;
     truncation_count_.fetch_add(1, std::memory_order_seq_cst);
@@ -111,10 +111,11 @@ absl::Status PartitionLog::DropRecords(int64_t kept_offset,
     set_cleaned_offset(std::min(cleaned_offset(), kept_offset));
     // The next checkpoint must not raise the recovery point of a log that is half done.
     if (!changed.ok()) GoOffline(changed);
-    return changed;
+    GYRE_RETURN_IF_ERROR(changed);
+    return log_start_offset();
   };
   const absl::Status dropped = checkpoints_ == nullptr
-                                   ? drop()
+                                   ? drop().status()
                                    : checkpoints_->LowerAround(topic_partition_, kept_offset, drop);
   if (!dropped.ok() && has_begun) GoOffline(dropped);
   return dropped;

@@ -119,6 +119,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   // --- These calls block.
 
   // Ensures that no start replays the present entries of `logs`. No append to them may run.
+  // Calls that wait at the same time share one write.
   absl::Status Retire(absl::Span<wal::Client* const> logs);
   // Starts the syncs that are due by time, and measures the room for growth. Called periodically.
   void Maintain();
@@ -205,6 +206,9 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   Mutex file_mutex_;
   wal::WalFile file_ ABSL_GUARDED_BY(file_mutex_);
   wal::RetiredEntries retired_ ABSL_GUARDED_BY(file_mutex_);
+  absl::Status retired_write_ ABSL_GUARDED_BY(file_mutex_);  // OK: the file has all that counts
+  std::vector<wal::Client*> retiring_
+      ABSL_GUARDED_BY(mutex_);  // of the calls that wait for the file
 
   // Relaxed: changed under mutex_, and a hint without that lock.
   std::atomic<bool> is_running_{false};

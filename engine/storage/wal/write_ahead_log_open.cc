@@ -1,5 +1,6 @@
 // The calls of the write-ahead log that block: its start, its upkeep, retiring entries, its close.
 #include <utility>
+#include <vector>
 
 #include "absl/cleanup/cleanup.h"
 #include "engine/base/random.h"
@@ -74,16 +75,22 @@ void WriteAheadLog::Maintain() {
 absl::Status WriteAheadLog::Retire(absl::Span<wal::Client* const> logs) {
   // A log whose sync was running makes way for the next log.
   const absl::Cleanup advance = [this] { Advance(); };
+  {
+    MutexLock lock(mutex_);
+    retiring_.insert(retiring_.end(), logs.begin(), logs.end());
+  }
   MutexLock file_lock(file_mutex_);
   {
     MutexLock lock(mutex_);
-    lazy_syncs_.Forget(logs);
-    backlog_.Forget(logs);
-    if (header_.tail_entry == end_entry_) return absl::OkStatus();
+    const std::vector<wal::Client*> taken = std::exchange(retiring_, {});
+    if (taken.empty()) return retired_write_;  // An earlier caller has taken these logs too.
+    lazy_syncs_.Forget(taken);
+    backlog_.Forget(taken);
+    if (header_.tail_entry == end_entry_) return retired_write_ = absl::OkStatus();
     retired_.DropBelow(header_.tail_entry);
-    for (const wal::Client* log : logs) retired_.Add(log->wal_id(), end_entry_);
+    for (const wal::Client* log : taken) retired_.Add(log->wal_id(), end_entry_);
   }
-  return file_.WriteRetired(retired_);
+  return retired_write_ = file_.WriteRetired(retired_);
 }
 
 void WriteAheadLog::Abandon() {

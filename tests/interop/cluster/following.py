@@ -26,6 +26,18 @@ def delete_records(cluster, topic, offset):
     check_equal(calls.delete_records(cluster.leader(topic), topic, offset), offset, "the low watermark")
 
 
+@contextlib.contextmanager
+def cluster_with_held_calls(site, node_id, call):
+    """Two gyred, of which one has that system call watched."""
+    with HeldCalls(call) as held, ScriptedController() as controller:
+        cluster = site.cluster("gyred gyred", quorum=controller.address(), settings=NEVER_LAGS)
+        cluster.format()
+        held.spawn(cluster[node_id].launch)
+        with cluster:
+            cluster[node_id].await_serving()
+            yield controller, cluster, held
+
+
 def tail_that_a_java_leader_lacks_is_truncated(cluster):
     cluster.create_topic("tail", [[2, 1]])
     cluster.produce("tail", [b"committed"])
@@ -80,30 +92,54 @@ def killed_leader_drops_its_unreplicated_tail(site):
         wait_until(lambda: checkpoint.exists() and "orders 0 2\n" in checkpoint.read_text(), "the high watermark")
 
 
+def truncations_overlap_and_no_start_replays_their_records(site):
+    """Each truncation begins with a read, and the one fetcher's thread could have only one read held."""
+    count = 20
+    with (cluster_with_held_calls(site, 1, "pread64") as (controller, cluster, reads),
+          cluster[1].client() as client):
+        controller.create_topic("orders", [[1, 2]] * count)
+        calls.await_end_offsets(client, "orders", count, 0)
+        calls.produce_to_all(client, "orders", count, wire.batch([(None, b"committed")]))
+        cluster[2].kill()
+        calls.produce_to_all(client, "orders", count, wire.batch([(None, b"unreplicated")]), acks=1)
+        for partition in range(count):
+            controller.change_partition("orders", partition, leader=2, isr=[2])
+        controller.await_applied(cluster[1])
+        first = len(reads.callers)
+        reads.hold()
+        cluster[2].launch()
+        wait_until(lambda: sum("fetcher" in name for name in reads.callers[first:]) > 1, "two truncations at once")
+        reads.release()
+        for partition in range(count):
+            cluster.await_isr("orders", {1, 2}, partition)
+        check_equal(cluster[1].metric("gyre_follower_truncations_total"), count, "the truncations")
+        cluster[2].kill()
+        cluster[1].kill()
+        cluster.start(cluster[1])
+        for partition in range(count):
+            check_equal(cluster[1].stored_bytes("orders", partition), cluster[2].stored_bytes("orders", partition),
+                        f"the batches of partition {partition}")
+
+
 def leader_changes_wait_for_no_sync_and_their_epochs_outlast_a_kill(site):
     """Broker 1 follows, leads and follows again. Only directories are synced with fsync."""
-    with HeldCalls("fsync") as syncs, ScriptedController() as controller:
-        cluster = site.cluster("gyred gyred", quorum=controller.address(), settings=NEVER_LAGS)
-        cluster.format()
-        syncs.spawn(cluster[1].launch)
-        with cluster:
-            cluster[1].await_serving()
-            controller.create_topic("orders", [[2, 1]])
-            cluster.produce("orders", [b"in epoch 0"])
-            syncs.hold()
-            for leader in 1, 2:
-                controller.change_partition("orders", leader=leader)
-                cluster.await_leader("orders", leader)
-                cluster.produce("orders", [b"in a new epoch"])
-            cluster[1].kill()
-            syncs.release()
-            cluster.start(cluster[1])
-            cluster.await_isr("orders", {1, 2})
-            controller.change_partition("orders", leader=1)
-            cluster.await_leader("orders", 1)
-            check_equal(cluster.end_offset("orders"), 3, "the end offset")
-            check_equal([calls.epoch_end(cluster[1], "orders", epoch) for epoch in range(3)],
-                        [(0, 1), (1, 2), (2, 3)], "the ends of the epochs")
+    with cluster_with_held_calls(site, 1, "fsync") as (controller, cluster, syncs):
+        controller.create_topic("orders", [[2, 1]])
+        cluster.produce("orders", [b"in epoch 0"])
+        syncs.hold()
+        for leader in 1, 2:
+            controller.change_partition("orders", leader=leader)
+            cluster.await_leader("orders", leader)
+            cluster.produce("orders", [b"in a new epoch"])
+        cluster[1].kill()
+        syncs.release()
+        cluster.start(cluster[1])
+        cluster.await_isr("orders", {1, 2})
+        controller.change_partition("orders", leader=1)
+        cluster.await_leader("orders", 1)
+        check_equal(cluster.end_offset("orders"), 3, "the end offset")
+        check_equal([calls.epoch_end(cluster[1], "orders", epoch) for epoch in range(3)],
+                    [(0, 1), (1, 2), (2, 3)], "the ends of the epochs")
 
 
 def fetch_after_a_truncation_gets_no_dropped_batch_from_the_window(site):
@@ -192,31 +228,26 @@ def marker_that_outlasts_a_truncation_still_awaits_its_commit(site):
 
 def read_that_a_truncation_overtakes_shows_no_aborted_record(site):
     """An unclean election takes a committed abort back, while the consumer's fetch waits for the disk."""
-    with HeldCalls("pread64") as reads, ScriptedController() as controller:
-        cluster = site.cluster("gyred gyred", quorum=controller.address(), settings=NEVER_LAGS)
-        cluster.format()
-        reads.spawn(cluster[2].launch)
-        with cluster, contextlib.ExitStack() as stack:
-            cluster[2].await_serving()
-            client = stack.enter_context(cluster[2].client())
-            abort = begin_transaction(controller, cluster, client)
-            cluster[1].kill()
-            controller.change_partition("orders", isr=[2])
-            client.call("WriteTxnMarkers", 1, markers=[abort])
-            controller.change_partition("orders", leader=1, isr=[1])
-            controller.await_applied(cluster[2])
-            reads.hold()
-            overtaken = begin_committed_read(client)
-            reads.await_held()
-            reads.pass_later_calls()
-            cluster.start(cluster[1])
-            cluster[2].await_log("orders-0: truncated from offset 2 to 1")
-            reads.release()
-            check_equal(overtaken(), (0, [], []), "the answer to the overtaken fetch")
+    with (cluster_with_held_calls(site, 2, "pread64") as (controller, cluster, reads),
+          cluster[2].client() as client):
+        abort = begin_transaction(controller, cluster, client)
+        cluster[1].kill()
+        controller.change_partition("orders", isr=[2])
+        client.call("WriteTxnMarkers", 1, markers=[abort])
+        controller.change_partition("orders", leader=1, isr=[1])
+        controller.await_applied(cluster[2])
+        reads.hold()
+        overtaken = begin_committed_read(client)
+        reads.await_held()
+        reads.pass_later_calls()
+        cluster.start(cluster[1])
+        cluster[2].await_log("orders-0: truncated from offset 2 to 1")
+        reads.release()
+        check_equal(overtaken(), (0, [], []), "the answer to the overtaken fetch")
 
-            cluster.await_isr("orders", {1, 2})
-            cluster[1].call("WriteTxnMarkers", 1, markers=[abort | dict(transaction_result=True)])
-            wait_until(lambda: begin_committed_read(client)() == (2, [0, 1], []), "the follower to forget the abort")
+        cluster.await_isr("orders", {1, 2})
+        cluster[1].call("WriteTxnMarkers", 1, markers=[abort | dict(transaction_result=True)])
+        wait_until(lambda: begin_committed_read(client)() == (2, [0, 1], []), "the follower to forget the abort")
 
 
 def damaged_batch_stops_only_its_partition(site):
@@ -260,6 +291,7 @@ def register(suite):
     suite.share(lambda site: site.cluster("java gyred", settings=SMALL_FETCHES),
                 [tail_that_a_java_leader_lacks_is_truncated, new_replica_begins_at_the_log_start_of_a_java_leader])
     suite.add(killed_leader_drops_its_unreplicated_tail, damaged_batch_stops_only_its_partition,
+              truncations_overlap_and_no_start_replays_their_records,
               leader_changes_wait_for_no_sync_and_their_epochs_outlast_a_kill,
               fetch_after_a_truncation_gets_no_dropped_batch_from_the_window,
               restarted_follower_tells_of_an_abort_above_the_high_watermark,

@@ -41,3 +41,12 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "concurrent_truncations_test",
+    deps = [
+        ":wal_fixture",
+        "//engine/storage:parallel_for",
+        "//tools/third_party:absl",
+    ],
+)
