@@ -33,7 +33,7 @@ from java_clients import RECORDS_PER_SECOND, find_kafka, java_clients
 
 # The modules above have put tests/interop on the path.
 import kafka_wire as wire
-from calls import end_offsets, produce_to_all, succeeded, wait_until
+from calls import delete_records_of_all, end_offsets, produce_to_all, succeeded, wait_until
 
 # tests/interop has a module `harness` too, and the rig must get that one.
 with mock.patch.dict(sys.modules), mock.patch.object(sys, "path", [str(Path(wire.__file__).parent), *sys.path]):
@@ -182,17 +182,52 @@ def cluster_catch_up(suite: Suite) -> None:
 
 def produce_once_leading(leader: Any, topic: str, partitions: int, acks: int = -1) -> None:
     with leader.client(timeout=120) as client:
-        wait_until(lambda: min(end_offsets(client, topic, partitions).values()) >= 0, f"the leader of {topic}")
+        poll(lambda: min(end_offsets(client, topic, partitions).values()) >= 0, f"the leader of {topic}")
         produce_to_all(client, topic, partitions, wire.batch([(None, b"x")]), acks)
+
+
+def reassign_all(cluster: Any, topic: str, partitions: int, replicas: list[int]) -> None:
+    wanted = [{"partition_index": index, "replicas": replicas} for index in range(partitions)]
+    succeeded(cluster.ask_controller("AlterPartitionReassignments", 0, topics=[{"name": topic, "partitions": wanted}]))
+
+
+def add_replicas(brokers: Trio, partitions: int) -> Result:
+    cluster, batch = brokers.cluster, wire.batch([(None, b"x")])
+    with brokers.topic() as other, brokers.topic_on([[1, 2]] * partitions) as topic, cluster[1].client() as client:
+        for _ in range(2):
+            produce_once_leading(cluster[1], topic, partitions)
+        delete_records_of_all(client, topic, partitions, 1)  # As retention would.
+        brokers.await_quiet()
+        waits = []
+
+        def produce_until_copied() -> bool:
+            sent = time.monotonic()
+            produce_to_all(client, other, 1, batch)
+            waits.append(time.monotonic() - sent)
+            with contextlib.suppress(FileNotFoundError):  # A new replica removes its first segment.
+                while missing and cluster[3].stored_bytes(topic, missing[-1]):
+                    missing.pop()
+            return not missing
+
+        began, missing = time.monotonic(), list(range(partitions))
+        reassign_all(cluster, topic, partitions, IDS)
+        poll(produce_until_copied, "the new replicas")
+        return {"operations": partitions, "bytes": 0, "seconds": time.monotonic() - began, "wait_ms": max(waits) * 1e3}
+
+
+def cluster_new_replicas(suite: Suite) -> None:
+    """How long do 1,000 small replicas take to reach a broker, and how long does another topic's producer wait?"""
+    partitions = size(suite, 10, 1000, 1000)
+    got = suite.rounds({name: partial(add_replicas, brokers, partitions) for name, brokers in trios(suite).items()})
+    add_rows(suite, f"{partitions:,} new replicas", SECONDS, got)
+    add_rows(suite, "longest produce meanwhile", Figure("ms", lambda r: r["wait_ms"]), got)
 
 
 def move_leaders(brokers: Trio, partitions: int) -> Result:
     cluster = brokers.cluster
     with brokers.topic_on([IDS] * partitions) as topic:
         produce_once_leading(cluster[1], topic, partitions)
-        orders = [{"partition_index": index, "replicas": [2, 3, 1]} for index in range(partitions)]
-        succeeded(cluster.ask_controller("AlterPartitionReassignments", 0,
-                                         topics=[{"name": topic, "partitions": orders}]))
+        reassign_all(cluster, topic, partitions, [2, 3, 1])
         brokers.await_quiet()
         began = time.monotonic()
         succeeded(cluster.ask_controller("ElectLeaders", 2,
@@ -239,20 +274,26 @@ def cluster_fail_over(suite: Suite) -> None:
     add_rows(suite, "election to an accepted produce", Figure("ms", lambda r: r["after_election_ms"]), got)
 
 
-def fail_over_diverged(brokers: Trio, partitions: int) -> Result:
+def fail_over_diverged(suite: Suite, brokers: Trio, partitions: int) -> Result:
     cluster = brokers.cluster
     with brokers.topic_on([IDS] * partitions) as topic:
         produce_once_leading(cluster[1], topic, partitions)
         cluster[2].pause()
         time.sleep(1)  # The successor's waiting fetch runs out, and so gets none of the next records.
         produce_once_leading(cluster[1], topic, partitions, acks=1)
-        brokers.await_quiet()
+        time.sleep(size(suite, 0.1, 2, 2))  # The follower copies them, well within the successor's session.
         cluster[1].kill()
         cluster[2].resume()
         diverged = sum(cluster[3].stored_bytes(topic, n) != cluster[2].stored_bytes(topic, n)
                        for n in range(partitions))
-        successor = cluster.leader(topic)
+        # On crowded cores the pause may have cost broker 2 its session, and then broker 3 leads.
+        [successor] = poll(lambda: [each for each in cluster.brokers[1:] if end_offsets(each, topic, 1)[0] >= 0],
+                           "an election")
         elected = time.monotonic()
+        if successor.id != 2:
+            diverged = 0
+            for index in range(partitions):
+                cluster.await_isr(topic, {2, 3}, index)
         produce_once_leading(successor, topic, partitions)
         seconds = time.monotonic() - elected
         cluster.start(cluster[1])
@@ -263,7 +304,7 @@ def fail_over_diverged(brokers: Trio, partitions: int) -> Result:
 def cluster_divergence(suite: Suite) -> None:
     """How long does a fail-over take after the election, if a follower must truncate 1,000 partitions?"""
     partitions = size(suite, 10, 1000, 1000)
-    got = suite.warm_rounds({name: partial(fail_over_diverged, brokers, partitions)
+    got = suite.warm_rounds({name: partial(fail_over_diverged, suite, brokers, partitions)
                              for name, brokers in trios(suite).items()}, suite.options.rounds)
     add_rows(suite, f"{partitions:,} truncations, election to an accepted produce", SECONDS, got,
              f"at least {min(r['operations'] for each in got.values() for r in each)} partitions diverged")
@@ -273,5 +314,5 @@ def cluster_divergence(suite: Suite) -> None:
 BENCHMARKS = {"cluster_everyday_32": shape(32), "cluster_everyday_200": shape(200),
               "cluster_light_32": shape(32, LIGHT_RATE), "cluster_light_200": shape(200, LIGHT_RATE),
               "cluster_full_batches": cluster_full_batches, "cluster_catch_up": cluster_catch_up,
-              "cluster_leader_move": cluster_leader_move, "cluster_fail_over": cluster_fail_over,
-              "cluster_divergence": cluster_divergence}
+              "cluster_leader_move": cluster_leader_move, "cluster_new_replicas": cluster_new_replicas,
+              "cluster_fail_over": cluster_fail_over, "cluster_divergence": cluster_divergence}

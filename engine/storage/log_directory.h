@@ -135,6 +135,8 @@ class LogDirectory final : private LogCheckpoints {
                            RemoveRecords remove_records) override;
   absl::Status LowerOffsets(const TopicPartition& topic_partition, int64_t kept_offset)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
+  // Calls that wait at the same time share one write.
+  absl::Status WriteLogStart(const TopicPartition& topic_partition, int64_t start);
   // Precedes a checkpoint of the logs' present offsets, which a truncation may be about to take
   // back.
   void AwaitTruncations() ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
@@ -199,11 +201,13 @@ class LogDirectory final : private LogCheckpoints {
   bool are_log_starts_uncertain_ ABSL_GUARDED_BY(checkpoint_mutex_) = false;
   bool are_recovery_points_uncertain_ ABSL_GUARDED_BY(checkpoint_mutex_) = false;
   int truncating_count_ ABSL_GUARDED_BY(checkpoint_mutex_) = 0;
-  CondVar truncations_ended_;
+  int waiting_checkpoint_count_ ABSL_GUARDED_BY(checkpoint_mutex_) = 0;
+  CondVar count_is_zero_;  // either of the two
 
   mutable Mutex mutex_;
   std::map<TopicPartition, LogRef> logs_ ABSL_GUARDED_BY(mutex_);
   std::set<TopicPartition> waiting_for_room_ ABSL_GUARDED_BY(mutex_);
+  OffsetMap waiting_log_starts_ ABSL_GUARDED_BY(mutex_);  // of the calls of WriteLogStart
   absl::Status failure_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -80,19 +80,36 @@ absl::Status LogDirectory::LowerAround(const TopicPartition& topic_partition, in
                                        RemoveRecords remove_records) {
   {
     MutexLock lock(checkpoint_mutex_);
+    // The overlapping truncations of several fetchers would otherwise starve a checkpoint.
+    while (waiting_checkpoint_count_ > 0) count_is_zero_.Wait(checkpoint_mutex_);
     GYRE_RETURN_IF_ERROR(LowerOffsets(topic_partition, kept_offset));
     ++truncating_count_;
   }
   const absl::StatusOr<int64_t> start = remove_records();
+  // A checkpointed start beyond the log's start would hide new records after a crash.
+  absl::Status status = start.ok() ? WriteLogStart(topic_partition, *start) : start.status();
   MutexLock lock(checkpoint_mutex_);
-  if (--truncating_count_ == 0) truncations_ended_.NotifyAll();
-  GYRE_RETURN_IF_ERROR(start.status());
-  if (*start == OffsetOr(log_starts_, topic_partition, 0) && !are_log_starts_uncertain_) {
+  if (--truncating_count_ == 0) count_is_zero_.NotifyAll();
+  return status;
+}
+
+absl::Status LogDirectory::WriteLogStart(const TopicPartition& topic_partition, int64_t start) {
+  {
+    MutexLock lock(mutex_);
+    waiting_log_starts_[topic_partition] = start;
+  }
+  MutexLock checkpoint_lock(checkpoint_mutex_);
+  OffsetMap log_starts;
+  {
+    MutexLock lock(mutex_);
+    log_starts = waiting_log_starts_;
+    waiting_log_starts_.erase(topic_partition);
+  }
+  if (start == OffsetOr(log_starts_, topic_partition, 0) && !are_log_starts_uncertain_) {
     return absl::OkStatus();
   }
-  // A checkpointed start beyond the log's start would hide new records after a crash.
-  OffsetMap log_starts = Without(log_starts_, {topic_partition});
-  if (*start > 0) log_starts.emplace(topic_partition, *start);
+  log_starts.insert(log_starts_.begin(), log_starts_.end());  // The waiting starts stay.
+  std::erase_if(log_starts, [](const auto& line) { return line.second == 0; });
   return ReplaceLogStarts(std::move(log_starts));
 }
 
@@ -117,7 +134,9 @@ absl::Status LogDirectory::LowerOffsets(const TopicPartition& topic_partition,
 }
 
 void LogDirectory::AwaitTruncations() {
-  while (truncating_count_ > 0) truncations_ended_.Wait(checkpoint_mutex_);
+  ++waiting_checkpoint_count_;
+  while (truncating_count_ > 0) count_is_zero_.Wait(checkpoint_mutex_);
+  if (--waiting_checkpoint_count_ == 0) count_is_zero_.NotifyAll();
 }
 
 absl::Status LogDirectory::WriteHighWatermarks() {

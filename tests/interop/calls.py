@@ -55,7 +55,7 @@ def end_offsets(client, topic, partitions):
 
 def await_end_offsets(client, topic, partitions, offset):
     wait_until(lambda: set(end_offsets(client, topic, partitions).values()) == {offset},
-               f"every partition of {topic} to end at {offset}")
+               f"every partition of {topic} to end at {offset}", pause=0.01)
 
 
 def epoch_end(client, topic, epoch, partition=0):
@@ -80,6 +80,12 @@ def delete_records(client, topic, offset=-1, partition=0):
     topics = [dict(name=topic, partitions=[dict(partition_index=partition, offset=offset)])]
     answer = client.call("DeleteRecords", 2, timeout_ms=60_000, topics=topics)
     return succeeded(answer["topics"][0]["partitions"][0])["low_watermark"]
+
+
+def delete_records_of_all(client, topic, partitions, offset):
+    wanted = dict(name=topic, partitions=[dict(partition_index=index, offset=offset) for index in range(partitions)])
+    for each in client.call("DeleteRecords", 2, timeout_ms=60000, topics=[wanted])["topics"][0]["partitions"]:
+        succeeded(each)
 
 
 def await_coordinator(client):

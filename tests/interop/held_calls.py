@@ -55,6 +55,7 @@ class HeldCalls:
         self.callers = []  # the thread's name for every call so far
         self._held = queue.Queue()  # (id of the notification, the thread's name)
         self._holding = self._ended = False
+        self._prefix = ""
         self._lock = threading.Lock()
         self._spawner = concurrent.futures.ThreadPoolExecutor(1)
         self._listener = self._spawner.submit(filter_this_thread, names).result()
@@ -76,9 +77,10 @@ class HeldCalls:
     def network_callers(self, first=0):
         return [name for name in self.callers[first:] if name.startswith("processor")]
 
-    def hold(self):
+    def hold(self, prefix=""):
+        """Holds the calls of the threads whose names have that prefix."""
         with self._lock:
-            self._holding = True
+            self._holding, self._prefix = True, prefix
 
     def await_held(self):
         """Waits until a call is held; returns the name of its thread."""
@@ -125,7 +127,7 @@ class HeldCalls:
                 continue  # The caller was killed meanwhile.
             with self._lock:
                 self.callers.append(caller)
-                if self._holding:
+                if self._holding and caller.startswith(self._prefix):
                     self._held.put((call_id, caller))
                 else:
                     self._resume(call_id)

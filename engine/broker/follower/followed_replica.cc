@@ -212,6 +212,7 @@ FollowedReplica::Next FollowedReplica::OnDivergence(
 }
 
 absl::Status FollowedReplica::Truncate() {
+  if (truncation_offset_ > position_.fetch_offset) return SkipToLeadersStart();
   const int64_t old_end = partition_->log().log_end_offset();
   const Offset committed_offset = partition_->high_watermark();
   absl::Status truncated =
@@ -254,13 +255,17 @@ FollowedReplica::Next FollowedReplica::OnListedOffset(Next asked, ErrorCode erro
   if (offset <= position_.fetch_offset) {
     return Fail(Fault::kPassing, "the leader refuses an offset that its log has", now_ms);
   }
-  if (const absl::Status status = RestartAt(offset); !status.ok())
-    return FailLocally(status, now_ms);
+  truncation_offset_ = offset;
+  return Next::kTruncate;
+}
+
+absl::Status FollowedReplica::SkipToLeadersStart() {
+  if (absl::Status restarted = RestartAt(truncation_offset_); !restarted.ok()) return restarted;
   context_.restart_count.fetch_add(1, std::memory_order_relaxed);
   LOG(INFO) << duty_->name().ToString() << ": the log ended at offset " << position_.fetch_offset
-            << " and begins anew at " << offset << ", where the log of leader "
+            << " and begins anew at " << truncation_offset_ << ", where the log of leader "
             << duty_->leader_id() << " starts";
-  return Prepare(now_ms);
+  return absl::OkStatus();
 }
 
 absl::Status FollowedReplica::RestartAt(Offset offset) {
@@ -351,7 +356,7 @@ void FollowedReplica::CheckInvariants(Next next) const {
   CHECK(partition_);
   CHECK_EQ(position_.leader_epoch, duty_->leader_epoch());
   CHECK_LE(position_.log_start_offset, position_.fetch_offset);
-  if (next == Next::kTruncate) CHECK_LT(truncation_offset_, position_.fetch_offset);
+  if (next == Next::kTruncate) CHECK_NE(truncation_offset_, position_.fetch_offset);
   // After a change of role the log has another writer, and the leader refuses the old epoch.
   if (next != Next::kFetch || !partition_->FollowsIn(duty_->leader_epoch())) return;
   const PartitionLog& log = partition_->log();

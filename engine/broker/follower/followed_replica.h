@@ -1,8 +1,8 @@
 // Applies a leader's answers to this broker's replica of one partition, in one leader epoch. Each
 // call returns the step that the partition needs next, and LeaderFetcher schedules that step.
 //
-// Threads: the fetcher's, except that the log reports durability on any thread. Calls may block on
-// the disk.
+// Threads: the fetcher's, except that the log reports durability on any thread, and that Truncate
+// may run on another thread while the fetcher waits. Calls may block on the disk.
 // Owns: a reference to the partition.  Borrows: the context and the DiskWait.
 // Invariant: with ReplicaAck::kDisk, a fetch offset beyond the durable offset lies below the
 // leader's high watermark, where it acknowledges nothing.
@@ -80,7 +80,7 @@ class FollowedReplica final : private LogListener {
                  int64_t now_ms);
   // Starts the write that makes the appends of all partitions durable.
   void StartSync() const { partition_->log().StartWalWrite(); }
-  // May run on another thread, while the fetcher waits.
+  // Drops a diverged tail, or all records if the log ends below the leader's log start.
   absl::Status Truncate();
   Next OnTruncated(const absl::Status& truncated, int64_t now_ms);
   Next OnListedOffset(Next asked, ErrorCode error, Offset offset, int64_t now_ms);
@@ -114,6 +114,7 @@ class FollowedReplica final : private LogListener {
   bool MustBeDurable(Offset fetch_offset) const;
   void TakeWatermark();
   absl::Status FollowLogStart();
+  absl::Status SkipToLeadersStart();
   absl::Status RestartAt(Offset offset);
 
   Next PauseFor(int64_t pause_ms, int64_t now_ms);
@@ -128,7 +129,7 @@ class FollowedReplica final : private LogListener {
   FetchPosition position_;
   Offset leader_high_watermark_{-1};
   Offset leader_log_start_{-1};
-  Offset truncation_offset_{-1};
+  Offset truncation_offset_{-1};  // beyond the log end: the leader's log start
   int64_t resume_at_ms_ = 0;
   int64_t failing_since_ms_ = -1;
   int64_t unsynced_since_ms_ = -1;

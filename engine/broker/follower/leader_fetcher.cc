@@ -118,7 +118,7 @@ void LeaderFetcher::Step() {
     Followed& followed = followed_.at(paused_.begin()->second);
     Schedule(followed, followed.replica.Prepare(now_ms));
   }
-  if (!diverged_.empty()) TruncateSome(now_ms);
+  if (!diverged_.empty()) TruncateSome();
   if (now_ms < next_call_at_ms_) return StepAt(next_call_at_ms_, now_ms);
   if (!out_of_range_.empty()) return AskOffsets();
   if (!session_.empty()) return Fetch();
@@ -127,7 +127,7 @@ void LeaderFetcher::Step() {
 }
 
 // A truncation takes several syncs, so the other partitions get a round after one on each thread.
-void LeaderFetcher::TruncateSome(int64_t now_ms) {
+void LeaderFetcher::TruncateSome() {
   std::vector<Followed*> chosen;
   for (const FollowedKey& key : diverged_) {
     chosen.push_back(&followed_.at(key));
@@ -137,7 +137,7 @@ void LeaderFetcher::TruncateSome(int64_t now_ms) {
   ParallelFor(chosen.size(), context_.truncation_thread_count,
               [&](size_t i) { truncated[i] = chosen[i]->replica.Truncate(); });
   for (size_t i = 0; i < chosen.size(); ++i) {
-    Schedule(*chosen[i], chosen[i]->replica.OnTruncated(truncated[i], now_ms));
+    Schedule(*chosen[i], chosen[i]->replica.OnTruncated(truncated[i], context_.clock.NowMs()));
   }
 }
 

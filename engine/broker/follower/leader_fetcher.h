@@ -64,7 +64,7 @@ class LeaderFetcher {
   void StepAt(int64_t time_ms, int64_t now_ms);
   void Schedule(Followed& followed, Next next);
   void Unschedule(const Followed& followed);
-  void TruncateSome(int64_t now_ms);
+  void TruncateSome();
   void FinishRound(int64_t now_ms);
   bool IsScheduled(const FollowedKey& key, const Followed& followed) const;
 

@@ -206,9 +206,10 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   Mutex file_mutex_;
   wal::WalFile file_ ABSL_GUARDED_BY(file_mutex_);
   wal::RetiredEntries retired_ ABSL_GUARDED_BY(file_mutex_);
-  absl::Status retired_write_ ABSL_GUARDED_BY(file_mutex_);  // OK: the file has all that counts
-  std::vector<wal::Client*> retiring_
-      ABSL_GUARDED_BY(mutex_);  // of the calls that wait for the file
+  // Each write holds all of retired_, so the latest result answers the earlier calls too.
+  absl::Status retired_write_ ABSL_GUARDED_BY(file_mutex_);
+  // The logs of the calls of Retire that wait for file_mutex_.
+  std::vector<wal::Client*> retiring_ ABSL_GUARDED_BY(mutex_);
 
   // Relaxed: changed under mutex_, and a hint without that lock.
   std::atomic<bool> is_running_{false};

@@ -73,6 +73,7 @@ void WriteAheadLog::Maintain() {
 }
 
 absl::Status WriteAheadLog::Retire(absl::Span<wal::Client* const> logs) {
+  if (logs.empty()) return absl::OkStatus();
   // A log whose sync was running makes way for the next log.
   const absl::Cleanup advance = [this] { Advance(); };
   {

@@ -92,8 +92,22 @@ def killed_leader_drops_its_unreplicated_tail(site):
         wait_until(lambda: checkpoint.exists() and "orders 0 2\n" in checkpoint.read_text(), "the high watermark")
 
 
+def follow_with_overlapping_calls(controller, cluster, held, partitions):
+    """Starts the leader, broker 2. Without further threads, the fetcher of broker 1 would stop at one held call."""
+    controller.await_applied(cluster[1])
+    cluster[1].pause()  # The leader's first answer then names all partitions.
+    cluster.start(cluster[2])
+    held.hold("fetcher")
+    first = len(held.callers)
+    cluster[1].resume()
+    wait_until(lambda: held.callers[first:].count("fetcher-0") > 1, "the fetcher to change two logs at once")
+    held.release()
+    for partition in range(partitions):
+        cluster.await_isr("orders", {1, 2}, partition)
+
+
 def truncations_overlap_and_no_start_replays_their_records(site):
-    """Each truncation begins with a read, and the one fetcher's thread could have only one read held."""
+    """Each truncation begins with a read."""
     count = 20
     with (cluster_with_held_calls(site, 1, "pread64") as (controller, cluster, reads),
           cluster[1].client() as client):
@@ -104,14 +118,7 @@ def truncations_overlap_and_no_start_replays_their_records(site):
         calls.produce_to_all(client, "orders", count, wire.batch([(None, b"unreplicated")]), acks=1)
         for partition in range(count):
             controller.change_partition("orders", partition, leader=2, isr=[2])
-        controller.await_applied(cluster[1])
-        first = len(reads.callers)
-        reads.hold()
-        cluster[2].launch()
-        wait_until(lambda: sum("fetcher" in name for name in reads.callers[first:]) > 1, "two truncations at once")
-        reads.release()
-        for partition in range(count):
-            cluster.await_isr("orders", {1, 2}, partition)
+        follow_with_overlapping_calls(controller, cluster, reads, count)
         check_equal(cluster[1].metric("gyre_follower_truncations_total"), count, "the truncations")
         cluster[2].kill()
         cluster[1].kill()
@@ -119,6 +126,24 @@ def truncations_overlap_and_no_start_replays_their_records(site):
         for partition in range(count):
             check_equal(cluster[1].stored_bytes("orders", partition), cluster[2].stored_bytes("orders", partition),
                         f"the batches of partition {partition}")
+
+
+def new_replicas_begin_at_the_leaders_start_several_at_once(site):
+    count = 20
+    with cluster_with_held_calls(site, 1, "fsync") as (controller, cluster, syncs), cluster[2].client() as client:
+        controller.create_topic("orders", [[2]] * count)
+        calls.await_end_offsets(client, "orders", count, 0)
+        for value in b"deleted", b"kept":
+            calls.produce_to_all(client, "orders", count, wire.batch([(None, value)]))
+        calls.delete_records_of_all(client, "orders", count, 1)
+        cluster[2].kill()
+        for partition in range(count):
+            controller.change_partition("orders", partition, replicas=[2, 1])
+        follow_with_overlapping_calls(controller, cluster, syncs, count)
+        check_equal(cluster[1].metric("gyre_follower_log_restarts_total"), count, "the logs that began anew")
+        check_equal(cluster[1].metric("gyre_follower_truncations_total"), 0, "the truncations")
+        starts = Path(cluster[1].directory, "log-start-offset-checkpoint").read_text().splitlines()[2:]
+        check_equal(set(starts), {f"orders {partition} 1" for partition in range(count)}, "the log starts")
 
 
 def leader_changes_wait_for_no_sync_and_their_epochs_outlast_a_kill(site):
@@ -292,6 +317,7 @@ def register(suite):
                 [tail_that_a_java_leader_lacks_is_truncated, new_replica_begins_at_the_log_start_of_a_java_leader])
     suite.add(killed_leader_drops_its_unreplicated_tail, damaged_batch_stops_only_its_partition,
               truncations_overlap_and_no_start_replays_their_records,
+              new_replicas_begin_at_the_leaders_start_several_at_once,
               leader_changes_wait_for_no_sync_and_their_epochs_outlast_a_kill,
               fetch_after_a_truncation_gets_no_dropped_batch_from_the_window,
               restarted_follower_tells_of_an_abort_above_the_high_watermark,

@@ -76,8 +76,12 @@ TEST_F(ConcurrentTruncationsTest, TruncationsOverlapAndACheckpointWaitsForThem) 
 
 TEST_F(ConcurrentTruncationsTest, NoLogIsCutWhileItsEntriesCannotBeRetired) {
   disk_.InjectFault({Fault::Operation::kSync, 1, EIO, /*permanent=*/true, ".gyre-wal-retired"});
-  const std::vector<absl::Status> results = TruncateAll();
-  for (const absl::Status& result : results) EXPECT_FALSE(result.ok());
+  std::vector<absl::Status> results;
+  // Only some rounds have calls that share a write.
+  for (int round = 0; round < 100; ++round) {
+    results = TruncateAll();
+    for (const absl::Status& result : results) ASSERT_FALSE(result.ok());
+  }
   ExpectOnlyTheTruncatedLogsShorter(results);
 }
 
