@@ -132,8 +132,9 @@ class LogDirectory final : private LogCheckpoints {
   static constexpr absl::string_view kSummariesName = ".gyre-log-summaries";
 
   absl::Status LowerAround(const TopicPartition& topic_partition, int64_t kept_offset,
-                           RemoveRecords remove_records) override;
-  absl::Status LowerOffsets(const TopicPartition& topic_partition, int64_t kept_offset)
+                           int64_t max_start_offset, RemoveRecords remove_records) override;
+  absl::Status LowerOffsets(const TopicPartition& topic_partition, int64_t kept_offset,
+                            int64_t max_start_offset)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(checkpoint_mutex_);
   // Calls that wait at the same time share one write.
   absl::Status WriteLogStart(const TopicPartition& topic_partition, int64_t start);

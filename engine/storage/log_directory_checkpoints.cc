@@ -77,12 +77,12 @@ absl::Status LogDirectory::ReplaceCleanedOffsets(OffsetMap offsets) {
 }
 
 absl::Status LogDirectory::LowerAround(const TopicPartition& topic_partition, int64_t kept_offset,
-                                       RemoveRecords remove_records) {
+                                       int64_t max_start_offset, RemoveRecords remove_records) {
   {
     MutexLock lock(checkpoint_mutex_);
     // The overlapping truncations of several fetchers would otherwise starve a checkpoint.
     while (waiting_checkpoint_count_ > 0) count_is_zero_.Wait(checkpoint_mutex_);
-    GYRE_RETURN_IF_ERROR(LowerOffsets(topic_partition, kept_offset));
+    GYRE_RETURN_IF_ERROR(LowerOffsets(topic_partition, kept_offset, max_start_offset));
     ++truncating_count_;
   }
   const absl::StatusOr<int64_t> start = remove_records();
@@ -113,24 +113,29 @@ absl::Status LogDirectory::WriteLogStart(const TopicPartition& topic_partition, 
   return ReplaceLogStarts(std::move(log_starts));
 }
 
-absl::Status LogDirectory::LowerOffsets(const TopicPartition& topic_partition,
-                                        int64_t kept_offset) {
+absl::Status LogDirectory::LowerOffsets(const TopicPartition& topic_partition, int64_t kept_offset,
+                                        int64_t max_start_offset) {
   // Most truncations lower nothing, and then copy no map of all partitions.
-  const auto is_above = [&](const OffsetMap& offsets) {
-    return OffsetOr(offsets, topic_partition, 0) > kept_offset;
+  const auto is_above = [&](const OffsetMap& offsets, int64_t limit) {
+    return OffsetOr(offsets, topic_partition, 0) > limit;
   };
-  const auto lowered = [&](OffsetMap offsets) {
-    if (is_above(offsets)) offsets[topic_partition] = kept_offset;
+  const auto lowered = [&](OffsetMap offsets, int64_t limit) {
+    if (is_above(offsets, limit)) offsets[topic_partition] = limit;
     return offsets;
   };
-  if (is_above(recovery_points_) || are_recovery_points_uncertain_) {
-    GYRE_RETURN_IF_ERROR(ReplaceRecoveryPoints(lowered(recovery_points_)));
+  if (is_above(recovery_points_, kept_offset) || are_recovery_points_uncertain_) {
+    GYRE_RETURN_IF_ERROR(ReplaceRecoveryPoints(lowered(recovery_points_, kept_offset)));
   }
-  if (is_above(high_watermarks_)) {
-    GYRE_RETURN_IF_ERROR(ReplaceHighWatermarks(lowered(high_watermarks_)));
+  if (is_above(high_watermarks_, kept_offset)) {
+    GYRE_RETURN_IF_ERROR(ReplaceHighWatermarks(lowered(high_watermarks_, kept_offset)));
   }
-  if (!is_above(cleaned_offsets_)) return absl::OkStatus();
-  return ReplaceCleanedOffsets(lowered(cleaned_offsets_));
+  if (is_above(cleaned_offsets_, kept_offset)) {
+    GYRE_RETURN_IF_ERROR(ReplaceCleanedOffsets(lowered(cleaned_offsets_, kept_offset)));
+  }
+  if (is_above(log_starts_, max_start_offset) || are_log_starts_uncertain_) {
+    GYRE_RETURN_IF_ERROR(ReplaceLogStarts(lowered(log_starts_, max_start_offset)));
+  }
+  return absl::OkStatus();
 }
 
 void LogDirectory::AwaitTruncations() {

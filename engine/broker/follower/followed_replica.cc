@@ -250,7 +250,14 @@ FollowedReplica::Next FollowedReplica::OnListedOffset(Next asked, ErrorCode erro
   }
   if (asked == Next::kAskEnd) {
     truncation_offset_ = offset;
-    return offset < position_.fetch_offset ? Next::kTruncate : Next::kAskStart;
+    const bool is_in_log = position_.log_start_offset <= offset && offset < position_.fetch_offset;
+    return is_in_log ? Next::kTruncate : Next::kAskStart;
+  }
+  // After an unclean election the leader may end below this log, which then has none of its
+  // records.
+  if (truncation_offset_ < position_.log_start_offset) {
+    truncation_offset_ = std::min(truncation_offset_, offset);
+    return Next::kTruncate;
   }
   if (offset <= position_.fetch_offset) {
     return Fail(Fault::kPassing, "the leader refuses an offset that its log has", now_ms);

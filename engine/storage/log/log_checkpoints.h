@@ -21,10 +21,11 @@ class LogCheckpoints {
   virtual ~LogCheckpoints() = default;
 
   // Lowers the partition's recovery point, high watermark and cleaned offset to at most
-  // `kept_offset`, durably. Then runs `remove_records`, during which no checkpoint raises those
-  // offsets, and then writes the partition's log start. Several partitions may be in this call.
+  // `kept_offset`, and its log start to at most `max_start_offset`, durably. Then runs
+  // `remove_records`, during which no checkpoint raises those offsets, and then writes the
+  // partition's log start. Several partitions may be in this call.
   virtual absl::Status LowerAround(const TopicPartition& topic_partition, int64_t kept_offset,
-                                   RemoveRecords remove_records) = 0;
+                                   int64_t max_start_offset, RemoveRecords remove_records) = 0;
 };
 
 }  // namespace gyre

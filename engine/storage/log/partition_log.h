@@ -473,7 +473,8 @@ class PartitionLog : public Flushable,
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status CheckChangeable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // The frame of both kinds of truncation. `change_files` leaves the segments in their new state.
-  absl::Status DropRecords(int64_t kept_offset, absl::FunctionRef<absl::Status()> change_files)
+  absl::Status DropRecords(int64_t kept_offset, int64_t max_start_offset,
+                           absl::FunctionRef<absl::Status()> change_files)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   void SetOffsets(int64_t start_offset, int64_t end_offset) ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status CutFiles(int64_t base_offset, int64_t size_bytes, int64_t end_offset)

@@ -75,7 +75,7 @@ absl::Status PartitionLog::TruncateTo(int64_t offset) {
   size_t last = segments.size() - 1;
   while (last > 0 && segments[last]->base_offset() >= offset) --last;
   GYRE_ASSIGN_OR_RETURN(const OffsetPosition end, FindCut(*segments[last], offset));
-  return DropRecords(end.offset, [&] {
+  return DropRecords(end.offset, log_start_offset(), [&] {
     write_mutex_.AssertHeld();
     return CutFiles(segments[last]->base_offset(), end.position, end.offset);
   });
@@ -87,13 +87,15 @@ absl::Status PartitionLog::ClearAndStartAt(int64_t offset) {
   MutexLock files_lock(files_mutex_);
   MutexLock write_lock(write_mutex_);
   GYRE_RETURN_IF_ERROR(CheckChangeable());
-  return DropRecords(0, [&] {
+  // A crash must not leave an empty log above `offset`, whose follower would skip the records
+  // between.
+  return DropRecords(0, offset, [&] {
     write_mutex_.AssertHeld();
     return ClearFiles(offset);
   });
 }
 
-absl::Status PartitionLog::DropRecords(int64_t kept_offset,
+absl::Status PartitionLog::DropRecords(int64_t kept_offset, int64_t max_start_offset,
                                        absl::FunctionRef<absl::Status()> change_files) {
   const Ballast::Permit permit = AllowBallast(Ballast::Share::kHalf);
   // No start may replay the dropped records, and the kept records must then do without the WAL.
@@ -114,9 +116,10 @@ absl::Status PartitionLog::DropRecords(int64_t kept_offset,
     GYRE_RETURN_IF_ERROR(changed);
     return log_start_offset();
   };
-  const absl::Status dropped = checkpoints_ == nullptr
-                                   ? drop().status()
-                                   : checkpoints_->LowerAround(topic_partition_, kept_offset, drop);
+  const absl::Status dropped =
+      checkpoints_ == nullptr
+          ? drop().status()
+          : checkpoints_->LowerAround(topic_partition_, kept_offset, max_start_offset, drop);
   if (!dropped.ok() && has_begun) GoOffline(dropped);
   return dropped;
 }
@@ -186,7 +189,7 @@ absl::Status PartitionLog::CutFiles(int64_t base_offset, int64_t size_bytes, int
 
 absl::Status PartitionLog::ClearFiles(int64_t offset) {
   const std::string path = this->path();
-  // A crash leaves the first records of the old log, or an empty log at the old start.
+  // A crash leaves the first records of the old log, or an empty log at the checkpointed start.
   for (std::vector<LogSegmentRef> left = Segments(); !left.empty(); left.pop_back()) {
     GYRE_RETURN_IF_ERROR(LogSegment::RemoveFiles(file_system(), path, left.back()->base_offset()));
   }

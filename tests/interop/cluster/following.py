@@ -92,6 +92,24 @@ def killed_leader_drops_its_unreplicated_tail(site):
         wait_until(lambda: checkpoint.exists() and "orders 0 2\n" in checkpoint.read_text(), "the high watermark")
 
 
+def empty_log_beyond_an_unclean_leaders_end_copies_that_leaders_records(site):
+    with scripted_cluster(site, "gyred gyred", settings=NEVER_LAGS) as (controller, cluster):
+        controller.create_topic("orders", [[1, 2]])
+        cluster[2].kill()
+        controller.fence(2)
+        controller.change_partition("orders", isr=[1])
+        controller.await_applied(cluster[1])
+        cluster.produce("orders", [b"deleted"] * 5)
+        delete_records(cluster, "orders", 5)
+        cluster[1].kill()
+        controller.change_partition("orders", leader=2, isr=[2])
+        cluster.start(cluster[2])
+        cluster.produce("orders", [b"later"])
+        cluster.start(cluster[1])
+        cluster.await_isr("orders", {1, 2})
+        check_equal(cluster[1].stored_bytes("orders"), cluster[2].stored_bytes("orders"), "the follower's batches")
+
+
 def follow_with_overlapping_calls(controller, cluster, held, partitions):
     """Starts the leader, broker 2. Without further threads, the fetcher of broker 1 would stop at one held call."""
     controller.await_applied(cluster[1])
@@ -318,6 +336,7 @@ def register(suite):
     suite.add(killed_leader_drops_its_unreplicated_tail, damaged_batch_stops_only_its_partition,
               truncations_overlap_and_no_start_replays_their_records,
               new_replicas_begin_at_the_leaders_start_several_at_once,
+              empty_log_beyond_an_unclean_leaders_end_copies_that_leaders_records,
               leader_changes_wait_for_no_sync_and_their_epochs_outlast_a_kill,
               fetch_after_a_truncation_gets_no_dropped_batch_from_the_window,
               restarted_follower_tells_of_an_abort_above_the_high_watermark,

@@ -297,6 +297,7 @@ TEST_F(LogManagerTest, ManyLogsAreSetAsideWithFewSyncsOfTheDirectory) {
   Start();
   std::vector<LogRef> logs(30);
   for (int32_t i = 0; i < 30; ++i) Add(logs[i] = Create({"topic", i}));
+  for (const LogRef& log : logs) log->MaybeSaveEpochs();  // Each syncs the log's own directory.
   const uint64_t sync_count = disk_.sync_directory_count();
   ASSERT_TRUE(manager_->SetLogsAside(logs).ok());
   EXPECT_LE(disk_.sync_directory_count() - sync_count, 4u);
