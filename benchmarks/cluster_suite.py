@@ -287,8 +287,8 @@ def fail_over_diverged(suite: Suite, brokers: Trio, partitions: int) -> Result:
         diverged = sum(cluster[3].stored_bytes(topic, n) != cluster[2].stored_bytes(topic, n)
                        for n in range(partitions))
         # On crowded cores the pause may have cost broker 2 its session, and then broker 3 leads.
-        [successor] = poll(lambda: [each for each in cluster.brokers[1:] if end_offsets(each, topic, 1)[0] >= 0],
-                           "an election")
+        successor = poll(lambda: [each for each in cluster.brokers[1:] if end_offsets(each, topic, 1)[0] >= 0],
+                         "an election")[0]
         elected = time.monotonic()
         if successor.id != 2:
             diverged = 0

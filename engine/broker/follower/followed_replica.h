@@ -80,7 +80,7 @@ class FollowedReplica final : private LogListener {
                  int64_t now_ms);
   // Starts the write that makes the appends of all partitions durable.
   void StartSync() const { partition_->log().StartWalWrite(); }
-  // Drops a diverged tail, or all records if the log ends below the leader's log start.
+  // Drops a diverged tail, or all records if the log lies outside the leader's.
   absl::Status Truncate();
   Next OnTruncated(const absl::Status& truncated, int64_t now_ms);
   Next OnListedOffset(Next asked, ErrorCode error, Offset offset, int64_t now_ms);
@@ -129,7 +129,8 @@ class FollowedReplica final : private LogListener {
   FetchPosition position_;
   Offset leader_high_watermark_{-1};
   Offset leader_log_start_{-1};
-  Offset truncation_offset_{-1};  // beyond the log end: the leader's log start
+  // The log's end after Truncate. During kAskStart, the leader's log end.
+  Offset truncation_offset_{-1};
   int64_t resume_at_ms_ = 0;
   int64_t failing_since_ms_ = -1;
   int64_t unsynced_since_ms_ = -1;

@@ -87,8 +87,9 @@ absl::Status PartitionLog::ClearAndStartAt(int64_t offset) {
   MutexLock files_lock(files_mutex_);
   MutexLock write_lock(write_mutex_);
   GYRE_RETURN_IF_ERROR(CheckChangeable());
-  // A crash must not leave an empty log above `offset`, whose follower would skip the records
-  // between.
+  // A lower start is checkpointed first, or a crash could leave an empty log whose follower skips
+  // the records between. A crash may then uncover old batches, which need their epochs to diverge.
+  if (offset < log_start_offset()) GYRE_RETURN_IF_ERROR(RemoveEpochFile());
   return DropRecords(0, offset, [&] {
     write_mutex_.AssertHeld();
     return ClearFiles(offset);

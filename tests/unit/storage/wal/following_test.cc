@@ -125,18 +125,21 @@ TEST_F(FollowingTest, ClearingSurvivesACrashAtEveryPoint) {
   CrashAtEveryPoint(SmallHistory(), 0, [&] { return Log(0).ClearAndStartAt(100); });
 }
 
-TEST_F(FollowingTest, NoCrashDuringAClearingLeavesAnEmptyLogAboveTheNewStart) {
+TEST_F(FollowingTest, ACrashWhileTheStartFallsLeavesTheNewStartOrBatchesWithTheirEpochs) {
   Start();
   bool has_finished = false;
   for (uint64_t nth = 1; !has_finished && !HasFailure(); ++nth) {
     Create(0, {7, nth});
     Copy(AsStored(0, 0, MakeBatch("a", 20)));
-    ASSERT_EQ(Log(0).RaiseStartTo(18), absl::OkStatus());
+    ASSERT_EQ(Log(0).RaiseStartTo(20), absl::OkStatus());
     ASSERT_EQ(manager_->WriteCheckpoints(), absl::OkStatus());
     disk_.PowerOffAt(nth);
     has_finished = Log(0).ClearAndStartAt(14).ok() && !disk_.powered_off();
     Restart();
     EXPECT_EQ(Log(0).log_end_offset(), Stored().empty() ? 14 : 20) << nth;
+    if (Log(0).log_start_offset() < Log(0).log_end_offset()) {
+      EXPECT_EQ(Log(0).LeaderEpochAt(19), 0) << nth;
+    }
     ASSERT_EQ(manager_->Delete({"t", 0}), absl::OkStatus());
   }
 }
