@@ -19,6 +19,8 @@ namespace gyre::testing {
 
 class ClearStream final : public Stream {
  public:
+  explicit ClearStream(bool offloads) : offloads_(offloads) {}
+
   State state() const override { return state_; }
   const char* failure() const override { return ""; }
   int64_t held_bytes() const override { return 0; }
@@ -43,11 +45,12 @@ class ClearStream final : public Stream {
   bool has_output() const override { return owes_goodbye_; }
   Buffer Encode(absl::string_view plain) override {
     EXPECT_FALSE(offloaded_);
+    EXPECT_TRUE(!has_ended_ || plain.empty()) << "an answer follows the goodbye";
     return Buffer::CopyOf(std::exchange(owes_goodbye_, false) ? "?" : plain);
   }
-  void End() override { owes_goodbye_ = true; }
+  void End() override { owes_goodbye_ = has_ended_ = true; }
 
-  bool may_offload() const override { return !offloaded_; }
+  bool may_offload() const override { return offloads_ && !offloaded_; }
   bool TryOffload(uring::Ring&, int) override {
     offloaded_ = true;
     return true;
@@ -59,16 +62,20 @@ class ClearStream final : public Stream {
   }
 
  private:
+  const bool offloads_;
   State state_ = State::kHandshaking;
   std::string early_wire_;
+  bool has_ended_ = false;
   bool owes_goodbye_ = false;
   bool offloaded_ = false;
 };
 
-inline StreamFactory* ClearStreams() {
+// An offloaded stream needs a real socket.
+template <bool kOffloads = true>
+StreamFactory* ClearStreams() {
   struct Factory final : StreamFactory {
     std::unique_ptr<Stream> NewStream(SlabPool*) override {
-      return std::make_unique<ClearStream>();
+      return std::make_unique<ClearStream>(kOffloads);
     }
   };
   static Factory factory;

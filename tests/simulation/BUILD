@@ -180,6 +180,7 @@ gyre_cc_test(
         ":sim_server",
         "//engine/base:endian",
         "//engine/fs:fault_injecting_file_system",
+        "//tests/integration:clear_stream",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

@@ -19,6 +19,7 @@
 #include "engine/fs/fault_injecting_file_system.h"
 #include "glog/logging.h"
 #include "gtest/gtest.h"
+#include "tests/integration/clear_stream.h"
 #include "tests/simulation/sim_file.h"
 #include "tests/simulation/sim_pipeline.h"
 #include "tests/simulation/sim_run.h"
@@ -30,6 +31,7 @@ namespace {
 
 constexpr uint16_t kPort = 9092;
 constexpr int32_t kFileBytes = 30'000;
+constexpr int kPipeliningClientCount = 4;
 constexpr int kRequestsPerClient = 25;
 
 // The fixed front of a request; an answer is the whole frame and then the file's bytes.
@@ -166,6 +168,7 @@ class Client {
   bool done() const { return !pipeline_.connected() && requests_left_ == 0; }
   int answered() const { return answered_; }
   int ended() const { return ended_; }
+  void ExpectGoodbye() { goodbye_ = "?"; }
   // The server ends now: by a drain, in good order, or at once.
   void OnServerEnds(bool orderly) {
     requests_left_ = !pipeline_.connected() ? 0 : requests_left_;
@@ -250,7 +253,10 @@ class Client {
 
   bool Write() {
     if (half_closed_) return false;
-    while (requests_left_ > 0 && pipeline_.unsent_bytes() < 2'000) AddRequest();
+    while (requests_left_ > 0 &&
+           (pipelines_ ? pipeline_.unsent_bytes() < 2'000 : pipeline_.done())) {
+      AddRequest();
+    }
     const Event sent = pipeline_.Write();
     if (sent == Event::kReset && server_ends_) requests_left_ = 0;
     return sent != Event::kIdle;
@@ -266,7 +272,10 @@ class Client {
       EXPECT_EQ(pipeline_.answers().answered() - answered_before_,
                 handler_.Answered({id_, connection_}))
           << "an answer was lost";
-      if (half_closed_ && !last_sent_ && !server_ends_) EXPECT_TRUE(pipeline_.answers().done());
+      if (half_closed_ && !last_sent_ && !server_ends_) {
+        EXPECT_EQ(pipeline_.answers().due(), 0u);
+        EXPECT_EQ(pipeline_.answers().rest(), goodbye_);
+      }
     }
     Leave();
     return true;
@@ -277,6 +286,9 @@ class Client {
   bool orderly_;
   SimPipeline pipeline_;
   Handler& handler_;
+  std::string goodbye_;
+  // Otherwise the connection is often idle, and a request may cross the connection's end.
+  const bool pipelines_ = id_ < kPipeliningClientCount;
   bool slow_ = false;
   int requests_left_ = kRequestsPerClient;
   int32_t connection_ = 0;
@@ -294,6 +306,7 @@ class Client {
 struct World {
   bool faults = false;
   bool short_memory = false;
+  bool streams = false;
 };
 
 void RunSeed(uint64_t seed, const World& world, Outcome& total) {
@@ -306,6 +319,10 @@ void RunSeed(uint64_t seed, const World& world, Outcome& total) {
 
   SimServerOptions options = SimServerOptions::Tight(random.Next());
   options.port = kPort;
+  if (world.streams) {
+    options.streams = testing::ClearStreams</*kOffloads=*/false>();
+    options.login.timeout_ms = INT32_MAX;
+  }
   ConnectionOptions& connection = options.processor.connection;
   connection.max_in_flight_requests_per_connection = static_cast<int32_t>(random.Between(1, 6));
   connection.max_in_flight_bytes_per_connection = random.Between(100, 20'000);
@@ -341,8 +358,9 @@ void RunSeed(uint64_t seed, const World& world, Outcome& total) {
   run.scheduler.Add("resizer", [&] { return server.ResizeStep(); });
   if (world.faults) run.AddResets(500);
   std::vector<std::unique_ptr<Client>> clients;
-  for (int32_t i = 0; i < 4; ++i) {
+  for (int32_t i = 0; i < (world.streams ? 2 : 1) * kPipeliningClientCount; ++i) {
     clients.push_back(std::make_unique<Client>(i, random.Next(), orderly, run.network, handler));
+    if (world.streams) clients.back()->ExpectGoodbye();
     run.AddClient(clients.back().get());
   }
   const auto states = [&] {
@@ -375,6 +393,14 @@ void RunSeed(uint64_t seed, const World& world, Outcome& total) {
 
 TEST(MixedSimulationTest, WhateverWasAnsweredArrivesThoughEverythingChanges) {
   RunSeeds(RunSeed, 0, 200, {});
+}
+
+TEST(MixedSimulationTest, WhateverWasAnsweredArrivesBeforeTheStreamsGoodbye) {
+  RunSeeds(RunSeed, 4'000, 200, {.streams = true});
+}
+
+TEST(MixedSimulationTest, StreamsLeakNothingThroughResetsWithTooLittleMemory) {
+  RunSeeds(RunSeed, 5'000, 100, {.faults = true, .short_memory = true, .streams = true});
 }
 
 TEST(MixedSimulationTest, ThroughResetsNothingHangsAndNothingLeaks) {

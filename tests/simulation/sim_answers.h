@@ -51,6 +51,8 @@ class ExpectedAnswers {
   size_t due() const { return expected_.size(); }
   // Nothing is due and nothing was begun.
   bool done() const { return expected_.empty() && incoming_.empty(); }
+  // The bytes after the last whole answer.
+  const std::string& rest() const { return incoming_; }
   int answered() const { return answered_; }
   std::string State() const {
     return absl::StrCat(expected_.size(), " answers due, ", incoming_.size(),

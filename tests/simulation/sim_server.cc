@@ -78,6 +78,7 @@ SimServer::SimServer(uint64_t seed, const SimServerOptions& options, const Clock
   listener_.advertised_port = options.port;
   listener_.frame_decoder = &frame_decoder_;
   listener_.login = options.login;
+  listener_.streams = options.streams;
 }
 
 SimServer::~SimServer() {

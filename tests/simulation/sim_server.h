@@ -46,6 +46,7 @@ struct SimServerOptions {
   ProcessorOptions processor;
   SimRing::Options ring;
   LoginOptions login;
+  StreamFactory* streams = nullptr;
   ActorOptions actors;  // the server's host, and the check after each step of its threads
 
   // Bounds that a few small requests reach, drawn from the seed.

@@ -142,6 +142,8 @@ void Connection::OnHandshakeStepEnded() {
 void Connection::OnStreamEnded() {
   DCHECK(stream_ == Stream::kOpen);
   stream_ = Stream::kEnded;
+  // A request may arrive while the goodbye is being sent, and no answer can follow the goodbye.
+  Reach(closing_, Closing::kFlushing);
 }
 
 void Connection::OnPushesEnding() {
@@ -171,6 +173,7 @@ void Connection::CheckInvariants() const {
   CHECK(!throttled() || (pipelining_ == Pipelining::kSuspended && !draining()));
 
   CHECK(stream_ != Stream::kNone || !stream_output_);
+  CHECK(stream_ != Stream::kEnded || closing());
   CHECK(!in_handshake_step() || operations_ > 0);
   CHECK(!detached() || (in_flight_ == 0 && !run_active_ && zero_copy_pending_ == 0));
   CHECK(!lingering() || (in_flight_ == 0 && !run_active_));

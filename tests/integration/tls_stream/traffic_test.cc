@@ -3,6 +3,7 @@
 #include <openssl/ssl.h>
 #include <sys/socket.h>
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
 #include "engine/base/random.h"
 #include "engine/tls/stream/kernel_tls.h"
 #include "gtest/gtest.h"
@@ -307,6 +309,35 @@ TEST_P(TlsTrafficTest, DrainWaitsForTheRestOfARecord) {
   busy.socket.Send(wire.substr(10));
   EXPECT_EQ(busy.ReadFrame(), "last");
   EXPECT_EQ(busy.ReadFrame(), "close_notify");
+}
+
+TEST_P(TlsTrafficTest, DrainStartsNoRequestThatCrossesTheGoodbye) {
+  absl::Notification held;
+  absl::Notification released;
+  std::atomic<int> started_count{0};
+  const auto handle = [&](RequestPtr request) {
+    if (request->frame() == "late") ++started_count;
+    if (request->frame() == "hold") {
+      held.Notify();
+      released.WaitForNotification();
+    }
+    Echo(std::move(request));
+  };
+  Start(handle, [](SocketServerOptions& options) {
+    options.num_network_threads = 1;
+    options.processor.connection.dispatch = Dispatch::kInline;
+  });
+  TlsClient holder = Connect();
+  TlsClient late = Connect();
+  ASSERT_EQ(late.Ask("first"), holder.Ask("first"));
+  // The held turn ends the stream, and only the next turn finds the request.
+  holder.SendFrame("hold");
+  held.WaitForNotification();
+  late.SendFrame("late");
+  server_->server().BeginDrain();
+  released.Notify();
+  EXPECT_TRUE(server_->AwaitConnections(0));
+  EXPECT_EQ(late.ReadFrame(), started_count == 0 ? "close_notify" : "late");
 }
 
 TEST_P(TlsTrafficTest, HandlerLearnsOfAConnectionAfterItsHandshake) {

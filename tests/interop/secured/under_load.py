@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import kafka_wire as wire
 from calls import create_topic, end_offsets, succeeded, wait_until
-from harness import check, check_equal
+from harness import check, check_equal, say
 from messages import Client
 from takeover import takeover_socket, wait_for_file
 
@@ -37,15 +37,19 @@ class Pipeliner:
     def __init__(self, partition, mechanism, secret):
         self.partition, self.mechanism, self.secret = partition, mechanism, secret
         self.acknowledged = self.connection_count = 0
+        self.last_end = "no connection has ended"
 
     def run(self, gyred, stopped, reconnects):
         while reconnects.is_set():
             self.connection_count += 1
-            with contextlib.suppress(*CLOSED), gyred.tls_client(LISTENER) as client:
-                succeeded(log_in(client, self.mechanism, self.secret))
-                check_equal(client.produce("other", 0, BATCHES[0])[0], 29, "the error of a topic without an ACL")
-                while not stopped.is_set():
-                    self.burst(client)
+            try:
+                with gyred.tls_client(LISTENER) as client:
+                    succeeded(log_in(client, self.mechanism, self.secret))
+                    check_equal(client.produce("other", 0, BATCHES[0])[0], 29, "the error of a topic without an ACL")
+                    while not stopped.is_set():
+                        self.burst(client)
+            except CLOSED as error:
+                self.last_end = f"connection {self.connection_count} ended at offset {self.acknowledged}: {error!r}"
 
     def burst(self, client):
         """Sends more Produce requests than the broker takes in flight, and a Fetch of their records, at once."""
@@ -58,7 +62,8 @@ class Pipeliner:
         with contextlib.suppress(*CLOSED):  # The answers to the first requests may still be there.
             client.send_raw(b"".join(frames))
         for offset in range(first, end):
-            check_equal(client.produce_result(client.receive()[1], 7), (0, offset), "error and offset of Produce")
+            check_equal(client.produce_result(client.receive()[1], 7), (0, offset),
+                        f"error and offset of Produce in the burst from {first} ({self.last_end})")
             self.acknowledged += 1
         fetched = succeeded(client.decode("Fetch", 11, client.receive()[1])["responses"][0]["partitions"][0])
         check_batches(fetched["records"], first, end)
@@ -72,17 +77,21 @@ class Load(ThreadPoolExecutor):
         with Client(gyred.port) as admin:
             create_topic(admin, TOPIC, len(MECHANISMS))
             grant_own_topics(admin)
+        self.read_log = gyred.stderr
         self.stopped, self.reconnects = threading.Event(), threading.Event()
         self.reconnects.set()
         self.clients = [Pipeliner(index, name, deployment.secret(name)) for index, name in enumerate(MECHANISMS)]
         self.runs = [self.submit(client.run, gyred, self.stopped, self.reconnects) for client in self.clients]
 
-    def __exit__(self, *_):
+    def __exit__(self, _, error, __):
         self.reconnects.clear()
         self.stopped.set()
         self.shutdown()
-        for run in self.runs:
-            run.result()
+        if error or any(run.exception() for run in self.runs):
+            say("the brokers' log ends with:\n" + self.read_log()[-6000:])
+        if not error:  # A broker's crash fails the clients too, and their errors would hide the crash.
+            for run in self.runs:
+                run.result()
 
     def await_progress(self):
         goals = {client: client.acknowledged + 2 * len(BATCHES) for client in self.clients}

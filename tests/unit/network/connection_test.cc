@@ -216,6 +216,18 @@ TEST_F(ConnectionTest, DrainClosesAnIdleConnectionAtOnce) {
   Close();
 }
 
+TEST_F(ConnectionTest, NoRequestStartsWhileTheStreamsGoodbyeIsBeingSent) {
+  connection_.OnStreamOpened();
+  Arm();
+  connection_.BeginDrain();
+  ASSERT_EQ(connection_.Decide(), Step::kEndStream);
+  connection_.OnStreamEnded();
+  connection_.SetStreamOutput(true);
+  Send();
+  Bytes(100);
+  EXPECT_EQ(connection_.Decide(), Step::kCancelReceive);
+}
+
 TEST_F(ConnectionTest, DrainLetsAFrameThatWasBegunComeIn) {
   Arm();
   Bytes(10);
