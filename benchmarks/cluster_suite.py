@@ -186,17 +186,12 @@ def produce_once_leading(leader: Any, topic: str, partitions: int, acks: int = -
         produce_to_all(client, topic, partitions, wire.batch([(None, b"x")]), acks)
 
 
-def reassign_all(cluster: Any, topic: str, partitions: int, replicas: list[int]) -> None:
-    wanted = [{"partition_index": index, "replicas": replicas} for index in range(partitions)]
-    succeeded(cluster.ask_controller("AlterPartitionReassignments", 0, topics=[{"name": topic, "partitions": wanted}]))
-
-
 def add_replicas(brokers: Trio, partitions: int) -> Result:
     cluster, batch = brokers.cluster, wire.batch([(None, b"x")])
     with brokers.topic() as other, brokers.topic_on([[1, 2]] * partitions) as topic, cluster[1].client() as client:
         for _ in range(2):
             produce_once_leading(cluster[1], topic, partitions)
-        delete_records_of_all(client, topic, partitions, 1)  # As retention would.
+        delete_records_of_all(client, topic, range(partitions), 1)  # As retention would.
         brokers.await_quiet()
         waits = []
 
@@ -210,7 +205,7 @@ def add_replicas(brokers: Trio, partitions: int) -> Result:
             return not missing
 
         began, missing = time.monotonic(), list(range(partitions))
-        reassign_all(cluster, topic, partitions, IDS)
+        cluster.reassign_all(topic, IDS, range(partitions))
         poll(produce_until_copied, "the new replicas")
         return {"operations": partitions, "bytes": 0, "seconds": time.monotonic() - began, "wait_ms": max(waits) * 1e3}
 
@@ -227,7 +222,7 @@ def move_leaders(brokers: Trio, partitions: int) -> Result:
     cluster = brokers.cluster
     with brokers.topic_on([IDS] * partitions) as topic:
         produce_once_leading(cluster[1], topic, partitions)
-        reassign_all(cluster, topic, partitions, [2, 3, 1])
+        cluster.reassign_all(topic, [2, 3, 1], range(partitions))
         brokers.await_quiet()
         began = time.monotonic()
         succeeded(cluster.ask_controller("ElectLeaders", 2,

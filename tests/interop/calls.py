@@ -77,15 +77,13 @@ def stored_values(port, topic):
 
 def delete_records(client, topic, offset=-1, partition=0):
     """Deletes the records below `offset`, by default all. Returns the log's new start."""
-    topics = [dict(name=topic, partitions=[dict(partition_index=partition, offset=offset)])]
-    answer = client.call("DeleteRecords", 2, timeout_ms=60_000, topics=topics)
-    return succeeded(answer["topics"][0]["partitions"][0])["low_watermark"]
+    return delete_records_of_all(client, topic, [partition], offset)[0]
 
 
-def delete_records_of_all(client, topic, partitions, offset):
-    wanted = dict(name=topic, partitions=[dict(partition_index=index, offset=offset) for index in range(partitions)])
-    for each in client.call("DeleteRecords", 2, timeout_ms=60000, topics=[wanted])["topics"][0]["partitions"]:
-        succeeded(each)
+def delete_records_of_all(client, topic, indexes, offset):
+    wanted = dict(name=topic, partitions=[dict(partition_index=index, offset=offset) for index in indexes])
+    answer = client.call("DeleteRecords", 2, timeout_ms=60_000, topics=[wanted])
+    return [succeeded(each)["low_watermark"] for each in answer["topics"][0]["partitions"]]
 
 
 def await_coordinator(client):

@@ -92,12 +92,10 @@ FollowedReplica::Next FollowedReplica::Prepare(int64_t now_ms) {
     // An operator may lift the throttle meanwhile.
     return PauseFor(std::min(context_.throttle.WaitMs(), max_pause_ms), now_ms);
   }
-  const int64_t start_offset = log.log_start_offset();
   position_ = {.leader_epoch = duty_->leader_epoch(),
-               .last_fetched_epoch =
-                   end_offset > start_offset ? log.LeaderEpochAt(end_offset - 1) : kNoLeaderEpoch,
+               .last_fetched_epoch = log.LeaderEpochAt(end_offset - 1),
                .fetch_offset = Offset(end_offset),
-               .log_start_offset = Offset(start_offset)};
+               .log_start_offset = Offset(log.log_start_offset())};
   return Next::kFetch;
 }
 
@@ -199,9 +197,13 @@ FollowedReplica::Next FollowedReplica::OnDivergence(
   truncation_offset_ =
       Offset(TruncationOffset({diverging.epoch, diverging.end_offset},
                               partition_->log().EndOffsetForEpoch(diverging.epoch)));
+  // The leader lacks the epoch of the last record, which an empty log has already deleted.
+  if (diverging.epoch < position_.last_fetched_epoch) {
+    truncation_offset_ = std::min(truncation_offset_, Offset(position_.fetch_offset.value() - 1));
+  }
   if (diverging.epoch >= 0 && diverging.epoch <= position_.last_fetched_epoch &&
       diverging.end_offset >= 0 && truncation_offset_ < position_.fetch_offset) {
-    return Next::kTruncate;
+    return truncation_offset_ < position_.log_start_offset ? Next::kAskStart : Next::kTruncate;
   }
   return Fail(
       Fault::kBadAnswer,
@@ -212,7 +214,6 @@ FollowedReplica::Next FollowedReplica::OnDivergence(
 }
 
 absl::Status FollowedReplica::Truncate() {
-  if (truncation_offset_ > position_.fetch_offset) return SkipToLeadersStart();
   const int64_t old_end = partition_->log().log_end_offset();
   const Offset committed_offset = partition_->high_watermark();
   absl::Status truncated =
@@ -253,8 +254,8 @@ FollowedReplica::Next FollowedReplica::OnListedOffset(Next asked, ErrorCode erro
     const bool is_in_log = position_.log_start_offset <= offset && offset < position_.fetch_offset;
     return is_in_log ? Next::kTruncate : Next::kAskStart;
   }
-  // After an unclean election the leader may end below this log, which then has none of its
-  // records.
+  // After an unclean election the logs may differ below this log's start. This log cannot tell from
+  // where on, and so copies all that the leader has.
   if (truncation_offset_ < position_.log_start_offset) {
     truncation_offset_ = std::min(truncation_offset_, offset);
     return Next::kTruncate;
@@ -262,15 +263,15 @@ FollowedReplica::Next FollowedReplica::OnListedOffset(Next asked, ErrorCode erro
   if (offset <= position_.fetch_offset) {
     return Fail(Fault::kPassing, "the leader refuses an offset that its log has", now_ms);
   }
-  truncation_offset_ = offset;
-  return Next::kTruncate;
+  leader_log_start_ = offset;
+  return Next::kSkip;
 }
 
 absl::Status FollowedReplica::SkipToLeadersStart() {
-  if (absl::Status restarted = RestartAt(truncation_offset_); !restarted.ok()) return restarted;
+  if (absl::Status restarted = RestartAt(leader_log_start_); !restarted.ok()) return restarted;
   context_.restart_count.fetch_add(1, std::memory_order_relaxed);
   LOG(INFO) << duty_->name().ToString() << ": the log ended at offset " << position_.fetch_offset
-            << " and begins anew at " << truncation_offset_ << ", where the log of leader "
+            << " and begins anew at " << leader_log_start_ << ", where the log of leader "
             << duty_->leader_id() << " starts";
   return absl::OkStatus();
 }
@@ -363,7 +364,8 @@ void FollowedReplica::CheckInvariants(Next next) const {
   CHECK(partition_);
   CHECK_EQ(position_.leader_epoch, duty_->leader_epoch());
   CHECK_LE(position_.log_start_offset, position_.fetch_offset);
-  if (next == Next::kTruncate) CHECK_NE(truncation_offset_, position_.fetch_offset);
+  if (next == Next::kTruncate) CHECK_LT(truncation_offset_, position_.fetch_offset);
+  if (next == Next::kSkip) CHECK_GT(leader_log_start_, position_.fetch_offset);
   // After a change of role the log has another writer, and the leader refuses the old epoch.
   if (next != Next::kFetch || !partition_->FollowsIn(duty_->leader_epoch())) return;
   const PartitionLog& log = partition_->log();

@@ -2,7 +2,8 @@
 // call returns the step that the partition needs next, and LeaderFetcher schedules that step.
 //
 // Threads: the fetcher's, except that the log reports durability on any thread, and that Truncate
-// may run on another thread while the fetcher waits. Calls may block on the disk.
+// and SkipToLeadersStart may run on another thread while the fetcher waits. Calls may block on the
+// disk.
 // Owns: a reference to the partition.  Borrows: the context and the DiskWait.
 // Invariant: with ReplicaAck::kDisk, a fetch offset beyond the durable offset lies below the
 // leader's high watermark, where it acknowledges nothing.
@@ -57,6 +58,7 @@ class FollowedReplica final : private LogListener {
     kSync,      // StartSync, and Prepare once the DiskWait is over
     kPause,     // Prepare at resume_at_ms()
     kTruncate,  // Truncate, and OnTruncated with the result
+    kSkip,      // SkipToLeadersStart, and OnTruncated with the result
     kAskEnd,    // OnListedOffset with the leader's log end
     kAskStart,  // OnListedOffset with the leader's log start
   };
@@ -80,8 +82,10 @@ class FollowedReplica final : private LogListener {
                  int64_t now_ms);
   // Starts the write that makes the appends of all partitions durable.
   void StartSync() const { partition_->log().StartWalWrite(); }
-  // Drops a diverged tail, or all records if the log lies outside the leader's.
+  // Drops a diverged tail, or all records if the logs differ below the log start.
   absl::Status Truncate();
+  // Drops all records of a log that ends below the leader's log start.
+  absl::Status SkipToLeadersStart();
   Next OnTruncated(const absl::Status& truncated, int64_t now_ms);
   Next OnListedOffset(Next asked, ErrorCode error, Offset offset, int64_t now_ms);
   // Whether the throttle would hold the replica back while the rate is exceeded.
@@ -114,7 +118,6 @@ class FollowedReplica final : private LogListener {
   bool MustBeDurable(Offset fetch_offset) const;
   void TakeWatermark();
   absl::Status FollowLogStart();
-  absl::Status SkipToLeadersStart();
   absl::Status RestartAt(Offset offset);
 
   Next PauseFor(int64_t pause_ms, int64_t now_ms);
@@ -129,7 +132,7 @@ class FollowedReplica final : private LogListener {
   FetchPosition position_;
   Offset leader_high_watermark_{-1};
   Offset leader_log_start_{-1};
-  // The log's end after Truncate. During kAskStart, the leader's log end.
+  // No record from this offset on may stay.
   Offset truncation_offset_{-1};
   int64_t resume_at_ms_ = 0;
   int64_t failing_since_ms_ = -1;

@@ -71,7 +71,7 @@ void LeaderFetcher::Reassign(absl::Span<const FollowedKey> dropped,
 void LeaderFetcher::Unschedule(const Followed& followed) {
   const FollowedKey& key = followed.replica.duty().key();
   if (followed.next == Next::kPause) paused_.erase({followed.paused_until_ms, key});
-  if (followed.next == Next::kTruncate) diverged_.erase(key);
+  if (followed.next == Next::kTruncate || followed.next == Next::kSkip) diverged_.erase(key);
   if (followed.next == Next::kAskEnd || followed.next == Next::kAskStart) out_of_range_.erase(key);
 }
 
@@ -89,6 +89,7 @@ void LeaderFetcher::Schedule(Followed& followed, Next next) {
       paused_.emplace(followed.paused_until_ms, key);
       break;
     case Next::kTruncate:
+    case Next::kSkip:
       diverged_.insert(key);
       break;
     case Next::kAskEnd:
@@ -134,8 +135,11 @@ void LeaderFetcher::TruncateSome() {
     if (std::ssize(chosen) >= context_.truncation_thread_count) break;
   }
   std::vector<absl::Status> truncated(chosen.size());
-  ParallelFor(chosen.size(), context_.truncation_thread_count,
-              [&](size_t i) { truncated[i] = chosen[i]->replica.Truncate(); });
+  ParallelFor(chosen.size(), context_.truncation_thread_count, [&](size_t i) {
+    FollowedReplica& replica = chosen[i]->replica;
+    truncated[i] =
+        chosen[i]->next == Next::kSkip ? replica.SkipToLeadersStart() : replica.Truncate();
+  });
   for (size_t i = 0; i < chosen.size(); ++i) {
     Schedule(*chosen[i], chosen[i]->replica.OnTruncated(truncated[i], context_.clock.NowMs()));
   }
@@ -169,6 +173,7 @@ bool LeaderFetcher::IsScheduled(const FollowedKey& key, const Followed& followed
     case Next::kPause:
       return paused_.contains({followed.paused_until_ms, key});
     case Next::kTruncate:
+    case Next::kSkip:
       return diverged_.contains(key);
     case Next::kAskEnd:
     case Next::kAskStart:

@@ -86,6 +86,13 @@ absl::Status LeaderEpochCache::Persist(FileSystem& file_system, const std::strin
   return absl::OkStatus();
 }
 
+absl::Status LeaderEpochCache::RemoveFile(FileSystem& file_system, const std::string& path) {
+  absl::Status removed = file_system.Remove(path);
+  MutexLock lock(mutex_);
+  persisted_.reset();
+  return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
+}
+
 std::optional<std::vector<LeaderEpochCache::Entry>> LeaderEpochCache::persisted() const {
   MutexLock lock(mutex_);
   return persisted_;
@@ -142,7 +149,8 @@ bool LeaderEpochCache::TruncateFromEnd(int64_t offset) {
   return entries_.size() != before;
 }
 
-void LeaderEpochCache::TruncateFromStart(int64_t offset) {
+void LeaderEpochCache::TruncateFromStart(int64_t log_start_offset) {
+  const int64_t offset = log_start_offset - 1;
   MutexLock lock(mutex_);
   const auto after = std::ranges::upper_bound(entries_, offset, {}, &Entry::start_offset);
   if (after == entries_.begin()) return;

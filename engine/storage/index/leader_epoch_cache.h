@@ -50,6 +50,8 @@ class LeaderEpochCache {
   void Adopt(std::vector<Entry> entries);
   // Writes nothing when the file holds the entries already.
   absl::Status Persist(FileSystem& file_system, const std::string& path);
+  // Makes a recovery take the epochs from all batches. The caller syncs the directory.
+  absl::Status RemoveFile(FileSystem& file_system, const std::string& path);
   // The content of the file, where known.
   std::optional<std::vector<Entry>> persisted() const;
   // The lowest start among the epochs that were assigned since the file was current, or INT64_MAX.
@@ -68,8 +70,9 @@ class LeaderEpochCache {
 
   // Drops the epochs that start at or after `offset`. True when any was dropped.
   bool TruncateFromEnd(int64_t offset);
-  // Drops the epochs that end at or before `offset`; the epoch of `offset` then starts there.
-  void TruncateFromStart(int64_t offset);
+  // Forgets the offsets below `log_start_offset` but the last. An emptied follower needs the epoch
+  // of that offset to learn that its log has diverged.
+  void TruncateFromStart(int64_t log_start_offset);
   std::vector<Entry> entries() const;
 
  private:

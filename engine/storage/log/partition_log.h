@@ -189,7 +189,8 @@ class PartitionLog : public Flushable,
   TimestampResult OffsetOfMaxTimestamp(int64_t upper_bound_offset) const;
   // The leader epoch of the record at `offset`; -1 when unknown.
   int32_t LeaderEpochAt(int64_t offset) const { return epochs_.EpochOf(offset); }
-  // Where leadership `epoch` ended here: see LeaderEpochCache::EndOffsetFor.
+  // Where leadership `epoch` ended here: see LeaderEpochCache::EndOffsetFor. As in Kafka, every
+  // epoch before the first record ends at the log start.
   EpochEndOffset EndOffsetForEpoch(int32_t epoch) const;
   int32_t latest_leader_epoch() const;
 
@@ -260,7 +261,7 @@ class PartitionLog : public Flushable,
   LogConfig config() const ABSL_LOCKS_EXCLUDED(config_mutex_);
   void UpdateConfig(const LogConfig& config) ABSL_LOCKS_EXCLUDED(config_mutex_);
 
-  // --- The calls below block on the disk: cold paths only.
+  // --- The calls below may wait for the disk or for the writer: cold paths only.
 
   // Orders a change of role with the appends. Once the call has returned, each append of a lower
   // epoch is either in the log or gets kNotLeaderOrFollower, also an append that is queued already.
@@ -510,8 +511,6 @@ class PartitionLog : public Flushable,
   // Drops an epoch without records before batches of a lower epoch are appended. The drop is
   // durable, or a recovery would give those batches to the dropped epoch.
   absl::Status DropEpochAtEnd(int64_t end_offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  // Makes a recovery take the epochs from all batches, also from those below the log start.
-  absl::Status RemoveEpochFile() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status SaveEpochsAtClose() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   DiskReserve* reserve() const { return reserve_.load(std::memory_order_acquire); }
   WriteAheadLog* wal() const { return wal_.load(std::memory_order_acquire); }

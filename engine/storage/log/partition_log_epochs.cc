@@ -49,11 +49,6 @@ absl::Status PartitionLog::DropEpochAtEnd(int64_t end_offset) {
   return written;
 }
 
-absl::Status PartitionLog::RemoveEpochFile() {
-  absl::Status removed = file_system().Remove(EpochPath());
-  return removed.ok() || absl::IsNotFound(removed) ? SyncDirectory() : removed;
-}
-
 bool PartitionLog::has_unsaved_epochs() const {
   return epochs_.first_unsaved_offset() < log_end_offset();
 }

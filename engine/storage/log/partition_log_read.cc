@@ -333,7 +333,10 @@ TimestampResult PartitionLog::OffsetOfMaxTimestamp(int64_t upper_bound_offset) c
 }
 
 EpochEndOffset PartitionLog::EndOffsetForEpoch(int32_t epoch) const {
-  return epochs_.EndOffsetFor(epoch, log_end_offset());
+  const EpochEndOffset end = epochs_.EndOffsetFor(epoch, log_end_offset());
+  const int64_t start_offset = log_start_offset();
+  if (end.end_offset < 0 || end.end_offset > start_offset) return end;
+  return {epoch, start_offset};
 }
 
 int32_t PartitionLog::latest_leader_epoch() const { return epochs_.latest_epoch(); }

@@ -89,7 +89,10 @@ absl::Status PartitionLog::ClearAndStartAt(int64_t offset) {
   GYRE_RETURN_IF_ERROR(CheckChangeable());
   // A lower start is checkpointed first, or a crash could leave an empty log whose follower skips
   // the records between. A crash may then uncover old batches, which need their epochs to diverge.
-  if (offset < log_start_offset()) GYRE_RETURN_IF_ERROR(RemoveEpochFile());
+  if (offset < log_start_offset() && size_bytes() > 0) {
+    GYRE_RETURN_IF_ERROR(epochs_.RemoveFile(file_system(), EpochPath()));
+    GYRE_RETURN_IF_ERROR(SyncDirectory());
+  }
   return DropRecords(0, offset, [&] {
     write_mutex_.AssertHeld();
     return ClearFiles(offset);

@@ -92,22 +92,39 @@ def killed_leader_drops_its_unreplicated_tail(site):
         wait_until(lambda: checkpoint.exists() and "orders 0 2\n" in checkpoint.read_text(), "the high watermark")
 
 
-def empty_log_beyond_an_unclean_leaders_end_copies_that_leaders_records(site):
+def follow_an_unclean_leader(site, later_count, kept_count=0, has_epochs=True):
+    """Broker 1 starts at offset 5, and the log of its new leader differs from offset 1 on."""
     with scripted_cluster(site, "gyred gyred", settings=NEVER_LAGS) as (controller, cluster):
         controller.create_topic("orders", [[1, 2]])
+        cluster.produce("orders", [b"common"])
         cluster[2].kill()
         controller.fence(2)
         controller.change_partition("orders", isr=[1])
         controller.await_applied(cluster[1])
-        cluster.produce("orders", [b"deleted"] * 5)
+        cluster.produce("orders", [b"lost"] * (4 + kept_count))
         delete_records(cluster, "orders", 5)
         cluster[1].kill()
+        if not has_epochs:
+            Path(cluster[1].directory, "orders-0", "leader-epoch-checkpoint").unlink()
         controller.change_partition("orders", leader=2, isr=[2])
         cluster.start(cluster[2])
-        cluster.produce("orders", [b"later"])
+        for _ in range(later_count):
+            cluster.produce("orders", [b"later"])
         cluster.start(cluster[1])
         cluster.await_isr("orders", {1, 2})
         check_equal(cluster[1].stored_bytes("orders"), cluster[2].stored_bytes("orders"), "the follower's batches")
+
+
+def empty_log_beyond_an_unclean_leaders_end_copies_that_leaders_records(site):
+    follow_an_unclean_leader(site, later_count=1, has_epochs=False)
+
+
+def empty_log_that_an_unclean_leader_has_passed_copies_that_leaders_records(site):
+    follow_an_unclean_leader(site, later_count=7)
+
+
+def log_that_diverges_below_its_start_copies_all_of_the_leaders_records(site):
+    follow_an_unclean_leader(site, later_count=1, kept_count=2)
 
 
 def follow_with_overlapping_calls(controller, cluster, held, partitions):
@@ -153,7 +170,7 @@ def new_replicas_begin_at_the_leaders_start_several_at_once(site):
         calls.await_end_offsets(client, "orders", count, 0)
         for value in b"deleted", b"kept":
             calls.produce_to_all(client, "orders", count, wire.batch([(None, value)]))
-        calls.delete_records_of_all(client, "orders", count, 1)
+        calls.delete_records_of_all(client, "orders", range(count), 1)
         cluster[2].kill()
         for partition in range(count):
             controller.change_partition("orders", partition, replicas=[2, 1])
@@ -337,6 +354,8 @@ def register(suite):
               truncations_overlap_and_no_start_replays_their_records,
               new_replicas_begin_at_the_leaders_start_several_at_once,
               empty_log_beyond_an_unclean_leaders_end_copies_that_leaders_records,
+              empty_log_that_an_unclean_leader_has_passed_copies_that_leaders_records,
+              log_that_diverges_below_its_start_copies_all_of_the_leaders_records,
               leader_changes_wait_for_no_sync_and_their_epochs_outlast_a_kill,
               fetch_after_a_truncation_gets_no_dropped_batch_from_the_window,
               restarted_follower_tells_of_an_abort_above_the_high_watermark,

@@ -193,9 +193,13 @@ class Cluster:
 
     def reassign(self, topic, replicas, partition=0):
         """Begins a reassignment. `await_partition` can wait for its end."""
-        topics = [dict(name=topic, partitions=[dict(partition_index=partition, replicas=replicas)])]
+        self.reassign_all(topic, replicas, [partition])
+
+    def reassign_all(self, topic, replicas, indexes):
+        topics = [dict(name=topic, partitions=[dict(partition_index=index, replicas=replicas) for index in indexes])]
         answer = succeeded(self.ask_controller("AlterPartitionReassignments", 0, topics=topics))
-        succeeded(answer["responses"][0]["partitions"][0])
+        for each in answer["responses"][0]["partitions"]:
+            succeeded(each)
 
     def move_leader(self, topic, leader, partition=0):
         """Makes a replica the preferred leader, and elects it once it is in sync."""
