@@ -197,9 +197,10 @@ FollowedReplica::Next FollowedReplica::OnDivergence(
   truncation_offset_ =
       Offset(TruncationOffset({diverging.epoch, diverging.end_offset},
                               partition_->log().EndOffsetForEpoch(diverging.epoch)));
-  // The leader lacks the epoch of the last record, which an empty log has already deleted.
-  if (diverging.epoch < position_.last_fetched_epoch) {
-    truncation_offset_ = std::min(truncation_offset_, Offset(position_.fetch_offset.value() - 1));
+  // No epoch is said to end below the log start, but the logs may differ there too.
+  if (const Offset last_deleted(position_.log_start_offset.value() - 1);
+      partition_->log().LeaderEpochAt(last_deleted.value()) > diverging.epoch) {
+    truncation_offset_ = std::min(truncation_offset_, last_deleted);
   }
   if (diverging.epoch >= 0 && diverging.epoch <= position_.last_fetched_epoch &&
       diverging.end_offset >= 0 && truncation_offset_ < position_.fetch_offset) {

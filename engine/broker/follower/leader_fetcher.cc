@@ -297,7 +297,7 @@ bool LeaderFetcher::TakePartitions(const proto::FetchResponse& response, int64_t
   return has_news;
 }
 
-// --- ListOffsets, for the partitions whose offset is out of the leader's range.
+// --- ListOffsets, for the partitions whose log and the leader's share no record.
 
 void LeaderFetcher::AskOffsets() {
   const auto encode = [this](int16_t version) {

@@ -87,8 +87,9 @@ class Load(ThreadPoolExecutor):
         self.reconnects.clear()
         self.stopped.set()
         self.shutdown()
-        if error or any(run.exception() for run in self.runs):
-            say("the brokers' log ends with:\n" + self.read_log()[-6000:])
+        failures = [run.exception() for run in self.runs if run.exception()]
+        if error or failures:
+            say(f"the clients' errors: {failures}; the brokers' log ends with:\n{self.read_log()[-6000:]}")
         if not error:  # A broker's crash fails the clients too, and their errors would hide the crash.
             for run in self.runs:
                 run.result()

@@ -2,6 +2,7 @@
 #include "engine/broker/follower/replica_fetchers.h"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
@@ -263,6 +264,29 @@ TEST_F(ReplicaFetchersTest, ReplicaBelowTheLeadersStartBeginsThereEvenWithinABat
   RunFor(20);
   ExpectEqualLogs();
   EXPECT_EQ(leaders_.at(1).Find(0).value_or(proto::FetchRequest::Partition()).log_start_offset, 13);
+}
+
+TEST_F(ReplicaFetchersTest, ReplicaThatHasDeletedRecordsOfALostEpochCopiesTheWholeLog) {
+  Follow(3);
+  for (size_t i = 0; i < 3; ++i) {
+    ModelLog& log = model_[i];
+    for (int batch = 0; batch < 9; ++batch) log.Add();
+    ModelLog absent = log;
+    Elect(i, 2, 1);
+    for (int batch = 0; batch < 2; ++batch) log.Add(3);
+    Publish();
+    RunFor(20);
+    // The start lies between two batches, inside a batch, or at the end.
+    log.DeleteBefore(std::array{4, 5, 7}[i]);
+    RunFor(20);
+    ExpectEqualLogs();
+    absent.epoch = log.epoch + 1;
+    log = absent;
+    Publish();
+    RunFor(20);
+    ExpectEqualLogs();
+    EXPECT_EQ(partitions_[i]->log().log_start_offset(), 0) << i;
+  }
 }
 
 // --- Faults.

@@ -144,6 +144,23 @@ TEST_F(FollowingTest, ACrashWhileTheStartFallsLeavesTheNewStartOrBatchesWithThei
   }
 }
 
+TEST_F(FollowingTest, EmptiedLogKeepsItsLastEpochUntilAClearingHasLoweredItsStart) {
+  Start();
+  bool has_finished = false;
+  for (uint64_t nth = 1; !has_finished && !HasFailure(); ++nth) {
+    Create(0, {7, nth});
+    Copy(AsStored(0, 3, MakeBatch("a", 20)));
+    ASSERT_EQ(Log(0).DeleteRecordsBefore(20), absl::OkStatus());
+    ASSERT_EQ(manager_->WriteCheckpoints(), absl::OkStatus());
+    EXPECT_EQ(Log(0).EndOffsetForEpoch(2), (EpochEndOffset{2, 20}));
+    disk_.PowerOffAt(nth);
+    has_finished = Log(0).ClearAndStartAt(14).ok() && !disk_.powered_off();
+    Restart();
+    EXPECT_TRUE(Log(0).log_end_offset() == 14 || Log(0).LeaderEpochAt(19) == 3) << nth;
+    ASSERT_EQ(manager_->Delete({"t", 0}), absl::OkStatus());
+  }
+}
+
 TEST_F(FollowingTest, LargeSegmentIsCutWithoutACopyAndNeverWrittenAgain) {
   StartWith(1);
   Copy(AsStored(0, 0, MakeBatch("a", 1, 1 << 20)));
