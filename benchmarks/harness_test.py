@@ -1,8 +1,10 @@
 """What the harness makes of runs that a machine spoils. `tools/dev/bench --smoke` runs it."""
 import contextlib
 import io
+import tempfile
 import types
 import unittest
+from pathlib import Path
 from unittest import mock
 
 import run
@@ -62,6 +64,22 @@ class Interrupt(unittest.TestCase):
         self.enterContext(contextlib.redirect_stdout(io.StringIO()))
         with mock.patch.dict(run.BENCHMARKS, interrupted=benchmark), self.assertRaises(KeyboardInterrupt):
             run.run_benchmark(Suite(None), "interrupted")
+
+    def test_the_report_keeps_the_finished_benchmarks(self):
+        def finished(suite):
+            """A question."""
+            suite.add("a finished row", "s", [1], [2], None, True, "a peer")
+
+        def interrupted(_):
+            """A question."""
+            raise KeyboardInterrupt
+
+        out = self.enterContext(tempfile.TemporaryDirectory())
+        self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+        self.enterContext(mock.patch.dict(run.BENCHMARKS, finished=finished, interrupted=interrupted))
+        with self.assertRaises(KeyboardInterrupt):
+            run.main(["--binaries=.", "--out", out, "finished", "interrupted"])
+        self.assertIn("a finished row", Path(out, "report.txt").read_text())
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@ import re
 import signal
 import sys
 import time
+from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import before_suite  # noqa: E402
@@ -123,6 +124,16 @@ def run_benchmark(suite, name):
     return succeeded
 
 
+def write_report(suite, about):
+    out = Path(suite.options.out)
+    out.mkdir(parents=True, exist_ok=True)
+    (out / "report.json").write_text(json.dumps(suite.rows, indent=1) + "\n")
+    (out / "machine.json").write_text(json.dumps({"machine": about, "skipped": suite.skipped}, indent=1) + "\n")
+    (out / "report.txt").write_text("".join("%s: %s\n" % tuple(pair) for pair in about) + "\n" +
+                                    "".join(line(row) + "\n" for row in suite.rows))
+    (out / "report.html").write_text(page.render(suite.rows, about, suite.skipped))
+
+
 def main(arguments):
     options = parse(arguments)
     if options.list:
@@ -138,15 +149,11 @@ def main(arguments):
     suite, about = Suite(options), machine()
     about.append(["rounds", "%d%s" % (options.rounds, ", short: the figures are rough" if options.quick else "") + (
         ", under SCHED_FIFO" if options.realtime else "")])
+    failed = False
     with suite.until_the_end:
-        failed = [name for name in options.names or BENCHMARKS if not run_benchmark(suite, name)]
-    os.makedirs(options.out, exist_ok=True)
-    write = lambda name, text: open(os.path.join(options.out, name), "w").write(text)
-    write("report.json", json.dumps(suite.rows, indent=1) + "\n")
-    write("machine.json", json.dumps({"machine": about, "skipped": suite.skipped}, indent=1) + "\n")
-    write("report.txt", "".join("%s: %s\n" % tuple(pair) for pair in about) + "\n" +
-          "".join(line(row) + "\n" for row in suite.rows))
-    write("report.html", page.render(suite.rows, about, suite.skipped))
+        for name in options.names or BENCHMARKS:
+            failed |= not run_benchmark(suite, name)
+            write_report(suite, about)  # An interrupted run keeps its finished benchmarks.
     aimed = [row for row in suite.rows if row["met"] is not None]
     print("\n%d of %d targets met; written: %s/report.html, report.json, report.txt, machine.json" % (
         sum(row["met"] for row in aimed), len(aimed), options.out))
