@@ -93,7 +93,7 @@ FollowedReplica::Next FollowedReplica::Prepare(int64_t now_ms) {
     return PauseFor(std::min(context_.throttle.WaitMs(), max_pause_ms), now_ms);
   }
   position_ = {.leader_epoch = duty_->leader_epoch(),
-               .last_fetched_epoch = log.LeaderEpochAt(end_offset - 1),
+               .last_fetched_epoch = ComparedEpochAt(Offset(end_offset - 1)),
                .fetch_offset = Offset(end_offset),
                .log_start_offset = Offset(log.log_start_offset())};
   return Next::kFetch;
@@ -192,6 +192,15 @@ absl::Status FollowedReplica::FollowLogStart() {
 
 // --- Divergence.
 
+// A stale tail goes unnoticed if the leader has deleted its offsets, so the epoch of a deleted
+// record may differ after clean elections too. An electable replica must not drop its log for that,
+// and an unclean election leaves no follower electable.
+int32_t FollowedReplica::ComparedEpochAt(Offset offset) const {
+  const PartitionLog& log = partition_->log();
+  const bool is_deleted = offset < Offset(log.log_start_offset());
+  return is_deleted && duty_->is_electable() ? kNoLeaderEpoch : log.LeaderEpochAt(offset.value());
+}
+
 FollowedReplica::Next FollowedReplica::OnDivergence(
     const proto::FetchResponse::DivergingEpoch& diverging, int64_t now_ms) {
   truncation_offset_ =
@@ -199,7 +208,7 @@ FollowedReplica::Next FollowedReplica::OnDivergence(
                               partition_->log().EndOffsetForEpoch(diverging.epoch)));
   // No epoch is said to end below the log start, but the logs may differ there too.
   if (const Offset last_deleted(position_.log_start_offset.value() - 1);
-      partition_->log().LeaderEpochAt(last_deleted.value()) > diverging.epoch) {
+      ComparedEpochAt(last_deleted) > diverging.epoch) {
     truncation_offset_ = std::min(truncation_offset_, last_deleted);
   }
   if (diverging.epoch >= 0 && diverging.epoch <= position_.last_fetched_epoch &&

@@ -112,6 +112,8 @@ class FollowedReplica final : private LogListener {
   bool TryEndWait();
 
   void SetPartition(PartitionRef partition);
+  // The epoch to compare with the leader's, or kNoLeaderEpoch.
+  int32_t ComparedEpochAt(Offset offset) const;
   Next OnError(ErrorCode error, int64_t now_ms);
   Next OnDivergence(const proto::FetchResponse::DivergingEpoch& diverging, int64_t now_ms);
   Next Append(const FetchedBatches& batches, int64_t now_ms);

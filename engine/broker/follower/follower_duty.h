@@ -45,6 +45,10 @@ class FollowerDuty {
   // Whether the metadata has this broker in the ISR.
   bool is_in_sync() const { return is_in_sync_.load(std::memory_order_relaxed); }
   void set_in_sync(bool value) { is_in_sync_.store(value, std::memory_order_relaxed); }
+  // Whether a clean election may choose this broker: from the ISR, or as an eligible leader
+  // replica.
+  bool is_electable() const { return is_electable_.load(std::memory_order_relaxed); }
+  void set_electable(bool value) { is_electable_.store(value, std::memory_order_relaxed); }
   int64_t lag() const { return lag_.load(std::memory_order_relaxed); }
   void set_lag(int64_t lag) { lag_.store(lag, std::memory_order_relaxed); }
 
@@ -64,6 +68,7 @@ class FollowerDuty {
   const int32_t leader_id_;
   const int32_t leader_epoch_;
   std::atomic<bool> is_in_sync_{false};
+  std::atomic<bool> is_electable_{false};
   std::atomic<int64_t> lag_{-1};
   mutable Mutex mutex_;
   std::string problem_ ABSL_GUARDED_BY(mutex_);

@@ -90,6 +90,8 @@ void ReplicaFetchers::Assign(const TopicImage& topic, int32_t index, const Parti
     reassignments[FetcherOf(*duty)].added.push_back(duty);
   }
   found->second->set_in_sync(absl::c_linear_search(image->isr, node_id));
+  found->second->set_electable(found->second->is_in_sync() ||
+                               absl::c_linear_search(image->eligible_leader_replicas, node_id));
 }
 
 std::optional<FollowerStatus> ReplicaFetchers::StatusOf(const Uuid& topic_id,

@@ -88,6 +88,7 @@ void FollowerFixture::Publish() {
     if (partitions_[i]) ASSERT_EQ(partitions_[i]->Assign(assignment), absl::OkStatus());
     topic->partitions.push_back({assignment.leader, assignment.leader_epoch,
                                  assignment.partition_epoch, assignment.replicas, assignment.isr});
+    if (is_eligible_) topic->partitions.back().eligible_leader_replicas = {kFollowerId};
   }
   const MetadataChanges changes = {.topics = {TopicChange::Whole(topic)}};
   throttle_->OnMetadataPublished(changes, metadata_.Current());

@@ -61,6 +61,7 @@ class FollowerFixture : public WalFixture {
   int64_t memory_bytes_ = INT64_MAX;
   TopicConfigOverrides topic_configs_;
   bool is_in_sync_ = true;
+  bool is_eligible_ = false;
   std::deque<ModelLog> model_;
   std::map<int32_t, ModelLeader> leaders_;
   // Changes each answer to a Fetch before it is sent.

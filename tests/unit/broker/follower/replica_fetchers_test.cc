@@ -267,6 +267,7 @@ TEST_F(ReplicaFetchersTest, ReplicaBelowTheLeadersStartBeginsThereEvenWithinABat
 }
 
 TEST_F(ReplicaFetchersTest, ReplicaThatHasDeletedRecordsOfALostEpochCopiesTheWholeLog) {
+  is_in_sync_ = false;
   Follow(3);
   for (size_t i = 0; i < 3; ++i) {
     ModelLog& log = model_[i];
@@ -286,6 +287,29 @@ TEST_F(ReplicaFetchersTest, ReplicaThatHasDeletedRecordsOfALostEpochCopiesTheWho
     RunFor(20);
     ExpectEqualLogs();
     EXPECT_EQ(partitions_[i]->log().log_start_offset(), 0) << i;
+  }
+}
+
+TEST_F(ReplicaFetchersTest, ElectableReplicaKeepsItsOffsetsAfterDeletingAStaleTail) {
+  Follow(1);
+  ModelLog& log = model_[0];
+  for (int batch = 0; batch < 4; ++batch) log.Add();
+  RunFor(10);
+  Elect(0, 2, 2);
+  log.Add(2);
+  const ModelLog undeleted = log;
+  log.DeleteBefore(4);
+  Publish();
+  RunFor(20);
+  log = undeleted;
+  for (const bool is_eligible : {false, true}) {
+    is_in_sync_ = !is_eligible;
+    is_eligible_ = is_eligible;
+    Elect(0, 1, 3);
+    Publish();
+    RunFor(20);
+    EXPECT_EQ(Log(0).log_start_offset(), 4) << is_eligible;
+    EXPECT_EQ(Metric("gyre_follower_truncations_total"), 0) << is_eligible;
   }
 }
 
@@ -495,6 +519,7 @@ TEST_P(RandomHistoryTest, FollowerEndsWithTheLeadersBytes) {
   options_.default_config.segment_bytes = 1000;
   config_.cluster.replication.fetch_max_bytes = 400;
   config_.cluster.replication.fetch_backoff_ms = 50;
+  is_in_sync_ = GetParam() % 2 == 0;
   Follow(3);
   for (int phase = 0; phase < 3 && !HasFailure(); ++phase) {
     for (int step = 0; step < 150; ++step) Step();
