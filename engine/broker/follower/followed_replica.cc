@@ -198,7 +198,8 @@ absl::Status FollowedReplica::FollowLogStart() {
 int32_t FollowedReplica::ComparedEpochAt(Offset offset) const {
   const PartitionLog& log = partition_->log();
   const bool is_deleted = offset < Offset(log.log_start_offset());
-  return is_deleted && duty_->is_electable() ? kNoLeaderEpoch : log.LeaderEpochAt(offset.value());
+  return is_deleted && duty_->began_electable() ? kNoLeaderEpoch
+                                                : log.LeaderEpochAt(offset.value());
 }
 
 FollowedReplica::Next FollowedReplica::OnDivergence(

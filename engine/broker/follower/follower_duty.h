@@ -31,24 +31,24 @@ struct FollowerStatus {
 
 class FollowerDuty {
  public:
-  FollowerDuty(const Uuid& topic_id, TopicPartition name, int32_t leader_id, int32_t leader_epoch)
+  FollowerDuty(const Uuid& topic_id, TopicPartition name, int32_t leader_id, int32_t leader_epoch,
+               bool began_electable)
       : key_{topic_id, name.partition},
         name_(std::move(name)),
         leader_id_(leader_id),
-        leader_epoch_(leader_epoch) {}
+        leader_epoch_(leader_epoch),
+        began_electable_(began_electable) {}
 
   const FollowedKey& key() const { return key_; }
   const TopicPartition& name() const { return name_; }
   int32_t leader_id() const { return leader_id_; }
   int32_t leader_epoch() const { return leader_epoch_; }
+  // Whether this broker was in the ISR or an eligible leader replica when the duty began.
+  bool began_electable() const { return began_electable_; }
 
   // Whether the metadata has this broker in the ISR.
   bool is_in_sync() const { return is_in_sync_.load(std::memory_order_relaxed); }
   void set_in_sync(bool value) { is_in_sync_.store(value, std::memory_order_relaxed); }
-  // Whether a clean election may choose this broker: from the ISR, or as an eligible leader
-  // replica.
-  bool is_electable() const { return is_electable_.load(std::memory_order_relaxed); }
-  void set_electable(bool value) { is_electable_.store(value, std::memory_order_relaxed); }
   int64_t lag() const { return lag_.load(std::memory_order_relaxed); }
   void set_lag(int64_t lag) { lag_.store(lag, std::memory_order_relaxed); }
 
@@ -67,8 +67,8 @@ class FollowerDuty {
   const TopicPartition name_;
   const int32_t leader_id_;
   const int32_t leader_epoch_;
+  const bool began_electable_;
   std::atomic<bool> is_in_sync_{false};
-  std::atomic<bool> is_electable_{false};
   std::atomic<int64_t> lag_{-1};
   mutable Mutex mutex_;
   std::string problem_ ABSL_GUARDED_BY(mutex_);

@@ -83,15 +83,17 @@ void ReplicaFetchers::Assign(const TopicImage& topic, int32_t index, const Parti
     duties_.erase(std::exchange(found, duties_.end()));
   }
   if (!follows) return;
+  const bool is_in_sync = absl::c_linear_search(image->isr, node_id);
   if (found == duties_.end()) {
-    const auto duty = std::make_shared<FollowerDuty>(topic.id, TopicPartition{topic.name, index},
-                                                     image->leader, image->leader_epoch);
+    const bool is_electable =
+        is_in_sync || absl::c_linear_search(image->eligible_leader_replicas, node_id);
+    const auto duty =
+        std::make_shared<FollowerDuty>(topic.id, TopicPartition{topic.name, index}, image->leader,
+                                       image->leader_epoch, is_electable);
     found = duties_.emplace(key, duty).first;
     reassignments[FetcherOf(*duty)].added.push_back(duty);
   }
-  found->second->set_in_sync(absl::c_linear_search(image->isr, node_id));
-  found->second->set_electable(found->second->is_in_sync() ||
-                               absl::c_linear_search(image->eligible_leader_replicas, node_id));
+  found->second->set_in_sync(is_in_sync);
 }
 
 std::optional<FollowerStatus> ReplicaFetchers::StatusOf(const Uuid& topic_id,

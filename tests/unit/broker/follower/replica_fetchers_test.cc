@@ -308,6 +308,11 @@ TEST_F(ReplicaFetchersTest, ElectableReplicaKeepsItsOffsetsAfterDeletingAStaleTa
     Elect(0, 1, 3);
     Publish();
     RunFor(20);
+    // The replica drops out, and its next fetch may already bring it back into the ISR.
+    is_in_sync_ = is_eligible_ = false;
+    Publish();
+    leaders_.at(1).EvictSession();
+    RunFor(1100);
     EXPECT_EQ(Log(0).log_start_offset(), 4) << is_eligible;
     EXPECT_EQ(Metric("gyre_follower_truncations_total"), 0) << is_eligible;
   }
