@@ -90,9 +90,8 @@ class Load(ThreadPoolExecutor):
         failures = [run.exception() for run in self.runs if run.exception()]
         if error or failures:
             say(f"the clients' errors: {failures}; the brokers' log ends with:\n{self.read_log()[-6000:]}")
-        if not error:  # A broker's crash fails the clients too, and their errors would hide the crash.
-            for run in self.runs:
-                run.result()
+        if failures and not error:  # A broker's crash fails the clients too, and their errors would hide the crash.
+            raise failures[0]
 
     def await_progress(self):
         goals = {client: client.acknowledged + 2 * len(BATCHES) for client in self.clients}
