@@ -56,10 +56,10 @@ void Answer(RequestPtr request) {
 class MemoryContractTest : public ::testing::Test {
  protected:
   // One processor with so much for answers; sockets that hold little of them.
-  std::unique_ptr<TestServer> ServeAnswers(int64_t stall_ms) {
-    return std::make_unique<TestServer>("", Answer, [stall_ms](SocketServerOptions& options) {
+  std::unique_ptr<TestServer> ServeAnswers(int64_t stall_ms, int32_t send_bytes = 64 * 1024) {
+    return std::make_unique<TestServer>("", Answer, [=](SocketServerOptions& options) {
       options.num_network_threads = 1;
-      options.sockets.send_buffer_bytes = 64 * 1024;
+      options.sockets.send_buffer_bytes = send_bytes;
       options.processor.connection.response_budget_bytes = kBudget;
       options.processor.response_stall_ms = stall_ms;
     });
@@ -168,6 +168,16 @@ TEST_F(MemoryContractTest, WhatAnswersTakeBeyondTheirShareSlowReadersPayAndNotNe
   EXPECT_EQ(readers.front()->ReadFrame(), "<closed>");
   readers.clear();
   EXPECT_TRUE(AwaitTrue([&] { return server->Metric(kHeld) == 0; }));
+}
+
+TEST_F(MemoryContractTest, BytesThatAReaderTookEarlierDoNotPushANewcomerOut) {
+  const auto server = ServeAnswers(/*stall_ms=*/60'000, /*send_bytes=*/1 << 20);
+  const auto stopped = AskAndNotRead(*server, 3'000'000);
+  Client newcomer(server->port());
+  ExpectEcho(newcomer, "the other socket is full by now");
+  // These bytes are too few to wake the sender, so only the shortage measures them.
+  stopped->Read(size_t{2} * kSmallWindowBytes);
+  ExpectAnswer(newcomer, 3'000'000);
 }
 
 TEST_F(MemoryContractTest, AnAnswerLargerThanTheShareCanBeHad) {

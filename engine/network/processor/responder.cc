@@ -178,7 +178,9 @@ void Responder::MeasureReader(ConnectionSlot& slot) {
   const int64_t taken_bytes = sender_.MeasureTakenBytes(slot);
   if (taken_bytes == 0) return;
   slot.last_progress_ns = turn_.now_ns;
-  slot.send_pace.Move(turn_.now_ns, taken_bytes);
+  // The peer may have taken the bytes long ago, and must not tie with a reader whose answer begins
+  // in this turn.
+  slot.send_pace.Move(turn_.now_ns - 1, taken_bytes);
   // The send that fills the socket again must not count a second time.
   slot.paced_sent_bytes += taken_bytes;
 }
