@@ -125,40 +125,46 @@ TEST_F(FollowingTest, ClearingSurvivesACrashAtEveryPoint) {
   CrashAtEveryPoint(SmallHistory(), 0, [&] { return Log(0).ClearAndStartAt(100); });
 }
 
-TEST_F(FollowingTest, ACrashWhileTheStartFallsLeavesTheNewStartOrBatchesWithTheirEpochs) {
-  Start();
-  bool has_finished = false;
-  for (uint64_t nth = 1; !has_finished && !HasFailure(); ++nth) {
-    Create(0, {7, nth});
-    Copy(AsStored(0, 0, MakeBatch("a", 20)));
-    ASSERT_EQ(Log(0).RaiseStartTo(20), absl::OkStatus());
-    ASSERT_EQ(manager_->WriteCheckpoints(), absl::OkStatus());
-    disk_.PowerOffAt(nth);
-    has_finished = Log(0).ClearAndStartAt(14).ok() && !disk_.powered_off();
-    Restart();
-    EXPECT_EQ(Log(0).log_end_offset(), Stored().empty() ? 14 : 20) << nth;
-    if (Log(0).log_start_offset() < Log(0).log_end_offset()) {
-      EXPECT_EQ(Log(0).LeaderEpochAt(19), 0) << nth;
+class FallingStartTest : public FollowingTest {
+ protected:
+  // Cuts the power at each step of a clearing to offset 14. Before that, `raise_start` deletes the
+  // log's 20 records of epoch 3. `check` sees the log after each start.
+  void CrashWhileClearing(const std::function<void()>& raise_start,
+                          const std::function<void()>& check) {
+    Start();
+    bool has_finished = false;
+    for (uint64_t nth = 1; !has_finished && !HasFailure(); ++nth) {
+      SCOPED_TRACE(nth);
+      Create(0, {7, nth});
+      Copy(AsStored(0, 3, MakeBatch("a", 20)));
+      raise_start();
+      ASSERT_EQ(manager_->WriteCheckpoints(), absl::OkStatus());
+      disk_.PowerOffAt(nth);
+      has_finished = Log(0).ClearAndStartAt(14).ok() && !disk_.powered_off();
+      Restart();
+      check();
+      ASSERT_EQ(manager_->Delete({"t", 0}), absl::OkStatus());
     }
-    ASSERT_EQ(manager_->Delete({"t", 0}), absl::OkStatus());
   }
+};
+
+TEST_F(FallingStartTest, ACrashLeavesTheNewStartOrBatchesWithTheirEpochs) {
+  CrashWhileClearing([&] { EXPECT_EQ(Log(0).RaiseStartTo(20), absl::OkStatus()); },
+                     [&] {
+                       EXPECT_EQ(Log(0).log_end_offset(), Stored().empty() ? 14 : 20);
+                       if (Log(0).log_start_offset() < Log(0).log_end_offset()) {
+                         EXPECT_EQ(Log(0).LeaderEpochAt(19), 3);
+                       }
+                     });
 }
 
-TEST_F(FollowingTest, EmptiedLogKeepsItsLastEpochUntilAClearingHasLoweredItsStart) {
-  Start();
-  bool has_finished = false;
-  for (uint64_t nth = 1; !has_finished && !HasFailure(); ++nth) {
-    Create(0, {7, nth});
-    Copy(AsStored(0, 3, MakeBatch("a", 20)));
-    ASSERT_EQ(Log(0).DeleteRecordsBefore(20), absl::OkStatus());
-    ASSERT_EQ(manager_->WriteCheckpoints(), absl::OkStatus());
-    EXPECT_EQ(Log(0).EndOffsetForEpoch(2), (EpochEndOffset{2, 20}));
-    disk_.PowerOffAt(nth);
-    has_finished = Log(0).ClearAndStartAt(14).ok() && !disk_.powered_off();
-    Restart();
-    EXPECT_TRUE(Log(0).log_end_offset() == 14 || Log(0).LeaderEpochAt(19) == 3) << nth;
-    ASSERT_EQ(manager_->Delete({"t", 0}), absl::OkStatus());
-  }
+TEST_F(FallingStartTest, EmptiedLogKeepsItsLastEpochUntilAClearingHasLoweredItsStart) {
+  CrashWhileClearing(
+      [&] {
+        EXPECT_EQ(Log(0).DeleteRecordsBefore(20), absl::OkStatus());
+        EXPECT_EQ(Log(0).EndOffsetForEpoch(2), (EpochEndOffset{2, 20}));
+      },
+      [&] { EXPECT_TRUE(Log(0).log_end_offset() == 14 || Log(0).LeaderEpochAt(19) == 3); });
 }
 
 TEST_F(FollowingTest, LargeSegmentIsCutWithoutACopyAndNeverWrittenAgain) {
