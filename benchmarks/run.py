@@ -151,9 +151,11 @@ def main(arguments):
         ", under SCHED_FIFO" if options.realtime else "")])
     failed = False
     with suite.until_the_end:
-        for name in options.names or BENCHMARKS:
+        names = options.names or BENCHMARKS
+        for count, name in enumerate(names, 1):
             failed |= not run_benchmark(suite, name)
-            write_report(suite, about)  # An interrupted run keeps its finished benchmarks.
+            # An interrupted run keeps its finished benchmarks.
+            write_report(suite, [*about, ["benchmarks run", f"{count} of {len(names)}"]])
     aimed = [row for row in suite.rows if row["met"] is not None]
     print("\n%d of %d targets met; written: %s/report.html, report.json, report.txt, machine.json" % (
         sum(row["met"] for row in aimed), len(aimed), options.out))
