@@ -6,6 +6,7 @@ import random
 import sys
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import cache, partial
 from pathlib import Path
@@ -48,6 +49,7 @@ TOPIC_CONFIGS = {"min.insync.replicas": 2, "file.delete.delay.ms": 0}
 LIGHT_RATE = 1000
 poll = partial(wait_until, seconds=120, pause=0.01)
 SECONDS = Figure("s", lambda r: r["seconds"])
+LONGEST_WAIT = Figure("ms", lambda r: r["wait_ms"])
 _topic_numbers = itertools.count()
 
 
@@ -186,28 +188,43 @@ def produce_once_leading(leader: Any, topic: str, partitions: int, acks: int = -
         produce_to_all(client, topic, partitions, wire.batch([(None, b"x")]), acks)
 
 
+def beside_a_producer(brokers: Trio, operations: int, work: Callable[[], object]) -> Result:
+    """The time of `work`, and the longest acks=all produce to another topic of broker 1 meanwhile."""
+    leader, batch = brokers.cluster[1], wire.batch([(None, b"x")])
+    with brokers.topic() as other, leader.client(timeout=120) as client, ThreadPoolExecutor(1) as pool:
+        produce_once_leading(leader, other, 1)
+        waits, began, working = [], time.monotonic(), pool.submit(work)
+
+        def produce_until_done() -> bool:
+            sent = time.monotonic()
+            produce_to_all(client, other, 1, batch)
+            waits.append(time.monotonic() - sent)
+            return working.done()
+
+        poll(produce_until_done, "the work beside the producer")
+        working.result()
+        return {"operations": operations, "bytes": 0, "seconds": time.monotonic() - began, "wait_ms": max(waits) * 1e3}
+
+
 def add_replicas(brokers: Trio, partitions: int) -> Result:
-    cluster, batch = brokers.cluster, wire.batch([(None, b"x")])
-    with brokers.topic() as other, brokers.topic_on([[1, 2]] * partitions) as topic, cluster[1].client() as client:
+    cluster, missing = brokers.cluster, list(range(partitions))
+    with brokers.topic_on([[1, 2]] * partitions) as topic, cluster[1].client() as client:
         for _ in range(2):
             produce_once_leading(cluster[1], topic, partitions)
         delete_records_of_all(client, topic, range(partitions), 1)  # As retention would.
         brokers.await_quiet()
-        waits = []
 
-        def produce_until_copied() -> bool:
-            sent = time.monotonic()
-            produce_to_all(client, other, 1, batch)
-            waits.append(time.monotonic() - sent)
+        def are_copied() -> bool:
             with contextlib.suppress(FileNotFoundError):  # A new replica removes its first segment.
                 while missing and cluster[3].stored_bytes(topic, missing[-1]):
                     missing.pop()
             return not missing
 
-        began, missing = time.monotonic(), list(range(partitions))
-        cluster.reassign_all(topic, IDS, range(partitions))
-        poll(produce_until_copied, "the new replicas")
-        return {"operations": partitions, "bytes": 0, "seconds": time.monotonic() - began, "wait_ms": max(waits) * 1e3}
+        def reassign() -> None:
+            cluster.reassign_all(topic, IDS, range(partitions))
+            poll(are_copied, "the new replicas")
+
+        return beside_a_producer(brokers, partitions, reassign)
 
 
 def cluster_new_replicas(suite: Suite) -> None:
@@ -215,7 +232,30 @@ def cluster_new_replicas(suite: Suite) -> None:
     partitions = size(suite, 10, 1000, 1000)
     got = suite.rounds({name: partial(add_replicas, brokers, partitions) for name, brokers in trios(suite).items()})
     add_rows(suite, f"{partitions:,} new replicas", SECONDS, got)
-    add_rows(suite, "longest produce meanwhile", Figure("ms", lambda r: r["wait_ms"]), got)
+    add_rows(suite, "longest produce meanwhile", LONGEST_WAIT, got)
+
+
+def purge(brokers: Trio, topic: str, partitions: int, kept: int) -> Result:
+    leader = brokers.cluster[1]
+    with leader.client(timeout=120) as admin:
+        for _ in range(2):
+            produce_once_leading(leader, topic, partitions)
+        offset = end_offsets(admin, topic, 1)[0] - kept
+        deleted = partial(delete_records_of_all, admin, topic, range(partitions), offset)
+        return beside_a_producer(brokers, partitions, deleted)
+
+
+def cluster_purge(suite: Suite) -> None:
+    """How long does DeleteRecords take for the young records of 200 partitions, as Kafka Streams sends it every
+    30 s, and how long does another topic's producer wait?"""
+    partitions = size(suite, 10, 200, 200)
+    with contextlib.ExitStack() as topics:
+        runs = {name: partial(purge, brokers, topics.enter_context(brokers.topic_on([IDS] * partitions)), partitions)
+                for name, brokers in trios(suite).items()}
+        for title, kept in (("all but the last record", 1), ("all records", 0)):
+            got = suite.rounds({name: partial(run, kept) for name, run in runs.items()})
+            add_rows(suite, f"deletion of {title} of {partitions} partitions", SECONDS, got)
+            add_rows(suite, f"longest produce beside the deletion of {title}", LONGEST_WAIT, got)
 
 
 def move_leaders(brokers: Trio, partitions: int) -> Result:
@@ -310,4 +350,5 @@ BENCHMARKS = {"cluster_everyday_32": shape(32), "cluster_everyday_200": shape(20
               "cluster_light_32": shape(32, LIGHT_RATE), "cluster_light_200": shape(200, LIGHT_RATE),
               "cluster_full_batches": cluster_full_batches, "cluster_catch_up": cluster_catch_up,
               "cluster_leader_move": cluster_leader_move, "cluster_new_replicas": cluster_new_replicas,
-              "cluster_fail_over": cluster_fail_over, "cluster_divergence": cluster_divergence}
+              "cluster_purge": cluster_purge, "cluster_fail_over": cluster_fail_over,
+              "cluster_divergence": cluster_divergence}
