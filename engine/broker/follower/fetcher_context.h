@@ -32,7 +32,7 @@ struct FetcherContext {
   const std::function<PartitionRef(const Uuid& topic_id, int32_t partition)> find_replica;
   ReplicationThrottle& throttle;
   const int64_t memory_bytes;
-  const int truncation_thread_count;
+  const int log_thread_count;
 
   std::atomic<int16_t> fetch_version{kOldestReplicaFetchVersion};
   std::atomic<int32_t> link_count{0};

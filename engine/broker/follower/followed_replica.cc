@@ -73,8 +73,11 @@ FollowedReplica::Next FollowedReplica::Prepare(int64_t now_ms) {
       !partition_->FollowsIn(duty_->leader_epoch())) {
     return Fail(Fault::kPassing, "the replica's role is changing", now_ms);
   }
-  if (const absl::Status raised = FollowLogStart(); !raised.ok())
-    return FailLocally(raised, now_ms);
+  must_raise_start_ = WantedLogStart() > Offset(log.synced_offset());
+  if (!must_raise_start_) {
+    if (const absl::Status raised = FollowLogStart(); !raised.ok())
+      return FailLocally(raised, now_ms);
+  }
 
   const int64_t max_pause_ms = context_.replication().fetch_backoff_ms;
   const int64_t end_offset = log.log_end_offset();
@@ -182,12 +185,25 @@ void FollowedReplica::TakeWatermark() {
       std::max<int64_t>(leader_high_watermark_.value() - partition_->log().log_end_offset(), 0));
 }
 
-absl::Status FollowedReplica::FollowLogStart() {
-  const Offset offset = std::min(
+Offset FollowedReplica::WantedLogStart() const {
+  return std::min(
       {leader_log_start_, leader_high_watermark_, Offset(partition_->log().log_end_offset())});
+}
+
+absl::Status FollowedReplica::FollowLogStart() {
+  const Offset offset = WantedLogStart();
   if (offset <= Offset(partition_->log().log_start_offset())) return absl::OkStatus();
   return partition_->ChangeLogAsFollower(
       duty_->leader_epoch(), [&](PartitionLog& log) { return log.RaiseStartTo(offset.value()); });
+}
+
+absl::Status FollowedReplica::ChangeLog(Next next) {
+  if (next == Next::kFetch) return FollowLogStart();
+  return next == Next::kSkip ? SkipToLeadersStart() : Truncate();
+}
+
+FollowedReplica::Next FollowedReplica::OnLogChanged(const absl::Status& changed, int64_t now_ms) {
+  return changed.ok() ? Prepare(now_ms) : FailLocally(changed, now_ms);
 }
 
 // --- Divergence.
@@ -247,10 +263,6 @@ absl::Status FollowedReplica::Truncate() {
                  << "are lost. Check unclean.leader.election.enable and min.insync.replicas";
   }
   return absl::OkStatus();
-}
-
-FollowedReplica::Next FollowedReplica::OnTruncated(const absl::Status& truncated, int64_t now_ms) {
-  return truncated.ok() ? Prepare(now_ms) : FailLocally(truncated, now_ms);
 }
 
 FollowedReplica::Next FollowedReplica::OnListedOffset(Next asked, ErrorCode error, Offset offset,

@@ -1,9 +1,8 @@
 // Applies a leader's answers to this broker's replica of one partition, in one leader epoch. Each
 // call returns the step that the partition needs next, and LeaderFetcher schedules that step.
 //
-// Threads: the fetcher's, except that the log reports durability on any thread, and that Truncate
-// and SkipToLeadersStart may run on another thread while the fetcher waits. Calls may block on the
-// disk.
+// Threads: the fetcher's, except that the log reports durability on any thread, and that ChangeLog
+// may run on another thread while the fetcher waits. Calls may block on the disk.
 // Owns: a reference to the partition.  Borrows: the context and the DiskWait.
 // Invariant: with ReplicaAck::kDisk, a fetch offset beyond the durable offset lies below the
 // leader's high watermark, where it acknowledges nothing.
@@ -54,11 +53,11 @@ class DiskWait {
 class FollowedReplica final : private LogListener {
  public:
   enum class Next : uint8_t {
-    kFetch,     // from position()
+    kFetch,     // from position(); if must_raise_start(), also ChangeLog and OnLogChanged
     kSync,      // StartSync, and Prepare once the DiskWait is over
     kPause,     // Prepare at resume_at_ms()
-    kTruncate,  // Truncate, and OnTruncated with the result
-    kSkip,      // SkipToLeadersStart, and OnTruncated with the result
+    kTruncate,  // ChangeLog drops a diverged tail; OnLogChanged with the result
+    kSkip,      // ChangeLog begins anew at the leader's log start; OnLogChanged with the result
     kAskEnd,    // OnListedOffset with the leader's log end
     kAskStart,  // OnListedOffset with the leader's log start
   };
@@ -71,6 +70,8 @@ class FollowedReplica final : private LogListener {
   const FetchPosition& position() const { return position_; }
   Offset leader_high_watermark() const { return leader_high_watermark_; }
   int64_t resume_at_ms() const { return resume_at_ms_; }
+  // The leader's log start lies in records that need a sync before this log may start there.
+  bool must_raise_start() const { return must_raise_start_; }
   bool awaits_disk() const {
     return awaited_offset_.load(std::memory_order_relaxed) != kNotWaiting;
   }
@@ -82,11 +83,9 @@ class FollowedReplica final : private LogListener {
                  int64_t now_ms);
   // Starts the write that makes the appends of all partitions durable.
   void StartSync() const { partition_->log().StartWalWrite(); }
-  // Drops a diverged tail, or all records if the logs differ below the log start.
-  absl::Status Truncate();
-  // Drops all records of a log that ends below the leader's log start.
-  absl::Status SkipToLeadersStart();
-  Next OnTruncated(const absl::Status& truncated, int64_t now_ms);
+  // Does the part of `next` that waits for the disk.
+  absl::Status ChangeLog(Next next);
+  Next OnLogChanged(const absl::Status& changed, int64_t now_ms);
   Next OnListedOffset(Next asked, ErrorCode error, Offset offset, int64_t now_ms);
   // Whether the throttle would hold the replica back while the rate is exceeded.
   bool IsSubjectToThrottle() const;
@@ -119,7 +118,11 @@ class FollowedReplica final : private LogListener {
   Next Append(const FetchedBatches& batches, int64_t now_ms);
   bool MustBeDurable(Offset fetch_offset) const;
   void TakeWatermark();
+  Offset WantedLogStart() const;
   absl::Status FollowLogStart();
+  // Drops a diverged tail, or all records if the logs differ below the log start.
+  absl::Status Truncate();
+  absl::Status SkipToLeadersStart();
   absl::Status RestartAt(Offset offset);
 
   Next PauseFor(int64_t pause_ms, int64_t now_ms);
@@ -134,6 +137,7 @@ class FollowedReplica final : private LogListener {
   FetchPosition position_;
   Offset leader_high_watermark_{-1};
   Offset leader_log_start_{-1};
+  bool must_raise_start_ = false;
   // No record from this offset on may stay.
   Offset truncation_offset_{-1};
   int64_t resume_at_ms_ = 0;

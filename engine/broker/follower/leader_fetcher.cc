@@ -70,9 +70,10 @@ void LeaderFetcher::Reassign(absl::Span<const FollowedKey> dropped,
 
 void LeaderFetcher::Unschedule(const Followed& followed) {
   const FollowedKey& key = followed.replica.duty().key();
+  if (followed.next == Next::kFetch) raising_start_.erase(key);
   if (followed.next == Next::kPause) paused_.erase({followed.paused_until_ms, key});
-  if (followed.next == Next::kTruncate || followed.next == Next::kSkip) diverged_.erase(key);
-  if (followed.next == Next::kAskEnd || followed.next == Next::kAskStart) out_of_range_.erase(key);
+  if (followed.next == Next::kTruncate || followed.next == Next::kSkip) truncating_.erase(key);
+  if (followed.next == Next::kAskEnd || followed.next == Next::kAskStart) asking_.erase(key);
 }
 
 void LeaderFetcher::Schedule(Followed& followed, Next next) {
@@ -81,6 +82,7 @@ void LeaderFetcher::Schedule(Followed& followed, Next next) {
   const FollowedKey& key = followed.replica.duty().key();
   switch (next) {
     case Next::kFetch:
+      if (followed.replica.must_raise_start()) raising_start_.insert(key);
       return session_.Want(key, followed.replica.position(), followed.served_in_call);
     case Next::kSync:
       return syncing_.push_back(key);
@@ -90,11 +92,11 @@ void LeaderFetcher::Schedule(Followed& followed, Next next) {
       break;
     case Next::kTruncate:
     case Next::kSkip:
-      diverged_.insert(key);
+      truncating_.insert(key);
       break;
     case Next::kAskEnd:
     case Next::kAskStart:
-      out_of_range_.insert(key);
+      asking_.insert(key);
       break;
   }
   session_.Drop(key);
@@ -119,29 +121,27 @@ void LeaderFetcher::Step() {
     Followed& followed = followed_.at(paused_.begin()->second);
     Schedule(followed, followed.replica.Prepare(now_ms));
   }
-  if (!diverged_.empty()) TruncateSome();
+  if (!truncating_.empty()) ChangeSomeLogs(truncating_);
+  if (!raising_start_.empty()) ChangeSomeLogs(raising_start_);
   if (now_ms < next_call_at_ms_) return StepAt(next_call_at_ms_, now_ms);
-  if (!out_of_range_.empty()) return AskOffsets();
+  if (!asking_.empty()) return AskOffsets();
   if (!session_.empty()) return Fetch();
-  if (!diverged_.empty()) return StepAt(now_ms, now_ms);
+  if (!truncating_.empty()) return StepAt(now_ms, now_ms);
   if (!paused_.empty()) StepAt(paused_.begin()->first, now_ms);
 }
 
-// A truncation takes several syncs, so the other partitions get a round after one on each thread.
-void LeaderFetcher::TruncateSome() {
+// A change waits for syncs, so the partitions get a round after one change on each thread.
+void LeaderFetcher::ChangeSomeLogs(const std::set<FollowedKey>& keys) {
   std::vector<Followed*> chosen;
-  for (const FollowedKey& key : diverged_) {
+  for (const FollowedKey& key : keys) {
     chosen.push_back(&followed_.at(key));
-    if (std::ssize(chosen) >= context_.truncation_thread_count) break;
+    if (std::ssize(chosen) >= context_.log_thread_count) break;
   }
-  std::vector<absl::Status> truncated(chosen.size());
-  ParallelFor(chosen.size(), context_.truncation_thread_count, [&](size_t i) {
-    FollowedReplica& replica = chosen[i]->replica;
-    truncated[i] =
-        chosen[i]->next == Next::kSkip ? replica.SkipToLeadersStart() : replica.Truncate();
-  });
+  std::vector<absl::Status> changed(chosen.size());
+  ParallelFor(chosen.size(), context_.log_thread_count,
+              [&](size_t i) { changed[i] = chosen[i]->replica.ChangeLog(chosen[i]->next); });
   for (size_t i = 0; i < chosen.size(); ++i) {
-    Schedule(*chosen[i], chosen[i]->replica.OnTruncated(truncated[i], context_.clock.NowMs()));
+    Schedule(*chosen[i], chosen[i]->replica.OnLogChanged(changed[i], context_.clock.NowMs()));
   }
 }
 
@@ -174,12 +174,12 @@ bool LeaderFetcher::IsScheduled(const FollowedKey& key, const Followed& followed
       return paused_.contains({followed.paused_until_ms, key});
     case Next::kTruncate:
     case Next::kSkip:
-      return diverged_.contains(key);
+      return truncating_.contains(key);
     case Next::kAskEnd:
     case Next::kAskStart:
       break;
   }
-  return out_of_range_.contains(key);
+  return asking_.contains(key);
 }
 
 void LeaderFetcher::CheckInvariants() const {
@@ -188,9 +188,11 @@ void LeaderFetcher::CheckInvariants() const {
   for (const auto& [key, followed] : followed_) {
     followed.replica.CheckInvariants(followed.next);
     CHECK(IsScheduled(key, followed)) << followed.replica.duty().name().ToString();
+    CHECK_EQ(raising_start_.contains(key),
+             followed.next == Next::kFetch && followed.replica.must_raise_start());
     awaits_disk |= followed.replica.awaits_disk();
   }
-  CHECK_EQ(session_.size() + paused_.size() + diverged_.size() + out_of_range_.size(),
+  CHECK_EQ(session_.size() + paused_.size() + truncating_.size() + asking_.size(),
            followed_.size());
   CHECK_EQ(awaits_disk, !disk_wait_.is_over());
   CHECK(has_call_ ? link_ != nullptr : !is_long_poll_);
@@ -243,7 +245,8 @@ int32_t LeaderFetcher::MaxWaitMs() {
   int64_t wait_ms = context_.replication().fetch_wait_max_ms;
   if (!paused_.empty()) wait_ms = std::clamp<int64_t>(paused_.begin()->first - now_ms, 0, wait_ms);
   // A fetch that does not wait is never interrupted, so steady changes cannot stop the fetching.
-  if (std::exchange(was_interrupted_, false) || session_.has_changes() || !diverged_.empty()) {
+  if (std::exchange(was_interrupted_, false) || session_.has_changes() || !truncating_.empty() ||
+      !raising_start_.empty()) {
     wait_ms = 0;
   }
   poll_ends_at_ms_ = now_ms + wait_ms;
@@ -304,7 +307,7 @@ void LeaderFetcher::AskOffsets() {
     proto::ListOffsetsRequest request;
     request.replica_id = context_.config.node_id;
     asked_.clear();
-    for (const FollowedKey& key : out_of_range_) {
+    for (const FollowedKey& key : asking_) {
       const Followed& followed = followed_.at(key);
       const FollowerDuty& duty = followed.replica.duty();
       if (request.topics.empty() || request.topics.back().name != duty.name().topic) {
@@ -337,7 +340,7 @@ void LeaderFetcher::OnOffsets(const proto::ListOffsetsResponse& response) {
     Schedule(followed, followed.replica.OnListedOffset(followed.next, error, offset, now_ms));
   };
   // A call that failed before its request was made has asked for all.
-  const std::vector<FollowedKey> all(out_of_range_.begin(), out_of_range_.end());
+  const std::vector<FollowedKey> all(asking_.begin(), asking_.end());
   std::set<FollowedKey> answered;
   for (const proto::ListOffsetsResponse::Topic& topic : response.topics) {
     for (const proto::ListOffsetsResponse::Partition& answer : topic.partitions) {

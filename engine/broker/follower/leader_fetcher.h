@@ -64,7 +64,7 @@ class LeaderFetcher {
   void StepAt(int64_t time_ms, int64_t now_ms);
   void Schedule(Followed& followed, Next next);
   void Unschedule(const Followed& followed);
-  void TruncateSome();
+  void ChangeSomeLogs(const std::set<FollowedKey>& keys);
   void FinishRound(int64_t now_ms);
   bool IsScheduled(const FollowedKey& key, const Followed& followed) const;
 
@@ -93,8 +93,9 @@ class LeaderFetcher {
   // The replicas by their next step. `syncing_` may name replicas that have left.
   std::vector<FollowedKey> syncing_;
   std::set<std::pair<int64_t, FollowedKey>> paused_;
-  std::set<FollowedKey> diverged_;
-  std::set<FollowedKey> out_of_range_;
+  std::set<FollowedKey> truncating_;
+  std::set<FollowedKey> asking_;
+  std::set<FollowedKey> raising_start_;  // These replicas also fetch.
   Asked asked_;
 
   std::shared_ptr<NodeLink> link_;  // null while no call needs it

@@ -31,7 +31,7 @@ ReplicaFetchers::ReplicaFetchers(ReplicaFetchersOptions options)
                                   .find_replica = std::move(options.find_replica),
                                   .throttle = *options.throttle,
                                   .memory_bytes = options.memory_bytes,
-                                  .truncation_thread_count = options.truncation_thread_count}) {
+                                  .log_thread_count = options.log_thread_count}) {
   CHECK(!threads_.empty());
 }
 

@@ -46,7 +46,7 @@ struct ReplicaFetchersOptions {
   ReplicationThrottle* throttle = nullptr;  // of the follower's side
   // For the records of all answers under way. An answer's first batch may exceed its share.
   int64_t memory_bytes = INT64_MAX;
-  int truncation_thread_count = 1;  // of each fetcher, with its own thread
+  int log_thread_count = 1;  // of each fetcher, with its own thread
 };
 
 class ReplicaFetchers final : public MetricCollector {

@@ -1,5 +1,6 @@
 """gyred as a follower: it stores its leader's bytes, drops what the leader lacks, and refuses damage."""
 import contextlib
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import calls
@@ -181,6 +182,43 @@ def new_replicas_begin_at_the_leaders_start_several_at_once(site):
         check_equal(set(starts), {f"orders {partition} 1" for partition in range(count)}, "the log starts")
 
 
+def deletions_of_records_overlap_on_a_leader_and_on_a_follower(site):
+    """Broker 1 has both roles. Records that only the WAL has made durable need a sync before their deletion."""
+    count, batch = 40, wire.batch([(None, b"deleted"), (None, b"kept")])
+    with ThreadPoolExecutor(1) as pool, cluster_with_held_calls(site, 1, "fdatasync") as (controller, cluster, syncs):
+        def fill(topic, replicas):
+            controller.create_topic(topic, [replicas] * count)
+            calls.await_end_offsets(cluster[replicas[0]], topic, count, 0)
+            calls.produce_to_all(cluster[replicas[0]], topic, count, batch)
+
+        @contextlib.contextmanager
+        def deleting(topic, leader, thread):
+            def have_overlapped():  # A helping thread has its parent's name.
+                callers = [name for name in syncs.callers[first:] if name.startswith(thread)]
+                return len(callers) > len(set(callers))
+
+            syncs.hold(thread)
+            first = len(syncs.callers)
+            starts = pool.submit(calls.delete_records_of_all, leader, topic, range(count), 1)
+            yield
+            wait_until(have_overlapped, f"a {thread} to sync two logs at once")
+            check(not starts.done(), "the answer came before the syncs")
+            syncs.release()
+            check_equal(starts.result(), [1] * count, "the low watermarks")
+
+        fill("followed", [2, 1])
+        # This produce ends the waiting fetch, so the next fetch brings all new starts together.
+        cluster[1].pause()
+        calls.produce_to_all(cluster[2], "followed", count, batch, acks=1)
+        with deleting("followed", cluster[2], "fetcher"):
+            checkpoint = Path(cluster[2].directory, "log-start-offset-checkpoint")
+            wait_until(lambda: checkpoint.exists() and "followed" in checkpoint.read_text(), "the leader's deletion")
+            cluster[1].resume()
+        fill("led", [1, 2])
+        with deleting("led", cluster[1], "handler"):
+            syncs.await_held()
+
+
 def leader_changes_wait_for_no_sync_and_their_epochs_outlast_a_kill(site):
     """Broker 1 follows, leads and follows again. Only directories are synced with fsync."""
     with cluster_with_held_calls(site, 1, "fsync") as (controller, cluster, syncs):
@@ -353,6 +391,7 @@ def register(suite):
     suite.add(killed_leader_drops_its_unreplicated_tail, damaged_batch_stops_only_its_partition,
               truncations_overlap_and_no_start_replays_their_records,
               new_replicas_begin_at_the_leaders_start_several_at_once,
+              deletions_of_records_overlap_on_a_leader_and_on_a_follower,
               empty_log_beyond_an_unclean_leaders_end_copies_that_leaders_records,
               empty_log_that_an_unclean_leader_has_passed_copies_that_leaders_records,
               log_that_diverges_below_its_start_copies_all_of_the_leaders_records,

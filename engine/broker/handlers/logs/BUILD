@@ -53,6 +53,7 @@ gyre_cc_library(
         "//engine/broker/partitions:replica_manager",
         "//engine/broker/security/acl",
         "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/storage:parallel_for",
         "//proto:admin_api",
     ],
 )

@@ -17,6 +17,7 @@
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
 #include "engine/purgatory/delayed_operation.h"
+#include "engine/storage/parallel_for.h"
 #include "proto/delete_records.h"
 
 namespace gyre {
@@ -25,10 +26,14 @@ namespace {
 constexpr int64_t kUpToHighWatermark = -1;
 constexpr int64_t kNoLowWatermark = -1;
 
-// A partition whose followers have yet to delete their records.
-struct FollowedDeletion {
+struct Deletion {
+  proto::DeleteRecordsResponse::Partition& AnswerIn(proto::DeleteRecordsResponse& response) const {
+    return response.topics[topic_place].partitions[partition_place];
+  }
+
   PartitionRef partition;
   int32_t leader_epoch = -1;
+  bool has_followers = false;  // in that epoch
   Offset offset;
   size_t topic_place = 0;  // in the answer
   size_t partition_place = 0;
@@ -51,8 +56,7 @@ Offset LowWatermarkOf(const Partition& partition, const MetadataImage& image) {
 class FollowerDeletionWait final : public DelayedOperation {
  public:
   FollowerDeletionWait(const BrokerServices& services, RequestContext context, int32_t timeout_ms,
-                       proto::DeleteRecordsResponse response,
-                       std::vector<FollowedDeletion> deletions)
+                       proto::DeleteRecordsResponse response, std::vector<Deletion> deletions)
       : DelayedOperation(std::max(timeout_ms, 0)),
         services_(services),
         context_(std::move(context)),
@@ -67,7 +71,7 @@ class FollowerDeletionWait final : public DelayedOperation {
   void Start() {
     std::vector<WatchKey> keys;
     keys.reserve(deletions_.size());
-    for (const FollowedDeletion& deletion : deletions_) {
+    for (const Deletion& deletion : deletions_) {
       keys.push_back(deletion.partition->watch_key());
     }
     services_.replicas.fetch_purgatory().TryCompleteElseWatch(RefPtr<DelayedOperation>(this), keys);
@@ -77,8 +81,8 @@ class FollowerDeletionWait final : public DelayedOperation {
   // Writes the present state into the answer. True when every partition is decided.
   bool Look() {
     const std::shared_ptr<const MetadataImage> image = services_.metadata.Current();
-    std::erase_if(deletions_, [&](const FollowedDeletion& deletion) {
-      auto& out = response_.topics[deletion.topic_place].partitions[deletion.partition_place];
+    std::erase_if(deletions_, [&](const Deletion& deletion) {
+      auto& out = deletion.AnswerIn(response_);
       const Offset low_watermark = LowWatermarkOf(*deletion.partition, *image);
       out.error_code = deletion.partition->LeadsIn(deletion.leader_epoch)
                            ? deletion.partition->CheckUsable()
@@ -103,25 +107,45 @@ class FollowerDeletionWait final : public DelayedOperation {
   RequestContext context_;
   proto::DeleteRecordsResponse response_;
   std::vector<std::string> names_;
-  std::vector<FollowedDeletion> deletions_;  // the undecided ones
+  std::vector<Deletion> deletions_;  // the undecided ones
 };
 
-// Fills `deletion` if the answer must wait for followers.
-proto::DeleteRecordsResponse::Partition Delete(const ReplicaManager& replicas,
-                                               absl::string_view topic,
-                                               const proto::DeleteRecordsRequest::Partition& asked,
-                                               FollowedDeletion& deletion) {
-  const int32_t index = asked.partition_index;
-  const PartitionRef partition = replicas.Find(topic, index);
-  if (!partition) return {index, kNoLowWatermark, replicas.WhyMissing(topic, index)};
-  if (IsInternalTopic(topic)) return {index, kNoLowWatermark, ErrorCode::kInvalidTopic};
-  const int32_t leader_epoch = partition->leader_epoch();
-  const Offset offset =
-      asked.offset == kUpToHighWatermark ? partition->high_watermark() : Offset(asked.offset);
-  const ErrorCode error = partition->DeleteRecordsBefore(offset);
-  if (error != ErrorCode::kNone) return {index, kNoLowWatermark, error};
-  if (partition->has_followers()) deletion = {partition, leader_epoch, offset};
-  return {index, partition->log().log_start_offset(), ErrorCode::kNone};
+// Lays the answer out with its refusals, and returns the other partitions.
+std::vector<Deletion> FindDeletions(const ReplicaManager& replicas, const Rights& rights,
+                                    const proto::DeleteRecordsRequest& request,
+                                    proto::DeleteRecordsResponse& response) {
+  std::vector<Deletion> deletions;
+  for (const auto& topic : request.topics) {
+    auto& out = response.topics.emplace_back();
+    out.name = topic.name;
+    const bool is_allowed = rights.Allows(AclOperation::kDelete, TopicResource(topic.name));
+    const auto admit = [&](const proto::DeleteRecordsRequest::Partition& asked) {
+      if (!is_allowed) return ErrorCode::kTopicAuthorizationFailed;
+      const PartitionRef partition = replicas.Find(topic.name, asked.partition_index);
+      if (!partition) return replicas.WhyMissing(topic.name, asked.partition_index);
+      if (IsInternalTopic(topic.name)) return ErrorCode::kInvalidTopic;
+      deletions.push_back({.partition = partition,
+                           .leader_epoch = partition->leader_epoch(),
+                           .has_followers = partition->has_followers(),
+                           .offset = asked.offset == kUpToHighWatermark
+                                         ? partition->high_watermark()
+                                         : Offset(asked.offset),
+                           .topic_place = response.topics.size() - 1,
+                           .partition_place = out.partitions.size()});
+      return ErrorCode::kNone;
+    };
+    for (const auto& asked : topic.partitions) {
+      out.partitions.push_back({asked.partition_index, kNoLowWatermark, admit(asked)});
+    }
+  }
+  return deletions;
+}
+
+void Delete(const Deletion& deletion, proto::DeleteRecordsResponse& response) {
+  auto& out = deletion.AnswerIn(response);
+  out.error_code = deletion.partition->DeleteRecordsBefore(deletion.offset);
+  if (out.error_code != ErrorCode::kNone) return;
+  out.low_watermark = deletion.partition->log().log_start_offset();
 }
 
 void WithdrawSuccesses(proto::DeleteRecordsResponse& response) {
@@ -136,37 +160,21 @@ void WithdrawSuccesses(proto::DeleteRecordsResponse& response) {
 
 void Answer(const BrokerServices& services, RequestContext context,
             const proto::DeleteRecordsRequest& request) {
-  const Rights rights(services, context);
   proto::DeleteRecordsResponse response;
-  std::vector<FollowedDeletion> deletions;
-  bool any_is_allowed = false;
-  for (const auto& topic : request.topics) {
-    auto& out = response.topics.emplace_back();
-    out.name = topic.name;
-    const bool is_allowed = rights.Allows(AclOperation::kDelete, TopicResource(topic.name));
-    any_is_allowed |= is_allowed;
-    for (const auto& asked : topic.partitions) {
-      if (!is_allowed) {
-        out.partitions.push_back(
-            {asked.partition_index, kNoLowWatermark, ErrorCode::kTopicAuthorizationFailed});
-        continue;
-      }
-      FollowedDeletion deletion;
-      out.partitions.push_back(Delete(services.replicas, topic.name, asked, deletion));
-      if (!deletion.partition) continue;
-      deletion.topic_place = response.topics.size() - 1;
-      deletion.partition_place = out.partitions.size() - 1;
-      deletions.push_back(std::move(deletion));
-    }
-  }
-  if (!any_is_allowed) return context.Reply(response);
+  std::vector<Deletion> deletions =
+      FindDeletions(services.replicas, Rights(services, context), request, response);
+  if (deletions.empty()) return context.Reply(response);
+  ParallelFor(deletions.size(), services.replicas.logs().thread_count(),
+              [&](size_t i) { Delete(deletions[i], response); });
   // The checkpoint comes last, because on a full disk the removed segments make room for it.
   if (const absl::Status written = services.replicas.logs().WriteLogStarts(); !written.ok()) {
     GYRE_LOG_EVERY(ERROR, 10)
         << written << "; a crash may bring deleted records back until DeleteRecords is repeated";
     WithdrawSuccesses(response);
-    deletions.clear();
   }
+  std::erase_if(deletions, [&](const Deletion& deletion) {
+    return deletion.AnswerIn(response).error_code != ErrorCode::kNone || !deletion.has_followers;
+  });
   if (deletions.empty()) return context.Reply(response);
   MakeRef<FollowerDeletionWait>(services, std::move(context), request.timeout_ms,
                                 std::move(response), std::move(deletions))

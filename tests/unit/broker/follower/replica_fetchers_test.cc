@@ -266,6 +266,22 @@ TEST_F(ReplicaFetchersTest, ReplicaBelowTheLeadersStartBeginsThereEvenWithinABat
   EXPECT_EQ(leaders_.at(1).Find(0).value_or(proto::FetchRequest::Partition()).log_start_offset, 13);
 }
 
+TEST_F(ReplicaFetchersTest, ReplicasGoOnFetchingWhileTheirStartsWaitForSyncs) {
+  Follow(10);
+  for (ModelLog& log : model_) log.Add(4);
+  RunFor(10);
+  for (ModelLog& log : model_) log.DeleteBefore(2);
+  ASSERT_TRUE(Serve());
+  model_[9].Add();
+  ASSERT_TRUE(Serve());
+  thread_->Run();
+  EXPECT_EQ(Log(0).log_start_offset(), 2);
+  EXPECT_EQ(Log(9).log_start_offset(), 0);
+  EXPECT_EQ(Log(9).log_end_offset(), 5);
+  RunFor(10);  // No long poll comes between the syncs.
+  ExpectEqualLogs();
+}
+
 TEST_F(ReplicaFetchersTest, ReplicaThatHasDeletedRecordsOfALostEpochCopiesTheWholeLog) {
   is_in_sync_ = false;
   Follow(3);
@@ -536,7 +552,7 @@ TEST_P(RandomHistoryTest, FollowerEndsWithTheLeadersBytes) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, RandomHistoryTest,
-                         ::testing::Range<uint64_t>(0, 40 / testing::kSampleDivisor));
+                         ::testing::Range<uint64_t>(0, 80 / testing::kSampleDivisor));
 
 TEST(FollowerSessionTest, LeaderHasTheWantedPositionsOnceNoChangeIsLeft) {
   const std::deque<ModelLog> logs(6);
