@@ -180,7 +180,7 @@ void Responder::MeasureReader(ConnectionSlot& slot) {
   slot.last_progress_ns = turn_.now_ns;
   // The peer may have taken the bytes long ago, and must not tie with a reader whose answer begins
   // in this turn.
-  slot.send_pace.Move(turn_.now_ns - 1, taken_bytes);
+  if (slot.send_pace.BehindNs(turn_.now_ns) > 0) slot.send_pace.Move(turn_.now_ns - 1, taken_bytes);
   // The send that fills the socket again must not count a second time.
   slot.paced_sent_bytes += taken_bytes;
 }
