@@ -19,7 +19,7 @@ from harness import CLIENT_CORE, Suite, accounted, pinned
 # The modules above have put tests/interop on the path.
 import calls
 from messages import Client
-from raw_clients import Member, reconcile
+from raw_clients import Member, Producer, await_transaction_coordinator, reconcile
 
 COMMIT_P50 = Figure("us, p50", lambda r: r["commit_p50_us"])
 
@@ -79,12 +79,37 @@ def transactions(suite: Suite) -> None:
         title = f"transactions of {producers} producer" + "s" * (producers > 1) + f", {rate} a second" * (rate > 0)
         got = take_turns(suite, partial(transact, suite, producers, rate, size(suite, 0.2, 3, 10)), "transactions", 0)
         add_rows(suite, f"{title}, CPU", cpu_per("transaction"), got, kafka=1 / 3)
-        # Each step of version 2 waits for the disk: two verifications, the records, the offset and the commit.
-        for name, figure, writes in (("commit", COMMIT_P50, 1), ("whole", P50, 5)):
+        # Each step of version 2 waits for the disk: the first verification, the records, the offset and the commit.
+        for name, figure, writes in (("commit", COMMIT_P50, 1), ("whole", P50, 4)):
             allowed_us = writes * write_us * (producers == 1)
             theirs = statistics.median(figure.of(result) for result in got.get("kafka", got[ours(suite)]))
             add_rows(suite, f"{title}, {name}", figure, got, f"a durable write takes {write_us:.0f} us",
                      kafka=1 + allowed_us / theirs)
+
+
+def transact_in_steps(seconds: float, broker: Broker) -> Result:
+    partitions = 32
+    with broker.topic(partitions) as topic, Client(broker.port) as client:
+        await_transaction_coordinator(client)
+        producer, times = Producer(client, topic).start(), list[float]()
+        cpu = serving_cpu_seconds(broker)
+        while sum(times) < seconds:
+            began = time.perf_counter()
+            for partition in range(partitions):
+                producer.write(topic, partition=partition)
+            calls.succeeded(producer.end(True))
+            times.append(time.perf_counter() - began)
+        return {"operations": len(times), "bytes": 0, "seconds": sum(times), "p50_us": statistics.median(times) * 1e6,
+                "server_cpu_us": max(serving_cpu_seconds(broker) - cpu, 1e-3) * 1e6}
+
+
+def stepwise_transactions(suite: Suite) -> None:
+    """What does a transaction cost that writes to 32 partitions one after the other, as the tasks of Kafka Streams
+    do at a commit?"""
+    with on_the_client_core():
+        got = take_turns(suite, partial(transact_in_steps, size(suite, 0.05, 3, 10)), "transactions", 50)
+    add_rows(suite, "stepwise transactions, CPU", cpu_per("transaction"), got)
+    add_rows(suite, "stepwise transactions, whole", P50, got)
 
 
 def read_committed(suite: Suite) -> None:
@@ -162,4 +187,5 @@ def large_group(suite: Suite) -> None:
                   "nothing", "an upper bound: four requests of a Python client", bound=None if name == "kafka" else 50)
 
 
-BENCHMARKS = {"transactions": transactions, "read_committed": read_committed, "large_group": large_group}
+BENCHMARKS = {"transactions": transactions, "stepwise_transactions": stepwise_transactions,
+              "read_committed": read_committed, "large_group": large_group}

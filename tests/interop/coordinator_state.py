@@ -40,6 +40,34 @@ def open_transactions_are_ended_after_a_kill(binary, scratch):
     check_kept_through_kills(OpenTransactions, binary, scratch)
 
 
+def expected_partitions_join_without_a_record_and_end_after_a_kill(binary, scratch):
+    def ends(topic=TOPIC, partitions=4):
+        return list(calls.end_offsets(client, topic, partitions).values())
+
+    with Gyred(binary, os.path.join(scratch, "expected"), FLAGS) as server:
+        with Client(server.port) as client:
+            raw_clients.await_coordinators(client)
+            calls.create_topic(client, TOPIC, 4)
+            producer = Producer(client, "id").start()
+            for count in 4, 3:
+                for partition in range(count):
+                    producer.write(TOPIC, partition=partition)
+                calls.succeeded(producer.end(True))
+            check_equal(ends(), [4, 4, 4, 2], "the ends, of which an unused partition's has no further marker")
+            producer.write(TOPIC)
+            recorded = ends("__transaction_state", 50)
+            producer.write(TOPIC, partition=1)
+            check_equal(ends("__transaction_state", 50), recorded, "the coordinator's records")
+        server.kill()
+        server.start()
+        with Client(server.port) as client:
+            raw_clients.await_coordinators(client)
+            producer.client = client
+            calls.succeeded(producer.end(True))
+            check_equal([raw_clients.last_stable_offset(client, TOPIC, n) for n in range(4)], [6, 6, 5, 2],
+                        "the last stable offsets")
+
+
 def consumers_keep_their_partitions_through_a_kill(binary, scratch):
     check_kept_through_kills(ConsumerGroup, binary, scratch)
 
@@ -177,5 +205,6 @@ def new_consumers_are_refused_while_old_consumers_go_on(binary, scratch):
 
 ALL = [new_transactional_ids_are_refused_while_old_ids_go_on, new_consumers_are_refused_while_old_consumers_go_on,
        ids_timeouts_and_regular_expressions_are_bounded, open_transactions_are_ended_after_a_kill,
+       expected_partitions_join_without_a_record_and_end_after_a_kill,
        consumers_keep_their_partitions_through_a_kill, a_waiting_fetch_is_answered_by_the_commit,
        streams_keep_their_tasks_through_a_kill, the_status_of_a_streams_group_says_why_its_topics_are_not_ready]

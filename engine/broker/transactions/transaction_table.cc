@@ -13,7 +13,7 @@ namespace gyre {
 namespace {
 
 // Estimates, with the nodes of the map and the schedules and the allocator's overhead.
-constexpr int64_t kBytesPerTransactionalId = 288;
+constexpr int64_t kBytesPerTransactionalId = 304;
 constexpr int64_t kBytesPerOpenTransaction = 128;
 // The markers on their way hold a second copy of the partitions.
 constexpr int64_t kBytesPerTransactionPartition = 96;
@@ -22,6 +22,14 @@ constexpr int64_t kFirstMarkerPauseMs = 10;
 constexpr int64_t kLongestMarkerPauseMs = 1'000;
 // Leaves the shard to requests when many ids are due together, as after a long stop.
 constexpr int kMaxDueIdsPerTurn = 1'000;
+
+int64_t BytesOfPartitions(const std::vector<TopicPartition>& partitions) {
+  int64_t bytes = 0;
+  for (const TopicPartition& partition : partitions) {
+    bytes += kBytesPerTransactionPartition + (2 * std::ssize(partition.topic));
+  }
+  return bytes;
+}
 
 // The time since `then_ms`, within [0, max_ms] even if the wall clock has jumped.
 int64_t BoundedAgeMs(int64_t then_ms, int64_t wall_time_ms, int64_t max_ms) {
@@ -76,14 +84,10 @@ void TransactionTable::RemoveEntry(Entry& entry) {
   entries_.erase(entries_.find(entry.id));
 }
 
-int64_t TransactionTable::SizeBytes(absl::string_view transactional_id,
-                                    const TransactionMetadata& metadata) {
-  int64_t bytes = kBytesPerTransactionalId + std::ssize(transactional_id);
-  if (metadata.is_open()) bytes += kBytesPerOpenTransaction;
-  for (const TopicPartition& partition : metadata.partitions) {
-    bytes += kBytesPerTransactionPartition + (2 * std::ssize(partition.topic));
-  }
-  return bytes;
+int64_t TransactionTable::SizeBytes(const Entry& entry, const TransactionMetadata& metadata) {
+  return kBytesPerTransactionalId + std::ssize(entry.id) +
+         (metadata.is_open() ? kBytesPerOpenTransaction : 0) +
+         BytesOfPartitions(metadata.partitions) + BytesOfPartitions(entry.expected);
 }
 
 int64_t TransactionTable::ScheduledMs(const Entry& entry) {
@@ -95,8 +99,9 @@ void TransactionTable::Track(const Entry& entry) {
   const TransactionMetadata& metadata = entry.metadata;
   (metadata.is_open() ? deadlines_ : idle_times_).emplace(ScheduledMs(entry), entry.id);
   if (metadata.is_open()) start_times_.emplace(metadata.start_time_ms, entry.id);
+  if (!metadata.is_open() && !entry.expected.empty()) expecting_.emplace(entry.time_ms, entry.id);
   context_.counts.ids_in(metadata.state).Add(1);
-  context_.counts.memory.Add(SizeBytes(entry.id, metadata));
+  context_.counts.memory.Add(SizeBytes(entry, metadata));
   PublishOldestStart();
 }
 
@@ -104,8 +109,9 @@ void TransactionTable::Untrack(const Entry& entry) {
   const TransactionMetadata& metadata = entry.metadata;
   (metadata.is_open() ? deadlines_ : idle_times_).erase({ScheduledMs(entry), entry.id});
   if (metadata.is_open()) start_times_.erase({metadata.start_time_ms, entry.id});
+  expecting_.erase({entry.time_ms, entry.id});
   context_.counts.ids_in(metadata.state).Add(-1);
-  context_.counts.memory.Add(-SizeBytes(entry.id, metadata));
+  context_.counts.memory.Add(-SizeBytes(entry, metadata));
 }
 
 void TransactionTable::PublishOldestStart() {
@@ -133,6 +139,15 @@ void TransactionTable::Apply(Entry& entry, TransactionMetadata metadata) {
         now_ms + timeout_ms - BoundedAgeMs(metadata.start_time_ms, wall_time_ms, timeout_ms);
   }
   entry.metadata = std::move(metadata);
+  Track(entry);
+}
+
+void TransactionTable::Expect(Entry& entry, std::vector<TopicPartition> partitions) {
+  const CoordinatorMemory& memory = context_.counts.memory;
+  const bool has_room =
+      memory.used_bytes() + BytesOfPartitions(partitions) <= memory.share_bytes() / 4;
+  Untrack(entry);
+  entry.expected = has_room ? std::move(partitions) : std::vector<TopicPartition>();
   Track(entry);
 }
 
@@ -266,6 +281,9 @@ void TransactionTable::DismissWaiting() {
 int64_t TransactionTable::next_deadline_ms() const {
   int64_t deadline_ms = completions_due_ms_;
   if (!deadlines_.empty()) deadline_ms = std::min(deadline_ms, deadlines_.begin()->first);
+  if (!expecting_.empty()) {
+    deadline_ms = std::min(deadline_ms, expecting_.begin()->first + kExpectationMs);
+  }
   if (idle_times_.empty()) return deadline_ms;
   return std::min(deadline_ms, idle_times_.begin()->first + context_.config.id_expiration_ms);
 }
@@ -275,6 +293,8 @@ void TransactionTable::OnDeadline() {
   for (int count = 0; count < kMaxDueIdsPerTurn; ++count) {
     if (!deadlines_.empty() && deadlines_.begin()->first <= now_ms) {
       OnEntryDue(*FindEntry(deadlines_.begin()->second));
+    } else if (!expecting_.empty() && expecting_.begin()->first + kExpectationMs <= now_ms) {
+      Expect(*FindEntry(expecting_.begin()->second), {});
     } else if (TryExpireOne(context_.config.id_expiration_ms)) {
       context_.counts.expirations.Add(1);
     } else {
@@ -323,6 +343,9 @@ void TransactionTable::CheckInvariants() const {
     CHECK(metadata.producer.id >= 0 && metadata.producer.epoch >= 0) << id;
     CHECK((metadata.is_open() ? deadlines_ : idle_times_).contains({ScheduledMs(entry), id})) << id;
     CHECK_EQ(start_times_.contains({metadata.start_time_ms, id}), metadata.is_open()) << id;
+    CHECK_EQ(expecting_.contains({entry.time_ms, id}),
+             !metadata.is_open() && !entry.expected.empty())
+        << id;
     CHECK(metadata.is_open() || metadata.partitions.empty()) << id;
     CHECK(std::ranges::adjacent_find(metadata.partitions, std::greater_equal<>()) ==
           metadata.partitions.end())

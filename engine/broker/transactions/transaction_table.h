@@ -6,10 +6,13 @@
 // a transaction is held back for the table's next write, because no answer depends on that record:
 // without it, a load merely sends the markers again.
 //
+// A transaction is expected to use the partitions of the one before. Its first record lists those
+// too, so that they join without a write (decision 0086).
+//
 // Threads: the shard's turn.
 // Owns: the ids and their waiting requests.  Borrows: all that the context refers to.
 // Invariant: replaying the written and the held-back records gives the same metadata, except for
-// `previous_epoch` and for the partitions that have their marker.
+// `previous_epoch`, for the partitions that have their marker, and for the expected partitions.
 #ifndef GYRE_ENGINE_BROKER_TRANSACTIONS_TRANSACTION_TABLE_H_
 #define GYRE_ENGINE_BROKER_TRANSACTIONS_TRANSACTION_TABLE_H_
 
@@ -58,6 +61,8 @@ class TransactionTable final : public StateMachine {
   static constexpr int64_t kMaxWaitMs = 1'000;
   static constexpr size_t kMaxWaitingRequests = 256;  // of one transactional id
   static constexpr int64_t kMaxCompletionDelayMs = 100;
+  // An id that is idle for this long forgets its expected partitions.
+  static constexpr int64_t kExpectationMs = 10'000;
   // When memory is short, a new id takes the place of ids that have been idle for this long,
   // and for the longest timeout of a transaction.
   static constexpr int64_t kMinIdleMs = 3'600'000;
@@ -106,6 +111,8 @@ class TransactionTable final : public StateMachine {
     // on their way. Else: the time since which the id is idle.
     int64_t time_ms = 0;
     std::unique_ptr<Ending> ending;  // set exactly while the transaction is prepared
+    // Sorted. The record of an ongoing transaction lists these partitions beside its own.
+    std::vector<TopicPartition> expected;
   };
   // The ids point into entries_.
   using Schedule = std::set<std::pair<int64_t, absl::string_view>>;
@@ -113,7 +120,7 @@ class TransactionTable final : public StateMachine {
   Entry* FindEntry(absl::string_view transactional_id);
   Entry& AddEntry(absl::string_view transactional_id);
   void RemoveEntry(Entry& entry);
-  static int64_t SizeBytes(absl::string_view transactional_id, const TransactionMetadata& metadata);
+  static int64_t SizeBytes(const Entry& entry, const TransactionMetadata& metadata);
   static int64_t ScheduledMs(const Entry& entry);
   // The schedules and the counts follow from the entries, so every change of an entry stands
   // between Untrack and Track.
@@ -122,6 +129,9 @@ class TransactionTable final : public StateMachine {
   void PublishOldestStart();
   // Gives the entry its next metadata, and the deadline that follows from the new state.
   void Apply(Entry& entry, TransactionMetadata metadata);
+  // Expects nothing if memory is scarce. Precondition: no record of an ongoing transaction lacks
+  // one of `partitions`.
+  void Expect(Entry& entry, std::vector<TopicPartition> partitions);
   std::string EncodeValue(const TransactionMetadata& metadata) const;
   // A null value is a tombstone.
   void WriteRecord(absl::string_view transactional_id, std::optional<absl::string_view> value);
@@ -151,6 +161,10 @@ class TransactionTable final : public StateMachine {
   void InitNewId(const InitProducerRequest& request, TransactionAnswer answer);
   void MakeRoomForNewId();
   bool MayHaveExpiredEarly() const;
+  // Whether the record of the ongoing transaction lists all of `partitions`.
+  static bool IsRecorded(const Entry& entry, const std::vector<TopicPartition>& partitions);
+  // With the expected partitions, which the entry forgets if they make the record large.
+  std::string EncodeOngoing(Entry& entry, const TransactionMetadata& ongoing);
   // These three log a refusal.
   bool AdmitsWrite(absl::string_view transactional_id) const;
   bool AdmitsGrowth(const Entry& entry, const TransactionMetadata& grown);
@@ -165,6 +179,7 @@ class TransactionTable final : public StateMachine {
   Schedule deadlines_;    // of the open transactions
   Schedule start_times_;  // of the open transactions, by the wall clock
   Schedule idle_times_;   // of all other ids
+  Schedule expecting_;    // the part of idle_times_ with expected partitions
 
   // Keys and values of the held-back records.
   std::vector<std::pair<std::string, std::string>> completions_;

@@ -14,6 +14,8 @@ namespace {
 constexpr ErrorCode kBeyondTransactionBound = ErrorCode::kPolicyViolation;
 // The key's type and length, and the fields that only a prepared transaction has.
 constexpr size_t kTransactionRecordSlackBytes = 40;
+// After a load the expected partitions count towards the bounds, so they stay far below those.
+constexpr size_t kExpectingRecordPart = 16;
 // A new id frees the memory of a large transaction in several steps, since the shard has other
 // work.
 constexpr int kMaxExpirationsPerNewId = 100;
@@ -200,7 +202,30 @@ bool TransactionTable::AdmitsGrowth(const Entry& entry, const TransactionMetadat
     return false;
   }
   return context_.counts.memory.AdmitsGrowth(
-      entry.id, SizeBytes(entry.id, grown) - SizeBytes(entry.id, entry.metadata));
+      entry.id, SizeBytes(entry, grown) - SizeBytes(entry, entry.metadata));
+}
+
+bool TransactionTable::IsRecorded(const Entry& entry,
+                                  const std::vector<TopicPartition>& partitions) {
+  return entry.metadata.state == TransactionState::kOngoing &&
+         std::ranges::all_of(partitions, [&](const TopicPartition& partition) {
+           return std::ranges::binary_search(entry.expected, partition) ||
+                  std::ranges::binary_search(entry.metadata.partitions, partition);
+         });
+}
+
+std::string TransactionTable::EncodeOngoing(Entry& entry, const TransactionMetadata& ongoing) {
+  if (entry.expected.empty()) return EncodeValue(ongoing);
+  TransactionMetadata recorded = ongoing;
+  recorded.partitions.clear();
+  std::ranges::set_union(ongoing.partitions, entry.expected,
+                         std::back_inserter(recorded.partitions));
+  std::string value = EncodeValue(recorded);
+  if (entry.id.size() + value.size() <=
+      std::min(kMaxRecordBytes, context_.host.max_record_bytes()) / kExpectingRecordPart)
+    return value;
+  Expect(entry, {});
+  return EncodeValue(ongoing);
 }
 
 void TransactionTable::AddPartitions(AddPartitionsRequest request, TransactionAnswer answer) {
@@ -215,11 +240,16 @@ void TransactionTable::AddPartitions(AddPartitionsRequest request, TransactionAn
   }
   if (!AdmitsWrite(entry->id)) return answer({ErrorCode::kCoordinatorNotAvailable});
   TransactionMetadata grown = AfterAdd(entry->metadata, request, context_.host.wall_time_ms());
-  const std::string value = EncodeValue(grown);
-  if (!AdmitsGrowth(*entry, grown) || !FitsRecord(entry->id, value)) {
-    return answer({kBeyondTransactionBound});
+  if (!AdmitsGrowth(*entry, grown)) return answer({kBeyondTransactionBound});
+  // After a load, version 1 would let a late write into an expected partition.
+  if (request.version == TransactionVersion::k1 && !entry->expected.empty()) Expect(*entry, {});
+  if (IsRecorded(*entry, request.partitions)) {
+    grown.update_time_ms = entry->metadata.update_time_ms;
+  } else {
+    const std::string value = EncodeOngoing(*entry, grown);
+    if (!FitsRecord(entry->id, value)) return answer({kBeyondTransactionBound});
+    WriteRecord(entry->id, value);
   }
-  WriteRecord(entry->id, value);
   Apply(*entry, std::move(grown));
   Answer(std::move(answer), {.producer = entry->metadata.producer});
 }
@@ -255,6 +285,7 @@ void TransactionTable::EndTransaction(EndTransactionRequest request, Transaction
   if (!prepared.has_value()) return answer({ErrorCode::kCoordinatorLoadInProgress});
   (request.commits ? context_.counts.commits : context_.counts.aborts).Add(1);
   Store(*entry, std::move(*prepared));
+  if (request.version == TransactionVersion::k2) Expect(*entry, entry->metadata.partitions);
   Answer(std::move(answer), {.producer = entry->metadata.next_producer()});
   SendMarkers(*entry);
 }

@@ -292,7 +292,8 @@ class TransactionModel : private TestCoordinator {
   }
 
   void CheckStored(const TransactionMetadata& live, TransactionMetadata stored) const {
-    if (stored.is_prepared() && live.is_prepared()) {
+    const bool may_expect = live.state == TransactionState::kOngoing && live.client_version == 2;
+    if (may_expect || (stored.is_prepared() && live.is_prepared())) {
       EXPECT_TRUE(std::ranges::includes(stored.partitions, live.partitions));
       stored.partitions = live.partitions;
     } else if (stored.is_prepared()) {

@@ -103,6 +103,68 @@ class TransactionTableTest : public ::testing::Test, public TestCoordinator {
 
 std::string WithoutSpaces(absl::string_view hex) { return absl::StrReplaceAll(hex, {{" ", ""}}); }
 
+// --- Expected partitions.
+
+class ExpectedPartitionsTest : public TransactionTableTest {
+ protected:
+  // Commits partitions 0 to 2, and begins the next transaction with partition 0.
+  void BeginSecondTransaction(int64_t pause_ms = 0) {
+    Init();
+    Add({0, 0}, {{"t1", 0}, {"t1", 1}, {"t1", 2}});
+    End({0, 0}, kCommit);
+    AnswerMarkers();
+    table->WriteCompletions();
+    AdvanceMs(pause_ms);
+    host.entries.clear();
+    Add(table->Find(id_)->producer);
+  }
+};
+
+TEST_F(ExpectedPartitionsTest, JoinWithoutARecordAndGetAMarkerOnlyThen) {
+  BeginSecondTransaction();
+  EXPECT_EQ(*Add({0, 1}, {{"t1", 0}, {"t1", 1}}), "0/1");
+  Add({0, 1}, {{"t1", 3}});
+  End({0, 1}, kCommit);
+  EXPECT_EQ(Trace(), "1 e1 t1-0 t1-1 t1-2, 1 e1 t1-0 t1-1 t1-2 t1-3, 2 e2 t1-0 t1-1 t1-3");
+  EXPECT_EQ(markers.at(0).partitions.size(), 3u);
+}
+
+TEST_F(ExpectedPartitionsTest, AllGetAMarkerAfterALoad) {
+  BeginSecondTransaction();
+  Add({0, 1}, {{"t1", 1}});
+  Reload();
+  End({0, 1}, kCommit);
+  EXPECT_EQ(markers.at(0).partitions.size(), 3u);
+}
+
+TEST_F(ExpectedPartitionsTest, AreForgottenByAnIdleId) {
+  BeginSecondTransaction(TransactionTable::kExpectationMs);
+  EXPECT_EQ(Trace(), "1 e1 t1-0");
+}
+
+TEST_F(ExpectedPartitionsTest, AreNotKeptInScarceMemory) {
+  counts.memory.SetLimits({.share_bytes = 3'000});
+  BeginSecondTransaction();
+  EXPECT_EQ(Trace(), "1 e1 t1-0");
+}
+
+TEST_F(ExpectedPartitionsTest, LeaveALargeRecord) {
+  BeginSecondTransaction();
+  std::vector<TopicPartition> many(20'000, {"t2", 0});
+  for (int32_t index = 0; TopicPartition & each : many) each.partition = index++;
+  Add({0, 1}, many);
+  Add({0, 1}, {{"t1", 1}});
+  Reload();
+  EXPECT_EQ(table->Find(id_)->partitions.size(), many.size() + 2);
+}
+
+TEST_F(ExpectedPartitionsTest, AreNotForVersion1) {
+  BeginSecondTransaction();
+  version_ = kV1;
+  Add({0, 1}, {{"t1", 1}});
+  EXPECT_EQ(Trace(), "1 e1 t1-0 t1-1 t1-2, 1 e1 t1-0 t1-1");
+}
+
 // --- Records.
 
 TEST_F(TransactionTableTest, RecordHasKafkasBytes) {
