@@ -5,6 +5,7 @@ import os
 import random
 import sys
 import time
+import timeit
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
@@ -193,7 +194,7 @@ def beside_a_producer(brokers: Trio, operations: int, work: Callable[[], object]
     leader, batch = brokers.cluster[1], wire.batch([(None, b"x")])
     with brokers.topic() as other, leader.client(timeout=120) as client, ThreadPoolExecutor(1) as pool:
         produce_once_leading(leader, other, 1)
-        waits, began, working = [], time.monotonic(), pool.submit(work)
+        waits, working = [], pool.submit(timeit.timeit, work, number=1)
 
         def produce_until_done() -> bool:
             sent = time.monotonic()
@@ -202,8 +203,7 @@ def beside_a_producer(brokers: Trio, operations: int, work: Callable[[], object]
             return working.done()
 
         poll(produce_until_done, "the work beside the producer")
-        working.result()
-        return {"operations": operations, "bytes": 0, "seconds": time.monotonic() - began, "wait_ms": max(waits) * 1e3}
+        return {"operations": operations, "bytes": 0, "seconds": working.result(), "wait_ms": max(waits) * 1e3}
 
 
 def add_replicas(brokers: Trio, partitions: int) -> Result:

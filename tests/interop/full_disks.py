@@ -154,6 +154,20 @@ def a_start_on_a_full_ext4_serves_and_frees(binary, scratch):
     check_every_way_out(binary, SmallVolume(scratch, 48, "ext4"), SmallVolume.take_blocks, is_clean=False)
 
 
+def records_of_many_partitions_are_deleted_without_free_inodes(binary, scratch):
+    """Each deletion makes a segment before it removes one, and the ballast has inodes for only a few."""
+    count = 24
+    with SmallVolume(scratch, 64, "ext4") as volume, volume.broker(binary) as server, Client(server.port) as client:
+        calls.create_topic(client, "t", count)
+        producer = dict(producer_id=calls.new_producer_id(client), producer_epoch=0)
+        for end in 1, 2, 3:
+            calls.produce_to_all(client, "t", count, wire.batch([(None, b"x")], base_sequence=end - 1, **producer))
+            if end > 1:  # The first roll adds a snapshot, which later rolls replace.
+                volume.take_inodes()
+            check_equal(calls.delete_records_of_all(client, "t", range(count), end), [end] * count, "the log starts")
+            check_equal({int(path.stem) for path in volume.outside("data").glob("t-*/*.log")}, {end}, "the segments")
+
+
 def the_ballast_outlasts_many_starts_with_many_partitions(binary, scratch):
     with SmallVolume(scratch, 16, inodes=600) as volume, volume.broker(binary) as server:
         orders = power_cut.Orders(server, 60)
@@ -368,6 +382,7 @@ ALL = [
     a_start_after_a_clean_stop_on_a_full_volume_serves_and_frees,
     a_start_without_free_inodes_serves_and_frees,
     a_start_on_a_full_ext4_serves_and_frees,
+    records_of_many_partitions_are_deleted_without_free_inodes,
     the_ballast_outlasts_many_starts_with_many_partitions,
     a_full_second_disk_serves_reads_without_any_ballast,
     a_partition_moves_off_a_full_volume_and_not_back_without_room,

@@ -73,7 +73,9 @@ FollowedReplica::Next FollowedReplica::Prepare(int64_t now_ms) {
       !partition_->FollowsIn(duty_->leader_epoch())) {
     return Fail(Fault::kPassing, "the replica's role is changing", now_ms);
   }
-  must_raise_start_ = WantedLogStart() > Offset(log.synced_offset());
+  // DeleteRecords may not wait for a replica outside the ISR, so such a replica must have its new
+  // start before the fetch with which it joins.
+  must_raise_start_ = duty_->is_in_sync() && WantedLogStart() > Offset(log.synced_offset());
   if (!must_raise_start_) {
     if (const absl::Status raised = FollowLogStart(); !raised.ok())
       return FailLocally(raised, now_ms);
@@ -198,8 +200,10 @@ absl::Status FollowedReplica::FollowLogStart() {
 }
 
 absl::Status FollowedReplica::ChangeLog(Next next) {
-  if (next == Next::kFetch) return FollowLogStart();
-  return next == Next::kSkip ? SkipToLeadersStart() : Truncate();
+  if (next == Next::kTruncate) return Truncate();
+  if (next == Next::kSkip) return SkipToLeadersStart();
+  DCHECK(must_raise_start_);
+  return FollowLogStart();
 }
 
 FollowedReplica::Next FollowedReplica::OnLogChanged(const absl::Status& changed, int64_t now_ms) {

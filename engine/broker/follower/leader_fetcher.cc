@@ -121,8 +121,7 @@ void LeaderFetcher::Step() {
     Followed& followed = followed_.at(paused_.begin()->second);
     Schedule(followed, followed.replica.Prepare(now_ms));
   }
-  if (!truncating_.empty()) ChangeSomeLogs(truncating_);
-  if (!raising_start_.empty()) ChangeSomeLogs(raising_start_);
+  ChangeSomeLogs();
   if (now_ms < next_call_at_ms_) return StepAt(next_call_at_ms_, now_ms);
   if (!asking_.empty()) return AskOffsets();
   if (!session_.empty()) return Fetch();
@@ -131,11 +130,16 @@ void LeaderFetcher::Step() {
 }
 
 // A change waits for syncs, so the partitions get a round after one change on each thread.
-void LeaderFetcher::ChangeSomeLogs(const std::set<FollowedKey>& keys) {
-  std::vector<Followed*> chosen;
-  for (const FollowedKey& key : keys) {
-    chosen.push_back(&followed_.at(key));
-    if (std::ssize(chosen) >= context_.log_thread_count) break;
+void LeaderFetcher::ChangeSomeLogs() {
+  const std::set<FollowedKey>& keys = truncating_.empty() ? raising_start_ : truncating_;
+  if (keys.empty()) return;
+  std::vector<Followed*> chosen(
+      std::clamp<size_t>(static_cast<size_t>(context_.log_thread_count), 1, keys.size()));
+  // The replicas take turns, because a start may rise again and again.
+  for (Followed*& followed : chosen) {
+    const auto next = keys.upper_bound(last_changed_);
+    last_changed_ = next == keys.end() ? *keys.begin() : *next;
+    followed = &followed_.at(last_changed_);
   }
   std::vector<absl::Status> changed(chosen.size());
   ParallelFor(chosen.size(), context_.log_thread_count,

@@ -64,7 +64,7 @@ class LeaderFetcher {
   void StepAt(int64_t time_ms, int64_t now_ms);
   void Schedule(Followed& followed, Next next);
   void Unschedule(const Followed& followed);
-  void ChangeSomeLogs(const std::set<FollowedKey>& keys);
+  void ChangeSomeLogs();
   void FinishRound(int64_t now_ms);
   bool IsScheduled(const FollowedKey& key, const Followed& followed) const;
 
@@ -96,6 +96,7 @@ class LeaderFetcher {
   std::set<FollowedKey> truncating_;
   std::set<FollowedKey> asking_;
   std::set<FollowedKey> raising_start_;  // These replicas also fetch.
+  FollowedKey last_changed_;
   Asked asked_;
 
   std::shared_ptr<NodeLink> link_;  // null while no call needs it

@@ -74,6 +74,16 @@ Ballast::Permit DiskReserve::AllowBallastForClose(int64_t log_count) {
   return AllowBallast(Ballast::Share::kHalf);
 }
 
+absl::Status DiskReserve::RunFreeing(absl::FunctionRef<absl::Status()> work) {
+  constexpr int64_t kFewBytes = 64 << 20;
+  constexpr int64_t kFewInodes = 4096;
+  const DiskSpace space = file_system_.Space(path_).value_or(DiskSpace());
+  const bool has_inodes = space.usable_inodes < 0 || space.usable_inodes > kFewInodes;
+  if (space.usable_bytes > kFewBytes && has_inodes) return work();
+  MutexLock lock(freeing_mutex_);
+  return work();
+}
+
 absl::Status DiskReserve::RefillBallast(int64_t log_count) {
   const absl::StatusOr<DiskSpace> space = file_system_.Space(path_);
   if (ballast_ == nullptr || !space.ok()) return absl::OkStatus();

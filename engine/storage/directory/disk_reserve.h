@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/ballast.h"
@@ -52,6 +53,10 @@ class DiskReserve {
   // Half of the ballast for closing `log_count` logs, or nothing if the ballast is small for so
   // many. A clean stop only shortens the next start.
   [[nodiscard]] Ballast::Permit AllowBallastForClose(int64_t log_count);
+  // Runs work that takes some space before it frees more. On a nearly full disk such calls take
+  // turns, because together they could use the ballast up before any of them frees something.
+  absl::Status RunFreeing(absl::FunctionRef<absl::Status()> work)
+      ABSL_LOCKS_EXCLUDED(freeing_mutex_);
   // Gives the ballast its size for `log_count` logs, as far as a change would find room.
   absl::Status RefillBallast(int64_t log_count);
 
@@ -72,6 +77,7 @@ class DiskReserve {
   std::atomic<int64_t> allowance_bytes_{0};
   std::atomic<int64_t> refusal_count_{0};
   std::atomic<bool> is_full_{false};
+  Mutex freeing_mutex_;
   Mutex mutex_;
   int64_t refused_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   // The free space above the second half of the reserve, as of the last measurement.

@@ -238,6 +238,11 @@ absl::Status PartitionLog::RaiseStart(int64_t offset) {
 }
 
 absl::Status PartitionLog::DeleteRecordsBefore(int64_t offset) {
+  const auto work = [&] { return RaiseStartAndRemoveSegments(offset); };
+  return reserve() == nullptr ? work() : reserve()->RunFreeing(work);
+}
+
+absl::Status PartitionLog::RaiseStartAndRemoveSegments(int64_t offset) {
   // Closing a removed file frees its blocks, which is slow. These references outlive the lock.
   std::vector<LogSegmentRef> removed;
   MutexLock files_lock(files_mutex_);

@@ -125,11 +125,7 @@ std::vector<Deletion> FindDeletions(const ReplicaManager& replicas, const Rights
       if (!partition) return replicas.WhyMissing(topic.name, asked.partition_index);
       if (IsInternalTopic(topic.name)) return ErrorCode::kInvalidTopic;
       deletions.push_back({.partition = partition,
-                           .leader_epoch = partition->leader_epoch(),
-                           .has_followers = partition->has_followers(),
-                           .offset = asked.offset == kUpToHighWatermark
-                                         ? partition->high_watermark()
-                                         : Offset(asked.offset),
+                           .offset = Offset(asked.offset),
                            .topic_place = response.topics.size() - 1,
                            .partition_place = out.partitions.size()});
       return ErrorCode::kNone;
@@ -141,11 +137,15 @@ std::vector<Deletion> FindDeletions(const ReplicaManager& replicas, const Rights
   return deletions;
 }
 
-void Delete(const Deletion& deletion, proto::DeleteRecordsResponse& response) {
+void Delete(Deletion& deletion, proto::DeleteRecordsResponse& response) {
+  Partition& partition = *deletion.partition;
+  deletion.leader_epoch = partition.leader_epoch();
+  deletion.has_followers = partition.has_followers();
+  if (deletion.offset == Offset(kUpToHighWatermark)) deletion.offset = partition.high_watermark();
   auto& out = deletion.AnswerIn(response);
-  out.error_code = deletion.partition->DeleteRecordsBefore(deletion.offset);
+  out.error_code = partition.DeleteRecordsBefore(deletion.offset);
   if (out.error_code != ErrorCode::kNone) return;
-  out.low_watermark = deletion.partition->log().log_start_offset();
+  out.low_watermark = partition.log().log_start_offset();
 }
 
 void WithdrawSuccesses(proto::DeleteRecordsResponse& response) {

@@ -282,6 +282,38 @@ TEST_F(ReplicaFetchersTest, ReplicasGoOnFetchingWhileTheirStartsWaitForSyncs) {
   ExpectEqualLogs();
 }
 
+TEST_F(ReplicaFetchersTest, StartThatKeepsRisingLetsTheOtherStartsRise) {
+  Follow(3);
+  for (ModelLog& log : model_) log.Add(4);
+  RunFor(10);
+  for (ModelLog& log : model_) log.DeleteBefore(2);
+  for (int64_t end_offset = 4; end_offset < 12; ++end_offset) {
+    model_[0].Add();
+    model_[0].high_watermark = end_offset + 1;
+    falsify_ = [=](proto::FetchResponse& response) {
+      for (auto& answer : response.responses.at(0).partitions) {
+        if (answer.partition_index == 0) answer.log_start_offset = end_offset + 1;
+      }
+    };
+    ASSERT_TRUE(Serve());
+    thread_->Run();
+    file_io_.RunAll();
+  }
+  EXPECT_GT(Log(0).log_start_offset(), 4);
+  EXPECT_EQ(Log(2).log_start_offset(), 2);
+}
+
+TEST_F(ReplicaFetchersTest, ReplicasOutsideTheIsrRaiseTheirStartsBeforeTheyFetch) {
+  is_in_sync_ = false;
+  Follow(3);
+  for (ModelLog& log : model_) log.Add(4);
+  RunFor(10);
+  for (ModelLog& log : model_) log.DeleteBefore(2);
+  ASSERT_TRUE(Serve());
+  thread_->Run();
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(Log(i).log_start_offset(), 2) << i;
+}
+
 TEST_F(ReplicaFetchersTest, ReplicaThatHasDeletedRecordsOfALostEpochCopiesTheWholeLog) {
   is_in_sync_ = false;
   Follow(3);
