@@ -73,9 +73,7 @@ FollowedReplica::Next FollowedReplica::Prepare(int64_t now_ms) {
       !partition_->FollowsIn(duty_->leader_epoch())) {
     return Fail(Fault::kPassing, "the replica's role is changing", now_ms);
   }
-  // DeleteRecords may not wait for a replica outside the ISR, so such a replica must have its new
-  // start before the fetch with which it joins.
-  must_raise_start_ = duty_->is_in_sync() && WantedLogStart() > Offset(log.synced_offset());
+  must_raise_start_ = WantedLogStart() > Offset(log.synced_offset());
   if (!must_raise_start_) {
     if (const absl::Status raised = FollowLogStart(); !raised.ok())
       return FailLocally(raised, now_ms);
@@ -101,7 +99,9 @@ FollowedReplica::Next FollowedReplica::Prepare(int64_t now_ms) {
                .last_fetched_epoch = ComparedEpochAt(Offset(end_offset - 1)),
                .fetch_offset = Offset(end_offset),
                .log_start_offset = Offset(log.log_start_offset())};
-  return Next::kFetch;
+  // DeleteRecords may not wait for a replica outside the ISR, so such a replica must have its new
+  // start before the fetch with which it joins.
+  return must_raise_start_ && !duty_->is_in_sync() ? Next::kRaiseStart : Next::kFetch;
 }
 
 bool FollowedReplica::IsSubjectToThrottle() const {

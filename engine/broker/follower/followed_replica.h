@@ -53,13 +53,14 @@ class DiskWait {
 class FollowedReplica final : private LogListener {
  public:
   enum class Next : uint8_t {
-    kFetch,     // from position(); if must_raise_start(), also ChangeLog and OnLogChanged
-    kSync,      // StartSync, and Prepare once the DiskWait is over
-    kPause,     // Prepare at resume_at_ms()
-    kTruncate,  // ChangeLog drops a diverged tail; OnLogChanged with the result
-    kSkip,      // ChangeLog begins anew at the leader's log start; OnLogChanged with the result
-    kAskEnd,    // OnListedOffset with the leader's log end
-    kAskStart,  // OnListedOffset with the leader's log start
+    kFetch,       // from position(); if must_raise_start(), also the steps of kRaiseStart
+    kSync,        // StartSync, and Prepare once the DiskWait is over
+    kPause,       // Prepare at resume_at_ms()
+    kTruncate,    // ChangeLog drops a diverged tail; OnLogChanged with the result
+    kSkip,        // ChangeLog begins anew at the leader's start; OnLogChanged with the result
+    kRaiseStart,  // ChangeLog raises the log start; OnLogChanged with the result
+    kAskEnd,      // OnListedOffset with the leader's log end
+    kAskStart,    // OnListedOffset with the leader's log start
   };
 
   FollowedReplica(std::shared_ptr<FollowerDuty> duty, FetcherContext& context, DiskWait& disk_wait)

@@ -70,10 +70,10 @@ void LeaderFetcher::Reassign(absl::Span<const FollowedKey> dropped,
 
 void LeaderFetcher::Unschedule(const Followed& followed) {
   const FollowedKey& key = followed.replica.duty().key();
-  if (followed.next == Next::kFetch) raising_start_.erase(key);
+  raising_start_.erase(key);
   if (followed.next == Next::kPause) paused_.erase({followed.paused_until_ms, key});
-  if (followed.next == Next::kTruncate || followed.next == Next::kSkip) truncating_.erase(key);
-  if (followed.next == Next::kAskEnd || followed.next == Next::kAskStart) asking_.erase(key);
+  truncating_.erase(key);
+  asking_.erase(key);
 }
 
 void LeaderFetcher::Schedule(Followed& followed, Next next) {
@@ -92,6 +92,7 @@ void LeaderFetcher::Schedule(Followed& followed, Next next) {
       break;
     case Next::kTruncate:
     case Next::kSkip:
+    case Next::kRaiseStart:
       truncating_.insert(key);
       break;
     case Next::kAskEnd:
@@ -178,6 +179,7 @@ bool LeaderFetcher::IsScheduled(const FollowedKey& key, const Followed& followed
       return paused_.contains({followed.paused_until_ms, key});
     case Next::kTruncate:
     case Next::kSkip:
+    case Next::kRaiseStart:
       return truncating_.contains(key);
     case Next::kAskEnd:
     case Next::kAskStart:

@@ -93,7 +93,7 @@ class LeaderFetcher {
   // The replicas by their next step. `syncing_` may name replicas that have left.
   std::vector<FollowedKey> syncing_;
   std::set<std::pair<int64_t, FollowedKey>> paused_;
-  std::set<FollowedKey> truncating_;
+  std::set<FollowedKey> truncating_;  // at either end
   std::set<FollowedKey> asking_;
   std::set<FollowedKey> raising_start_;  // These replicas also fetch.
   FollowedKey last_changed_;

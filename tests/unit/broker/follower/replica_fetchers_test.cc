@@ -311,7 +311,11 @@ TEST_F(ReplicaFetchersTest, ReplicasOutsideTheIsrRaiseTheirStartsBeforeTheyFetch
   for (ModelLog& log : model_) log.DeleteBefore(2);
   ASSERT_TRUE(Serve());
   thread_->Run();
-  for (int i = 0; i < 3; ++i) EXPECT_EQ(Log(i).log_start_offset(), 2) << i;
+  ASSERT_EQ(Log(2).log_start_offset(), 0);
+  Serve();
+  EXPECT_FALSE(leaders_.at(1).Find(2).has_value());
+  RunFor(10);
+  ExpectEqualLogs();
 }
 
 TEST_F(ReplicaFetchersTest, ReplicaThatHasDeletedRecordsOfALostEpochCopiesTheWholeLog) {
