@@ -167,9 +167,10 @@ def offsets_and_groups_are_read(tools, directory, tenant):
 
 def transactions_are_read(tools, directory):
     records = decoded_records(tools, directory, "__transaction_state", "--transaction-log-decoder")
-    for name, end, epoch in (("payments-1-True", "Commit", 0), ("payments-2-False", "Abort", 1)):
+    # The second transaction of version 2 lists both of its partitions in its first record.
+    for name, end, epoch, count in (("payments-1-True", "Commit", 0, 2), ("payments-2-False", "Abort", 1, 1)):
         steps = [("Empty", 0), *[("Ongoing", 0)] * 2, ("Prepare" + end, epoch), ("Complete" + end, epoch),
-                 *[("Ongoing", epoch)] * 2]
+                 *[("Ongoing", epoch)] * count]
         stored = [(value["transactionStatus"], value["producerEpoch"]) for _, key, value in records if key == (name,)]
         check_equal(stored, steps, f"states and epochs of {name}")
     out = dump(tools / "kafka-dump-log.sh", "--files", f"{directory}/payments-0/{0:020}.txnindex")

@@ -13,7 +13,7 @@ namespace gyre {
 namespace {
 
 // Estimates, with the nodes of the map and the schedules and the allocator's overhead.
-constexpr int64_t kBytesPerTransactionalId = 304;
+constexpr int64_t kBytesPerTransactionalId = 312;
 constexpr int64_t kBytesPerOpenTransaction = 128;
 // The markers on their way hold a second copy of the partitions.
 constexpr int64_t kBytesPerTransactionPartition = 96;
@@ -143,9 +143,10 @@ void TransactionTable::Apply(Entry& entry, TransactionMetadata metadata) {
 }
 
 void TransactionTable::Expect(Entry& entry, std::vector<TopicPartition> partitions) {
+  if (partitions.empty() && entry.expected.empty()) return;
   const CoordinatorMemory& memory = context_.counts.memory;
-  const bool has_room =
-      memory.used_bytes() + BytesOfPartitions(partitions) <= memory.share_bytes() / 4;
+  const int64_t added_bytes = BytesOfPartitions(partitions) - BytesOfPartitions(entry.expected);
+  const bool has_room = memory.used_bytes() + added_bytes <= memory.share_bytes() / 4;
   Untrack(entry);
   entry.expected = has_room ? std::move(partitions) : std::vector<TopicPartition>();
   Track(entry);

@@ -129,6 +129,7 @@ void TransactionTable::InitProducer(InitProducerRequest request, TransactionAnsw
   std::optional<TransactionMetadata> next = AfterInit(entry->metadata, request, time_ms);
   if (!next.has_value()) return answer({ErrorCode::kCoordinatorLoadInProgress});
   Store(*entry, std::move(*next));
+  Expect(*entry, {});
   Answer(std::move(answer), {.producer = entry->metadata.producer});
 }
 
@@ -242,7 +243,7 @@ void TransactionTable::AddPartitions(AddPartitionsRequest request, TransactionAn
   TransactionMetadata grown = AfterAdd(entry->metadata, request, context_.host.wall_time_ms());
   if (!AdmitsGrowth(*entry, grown)) return answer({kBeyondTransactionBound});
   // After a load, version 1 would let a late write into an expected partition.
-  if (request.version == TransactionVersion::k1 && !entry->expected.empty()) Expect(*entry, {});
+  if (request.version == TransactionVersion::k1) Expect(*entry, {});
   if (IsRecorded(*entry, request.partitions)) {
     grown.update_time_ms = entry->metadata.update_time_ms;
   } else {
@@ -285,7 +286,8 @@ void TransactionTable::EndTransaction(EndTransactionRequest request, Transaction
   if (!prepared.has_value()) return answer({ErrorCode::kCoordinatorLoadInProgress});
   (request.commits ? context_.counts.commits : context_.counts.aborts).Add(1);
   Store(*entry, std::move(*prepared));
-  if (request.version == TransactionVersion::k2) Expect(*entry, entry->metadata.partitions);
+  Expect(*entry, request.version == TransactionVersion::k2 ? entry->metadata.partitions
+                                                           : std::vector<TopicPartition>());
   Answer(std::move(answer), {.producer = entry->metadata.next_producer()});
   SendMarkers(*entry);
 }

@@ -142,6 +142,15 @@ TEST_F(ExpectedPartitionsTest, AreForgottenByAnIdleId) {
   EXPECT_EQ(Trace(), "1 e1 t1-0");
 }
 
+TEST_F(ExpectedPartitionsTest, DoNotPassToANewProducer) {
+  BeginSecondTransaction();
+  Init();
+  AnswerMarkers();
+  host.entries.clear();
+  Add({0, 3});
+  EXPECT_EQ(Trace(), "1 e3 t1-0");
+}
+
 TEST_F(ExpectedPartitionsTest, AreNotKeptInScarceMemory) {
   counts.memory.SetLimits({.share_bytes = 3'000});
   BeginSecondTransaction();
