@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -110,28 +111,36 @@ class FollowerDeletionWait final : public DelayedOperation {
   std::vector<Deletion> deletions_;  // the undecided ones
 };
 
-// Lays the answer out with its refusals, and returns the other partitions.
+// Lays the answer out with its refusals, and returns the other partitions. Of a repeated partition
+// the last offset counts, as in Kafka.
 std::vector<Deletion> FindDeletions(const ReplicaManager& replicas, const Rights& rights,
                                     const proto::DeleteRecordsRequest& request,
                                     proto::DeleteRecordsResponse& response) {
   std::vector<Deletion> deletions;
+  std::map<const Partition*, size_t> places;  // in deletions
   for (const auto& topic : request.topics) {
     auto& out = response.topics.emplace_back();
     out.name = topic.name;
     const bool is_allowed = rights.Allows(AclOperation::kDelete, TopicResource(topic.name));
-    const auto admit = [&](const proto::DeleteRecordsRequest::Partition& asked) {
-      if (!is_allowed) return ErrorCode::kTopicAuthorizationFailed;
-      const PartitionRef partition = replicas.Find(topic.name, asked.partition_index);
-      if (!partition) return replicas.WhyMissing(topic.name, asked.partition_index);
-      if (IsInternalTopic(topic.name)) return ErrorCode::kInvalidTopic;
-      deletions.push_back({.partition = partition,
-                           .offset = Offset(asked.offset),
-                           .topic_place = response.topics.size() - 1,
-                           .partition_place = out.partitions.size()});
-      return ErrorCode::kNone;
-    };
     for (const auto& asked : topic.partitions) {
-      out.partitions.push_back({asked.partition_index, kNoLowWatermark, admit(asked)});
+      const int32_t index = asked.partition_index;
+      const PartitionRef partition = is_allowed ? replicas.Find(topic.name, index) : PartitionRef();
+      const ErrorCode error = !is_allowed                   ? ErrorCode::kTopicAuthorizationFailed
+                              : !partition                  ? replicas.WhyMissing(topic.name, index)
+                              : IsInternalTopic(topic.name) ? ErrorCode::kInvalidTopic
+                                                            : ErrorCode::kNone;
+      if (error == ErrorCode::kNone) {
+        const auto [place, is_first] = places.try_emplace(partition.get(), deletions.size());
+        if (!is_first) {
+          deletions[place->second].offset = Offset(asked.offset);
+          continue;
+        }
+        deletions.push_back({.partition = partition,
+                             .offset = Offset(asked.offset),
+                             .topic_place = response.topics.size() - 1,
+                             .partition_place = out.partitions.size()});
+      }
+      out.partitions.push_back({index, kNoLowWatermark, error});
     }
   }
   return deletions;

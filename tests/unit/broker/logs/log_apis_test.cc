@@ -65,6 +65,13 @@ TEST_F(LogApisTest, AnAnsweredDeletionSurvivesAPowerLoss) {
   EXPECT_EQ(Delete(1), At(3));
 }
 
+TEST_F(LogApisTest, OnlyTheLastOffsetOfARepeatedPartitionIsDeletedTo) {
+  proto::DeleteRecordsRequest request;
+  request.topics.push_back({.name = "t", .partitions = {{.offset = 4}, {.offset = 1}}});
+  EXPECT_EQ(Call(request, 2).topics.at(0).partitions.size(), 1u);
+  EXPECT_EQ(List(-2), At(1));
+}
+
 TEST_F(LogApisTest, ADeletionStopsAtTheHighWatermark) {
   file_io.set_immediate(false);
   Produce("t", MakeBatch("unsettled"), 1);
