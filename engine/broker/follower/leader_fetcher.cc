@@ -92,8 +92,10 @@ void LeaderFetcher::Schedule(Followed& followed, Next next) {
       break;
     case Next::kTruncate:
     case Next::kSkip:
-    case Next::kRaiseStart:
       truncating_.insert(key);
+      break;
+    case Next::kRaiseStart:
+      raising_start_.insert(key);
       break;
     case Next::kAskEnd:
     case Next::kAskStart:
@@ -126,7 +128,7 @@ void LeaderFetcher::Step() {
   if (now_ms < next_call_at_ms_) return StepAt(next_call_at_ms_, now_ms);
   if (!asking_.empty()) return AskOffsets();
   if (!session_.empty()) return Fetch();
-  if (!truncating_.empty()) return StepAt(now_ms, now_ms);
+  if (has_logs_to_change()) return StepAt(now_ms, now_ms);
   if (!paused_.empty()) StepAt(paused_.begin()->first, now_ms);
 }
 
@@ -179,8 +181,9 @@ bool LeaderFetcher::IsScheduled(const FollowedKey& key, const Followed& followed
       return paused_.contains({followed.paused_until_ms, key});
     case Next::kTruncate:
     case Next::kSkip:
-    case Next::kRaiseStart:
       return truncating_.contains(key);
+    case Next::kRaiseStart:
+      return raising_start_.contains(key);
     case Next::kAskEnd:
     case Next::kAskStart:
       break;
@@ -191,15 +194,19 @@ bool LeaderFetcher::IsScheduled(const FollowedKey& key, const Followed& followed
 void LeaderFetcher::CheckInvariants() const {
   session_.CheckInvariants();
   bool awaits_disk = false;
+  size_t only_raising_count = 0;
   for (const auto& [key, followed] : followed_) {
     followed.replica.CheckInvariants(followed.next);
     CHECK(IsScheduled(key, followed)) << followed.replica.duty().name().ToString();
     CHECK_EQ(raising_start_.contains(key),
-             followed.next == Next::kFetch && followed.replica.must_raise_start());
+             (followed.next == Next::kFetch || followed.next == Next::kRaiseStart) &&
+                 followed.replica.must_raise_start());
+    if (followed.next == Next::kRaiseStart) ++only_raising_count;
     awaits_disk |= followed.replica.awaits_disk();
   }
-  CHECK_EQ(session_.size() + paused_.size() + truncating_.size() + asking_.size(),
-           followed_.size());
+  CHECK_EQ(
+      session_.size() + paused_.size() + truncating_.size() + asking_.size() + only_raising_count,
+      followed_.size());
   CHECK_EQ(awaits_disk, !disk_wait_.is_over());
   CHECK(has_call_ ? link_ != nullptr : !is_long_poll_);
   if (followed_.empty()) {
@@ -251,8 +258,7 @@ int32_t LeaderFetcher::MaxWaitMs() {
   int64_t wait_ms = context_.replication().fetch_wait_max_ms;
   if (!paused_.empty()) wait_ms = std::clamp<int64_t>(paused_.begin()->first - now_ms, 0, wait_ms);
   // A fetch that does not wait is never interrupted, so steady changes cannot stop the fetching.
-  if (std::exchange(was_interrupted_, false) || session_.has_changes() || !truncating_.empty() ||
-      !raising_start_.empty()) {
+  if (std::exchange(was_interrupted_, false) || session_.has_changes() || has_logs_to_change()) {
     wait_ms = 0;
   }
   poll_ends_at_ms_ = now_ms + wait_ms;

@@ -64,6 +64,7 @@ class LeaderFetcher {
   void StepAt(int64_t time_ms, int64_t now_ms);
   void Schedule(Followed& followed, Next next);
   void Unschedule(const Followed& followed);
+  bool has_logs_to_change() const { return !truncating_.empty() || !raising_start_.empty(); }
   void ChangeSomeLogs();
   void FinishRound(int64_t now_ms);
   bool IsScheduled(const FollowedKey& key, const Followed& followed) const;
@@ -93,9 +94,9 @@ class LeaderFetcher {
   // The replicas by their next step. `syncing_` may name replicas that have left.
   std::vector<FollowedKey> syncing_;
   std::set<std::pair<int64_t, FollowedKey>> paused_;
-  std::set<FollowedKey> truncating_;  // at either end
+  std::set<FollowedKey> truncating_;
   std::set<FollowedKey> asking_;
-  std::set<FollowedKey> raising_start_;  // These replicas also fetch.
+  std::set<FollowedKey> raising_start_;  // The replicas in the ISR also fetch.
   FollowedKey last_changed_;
   Asked asked_;
 

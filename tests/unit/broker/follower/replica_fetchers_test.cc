@@ -312,7 +312,9 @@ TEST_F(ReplicaFetchersTest, ReplicasOutsideTheIsrRaiseTheirStartsBeforeTheyFetch
   ASSERT_TRUE(Serve());
   thread_->Run();
   ASSERT_EQ(Log(2).log_start_offset(), 0);
-  Serve();
+  ASSERT_TRUE(Serve());  // The session forgets all three.
+  ASSERT_TRUE(Serve());
+  EXPECT_TRUE(leaders_.at(1).Find(0).has_value());
   EXPECT_FALSE(leaders_.at(1).Find(2).has_value());
   RunFor(10);
   ExpectEqualLogs();

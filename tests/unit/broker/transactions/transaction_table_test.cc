@@ -142,6 +142,27 @@ TEST_F(ExpectedPartitionsTest, AreForgottenByAnIdleId) {
   EXPECT_EQ(Trace(), "1 e1 t1-0");
 }
 
+TEST_F(ExpectedPartitionsTest, AreForgottenAtAnEndOfVersion1) {
+  BeginSecondTransaction();
+  version_ = kV1;
+  End({0, 1}, kCommit);
+  AnswerMarkers();
+  version_ = kV2;
+  host.entries.clear();
+  Add({0, 1}, {{"t1", 3}});
+  EXPECT_EQ(Trace(), "4 e1, 1 e1 t1-3");
+}
+
+TEST_F(ExpectedPartitionsTest, TakeTheMemoryOfTheListBefore) {
+  BeginSecondTransaction();
+  counts.memory.SetLimits({.share_bytes = 4 * counts.memory.used_bytes()});
+  End({0, 1}, kCommit);
+  AnswerMarkers();
+  host.entries.clear();
+  Add({0, 2}, {{"t1", 3}});
+  EXPECT_EQ(Trace(), "4 e2, 1 e2 t1-0 t1-3");
+}
+
 TEST_F(ExpectedPartitionsTest, DoNotPassToANewProducer) {
   BeginSecondTransaction();
   Init();
