@@ -113,7 +113,13 @@ std::vector<SeenRecord> CleaningFixture::Consume() {
       log->aborted_transactions().Overlapping(start, INT64_MAX);
   std::set<int64_t> aborting;
   for (int64_t offset = start; offset < log->log_end_offset();) {
-    const std::string bytes = BytesOf(Read(offset, /*max_bytes=*/1).slice);
+    const ReadResult read = Read(offset, /*max_bytes=*/1);
+    const std::string bytes = BytesOf(read.slice);
+    // Another thread may append, and then compact away all that lay below this read's log end.
+    if (bytes.empty() && offset < read.next_offset && read.next_offset < log->log_end_offset()) {
+      offset = read.next_offset;
+      continue;
+    }
     if (bytes.empty()) {
       ADD_FAILURE() << "no batch leads from offset " << offset << " to the log end";
       break;
