@@ -116,7 +116,8 @@ std::vector<SeenRecord> CleaningFixture::Consume() {
     const ReadResult read = Read(offset, /*max_bytes=*/1);
     const std::string bytes = BytesOf(read.slice);
     // Another thread may append, and then compact away all that lay below this read's log end.
-    if (bytes.empty() && offset < read.next_offset && read.next_offset < log->log_end_offset()) {
+    if (bytes.empty() && read.next_offset == read.log_end_offset &&
+        read.next_offset < log->log_end_offset()) {
       offset = read.next_offset;
       continue;
     }
