@@ -107,7 +107,7 @@ def stepwise_transactions(suite: Suite) -> None:
     """What does a transaction cost that writes to 32 partitions one after the other, as the tasks of Kafka Streams
     do at a commit?"""
     with on_the_client_core():
-        got = take_turns(suite, partial(transact_in_steps, size(suite, 0.05, 3, 10)), "transactions", 50)
+        got = take_turns(suite, partial(transact_in_steps, size(suite, 0.05, 3, 10)), "stepwise", 50)
     add_rows(suite, "stepwise transactions, CPU", cpu_per("transaction"), got)
     add_rows(suite, "stepwise transactions, whole", P50, got)
 
