@@ -165,6 +165,7 @@ class TransactionTable final : public StateMachine {
   static bool IsRecorded(const Entry& entry, const std::vector<TopicPartition>& partitions);
   // With the expected partitions, which the entry forgets if they make the record large.
   std::string EncodeOngoing(Entry& entry, const TransactionMetadata& ongoing);
+  size_t max_record_bytes() const;
   // These three log a refusal.
   bool AdmitsWrite(absl::string_view transactional_id) const;
   bool AdmitsGrowth(const Entry& entry, const TransactionMetadata& grown);

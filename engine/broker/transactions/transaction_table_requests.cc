@@ -181,10 +181,14 @@ bool TransactionTable::MayHaveExpiredEarly() const {
 
 // --- AddPartitionsToTxn.
 
+size_t TransactionTable::max_record_bytes() const {
+  return std::min(kMaxRecordBytes, context_.host.max_record_bytes());
+}
+
 bool TransactionTable::FitsRecord(absl::string_view transactional_id,
                                   absl::string_view value) const {
   const size_t size_bytes = transactional_id.size() + value.size() + kTransactionRecordSlackBytes;
-  const size_t max_bytes = std::min(kMaxRecordBytes, context_.host.max_record_bytes());
+  const size_t max_bytes = max_record_bytes();
   if (size_bytes <= max_bytes) return true;
   GYRE_LOG_EVERY(WARNING, 10) << "the record of " << QuotedForLog(transactional_id)
                               << " would take " << size_bytes << " bytes, and may take "
@@ -222,9 +226,7 @@ std::string TransactionTable::EncodeOngoing(Entry& entry, const TransactionMetad
   std::ranges::set_union(ongoing.partitions, entry.expected,
                          std::back_inserter(recorded.partitions));
   std::string value = EncodeValue(recorded);
-  if (entry.id.size() + value.size() <=
-      std::min(kMaxRecordBytes, context_.host.max_record_bytes()) / kExpectingRecordPart)
-    return value;
+  if (entry.id.size() + value.size() <= max_record_bytes() / kExpectingRecordPart) return value;
   Expect(entry, {});
   return EncodeValue(ongoing);
 }
