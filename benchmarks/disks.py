@@ -1,12 +1,14 @@
-"""The disk under a broker: its count of writes, and a loop device with a limit on them."""
+"""The disk under a broker: its count of writes, and loop devices with a limit on those or with a delay."""
 import contextlib
 import ctypes
 import os
 import subprocess
+import tempfile
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from harness import Unavailable
+from harness import Suite, Unavailable
 
 SECTOR_BYTES = 512  # The unit of a device's statistics, whatever its own sectors are.
 CGROUPS = Path("/sys/fs/cgroup")
@@ -35,32 +37,66 @@ def sync_file_system(directory: Path) -> None:
         os.close(descriptor)
 
 
-def set_up(*command: str | Path) -> None:
+def set_up(*command: str | Path) -> str:
     try:
-        subprocess.run(command, check=True, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        return subprocess.run(command, check=True, stdin=subprocess.DEVNULL, capture_output=True, text=True).stdout
     except FileNotFoundError:
         raise Unavailable(f"{command[0]} is not installed") from None
     except subprocess.CalledProcessError as error:
         raise Unavailable(f"{command[0]} failed: {' '.join(error.stderr.split())}") from None
 
 
-@contextlib.contextmanager
-def loop_disk(directory: Path, size_bytes: int) -> Iterator[Path]:
-    """Mounts a journalled ext4 from a sparse file in `directory`. The unmount also frees the loop device."""
+def ext4_image(directory: Path, size_bytes: int) -> Path:
+    """A sparse file with a journalled ext4."""
     if os.geteuid() != 0:
         raise Unavailable("only root can mount a loop device")
-    image, mount_point = directory / "image", directory / "mounted"
-    mount_point.mkdir()
+    image = directory / "image"
     with image.open("wb") as file:
         file.truncate(size_bytes)
     # A lazy initialisation would write during the rounds.
     set_up("mkfs.ext4", "-q", "-b", "4096", "-O", "has_journal", "-E", "lazy_itable_init=0,lazy_journal_init=0", image)
+    return image
+
+
+@contextlib.contextmanager
+def mounted(image: Path) -> Iterator[Path]:
+    """Mounts the image beside itself. The unmount also frees the loop device."""
+    mount_point = image.with_name("mounted")
+    mount_point.mkdir()
     try:
         set_up("mount", "-o", "loop", image, mount_point)
         yield mount_point
     finally:
         if mount_point.is_mount():
             subprocess.run(["umount", "--lazy", mount_point], check=True)
+
+
+@contextlib.contextmanager
+def delayed(program: str, file: Path, delay_us: int) -> Iterator[Path]:
+    # A disk does not wait for a CPU, and must outlast a Ctrl-C until its users have stopped.
+    with subprocess.Popen(["chrt", "--fifo", "20", program, file, str(delay_us)], start_new_session=True,
+                          stderr=subprocess.PIPE, text=True) as server:
+        try:
+            deadline = time.monotonic() + 30
+            while server.poll() is None and not os.path.ismount(file) and time.monotonic() < deadline:
+                time.sleep(0.01)
+            if not os.path.ismount(file):
+                server.terminate()
+                raise Unavailable(f"a delayed disk needs FUSE and SCHED_FIFO: {server.communicate()[1].strip()}")
+            yield file
+        finally:
+            server.terminate()
+
+
+@contextlib.contextmanager
+def delayed_disk(suite: Suite, delay_us: int, size_bytes: int) -> Iterator[Path]:
+    """An ext4 whose reads and writes each take `delay_us` longer, and overlap."""
+    with (tempfile.TemporaryDirectory(prefix="gyre-bench-", dir=suite.options.scratch) as directory,
+          delayed(suite.binary("delayed_file"), ext4_image(Path(directory), size_bytes), delay_us) as image,
+          mounted(image) as disk):
+        # Through the page cache, a loop device would make one call at a time and keep what it has read.
+        set_up("losetup", "--direct-io=on", set_up("findmnt", "--noheadings", "--output=SOURCE", disk).strip())
+        yield disk
 
 
 def limit_setting(cgroups: Path, device: str, writes_per_second: int) -> tuple[Path, str, str]:

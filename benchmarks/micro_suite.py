@@ -2,19 +2,19 @@
 Benchmark program (benchmarks/micro) with one benchmark selected, so that candidates interleave."""
 import glob
 import json
-import os
 import subprocess
 
+import disks
 from harness import Unavailable, pinned, CLIENT_CORE
 
 
-def one(suite, program, benchmark, package="", preload="", core=None):
+def one(suite, program, benchmark, package="", preload="", core=None, variables=()):
     """The single benchmark of that exact name: {"rate": items a second, "cpu_ns", "real_ns"}."""
     seconds = 0.02 if suite.options.smoke else 0.05 if suite.options.quick else 0.3
     command = [suite.binary("micro/" + program, package), "--benchmark_format=json",
                "--benchmark_min_time=%g" % seconds, "--benchmark_filter=^%s$" % benchmark]
-    result = subprocess.run(["env", "LD_PRELOAD=" + preload] + pinned(core, command), stdin=subprocess.DEVNULL,
-                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=600)
+    result = subprocess.run(["env", "LD_PRELOAD=" + preload, *variables] + pinned(core, command),
+                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=600)
     if result.returncode != 0:
         raise RuntimeError("%s: %s" % (program, result.stderr.decode().strip()))
     found = json.loads(result.stdout)["benchmarks"]
@@ -101,14 +101,13 @@ def record_check(suite):
 
 def syncs(suite):
     """How much sooner are 64 partitions synced by 16 workers of the kernel than by 4, on a disk that takes
-    1 ms for each?"""
-    if os.geteuid() != 0 or not os.path.exists("/dev/fuse"):
-        return suite.skip("64 syncs at once", "needs root and FUSE, to mount a disk of known speed")
-
+    1 ms for each write?"""
     def run(workers):
-        return one(suite, "file_sync_benchmark", "BM_SyncPartitions/%d/manual_time" % workers)["real_ns"] / 1e6
+        return one(suite, "file_sync_benchmark", "BM_SyncPartitions/%d/manual_time" % workers,
+                   variables=[f"GYRE_SYNC_DIR={disk}"])["real_ns"] / 1e6
 
-    got = suite.rounds({workers: lambda workers=workers: run(workers) for workers in (16, 4, 64)}, divide=2)
+    with disks.delayed_disk(suite, delay_us=1000, size_bytes=1 << 30) as disk:
+        got = suite.rounds({workers: lambda workers=workers: run(workers) for workers in (16, 4, 64)}, divide=2)
     for workers in (4, 64):
         suite.add("64 syncs at once, 16 workers vs %d" % workers, "ms", got[16], got[workers], None, True,
                   "%d workers" % workers)

@@ -5,6 +5,7 @@ import argparse
 import json
 import os
 import re
+import shutil
 import signal
 import sys
 import time
@@ -16,8 +17,10 @@ import broker_suite  # noqa: E402
 import burst_suite  # noqa: E402
 import busy_suite  # noqa: E402
 import cluster_suite  # noqa: E402
+import cold_suite  # noqa: E402
 import consume_suite  # noqa: E402
 import debian_suite  # noqa: E402
+import disks  # noqa: E402
 import everyday_suite  # noqa: E402
 import file_suite  # noqa: E402
 import group_suite  # noqa: E402
@@ -42,7 +45,7 @@ from report import page  # noqa: E402
 BESIDE_KAFKA = {**produce_suite.BENCHMARKS, **consume_suite.BENCHMARKS, **lifetime_suite.BENCHMARKS,
                 **producer_performance_suite.BENCHMARKS, **everyday_suite.EVERYDAY,
                 **transaction_suite.BENCHMARKS, **share_suite.BENCHMARKS, **restart_suite.BENCHMARKS,
-                **burst_suite.BENCHMARKS, **busy_suite.BENCHMARKS, **cluster_suite.BENCHMARKS}
+                **burst_suite.BENCHMARKS, **busy_suite.BENCHMARKS, **cold_suite.BENCHMARKS, **cluster_suite.BENCHMARKS}
 GROUPS = {"everyday": everyday_suite.EVERYDAY, "cluster": cluster_suite.BENCHMARKS}
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,
@@ -67,6 +70,8 @@ def parse(arguments):
     parser.add_argument("--out", metavar="DIR", help="where the report goes (default benchmarks/results)")
     parser.add_argument("--scratch", metavar="DIR", help="a directory on a real disk for files (default /var/tmp)",
                         default="/var/tmp")
+    parser.add_argument("--disk_delay_us", type=int, metavar="N",
+                        help="put the files on a disk whose reads and writes take this much longer (root)")
     parser.add_argument("--kafka", metavar="PORT:PID", nargs="?", const="",
                         help="alone: the benchmarks of the log, which start Apache Kafka; else a Kafka that runs")
     parser.add_argument("--brokers", type=lambda text: text.split(","), metavar="A,B",
@@ -92,6 +97,8 @@ def parse(arguments):
         parser.error("--rounds takes a positive count")
     if options.seconds is not None and not 0 < options.seconds <= 600:
         parser.error("--seconds takes a time above 0 and up to 600")
+    if options.disk_delay_us is not None and not 0 <= options.disk_delay_us <= 100_000:
+        parser.error("--disk_delay_us takes 0 to 100000")
     peers = [] if options.smoke else ["before", "kafka"]
     options.everyday_brokers = options.brokers or ["default", "unsynced", *peers]
     options.brokers = options.brokers or ["default", "buffered", *peers]
@@ -124,6 +131,16 @@ def run_benchmark(suite, name):
     return succeeded
 
 
+def move_scratch_to_a_delayed_disk(suite):
+    options = suite.options
+    try:
+        size_bytes = min(shutil.disk_usage(options.scratch).free, 64 << 30)
+        disk = suite.until_the_end.enter_context(disks.delayed_disk(suite, options.disk_delay_us, size_bytes))
+    except (Unavailable, OSError) as reason:
+        sys.exit(f"--disk_delay_us: {reason}")
+    options.scratch = str(disk)
+
+
 def write_report(suite, about):
     out = Path(suite.options.out)
     out.mkdir(parents=True, exist_ok=True)
@@ -151,6 +168,9 @@ def main(arguments):
         ", under SCHED_FIFO" if options.realtime else "")])
     failed = False
     with suite.until_the_end:
+        if options.disk_delay_us is not None:
+            move_scratch_to_a_delayed_disk(suite)
+            about.append(["disk", f"a loop device whose reads and writes are delayed by {options.disk_delay_us} us"])
         names = options.names or BENCHMARKS
         for count, name in enumerate(names, 1):
             failed |= not run_benchmark(suite, name)

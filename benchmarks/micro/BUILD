@@ -14,11 +14,7 @@ gyre_cc_binary(
 
 gyre_cc_binary(
     name = "file_sync_benchmark",
-    srcs = [
-        "file_sync_benchmark.cc",
-        "sync_disk.cc",
-        "sync_disk.h",
-    ],
+    srcs = ["file_sync_benchmark.cc"],
     deps = [
         "//engine/base:clock",
         "//engine/concurrent:thread_runner",

@@ -1,18 +1,16 @@
 // How long do the syncs of 64 partitions take that come at once, by the number of the kernel's
-// workers that serve them, on a disk that takes 1 ms for each? Each file has one new page.
+// workers that serve them? Each file has one new page.
 //
-// GYRE_SYNC_DIR=DIR measures the disk of that directory instead.
+// GYRE_SYNC_DIR=DIR measures the disk of that directory.
 #include <sys/stat.h>
 
 #include <atomic>
 #include <chrono>
 #include <cstdlib>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "benchmark/benchmark.h"
-#include "benchmarks/micro/sync_disk.h"
 #include "engine/base/clock.h"
 #include "engine/concurrent/thread_runner.h"
 #include "engine/fs/file_system.h"
@@ -27,14 +25,9 @@ constexpr int kPartitions = 64;
 constexpr int64_t kPageBytes = 4096;
 
 void BM_SyncPartitions(benchmark::State& state) {
-  const char* const real_disk = std::getenv("GYRE_SYNC_DIR");
-  std::unique_ptr<SyncDisk> disk;
-  if (real_disk == nullptr) {
-    disk = std::make_unique<SyncDisk>("/tmp", std::chrono::milliseconds(1));
-    if (disk->path().empty()) return state.SkipWithError("the 1 ms disk needs root and FUSE");
-  }
-  const std::string directory =
-      (disk != nullptr ? disk->path() : std::string(real_disk)) + "/partitions";
+  const char* const disk = std::getenv("GYRE_SYNC_DIR");
+  if (disk == nullptr) return state.SkipWithError("set GYRE_SYNC_DIR to a directory");
+  const std::string directory = std::string(disk) + "/partitions";
   const auto features = uring::ProbeFeatures(uring::FeatureSet());
   uring::RingOptions options;
   options.bounded_workers = static_cast<uint32_t>(state.range(0));

@@ -47,8 +47,12 @@ def produce_to_all(client, topic, partitions, batch, acks=-1):
 
 
 def end_offsets(client, topic, partitions):
+    return offsets_at(client, topic, partitions, time_ms=-1)
+
+
+def offsets_at(client, topic, partitions, time_ms):
     """A partition that the broker does not serve has the offset -1."""
-    wanted = dict(name=topic, partitions=[dict(partition_index=index, timestamp=-1) for index in range(partitions)])
+    wanted = dict(name=topic, partitions=[dict(partition_index=n, timestamp=time_ms) for n in range(partitions)])
     answer = client.call("ListOffsets", 1, replica_id=-1, topics=[wanted])
     return dict(sorted((each["partition_index"], each["offset"]) for each in answer["topics"][0]["partitions"]))
 
