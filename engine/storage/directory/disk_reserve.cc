@@ -74,14 +74,13 @@ Ballast::Permit DiskReserve::AllowBallastForClose(int64_t log_count) {
   return AllowBallast(Ballast::Share::kHalf);
 }
 
-absl::Status DiskReserve::RunFreeing(absl::FunctionRef<absl::Status()> work) {
+DiskReserve::Turn DiskReserve::AwaitTurnToFree() {
   constexpr int64_t kFewBytes = 64 << 20;
   constexpr int64_t kFewInodes = 4096;
   const DiskSpace space = file_system_.Space(path_).value_or(DiskSpace());
   const bool has_inodes = space.usable_inodes < 0 || space.usable_inodes > kFewInodes;
-  if (space.usable_bytes > kFewBytes && has_inodes) return work();
-  MutexLock lock(freeing_mutex_);
-  return work();
+  if (space.usable_bytes > kFewBytes && has_inodes) return nullptr;
+  return std::make_unique<MutexLock>(freeing_mutex_);
 }
 
 absl::Status DiskReserve::RefillBallast(int64_t log_count) {

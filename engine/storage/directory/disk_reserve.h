@@ -15,7 +15,6 @@
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/ballast.h"
@@ -53,10 +52,10 @@ class DiskReserve {
   // Half of the ballast for closing `log_count` logs, or nothing if the ballast is small for so
   // many. A clean stop only shortens the next start.
   [[nodiscard]] Ballast::Permit AllowBallastForClose(int64_t log_count);
-  // Runs work that takes some space before it frees more. On a nearly full disk such calls take
-  // turns, because together they could use the ballast up before any of them frees something.
-  absl::Status RunFreeing(absl::FunctionRef<absl::Status()> work)
-      ABSL_LOCKS_EXCLUDED(freeing_mutex_);
+  // For work that takes some space before it frees more. On a nearly full disk only one result
+  // lives at a time, because together such work could use the ballast up before it frees anything.
+  using Turn = std::unique_ptr<MutexLock>;
+  [[nodiscard]] Turn AwaitTurnToFree();
   // Gives the ballast its size for `log_count` logs, as far as a change would find room.
   absl::Status RefillBallast(int64_t log_count);
 

@@ -482,7 +482,7 @@ class PartitionLog : public Flushable,
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status ClearFiles(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status RaiseStart(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  absl::Status RaiseStartAndRemoveSegments(int64_t offset) ABSL_LOCKS_EXCLUDED(write_mutex_);
+  [[nodiscard]] DiskReserve::Turn AwaitTurnToFree() const ABSL_LOCKS_EXCLUDED(files_mutex_);
   absl::Status RemoveSegmentsBelowStart(std::vector<LogSegmentRef>* removed)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status CheckCleanable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);

@@ -19,8 +19,8 @@ namespace gyre {
 namespace {
 
 // Slices may still point at dropped records, so no other record may take their place in the file.
-// A segment that keeps at most this many bytes is replaced by a copy. A larger segment is cut, and
-// the next append begins a new segment.
+// A segment that keeps at most this many bytes is replaced by a copy, if the disk has room. Any
+// other segment is cut, and the next append begins a new segment.
 constexpr int64_t kMaxCopiedPrefixBytes = 1 << 20;
 
 // The whole batches of `segment` below `offset`, walked from the batch at `position`.
@@ -60,7 +60,12 @@ absl::Status PartitionLog::CheckChangeable() const {
   return absl::FailedPreconditionError(absl::StrCat(path(), ": the log is closed or deleted"));
 }
 
+DiskReserve::Turn PartitionLog::AwaitTurnToFree() const {
+  return reserve() == nullptr ? DiskReserve::Turn() : reserve()->AwaitTurnToFree();
+}
+
 absl::Status PartitionLog::TruncateTo(int64_t offset) {
+  const DiskReserve::Turn turn = AwaitTurnToFree();
   // Closing a removed file frees its blocks, which is slow. These references outlive the locks.
   std::vector<LogSegmentRef> segments;
   MutexLock files_lock(files_mutex_);
@@ -83,6 +88,7 @@ absl::Status PartitionLog::TruncateTo(int64_t offset) {
 
 absl::Status PartitionLog::ClearAndStartAt(int64_t offset) {
   DCHECK_GE(offset, 0);
+  const DiskReserve::Turn turn = AwaitTurnToFree();
   const std::vector<LogSegmentRef> closed_after_locks = Segments();
   MutexLock files_lock(files_mutex_);
   MutexLock write_lock(write_mutex_);
@@ -163,7 +169,7 @@ absl::Status PartitionLog::CutFiles(int64_t base_offset, int64_t size_bytes, int
   // Written entries shorten the scan below, which rebuilds whatever is missing.
   old->FlushIndexes().IgnoreError();
   old->Publish({size_bytes, end_offset, old->extent().max_timestamp});
-  if (size_bytes <= kMaxCopiedPrefixBytes) {
+  if (size_bytes == 0 || (size_bytes <= kMaxCopiedPrefixBytes && AdmitChange(size_bytes).ok())) {
     GYRE_RETURN_IF_ERROR(ReplaceByPrefix(file_system(), path, *old, size_bytes));
   } else {
     GYRE_RETURN_IF_ERROR(old->file()->Truncate(size_bytes));
@@ -238,11 +244,7 @@ absl::Status PartitionLog::RaiseStart(int64_t offset) {
 }
 
 absl::Status PartitionLog::DeleteRecordsBefore(int64_t offset) {
-  const auto work = [&] { return RaiseStartAndRemoveSegments(offset); };
-  return reserve() == nullptr ? work() : reserve()->RunFreeing(work);
-}
-
-absl::Status PartitionLog::RaiseStartAndRemoveSegments(int64_t offset) {
+  const DiskReserve::Turn turn = AwaitTurnToFree();
   // Closing a removed file frees its blocks, which is slow. These references outlive the lock.
   std::vector<LogSegmentRef> removed;
   MutexLock files_lock(files_mutex_);

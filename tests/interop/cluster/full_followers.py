@@ -1,0 +1,88 @@
+"""A follower whose disk another program has filled still drops records, and keeps its replicas online."""
+import contextlib
+
+import calls
+import kafka_wire as wire
+from calls import wait_until
+from cluster.formatting import format_directory
+from cluster.leading import NEVER_LAGS
+from cluster.nodes import without_padding
+from cluster.scripted_controller import ScriptedController
+from full_disks import SMALL_BATCH, SmallVolume
+from harness import check, check_equal
+
+PARTITIONS = 24
+
+
+@contextlib.contextmanager
+def cluster_with_a_small_volume(site):
+    """Broker 1 has its data directory on the volume."""
+    with SmallVolume(site.scratch, 64, "ext4") as volume, ScriptedController() as controller:
+        cluster = site.cluster("gyred gyred", quorum=controller.address(), settings=NEVER_LAGS)
+        format_directory(volume.outside("data"), 1)
+        cluster[1].gyred = volume.enter(site.gyred)
+        cluster[1].settings["log.dirs"] = str(volume.path / "data")
+        with cluster:
+            yield volume, controller, cluster
+
+
+def follow_on_the_full_volume(volume, cluster, fill, metric):
+    """Starts the leader, broker 2. `metric` counts the logs that broker 1 has changed."""
+    def are_changed():
+        check("offline" not in cluster[1].log(), "a replica went offline")
+        return cluster[1].metric(metric) == PARTITIONS
+
+    fill(volume)
+    cluster[1].pause()  # The leader's first answer then names all partitions.
+    cluster.start(cluster[2])
+    cluster[1].resume()
+    wait_until(are_changed, f"{metric} to count all logs")
+    volume.give_back()
+    for partition in range(PARTITIONS):
+        cluster.await_isr("orders", {1, 2}, partition)
+    calls.produce_to_all(cluster[2], "orders", PARTITIONS, SMALL_BATCH)
+    for partition in range(PARTITIONS):
+        segments = sorted(volume.outside(f"data/orders-{partition}").glob("*.log"))
+        check_equal(b"".join(without_padding(each.read_bytes()) for each in segments),
+                    cluster[2].stored_bytes("orders", partition), f"the follower's batches in partition {partition}")
+
+
+def check_truncations(site, fill, kept_bytes):
+    with cluster_with_a_small_volume(site) as (volume, controller, cluster):
+        controller.create_topic("orders", [[1, 2]] * PARTITIONS)
+        calls.await_end_offsets(cluster[1], "orders", PARTITIONS, 0)
+        calls.produce_to_all(cluster[1], "orders", PARTITIONS, wire.batch([(None, bytes(kept_bytes))]))
+        cluster[2].kill()
+        calls.produce_to_all(cluster[1], "orders", PARTITIONS, SMALL_BATCH, acks=1)
+        for partition in range(PARTITIONS):
+            controller.change_partition("orders", partition, leader=2, isr=[2])
+        cluster[1].stop()  # A young log has no file of its epochs yet, and would need an inode for good.
+        cluster.start(cluster[1])
+        follow_on_the_full_volume(volume, cluster, fill, "gyre_follower_truncations_total")
+
+
+def follower_without_free_blocks_truncates(site):
+    """The ballast has no room for a copy of the kept records."""
+    check_truncations(site, SmallVolume.take_blocks, kept_bytes=900_000)
+
+
+def follower_without_free_inodes_truncates(site):
+    check_truncations(site, SmallVolume.take_inodes, kept_bytes=100)
+
+
+def follower_without_free_inodes_skips_to_the_leaders_start(site):
+    with cluster_with_a_small_volume(site) as (volume, controller, cluster):
+        controller.create_topic("orders", [[2]] * PARTITIONS)
+        calls.await_end_offsets(cluster[2], "orders", PARTITIONS, 0)
+        calls.produce_to_all(cluster[2], "orders", PARTITIONS, SMALL_BATCH)
+        calls.delete_records_of_all(cluster[2], "orders", range(PARTITIONS), 1)
+        cluster[2].kill()
+        for partition in range(PARTITIONS):
+            controller.change_partition("orders", partition, replicas=[2, 1])
+        controller.await_applied(cluster[1])
+        follow_on_the_full_volume(volume, cluster, SmallVolume.take_inodes, "gyre_follower_log_restarts_total")
+
+
+def register(suite):
+    suite.add(follower_without_free_blocks_truncates, follower_without_free_inodes_truncates,
+              follower_without_free_inodes_skips_to_the_leaders_start)
