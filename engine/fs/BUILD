@@ -201,3 +201,8 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_library(
+    name = "disk_bytes",
+    hdrs = ["disk_bytes.h"],
+)

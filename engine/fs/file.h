@@ -78,6 +78,8 @@ class File {
   virtual bool DropCached(int64_t position) { return false; }
   // A hint that the file will be read in order, which lets the kernel read further ahead.
   virtual void AdviseSequential() const {}
+  // Starts reading the range into the page cache, and nothing beyond it. A hint that may block.
+  virtual void StartReading(int64_t position, int64_t size_bytes) const {}
   virtual absl::StatusOr<int64_t> SizeBytes() const = 0;
   // True when every page of [position, position + size) is in the page cache
   // (cachestat, else mincore). A hint: it may be stale at once.

@@ -161,6 +161,15 @@ bool PosixFile::DropCached(int64_t position) { return DropCachedPages(fd_, posit
 
 void PosixFile::AdviseSequential() const { posix_fadvise(fd_, 0, 0, POSIX_FADV_SEQUENTIAL); }
 
+void PosixFile::StartReading(int64_t position, int64_t size_bytes) const {
+  // The kernel cuts each call to the device's read-ahead, whose default is this size.
+  constexpr int64_t kStepBytes = 128 << 10;
+  const int64_t end = position + size_bytes;
+  for (int64_t at = position - position % kPageBytes; at < end; at += kStepBytes) {
+    posix_fadvise(fd_, at, std::min(kStepBytes, end - at), POSIX_FADV_WILLNEED);
+  }
+}
+
 absl::StatusOr<int64_t> PosixFile::SizeBytes() const {
   struct stat info;
   if (fstat(fd_, &info) != 0) return FileError("fstat", path_, errno);

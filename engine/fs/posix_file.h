@@ -59,6 +59,7 @@ class PosixFile final : public File {
   bool TryStartWriteback(int64_t end_position) override;
   bool DropCached(int64_t position) override;
   void AdviseSequential() const override;
+  void StartReading(int64_t position, int64_t size_bytes) const override;
   absl::StatusOr<int64_t> SizeBytes() const override;
   bool IsResident(int64_t position, size_t size_bytes) const override;
   size_t ResidentBytes(int64_t position, size_t min_bytes, size_t max_bytes) const override;

@@ -83,6 +83,19 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "preload",
+    srcs = ["preload.cc"],
+    hdrs = ["preload.h"],
+    deps = [
+        ":parallel_for",
+        "//engine/concurrent:blocking",
+        "//engine/fs:disk_bytes",
+        "//engine/storage/log:partition_log",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "wal_replay",
     srcs = ["wal_replay.cc"],
     hdrs = ["wal_replay.h"],

@@ -33,6 +33,14 @@ def can_be_cold(segment):
     return resource.getrusage(resource.RUSAGE_THREAD).ru_inblock > blocks
 
 
+def evict_topic(directory, topic):
+    segments = list(Path(directory).glob(f"{topic}-*/*.log"))
+    if not any(can_be_cold(segment) for segment in segments):
+        raise Skip("the file system reads from no disk")
+    for segment in segments:
+        evict(segment)
+
+
 def fetched_offsets(client, offset, isolation=0):
     error, _, records = client.fetch("t", 0, offset, FETCH_BYTES, isolation=isolation)
     check_equal((error, len(records) % len(BATCH)), (0, 0), "the error and the bytes of a cut batch")

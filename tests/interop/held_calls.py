@@ -94,6 +94,17 @@ class HeldCalls:
             self._resume(call[0])
         self._held.put(call)
 
+    def release_until_overlap(self):
+        """Lets single calls go on until two are held under one name. A helping thread has its parent's name."""
+        while True:
+            call = self._held.get(timeout=60)
+            with contextlib.suppress(queue.Empty):
+                other = self._held.get(timeout=0.2)
+                self._held.put(other)
+                if other[1] == call[1]:
+                    return self._held.put(call)
+            self._resume(call[0])
+
     def pass_later_calls(self):
         """The calls that are held stay so."""
         with self._lock:

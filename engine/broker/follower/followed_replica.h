@@ -67,6 +67,7 @@ class FollowedReplica final : private LogListener {
       : duty_(std::move(duty)), context_(context), disk_wait_(disk_wait) {}
   ~FollowedReplica() override;
 
+  PartitionLog& log() const { return partition_->log(); }
   const FollowerDuty& duty() const { return *duty_; }
   const FetchPosition& position() const { return position_; }
   Offset leader_high_watermark() const { return leader_high_watermark_; }

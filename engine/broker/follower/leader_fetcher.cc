@@ -11,6 +11,7 @@
 #include "engine/broker/follower/follower_rules.h"
 #include "engine/storage/log/offset.h"
 #include "engine/storage/parallel_for.h"
+#include "engine/storage/preload.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -273,6 +274,7 @@ void LeaderFetcher::OnFetchAnswer(const proto::FetchResponse& response) {
   }
   OnCallAnswered();
   session_.OnAnswer(response.session_id);
+  Preload(response);
   const int64_t now_ms = context_.clock.NowMs();
   // This count keeps an append that is durable at once from ending the wait.
   disk_wait_.Begin();
@@ -288,6 +290,21 @@ void LeaderFetcher::OnFetchAnswer(const proto::FetchResponse& response) {
   } else {
     next_call_at_ms_ = now_ms + kPauseAfterNeedlessAnswerMs;
   }
+}
+
+void LeaderFetcher::Preload(const proto::FetchResponse& response) const {
+  const int64_t now_ms = context_.clock.WallTimeMs();
+  std::vector<PartitionLog*> logs;
+  for (const proto::FetchResponse::Topic& topic : response.responses) {
+    for (const proto::FetchResponse::Partition& answer : topic.partitions) {
+      if (answer.records.bytes().empty()) continue;
+      const auto found = followed_.find({topic.topic_id, answer.partition_index});
+      if (found == followed_.end()) continue;
+      PartitionLog& log = found->second.replica.log();
+      if (log.ages().IsIdle(now_ms)) logs.push_back(&log);
+    }
+  }
+  PreloadAppends(logs);
 }
 
 bool LeaderFetcher::TakePartitions(const proto::FetchResponse& response, int64_t now_ms) {

@@ -73,6 +73,7 @@ class LeaderFetcher {
   std::string EncodeFetch(int16_t version);
   int32_t MaxWaitMs();
   void OnFetchAnswer(const proto::FetchResponse& response);
+  void Preload(const proto::FetchResponse& response) const;
   // Returns whether the answer had news.
   bool TakePartitions(const proto::FetchResponse& response, int64_t now_ms);
   void AskOffsets();

@@ -26,6 +26,7 @@ gyre_cc_library(
     ],
     hdrs = ["partition_log.h"],
     deps = [
+        ":append_ages",
         ":append_queue",
         ":append_request",
         ":durable_offsets",
@@ -186,4 +187,9 @@ gyre_cc_library(
 gyre_cc_library(
     name = "offset",
     hdrs = ["offset.h"],
+)
+
+gyre_cc_library(
+    name = "append_ages",
+    hdrs = ["append_ages.h"],
 )

@@ -35,6 +35,7 @@
 #include "engine/storage/directory/topic_partition.h"
 #include "engine/storage/index/aborted_transactions.h"
 #include "engine/storage/index/leader_epoch_cache.h"
+#include "engine/storage/log/append_ages.h"
 #include "engine/storage/log/append_queue.h"
 #include "engine/storage/log/append_request.h"
 #include "engine/storage/log/durable_offsets.h"
@@ -162,6 +163,9 @@ class PartitionLog : public Flushable,
   void Append(AppendRequest* request);
   // See AppendRequest::is_one_of_many. Does not block.
   void StartWalWrite();
+  const AppendAges& ages() const { return ages_; }
+  // Makes the reads that the next append would make, unless a writer is at work. May block.
+  void PreloadTail() ABSL_LOCKS_EXCLUDED(write_mutex_);
 
   // The batches from the one that holds `offset` on: at most `max_bytes` (one
   // batch even if larger when `min_one_batch`), only batches that lie wholly
@@ -330,6 +334,7 @@ class PartitionLog : public Flushable,
   // deleted or offline.
 
   std::vector<LogSegmentRef> Segments() const { return segments_.All(); }
+  LogSegmentRef SegmentAt(int64_t offset) const { return segments_.FirstEndingAfter(offset); }
   FileSystem& file_system() const { return *file_system_.load(std::memory_order_acquire); }
   bool is_deleted() const { return deleted_.load(std::memory_order_acquire); }
   // Rises before a truncation changes the log. Decisions that rest on earlier records are void.
@@ -564,6 +569,7 @@ class PartitionLog : public Flushable,
   std::atomic<int64_t> gathered_bytes_{0};
   std::atomic<bool> reader_waits_{false};
 
+  AppendAges ages_;
   AppendQueue queue_;
   WriterContinuation continuation_;
 
@@ -574,7 +580,6 @@ class PartitionLog : public Flushable,
   Mutex write_mutex_;
   bool closed_ ABSL_GUARDED_BY(write_mutex_) = false;
   int32_t first_open_epoch_ ABSL_GUARDED_BY(write_mutex_) = INT32_MIN;
-  int64_t last_append_ms_ ABSL_GUARDED_BY(write_mutex_) = 0;
   int64_t resume_point_bytes_ ABSL_GUARDED_BY(write_mutex_) = 0;  // a value of appended_bytes_
   int64_t active_since_ms_ ABSL_GUARDED_BY(write_mutex_) = clock_.WallTimeMs();
   // A roll, past or near, wants a sync up to this offset in every flush mode; 0: none.

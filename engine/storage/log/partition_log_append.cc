@@ -274,7 +274,7 @@ bool PartitionLog::MightWaitForDisk(const AppendRequest& request, LogSegment& se
   }
   if (unfinished_roll_ >= 0) return true;  // The append repeats the roll.
   if (!segment.appender().was_last_run_buffered() || !segment.knows_first_timestamp()) return true;
-  if (request.received_at_ms - last_append_ms_ > kTailStaysCachedMs &&
+  if (request.received_at_ms - ages_.last_append_ms() > kTailStaysCachedMs &&
       !segment.file()->IsResident(segment.extent().size_bytes - 1, 1)) {
     return true;
   }
@@ -282,6 +282,12 @@ bool PartitionLog::MightWaitForDisk(const AppendRequest& request, LogSegment& se
   if (segment.MightWriteIndexes(config.index_interval_bytes)) return true;
   batch.last_offset = log_end_offset() + RecordBatchView(request.header).last_offset_delta();
   return IsRollDue(config, FillOf(segment, config), batch);
+}
+
+void PartitionLog::PreloadTail() {
+  if (!write_mutex_.TryLock()) return;
+  if (CheckChangeable().ok()) segments_.Active()->PreloadTail();
+  write_mutex_.Unlock();
 }
 
 void PartitionLog::LeaveQueueToLane() {
@@ -445,11 +451,11 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
     Account(*run.requests[i], segment, extent.size_bytes, config.index_interval_bytes, &extent);
   }
   DCHECK_GT(extent.end_offset, log_end_offset());
+  ages_.OnAppend(log_end_offset(), run.requests[0]->received_at_ms);
   segment.PublishRun(extent);
   log_end_offset_.store(extent.end_offset, std::memory_order_release);
   AddToWal(run, segment.file(), extent.size_bytes - run.size_bytes, previous_crc);
   appended_bytes_.store(appended_bytes + run.size_bytes, std::memory_order_relaxed);
-  last_append_ms_ = run.requests[0]->received_at_ms;
   MaybePrepareRoll(extent.size_bytes, config);
   if (refused_at_ns_.load(std::memory_order_relaxed) >= 0) {
     refused_at_ns_.store(-1, std::memory_order_relaxed);

@@ -127,6 +127,12 @@ class OpenFileCache::CachedFile final : public File {
     if (const FileRef file = entry_->Use()) file->AdviseSequential();
   }
 
+  void StartReading(int64_t position, int64_t size_bytes) const override {
+    const DiskWatch::Call call = shared_->watch.Begin();
+    const absl::StatusOr<FileRef> file = Acquire();
+    if (file.ok()) (*file)->StartReading(position, size_bytes);
+  }
+
   absl::StatusOr<int64_t> SizeBytes() const override {
     GYRE_ASSIGN_OR_RETURN(const FileRef file, Acquire());
     return file->SizeBytes();

@@ -205,6 +205,25 @@ absl::StatusOr<uint32_t> LogSegment::LastCrc() {
   return *last_crc_;
 }
 
+void LogSegment::PreloadTail() {
+  const int64_t size_bytes = extent().size_bytes;
+  if (size_bytes == 0) return;
+  FirstTimestamp();
+  LastCrc().IgnoreError();
+  // After a direct write, the appender holds that page.
+  if (!appender_.is_padded()) Preload(size_bytes - 1, size_bytes);
+}
+
+void LogSegment::Preload(int64_t position, int64_t end_position) const {
+  const int64_t size_bytes = end_position - position;
+  if (size_bytes <= 0 || file_->IsResident(position, static_cast<size_t>(size_bytes))) {
+    return;
+  }
+  file_->StartReading(position, size_bytes);
+  char last = 0;
+  file_->ReadExactly(end_position - 1, &last, 1).IgnoreError();
+}
+
 void LogSegment::IndexBatch(int64_t position, const RecordBatchView& batch,
                             int32_t index_interval_bytes) {
   if (position == 0) first_timestamp_ = batch.max_timestamp();

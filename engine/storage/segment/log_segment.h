@@ -112,6 +112,8 @@ class LogSegment : public RefCounted {
   bool knows_first_timestamp() const { return first_timestamp_.has_value(); }
   // The checksum of the last batch; 0 when there is none. The first call may read the file.
   absl::StatusOr<uint32_t> LastCrc();
+  // Makes those first calls, and reads the last page, which a write completes.
+  void PreloadTail();
   // Accounts for a batch that was written: an index entry when
   // `index_interval_bytes` went by since the last.
   void IndexBatch(int64_t position, const RecordBatchView& batch, int32_t index_interval_bytes);
@@ -147,6 +149,8 @@ class LogSegment : public RefCounted {
 
   // --- Lookups, below `end_position` (at most the published size).
 
+  // Returns when the range is in memory, or could not be read.
+  void Preload(int64_t position, int64_t end_position) const;
   // The position of `offset`, if a recent run began or a recent read ended there. Reads no file.
   std::optional<int64_t> FindRemembered(int64_t offset) const ABSL_LOCKS_EXCLUDED(mutex_);
   // The first batch whose last offset is at or after `offset`; OUT_OF_RANGE when

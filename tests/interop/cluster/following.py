@@ -10,6 +10,7 @@ from calls import succeeded, wait_until
 from cluster.leading import NEVER_LAGS
 from cluster.rig import BROKER, TOPIC
 from cluster.scripted_controller import ScriptedController, scripted_cluster
+from cold_fetches import evict_topic
 from harness import check, check_equal
 from held_calls import HeldCalls
 
@@ -128,6 +129,14 @@ def log_that_diverges_below_its_start_copies_all_of_the_leaders_records(site):
     follow_an_unclean_leader(site, later_count=1, kept_count=2)
 
 
+def await_overlap(held, first, thread):
+    """Waits for two held calls from `first` on under one name. A helping thread has its parent's name."""
+    def have_overlapped():
+        callers = [name for name in held.callers[first:] if name.startswith(thread)]
+        return len(callers) > len(set(callers))
+    wait_until(have_overlapped, f"a {thread} to work on two logs at once")
+
+
 def follow_with_overlapping_calls(controller, cluster, held, partitions):
     """Starts the leader, broker 2. Without further threads, the fetcher of broker 1 would stop at one held call."""
     controller.await_applied(cluster[1])
@@ -136,7 +145,7 @@ def follow_with_overlapping_calls(controller, cluster, held, partitions):
     held.hold("fetcher")
     first = len(held.callers)
     cluster[1].resume()
-    wait_until(lambda: held.callers[first:].count("fetcher-0") > 1, "the fetcher to change two logs at once")
+    await_overlap(held, first, "fetcher")
     held.release()
     for partition in range(partitions):
         cluster.await_isr("orders", {1, 2}, partition)
@@ -182,6 +191,23 @@ def new_replicas_begin_at_the_leaders_start_several_at_once(site):
         check_equal(set(starts), {f"orders {partition} 1" for partition in range(count)}, "the log starts")
 
 
+def follower_reads_the_uncached_ends_of_several_logs_at_once(site):
+    count, batch = 40, wire.batch([(None, b"value")])
+    with cluster_with_held_calls(site, 1, "pread64") as (controller, cluster, reads):
+        controller.create_topic("orders", [[2, 1]] * count)
+        calls.await_end_offsets(cluster[2], "orders", count, 0)
+        calls.produce_to_all(cluster[2], "orders", count, batch)
+        cluster[1].stop()
+        calls.produce_to_all(cluster[2], "orders", count, batch, acks=1)
+        evict_topic(cluster[1].directory, "orders")
+        reads.hold("fetcher")
+        reads.spawn(cluster[1].launch)
+        reads.release_until_overlap()
+        reads.release()
+        for partition in range(count):
+            cluster.await_equal_replicas("orders", partition)
+
+
 def deletions_of_records_overlap_on_a_leader_and_on_a_follower(site):
     """Broker 1 has both roles. Records that only the WAL has made durable need a sync before their deletion."""
     count, batch = 40, wire.batch([(None, b"deleted"), (None, b"kept")])
@@ -193,15 +219,11 @@ def deletions_of_records_overlap_on_a_leader_and_on_a_follower(site):
 
         @contextlib.contextmanager
         def deleting(topic, leader, thread):
-            def have_overlapped():  # A helping thread has its parent's name.
-                callers = [name for name in syncs.callers[first:] if name.startswith(thread)]
-                return len(callers) > len(set(callers))
-
             syncs.hold(thread)
             first = len(syncs.callers)
             starts = pool.submit(calls.delete_records_of_all, leader, topic, range(count), 1)
             yield
-            wait_until(have_overlapped, f"a {thread} to sync two logs at once")
+            await_overlap(syncs, first, thread)
             check(not starts.done(), "the answer came before the syncs")
             syncs.release()
             check_equal(starts.result(), [1] * count, "the low watermarks")
@@ -391,6 +413,7 @@ def register(suite):
     suite.add(killed_leader_drops_its_unreplicated_tail, damaged_batch_stops_only_its_partition,
               truncations_overlap_and_no_start_replays_their_records,
               new_replicas_begin_at_the_leaders_start_several_at_once,
+              follower_reads_the_uncached_ends_of_several_logs_at_once,
               deletions_of_records_overlap_on_a_leader_and_on_a_follower,
               empty_log_beyond_an_unclean_leaders_end_copies_that_leaders_records,
               empty_log_that_an_unclean_leader_has_passed_copies_that_leaders_records,

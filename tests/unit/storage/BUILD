@@ -21,6 +21,7 @@ gyre_cc_library(
 gyre_cc_test(
     name = "partition_log_test",
     srcs = [
+        "append_ages_test.cc",
         "partition_log_append_test.cc",
         "partition_log_invariants_test.cc",
         "partition_log_read_test.cc",
@@ -36,6 +37,7 @@ gyre_cc_test(
         "//engine/concurrent:blocking",
         "//engine/record:compression",
         "//engine/storage/index:offset_index",
+        "//engine/storage/log:append_ages",
         "//engine/storage/log:partition_log",
         "//tools/third_party:absl",
         "//tools/third_party:glog",

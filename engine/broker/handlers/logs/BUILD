@@ -18,6 +18,7 @@ gyre_cc_library(
         "//engine/broker/api:rights",
         "//engine/broker/partitions:replica_manager",
         "//engine/broker/security/acl",
+        "//engine/storage:preload",
         "//proto:list_offsets",
     ],
 )

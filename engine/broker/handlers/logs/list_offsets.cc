@@ -2,11 +2,13 @@
 
 #include <map>
 #include <utility>
+#include <vector>
 
 #include "engine/broker/api/rights.h"
 #include "engine/broker/handlers/logs/gathered_records.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
+#include "engine/storage/preload.h"
 #include "proto/list_offsets.h"
 
 namespace gyre {
@@ -111,6 +113,20 @@ std::map<absl::string_view, std::map<int32_t, int>> Occurrences(
   return occurrences;
 }
 
+struct Lookup {
+  PartitionRef partition;
+  const RequestPartition* asked;
+  ResponsePartition* out;
+};
+
+void Preload(absl::Span<const Lookup> lookups) {
+  std::vector<PlannedSearch> searches;
+  for (const auto& [partition, asked, out] : lookups) {
+    if (asked->timestamp >= 0) searches.push_back({&partition->log(), asked->timestamp});
+  }
+  PreloadSearches(searches);
+}
+
 void Answer(const BrokerServices& services, RequestContext context,
             const proto::ListOffsetsRequest& request) {
   const Rights rights(services, context);
@@ -118,6 +134,7 @@ void Answer(const BrokerServices& services, RequestContext context,
   const bool may_follow = end == ListedEnd::kLogEnd && request.replica_id == kDebuggingReplica;
   auto occurrences = Occurrences(request);
   proto::ListOffsetsResponse response;
+  std::vector<Lookup> lookups;  // point into the reserved vectors of the response
   response.topics.reserve(request.topics.size());
   for (const auto& topic : request.topics) {
     auto& out_topic = response.topics.emplace_back();
@@ -145,12 +162,16 @@ void Answer(const BrokerServices& services, RequestContext context,
       }
       const PartitionRef partition = services.replicas.Find(topic.name, asked.partition_index);
       if (partition) {
-        Find(*partition, asked, end, may_follow, context.version(), out);
+        lookups.push_back({partition, &asked, &out});
       } else {
         out.error_code = services.replicas.WhyMissing(topic.name, asked.partition_index);
       }
     }
     if (out_topic.partitions.empty()) response.topics.pop_back();
+  }
+  Preload(lookups);
+  for (const auto& [partition, asked, out] : lookups) {
+    Find(*partition, *asked, end, may_follow, context.version(), *out);
   }
   context.Reply(response);
 }

@@ -63,6 +63,7 @@ gyre_cc_library(
         "//engine/fs:file_slice",
         "//engine/network/request:network_send",
         "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/storage:preload",
         "//engine/storage/index:aborted_transactions",
         "//engine/storage/log:offset",
         "//engine/storage/log:partition_log",
@@ -143,6 +144,7 @@ gyre_cc_library(
         "//engine/broker/security/acl",
         "//engine/concurrent:notify_batch",
         "//engine/purgatory:delayed_operation_purgatory",
+        "//engine/storage:preload",
         "//engine/storage/log:append_request",
         "//proto:produce",
         "//tools/third_party:absl",
@@ -270,4 +272,5 @@ gyre_cc_library(
 gyre_cc_library(
     name = "cold_read_limit",
     hdrs = ["cold_read_limit.h"],
+    deps = ["//engine/fs:disk_bytes"],
 )

@@ -6,19 +6,23 @@
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_COLD_READ_LIMIT_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_COLD_READ_LIMIT_H_
 
-#include <sys/resource.h>
-
 #include <cstdint>
 #include <optional>
+
+#include "engine/fs/disk_bytes.h"
 
 namespace gyre {
 
 class ColdReadLimit {
  public:
+  static constexpr int64_t kMaxDiskBytes = 8 << 20;
+
   // After a partition's read. A search that found no room for a batch may have read the disk too.
   void OnRead(int64_t slice_bytes, bool has_more_records) {
     bytes_since_look_ += has_more_records ? kBytesPerLook : slice_bytes;
   }
+  // The preload has used the limit up.
+  void Reach() { is_reached_ = true; }
   // Once true, the answer stays true.
   bool IsReached() {
     if (!is_reached_ && bytes_since_look_ >= kBytesPerLook) {
@@ -31,16 +35,8 @@ class ColdReadLimit {
   }
 
  private:
-  static constexpr int64_t kMaxDiskBytes = 8 << 20;
   // A look is a system call, which the small fetches at the tail never make.
   static constexpr int64_t kBytesPerLook = 512 << 10;
-
-  // The kernel counts a read, also one ahead, when the thread submits it.
-  static int64_t DiskBytesOfThisThread() {
-    rusage usage = {};
-    getrusage(RUSAGE_THREAD, &usage);
-    return int64_t{usage.ru_inblock} * 512;
-  }
 
   int64_t bytes_since_look_ = 0;
   std::optional<int64_t> first_disk_bytes_;

@@ -16,6 +16,7 @@
 #include "engine/concurrent/notify_batch.h"
 #include "engine/fs/file_slice.h"
 #include "engine/network/request/network_send.h"
+#include "engine/storage/preload.h"
 
 namespace gyre {
 
@@ -175,12 +176,38 @@ void FetchOperation::ReadAll() {
   ReadEach();
 }
 
+Offset FetchOperation::VisibleEndOf(const Partition& partition) const {
+  if (follower_.has_value()) return Offset(partition.log().log_end_offset());
+  return read_committed_ ? partition.last_stable_offset() : partition.high_watermark();
+}
+
+const FetchOperation::PartitionState* FetchOperation::MaybePreload() {
+  if (!is_preload_due_ || needs_read_) return nullptr;
+  const int64_t now_ms = services_.replicas.logs().clock().WallTimeMs();
+  std::vector<PlannedRead> reads;
+  std::vector<const PartitionState*> states;
+  for (const TopicState& topic : topics_) {
+    for (const PartitionState& state : topic.partitions) {
+      if (state.partition && state.partition->log().ages().IsOld(state.fetch_offset, now_ms) &&
+          Offset(state.fetch_offset) < VisibleEndOf(*state.partition)) {
+        reads.push_back({&state.partition->log(), state.fetch_offset, state.max_bytes});
+        states.push_back(&state);
+      }
+    }
+  }
+  is_preload_due_ = needs_read_ = reads.size() >= kMinPreloadCount && !MayBlock();
+  if (!MayBlock()) return nullptr;
+  const size_t count = PreloadReads(reads, max_bytes_, ColdReadLimit::kMaxDiskBytes);
+  return count < states.size() ? states[count] : nullptr;
+}
+
 void FetchOperation::ReadEach() {
   needs_read_ = !MayBlock() && partition_count_ > kMaxInlinePartitionCount;
   is_at_tail_ = true;
   read_bytes_ = 0;
   ready_bytes_ = 0;
   must_tell_ = has_lost_partition_;
+  const PartitionState* const first_left_cold = MaybePreload();
   ColdReadLimit cold_limit;
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
@@ -188,6 +215,7 @@ void FetchOperation::ReadEach() {
       // The first batch of the answer is given whole, whatever its size, so that
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;
+      if (&state == first_left_cold) cold_limit.Reach();
       const bool is_full = cold_limit.IsReached() && ready_bytes_ >= min_bytes_;
       const int64_t max_bytes =
           is_full ? 0 : std::clamp<int64_t>(max_bytes_ - read_bytes_, 0, state.max_bytes);
@@ -368,9 +396,7 @@ bool FetchOperation::HasNewData() const {
     for (const PartitionState& state : topic.partitions) {
       if (!state.partition) continue;
       if (CheckRole(state) != ErrorCode::kNone) return true;
-      const Offset visible_end = read_committed_ ? state.partition->last_stable_offset()
-                                                 : state.partition->high_watermark();
-      if (visible_end != state.visible_end) return true;
+      if (VisibleEndOf(*state.partition) != state.visible_end) return true;
     }
   }
   return false;

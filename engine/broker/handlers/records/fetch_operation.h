@@ -118,6 +118,10 @@ class FetchOperation final : public DelayedOperation {
   // Sets needs_read_ to whether the thread must not block and the read would have to.
   void ReadAll();
   void ReadEach();
+  Offset VisibleEndOf(const Partition& partition) const;
+  // Preloads old records before the first read, or sets needs_read_ if that takes a handler.
+  // Returns the first partition to leave to a later fetch, or null.
+  const PartitionState* MaybePreload();
   // Whether another read could add nothing to the latest result.
   bool IsUpToDate(const PartitionState& state, int64_t max_bytes) const;
   // Compaction and a move between directories replace a slice's file, and fire no watch.
@@ -178,6 +182,7 @@ class FetchOperation final : public DelayedOperation {
   bool has_lost_partition_ = false;
   std::optional<size_t> waiting_item_count_;  // for which the memory limit has given room
   bool needs_read_ = true;                    // The results of the latest read are incomplete.
+  bool is_preload_due_ = true;
   // Sums of the latest read.
   int64_t read_bytes_ = 0;
   int64_t ready_bytes_ = 0;

@@ -13,6 +13,7 @@
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
 #include "engine/concurrent/notify_batch.h"
+#include "engine/storage/preload.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -62,6 +63,21 @@ void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode r
   for (size_t t = 0; t < topics_.size(); ++t) {
     PrepareTopic(request.topic_data[t], request_error, topics_[t]);
   }
+  // A processor leaves each append that might wait to a handler, so those waits overlap anyway.
+  if (!context_.starts_on_processor()) Preload();
+}
+
+void ProduceOperation::Preload() const {
+  const int64_t now_ms = services_.replicas.logs().clock().WallTimeMs();
+  std::vector<PartitionLog*> logs;
+  for (const TopicState& topic : topics_) {
+    for (const PartitionState& state : topic.partitions) {
+      if (state.error != ErrorCode::kNone || !state.partition->log().ages().IsIdle(now_ms))
+        continue;
+      logs.push_back(&state.partition->log());
+    }
+  }
+  PreloadAppends(logs);
 }
 
 void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,

@@ -1,0 +1,92 @@
+"""A request over many partitions that are not cached reads several of them from the disk at once."""
+import contextlib
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+
+import calls
+from cold_fetches import BATCH, evict_topic
+from harness import Gyred, check, check_equal
+from held_calls import watching
+from messages import Client
+
+PARTITIONS = 64
+
+
+@contextlib.contextmanager
+def restarted_without_a_cache(binary, scratch, batch_count=2):
+    """Yields a client, the watch over the broker's reads, and the data directory."""
+    directory = tempfile.mkdtemp(dir=scratch)
+    with Gyred(binary, directory) as server, Client(server.port) as client:
+        calls.create_topic(client, "t", PARTITIONS)
+        for _ in range(batch_count):
+            calls.produce_to_all(client, "t", PARTITIONS, BATCH)
+    server = Gyred(binary, directory)
+    with watching(server, "pread64") as reads, Client(server.port) as client:
+        calls.await_end_offsets(client, "t", PARTITIONS, batch_count)
+        evict_topic(directory, "t")
+        yield client, reads, directory
+
+
+def with_overlapping_reads(reads, call, *arguments):
+    with ThreadPoolExecutor(1) as pool:
+        reads.hold("handler")
+        answer = pool.submit(call, *arguments)
+        try:
+            reads.release_until_overlap()
+        finally:
+            reads.release()
+        return answer.result()
+
+
+def fetched_counts(client, offset, max_bytes=1 << 20, min_bytes=1):
+    """The batches from each partition."""
+    wanted = [dict(partition=index, fetch_offset=offset, partition_max_bytes=max_bytes) for index in range(PARTITIONS)]
+    answer = client.call("Fetch", 12, max_wait_ms=60_000, min_bytes=min_bytes, max_bytes=50 << 20,
+                         topics=[dict(topic="t", partitions=wanted)])
+    return [len(calls.succeeded(each)["records"] or b"") / len(BATCH) for each in answer["responses"][0]["partitions"]]
+
+
+def a_fetch_reads_several_cold_partitions_at_once(binary, scratch):
+    with restarted_without_a_cache(binary, scratch) as (client, reads, directory):
+        check_equal(with_overlapping_reads(reads, fetched_counts, client, 0), [2] * PARTITIONS, "the batches")
+        # The segments now remember the second batch, and the connection has reached the tail. A network thread
+        # could serve the next fetch without a search.
+        fetched_counts(client, 0, max_bytes=len(BATCH))
+        fetched_counts(client, 1)
+        evict_topic(directory, "t")
+        check_equal(with_overlapping_reads(reads, fetched_counts, client, 1), [1] * PARTITIONS, "the last batches")
+
+
+def a_fetch_ends_with_the_partitions_that_it_has_preloaded(binary, scratch):
+    batch_count = 50  # 32 MB in all, and 8 MiB in 17 partitions
+    with restarted_without_a_cache(binary, scratch, batch_count) as (client, _, directory):
+        def is_shortened():
+            evict_topic(directory, "t")
+            counts = fetched_counts(client, 0)
+            served = counts.count(batch_count)
+            check(served > 10 and not any(counts[served:]), f"the batches of the partitions: {counts}")
+            return served < 30
+
+        # The kernel may keep or drop a page against the test's wish.
+        calls.wait_until(is_shortened, "a shortened fetch", seconds=30)
+        evict_topic(directory, "t")
+        check(all(fetched_counts(client, 0, min_bytes=PARTITIONS * batch_count * len(BATCH))), "min_bytes was missed")
+        calls.wait_until(lambda: all(fetched_counts(client, 0)), "a whole fetch of cached records", seconds=30)
+
+
+def a_search_by_time_reads_several_cold_partitions_at_once(binary, scratch):
+    with restarted_without_a_cache(binary, scratch) as (client, reads, _):
+        check_equal(with_overlapping_reads(reads, calls.offsets_at, client, "t", PARTITIONS, 0),
+                    dict.fromkeys(range(PARTITIONS), 0), "the offsets")
+
+
+def a_produce_reads_the_ends_of_several_cold_partitions_at_once(binary, scratch):
+    with restarted_without_a_cache(binary, scratch) as (client, reads, _):
+        check_equal(with_overlapping_reads(reads, calls.produce_to_all, client, "t", PARTITIONS, BATCH), {2},
+                    "the offsets")
+        check_equal(fetched_counts(client, 2), [1] * PARTITIONS, "the new batches")
+
+
+ALL = [a_fetch_reads_several_cold_partitions_at_once, a_fetch_ends_with_the_partitions_that_it_has_preloaded,
+       a_search_by_time_reads_several_cold_partitions_at_once,
+       a_produce_reads_the_ends_of_several_cold_partitions_at_once]
