@@ -78,6 +78,7 @@ DiskReserve::Turn DiskReserve::AwaitTurnToFree() {
   constexpr int64_t kFewBytes = 64 << 20;
   constexpr int64_t kFewInodes = 4096;
   const DiskSpace space = file_system_.Space(path_).value_or(DiskSpace());
+  if (space.total_bytes <= 0) return nullptr;  // Such a file system gets no ballast.
   const bool has_inodes = space.usable_inodes < 0 || space.usable_inodes > kFewInodes;
   if (space.usable_bytes > kFewBytes && has_inodes) return nullptr;
   return std::make_unique<MutexLock>(freeing_mutex_);
