@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 
 from consume_suite import evict
-from contenders import Broker, brokers, take_turns
+from contenders import Broker, brokers, take_turns, warm_kafka
 from everyday_suite import serving_cpu_seconds
 from figures import Figure, Result, add_rows, size
 from harness import Suite
@@ -46,15 +46,19 @@ def cold_partitions(suite: Suite) -> None:
 
     def measure(title: str, work: Callable[[Broker], None]) -> None:
         def run(broker: Broker) -> Result:
-            evict(broker, topics[broker.port])
-            if not suite.options.smoke:
-                time.sleep(max(0, appended_at[broker.port] + PAUSE_SECONDS - time.monotonic()))
             began, cpu = time.monotonic(), serving_cpu_seconds(broker)
             work(broker)
             return {"seconds": time.monotonic() - began, "server_cpu_us": (serving_cpu_seconds(broker) - cpu) * 1e6,
                     "operations": partitions, "bytes": 0}
 
-        got = take_turns(suite, run, title, 8)
+        def run_cold(broker: Broker) -> Result:
+            evict(broker, topics[broker.port])
+            if not suite.options.smoke:
+                time.sleep(max(0, appended_at[broker.port] + PAUSE_SECONDS - time.monotonic()))
+            return run(broker)
+
+        warm_kafka(suite, run, title, 15)
+        got = take_turns(suite, run_cold, title, 0)
         add_rows(suite, f"{title}, time", TIME, got)
         add_rows(suite, f"{title}, CPU", CPU, got)
 

@@ -73,19 +73,21 @@ def mounted(image: Path) -> Iterator[Path]:
 
 @contextlib.contextmanager
 def delayed(program: str, file: Path, delay_us: int) -> Iterator[Path]:
+    plain_device = file.stat().st_dev
     # A disk does not wait for a CPU, and must outlast a Ctrl-C until its users have stopped.
     with subprocess.Popen(["chrt", "--fifo", "20", program, file, str(delay_us)], start_new_session=True,
                           stderr=subprocess.PIPE, text=True) as server:
         try:
             deadline = time.monotonic() + 30
-            while server.poll() is None and not os.path.ismount(file) and time.monotonic() < deadline:
+            while server.poll() is None and file.stat().st_dev == plain_device and time.monotonic() < deadline:
                 time.sleep(0.01)
-            if not os.path.ismount(file):
+            if file.stat().st_dev == plain_device:
                 server.terminate()
                 raise Unavailable(f"a delayed disk needs FUSE and SCHED_FIFO: {server.communicate()[1].strip()}")
             yield file
         finally:
             server.terminate()
+            server.wait(60)  # After a Ctrl-C, Popen would not wait for the unmount.
 
 
 @contextlib.contextmanager

@@ -12,8 +12,9 @@ namespace {
 
 constexpr size_t kLogIoMaxInFlight = 256;
 // The kernel's workers that sync files: as many partitions as are synced at the same time. With
-// 16 the syncs of 64 partitions take less than half as long as with 4 on a disk of 1 ms a sync,
-// with 64 hardly less again (benchmarks/micro/file_sync_benchmark). An idle worker ends.
+// 16 the syncs of 64 partitions take a third as long as with 4 on a disk of 1 ms a write (the
+// benchmark `syncs`). 64 are quicker still, but small appends wait for no such sync. An idle worker
+// ends.
 constexpr uint32_t kLogIoWorkers = 16;
 static_assert(wal::LazySyncs::kMaxRunningWhenBehind < kLogIoWorkers,
               "lazy syncs must leave workers to the writes and syncs that clients wait for");
