@@ -20,10 +20,10 @@ constexpr int kPreloadThreadCount = 8;
 constexpr int64_t kMaxPreloadedRestBytes = 1 << 20;
 
 // Calls `load` with the indexes below `count`, until a call returns false or the calls have taken
-// `max_disk_bytes` from the disk. Returns the number of calls, or `count` if none needed the disk.
-size_t PreloadEach(size_t count, int64_t max_disk_bytes, absl::FunctionRef<bool(size_t)> load) {
+// `max_disk_bytes` from the disk.
+Preloaded PreloadEach(size_t count, int64_t max_disk_bytes, absl::FunctionRef<bool(size_t)> load) {
   AssertMayBlock("preloads logs");
-  if (count < kMinPreloadCount) return count;
+  if (count < kMinPreloadCount) return {};
   // Relaxed: a late view costs one more call, and the joins order the results.
   std::atomic<size_t> next = 0;
   std::atomic<int64_t> disk_bytes = 0;
@@ -40,10 +40,10 @@ size_t PreloadEach(size_t count, int64_t max_disk_bytes, absl::FunctionRef<bool(
   };
   const auto call_count = [&] { return std::min(next.load(std::memory_order_relaxed), count); };
   run_below(1);
-  if (disk_bytes.load(std::memory_order_relaxed) == 0) return count;
+  if (disk_bytes.load(std::memory_order_relaxed) == 0) return {call_count(), 0};
   ParallelFor(std::min<size_t>(count - call_count(), kPreloadThreadCount), kPreloadThreadCount,
               [&](size_t) { run_below(max_disk_bytes); });
-  return call_count();
+  return {call_count(), disk_bytes.load(std::memory_order_relaxed)};
 }
 
 // Returns about the size that the read will have.
@@ -90,8 +90,8 @@ void PreloadSearches(absl::Span<const PlannedSearch> searches) {
   });
 }
 
-size_t PreloadReads(absl::Span<const PlannedRead> reads, int64_t max_bytes,
-                    int64_t max_disk_bytes) {
+Preloaded PreloadReads(absl::Span<const PlannedRead> reads, int64_t max_bytes,
+                       int64_t max_disk_bytes) {
   std::atomic<int64_t> planned_bytes = 0;  // relaxed, as in PreloadEach
   return PreloadEach(reads.size(), max_disk_bytes, [&](size_t i) {
     const int64_t size_bytes = PreloadRest(reads[i]);

@@ -32,10 +32,14 @@ struct PlannedRead {
   int64_t offset = 0;
   int64_t max_bytes = 0;
 };
+struct Preloaded {
+  size_t count = 0;  // of the logs, from the first on
+  int64_t disk_bytes = 0;
+};
 // For the reads that will reach the end of a segment; the kernel's read-ahead serves longer ones.
-// Ends after reads of `max_bytes`, or after about `max_disk_bytes` from the disk. Returns how many
-// of the reads should follow now: all, unless the disk was needed and a limit was reached.
-size_t PreloadReads(absl::Span<const PlannedRead> reads, int64_t max_bytes, int64_t max_disk_bytes);
+// Ends after reads of `max_bytes`, or after about `max_disk_bytes` from the disk.
+Preloaded PreloadReads(absl::Span<const PlannedRead> reads, int64_t max_bytes,
+                       int64_t max_disk_bytes);
 
 }  // namespace gyre
 

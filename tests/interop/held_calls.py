@@ -53,7 +53,7 @@ class HeldCalls:
 
     def __init__(self, *names):
         self.callers = []  # the thread's name for every call so far
-        self._held = queue.Queue()  # (id of the notification, the thread's name)
+        self._held = queue.Queue()  # (id of the notification, the thread's name, its id)
         self._holding = self._ended = False
         self._prefix = ""
         self._lock = threading.Lock()
@@ -97,11 +97,14 @@ class HeldCalls:
     def release_until_overlap(self):
         """Lets single calls go on until two are held under one name. A helping thread has its parent's name."""
         while True:
-            call = self._held.get(timeout=60)
+            try:
+                call = self._held.get(timeout=60)
+            except queue.Empty:
+                raise AssertionError("the calls came one after the other") from None
             with contextlib.suppress(queue.Empty):
                 other = self._held.get(timeout=0.2)
                 self._held.put(other)
-                if other[1] == call[1]:
+                if other[1] == call[1] and other[2] != call[2]:
                     return self._held.put(call)
             self._resume(call[0])
 
@@ -139,7 +142,7 @@ class HeldCalls:
             with self._lock:
                 self.callers.append(caller)
                 if self._holding and caller.startswith(self._prefix):
-                    self._held.put((call_id, caller))
+                    self._held.put((call_id, caller, thread_id))
                 else:
                     self._resume(call_id)
 

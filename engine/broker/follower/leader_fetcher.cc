@@ -292,15 +292,21 @@ void LeaderFetcher::OnFetchAnswer(const proto::FetchResponse& response) {
   }
 }
 
-void LeaderFetcher::Preload(const proto::FetchResponse& response) const {
+LeaderFetcher::Followed* LeaderFetcher::FindFetching(const FollowedKey& key) {
+  if (!session_.IsCurrent(key)) return nullptr;
+  Followed& followed = followed_.at(key);
+  return followed.next == Next::kFetch ? &followed : nullptr;
+}
+
+void LeaderFetcher::Preload(const proto::FetchResponse& response) {
   const int64_t now_ms = context_.clock.WallTimeMs();
   std::vector<PartitionLog*> logs;
   for (const proto::FetchResponse::Topic& topic : response.responses) {
     for (const proto::FetchResponse::Partition& answer : topic.partitions) {
       if (answer.records.bytes().empty()) continue;
-      const auto found = followed_.find({topic.topic_id, answer.partition_index});
-      if (found == followed_.end()) continue;
-      PartitionLog& log = found->second.replica.log();
+      const Followed* const followed = FindFetching({topic.topic_id, answer.partition_index});
+      if (followed == nullptr) continue;
+      PartitionLog& log = followed->replica.log();
       if (log.ages().IsIdle(now_ms)) logs.push_back(&log);
     }
   }
@@ -314,15 +320,13 @@ bool LeaderFetcher::TakePartitions(const proto::FetchResponse& response, int64_t
     for (const proto::FetchResponse::Partition& answer : topic.partitions) {
       const bool has_first_records = size_bytes == 0;
       size_bytes += std::ssize(answer.records.bytes());
-      const FollowedKey key = {topic.topic_id, answer.partition_index};
-      if (!session_.IsCurrent(key)) continue;
-      Followed& followed = followed_.at(key);
-      if (followed.next != Next::kFetch) continue;
-      const Offset old_watermark = followed.replica.leader_high_watermark();
-      const Next next = followed.replica.OnFetched(answer, has_first_records, now_ms);
-      has_news |= next != Next::kFetch || followed.replica.leader_high_watermark() > old_watermark;
-      if (next == Next::kSync) followed.served_in_call = call_number_;
-      Schedule(followed, next);
+      Followed* const followed = FindFetching({topic.topic_id, answer.partition_index});
+      if (followed == nullptr) continue;
+      const Offset old_watermark = followed->replica.leader_high_watermark();
+      const Next next = followed->replica.OnFetched(answer, has_first_records, now_ms);
+      has_news |= next != Next::kFetch || followed->replica.leader_high_watermark() > old_watermark;
+      if (next == Next::kSync) followed->served_in_call = call_number_;
+      Schedule(*followed, next);
     }
   }
   fetched_bytes_.fetch_add(size_bytes, std::memory_order_relaxed);

@@ -73,7 +73,9 @@ class LeaderFetcher {
   std::string EncodeFetch(int16_t version);
   int32_t MaxWaitMs();
   void OnFetchAnswer(const proto::FetchResponse& response);
-  void Preload(const proto::FetchResponse& response) const;
+  // Null if the answer for `key` is outdated or unasked.
+  Followed* FindFetching(const FollowedKey& key);
+  void Preload(const proto::FetchResponse& response);
   // Returns whether the answer had news.
   bool TakePartitions(const proto::FetchResponse& response, int64_t now_ms);
   void AskOffsets();

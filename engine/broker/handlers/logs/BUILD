@@ -20,6 +20,7 @@ gyre_cc_library(
         "//engine/broker/security/acl",
         "//engine/storage:preload",
         "//proto:list_offsets",
+        "//tools/third_party:absl",
     ],
 )
 

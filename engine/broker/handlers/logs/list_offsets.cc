@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/types/span.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/handlers/logs/gathered_records.h"
 #include "engine/broker/partitions/replica_manager.h"
@@ -113,6 +114,9 @@ std::map<absl::string_view, std::map<int32_t, int>> Occurrences(
   return occurrences;
 }
 
+// A small page cache could drop the first of more batches before their turn.
+constexpr size_t kLookupsPerPreload = 128;
+
 struct Lookup {
   PartitionRef partition;
   const RequestPartition* asked;
@@ -122,7 +126,8 @@ struct Lookup {
 void Preload(absl::Span<const Lookup> lookups) {
   std::vector<PlannedSearch> searches;
   for (const auto& [partition, asked, out] : lookups) {
-    if (asked->timestamp >= 0) searches.push_back({&partition->log(), asked->timestamp});
+    if (asked->timestamp < 0 || partition->CheckLeader() != ErrorCode::kNone) continue;
+    searches.push_back({&partition->log(), asked->timestamp});
   }
   PreloadSearches(searches);
 }
@@ -169,8 +174,10 @@ void Answer(const BrokerServices& services, RequestContext context,
     }
     if (out_topic.partitions.empty()) response.topics.pop_back();
   }
-  Preload(lookups);
-  for (const auto& [partition, asked, out] : lookups) {
+  for (size_t i = 0; i < lookups.size(); ++i) {
+    if (i % kLookupsPerPreload == 0)
+      Preload(absl::MakeSpan(lookups).subspan(i, kLookupsPerPreload));
+    const auto& [partition, asked, out] = lookups[i];
     Find(*partition, *asked, end, may_follow, context.version(), *out);
   }
   context.Reply(response);

@@ -6,6 +6,8 @@
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_COLD_READ_LIMIT_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_COLD_READ_LIMIT_H_
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -17,19 +19,24 @@ class ColdReadLimit {
  public:
   static constexpr int64_t kMaxDiskBytes = 8 << 20;
 
+  ColdReadLimit() = default;
+  // After a preload of the partitions below `end_place`. Those that need no further read are
+  // served even if the preload has exceeded the limit.
+  ColdReadLimit(int64_t preloaded_bytes, size_t end_place)
+      : left_bytes_(std::max<int64_t>(kMaxDiskBytes - preloaded_bytes, 1)), end_place_(end_place) {}
+
   // After a partition's read. A search that found no room for a batch may have read the disk too.
   void OnRead(int64_t slice_bytes, bool has_more_records) {
     bytes_since_look_ += has_more_records ? kBytesPerLook : slice_bytes;
   }
-  // The preload has used the limit up.
-  void Reach() { is_reached_ = true; }
-  // Once true, the answer stays true.
-  bool IsReached() {
+  // Before the read of the partition at `place`. Once true, the answer stays true.
+  bool IsReachedAt(size_t place) {
+    is_reached_ |= place >= end_place_;
     if (!is_reached_ && bytes_since_look_ >= kBytesPerLook) {
       bytes_since_look_ = 0;
       const int64_t disk_bytes = DiskBytesOfThisThread();
       first_disk_bytes_ = first_disk_bytes_.value_or(disk_bytes);
-      is_reached_ = disk_bytes - *first_disk_bytes_ >= kMaxDiskBytes;
+      is_reached_ = disk_bytes - *first_disk_bytes_ >= left_bytes_;
     }
     return is_reached_;
   }
@@ -38,6 +45,8 @@ class ColdReadLimit {
   // A look is a system call, which the small fetches at the tail never make.
   static constexpr int64_t kBytesPerLook = 512 << 10;
 
+  int64_t left_bytes_ = kMaxDiskBytes;
+  size_t end_place_ = SIZE_MAX;
   int64_t bytes_since_look_ = 0;
   std::optional<int64_t> first_disk_bytes_;
   bool is_reached_ = false;

@@ -7,7 +7,6 @@
 #include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
-#include "engine/broker/handlers/records/cold_read_limit.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
@@ -181,24 +180,35 @@ Offset FetchOperation::VisibleEndOf(const Partition& partition) const {
   return read_committed_ ? partition.last_stable_offset() : partition.high_watermark();
 }
 
-const FetchOperation::PartitionState* FetchOperation::MaybePreload() {
-  if (!is_preload_due_ || needs_read_) return nullptr;
+bool FetchOperation::WillReadOldRecords(const PartitionState& state, int64_t now_ms) const {
+  if (!state.partition) return false;
+  const Partition& partition = *state.partition;
+  return partition.log().ages().IsOld(state.fetch_offset, now_ms) &&
+         Offset(state.fetch_offset) < VisibleEndOf(partition) &&
+         CheckRole(state) == ErrorCode::kNone && !nearest_.has_candidates() &&
+         (!follower_.has_value() || !follower_->IsThrottled(partition));
+}
+
+ColdReadLimit FetchOperation::MaybePreload() {
+  if (!is_preload_due_ || needs_read_) return {};
   const int64_t now_ms = services_.replicas.logs().clock().WallTimeMs();
   std::vector<PlannedRead> reads;
-  std::vector<const PartitionState*> states;
+  std::vector<size_t> places;  // of the reads among all partitions
+  size_t place = 0;
   for (const TopicState& topic : topics_) {
     for (const PartitionState& state : topic.partitions) {
-      if (state.partition && state.partition->log().ages().IsOld(state.fetch_offset, now_ms) &&
-          Offset(state.fetch_offset) < VisibleEndOf(*state.partition)) {
+      if (WillReadOldRecords(state, now_ms)) {
         reads.push_back({&state.partition->log(), state.fetch_offset, state.max_bytes});
-        states.push_back(&state);
+        places.push_back(place);
       }
+      ++place;
     }
   }
   is_preload_due_ = needs_read_ = reads.size() >= kMinPreloadCount && !MayBlock();
-  if (!MayBlock()) return nullptr;
-  const size_t count = PreloadReads(reads, max_bytes_, ColdReadLimit::kMaxDiskBytes);
-  return count < states.size() ? states[count] : nullptr;
+  if (!MayBlock()) return {};
+  const Preloaded done = PreloadReads(reads, max_bytes_, ColdReadLimit::kMaxDiskBytes);
+  if (done.disk_bytes == 0) return {};
+  return {done.disk_bytes, done.count < places.size() ? places[done.count] : partition_count_};
 }
 
 void FetchOperation::ReadEach() {
@@ -207,16 +217,15 @@ void FetchOperation::ReadEach() {
   read_bytes_ = 0;
   ready_bytes_ = 0;
   must_tell_ = has_lost_partition_;
-  const PartitionState* const first_left_cold = MaybePreload();
-  ColdReadLimit cold_limit;
+  ColdReadLimit cold_limit = MaybePreload();
+  size_t place = 0;
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
       if (needs_read_) return;
       // The first batch of the answer is given whole, whatever its size, so that
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;
-      if (&state == first_left_cold) cold_limit.Reach();
-      const bool is_full = cold_limit.IsReached() && ready_bytes_ >= min_bytes_;
+      const bool is_full = cold_limit.IsReachedAt(place++) && ready_bytes_ >= min_bytes_;
       const int64_t max_bytes =
           is_full ? 0 : std::clamp<int64_t>(max_bytes_ - read_bytes_, 0, state.max_bytes);
       state.is_kept = IsUpToDate(state, max_bytes);

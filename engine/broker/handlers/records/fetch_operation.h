@@ -22,6 +22,7 @@
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
 #include "engine/broker/fetch_sessions/fetch_session.h"
+#include "engine/broker/handlers/records/cold_read_limit.h"
 #include "engine/broker/handlers/records/follower_fetch.h"
 #include "engine/broker/handlers/records/leader_hints.h"
 #include "engine/broker/handlers/records/outgoing_records.h"
@@ -119,9 +120,11 @@ class FetchOperation final : public DelayedOperation {
   void ReadAll();
   void ReadEach();
   Offset VisibleEndOf(const Partition& partition) const;
+  // False where a throttle or a nearer replica may keep the records back.
+  bool WillReadOldRecords(const PartitionState& state, int64_t now_ms) const;
   // Preloads old records before the first read, or sets needs_read_ if that takes a handler.
-  // Returns the first partition to leave to a later fetch, or null.
-  const PartitionState* MaybePreload();
+  // Returns the limit that is left for the pass.
+  ColdReadLimit MaybePreload();
   // Whether another read could add nothing to the latest result.
   bool IsUpToDate(const PartitionState& state, int64_t max_bytes) const;
   // Compaction and a move between directories replace a slice's file, and fire no watch.

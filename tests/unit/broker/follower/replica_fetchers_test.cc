@@ -505,6 +505,24 @@ TEST_F(ReplicaFetchersTest, ReplicaWithoutRoomOrLogResumesOnceItHasThem) {
   ExpectEqualLogs();
 }
 
+TEST_F(ReplicaFetchersTest, RecordsForAReplicaWithoutALogAreIgnored) {
+  Follow(2);
+  const PartitionRef unmade = std::exchange(partitions_[1], PartitionRef());
+  Elect(1, 1, 0);
+  Publish();
+  falsify_ = [](proto::FetchResponse& response) {
+    for (proto::FetchResponse::Topic& topic : response.responses) {
+      topic.partitions.push_back(topic.partitions.front());
+      topic.partitions.back().partition_index = 1;
+    }
+  };
+  model_[0].Add();
+  RunFor(20);
+  partitions_[1] = unmade;
+  EXPECT_GT(Log(0).log_end_offset(), 0);
+  EXPECT_EQ(Log(1).log_end_offset(), 0);
+}
+
 TEST_F(ReplicaFetchersTest, ReplicaThatIsDeletedBeforeItsDutyEndsHasNotFailed) {
   FollowIdle(1);
   const PartitionRef deleted = std::exchange(partitions_[0], PartitionRef());
