@@ -87,7 +87,7 @@ def delayed(program: str, file: Path, delay_us: int) -> Iterator[Path]:
             yield file
         finally:
             server.terminate()
-            server.wait(60)  # After a Ctrl-C, Popen would not wait for the unmount.
+            server.wait()  # After a Ctrl-C, Popen would not wait for the unmount.
 
 
 @contextlib.contextmanager

@@ -19,6 +19,11 @@ constexpr int kPreloadThreadCount = 8;
 // Bounds the bytes by which the running reads exceed a limit.
 constexpr int64_t kMaxPreloadedRestBytes = 1 << 20;
 
+struct Preloaded {
+  size_t count = 0;  // of the logs, from the first on
+  int64_t disk_bytes = 0;
+};
+
 // Calls `load` with the indexes below `count`, until a call returns false or the calls have taken
 // `max_disk_bytes` from the disk.
 Preloaded PreloadEach(size_t count, int64_t max_disk_bytes, absl::FunctionRef<bool(size_t)> load) {
@@ -55,9 +60,9 @@ int64_t PreloadRest(const PlannedRead& read) {
   const int64_t end_position = segment->extent().size_bytes;
   const int64_t size_bytes = std::max<int64_t>(end_position - *position, 0);
   if (size_bytes > read.max_bytes) return read.max_bytes;
-  if (size_bytes <= kMaxPreloadedRestBytes && !segment->recent_bytes().Contains(*position)) {
-    segment->Preload(*position, end_position);
-  }
+  if (size_bytes > kMaxPreloadedRestBytes) return size_bytes;
+  if (!segment->recent_bytes().Contains(*position)) segment->Preload(*position, end_position);
+  *read.result = PreloadResult::kInMemory;
   return size_bytes;
 }
 
@@ -90,13 +95,16 @@ void PreloadSearches(absl::Span<const PlannedSearch> searches) {
   });
 }
 
-Preloaded PreloadReads(absl::Span<const PlannedRead> reads, int64_t max_bytes,
-                       int64_t max_disk_bytes) {
+int64_t PreloadReads(absl::Span<const PlannedRead> reads, int64_t max_bytes,
+                     int64_t max_disk_bytes) {
   std::atomic<int64_t> planned_bytes = 0;  // relaxed, as in PreloadEach
-  return PreloadEach(reads.size(), max_disk_bytes, [&](size_t i) {
+  const Preloaded done = PreloadEach(reads.size(), max_disk_bytes, [&](size_t i) {
     const int64_t size_bytes = PreloadRest(reads[i]);
     return planned_bytes.fetch_add(size_bytes, std::memory_order_relaxed) + size_bytes < max_bytes;
   });
+  if (done.disk_bytes == 0) return 0;
+  for (const PlannedRead& read : reads.subspan(done.count)) *read.result = PreloadResult::kPutOff;
+  return done.disk_bytes;
 }
 
 }  // namespace gyre

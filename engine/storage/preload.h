@@ -27,19 +27,22 @@ struct PlannedSearch {
 // For PartitionLog::OffsetForTimestamp.
 void PreloadSearches(absl::Span<const PlannedSearch> searches);
 
+enum class PreloadResult : uint8_t {
+  kNone,
+  kInMemory,
+  kPutOff,  // Earlier reads needed the disk, and have reached a limit.
+};
 struct PlannedRead {
   const PartitionLog* log = nullptr;
   int64_t offset = 0;
   int64_t max_bytes = 0;
-};
-struct Preloaded {
-  size_t count = 0;  // of the logs, from the first on
-  int64_t disk_bytes = 0;
+  PreloadResult* result = nullptr;  // is left alone for kNone
 };
 // For the reads that will reach the end of a segment; the kernel's read-ahead serves longer ones.
-// Ends after reads of `max_bytes`, or after about `max_disk_bytes` from the disk.
-Preloaded PreloadReads(absl::Span<const PlannedRead> reads, int64_t max_bytes,
-                       int64_t max_disk_bytes);
+// Ends after reads of `max_bytes`, or after about `max_disk_bytes` from the disk. Returns the bytes
+// from the disk.
+int64_t PreloadReads(absl::Span<const PlannedRead> reads, int64_t max_bytes,
+                     int64_t max_disk_bytes);
 
 }  // namespace gyre
 

@@ -74,6 +74,15 @@ def a_fetch_ends_with_the_partitions_that_it_has_preloaded(binary, scratch):
         calls.wait_until(lambda: all(fetched_counts(client, 0)), "a whole fetch of cached records", seconds=30)
 
 
+def long_cold_ranges_do_not_displace_the_preloaded_partitions(binary, scratch):
+    with restarted_without_a_cache(binary, scratch, 50) as (client, _, directory):
+        for _ in range(200):
+            calls.produce_to_all(client, "t", 3, BATCH)
+        evict_topic(directory, "t")
+        counts = fetched_counts(client, 0)
+        check(counts.count(50) > 10, f"the batches of the partitions: {counts}")
+
+
 def a_search_by_time_reads_several_cold_partitions_at_once(binary, scratch):
     with restarted_without_a_cache(binary, scratch) as (client, reads, _):
         check_equal(with_overlapping_reads(reads, calls.offsets_at, client, "t", PARTITIONS, 0),
@@ -88,5 +97,6 @@ def a_produce_reads_the_ends_of_several_cold_partitions_at_once(binary, scratch)
 
 
 ALL = [a_fetch_reads_several_cold_partitions_at_once, a_fetch_ends_with_the_partitions_that_it_has_preloaded,
+       long_cold_ranges_do_not_displace_the_preloaded_partitions,
        a_search_by_time_reads_several_cold_partitions_at_once,
        a_produce_reads_the_ends_of_several_cold_partitions_at_once]

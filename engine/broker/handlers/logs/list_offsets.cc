@@ -114,7 +114,7 @@ std::map<absl::string_view, std::map<int32_t, int>> Occurrences(
   return occurrences;
 }
 
-// A small page cache could drop the first of more batches before their turn.
+// Keeps the preloaded batches few enough for a small page cache.
 constexpr size_t kLookupsPerPreload = 128;
 
 struct Lookup {

@@ -7,7 +7,6 @@
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_COLD_READ_LIMIT_H_
 
 #include <algorithm>
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -19,19 +18,16 @@ class ColdReadLimit {
  public:
   static constexpr int64_t kMaxDiskBytes = 8 << 20;
 
-  ColdReadLimit() = default;
-  // After a preload of the partitions below `end_place`. Those that need no further read are
-  // served even if the preload has exceeded the limit.
-  ColdReadLimit(int64_t preloaded_bytes, size_t end_place)
-      : left_bytes_(std::max<int64_t>(kMaxDiskBytes - preloaded_bytes, 1)), end_place_(end_place) {}
+  // Cached records are served even if a preload has used the limit up.
+  explicit ColdReadLimit(int64_t preloaded_bytes)
+      : left_bytes_(std::max<int64_t>(kMaxDiskBytes - preloaded_bytes, 1)) {}
 
   // After a partition's read. A search that found no room for a batch may have read the disk too.
   void OnRead(int64_t slice_bytes, bool has_more_records) {
     bytes_since_look_ += has_more_records ? kBytesPerLook : slice_bytes;
   }
-  // Before the read of the partition at `place`. Once true, the answer stays true.
-  bool IsReachedAt(size_t place) {
-    is_reached_ |= place >= end_place_;
+  // Once true, the answer stays true.
+  bool IsReached() {
     if (!is_reached_ && bytes_since_look_ >= kBytesPerLook) {
       bytes_since_look_ = 0;
       const int64_t disk_bytes = DiskBytesOfThisThread();
@@ -45,8 +41,7 @@ class ColdReadLimit {
   // A look is a system call, which the small fetches at the tail never make.
   static constexpr int64_t kBytesPerLook = 512 << 10;
 
-  int64_t left_bytes_ = kMaxDiskBytes;
-  size_t end_place_ = SIZE_MAX;
+  const int64_t left_bytes_;
   int64_t bytes_since_look_ = 0;
   std::optional<int64_t> first_disk_bytes_;
   bool is_reached_ = false;

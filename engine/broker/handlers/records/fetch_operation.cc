@@ -7,6 +7,7 @@
 #include "engine/broker/api/rights.h"
 #include "engine/broker/config/broker_config.h"
 #include "engine/broker/fetch_sessions/fetch_session_cache.h"
+#include "engine/broker/handlers/records/cold_read_limit.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
@@ -15,7 +16,6 @@
 #include "engine/concurrent/notify_batch.h"
 #include "engine/fs/file_slice.h"
 #include "engine/network/request/network_send.h"
-#include "engine/storage/preload.h"
 
 namespace gyre {
 
@@ -189,26 +189,23 @@ bool FetchOperation::WillReadOldRecords(const PartitionState& state, int64_t now
          (!follower_.has_value() || !follower_->IsThrottled(partition));
 }
 
-ColdReadLimit FetchOperation::MaybePreload() {
-  if (!is_preload_due_ || needs_read_) return {};
+int64_t FetchOperation::MaybePreload() {
+  if (!is_preload_due_ || needs_read_) return 0;
   const int64_t now_ms = services_.replicas.logs().clock().WallTimeMs();
   std::vector<PlannedRead> reads;
-  std::vector<size_t> places;  // of the reads among all partitions
-  size_t place = 0;
-  for (const TopicState& topic : topics_) {
-    for (const PartitionState& state : topic.partitions) {
-      if (WillReadOldRecords(state, now_ms)) {
-        reads.push_back({&state.partition->log(), state.fetch_offset, state.max_bytes});
-        places.push_back(place);
-      }
-      ++place;
+  for (TopicState& topic : topics_) {
+    for (PartitionState& state : topic.partitions) {
+      if (!WillReadOldRecords(state, now_ms)) continue;
+      reads.push_back(
+          {&state.partition->log(), state.fetch_offset, state.max_bytes, &state.preload});
     }
   }
-  is_preload_due_ = needs_read_ = reads.size() >= kMinPreloadCount && !MayBlock();
-  if (!MayBlock()) return {};
-  const Preloaded done = PreloadReads(reads, max_bytes_, ColdReadLimit::kMaxDiskBytes);
-  if (done.disk_bytes == 0) return {};
-  return {done.disk_bytes, done.count < places.size() ? places[done.count] : partition_count_};
+  if (MayBlock()) {
+    is_preload_due_ = false;
+    return PreloadReads(reads, max_bytes_, ColdReadLimit::kMaxDiskBytes);
+  }
+  is_preload_due_ = needs_read_ = reads.size() >= kMinPreloadCount;
+  return 0;
 }
 
 void FetchOperation::ReadEach() {
@@ -217,15 +214,17 @@ void FetchOperation::ReadEach() {
   read_bytes_ = 0;
   ready_bytes_ = 0;
   must_tell_ = has_lost_partition_;
-  ColdReadLimit cold_limit = MaybePreload();
-  size_t place = 0;
+  ColdReadLimit cold_limit(MaybePreload());
   for (TopicState& topic : topics_) {
     for (PartitionState& state : topic.partitions) {
       if (needs_read_) return;
       // The first batch of the answer is given whole, whatever its size, so that
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;
-      const bool is_full = cold_limit.IsReachedAt(place++) && ready_bytes_ >= min_bytes_;
+      const bool is_put_off = state.preload == PreloadResult::kNone
+                                  ? cold_limit.IsReached()
+                                  : state.preload == PreloadResult::kPutOff;
+      const bool is_full = is_put_off && ready_bytes_ >= min_bytes_;
       const int64_t max_bytes =
           is_full ? 0 : std::clamp<int64_t>(max_bytes_ - read_bytes_, 0, state.max_bytes);
       state.is_kept = IsUpToDate(state, max_bytes);

@@ -22,7 +22,6 @@
 #include "engine/broker/api/broker_services.h"
 #include "engine/broker/api/request_context.h"
 #include "engine/broker/fetch_sessions/fetch_session.h"
-#include "engine/broker/handlers/records/cold_read_limit.h"
 #include "engine/broker/handlers/records/follower_fetch.h"
 #include "engine/broker/handlers/records/leader_hints.h"
 #include "engine/broker/handlers/records/outgoing_records.h"
@@ -33,6 +32,7 @@
 #include "engine/storage/index/aborted_transactions.h"
 #include "engine/storage/log/offset.h"
 #include "engine/storage/log/partition_log.h"
+#include "engine/storage/preload.h"
 #include "proto/fetch.h"
 
 namespace gyre {
@@ -73,6 +73,7 @@ class FetchOperation final : public DelayedOperation {
     FetchSession::Sent known;  // to the follower
     bool is_reported = false;  // The partition has heard of fetch_offset.
     bool may_rest = false;     // The follower is in sync and has every record.
+    PreloadResult preload = PreloadResult::kNone;
     // Results of the latest read.
     ErrorCode error = ErrorCode::kNone;
     Offset high_watermark{-1};
@@ -123,8 +124,8 @@ class FetchOperation final : public DelayedOperation {
   // False where a throttle or a nearer replica may keep the records back.
   bool WillReadOldRecords(const PartitionState& state, int64_t now_ms) const;
   // Preloads old records before the first read, or sets needs_read_ if that takes a handler.
-  // Returns the limit that is left for the pass.
-  ColdReadLimit MaybePreload();
+  // Returns the bytes that came from the disk.
+  int64_t MaybePreload();
   // Whether another read could add nothing to the latest result.
   bool IsUpToDate(const PartitionState& state, int64_t max_bytes) const;
   // Compaction and a move between directories replace a slice's file, and fire no watch.
