@@ -1,15 +1,18 @@
 """What a gyred says of data that is missing, cannot be made or is taken from under it."""
 import os
 import re
+import resource
 import shutil
 import stat
 
+import calls
 import kafka_wire as wire
 import moving_replicas
 import several_disks
 from admin_pages import AdminGyred, ask
-from harness import check, check_equal, skip_if_sanitized
+from harness import Gyred, check, check_equal, skip_if_sanitized
 from limited import launcher
+from messages import Client
 
 KAFKA_STORAGE_ERROR = 56
 
@@ -39,6 +42,22 @@ def a_topic_has_more_partitions_than_there_are_descriptors(binary, scratch):
             check_equal(connection.delete_topic("wide"), 0, "DeleteTopics")
             check_equal(ask(server, "GET", "/health"), (200, "well\n"), "/health when it is gone")
         check_equal(server.stop(), 0, "exit code")
+
+
+def an_append_that_finds_no_descriptor_leaves_its_partition_online(binary, scratch):
+    skip_if_sanitized("a sanitizer needs descriptors of its own")
+    count, batch = 40, wire.batch([(None, b"value")])
+    with (Gyred(binary, scratch + "/no-descriptor", ["--log_max_open_files=8"]) as server,
+          Client(server.port) as client):
+        calls.create_topic(client, "t", count)
+        for partition in range(count):
+            check_equal(client.produce("t", partition, batch, acks=-1)[0], 0, "produce")
+        limits = resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE)
+        resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE, (3, limits[1]))
+        refused = next((n for n in range(count) if client.produce("t", n, batch, acks=-1)[0]), None)
+        resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE, limits)
+        check(refused is not None, "every segment was open")
+        check_equal(client.produce("t", refused, batch, acks=-1)[:2], (0, 1), "the retry's error and offset")
 
 
 def a_partition_whose_directory_is_gone_is_not_empty(binary, scratch):
@@ -87,6 +106,7 @@ ALL = [
     *moving_replicas.ALL,
     a_socket_that_a_killed_process_left_is_no_partition,
     a_topic_has_more_partitions_than_there_are_descriptors,
+    an_append_that_finds_no_descriptor_leaves_its_partition_online,
     a_partition_whose_directory_is_gone_is_not_empty,
     a_data_directory_that_is_moved_away_is_named,
 ]

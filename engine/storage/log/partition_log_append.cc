@@ -11,6 +11,7 @@
 #include "engine/base/endian.h"
 #include "engine/base/limited_log.h"
 #include "engine/concurrent/blocking.h"
+#include "engine/fs/file_error.h"
 #include "engine/record/batch_walker.h"
 #include "engine/record/marker_batch.h"
 #include "engine/storage/log/partition_log.h"
@@ -524,9 +525,16 @@ void PartitionLog::OnWriteFailed(LogSegment& segment, const absl::Status& status
   // A failing disk is rare enough to hold up a network thread.
   const BlockingScope scope(Blocking::kAllowed);
   absl::Status cut = segment.file()->Truncate(good_bytes);
-  // Synced, because the segment may be rolled without another sync: a crash must
-  // not bring the cut bytes back below the next segment.
-  if (cut.ok()) cut = segment.file()->Sync();
+  if (cut.ok()) {
+    // Synced, because the segment may be rolled without another sync: a crash must
+    // not bring the cut bytes back below the next segment.
+    cut = segment.file()->Sync();
+  } else if (absl::IsResourceExhausted(cut) && !IsOutOfSpace(cut)) {
+    // No descriptor is free, so the write may have left nothing to cut.
+    const absl::StatusOr<FileStamp> stamp = file_system().Stamp(
+        absl::StrCat(path(), "/", LogSegment::FileName(segment.base_offset(), ".log")));
+    if (stamp.ok() && stamp->size_bytes == good_bytes) cut = absl::OkStatus();
+  }
   // A full disk refuses appends and goes on serving reads.
   if (cut.ok() && absl::IsResourceExhausted(status)) {
     RememberRefusal(status);
