@@ -87,7 +87,9 @@ def delayed(program: str, file: Path, delay_us: int) -> Iterator[Path]:
             yield file
         finally:
             server.terminate()
-            server.wait()  # After a Ctrl-C, Popen would not wait for the unmount.
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                server.wait(60)  # After a Ctrl-C, Popen would not wait for the unmount.
+            server.kill()
 
 
 @contextlib.contextmanager
