@@ -221,9 +221,9 @@ void FetchOperation::ReadEach() {
       // The first batch of the answer is given whole, whatever its size, so that
       // a client with a small limit is not stuck before a large batch.
       const bool first_data = read_bytes_ == 0;
-      const bool is_put_off = state.preload == PreloadResult::kNone
-                                  ? cold_limit.IsReached()
-                                  : state.preload == PreloadResult::kPutOff;
+      const PreloadResult preload = std::exchange(state.preload, PreloadResult::kNone);
+      const bool is_put_off = preload == PreloadResult::kNone ? cold_limit.IsReached()
+                                                              : preload == PreloadResult::kPutOff;
       const bool is_full = is_put_off && ready_bytes_ >= min_bytes_;
       const int64_t max_bytes =
           is_full ? 0 : std::clamp<int64_t>(max_bytes_ - read_bytes_, 0, state.max_bytes);

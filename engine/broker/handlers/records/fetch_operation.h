@@ -70,10 +70,10 @@ class FetchOperation final : public DelayedOperation {
     PartitionWatch* watch = nullptr;                              // null without a session
     // Of a follower.
     int64_t follower_log_start = -1;
-    FetchSession::Sent known;  // to the follower
-    bool is_reported = false;  // The partition has heard of fetch_offset.
-    bool may_rest = false;     // The follower is in sync and has every record.
-    PreloadResult preload = PreloadResult::kNone;
+    FetchSession::Sent known;                      // to the follower
+    bool is_reported = false;                      // The partition has heard of fetch_offset.
+    bool may_rest = false;                         // The follower is in sync and has every record.
+    PreloadResult preload = PreloadResult::kNone;  // for one pass
     // Results of the latest read.
     ErrorCode error = ErrorCode::kNone;
     Offset high_watermark{-1};
