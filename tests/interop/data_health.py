@@ -44,12 +44,10 @@ def a_topic_has_more_partitions_than_there_are_descriptors(binary, scratch):
         check_equal(server.stop(), 0, "exit code")
 
 
-def an_append_that_finds_no_descriptor_leaves_its_partition_online(binary, scratch):
-    skip_if_sanitized("a sanitizer needs descriptors of its own")
-    count, batch = 40, wire.batch([(None, b"value")])
-    with (Gyred(binary, scratch + "/no-descriptor", ["--log_max_open_files=8"]) as server,
-          Client(server.port) as client):
-        calls.create_topic(client, "t", count)
+def check_append_without_a_descriptor(binary, directory, value_bytes):
+    count, batch = 16, wire.batch([(None, bytes(value_bytes))])
+    with Gyred(binary, directory, ["--log_max_open_files=8"]) as server, Client(server.port) as client:
+        calls.create_topic(client, "t", count, {"segment.bytes": str(1 << 20)})
         for partition in range(count):
             check_equal(client.produce("t", partition, batch, acks=-1)[0], 0, "produce")
         limits = resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE)
@@ -58,6 +56,12 @@ def an_append_that_finds_no_descriptor_leaves_its_partition_online(binary, scrat
         resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE, limits)
         check(refused is not None, "every segment was open")
         check_equal(client.produce("t", refused, batch, acks=-1)[:2], (0, 1), "the retry's error and offset")
+
+
+def an_append_that_finds_no_descriptor_leaves_its_partition_online(binary, scratch):
+    skip_if_sanitized("a sanitizer needs descriptors of its own")
+    for kind, value_bytes in ("buffered", 100), ("direct", 200_000), ("rolling", 600_000):
+        check_append_without_a_descriptor(binary, f"{scratch}/no-descriptor-{kind}", value_bytes)
 
 
 def a_partition_whose_directory_is_gone_is_not_empty(binary, scratch):

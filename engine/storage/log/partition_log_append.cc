@@ -10,8 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
 #include "engine/base/limited_log.h"
+#include "engine/base/status_macros.h"
 #include "engine/concurrent/blocking.h"
-#include "engine/fs/file_error.h"
 #include "engine/record/batch_walker.h"
 #include "engine/record/marker_batch.h"
 #include "engine/storage/log/partition_log.h"
@@ -39,6 +39,14 @@ void Refuse(AppendRequest* request, ErrorCode error, std::string message) {
   request->last_offset = -1;
   request->log_append_time_ms = -1;
   request->log_start_offset = -1;
+}
+
+// File::KeepOpen, which opens a closed file first.
+absl::StatusOr<FileRef> OpenAndKeep(File& file) {
+  while (true) {
+    if (FileRef open_file = file.KeepOpen()) return open_file;
+    GYRE_RETURN_IF_ERROR(file.SizeBytes().status());
+  }
 }
 
 // A coordinator's data and a leader's batches pass without a verdict.
@@ -389,6 +397,16 @@ void PartitionLog::Account(const AppendRequest& request, LogSegment& segment, in
 
 AppendRequest* PartitionLog::WriteRun(AppendRequest* first, const LogConfig& config) {
   LogSegmentRef segment = segments_.Active();
+  // A write or a roll that found no descriptor would take the log offline. An inline append
+  // keeps the file open already.
+  const absl::StatusOr<FileRef> open_file = MayBlock() ? OpenAndKeep(*segment->file()) : FileRef();
+  if (absl::IsResourceExhausted(open_file.status())) {
+    RememberRefusal(open_file.status());
+    GYRE_LOG_EVERY(ERROR, 10) << topic_partition_.ToString()
+                              << ": append refused: " << open_file.status();
+    Refuse(first, ErrorCode::kKafkaStorageError, std::string(open_file.status().message()));
+    return first->next;
+  }
   SegmentFill fill = FillOf(*segment, config);
   Run run;
   int64_t next_offset = segment->extent().end_offset;
@@ -525,16 +543,9 @@ void PartitionLog::OnWriteFailed(LogSegment& segment, const absl::Status& status
   // A failing disk is rare enough to hold up a network thread.
   const BlockingScope scope(Blocking::kAllowed);
   absl::Status cut = segment.file()->Truncate(good_bytes);
-  if (cut.ok()) {
-    // Synced, because the segment may be rolled without another sync: a crash must
-    // not bring the cut bytes back below the next segment.
-    cut = segment.file()->Sync();
-  } else if (absl::IsResourceExhausted(cut) && !IsOutOfSpace(cut)) {
-    // No descriptor is free, so the write may have left nothing to cut.
-    const absl::StatusOr<FileStamp> stamp = file_system().Stamp(
-        absl::StrCat(path(), "/", LogSegment::FileName(segment.base_offset(), ".log")));
-    if (stamp.ok() && stamp->size_bytes == good_bytes) cut = absl::OkStatus();
-  }
+  // Synced, because the segment may be rolled without another sync: a crash must
+  // not bring the cut bytes back below the next segment.
+  if (cut.ok()) cut = segment.file()->Sync();
   // A full disk refuses appends and goes on serving reads.
   if (cut.ok() && absl::IsResourceExhausted(status)) {
     RememberRefusal(status);

@@ -189,7 +189,10 @@ absl::Status LogSegment::Write(int64_t position, const iovec* parts, int part_co
 int64_t LogSegment::FirstTimestamp() {
   if (!first_timestamp_.has_value()) {
     BatchCursor cursor(*file_, 0, extent().size_bytes);
-    first_timestamp_ = cursor.Next() ? cursor.header().max_timestamp() : -1;
+    const bool has_batch = cursor.Next();
+    if (absl::IsResourceExhausted(cursor.status()))
+      return -1;  // A later call may get a descriptor.
+    first_timestamp_ = has_batch ? cursor.header().max_timestamp() : -1;
   }
   return *first_timestamp_;
 }
