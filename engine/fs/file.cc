@@ -12,6 +12,8 @@ FileRef File::Pin() { return FileRef(this); }
 
 FileRef File::KeepOpen() { return FileRef(this); }
 
+absl::StatusOr<FileRef> File::OpenAndKeep() { return KeepOpen(); }
+
 IoResult File::ReadResident(int64_t position, void* to, size_t size_bytes) const {
   if (!IsResident(position, size_bytes)) return IoResult::Error(EAGAIN);
   return ReadAt(position, to, size_bytes);

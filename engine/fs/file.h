@@ -41,6 +41,8 @@ class File {
   // Null if a cache of open files has closed this file. Otherwise the cache leaves the file open
   // while the result is held, which must be brief. Never blocks.
   virtual FileRef KeepOpen();
+  // The same, but opens a closed file. May block. RESOURCE_EXHAUSTED: no descriptor is free.
+  virtual absl::StatusOr<FileRef> OpenAndKeep();
 
   // Up to `size_bytes` at `position`; fewer only at the end of the file or on
   // a short read of the device. 0 at the end.

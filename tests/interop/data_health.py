@@ -52,10 +52,14 @@ def check_append_without_a_descriptor(binary, directory, value_bytes):
             check_equal(client.produce("t", partition, batch, acks=-1)[0], 0, "produce")
         limits = resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE, (3, limits[1]))
-        refused = next((n for n in range(count) if client.produce("t", n, batch, acks=-1)[0]), None)
+        refused = next((n for n in range(count) if client.produce("t", n, batch, acks=-1)[0] == KAFKA_STORAGE_ERROR),
+                       None)
+        # Deleting all records rolls the segment. The new start cannot be saved now, so the answer does not count.
+        client.call("DeleteRecords", 2, topics=[dict(name="t", partitions=[dict(partition_index=1, offset=-1)])])
         resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE, limits)
-        check(refused is not None, "every segment was open")
+        check(refused is not None, "no append got the error that clients retry")
         check_equal(client.produce("t", refused, batch, acks=-1)[:2], (0, 1), "the retry's error and offset")
+        check_equal(client.produce("t", 1, batch, acks=-1)[0], 0, "the error after the failed roll")
 
 
 def an_append_that_finds_no_descriptor_leaves_its_partition_online(binary, scratch):

@@ -469,12 +469,13 @@ class PartitionLog : public Flushable,
   // Begins the slow steps of a roll when the active segment, of `size_bytes`, is nearly full.
   void MaybePrepareRoll(int64_t size_bytes, const LogConfig& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  // Ensures that a power loss takes only the end of a log. Recovery would mistake a gap between two
-  // segments for the work of compaction.
-  absl::Status SyncBeforeNext(const LogSegment& segment);
+  // A failure takes the log offline, unless only a descriptor was lacking.
+  absl::Status SyncFile(File& file);
   // A failed roll may leave files of the new segment, so no record is written until a roll has
   // succeeded (unfinished_roll_).
   absl::Status Roll(int64_t base_offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // False: no descriptor is free, and all of `list` is refused. The log stays online.
+  bool KeepOpenOrRefuse(const LogSegment& segment, AppendRequest* list, FileRef& kept);
   void OnWriteFailed(LogSegment& segment, const absl::Status& status, int64_t good_bytes)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status CheckChangeable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
@@ -497,7 +498,7 @@ class PartitionLog : public Flushable,
   absl::StatusOr<LogSegmentRef> SwapFiles(absl::Span<const LogSegmentRef> old, int64_t next_base,
                                           std::vector<std::string>* retired)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(files_mutex_);
-  // Syncs the log up to `offset` on this thread. A failure takes the log offline.
+  // Syncs the log up to `offset` on this thread, with SyncFile.
   absl::Status SyncUpTo(int64_t offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status SyncEverything() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   void RememberRefusal(const absl::Status& status) ABSL_LOCKS_EXCLUDED(mutex_);

@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/endian.h"
 #include "engine/base/limited_log.h"
-#include "engine/base/status_macros.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/record/batch_walker.h"
 #include "engine/record/marker_batch.h"
@@ -39,14 +38,6 @@ void Refuse(AppendRequest* request, ErrorCode error, std::string message) {
   request->last_offset = -1;
   request->log_append_time_ms = -1;
   request->log_start_offset = -1;
-}
-
-// File::KeepOpen, which opens a closed file first.
-absl::StatusOr<FileRef> OpenAndKeep(File& file) {
-  while (true) {
-    if (FileRef open_file = file.KeepOpen()) return open_file;
-    GYRE_RETURN_IF_ERROR(file.SizeBytes().status());
-  }
 }
 
 // A coordinator's data and a leader's batches pass without a verdict.
@@ -395,18 +386,25 @@ void PartitionLog::Account(const AppendRequest& request, LogSegment& segment, in
   extent->max_timestamp = segment.largest_timestamp().timestamp;
 }
 
+bool PartitionLog::KeepOpenOrRefuse(const LogSegment& segment, AppendRequest* list, FileRef& kept) {
+  absl::StatusOr<FileRef> file = segment.file()->OpenAndKeep();
+  // Any other failure comes again in the write, which takes the log offline.
+  if (!absl::IsResourceExhausted(file.status())) {
+    kept = std::move(file).value_or(FileRef());
+    return true;
+  }
+  RememberRefusal(file.status());
+  GYRE_LOG_EVERY(ERROR, 10) << topic_partition_.ToString() << ": append refused: " << file.status();
+  for (; list != nullptr; list = list->next) {
+    Refuse(list, ErrorCode::kKafkaStorageError, std::string(file.status().message()));
+  }
+  return false;
+}
+
 AppendRequest* PartitionLog::WriteRun(AppendRequest* first, const LogConfig& config) {
   LogSegmentRef segment = segments_.Active();
-  // A write or a roll that found no descriptor would take the log offline. An inline append
-  // keeps the file open already.
-  const absl::StatusOr<FileRef> open_file = MayBlock() ? OpenAndKeep(*segment->file()) : FileRef();
-  if (absl::IsResourceExhausted(open_file.status())) {
-    RememberRefusal(open_file.status());
-    GYRE_LOG_EVERY(ERROR, 10) << topic_partition_.ToString()
-                              << ": append refused: " << open_file.status();
-    Refuse(first, ErrorCode::kKafkaStorageError, std::string(open_file.status().message()));
-    return first->next;
-  }
+  FileRef open_file;  // An inline append holds one already.
+  if (MayBlock() && !KeepOpenOrRefuse(*segment, first, open_file)) return nullptr;
   SegmentFill fill = FillOf(*segment, config);
   Run run;
   int64_t next_offset = segment->extent().end_offset;
@@ -431,6 +429,7 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first, const LogConfig& con
         continue;
       }
       segment = segments_.Active();
+      if (!KeepOpenOrRefuse(*segment, request, open_file)) return nullptr;
       fill = FillOf(*segment, config);
     }
     StageBatches(*request, producers_.state());

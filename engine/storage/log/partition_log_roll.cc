@@ -37,12 +37,6 @@ void PartitionLog::MaybePrepareRoll(int64_t size_bytes, const LogConfig& config)
   roll_sync_offset_ = log_end_offset();
 }
 
-absl::Status PartitionLog::SyncBeforeNext(const LogSegment& segment) {
-  const absl::Status synced = segment.file()->Sync();
-  if (!synced.ok()) GoOffline(synced);
-  return synced;
-}
-
 absl::Status PartitionLog::RollFor(const AppendRequest& request, int64_t end_offset) {
   // Compaction may have left a gap before a leader's batches. The segment covers the gap if it can,
   // so that the log end stays where it is when the write fails.
@@ -54,10 +48,12 @@ absl::Status PartitionLog::RollFor(const AppendRequest& request, int64_t end_off
 
 absl::Status PartitionLog::Roll(int64_t base_offset) {
   const LogSegmentRef active = segments_.Active();
-  // Kafka's recovery deletes every segment behind a padded one, so the cut has to be durable.
+  // The sync ensures that a power loss takes only the end of a log. Recovery would mistake a gap
+  // between two segments for the work of compaction. Kafka's recovery deletes every segment behind
+  // a padded one, so the cut has to be durable.
   const bool needs_sync = flusher_->mode() == FlushMode::kGroup || active->appender().is_padded();
   GYRE_RETURN_IF_ERROR(active->appender().CutPadding());
-  if (needs_sync) GYRE_RETURN_IF_ERROR(SyncBeforeNext(*active));
+  if (needs_sync) GYRE_RETURN_IF_ERROR(SyncFile(*active->file()));
   const absl::Status sealed = active->Seal();
   // An index that cannot be written is rebuilt at the next open.
   if (!sealed.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << sealed;

@@ -124,20 +124,27 @@ void PartitionLog::TellIfCommittable(bool has_durable_risen) {
 
 void PartitionLog::OnSyncFailed(int error) { GoOffline(FileError("fdatasync", path(), error)); }
 
+absl::Status PartitionLog::SyncFile(File& file) {
+  const absl::StatusOr<FileRef> open_file = file.OpenAndKeep();
+  if (absl::IsResourceExhausted(open_file.status())) return open_file.status();
+  const absl::Status synced = file.Sync();
+  if (!synced.ok()) GoOffline(synced);
+  return synced;
+}
+
 absl::Status PartitionLog::SyncUpTo(int64_t offset) {
   for (Sync sync = NextSync(offset); sync.file; sync = NextSync(offset)) {
-    if (const absl::Status synced = sync.file->Sync(); synced.ok()) {
-      OnSynced(sync.end_offset, sync.generation);
-    } else {
-      GoOffline(synced);
-    }
+    GYRE_RETURN_IF_ERROR(SyncFile(*sync.file));
+    OnSynced(sync.end_offset, sync.generation);
   }
   return offline_reason();
 }
 
 absl::Status PartitionLog::SyncNow() {
   MutexLock lock(write_mutex_);
-  return SyncUpTo(log_end_offset());
+  const absl::Status synced = SyncUpTo(log_end_offset());
+  if (!synced.ok()) GoOffline(synced);
+  return synced;
 }
 
 int64_t PartitionLog::MakeRecoveryPoint() {

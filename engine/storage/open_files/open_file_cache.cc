@@ -46,6 +46,12 @@ class OpenFileCache::CachedFile final : public File {
   FileRef Pin() override { return shared_->table.Pin(entry_); }
   FileRef KeepOpen() override { return entry_->Use(); }
 
+  absl::StatusOr<FileRef> OpenAndKeep() override {
+    if (FileRef file = entry_->Use()) return file;
+    const DiskWatch::Call call = shared_->watch.Begin();
+    return Acquire();
+  }
+
   IoResult ReadAt(int64_t position, void* to, size_t size_bytes) const override {
     const DiskWatch::Call call = shared_->watch.Begin();
     const absl::StatusOr<FileRef> file = Acquire();

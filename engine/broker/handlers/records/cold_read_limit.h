@@ -18,7 +18,7 @@ class ColdReadLimit {
  public:
   static constexpr int64_t kMaxDiskBytes = 8 << 20;
 
-  // If a preload has used the limit up, the pass goes on until its first read from the disk.
+  // If a preload has used the limit up, the pass goes on until a look finds further reads.
   explicit ColdReadLimit(int64_t preloaded_bytes)
       : left_bytes_(std::max<int64_t>(kMaxDiskBytes - preloaded_bytes, 1)) {}
 
