@@ -44,9 +44,10 @@ def a_topic_has_more_partitions_than_there_are_descriptors(binary, scratch):
         check_equal(server.stop(), 0, "exit code")
 
 
-def check_append_without_a_descriptor(binary, directory, value_bytes):
+def check_append_without_a_descriptor(binary, directory, value_bytes, log_io):
     count, batch = 16, wire.batch([(None, bytes(value_bytes))])
-    with Gyred(binary, directory, ["--log_max_open_files=8"]) as server, Client(server.port) as client:
+    flags = ["--log_max_open_files=8", f"--log_io={log_io}"]
+    with Gyred(binary, directory, flags) as server, Client(server.port) as client:
         calls.create_topic(client, "t", count, {"segment.bytes": str(1 << 20)})
         for partition in range(count):
             check_equal(client.produce("t", partition, batch, acks=-1)[0], 0, "produce")
@@ -54,18 +55,20 @@ def check_append_without_a_descriptor(binary, directory, value_bytes):
         resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE, (3, limits[1]))
         refused = next((n for n in range(count) if client.produce("t", n, batch, acks=-1)[0] == KAFKA_STORAGE_ERROR),
                        None)
-        # Deleting all records rolls the segment. The new start cannot be saved now, so the answer does not count.
-        client.call("DeleteRecords", 2, topics=[dict(name="t", partitions=[dict(partition_index=1, offset=-1)])])
+        # Deleting all records syncs the segment, and then rolls it.
+        topics = [dict(name="t", partitions=[dict(partition_index=1, offset=-1)])]
+        [deleted] = client.call("DeleteRecords", 2, topics=topics)["topics"][0]["partitions"]
         resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE, limits)
+        check_equal(deleted["error_code"], KAFKA_STORAGE_ERROR, "the deletion's error")
         check(refused is not None, "no append got the error that clients retry")
         check_equal(client.produce("t", refused, batch, acks=-1)[:2], (0, 1), "the retry's error and offset")
-        check_equal(client.produce("t", 1, batch, acks=-1)[0], 0, "the error after the failed roll")
+        check_equal(client.produce("t", 1, batch, acks=-1)[0], 0, "the error after the failed deletion")
 
 
 def an_append_that_finds_no_descriptor_leaves_its_partition_online(binary, scratch):
     skip_if_sanitized("a sanitizer needs descriptors of its own")
-    for kind, value_bytes in ("buffered", 100), ("direct", 200_000), ("rolling", 600_000):
-        check_append_without_a_descriptor(binary, f"{scratch}/no-descriptor-{kind}", value_bytes)
+    for value_bytes, log_io in (100, "buffered"), (200_000, "direct"), (600_000, "buffered"):
+        check_append_without_a_descriptor(binary, f"{scratch}/no-descriptor-{value_bytes}", value_bytes, log_io)
 
 
 def a_partition_whose_directory_is_gone_is_not_empty(binary, scratch):

@@ -387,8 +387,9 @@ void PartitionLog::Account(const AppendRequest& request, LogSegment& segment, in
 }
 
 bool PartitionLog::KeepOpenOrRefuse(const LogSegment& segment, AppendRequest* list, FileRef& kept) {
+  kept = FileRef();
   absl::StatusOr<FileRef> file = segment.file()->OpenAndKeep();
-  // Any other failure comes again in the write, which takes the log offline.
+  // After any other failure the write tries again, and may take the log offline.
   if (!absl::IsResourceExhausted(file.status())) {
     kept = std::move(file).value_or(FileRef());
     return true;
@@ -426,7 +427,7 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first, const LogConfig& con
       if (const absl::Status status = RollFor(*request, next_offset); !status.ok()) {
         RememberRefusal(status);
         Refuse(request, ErrorCode::kKafkaStorageError, std::string(status.message()));
-        continue;
+        return request->next;  // The caller checks whether the log is still online.
       }
       segment = segments_.Active();
       if (!KeepOpenOrRefuse(*segment, request, open_file)) return nullptr;

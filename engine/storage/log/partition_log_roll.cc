@@ -52,8 +52,14 @@ absl::Status PartitionLog::Roll(int64_t base_offset) {
   // between two segments for the work of compaction. Kafka's recovery deletes every segment behind
   // a padded one, so the cut has to be durable.
   const bool needs_sync = flusher_->mode() == FlushMode::kGroup || active->appender().is_padded();
-  GYRE_RETURN_IF_ERROR(active->appender().CutPadding());
-  if (needs_sync) GYRE_RETURN_IF_ERROR(SyncFile(*active->file()));
+  {
+    // The sync must not lack a descriptor after the cut, because a retry would find no padding.
+    const absl::StatusOr<FileRef> open_file =
+        needs_sync ? active->file()->OpenAndKeep() : FileRef();
+    if (absl::IsResourceExhausted(open_file.status())) return open_file.status();
+    GYRE_RETURN_IF_ERROR(active->appender().CutPadding());
+    if (needs_sync) GYRE_RETURN_IF_ERROR(SyncFile(*active->file()));
+  }
   const absl::Status sealed = active->Seal();
   // An index that cannot be written is rebuilt at the next open.
   if (!sealed.ok()) LOG(ERROR) << topic_partition_.ToString() << ": " << sealed;

@@ -143,6 +143,7 @@ absl::Status PartitionLog::SyncUpTo(int64_t offset) {
 absl::Status PartitionLog::SyncNow() {
   MutexLock lock(write_mutex_);
   const absl::Status synced = SyncUpTo(log_end_offset());
+  // Some callers go on regardless, so even a lack of descriptors must show in the log's state.
   if (!synced.ok()) GoOffline(synced);
   return synced;
 }
