@@ -3,11 +3,11 @@ import contextlib
 import ctypes
 import os
 import subprocess
-import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from file_suite import scratch
 from harness import Suite, Unavailable
 
 SECTOR_BYTES = 512  # The unit of a device's statistics, whatever its own sectors are.
@@ -95,7 +95,7 @@ def delayed(program: str, file: Path, delay_us: int) -> Iterator[Path]:
 @contextlib.contextmanager
 def delayed_disk(suite: Suite, delay_us: int, size_bytes: int) -> Iterator[Path]:
     """An ext4 whose reads and writes each take `delay_us` longer, and overlap."""
-    with (tempfile.TemporaryDirectory(prefix="gyre-bench-", dir=suite.options.scratch) as directory,
+    with (scratch(suite) as directory,
           delayed(suite.binary("delayed_file"), ext4_image(Path(directory), size_bytes), delay_us) as image,
           mounted(image) as disk):
         # Through the page cache, a loop device would make one call at a time and keep what it has read.
