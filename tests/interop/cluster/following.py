@@ -145,7 +145,7 @@ def follow_with_overlapping_calls(controller, cluster, held, partitions):
     held.hold("fetcher")
     first = len(held.callers)
     cluster[1].resume()
-    await_overlap(held, first, "fetcher")
+    await_overlap(held, first, "fetcher-0")
     held.release()
     for partition in range(partitions):
         cluster.await_isr("orders", {1, 2}, partition)
