@@ -102,6 +102,18 @@ def after_a_pause(suite: Suite) -> None:
         add_rows(suite, "after a pause, ack p50", DUE_P50, take_turns(suite, builds, 2000, turn))
 
 
+def check_rolled(broker: Broker, topic: str, partitions: int) -> None:
+    if broker.directory and (count := len(broker.segments(topic, ""))) != 2 * partitions:
+        raise RuntimeError(f"{count - partitions} of {partitions} partitions have rolled")
+
+
+def add_ack_p99(suite: Suite, title: str, turn: Callable[[Broker], Result]) -> None:
+    contenders = warm_brokers(suite)
+    got = suite.warm_rounds({name: partial(turn, broker) for name, broker in contenders.items()}, round_count(suite))
+    figure, target = LATENCIES["ack p99"]
+    add_rows(suite, f"{title}, ack p99", figure, got, kafka=target)
+
+
 def equal_age(suite: Suite) -> None:
     """How late is the everyday load acknowledged while the segments of 2,000 partitions reach segment.ms?"""
     partitions, seconds = size(suite, 4, 2000, 2000), size(suite, 0.1, 40, 40)
@@ -115,14 +127,28 @@ def equal_age(suite: Suite) -> None:
                 take_turn(suite, broker, topic, 5)
             configure(broker, topic, {"segment.ms": str(int((time.time() + 0.9 * seconds - began) * 1000))})
             result = take_turn(suite, broker, topic, seconds)
-            if broker.directory and (count := len(broker.segments(topic, ""))) != 2 * partitions:
-                raise RuntimeError(f"{count - partitions} of {partitions} partitions have rolled")
+            check_rolled(broker, topic, partitions)
         return result
 
-    contenders = warm_brokers(suite)
-    got = suite.warm_rounds({name: partial(turn, broker) for name, broker in contenders.items()}, round_count(suite))
-    figure, target = LATENCIES["ack p99"]
-    add_rows(suite, "segments of equal age, ack p99", figure, got, kafka=target)
+    add_ack_p99(suite, "segments of equal age", turn)
 
 
-BENCHMARKS = {"saturation": saturation, "after_a_pause": after_a_pause, "equal_age": equal_age}
+def overdue_rolls(suite: Suite) -> None:
+    """How late is the everyday load acknowledged when it returns to 500 partitions that are all past segment.ms?"""
+    partitions = size(suite, 4, 500, 500)
+
+    def turn(broker: Broker) -> Result:
+        with broker.topic(partitions) as topic, Client(broker.port) as client:
+            calls.await_end_offsets(client, topic, partitions, 0)
+            yesterday_ms = int(time.time() - 86_400) * 1000
+            calls.produce_to_all(client, topic, partitions, wire.batch([(None, b"")], timestamp=yesterday_ms))
+            result = take_turn(suite, broker, topic, size(suite, 0.1, 3, 3),
+                               after_lead_in=partial(configure, broker, topic, {"segment.ms": "3600000"}))
+            check_rolled(broker, topic, partitions)
+        return result
+
+    add_ack_p99(suite, "overdue rolls", turn)
+
+
+BENCHMARKS = {"saturation": saturation, "after_a_pause": after_a_pause, "equal_age": equal_age,
+              "overdue_rolls": overdue_rolls}

@@ -52,11 +52,13 @@ def serving_cpu_seconds(broker: Broker) -> float:
     return sum(map(cpu_seconds, broker.pids)) - compiler_ticks / os.sysconf("SC_CLK_TCK")
 
 
-def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float) -> Result:
+def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float,
+              after_lead_in: Callable[[], None] = lambda: None) -> Result:
     """One run of new clients. The turn begins and ends without dirty pages, so the device's counts hold
     all writes that the broker caused or put off, and no write that another broker put off."""
     clients, directory = java_clients(suite), broker.directory or Path(suite.options.scratch)
     clients.open(broker.port, topic, lead_in_seconds(suite))
+    after_lead_in()
     disks.sync_file_system(directory)
     (writes, written_bytes), cpu = disks.written(directory), serving_cpu_seconds(broker)
     result = clients.run(seconds)

@@ -83,6 +83,18 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "planned_appends",
+    srcs = ["planned_appends.cc"],
+    hdrs = ["planned_appends.h"],
+    deps = [
+        ":parallel_for",
+        ":preload",
+        "//engine/storage/log:partition_log",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "preload",
     srcs = ["preload.cc"],
     hdrs = ["preload.h"],

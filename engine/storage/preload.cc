@@ -45,9 +45,10 @@ Preloaded PreloadEach(size_t count, int64_t max_disk_bytes, absl::FunctionRef<bo
   };
   const auto call_count = [&] { return std::min(next.load(std::memory_order_relaxed), count); };
   run_below(1);
-  if (disk_bytes.load(std::memory_order_relaxed) == 0) return {call_count(), 0};
-  ParallelFor(std::min<size_t>(count - call_count(), kPreloadThreadCount), kPreloadThreadCount,
-              [&](size_t) { run_below(max_disk_bytes); });
+  if (!has_ended.load(std::memory_order_relaxed)) {
+    ParallelFor(std::min<size_t>(count - call_count(), kPreloadThreadCount), kPreloadThreadCount,
+                [&](size_t) { run_below(max_disk_bytes); });
+  }
   return {call_count(), disk_bytes.load(std::memory_order_relaxed)};
 }
 

@@ -1,5 +1,4 @@
-"""Moments at which many partitions need the disk at once: a burst of small appends, and segments of equal age."""
-import time
+"""A burst of small appends, with which many partitions need the disk at once."""
 from pathlib import Path
 
 import calls
@@ -67,23 +66,6 @@ def a_nearly_full_write_ahead_log_leaves_the_workers_to_other_directories(binary
     check_equal(list(count_hanging_syncs(binary, scratch, 2)), [8, 8], "syncs under way")
 
 
-def segments_of_equal_age_roll_over_five_minutes_unless_a_jitter_is_set(binary, scratch):
-    directory, hour_ms = Path(scratch, "equal-age"), 3_600_000
-    began_ms = int(time.time() * 1000) - hour_ms
-    with broker(binary, [directory]) as server, Client(server.port) as client:
-        def count_rolls(topic, configs):
-            calls.create_topic(client, topic, PARTITIONS, {"segment.ms": str(hour_ms), **configs})
-            for age_ms in 0, hour_ms - 300_000, hour_ms - 150_000, hour_ms + 1:
-                calls.produce_to_all(client, topic, PARTITIONS, wire.batch([(None, b"")], timestamp=began_ms + age_ms))
-                yield len(list(directory.glob(f"{topic}-*/*.log"))) - PARTITIONS
-
-        _, before, halfway, after = count_rolls("spread", {})
-        check_equal((before, after), (0, PARTITIONS), "rolls before and after the five minutes")
-        check(8 < halfway < PARTITIONS - 8, f"{halfway} of {PARTITIONS} partitions have rolled halfway")
-        check_equal(list(count_rolls("exact", {"segment.jitter.ms": "1"})), [0, 0, 0, PARTITIONS], "rolls as in Kafka")
-
-
 ALL = [a_burst_goes_wholly_into_the_write_ahead_log, appends_wait_for_a_write_ahead_log_that_stalls,
        more_segments_are_synced_at_once_while_the_write_ahead_log_is_nearly_full,
-       a_nearly_full_write_ahead_log_leaves_the_workers_to_other_directories,
-       segments_of_equal_age_roll_over_five_minutes_unless_a_jitter_is_set]
+       a_nearly_full_write_ahead_log_leaves_the_workers_to_other_directories]

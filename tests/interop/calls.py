@@ -39,11 +39,16 @@ def create_topic(client, topic, partitions=1, configs=None):
     return created["topic_id"]
 
 
-def produce_to_all(client, topic, partitions, batch, acks=-1):
-    """One request with `batch` for every partition. Returns the set of the base offsets."""
+def try_produce_to_all(client, topic, partitions, batch, acks=-1):
+    """One request with `batch` for every partition. Returns the partitions' answers."""
     data = dict(name=topic, partition_data=[dict(index=n, records=batch) for n in range(partitions)])
     answer = client.call("Produce", 9, transactional_id=None, acks=acks, timeout_ms=60000, topic_data=[data])
-    return {succeeded(each)["base_offset"] for each in answer["responses"][0]["partition_responses"]}
+    return answer["responses"][0]["partition_responses"]
+
+
+def produce_to_all(client, topic, partitions, batch, acks=-1):
+    """Returns the set of the base offsets."""
+    return {succeeded(each)["base_offset"] for each in try_produce_to_all(client, topic, partitions, batch, acks)}
 
 
 def end_offsets(client, topic, partitions):

@@ -108,6 +108,17 @@ class HeldCalls:
                     return self._held.put(call)
             self._resume(call[0])
 
+    def run_with_overlap(self, request, *arguments):
+        """Returns the result of `request`, whose handler has to make two of the calls at once."""
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            self.hold("handler")
+            answer = pool.submit(request, *arguments)
+            try:
+                self.release_until_overlap()
+            finally:
+                self.release()
+            return answer.result()
+
     def pass_later_calls(self):
         """The calls that are held stay so."""
         with self._lock:

@@ -1,7 +1,6 @@
 """A request over many partitions that are not cached reads several of them from the disk at once."""
 import contextlib
 import tempfile
-from concurrent.futures import ThreadPoolExecutor
 
 import calls
 from cold_fetches import BATCH, evict_topic
@@ -27,17 +26,6 @@ def restarted_without_a_cache(binary, scratch, batch_count=2):
         yield client, reads, directory
 
 
-def with_overlapping_reads(reads, call, *arguments):
-    with ThreadPoolExecutor(1) as pool:
-        reads.hold("handler")
-        answer = pool.submit(call, *arguments)
-        try:
-            reads.release_until_overlap()
-        finally:
-            reads.release()
-        return answer.result()
-
-
 def fetched_counts(client, offset, max_bytes=1 << 20, min_bytes=1):
     """The batches from each partition."""
     wanted = [dict(partition=index, fetch_offset=offset, partition_max_bytes=max_bytes) for index in range(PARTITIONS)]
@@ -48,13 +36,13 @@ def fetched_counts(client, offset, max_bytes=1 << 20, min_bytes=1):
 
 def a_fetch_reads_several_cold_partitions_at_once(binary, scratch):
     with restarted_without_a_cache(binary, scratch) as (client, reads, directory):
-        check_equal(with_overlapping_reads(reads, fetched_counts, client, 0), [2] * PARTITIONS, "the batches")
+        check_equal(reads.run_with_overlap(fetched_counts, client, 0), [2] * PARTITIONS, "the batches")
         # The segments now remember the second batch, and the connection has reached the tail. A network thread
         # could serve the next fetch without a search.
         fetched_counts(client, 0, max_bytes=len(BATCH))
         fetched_counts(client, 1)
         evict_topic(directory, "t")
-        check_equal(with_overlapping_reads(reads, fetched_counts, client, 1), [1] * PARTITIONS, "the last batches")
+        check_equal(reads.run_with_overlap(fetched_counts, client, 1), [1] * PARTITIONS, "the last batches")
 
 
 def a_fetch_ends_with_the_partitions_that_it_has_preloaded(binary, scratch):
@@ -85,13 +73,21 @@ def long_cold_ranges_do_not_displace_the_preloaded_partitions(binary, scratch):
 
 def a_search_by_time_reads_several_cold_partitions_at_once(binary, scratch):
     with restarted_without_a_cache(binary, scratch) as (client, reads, _):
-        check_equal(with_overlapping_reads(reads, calls.offsets_at, client, "t", PARTITIONS, 0),
+        check_equal(reads.run_with_overlap(calls.offsets_at, client, "t", PARTITIONS, 0),
                     dict.fromkeys(range(PARTITIONS), 0), "the offsets")
+
+
+def a_search_for_the_largest_time_reads_several_cold_partitions_at_once(binary, scratch):
+    with restarted_without_a_cache(binary, scratch) as (client, reads, _):
+        wanted = [dict(partition_index=index, current_leader_epoch=-1, timestamp=-3) for index in range(PARTITIONS)]
+        answer = reads.run_with_overlap(
+            lambda: client.call("ListOffsets", 7, replica_id=-1, topics=[dict(name="t", partitions=wanted)]))
+        check_equal([each["offset"] for each in answer["topics"][0]["partitions"]], [0] * PARTITIONS, "the offsets")
 
 
 def a_produce_reads_the_ends_of_several_cold_partitions_at_once(binary, scratch):
     with restarted_without_a_cache(binary, scratch) as (client, reads, _):
-        check_equal(with_overlapping_reads(reads, calls.produce_to_all, client, "t", PARTITIONS, BATCH), {2},
+        check_equal(reads.run_with_overlap(calls.produce_to_all, client, "t", PARTITIONS, BATCH), {2},
                     "the offsets")
         check_equal(fetched_counts(client, 2), [1] * PARTITIONS, "the new batches")
 
@@ -99,4 +95,5 @@ def a_produce_reads_the_ends_of_several_cold_partitions_at_once(binary, scratch)
 ALL = [a_fetch_reads_several_cold_partitions_at_once, a_fetch_ends_with_the_partitions_that_it_has_preloaded,
        long_cold_ranges_do_not_displace_the_preloaded_partitions,
        a_search_by_time_reads_several_cold_partitions_at_once,
+       a_search_for_the_largest_time_reads_several_cold_partitions_at_once,
        a_produce_reads_the_ends_of_several_cold_partitions_at_once]

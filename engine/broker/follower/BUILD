@@ -99,7 +99,7 @@ gyre_cc_library(
         "//engine/base:log_every",
         "//engine/broker/nodes:node_link",
         "//engine/storage:parallel_for",
-        "//engine/storage:preload",
+        "//engine/storage:planned_appends",
         "//engine/storage/directory:topic_partition",
         "//engine/storage/log:offset",
         "//proto:fetch",

@@ -11,7 +11,7 @@
 #include "engine/broker/follower/follower_rules.h"
 #include "engine/storage/log/offset.h"
 #include "engine/storage/parallel_for.h"
-#include "engine/storage/preload.h"
+#include "engine/storage/planned_appends.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -274,7 +274,7 @@ void LeaderFetcher::OnFetchAnswer(const proto::FetchResponse& response) {
   }
   OnCallAnswered();
   session_.OnAnswer(response.session_id);
-  Preload(response);
+  PrepareLogs(response);
   const int64_t now_ms = context_.clock.NowMs();
   // This count keeps an append that is durable at once from ending the wait.
   disk_wait_.Begin();
@@ -298,19 +298,17 @@ LeaderFetcher::Followed* LeaderFetcher::FindFetching(const FollowedKey& key) {
   return followed.next == Next::kFetch ? &followed : nullptr;
 }
 
-void LeaderFetcher::Preload(const proto::FetchResponse& response) {
-  const int64_t now_ms = context_.clock.WallTimeMs();
-  std::vector<PartitionLog*> logs;
+void LeaderFetcher::PrepareLogs(const proto::FetchResponse& response) {
+  std::vector<PlannedAppend> appends;
   for (const proto::FetchResponse::Topic& topic : response.responses) {
     for (const proto::FetchResponse::Partition& answer : topic.partitions) {
       if (answer.records.bytes().empty()) continue;
       const Followed* const followed = FindFetching({topic.topic_id, answer.partition_index});
       if (followed == nullptr) continue;
-      PartitionLog& log = followed->replica.log();
-      if (log.ages().IsIdle(now_ms)) logs.push_back(&log);
+      appends.push_back({&followed->replica.log(), answer.records.bytes()});
     }
   }
-  PreloadAppends(logs);
+  PrepareLogsFor(appends, context_.clock.WallTimeMs());
 }
 
 bool LeaderFetcher::TakePartitions(const proto::FetchResponse& response, int64_t now_ms) {

@@ -75,7 +75,7 @@ class LeaderFetcher {
   void OnFetchAnswer(const proto::FetchResponse& response);
   // Null if the answer for `key` is outdated or unasked.
   Followed* FindFetching(const FollowedKey& key);
-  void Preload(const proto::FetchResponse& response);
+  void PrepareLogs(const proto::FetchResponse& response);
   // Returns whether the answer had news.
   bool TakePartitions(const proto::FetchResponse& response, int64_t now_ms);
   void AskOffsets();

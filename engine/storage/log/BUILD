@@ -144,6 +144,8 @@ gyre_cc_library(
     deps = [
         ":log_config",
         "//engine/base:random",
+        "//engine/record:batch_walker",
+        "//tools/third_party:absl",
     ],
 )
 

@@ -166,6 +166,12 @@ class PartitionLog : public Flushable,
   const AppendAges& ages() const { return ages_; }
   // Makes the reads that the next append would make, unless a writer is at work. May block.
   void PreloadTail() ABSL_LOCKS_EXCLUDED(write_mutex_);
+  // Whether an append of `records`, which may be any bytes, would roll. False while a writer is at
+  // work. May block.
+  bool ExpectsRollFor(absl::string_view records, int64_t now_ms) ABSL_LOCKS_EXCLUDED(write_mutex_);
+  // Makes that roll, if it is still due and the disk has room.
+  void MaybeRollAheadOf(absl::string_view records, int64_t now_ms)
+      ABSL_LOCKS_EXCLUDED(write_mutex_);
 
   // The batches from the one that holds `offset` on: at most `max_bytes` (one
   // batch even if larger when `min_one_batch`), only batches that lie wholly
@@ -241,6 +247,7 @@ class PartitionLog : public Flushable,
     high_watermark_.store(offset.value_or(-1), std::memory_order_release);
   }
   int64_t size_bytes() const { return segments_.size_bytes(); }
+  int64_t max_timestamp() const { return segments_.max_timestamp(); }
   int segment_count() const { return segments_.count(); }
 
   bool is_offline() const final { return offline_.load(std::memory_order_acquire); }
@@ -465,6 +472,8 @@ class PartitionLog : public Flushable,
                int32_t index_interval_bytes, LogSegment::Extent* extent)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   SegmentFill FillOf(LogSegment& segment, const LogConfig& config)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  bool IsRollDueFor(absl::string_view records, int64_t now_ms)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Begins the slow steps of a roll when the active segment, of `size_bytes`, is nearly full.
   void MaybePrepareRoll(int64_t size_bytes, const LogConfig& config)

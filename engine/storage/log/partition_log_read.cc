@@ -308,10 +308,7 @@ TimestampResult PartitionLog::OffsetForTimestamp(int64_t timestamp,
 TimestampResult PartitionLog::OffsetOfMaxTimestamp(int64_t upper_bound_offset) const {
   const int64_t log_start = log_start_offset();
   std::vector<LogSegmentRef> left = Segments();
-  int64_t largest_written = kNoTimestamp;
-  for (const LogSegmentRef& segment : left) {
-    largest_written = std::max(largest_written, segment->extent().max_timestamp);
-  }
+  const int64_t largest_written = max_timestamp();
   if (largest_written < 0) return {};
   // That timestamp's record is usually neither removed nor beyond the bound.
   const TimestampResult found = OffsetForTimestamp(largest_written, upper_bound_offset);

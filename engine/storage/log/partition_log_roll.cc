@@ -37,6 +37,27 @@ void PartitionLog::MaybePrepareRoll(int64_t size_bytes, const LogConfig& config)
   roll_sync_offset_ = log_end_offset();
 }
 
+bool PartitionLog::IsRollDueFor(absl::string_view records, int64_t now_ms) {
+  if (!CheckCleanable().ok()) return false;
+  const LogConfig config = this->config();
+  return IsRollDue(config, FillOf(*segments_.Active(), config),
+                   EstimateNextBatch(config, records, now_ms));
+}
+
+bool PartitionLog::ExpectsRollFor(absl::string_view records, int64_t now_ms) {
+  if (!write_mutex_.TryLock()) return false;
+  const bool is_due = IsRollDueFor(records, now_ms);
+  write_mutex_.Unlock();
+  return is_due;
+}
+
+void PartitionLog::MaybeRollAheadOf(absl::string_view records, int64_t now_ms) {
+  MutexLock lock(write_mutex_);
+  // Many rolls take room together, before any of their appends asks the reserve.
+  if (!IsRollDueFor(records, now_ms) || (reserve() != nullptr && !reserve()->Check().ok())) return;
+  Roll(log_end_offset()).IgnoreError();
+}
+
 absl::Status PartitionLog::RollFor(const AppendRequest& request, int64_t end_offset) {
   // Compaction may have left a gap before a leader's batches. The segment covers the gap if it can,
   // so that the log end stays where it is when the write fails.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "engine/base/random.h"
+#include "engine/record/batch_walker.h"
 
 namespace gyre {
 namespace {
@@ -42,6 +43,20 @@ bool IsTooOld(const LogConfig& config, int64_t age_ms, uint64_t jitter_seed) {
 }
 
 }  // namespace
+
+NextBatch EstimateNextBatch(const LogConfig& config, absl::string_view records, int64_t now_ms) {
+  NextBatch batch = {.received_at_ms = now_ms};
+  for (BatchWalker walker(records); walker.Next();) {
+    batch.size_bytes += std::ssize(walker.bytes());
+    batch.max_timestamp = std::max(batch.max_timestamp, walker.header().max_timestamp());
+  }
+  batch.max_timestamp = std::min(batch.max_timestamp, now_ms);
+  if (batch.size_bytes > config.max_message_bytes || batch.size_bytes > config.segment_bytes ||
+      config.compression.codec.has_value()) {
+    batch.size_bytes = 0;
+  }
+  return batch;
+}
 
 bool IsRollDue(const LogConfig& config, const SegmentFill& segment, const NextBatch& batch) {
   // The indexes hold offsets as 31 bits above the base offset.

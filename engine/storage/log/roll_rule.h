@@ -7,6 +7,7 @@
 
 #include <cstdint>
 
+#include "absl/strings/string_view.h"
 #include "engine/storage/log/log_config.h"
 
 namespace gyre {
@@ -17,6 +18,9 @@ struct NextBatch {
   int64_t max_timestamp = -1;
   int64_t received_at_ms = 0;
 };
+
+// Errs on the side of no roll, because the log may still refuse or rewrite the `records`.
+NextBatch EstimateNextBatch(const LogConfig& config, absl::string_view records, int64_t now_ms);
 
 // The active segment, with the batches that are about to be written to it.
 struct SegmentFill {

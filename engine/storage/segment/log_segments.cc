@@ -75,6 +75,15 @@ int64_t LogSegments::size_bytes() const {
   return size_bytes;
 }
 
+int64_t LogSegments::max_timestamp() const {
+  MutexLock lock(mutex_);
+  int64_t largest = -1;
+  for (const LogSegmentRef& segment : segments_) {
+    largest = std::max(largest, segment->extent().max_timestamp);
+  }
+  return largest;
+}
+
 void LogSegments::Reset(std::vector<LogSegmentRef> segments) {
   MutexLock lock(mutex_);
   segments_ = std::move(segments);

@@ -32,6 +32,8 @@ class LogSegments {
                                               LogSegment::Extent* extent) const;
   int count() const;
   int64_t size_bytes() const;
+  // Negative when no record has a timestamp.
+  int64_t max_timestamp() const;
 
   void Reset(std::vector<LogSegmentRef> segments);
   void Append(LogSegmentRef segment);

@@ -6,6 +6,7 @@ from pathlib import Path
 import calls
 import kafka_wire as wire
 import raw_clients
+import rolls
 from calls import succeeded, wait_until
 from cluster.leading import NEVER_LAGS
 from cluster.rig import BROKER, TOPIC
@@ -206,6 +207,23 @@ def follower_reads_the_uncached_ends_of_several_logs_at_once(site):
         reads.release()
         for partition in range(count):
             cluster.await_equal_replicas("orders", partition)
+
+
+def follower_rolls_several_logs_at_once(site):
+    count = 40
+    with cluster_with_held_calls(site, 1, "fsync") as (controller, cluster, syncs):
+        controller.create_topic("orders", [[2, 1]] * count, rolls.FOR_EVER)
+        calls.await_end_offsets(cluster[2], "orders", count, 0)
+        calls.produce_to_all(cluster[2], "orders", count, rolls.batch(size=10, days_ago=8))
+        cluster[1].stop()
+        calls.produce_to_all(cluster[2], "orders", count, rolls.batch(size=10), acks=1)
+        syncs.hold("fetcher")
+        syncs.spawn(cluster[1].launch)
+        syncs.release_until_overlap()
+        syncs.release()
+        for partition in range(count):
+            cluster.await_equal_replicas("orders", partition)
+        check_equal(len(list(Path(cluster[1].directory).glob("orders-*/*.log"))), 2 * count, "the segments")
 
 
 def deletions_of_records_overlap_on_a_leader_and_on_a_follower(site):
@@ -413,7 +431,7 @@ def register(suite):
     suite.add(killed_leader_drops_its_unreplicated_tail, damaged_batch_stops_only_its_partition,
               truncations_overlap_and_no_start_replays_their_records,
               new_replicas_begin_at_the_leaders_start_several_at_once,
-              follower_reads_the_uncached_ends_of_several_logs_at_once,
+              follower_reads_the_uncached_ends_of_several_logs_at_once, follower_rolls_several_logs_at_once,
               deletions_of_records_overlap_on_a_leader_and_on_a_follower,
               empty_log_beyond_an_unclean_leaders_end_copies_that_leaders_records,
               empty_log_that_an_unclean_leader_has_passed_copies_that_leaders_records,

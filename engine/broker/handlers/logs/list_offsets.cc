@@ -126,8 +126,11 @@ struct Lookup {
 void Preload(absl::Span<const Lookup> lookups) {
   std::vector<PlannedSearch> searches;
   for (const auto& [partition, asked, out] : lookups) {
-    if (asked->timestamp < 0 || partition->CheckLeader() != ErrorCode::kNone) continue;
-    searches.push_back({&partition->log(), asked->timestamp});
+    const PartitionLog& log = partition->log();
+    const int64_t timestamp =
+        asked->timestamp == kMaxTimestamp ? log.max_timestamp() : asked->timestamp;
+    if (timestamp < 0 || partition->CheckLeader() != ErrorCode::kNone) continue;
+    searches.push_back({&log, timestamp});
   }
   PreloadSearches(searches);
 }

@@ -144,7 +144,7 @@ gyre_cc_library(
         "//engine/broker/security/acl",
         "//engine/concurrent:notify_batch",
         "//engine/purgatory:delayed_operation_purgatory",
-        "//engine/storage:preload",
+        "//engine/storage:planned_appends",
         "//engine/storage/log:append_request",
         "//proto:produce",
         "//tools/third_party:absl",

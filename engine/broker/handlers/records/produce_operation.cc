@@ -13,7 +13,7 @@
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/broker/security/acl/acl.h"
 #include "engine/concurrent/notify_batch.h"
-#include "engine/storage/preload.h"
+#include "engine/storage/planned_appends.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -64,20 +64,18 @@ void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode r
     PrepareTopic(request.topic_data[t], request_error, topics_[t]);
   }
   // A processor leaves each append that might wait to a handler, so those waits overlap anyway.
-  if (!context_.starts_on_processor()) Preload();
+  if (!context_.starts_on_processor()) PrepareLogs();
 }
 
-void ProduceOperation::Preload() const {
-  const int64_t now_ms = services_.replicas.logs().clock().WallTimeMs();
-  std::vector<PartitionLog*> logs;
+void ProduceOperation::PrepareLogs() const {
+  std::vector<PlannedAppend> appends;
   for (const TopicState& topic : topics_) {
     for (const PartitionState& state : topic.partitions) {
-      if (state.error != ErrorCode::kNone || !state.partition->log().ages().IsIdle(now_ms))
-        continue;
-      logs.push_back(&state.partition->log());
+      if (state.error != ErrorCode::kNone) continue;
+      appends.push_back({&state.partition->log(), state.append.records});
     }
   }
-  PreloadAppends(logs);
+  PrepareLogsFor(appends, services_.replicas.logs().clock().WallTimeMs());
 }
 
 void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,

@@ -76,7 +76,7 @@ class ProduceOperation final : public DelayedOperation {
   // Finds the partitions of `topic.id`, and returns the topic's name; "" when the id is unknown.
   // The name points into a partition or into `image`.
   absl::string_view FindById(TopicState& topic, MetadataImage::TopicPtr& image) const;
-  void Preload() const;
+  void PrepareLogs() const;
   void PrepareAppend(absl::string_view records, PartitionState& state);
   static void OnAppended(AppendRequest* append);
   void FinishAppend();

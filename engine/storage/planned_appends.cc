@@ -1,0 +1,42 @@
+#include "engine/storage/planned_appends.h"
+
+#include <cstddef>
+#include <vector>
+
+#include "engine/storage/parallel_for.h"
+#include "engine/storage/preload.h"
+
+namespace gyre {
+namespace {
+
+// More threads would share more commits of the file system, but each roll holds descriptors.
+constexpr int kRollThreadCount = 16;
+
+void PreloadIdleLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms) {
+  std::vector<PartitionLog*> idle;
+  for (const PlannedAppend& append : appends) {
+    if (append.log->ages().IsIdle(now_ms)) idle.push_back(append.log);
+  }
+  PreloadAppends(idle);
+}
+
+void RollDueLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms) {
+  std::vector<PlannedAppend> due;
+  for (const PlannedAppend& append : appends) {
+    if (append.log->ExpectsRollFor(append.records, now_ms)) due.push_back(append);
+  }
+  if (due.size() < 2) return;
+  ParallelFor(due.size(), kRollThreadCount,
+              [&](size_t i) { due[i].log->MaybeRollAheadOf(due[i].records, now_ms); });
+}
+
+}  // namespace
+
+void PrepareLogsFor(absl::Span<const PlannedAppend> appends, int64_t now_ms) {
+  if (appends.size() < 2) return;
+  // The preload comes first, because it reads the timestamps that tell the segments' ages.
+  PreloadIdleLogs(appends, now_ms);
+  RollDueLogs(appends, now_ms);
+}
+
+}  // namespace gyre
