@@ -217,6 +217,19 @@ def catch_up(suite: Suite) -> None:
     add_rows(suite, "catching up, a producer's p99", P99, got)
 
 
+def idle_consumer(suite: Suite) -> None:
+    """How long do the calls of Java's consumer take while its fetch waits for records?"""
+    def run(broker: Broker) -> Result:
+        with broker.topic() as topic:
+            began = time.monotonic()
+            result = java_clients(suite).time_idle_consumer(broker.port, topic)
+            return {**result, "operations": 2, "bytes": 0, "seconds": time.monotonic() - began}
+
+    got = take_turns(suite, run, "idle consumer", 5)
+    add_rows(suite, "an idle consumer's endOffsets", Figure("ms", lambda r: r["endOffsets_us"] / 1e3), got)
+    add_rows(suite, "an idle consumer's close", Figure("ms", lambda r: r["close_us"] / 1e3), got)
+
+
 BENCHMARKS = {"fetch_sizes": fetch_sizes, "consume_start": consume_start, "consume_tail": consume_tail,
               "end_to_end": end_to_end, "light_relay": light_relay, "wide_relay": wide_relay,
-              "cold_reader": cold_reader, "catch_up": catch_up}
+              "cold_reader": cold_reader, "catch_up": catch_up, "idle_consumer": idle_consumer}

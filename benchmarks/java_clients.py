@@ -79,6 +79,9 @@ class JavaClients(contextlib.ExitStack):
         result = self._ask("run", seconds)
         return {**result, "client_busy": (cpu_seconds(self.process.pid) - cpu) / (time.monotonic() - began)}
 
+    def time_idle_consumer(self, port: int, topic: str) -> Result:
+        return self._ask("idle", f"127.0.0.1:{port}", topic)
+
     def producer_performance(self, port: int, topic: str, records: int, arguments: list[str]) -> None:
         self._ask("performance", "--bootstrap-server", f"127.0.0.1:{port}", "--topic", topic,
                   "--num-records", records, "--throughput", -1, *arguments)

@@ -9,6 +9,7 @@
 //   group consumer|share           sets the kind of later clients' group; its id is the topic's name
 //   open HOST:PORT TOPIC SECONDS   connects new clients, and loads them for SECONDS without a result
 //   run SECONDS                    loads the open clients, closes them, and gives the latencies
+//   idle HOST:PORT TOPIC           times endOffsets and close of a consumer whose fetch waits
 //   performance ARGUMENT...        runs Kafka's ProducerPerformance; tabs separate a line's words
 //   consume ARGUMENT...            runs Kafka's ConsumerPerformance
 //   share ARGUMENT...              runs Kafka's ShareConsumerPerformance
@@ -37,6 +38,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.WakeupException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -201,6 +203,22 @@ public class JavaClients {
     }
   }
 
+  static String timeIdleConsumer(String broker, String topic) {
+    var consumer = new KafkaConsumer<>(Map.of("bootstrap.servers", broker),
+        new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    var partitions = List.of(new TopicPartition(topic, 0));
+    consumer.assign(partitions);
+    consumer.position(partitions.get(0));
+    Function<Runnable, Long> timeUs = call -> {
+      consumer.poll(Duration.ofMillis(250)); // half of a fetch's wait
+      long startNs = System.nanoTime();
+      call.run();
+      return (System.nanoTime() - startNs) / 1000;
+    };
+    return String.format(Locale.ROOT, "{\"endOffsets_us\": %d, \"close_us\": %d}",
+        timeUs.apply(() -> consumer.endOffsets(partitions)), timeUs.apply(consumer::close));
+  }
+
   static void runProducerPerformance(String[] arguments) throws Exception {
     // The tool's `main` may end the JVM.
     Method start = ProducerPerformance.class.getDeclaredMethod("start", String[].class);
@@ -227,6 +245,7 @@ public class JavaClients {
           answer = clients.run(Double.parseDouble(words[1])).json();
           clients.close();
         }
+        case "idle" -> answer = timeIdleConsumer(words[1], words[2]);
         case "performance" -> runProducerPerformance(Arrays.copyOfRange(words, 1, words.length));
         case "consume" -> ConsumerPerformance.main(Arrays.copyOfRange(words, 1, words.length));
         case "share" -> ShareConsumerPerformance.main(Arrays.copyOfRange(words, 1, words.length));

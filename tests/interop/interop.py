@@ -53,6 +53,7 @@ import takeover
 import topic_settings
 import write_ahead_log
 import writeback
+import yielding_fetches
 from harness import IS_SANITIZED, Gyred, Runner, TemporaryDirectory, check_equal
 
 # The long cases come first, so that no case runs alone at the end.
@@ -60,7 +61,7 @@ WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_d
                           server_properties, starting, listening, stopping, data_health, tail_consumers, cold_fetches,
                           small_commits, small_produces, writeback, topic_settings, alert_rules, takeover, standby,
                           released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues,
-                          few_cpus, reclaiming, bursts, share_tail_consumers, preloads, rolls)
+                          few_cpus, reclaiming, bursts, share_tail_consumers, preloads, rolls, yielding_fetches)
 
 
 def run_clients(runner, port, scale, scratch):

@@ -161,6 +161,10 @@ void ApiRequestHandler::OnTaggedConnectionClosed(uint32_t close_tag) {
   services_->share_leader->EnqueueConnectionEnd(close_tag);
 }
 
+bool ApiRequestHandler::EndsEarlierWait(absl::string_view next_bytes) const {
+  return next_bytes.size() > sizeof(int32_t) && EndsWaitOfFetch(next_bytes.substr(sizeof(int32_t)));
+}
+
 void ApiRequestHandler::Start(RequestPtr request) {
   Serve(std::move(request), /*on_processor=*/false);
 }

@@ -42,6 +42,7 @@ class ApiRequestHandler : public RequestHandler {
   bool RunsAlone(const Request& request) const override;
   // Only connections that open share sessions have tags.
   void OnTaggedConnectionClosed(uint32_t close_tag) override;
+  bool EndsEarlierWait(absl::string_view next_bytes) const override;
 
   // Calls the handler of a request that ItemMemory has deferred.
   void Resume(RequestContext context) const;

@@ -200,6 +200,13 @@ void Dispatcher::DropNextRequest(ConnectionSlot& slot) {
   if (request != nullptr) Discard(request);
 }
 
+void Dispatcher::MaybeEndWait(ConnectionSlot& slot) {
+  ConnectionRequest* const request = slot.output.oldest_unanswered();
+  if (limits_.max_in_flight == 1 || request == nullptr || !request->alone) return;
+  const Buffer* const next = slot.receive.PeekFront();
+  if (next != nullptr && handler_.EndsEarlierWait(next->view())) request->OnHoldsUpNext();
+}
+
 void Dispatcher::Discard(ConnectionRequest* request) {
   request->ReleaseFrame();
   responder_.ReleaseRequest(request);

@@ -52,6 +52,8 @@ class Dispatcher {
   ConnectionRequest* MakeRequest(ConnectionSlot& slot, NetworkReceive::Frame& frame);
   // Releases slot.next_request, if there is such a request.
   void DropNextRequest(ConnectionSlot& slot);
+  // Tells a request in flight if it holds up received bytes that should not wait.
+  void MaybeEndWait(ConnectionSlot& slot);
   // Tells the handler that the session's connection has ended, if the handler has asked for that.
   void MaybeTellClosed(const Session& session) {
     if (session.close_tag != 0) handler_.OnTaggedConnectionClosed(session.close_tag);

@@ -475,6 +475,7 @@ void Processor::Advance(ConnectionSlot& slot) {
     switch (slot.connection.Decide()) {
       case ConnectionStep::kNone:
         if (slot.connection.peer_sends_no_more()) slot.output.TellPeerFinished();
+        if (slot.connection.mid_frame()) dispatcher_.MaybeEndWait(slot);
         return;
       case ConnectionStep::kReceive:
         receiver_.Receive(slot);

@@ -115,7 +115,10 @@ gyre_cc_library(
     name = "request_handler",
     hdrs = ["request_handler.h"],
     visibility = USERS,
-    deps = [":request"],
+    deps = [
+        ":request",
+        "//tools/third_party:absl",
+    ],
 )
 
 gyre_cc_library(

@@ -64,13 +64,18 @@ void Request::WatchPeer(RefPtr<RefCounted> watcher, void (*on_finished)(RefCount
   peer_watcher_ = std::move(watcher);
   on_peer_finished_ = on_finished;
   PeerState expected = PeerState::kUnwatched;
-  // Releases the two fields to OnPeerFinished.
+  // Releases the two fields to EndWatch.
   if (peer_state_.compare_exchange_strong(expected, PeerState::kWatched, std::memory_order_acq_rel))
     return;
   on_finished(*std::exchange(peer_watcher_, nullptr));
 }
 
-void ConnectionRequest::OnPeerFinished() {
+void Request::MarkForYield(uint8_t mark) {
+  const uint8_t marks = yield_marks_.fetch_or(mark, std::memory_order_relaxed) | mark;
+  if (marks == (kYields | kHoldsUpNext)) EndWatch();
+}
+
+void Request::EndWatch() {
   if (peer_state_.exchange(PeerState::kFinished, std::memory_order_acq_rel) != PeerState::kWatched)
     return;
   on_peer_finished_(*std::exchange(peer_watcher_, nullptr));

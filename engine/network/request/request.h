@@ -121,6 +121,9 @@ class Request : public ResponseNode {
   // or from here if the peer has finished already. It must not block, and may overlap the answer.
   // At most once, before the answer.
   void WatchPeer(RefPtr<RefCounted> watcher, void (*on_finished)(RefCounted& watcher));
+  // Has WatchPeer's call also come when this request holds up the next one; see
+  // RequestHandler::EndsEarlierWait. Before WatchPeer.
+  void YieldToNextRequest() { MarkForYield(kYields); }
 
  protected:
   friend class RequestPtr;
@@ -146,6 +149,8 @@ class Request : public ResponseNode {
   }
   bool TryCopyToSendBuffer(const NetworkSend& send);
   bool SendThrottleStart(int64_t assigned_ns, int64_t end_ns);
+  void MarkForYield(uint8_t mark);
+  void EndWatch();
 
   Buffer frame_;
   std::unique_ptr<FrameParse> parse_;  // null until a decoder hands one over; kept for later lives
@@ -167,6 +172,10 @@ class Request : public ResponseNode {
   // The side that moves the state away from kWatched takes the reference in peer_watcher_.
   enum class PeerState : uint8_t { kUnwatched, kWatched, kFinished };
   std::atomic<PeerState> peer_state_{PeerState::kUnwatched};
+  // The side that sets the second mark ends the watch. Relaxed: peer_state_ orders the watcher.
+  static constexpr uint8_t kYields = 1;
+  static constexpr uint8_t kHoldsUpNext = 2;
+  std::atomic<uint8_t> yield_marks_{0};
   RefPtr<RefCounted> peer_watcher_;
   void (*on_peer_finished_)(RefCounted&) = nullptr;
   // On its way before the response, and taken before it.

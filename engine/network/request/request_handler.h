@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "absl/strings/string_view.h"
 #include "engine/network/request/request.h"
 
 namespace gyre {
@@ -52,6 +53,11 @@ class RequestHandler {
   // notices, tags cost other connections nothing. On the processor, so the call must not block.
   // Connections that a stop has to abandon are not reported.
   virtual void OnTaggedConnectionClosed(uint32_t close_tag) {}
+
+  // Whether a request that runs alone, and has called Request::YieldToNextRequest, should end its
+  // wait for these bytes. They begin with the next request's framing, are unchecked, and may end
+  // anywhere. On the processor, maybe repeatedly, and only where several may be in flight.
+  virtual bool EndsEarlierWait(absl::string_view next_bytes) const { return false; }
 };
 
 }  // namespace gyre

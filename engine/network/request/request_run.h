@@ -126,6 +126,7 @@ class ConnectionRequest final : public Request {
     generation_ = generation;
     marks_.store(0, std::memory_order_relaxed);
     peer_state_.store(PeerState::kUnwatched, std::memory_order_relaxed);
+    yield_marks_.store(0, std::memory_order_relaxed);
     pushes_before_ = 0;
     lane = 0;
     alone = false;
@@ -148,6 +149,7 @@ class ConnectionRequest final : public Request {
     frame_.Truncate(frame_bytes);
     in_flight_bytes = frame_bytes_ = frame_bytes;
     client_id.Clear();
+    yield_marks_.store(0, std::memory_order_relaxed);
     marks_.store(0, std::memory_order_relaxed);
   }
   // Null after ReleaseFrame.
@@ -167,7 +169,8 @@ class ConnectionRequest final : public Request {
   int64_t TakeCharge() { return std::exchange(charged_bytes_, 0); }
 
   // Processor, also while a handler has the request: the other end of Request::WatchPeer.
-  void OnPeerFinished();
+  void OnPeerFinished() { EndWatch(); }
+  void OnHoldsUpNext() { MarkForYield(kHoldsUpNext); }
   // Processor: whether the handler has called WatchPeer. May be stale.
   bool waits_long() const {
     return peer_state_.load(std::memory_order_relaxed) == PeerState::kWatched;

@@ -127,7 +127,10 @@ void FetchOperation::Start() {
   if (!needs_read_ && (MustAnswer() || max_wait_ms_ <= 0 || !can_get_records || !TryWait()))
     return Answer();
   // A fetch that wants more than the next batch may be checked thousands of times.
-  if (is_content_with_one_batch()) CheckInline(context_.inline_lane());
+  if (is_content_with_one_batch()) {
+    CheckInline(context_.inline_lane());
+    context_.request()->YieldToNextRequest();
+  }
   // A client that has closed would keep its connection until max_wait_ms.
   context_.request()->WatchPeer(RefPtr<RefCounted>(this), [](RefCounted& self) {
     static_cast<FetchOperation&>(self).RequestComplete();

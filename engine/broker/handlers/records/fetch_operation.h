@@ -1,6 +1,6 @@
 // One Fetch request. The operation reads at once, and answers if it has enough bytes or an urgent
 // error. Otherwise it waits in purgatory until the partitions together hold min_bytes or
-// max_wait_ms have passed, and reads again.
+// max_wait_ms have passed, and reads again. The connection's next request may end the wait too.
 //
 // Consumers see whole batches below the high watermark only, and readers of committed records only
 // those below the last stable offset. Followers read to the log end, ahead of the leader's own

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "engine/broker/fetch_sessions/fetch_session.h"
 #include "engine/broker/handlers/records/fetch_operation.h"
@@ -16,27 +17,47 @@ namespace {
 constexpr size_t kMaxFetchFrameBytes = size_t{8} << 10;
 constexpr int16_t kFirstVersionWithSessions = 7;
 
+struct FetchStart {
+  int32_t min_bytes = 0;
+  int32_t session_id = kNoFetchSession;
+  int32_t session_epoch = kNoSessionEpoch;
+};
+
+std::optional<FetchStart> ReadFetchStart(absl::string_view frame) {
+  wire::Reader reader(frame);
+  proto::RequestHeader header;
+  if (!proto::DecodeRequestHeader(reader, header)) return std::nullopt;
+  const int16_t version = header.request_api_version;
+  if (version < FetchOperation::kFirstVersionWithReplicaState) reader.ReadInt32();  // replica_id
+  reader.ReadInt32();                                                               // max_wait_ms
+  FetchStart start = {.min_bytes = reader.ReadInt32()};
+  if (version >= kFirstVersionWithSessions) {
+    reader.ReadInt32();  // max_bytes
+    reader.ReadInt8();   // isolation_level
+    start.session_id = reader.ReadInt32();
+    start.session_epoch = reader.ReadInt32();
+  }
+  return reader.ok() ? std::optional(start) : std::nullopt;
+}
+
 }  // namespace
 
 bool IsTailFetch(absl::string_view frame, const Session& connection) {
   if (!connection.marks.Has(SessionMarks::kExpectsBriefRequest)) return false;
   if (frame.size() > kMaxFetchFrameBytes) return false;
-  wire::Reader reader(frame);
-  proto::RequestHeader header;
-  if (!proto::DecodeRequestHeader(reader, header)) return false;
-  const int16_t version = header.request_api_version;
-  if (version < FetchOperation::kFirstVersionWithReplicaState) reader.ReadInt32();  // replica_id
-  reader.ReadInt32();                                                               // max_wait_ms
-  if (const int32_t min_bytes = reader.ReadInt32(); min_bytes > 1) return false;
-  if (version < kFirstVersionWithSessions) return true;
-  reader.ReadInt32();  // max_bytes
-  reader.ReadInt8();   // isolation_level
-  const int32_t session_id = reader.ReadInt32();
-  const int32_t session_epoch = reader.ReadInt32();
-  if (!reader.ok()) return false;
-  if (session_id == kNoFetchSession && session_epoch == kNoSessionEpoch) return true;
+  const std::optional<FetchStart> start = ReadFetchStart(frame);
+  if (!start.has_value() || start->min_bytes > 1) return false;
+  if (start->session_id == kNoFetchSession && start->session_epoch == kNoSessionEpoch) return true;
   // Opening or closing a session may free a session's many partitions.
-  return session_epoch > 0;
+  return start->session_epoch > 0;
+}
+
+bool EndsWaitOfFetch(absl::string_view frame_start) {
+  wire::Reader reader(frame_start);
+  if (reader.ReadInt16() != static_cast<int16_t>(ApiKey::kFetch)) return reader.ok();
+  const std::optional<FetchStart> start = ReadFetchStart(frame_start);
+  return start.has_value() && start->session_id != kNoFetchSession &&
+         start->session_epoch == kNoSessionEpoch;
 }
 
 }  // namespace gyre

@@ -1,7 +1,4 @@
-// Chooses the Fetch requests that a processor starts in its own turn. A consumer at the end of its
-// partitions usually has to wait, so a handler would only put the request into the purgatory.
-//
-// Every other Fetch may read a disk, and must take its turn in the fetch lane.
+// A processor's decisions about fetches, from the first bytes of a frame.
 #ifndef GYRE_ENGINE_BROKER_HANDLERS_RECORDS_INLINE_FETCHES_H_
 #define GYRE_ENGINE_BROKER_HANDLERS_RECORDS_INLINE_FETCHES_H_
 
@@ -10,9 +7,14 @@
 
 namespace gyre {
 
+// Whether the processor starts the Fetch. A consumer at the end of its partitions usually has to
+// wait, so a handler would only put the request into the purgatory. Any other may read a disk.
 // True for a small Fetch that wants any byte at all, if the connection's last Fetch reached the end
 // of each partition, unless this one opens or closes a fetch session.
 bool IsTailFetch(absl::string_view frame, const Session& connection);
+
+// Whether the request, of any API, ends the wait of a Fetch before it (decision 0089).
+bool EndsWaitOfFetch(absl::string_view frame_start);
 
 }  // namespace gyre
 
