@@ -298,7 +298,7 @@ def much_sent_behind_a_request(server):
     with connect(server) as connection:
         connection.create_topic(topic)
         part = wire.int32(0) + wire.int64(0) + wire.int32(1 << 20)
-        connection.send(wire.FETCH, 4, wire.int32(-1) + wire.int32(60_000) + wire.int32(1) + wire.int32(1 << 20) +
+        connection.send(wire.FETCH, 4, wire.int32(-1) + wire.int32(60_000) + wire.int32(2) + wire.int32(1 << 20) +
                         wire.int8(0) + wire.array([wire.string(topic) + wire.array([part])]))
         request = connection.header(wire.API_VERSIONS, 0)
         connection.socket.setblocking(False)

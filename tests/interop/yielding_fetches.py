@@ -34,6 +34,15 @@ def record_bytes(answer):
                for topic in calls.succeeded(answer)["responses"] for each in topic["partitions"])
 
 
+def is_pair_answered(client, seconds):
+    client.send_raw(client.frame("Fetch", 12, **ENDLESS) + client.frame("ApiVersions", 0))
+    if not select.select([client.socket], [], [], seconds)[0]:
+        return False
+    check_equal([client.receive()[0] for _ in range(2)], [client.correlation_id - 1, client.correlation_id],
+                "the order of the answers")
+    return True
+
+
 def a_request_ends_the_wait_of_the_fetch_before_it(binary, scratch):
     for dispatch in "inline", "pool":
         with empty_topic(binary, scratch, "--dispatch=" + dispatch) as (server, client):
@@ -41,10 +50,14 @@ def a_request_ends_the_wait_of_the_fetch_before_it(binary, scratch):
                 fetched, versions = begin_to_wait(server, client), client.begin("ApiVersions", 0)
                 check_equal(record_bytes(fetched()), 0, "the early answer")
                 calls.succeeded(versions())
-            for _ in range(100):  # The next request races with the start of the wait.
-                client.send_raw(client.frame("Fetch", 12, **ENDLESS) + client.frame("ApiVersions", 0))
-                check_equal([client.receive()[0] for _ in range(2)],
-                            [client.correlation_id - 1, client.correlation_id], "the order of the answers")
+            for _ in range(10):  # The next request races with the start of the wait.
+                check(is_pair_answered(client, seconds=30), "the fetch keeps waiting")
+
+
+def a_client_that_never_pauses_ends_no_more_waits(binary, scratch):
+    """aiokafka asks for metadata behind each fetch while a partition has no leader."""
+    with empty_topic(binary, scratch) as (_, client):
+        check(not all(is_pair_answered(client, seconds=1) for _ in range(500)), "every wait was ended")
 
 
 def the_close_of_a_session_ends_the_wait_of_its_fetch(binary, scratch):
@@ -65,8 +78,9 @@ def check_keeps_waiting(server, client, next_frame, **changes):
 
 
 def a_second_fetch_ends_no_wait(binary, scratch):
-    with empty_topic(binary, scratch) as (server, client):
-        check_keeps_waiting(server, client, client.frame("Fetch", 12, **ENDLESS))
+    for session in {}, dict(session_id=7, session_epoch=2):
+        with empty_topic(binary, scratch) as (server, client):
+            check_keeps_waiting(server, client, client.frame("Fetch", 12, **ENDLESS | session))
 
 
 def a_fetch_for_more_than_a_byte_keeps_waiting(binary, scratch):
@@ -81,4 +95,4 @@ def a_fetch_keeps_waiting_under_a_limit_of_one_request(binary, scratch):
 
 ALL = [a_request_ends_the_wait_of_the_fetch_before_it, the_close_of_a_session_ends_the_wait_of_its_fetch,
        a_second_fetch_ends_no_wait, a_fetch_for_more_than_a_byte_keeps_waiting,
-       a_fetch_keeps_waiting_under_a_limit_of_one_request]
+       a_fetch_keeps_waiting_under_a_limit_of_one_request, a_client_that_never_pauses_ends_no_more_waits]

@@ -309,6 +309,7 @@ gyre_cc_library(
         "//engine/network:frame_parse",
         "//engine/network:network_metrics",
         "//engine/network:server_options",
+        "//engine/network/connection:connection_quotas",
         "//engine/network/connection:connection_table",
         "//engine/network/connection:network_receive",
         "//engine/network/request",

@@ -20,6 +20,8 @@ constexpr int64_t kSeparateAnswerBytes = SendBuffer::kRunBytes / 16;
 constexpr int64_t kEndsRun = SendBuffer::kRunBytes;
 // A handler that answers later makes the peeking useless, so the waste must be small.
 constexpr uint32_t kMaxPeekedRunRequests = 16;
+// Some clients retry without a pause, and rely on the wait in front of the retry.
+constexpr RateLimit kEndedWaitLimit = {.per_second = 10, .burst_ns = 2'000'000'000};
 
 }  // namespace
 
@@ -202,9 +204,14 @@ void Dispatcher::DropNextRequest(ConnectionSlot& slot) {
 
 void Dispatcher::MaybeEndWait(ConnectionSlot& slot) {
   ConnectionRequest* const request = slot.output.oldest_unanswered();
-  if (limits_.max_in_flight == 1 || request == nullptr || !request->alone) return;
+  if (request == nullptr || !request->alone || request->holds_up_next()) return;
+  if (limits_.max_in_flight == 1) return;  // The bytes may be the request's own, if it was peeked.
   const Buffer* const next = slot.receive.PeekFront();
-  if (next != nullptr && handler_.EndsEarlierWait(next->view())) request->OnHoldsUpNext();
+  if (next == nullptr || !handler_.EndsEarlierWait(next->view())) return;
+  CreationRate& rate = ended_waits_[(slot.index * 31 + slot.generation) % ended_waits_.size()];
+  if (rate.Available(kEndedWaitLimit, turn_.now_ns) == 0) return;
+  rate.Record(kEndedWaitLimit, turn_.now_ns);
+  request->OnHoldsUpNext();
 }
 
 void Dispatcher::Discard(ConnectionRequest* request) {

@@ -10,10 +10,12 @@
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_DISPATCHER_H_
 #define GYRE_ENGINE_NETWORK_PROCESSOR_DISPATCHER_H_
 
+#include <array>
 #include <cstdint>
 
 #include "engine/base/intrusive_list.h"
 #include "engine/network/connection/connection_table.h"
+#include "engine/network/connection/creation_rate.h"
 #include "engine/network/connection/network_receive.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/network_threads.h"
@@ -130,6 +132,8 @@ class Dispatcher {
   IntrusiveList<ConnectionSlot, YieldTag> yielded_;
   int64_t inline_request_ns_ = 0;  // a moving average
   bool draining_ = false;
+  // Connections share these by a hash, because a slot has no room for one.
+  std::array<CreationRate, 256> ended_waits_;
 };
 
 }  // namespace gyre

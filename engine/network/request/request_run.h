@@ -171,6 +171,9 @@ class ConnectionRequest final : public Request {
   // Processor, also while a handler has the request: the other end of Request::WatchPeer.
   void OnPeerFinished() { EndWatch(); }
   void OnHoldsUpNext() { MarkForYield(kHoldsUpNext); }
+  bool holds_up_next() const {
+    return (yield_marks_.load(std::memory_order_relaxed) & kHoldsUpNext) != 0;
+  }
   // Processor: whether the handler has called WatchPeer. May be stale.
   bool waits_long() const {
     return peer_state_.load(std::memory_order_relaxed) == PeerState::kWatched;
