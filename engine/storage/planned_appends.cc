@@ -10,7 +10,7 @@ namespace gyre {
 namespace {
 
 // More threads would share more commits of the file system, but each roll holds descriptors.
-constexpr int kRollThreadCount = 16;
+constexpr int kRollsPerRecoveryThread = 2;
 
 void PreloadIdleLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms) {
   std::vector<PartitionLog*> idle;
@@ -20,23 +20,24 @@ void PreloadIdleLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms) {
   PreloadAppends(idle);
 }
 
-void RollDueLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms) {
+void RollDueLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms, int thread_count) {
   std::vector<PlannedAppend> due;
   for (const PlannedAppend& append : appends) {
     if (append.log->ExpectsRollFor(append.records, now_ms)) due.push_back(append);
   }
   if (due.size() < 2) return;
-  ParallelFor(due.size(), kRollThreadCount,
+  ParallelFor(due.size(), thread_count,
               [&](size_t i) { due[i].log->MaybeRollAheadOf(due[i].records, now_ms); });
 }
 
 }  // namespace
 
-void PrepareLogsFor(absl::Span<const PlannedAppend> appends, int64_t now_ms) {
+void PrepareLogsFor(absl::Span<const PlannedAppend> appends, int64_t now_ms,
+                    int recovery_thread_count) {
   if (appends.size() < 2) return;
   // The preload comes first, because it reads the timestamps that tell the segments' ages.
   PreloadIdleLogs(appends, now_ms);
-  RollDueLogs(appends, now_ms);
+  RollDueLogs(appends, now_ms, recovery_thread_count * kRollsPerRecoveryThread);
 }
 
 }  // namespace gyre

@@ -7,7 +7,6 @@
 
 #include <cstdint>
 
-#include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "engine/storage/log/partition_log.h"
 
@@ -15,11 +14,12 @@ namespace gyre {
 
 struct PlannedAppend {
   PartitionLog* log = nullptr;
-  absl::string_view records;  // not validated yet
+  ComingRecords records;
 };
 
 // An append repeats a step that has failed, and reports the failure. `now_ms` is wall time.
-void PrepareLogsFor(absl::Span<const PlannedAppend> appends, int64_t now_ms);
+void PrepareLogsFor(absl::Span<const PlannedAppend> appends, int64_t now_ms,
+                    int recovery_thread_count);
 
 }  // namespace gyre
 

@@ -128,7 +128,8 @@ std::vector<Setting> ThreadFlags() {
           .Live()
           .Text("The most Produce and OffsetCommit requests of one connection that are in flight "
                 "at once. The requests start in order and are answered in order. Other requests "
-                "run one at a time, as all requests do in Kafka."),
+                "run one at a time, as all requests do in Kafka. With 1, no request ends the wait "
+                "of a Fetch before it."),
       LongSetting("max_in_flight_bytes_per_connection",
                   connection.max_in_flight_bytes_per_connection)
           .AtLeast(1)

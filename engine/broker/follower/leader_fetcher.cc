@@ -305,10 +305,11 @@ void LeaderFetcher::PrepareLogs(const proto::FetchResponse& response) {
       if (answer.records.bytes().empty()) continue;
       const Followed* const followed = FindFetching({topic.topic_id, answer.partition_index});
       if (followed == nullptr) continue;
-      appends.push_back({&followed->replica.log(), answer.records.bytes()});
+      appends.push_back(
+          {&followed->replica.log(), {.bytes = answer.records.bytes(), .are_replicated = true}});
     }
   }
-  PrepareLogsFor(appends, context_.clock.WallTimeMs());
+  PrepareLogsFor(appends, context_.clock.WallTimeMs(), context_.log_thread_count);
 }
 
 bool LeaderFetcher::TakePartitions(const proto::FetchResponse& response, int64_t now_ms) {

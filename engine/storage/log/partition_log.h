@@ -166,11 +166,11 @@ class PartitionLog : public Flushable,
   const AppendAges& ages() const { return ages_; }
   // Makes the reads that the next append would make, unless a writer is at work. May block.
   void PreloadTail() ABSL_LOCKS_EXCLUDED(write_mutex_);
-  // Whether an append of `records`, which may be any bytes, would roll. False while a writer is at
-  // work. May block.
-  bool ExpectsRollFor(absl::string_view records, int64_t now_ms) ABSL_LOCKS_EXCLUDED(write_mutex_);
+  // Whether an append of `records` would roll. False while a writer is at work. May block.
+  bool ExpectsRollFor(const ComingRecords& records, int64_t now_ms)
+      ABSL_LOCKS_EXCLUDED(write_mutex_);
   // Makes that roll, if it is still due and the disk has room.
-  void MaybeRollAheadOf(absl::string_view records, int64_t now_ms)
+  void MaybeRollAheadOf(const ComingRecords& records, int64_t now_ms)
       ABSL_LOCKS_EXCLUDED(write_mutex_);
 
   // The batches from the one that holds `offset` on: at most `max_bytes` (one
@@ -473,7 +473,7 @@ class PartitionLog : public Flushable,
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   SegmentFill FillOf(LogSegment& segment, const LogConfig& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  bool IsRollDueFor(absl::string_view records, int64_t now_ms)
+  bool IsRollDueFor(const ComingRecords& records, int64_t now_ms)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Begins the slow steps of a roll when the active segment, of `size_bytes`, is nearly full.
   void MaybePrepareRoll(int64_t size_bytes, const LogConfig& config)

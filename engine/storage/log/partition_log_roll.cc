@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "engine/base/limited_log.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/log/roll_rule.h"
@@ -37,25 +38,35 @@ void PartitionLog::MaybePrepareRoll(int64_t size_bytes, const LogConfig& config)
   roll_sync_offset_ = log_end_offset();
 }
 
-bool PartitionLog::IsRollDueFor(absl::string_view records, int64_t now_ms) {
-  if (!CheckCleanable().ok()) return false;
+bool PartitionLog::IsRollDueFor(const ComingRecords& records, int64_t now_ms) {
+  if (!CheckChangeable().ok()) return false;
   const LogConfig config = this->config();
-  return IsRollDue(config, FillOf(*segments_.Active(), config),
-                   EstimateNextBatch(config, records, now_ms));
+  const SegmentFill fill = FillOf(*segments_.Active(), config);
+  return (unfinished_roll_ >= 0 && fill.size_bytes > 0) ||
+         IsRollDue(config, fill, EstimateNextBatch(config, records, now_ms));
 }
 
-bool PartitionLog::ExpectsRollFor(absl::string_view records, int64_t now_ms) {
+bool PartitionLog::ExpectsRollFor(const ComingRecords& records, int64_t now_ms) {
   if (!write_mutex_.TryLock()) return false;
   const bool is_due = IsRollDueFor(records, now_ms);
   write_mutex_.Unlock();
   return is_due;
 }
 
-void PartitionLog::MaybeRollAheadOf(absl::string_view records, int64_t now_ms) {
-  MutexLock lock(write_mutex_);
-  // Many rolls take room together, before any of their appends asks the reserve.
-  if (!IsRollDueFor(records, now_ms) || (reserve() != nullptr && !reserve()->Check().ok())) return;
-  Roll(log_end_offset()).IgnoreError();
+void PartitionLog::MaybeRollAheadOf(const ComingRecords& records, int64_t now_ms) {
+  int64_t sync_offset = 0;
+  {
+    MutexLock lock(write_mutex_);
+    // Many rolls take room together, before any of their appends asks the reserve.
+    if (!IsRollDueFor(records, now_ms) || (reserve() != nullptr && !reserve()->Check().ok()))
+      return;
+    if (const absl::Status rolled = Roll(log_end_offset()); !rolled.ok()) {
+      GYRE_LOG_EVERY(WARNING, 10) << topic_partition_.ToString() << ": " << rolled
+                                  << "; the next append repeats the roll";
+    }
+    sync_offset = std::exchange(roll_sync_offset_, 0);
+  }
+  if (sync_offset > 0) flusher_->RequestFlush(*this, sync_offset);
 }
 
 absl::Status PartitionLog::RollFor(const AppendRequest& request, int64_t end_offset) {

@@ -44,12 +44,13 @@ bool IsTooOld(const LogConfig& config, int64_t age_ms, uint64_t jitter_seed) {
 
 }  // namespace
 
-NextBatch EstimateNextBatch(const LogConfig& config, absl::string_view records, int64_t now_ms) {
+NextBatch EstimateNextBatch(const LogConfig& config, const ComingRecords& records, int64_t now_ms) {
   NextBatch batch = {.received_at_ms = now_ms};
-  for (BatchWalker walker(records); walker.Next();) {
+  for (BatchWalker walker(records.bytes); walker.Next();) {
     batch.size_bytes += std::ssize(walker.bytes());
     batch.max_timestamp = std::max(batch.max_timestamp, walker.header().max_timestamp());
   }
+  if (records.are_replicated) return batch;
   batch.max_timestamp = std::min(batch.max_timestamp, now_ms);
   if (batch.size_bytes > config.max_message_bytes || batch.size_bytes > config.segment_bytes ||
       config.compression.codec.has_value()) {

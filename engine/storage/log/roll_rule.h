@@ -19,8 +19,14 @@ struct NextBatch {
   int64_t received_at_ms = 0;
 };
 
-// Errs on the side of no roll, because the log may still refuse or rewrite the `records`.
-NextBatch EstimateNextBatch(const LogConfig& config, absl::string_view records, int64_t now_ms);
+// Bytes that are about to be appended, and are not validated yet.
+struct ComingRecords {
+  absl::string_view bytes;
+  bool are_replicated = false;
+};
+
+// Errs on the side of no roll, because the log may still refuse or rewrite a client's records.
+NextBatch EstimateNextBatch(const LogConfig& config, const ComingRecords& records, int64_t now_ms);
 
 // The active segment, with the batches that are about to be written to it.
 struct SegmentFill {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/controller/internal_topics.h"
@@ -68,14 +69,15 @@ void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode r
 }
 
 void ProduceOperation::PrepareLogs() const {
-  std::vector<PlannedAppend> appends;
+  absl::InlinedVector<PlannedAppend, kMaxSmallPartitionCount> appends;
   for (const TopicState& topic : topics_) {
     for (const PartitionState& state : topic.partitions) {
       if (state.error != ErrorCode::kNone) continue;
-      appends.push_back({&state.partition->log(), state.append.records});
+      appends.push_back({&state.partition->log(), {.bytes = state.append.records}});
     }
   }
-  PrepareLogsFor(appends, services_.replicas.logs().clock().WallTimeMs());
+  const LogManager& logs = services_.replicas.logs();
+  PrepareLogsFor(appends, logs.clock().WallTimeMs(), logs.thread_count());
 }
 
 void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,

@@ -37,6 +37,37 @@ TEST(RollingTest, RecordTimeCountsFromTheFirstBatchAlsoAfterARestart) {
   EXPECT_EQ(SegmentsAfter(f, kPast + 2002), 3);
 }
 
+TEST(RollingTest, ARollAheadWithoutAnAppendSyncsTheFinishedSegmentAndOutlastsARestart) {
+  WriteFixture f({.segment_ms = 1000}, kSmallWrites, FlushMode::kNone);
+  EXPECT_EQ(SegmentsAfter(f, kPast), 1);
+  const std::string late = MakeBatch("r", 1, 20, kPast + 1001);
+  for (int i = 0; i < 2; ++i) f.log->MaybeRollAheadOf({.bytes = late}, kTestNow);
+  EXPECT_EQ(f.log->segment_count(), 2);
+  f.file_io.RunAll();
+  EXPECT_EQ(f.log->synced_offset(), 1);
+  f.Open(/*clean=*/false);
+  EXPECT_EQ(f.Add(late), 1);
+  EXPECT_EQ(f.log->segment_count(), 2);
+}
+
+TEST(RollingTest, OnlyALeadersBytesAnnounceARollWhateverTheirSize) {
+  WriteFixture f({.segment_bytes = 1000});
+  f.AddRecord(10);
+  const std::string large = MakeBatch("r", 1, 2000);
+  EXPECT_FALSE(f.log->ExpectsRollFor({.bytes = large}, kTestNow));
+  EXPECT_TRUE(f.log->ExpectsRollFor({.bytes = large, .are_replicated = true}, kTestNow));
+}
+
+TEST(RollingTest, ASegmentThatWasCutInPlaceIsRolledAhead) {
+  WriteFixture f;
+  for (int i = 0; i < 3; ++i) f.AddRecord(600'000);
+  ASSERT_TRUE(f.log->TruncateTo(2).ok());
+  f.log->MaybeRollAheadOf({.bytes = MakeBatch("r")}, kTestNow);
+  EXPECT_EQ(f.log->segment_count(), 2);
+  EXPECT_EQ(f.AddRecord(10), 2);
+  EXPECT_EQ(f.log->segment_count(), 2);
+}
+
 TEST(RollingTest, ASegmentWithoutTimestampsAgesByTheClock) {
   WriteFixture f({.segment_ms = 1000});
   for (const int expected : {1, 1, 1, 2, 2, 2, 3}) {
