@@ -6,7 +6,6 @@ import kafka_wire as wire
 from calls import wait_until
 from cluster.formatting import format_directory
 from cluster.leading import NEVER_LAGS
-from cluster.nodes import without_padding
 from cluster.scripted_controller import ScriptedController
 from full_disks import SMALL_BATCH, SmallVolume
 from harness import check, check_equal
@@ -42,8 +41,7 @@ def follow_on_the_full_volume(volume, cluster, fill, metric):
         cluster.await_isr("orders", {1, 2}, partition)
     calls.produce_to_all(cluster[2], "orders", PARTITIONS, SMALL_BATCH)
     for partition in range(PARTITIONS):
-        segments = sorted(volume.outside(f"data/orders-{partition}").glob("*.log"))
-        check_equal(b"".join(without_padding(each.read_bytes()) for each in segments),
+        check_equal(cluster[1].stored_bytes("orders", partition, [volume.outside("data")]),
                     cluster[2].stored_bytes("orders", partition), f"the follower's batches in partition {partition}")
 
 

@@ -189,7 +189,8 @@ class Broker(Node):
         check(values, f"{self} has no metric {name}")
         return sum(map(float, values))
 
-    def stored_bytes(self, topic, partition=0):
+    def stored_bytes(self, topic, partition=0, directories=None):
         """The replica's segments, joined. Replicas may roll their segments at different offsets."""
-        paths = [path for each in self.directories() for path in Path(each, f"{topic}-{partition}").glob("*.log")]
+        paths = [path for each in directories or self.directories()
+                 for path in Path(each, f"{topic}-{partition}").glob("*.log")]
         return b"".join(without_padding(path.read_bytes()) for path in sorted(paths, key=lambda path: path.name))
