@@ -1,5 +1,6 @@
 #include "engine/storage/planned_appends.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <vector>
 
@@ -11,6 +12,7 @@ namespace {
 
 // More threads would share more commits of the file system, but each roll holds descriptors.
 constexpr int kRollsPerRecoveryThread = 2;
+constexpr int kMaxRollThreadCount = 16;
 
 void PreloadIdleLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms) {
   std::vector<PartitionLog*> idle;
@@ -37,7 +39,8 @@ void PrepareLogsFor(absl::Span<const PlannedAppend> appends, int64_t now_ms,
   if (appends.size() < 2) return;
   // The preload comes first, because it reads the timestamps that tell the segments' ages.
   PreloadIdleLogs(appends, now_ms);
-  RollDueLogs(appends, now_ms, recovery_thread_count * kRollsPerRecoveryThread);
+  RollDueLogs(appends, now_ms,
+              std::min(recovery_thread_count * kRollsPerRecoveryThread, kMaxRollThreadCount));
 }
 
 }  // namespace gyre

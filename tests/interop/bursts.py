@@ -1,8 +1,6 @@
 """A burst of small appends, with which many partitions need the disk at once."""
 from pathlib import Path
 
-import calls
-import kafka_wire as wire
 from full_disks import SmallVolume
 from harness import check, check_equal
 from held_calls import watching

@@ -51,13 +51,17 @@ def a_request_ends_the_wait_of_the_fetch_before_it(binary, scratch):
                 check_equal(record_bytes(fetched()), 0, "the early answer")
                 calls.succeeded(versions())
             for _ in range(10):  # The next request races with the start of the wait.
-                check(is_pair_answered(client, seconds=30), "the fetch keeps waiting")
+                with Client(server.port) as racer:
+                    check(all(is_pair_answered(racer, seconds=30) for _ in range(5)), "a fetch keeps waiting")
 
 
 def a_client_that_never_pauses_ends_no_more_waits(binary, scratch):
     """aiokafka asks for metadata behind each fetch while a partition has no leader."""
     with empty_topic(binary, scratch) as (_, client):
         check(not all(is_pair_answered(client, seconds=1) for _ in range(500)), "every wait was ended")
+        waiting_id = client.correlation_id - 1
+        client.begin("ApiVersions", 0)
+        check_equal(client.receive()[0], waiting_id, "the first answer after a pause")
 
 
 def the_close_of_a_session_ends_the_wait_of_its_fetch(binary, scratch):

@@ -40,7 +40,7 @@ std::vector<Setting> StorageFlags() {
           .Between(1, 256)
           .Text("The threads of each data directory that open, recover, create and close logs, "
                 "and that serve a DeleteRecords. A fetcher changes up to this many logs at once. A "
-                "request rolls twice as many logs at once."),
+                "request rolls twice as many logs at once, but at most 16."),
       StringSetting("log_flush", "group")
           .OneOf({"group", "interval", "none"})
           .Text("With group, acks=all is answered after a disk write that many appends share, and "

@@ -57,7 +57,7 @@ class RequestHandler {
   // Whether a request that runs alone, and has called Request::YieldToNextRequest, should end its
   // wait for these bytes. They begin with the next request's framing, are unchecked, and may end
   // anywhere. On the processor, maybe repeatedly, and only where several may be in flight.
-  // A connection ends 20 waits in a row, and then ten a second.
+  // Of a connection's true results, 20 in a row take effect, and then ten a second.
   virtual bool EndsEarlierWait(absl::string_view next_bytes) const { return false; }
 };
 

@@ -42,6 +42,7 @@ bool PartitionLog::IsRollDueFor(const ComingRecords& records, int64_t now_ms) {
   if (!CheckChangeable().ok()) return false;
   const LogConfig config = this->config();
   const SegmentFill fill = FillOf(*segments_.Active(), config);
+  // An empty segment would get a successor with the same base offset.
   return (unfinished_roll_ >= 0 && fill.size_bytes > 0) ||
          IsRollDue(config, fill, EstimateNextBatch(config, records, now_ms));
 }

@@ -192,6 +192,16 @@ def new_replicas_begin_at_the_leaders_start_several_at_once(site):
         check_equal(set(starts), {f"orders {partition} 1" for partition in range(count)}, "the log starts")
 
 
+def return_with_overlapping_calls(cluster, held, partitions):
+    """Starts the follower, broker 1, and lets it catch up."""
+    held.hold("fetcher")
+    held.spawn(cluster[1].launch)
+    held.release_until_overlap()
+    held.release()
+    for partition in range(partitions):
+        cluster.await_equal_replicas("orders", partition)
+
+
 def follower_reads_the_uncached_ends_of_several_logs_at_once(site):
     count, batch = 40, wire.batch([(None, b"value")])
     with cluster_with_held_calls(site, 1, "pread64") as (controller, cluster, reads):
@@ -201,12 +211,7 @@ def follower_reads_the_uncached_ends_of_several_logs_at_once(site):
         cluster[1].stop()
         calls.produce_to_all(cluster[2], "orders", count, batch, acks=1)
         evict_topic(cluster[1].directory, "orders")
-        reads.hold("fetcher")
-        reads.spawn(cluster[1].launch)
-        reads.release_until_overlap()
-        reads.release()
-        for partition in range(count):
-            cluster.await_equal_replicas("orders", partition)
+        return_with_overlapping_calls(cluster, reads, count)
 
 
 def follower_rolls_several_logs_at_once(site):
@@ -217,12 +222,7 @@ def follower_rolls_several_logs_at_once(site):
         calls.produce_to_all(cluster[2], "orders", count, rolls.batch(size=10, days_ago=8))
         cluster[1].stop()
         calls.produce_to_all(cluster[2], "orders", count, rolls.batch(size=10), acks=1)
-        syncs.hold("fetcher")
-        syncs.spawn(cluster[1].launch)
-        syncs.release_until_overlap()
-        syncs.release()
-        for partition in range(count):
-            cluster.await_equal_replicas("orders", partition)
+        return_with_overlapping_calls(cluster, syncs, count)
         check_equal(len(list(Path(cluster[1].directory).glob("orders-*/*.log"))), 2 * count, "the segments")
 
 

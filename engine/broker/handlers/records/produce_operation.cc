@@ -69,7 +69,7 @@ void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode r
 }
 
 void ProduceOperation::PrepareLogs() const {
-  absl::InlinedVector<PlannedAppend, kMaxSmallPartitionCount> appends;
+  absl::InlinedVector<PlannedAppend, 32> appends;
   for (const TopicState& topic : topics_) {
     for (const PartitionState& state : topic.partitions) {
       if (state.error != ErrorCode::kNone) continue;

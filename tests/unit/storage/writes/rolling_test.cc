@@ -62,6 +62,7 @@ TEST(RollingTest, ASegmentThatWasCutInPlaceIsRolledAhead) {
   WriteFixture f;
   for (int i = 0; i < 3; ++i) f.AddRecord(600'000);
   ASSERT_TRUE(f.log->TruncateTo(2).ok());
+  ASSERT_EQ(f.log->segment_count(), 1);
   f.log->MaybeRollAheadOf({.bytes = MakeBatch("r")}, kTestNow);
   EXPECT_EQ(f.log->segment_count(), 2);
   EXPECT_EQ(f.AddRecord(10), 2);
