@@ -7,6 +7,7 @@
 
 #include <cstdint>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"
 #include "engine/storage/log/partition_log.h"
 
@@ -16,6 +17,7 @@ struct PlannedAppend {
   PartitionLog* log = nullptr;
   ComingRecords records;
 };
+using PlannedAppends = absl::InlinedVector<PlannedAppend, 32>;
 
 // An append repeats a step that has failed, and reports the failure. `now_ms` is wall time.
 void PrepareLogsFor(absl::Span<const PlannedAppend> appends, int64_t now_ms,

@@ -299,7 +299,7 @@ LeaderFetcher::Followed* LeaderFetcher::FindFetching(const FollowedKey& key) {
 }
 
 void LeaderFetcher::PrepareLogs(const proto::FetchResponse& response) {
-  std::vector<PlannedAppend> appends;
+  PlannedAppends appends;
   for (const proto::FetchResponse::Topic& topic : response.responses) {
     for (const proto::FetchResponse::Partition& answer : topic.partitions) {
       if (answer.records.bytes().empty()) continue;

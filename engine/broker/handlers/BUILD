@@ -26,6 +26,7 @@ gyre_cc_library(
         "//engine/broker/quotas:quota_ticket",
         "//engine/broker/share/leader:share_leader",
         "//engine/concurrent:blocking",
+        "//engine/network:server_options",
         "//engine/network/request:request_handler",
         "//engine/record:codec_memory",
         "//tools/third_party:absl",

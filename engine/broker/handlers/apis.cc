@@ -18,6 +18,7 @@
 #include "engine/broker/quotas/quota_ticket.h"
 #include "engine/broker/share/leader/share_leader.h"
 #include "engine/concurrent/blocking.h"
+#include "engine/network/server_options.h"
 #include "engine/record/codec_memory.h"
 
 namespace gyre {
@@ -162,7 +163,7 @@ void ApiRequestHandler::OnTaggedConnectionClosed(uint32_t close_tag) {
 }
 
 bool ApiRequestHandler::EndsEarlierWait(absl::string_view next_bytes) const {
-  return next_bytes.size() > sizeof(int32_t) && EndsWaitOfFetch(next_bytes.substr(sizeof(int32_t)));
+  return std::ssize(next_bytes) > kLengthBytes && EndsWaitOfFetch(next_bytes.substr(kLengthBytes));
 }
 
 void ApiRequestHandler::Start(RequestPtr request) {

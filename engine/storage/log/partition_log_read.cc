@@ -307,7 +307,6 @@ TimestampResult PartitionLog::OffsetForTimestamp(int64_t timestamp,
 
 TimestampResult PartitionLog::OffsetOfMaxTimestamp(int64_t upper_bound_offset) const {
   const int64_t log_start = log_start_offset();
-  std::vector<LogSegmentRef> left = Segments();
   const int64_t largest_written = max_timestamp();
   if (largest_written < 0) return {};
   // That timestamp's record is usually neither removed nor beyond the bound.
@@ -315,7 +314,7 @@ TimestampResult PartitionLog::OffsetOfMaxTimestamp(int64_t upper_bound_offset) c
   if (found.offset >= 0) return found;
   int64_t largest = kNoTimestamp;
   // The newest segment comes first, because its timestamps usually rule out all other segments.
-  for (; !left.empty(); left.pop_back()) {
+  for (std::vector<LogSegmentRef> left = Segments(); !left.empty(); left.pop_back()) {
     if (left.back()->extent().max_timestamp <= largest) continue;
     const absl::StatusOr<int64_t> timestamp =
         MaxTimestampInSegment(*left.back(), log_start, upper_bound_offset);

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "absl/container/inlined_vector.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/controller/internal_topics.h"
@@ -69,7 +68,7 @@ void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode r
 }
 
 void ProduceOperation::PrepareLogs() const {
-  absl::InlinedVector<PlannedAppend, 32> appends;
+  PlannedAppends appends;
   for (const TopicState& topic : topics_) {
     for (const PartitionState& state : topic.partitions) {
       if (state.error != ErrorCode::kNone) continue;
