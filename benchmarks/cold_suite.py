@@ -11,6 +11,7 @@ from everyday_suite import serving_cpu_seconds
 from figures import Figure, Result, add_rows, size
 from harness import Suite
 from java_clients import java_clients
+from share_suite import has_share_groups, start_group
 
 # The modules above have put tests/interop on the path.
 import calls
@@ -24,7 +25,7 @@ CPU = Figure("server CPU ms", lambda result: result["server_cpu_us"] / 1000)
 
 
 def cold_partitions(suite: Suite) -> None:
-    """How long do a consumer, a search by time and a produce take over 1,000 partitions that are not cached?"""
+    """How long do consumers, a search by time and a produce take over 1,000 partitions that are not cached?"""
     clients, partitions, groups = java_clients(suite), size(suite, 20, 1000, 1000), itertools.count()
     topics: dict[int, str] = {}  # by port
     appended_at: dict[int, float] = {}
@@ -34,10 +35,18 @@ def cold_partitions(suite: Suite) -> None:
             calls.produce_to_all(client, topics[broker.port], partitions, wire.batch(RECORDS[:records]))
         appended_at[broker.port] = time.monotonic()
 
-    def consume(broker: Broker) -> None:
+    def record_count(broker: Broker) -> int:
         with Client(broker.port) as client:
-            records = sum(calls.end_offsets(client, topics[broker.port], partitions).values())
-        clients.consumer_performance(broker.port, topics[broker.port], f"cold-{next(groups)}", records)
+            return sum(calls.end_offsets(client, topics[broker.port], partitions).values())
+
+    def consume(broker: Broker) -> None:
+        clients.consumer_performance(broker.port, topics[broker.port], f"cold-{next(groups)}", record_count(broker))
+
+    def consume_in_share_group(broker: Broker) -> None:
+        topic, group = topics[broker.port], f"cold-{next(groups)}"
+        with Client(broker.port) as client:
+            start_group(client, group, topic, partitions)
+        clients.share_consumer_performance(broker.port, topic, group, record_count(broker), consumers=1)
 
     def search(broker: Broker) -> None:
         with Client(broker.port) as client:
@@ -71,6 +80,8 @@ def cold_partitions(suite: Suite) -> None:
             for broker, _ in itertools.product(brokers(suite).values(), range(added_batches)):
                 produce(broker, len(RECORDS))
             measure(f"consuming {title} of each cold partition", consume)
+            if all(map(has_share_groups, brokers(suite).values())):
+                measure(f"a share group consuming {title} of each cold partition", consume_in_share_group)
         measure("searching cold partitions", search)
         measure("producing to cold partitions", produce)
 

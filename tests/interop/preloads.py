@@ -7,6 +7,7 @@ from cold_fetches import BATCH, evict_topic
 from harness import Gyred, check, check_equal
 from held_calls import watching
 from messages import Client
+from share_tail_consumers import FLAGS, member_of_topic, places_of
 
 PARTITIONS = 64
 
@@ -19,7 +20,7 @@ def restarted_without_a_cache(binary, scratch, batch_count=2):
         calls.create_topic(client, "t", PARTITIONS)
         for _ in range(batch_count):
             calls.produce_to_all(client, "t", PARTITIONS, BATCH)
-    server = Gyred(binary, directory)
+    server = Gyred(binary, directory, FLAGS)
     with watching(server, "pread64") as reads, Client(server.port) as client:
         calls.await_end_offsets(client, "t", PARTITIONS, batch_count)
         evict_topic(directory, "t")
@@ -71,6 +72,41 @@ def long_cold_ranges_do_not_displace_the_preloaded_partitions(binary, scratch):
         check(counts.count(50) > 10, f"the batches of the partitions: {counts}")
 
 
+def member_at_offset_1(client):
+    """The member's share-partitions are loaded, and its session has preloaded nothing."""
+    member, loaded = member_of_topic(client, PARTITIONS), []
+    for index in range(PARTITIONS):
+        member.session_epoch = 0
+        loaded += places_of(member.fetch(partitions=[index], max_records=1))
+    check_equal(loaded, [(0, index) for index in range(PARTITIONS)], "the first records")
+    member.session_epoch = 0
+    return member
+
+
+def a_share_fetch_reads_the_next_cold_partitions_at_once(binary, scratch):
+    with restarted_without_a_cache(binary, scratch, 3) as (client, reads, directory):
+        def take_two():
+            return places_of(member.fetch(partitions=range(PARTITIONS), max_records=2))
+
+        member = member_at_offset_1(client)
+        evict_topic(directory, "t")
+        check_equal([reads.run_with_overlap(take_two), *(take_two() for _ in range(PARTITIONS - 1))],
+                    [[(1, index), (2, index)] for index in range(PARTITIONS)], "the turns")
+
+
+def a_share_fetch_bounds_its_preload_and_a_later_one_goes_on(binary, scratch):
+    with restarted_without_a_cache(binary, scratch, 50) as (client, reads, directory):
+        def take(count):
+            return [place for _ in range(count)
+                    for place in places_of(member.fetch(partitions=range(PARTITIONS), max_records=1))]
+
+        member = member_at_offset_1(client)
+        evict_topic(directory, "t")
+        first = take(1)
+        check_equal(first + reads.run_with_overlap(take, PARTITIONS - 1), [(1, index) for index in range(PARTITIONS)],
+                    "the turns")
+
+
 def a_search_by_time_reads_several_cold_partitions_at_once(binary, scratch):
     with restarted_without_a_cache(binary, scratch) as (client, reads, _):
         check_equal(reads.run_with_overlap(calls.offsets_at, client, "t", PARTITIONS, 0),
@@ -94,6 +130,7 @@ def a_produce_reads_the_ends_of_several_cold_partitions_at_once(binary, scratch)
 
 ALL = [a_fetch_reads_several_cold_partitions_at_once, a_fetch_ends_with_the_partitions_that_it_has_preloaded,
        long_cold_ranges_do_not_displace_the_preloaded_partitions,
+       a_share_fetch_reads_the_next_cold_partitions_at_once, a_share_fetch_bounds_its_preload_and_a_later_one_goes_on,
        a_search_by_time_reads_several_cold_partitions_at_once,
        a_search_for_the_largest_time_reads_several_cold_partitions_at_once,
        a_produce_reads_the_ends_of_several_cold_partitions_at_once]

@@ -5,6 +5,7 @@ import os
 import threading
 
 import calls
+import kafka_wire as wire
 import share_clients
 from brokers import as_flags
 from harness import Gyred, check, check_equal
@@ -18,6 +19,10 @@ FLAGS = as_flags(share_clients.SETTINGS)
 
 def first_member(client, partition_count):
     calls.create_topic(client, "t", partition_count)
+    return member_of_topic(client, partition_count)
+
+
+def member_of_topic(client, partition_count):
     topic_id = client.call("Metadata", 12, topics=[dict(name="t")])["topics"][0]["topic_id"]
     calls.await_coordinator(client)
     share_clients.configure(client, "g", share_clients.EARLIEST)
@@ -143,6 +148,18 @@ def a_share_consumer_reads_a_backlog_in_turns_and_in_full_answers(binary, scratc
             check_equal(places_of(member.fetch(max_records=3)), [(4, first + each) for each in range(3)], "the ends")
 
 
+def a_nearly_full_share_fetch_tries_only_a_few_more_partitions(binary, scratch):
+    large = wire.batch([(None, bytes(10 * len(BATCH)))])
+    with Gyred(binary, os.path.join(scratch, "share-full"), FLAGS) as server, Client(server.port) as client:
+        member = lagging_member(client, [0] * 12)
+        for index in range(12):
+            check_equal(client.produce("t", index, BATCH if index in (3, 11) else large, acks=-1)[0], 0, "produce")
+        room = len(large) + 2 * len(BATCH)
+        # That min_bytes needs a handler. A network thread stops at the first batch that is too large.
+        check_equal(places_of(member.fetch(min_bytes=2, max_bytes=room)), [(1, 0), (1, 3)], "the nearly full answer")
+        check_equal(places_of(member.fetch()), [(1, index) for index in range(1, 12) if index != 3], "the rest")
+
+
 def competing_share_consumers_get_each_record_once(binary, scratch):
     def consume(number):
         with Client(server.port) as client:
@@ -181,6 +198,7 @@ def no_sync_is_put_off_while_a_share_consumer_waits(binary, scratch):
 
 ALL = [no_sync_is_put_off_while_a_share_consumer_waits,
        a_share_consumer_reads_a_backlog_in_turns_and_in_full_answers,
+       a_nearly_full_share_fetch_tries_only_a_few_more_partitions,
        a_share_consumers_backlog_keeps_its_turn_beside_news,
        competing_share_consumers_get_each_record_once,
        a_share_consumer_at_the_tail_wakes_no_handler,

@@ -1,10 +1,12 @@
 #include "engine/broker/handlers/share/share_fetch_operation.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <optional>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
 #include "engine/broker/metrics/broker_metrics.h"
@@ -12,6 +14,7 @@
 #include "engine/concurrent/blocking.h"
 #include "engine/concurrent/counted_continuation.h"
 #include "engine/purgatory/delayed_operation_purgatory.h"
+#include "engine/storage/preload.h"
 
 namespace gyre {
 namespace {
@@ -21,6 +24,10 @@ constexpr int kMaxAcquireRoundsPerTurn = 16;
 // Bounds for a processor. A request that changes its session visits all partitions.
 constexpr size_t kMaxInlineSourceCount = 256;
 constexpr size_t kMaxInlineSessionSize = 4096;
+// Each look for a batch that fits into a nearly full answer may read from the disk.
+constexpr int kMaxTooLargeBatchCount = 8;
+// An answer may need only one or two partitions, so a preload also serves the next fetches.
+constexpr size_t kPreloadedSourceCount = 64;
 
 }  // namespace
 
@@ -37,6 +44,41 @@ class ShareFetchOperation::Handover final : public CountedContinuation {
   void Run() override { std::exchange(fetch_, nullptr)->AnswerOrWait(); }
 
   RefPtr<ShareFetchOperation> fetch_;
+};
+
+// The sources and the backlog, merged in the order of their turns.
+class ShareFetchOperation::SourceOrder {
+ public:
+  explicit SourceOrder(ShareFetchOperation& fetch)
+      : fetch_(fetch), sources_(fetch.sources_), polled_count_(sources_.size()) {
+    fetch_.SortSources();
+    const auto first =
+        std::ranges::upper_bound(sources_, fetch_.visit_.watches->first_served(), {}, &Source::id);
+    next_polled_ = static_cast<size_t>(first - sources_.begin());
+    polled_end_ = next_polled_ + polled_count_;
+  }
+
+  // Whether a source has that turn. May add sources from the backlog, which moves all sources.
+  bool TryReach(size_t turn) {
+    while (indexes_.size() <= turn) {
+      const ShareWatches::Watch* const rival =
+          next_polled_ < polled_end_ ? sources_[next_polled_ % polled_count_].watch : nullptr;
+      const bool is_added = fetch_.TryAddFromBacklog(rival);
+      if (!is_added && rival == nullptr) return false;
+      indexes_.push_back(is_added ? sources_.size() - 1 : next_polled_++ % polled_count_);
+    }
+    return true;
+  }
+  // Precondition: the turn is reached.
+  Source& operator[](size_t turn) { return sources_[indexes_[turn]]; }
+
+ private:
+  ShareFetchOperation& fetch_;
+  std::vector<Source>& sources_;
+  const size_t polled_count_;  // the sources at the start
+  size_t next_polled_ = 0;     // modulo polled_count_, like polled_end_
+  size_t polled_end_ = 0;
+  absl::InlinedVector<size_t, kMaxInlineSourceCount> indexes_;  // by turn
 };
 
 ShareFetchOperation::ShareFetchOperation(RefPtr<ShareCall> call, const Wish& wish,
@@ -184,19 +226,12 @@ bool ShareFetchOperation::TryFindBytes(int64_t min_bytes) {
 void ShareFetchOperation::AcquireOffered() {
   AcquireLimits limits = wish_.limits;
   int64_t bytes_left = wish_.max_bytes;
-  SortSources();
-  const auto first =
-      std::ranges::upper_bound(sources_, visit_.watches->first_served(), {}, &Source::id);
-  const auto first_index = static_cast<size_t>(first - sources_.begin());
-  const size_t polled_count = sources_.size();
-  const auto polled = [&](size_t turn) -> Source& {
-    return sources_[(first_index + turn) % polled_count];
-  };
-  for (size_t turn = 0; limits.max_records > 0 && bytes_left > 0;) {
-    const bool is_added = TryAddFromBacklog(turn < polled_count ? polled(turn).watch : nullptr);
-    if (!is_added && turn == polled_count) return;
-    Source& source = is_added ? sources_.back() : polled(turn++);
-    if (!source.has_offer()) continue;
+  int too_large_count = 0;
+  SourceOrder order(*this);
+  for (size_t turn = 0; limits.max_records > 0 && bytes_left > 0 && order.TryReach(turn); ++turn) {
+    if (!order[turn].has_offer()) continue;
+    MaybePreload(order, turn);
+    Source& source = order[turn];
     // The answer's first batch is given whole, so that a small limit cannot stop the client.
     std::optional<LoadedSharePartition::Delivery> delivery = source.loaded->TryAcquire(
         source.offer, call_->key().member_id, limits, bytes_left, /*min_one_batch=*/!has_records_);
@@ -205,6 +240,7 @@ void ShareFetchOperation::AcquireOffered() {
       return;
     }
     if (delivery->error != ErrorCode::kNone) Fail(source, {delivery->error});
+    if (delivery->is_too_large && ++too_large_count == kMaxTooLargeBatchCount) return;
     if (delivery->ranges.empty()) continue;
     // The partitions up to this one are visited, so the others keep their order.
     if (!std::exchange(has_records_, true)) visit_.watches->set_first_served(source.id());
@@ -214,6 +250,32 @@ void ShareFetchOperation::AcquireOffered() {
     }
     source.acquired = std::move(delivery->ranges);
     source.records = {.slice = std::move(delivery->slice), .recent = delivery->recent};
+  }
+}
+
+void ShareFetchOperation::MaybePreload(SourceOrder& order, size_t first_turn) {
+  if (!MayBlock() || preload_left_bytes_ <= 0) return;
+  const int64_t now_ms = call_->services().replicas.logs().clock().WallTimeMs();
+  const auto needs_preload = [now_ms](const Source& source) {
+    return source.has_offer() && source.offer.from_offset >= source.watch->preloaded_offset() &&
+           source.partition->log().ages().IsOld(source.offer.from_offset, now_ms);
+  };
+  if (!needs_preload(order[first_turn])) return;
+  std::array<PreloadResult, kPreloadedSourceCount> results = {};
+  std::vector<PlannedRead> reads;
+  std::vector<size_t> turns;
+  for (size_t turn = first_turn; turn < first_turn + results.size() && order.TryReach(turn);
+       ++turn) {
+    const Source& source = order[turn];
+    if (!needs_preload(source)) continue;
+    reads.push_back(
+        {&source.partition->log(), source.offer.from_offset, INT32_MAX, &results[turns.size()]});
+    turns.push_back(turn);
+  }
+  preload_left_bytes_ -= PreloadReads(reads, INT64_MAX, preload_left_bytes_);
+  for (size_t i = 0; i < turns.size() && results[i] != PreloadResult::kPutOff; ++i) {
+    const Source& source = order[turns[i]];
+    source.watch->set_preloaded_offset(source.offer.bound_offset);
   }
 }
 

@@ -129,7 +129,7 @@ std::optional<LoadedSharePartition::Delivery> LoadedSharePartition::TryAcquire(
   if (run.error != ErrorCode::kNone && !is_deleted) return Delivery{run.error};
   // The log of a former leader may have been truncated during the read.
   if (const ErrorCode error = CheckLeadership(); error != ErrorCode::kNone) return Delivery{error};
-  Delivery delivery;
+  Delivery delivery{.is_too_large = run.file && run.batches.empty()};
   Effects effects;
   {
     MutexLock lock(mutex_);

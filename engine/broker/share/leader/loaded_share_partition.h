@@ -104,6 +104,7 @@ class LoadedSharePartition final : public CountedContinuation,
     std::vector<AcquiredRange> ranges;
     FileSlice slice = {};  // the batches from the first range to the last
     RecentBytes recent = {};
+    bool is_too_large = false;  // The first batch exceeds max_bytes.
   };
 
   LoadedSharePartition(const SharePartitionContext& context, SharePartitionKey key,

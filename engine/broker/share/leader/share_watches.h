@@ -13,6 +13,7 @@
 #define GYRE_ENGINE_BROKER_SHARE_LEADER_SHARE_WATCHES_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -32,6 +33,9 @@ class ShareWatches {
   class Watch final : public LoadedSharePartition::Waiter {
    public:
     const TopicIdPartition& id() const { return id_; }
+    // The records below this offset get no further preload. For the fetch that has taken the watch.
+    int64_t preloaded_offset() const { return preloaded_offset_; }
+    void set_preloaded_offset(int64_t offset) { preloaded_offset_ = offset; }
 
    private:
     friend class ShareWatches;
@@ -40,6 +44,7 @@ class ShareWatches {
 
     ShareWatches* owner_ = nullptr;
     TopicIdPartition id_;
+    int64_t preloaded_offset_ = 0;
     RefPtr<LoadedSharePartition> resting_at_;  // under the owner's lock
   };
   struct Due {
