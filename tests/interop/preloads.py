@@ -102,9 +102,13 @@ def a_share_fetch_bounds_its_preload_and_a_later_one_goes_on(binary, scratch):
 
         member = member_at_offset_1(client)
         evict_topic(directory, "t")
-        first = take(1)
-        check_equal(first + reads.run_with_overlap(take, PARTITIONS - 1), [(1, index) for index in range(PARTITIONS)],
+        first = take(15)  # 8 MiB fill 17 partitions.
+        check_equal(first + reads.run_with_overlap(take, PARTITIONS - 15), [(1, index) for index in range(PARTITIONS)],
                     "the turns")
+        evict_topic(directory, "t")
+        read_count = len(reads.callers)
+        check_equal(take(1), [(2, 0)], "the next lap")
+        check(len(reads.callers) - read_count < 10, "the same records were preloaded again")
 
 
 def a_search_by_time_reads_several_cold_partitions_at_once(binary, scratch):

@@ -9,6 +9,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
+#include "engine/broker/handlers/records/cold_read_limit.h"
 #include "engine/broker/metrics/broker_metrics.h"
 #include "engine/broker/partitions/replica_manager.h"
 #include "engine/concurrent/blocking.h"
@@ -78,7 +79,7 @@ class ShareFetchOperation::SourceOrder {
   const size_t polled_count_;  // the sources at the start
   size_t next_polled_ = 0;     // modulo polled_count_, like polled_end_
   size_t polled_end_ = 0;
-  absl::InlinedVector<size_t, kMaxInlineSourceCount> indexes_;  // by turn
+  absl::InlinedVector<size_t, 256> indexes_;  // by turn
 };
 
 ShareFetchOperation::ShareFetchOperation(RefPtr<ShareCall> call, const Wish& wish,
@@ -227,10 +228,11 @@ void ShareFetchOperation::AcquireOffered() {
   AcquireLimits limits = wish_.limits;
   int64_t bytes_left = wish_.max_bytes;
   int too_large_count = 0;
+  const int64_t now_ms = call_->services().replicas.logs().clock().WallTimeMs();
   SourceOrder order(*this);
   for (size_t turn = 0; limits.max_records > 0 && bytes_left > 0 && order.TryReach(turn); ++turn) {
     if (!order[turn].has_offer()) continue;
-    MaybePreload(order, turn);
+    MaybePreload(order, turn, now_ms);
     Source& source = order[turn];
     // The answer's first batch is given whole, so that a small limit cannot stop the client.
     std::optional<LoadedSharePartition::Delivery> delivery = source.loaded->TryAcquire(
@@ -253,11 +255,11 @@ void ShareFetchOperation::AcquireOffered() {
   }
 }
 
-void ShareFetchOperation::MaybePreload(SourceOrder& order, size_t first_turn) {
-  if (!MayBlock() || preload_left_bytes_ <= 0) return;
-  const int64_t now_ms = call_->services().replicas.logs().clock().WallTimeMs();
+void ShareFetchOperation::MaybePreload(SourceOrder& order, size_t first_turn, int64_t now_ms) {
+  const int64_t disk_bytes_left = ColdReadLimit::kMaxDiskBytes - preloaded_bytes_;
+  if (!MayBlock() || disk_bytes_left <= 0) return;
   const auto needs_preload = [now_ms](const Source& source) {
-    return source.has_offer() && source.offer.from_offset >= source.watch->preloaded_offset() &&
+    return source.has_offer() && source.offer.from_offset >= source.watch->next_preload_offset() &&
            source.partition->log().ages().IsOld(source.offer.from_offset, now_ms);
   };
   if (!needs_preload(order[first_turn])) return;
@@ -272,10 +274,11 @@ void ShareFetchOperation::MaybePreload(SourceOrder& order, size_t first_turn) {
         {&source.partition->log(), source.offer.from_offset, INT32_MAX, &results[turns.size()]});
     turns.push_back(turn);
   }
-  preload_left_bytes_ -= PreloadReads(reads, INT64_MAX, preload_left_bytes_);
+  preloaded_bytes_ += PreloadReads(reads, INT64_MAX, disk_bytes_left);
+  // A range that was too long is marked too, or each fetch of a long backlog would look ahead.
   for (size_t i = 0; i < turns.size() && results[i] != PreloadResult::kPutOff; ++i) {
     const Source& source = order[turns[i]];
-    source.watch->set_preloaded_offset(source.offer.bound_offset);
+    source.watch->set_next_preload_offset(source.offer.bound_offset);
   }
 }
 

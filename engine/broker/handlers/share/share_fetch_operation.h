@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "engine/base/ref_ptr.h"
-#include "engine/broker/handlers/records/cold_read_limit.h"
 #include "engine/broker/handlers/records/outgoing_records.h"
 #include "engine/broker/handlers/share/share_call.h"
 #include "engine/broker/partitions/partition.h"
@@ -91,7 +90,8 @@ class ShareFetchOperation final : public DelayedOperation {
   bool HasUrgentError() const;
   void AcquireOffered();
   // If the source of that turn has old records, preloads them and those of the next turns.
-  void MaybePreload(SourceOrder& order, size_t first_turn);
+  // `now_ms` is wall time.
+  void MaybePreload(SourceOrder& order, size_t first_turn, int64_t now_ms);
   // The source offers nothing from now on, and passes a wake-up on.
   static void Fail(Source& source, const ShareError& error);
   // The sources must not be used afterwards.
@@ -109,7 +109,7 @@ class ShareFetchOperation final : public DelayedOperation {
   const Wish wish_;
   ShareLeader::Visit visit_;
   std::vector<Source> sources_;  // ascending after SortSources; additions move them
-  int64_t preload_left_bytes_ = ColdReadLimit::kMaxDiskBytes;
+  int64_t preloaded_bytes_ = 0;  // from the disk
   bool has_records_ = false;
   bool awaits_handler_ = false;
 };

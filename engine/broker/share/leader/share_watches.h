@@ -34,8 +34,8 @@ class ShareWatches {
    public:
     const TopicIdPartition& id() const { return id_; }
     // The records below this offset get no further preload. For the fetch that has taken the watch.
-    int64_t preloaded_offset() const { return preloaded_offset_; }
-    void set_preloaded_offset(int64_t offset) { preloaded_offset_ = offset; }
+    int64_t next_preload_offset() const { return next_preload_offset_; }
+    void set_next_preload_offset(int64_t offset) { next_preload_offset_ = offset; }
 
    private:
     friend class ShareWatches;
@@ -44,7 +44,7 @@ class ShareWatches {
 
     ShareWatches* owner_ = nullptr;
     TopicIdPartition id_;
-    int64_t preloaded_offset_ = 0;
+    int64_t next_preload_offset_ = 0;
     RefPtr<LoadedSharePartition> resting_at_;  // under the owner's lock
   };
   struct Due {
