@@ -1,4 +1,4 @@
-"""The pauses that grow with the count of partitions: a topic's creation, a restart, and a start after a kill."""
+"""The pauses that grow with the count of partitions: a creation, a restart, a start after a kill, a DeleteRecords."""
 import contextlib
 import time
 from collections.abc import Iterator
@@ -72,12 +72,15 @@ def run_life(suite: Suite, name: str, partitions: int) -> Result:
         with step("start after a kill"):
             server = running.enter_context(started(suite, name, directory))
             serve(3)
+        with step("deletion of all records"), Client(server.port) as client:
+            calls.delete_records_of_all(client, TOPIC, range(partitions), -1)
+            serve(4)
         server.process.kill()
     return result
 
 
 def restarts(suite: Suite) -> None:
-    """How long do 2,000 partitions take to be created, stopped, started, and started after a kill?"""
+    """How long do 2,000 partitions take to be created, stopped, started, started after a kill, and emptied?"""
     partitions = size(suite, 20, 2000, 2000)
     first, *others = ours_and_peers(suite)
     got = suite.warm_rounds({name: partial(run_life, suite, name, partitions) for name in (first, *others)},

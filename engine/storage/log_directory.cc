@@ -37,7 +37,7 @@ LogDirectory::LogDirectory(DataDirectory& directory, PartitionLogOptions log_opt
     : directory_(directory),
       wal_(std::make_shared<WriteAheadLog>(directory, std::move(wal_options))),
       log_options_(std::move(log_options)),
-      thread_count_(thread_count) {
+      threads_(ThreadRange::ForSyncs(thread_count, directory.file_system().capacity())) {
   log_options_.file_system = &directory.file_system();
   log_options_.wal = wal_.get();
   log_options_.checkpoints = this;
@@ -142,14 +142,15 @@ absl::Status LogDirectory::Delete(absl::Span<const LogRef> logs) {
   const absl::Status retired = wal_->Retire(clients);
   LOG_IF(WARNING, !retired.ok()) << retired;
   // The last step reports the files that this step could not remove.
-  ParallelFor(logs.size(), thread_count_, [&](size_t i) {
+  ParallelFor(logs.size(), threads_.initial_count, [&](size_t i) {
     RemoveEntries(directory_.file_system(), logs[i]->path()).IgnoreError();
   });
   // Repeats the step of Retire that a full disk may have prevented. The directories go last,
   // because their names tell the next start that the partitions were deleted and not lost.
   GYRE_RETURN_IF_ERROR(RemoveFromCheckpoints(NamesOf(logs)));
   std::vector<absl::Status> removed(logs.size());
-  ParallelFor(logs.size(), thread_count_, [&](size_t i) { removed[i] = logs[i]->RemoveFiles(); });
+  ParallelFor(logs.size(), threads_.initial_count,
+              [&](size_t i) { removed[i] = logs[i]->RemoveFiles(); });
   for (const absl::Status& status : removed) GYRE_RETURN_IF_ERROR(Watch(status));
   // The program that filled the disk may take the freed space before the next check.
   permit.reset();
@@ -163,7 +164,7 @@ absl::Status LogDirectory::SetAside(absl::Span<const LogRef> logs) {
     return absl::OkStatus();
   }
   // No start replays the write-ahead log into a stray directory, and no checkpoint visits it.
-  ParallelFor(logs.size(), thread_count_, [&](size_t i) {
+  ParallelFor(logs.size(), threads_, [&](size_t i) {
     logs[i]->SyncNow().IgnoreError();
     logs[i]->MaybeSaveEpochs();
   });

@@ -28,6 +28,7 @@
 #include "engine/storage/log/log_checkpoints.h"
 #include "engine/storage/log/log_config.h"
 #include "engine/storage/log/partition_log.h"
+#include "engine/storage/parallel_for.h"
 #include "engine/storage/recovery/log_summary.h"
 #include "engine/storage/wal/write_ahead_log.h"
 
@@ -179,7 +180,7 @@ class LogDirectory final : private LogCheckpoints {
   DataDirectory& directory_;
   const std::shared_ptr<WriteAheadLog> wal_;
   PartitionLogOptions log_options_;
-  const int thread_count_;
+  const ThreadRange threads_;
   std::vector<std::string> found_futures_;  // set by the start
   bool is_wal_kept_ = false;                // set by the start
   int64_t probed_offline_count_ = 0;        // Only CheckDisk uses this count.

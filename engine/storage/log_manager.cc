@@ -150,7 +150,7 @@ void LogManager::OpenLogs(const std::vector<LogDirectory::Contents>& contents) {
   absl::c_sort(logs);
   Progress progress(*options_.clock, logs.size());
   std::vector<absl::Status> opened(logs.size());
-  ParallelFor(logs.size(), thread_count(), [&](size_t i) {
+  ParallelFor(logs.size(), SyncThreads(), [&](size_t i) {
     const auto& [partition, home] = logs[i];
     opened[i] = directories_[home]->OpenLog(partition, contents[home]);
     progress.OnLogOpened();
@@ -158,6 +158,14 @@ void LogManager::OpenLogs(const std::vector<LogDirectory::Contents>& contents) {
   for (size_t i = 0; i < logs.size(); ++i) {
     if (!opened[i].ok()) directories_[logs[i].second]->Fail(opened[i]);
   }
+}
+
+ThreadRange LogManager::SyncThreads() const {
+  size_t max_open_files = 0;
+  for (const auto& directory : directories_) {
+    max_open_files += directory->data().file_system().capacity();
+  }
+  return ThreadRange::ForSyncs(thread_count(), max_open_files);
 }
 
 LogRef LogManager::Find(const TopicPartition& topic_partition) const {

@@ -32,6 +32,7 @@
 #include "engine/storage/log/log_config.h"
 #include "engine/storage/log/partition_log.h"
 #include "engine/storage/log_directory.h"
+#include "engine/storage/parallel_for.h"
 #include "engine/storage/producers/producer_budget.h"
 #include "engine/storage/wal/wal_config.h"
 
@@ -178,6 +179,8 @@ class LogManager {
   int thread_count() const {
     return options_.recovery_thread_count * static_cast<int>(directories_.size());
   }
+  // The same for work that mostly waits for syncs.
+  ThreadRange SyncThreads() const;
   const Clock& clock() const { return *options_.clock; }
   Flusher& flusher() { return flusher_; }
   // For a log that needs FlushMode::kGroup whatever flush_mode says (PartitionLog::SetFlusher).

@@ -13,6 +13,17 @@ namespace gyre {
 // among them, and returns when all calls have returned.
 void ParallelFor(size_t count, int thread_count, absl::FunctionRef<void(size_t index)> work);
 
+struct ThreadRange {
+  // For work that syncs the files of many logs, and needs little memory. One thread stays alone.
+  static ThreadRange ForSyncs(int thread_count, size_t max_open_files);
+
+  int initial_count = 0;
+  int max_count = 0;
+};
+
+// Doubles the threads whenever they use less than half of a CPU together (decision 0090).
+void ParallelFor(size_t count, ThreadRange threads, absl::FunctionRef<void(size_t index)> work);
+
 }  // namespace gyre
 
 #endif  // GYRE_ENGINE_STORAGE_PARALLEL_FOR_H_

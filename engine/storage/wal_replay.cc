@@ -87,12 +87,12 @@ class Replayer {
     }
   }
 
-  absl::Status Finish(int thread_count) {
+  absl::Status Finish(ThreadRange threads) {
     std::vector<PartitionLog*> logs;
     logs.reserve(appended_.size());
     for (const wal::PartitionId& id : appended_) logs.push_back(Find(id));
     std::vector<absl::Status> synced(logs.size());
-    ParallelFor(logs.size(), thread_count, [&](size_t i) { synced[i] = logs[i]->SyncNow(); });
+    ParallelFor(logs.size(), threads, [&](size_t i) { synced[i] = logs[i]->SyncNow(); });
     for (const absl::Status& status : synced) status_.Update(status);
     LOG_IF(INFO, !logs.empty()) << "data directory " << directory_.path() << ": replayed "
                                 << appended_bytes_ << " bytes from the write-ahead log into "
@@ -144,7 +144,7 @@ class Replayer {
 
 absl::StatusOr<WalReplay> ReplayWal(DataDirectory& directory,
                                     absl::Span<const std::shared_ptr<PartitionLog>> logs,
-                                    int thread_count, ReplayScope scope) {
+                                    ThreadRange threads, ReplayScope scope) {
   Replayer replayer(directory, logs, scope);
   GYRE_ASSIGN_OR_RETURN(
       wal::Contents found,
@@ -153,7 +153,7 @@ absl::StatusOr<WalReplay> ReplayWal(DataDirectory& directory,
       absl::StrCat(
           "the write-ahead log may hold acknowledged records; to start without them, move ",
           wal::kFileName, " out of the directory"));
-  return WalReplay{std::move(found), replayer.Finish(thread_count)};
+  return WalReplay{std::move(found), replayer.Finish(threads)};
 }
 
 }  // namespace gyre

@@ -14,6 +14,7 @@
 #include "absl/types/span.h"
 #include "engine/storage/directory/data_directory.h"
 #include "engine/storage/log/partition_log.h"
+#include "engine/storage/parallel_for.h"
 #include "engine/storage/wal/wal_reader.h"
 
 namespace gyre {
@@ -30,10 +31,10 @@ enum class ReplayScope : uint8_t {
 };
 
 // `logs` are those of all directories, because an operator may have moved a partition. Of two logs
-// with one id the first counts. `thread_count` threads sync the logs. Fails as wal::ReadEntries.
+// with one id the first counts. `threads` sync the logs. Fails as wal::ReadEntries.
 absl::StatusOr<WalReplay> ReplayWal(DataDirectory& directory,
                                     absl::Span<const std::shared_ptr<PartitionLog>> logs,
-                                    int thread_count, ReplayScope scope = ReplayScope::kAllLogs);
+                                    ThreadRange threads, ReplayScope scope = ReplayScope::kAllLogs);
 
 }  // namespace gyre
 

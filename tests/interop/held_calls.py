@@ -3,6 +3,7 @@
 A seccomp filter reports the calls (seccomp_unotify(2)), which needs no privilege and no change of
 the program. Operations of io_uring are no system calls, and pass.
 """
+import collections
 import concurrent.futures
 import contextlib
 import ctypes
@@ -13,6 +14,7 @@ import queue
 import select
 import struct
 import threading
+import time
 
 from harness import Skip
 
@@ -118,6 +120,22 @@ class HeldCalls:
             finally:
                 self.release()
             return answer.result()
+
+    def peak_on_a_slow_disk(self, request):
+        """Delays each call during `request` by up to 50 ms. Returns the most calls held at once under one name."""
+        peak = 0
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            self.hold()
+            answer = pool.submit(request)
+            while not answer.done():
+                time.sleep(0.05)
+                held = [self._held.get() for _ in range(self._held.qsize())]
+                peak = max([peak, *collections.Counter(name for name, _ in {call[1:] for call in held}).values()])
+                for call in held:
+                    self._resume(call[0])
+            self.release()
+            answer.result()
+        return peak
 
     def pass_later_calls(self):
         """The calls that are held stay so."""

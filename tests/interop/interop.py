@@ -42,6 +42,7 @@ import setting_checks
 import share_tail_consumers
 import short_memory
 import slow_peers
+import slow_syncs
 import small_commits
 import small_produces
 import standby
@@ -61,7 +62,8 @@ WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_d
                           server_properties, starting, listening, stopping, data_health, tail_consumers, cold_fetches,
                           small_commits, small_produces, writeback, topic_settings, alert_rules, takeover, standby,
                           released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues,
-                          few_cpus, reclaiming, bursts, share_tail_consumers, preloads, rolls, yielding_fetches)
+                          few_cpus, reclaiming, bursts, share_tail_consumers, preloads, rolls, yielding_fetches,
+                          slow_syncs)
 
 
 def run_clients(runner, port, scale, scratch):

@@ -288,7 +288,7 @@ void ReplicaManager::Change(absl::Span<const MetadataImage::TopicPtr> topics,
         ours.emplace_back(t, p);
     }
   }
-  ParallelFor(ours.size(), ours.size() < kMinParallelCount ? 0 : logs_->thread_count(),
+  ParallelFor(ours.size(), ours.size() < kMinParallelCount ? ThreadRange() : logs_->SyncThreads(),
               [&](size_t i) {
                 const auto [t, p] = ours[i];
                 results[t][p] = ChangePartition(*topics[t], static_cast<int32_t>(p), configs[t]);

@@ -12,7 +12,8 @@
 namespace gyre {
 namespace {
 
-constexpr int64_t kWindowBytes = 1 << 20;
+// Dozens of threads may recover logs at once.
+constexpr int64_t kWindowBytes = 256 << 10;
 
 // A window that moves forward over the file.
 class Window {

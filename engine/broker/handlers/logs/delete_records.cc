@@ -173,7 +173,7 @@ void Answer(const BrokerServices& services, RequestContext context,
   std::vector<Deletion> deletions =
       FindDeletions(services.replicas, Rights(services, context), request, response);
   if (deletions.empty()) return context.Reply(response);
-  ParallelFor(deletions.size(), services.replicas.logs().thread_count(),
+  ParallelFor(deletions.size(), services.replicas.logs().SyncThreads(),
               [&](size_t i) { Delete(deletions[i], response); });
   // The checkpoint comes last, because on a full disk the removed segments make room for it.
   if (const absl::Status written = services.replicas.logs().WriteLogStarts(); !written.ok()) {

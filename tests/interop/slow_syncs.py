@@ -1,0 +1,49 @@
+"""Work on many logs takes more threads while its syncs are slow."""
+import tempfile
+from functools import partial
+from pathlib import Path
+
+import calls
+from harness import check, check_equal
+from held_calls import watching
+from messages import Client
+from power_cut import await_room, broker
+from small_produces import BATCH
+
+TWO_THREADS = "--num_recovery_threads_per_data_dir=2"
+
+
+def peaks_of_a_life(binary, scratch, partition_count, *flags):
+    """The most syncs at once in a creation, a DeleteRecords, a start after a kill and a stop."""
+    directory = Path(tempfile.mkdtemp(dir=scratch))
+    server = broker(binary, [directory], *flags)
+    with watching(server, "fsync", "fdatasync") as syncs:
+        with Client(server.port) as client:
+            await_room(server)
+            for request in (partial(calls.create_topic, client, "t", partition_count),
+                            partial(calls.delete_records_of_all, client, "t", range(partition_count), -1)):
+                yield syncs.peak_on_a_slow_disk(request)
+                calls.produce_to_all(client, "t", partition_count, BATCH)
+        server.kill()
+        yield syncs.peak_on_a_slow_disk(partial(syncs.spawn, server.start))
+        yield syncs.peak_on_a_slow_disk(server.stop)
+    with broker(binary, [directory]) as server, Client(server.port) as client:
+        calls.await_end_offsets(client, "t", partition_count, 2)
+        check_equal(set(calls.offsets_at(client, "t", partition_count, -2).values()), {1}, "the log starts")
+
+
+def slow_syncs_get_up_to_four_times_the_threads(binary, scratch):
+    peaks = list(peaks_of_a_life(binary, scratch, 48, TWO_THREADS, "--log_max_open_files=512"))
+    check(all(4 < peak <= 8 for peak in peaks), f"the syncs at once: {peaks}")
+
+
+def slow_syncs_get_no_more_threads_if_descriptors_are_few(binary, scratch):
+    check_equal(max(peaks_of_a_life(binary, scratch, 8, TWO_THREADS, "--log_max_open_files=64")), 2, "syncs at once")
+
+
+def slow_syncs_of_a_single_thread_stay_in_a_row(binary, scratch):
+    check_equal(max(peaks_of_a_life(binary, scratch, 4, "--num_recovery_threads_per_data_dir=1")), 1, "syncs at once")
+
+
+ALL = [slow_syncs_get_up_to_four_times_the_threads, slow_syncs_get_no_more_threads_if_descriptors_are_few,
+       slow_syncs_of_a_single_thread_stay_in_a_row]
