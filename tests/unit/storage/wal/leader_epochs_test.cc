@@ -41,6 +41,19 @@ class LeaderEpochsTest : public WalFixture {
   std::vector<int32_t> record_epochs_;
 };
 
+TEST_F(LeaderEpochsTest, AnInterruptedDeletionSetsNoRecordAside) {
+  StartWith(1);
+  Elect();
+  for (int i = 0; i < 4; ++i) AddRecord(20);
+  ASSERT_EQ(Log(0).DeleteRecordsBefore(3), absl::OkStatus());
+  Log(0).MaybeSaveEpochs();
+  Kill();
+  Start();
+  EXPECT_EQ(Log(0).log_start_offset(), 0);
+  EXPECT_EQ(Log(0).log_end_offset(), 4);
+  EXPECT_EQ(Aside().size(), 0);
+}
+
 TEST_F(LeaderEpochsTest, AnEpochWithoutRecordsCausesNoWrite) {
   StartWith(1);
   const uint64_t operation_count = disk_.changing_operation_count();
