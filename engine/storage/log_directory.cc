@@ -1,5 +1,6 @@
 #include "engine/storage/log_directory.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -8,7 +9,6 @@
 #include "engine/fs/ballast.h"
 #include "engine/fs/disk_watch.h"
 #include "engine/storage/directory/retired_name.h"
-#include "engine/storage/parallel_for.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -37,7 +37,7 @@ LogDirectory::LogDirectory(DataDirectory& directory, PartitionLogOptions log_opt
     : directory_(directory),
       wal_(std::make_shared<WriteAheadLog>(directory, std::move(wal_options))),
       log_options_(std::move(log_options)),
-      threads_(ThreadRange::ForSyncs(thread_count, directory.file_system().capacity())) {
+      thread_count_(thread_count) {
   log_options_.file_system = &directory.file_system();
   log_options_.wal = wal_.get();
   log_options_.checkpoints = this;
@@ -65,6 +65,16 @@ std::vector<LogRef> LogDirectory::All() const {
 size_t LogDirectory::log_count() const {
   MutexLock lock(mutex_);
   return logs_.size();
+}
+
+ThreadRange LogDirectory::SyncThreads() const {
+  constexpr int kMaxGrowth = 4;
+  // Each thread holds descriptors beside the cached ones.
+  constexpr size_t kOpenFilesPerThread = 32;
+  // On a full disk, the threads would compete for the ballast.
+  if (thread_count_ <= 1 || directory_.reserve()->is_full()) return {thread_count_, thread_count_};
+  const auto allowed = static_cast<int>(directory_.file_system().capacity() / kOpenFilesPerThread);
+  return {thread_count_, std::clamp(allowed, thread_count_, thread_count_ * kMaxGrowth)};
 }
 
 absl::StatusOr<LogRef> LogDirectory::Create(const TopicPartition& topic_partition,
@@ -142,15 +152,14 @@ absl::Status LogDirectory::Delete(absl::Span<const LogRef> logs) {
   const absl::Status retired = wal_->Retire(clients);
   LOG_IF(WARNING, !retired.ok()) << retired;
   // The last step reports the files that this step could not remove.
-  ParallelFor(logs.size(), threads_.initial_count, [&](size_t i) {
+  ParallelFor(logs.size(), thread_count_, [&](size_t i) {
     RemoveEntries(directory_.file_system(), logs[i]->path()).IgnoreError();
   });
   // Repeats the step of Retire that a full disk may have prevented. The directories go last,
   // because their names tell the next start that the partitions were deleted and not lost.
   GYRE_RETURN_IF_ERROR(RemoveFromCheckpoints(NamesOf(logs)));
   std::vector<absl::Status> removed(logs.size());
-  ParallelFor(logs.size(), threads_.initial_count,
-              [&](size_t i) { removed[i] = logs[i]->RemoveFiles(); });
+  ParallelFor(logs.size(), thread_count_, [&](size_t i) { removed[i] = logs[i]->RemoveFiles(); });
   for (const absl::Status& status : removed) GYRE_RETURN_IF_ERROR(Watch(status));
   // The program that filled the disk may take the freed space before the next check.
   permit.reset();
@@ -164,7 +173,7 @@ absl::Status LogDirectory::SetAside(absl::Span<const LogRef> logs) {
     return absl::OkStatus();
   }
   // No start replays the write-ahead log into a stray directory, and no checkpoint visits it.
-  ParallelFor(logs.size(), threads_, [&](size_t i) {
+  ParallelFor(logs.size(), SyncThreads(), [&](size_t i) {
     logs[i]->SyncNow().IgnoreError();
     logs[i]->MaybeSaveEpochs();
   });

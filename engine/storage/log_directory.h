@@ -62,6 +62,9 @@ class LogDirectory final : private LogCheckpoints {
                int thread_count);
   ~LogDirectory() override { wal_->Abandon(); }
 
+  // For work on many logs that mostly waits for syncs, and needs little memory.
+  ThreadRange SyncThreads() const;
+
   // --- The start: Scan, then OpenLog for each partition on any thread, then ReplayWal and
   // FinishOpen.
 
@@ -180,7 +183,7 @@ class LogDirectory final : private LogCheckpoints {
   DataDirectory& directory_;
   const std::shared_ptr<WriteAheadLog> wal_;
   PartitionLogOptions log_options_;
-  const ThreadRange threads_;
+  const int thread_count_;
   std::vector<std::string> found_futures_;  // set by the start
   bool is_wal_kept_ = false;                // set by the start
   int64_t probed_offline_count_ = 0;        // Only CheckDisk uses this count.

@@ -196,7 +196,7 @@ void LogDirectory::SaveResumePoints() {
 void LogDirectory::SaveEpochs() {
   std::vector<LogRef> logs = All();
   std::erase_if(logs, [](const LogRef& log) { return !log->has_unsaved_epochs(); });
-  ParallelFor(logs.size(), threads_.initial_count, [&](size_t i) { logs[i]->MaybeSaveEpochs(); });
+  ParallelFor(logs.size(), thread_count_, [&](size_t i) { logs[i]->MaybeSaveEpochs(); });
 }
 
 absl::Status LogDirectory::WriteCheckpoints() {

@@ -163,7 +163,7 @@ absl::Status LogDirectory::OpenLog(const TopicPartition& topic_partition,
 absl::Status LogDirectory::ReplayWal(const std::vector<LogRef>& all, bool accepts_damage) {
   std::vector<LogRef> own_first = All();
   own_first.insert(own_first.end(), all.begin(), all.end());
-  GYRE_ASSIGN_OR_RETURN(WalReplay replay, gyre::ReplayWal(directory_, own_first, threads_));
+  GYRE_ASSIGN_OR_RETURN(WalReplay replay, gyre::ReplayWal(directory_, own_first, SyncThreads()));
   // Going on could give the offsets of acknowledged records to new records.
   if (!replay.found.damage.empty() && !accepts_damage) {
     return absl::DataLossError(absl::StrCat(
@@ -210,7 +210,7 @@ std::vector<LogRef> LogDirectory::OpenWaitingLogs() {
   }
   if (waiting.empty() || !directory_.reserve()->AdmitChange(1).ok()) return {};
   std::vector<LogRef> reopened(waiting.size());
-  ParallelFor(waiting.size(), threads_.initial_count, [&](size_t i) {
+  ParallelFor(waiting.size(), thread_count_, [&](size_t i) {
     int64_t recovery_point = 0;
     int64_t log_start = 0;
     {
@@ -227,8 +227,8 @@ std::vector<LogRef> LogDirectory::OpenWaitingLogs() {
 absl::Status LogDirectory::ReplayKeptWal(const std::vector<LogRef>& reopened) {
   if (!is_wal_kept_) return absl::OkStatus();
   // A log that misses an entry has gone offline, and the file stays for the next start anyway.
-  GYRE_ASSIGN_OR_RETURN(const WalReplay replay,
-                        gyre::ReplayWal(directory_, reopened, threads_, ReplayScope::kSomeLogs));
+  GYRE_ASSIGN_OR_RETURN(const WalReplay replay, gyre::ReplayWal(directory_, reopened, SyncThreads(),
+                                                                ReplayScope::kSomeLogs));
   const std::vector<std::string>& damage = replay.found.damage;
   return damage.empty() ? absl::OkStatus() : absl::DataLossError(damage.front());
 }
@@ -251,7 +251,7 @@ absl::Status LogDirectory::Close(int64_t broker_epoch) {
   const std::vector<LogRef> logs = All();
   const Ballast::Permit permit = directory_.reserve()->AllowBallastForClose(std::ssize(logs));
   std::vector<absl::Status> closed(logs.size());
-  ParallelFor(logs.size(), threads_, [&](size_t i) { closed[i] = logs[i]->Close(); });
+  ParallelFor(logs.size(), SyncThreads(), [&](size_t i) { closed[i] = logs[i]->Close(); });
   absl::Status first_error;
   for (size_t i = 0; i < logs.size(); ++i) {
     LOG_IF(ERROR, !closed[i].ok())
@@ -268,7 +268,7 @@ absl::Status LogDirectory::Close(int64_t broker_epoch) {
 void LogDirectory::WriteSummaries(const std::vector<LogRef>& logs) {
   Mutex mutex;
   LogSummaries summaries;
-  ParallelFor(logs.size(), threads_.initial_count, [&](size_t i) {
+  ParallelFor(logs.size(), thread_count_, [&](size_t i) {
     absl::StatusOr<LogSummary> summary = logs[i]->Summarize();
     MutexLock lock(mutex);
     if (summary.ok()) summaries[logs[i]->topic_partition().ToString()] = *std::move(summary);

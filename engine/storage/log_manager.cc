@@ -11,7 +11,6 @@
 #include "engine/base/status_macros.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/ballast.h"
-#include "engine/storage/parallel_for.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -106,6 +105,8 @@ absl::Status LogManager::OpenAll() {
   for (const auto& directory : directories_) {
     absl::StatusOr<LogDirectory::Contents> scanned = directory->Scan();
     if (!scanned.ok()) directory->Fail(scanned.status());
+    // SyncThreads needs to know whether the disk is full.
+    if (scanned.ok()) directory->data().reserve()->Check().IgnoreError();
     contents.push_back(std::move(scanned).value_or(LogDirectory::Contents()));
   }
   for (LogDirectory::Contents& to : contents) {
@@ -161,11 +162,9 @@ void LogManager::OpenLogs(const std::vector<LogDirectory::Contents>& contents) {
 }
 
 ThreadRange LogManager::SyncThreads() const {
-  size_t max_open_files = 0;
-  for (const auto& directory : directories_) {
-    max_open_files += directory->data().file_system().capacity();
-  }
-  return ThreadRange::ForSyncs(thread_count(), max_open_files);
+  ThreadRange sum = {.initial_count = thread_count()};
+  for (const auto& directory : directories_) sum.max_count += directory->SyncThreads().max_count;
+  return sum;
 }
 
 LogRef LogManager::Find(const TopicPartition& topic_partition) const {

@@ -1,23 +1,22 @@
 #include "engine/storage/parallel_for.h"
 
 #include <pthread.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <cstdint>
-#include <ctime>
 #include <utility>
 #include <vector>
+
+#include "absl/time/time.h"
 
 namespace gyre {
 namespace {
 
-constexpr int kMaxThreadGrowth = 4;
-constexpr int kMaxGrownThreadCount = 64;
-// Each thread holds descriptors beside the cached ones, and several requests may have threads.
-constexpr size_t kOpenFilesPerThread = 32;
 // Within a shorter time, the calling thread may not get its share of a busy CPU.
-constexpr int64_t kMinSampleNs = 20'000'000;
+constexpr absl::Duration kMinSample = absl::Milliseconds(20);
 
 class Job {
  public:
@@ -57,44 +56,71 @@ class Job {
   std::vector<pthread_t> threads_;
 };
 
-int64_t ReadClockNs(clockid_t clock) {
-  timespec time = {};
-  clock_gettime(clock, &time);
-  return int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
+// One job's part of the threads that all jobs may add. Descriptors and tasks are the process's too.
+class AddedThreads {
+ public:
+  ~AddedThreads() { left_count_.fetch_add(taken_count_, std::memory_order_relaxed); }
+
+  int TakeUpTo(int wanted_count) {
+    int left = left_count_.load(std::memory_order_relaxed);
+    int count = 0;
+    do {
+      count = std::min(left, wanted_count);
+    } while (!left_count_.compare_exchange_weak(left, left - count, std::memory_order_relaxed));
+    taken_count_ += count;
+    return count;
+  }
+
+ private:
+  static inline std::atomic<int> left_count_{kMaxAddedThreadCount};  // Relaxed: guards no data.
+  int taken_count_ = 0;
+};
+
+struct ThreadUsage {
+  std::chrono::steady_clock::time_point time;
+  absl::Duration cpu;
+  int64_t sleep_count = 0;
+};
+
+ThreadUsage UsageOfThisThread() {
+  rusage usage = {};
+  getrusage(RUSAGE_THREAD, &usage);
+  return {std::chrono::steady_clock::now(),
+          absl::DurationFromTimeval(usage.ru_utime) + absl::DurationFromTimeval(usage.ru_stime),
+          usage.ru_nvcsw};
 }
 
-// All threads do the same kind of work, so this thread's use of the CPU stands for each of them.
-void RunUntilMostlyWaiting(Job& job, int thread_count) {
-  const int64_t began_ns = ReadClockNs(CLOCK_MONOTONIC);
-  const int64_t cpu_before_ns = ReadClockNs(CLOCK_THREAD_CPUTIME_ID);
-  while (job.TryRunNext()) {
-    const int64_t elapsed_ns = ReadClockNs(CLOCK_MONOTONIC) - began_ns;
-    const int64_t cpu_ns = ReadClockNs(CLOCK_THREAD_CPUTIME_ID) - cpu_before_ns;
-    if (elapsed_ns >= kMinSampleNs && cpu_ns * thread_count < elapsed_ns / 2) return;
+// All threads do the same kind of work, so this thread's usage stands for each of them.
+// False when no index is left.
+bool TryRunUntilMostlyWaiting(Job& job, int thread_count) {
+  const ThreadUsage first = UsageOfThisThread();
+  for (int64_t call_count = 1; job.TryRunNext(); ++call_count) {
+    const ThreadUsage now = UsageOfThisThread();
+    const absl::Duration elapsed = absl::FromChrono(now.time - first.time);
+    // A thread that only waits for a busy CPU uses little of it too, but does not sleep.
+    if (elapsed >= kMinSample && (now.cpu - first.cpu) * thread_count < elapsed / 2 &&
+        now.sleep_count - first.sleep_count >= call_count) {
+      return true;
+    }
   }
+  return false;
 }
 
 }  // namespace
-
-ThreadRange ThreadRange::ForSyncs(int thread_count, size_t max_open_files) {
-  if (thread_count <= 1) return {thread_count, thread_count};
-  const auto allowed_count = static_cast<int>(
-      std::min<size_t>(max_open_files / kOpenFilesPerThread, kMaxGrownThreadCount));
-  return {thread_count, std::clamp(allowed_count, thread_count, thread_count * kMaxThreadGrowth)};
-}
 
 void ParallelFor(size_t count, int thread_count, absl::FunctionRef<void(size_t index)> work) {
   ParallelFor(count, ThreadRange{thread_count, thread_count}, work);
 }
 
 void ParallelFor(size_t count, ThreadRange threads, absl::FunctionRef<void(size_t index)> work) {
+  AddedThreads added;  // outlives the job's threads
   Job job(count, work);
-  for (int thread_count = std::max(threads.initial_count, 1); thread_count < threads.max_count;
-       thread_count *= 2) {
+  int thread_count = std::max(threads.initial_count, 1);
+  job.GrowTo(thread_count);
+  while (thread_count < threads.max_count && TryRunUntilMostlyWaiting(job, thread_count)) {
+    thread_count += added.TakeUpTo(std::min(thread_count, threads.max_count - thread_count));
     job.GrowTo(thread_count);
-    RunUntilMostlyWaiting(job, thread_count);
   }
-  job.GrowTo(threads.max_count);
   Job::Run(&job);
 }
 

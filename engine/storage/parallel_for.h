@@ -14,14 +14,14 @@ namespace gyre {
 void ParallelFor(size_t count, int thread_count, absl::FunctionRef<void(size_t index)> work);
 
 struct ThreadRange {
-  // For work that syncs the files of many logs, and needs little memory. One thread stays alone.
-  static ThreadRange ForSyncs(int thread_count, size_t max_open_files);
-
   int initial_count = 0;
   int max_count = 0;
 };
 
-// Doubles the threads whenever they use less than half of a CPU together (decision 0090).
+// Beyond their initial counts, for all calls of the process together.
+inline constexpr int kMaxAddedThreadCount = 48;
+
+// Doubles the number of threads while they mostly wait (decision 0090).
 void ParallelFor(size_t count, ThreadRange threads, absl::FunctionRef<void(size_t index)> work);
 
 }  // namespace gyre

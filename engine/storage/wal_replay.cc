@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "engine/base/status_macros.h"
-#include "engine/storage/parallel_for.h"
 #include "glog/logging.h"
 
 namespace gyre {

@@ -1,11 +1,11 @@
 """Work on many logs takes more threads while its syncs are slow."""
+import contextlib
 import tempfile
 from functools import partial
-from pathlib import Path
 
 import calls
 from harness import check, check_equal
-from held_calls import watching
+from held_calls import HeldCalls, watching
 from messages import Client
 from power_cut import await_room, broker
 from small_produces import BATCH
@@ -13,13 +13,13 @@ from small_produces import BATCH
 TWO_THREADS = "--num_recovery_threads_per_data_dir=2"
 
 
-def peaks_of_a_life(binary, scratch, partition_count, *flags):
+def peaks_of_a_life(binary, scratch, partition_count, *flags, directory_count=1):
     """The most syncs at once in a creation, a DeleteRecords, a start after a kill and a stop."""
-    directory = Path(tempfile.mkdtemp(dir=scratch))
-    server = broker(binary, [directory], *flags)
+    directories = [tempfile.mkdtemp(dir=scratch) for _ in range(directory_count)]
+    server = broker(binary, directories, *flags)
     with watching(server, "fsync", "fdatasync") as syncs:
         with Client(server.port) as client:
-            await_room(server)
+            await_room(server, directory_count)
             for request in (partial(calls.create_topic, client, "t", partition_count),
                             partial(calls.delete_records_of_all, client, "t", range(partition_count), -1)):
                 yield syncs.peak_on_a_slow_disk(request)
@@ -27,7 +27,8 @@ def peaks_of_a_life(binary, scratch, partition_count, *flags):
         server.kill()
         yield syncs.peak_on_a_slow_disk(partial(syncs.spawn, server.start))
         yield syncs.peak_on_a_slow_disk(server.stop)
-    with broker(binary, [directory]) as server, Client(server.port) as client:
+        check_equal(server.process.returncode, 0, "the exit code")
+    with broker(binary, directories) as server, Client(server.port) as client:
         calls.await_end_offsets(client, "t", partition_count, 2)
         check_equal(set(calls.offsets_at(client, "t", partition_count, -2).values()), {1}, "the log starts")
 
@@ -42,8 +43,20 @@ def slow_syncs_get_no_more_threads_if_descriptors_are_few(binary, scratch):
 
 
 def slow_syncs_of_a_single_thread_stay_in_a_row(binary, scratch):
-    check_equal(max(peaks_of_a_life(binary, scratch, 4, "--num_recovery_threads_per_data_dir=1")), 1, "syncs at once")
+    peaks = peaks_of_a_life(binary, scratch, 8, "--num_recovery_threads_per_data_dir=1", directory_count=2)
+    check_equal(max(peaks), 2, "syncs at once")
+
+
+def slow_syncs_of_a_full_disk_get_no_more_threads(binary, scratch):
+    directories = [tempfile.mkdtemp(dir=scratch)]
+    with broker(binary, directories) as server, Client(server.port) as client:
+        calls.create_topic(client, "t", 12)
+        calls.produce_to_all(client, "t", 12, BATCH)
+    server = broker(binary, directories, TWO_THREADS, f"--log_min_free_bytes={1 << 50}")
+    with HeldCalls("fsync", "fdatasync") as syncs, contextlib.ExitStack() as running:
+        start = partial(syncs.spawn, partial(running.enter_context, server))
+        check_equal(syncs.peak_on_a_slow_disk(start), 2, "syncs at once")
 
 
 ALL = [slow_syncs_get_up_to_four_times_the_threads, slow_syncs_get_no_more_threads_if_descriptors_are_few,
-       slow_syncs_of_a_single_thread_stay_in_a_row]
+       slow_syncs_of_a_single_thread_stay_in_a_row, slow_syncs_of_a_full_disk_get_no_more_threads]

@@ -39,9 +39,9 @@ std::vector<Setting> StorageFlags() {
       IntSetting("num_recovery_threads_per_data_dir", kDefaultRecoveryThreadCount)
           .Between(1, 256)
           .Text("The threads of each data directory that open, recover, create and close logs, "
-                "and that serve a DeleteRecords. While two or more threads mostly wait for syncs, "
-                "up to four times as many run. A fetcher changes up to this many logs at once. A "
-                "request rolls twice as many logs at once, but at most 16."),
+                "and that serve a DeleteRecords. A fetcher changes up to this many logs at once. A "
+                "request rolls twice as many logs at once, but at most 16. While two or more "
+                "threads mostly wait for syncs, up to four times as many run."),
       StringSetting("log_flush", "group")
           .OneOf({"group", "interval", "none"})
           .Text("With group, acks=all is answered after a disk write that many appends share, and "

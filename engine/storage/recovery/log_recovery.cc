@@ -33,6 +33,12 @@ class Window {
     return bytes_.get() + (position - start_);
   }
 
+  // The most bytes from `position` on that At gives without reading any of them again.
+  int64_t StepFrom(int64_t position) const {
+    const int64_t left_bytes = start_ + held_bytes_ - position;
+    return position >= start_ && left_bytes > 0 ? left_bytes : kWindowBytes;
+  }
+
  private:
   const File& file_;
   const int64_t file_bytes_;
@@ -46,7 +52,7 @@ absl::StatusOr<uint32_t> CrcOf(Window& window, int64_t position, int64_t end,
                                uint32_t (*extend)(uint32_t crc, absl::string_view bytes)) {
   uint32_t crc = 0;
   while (position < end) {
-    const int64_t step = std::min(kWindowBytes, end - position);
+    const int64_t step = std::min(window.StepFrom(position), end - position);
     GYRE_ASSIGN_OR_RETURN(const char* bytes, window.At(position, step));
     crc = extend(crc, absl::string_view(bytes, static_cast<size_t>(step)));
     position += step;

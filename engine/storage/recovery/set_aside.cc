@@ -11,7 +11,7 @@
 namespace gyre {
 namespace {
 
-constexpr int64_t kStepBytes = 1 << 20;
+constexpr int64_t kStepBytes = 256 << 10;  // on each thread of a start
 
 // Whether [from, to) of `file` has room for a record and anything but zeros.
 absl::StatusOr<bool> MightHoldRecords(const File& file, int64_t from, int64_t to) {

@@ -28,7 +28,7 @@ int64_t FindUnsynced(FileSystem& file_system, const std::string& directory, LogS
 
 // Makes the cached bytes dirty again, so that a sync writes them.
 absl::Status Rewrite(File& file, int64_t from, int64_t end) {
-  constexpr int64_t kStepBytes = 1 << 20;
+  constexpr int64_t kStepBytes = 256 << 10;  // on each thread of a start
   const std::unique_ptr<char[]> step(new char[kStepBytes]);
   for (int64_t at = from; at < end; at += kStepBytes) {
     const auto size_bytes = static_cast<size_t>(std::min(kStepBytes, end - at));

@@ -22,6 +22,7 @@ gyre_cc_test(
     name = "partition_log_test",
     srcs = [
         "append_ages_test.cc",
+        "parallel_for_test.cc",
         "partition_log_append_test.cc",
         "partition_log_invariants_test.cc",
         "partition_log_read_test.cc",
@@ -36,6 +37,7 @@ gyre_cc_test(
         "//engine/base:random",
         "//engine/concurrent:blocking",
         "//engine/record:compression",
+        "//engine/storage:parallel_for",
         "//engine/storage/index:offset_index",
         "//engine/storage/log:append_ages",
         "//engine/storage/log:partition_log",

@@ -12,7 +12,7 @@ namespace {
 
 // With the session's entries in the tables, and with the leader's entry for the group.
 constexpr int64_t kShareSessionBytes = 896;
-constexpr int64_t kShareSessionPartitionBytes = 168;  // with the watch
+constexpr int64_t kShareSessionPartitionBytes = 160;  // with the watch
 
 int64_t BytesOfSession(const ShareSession& session) {
   return kShareSessionBytes + 2 * std::ssize(session.group_id) +
