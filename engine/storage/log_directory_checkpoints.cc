@@ -8,7 +8,6 @@
 #include "engine/base/status_macros.h"
 #include "engine/fs/ballast.h"
 #include "engine/storage/log_directory.h"
-#include "engine/storage/parallel_for.h"
 
 namespace gyre {
 namespace {

@@ -15,7 +15,6 @@
 #include "engine/storage/directory/future_name.h"
 #include "engine/storage/directory/retired_name.h"
 #include "engine/storage/log_directory.h"
-#include "engine/storage/parallel_for.h"
 #include "engine/storage/wal_replay.h"
 #include "glog/logging.h"
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <tuple>
 #include <utility>
 
@@ -162,9 +163,12 @@ void LogManager::OpenLogs(const std::vector<LogDirectory::Contents>& contents) {
 }
 
 ThreadRange LogManager::SyncThreads() const {
-  ThreadRange sum = {.initial_count = thread_count()};
-  for (const auto& directory : directories_) sum.max_count += directory->SyncThreads().max_count;
-  return sum;
+  // Every thread may work in every directory, so the strictest directory decides.
+  int least_count = INT32_MAX;
+  for (const auto& directory : directories_) {
+    least_count = std::min(least_count, directory->SyncThreads().max_count);
+  }
+  return {thread_count(), least_count * static_cast<int>(directories_.size())};
 }
 
 LogRef LogManager::Find(const TopicPartition& topic_partition) const {

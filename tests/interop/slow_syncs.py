@@ -42,7 +42,7 @@ def slow_syncs_get_no_more_threads_if_descriptors_are_few(binary, scratch):
     check_equal(max(peaks_of_a_life(binary, scratch, 8, TWO_THREADS, "--log_max_open_files=64")), 2, "syncs at once")
 
 
-def slow_syncs_of_a_single_thread_stay_in_a_row(binary, scratch):
+def slow_syncs_keep_a_single_thread_a_directory(binary, scratch):
     peaks = peaks_of_a_life(binary, scratch, 8, "--num_recovery_threads_per_data_dir=1", directory_count=2)
     check_equal(max(peaks), 2, "syncs at once")
 
@@ -52,6 +52,7 @@ def slow_syncs_of_a_full_disk_get_no_more_threads(binary, scratch):
     with broker(binary, directories) as server, Client(server.port) as client:
         calls.create_topic(client, "t", 12)
         calls.produce_to_all(client, "t", 12, BATCH)
+        server.kill()
     server = broker(binary, directories, TWO_THREADS, f"--log_min_free_bytes={1 << 50}")
     with HeldCalls("fsync", "fdatasync") as syncs, contextlib.ExitStack() as running:
         start = partial(syncs.spawn, partial(running.enter_context, server))
@@ -59,4 +60,4 @@ def slow_syncs_of_a_full_disk_get_no_more_threads(binary, scratch):
 
 
 ALL = [slow_syncs_get_up_to_four_times_the_threads, slow_syncs_get_no_more_threads_if_descriptors_are_few,
-       slow_syncs_of_a_single_thread_stay_in_a_row, slow_syncs_of_a_full_disk_get_no_more_threads]
+       slow_syncs_keep_a_single_thread_a_directory, slow_syncs_of_a_full_disk_get_no_more_threads]
