@@ -4,14 +4,15 @@ import contextlib
 import itertools
 import time
 from collections.abc import Callable
+from functools import partial
 
 from consume_suite import evict
-from contenders import Broker, brokers, take_turns, warm_kafka
+from contenders import Broker, brokers, warm_kafka
 from everyday_suite import serving_cpu_seconds
 from figures import Figure, Result, add_rows, size
 from harness import Suite
 from java_clients import java_clients
-from share_suite import has_share_groups, start_group
+from share_suite import share_brokers, start_group
 
 # The modules above have put tests/interop on the path.
 import calls
@@ -53,7 +54,7 @@ def cold_partitions(suite: Suite) -> None:
             if set(calls.offsets_at(client, topics[broker.port], partitions, time_ms=0).values()) != {0}:
                 raise RuntimeError("a search by time missed the first record")
 
-    def measure(title: str, work: Callable[[Broker], None]) -> None:
+    def measure(title: str, work: Callable[[Broker], None], contenders: dict[str, Broker] | None = None) -> None:
         def run(broker: Broker) -> Result:
             began, cpu = time.monotonic(), serving_cpu_seconds(broker)
             work(broker)
@@ -66,8 +67,10 @@ def cold_partitions(suite: Suite) -> None:
                 time.sleep(max(0, appended_at[broker.port] + PAUSE_SECONDS - time.monotonic()))
             return run(broker)
 
-        warm_kafka(suite, run, title, 15)
-        got = take_turns(suite, run_cold, title, 0)
+        contenders = contenders or brokers(suite)
+        if "kafka" in contenders:
+            warm_kafka(suite, run, title, 15)
+        got = suite.rounds({name: partial(run_cold, broker) for name, broker in contenders.items()})
         add_rows(suite, f"{title}, time", TIME, got)
         add_rows(suite, f"{title}, CPU", CPU, got)
 
@@ -80,8 +83,8 @@ def cold_partitions(suite: Suite) -> None:
             for broker, _ in itertools.product(brokers(suite).values(), range(added_batches)):
                 produce(broker, len(RECORDS))
             measure(f"consuming {title} of each cold partition", consume)
-            if all(map(has_share_groups, brokers(suite).values())):
-                measure(f"a share group consuming {title} of each cold partition", consume_in_share_group)
+            measure(f"a share group consuming {title} of each cold partition", consume_in_share_group,
+                    share_brokers(suite, peers=("before",)))  # As in share_backlog, Kafka is left out.
         measure("searching cold partitions", search)
         measure("producing to cold partitions", produce)
 
