@@ -112,6 +112,19 @@ def a_socket_that_a_killed_process_left_is_no_partition(binary, scratch):
         check_equal(server.stop(), 0, "exit code")
 
 
+def records_return_from_an_unsaved_deletion_with_their_epoch(binary, scratch):
+    with start(binary, scratch, "unsaved-deletion") as server, Client(server.port) as client:
+        calls.create_topic(client, "t", 1)
+        calls.produce_to_all(client, "t", 1, wire.batch([(None, b"value")] * 4))
+        calls.delete_records(client, "t", 3)
+        check_equal(server.stop(), 0, "exit code")
+    os.remove(os.path.join(server.directory, "log-start-offset-checkpoint"))
+    with start(binary, scratch, "unsaved-deletion") as server, Client(server.port) as client:
+        earliest = dict(name="t", partitions=[dict(partition_index=0, timestamp=-2)])
+        first = client.call("ListOffsets", 4, replica_id=-1, topics=[earliest])["topics"][0]["partitions"][0]
+        check_equal((first["offset"], first["leader_epoch"]), (0, 0), "the first offset and its epoch")
+
+
 ALL = [
     *several_disks.ALL,
     *moving_replicas.ALL,
@@ -120,4 +133,5 @@ ALL = [
     an_append_that_finds_no_descriptor_leaves_its_partition_online,
     a_partition_whose_directory_is_gone_is_not_empty,
     a_data_directory_that_is_moved_away_is_named,
+    records_return_from_an_unsaved_deletion_with_their_epoch,
 ]

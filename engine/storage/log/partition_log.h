@@ -527,6 +527,7 @@ class PartitionLog : public Flushable,
   // Drops an epoch without records before batches of a lower epoch are appended. The drop is
   // durable, or a recovery would give those batches to the dropped epoch.
   absl::Status DropEpochAtEnd(int64_t end_offset) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  void ForgetEpochsOfRemovedSegments() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status SaveEpochsAtClose() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   DiskReserve* reserve() const { return reserve_.load(std::memory_order_acquire); }
   WriteAheadLog* wal() const { return wal_.load(std::memory_order_acquire); }

@@ -72,7 +72,7 @@ absl::Status PartitionLog::RetireSegmentsBefore(int64_t offset, std::vector<std:
   }
   listeners_.Tell(&LogListener::OnStartMoved, *this);
   MutexLock write_lock(write_mutex_);
-  epochs_.TruncateFromStart(log_start_offset());
+  ForgetEpochsOfRemovedSegments();
   producers_.index().ForgetRemovedSegments();
   return producers_.RemoveSnapshots(0, first_base);
 }

@@ -53,6 +53,12 @@ bool PartitionLog::has_unsaved_epochs() const {
   return epochs_.first_unsaved_offset() < log_end_offset();
 }
 
+// Deleted records of the first segment keep their epochs, because a crash may take the log start
+// back until a checkpoint has it.
+void PartitionLog::ForgetEpochsOfRemovedSegments() {
+  epochs_.TruncateFromStart(segments_.Oldest()->base_offset());
+}
+
 void PartitionLog::MaybeSaveEpochs() {
   MutexLock lock(write_mutex_);
   if (!has_unsaved_epochs() || !CheckChangeable().ok()) return;

@@ -55,8 +55,8 @@ absl::Status PartitionLog::Load(LogLoader& loader, bool clean, int64_t recovery_
   log_start_offset_.store(start_offset, std::memory_order_release);
   log_end_offset_.store(end_offset, std::memory_order_release);
   on_disk_.OnSynced(end_offset, on_disk_.generation());
-  epochs_.TruncateFromStart(start_offset);
   MutexLock lock(write_mutex_);
+  ForgetEpochsOfRemovedSegments();
   producers_.Discover(loader.names(), loader.findings().first_doubted_marker_offset);
   return producers_.Load(loader.findings().first_producer_offset);
 }

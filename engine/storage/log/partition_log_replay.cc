@@ -14,11 +14,9 @@ absl::StatusOr<EntryFate> PartitionLog::Replay(const wal::Entry& entry) {
   if (entry.end_offset <= end_offset) {
     // Every broker that opens a log after a crash starts a new epoch, so the epoch tells whose
     // records these offsets hold.
-    const int32_t epoch = epochs_.EpochOf(entry.base_offset);
-    // A crash may take a new log start back after the epochs below it have left their file.
-    const bool was_deleted = entry.base_offset < log_start_offset() ||
-                             (epoch < 0 && epochs_.EpochOf(end_offset - 1) >= 0);
-    return was_deleted || epoch == entry.leader_epoch ? EntryFate::kPresent : EntryFate::kUnmatched;
+    const bool is_ours = entry.base_offset < log_start_offset() ||
+                         epochs_.EpochOf(entry.base_offset) == entry.leader_epoch;
+    return is_ours ? EntryFate::kPresent : EntryFate::kUnmatched;
   }
   // A power cut may have left the first batches of the run.
   absl::string_view missing = entry.batches;

@@ -239,7 +239,6 @@ absl::Status PartitionLog::RaiseStart(int64_t offset) {
     if (DCHECK_IS_ON()) CheckOffsets();
   }
   listeners_.Tell(&LogListener::OnStartMoved, *this);
-  epochs_.TruncateFromStart(log_start_offset());
   return absl::OkStatus();
 }
 
@@ -273,6 +272,7 @@ absl::Status PartitionLog::RemoveSegmentsBelowStart(std::vector<LogSegmentRef>* 
   if (removed->empty()) return absl::OkStatus();
   producers_.index().ForgetRemovedSegments();
   GYRE_RETURN_IF_ERROR(SyncDirectory());
+  ForgetEpochsOfRemovedSegments();
   return producers_.RemoveSnapshotsOutsideLog();
 }
 

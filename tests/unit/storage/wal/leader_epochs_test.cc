@@ -41,17 +41,20 @@ class LeaderEpochsTest : public WalFixture {
   std::vector<int32_t> record_epochs_;
 };
 
-TEST_F(LeaderEpochsTest, AnInterruptedDeletionSetsNoRecordAside) {
+TEST_F(LeaderEpochsTest, RecordsReturnFromAnInterruptedDeletionWithTheirEpochs) {
   StartWith(1);
-  Elect();
-  for (int i = 0; i < 4; ++i) AddRecord(20);
+  for (int i = 0; i < 4; ++i) {
+    Elect();
+    AddRecord(20);
+  }
   ASSERT_EQ(Log(0).DeleteRecordsBefore(3), absl::OkStatus());
   Log(0).MaybeSaveEpochs();
-  Kill();
-  Start();
+  Restart();
   EXPECT_EQ(Log(0).log_start_offset(), 0);
-  EXPECT_EQ(Log(0).log_end_offset(), 4);
   EXPECT_EQ(Aside().size(), 0);
+
+  ASSERT_EQ(Log(0).DeleteRecordsBefore(4), absl::OkStatus());
+  EXPECT_EQ(Log(0).LeaderEpochAt(2), -1) << "a removed segment has kept its epochs";
 }
 
 TEST_F(LeaderEpochsTest, AnEpochWithoutRecordsCausesNoWrite) {
