@@ -4,15 +4,13 @@
 #include <cstddef>
 #include <vector>
 
-#include "engine/storage/parallel_for.h"
 #include "engine/storage/preload.h"
 
 namespace gyre {
 namespace {
 
-// More threads would share more commits of the file system, but each roll holds descriptors.
-constexpr int kRollsPerRecoveryThread = 2;
-constexpr int kMaxRollThreadCount = 16;
+// Each roll holds descriptors, all handlers may roll at once, and only added threads share a limit.
+constexpr int kMaxInitialThreadCount = 8;
 
 void PreloadIdleLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms) {
   std::vector<PartitionLog*> idle;
@@ -22,25 +20,24 @@ void PreloadIdleLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms) {
   PreloadAppends(idle);
 }
 
-void RollDueLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms, int thread_count) {
+void RollDueLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms, ThreadRange threads) {
   std::vector<PlannedAppend> due;
   for (const PlannedAppend& append : appends) {
     if (append.log->ExpectsRollFor(append.records, now_ms)) due.push_back(append);
   }
   if (due.size() < 2) return;
-  ParallelFor(due.size(), thread_count,
+  threads.initial_count = std::min(threads.initial_count, kMaxInitialThreadCount);
+  ParallelFor(due.size(), threads,
               [&](size_t i) { due[i].log->MaybeRollAheadOf(due[i].records, now_ms); });
 }
 
 }  // namespace
 
-void PrepareLogsFor(absl::Span<const PlannedAppend> appends, int64_t now_ms,
-                    int recovery_thread_count) {
+void PrepareLogsFor(absl::Span<const PlannedAppend> appends, int64_t now_ms, ThreadRange threads) {
   if (appends.size() < 2) return;
   // The preload comes first, because it reads the timestamps that tell the segments' ages.
   PreloadIdleLogs(appends, now_ms);
-  RollDueLogs(appends, now_ms,
-              std::min(recovery_thread_count * kRollsPerRecoveryThread, kMaxRollThreadCount));
+  RollDueLogs(appends, now_ms, threads);
 }
 
 }  // namespace gyre

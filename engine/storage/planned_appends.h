@@ -10,6 +10,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"
 #include "engine/storage/log/partition_log.h"
+#include "engine/storage/parallel_for.h"
 
 namespace gyre {
 
@@ -20,8 +21,7 @@ struct PlannedAppend {
 using PlannedAppends = absl::InlinedVector<PlannedAppend, 32>;
 
 // An append repeats a step that has failed, and reports the failure. `now_ms` is wall time.
-void PrepareLogsFor(absl::Span<const PlannedAppend> appends, int64_t now_ms,
-                    int recovery_thread_count);
+void PrepareLogsFor(absl::Span<const PlannedAppend> appends, int64_t now_ms, ThreadRange threads);
 
 }  // namespace gyre
 

@@ -40,8 +40,8 @@ std::vector<Setting> StorageFlags() {
           .Between(1, 256)
           .Text("The threads of each data directory that open, recover, create and close logs, "
                 "and that serve a DeleteRecords. A fetcher changes up to this many logs at once. A "
-                "request rolls twice as many logs at once, but at most 16. Unless the flag is 1, a "
-                "start, a stop, a creation and a DeleteRecords take up to four times as many "
+                "request begins its rolls on at most 8 threads. Unless the flag is 1, a start, a "
+                "stop, a creation, a DeleteRecords and rolls take up to four times the flag's "
                 "threads on a slow disk."),
       StringSetting("log_flush", "group")
           .OneOf({"group", "interval", "none"})

@@ -18,6 +18,7 @@ gyre_cc_library(
         "//engine/broker/leader:replication_throttle",
         "//engine/broker/nodes:cluster_contacts",
         "//engine/broker/partitions:partition",
+        "//engine/storage:parallel_for",
     ],
 )
 
@@ -130,6 +131,7 @@ gyre_cc_library(
         "//engine/broker/partitions:partition",
         "//engine/concurrent:mutex",
         "//engine/metrics:exposition",
+        "//engine/storage:parallel_for",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

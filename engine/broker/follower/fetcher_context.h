@@ -15,6 +15,7 @@
 #include "engine/broker/leader/replication_throttle.h"
 #include "engine/broker/nodes/cluster_contacts.h"
 #include "engine/broker/partitions/partition.h"
+#include "engine/storage/parallel_for.h"
 
 namespace gyre {
 
@@ -33,6 +34,7 @@ struct FetcherContext {
   ReplicationThrottle& throttle;
   const int64_t memory_bytes;
   const int log_thread_count;
+  const std::function<ThreadRange()> roll_threads;
 
   std::atomic<int16_t> fetch_version{kOldestReplicaFetchVersion};
   std::atomic<int32_t> link_count{0};

@@ -309,7 +309,7 @@ void LeaderFetcher::PrepareLogs(const proto::FetchResponse& response) {
           {&followed->replica.log(), {.bytes = answer.records.bytes(), .are_replicated = true}});
     }
   }
-  PrepareLogsFor(appends, context_.clock.WallTimeMs(), context_.log_thread_count);
+  PrepareLogsFor(appends, context_.clock.WallTimeMs(), context_.roll_threads());
 }
 
 bool LeaderFetcher::TakePartitions(const proto::FetchResponse& response, int64_t now_ms) {

@@ -31,7 +31,8 @@ ReplicaFetchers::ReplicaFetchers(ReplicaFetchersOptions options)
                                   .find_replica = std::move(options.find_replica),
                                   .throttle = *options.throttle,
                                   .memory_bytes = options.memory_bytes,
-                                  .log_thread_count = options.log_thread_count}) {
+                                  .log_thread_count = options.log_thread_count,
+                                  .roll_threads = std::move(options.roll_threads)}) {
   CHECK(!threads_.empty());
 }
 

@@ -30,6 +30,7 @@
 #include "engine/broker/partitions/partition.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/metrics/exposition.h"
+#include "engine/storage/parallel_for.h"
 
 namespace gyre {
 
@@ -47,6 +48,7 @@ struct ReplicaFetchersOptions {
   // For the records of all answers under way. An answer's first batch may exceed its share.
   int64_t memory_bytes = INT64_MAX;
   int log_thread_count = 1;  // of each fetcher, with its own thread
+  std::function<ThreadRange()> roll_threads = [] { return ThreadRange(); };
 };
 
 class ReplicaFetchers final : public MetricCollector {

@@ -45,7 +45,9 @@ ClusterMember::ClusterMember(const SourceContext& context)
                                      int32_t index) { return replicas.Find(topic_id, index); },
                  .throttle = &follower_throttle_,
                  .memory_bytes = context.options.memory.replica_fetch_bytes,
-                 .log_thread_count = context.options.recovery_thread_count}),
+                 .log_thread_count = context.options.recovery_thread_count,
+                 .roll_threads = [&replicas =
+                                      context.replicas] { return replicas.logs().SyncThreads(); }}),
       forwarder_({.clock = context.options.clock,
                   .nodes = context.options.nodes,
                   .contacts = &contacts_,

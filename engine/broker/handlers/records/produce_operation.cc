@@ -76,7 +76,7 @@ void ProduceOperation::PrepareLogs() const {
     }
   }
   const LogManager& logs = services_.replicas.logs();
-  PrepareLogsFor(appends, logs.clock().WallTimeMs(), logs.thread_count());
+  PrepareLogsFor(appends, logs.clock().WallTimeMs(), logs.SyncThreads());
 }
 
 void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,
