@@ -105,9 +105,12 @@ absl::Status LogManager::OpenAll() {
   std::vector<LogDirectory::Contents> contents;
   for (const auto& directory : directories_) {
     absl::StatusOr<LogDirectory::Contents> scanned = directory->Scan();
-    if (!scanned.ok()) directory->Fail(scanned.status());
-    // SyncThreads needs to know whether the disk is full.
-    if (scanned.ok()) directory->data().reserve()->Check().IgnoreError();
+    if (scanned.ok()) {
+      // SyncThreads needs to know whether the disk is full.
+      directory->data().reserve()->Check().IgnoreError();
+    } else {
+      directory->Fail(scanned.status());
+    }
     contents.push_back(std::move(scanned).value_or(LogDirectory::Contents()));
   }
   for (LogDirectory::Contents& to : contents) {

@@ -7,7 +7,6 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -32,10 +31,14 @@ class Job {
     return index < count_;
   }
 
-  // `thread_count` includes the calling thread, which is the job's owner.
-  void GrowTo(int thread_count) {
-    for (size_t index = next_.load(std::memory_order_relaxed) + 1;
-         index < count_ && std::cmp_less(threads_.size() + 1, thread_count); ++index) {
+  // How many of `thread_count` further threads would find an index. The job's owner takes one.
+  int ClampToIndexesLeft(int thread_count) const {
+    const size_t left = count_ - std::min(count_, next_.load(std::memory_order_relaxed) + 1);
+    return static_cast<int>(std::min(left, static_cast<size_t>(thread_count)));
+  }
+
+  void AddThreads(int count) {
+    for (int i = 0; i < count; ++i) {
       // Unlike std::thread, pthread_create reports a failure; the other threads then do more.
       pthread_t thread;
       if (pthread_create(&thread, nullptr, &Run, this) != 0) return;
@@ -116,10 +119,12 @@ void ParallelFor(size_t count, ThreadRange threads, absl::FunctionRef<void(size_
   AddedThreads added;  // outlives the job's threads
   Job job(count, work);
   int thread_count = std::max(threads.initial_count, 1);
-  job.GrowTo(thread_count);
+  job.AddThreads(job.ClampToIndexesLeft(thread_count - 1));
   while (thread_count < threads.max_count && TryRunUntilMostlyWaiting(job, thread_count)) {
-    thread_count += added.TakeUpTo(std::min(thread_count, threads.max_count - thread_count));
-    job.GrowTo(thread_count);
+    const int wanted_count = std::min(thread_count, threads.max_count - thread_count);
+    const int added_count = added.TakeUpTo(job.ClampToIndexesLeft(wanted_count));
+    job.AddThreads(added_count);
+    thread_count += added_count;
   }
   Job::Run(&job);
 }
