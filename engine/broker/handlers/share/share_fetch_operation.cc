@@ -228,11 +228,10 @@ void ShareFetchOperation::AcquireOffered() {
   AcquireLimits limits = wish_.limits;
   int64_t bytes_left = wish_.max_bytes;
   int too_large_count = 0;
-  const int64_t now_ms = call_->services().replicas.logs().clock().WallTimeMs();
   SourceOrder order(*this);
   for (size_t turn = 0; limits.max_records > 0 && bytes_left > 0 && order.TryReach(turn); ++turn) {
     if (!order[turn].has_offer()) continue;
-    MaybePreload(order, turn, now_ms);
+    MaybePreload(order, turn);
     Source& source = order[turn];
     // The answer's first batch is given whole, so that a small limit cannot stop the client.
     std::optional<LoadedSharePartition::Delivery> delivery = source.loaded->TryAcquire(
@@ -255,9 +254,10 @@ void ShareFetchOperation::AcquireOffered() {
   }
 }
 
-void ShareFetchOperation::MaybePreload(SourceOrder& order, size_t first_turn, int64_t now_ms) {
+void ShareFetchOperation::MaybePreload(SourceOrder& order, size_t first_turn) {
   const int64_t disk_bytes_left = ColdReadLimit::kMaxDiskBytes - preloaded_bytes_;
   if (!MayBlock() || disk_bytes_left <= 0) return;
+  const int64_t now_ms = call_->services().replicas.logs().clock().WallTimeMs();
   const auto needs_preload = [now_ms](const Source& source) {
     return source.has_offer() && source.offer.from_offset >= source.watch->next_preload_offset() &&
            source.partition->log().ages().IsOld(source.offer.from_offset, now_ms);

@@ -90,8 +90,7 @@ class ShareFetchOperation final : public DelayedOperation {
   bool HasUrgentError() const;
   void AcquireOffered();
   // If the source of that turn has old records, preloads them and those of the next turns.
-  // `now_ms` is wall time.
-  void MaybePreload(SourceOrder& order, size_t first_turn, int64_t now_ms);
+  void MaybePreload(SourceOrder& order, size_t first_turn);
   // The source offers nothing from now on, and passes a wake-up on.
   static void Fail(Source& source, const ShareError& error);
   // The sources must not be used afterwards.
