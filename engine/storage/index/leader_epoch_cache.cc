@@ -149,8 +149,8 @@ bool LeaderEpochCache::TruncateFromEnd(int64_t offset) {
   return entries_.size() != before;
 }
 
-void LeaderEpochCache::TruncateFromStart(int64_t log_start_offset) {
-  const int64_t offset = log_start_offset - 1;
+void LeaderEpochCache::TruncateFromStart(int64_t kept_offset) {
+  const int64_t offset = kept_offset - 1;
   MutexLock lock(mutex_);
   const auto after = std::ranges::upper_bound(entries_, offset, {}, &Entry::start_offset);
   if (after == entries_.begin()) return;

@@ -70,9 +70,9 @@ class LeaderEpochCache {
 
   // Drops the epochs that start at or after `offset`. True when any was dropped.
   bool TruncateFromEnd(int64_t offset);
-  // Forgets the offsets below `log_start_offset` but the last. An emptied follower needs the epoch
-  // of that offset to learn that its log has diverged.
-  void TruncateFromStart(int64_t log_start_offset);
+  // Forgets the offsets below `kept_offset` but the last. An emptied follower needs the epoch of
+  // that offset to learn that its log has diverged.
+  void TruncateFromStart(int64_t kept_offset);
   std::vector<Entry> entries() const;
 
  private:

@@ -95,7 +95,8 @@ absl::Status PartitionLog::ClearAndStartAt(int64_t offset) {
   GYRE_RETURN_IF_ERROR(CheckChangeable());
   // A lower start is checkpointed first, or a crash could leave an empty log whose follower skips
   // the records between. A crash may then uncover old batches, which need their epochs to diverge.
-  // A log without batches has its last epoch only in the file.
+  // Kafka may have dropped those epochs from the file. A log without batches has its last epoch
+  // only there.
   if (offset < log_start_offset() && size_bytes() > 0) {
     GYRE_RETURN_IF_ERROR(epochs_.RemoveFile(file_system(), EpochPath()));
     GYRE_RETURN_IF_ERROR(SyncDirectory());
