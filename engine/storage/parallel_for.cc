@@ -62,6 +62,9 @@ class Job {
 // One job's part of the threads that all jobs may add. Descriptors and tasks are the process's too.
 class AddedThreads {
  public:
+  AddedThreads() = default;
+  AddedThreads(const AddedThreads&) = delete;
+  AddedThreads& operator=(const AddedThreads&) = delete;
   ~AddedThreads() { left_count_.fetch_add(taken_count_, std::memory_order_relaxed); }
 
   int TakeUpTo(int wanted_count) {
