@@ -1,6 +1,7 @@
 """What the harness makes of runs that a machine spoils. `tools/dev/bench --smoke` runs it."""
 import contextlib
 import io
+import mmap
 import tempfile
 import types
 import unittest
@@ -8,6 +9,7 @@ from pathlib import Path
 from unittest import mock
 
 import run
+from backed_memory import keep_backed
 from harness import Server, Suite, Unavailable, accounted
 
 
@@ -20,6 +22,13 @@ class CommandLine(unittest.TestCase):
         with contextlib.redirect_stderr(io.StringIO()) as message, self.assertRaises(SystemExit):
             run.parse(["--binaries=.", "--before=."])
         self.assertIn(". has neither tools/gyred/gyred", message.getvalue())
+
+
+class BackedMemory(unittest.TestCase):
+    def test_one_page_of_each_block_stays(self):
+        with keep_backed(22 << 20):
+            kept_kib = 11 * mmap.PAGESIZE >> 10
+            self.assertRegex(Path("/proc/self/smaps").read_text(), rf"Size: +22528 kB\n.*\n.*\nRss: +{kept_kib} kB")
 
 
 class ServerStart(unittest.TestCase):

@@ -37,6 +37,7 @@ import share_suite  # noqa: E402
 import simultaneous_suite  # noqa: E402
 import tls_suite  # noqa: E402
 import transaction_suite  # noqa: E402
+from backed_memory import keep_backed  # noqa: E402
 from figures import TITLES  # noqa: E402
 from harness import PRIORITY, Suite, Unavailable, line, log, machine, raise_hidden_interrupt  # noqa: E402
 from report import page  # noqa: E402
@@ -72,6 +73,8 @@ def parse(arguments):
                         default="/var/tmp")
     parser.add_argument("--disk_delay_us", type=int, metavar="N",
                         help="put the files on a disk whose reads and writes take this much longer (root)")
+    parser.add_argument("--backed_gib", type=int, default=0, metavar="N",
+                        help="keep a virtual machine's host from taking this much free memory back")
     parser.add_argument("--kafka", metavar="PORT:PID", nargs="?", const="",
                         help="alone: the benchmarks of the log, which start Apache Kafka; else a Kafka that runs")
     parser.add_argument("--brokers", type=lambda text: text.split(","), metavar="A,B",
@@ -99,6 +102,9 @@ def parse(arguments):
         parser.error("--seconds takes a time above 0 and up to 600")
     if options.disk_delay_us is not None and not 0 <= options.disk_delay_us <= 100_000:
         parser.error("--disk_delay_us takes 0 to 100000")
+    free_gib = os.sysconf("SC_AVPHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") >> 30
+    if not 0 <= options.backed_gib <= free_gib:
+        parser.error(f"--backed_gib takes 0 to {free_gib}, the free memory")
     peers = [] if options.smoke else ["before", "kafka"]
     options.everyday_brokers = options.brokers or ["default", "unsynced", *peers]
     options.brokers = options.brokers or ["default", "buffered", *peers]
@@ -171,6 +177,9 @@ def main(arguments):
         if options.disk_delay_us is not None:
             move_scratch_to_a_delayed_disk(suite)
             about.append(["disk", f"a loop device whose reads and writes are delayed by {options.disk_delay_us} us"])
+        if options.backed_gib:
+            suite.until_the_end.enter_context(keep_backed(options.backed_gib << 30))
+            about.append(["backed memory", f"{options.backed_gib} GiB"])
         names = options.names or BENCHMARKS
         for count, name in enumerate(names, 1):
             failed |= not run_benchmark(suite, name)
