@@ -71,8 +71,10 @@ ThreadRange LogDirectory::SyncThreads() const {
   constexpr int kMaxGrowth = 4;
   // Each thread holds descriptors beside the cached ones.
   constexpr size_t kOpenFilesPerThread = 32;
-  // On a full disk, the threads would compete for the ballast.
-  if (thread_count_ <= 1 || directory_.reserve()->is_full()) return {thread_count_, thread_count_};
+  // On a full disk, the threads would compete for the ballast. A failed disk gets no work, and is
+  // not measured again.
+  const bool is_full = directory_.reserve()->is_full() && failure().ok();
+  if (thread_count_ <= 1 || is_full) return {thread_count_, thread_count_};
   const auto allowed = static_cast<int>(directory_.file_system().capacity() / kOpenFilesPerThread);
   return {thread_count_, std::clamp(allowed, thread_count_, thread_count_ * kMaxGrowth)};
 }

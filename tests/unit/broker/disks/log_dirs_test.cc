@@ -238,6 +238,20 @@ TEST_F(LogDirsTest, AFullDiskRefusesItsProducersAndKeepsTheReserve) {
   EXPECT_TRUE(broker->Health().ok());
 }
 
+TEST_F(LogDirsTest, AFullDiskKeepsTheSharedThreadsFromGrowingUntilItFails) {
+  options.recovery_thread_count = 2;
+  options.directory.max_open_files = 512;
+  ASSERT_TRUE(Restart("/a,/b").ok());
+  EXPECT_EQ(broker->logs().SyncThreads().max_count, 16);
+  FillB();
+  EXPECT_EQ(broker->logs().SyncThreads().max_count, 4);
+  disk.InjectFault({Fault::Operation::kSync, 1, EIO, true, "/b"});
+  broker->logs().Find({"t", 0})->GoOffline(absl::InternalError("a failed sync"));
+  broker->CheckDisks();
+  ASSERT_EQ(broker->logs().directories().size(), 1);
+  EXPECT_EQ(broker->logs().SyncThreads().max_count, 16);
+}
+
 TEST_F(LogDirsTest, TheReserveCountsABatchAsItIsStored) {
   LogConfig config;
   config.compression.codec = Codec::kNone;
