@@ -63,7 +63,7 @@ class LogDirectory final : private LogCheckpoints {
   ~LogDirectory() override { wal_->Abandon(); }
 
   // For work on many logs that mostly waits for syncs, and needs little memory.
-  ThreadRange SyncThreads() const;
+  ThreadRange SyncThreads() const ABSL_LOCKS_EXCLUDED(mutex_);
 
   // --- The start: Scan, then OpenLog for each partition on any thread, then ReplayWal and
   // FinishOpen.

@@ -26,8 +26,8 @@ void RollDueLogs(absl::Span<const PlannedAppend> appends, int64_t now_ms, Thread
     if (append.log->ExpectsRollFor(append.records, now_ms)) due.push_back(append);
   }
   if (due.size() < 2) return;
-  const int surplus = std::max(threads.initial_count - kMaxInitialThreadCount, 0);
-  ParallelFor(due.size(), {threads.initial_count - surplus, threads.max_count - surplus},
+  threads.initial_count = std::min(threads.initial_count, kMaxInitialThreadCount);
+  ParallelFor(due.size(), threads,
               [&](size_t i) { due[i].log->MaybeRollAheadOf(due[i].records, now_ms); });
 }
 

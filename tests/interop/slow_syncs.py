@@ -48,19 +48,14 @@ def slow_syncs_keep_a_single_thread_a_directory(binary, scratch):
     check_equal(max(peaks), 2, "syncs at once")
 
 
-def peak_of_rolls(binary, scratch, thread_flag):
-    server = broker(binary, [tempfile.mkdtemp(dir=scratch)], thread_flag, "--log_max_open_files=512")
+def slow_syncs_of_rolls_get_up_to_four_times_the_threads(binary, scratch):
+    server = broker(binary, [tempfile.mkdtemp(dir=scratch)], TWO_THREADS, "--log_max_open_files=512")
     with watching(server, "fsync", "fdatasync") as syncs, Client(server.port) as client:
         await_room(server, 1)
         calls.create_topic(client, "t", 48, rolls.FOR_EVER)
         calls.produce_to_all(client, "t", 48, rolls.batch(size=10, days_ago=8))
-        return syncs.peak_on_a_slow_disk(partial(calls.produce_to_all, client, "t", 48, rolls.batch()))
-
-
-def slow_syncs_of_rolls_get_more_threads_only_where_descriptors_allow(binary, scratch):
-    for flag in TWO_THREADS, "--num_recovery_threads_per_data_dir=32":
-        peak = peak_of_rolls(binary, scratch, flag)
-        check(4 < peak <= 8, f"{peak} syncs at once with {flag}")
+        peak = syncs.peak_on_a_slow_disk(partial(calls.produce_to_all, client, "t", 48, rolls.batch()))
+        check(4 < peak <= 8, f"{peak} syncs at once")
 
 
 def slow_syncs_of_a_full_disk_get_no_more_threads(binary, scratch):
@@ -76,5 +71,5 @@ def slow_syncs_of_a_full_disk_get_no_more_threads(binary, scratch):
 
 
 ALL = [slow_syncs_get_up_to_four_times_the_threads, slow_syncs_get_no_more_threads_if_descriptors_are_few,
-       slow_syncs_keep_a_single_thread_a_directory, slow_syncs_of_rolls_get_more_threads_only_where_descriptors_allow,
+       slow_syncs_keep_a_single_thread_a_directory, slow_syncs_of_rolls_get_up_to_four_times_the_threads,
        slow_syncs_of_a_full_disk_get_no_more_threads]

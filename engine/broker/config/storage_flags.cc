@@ -39,10 +39,10 @@ std::vector<Setting> StorageFlags() {
       IntSetting("num_recovery_threads_per_data_dir", kDefaultRecoveryThreadCount)
           .Between(1, 256)
           .Text("The threads of each data directory that open, recover, create and close logs, "
-                "and that serve a DeleteRecords. A fetcher truncates up to this many logs at "
-                "once. Rolls begin on at most 8 threads. Unless the flag is 1, a start, a stop, a "
-                "creation, a DeleteRecords and rolls take up to four times the flag's threads on a "
-                "slow disk."),
+                "and that serve a DeleteRecords. A fetcher removes records from up to this many "
+                "logs at once. Unless the flag is 1, a start, a stop, a creation and a "
+                "DeleteRecords take up to four times as many threads on a slow disk. The rolls of "
+                "one produce or fetch have the same limit, but begin on at most 8 threads."),
       StringSetting("log_flush", "group")
           .OneOf({"group", "interval", "none"})
           .Text("With group, acks=all is answered after a disk write that many appends share, and "

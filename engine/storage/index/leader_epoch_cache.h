@@ -71,7 +71,7 @@ class LeaderEpochCache {
   // Drops the epochs that start at or after `offset`. True when any was dropped.
   bool TruncateFromEnd(int64_t offset);
   // Forgets the offsets below `kept_offset` but the last. An emptied follower needs the epoch of
-  // that offset to learn that its log has diverged.
+  // that last offset to learn that its log has diverged.
   void TruncateFromStart(int64_t kept_offset);
   std::vector<Entry> entries() const;
 

@@ -96,7 +96,7 @@ absl::Status PartitionLog::ClearAndStartAt(int64_t offset) {
   // A lower start is checkpointed first, or a crash could leave an empty log whose follower skips
   // the records between. A crash may then uncover old batches, which need their epochs to diverge.
   // Kafka may have dropped those epochs from the file. A log without batches has its last epoch
-  // only there.
+  // only in the file.
   if (offset < log_start_offset() && size_bytes() > 0) {
     GYRE_RETURN_IF_ERROR(epochs_.RemoveFile(file_system(), EpochPath()));
     GYRE_RETURN_IF_ERROR(SyncDirectory());
