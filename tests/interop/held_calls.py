@@ -110,10 +110,10 @@ class HeldCalls:
                     return self._held.put(call)
             self._resume(call[0])
 
-    def run_with_overlap(self, request, *arguments):
-        """Returns the result of `request`, whose handler has to make two of the calls at once."""
+    def run_with_overlap(self, request, *arguments, prefix="handler"):
+        """Returns the result of `request`, for which a thread with that prefix has to make two of the calls at once."""
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
-            self.hold("handler")
+            self.hold(prefix)
             answer = pool.submit(request, *arguments)
             try:
                 self.release_until_overlap()
@@ -121,11 +121,12 @@ class HeldCalls:
                 self.release()
             return answer.result()
 
-    def peak_on_a_slow_disk(self, request):
-        """Delays each call during `request` by up to 50 ms. Returns the most calls held at once under one name."""
+    def peak_on_a_slow_disk(self, request, prefix=""):
+        """During `request`, delays each call of the threads with that prefix by up to 50 ms.
+        Returns the most calls held at once under one name."""
         peak = 0
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
-            self.hold()
+            self.hold(prefix)
             answer = pool.submit(request)
             while not answer.done():
                 time.sleep(0.05)

@@ -1,6 +1,9 @@
 """Work on many logs takes more threads while its syncs are slow."""
 import contextlib
 import tempfile
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import calls
@@ -48,14 +51,38 @@ def slow_syncs_keep_a_single_thread_a_directory(binary, scratch):
     check_equal(max(peaks), 2, "syncs at once")
 
 
-def slow_syncs_of_rolls_get_up_to_four_times_the_threads(binary, scratch):
-    server = broker(binary, [tempfile.mkdtemp(dir=scratch)], TWO_THREADS, "--log_max_open_files=512")
+@contextlib.contextmanager
+def overdue_logs(binary, scratch, thread_flag):
+    """Yields the watch over the syncs, and a request that rolls all logs."""
+    server = broker(binary, [tempfile.mkdtemp(dir=scratch)], thread_flag, "--log_max_open_files=512")
     with watching(server, "fsync", "fdatasync") as syncs, Client(server.port) as client:
         await_room(server, 1)
         calls.create_topic(client, "t", 48, rolls.FOR_EVER)
         calls.produce_to_all(client, "t", 48, rolls.batch(size=10, days_ago=8))
-        peak = syncs.peak_on_a_slow_disk(partial(calls.produce_to_all, client, "t", 48, rolls.batch()))
+        yield syncs, partial(calls.produce_to_all, client, "t", 48, rolls.batch())
+
+
+def slow_syncs_of_rolls_get_up_to_four_times_the_threads(binary, scratch):
+    with overdue_logs(binary, scratch, TWO_THREADS) as (syncs, roll):
+        peak = syncs.peak_on_a_slow_disk(roll)
         check(4 < peak <= 8, f"{peak} syncs at once")
+
+
+def slow_syncs_of_rolls_begin_on_eight_threads_and_grow_towards_a_higher_flag(binary, scratch):
+    flag = "--num_recovery_threads_per_data_dir=32"
+    with ThreadPoolExecutor(1) as pool, overdue_logs(binary, scratch, flag) as (syncs, roll):
+        syncs.hold("handler")
+        first = len(syncs.callers)
+
+        def count_held():
+            return max(Counter(name for name in syncs.callers[first:] if "handler" in name).values(), default=0)
+
+        answer = pool.submit(roll)
+        calls.wait_until(lambda: count_held() >= 8, "eight syncs at once")
+        time.sleep(0.2)  # A further thread would sync meanwhile.
+        check_equal(count_held(), 8, "syncs at once before any has ended")
+        peak = syncs.peak_on_a_slow_disk(answer.result)
+        check(8 < peak <= 32, f"{peak} syncs at once")
 
 
 def slow_syncs_of_a_full_disk_get_no_more_threads(binary, scratch):
@@ -72,4 +99,5 @@ def slow_syncs_of_a_full_disk_get_no_more_threads(binary, scratch):
 
 ALL = [slow_syncs_get_up_to_four_times_the_threads, slow_syncs_get_no_more_threads_if_descriptors_are_few,
        slow_syncs_keep_a_single_thread_a_directory, slow_syncs_of_rolls_get_up_to_four_times_the_threads,
+       slow_syncs_of_rolls_begin_on_eight_threads_and_grow_towards_a_higher_flag,
        slow_syncs_of_a_full_disk_get_no_more_threads]

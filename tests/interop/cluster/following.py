@@ -30,10 +30,10 @@ def delete_records(cluster, topic, offset):
 
 
 @contextlib.contextmanager
-def cluster_with_held_calls(site, node_id, call):
+def cluster_with_held_calls(site, node_id, call, settings=None):
     """Two gyred, of which one has that system call watched."""
     with HeldCalls(call) as held, ScriptedController() as controller:
-        cluster = site.cluster("gyred gyred", quorum=controller.address(), settings=NEVER_LAGS)
+        cluster = site.cluster("gyred gyred", quorum=controller.address(), settings=NEVER_LAGS | (settings or {}))
         cluster.format()
         held.spawn(cluster[node_id].launch)
         with cluster:
@@ -192,12 +192,9 @@ def new_replicas_begin_at_the_leaders_start_several_at_once(site):
         check_equal(set(starts), {f"orders {partition} 1" for partition in range(count)}, "the log starts")
 
 
-def return_with_overlapping_calls(cluster, held, partitions):
+def catch_up(cluster, held, partitions):
     """Starts the follower, broker 1, and lets it catch up."""
-    held.hold("fetcher")
     held.spawn(cluster[1].launch)
-    held.release_until_overlap()
-    held.release()
     for partition in range(partitions):
         cluster.await_equal_replicas("orders", partition)
 
@@ -211,18 +208,19 @@ def follower_reads_the_uncached_ends_of_several_logs_at_once(site):
         cluster[1].stop()
         calls.produce_to_all(cluster[2], "orders", count, batch, acks=1)
         evict_topic(cluster[1].directory, "orders")
-        return_with_overlapping_calls(cluster, reads, count)
+        reads.run_with_overlap(catch_up, cluster, reads, count, prefix="fetcher")
 
 
-def follower_rolls_several_logs_at_once(site):
-    count = 40
-    with cluster_with_held_calls(site, 1, "fsync") as (controller, cluster, syncs):
+def follower_rolls_logs_on_up_to_four_times_the_threads(site):
+    count, settings = 48, {"num.recovery.threads.per.data.dir": 2, "log.max.open.files": 512}
+    with cluster_with_held_calls(site, 1, "fsync", settings) as (controller, cluster, syncs):
         controller.create_topic("orders", [[2, 1]] * count, rolls.FOR_EVER)
         calls.await_end_offsets(cluster[2], "orders", count, 0)
         calls.produce_to_all(cluster[2], "orders", count, rolls.batch(size=10, days_ago=8))
         cluster[1].stop()
         calls.produce_to_all(cluster[2], "orders", count, rolls.batch(size=10), acks=1)
-        return_with_overlapping_calls(cluster, syncs, count)
+        peak = syncs.peak_on_a_slow_disk(lambda: catch_up(cluster, syncs, count), prefix="fetcher")
+        check(4 < peak <= 8, f"{peak} syncs at once")
         check_equal(len(list(Path(cluster[1].directory).glob("orders-*/*.log"))), 2 * count, "the segments")
 
 
@@ -431,7 +429,8 @@ def register(suite):
     suite.add(killed_leader_drops_its_unreplicated_tail, damaged_batch_stops_only_its_partition,
               truncations_overlap_and_no_start_replays_their_records,
               new_replicas_begin_at_the_leaders_start_several_at_once,
-              follower_reads_the_uncached_ends_of_several_logs_at_once, follower_rolls_several_logs_at_once,
+              follower_reads_the_uncached_ends_of_several_logs_at_once,
+              follower_rolls_logs_on_up_to_four_times_the_threads,
               deletions_of_records_overlap_on_a_leader_and_on_a_follower,
               empty_log_beyond_an_unclean_leaders_end_copies_that_leaders_records,
               empty_log_that_an_unclean_leader_has_passed_copies_that_leaders_records,
