@@ -175,11 +175,7 @@ class LogManager {
   DataDirectory* DirectoryOf(const PartitionLog& log) const;
   // Every configured directory. Asks the file system.
   std::vector<DirectoryState> DirectoryStates() const;
-  // The number of threads for work on many logs (ParallelFor).
-  int thread_count() const {
-    return options_.recovery_thread_count * static_cast<int>(directories_.size());
-  }
-  // The same for work that mostly waits for syncs.
+  // For work on many logs (ParallelFor) that mostly waits for syncs.
   ThreadRange SyncThreads() const;
   const Clock& clock() const { return *options_.clock; }
   Flusher& flusher() { return flusher_; }
@@ -193,6 +189,9 @@ class LogManager {
 
   using Removal = absl::Status (LogDirectory::*)(absl::Span<const LogRef> logs);
 
+  int thread_count() const {
+    return options_.recovery_thread_count * static_cast<int>(directories_.size());
+  }
   absl::Status OpenAll();
   // Calls `remove` once for each directory that has any of `logs`.
   absl::Status RemoveLogs(absl::Span<const LogRef> logs, Removal remove);
