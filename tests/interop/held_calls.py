@@ -79,6 +79,11 @@ class HeldCalls:
     def network_callers(self, first=0):
         return [name for name in self.callers[first:] if name.startswith("processor")]
 
+    def most_calls_of_a_name(self, prefix, first):
+        """Counts the calls from `first` on. A helping thread has its parent's name."""
+        counts = collections.Counter(name for name in self.callers[first:] if name.startswith(prefix))
+        return max(counts.values(), default=0)
+
     def hold(self, prefix=""):
         """Holds the calls of the threads whose names have that prefix."""
         with self._lock:

@@ -2,7 +2,6 @@
 import contextlib
 import tempfile
 import time
-from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
@@ -72,11 +71,7 @@ def slow_syncs_of_rolls_begin_on_eight_threads_and_grow_towards_a_higher_flag(bi
     flag = "--num_recovery_threads_per_data_dir=32"
     with ThreadPoolExecutor(1) as pool, overdue_logs(binary, scratch, flag) as (syncs, roll):
         syncs.hold("handler")
-        first = len(syncs.callers)
-
-        def count_held():
-            return max(Counter(name for name in syncs.callers[first:] if "handler" in name).values(), default=0)
-
+        count_held = partial(syncs.most_calls_of_a_name, "handler", len(syncs.callers))
         answer = pool.submit(roll)
         calls.wait_until(lambda: count_held() >= 8, "eight syncs at once")
         time.sleep(0.2)  # A further thread would sync meanwhile.

@@ -131,11 +131,8 @@ def log_that_diverges_below_its_start_copies_all_of_the_leaders_records(site):
 
 
 def await_overlap(held, first, thread):
-    """Waits for two held calls from `first` on under one name. A helping thread has its parent's name."""
-    def have_overlapped():
-        callers = [name for name in held.callers[first:] if name.startswith(thread)]
-        return len(callers) > len(set(callers))
-    wait_until(have_overlapped, f"a {thread} to work on two logs at once")
+    """Waits for two held calls from `first` on under one name."""
+    wait_until(lambda: held.most_calls_of_a_name(thread, first) > 1, f"a {thread} to work on two logs at once")
 
 
 def follow_with_overlapping_calls(controller, cluster, held, partitions):
