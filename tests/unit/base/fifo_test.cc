@@ -44,6 +44,35 @@ TEST(FifoTest, ReservedRoomKeepsWhatIsThere) {
   for (int i = 1; i < 90; ++i) EXPECT_EQ(fifo.PopFront(), i);
 }
 
+TEST(FifoTest, AQueueThatRunsEmptyBeginsAgainAtItsFirstPlace) {
+  Fifo<int> fifo;
+  fifo.PushBack(1);
+  const int* const first_place = &fifo.front();
+  fifo.PopFront();
+  fifo.PushBack(2);
+  EXPECT_EQ(&fifo.front(), first_place);
+}
+
+TEST(FifoTest, AQueueThatRunsEmptyFreesOnlyRoomAboveItsLimit) {
+  const auto room_after = [](Fifo<int> fifo, int count) {
+    for (int burst = 0; burst < 2; ++burst) {
+      for (int i = 0; i < count; ++i) fifo.PushBack(i);
+      for (int i = 0; i < count; ++i) EXPECT_EQ(fifo.PopFront(), i);
+    }
+    return fifo.capacity();
+  };
+  EXPECT_EQ(room_after(Fifo<int>(/*max_kept_count=*/16), 16), 16);
+  EXPECT_EQ(room_after(Fifo<int>(/*max_kept_count=*/16), 17), 0);
+  EXPECT_EQ(room_after(Fifo<int>(), 17), 32);
+}
+
+TEST(FifoTest, CountingSeesOnlyTheWaitingElements) {
+  Fifo<int> fifo;
+  for (const int value : {2, 3, 4, 6}) fifo.PushBack(value);
+  fifo.PopFront();
+  EXPECT_EQ(fifo.CountIf([](int value) { return value % 2 == 0; }), 2);
+}
+
 TEST(FifoTest, RemovingLeavesTheOthersInOrder) {
   Fifo<int> fifo;
   for (const int value : {9, 9, 9}) fifo.PushBack(value);
