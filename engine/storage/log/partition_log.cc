@@ -143,6 +143,7 @@ void PartitionLog::CheckInvariants() {
   for (size_t i = 1; i < segments.size(); ++i) {
     CHECK_LT(segments[i - 1]->base_offset(), segments[i]->base_offset()) << path_;
   }
+  CHECK_EQ(segments.back().get(), &segments_.ActiveForWriter()) << path_;
   CHECK_EQ(segments.back()->extent().end_offset, log_end_offset()) << path_;
   producers_.state().CheckInvariants(log_end_offset());
   open_transactions_.CheckInvariants(producers_.state().OpenTransactionSet());

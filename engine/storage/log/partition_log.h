@@ -427,11 +427,12 @@ class PartitionLog : public Flushable,
   absl::Status SyncDirectory();
 
   // Validates and copies the header; false when `request` holds an error.
-  bool Prepare(AppendRequest* request);
-  void AppendWithoutBlocking(AppendRequest* request);
+  bool Prepare(AppendRequest* request, const LogConfig& config);
+  void AppendWithoutBlocking(AppendRequest* request, const LogConfig& config);
   // Precondition: the caller has the writer's turn.
-  bool TryWriteAtOnce(AppendRequest* request) ABSL_LOCKS_EXCLUDED(write_mutex_);
-  std::optional<Written> WriteUnlessItMightWait(AppendRequest* request)
+  bool TryWriteAtOnce(AppendRequest* request, const LogConfig& config)
+      ABSL_LOCKS_EXCLUDED(write_mutex_);
+  std::optional<Written> WriteUnlessItMightWait(AppendRequest* request, const LogConfig& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   bool MightWaitForDisk(const AppendRequest& request, LogSegment& segment, const LogConfig& config)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);

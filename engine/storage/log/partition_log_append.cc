@@ -147,7 +147,7 @@ struct PartitionLog::Run {
   iovec parts[2 * kMaxRunRequests];
 };
 
-bool PartitionLog::Prepare(AppendRequest* request) {
+bool PartitionLog::Prepare(AppendRequest* request, const LogConfig& config) {
   ValidationRules rules;
   rules.expanded_payload = std::exchange(request->expanded_payload, {});
   request->error = ErrorCode::kNone;
@@ -163,7 +163,6 @@ bool PartitionLog::Prepare(AppendRequest* request) {
     Refuse(request, ErrorCode::kKafkaStorageError, "the partition is offline");
     return false;
   }
-  const LogConfig config = this->config();
   rules.origin = request->origin;
   rules.produce_version = request->produce_version;
   rules.max_message_bytes = config.max_message_bytes;
@@ -215,11 +214,12 @@ bool PartitionLog::Prepare(AppendRequest* request) {
 
 void PartitionLog::Append(AppendRequest* request) {
   DCHECK(request->on_done != nullptr);
-  if (!Prepare(request)) {
+  const LogConfig config = this->config();
+  if (!Prepare(request, config)) {
     request->on_done(request);
     return;
   }
-  if (request->must_not_block && lane_ != nullptr) return AppendWithoutBlocking(request);
+  if (request->must_not_block && lane_ != nullptr) return AppendWithoutBlocking(request, config);
   if (request->origin != AppendOrigin::kReplication) {
     if (queue_.Push(request)) RunWriter();
     return;
@@ -230,36 +230,36 @@ void PartitionLog::Append(AppendRequest* request) {
   Written written;
   {
     MutexLock lock(write_mutex_);
-    written = WriteAll(request, config());
+    written = WriteAll(request, this->config());
   }
   AfterWrite(written);
   request->on_done(request);
 }
 
-void PartitionLog::AppendWithoutBlocking(AppendRequest* request) {
+void PartitionLog::AppendWithoutBlocking(AppendRequest* request, const LogConfig& config) {
   const bool has_turn = queue_.TryBeginTurn();
-  if (has_turn && TryWriteAtOnce(request)) {
+  if (has_turn && TryWriteAtOnce(request, config)) {
     if (!queue_.TryEndTurn()) LeaveQueueToLane();
     return request->on_done(request);
   }
   if (queue_.Push(request) || has_turn) LeaveQueueToLane();
 }
 
-bool PartitionLog::TryWriteAtOnce(AppendRequest* request) {
+bool PartitionLog::TryWriteAtOnce(AppendRequest* request, const LogConfig& config) {
   if (!write_mutex_.TryLock()) return false;
-  const std::optional<Written> written = WriteUnlessItMightWait(request);
+  const std::optional<Written> written = WriteUnlessItMightWait(request, config);
   write_mutex_.Unlock();
   if (written.has_value()) AfterWrite(*written);
   return written.has_value();
 }
 
-std::optional<PartitionLog::Written> PartitionLog::WriteUnlessItMightWait(AppendRequest* request) {
-  // The check and the write must see the same settings and the same open file, although other
+std::optional<PartitionLog::Written> PartitionLog::WriteUnlessItMightWait(AppendRequest* request,
+                                                                          const LogConfig& config) {
+  // The check and the write share one copy of the settings and one open file, because other
   // threads change settings and close files without the writer's lock.
-  const LogConfig config = this->config();
-  const LogSegmentRef segment = segments_.Active();
-  const FileRef open_file = segment->file()->KeepOpen();
-  if (!open_file || MightWaitForDisk(*request, *segment, config)) return std::nullopt;
+  LogSegment& segment = segments_.ActiveForWriter();
+  const FileRef open_file = segment.file()->KeepOpen();
+  if (!open_file || MightWaitForDisk(*request, segment, config)) return std::nullopt;
   request->next = nullptr;
   return WriteAll(request, config);
 }
@@ -275,7 +275,7 @@ bool PartitionLog::MightWaitForDisk(const AppendRequest& request, LogSegment& se
   if (unfinished_roll_ >= 0) return true;  // The append repeats the roll.
   if (!segment.appender().was_last_run_buffered() || !segment.knows_first_timestamp()) return true;
   if (request.received_at_ms - ages_.last_append_ms() > kTailStaysCachedMs &&
-      !segment.file()->IsResident(segment.extent().size_bytes - 1, 1)) {
+      !segment.file()->IsResident(segment.extent_for_writer().size_bytes - 1, 1)) {
     return true;
   }
   // A full block of an index is written to a file that may have to be opened again.
@@ -403,12 +403,12 @@ bool PartitionLog::KeepOpenOrRefuse(const LogSegment& segment, AppendRequest* li
 }
 
 AppendRequest* PartitionLog::WriteRun(AppendRequest* first, const LogConfig& config) {
-  LogSegmentRef segment = segments_.Active();
+  LogSegment* segment = &segments_.ActiveForWriter();
   FileRef open_file;  // An inline append holds one already.
   if (MayBlock() && !KeepOpenOrRefuse(*segment, first, open_file)) return nullptr;
   SegmentFill fill = FillOf(*segment, config);
   Run run;
-  int64_t next_offset = segment->extent().end_offset;
+  int64_t next_offset = segment->extent_for_writer().end_offset;
   AppendRequest* request = first;
   for (; request != nullptr && run.has_room(); request = request->next) {
     if (!Admit(request) || !Place(request, next_offset)) continue;
@@ -429,7 +429,7 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first, const LogConfig& con
         Refuse(request, ErrorCode::kKafkaStorageError, std::string(status.message()));
         return request->next;  // The caller checks whether the log is still online.
       }
-      segment = segments_.Active();
+      segment = &segments_.ActiveForWriter();
       if (!KeepOpenOrRefuse(*segment, request, open_file)) return nullptr;
       fill = FillOf(*segment, config);
     }
@@ -444,7 +444,7 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first, const LogConfig& con
 }
 
 void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config) {
-  LogSegment::Extent extent = segment.extent();
+  LogSegment::Extent extent = segment.extent_for_writer();
   const int64_t appended_bytes = appended_bytes_.load(std::memory_order_relaxed);
   const AppendRoute route = {
       .direct_io = write_path_ != nullptr ? &write_path_->direct_io() : nullptr,

@@ -18,7 +18,7 @@ SegmentFill PartitionLog::FillOf(LogSegment& segment, const LogConfig& config) {
   const uint64_t log_seed =
       topic_id_.lo ^ (static_cast<uint64_t>(topic_partition_.partition) << 40);
   return {.base_offset = segment.base_offset(),
-          .size_bytes = segment.extent().size_bytes,
+          .size_bytes = segment.extent_for_writer().size_bytes,
           .index_room = segment.IndexRoom(config.segment_index_bytes),
           .first_timestamp = segment.FirstTimestamp(),
           .opened_at_ms = active_since_ms_,

@@ -87,13 +87,13 @@ int64_t LogSegments::max_timestamp() const {
 void LogSegments::Reset(std::vector<LogSegmentRef> segments) {
   MutexLock lock(mutex_);
   segments_ = std::move(segments);
-  CheckInvariants();
+  AfterChange();
 }
 
 void LogSegments::Append(LogSegmentRef segment) {
   MutexLock lock(mutex_);
   segments_.push_back(std::move(segment));
-  CheckInvariants();
+  AfterChange();
 }
 
 void LogSegments::RemoveOldest(size_t count) {
@@ -109,6 +109,7 @@ std::vector<int64_t> LogSegments::RemoveFrom(int64_t offset) {
     bases.push_back(segments_.back()->base_offset());
     segments_.pop_back();
   }
+  AfterChange();
   return bases;
 }
 
@@ -119,12 +120,13 @@ void LogSegments::Replace(size_t count, LogSegmentRef segment) {
   DCHECK_EQ(BaseOf(*first), segment->base_offset());
   *first = std::move(segment);
   segments_.erase(first + 1, first + static_cast<ptrdiff_t>(count));
-  CheckInvariants();
+  AfterChange();
 }
 
-void LogSegments::CheckInvariants() const {
+void LogSegments::AfterChange() {
   DCHECK(!segments_.empty());
   DCHECK(std::ranges::is_sorted(segments_, {}, BaseOf));
+  active_.store(segments_.back().get(), std::memory_order_relaxed);
 }
 
 }  // namespace gyre

@@ -6,6 +6,7 @@
 #ifndef GYRE_ENGINE_STORAGE_SEGMENT_LOG_SEGMENTS_H_
 #define GYRE_ENGINE_STORAGE_SEGMENT_LOG_SEGMENTS_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -22,6 +23,9 @@ class LogSegments {
   std::vector<LogSegmentRef> All() const;
   LogSegmentRef Oldest() const;
   LogSegmentRef Active() const;
+  // As Active, without the lock and the reference, for the holder of the log's write lock. Only
+  // that thread replaces the active segment, which ends the result's validity.
+  LogSegment& ActiveForWriter() const { return *active_.load(std::memory_order_relaxed); }
   // The segment that would hold `offset`, and the segment after it. Either may be null.
   LogSegmentRef SegmentFor(int64_t offset, LogSegmentRef* next) const;
   // The oldest segment with records at or after `offset`; null when there is none.
@@ -47,10 +51,13 @@ class LogSegments {
  private:
   // The index of the first segment that begins above `offset`.
   size_t IndexAbove(int64_t offset) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void CheckInvariants() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Checks the invariant, and sets active_.
+  void AfterChange() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   mutable Mutex mutex_;
   std::vector<LogSegmentRef> segments_ ABSL_GUARDED_BY(mutex_);
+  // The log's write lock orders the changes. The cleaner stores the same value without that lock.
+  std::atomic<LogSegment*> active_{nullptr};
 };
 
 }  // namespace gyre
