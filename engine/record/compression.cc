@@ -128,6 +128,7 @@ char* Decompressor::Window(size_t size_bytes) {
 }
 
 void Decompressor::Start(Codec codec, absl::string_view payload, int64_t limit_bytes) {
+  if (codec_ != Codec::kNone || codec != Codec::kNone) ShrinkMemory();
   codec_ = codec;
   input_ = payload;
   left_bytes_ = limit_bytes;
@@ -136,10 +137,13 @@ void Decompressor::Start(Codec codec, absl::string_view payload, int64_t limit_b
   snappy_is_xerial_ = false;
   is_read_by_all_ = true;
   status_ = absl::OkStatus();
-  FreeLargeMemory();
 }
 
 void Decompressor::FreeLargeMemory() {
+  if (codec_ != Codec::kNone) ShrinkMemory();  // An uncompressed payload has taken no memory.
+}
+
+void Decompressor::ShrinkMemory() {
   if (std::cmp_greater(window_bytes_, CodecScope::UnleasedBytes())) {
     window_.reset();
     window_bytes_ = 0;

@@ -73,6 +73,7 @@ class Decompressor {
   absl::StatusOr<absl::string_view> UncompressSnappyBlock(absl::string_view block);
   // At least `size_bytes` of window; contents are not kept.
   char* Window(size_t size_bytes);
+  void ShrinkMemory();
   void FreeLargeMemory();
 
   std::unique_ptr<Contexts> contexts_;
