@@ -12,6 +12,7 @@ gyre_cc_library(
     srcs = ["journal.cc"],
     hdrs = ["journal.h"],
     deps = [
+        "//engine/base:fifo",
         "//engine/base:limited_log",
         "//engine/broker/partitions:partition",
         "//engine/concurrent:blocking",

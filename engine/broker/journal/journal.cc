@@ -14,13 +14,8 @@ Journal::Journal(PartitionRef partition, ContinuationLane& lane)
   append_.origin = AppendOrigin::kCoordinator;
   append_.on_done = &OnAppended;
   append_.context = this;
-  turn_.run = [](Continuation* turn) {
-    const std::shared_ptr<Journal> journal = TakeTurn(turn);
-    journal->RunDue();
-    if (!MayBlock()) return journal->MaybePostTurn();  // No owner would notice a stall here.
-    journal->AppendQueued();
-  };
-  turn_.drop = [](Continuation* turn) { TakeTurn(turn); };
+  turn_.run = &RunTurn;
+  turn_.drop = &DropTurn;
   partition_->AddListener(this);
 }
 
@@ -50,7 +45,7 @@ void Journal::Add(std::string batch, Done done, Priority priority) {
   }
   const int32_t epoch = leader_epoch_.value_or(partition_->leader_epoch());
   leader_epoch_ = epoch;
-  entries_.push_back({std::move(batch), std::move(done), epoch, next_offset_, priority});
+  entries_.PushBack({std::move(batch), std::move(done), epoch, next_offset_, priority});
 }
 
 bool Journal::TryResume() {
@@ -75,7 +70,6 @@ bool Journal::CanAppend() const {
 }
 
 bool Journal::TryBeginAppend() {
-  MutexLock lock(mutex_);
   while (CanAppend()) {
     awaits_replicas_ = false;
     Entry& entry = entries_[begun_count_];
@@ -123,7 +117,12 @@ bool Journal::TryClaimSpace() {
 }
 
 void Journal::AppendQueued() {
-  while (TryBeginAppend()) {
+  for (;;) {
+    {
+      MutexLock lock(mutex_);
+      if (!HasWork()) return;
+      if (!TryBeginAppend()) break;
+    }
     if (append_.must_not_block || TryClaimSpace()) {
       partition_->AppendAsLeader(&append_);
     } else {
@@ -146,6 +145,7 @@ void Journal::OnAppended(AppendRequest* append) {
   }
   std::shared_ptr<Journal> keep_alive;
   bool is_refused = false;
+  bool has_work = false;
   {
     MutexLock lock(journal.mutex_);
     keep_alive.swap(journal.held_by_log_);
@@ -160,10 +160,11 @@ void Journal::OnAppended(AppendRequest* append) {
       entry.state = journal.refused_ ? Entry::State::kFailed : Entry::State::kWritten;
     }
     is_refused = journal.refused_;
+    has_work = journal.HasWork();
   }
   // The batches before this one may have left their write to it, or to a batch that now fails.
   if (is_refused || must_wait) journal.log().StartWalWrite();
-  journal.MaybePostTurn();
+  if (has_work) journal.MaybePostTurn();
 }
 
 // --- Telling the owner.
@@ -185,7 +186,7 @@ void Journal::MaybePostTurn() {
   InlineLane* inline_lane = nullptr;
   {
     MutexLock lock(mutex_);
-    if (!CanRunFirst() && !CanAppend()) return;
+    if (!HasWork()) return;
     if (awaiting_count_ > 0) return progress_.NotifyAll();
     if (turn_.journal != nullptr) return;
     turn_.journal = weak_from_this().lock();
@@ -196,29 +197,42 @@ void Journal::MaybePostTurn() {
   PostPreferringInline(inline_lane, lane_, &turn_);
 }
 
-std::shared_ptr<Journal> Journal::TakeTurn(Continuation* turn) {
-  std::shared_ptr<Journal>& journal = static_cast<Turn*>(turn)->journal;
-  MutexLock lock(journal->mutex_);
-  return std::exchange(journal, nullptr);
+void Journal::RunTurn(Continuation* turn) {
+  Journal& journal = *static_cast<Turn*>(turn)->journal;
+  std::shared_ptr<Journal> keep_alive;
+  {
+    MutexLock lock(journal.mutex_);
+    keep_alive.swap(journal.turn_.journal);
+    journal.RunDueLocked();
+    if (!journal.CanAppend()) return;
+  }
+  if (!MayBlock()) return journal.MaybePostTurn();  // No owner would notice a stall here.
+  journal.AppendQueued();
+}
+
+void Journal::DropTurn(Continuation* turn) {
+  Journal& journal = *static_cast<Turn*>(turn)->journal;
+  std::shared_ptr<Journal> keep_alive;
+  MutexLock lock(journal.mutex_);
+  keep_alive.swap(journal.turn_.journal);
 }
 
 void Journal::RunDue() {
-  for (;;) {
-    Done done;
-    bool committed = false;
-    {
-      MutexLock lock(mutex_);
-      const std::optional<bool> outcome = FirstOutcome();
-      if (!outcome.has_value()) return;
-      runs_callback_ = true;
-      done = std::move(entries_.front().done);
-      committed = *outcome;
-      has_ended_ |= !committed && entries_.front().state == Entry::State::kWritten;
-    }
-    done(committed);
-    MutexLock lock(mutex_);
+  MutexLock lock(mutex_);
+  RunDueLocked();
+}
+
+void Journal::RunDueLocked() {
+  while (const std::optional<bool> committed = FirstOutcome()) {
+    runs_callback_ = true;
+    Done done = std::move(entries_.front().done);
+    has_ended_ |= !*committed && entries_.front().state == Entry::State::kWritten;
+    mutex_.Unlock();
+    done(*committed);
+    done = nullptr;  // The destructor of a capture may call the journal.
+    mutex_.Lock();
     runs_callback_ = false;
-    entries_.pop_front();
+    entries_.PopFront();
     --begun_count_;
     if (awaiting_count_ > 0) progress_.NotifyAll();
   }
@@ -237,7 +251,7 @@ void Journal::AwaitAll() {
       --awaiting_count_;
       return;
     }
-    if (!CanRunFirst() && !CanAppend()) progress_.Wait(mutex_);
+    if (!HasWork()) progress_.Wait(mutex_);
   }
 }
 

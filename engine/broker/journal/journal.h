@@ -21,7 +21,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,6 +28,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/any_invocable.h"
+#include "engine/base/fifo.h"
 #include "engine/broker/partitions/partition.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/inline_lane.h"
@@ -96,6 +96,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
  private:
   struct Entry {
     enum class State : uint8_t { kQueued, kAppending, kWritten, kFailed };
+    // append_.records survives a move of the entry, because a batch is no short string.
     std::string batch;
     Done done;
     int32_t leader_epoch = 0;
@@ -109,10 +110,13 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
 
   void OnPartitionChanged(const Partition& partition) override { MaybePostTurn(); }
   static void OnAppended(AppendRequest* append);
-  static std::shared_ptr<Journal> TakeTurn(Continuation* turn);
+  static void RunTurn(Continuation* turn);
+  static void DropTurn(Continuation* turn);
+  // Releases the lock for each callback.
+  void RunDueLocked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // Fills append_ from the next queued batch; false when there is none to write now.
-  bool TryBeginAppend();
+  bool TryBeginAppend() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool TryClaimSpaceWithoutBlocking(const Entry& entry) const;
   // False when append_ holds a refusal instead.
   bool TryClaimSpace();
@@ -121,8 +125,8 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
   std::optional<bool> FirstOutcome() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool LacksReplicas() const;
   bool CanAppend() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool CanRunFirst() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    return FirstOutcome().has_value();
+  bool HasWork() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    return CanAppend() || FirstOutcome().has_value();
   }
 
   const PartitionRef partition_;
@@ -138,7 +142,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
   mutable Mutex mutex_;
   CondVar progress_;
   // In log order. An entry stays until its callback has returned.
-  std::deque<Entry> entries_ ABSL_GUARDED_BY(mutex_);
+  Fifo<Entry> entries_ ABSL_GUARDED_BY(mutex_){/*max_kept_count=*/8};
   size_t begun_count_ ABSL_GUARDED_BY(mutex_) = 0;  // the first entries, no longer kQueued
   Offset next_offset_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<Journal> held_by_log_ ABSL_GUARDED_BY(mutex_);  // set while the log has append_

@@ -168,6 +168,7 @@ gyre_cc_test(
         "//engine/broker/journal",
         "//engine/broker/journal:journal_reader",
         "//engine/broker/partitions:partition",
+        "//engine/concurrent:blocking",
         "//tests/unit/storage:storage_test_util",
         "//tools/third_party:absl",
     ],

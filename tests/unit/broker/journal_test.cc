@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/broker/journal/journal_reader.h"
+#include "engine/concurrent/blocking.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/storage_test_util.h"
 
@@ -22,6 +23,7 @@ class JournalFixture : public LogFixture, private ContinuationLane {
  public:
   explicit JournalFixture(FlushMode mode = FlushMode::kGroup) : LogFixture(mode) {
     options.config.segment_bytes = 1000;
+    options.lane = this;
     Create();
     partition = MakeRef<Partition>(log->topic_id(), log, 1);
     EXPECT_TRUE(partition->Assign(ReplicaAssignment::Alone(1, 0)).ok());
@@ -94,6 +96,20 @@ TEST(JournalTest, EntriesAreAnsweredInOrderAfterTheirSync) {
   f.Finish();
   EXPECT_EQ(f.committed, Names({"a", "read", "b"}));
   EXPECT_EQ(f.listener.last_committable, 2) << "the log's other listener is told, too";
+}
+
+TEST(JournalTest, ABatchThatWaitsInTheLogSurvivesManyMoreEntries) {
+  JournalFixture f(FlushMode::kNone);
+  Names names = {"first"};
+  {
+    const BlockingScope scope(Blocking::kForbidden);
+    f.Write("first");
+  }
+  ASSERT_EQ(f.log->log_end_offset(), 0) << "the log leaves its first append to a handler";
+  for (int i = 0; i < 10; ++i) f.Queue(names.emplace_back(absl::StrCat(i)));
+  f.Finish();
+  EXPECT_EQ(f.committed, names);
+  EXPECT_EQ(f.Replay(), names);
 }
 
 TEST(JournalTest, TheFlushModeOfTheLogDecidesWhatIsCommitted) {
