@@ -66,7 +66,7 @@ class CoordinatorRuntime {
     shard->Run(std::move(whole));
   }
   // False for a while after a turn has stalled a processor.
-  bool AllowsBriefTurns() const { return !options_.stall_guard->IsPaused(options_.clock->NowNs()); }
+  bool AllowsBriefTurns(int64_t now_ns) const { return !options_.stall_guard->IsPaused(now_ns); }
   // Has handlers call a copy of `operation` in each shard that is active.
   template <typename Machine, typename Operation>
   void EnqueueEverywhere(const Operation& operation) const {

@@ -89,7 +89,7 @@ void CoordinatorShard::Resign() {
 void CoordinatorShard::Run(ShardOperation operation) {
   {
     MutexLock lock(mutex_);
-    operations_.push_back(std::move(operation));
+    operations_.PushBack(std::move(operation));
     if (!TryClaimTurn()) return;
   }
   TakeTurn();
@@ -97,7 +97,7 @@ void CoordinatorShard::Run(ShardOperation operation) {
 
 void CoordinatorShard::Enqueue(ShardOperation operation) {
   MutexLock lock(mutex_);
-  operations_.push_back(std::move(operation));
+  operations_.PushBack(std::move(operation));
   Wake();
 }
 
@@ -140,13 +140,12 @@ void CoordinatorShard::OnTimer() {
 bool CoordinatorShard::HasOnlyBriefMail() const {
   return news_.failed_count == 0 && !news_.must_stop && others_.empty() &&
          operations_.size() <= kMaxOperationsOnProcessor &&
-         std::ranges::count(operations_, nullptr, &ShardOperation::inline_lane) == 0;
+         operations_.CountIf([](const auto& each) { return each.inline_lane == nullptr; }) == 0;
 }
 
 void CoordinatorShard::TakeOperations(size_t max_count) {
   while (!operations_.empty() && taken_.size() < max_count) {
-    taken_.push_back(std::move(operations_.front()));
-    operations_.pop_front();
+    taken_.push_back(operations_.PopFront());
   }
 }
 

@@ -18,7 +18,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -30,6 +29,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "engine/base/clock.h"
+#include "engine/base/fifo.h"
 #include "engine/broker/coordinator/replayer.h"
 #include "engine/broker/coordinator/shard_operation.h"
 #include "engine/broker/coordinator/shard_transactions.h"
@@ -196,7 +196,7 @@ class CoordinatorShard final : public std::enable_shared_from_this<CoordinatorSh
 
   // Never held over an operation or I/O. Taken before the timer's lock.
   mutable Mutex mutex_;
-  std::deque<ShardOperation> operations_ ABSL_GUARDED_BY(mutex_);
+  Fifo<ShardOperation> operations_ ABSL_GUARDED_BY(mutex_){/*max_kept_count=*/32};
   OtherMail others_ ABSL_GUARDED_BY(mutex_);
   News news_ ABSL_GUARDED_BY(mutex_);
   bool is_turn_claimed_ ABSL_GUARDED_BY(mutex_) = false;

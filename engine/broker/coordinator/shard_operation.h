@@ -30,7 +30,8 @@ struct ShardOperation {
   // Skipped unless the shard is active, and while its writer is backed up.
   absl::AnyInvocable<void(StateMachine& machine)> run;
   // Gets kNone when all that `run` wrote or saw is committed. Else COORDINATOR_LOAD_IN_PROGRESS,
-  // COORDINATOR_NOT_AVAILABLE or NOT_COORDINATOR, after all of which clients try again.
+  // COORDINATOR_NOT_AVAILABLE or NOT_COORDINATOR, after all of which clients try again. `done`
+  // lives until `run` has returned or is skipped, so `run` may borrow what `done` owns.
   StateMachineHost::Done done;
   // The broker's own work, which nobody repeats. A shard that is backed up still runs it.
   bool is_upkeep = false;

@@ -83,9 +83,11 @@ void ShardWriter::CheckInvariants() const {
   CHECK(is_open_ ? journal_ != nullptr : unsent_.count() == 0 && held_.empty());
   // Only the end of a batch in flight causes the turn that sends the unsent batches.
   CHECK(unsent_.count() == 0 || has_batches_in_flight());
-  CHECK_EQ(held_for_handler_count_, std::ranges::count(held_, nullptr, &HeldAnswer::inline_lane));
+  CHECK_EQ(held_for_handler_count_,
+           held_.CountIf([](const HeldAnswer& held) { return held.inline_lane == nullptr; }));
   int64_t least_count = ended_count_ + 1;
-  for (const HeldAnswer& held : held_) {
+  for (size_t i = 0; i < held_.size(); ++i) {
+    const HeldAnswer& held = held_[i];
     CHECK_GE(held.batch_count, least_count);
     CHECK_LE(held.batch_count, batch_count());
     least_count = held.batch_count;
@@ -122,9 +124,8 @@ void ShardWriter::Add(ProducerIdAndEpoch producer, absl::string_view key,
   const int64_t count_before = batch_count();
   if (unsent_.Add(producer, wall_time_ms_, key, value) == UnsentBatches::Earlier::kStayed) return;
   // An answer that the present operation has asked for may rest on the records that moved.
-  for (auto held = held_.rbegin(); held != held_.rend() && held->batch_count == count_before;
-       ++held) {
-    ++held->batch_count;
+  for (size_t end = held_.size(); end > 0 && held_[end - 1].batch_count == count_before; --end) {
+    ++held_[end - 1].batch_count;
   }
 }
 
@@ -136,7 +137,7 @@ void ShardWriter::WriteMarker(const TransactionMarker& marker) {
 void ShardWriter::AnswerWhenCommitted(Done done, InlineLane* inline_lane) {
   if (!is_open_) return done(ErrorCode::kNotCoordinator);
   if (batch_count() == ended_count_) return done(ErrorCode::kNone);
-  held_.push_back({batch_count(), now_ms_ + timeout_ms_, std::move(done), inline_lane});
+  held_.PushBack({batch_count(), now_ms_ + timeout_ms_, std::move(done), inline_lane});
   if (inline_lane == nullptr) ++held_for_handler_count_;
 }
 
@@ -171,10 +172,9 @@ void ShardWriter::SendUnsent() {
 }
 
 void ShardWriter::ReleaseFirst(ErrorCode error) {
-  Done done = std::move(held_.front().done);
-  if (held_.front().inline_lane == nullptr) --held_for_handler_count_;
-  held_.pop_front();
-  done(error);
+  HeldAnswer first = held_.PopFront();
+  if (first.inline_lane == nullptr) --held_for_handler_count_;
+  first.done(error);
 }
 
 }  // namespace gyre

@@ -15,7 +15,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -23,6 +22,7 @@
 
 #include "absl/strings/string_view.h"
 #include "engine/base/clock.h"
+#include "engine/base/fifo.h"
 #include "engine/broker/coordinator/state_machine.h"
 #include "engine/broker/coordinator/unsent_batches.h"
 #include "engine/broker/journal/journal.h"
@@ -150,8 +150,8 @@ class ShardWriter final : public StateMachineHost {
   int64_t ended_count_ = 0;
   int64_t sent_at_ms_ = 0;  // of the batches in flight
   bool is_backed_up_ = false;
-  std::deque<HeldAnswer> held_;
-  int64_t held_for_handler_count_ = 0;  // the held answers without an inline lane
+  Fifo<HeldAnswer> held_{/*max_kept_count=*/128};
+  size_t held_for_handler_count_ = 0;  // the held answers without an inline lane
 };
 
 }  // namespace gyre

@@ -30,7 +30,8 @@ ClassicGroup::Identified ClassicGroup::Identify(const MemberClaim& claim) {
   GroupMember* member = claim.instance_id.has_value() ? members_.FindInstance(claim.instance_id)
                                                       : members_.Find(claim.member_id);
   if (member == nullptr) return {nullptr, ErrorCode::kUnknownMemberId};
-  if (member->id != claim.member_id) return {nullptr, ErrorCode::kFencedInstanceId};
+  if (claim.instance_id.has_value() && member->id != claim.member_id)
+    return {nullptr, ErrorCode::kFencedInstanceId};
   return {member, ErrorCode::kNone};
 }
 

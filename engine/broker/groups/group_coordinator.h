@@ -59,7 +59,9 @@ class GroupCoordinator final : public MetricCollector {
   }
 
   // True when a small OffsetCommit should start on its processor (decision 0073).
-  bool CommitsInline() const { return options_.may_commit_inline && runtime_.AllowsBriefTurns(); }
+  bool CommitsInline(int64_t now_ns) const {
+    return options_.may_commit_inline && runtime_.AllowsBriefTurns(now_ns);
+  }
 
   // These run the GroupTable's functions of the same names. The answer runs exactly once, on any
   // thread, and may have an error of the shard.

@@ -34,17 +34,21 @@ GroupEntry& GroupTable::FindOrAdd(absl::string_view group_id) {
 }
 
 void GroupTable::Erase(GroupEntry& group) {
-  deadlines_.erase({group.scheduled_ms, group.id()});
+  Reschedule(group, kNoDeadline);
   groups_.erase(groups_.find(group.id()));
 }
 
 void GroupTable::AfterChange(GroupEntry& group) {
   group.AfterChange();
-  const int64_t deadline_ms = NextDeadlineOf(group);
+  Reschedule(group, NextDeadlineOf(group));
+}
+
+void GroupTable::Reschedule(GroupEntry& group, int64_t deadline_ms) {
   if (deadline_ms == group.scheduled_ms) return;
   deadlines_.erase({group.scheduled_ms, group.id()});
   group.scheduled_ms = deadline_ms;
   if (deadline_ms != kNoDeadline) deadlines_.emplace(deadline_ms, group.id());
+  first_deadline_ms_ = deadlines_.empty() ? kNoDeadline : deadlines_.begin()->first;
 }
 
 // --- Members.
@@ -160,12 +164,12 @@ ErrorCode GroupTable::Delete(absl::string_view group_id) {
 // --- Time.
 
 int64_t GroupTable::next_deadline_ms() const {
-  return std::min(next_expiry_ms_, deadlines_.empty() ? kNoDeadline : deadlines_.begin()->first);
+  return std::min(next_expiry_ms_, first_deadline_ms_);
 }
 
 void GroupTable::OnDeadline() {
   const int64_t now_ms = context_.host.now_ms();
-  while (!deadlines_.empty() && deadlines_.begin()->first <= now_ms) {
+  while (first_deadline_ms_ <= now_ms) {
     GroupEntry& group = *groups_.at(deadlines_.begin()->second);
     group.Visit([](auto& membership) { membership.OnDeadline(); });
     AfterChange(group);
@@ -191,6 +195,7 @@ void GroupTable::CheckInvariants() const {
     ++scheduled_count;
   }
   CHECK_EQ(scheduled_count, deadlines_.size());
+  CHECK_EQ(first_deadline_ms_, deadlines_.empty() ? kNoDeadline : deadlines_.begin()->first);
   CHECK_EQ(producer_count, groups_by_producer_.size());
 }
 

@@ -132,6 +132,7 @@ class GroupTable final : public StateMachine {
   void Erase(GroupEntry& group);
   // Follows every call that may have changed the membership.
   void AfterChange(GroupEntry& group);
+  void Reschedule(GroupEntry& group, int64_t deadline_ms);
 
   // group_table_epochs.cc
   // Makes `call(Group&)` on the group, which `may_create` allows to make or to replace an empty
@@ -146,8 +147,9 @@ class GroupTable final : public StateMachine {
   // group_table_offsets.cc. `Request` is that of OffsetCommit or of TxnOffsetCommit.
   template <typename Request>
   PartitionErrors Commit(const Request& request, int16_t version);
+  // `group` is null if the request's group does not exist.
   template <typename Request>
-  ErrorCode AdmitCommit(const Request& request, int16_t version);
+  ErrorCode AdmitCommit(GroupEntry* group, const Request& request, int16_t version);
   void ExpireOffsets(GroupEntry& group);
   void ExpireOffsetsAndGroups();
 
@@ -164,6 +166,7 @@ class GroupTable final : public StateMachine {
   // The ids in both point into the groups. Ordered, so that a seeded run can be repeated.
   std::map<absl::string_view, std::unique_ptr<GroupEntry>> groups_;
   std::set<std::pair<int64_t, absl::string_view>> deadlines_;
+  int64_t first_deadline_ms_ = kNoDeadline;  // of deadlines_; saves every turn a cache miss
   int64_t next_expiry_ms_ = kNoDeadline;
   // Only during a load. In a migration the classic record directly follows this group's end.
   std::optional<std::string> ended_consumer_group_id_;

@@ -156,7 +156,8 @@ GroupTable::PartitionErrors GroupTable::CommitOffsets(
 
 template <typename Request>
 GroupTable::PartitionErrors GroupTable::Commit(const Request& request, int16_t version) {
-  PartitionErrors errors{.of_group = AdmitCommit(request, version)};
+  GroupEntry* group = Find(request.group_id);
+  PartitionErrors errors{.of_group = AdmitCommit(group, request, version)};
   for (const auto& topic : request.topics) {
     const KnownTopic known = FindKnownTopic(context_, topic.name);
     const auto commit = [&](const auto& partition) {
@@ -170,8 +171,9 @@ GroupTable::PartitionErrors GroupTable::Commit(const Request& request, int16_t v
       if (!AdmitsMetadata(context_.config, request.group_id, value.metadata)) {
         return ErrorCode::kOffsetMetadataTooLarge;
       }
-      return TryCommit(request, topic.name, partition.partition_index, value,
-                       FindOrAdd(request.group_id).offsets(), context_.counts.memory)
+      if (group == nullptr) group = &FindOrAdd(request.group_id);
+      return TryCommit(request, topic.name, partition.partition_index, value, group->offsets(),
+                       context_.counts.memory)
                  ? ErrorCode::kNone
                  : ErrorCode::kInvalidCommitOffsetSize;
     };
@@ -183,7 +185,7 @@ GroupTable::PartitionErrors GroupTable::Commit(const Request& request, int16_t v
 }
 
 template <typename Request>
-ErrorCode GroupTable::AdmitCommit(const Request& request, int16_t version) {
+ErrorCode GroupTable::AdmitCommit(GroupEntry* group, const Request& request, int16_t version) {
   if (context_.host.lacks_replicas()) return ErrorCode::kCoordinatorNotAvailable;
   const size_t max_bytes = MaxCommitBytes(context_.counts.memory);
   if (!FitsInLog(request, context_.host.max_record_bytes(), max_bytes)) {
@@ -196,7 +198,6 @@ ErrorCode GroupTable::AdmitCommit(const Request& request, int16_t version) {
   const int32_t generation = request.generation_id_or_member_epoch;
   constexpr bool kIsTransactional = std::is_same_v<Request, proto::TxnOffsetCommitRequest>;
   const CommitKind kind = CommitKindOf(kIsTransactional, version);
-  GroupEntry* group = Find(request.group_id);
   if (group == nullptr) {
     if (generation >= 0) {
       return kind == CommitKind::kPlainBeforeVersion9 ? ErrorCode::kIllegalGeneration

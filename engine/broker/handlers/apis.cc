@@ -127,11 +127,16 @@ bool ApiRequestHandler::RunsInline(const Request& request) const {
   const ServedApi* api = ServedApiOf(request);
   if (api == nullptr || api->runs_inline) return true;
   if (api->key == ApiKey::kFetch) return IsTailFetch(request.frame(), request.session());
-  if (api->key == ApiKey::kOffsetCommit)
-    return request.frame().size() <= kMaxInlineCommitBytes && services_->groups->CommitsInline();
+  // The time of arrival saves a read of the clock, and only makes a pause end a little later.
+  const auto commits_inline = [&] {
+    return services_->groups->CommitsInline(request.received_ns());
+  };
+  if (api->key == ApiKey::kOffsetCommit) {
+    return request.frame().size() <= kMaxInlineCommitBytes && commits_inline();
+  }
   if (api->key == ApiKey::kShareFetch || api->key == ApiKey::kShareAcknowledge) {
     return request.session().marks.Has(SessionMarks::kExpectsBriefRequest) &&
-           request.frame().size() <= kMaxInlineShareBytes && services_->groups->CommitsInline();
+           request.frame().size() <= kMaxInlineShareBytes && commits_inline();
   }
   if (api->key != ApiKey::kProduce) return false;
   // A run is admitted as a whole, so no pause could end a run of slow expansions.

@@ -90,6 +90,7 @@ class Request : public ResponseNode {
   Session& session() { return *session_; }
   const Session& session() const { return *session_; }
   RequestTimes& times() { return times_; }
+  int64_t received_ns() const { return times_.received_ns; }
   // The lane of the connection's processor, for DelayedOperation::CheckInline. The lane is open
   // only with inline dispatch, and lives as long as the server.
   InlineLane* inline_lane() const;

@@ -138,19 +138,20 @@ proto::OffsetDeleteResponse MakeDeleteResponse(const OffsetDeleteCall& call) {
 
 void HandleOffsetCommit(const BrokerServices& services, RequestContext context) {
   InlineLane* const inline_lane = context.inline_lane();
-  const auto call = CommitCall::Decode(std::move(context), MakeCommitResponse);
+  auto call = CommitCall::Decode(std::move(context), MakeCommitResponse);
   if (call == nullptr || !call->CheckItemCount(TopicAndPartitionCount(call->request))) return;
   const Rights rights(services, call->context());
   if (!CheckGroupRight(rights, AclOperation::kRead, call->request.group_id, call->result.errors))
     return;
   if (call->version() >= kFirstCommitWithIds) ResolveTopicIds(services.metadata, *call);
   SetAsideUnreadableTopics(rights, *call);
+  CommitCall& commit = *call;  // The operation borrows the call from its `done`.
   services.groups->Run(
-      call->request.group_id,
-      [call](GroupTable& table) {
-        call->result.errors = table.CommitOffsets(call->request, call->version());
+      commit.request.group_id,
+      [&commit](GroupTable& table) {
+        commit.result.errors = table.CommitOffsets(commit.request, commit.version());
       },
-      ReplaceOnError(call, call->result.errors), inline_lane);
+      ReplaceOnError(std::move(call), commit.result.errors), inline_lane);
 }
 
 void HandleTxnOffsetCommit(const BrokerServices& services, RequestContext context) {
