@@ -128,6 +128,7 @@ char* Decompressor::Window(size_t size_bytes) {
 }
 
 void Decompressor::Start(Codec codec, absl::string_view payload, int64_t limit_bytes) {
+  // Only a compressed payload takes memory, and the limit may have fallen since the last such one.
   if (codec_ != Codec::kNone || codec != Codec::kNone) ShrinkMemory();
   codec_ = codec;
   input_ = payload;
@@ -137,10 +138,6 @@ void Decompressor::Start(Codec codec, absl::string_view payload, int64_t limit_b
   snappy_is_xerial_ = false;
   is_read_by_all_ = true;
   status_ = absl::OkStatus();
-}
-
-void Decompressor::FreeLargeMemory() {
-  if (codec_ != Codec::kNone) ShrinkMemory();  // An uncompressed payload has taken no memory.
 }
 
 void Decompressor::ShrinkMemory() {
@@ -202,7 +199,7 @@ absl::StatusOr<std::string> Decompressor::ExpandWhole(Codec codec, absl::string_
   Start(codec, payload, limit_bytes);
   std::string all;
   const absl::Status status = AppendAll(all);
-  FreeLargeMemory();
+  ShrinkMemory();
   GYRE_RETURN_IF_ERROR(status);
   return all;
 }

@@ -73,8 +73,8 @@ class Decompressor {
   absl::StatusOr<absl::string_view> UncompressSnappyBlock(absl::string_view block);
   // At least `size_bytes` of window; contents are not kept.
   char* Window(size_t size_bytes);
+  // Ends the lease, and frees what is too large to keep without a lease.
   void ShrinkMemory();
-  void FreeLargeMemory();
 
   std::unique_ptr<Contexts> contexts_;
   std::unique_ptr<char[]> window_;

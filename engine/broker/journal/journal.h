@@ -96,7 +96,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
  private:
   struct Entry {
     enum class State : uint8_t { kQueued, kAppending, kWritten, kFailed };
-    // append_.records survives a move of the entry, because a batch is no short string.
+    // With 61 bytes or more a batch lies on the heap, so append_.records survives a move.
     std::string batch;
     Done done;
     int32_t leader_epoch = 0;

@@ -106,7 +106,7 @@ class LogSegment : public RefCounted {
   void NoteReadEnd(const OffsetPosition& end) ABSL_LOCKS_EXCLUDED(mutex_);
   // Publishes the extent after an appended run, and remembers the run's start for FindBatch.
   void PublishRun(const Extent& extent) ABSL_LOCKS_EXCLUDED(mutex_);
-  // As extent. The writer needs no lock, because no other thread publishes.
+  // The writer reads the extent without the lock, because no other thread publishes.
   Extent extent_for_writer() const ABSL_NO_THREAD_SAFETY_ANALYSIS { return extent_; }
   // The largest timestamp of the first batch; -1 when there is none. The first call may read the
   // file.
