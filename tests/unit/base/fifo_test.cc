@@ -75,9 +75,9 @@ TEST(FifoTest, CountingSeesOnlyTheWaitingElements) {
 
 TEST(FifoTest, RemovingLeavesTheOthersInOrder) {
   Fifo<int> fifo;
-  for (const int value : {9, 9, 9}) fifo.PushBack(value);
-  while (!fifo.empty()) fifo.PopFront();
-  for (const int value : {1, 2, 3, 2, 4, 5, 2}) fifo.PushBack(value);
+  for (const int value : {9, 9, 9, 1}) fifo.PushBack(value);
+  while (fifo.front() == 9) fifo.PopFront();  // The next elements wrap around the ring's end.
+  for (const int value : {2, 3, 2, 4, 5, 2}) fifo.PushBack(value);
   fifo.Remove(2);
   EXPECT_FALSE(fifo.Contains(2));
   EXPECT_TRUE(fifo.Contains(5));
