@@ -128,7 +128,7 @@ char* Decompressor::Window(size_t size_bytes) {
 }
 
 void Decompressor::Start(Codec codec, absl::string_view payload, int64_t limit_bytes) {
-  // Only a compressed payload takes memory, and the limit may have fallen since the last such one.
+  // The previous payload may hold a lease, and a new compressed payload may meet a lower limit.
   if (codec_ != Codec::kNone || codec != Codec::kNone) ShrinkMemory();
   codec_ = codec;
   input_ = payload;

@@ -44,7 +44,7 @@ class Decompressor {
   // lowered to the memory limit.
   void RefuseLegacyZstd() { refuses_legacy_zstd_ = true; }
 
-  // Forgets what came before. `limit_bytes` bounds the sum of the chunks.
+  // Forgets what came before, and ends its lease. `limit_bytes` bounds the sum of the chunks.
   void Start(Codec codec, absl::string_view payload, int64_t limit_bytes = kMaxDecompressedBytes);
 
   // The next piece, valid until the next call; empty at the clean end of the

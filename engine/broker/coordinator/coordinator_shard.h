@@ -196,6 +196,7 @@ class CoordinatorShard final : public std::enable_shared_from_this<CoordinatorSh
 
   // Never held over an operation or I/O. Taken before the timer's lock.
   mutable Mutex mutex_;
+  // This queue and the writer's keep less room than a turn may need, because shards are many.
   Fifo<ShardOperation> operations_ ABSL_GUARDED_BY(mutex_){/*max_kept_count=*/32};
   OtherMail others_ ABSL_GUARDED_BY(mutex_);
   News news_ ABSL_GUARDED_BY(mutex_);

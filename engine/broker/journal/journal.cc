@@ -1,5 +1,6 @@
 #include "engine/broker/journal/journal.h"
 
+#include <string>
 #include <utility>
 
 #include "engine/base/limited_log.h"
@@ -8,6 +9,8 @@
 #include "glog/logging.h"
 
 namespace gyre {
+
+static_assert(sizeof(std::string) < batch::kHeaderBytes, "no batch may fit inside its string");
 
 Journal::Journal(PartitionRef partition, ContinuationLane& lane)
     : partition_(std::move(partition)), lane_(lane), next_offset_(log().log_end_offset()) {

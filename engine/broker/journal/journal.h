@@ -62,7 +62,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
   // The offset that the first record of the next batch will get. If another writer takes that
   // offset, the batch fails.
   Offset next_offset() const;
-  // True when every callback has returned.
+  // True when every callback has returned and is destroyed.
   bool idle() const;
   bool failed() const;
 
@@ -96,7 +96,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
  private:
   struct Entry {
     enum class State : uint8_t { kQueued, kAppending, kWritten, kFailed };
-    // With 61 bytes or more a batch lies on the heap, so append_.records survives a move.
+    // The bytes lie on the heap, so append_.records stays valid when the queue moves its entries.
     std::string batch;
     Done done;
     int32_t leader_epoch = 0;
@@ -141,7 +141,7 @@ class Journal final : public std::enable_shared_from_this<Journal>, private Part
   // Never held over I/O or a callback, since log-io takes this lock.
   mutable Mutex mutex_;
   CondVar progress_;
-  // In log order. An entry stays until its callback has returned.
+  // In log order. An entry stays until its callback has returned and is destroyed.
   Fifo<Entry> entries_ ABSL_GUARDED_BY(mutex_){/*max_kept_count=*/8};
   size_t begun_count_ ABSL_GUARDED_BY(mutex_) = 0;  // the first entries, no longer kQueued
   Offset next_offset_ ABSL_GUARDED_BY(mutex_);

@@ -92,6 +92,7 @@ class LogSegment : public RefCounted {
   const FileRef& file() const { return file_; }
   RecentBytes recent_bytes() const { return appender_.recent(); }
   Extent extent() const ABSL_LOCKS_EXCLUDED(mutex_);
+  // Once the segment is a log's active one, only the log's writer may publish.
   void Publish(const Extent& extent) ABSL_LOCKS_EXCLUDED(mutex_);
   const OffsetIndex& offset_index() const { return offset_index_; }
   const TimeIndex& time_index() const { return time_index_; }

@@ -1,6 +1,7 @@
 // The segments of one log, ordered by base offset. The last segment is the active one.
 //
-// Threads: any; the lock covers a few loads and no I/O.
+// Threads: any; the lock covers a few loads and no I/O. ActiveForWriter, and every call that makes
+// another segment the active one, also need the log's write lock.
 // Owns: one reference to each segment.
 // Invariant: base offsets rise. Only a log that failed to open has no segment.
 #ifndef GYRE_ENGINE_STORAGE_SEGMENT_LOG_SEGMENTS_H_
@@ -23,8 +24,8 @@ class LogSegments {
   std::vector<LogSegmentRef> All() const;
   LogSegmentRef Oldest() const;
   LogSegmentRef Active() const;
-  // As Active, without the lock and the reference, for the holder of the log's write lock. Only
-  // that thread replaces the active segment, which ends the result's validity.
+  // As Active, without the lock and the reference. The result is valid until the caller replaces
+  // the active segment or releases the log's write lock.
   LogSegment& ActiveForWriter() const { return *active_.load(std::memory_order_relaxed); }
   // The segment that would hold `offset`, and the segment after it. Either may be null.
   LogSegmentRef SegmentFor(int64_t offset, LogSegmentRef* next) const;
