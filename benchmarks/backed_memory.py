@@ -1,9 +1,11 @@
-"""Free memory that a virtual machine's host does not take back.
+"""The free memory of a virtual machine whose host takes such memory back.
 
 With free page reporting, a guest returns its free blocks of 2 MiB to the host. The next write to such a page
-waits for the host, and the wait counts as CPU time of whichever server got the page.
+waits for the host, and the wait counts as CPU time of whichever server got the page. The host may also hold the
+disk's requests while it works on a report.
 """
 import mmap
+from pathlib import Path
 
 REPORTED_BLOCK_BYTES = 2 << 20
 
@@ -17,3 +19,9 @@ def keep_backed(size_bytes: int) -> mmap.mmap:
     for start in range(0, size_bytes, REPORTED_BLOCK_BYTES):
         memory.madvise(mmap.MADV_DONTNEED, start + mmap.PAGESIZE, REPORTED_BLOCK_BYTES - mmap.PAGESIZE)
     return memory
+
+
+def memory_report_count(interrupts: Path = Path("/proc/interrupts")) -> int:
+    """The reports that the host has answered. A balloon without an interrupt for each queue shows none."""
+    cores, *lines = map(str.split, interrupts.read_text().splitlines())
+    return sum(sum(map(int, words[1:1 + len(cores)])) for words in lines if words[-1].endswith("-reporting_vq"))

@@ -8,6 +8,7 @@ from functools import partial
 from pathlib import Path
 
 import disks
+from backed_memory import memory_report_count
 from contenders import PROMPT_GROUPS, Broker, brokers, gyred, ours
 from figures import TITLES, Figure, Result, Rounds, add_rows, cpu_per, median, size
 from file_suite import scratch
@@ -61,13 +62,15 @@ def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float,
     after_lead_in()
     disks.sync_file_system(directory)
     (writes, written_bytes), cpu = disks.written(directory), serving_cpu_seconds(broker)
+    reports_before = memory_report_count()
     result = clients.run(seconds)
+    memory_reports = memory_report_count() - reports_before
     broker.await_quiet()
     cpu = serving_cpu_seconds(broker) - cpu
     writes_before_sync, _ = disks.written(directory)
     disks.sync_file_system(directory)
     writes_after, written_bytes_after = disks.written(directory)
-    return {**result, "server_cpu_us": cpu * 1e6,
+    return {**result, "server_cpu_us": cpu * 1e6, "memory_reports": memory_reports,
             "writes_per_second": (writes_after - writes) / seconds,
             "put_off_per_second": (writes_after - writes_before_sync) / seconds,
             "bytes_per_byte": (written_bytes_after - written_bytes) / result["bytes"]}
@@ -160,7 +163,9 @@ def add_behind_row(suite: Suite, title: str, got: Rounds) -> None:
 
 def add_latency_rows(suite: Suite, title: str, got: Rounds, note: str = "") -> None:
     for name, (figure, target) in LATENCIES.items():
-        add_rows(suite, f"{title}, {name}", figure, got, note, kafka=target)
+        reports = max(next(iter(got.values())), key=figure.of)["memory_reports"]
+        cause = f"reports of free memory to the host in the worst round: {reports}" if reports else ""
+        add_rows(suite, f"{title}, {name}", figure, got, "; ".join(filter(None, [note, cause])), kafka=target)
     add_behind_row(suite, title, got)
 
 

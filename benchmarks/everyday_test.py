@@ -17,7 +17,8 @@ from harness import Suite, Unavailable
 def turn(**changed: float) -> Result:
     return {"operations": 1000, "bytes": 1_024_000, "seconds": 0.1, "server_cpu_us": 10_000, "ack_p50_us": 4000,
             "ack_p99_us": 9000, "end_to_end_p50_us": 5000, "end_to_end_p99_us": 11_000, "final_lag_us": 1000,
-            "writes_per_second": 300, "put_off_per_second": 10, "bytes_per_byte": 2.1, "client_busy": 0.5, **changed}
+            "writes_per_second": 300, "put_off_per_second": 10, "bytes_per_byte": 2.1, "client_busy": 0.5,
+            "memory_reports": 0, **changed}
 
 
 def rows(partitions: int, *ours: Result) -> dict[str, Any]:
@@ -46,6 +47,11 @@ class Rows(unittest.TestCase):
         ratios = {name: row["ratio"] for name, row in rows(4, turn()).items() if "loop" in name}
         self.assertEqual(ratios, {"CPU, vs the bare loop": 2, "CPU of the bare loop, vs Apache Kafka": 0.2,
                                   "CPU of the bare loop, vs the loop without syncs": 1.25})
+
+    def test_a_latency_names_the_memory_reports_of_its_worst_round(self) -> None:
+        got = rows(4, turn(ack_p50_us=4500), turn(ack_p99_us=300_000, memory_reports=9), turn(memory_reports=1))
+        self.assertRegex(got["ack p99, vs Apache Kafka"]["note"], "of their core; reports of .* worst round: 9$")
+        self.assertRegex(got["ack p50, vs Apache Kafka"]["note"], "of their core$")
 
     def test_a_device_without_counts_gives_no_disk_rows(self) -> None:
         self.assertIn("disk writes", rows(4, turn()))

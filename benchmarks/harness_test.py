@@ -9,7 +9,7 @@ from pathlib import Path
 from unittest import mock
 
 import run
-from backed_memory import keep_backed
+from backed_memory import keep_backed, memory_report_count
 from harness import Server, Suite, Unavailable, accounted
 
 
@@ -29,6 +29,14 @@ class BackedMemory(unittest.TestCase):
         with keep_backed(22 << 20):
             kept_kib = 11 * mmap.PAGESIZE >> 10
             self.assertRegex(Path("/proc/self/smaps").read_text(), rf"Size: +22528 kB\n.*\n.*\nRss: +{kept_kib} kB")
+
+    def test_the_reports_of_all_cores_count(self):
+        with tempfile.NamedTemporaryFile("w") as interrupts:
+            print("     CPU0  CPU1\n"
+                  " 31:    0   249  PCI-MSIX-0000:00:01.0  3-edge  virtio0-stats\n"
+                  " 32:  226     4  PCI-MSIX-0000:00:01.0  4-edge  virtio0-reporting_vq\n"
+                  "ERR:    0", file=interrupts, flush=True)
+            self.assertEqual(memory_report_count(Path(interrupts.name)), 230)
 
 
 class ServerStart(unittest.TestCase):
