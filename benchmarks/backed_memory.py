@@ -5,6 +5,7 @@ waits for the host, and the wait counts as CPU time of whichever server got the 
 disk's requests while it works on a report.
 """
 import mmap
+from itertools import takewhile
 from pathlib import Path
 
 REPORTED_BLOCK_BYTES = 2 << 20
@@ -22,6 +23,8 @@ def keep_backed(size_bytes: int) -> mmap.mmap:
 
 
 def memory_report_count(interrupts: Path = Path("/proc/interrupts")) -> int:
-    """The reports that the host has answered. A balloon without an interrupt for each queue shows none."""
-    cores, *lines = map(str.split, interrupts.read_text().splitlines())
-    return sum(sum(map(int, words[1:1 + len(cores)])) for words in lines if words[-1].endswith("-reporting_vq"))
+    """The reports that the host has answered. A balloon without an interrupt for each queue shows none,
+    and so does a container that hides the interrupts."""
+    lines = interrupts.read_text().splitlines() if interrupts.exists() else []
+    return sum(int(word) for line in lines if line.endswith("-reporting_vq")
+               for word in takewhile(str.isdigit, line.split()[1:]))

@@ -13,8 +13,9 @@ import disks
 from before_suite import AT_MOST
 from contenders import Broker, brokers
 from everyday_suite import (
-    LATENCIES,
+    LATENCY_TARGETS,
     LIMITED_WRITES_PER_SECOND,
+    add_latency_row,
     builds_on_a_loop_disk,
     round_count,
     take_turn,
@@ -110,8 +111,7 @@ def check_rolled(broker: Broker, topic: str, partitions: int) -> None:
 def add_ack_p99(suite: Suite, title: str, turn: Callable[[Broker], Result]) -> None:
     contenders = warm_brokers(suite)
     got = suite.warm_rounds({name: partial(turn, broker) for name, broker in contenders.items()}, round_count(suite))
-    figure, target = LATENCIES["ack p99"]
-    add_rows(suite, f"{title}, ack p99", figure, got, kafka=target)
+    add_latency_row(suite, title, "ack p99", got, kafka=LATENCY_TARGETS["ack p99"])
 
 
 def equal_age(suite: Suite) -> None:

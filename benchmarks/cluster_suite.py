@@ -20,9 +20,10 @@ from contenders import KAFKA_SETTINGS, Broker, fill, ours_and_peers
 from everyday_suite import (
     BARE_LOOP,
     CPU_PER_RECORD,
-    LATENCIES,
+    LATENCY_TARGETS,
     add_bare_loop_rows,
     add_behind_row,
+    add_latency_row,
     run_bare_loop,
     serving_cpu_seconds,
     take_turns,
@@ -117,8 +118,8 @@ def add_everyday_rows(suite: Suite, title: str, got: Rounds) -> None:
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=1 / 2)
     add_bare_loop_rows(suite, title, got)
     got = without(got, BARE_LOOP)
-    for name, (figure, _) in LATENCIES.items():
-        add_rows(suite, f"{title}, {name}", figure, got, "", **({"kafka": 1} if name == "ack p99" else {}))
+    for name in LATENCY_TARGETS:
+        add_latency_row(suite, title, name, got, "", **({"kafka": 1} if name == "ack p99" else {}))
     add_behind_row(suite, title, got)
 
 

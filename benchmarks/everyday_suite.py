@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import re
 import subprocess
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
@@ -23,11 +24,7 @@ BEHIND_US = 150_000  # A fetch that waits for TCP's probe timer takes 200 ms.
 BARE_LOOP = "the bare loop"
 UNSYNCED_LOOP = "the loop without syncs"
 CPU_PER_RECORD = cpu_per("record")
-ACK_P50 = Figure("ms", lambda r: r["ack_p50_us"] / 1e3)
-LATENCIES = {"ack p50": (ACK_P50, 1.1),
-             "ack p99": (Figure("ms", lambda r: r["ack_p99_us"] / 1e3), 1),
-             "end-to-end p50": (Figure("ms", lambda r: r["end_to_end_p50_us"] / 1e3), 1.1),
-             "end-to-end p99": (Figure("ms", lambda r: r["end_to_end_p99_us"] / 1e3), 1)}
+LATENCY_TARGETS = {"ack p50": 1.1, "ack p99": 1, "end-to-end p50": 1.1, "end-to-end p99": 1}  # Beside Kafka.
 
 
 def turn_seconds(suite: Suite) -> float:
@@ -161,11 +158,18 @@ def add_behind_row(suite: Suite, title: str, got: Rounds) -> None:
               "nothing", "; ".join(of_the_others(got, lambda results: str(behind(results)))), bound=0)
 
 
+def add_latency_row(suite: Suite, title: str, name: str, got: Rounds, note: str = "", **targets: float) -> None:
+    """`name` is one of LATENCY_TARGETS."""
+    key = re.sub("[ -]", "_", name) + "_us"
+    reports = max(next(iter(got.values())), key=lambda r: r[key])["memory_reports"]
+    cause = f"reports of free memory to the host in the worst round: {reports}" if reports else ""
+    add_rows(suite, f"{title}, {name}", Figure("ms", lambda r: r[key] / 1e3), got,
+             "; ".join(filter(None, [note, cause])), **targets)
+
+
 def add_latency_rows(suite: Suite, title: str, got: Rounds, note: str = "") -> None:
-    for name, (figure, target) in LATENCIES.items():
-        reports = max(next(iter(got.values())), key=figure.of)["memory_reports"]
-        cause = f"reports of free memory to the host in the worst round: {reports}" if reports else ""
-        add_rows(suite, f"{title}, {name}", figure, got, "; ".join(filter(None, [note, cause])), kafka=target)
+    for name, target in LATENCY_TARGETS.items():
+        add_latency_row(suite, title, name, got, note, kafka=target)
     add_behind_row(suite, title, got)
 
 
@@ -237,8 +241,8 @@ def everyday_limited(suite: Suite) -> None:
         got = take_turns(suite, {"limited": builds[ours(suite)],
                                  "the free disk": brokers(suite, [ours(suite)])[ours(suite)]}, 200)
     title = "limited disk"
-    add_rows(suite, f"{title}, ack p50", ACK_P50, got, note="", **{"the free disk": 1.5})
-    add_rows(suite, f"{title}, ack p99", LATENCIES["ack p99"][0], got)
+    add_latency_row(suite, title, "ack p50", got, note="", **{"the free disk": 1.5})
+    add_latency_row(suite, title, "ack p99", got)
     add_disk_rows(suite, title, got)
     add_behind_row(suite, title, got)
 
@@ -250,7 +254,7 @@ def everyday_journal(suite: Suite) -> None:
         got = take_turns(suite, contenders, 2000)
     title = "2,000 partitions with a journal"
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got)
-    add_rows(suite, f"{title}, ack p99", LATENCIES["ack p99"][0], got)
+    add_latency_row(suite, title, "ack p99", got)
     add_disk_rows(suite, title, got)
 
 

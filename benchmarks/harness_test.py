@@ -38,6 +38,10 @@ class BackedMemory(unittest.TestCase):
                   "ERR:    0", file=interrupts, flush=True)
             self.assertEqual(memory_report_count(Path(interrupts.name)), 230)
 
+    def test_hidden_interrupts_show_no_reports(self):
+        self.assertEqual(memory_report_count(Path("/dev/null")), 0)
+        self.assertEqual(memory_report_count(Path("/proc/self/missing")), 0)
+
 
 class ServerStart(unittest.TestCase):
     def test_a_server_that_fails_is_quoted(self):
