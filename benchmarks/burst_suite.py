@@ -13,7 +13,7 @@ import disks
 from before_suite import AT_MOST
 from contenders import Broker, brokers
 from everyday_suite import (
-    LATENCY_TARGETS,
+    LATENCIES,
     LIMITED_WRITES_PER_SECOND,
     add_latency_row,
     builds_on_a_loop_disk,
@@ -111,7 +111,8 @@ def check_rolled(broker: Broker, topic: str, partitions: int) -> None:
 def add_ack_p99(suite: Suite, title: str, turn: Callable[[Broker], Result]) -> None:
     contenders = warm_brokers(suite)
     got = suite.warm_rounds({name: partial(turn, broker) for name, broker in contenders.items()}, round_count(suite))
-    add_latency_row(suite, title, "ack p99", got, kafka=LATENCY_TARGETS["ack p99"])
+    _, target = LATENCIES["ack p99"]
+    add_latency_row(suite, title, "ack p99", got, kafka=target)
 
 
 def equal_age(suite: Suite) -> None:

@@ -20,7 +20,7 @@ from contenders import KAFKA_SETTINGS, Broker, fill, ours_and_peers
 from everyday_suite import (
     BARE_LOOP,
     CPU_PER_RECORD,
-    LATENCY_TARGETS,
+    LATENCIES,
     add_bare_loop_rows,
     add_behind_row,
     add_latency_row,
@@ -118,7 +118,7 @@ def add_everyday_rows(suite: Suite, title: str, got: Rounds) -> None:
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=1 / 2)
     add_bare_loop_rows(suite, title, got)
     got = without(got, BARE_LOOP)
-    for name in LATENCY_TARGETS:
+    for name in LATENCIES:
         add_latency_row(suite, title, name, got, "", **({"kafka": 1} if name == "ack p99" else {}))
     add_behind_row(suite, title, got)
 

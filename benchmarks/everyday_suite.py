@@ -2,7 +2,6 @@
 import contextlib
 import json
 import os
-import re
 import subprocess
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
@@ -24,7 +23,10 @@ BEHIND_US = 150_000  # A fetch that waits for TCP's probe timer takes 200 ms.
 BARE_LOOP = "the bare loop"
 UNSYNCED_LOOP = "the loop without syncs"
 CPU_PER_RECORD = cpu_per("record")
-LATENCY_TARGETS = {"ack p50": 1.1, "ack p99": 1, "end-to-end p50": 1.1, "end-to-end p99": 1}  # Beside Kafka.
+LATENCIES = {"ack p50": (Figure("ms", lambda r: r["ack_p50_us"] / 1e3), 1.1),
+             "ack p99": (Figure("ms", lambda r: r["ack_p99_us"] / 1e3), 1),
+             "end-to-end p50": (Figure("ms", lambda r: r["end_to_end_p50_us"] / 1e3), 1.1),
+             "end-to-end p99": (Figure("ms", lambda r: r["end_to_end_p99_us"] / 1e3), 1)}
 
 
 def turn_seconds(suite: Suite) -> float:
@@ -159,16 +161,14 @@ def add_behind_row(suite: Suite, title: str, got: Rounds) -> None:
 
 
 def add_latency_row(suite: Suite, title: str, name: str, got: Rounds, note: str = "", **targets: float) -> None:
-    """`name` is one of LATENCY_TARGETS."""
-    key = re.sub("[ -]", "_", name) + "_us"
-    reports = max(next(iter(got.values())), key=lambda r: r[key])["memory_reports"]
+    figure, _ = LATENCIES[name]
+    reports = max(next(iter(got.values())), key=figure.of)["memory_reports"]
     cause = f"reports of free memory to the host in the worst round: {reports}" if reports else ""
-    add_rows(suite, f"{title}, {name}", Figure("ms", lambda r: r[key] / 1e3), got,
-             "; ".join(filter(None, [note, cause])), **targets)
+    add_rows(suite, f"{title}, {name}", figure, got, "; ".join(filter(None, [note, cause])), **targets)
 
 
 def add_latency_rows(suite: Suite, title: str, got: Rounds, note: str = "") -> None:
-    for name, target in LATENCY_TARGETS.items():
+    for name, (_, target) in LATENCIES.items():
         add_latency_row(suite, title, name, got, note, kafka=target)
     add_behind_row(suite, title, got)
 
