@@ -60,8 +60,14 @@ gyre_cc_library(
     name = "page_cache",
     srcs = ["page_cache.cc"],
     hdrs = ["page_cache.h"],
-    visibility = ["//visibility:private"],
-    deps = ["//tools/third_party:glog"],
+    visibility = [
+        "//benchmarks:__subpackages__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        ":file",
+        "//tools/third_party:glog",
+    ],
 )
 
 gyre_cc_library(
@@ -107,6 +113,7 @@ gyre_cc_library(
     deps = [
         ":file",
         ":file_error",
+        ":page_cache",
         ":posix_file",
         "//engine/concurrent:blocking",
         "//tools/third_party:absl",

@@ -556,6 +556,16 @@ void FaultInjectingFileSystem::SetSyncDirectoryDisabled(bool disabled) {
   sync_directory_disabled_ = disabled;
 }
 
+void FaultInjectingFileSystem::SetLargeFolios(bool has_large_folios) {
+  MutexLock lock(mutex_);
+  has_large_folios_ = has_large_folios;
+}
+
+bool FaultInjectingFileSystem::HasLargeFolios(const std::string& /*path*/) {
+  MutexLock lock(mutex_);
+  return has_large_folios_;
+}
+
 void FaultInjectingFileSystem::SetWritebackSupported(bool supported) {
   MutexLock lock(mutex_);
   writeback_supported_ = supported;

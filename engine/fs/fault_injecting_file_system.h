@@ -63,6 +63,7 @@ class FaultInjectingFileSystem final : public FileSystem {
   absl::Status Remove(const std::string& path) override;
   absl::Status SyncDirectory(const std::string& path) override;
   absl::StatusOr<std::unique_ptr<FileLock>> Lock(const std::string& path) override;
+  bool HasLargeFolios(const std::string& path) override;
 
   // The power goes and comes back. Files that are open answer ESTALE from now
   // on, locks are gone, and so is a power-off that was scheduled.
@@ -93,6 +94,8 @@ class FaultInjectingFileSystem final : public FileSystem {
   void SetDirectSupported(bool supported);
   // What File::TryStartWriteback says; true at first.
   void SetWritebackSupported(bool supported);
+  // What HasLargeFolios says; true at first.
+  void SetLargeFolios(bool has_large_folios);
 
   // The pages that had to come from the disk, because a direct write had left them uncached.
   uint64_t fetched_page_count() const;
@@ -145,6 +148,7 @@ class FaultInjectingFileSystem final : public FileSystem {
   bool resident_ ABSL_GUARDED_BY(mutex_) = true;
   bool direct_supported_ ABSL_GUARDED_BY(mutex_) = true;
   bool writeback_supported_ ABSL_GUARDED_BY(mutex_) = true;
+  bool has_large_folios_ ABSL_GUARDED_BY(mutex_) = true;
   uint64_t fetched_pages_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t syncs_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t directory_syncs_ ABSL_GUARDED_BY(mutex_) = 0;

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/concurrent/blocking.h"
 #include "engine/fs/file_error.h"
+#include "engine/fs/page_cache.h"
 #include "engine/fs/posix_file.h"
 
 namespace gyre {
@@ -154,6 +155,8 @@ class PosixFileSystem final : public FileSystem {
                      static_cast<int64_t>(info.f_bavail * info.f_frsize),
                      info.f_files > 0 ? static_cast<int64_t>(info.f_favail) : -1};
   }
+
+  bool HasLargeFolios(const std::string& path) override { return WritesGetLargeFolios(path); }
 
   absl::Status Allocate(const std::string& path, int64_t size_bytes) override {
     const absl::StatusOr<FileRef> file = Open(path, OpenMode::kCreate);

@@ -89,6 +89,8 @@ class FileSystem {
   // Takes every permission on `path` from users who are neither its owner nor in its group. Does
   // nothing where files have no permissions.
   virtual absl::Status HideFromOthers(const std::string& path);
+  // Whether a buffered write below `path` gets folios as large as the write. A hint.
+  virtual bool HasLargeFolios(const std::string& path) { return false; }
 
   // The whole file; for small text files.
   absl::StatusOr<std::string> ReadFile(const std::string& path);

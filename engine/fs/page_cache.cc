@@ -1,14 +1,19 @@
 #include "engine/fs/page_cache.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstddef>
+#include <cstring>
 #include <vector>
 
+#include "engine/fs/file.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -44,6 +49,18 @@ bool DropCachedPages(int fd, int64_t position) {
     if (IsAnyPageCached(fd, at, std::min<int64_t>(kWindowBytes, info.st_size - at))) return false;
   }
   return true;
+}
+
+bool WritesGetLargeFolios(int64_t file_system_type, const char* kernel_release) {
+  return (file_system_type == XFS_SUPER_MAGIC && strverscmp(kernel_release, "6.6") >= 0) ||
+         (file_system_type == EXT4_SUPER_MAGIC && strverscmp(kernel_release, "6.16") >= 0);
+}
+
+bool WritesGetLargeFolios(const std::string& path) {
+  struct statfs volume = {};
+  utsname kernel = {};
+  return getpagesize() == File::kPageBytes && statfs(path.c_str(), &volume) == 0 &&
+         uname(&kernel) == 0 && WritesGetLargeFolios(volume.f_type, kernel.release);
 }
 
 }  // namespace gyre

@@ -17,10 +17,12 @@ namespace {
 
 WriteConfig WritesOf(uint64_t seed) {
   return {.io = seed % 2 == 0 ? LogIo::kBuffered : LogIo::kDirect,
-          .direct_min_bytes = 160,
+          .direct_min_bytes = seed % 8 < 4 ? 160 : 1000,
           .window_bytes = 8 * File::kPageBytes,
           .window_block_bytes = File::kPageBytes,
-          .prepared_segment_min_bytes = 0};
+          .prepared_segment_min_bytes = 0,
+          .folio_bytes = 2 * File::kPageBytes,
+          .growth_sample_bytes = 100};
 }
 
 // A few blocks, so that a short life has laps, full files and runs that bypass the WAL.

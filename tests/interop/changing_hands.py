@@ -18,6 +18,7 @@ from harness import Gyred, check, check_equal
 from log_dump import dump
 from messages import Client
 from moving_replicas import UnfinishedMove
+from padded_segments import BusyLog
 from power_cut import aside_files, is_closed
 
 SETTINGS = {"offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3,
@@ -140,6 +141,18 @@ def a_directory_of_kafka_goes_to_gyred_and_back_after_a_kill(binary, tools, dire
     take_turns(kafka, gyred, kafka, Gyred(binary, directory, gyred.flags), killed=gyred)
 
 
+def kafka_continues_a_padded_segment_after_a_kill(binary, tools, directory):
+    with Gyred(binary, directory) as gyred:
+        log = BusyLog(gyred)
+        log.add_until_padded(gyred)
+        gyred.kill()
+    for broker in ApacheKafka(tools, directory, SMALL_CLEANER), gyred:
+        with broker:
+            log.check_kept(broker)
+            log.add(broker, 1)
+            check_equal(broker.stop(), 0, "exit code")
+
+
 def decoded_records(tools, directory, topic, decoder):
     """(type, key, value) of each record, in the order of its partition. A tombstone's value is None."""
     logs = ",".join(str(log) for log in sorted(Path(directory).glob(f"{topic}-*/*.log")))
@@ -194,4 +207,4 @@ def kafka_dump_log_reads_groups_producers_and_transactions(binary, tools, direct
 
 
 ALL = [a_directory_of_gyred_goes_to_kafka_and_back, a_directory_of_kafka_goes_to_gyred_and_back_after_a_kill,
-       kafka_dump_log_reads_groups_producers_and_transactions]
+       kafka_continues_a_padded_segment_after_a_kill, kafka_dump_log_reads_groups_producers_and_transactions]

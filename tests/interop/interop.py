@@ -32,6 +32,7 @@ import listening
 import live_flags
 import memory_limit
 import newest_versions
+import padded_segments
 import preloads
 import queues
 import reclaiming
@@ -63,7 +64,7 @@ WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_d
                           small_commits, small_produces, writeback, topic_settings, alert_rules, takeover, standby,
                           released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues,
                           few_cpus, reclaiming, bursts, share_tail_consumers, preloads, rolls, yielding_fetches,
-                          slow_syncs)
+                          slow_syncs, padded_segments)
 
 
 def run_clients(runner, port, scale, scratch):

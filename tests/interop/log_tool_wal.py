@@ -6,6 +6,7 @@ from harness import check, check_equal
 from live_flags import metric
 from log_tool_calls import run
 from messages import Client
+from padded_segments import BusyLog
 from power_cut import PARTITIONS, WAL, Orders, aside_files, await_room, broker, prepare
 
 FIRST_SEGMENT = "0" * 20 + ".log"
@@ -105,6 +106,16 @@ def entries_that_came_too_late_are_set_aside_and_dumped(programs, home):
         orders.check_kept(server)
 
 
+def the_padding_of_a_busy_segment_is_no_fault(programs, home):
+    with broker(programs.gyred, [home / "data"]) as server:
+        log = BusyLog(server)
+        log.add_until_padded(server)
+        server.kill()
+    run(programs, "verify", home / "data")
+    zero_bytes = log.zero_bytes()
+    run(programs, "dump", *log.segments(), says=[f"Found {zero_bytes} zero bytes of padding"] if zero_bytes else [])
+
+
 ALL = [a_repair_replays_the_entries_that_verify_calls_pending, entries_that_the_segments_hold_are_no_fault,
-       a_damaged_file_stops_the_start_until_its_repair,
+       a_damaged_file_stops_the_start_until_its_repair, the_padding_of_a_busy_segment_is_no_fault,
        a_damaged_partition_keeps_the_file_until_its_repair, entries_that_came_too_late_are_set_aside_and_dumped]

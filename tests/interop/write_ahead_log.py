@@ -288,7 +288,7 @@ def a_full_batch_is_kept_for_a_consumer_at_the_end_only_if_its_request_is_small(
             calls.produce_to_all(client, "full", partition_count, batch)
             fetched = client.fetch("full", 0, end)[2]
             stored = next((home / "data" / "full-0").glob("*.log")).read_bytes()
-            check_equal(fetched, stored[-len(batch):], "fetched records")
+            check_equal(fetched, stored[end * len(batch):][:len(batch)], "fetched records")
             return metric(server, WINDOW_READ) - before
 
         calls.create_topic(client, "full", 20)

@@ -49,7 +49,9 @@ BrokerAssemblyOptions SimBroker::DrawOptions(const ProcessorOptions& processor) 
                     .direct_min_bytes = static_cast<int32_t>(random_.Between(1, 200)),
                     .window_bytes = (has_large_window ? 16 : random_.Between(2, 15)) * block_bytes,
                     .window_block_bytes = block_bytes,
-                    .prepared_segment_min_bytes = 0};
+                    .prepared_segment_min_bytes = 0,
+                    .folio_bytes = 2 * File::kPageBytes,
+                    .growth_sample_bytes = 100};
   BrokerOptions& broker = options.broker;
   broker.log_dir = kLogDir;
   broker.wal = {.is_enabled = !random_.OneIn(4),

@@ -155,6 +155,7 @@ gyre_cc_library(
         "//engine/fs:file",
         "//engine/record:legacy_message",
         "//engine/record:record_batch",
+        "//engine/storage/direct:padding",
         "//tools/third_party:absl",
     ],
 )

@@ -9,14 +9,13 @@
 #include "engine/base/status_macros.h"
 #include "engine/record/legacy_message.h"
 #include "engine/record/record_batch.h"
+#include "engine/storage/direct/padding.h"
 #include "tools/log/file_window.h"
 
 namespace gyre::log_tool {
 namespace {
 
 using Kind = Stretch::Kind;
-
-constexpr int64_t kMaxPaddingBytes = File::kPageBytes - 1;
 
 // A header whose fields are possible. The batch may end beyond the file.
 struct Header {
@@ -32,21 +31,18 @@ struct Header {
 
 class Scanner {
  public:
-  Scanner(FileWindow& window, int64_t base_offset, int64_t limit_offset)
-      : window_(window), base_offset_(base_offset), limit_offset_(limit_offset) {
-    const int64_t tail = std::max<int64_t>(window.file_bytes() - kMaxPaddingBytes, 0);
-    const size_t last = window.At(tail, kMaxPaddingBytes).find_last_not_of('\0');
-    padding_start_ = last == absl::string_view::npos ? tail : tail + static_cast<int64_t>(last) + 1;
-  }
+  Scanner(FileWindow& window, const FileEnd& end, int64_t base_offset, int64_t limit_offset)
+      : window_(window), end_(end), base_offset_(base_offset), limit_offset_(limit_offset) {}
 
   // One batch, or all damage up to the next batch.
   Stretch StretchAt(int64_t position) {
     const int64_t file_bytes = window_.file_bytes();
-    if (position >= padding_start_) return {Kind::kPadding, position, file_bytes};
+    if (position >= end_.zeros_position) return {Kind::kPadding, position, file_bytes};
     const std::optional<Header> header = HeaderAt(position);
     if (!header.has_value()) {
       const int64_t next = FindBatch(position + 1);
-      const bool is_short = next == file_bytes && next - position < int64_t{batch::kHeaderBytes};
+      const bool is_short =
+          next == file_bytes && end_.written_end - position < int64_t{batch::kHeaderBytes};
       return {is_short ? Kind::kCutShort : Kind::kNoBatch, position, next};
     }
     const int64_t claimed_end = header->claim.end_position;
@@ -57,7 +53,7 @@ class Scanner {
     }
     if (!IsInRange(*header)) return {Kind::kNoBatch, position, FindBatch(position + 1)};
     const int64_t next = FindBatchBehind(*header);
-    const bool is_short = next == file_bytes && claimed_end > file_bytes;
+    const bool is_short = next == file_bytes && claimed_end > end_.written_end;
     return {is_short ? Kind::kCutShort : Kind::kWrongCrc, position, next};
   }
 
@@ -101,7 +97,7 @@ class Scanner {
 
   // The position of the first whole batch from `position` on, else the file's size.
   int64_t FindBatch(int64_t position) {
-    for (; position < padding_start_ && window_.status().ok(); ++position) {
+    for (; position < end_.zeros_position && window_.status().ok(); ++position) {
       const std::optional<Header> header = HeaderAt(position);
       if (!header.has_value() || (header->is_legacy && !searches_legacy_)) continue;
       if (IsInRange(*header) && IsWhole(*header)) return position;
@@ -123,7 +119,7 @@ class Scanner {
   // `damaged` holds until its CRC matches at an earlier end, or adjacent batches run up to its end.
   int64_t FindBatchBehind(const Header& damaged) {
     const int64_t claimed_end = damaged.claim.end_position;
-    const int64_t end = claimed_end <= window_.file_bytes() ? claimed_end : padding_start_;
+    const int64_t end = claimed_end <= end_.written_end ? claimed_end : end_.zeros_position;
     uint32_t crc = 0;
     int64_t crc_end = damaged.crc_start();
     int64_t found = FindBatch(damaged.claim.position + 1);
@@ -140,9 +136,9 @@ class Scanner {
   }
 
   FileWindow& window_;
+  const FileEnd end_;
   const int64_t base_offset_;
   const int64_t limit_offset_;
-  int64_t padding_start_ = 0;
   // Many bytes look like the header of an old message, and each such look costs a CRC.
   bool searches_legacy_ = true;
 };
@@ -229,7 +225,8 @@ absl::string_view Describe(Stretch::Kind kind) {
 absl::StatusOr<std::vector<Stretch>> Salvage(const File& file, int64_t base_offset,
                                              int64_t limit_offset) {
   FileWindow window(file);
-  Scanner scanner(window, base_offset, limit_offset);
+  GYRE_ASSIGN_OR_RETURN(const FileEnd end, ReadFileEnd(file, window.file_bytes()));
+  Scanner scanner(window, end, base_offset, limit_offset);
   std::vector<Stretch> stretches;
   for (int64_t at = 0; at < window.file_bytes(); at = stretches.back().end_position) {
     Append(scanner.StretchAt(at), stretches);

@@ -21,7 +21,7 @@ namespace gyre::log_tool {
 struct Stretch {
   enum class Kind : uint8_t {
     kBatches,  // whole, and without a gap in their offsets
-    kPadding,  // less than a page of zeros at the file's end, as a direct write leaves them
+    kPadding,  // zeros at the file's end, as a padded write leaves them
     kCutShort,
     kWrongCrc,
     kWrongOffsets,

@@ -67,8 +67,9 @@ std::vector<Setting> StorageFlags() {
           .OneOf({"auto", "direct", "buffered"})
           .Text("With direct, large appends are written past the page cache (O_DIRECT), which "
                 "takes less CPU but makes acks=1 wait for the disk. With buffered, every append "
-                "goes through the page cache. With auto, a large append is written direct if its "
-                "producer waits for the disk anyway and no consumer is at the end of the log."),
+                "goes through the page cache, and no segment ends with zeros. With auto, a large "
+                "append is written direct if its producer waits for the disk anyway and "
+                "no consumer is at the end of the log."),
       IntSetting("log_direct_min_bytes", WriteConfig().direct_min_bytes)
           .AtLeast(1)
           .Text("The smallest write to a partition that may be written direct."),

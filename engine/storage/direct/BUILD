@@ -50,12 +50,30 @@ gyre_cc_library(
     deps = [
         ":block_pool",
         ":direct_io",
+        ":growth_meter",
+        ":padding",
         ":tail_window",
         "//engine/base:status_macros",
         "//engine/fs:file",
         "//engine/fs:file_error",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
+    name = "growth_meter",
+    hdrs = ["growth_meter.h"],
+)
+
+gyre_cc_library(
+    name = "padding",
+    srcs = ["padding.cc"],
+    hdrs = ["padding.h"],
+    deps = [
+        "//engine/base:status_macros",
+        "//engine/fs:file",
+        "//tools/third_party:absl",
     ],
 )
 
@@ -91,4 +109,5 @@ gyre_cc_library(
 gyre_cc_library(
     name = "write_config",
     hdrs = ["write_config.h"],
+    deps = [":padding"],
 )

@@ -12,13 +12,17 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/status_macros.h"
 #include "engine/fs/file_error.h"
+#include "engine/storage/direct/padding.h"
 #include "glog/logging.h"
 
 namespace gyre {
 namespace {
 
+// Never written, so the pages take no memory.
+char padding_zeros[kPaddedFolioBytes];
+
 size_t TailBytes(int64_t end) { return static_cast<size_t>(end % File::kPageBytes); }
-size_t PaddingBytes(int64_t end) { return TailBytes(File::kPageBytes - end % File::kPageBytes); }
+size_t PaddingBytes(int64_t end) { return static_cast<size_t>(PaddedEnd(end) - end); }
 
 absl::Status WriteParts(File& file, int64_t position, absl::Span<const iovec> parts) {
   std::vector<iovec> rest;  // after a short write
@@ -67,7 +71,12 @@ absl::Status FileAppender::Append(int64_t position, absl::Span<const iovec> part
   int64_t size_bytes = 0;
   for (const iovec& part : parts) size_bytes += static_cast<int64_t>(part.iov_len);
   was_last_run_buffered_ = false;
-  GYRE_RETURN_IF_ERROR(Write(parts, size_bytes, route));
+  MeasureGrowth(route);
+  absl::Status written = Write(parts, size_bytes, route);
+  // Another direct write would take the zeros to the disk, and a full disk may have room for a run
+  // without them.
+  if (!was_last_run_buffered_) growth_.Reset();
+  if (!written.ok()) return written;
   end_ += size_bytes;
   if (DirectIo* const io = route.direct_io) {
     RecentRuns& runs = io->window.small_runs();
@@ -86,7 +95,7 @@ absl::Status FileAppender::Write(absl::Span<const iovec> parts, int64_t size_byt
   if (io == nullptr || size_bytes < io->min_bytes || is_direct_unsupported_ ||
       // A consumer at the log's end would feel every slow direct write.
       (io->is_automatic && (!route.is_awaited || route.has_reader))) {
-    return WriteBuffered(parts, size_bytes);
+    return WriteBuffered(parts, size_bytes, io);
   }
   if (const std::optional<DirectGate::Pass> pass =
           io->gate.TryEnter(size_bytes, route.has_reader)) {
@@ -94,7 +103,7 @@ absl::Status FileAppender::Write(absl::Span<const iovec> parts, int64_t size_byt
     io->gate.Leave(*pass);
     if (!is_written.ok() || *is_written) return is_written.status();
   }
-  return WriteBuffered(parts, size_bytes);
+  return WriteBuffered(parts, size_bytes, io);
 }
 
 absl::StatusOr<bool> FileAppender::TryWriteDirect(absl::Span<const iovec> parts, int64_t size_bytes,
@@ -139,7 +148,7 @@ absl::StatusOr<bool> FileAppender::TryWritePages(int64_t start, const Blocks& bl
   }
   const IoResult result = file_.WriteDirect(start, pages.data(), static_cast<int>(pages.size()));
   if (result.ok()) {
-    padded_end_ = std::max(padded_end_, start + result.bytes());
+    padded_end_ = std::max(padded_end_, PaddedEnd(start + result.bytes()));
     // The page cache finishes a short write, or reports the reason.
     return result.bytes() == size_bytes;
   }
@@ -153,19 +162,36 @@ absl::StatusOr<bool> FileAppender::TryWritePages(int64_t start, const Blocks& bl
   return false;
 }
 
-absl::Status FileAppender::WriteBuffered(absl::Span<const iovec> parts, int64_t size_bytes) {
-  if (tail_.empty()) {
-    GYRE_RETURN_IF_ERROR(WriteParts(file_, end_, parts));
-  } else {
-    // The kernel would read the uncached page from the disk, unless the write covers all of it.
-    const int64_t start = end_ - static_cast<int64_t>(tail_.size());
-    const int64_t zero_bytes = start + File::kPageBytes - end_ - size_bytes;
-    std::string zeros(static_cast<size_t>(std::max<int64_t>(zero_bytes, 0)), '\0');
-    std::vector<iovec> page = {{tail_.data(), tail_.size()}};
-    page.insert(page.end(), parts.begin(), parts.end());
-    page.push_back({zeros.data(), zeros.size()});
-    GYRE_RETURN_IF_ERROR(WriteParts(file_, start, page));
-    std::string().swap(tail_);
+void FileAppender::MeasureGrowth(const AppendRoute& route) {
+  const DirectIo* const io = route.direct_io;
+  if (!route.may_pad || io == nullptr || io->folio_bytes == 0) return growth_.Reset();
+  growth_.Add({end_, io->buffered_bytes.load(std::memory_order_relaxed), route.now_ms},
+              io->growth_sample_bytes);
+}
+
+int64_t FileAppender::EndOfZeros(int64_t start, int64_t end, const DirectIo* io) const {
+  if (end > padded_end_) return growth_.is_busy() ? PaddedEnd(end, io->folio_bytes) : end;
+  // The kernel would read an uncached page of the padding from the disk, unless the first write to
+  // that page covers all of it.
+  return PaddedEnd(start) < end ? PaddedEnd(end) : end;
+}
+
+absl::Status FileAppender::WriteBuffered(absl::Span<const iovec> parts, int64_t size_bytes,
+                                         DirectIo* io) {
+  const int64_t start = end_ - std::ssize(tail_);
+  const int64_t end = end_ + size_bytes;
+  const int64_t zeros_end = EndOfZeros(start, end, io);
+  DCHECK_LT(zeros_end - end, kPaddedFolioBytes);
+  absl::InlinedVector<iovec, 8> all;
+  if (holds_tail()) all.push_back({tail_.data(), tail_.size()});
+  all.insert(all.end(), parts.begin(), parts.end());
+  if (zeros_end > end) all.push_back({padding_zeros, static_cast<size_t>(zeros_end - end)});
+  GYRE_RETURN_IF_ERROR(WriteParts(file_, start, all));
+  if (holds_tail()) std::string().swap(tail_);
+  if (zeros_end > std::max(end, padded_end_)) {
+    padded_end_ = zeros_end;
+    folio_end_.store(zeros_end, std::memory_order_relaxed);
+    io->padding_bytes.fetch_add(zeros_end - end, std::memory_order_relaxed);
   }
   was_last_run_buffered_ = true;
   return absl::OkStatus();
@@ -178,6 +204,10 @@ absl::Status FileAppender::CutPadding() {
   std::string().swap(tail_);
   file_.EndDirectWrites();
   return absl::OkStatus();
+}
+
+int64_t FileAppender::EndOfFullFolios(int64_t end) const {
+  return end < folio_end_.load(std::memory_order_relaxed) ? end - end % kPaddedFolioBytes : end;
 }
 
 RecentBytes FileAppender::recent() const {

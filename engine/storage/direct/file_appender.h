@@ -5,10 +5,11 @@
 //                        ^ start of the write                    ^ the next run goes here
 //
 // The tail, the used part of the last page, is written again with the same bytes, so neither a
-// reader nor a torn write can see an appended byte change. The zeros stay until the next run or
-// CutPadding.
+// reader nor a torn write can see an appended byte change. A buffered write that extends a busy
+// file ends with zeros too, so that the page cache takes a large folio. The zeros stay until later
+// runs replace them, or until CutPadding.
 //
-// Threads: one writer at a time; recent() any.
+// Threads: one writer at a time; EndOfFullFolios and recent() any.
 // Borrows: the file, and the DirectIo of its appends, which is always the same.
 #ifndef GYRE_ENGINE_STORAGE_DIRECT_FILE_APPENDER_H_
 #define GYRE_ENGINE_STORAGE_DIRECT_FILE_APPENDER_H_
@@ -25,6 +26,7 @@
 #include "engine/fs/file.h"
 #include "engine/storage/direct/block_pool.h"
 #include "engine/storage/direct/direct_io.h"
+#include "engine/storage/direct/growth_meter.h"
 #include "engine/storage/direct/tail_window.h"
 
 namespace gyre {
@@ -37,6 +39,9 @@ struct AppendRoute {
   bool is_awaited = false;
   // A network thread began the run's first request.
   bool is_inline = false;
+  // The page cache takes large folios, and the file needs no sync for this run.
+  bool may_pad = false;
+  int64_t now_ms = 0;
 };
 
 class FileAppender {
@@ -54,6 +59,10 @@ class FileAppender {
 
   // False when the next append begins in a page that the page cache may lack.
   bool was_last_run_buffered() const { return was_last_run_buffered_; }
+  // True when the next append needs no page of the file.
+  bool holds_tail() const { return !tail_.empty(); }
+  // `end`, or the start of the padded folio in which `end` lies.
+  int64_t EndOfFullFolios(int64_t end) const;
   RecentBytes recent() const;
 
  private:
@@ -63,14 +72,19 @@ class FileAppender {
                                       const AppendRoute& route);
   // Writes the pages of `blocks` at `start`. False as above.
   absl::StatusOr<bool> TryWritePages(int64_t start, const Blocks& blocks, DirectIo& direct_io);
-  absl::Status WriteBuffered(absl::Span<const iovec> parts, int64_t size_bytes);
+  absl::Status WriteBuffered(absl::Span<const iovec> parts, int64_t size_bytes, DirectIo* io);
+  void MeasureGrowth(const AppendRoute& route);
+  // Where the zeros behind a buffered write of [start, end) stop; `end` if there are none.
+  int64_t EndOfZeros(int64_t start, int64_t end, const DirectIo* io) const;
   // The first call lets recent() see the window.
   uint64_t IdIn(TailWindow& window);
 
   File& file_;
   int64_t end_ = 0;         // of the appended bytes
-  int64_t padded_end_ = 0;  // of the last direct write
+  int64_t padded_end_ = 0;  // of the zeros; whole pages
   std::string tail_;        // only after a direct write, which leaves the page uncached
+  GrowthMeter growth_;
+  std::atomic<int64_t> folio_end_{0};  // of the last padded folio; relaxed: a hint
   bool was_last_run_buffered_ = false;
   bool is_direct_unsupported_ = false;
   uint64_t file_id_ = 0;

@@ -6,12 +6,14 @@
 
 #include <cstdint>
 
+#include "engine/storage/direct/padding.h"
+
 namespace gyre {
 
 // --log_io.
 enum class LogIo : uint8_t {
   kDirect,    // large runs pass the page cache by
-  kBuffered,  // every run goes through the page cache
+  kBuffered,  // every run goes through the page cache, without padding
   kAuto,      // as kDirect where producers wait for the disk anyway and no consumer is near
 };
 
@@ -27,6 +29,9 @@ struct WriteConfig {
   int32_t gather_bytes = 8 << 20;
   // Smaller segments fill too soon for their successors to be made ahead.
   int64_t prepared_segment_min_bytes = 16 << 20;
+  // A busy segment is padded to a multiple of this size: whole pages, at most the default.
+  int32_t folio_bytes = kPaddedFolioBytes;
+  int32_t growth_sample_bytes = 128 << 10;  // see GrowthMeter
 };
 
 }  // namespace gyre

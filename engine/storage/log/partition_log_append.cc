@@ -446,17 +446,19 @@ AppendRequest* PartitionLog::WriteRun(AppendRequest* first, const LogConfig& con
 void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config) {
   LogSegment::Extent extent = segment.extent_for_writer();
   const int64_t appended_bytes = appended_bytes_.load(std::memory_order_relaxed);
-  const AppendRoute route = {
-      .direct_io = write_path_ != nullptr ? &write_path_->direct_io() : nullptr,
-      .has_reader = appended_bytes < reader_expires_at_bytes_.load(std::memory_order_relaxed),
-      .is_awaited = run.is_awaited && flusher_->mode() == FlushMode::kGroup,
-      .is_inline = run.requests[0]->must_not_block};
   std::optional<uint32_t> previous_crc;
   // Runs that gather count together, because one sync would serve them all.
   if (wal() != nullptr && run.is_replayable &&
       wal()->Takes(run.size_bytes + gathered_bytes_.load(std::memory_order_relaxed))) {
     if (const absl::StatusOr<uint32_t> crc = segment.LastCrc(); crc.ok()) previous_crc = *crc;
   }
+  const AppendRoute route = {
+      .direct_io = write_path_ != nullptr ? &write_path_->direct_io() : nullptr,
+      .has_reader = appended_bytes < reader_expires_at_bytes_.load(std::memory_order_relaxed),
+      .is_awaited = run.is_awaited && flusher_->mode() == FlushMode::kGroup,
+      .is_inline = run.requests[0]->must_not_block,
+      .may_pad = previous_crc.has_value() && wal()->allows_padding(),
+      .now_ms = run.requests[0]->received_at_ms};
   const absl::Status status = segment.Write(extent.size_bytes, run.parts, run.part_count, route);
   if (!status.ok()) {
     for (int i = 0; i < run.count; ++i) {

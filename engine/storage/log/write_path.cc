@@ -17,6 +17,9 @@ void WritePath::Collect(MetricSink& sink) {
   written("buffered", direct_io_.buffered_bytes);
   sink.Counter("gyre_log_copied_bytes_total", "Bytes that were copied for direct writes.", "",
                static_cast<double>(direct_io_.copied_bytes.load(std::memory_order_relaxed)));
+  sink.Counter("gyre_log_padding_bytes_total",
+               "Zeros by which busy segments grew ahead of their batches.", "",
+               static_cast<double>(direct_io_.padding_bytes.load(std::memory_order_relaxed)));
   sink.Counter("gyre_log_direct_hesitations_total",
                "Direct writes that exceeded log_direct_stall_ms.", "",
                static_cast<double>(direct_io_.gate.stall_count()));

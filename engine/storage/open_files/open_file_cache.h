@@ -68,6 +68,7 @@ class OpenFileCache : public FileSystem {
   absl::Status HideFromOthers(const std::string& path) override {
     return disk_.HideFromOthers(path);
   }
+  bool HasLargeFolios(const std::string& path) override { return disk_.HasLargeFolios(path); }
 
  private:
   class CachedFile;

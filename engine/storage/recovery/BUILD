@@ -18,6 +18,7 @@ gyre_cc_library(
         "//engine/fs:file",
         "//engine/record:legacy_message",
         "//engine/record:record_batch",
+        "//engine/storage/direct:padding",
         "//engine/storage/index:leader_epoch_cache",
         "//engine/storage/segment:log_segment",
         "//tools/third_party:absl",

@@ -8,6 +8,7 @@
 #include "engine/base/crc32c.h"
 #include "engine/base/status_macros.h"
 #include "engine/record/legacy_message.h"
+#include "engine/storage/direct/padding.h"
 
 namespace gyre {
 namespace {
@@ -77,13 +78,6 @@ absl::string_view ReadHeader(absl::string_view bytes, char (&header)[batch::kHea
   return "";
 }
 
-absl::StatusOr<bool> IsPadding(Window& window, int64_t position, int64_t file_bytes) {
-  const int64_t size_bytes = file_bytes - position;
-  if (file_bytes % File::kPageBytes != 0 || size_bytes >= File::kPageBytes) return false;
-  GYRE_ASSIGN_OR_RETURN(const char* bytes, window.At(position, size_bytes));
-  return std::count(bytes, bytes + size_bytes, '\0') == size_bytes;
-}
-
 bool BeginsLaterBatch(absl::string_view bytes, int64_t earlier_offset) {
   const BatchShape shape = CheckBatchShape(bytes);
   if (shape != BatchShape::kOk && shape != BatchShape::kIncomplete) return false;
@@ -91,8 +85,8 @@ bool BeginsLaterBatch(absl::string_view bytes, int64_t earlier_offset) {
   return base_offset > earlier_offset && base_offset - earlier_offset <= INT32_MAX;
 }
 
-// Judges the batch at `position`, whose length reaches beyond the file. No CRC covers the length,
-// so the batch may be whole after all, and other batches may follow it.
+// Judges the batch at `position`, whose length reaches beyond the written bytes. No CRC covers the
+// length, so the batch may be whole after all, and other batches may follow it.
 absl::StatusOr<bool> IsUnfinished(Window& window, const RecordBatchView& header, int64_t position,
                                   int64_t file_bytes) {
   if (IsLegacyMagic(header.magic())) return false;
@@ -110,6 +104,29 @@ absl::StatusOr<bool> IsUnfinished(Window& window, const RecordBatchView& header,
   return true;
 }
 
+// Notes the damage at which `scan` has stopped, and whether a kill explains that damage.
+// `header` is null unless the damage begins with a header that fits its place.
+absl::StatusOr<SegmentScan> WithDamage(SegmentScan scan, absl::string_view why, const File& file,
+                                       Window& window, const RecordBatchView* header) {
+  const int64_t position = scan.valid_bytes;
+  GYRE_ASSIGN_OR_RETURN(const FileEnd end, ReadFileEnd(file, scan.file_bytes));
+  const int64_t written_bytes = end.written_end - position;
+  if (position >= end.zeros_position && scan.file_bytes % File::kPageBytes == 0) {
+    scan.is_padding = true;
+    why = "the file ends with zeros";
+  } else if (written_bytes < int64_t{batch::kHeaderBytes}) {
+    GYRE_ASSIGN_OR_RETURN(const char* bytes, window.At(position, written_bytes));
+    scan.is_unfinished = written_bytes < int64_t{batch::kMinPrefixBytes}
+                             ? end.written_end < scan.file_bytes
+                             : RecordBatchView(bytes).magic() == 2;
+  } else if (header != nullptr && header->size_bytes() > written_bytes) {
+    GYRE_ASSIGN_OR_RETURN(scan.is_unfinished,
+                          IsUnfinished(window, *header, position, scan.file_bytes));
+  }
+  scan.damage = absl::StrCat(file.path(), " at position ", position, ": ", why);
+  return scan;
+}
+
 }  // namespace
 
 absl::StatusOr<SegmentScan> ScanSegment(
@@ -121,9 +138,8 @@ absl::StatusOr<SegmentScan> ScanSegment(
   scan.valid_bytes = from_position;
   scan.end_offset = base_offset;
   Window window(file, scan.file_bytes);
-  const auto damaged = [&](absl::string_view why) {
-    scan.damage = absl::StrCat(file.path(), " at position ", scan.valid_bytes, ": ", why);
-    return scan;
+  const auto damaged = [&](absl::string_view why, const RecordBatchView* header = nullptr) {
+    return WithDamage(scan, why, file, window, header);
   };
   while (scan.valid_bytes < scan.file_bytes) {
     const int64_t position = scan.valid_bytes;
@@ -133,31 +149,21 @@ absl::StatusOr<SegmentScan> ScanSegment(
     char header[batch::kHeaderBytes];
     const absl::string_view fault =
         ReadHeader(absl::string_view(bytes, static_cast<size_t>(in_hand)), header);
-    if (!fault.empty()) {
-      scan.is_unfinished = left_bytes >= int64_t{batch::kMinPrefixBytes} &&
-                           left_bytes < int64_t{batch::kHeaderBytes} &&
-                           RecordBatchView(bytes).magic() == 2;
-      GYRE_ASSIGN_OR_RETURN(scan.is_padding, IsPadding(window, position, scan.file_bytes));
-      return damaged(scan.is_padding ? "zeros fill the last page" : fault);
-    }
+    if (!fault.empty()) return damaged(fault);
     const RecordBatchView view(header);
     if (view.base_offset() < scan.end_offset) return damaged("its offset does not rise");
     if (view.base_offset() - base_offset > INT32_MAX ||
         view.last_offset() - base_offset > INT32_MAX) {
       return damaged("its offset is out of the segment's range");
     }
-    if (view.size_bytes() > left_bytes) {
-      GYRE_ASSIGN_OR_RETURN(scan.is_unfinished,
-                            IsUnfinished(window, view, position, scan.file_bytes));
-      return damaged("cut short");
-    }
+    if (view.size_bytes() > left_bytes) return damaged("cut short", &view);
     const bool is_legacy = IsLegacyMagic(view.magic());
     GYRE_ASSIGN_OR_RETURN(
         const uint32_t crc,
         CrcOf(window,
               position + static_cast<int64_t>(is_legacy ? batch::kMagicAt : batch::kAttributesAt),
               position + view.size_bytes(), is_legacy ? &ExtendLegacyCrc : &ExtendBatchCrc));
-    if (crc != view.crc()) return damaged("CRC does not match");
+    if (crc != view.crc()) return damaged("CRC does not match", &view);
     on_batch(position, view);
     if (view.has_producer()) {
       scan.first_producer_offset = std::min(scan.first_producer_offset, view.base_offset());

@@ -25,9 +25,10 @@ struct SegmentScan {
   int64_t first_producer_offset = INT64_MAX;  // of the first batch with a producer id
   // Describes the damage at valid_bytes; empty when the file ends there.
   std::string damage;
-  // The damage is only the zeros with which a direct write filled its last page.
+  // The damage is only the zeros of a padded write.
   bool is_padding = false;
-  // The damage is only the first part of one batch, as an interrupted write leaves it.
+  // The damage is only the first part of one batch and perhaps padding, as an interrupted write
+  // leaves them.
   bool is_unfinished = false;
 };
 

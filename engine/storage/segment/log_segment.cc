@@ -213,8 +213,7 @@ void LogSegment::PreloadTail() {
   if (size_bytes == 0) return;
   FirstTimestamp();
   LastCrc().IgnoreError();
-  // After a direct write, the appender holds that page.
-  if (!appender_.is_padded()) Preload(size_bytes - 1, size_bytes);
+  if (!appender_.holds_tail()) Preload(size_bytes - 1, size_bytes);
 }
 
 void LogSegment::Preload(int64_t position, int64_t end_position) const {
@@ -284,7 +283,9 @@ absl::Status LogSegment::SyncAll() {
 
 bool LogSegment::TryStartWriteback(int64_t sync_offset) {
   const Extent now = extent();
-  if (sync_offset <= base_offset_) return file_->TryStartWriteback(now.size_bytes);
+  // The kernel writes whole folios, and the last one would be written again.
+  const int64_t full_bytes = appender_.EndOfFullFolios(now.size_bytes);
+  if (sync_offset <= base_offset_) return file_->TryStartWriteback(full_bytes);
   OffsetPosition end = {now.end_offset, now.size_bytes};
   if (sync_offset < now.end_offset) {
     const absl::StatusOr<Batch> next = FindBatch(sync_offset, now.size_bytes);
@@ -293,7 +294,7 @@ bool LogSegment::TryStartWriteback(int64_t sync_offset) {
   }
   // The file rounds down to a page.
   const int64_t padded_end = end.position + getpagesize() - 1;
-  if (!file_->TryStartWriteback(std::max(now.size_bytes, padded_end))) return false;
+  if (!file_->TryStartWriteback(std::max(full_bytes, padded_end))) return false;
   MutexLock lock(mutex_);
   written_back_ = end;
   return true;

@@ -137,8 +137,8 @@ class LogSegment : public RefCounted {
 
   // --- For lazy syncs; any thread.
 
-  // File::TryStartWriteback for the whole pages, and for every record below `sync_offset`.
-  // An offset of 0 thus asks for the whole pages only.
+  // File::TryStartWriteback for the full folios, and for every record below `sync_offset`.
+  // An offset of 0 thus asks for the full folios only.
   bool TryStartWriteback(int64_t sync_offset) ABSL_LOCKS_EXCLUDED(mutex_);
   // The end of the records below the last `sync_offset` that lay above the base offset.
   OffsetPosition written_back() const ABSL_LOCKS_EXCLUDED(mutex_);

@@ -53,6 +53,7 @@ WriteAheadLog::WriteAheadLog(DataDirectory& directory, WalOptions options)
       reserve_(directory.reserve()),
       watch_(directory.file_system().watch()),
       max_unsynced_logs_(directory.file_system().capacity() / 4 * 3),
+      has_large_folios_(directory.file_system().HasLargeFolios(directory.path())),
       writeback_(options_.lane != nullptr ? MakeRef<wal::Writeback>(*options_.lane) : nullptr),
       file_(directory, options_.config.max_bytes),
       backlog_(std::min<int64_t>(options_.config.bypass_bytes - 1,

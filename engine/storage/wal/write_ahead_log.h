@@ -101,6 +101,8 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   bool Takes(int64_t size_bytes) const {
     return size_bytes < options_.config.bypass_bytes && is_running_.load(std::memory_order_relaxed);
   }
+  // Whether the directory's busy segments gain from zeros behind the runs that this log takes.
+  bool allows_padding() const { return has_large_folios_ && !reserve_->is_full(); }
   // Adds a run that lies at `position` of `segment`, and returns the number for RequestWrite. A run
   // in the backlog is written without a request. A log adds its runs in order.
   std::optional<uint64_t> TryAdd(const std::shared_ptr<wal::Client>& log, const Run& run,
@@ -200,6 +202,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   const std::shared_ptr<DiskWatch> watch_;
   // A segment with unsynced records must keep its descriptor, or pay for a sync when it is closed.
   const size_t max_unsynced_logs_;
+  const bool has_large_folios_;
   const RefPtr<wal::Writeback> writeback_;  // null without a lane
 
   // Held over the I/O of the blocking calls; before mutex_.

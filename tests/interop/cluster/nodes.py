@@ -29,7 +29,7 @@ SMALL_JVM = " ".join(["-Xms96m", "-Xmx384m", "-Xmn48m",
 
 
 def without_padding(segment):
-    """After a direct write, zeros follow the batches of gyred's active segment."""
+    """Zeros may follow the batches of gyred's active segment."""
     end = 0
     while length := int.from_bytes(segment[end + 8:end + 12], "big"):
         end += 12 + length

@@ -22,6 +22,7 @@ gyre_cc_test(
     deps = [
         "//engine/fs:fault_injecting_file_system",
         "//engine/fs:file_system",
+        "//engine/fs:page_cache",
         "//tools/third_party:absl",
     ],
 )

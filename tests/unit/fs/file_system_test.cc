@@ -1,6 +1,7 @@
 // What every FileSystem does, asked of the kernel's and of the one in memory.
 #include "engine/fs/file_system.h"
 
+#include <linux/magic.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -11,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/fs/fault_injecting_file_system.h"
+#include "engine/fs/page_cache.h"
 #include "gtest/gtest.h"
 
 namespace gyre {
@@ -255,6 +257,16 @@ TYPED_TEST(FileSystemTest, FreshlyWrittenBytesAreResident) {
   EXPECT_TRUE(file->IsResident(0, 100'000));
   EXPECT_TRUE(file->IsResident(4095, 2));
   EXPECT_TRUE(file->IsResident(0, 0));
+}
+
+TEST(PageCacheTest, LargeFoliosDependOnTheFileSystemAndTheKernel) {
+  EXPECT_FALSE(WritesGetLargeFolios(XFS_SUPER_MAGIC, "6.1.0-37-amd64"));
+  EXPECT_TRUE(WritesGetLargeFolios(XFS_SUPER_MAGIC, "6.12.43+deb13-amd64"));
+  EXPECT_FALSE(WritesGetLargeFolios(EXT4_SUPER_MAGIC, "6.8.0-51-generic"));
+  EXPECT_FALSE(WritesGetLargeFolios(EXT4_SUPER_MAGIC, "6.1.160"));
+  EXPECT_TRUE(WritesGetLargeFolios(EXT4_SUPER_MAGIC, "6.16.0"));
+  EXPECT_TRUE(WritesGetLargeFolios(EXT4_SUPER_MAGIC, "7.0.1"));
+  EXPECT_FALSE(WritesGetLargeFolios(TMPFS_MAGIC, "7.0.1"));
 }
 
 }  // namespace

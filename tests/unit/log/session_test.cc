@@ -116,6 +116,27 @@ TEST_F(SessionTest, LessThanOnePageOfZerosIsPadding) {
   EXPECT_EQ(Execute(Command::kVerify), ExitCode::kDamaged);
 }
 
+TEST_F(SessionTest, LessThanOneFolioOfZerosUpToTheEndOfAPageIsPadding) {
+  for (const size_t page_count : {2, 8, 9}) {
+    std::string bytes = Batch(3) + Batch(4);
+    bytes.resize(page_count * File::kPageBytes);
+    Write(Path(3), bytes);
+    EXPECT_EQ(Execute(Command::kVerify), page_count <= 8 ? ExitCode::kSound : ExitCode::kDamaged);
+  }
+}
+
+TEST_F(SessionTest, OnlyABatchThatReachesAPageOfPaddingIsUnfinished) {
+  const std::string large =
+      BatchBuilder({.base_offset = 5}).Add(7, "k", std::string(5000, 'v')).Build();
+  for (const size_t written_bytes : {4096, 4097}) {
+    std::string bytes = (Batch(3) + Batch(4) + large).substr(0, written_bytes);
+    bytes.resize(32 << 10);
+    Write(Path(3), bytes);
+    EXPECT_EQ(Execute(Command::kVerify),
+              written_bytes == 4096 ? ExitCode::kSound : ExitCode::kDamaged);
+  }
+}
+
 TEST_F(SessionTest, ZerosInPlaceOfRecordsAreDamage) {
   Write(Path(0), Batch(0) + Batch(1) + std::string(72, '\0'));
   EXPECT_EQ(Execute(Command::kVerify), ExitCode::kDamaged);

@@ -245,6 +245,39 @@ TEST_F(LogOpeningTest, AnUnfinishedLastBatchIsNotKept) {
   }
 }
 
+// A first batch that leaves `written_bytes` of its page to the next one.
+std::string BatchBeforePageEnd(size_t written_bytes) {
+  const size_t overhead_bytes = MakeBatch("v", 1, 3000).size() - 3000;
+  return MakeBatch("v", 1, File::kPageBytes - written_bytes - overhead_bytes);
+}
+
+TEST_F(LogOpeningTest, AnUnfinishedBatchBeforePaddingIsNotKept) {
+  const std::string unfinished = BatchAt(1, 3);
+  // The batch's last byte is a zero.
+  for (size_t size_bytes = 1; size_bytes < unfinished.size() - 1; ++size_bytes) {
+    const std::string first = BatchBeforePageEnd(size_bytes);
+    WriteSegment(0, {first, unfinished.substr(0, size_bytes), std::string(28 << 10, '\0')});
+    Open(/*clean=*/false, 0);
+    ExpectOnline();
+    EXPECT_TRUE(ReadFile(NameOf(0)) == first) << size_bytes;
+    ASSERT_TRUE(NamesWith(".aside").empty()) << size_bytes;
+    log.reset();
+  }
+}
+
+TEST_F(LogOpeningTest, ADamagedBatchBeforePaddingIsSetAside) {
+  for (const size_t position : {batch::kLengthAt + 2, batch::kHeaderBytes + 3}) {
+    std::string bytes = BatchAt(0, 3);
+    bytes[position] ^= 0x20;
+    bytes.resize(32 << 10);
+    WriteSegment(0, {bytes});
+    Open(/*clean=*/false, 0);
+    ExpectOnline();
+    log.reset();
+  }
+  EXPECT_EQ(NamesWith(".aside").size(), 2u);
+}
+
 TEST_F(LogOpeningTest, BatchesThatADamagedLengthHidesAreSetAside) {
   std::string too_long = BatchAt(2);
   too_long[batch::kLengthAt + 1] ^= 1;
