@@ -3,7 +3,11 @@ load("//tools/bazel:defs.bzl", "gyre_cc_binary", "gyre_cc_library")
 gyre_cc_library(
     name = "files",
     hdrs = ["files.h"],
-    deps = ["//benchmarks:sockets"],
+    deps = [
+        "//benchmarks:sockets",
+        "//engine/fs:page_cache",
+        "//engine/storage/direct:padding",
+    ],
 )
 
 gyre_cc_library(
@@ -47,6 +51,7 @@ gyre_cc_library(
         "//benchmarks/macro:measurement",
         "//engine/base:crc32c",
         "//engine/record:record_batch",
+        "//engine/storage/direct:growth_meter",
     ],
     "log_writer": [
         ":files",

@@ -34,6 +34,7 @@
 #include "benchmarks/sockets.h"
 #include "engine/base/crc32c.h"
 #include "engine/record/record_batch.h"
+#include "engine/storage/direct/growth_meter.h"
 
 DEFINE_string(directory, "/var/tmp", "a directory on the disk to write to");
 DEFINE_int32(partitions, 32, "the number of partitions");
@@ -80,8 +81,10 @@ struct alignas(kBlockBytes) RequestBytes {
 // One copy of a leader's partitions, with a write-ahead log of its own.
 class Replica {
  public:
-  explicit Replica(const Shape& shape) : shape_(shape), partitions_(shape.partition_count) {
-    for (Partition& partition : partitions_) partition.file = OpenUnnamed(FLAGS_directory);
+  explicit Replica(const Shape& shape) : shape_(shape) {
+    const bool is_busy = FLAGS_syncs && FLAGS_partitions <= GrowthMeter::kMaxBusyFiles;
+    while (partitions_.size() < shape.partition_count)
+      partitions_.emplace_back(FLAGS_directory, is_busy);
     for (size_t i = 0; i < kWalWrites; ++i) WriteWal(i);
   }
 
@@ -91,9 +94,7 @@ class Replica {
     if (!ReadAll(from, bytes(), shape_.request_bytes())) Die("a sender has gone");
     PutInt32(bytes(), Crc32c(bytes(), shape_.request_bytes()));
     for (size_t p = 0; p < shape_.batch_count; ++p) {
-      auto& [file, end] = PartitionOf(number, p);
-      WriteAt(file, bytes() + p * batch_bytes_, batch_bytes_, static_cast<size_t>(end));
-      end += static_cast<off_t>(batch_bytes_);
+      PartitionOf(number, p).Append(bytes() + p * batch_bytes_, batch_bytes_);
     }
   }
 
@@ -105,9 +106,9 @@ class Replica {
 
   void ReadBack(size_t number) {
     for (size_t p = 0; p < shape_.batch_count; ++p) {
-      const auto [file, end] = PartitionOf(number, p);
-      const off_t position = end - static_cast<off_t>(batch_bytes_);
-      if (pread(file, bytes() + p * batch_bytes_, batch_bytes_, position) < 0) Die("pread");
+      const SegmentFile& file = PartitionOf(number, p);
+      const auto position = static_cast<off_t>(file.size() - batch_bytes_);
+      if (pread(file.fd(), bytes() + p * batch_bytes_, batch_bytes_, position) < 0) Die("pread");
     }
   }
 
@@ -118,22 +119,17 @@ class Replica {
     const bool writes_back = kWritebackBytes <= sync_bytes;
     const size_t step_bytes = std::min(kWritebackBytes, sync_bytes);
     while ((sync_count_ + 1) * step_bytes <= (number + 1) * shape_.request_bytes()) {
-      const int file = partitions_[sync_count_++ % partitions_.size()].file;
+      const SegmentFile& file = partitions_[sync_count_++ % partitions_.size()];
       if (writes_back) {
-        StartWriteback(file);
+        file.StartWriteback();
       } else {
-        Checked(fdatasync(file), "fdatasync");
+        Checked(fdatasync(file.fd()), "fdatasync");
       }
     }
   }
 
  private:
-  struct Partition {
-    int file = -1;
-    off_t end = 0;
-  };
-
-  Partition& PartitionOf(size_t number, size_t place) {
+  SegmentFile& PartitionOf(size_t number, size_t place) {
     return partitions_[(number * shape_.batch_count + place) % partitions_.size()];
   }
 
@@ -141,7 +137,7 @@ class Replica {
   const Shape shape_;
   const size_t batch_bytes_ = shape_.batch_bytes();
   const int wal_ = OpenUnnamed(FLAGS_directory, O_DIRECT | O_DSYNC);
-  std::vector<Partition> partitions_;
+  std::vector<SegmentFile> partitions_;
   size_t sync_count_ = 0;
 };
 

@@ -4,13 +4,17 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <cstddef>
 #include <cstdlib>
 #include <string>
+#include <utility>
 
 #include "benchmarks/sockets.h"
+#include "engine/fs/page_cache.h"
+#include "engine/storage/direct/padding.h"
 
 namespace gyre::bench {
 
@@ -42,9 +46,35 @@ inline void WriteAt(int file, const char* from, size_t size, size_t position) {
   }
 }
 
-inline void StartWriteback(int file) {
-  Checked(sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE), "sync_file_range");
-}
+// A partition's file in the page cache. A busy one is padded on the file systems where gyred pads.
+class SegmentFile {
+ public:
+  SegmentFile(const std::string& directory, bool is_busy)
+      : file_(OpenUnnamed(directory)), is_padded_(is_busy && WritesGetLargeFolios(directory)) {}
+
+  void Append(const char* from, size_t size) {
+    static char zeros[kPaddedFolioBytes];
+    const off_t start = std::exchange(end_, end_ + static_cast<off_t>(size));
+    const bool needs_zeros = is_padded_ && end_ > PaddedEnd(start, kPaddedFolioBytes);
+    const off_t zeros_end = needs_zeros ? PaddedEnd(end_, kPaddedFolioBytes) : end_;
+    const iovec parts[] = {{const_cast<char*>(from), size},
+                           {zeros, static_cast<size_t>(zeros_end - end_)}};
+    if (pwritev(file_, parts, needs_zeros ? 2 : 1, start) != zeros_end - start) Die("pwritev");
+  }
+
+  void StartWriteback() const {
+    Checked(sync_file_range(file_, 0, end_ - end_ % kPaddedFolioBytes, SYNC_FILE_RANGE_WRITE),
+            "sync_file_range");
+  }
+
+  int fd() const { return file_; }
+  size_t size() const { return static_cast<size_t>(end_); }
+
+ private:
+  int file_;
+  bool is_padded_;
+  off_t end_ = 0;
+};
 
 }  // namespace gyre::bench
 

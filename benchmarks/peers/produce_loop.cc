@@ -61,9 +61,8 @@ class Store {
     if (ComputeBatchCrc(bytes) != batch.crc()) Die("a batch has a wrong CRC");
     if (!TryExpand(batch.codec(), batch.payload())) Die("a batch is not plain, gzip or zstd");
     Partition& to = partitions_.at(static_cast<size_t>(index));
-    WriteAt(to.file, bytes.data(), bytes.size(), to.end);
-    to.end += bytes.size();
-    if (to.end % kWritebackBytes < bytes.size()) StartWriteback(to.file);
+    to.file.Append(bytes.data(), bytes.size());
+    if (to.file.size() % kWritebackBytes < bytes.size()) to.file.StartWriteback();
     return std::exchange(to.end_offset, to.end_offset + batch.record_count());
   }
 
@@ -84,8 +83,7 @@ class Store {
 
  private:
   struct Partition {
-    int file = OpenUnnamed(FLAGS_directory);
-    size_t end = 0;
+    SegmentFile file{FLAGS_directory, /*is_busy=*/true};
     int64_t end_offset = 0;
   };
 
