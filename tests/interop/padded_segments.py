@@ -49,9 +49,12 @@ class BusyLog:
         """Ends with more zeros than a direct write leaves, or with none where they would gain nothing."""
         self.add(server, 30)
         if not has_large_folios(self.directory):
-            return check_equal(self.zero_bytes(), 0, "zeros without large folios")
-        calls.wait_until(lambda: self.zero_bytes() > PAGE_BYTES or self.add(server, 1), "padding", seconds=120, pause=0)
-        return check_equal(self.segments()[-1].stat().st_size % FOLIO_BYTES, 0, "bytes beyond the last folio")
+            check_equal(self.zero_bytes(), 0, "zeros without large folios")
+            return
+        while self.zero_bytes() <= PAGE_BYTES:
+            check(self.count < 2000, "the segment is not padded")
+            self.add(server, 1)
+        check_equal(self.segments()[-1].stat().st_size % FOLIO_BYTES, 0, "bytes beyond the last folio")
 
     def check_kept(self, server):
         with Client(server.port) as client:
