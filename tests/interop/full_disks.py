@@ -163,6 +163,9 @@ def records_of_many_partitions_are_deleted_without_free_inodes(binary, scratch):
         for end in 1, 2, 3:
             calls.produce_to_all(client, "t", count, wire.batch([(None, b"x")], base_sequence=end - 1, **producer))
             if end > 1:  # The first roll adds a snapshot, which later rolls replace.
+                # Two rounds without a refill would need the very last inode of the deletions' share.
+                volume.give_back()
+                calls.wait_until(volume.outside("data/.gyre-ballast.15").exists, "a whole ballast", seconds=60)
                 volume.take_inodes()
             check_equal(calls.delete_records_of_all(client, "t", range(count), end), [end] * count, "the log starts")
             check_equal({int(path.stem) for path in volume.outside("data").glob("t-*/*.log")}, {end}, "the segments")
