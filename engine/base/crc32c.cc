@@ -3,6 +3,7 @@
 #include <array>
 #include <bit>
 #include <cstring>
+#include <utility>
 
 #if defined(__x86_64__)
 #include <immintrin.h>
@@ -13,13 +14,23 @@ namespace {
 
 // The polynomial with its bits reversed, as all arithmetic here is.
 constexpr uint32_t kPolynomial = 0x82f63b78;
+constexpr uint32_t kOne = 0x80000000;
+
+constexpr uint32_t TimesX(uint32_t value) { return (value >> 1) ^ ((value & 1) * kPolynomial); }
+
+// x^exponent modulo the polynomial.
+constexpr uint32_t PowerOfX(uint64_t exponent) {
+  uint32_t value = kOne;
+  for (uint64_t i = 0; i < exponent; ++i) value = TimesX(value);
+  return value;
+}
 
 // kTables[k][b]: the effect of byte b followed by k zero bytes.
 constexpr std::array<std::array<uint32_t, 256>, 8> MakeTables() {
   std::array<std::array<uint32_t, 256>, 8> tables{};
   for (uint32_t byte = 0; byte < 256; ++byte) {
     uint32_t crc = byte;
-    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) != 0 ? kPolynomial : 0);
+    for (int bit = 0; bit < 8; ++bit) crc = TimesX(crc);
     tables[0][byte] = crc;
   }
   for (int k = 1; k < 8; ++k) {
@@ -47,15 +58,45 @@ uint32_t RawPortable(uint32_t crc, const unsigned char* from, size_t size_bytes)
   return crc;
 }
 
+constexpr uint32_t MultiplyPortable(uint32_t left, uint32_t right) {
+  uint32_t product = 0;
+  for (; left != 0; left <<= 1, right = TimesX(right)) product ^= (left >> 31) * right;
+  return product;
+}
+
+// kZeroRuns[k][d]: the factor by which d * 16^k further bytes change a crc. Hexadecimal digits keep
+// the factors of a batch's size within four cache lines.
+constexpr auto kZeroRuns = [] {
+  std::array<std::array<uint32_t, 16>, 2 * sizeof(size_t)> runs{};
+  uint32_t unit = PowerOfX(8);
+  for (auto& digits : runs) {
+    uint32_t factor = kOne;
+    for (uint32_t& digit : digits) digit = std::exchange(factor, MultiplyPortable(factor, unit));
+    unit = factor;
+  }
+  return runs;
+}();
+
+template <auto kMultiply>
+[[gnu::always_inline]] inline uint32_t Shift(uint32_t crc, size_t size_bytes) {
+  for (size_t k = 0; size_bytes != 0; ++k, size_bytes /= 16) {
+    crc = kMultiply(crc, kZeroRuns[k][size_bytes % 16]);
+  }
+  return crc;
+}
+
 #if defined(__x86_64__)
 
-// x^exponent modulo the polynomial, bit-reversed.
-constexpr uint32_t PowerOfX(uint64_t exponent) {
-  uint32_t value = 0x80000000;  // x^0
-  for (uint64_t i = 0; i < exponent; ++i) {
-    value = (value >> 1) ^ ((value & 1) != 0 ? kPolynomial : 0);
-  }
-  return value;
+// The product of two reversed values is short by one bit. A crc32 step reduces its higher powers.
+__attribute__((target("sse4.2,pclmul"))) inline uint32_t Multiply(uint32_t left, uint32_t right) {
+  const __m128i wide = _mm_clmulepi64_si128(_mm_cvtsi64_si128(left), _mm_cvtsi64_si128(right), 0);
+  const uint64_t product = static_cast<uint64_t>(_mm_cvtsi128_si64(wide)) << 1;
+  return _mm_crc32_u32(0, static_cast<uint32_t>(product)) ^ static_cast<uint32_t>(product >> 32);
+}
+
+__attribute__((target("sse4.2,pclmul"))) uint32_t ShiftAccelerated(uint32_t crc,
+                                                                   size_t size_bytes) {
+  return Shift<Multiply>(crc, size_bytes);
 }
 
 // Carry-less multiplication of a reversed crc by x^(8n - 33), reduced by a
@@ -212,6 +253,7 @@ bool DetectAcceleration() {
 
 constexpr auto& RawWithoutVectors = RawPortable;
 constexpr auto& RawAccelerated = RawPortable;
+constexpr auto& ShiftAccelerated = Shift<MultiplyPortable>;
 bool DetectAcceleration() { return false; }
 
 #endif
@@ -228,6 +270,11 @@ uint32_t ExtendCrc32c(uint32_t crc, const void* from, size_t size_bytes) {
                         : RawPortable(~crc, bytes, size_bytes));
 }
 
+uint32_t CombineCrc32c(uint32_t first_crc, uint32_t second_crc, size_t second_bytes) {
+  if (!kAccelerated) return CombineCrc32cPortable(first_crc, second_crc, second_bytes);
+  return ShiftAccelerated(first_crc, second_bytes) ^ second_crc;
+}
+
 uint32_t ExtendCrc32cWithoutVectors(uint32_t crc, const void* from, size_t size_bytes) {
   if (!kAccelerated) return ExtendCrc32cPortable(crc, from, size_bytes);
   return ~RawWithoutVectors(~crc, static_cast<const unsigned char*>(from), size_bytes);
@@ -235,6 +282,10 @@ uint32_t ExtendCrc32cWithoutVectors(uint32_t crc, const void* from, size_t size_
 
 uint32_t ExtendCrc32cPortable(uint32_t crc, const void* from, size_t size_bytes) {
   return ~RawPortable(~crc, static_cast<const unsigned char*>(from), size_bytes);
+}
+
+uint32_t CombineCrc32cPortable(uint32_t first_crc, uint32_t second_crc, size_t second_bytes) {
+  return Shift<MultiplyPortable>(first_crc, second_bytes) ^ second_crc;
 }
 
 bool Crc32cIsAccelerated() { return kAccelerated; }

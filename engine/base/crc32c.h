@@ -25,9 +25,13 @@ inline uint32_t Crc32c(absl::string_view bytes) {
   return ExtendCrc32c(0, bytes.data(), bytes.size());
 }
 
+// The checksum of the bytes that gave `first_crc` followed by those that gave `second_crc`.
+uint32_t CombineCrc32c(uint32_t first_crc, uint32_t second_crc, size_t second_bytes);
+
 // The versions for other processors, which tests and benchmarks compare.
 uint32_t ExtendCrc32cWithoutVectors(uint32_t crc, const void* from, size_t size_bytes);
 uint32_t ExtendCrc32cPortable(uint32_t crc, const void* from, size_t size_bytes);
+uint32_t CombineCrc32cPortable(uint32_t first_crc, uint32_t second_crc, size_t second_bytes);
 // Whether ExtendCrc32c uses the instruction on this processor.
 bool Crc32cIsAccelerated();
 

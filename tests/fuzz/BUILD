@@ -269,6 +269,7 @@ gyre_cc_fuzz(
     name = "wal_fuzz",
     srcs = ["wal_fuzz.cc"],
     deps = [
+        "//engine/base:crc32c",
         "//engine/fs:fault_injecting_file_system",
         "//engine/record:batch_builder",
         "//engine/record:record_batch",

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 
+#include "engine/base/crc32c.h"
 #include "engine/fs/fault_injecting_file_system.h"
 #include "engine/record/batch_builder.h"
 #include "engine/record/record_batch.h"
@@ -57,8 +58,9 @@ std::string MakeFrame(FuzzedDataProvider& input) {
     frame += entry;
   }
   const int64_t size_bytes = std::ssize(frame);
+  const uint32_t entries_crc = Crc32c(frame.substr(kFrameHeaderBytes));
   frame.resize(static_cast<size_t>(RoundUpToBlock(size_bytes)));
-  FinishFrame({size_bytes, kSalt, EntryNumber(input)}, frame.data());
+  FinishFrame({size_bytes, kSalt, EntryNumber(input)}, entries_crc, frame.data());
   Damage(input, frame);
   return frame;
 }

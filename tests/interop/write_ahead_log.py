@@ -21,6 +21,7 @@ from power_cut import (
     broker,
     is_closed,
     prepare,
+    until_power_cut,
     work_until_power_cut,
 )
 from volumes import Volume, make_ext4
@@ -59,6 +60,35 @@ def a_power_cut_loses_acknowledged_work_only_without_the_file(binary, home):
         check_equal(aside_files(home / "data"), [], "records set aside")
     with broker(binary, [home / "bare"]) as server:
         check_equal(orders.stored(server), ([orders.values[:3]] * PARTITIONS, {0: 3}), "the work without the file")
+
+
+def a_power_cut_loses_no_batch_that_the_broker_has_changed(binary, home):
+    """A frame's checksum is made from those of its batches, so each change must leave those right."""
+    late = wire.record(0, None, b"first") + wire.record(1, None, b"later" * 2000, timestamp_delta=5)
+    plain = wire.batch([(None, b"value" * 300)] * 3)
+    changes = {"stamped": ({"message.timestamp.type": "LogAppendTime"}, plain),
+               "compressed": ({"compression.type": "gzip"}, plain),
+               "corrected": ({}, wire.batch(late, count=2)),
+               "renumbered": ({}, wire.batch(wire.record(1, None, b"a") + wire.record(0, None, b"b"), count=2))}
+
+    def checksums(server):
+        with Client(server.port) as client:
+            return {topic: [batch.crc for n in range(PARTITIONS) for batch in client.read_all(topic, n) if batch.crc_ok]
+                    for topic in changes}
+
+    with broker(binary, [home / "data"]) as server:
+        with Client(server.port) as client:
+            for topic, (configs, _) in changes.items():
+                calls.create_topic(client, topic, PARTITIONS, configs)
+        with until_power_cut(server, [home / "data"]), Client(server.port) as client:
+            for topic, (_, batch) in changes.items():
+                calls.produce_to_all(client, topic, PARTITIONS, batch)
+            acknowledged = checksums(server)
+        for topic, (_, batch) in changes.items():
+            check_equal(len(acknowledged[topic]), PARTITIONS, f"the intact batches of {topic}")
+            check(wire.Batch(batch).crc not in acknowledged[topic], f"{topic} has a batch as it was sent")
+        server.start()
+        check_equal(checksums(server), acknowledged, "the checksums of the replayed batches")
 
 
 def check_snapshot_after(work, binary, home, size, *flags, partitions=PARTITIONS):
@@ -300,6 +330,7 @@ def a_full_batch_is_kept_for_a_consumer_at_the_end_only_if_its_request_is_small(
 ALL = [
     a_request_over_many_partitions_costs_one_write_and_no_sync,
     a_power_cut_loses_acknowledged_work_only_without_the_file,
+    a_power_cut_loses_no_batch_that_the_broker_has_changed,
     a_snapshot_of_the_volume_holds_all_acknowledged_work,
     the_first_writes_try_a_separate_sync_which_precedes_the_answer,
     log_io_tries_a_separate_sync_likewise,

@@ -19,6 +19,7 @@ gyre_cc_library(
         "//engine/fs:file",
         "//engine/record:record_batch",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
     ],
 )
 

@@ -9,6 +9,7 @@
 #include "engine/base/crc32c.h"
 #include "engine/base/endian.h"
 #include "engine/record/record_batch.h"
+#include "glog/logging.h"
 
 namespace gyre::wal {
 namespace {
@@ -30,13 +31,9 @@ void LoadAll(const char* from, Integers&... values) {
   ((values = LoadBigEndian<Integers>(from), from += sizeof(values)), ...);
 }
 
-// A header's sector and a frame both begin with the checksum of their other bytes.
-void StampCrc(char* bytes, size_t size_bytes) {
-  StoreBigEndian(bytes, Crc32c(bytes + kCrcBytes, size_bytes - kCrcBytes));
-}
-
 }  // namespace
 
+// A header's sector and a frame both begin with the checksum of their other bytes.
 bool IsIntact(absl::string_view frame) {
   return LoadBigEndian<uint32_t>(frame.data()) == Crc32c(frame.substr(kCrcBytes));
 }
@@ -46,7 +43,7 @@ void EncodeHeader(const Header& header, char* block) {
   kMagic.copy(block + kCrcBytes, kMagic.size());
   StoreAll(block + kCrcBytes + kMagic.size(), kWalVersion, header.sequence, header.salt,
            header.tail_position, header.tail_entry);
-  StampCrc(block, kCheckedHeaderBytes);
+  StoreBigEndian(block, Crc32c(block + kCrcBytes, kCheckedHeaderBytes - kCrcBytes));
 }
 
 absl::StatusOr<Header> DecodeHeader(absl::string_view block) {
@@ -68,10 +65,13 @@ absl::StatusOr<Header> DecodeHeader(absl::string_view block) {
   return header;
 }
 
-void FinishFrame(const FrameHeader& header, char* frame) {
+void FinishFrame(const FrameHeader& header, uint32_t entries_crc, char* frame) {
   StoreAll(frame + kCrcBytes, static_cast<int32_t>(header.size_bytes), header.salt,
            header.first_entry);
-  StampCrc(frame, static_cast<size_t>(header.size_bytes));
+  const uint32_t header_crc = Crc32c(frame + kCrcBytes, kFrameHeaderBytes - kCrcBytes);
+  const auto entries_bytes = static_cast<size_t>(header.size_bytes - kFrameHeaderBytes);
+  StoreBigEndian(frame, CombineCrc32c(header_crc, entries_crc, entries_bytes));
+  DCHECK(IsIntact({frame, static_cast<size_t>(header.size_bytes)}));
   std::memset(frame + header.size_bytes, 0,
               static_cast<size_t>(RoundUpToBlock(header.size_bytes) - header.size_bytes));
 }
@@ -90,6 +90,19 @@ void EncodeEntryHeader(const PartitionId& id, uint32_t previous_crc, int64_t bat
                        char* to) {
   StoreAll(to, id.topic_id.hi, id.topic_id.lo, id.partition, previous_crc,
            static_cast<uint32_t>(batches_bytes));
+}
+
+uint32_t ExtendCrcByEntry(uint32_t crc, absl::string_view entry) {
+  const char* covered_end = entry.begin();
+  for (const char* at = entry.begin() + kEntryHeaderBytes; at < entry.end(); at = covered_end) {
+    const RecordBatchView batch(at);
+    // A batch's own checksum covers the bytes from its attributes on.
+    const char* const checked = at + batch::kAttributesAt;
+    crc = ExtendCrc32c(crc, covered_end, static_cast<size_t>(checked - covered_end));
+    covered_end = at + batch.size_bytes();
+    crc = CombineCrc32c(crc, batch.crc(), static_cast<size_t>(covered_end - checked));
+  }
+  return crc;
 }
 
 std::optional<Entry> ConsumeEntry(absl::string_view& entries) {

@@ -57,8 +57,8 @@ struct FrameHeader {
 };
 
 // Completes the frame whose entries follow the room for the header at `frame`: writes the header
-// and pads the last block.
-void FinishFrame(const FrameHeader& header, char* frame);
+// and pads the last block. `entries_crc` is the CRC-32C of those entries.
+void FinishFrame(const FrameHeader& header, uint32_t entries_crc, char* frame);
 // None when `bytes` are too few or the size is impossible. Does not look at the checksum.
 std::optional<FrameHeader> DecodeFrameHeader(absl::string_view bytes);
 // Checks the checksum of `frame`, which has the size that its header names.
@@ -83,6 +83,9 @@ struct Entry {
 
 void EncodeEntryHeader(const PartitionId& id, uint32_t previous_crc, int64_t batches_bytes,
                        char* to);
+// As ExtendCrc32c over `entry`, but reads no record. Precondition: the entry holds whole batches
+// whose own checksums are right.
+uint32_t ExtendCrcByEntry(uint32_t crc, absl::string_view entry);
 // Takes one entry off the front of `entries`. None unless the entry holds whole batches.
 std::optional<Entry> ConsumeEntry(absl::string_view& entries);
 

@@ -100,14 +100,16 @@ std::optional<uint64_t> WriteAheadLog::TryAdd(const std::shared_ptr<wal::Client>
 void WriteAheadLog::AddEntry(const std::shared_ptr<wal::Client>& log, const Run& run) {
   if (!has_open_frame_) OpenFrame();
   Frame& frame = FrameAt(sealed_count_);
-  char* to = frame.bytes + frame.size_bytes;
+  char* const entry = frame.bytes + frame.size_bytes;
   frame.size_bytes += wal::kEntryHeaderBytes + run.size_bytes;
   DCHECK_LE(frame.size_bytes, frame.room_bytes);
-  wal::EncodeEntryHeader(log->wal_id(), run.previous_crc, run.size_bytes, to);
-  to += wal::kEntryHeaderBytes;
+  wal::EncodeEntryHeader(log->wal_id(), run.previous_crc, run.size_bytes, entry);
+  char* to = entry + wal::kEntryHeaderBytes;
   for (const iovec& part : run.parts) {
     to = std::copy_n(static_cast<const char*>(part.iov_base), part.iov_len, to);
   }
+  frame.entries_crc =
+      wal::ExtendCrcByEntry(frame.entries_crc, {entry, static_cast<size_t>(to - entry)});
   ++frame.entry_count;
   ++end_entry_;
   if (frame.members.empty() || frame.members.back().log != log) frame.members.push_back({log});
@@ -159,6 +161,7 @@ void WriteAheadLog::OpenFrame() {
   frame.room_bytes =
       std::min<int64_t>(space_.FindRoom(wal::kBlockBytes), options_.config.buffer_bytes);
   frame.entry_count = 0;
+  frame.entries_crc = 0;
   has_open_frame_ = true;
 }
 
@@ -226,7 +229,7 @@ void WriteAheadLog::Advance() {
   }
   if (write == Write::kFrame) {
     const Frame& frame = *written_frame_;
-    wal::FinishFrame({frame.size_bytes, salt, frame.mark.entry}, frame.bytes);
+    wal::FinishFrame({frame.size_bytes, salt, frame.mark.entry}, frame.entries_crc, frame.bytes);
     frame_submitted_at_ns_ = options_.clock->NowNs();
   }
   if (write != Write::kNone) {

@@ -77,7 +77,7 @@ struct WalStats {
 
 class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public WritePlug::Writer {
  public:
-  // The bytes of one entry, as its log has stored them.
+  // The bytes of one entry, as its log has stored them: whole batches with right checksums.
   struct Run {
     absl::Span<const iovec> parts;
     int64_t size_bytes = 0;
@@ -151,6 +151,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
     int64_t size_bytes = 0;
     int64_t room_bytes = 0;
     uint64_t entry_count = 0;
+    uint32_t entries_crc = 0;
     std::vector<Member> members;
   };
 

@@ -94,6 +94,32 @@ TEST(Crc32cTest, ExtendingPieceByPieceEqualsTheWhole) {
   }
 }
 
+TEST(Crc32cTest, CombiningTwoChecksumsEqualsTheWhole) {
+  const std::string bytes = RandomBytes(2'000'000, 8);
+  Random random(9);
+  for (size_t round = 0; round < 600; ++round) {
+    const size_t first_bytes = random.Below(40);
+    const size_t second_bytes = round < 300 ? round : random.Below(1'900'000 >> (round % 12));
+    const uint32_t first = Crc32c(bytes.data(), first_bytes);
+    const uint32_t second = Crc32c(bytes.data() + first_bytes, second_bytes);
+    const uint32_t whole = Crc32c(bytes.data(), first_bytes + second_bytes);
+    ASSERT_EQ(CombineCrc32c(first, second, second_bytes), whole) << second_bytes;
+    ASSERT_EQ(CombineCrc32cPortable(first, second, second_bytes), whole) << second_bytes;
+  }
+}
+
+// No test can hold that many bytes, but two steps must equal one step of their sum.
+TEST(Crc32cTest, CombiningHoldsForSizesOfEveryMagnitude) {
+  Random random(10);
+  for (int bits = 1; bits < 64; ++bits) {
+    const auto crc = static_cast<uint32_t>(random.Below(uint64_t{1} << 32));
+    const size_t half = (uint64_t{1} << (bits - 1)) + random.Below(uint64_t{1} << (bits - 1));
+    EXPECT_EQ(CombineCrc32c(CombineCrc32c(crc, 0, half), 0, half),
+              CombineCrc32cPortable(crc, 0, 2 * half))
+        << half;
+  }
+}
+
 TEST(Crc32cTest, SeesEverySingleFlippedBit) {
   std::string bytes = RandomBytes(400, 5);
   const uint32_t expected = Crc32c(bytes);
