@@ -5,6 +5,7 @@ gyre_cc_library(
     hdrs = ["files.h"],
     deps = [
         "//benchmarks:sockets",
+        "//engine/base:round_up",
         "//engine/fs:page_cache",
         "//engine/storage/direct:padding",
     ],

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "benchmarks/sockets.h"
+#include "engine/base/round_up.h"
 #include "engine/fs/page_cache.h"
 #include "engine/storage/direct/padding.h"
 
@@ -23,9 +24,7 @@ inline constexpr size_t kHugePageBytes = 2 << 20;
 // gyred writes a segment back after this many bytes of its own.
 inline constexpr size_t kWritebackBytes = 1 << 20;
 
-inline size_t RoundUpToBlock(size_t size) {
-  return (size + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
-}
+inline size_t RoundUpToBlock(size_t size) { return RoundUp(size, kBlockBytes); }
 
 // A direct write pins its pages, and a huge page is pinned at once. std::free frees the page.
 inline char* HugePage() {

@@ -86,6 +86,11 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "round_up",
+    hdrs = ["round_up.h"],
+)
+
+gyre_cc_library(
     name = "short_text",
     hdrs = ["short_text.h"],
     deps = ["//tools/third_party:absl"],

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "engine/base/limits.h"
+#include "engine/base/round_up.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -15,10 +16,6 @@ namespace {
 // What is opened first; then it doubles, so that a large frame takes few calls and holds at
 // most about twice what came of it.
 constexpr int64_t kFirstOpenBytes = kSlabMaxBytes;
-
-int64_t RoundUpToPages(int64_t size_bytes) {
-  return (size_bytes + kPageBytes - 1) / kPageBytes * kPageBytes;
-}
 
 // Who lends it charges the pages that came, not what the kernel would put around them.
 void ForbidHugePages(char* data, size_t size_bytes) { madvise(data, size_bytes, MADV_NOHUGEPAGE); }
@@ -36,7 +33,7 @@ LargeRanges::~LargeRanges() {
 Buffer LargeRanges::Acquire(uint32_t size_bytes) {
   if (size_bytes == 0 || size_bytes > kMaxRangeBytes) return Buffer();
   const int class_index = std::max(0, static_cast<int>(std::bit_width(size_bytes - 1)) - kMinLog2);
-  const int64_t charged_bytes = RoundUpToPages(size_bytes);
+  const int64_t charged_bytes = RoundUp<int64_t>(size_bytes, kPageBytes);
   Range* range;
   {
     MutexLock lock(mutex_);
@@ -120,7 +117,7 @@ bool LargeRanges::TryOpen(const Buffer& buffer, int64_t size_bytes) {
   auto* const range = std::bit_cast<Range*>(buffer.block()->cookie);
   DCHECK_LE(size_bytes, range->block.capacity_bytes);
   if (size_bytes <= range->open_bytes) return true;
-  const int64_t needed_bytes = RoundUpToPages(size_bytes);
+  const int64_t needed_bytes = RoundUp<int64_t>(size_bytes, kPageBytes);
   const int64_t ahead_bytes =
       std::min<int64_t>(std::max({needed_bytes, 2 * range->open_bytes, kFirstOpenBytes}),
                         range->block.capacity_bytes);

@@ -9,14 +9,13 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/round_up.h"
 #include "glog/logging.h"
 
 namespace gyre {
 namespace {
 
 constexpr int64_t kMaxRegionBytes = int64_t{1} << 40;
-
-size_t RoundUp(size_t bytes, size_t to) { return (bytes + to - 1) / to * to; }
 
 // From a slot to the next. Large ones stay whole pages apart: they are taken and given back
 // a fifth to a half more slowly with a gap between them.

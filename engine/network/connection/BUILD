@@ -82,6 +82,7 @@ gyre_cc_library(
     ],
     deps = [
         "//engine/base:limits",
+        "//engine/base:round_up",
         "//engine/memory:buffer",
         "//engine/memory:large_ranges",
         "//engine/memory:memory_pool",

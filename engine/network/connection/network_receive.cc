@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/base/limits.h"
+#include "engine/base/round_up.h"
 #include "engine/memory/large_ranges.h"
 #include "engine/network/checked_verdict.h"
 #include "glog/logging.h"
@@ -384,8 +385,7 @@ int64_t NetworkReceive::HeldBytes() const {
 }
 
 int64_t NetworkReceive::InRange(int64_t bytes) const {
-  const int64_t pages_bytes = (bytes + kPageBytes - 1) / kPageBytes * kPageBytes;
-  return std::min(pages_bytes, NeededBytes() - parse_bytes());
+  return std::min(RoundUp(bytes, kPageBytes), NeededBytes() - parse_bytes());
 }
 
 bool NetworkReceive::TryChargeUpTo(int64_t bytes, ReceiveMemory& memory) {

@@ -71,6 +71,7 @@ gyre_cc_library(
     srcs = ["padding.cc"],
     hdrs = ["padding.h"],
     deps = [
+        "//engine/base:round_up",
         "//engine/base:status_macros",
         "//engine/fs:file",
         "//tools/third_party:absl",

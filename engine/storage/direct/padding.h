@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "absl/status/statusor.h"
+#include "engine/base/round_up.h"
 #include "engine/fs/file.h"
 
 namespace gyre {
@@ -16,7 +17,7 @@ namespace gyre {
 inline constexpr int32_t kPaddedFolioBytes = 32 << 10;
 
 constexpr int64_t PaddedEnd(int64_t end, int64_t unit_bytes = File::kPageBytes) {
-  return (end + unit_bytes - 1) / unit_bytes * unit_bytes;
+  return RoundUp(end, unit_bytes);
 }
 
 // The end of a file that a crash may have left padded.

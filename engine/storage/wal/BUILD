@@ -15,6 +15,7 @@ gyre_cc_library(
     deps = [
         "//engine/base:crc32c",
         "//engine/base:endian",
+        "//engine/base:round_up",
         "//engine/base:uuid",
         "//engine/fs:file",
         "//engine/record:record_batch",

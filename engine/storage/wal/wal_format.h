@@ -16,6 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/round_up.h"
 #include "engine/base/uuid.h"
 #include "engine/fs/file.h"
 
@@ -28,9 +29,7 @@ inline constexpr int64_t kFrameHeaderBytes = 24;
 inline constexpr int64_t kEntryHeaderBytes = 28;
 inline constexpr int32_t kMaxFrameBytes = 1 << 20;
 
-constexpr int64_t RoundUpToBlock(int64_t bytes) {
-  return (bytes + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
-}
+constexpr int64_t RoundUpToBlock(int64_t bytes) { return RoundUp(bytes, kBlockBytes); }
 
 struct Header {
   // A clean stop leaves this as tail_position: the file has no entries.
