@@ -62,7 +62,8 @@ class SegmentFile {
   }
 
   void StartWriteback() const {
-    Checked(sync_file_range(file_, 0, end_ - end_ % kPaddedFolioBytes, SYNC_FILE_RANGE_WRITE),
+    const off_t folio_bytes = is_padded_ ? kPaddedFolioBytes : off_t{kBlockBytes};
+    Checked(sync_file_range(file_, 0, end_ - end_ % folio_bytes, SYNC_FILE_RANGE_WRITE),
             "sync_file_range");
   }
 
