@@ -156,8 +156,8 @@ absl::StatusOr<bool> FileAppender::TryWritePages(int64_t start, const Blocks& bl
   if (result.error() != EOPNOTSUPP) return FileError("write", file_.path(), result.error());
   is_direct_unsupported_ = true;
   if (!direct_io.has_met_unsupported_file.exchange(true, std::memory_order_relaxed)) {
-    LOG(INFO) << file_.path() << " takes no direct writes; such files are written through the "
-              << "page cache, as with --log_io=buffered";
+    LOG(INFO) << file_.path()
+              << " takes no direct writes; such files are written through the page cache";
   }
   return false;
 }
