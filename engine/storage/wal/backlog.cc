@@ -90,7 +90,9 @@ absl::StatusOr<uint32_t> ReadRange(const Backlog::Range& range, std::string& bat
   GYRE_RETURN_IF_ERROR(file->ReadExactly(position, batches.data(), batches.size()));
   // After a failed write-back the kernel may have evicted the pages.
   for (BatchWalker walker(batches); walker.Next() && walker.HasValidCrc();) {
-    if (walker.header().next_offset() == range.coverage.end_offset) return walker.header().crc();
+    if (walker.header().next_offset() != range.coverage.end_offset) continue;
+    if (walker.bytes().end() != batches.data() + batches.size()) break;
+    return walker.header().crc();
   }
   return absl::DataLossError(absl::StrCat(file->path(), ": the records from position ", position,
                                           " on are not as they were written"));

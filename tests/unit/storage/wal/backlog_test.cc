@@ -170,6 +170,17 @@ TEST_F(WalBacklogTest, DamagedBytesGetNoEntryAndTakeTheirLogOffline) {
   EXPECT_EQ(Log(0).durable_offset(), 0);
 }
 
+// No checksum covers a base offset.
+TEST_F(WalBacklogTest, ADamagedOffsetDoesNotEndTheCheckOfARange) {
+  StartWithBacklog();
+  Add(0);
+  Add(0);
+  Overwrite(kSegmentPath, batch::kLengthAt - 1, "\1");
+  Settle();
+  EXPECT_EQ(EntryCount(), kPartitions - 1);
+  EXPECT_TRUE(Log(0).is_offline());
+}
+
 TEST_F(WalBacklogTest, ACleanStopSyncsTheBacklog) {
   StartWithBacklog();
   Add(0);
