@@ -54,8 +54,8 @@ class SegmentFile {
   void Append(const char* from, size_t size) {
     static char zeros[kPaddedFolioBytes];
     const off_t start = std::exchange(end_, end_ + static_cast<off_t>(size));
-    const bool needs_zeros = is_padded_ && end_ > PaddedEnd(start, kPaddedFolioBytes);
-    const off_t zeros_end = needs_zeros ? PaddedEnd(end_, kPaddedFolioBytes) : end_;
+    const bool needs_zeros = is_padded_ && end_ > RoundUp(start, kPaddedFolioBytes);
+    const off_t zeros_end = needs_zeros ? RoundUp(end_, kPaddedFolioBytes) : end_;
     const iovec parts[] = {{const_cast<char*>(from), size},
                            {zeros, static_cast<size_t>(zeros_end - end_)}};
     if (pwritev(file_, parts, needs_zeros ? 2 : 1, start) != zeros_end - start) Die("pwritev");

@@ -53,6 +53,7 @@ gyre_cc_library(
         ":growth_meter",
         ":padding",
         ":tail_window",
+        "//engine/base:round_up",
         "//engine/base:status_macros",
         "//engine/fs:file",
         "//engine/fs:file_error",

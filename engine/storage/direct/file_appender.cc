@@ -10,6 +10,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/round_up.h"
 #include "engine/base/status_macros.h"
 #include "engine/fs/file_error.h"
 #include "engine/storage/direct/padding.h"
@@ -170,7 +171,7 @@ void FileAppender::MeasureGrowth(const AppendRoute& route) {
 }
 
 int64_t FileAppender::EndOfZeros(int64_t start, int64_t end, const DirectIo* io) const {
-  if (end > padded_end_) return growth_.is_busy() ? PaddedEnd(end, io->folio_bytes) : end;
+  if (end > padded_end_) return growth_.is_busy() ? RoundUp(end, io->folio_bytes) : end;
   // The kernel would read an uncached page of the padding from the disk, unless the first write to
   // that page covers all of it.
   return PaddedEnd(start) < end ? PaddedEnd(end) : end;

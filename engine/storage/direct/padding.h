@@ -16,9 +16,7 @@ namespace gyre {
 // The largest folio that the kernel takes from a CPU's own list of free pages.
 inline constexpr int32_t kPaddedFolioBytes = 32 << 10;
 
-constexpr int64_t PaddedEnd(int64_t end, int64_t unit_bytes = File::kPageBytes) {
-  return RoundUp(end, unit_bytes);
-}
+constexpr int64_t PaddedEnd(int64_t end) { return RoundUp(end, File::kPageBytes); }
 
 // The end of a file that a crash may have left padded.
 struct FileEnd {

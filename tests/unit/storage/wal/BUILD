@@ -32,6 +32,7 @@ gyre_cc_test(
         "//engine/base:crc32c",
         "//engine/base:endian",
         "//engine/base:random",
+        "//engine/base:round_up",
         "//engine/fs:write_plug",
         "//engine/record:marker_batch",
         "//engine/storage:log_manager",

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "engine/base/random.h"
+#include "engine/base/round_up.h"
 #include "engine/storage/direct/file_appender.h"
 #include "engine/storage/direct/growth_meter.h"
 #include "engine/storage/log/write_path.h"
@@ -38,7 +39,7 @@ TEST_F(PaddingTest, ABusySegmentGrowsByWholeFoliosUntilAStop) {
   EXPECT_EQ(path_.direct_io().padding_bytes, ZeroBytes());
   for (int i = 0; i < 70; ++i) {
     AddDurably(0, 1000);
-    ASSERT_EQ(std::ssize(SegmentBytes(0)), PaddedEnd(Log(0).size_bytes(), kPaddedFolioBytes));
+    ASSERT_EQ(std::ssize(SegmentBytes(0)), RoundUp(Log(0).size_bytes(), kPaddedFolioBytes));
   }
   ASSERT_TRUE(manager_->Close(1).ok());
   EXPECT_EQ(ZeroBytes(), 0);
