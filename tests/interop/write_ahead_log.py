@@ -68,6 +68,7 @@ def a_power_cut_loses_no_batch_that_the_broker_has_changed(binary, home):
     plain = wire.batch([(None, b"value" * 300)] * 3)
     changes = {"stamped": ({"message.timestamp.type": "LogAppendTime"}, plain),
                "compressed": ({"compression.type": "gzip"}, plain),
+               "trimmed": ({}, plain + bytes(5)),
                "corrected": ({}, wire.batch(late, count=2)),
                "renumbered": ({}, wire.batch(wire.record(1, None, b"a") + wire.record(0, None, b"b"), count=2))}
 
@@ -86,7 +87,7 @@ def a_power_cut_loses_no_batch_that_the_broker_has_changed(binary, home):
             acknowledged = checksums(server)
         for topic, (_, batch) in changes.items():
             check_equal(len(acknowledged[topic]), PARTITIONS, f"the intact batches of {topic}")
-            check(wire.Batch(batch).crc not in acknowledged[topic], f"{topic} has a batch as it was sent")
+            check(wire.crc32c(batch[21:]) not in acknowledged[topic], f"{topic} has a batch as it was sent")
         server.start()
         check_equal(checksums(server), acknowledged, "the checksums of the replayed batches")
 

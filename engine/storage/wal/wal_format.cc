@@ -93,10 +93,11 @@ void EncodeEntryHeader(const PartitionId& id, uint32_t previous_crc, int64_t bat
 }
 
 uint32_t ExtendCrcByEntry(uint32_t crc, absl::string_view entry) {
+  // A batch's own checksum covers the bytes from its attributes on. The bytes before those are
+  // read, the first time together with the entry's header.
   const char* covered_end = entry.begin();
   for (const char* at = entry.begin() + kEntryHeaderBytes; at < entry.end(); at = covered_end) {
     const RecordBatchView batch(at);
-    // A batch's own checksum covers the bytes from its attributes on.
     const char* const checked = at + batch::kAttributesAt;
     crc = ExtendCrc32c(crc, covered_end, static_cast<size_t>(checked - covered_end));
     covered_end = at + batch.size_bytes();

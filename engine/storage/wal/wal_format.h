@@ -82,8 +82,8 @@ struct Entry {
 
 void EncodeEntryHeader(const PartitionId& id, uint32_t previous_crc, int64_t batches_bytes,
                        char* to);
-// As ExtendCrc32c over `entry`, but reads no record. Precondition: the entry holds whole batches
-// whose own checksums are right.
+// As ExtendCrc32c over `entry`, but reads no record. Precondition: the entry holds one or more
+// whole batches, whose own checksums are right.
 uint32_t ExtendCrcByEntry(uint32_t crc, absl::string_view entry);
 // Takes one entry off the front of `entries`. None unless the entry holds whole batches.
 std::optional<Entry> ConsumeEntry(absl::string_view& entries);

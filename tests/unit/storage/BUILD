@@ -12,6 +12,7 @@ gyre_cc_library(
         "//engine/fs:file_io",
         "//engine/record",
         "//engine/record:batch_builder",
+        "//engine/record:legacy_message",
         "//engine/storage/index:aborted_transactions",
         "//engine/storage/log:partition_log",
         "//tools/third_party:gtest",

@@ -529,23 +529,6 @@ TEST_F(InterruptedCompactionTest, ADamagedNewSegmentRemovesNothing) {
 // --- Message formats 0 and 1. Kafka 4.4 answers a fetch with the stored bytes, whatever its
 // version, and finds records of format 1 by their timestamps, those of format 0 never.
 
-std::string LegacyMessage(int64_t offset, int8_t magic, absl::string_view value, int64_t timestamp,
-                          Codec codec = Codec::kNone) {
-  std::string bytes(legacy::kMinBytes + (magic == 1 ? 8 : 0), '\0');
-  char* at = bytes.data();
-  StoreBigEndian<int64_t>(at, offset);
-  StoreBigEndian<int32_t>(at + 8, static_cast<int32_t>(bytes.size() + value.size() - 12));
-  at[16] = static_cast<char>(magic);
-  at[17] = static_cast<char>(codec);
-  if (magic == 1) StoreBigEndian<int64_t>(at + 18, timestamp);
-  StoreBigEndian<int32_t>(at + bytes.size() - 8, -1);
-  StoreBigEndian<int32_t>(at + bytes.size() - 4, static_cast<int32_t>(value.size()));
-  bytes.append(value.data(), value.size());
-  StoreBigEndian<uint32_t>(bytes.data() + 12,
-                           ExtendLegacyCrc(0, absl::string_view(bytes).substr(16)));
-  return bytes;
-}
-
 TEST_F(LogOpeningTest, FollowerStoresMessagesOfFormats0And1) {
   const std::string records =
       LegacyMessage(0, 0, "", 0) + LegacyMessage(5, 1, "newer", kTestNow) + BatchAt(6);

@@ -15,6 +15,7 @@
 #include "engine/fs/fault_injecting_file_system.h"
 #include "engine/fs/file_io.h"
 #include "engine/record/batch_builder.h"
+#include "engine/record/legacy_message.h"
 #include "engine/record/record.h"
 #include "engine/storage/index/aborted_transactions.h"
 #include "engine/storage/log/partition_log.h"
@@ -107,6 +108,24 @@ inline std::string MakeBatch(absl::string_view tag, int count = 1, size_t value_
     builder.Add(timestamp + i, "key", value);
   }
   return builder.Build();
+}
+
+// A message of format 0 or 1.
+inline std::string LegacyMessage(int64_t offset, int8_t magic, absl::string_view value,
+                                 int64_t timestamp, Codec codec = Codec::kNone) {
+  std::string bytes(legacy::kMinBytes + (magic == 1 ? 8 : 0), '\0');
+  char* at = bytes.data();
+  StoreBigEndian<int64_t>(at, offset);
+  StoreBigEndian<int32_t>(at + 8, static_cast<int32_t>(bytes.size() + value.size() - 12));
+  at[16] = static_cast<char>(magic);
+  at[17] = static_cast<char>(codec);
+  if (magic == 1) StoreBigEndian<int64_t>(at + 18, timestamp);
+  StoreBigEndian<int32_t>(at + bytes.size() - 8, -1);
+  StoreBigEndian<int32_t>(at + bytes.size() - 4, static_cast<int32_t>(value.size()));
+  bytes.append(value.data(), value.size());
+  StoreBigEndian<uint32_t>(bytes.data() + 12,
+                           ExtendLegacyCrc(0, absl::string_view(bytes).substr(16)));
+  return bytes;
 }
 
 // An entry of a `.txnindex` file, as Kafka writes it.

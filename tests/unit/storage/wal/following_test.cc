@@ -107,6 +107,19 @@ std::vector<std::string> SmallHistory() {
           AsStored(6, 2, MakeBatch("c", 2))};
 }
 
+// Their checksum is no CRC-32C, so no frame's checksum could be combined from it.
+TEST_F(FollowingTest, MessagesOfOldFormatsBypassTheWal) {
+  StartWith(1);
+  const std::string old = LegacyMessage(0, 1, std::string(100, 'a'), kTestNow);
+  const std::string batches = AsStored(1, 0, MakeBatch("b")) + AsStored(2, 0, MakeBatch("c"));
+  Copy(old);
+  EXPECT_EQ(Log(0).synced_offset(), 1);
+  Copy(batches);
+  EXPECT_EQ(EntryCount(), 1);
+  Restart();
+  EXPECT_EQ(Stored(), old + batches);
+}
+
 TEST_F(FollowingTest, TruncationSurvivesACrashAtEveryPoint) {
   options_.default_config.segment_bytes = 400;
   CrashAtEveryPoint(SmallHistory(), 3, [&] { return Log(0).TruncateTo(3); });
