@@ -17,6 +17,8 @@ _NEEDS_CONFIRMATION = re.compile(
     r"\[(clang-analyzer-|readability-redundant-declaration|bugprone-forward-declaration-namespace)")
 # The libraries that benchmarks compare with throw exceptions, and are installed only on request.
 _PEER_HEADER = re.compile(r"^#include <((?:asio|boost/|concurrentqueue/).*)>", re.M)
+# Only the compiler's version of clang has libFuzzer's headers installed.
+_FUZZER_HEADERS = "/usr/lib/llvm-19/lib/clang/19/include"
 _FINDING_START = re.compile(r"^(?=(?:\S+:\d+:\d+: )?(?:error|warning): )", re.M)
 _POSITION = re.compile(r"^(?:In file included from )?(\S+?):(\d+):", re.M)
 
@@ -38,7 +40,7 @@ class _Pass:
 
     def __init__(self, changes: list[Change], flags: list[str]) -> None:
         self._changes = {change.path: change for change in changes}
-        self._flags = ["-std=c++20", "-I.", "-w", "-ferror-limit=0", *flags]
+        self._flags = ["-std=c++20", "-I.", "-idirafter", _FUZZER_HEADERS, "-w", "-ferror-limit=0", *flags]
 
     def check(self, sources: list[str]) -> tuple[list[str], list[str]]:
         """The findings, and the sources that need another unit because their names clash in this one."""
