@@ -49,7 +49,8 @@ def count_hanging_syncs(binary, scratch, directory_count):
             orders = Orders(server, PARTITIONS)
             orders.produce(client)
             before = metric(server, "gyre_log_syncs")
-            syncs.hold()
+            # After a minute a handler syncs the leader epochs, and appends would wait for that.
+            syncs.hold("gyre-file")
             for share in 0.8, 0.91:
                 while metric(server, "gyre_log_wal_used_bytes") < share * directory_count * (4 << 20):
                     orders.produce(client, bytes(1000))
