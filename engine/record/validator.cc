@@ -368,6 +368,20 @@ ValidationResult CheckSize(const RecordBatchView& view, const ValidationRules& r
   return {};
 }
 
+uint32_t CrcOfHeader(const char* header) {
+  return Crc32c(header + batch::kAttributesAt, batch::kHeaderBytes - batch::kAttributesAt);
+}
+
+// A CRC is linear, so the change of the header's own CRC corrects that of the whole batch.
+void StampHeader(char* header, size_t payload_bytes, int16_t attributes, int64_t max_timestamp) {
+  const uint32_t before = CrcOfHeader(header);
+  StoreBigEndian<int16_t>(header + batch::kAttributesAt, attributes);
+  StoreBigEndian<int64_t>(header + batch::kMaxTimestampAt, max_timestamp);
+  StoreBigEndian<uint32_t>(
+      header + batch::kCrcAt,
+      CombineCrc32c(before ^ CrcOfHeader(header), RecordBatchView(header).crc(), payload_bytes));
+}
+
 }  // namespace
 
 ValidationResult ValidateBatch(absl::string_view records, const ValidationRules& rules) {
@@ -424,24 +438,21 @@ ValidationResult ValidateReplicated(absl::string_view records) {
 
 void StampMaxTimestamp(char* header, absl::string_view payload, int64_t max_timestamp) {
   StoreBigEndian<int64_t>(header + batch::kMaxTimestampAt, max_timestamp);
-  uint32_t crc = Crc32c(header + batch::kAttributesAt, batch::kHeaderBytes - batch::kAttributesAt);
-  crc = ExtendCrc32c(crc, payload.data(), payload.size());
+  const uint32_t crc = ExtendCrc32c(CrcOfHeader(header), payload.data(), payload.size());
   StoreBigEndian<uint32_t>(header + batch::kCrcAt, crc);
 }
 
 void StampLogAppendTime(char* header, absl::string_view payload, int64_t append_time_ms) {
   const int16_t attributes = RecordBatchView(header).attributes();
-  StoreBigEndian<int16_t>(header + batch::kAttributesAt,
-                          static_cast<int16_t>(attributes | batch::kLogAppendTimeBit));
-  StampMaxTimestamp(header, payload, append_time_ms);
+  StampHeader(header, payload.size(), static_cast<int16_t>(attributes | batch::kLogAppendTimeBit),
+              append_time_ms);
 }
 
 void StampCreateTime(char* header, absl::string_view payload, int64_t max_timestamp) {
   const RecordBatchView view(header);
   if (!view.is_log_append_time() && view.max_timestamp() == max_timestamp) return;
-  StoreBigEndian<int16_t>(header + batch::kAttributesAt,
-                          static_cast<int16_t>(view.attributes() & ~batch::kLogAppendTimeBit));
-  StampMaxTimestamp(header, payload, max_timestamp);
+  StampHeader(header, payload.size(),
+              static_cast<int16_t>(view.attributes() & ~batch::kLogAppendTimeBit), max_timestamp);
 }
 
 }  // namespace gyre

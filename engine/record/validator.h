@@ -86,7 +86,7 @@ void StampLogAppendTime(char* header, absl::string_view payload, int64_t append_
 // The same for a CreateTime batch whose largest timestamp is `max_timestamp`: corrects
 // header fields that a producer set wrong, and touches nothing else.
 void StampCreateTime(char* header, absl::string_view payload, int64_t max_timestamp);
-// Sets only the largest timestamp and the CRC.
+// Sets only the largest timestamp and the CRC. Reads the payload, so the old CRC may be wrong.
 void StampMaxTimestamp(char* header, absl::string_view payload, int64_t max_timestamp);
 
 // The records of a whole batch with a known codec. Empty if the payload is damaged, is not read by

@@ -408,6 +408,17 @@ TEST(ValidatorTest, StampingLogAppendTimeLeavesARightCrc) {
   EXPECT_EQ(view.crc(), ComputeBatchCrc(bytes));
 }
 
+// A byte that changes after the check must not get a right CRC.
+TEST(ValidatorTest, StampingDoesNotReadThePayload) {
+  for (const auto stamp : {&StampLogAppendTime, &StampCreateTime}) {
+    std::string bytes = Batch();
+    const std::string changed(bytes.size() - batch::kHeaderBytes, 'x');
+    stamp(bytes.data(), changed, kNow + 99);
+    EXPECT_EQ(RecordBatchView(bytes).max_timestamp(), kNow + 99);
+    EXPECT_EQ(RecordBatchView(bytes).crc(), ComputeBatchCrc(bytes));
+  }
+}
+
 TEST(ValidatorTest, ReplicatedBatchesNeedRightCrcsAndRisingOffsets) {
   const std::string first = With<int64_t>(Batch(), batch::kBaseOffsetAt, 10);
   const std::string second = With<int64_t>(Batch(), batch::kBaseOffsetAt, 13);
