@@ -23,6 +23,7 @@ import glob
 import itertools
 import os
 import random
+import struct
 import sys
 import threading
 import time
@@ -340,7 +341,8 @@ def a_damaged_batch_is_replayed(binary, damage, scratch):
 
 def an_unfinished_write_leaves_no_file(binary, flags, scratch):
     torn = Damage(binary, scratch, flags)
-    torn.run(append(wire.batch([(None, b"u" * 9000)], base_offset=300)[:5000]), lost=0)
+    like_a_header = struct.pack(">qiib", 1000, 1 << 20, 0, 2)  # an offset, a length, an epoch and the magic
+    torn.run(append(wire.batch([(None, like_a_header + b"u" * 9000)], base_offset=300)[:5000]), lost=0)
     check_equal(files_of(torn.topic, ".aside"), [], "bytes set aside")
 
 

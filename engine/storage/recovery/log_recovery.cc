@@ -78,11 +78,16 @@ absl::string_view ReadHeader(absl::string_view bytes, char (&header)[batch::kHea
   return "";
 }
 
-bool BeginsLaterBatch(absl::string_view bytes, int64_t earlier_offset) {
+// Records may by chance read as a header with a higher offset, but seldom with a length that fits
+// the file's `left_bytes`, or with exactly the next offset.
+bool BeginsLaterBatch(absl::string_view bytes, int64_t left_bytes, const RecordBatchView& earlier) {
   const BatchShape shape = CheckBatchShape(bytes);
   if (shape != BatchShape::kOk && shape != BatchShape::kIncomplete) return false;
-  const int64_t base_offset = RecordBatchView(bytes).base_offset();
-  return base_offset > earlier_offset && base_offset - earlier_offset <= INT32_MAX;
+  const RecordBatchView later(bytes);
+  if (later.base_offset() <= earlier.base_offset()) return false;
+  const int64_t distance = later.base_offset() - earlier.base_offset();
+  return distance - 1 == earlier.last_offset_delta() ||
+         (distance <= INT32_MAX && later.size_bytes() <= left_bytes);
 }
 
 // Judges the batch at `position`, whose length reaches beyond the written bytes. No CRC covers the
@@ -95,7 +100,7 @@ absl::StatusOr<bool> IsUnfinished(Window& window, const RecordBatchView& header,
     const int64_t in_hand = std::min<int64_t>(batch::kHeaderBytes, file_bytes - at);
     GYRE_ASSIGN_OR_RETURN(const char* bytes, window.At(at, in_hand));
     if (at - position >= int64_t{batch::kHeaderBytes} &&
-        BeginsLaterBatch({bytes, static_cast<size_t>(in_hand)}, header.base_offset())) {
+        BeginsLaterBatch({bytes, static_cast<size_t>(in_hand)}, file_bytes - at, header)) {
       return false;
     }
     crc = ExtendCrc32c(crc, bytes, 1);

@@ -245,6 +245,19 @@ TEST_F(LogOpeningTest, AnUnfinishedLastBatchIsNotKept) {
   }
 }
 
+// A gzip or LZ4 header, or a value with numbers, may read as a small offset and have the magic.
+TEST_F(LogOpeningTest, AnUnfinishedBatchWhoseRecordsResembleAHeaderIsNotKept) {
+  std::string lookalike = BatchAt(255).substr(0, batch::kHeaderBytes);
+  StoreBigEndian<int32_t>(lookalike.data() + batch::kLengthAt, 1 << 20);
+  std::string unfinished = BatchAt(2, 30).substr(0, 300);
+  unfinished.replace(100, lookalike.size(), lookalike);
+  WriteSegment(0, {BatchAt(0, 2), unfinished});
+  Open(/*clean=*/false, 0);
+  ExpectOnline();
+  EXPECT_EQ(ReadFile(NameOf(0)), BatchAt(0, 2));
+  EXPECT_TRUE(NamesWith(".aside").empty());
+}
+
 // A first batch that leaves `written_bytes` of its page to the next one.
 std::string BatchBeforePageEnd(size_t written_bytes) {
   const size_t overhead_bytes = MakeBatch("v", 1, 3000).size() - 3000;
@@ -284,8 +297,10 @@ TEST_F(LogOpeningTest, BatchesThatADamagedLengthHidesAreSetAside) {
   std::string scrambled = too_long;
   scrambled[batch::kCrcAt] ^= 1;
   const std::string aside = absl::StrCat(NameOf(0), ".", BatchAt(0, 2).size(), ".aside");
+  const std::string unfinished = BatchAt(3, 3).substr(0, batch::kHeaderBytes + 1);
   for (const std::string& tail :
-       {too_long, too_long + std::string(100, '\0'), scrambled + BatchAt(3)}) {
+       {too_long, too_long + std::string(100, '\0'), scrambled + BatchAt(3), scrambled + BatchAt(9),
+        scrambled + unfinished}) {
     WriteSegment(0, {BatchAt(0, 2), tail});
     Open(/*clean=*/false, 0);
     ExpectOnline();
