@@ -12,6 +12,8 @@ from harness import Suite, Unavailable
 
 SECTOR_BYTES = 512  # The unit of a device's statistics, whatever its own sectors are.
 CGROUPS = Path("/sys/fs/cgroup")
+# A lazy initialisation would write during the rounds.
+MKFS_OPTIONS = {"ext4": ["-b", "4096", "-O", "has_journal", "-E", "lazy_itable_init=0,lazy_journal_init=0"], "xfs": []}
 
 
 def device_number(directory: Path) -> str:
@@ -46,15 +48,14 @@ def set_up(*command: str | Path) -> str:
         raise Unavailable(f"{command[0]} failed: {' '.join(error.stderr.split())}") from None
 
 
-def ext4_image(directory: Path, size_bytes: int) -> Path:
-    """A sparse file with a journalled ext4."""
+def make_image(directory: Path, size_bytes: int, file_system: str = "ext4") -> Path:
+    """A sparse file with a journalled file system."""
     if os.geteuid() != 0:
         raise Unavailable("only root can mount a loop device")
     image = directory / "image"
     with image.open("wb") as file:
         file.truncate(size_bytes)
-    # A lazy initialisation would write during the rounds.
-    set_up("mkfs.ext4", "-q", "-b", "4096", "-O", "has_journal", "-E", "lazy_itable_init=0,lazy_journal_init=0", image)
+    set_up(f"mkfs.{file_system}", "-q", *MKFS_OPTIONS[file_system], image)
     return image
 
 
@@ -96,7 +97,7 @@ def delayed(program: str, file: Path, delay_us: int) -> Iterator[Path]:
 def delayed_disk(suite: Suite, delay_us: int, size_bytes: int) -> Iterator[Path]:
     """An ext4 whose reads and writes each take `delay_us` longer, and overlap."""
     with (scratch(suite) as directory,
-          delayed(suite.binary("delayed_file"), ext4_image(Path(directory), size_bytes), delay_us) as image,
+          delayed(suite.binary("delayed_file"), make_image(Path(directory), size_bytes), delay_us) as image,
           mounted(image) as disk):
         # Through the page cache, a loop device would make one call at a time and keep what it has read.
         set_up("losetup", "--direct-io=on", set_up("findmnt", "--noheadings", "--output=SOURCE", disk).strip())

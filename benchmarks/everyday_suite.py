@@ -215,14 +215,14 @@ def load_bytes(suite: Suite) -> int:
 
 @contextlib.contextmanager
 def builds_on_a_loop_disk(suite: Suite, bytes_per_build: int, writes_per_second: int = 0,
-                          with_earlier: bool = True) -> Iterator[dict[str, Broker]]:
-    """Our gyred, and the earlier build if wanted, on one ext4 with a journal.
+                          with_earlier: bool = True, file_system: str = "ext4") -> Iterator[dict[str, Broker]]:
+    """Our gyred, and the earlier build if wanted, on one file system with a journal.
     0 writes a second set no limit."""
     names = brokers(suite, [name for name in suite.options.everyday_brokers
                             if name == ours(suite) or (with_earlier and name == "before")])
     # gyred sizes its write-ahead log by the volume, so the volume is no smaller than a real one.
     size_bytes = (8 << 30) + len(names) * bytes_per_build
-    with (scratch(suite) as directory, disks.mounted(disks.ext4_image(Path(directory), size_bytes)) as disk,
+    with (scratch(suite) as directory, disks.mounted(disks.make_image(Path(directory), size_bytes, file_system)) as disk,
           contextlib.ExitStack() as made):
         limited = made.enter_context(disks.write_limit(disk, writes_per_second)) if writes_per_second else None
         builds = {}
@@ -247,18 +247,26 @@ def everyday_limited(suite: Suite) -> None:
     add_behind_row(suite, title, got)
 
 
-def everyday_journal(suite: Suite) -> None:
-    """How much do 2,000 partitions write to an ext4 with a journal, where a sync may store every changed inode?"""
+def measure_on(suite: Suite, file_system: str, title: str) -> None:
     java_clients(suite)
-    with builds_on_a_loop_disk(suite, load_bytes(suite)) as contenders:
+    with builds_on_a_loop_disk(suite, load_bytes(suite), file_system=file_system) as contenders:
         got = take_turns(suite, contenders, 2000)
-    title = "2,000 partitions with a journal"
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got)
     add_latency_row(suite, title, "ack p99", got)
     add_disk_rows(suite, title, got)
 
 
+def everyday_journal(suite: Suite) -> None:
+    """How much do 2,000 partitions write to an ext4 with a journal, where a sync may store every changed inode?"""
+    measure_on(suite, "ext4", "2,000 partitions with a journal")
+
+
+def everyday_xfs(suite: Suite) -> None:
+    """How much do 2,000 partitions write to an XFS, whose journal stores inodes without their blocks?"""
+    measure_on(suite, "xfs", "2,000 partitions on XFS")
+
+
 # The largest shape comes last, because a broker may go on removing its partitions for a while.
 EVERYDAY = {**{f"everyday_{partitions}": shape(partitions) for partitions in (4, 32, 200)},
             "everyday_epoll": everyday_epoll, "everyday_limited": everyday_limited,
-            "everyday_journal": everyday_journal, "everyday_2000": shape(2000)}
+            "everyday_journal": everyday_journal, "everyday_xfs": everyday_xfs, "everyday_2000": shape(2000)}
