@@ -222,7 +222,8 @@ def builds_on_a_loop_disk(suite: Suite, bytes_per_build: int, writes_per_second:
                             if name == ours(suite) or (with_earlier and name == "before")])
     # gyred sizes its write-ahead log by the volume, so the volume is no smaller than a real one.
     size_bytes = (8 << 30) + len(names) * bytes_per_build
-    with (scratch(suite) as directory, disks.mounted(disks.make_image(Path(directory), size_bytes, file_system)) as disk,
+    with (scratch(suite) as directory,
+          disks.mounted(disks.make_image(Path(directory), size_bytes, file_system)) as disk,
           contextlib.ExitStack() as made):
         limited = made.enter_context(disks.write_limit(disk, writes_per_second)) if writes_per_second else None
         builds = {}

@@ -82,11 +82,12 @@ ValidationResult ValidateReplicated(absl::string_view records);
 
 // `header` is a private copy of a valid batch's 61 header bytes and `payload` the
 // rest: turns it into a LogAppendTime batch of `append_time_ms`, CRC included.
+// The old CRC must be right, because the new one is derived from it and the payload's size.
 void StampLogAppendTime(char* header, absl::string_view payload, int64_t append_time_ms);
 // The same for a CreateTime batch whose largest timestamp is `max_timestamp`: corrects
 // header fields that a producer set wrong, and touches nothing else.
 void StampCreateTime(char* header, absl::string_view payload, int64_t max_timestamp);
-// Sets only the largest timestamp and the CRC. Reads the payload, so the old CRC may be wrong.
+// Sets only the largest timestamp and the CRC, which is computed anew.
 void StampMaxTimestamp(char* header, absl::string_view payload, int64_t max_timestamp);
 
 // The records of a whole batch with a known codec. Empty if the payload is damaged, is not read by
