@@ -13,7 +13,8 @@ from harness import Suite, Unavailable
 SECTOR_BYTES = 512  # The unit of a device's statistics, whatever its own sectors are.
 CGROUPS = Path("/sys/fs/cgroup")
 # A lazy initialisation would write during the rounds.
-MKFS_OPTIONS = {"ext4": ["-b", "4096", "-O", "has_journal", "-E", "lazy_itable_init=0,lazy_journal_init=0"], "xfs": []}
+MKFS_OPTIONS: dict[str, list[str]] = {
+    "ext4": ["-b", "4096", "-O", "has_journal", "-E", "lazy_itable_init=0,lazy_journal_init=0"], "xfs": []}
 
 
 def device_number(directory: Path) -> str:
