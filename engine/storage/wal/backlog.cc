@@ -1,6 +1,7 @@
 #include "engine/storage/wal/backlog.h"
 
 #include <cstddef>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -88,11 +89,15 @@ absl::StatusOr<uint32_t> ReadRange(const Backlog::Range& range, std::string& bat
   const auto& [file, position, size_bytes] = range.slice;
   batches.resize(static_cast<size_t>(size_bytes));
   GYRE_RETURN_IF_ERROR(file->ReadExactly(position, batches.data(), batches.size()));
-  // After a failed write-back the kernel may have evicted the pages.
+  // After a failed write-back the kernel may have evicted the pages. No checksum covers a base
+  // offset, but the batches have no gaps, so the range's end fixes every offset.
+  std::optional<int64_t> next_offset;
   for (BatchWalker walker(batches); walker.Next() && walker.HasValidCrc();) {
-    if (walker.header().next_offset() != range.coverage.end_offset) continue;
-    if (walker.bytes().end() != batches.data() + batches.size()) break;
-    return walker.header().crc();
+    const RecordBatchView header = walker.header();
+    if (next_offset.has_value() && header.base_offset() != *next_offset) break;
+    next_offset = header.next_offset();
+    const bool is_last = walker.bytes().end() == batches.data() + batches.size();
+    if (is_last && next_offset == range.coverage.end_offset) return header.crc();
   }
   return absl::DataLossError(absl::StrCat(file->path(), ": the records from position ", position,
                                           " on are not as they were written"));

@@ -77,7 +77,8 @@ struct WalStats {
 
 class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public WritePlug::Writer {
  public:
-  // The bytes of one entry, as its log has stored them: whole batches with right checksums.
+  // The bytes of one entry, as its log has stored them: whole batches with right checksums, and
+  // without a gap in their offsets.
   struct Run {
     absl::Span<const iovec> parts;
     int64_t size_bytes = 0;

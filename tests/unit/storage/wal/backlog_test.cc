@@ -170,15 +170,35 @@ TEST_F(WalBacklogTest, DamagedBytesGetNoEntryAndTakeTheirLogOffline) {
   EXPECT_EQ(Log(0).durable_offset(), 0);
 }
 
+class WalBacklogOffsetTest : public WalBacklogTest, public ::testing::WithParamInterface<int> {};
+
 // No checksum covers a base offset.
-TEST_F(WalBacklogTest, ADamagedOffsetDoesNotEndTheCheckOfARange) {
+TEST_P(WalBacklogOffsetTest, ADamagedOffsetGetsNoEntryAndTakesItsLogOffline) {
   StartWithBacklog();
-  Add(0);
-  Add(0);
-  Overwrite(kSegmentPath, batch::kLengthAt - 1, "\1");
+  std::vector<int64_t> positions;
+  for (int i = 0; i < 3; ++i) {
+    positions.push_back(std::ssize(SegmentBytes(0)));
+    Add(0);
+  }
+  Overwrite(kSegmentPath, positions[GetParam()] + int64_t{batch::kLengthAt} - 1, "\7");
   Settle();
   EXPECT_EQ(EntryCount(), kPartitions - 1);
   EXPECT_TRUE(Log(0).is_offline());
+}
+
+INSTANTIATE_TEST_SUITE_P(InEachBatchOfARange, WalBacklogOffsetTest, ::testing::Range(0, 3));
+
+TEST_F(WalBacklogTest, TheGapsOfACompactedLeaderAreNoDamage) {
+  StartWithBacklog();
+  const auto at = [](int64_t offset) { return AsStored(offset, 0, MakeBatch("a")); };
+  for (const std::string& batches : {at(0), at(5), at(6), at(7) + at(9), at(10) + at(11), at(12)}) {
+    Append append(batches, epoch_);
+    append.request.origin = AppendOrigin::kReplication;
+    Log(0).Append(&append.request);
+    ASSERT_EQ(append.request.error, ErrorCode::kNone) << append.request.message;
+  }
+  ExpectAllToSurvive();
+  EXPECT_EQ(Log(0).log_end_offset(), 13);
 }
 
 TEST_F(WalBacklogTest, ACleanStopSyncsTheBacklog) {

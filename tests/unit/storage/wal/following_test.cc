@@ -8,19 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/endian.h"
 #include "engine/record/marker_batch.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/wal/wal_fixture.h"
 
 namespace gyre {
 namespace {
-
-std::string AsStored(int64_t base_offset, int32_t epoch, std::string bytes) {
-  StoreBigEndian(bytes.data() + batch::kBaseOffsetAt, base_offset);
-  StoreBigEndian(bytes.data() + batch::kLeaderEpochAt, epoch);
-  return bytes;
-}
 
 std::string TransactionalAt(int64_t base_offset, int64_t producer_id) {
   return AsStored(base_offset, 0,
