@@ -170,23 +170,36 @@ TEST_F(WalBacklogTest, DamagedBytesGetNoEntryAndTakeTheirLogOffline) {
   EXPECT_EQ(Log(0).durable_offset(), 0);
 }
 
-class WalBacklogOffsetTest : public WalBacklogTest, public ::testing::WithParamInterface<int> {};
+// A range of batches with one record each, of which one gets a wrong base offset.
+struct OffsetDamage {
+  int batch_count = 0;
+  int damaged_batch = 0;
+  int wrong_offset = 0;
+};
+
+class WalBacklogOffsetTest : public WalBacklogTest,
+                             public ::testing::WithParamInterface<OffsetDamage> {};
 
 // No checksum covers a base offset.
 TEST_P(WalBacklogOffsetTest, ADamagedOffsetGetsNoEntryAndTakesItsLogOffline) {
+  const auto [batch_count, damaged_batch, wrong_offset] = GetParam();
   StartWithBacklog();
   std::vector<int64_t> positions;
-  for (int i = 0; i < 3; ++i) {
+  for (int i = 0; i < batch_count; ++i) {
     positions.push_back(std::ssize(SegmentBytes(0)));
     Add(0);
   }
-  Overwrite(kSegmentPath, positions[GetParam()] + int64_t{batch::kLengthAt} - 1, "\7");
+  Overwrite(kSegmentPath, positions[damaged_batch] + int64_t{batch::kLengthAt} - 1,
+            std::string(1, static_cast<char>(wrong_offset)));
   Settle();
   EXPECT_EQ(EntryCount(), kPartitions - 1);
   EXPECT_TRUE(Log(0).is_offline());
 }
 
-INSTANTIATE_TEST_SUITE_P(InEachBatchOfARange, WalBacklogOffsetTest, ::testing::Range(0, 3));
+INSTANTIATE_TEST_SUITE_P(InEachBatchOfARange, WalBacklogOffsetTest,
+                         ::testing::Values(OffsetDamage{1, 0, 7},
+                                           OffsetDamage{3, 0, 2},  // ends where the range ends
+                                           OffsetDamage{3, 1, 7}, OffsetDamage{3, 2, 7}));
 
 TEST_F(WalBacklogTest, TheGapsOfACompactedLeaderAreNoDamage) {
   StartWithBacklog();
@@ -196,7 +209,10 @@ TEST_F(WalBacklogTest, TheGapsOfACompactedLeaderAreNoDamage) {
     append.request.origin = AppendOrigin::kReplication;
     Log(0).Append(&append.request);
     ASSERT_EQ(append.request.error, ErrorCode::kNone) << append.request.message;
+    file_io_.RunAll();  // A later sync would cover the last range, which then is never read.
   }
+  Settle();
+  EXPECT_EQ(EntryCount(), kPartitions);
   ExpectAllToSurvive();
   EXPECT_EQ(Log(0).log_end_offset(), 13);
 }

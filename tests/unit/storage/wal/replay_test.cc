@@ -68,12 +68,8 @@ TEST_F(WalReplayTest, TheFirstEntryAfterARestartContinuesTheOldSegment) {
 
 TEST_F(WalReplayTest, ARunIsCompletedBehindItsSurvivingBatches) {
   StartWith(1);
-  std::string first = MakeBatch("a");
-  std::string second = MakeBatch("b");
-  StoreBigEndian<int64_t>(second.data(), 1);
-  for (std::string* batch : {&first, &second}) {
-    StoreBigEndian<int32_t>(batch->data() + batch::kLeaderEpochAt, 0);
-  }
+  const std::string first = AsStored(0, 0, MakeBatch("a"));
+  const std::string second = AsStored(1, 0, MakeBatch("b"));
   Append run(first + second);
   run.request.origin = AppendOrigin::kReplication;
   Log(0).Append(&run.request);
@@ -107,8 +103,7 @@ TEST_F(WalReplayTest, NoEntryLandsBehindAnotherBrokersRecord) {
 
 TEST_F(WalReplayTest, ThePreviousChecksumAloneKeepsAnEntryOut) {
   LoseThreeRecords();
-  std::string other = MakeBatch("other");
-  StoreBigEndian<int32_t>(other.data() + batch::kLeaderEpochAt, 0);
+  const std::string other = AsStored(0, 0, MakeBatch("other"));
   Overwrite(kSegmentPath, 0, other);
   Start();
   EXPECT_EQ(SegmentBytes(0), other);
