@@ -89,7 +89,7 @@ void ForEachHeader(const AppendRequest& request, Visit visit) {
   for (BatchWalker walker(request.records); walker.Next();) visit(walker.header());
 }
 
-// The WAL's replay and its backlog accept only batches that continue their log without a gap.
+// The WAL's replay needs a run that begins at its log's end, and its backlog a run without gaps.
 bool IsReplayable(const AppendRequest& request, int64_t next_offset) {
   if (request.origin != AppendOrigin::kReplication) return true;
   for (BatchWalker walker(request.records); walker.Next();) {
