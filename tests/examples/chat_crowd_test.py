@@ -6,6 +6,7 @@ Every other client must read every line in order, and then the goodbye. The exce
 of one flooded room: those read a prefix without a gap, and find their connections closed.
 """
 import contextlib
+import difflib
 import random
 import re
 import resource
@@ -80,7 +81,13 @@ class Room:
                 assert departures[member.number] == b"too slow", departures
                 assert self.speaker.heard.startswith(member.heard), f"client {member.number} read a gap"
             else:
-                assert member.heard == self.speaker.heard, f"client {member.number}: {member.heard[-80:]}"
+                assert member.heard == self.speaker.heard, f"client {member.number}: {difference(member.heard, self.speaker.heard)}"
+
+
+def difference(heard, expected):
+    """The lines that differ, with each run of dots as its length."""
+    lines = [re.sub(rb"\.+", lambda dots: b"[%d]" % len(dots[0]), text).decode("latin-1").splitlines() for text in (expected, heard)]
+    return "\n".join(difflib.unified_diff(*lines, "speaker", "client", lineterm=""))[:4000]
 
 
 def read_until(members, is_done):
