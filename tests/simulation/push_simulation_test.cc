@@ -1,6 +1,7 @@
 // Pushes, broadcasts, held requests and closes, while processors come and go and peers stall,
 // half-close or vanish. A sequential model writes down each connection's stream as the calls are
 // made. Every peer must read a prefix of that stream, and all of it after an orderly close.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -45,6 +46,11 @@ class ModelHandler final : public ConnectionHandler<Model> {
   void SetBuffers(BufferAllocator* buffers) { buffers_ = buffers; }
   const std::vector<Handle>& connections() const { return connections_; }
 
+  bool has_answered_all() const {
+    return std::ranges::all_of(
+        connections_, [](const Handle& connection) { return connection->pending.empty(); });
+  }
+
   // Acts as a thread of the application, also on connections that are gone.
   bool Step() {
     if (connections_.empty()) return false;
@@ -53,7 +59,8 @@ class ModelHandler final : public ConnectionHandler<Model> {
       Answer(*connection, random_.Below(connection->pending.size()));
     if (random_.OneIn(10)) Push(connection);
     if (random_.OneIn(30)) Broadcast();
-    if (random_.OneIn(20) && connection.NotifyWhenSent()) ++connection->awaited_notices;
+    if (random_.OneIn(20)) AwaitNotice(connection);
+    if (random_.OneIn(50)) PushBatches(connection);
     if (random_.OneIn(500)) connection.Close();
     return false;
   }
@@ -102,6 +109,16 @@ class ModelHandler final : public ConnectionHandler<Model> {
   void Push(const Handle& connection) {
     const Buffer message = NextMessage();
     if (connection.Send(message)) absl::StrAppend(&connection->stream, message.view());
+  }
+  static void AwaitNotice(const Handle& connection) {
+    if (connection.NotifyWhenSent()) ++connection->awaited_notices;
+  }
+  // A notice ends a batch, so one send takes several batches and may end inside any of them.
+  void PushBatches(const Handle& connection) {
+    for (int i = 0; i < 8; ++i) {
+      Push(connection);
+      AwaitNotice(connection);
+    }
   }
   void Broadcast() {
     const Buffer message = NextMessage();
@@ -223,6 +240,9 @@ void RunSeed(uint64_t seed, Totals* totals) {
   run.GoOn(3000);
   run.Stop(server, /*drain=*/true);
   EXPECT_TRUE(run.Serve(peers, 1'000'000));
+  // The handler picks its answers at random, and may still hold a request of a closed connection.
+  EXPECT_TRUE(run.scheduler.RunUntil([&handler] { return handler.has_answered_all(); }, 1'000'000));
+  run.GoOn(1000);
   EXPECT_EQ(server.Leaks(), "");
   for (const auto& connection : handler.connections()) {
     ++totals->closes[connection->reason];
@@ -236,7 +256,8 @@ void RunSeed(uint64_t seed, Totals* totals) {
 TEST(PushSimulationTest, EveryPeerReadsItsStreamInOrderOrIsClosed) {
   FLAGS_minloglevel = google::GLOG_ERROR;
   Totals totals;
-  if (ForEachSeed(0, 40, [&](uint64_t seed) { RunSeed(seed, &totals); }) < 40) return;
+  // Few seeds begin a migration between a short send and its completion.
+  if (ForEachSeed(0, 1000, [&](uint64_t seed) { RunSeed(seed, &totals); }) < 1000) return;
   EXPECT_GT(totals.migrations, 100);
   for (const CloseReason reason :
        {CloseReason::kPeerClosed, CloseReason::kClosedByHandler, CloseReason::kDrained,

@@ -184,6 +184,32 @@ TEST_P(PushTest, StalledSubscriberMigratesWithItsBacklog) {
   for (Peer& peer : peers) EXPECT_TRUE(peer.client.Read(kStallBytes) == Pattern(kStallBytes, 1));
 }
 
+// A notice ends a batch, so one send takes several batches and may end inside any of them.
+TEST_P(PushTest, MigrationsAmidShortSendsRepeatNoByte) {
+  constexpr size_t kPushBytes = 4096;
+  Start();
+  Peer peers[] = {Connect(), Connect(), Connect(), Connect()};
+  std::atomic<bool> is_resizing{true};
+  std::thread resizer([&] {
+    for (int i = 0; i < 40; ++i) {
+      EXPECT_TRUE(server_->server().ResizeNetworkThreads(1 + i % 2).ok());
+    }
+    is_resizing = false;
+  });
+  const std::string stream = Pattern(64 * kPushBytes, 1);
+  do {
+    for (Peer& peer : peers) {
+      for (size_t begin = 0; begin < stream.size(); begin += kPushBytes) {
+        peer.handle.Send(stream.substr(begin, kPushBytes));
+        peer.handle.NotifyWhenSent();
+      }
+    }
+    for (Peer& peer : peers) EXPECT_TRUE(peer.client.Read(stream.size()) == stream);
+  } while (is_resizing && !HasFailure());
+  resizer.join();
+  EXPECT_GT(server_->Metric("network_connections_migrated_total"), 0);
+}
+
 TEST_P(PushTest, UnreadPushOfAFrameHoldsNoReceiveBuffer) {
   HoldRequests();
   Start();
