@@ -81,13 +81,17 @@ class Room:
                 assert departures[member.number] == b"too slow", departures
                 assert self.speaker.heard.startswith(member.heard), f"client {member.number} read a gap"
             else:
-                assert member.heard == self.speaker.heard, f"client {member.number}: {difference(member.heard, self.speaker.heard)}"
+                assert member.heard == self.speaker.heard, difference(self.speaker, member)
 
 
-def difference(heard, expected):
-    """The lines that differ, with each run of dots as its length."""
-    lines = [re.sub(rb"\.+", lambda dots: b"[%d]" % len(dots[0]), text).decode("latin-1").splitlines() for text in (expected, heard)]
-    return "\n".join(difflib.unified_diff(*lines, "speaker", "client", lineterm=""))[:4000]
+def short_lines(heard):
+    """Each run of dots becomes its length."""
+    return re.sub(rb"\.+", lambda dots: b"[%d]" % len(dots[0]), heard).decode("latin-1").splitlines(keepends=True)
+
+
+def difference(speaker, member):
+    lines = short_lines(speaker.heard), short_lines(member.heard)
+    return "".join(difflib.unified_diff(*lines, "speaker", f"client {member.number}"))[:4000]
 
 
 def read_until(members, is_done):
