@@ -87,7 +87,7 @@ class OutputQueue {
   void Remove(ConnectionRequest* request);
   // Takes out `request` and all behind it. None of them has started.
   void RemoveFrom(ConnectionRequest* request);
-  // Takes out the front request.
+  // Takes out the front request. The next response may have been sent in part or whole.
   ConnectionRequest* Pop();
 
   bool empty() const { return first_ == nullptr; }
