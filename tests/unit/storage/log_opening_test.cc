@@ -20,10 +20,7 @@ using Offsets = std::vector<int64_t>;
 
 // A batch of `count` records at `base_offset`; record n of the log has timestamp kTestNow + n.
 std::string BatchAt(int64_t base_offset, int count = 1, int32_t leader_epoch = 0) {
-  std::string bytes = MakeBatch("v", count, 20, kTestNow + base_offset);
-  StoreBigEndian<int64_t>(bytes.data() + batch::kBaseOffsetAt, base_offset);
-  StoreBigEndian<int32_t>(bytes.data() + batch::kLeaderEpochAt, leader_epoch);
-  return bytes;
+  return AsStored(base_offset, leader_epoch, MakeBatch("v", count, 20, kTestNow + base_offset));
 }
 
 // What compaction leaves of a batch whose records are all gone: its header alone.
@@ -38,9 +35,7 @@ std::string EmptyBatchAt(int64_t base_offset, int32_t last_offset_delta) {
 }
 
 std::string AbortAt(int64_t offset, int64_t producer_id) {
-  std::string bytes = EncodeMarkerBatch({.producer = {producer_id, 0}}, kTestNow + offset);
-  StoreBigEndian<int64_t>(bytes.data() + batch::kBaseOffsetAt, offset);
-  return bytes;
+  return AtOffset(offset, EncodeMarkerBatch({.producer = {producer_id, 0}}, kTestNow + offset));
 }
 
 class LogOpeningTest : public testing::Test, public LogFixture {

@@ -110,6 +110,16 @@ inline std::string MakeBatch(absl::string_view tag, int count = 1, size_t value_
   return builder.Build();
 }
 
+inline std::string AtOffset(int64_t base_offset, std::string bytes) {
+  StoreBigEndian(bytes.data() + batch::kBaseOffsetAt, base_offset);
+  return bytes;
+}
+
+inline std::string AsStored(int64_t base_offset, int32_t epoch, std::string bytes) {
+  StoreBigEndian(bytes.data() + batch::kLeaderEpochAt, epoch);
+  return AtOffset(base_offset, std::move(bytes));
+}
+
 // A message of format 0 or 1.
 inline std::string LegacyMessage(int64_t offset, int8_t magic, absl::string_view value,
                                  int64_t timestamp, Codec codec = Codec::kNone) {

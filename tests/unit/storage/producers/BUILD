@@ -6,7 +6,6 @@ gyre_cc_library(
     hdrs = ["producer_batches.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
-        "//engine/base:endian",
         "//tests/unit/storage:storage_test_util",
     ],
 )

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <string>
 
-#include "engine/base/endian.h"
 #include "tests/unit/storage/storage_test_util.h"
 
 namespace gyre {
@@ -14,11 +13,6 @@ inline std::string IdempotentBatch(int64_t id, int16_t epoch, int32_t sequence, 
                                    int64_t timestamp = kTestNow) {
   return MakeBatch("v", count, 20, timestamp,
                    {.producer_id = id, .producer_epoch = epoch, .base_sequence = sequence});
-}
-
-inline std::string AtOffset(int64_t base_offset, std::string bytes) {
-  StoreBigEndian(bytes.data() + batch::kBaseOffsetAt, base_offset);
-  return bytes;
 }
 
 }  // namespace gyre

@@ -6,7 +6,6 @@ gyre_cc_library(
     hdrs = ["wal_fixture.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
-        "//engine/base:endian",
         "//engine/storage:log_manager",
         "//tests/unit/storage:storage_test_util",
         "//tools/third_party:absl",

@@ -9,18 +9,11 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "engine/base/endian.h"
 #include "engine/storage/log_manager.h"
 #include "gtest/gtest.h"
 #include "tests/unit/storage/storage_test_util.h"
 
 namespace gyre {
-
-inline std::string AsStored(int64_t base_offset, int32_t epoch, std::string bytes) {
-  StoreBigEndian(bytes.data() + batch::kBaseOffsetAt, base_offset);
-  StoreBigEndian(bytes.data() + batch::kLeaderEpochAt, epoch);
-  return bytes;
-}
 
 class WalFixture : public ::testing::Test {
  protected:
