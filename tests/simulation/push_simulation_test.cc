@@ -258,7 +258,7 @@ TEST(PushSimulationTest, EveryPeerReadsItsStreamInOrderOrIsClosed) {
   Totals totals;
   // Few seeds begin a migration between a short send and its completion.
   if (ForEachSeed(0, 1000, [&](uint64_t seed) { RunSeed(seed, &totals); }) < 1000) return;
-  EXPECT_GT(totals.migrations, 100);
+  EXPECT_GT(totals.migrations, 2500);
   for (const CloseReason reason :
        {CloseReason::kPeerClosed, CloseReason::kClosedByHandler, CloseReason::kDrained,
         CloseReason::kReset, CloseReason::kTooSlow}) {
