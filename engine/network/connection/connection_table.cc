@@ -22,6 +22,9 @@ void CheckWaits(const ConnectionSlot& slot) {
   CHECK(connection.parked() == (slot.parked_run != nullptr));
   CHECK(connection.send_busy() == (slot.sending != ConnectionSlot::SendOperation::kNone));
   CHECK(IsInLine<TurnTag>(slot) == (slot.sending == ConnectionSlot::SendOperation::kTurn));
+  if (slot.sending == ConnectionSlot::SendOperation::kWritable && slot.stream == nullptr) {
+    CHECK(slot.output.front() != nullptr && !slot.output.front_done());
+  }
   if (connection.waiting_for_memory()) {
     // A frame that exceeds the whole budget waits for the close.
     CHECK(IsInLine<RangeTag>(slot) || slot.memory_wait != nullptr || connection.closing());

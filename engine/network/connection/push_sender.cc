@@ -199,10 +199,9 @@ void PushSender::Depart(ConnectionSlot& slot) {
 
 void PushSender::ReturnUnsent(ConnectionSlot& slot) {
   if (slot.output.empty()) return;
+  slot.output.TrimFront();
   std::vector<Push> pushes;
   while (!slot.output.empty()) {
-    // The last send may have ended inside any batch.
-    slot.output.TrimFront();
     ConnectionRequest* const batch = slot.output.Pop();
     DCHECK(batch->is_parcel);
     pushes.push_back({batch->notifies ? Push::Kind::kPushAndNotify : Push::Kind::kPush,

@@ -448,7 +448,12 @@ void ResponseSender::OnSendCompletion(ConnectionSlot& slot, IoResult result, boo
                                       std::optional<uint32_t> turn) {
   OnSendDone(slot, result.bytes());
   if (slot.connection.shutdown_done()) return;
-  if (uring::NotBegun(result) || (result.ok() && is_short)) return WaitWritable(slot);
+  if (uring::NotBegun(result) || (result.ok() && is_short)) {
+    // The wait may be long, and the responses that have left must not hold their memory, notices
+    // and places in flight meanwhile. A stream finishes its responses when it encodes them.
+    while (slot.stream == nullptr && slot.output.front_done()) host_.OnFrontSent(slot);
+    return WaitWritable(slot);
+  }
   if (!result.ok() && result.error() != EINTR) {
     return Fail(slot, IsPeerGone(result.error()) ? nullptr : kSendFailed);
   }

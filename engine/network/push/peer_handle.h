@@ -42,8 +42,7 @@ class PeerHandle {
   void Close() const;
   bool is_open() const { return link_ && link_->is_open(); }
 
-  // The memory of pushes that the kernel has not taken yet, with their bookkeeping. While
-  // the socket is full, the pushes of the last send may still count, and OnSent waits too.
+  // The memory of pushes that the kernel has not taken yet, with their bookkeeping.
   int64_t unsent_bytes() const { return link_ ? link_->unsent_bytes() : 0; }
   // Asks for one call of the handler's OnSent, when the kernel has taken every earlier push.
   // OnClose comes instead if the connection fails first. Returns false as Send does.

@@ -75,6 +75,31 @@ TEST_P(PushTest, SentNoticeWaitsForTheReaderButOneWayRequestsDoNot) {
   EXPECT_EQ(peer.handle.unsent_bytes(), 0);
 }
 
+TEST_P(PushTest, FullSocketDelaysNoNoticeOfAPushThatHasLeft) {
+  constexpr size_t kPushBytes = 4096;
+  const std::string stream = Pattern(kStallBytes, 1);
+  // The burst runs on the processor, so that each send takes many pushes.
+  handler_->on_request = [&](const Handle& connection, RequestPtr request) {
+    for (size_t begin = 0; begin < stream.size(); begin += kPushBytes) {
+      connection.Send(stream.substr(begin, kPushBytes));
+      connection.NotifyWhenSent();
+    }
+    request.ReplyNothing();
+  };
+  Start();
+  Peer peer = Connect();
+  peer.client.SendFrame("subscribe");
+  ASSERT_TRUE(peer.client.Readable(20'000));
+  // The counts also agree between two sends, so the agreement must last.
+  int agreements = 0;
+  EXPECT_TRUE(AwaitTrue([&] {
+    const int64_t sent_pushes = server_->Metric("network_sent_bytes_total") / int64_t{kPushBytes};
+    agreements = peer.handle->sent_notices == sent_pushes ? agreements + 1 : 0;
+    return agreements == 100;
+  }));
+  EXPECT_TRUE(peer.client.Read(stream.size()) == stream);
+}
+
 TEST_P(PushTest, SlowSubscriberGetsAPrefixAndACloseWhileOthersGetEverything) {
   handler_ = std::make_unique<DiaryHandler>(kStallBytes / 4);
   Start();

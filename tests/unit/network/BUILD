@@ -114,7 +114,6 @@ gyre_cc_test(
         "//engine/memory:memory_pool",
         "//engine/network/connection:output_queue",
         "//engine/network/request:request",
-        "//tools/third_party:absl",
     ],
 )
 

@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "engine/base/clock.h"
 #include "engine/fs/file_system.h"
 #include "engine/memory/memory_pool.h"
@@ -90,24 +89,6 @@ TEST_F(OutputQueueTest, EveryShortSendIsResumed) {
     while (queue_.front() != nullptr) sent += SendSome(step);
     EXPECT_EQ(sent, "abcdefghijkl") << step;
     EXPECT_TRUE(queue_.empty());
-  }
-}
-
-TEST_F(OutputQueueTest, TrimmingEachFrontLeavesTheUnsentBytes) {
-  const std::string all = "abcdefghi";
-  for (int64_t sent_bytes = 0; sent_bytes <= std::ssize(all); ++sent_bytes) {
-    Reply(Push(), {"ab", "c"});
-    Reply(Push(), {"def"});
-    Reply(Push(), {"g", "hi"});
-    queue_.Advance(sent_bytes);
-    std::string unsent;
-    while (!queue_.empty()) {
-      queue_.TrimFront();
-      for (const auto& part : queue_.Pop()->response().parts()) {
-        absl::StrAppend(&unsent, std::get<Buffer>(part).view());
-      }
-    }
-    EXPECT_EQ(unsent, all.substr(sent_bytes));
   }
 }
 
