@@ -439,5 +439,41 @@ TEST(RequestsSimulationTest, ThroughResetsResizesAndNewLimitsNothingHangsAndNoth
   RunSeeds(RunSeed, 3'000, 200, {.faults = true, .resizes = true, .changes_limit = true});
 }
 
+// A processor that has just been added, or has had no CPU, finds both in its mailboxes.
+TEST(RequestsSimulationTest, AConnectionThatArrivesWithANewLimitKeepsThatLimit) {
+  SimRun run(1);
+  SimServerOptions options = {.port = kPort, .processors = 2};
+  ConnectionOptions& connection = options.processor.connection;
+  connection.max_in_flight_requests_per_connection = 4;
+  Handler handler(1, connection, run.scheduler, run.clock);
+  SimServer server(1, options, run.clock, run.network);
+  server.Start(handler, run.scheduler);
+  run.AddNetwork(1);
+  SimPipeline idle(run.network, kPort);
+  SimPipeline busy(run.network, kPort);
+  idle.Connect();
+  busy.Connect();
+  run.scheduler.Add("client", [&] { return busy.Write() != SimPipeline::Event::kIdle; });
+  run.GoOn(1'000);
+
+  run.scheduler.SetPaused(options.actors.host, "processor-0", true);
+  connection.max_in_flight_requests_per_connection = 1;
+  handler.OnNewLimit(1);
+  server.SetConnectionOptions(connection);
+  for (int32_t i = 0; i < 4; ++i) busy.Queue(Encode({.manner = kDelayed, .sequence = i}, 0));
+  run.GoOn(2'000);
+  server.RetireLastProcessor();
+  run.GoOn(1'000);
+  EXPECT_TRUE(handler.AnswerOne());
+  run.GoOn(1'000);
+  EXPECT_EQ(server.Metric("network_connections_migrated_total"), 1);
+
+  run.scheduler.SetPaused(options.actors.host, "processor-0", false);
+  run.GoOn(1'000);
+  EXPECT_EQ(handler.starts(), 2);
+  run.scheduler.Add("completer", [&] { return handler.AnswerOne(); });
+  run.Stop(server, /*drain=*/false);
+}
+
 }  // namespace
 }  // namespace gyre::sim

@@ -167,10 +167,7 @@ bool SimServer::ResizeStep() {
   if (stopping_ || !random_.OneIn(20)) return false;
   ++resizes_;
   if (processors_.size() > 1 && random_.OneIn(2)) {
-    retiring_.push_back(std::move(processors_.back()));
-    processors_.pop_back();
-    processor_set_.Remove(&retiring_.back()->seat());
-    retiring_.back()->Retire(&processor_set_);
+    RetireLastProcessor();
   } else if (processors_.size() < 4) {
     std::unique_ptr<ProcessorSeat> seat;
     if (free_seats_.empty()) {
@@ -184,6 +181,13 @@ bool SimServer::ResizeStep() {
     for (const auto& processor : processors_) processor->Rebalance(&processor_set_);
   }
   return true;
+}
+
+void SimServer::RetireLastProcessor() {
+  retiring_.push_back(std::move(processors_.back()));
+  processors_.pop_back();
+  processor_set_.Remove(&retiring_.back()->seat());
+  retiring_.back()->Retire(&processor_set_);
 }
 
 void SimServer::SetConnectionOptions(const ConnectionOptions& options) {

@@ -69,6 +69,7 @@ class SimServer {
   // What a controlling thread does that changes the number of processors all the time:
   // starts one, lets one go, or ends one that has retired.
   bool ResizeStep();
+  void RetireLastProcessor();
   int resizes() const { return resizes_; }
   // As SocketServer's: connections go on with these from a turn of their processor on.
   void SetConnectionOptions(const ConnectionOptions& options);

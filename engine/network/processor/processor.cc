@@ -373,6 +373,8 @@ bool Processor::DrainMailboxes() {
   NewConnection connection;
   int new_count = 0;
   while (new_count < kMaxNewPerTurn && seat_.TryPopConnection(&connection)) {
+    // A migrating connection brings requests, which must not start under replaced options.
+    TakeOrders();
     OnNewConnection(std::move(connection));
     ++new_count;
   }
