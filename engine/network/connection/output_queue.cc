@@ -199,7 +199,8 @@ void OutputQueue::CheckInvariants(int32_t request_count, int32_t ready_count) co
   CHECK(previous == last_ && is_ready == (first_unready_ == nullptr));
   CHECK(request_count == 0 && ready_count == 0)
       << "the queue lacks " << request_count << " requests and " << ready_count << " ready entries";
-  CHECK(front() != nullptr || (part_ == 0 && part_offset_ == 0 && carried_bytes_ == 0));
+  CHECK(front() != nullptr || (part_ == 0 && part_offset_ == 0));
+  CHECK_EQ(carried_bytes_, 0) << "a response that has left is still in the queue";
 }
 
 }  // namespace gyre

@@ -199,6 +199,7 @@ void PushSender::Depart(ConnectionSlot& slot) {
 
 void PushSender::ReturnUnsent(ConnectionSlot& slot) {
   if (slot.output.empty()) return;
+  // The batches that left whole have been finished, so only the front may have begun.
   slot.output.TrimFront();
   std::vector<Push> pushes;
   while (!slot.output.empty()) {

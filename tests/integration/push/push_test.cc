@@ -92,11 +92,13 @@ TEST_P(PushTest, FullSocketDelaysNoNoticeOfAPushThatHasLeft) {
   ASSERT_TRUE(peer.client.Readable(20'000));
   // The counts also agree between two sends, so the agreement must last.
   int agreements = 0;
+  int64_t sent_pushes = 0;
   EXPECT_TRUE(AwaitTrue([&] {
-    const int64_t sent_pushes = server_->Metric("network_sent_bytes_total") / int64_t{kPushBytes};
-    agreements = peer.handle->sent_notices == sent_pushes ? agreements + 1 : 0;
+    sent_pushes = server_->Metric("network_sent_bytes_total") / int64_t{kPushBytes};
+    agreements = sent_pushes > 0 && peer.handle->sent_notices == sent_pushes ? agreements + 1 : 0;
     return agreements == 100;
   }));
+  EXPECT_LT(sent_pushes, stream.size() / kPushBytes);
   EXPECT_TRUE(peer.client.Read(stream.size()) == stream);
 }
 

@@ -92,6 +92,25 @@ TEST_F(OutputQueueTest, EveryShortSendIsResumed) {
   }
 }
 
+TEST_F(OutputQueueTest, TrimmingTheFrontLeavesTheUnsentBytes) {
+  const std::string all = "abcdefghi";
+  for (int64_t sent_bytes = 0; sent_bytes < std::ssize(all); ++sent_bytes) {
+    Reply(Push(), {"ab", "c"});
+    Reply(Push(), {"def"});
+    Reply(Push(), {"g", "hi"});
+    queue_.Advance(sent_bytes);
+    while (queue_.front_done()) queue_.Pop();
+    queue_.TrimFront();
+    std::string unsent;
+    while (!queue_.empty()) {
+      for (const auto& part : queue_.Pop()->response().parts()) {
+        unsent += std::string(std::get<Buffer>(part).view());
+      }
+    }
+    EXPECT_EQ(unsent, all.substr(sent_bytes));
+  }
+}
+
 TEST_F(OutputQueueTest, MoreFollowsOnlyWhenSomethingReadyDoes) {
   ConnectionRequest* a = Push();
   Push();
