@@ -130,7 +130,7 @@ class SocketServer {
 
   // --- while it serves: from any one thread at a time ------------------------------
   const ConnectionOptions& connection_options() const;
-  // Connections, those that are there too, go on with these from their processor's next
+  // Connections, those that are there too, go on with these after their processor's next
   // turn. An error says what is good; nothing changed then. The dispatch stays as it was at
   // the start.
   absl::Status SetConnectionOptions(const ConnectionOptions& options);

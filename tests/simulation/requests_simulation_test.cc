@@ -439,7 +439,8 @@ TEST(RequestsSimulationTest, ThroughResetsResizesAndNewLimitsNothingHangsAndNoth
   RunSeeds(RunSeed, 3'000, 200, {.faults = true, .resizes = true, .changes_limit = true});
 }
 
-// A processor that has just been added, or has had no CPU, finds both in its mailboxes.
+// A processor that has just been added, or has had no CPU, finds the limit and the connection in
+// its mailboxes together.
 TEST(RequestsSimulationTest, AConnectionThatArrivesWithANewLimitKeepsThatLimit) {
   SimRun run(1);
   SimServerOptions options = {.port = kPort, .processors = 2};
@@ -451,7 +452,7 @@ TEST(RequestsSimulationTest, AConnectionThatArrivesWithANewLimitKeepsThatLimit) 
   run.AddNetwork(1);
   SimPipeline idle(run.network, kPort);
   SimPipeline busy(run.network, kPort);
-  idle.Connect();
+  idle.Connect();  // takes processor 0, so that the busy client gets processor 1
   busy.Connect();
   run.scheduler.Add("client", [&] { return busy.Write() != SimPipeline::Event::kIdle; });
   run.GoOn(1'000);

@@ -374,6 +374,7 @@ bool Processor::DrainMailboxes() {
   int new_count = 0;
   while (new_count < kMaxNewPerTurn && seat_.TryPopConnection(&connection)) {
     // A migrating connection brings requests, which must not start under replaced options.
+    // Only a look after the pop sees every order that was posted before the connection.
     TakeOrders();
     OnNewConnection(std::move(connection));
     ++new_count;

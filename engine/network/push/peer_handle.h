@@ -43,8 +43,8 @@ class PeerHandle {
   bool is_open() const { return link_ && link_->is_open(); }
 
   // The memory of pushes that the kernel has not taken yet, with their bookkeeping. Pushes
-  // leave the count in batches of about 64 KiB. With TLS in user space a push counts as taken, here
-  // and for OnSent, once it is encrypted.
+  // leave the count in batches of up to about 64 KiB. With TLS in user space a push counts as
+  // taken, here and for OnSent, once it is encrypted.
   int64_t unsent_bytes() const { return link_ ? link_->unsent_bytes() : 0; }
   // Asks for one call of the handler's OnSent, when the kernel has taken every earlier push.
   // OnClose comes instead if the connection fails first. Returns false as Send does.
