@@ -206,7 +206,8 @@ TEST_P(StatefulDecoderTest, ARequestThatWaitsToRunAloneMovesWithItsParse) {
   ASSERT_TRUE(held_.Await(clients.size()));
   // An idle connection that has moved shows that the held connections are about to move.
   const Client idle[] = {Client(server_->port()), Client(server_->port())};
-  ASSERT_TRUE(server_->AwaitConnections(6));
+  // A retiring processor passes on a socket that it has not opened yet, which is no migration.
+  ASSERT_TRUE(server_->AwaitMetric("network_connections_accepted_total", 6));
   const std::jthread resize([&] { EXPECT_TRUE(server_->server().ResizeNetworkThreads(1).ok()); });
   EXPECT_TRUE(server_->AwaitMetric("network_connections_migrated_total", 1));
   for (RequestPtr& request : held_.TakeAll()) Summarize(std::move(request));
