@@ -75,15 +75,21 @@ TEST_P(PushTest, SentNoticeWaitsForTheReaderButOneWayRequestsDoNot) {
   EXPECT_EQ(peer.handle.unsent_bytes(), 0);
 }
 
+constexpr size_t kPushBytes = 4096;
+
+// A notice ends a batch, so one send takes several batches and may end inside any of them.
+void PushInBatches(const Handle& connection, const std::string& stream) {
+  for (size_t begin = 0; begin < stream.size(); begin += kPushBytes) {
+    connection.Send(stream.substr(begin, kPushBytes));
+    connection.NotifyWhenSent();
+  }
+}
+
 TEST_P(PushTest, FullSocketDelaysNoNoticeOfAPushThatHasLeft) {
-  constexpr size_t kPushBytes = 4096;
   const std::string stream = Pattern(kStallBytes, 1);
   // The burst runs on the processor, so that each send takes many pushes.
   handler_->on_request = [&](const Handle& connection, RequestPtr request) {
-    for (size_t begin = 0; begin < stream.size(); begin += kPushBytes) {
-      connection.Send(stream.substr(begin, kPushBytes));
-      connection.NotifyWhenSent();
-    }
+    PushInBatches(connection, stream);
     request.ReplyNothing();
   };
   Start();
@@ -211,9 +217,7 @@ TEST_P(PushTest, StalledSubscriberMigratesWithItsBacklog) {
   for (Peer& peer : peers) EXPECT_TRUE(peer.client.Read(kStallBytes) == Pattern(kStallBytes, 1));
 }
 
-// A notice ends a batch, so one send takes several batches and may end inside any of them.
 TEST_P(PushTest, MigrationsAmidShortSendsRepeatNoByte) {
-  constexpr size_t kPushBytes = 4096;
   Start();
   Peer peers[] = {Connect(), Connect(), Connect(), Connect()};
   std::atomic<bool> is_resizing{true};
@@ -225,12 +229,7 @@ TEST_P(PushTest, MigrationsAmidShortSendsRepeatNoByte) {
   });
   const std::string stream = Pattern(64 * kPushBytes, 1);
   do {
-    for (Peer& peer : peers) {
-      for (size_t begin = 0; begin < stream.size(); begin += kPushBytes) {
-        peer.handle.Send(stream.substr(begin, kPushBytes));
-        peer.handle.NotifyWhenSent();
-      }
-    }
+    for (Peer& peer : peers) PushInBatches(peer.handle, stream);
     for (Peer& peer : peers) EXPECT_TRUE(peer.client.Read(stream.size()) == stream);
   } while (is_resizing && !HasFailure());
   resizer.join();
