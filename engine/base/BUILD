@@ -12,6 +12,12 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "copy_bytes",
+    hdrs = ["copy_bytes.h"],
+    deps = [":limits"],
+)
+
+gyre_cc_library(
     name = "crc32c",
     srcs = ["crc32c.cc"],
     hdrs = ["crc32c.h"],

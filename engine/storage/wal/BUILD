@@ -167,6 +167,7 @@ gyre_cc_library(
         ":wal_space",
         ":writeback",
         "//engine/base:clock",
+        "//engine/base:copy_bytes",
         "//engine/base:limited_log",
         "//engine/base:random",
         "//engine/base:ref_ptr",

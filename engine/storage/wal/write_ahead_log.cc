@@ -8,6 +8,7 @@
 #include <list>
 #include <utility>
 
+#include "engine/base/copy_bytes.h"
 #include "engine/concurrent/atomic_max.h"
 #include "engine/concurrent/notify_batch.h"
 #include "engine/fs/file_error.h"
@@ -105,8 +106,9 @@ void WriteAheadLog::AddEntry(const std::shared_ptr<wal::Client>& log, const Run&
   DCHECK_LE(frame.size_bytes, frame.room_bytes);
   wal::EncodeEntryHeader(log->wal_id(), run.previous_crc, run.size_bytes, entry);
   char* to = entry + wal::kEntryHeaderBytes;
+  // A request and a frame both begin on a page, with headers of similar sizes.
   for (const iovec& part : run.parts) {
-    to = std::copy_n(static_cast<const char*>(part.iov_base), part.iov_len, to);
+    to = CopyBytes(static_cast<const char*>(part.iov_base), part.iov_len, to);
   }
   frame.entries_crc =
       wal::ExtendCrcByEntry(frame.entries_crc, {entry, static_cast<size_t>(to - entry)});

@@ -51,6 +51,7 @@ gyre_cc_library(
     deps = [
         ":kernel_tls",
         ":record_header",
+        "//engine/base:copy_bytes",
         "//engine/tls:openssl_ptr",
         "//engine/uring:ring",
         "//tools/third_party:absl",

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/copy_bytes.h"
 #include "engine/tls/stream/record_header.h"
 #include "glog/logging.h"
 
@@ -214,7 +215,7 @@ int SslEngine::OnWrite(BIO* bio, const char* from, size_t size_bytes, size_t* wr
   BIO_clear_retry_flags(bio);
   if (absl::Span<char>* const room = engine->seal_room_) {
     if (room->size() < size_bytes) return 0;
-    std::memcpy(room->data(), from, size_bytes);
+    CopyBytes(from, size_bytes, room->data());
     room->remove_prefix(size_bytes);
   } else if (!engine->offloaded_) {
     engine->output_.append(from, size_bytes);

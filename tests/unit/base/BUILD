@@ -17,6 +17,15 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "copy_bytes_test",
+    deps = [
+        "//engine/base:copy_bytes",
+        "//engine/base:limits",
+        "//engine/base:random",
+    ],
+)
+
+gyre_cc_test(
     name = "crc32c_test",
     deps = [
         "//engine/base:crc32c",
