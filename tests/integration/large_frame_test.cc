@@ -16,9 +16,11 @@ TEST(LargeFrameTest, OnlyTheFirstReceiveBufferOfEachFrameIsCopied) {
   constexpr int64_t kFrames = 20;
   constexpr char kCopied[] = "network_receive_assembled_bytes_total";
   const std::string payload = Pattern(1'000'000, 1);
+  // The slab could hold this frame.
+  const std::string smaller = Pattern(100'000, 2);
   for (const char* disabled : {"", "all", "epoll"}) {
     TestServer server(disabled, [&](RequestPtr request) {
-      const bool is_whole = request->frame() == payload;
+      const bool is_whole = request->frame() == payload || request->frame() == smaller;
       ReplyFramed(std::move(request), is_whole ? "whole" : "other");
     });
     Client client(server.port());
@@ -28,7 +30,7 @@ TEST(LargeFrameTest, OnlyTheFirstReceiveBufferOfEachFrameIsCopied) {
     const int64_t copied_before = server.Metric(kCopied);
     EXPECT_GT(copied_before, 0);
 
-    for (int i = 0; i < kFrames; ++i) client.SendFrame(payload);
+    for (int i = 0; i < kFrames; ++i) client.SendFrame(i % 3 == 0 ? payload : smaller);
     for (int i = 0; i < kFrames; ++i) ASSERT_EQ(client.ReadFrame(), "whole");
     EXPECT_LE(server.Metric(kCopied) - copied_before, kFrames * 16 * 1024);
 

@@ -181,6 +181,9 @@ class Client {
     } else {
       size_t size = random_.Below(random_.OneIn(8) ? 4'000 : 200);
       if (large_frames_ && random_.OneIn(8)) size = 270'000 + random_.Below(50'000);
+      // Behind a large frame, smaller frames get ranges too.
+      if (was_large_ && random_.OneIn(2)) size = 60'000 + random_.Below(50'000);
+      was_large_ = size >= 60'000;
       std::string body(size, '\0');
       random_.Fill(body.data(), body.size());
       payload += body;
@@ -215,6 +218,7 @@ class Client {
   int requests_left_;
   const bool may_misbehave_;
   const bool large_frames_;
+  bool was_large_ = false;
   SimPipeline pipeline_;
   bool closing_ = false;
   int stalled_steps_ = 0;

@@ -93,6 +93,21 @@ class NetworkReceiveTest : public ::testing::Test {
     }
   }
 
+  // Receives one frame whose first buffer has 1,000 bytes.
+  bool WouldBeReceivedInPlace(size_t frame_bytes) {
+    const std::string payload = RandomBytes(frame_bytes - 4, 9);
+    const std::string bytes = Framed(payload);
+    std::vector<std::string> frames;
+    Append(absl::string_view(bytes).substr(0, 1'000));
+    EXPECT_EQ(TakeAll(&frames), Status::kNeedMore);
+    const bool wants_direct = receive_.wants_direct();
+    Append(absl::string_view(bytes).substr(1'000));
+    EXPECT_EQ(TakeAll(&frames), Status::kNeedMore);
+    EXPECT_TRUE(frames == std::vector{payload});
+    EXPECT_EQ(receive_.expects_large_frames(), wants_direct);
+    return wants_direct;
+  }
+
   const FrameDecoder* decoder_ = &int32_;
   const Int32LengthPrefixed int32_{64 << 20};
   TestMemory memory_;
@@ -331,6 +346,39 @@ TEST_F(NetworkReceiveTest, WithoutALargeRangeItIsAskedForAgain) {
   EXPECT_EQ(TakeAll(&frames), Status::kNeedMore);
   ASSERT_EQ(frames.size(), 1u);
   EXPECT_TRUE(frames[0] == payload);
+}
+
+TEST_F(NetworkReceiveTest, FramesBehindALargeOneAreLargeUntilOneHasAtMost64KiB) {
+  EXPECT_FALSE(WouldBeReceivedInPlace(kSlabMaxBytes));
+  EXPECT_TRUE(WouldBeReceivedInPlace(kSlabMaxBytes + 1));
+  EXPECT_TRUE(WouldBeReceivedInPlace(kSlabMaxBytes));
+  EXPECT_TRUE(WouldBeReceivedInPlace(65'537));
+  EXPECT_FALSE(WouldBeReceivedInPlace(65'536));
+  EXPECT_FALSE(WouldBeReceivedInPlace(kSlabMaxBytes));
+}
+
+TEST_F(NetworkReceiveTest, AFrameThatFitsTheSlabWaitsForNoRange) {
+  EXPECT_TRUE(WouldBeReceivedInPlace(kSlabMaxBytes + 1));
+  memory_.no_large = true;
+  EXPECT_FALSE(WouldBeReceivedInPlace(kSlabMaxBytes));
+}
+
+TEST_F(NetworkReceiveTest, AFrameThatFitsTheSlabCanStillBeHandedOverLateBehindALargeOne) {
+  class AnswersLateFrames final : public FrameDecoder {
+   public:
+    Verdict Inspect(absl::string_view bytes, size_t seen_bytes) const override {
+      return int32_.Inspect(bytes, seen_bytes);
+    }
+    uint32_t max_undecided_bytes() const override { return int32_.max_undecided_bytes(); }
+    bool hands_over_late_frames() const override { return true; }
+
+   private:
+    const Int32LengthPrefixed int32_{1 << 20};
+  };
+  const AnswersLateFrames decoder;
+  decoder_ = &decoder;
+  EXPECT_TRUE(WouldBeReceivedInPlace(kSlabMaxBytes + 1));
+  EXPECT_FALSE(WouldBeReceivedInPlace(kSlabMaxBytes));
 }
 
 TEST_F(NetworkReceiveTest, ALargeRangeIsOpenedAsItsBytesCome) {
