@@ -159,6 +159,22 @@ def results_of(answer):
     return [(each["error_code"], each["base_offset"]) for each in answer["responses"][0]["partition_responses"]]
 
 
+def a_network_thread_appends_a_request_of_32_full_batches_but_no_larger_one(binary, scratch):
+    def is_inline(batch_count):
+        before = len(writes.callers)
+        results = results_of(client.call("Produce", 9, **produce_fields("t", *[full] * batch_count)))
+        check_equal([error for error, _ in results], [0] * batch_count, "the errors")
+        return bool(writes.network_callers(before))
+
+    full = wire.batch([(None, bytes(17_000))])
+    server = Gyred(binary, os.path.join(scratch, "inline-full"), [])
+    with watching(server, "pwritev") as writes, Client(server.port) as client:
+        calls.create_topic(client, "t", 33)
+        for _ in range(5):
+            check(not is_inline(33), "a network thread appended more than 544 KiB")
+        calls.wait_until(lambda: is_inline(32), "an append on a network thread")
+
+
 def a_network_thread_checks_each_gzip_batch_by_its_own_records(binary, scratch):
     def is_checked_inline():
         before = len(writes.callers)
@@ -252,4 +268,5 @@ ALL = [a_network_thread_makes_its_own_append_durable, network_threads_come_and_g
        with_two_directories_log_io_makes_every_write, under_a_small_memory_limit_handlers_expand_every_batch,
        requests_that_arrive_together_share_a_write, a_consumer_without_a_fetch_session_wakes_no_handler,
        a_handler_compresses_a_plain_batch_for_its_topic, a_network_thread_checks_each_gzip_batch_by_its_own_records,
-       a_handler_gets_a_gzip_batch_that_fails_its_trial_and_keeps_the_order]
+       a_handler_gets_a_gzip_batch_that_fails_its_trial_and_keeps_the_order,
+       a_network_thread_appends_a_request_of_32_full_batches_but_no_larger_one]

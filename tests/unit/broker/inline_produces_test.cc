@@ -50,7 +50,8 @@ TEST_F(InlineProducesTest, OnlyAFewSmallBatchesRunInline) {
   EXPECT_FALSE(RunsInline(ProduceFrame(20'000)));
   EXPECT_TRUE(RunsInline(ProduceFrame(1000, Codec::kNone, 64)));
   EXPECT_FALSE(RunsInline(ProduceFrame(100, Codec::kNone, 65)));
-  EXPECT_FALSE(RunsInline(ProduceFrame(16'000, Codec::kNone, 17)));
+  EXPECT_TRUE(RunsInline(ProduceFrame(17'000, Codec::kNone, 32)));
+  EXPECT_FALSE(RunsInline(ProduceFrame(17'000, Codec::kNone, 33)));
   EXPECT_FALSE(RunsInline(ProduceFrame(100).substr(0, 80)));
 }
 

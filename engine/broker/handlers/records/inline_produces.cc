@@ -20,7 +20,7 @@ namespace {
 // The log would pass a larger batch on to a handler.
 constexpr size_t kMaxSmallFrameBytes = AppendRequest::kMaxUnblockedBytes;
 // The appends of a larger request would hold up the processor's other connections for too long.
-constexpr size_t kMaxProduceFrameBytes = size_t{256} << 10;
+constexpr size_t kMaxProduceFrameBytes = 32 * kMaxSmallFrameBytes;
 constexpr size_t kMaxBatchCount = 64;
 constexpr int16_t kFirstFlexibleVersion = 9;
 
