@@ -13,8 +13,7 @@ inline constexpr size_t kCacheLineBytes = 64;
 
 inline constexpr uint32_t kPageBytes = 4096;
 
-// Frames up to this size are assembled in slab memory, larger ones land in
-// memory/large_ranges.
+// Slab memory can hold a frame of this size. Larger frames land in memory/large_ranges.
 inline constexpr uint32_t kSlabMaxBytes = 256 * 1024;
 
 // The kernel's bound on one registered buffer of a ring (io_uring_register(2)).

@@ -1,4 +1,4 @@
-// Address space for frames too large for the slab pool. A range costs nothing
+// Address space for frames that are received in place. A range costs nothing
 // until its bytes come: it is opened piece by piece as the frame comes in, and its pages are
 // backed as they are written, so a peer that announces 100 MiB and sends ten bytes holds one
 // page. Where the kernel promises no more memory than it has (vm.overcommit_memory = 2), what

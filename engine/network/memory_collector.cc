@@ -15,7 +15,7 @@ void MemoryCollector::Collect(MetricSink& sink) {
   }
   sink.Counter("gyre_slab_exhausted_total", "Buffers that no slot was left for, or large enough.",
                "", static_cast<double>(slab_.exhausted_count()));
-  sink.Gauge("gyre_large_ranges_lent_bytes", "Bytes of requests too large for a slot.", "",
+  sink.Gauge("gyre_large_ranges_lent_bytes", "Bytes of requests that are received in place.", "",
              static_cast<double>(ranges_.lent_bytes()));
   sink.Gauge("gyre_large_ranges_cached_bytes", "Pages that are kept for such requests.", "",
              static_cast<double>(ranges_.cached_bytes()));

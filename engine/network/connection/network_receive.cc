@@ -160,7 +160,7 @@ NetworkReceive::Status NetworkReceive::Next(const FrameDecoder& decoder, Receive
       break;
     case FrameDecoder::Kind::kFrame:
       if (verdict.frame_bytes() <= bytes.size_bytes()) return TakeFront(verdict, memory, frame);
-      if (!TryStartAssembly(verdict, PrefersRange(decoder, verdict), memory)) return Refused();
+      if (!TryStartAssembly(verdict, MostCopiedBytes(decoder), memory)) return Refused();
       break;
   }
   return Assemble(decoder, memory, frame, reason);
@@ -271,7 +271,7 @@ NetworkReceive::Status NetworkReceive::Decide(const FrameDecoder::Verdict& verdi
   const int64_t needed_bytes = frame_bytes + parse_bytes();
   const bool is_covered = needed_bytes <= std::max<int64_t>(charged_bytes_, NeededBytes());
   UnchargeDownTo(is_covered ? needed_bytes : 0, memory);
-  if (TryStartAssembly(verdict, /*prefers_range=*/false, memory)) return Status::kFrame;
+  if (TryStartAssembly(verdict, kSlabMaxBytes, memory)) return Status::kFrame;
   // The decoder is asked again later, about the bytes that are gathered.
   UnchargeDownTo(0, memory);
   PushFront(assembly_.Slice(0, static_cast<uint32_t>(assembled_bytes_)), memory);
@@ -281,21 +281,20 @@ NetworkReceive::Status NetworkReceive::Decide(const FrameDecoder::Verdict& verdi
   return Status::kNoMemory;
 }
 
-bool NetworkReceive::PrefersRange(const FrameDecoder& decoder,
-                                  const FrameDecoder::Verdict& verdict) const {
+int64_t NetworkReceive::MostCopiedBytes(const FrameDecoder& decoder) const {
   // A late frame cannot be handed over while a receive writes into it.
-  return large_ && verdict.frame_bytes() > kMostCopiedBehindLargeBytes &&
-         !decoder.hands_over_late_frames();
+  return large_ && !decoder.hands_over_late_frames() ? kMostCopiedBehindLargeBytes : kSlabMaxBytes;
 }
 
-bool NetworkReceive::TryStartAssembly(const FrameDecoder::Verdict& verdict, bool prefers_range,
-                                      ReceiveMemory& memory) {
-  const int64_t frame_bytes = verdict.frame_bytes();
-  const bool fits = frame_bytes <= (in_range() ? assembly_.size_bytes() : kSlabMaxBytes);
-  const bool has_moved = (prefers_range || !fits) && TryMoveToRange(frame_bytes, memory);
-  if (!has_moved && !fits) return false;
-  large_ = has_moved || in_range();
-  total_bytes_ = static_cast<int32_t>(frame_bytes);
+bool NetworkReceive::TryStartAssembly(const FrameDecoder::Verdict& verdict,
+                                      int64_t most_copied_bytes, ReceiveMemory& memory) {
+  const int64_t room_bytes = in_range() ? assembly_.size_bytes() : most_copied_bytes;
+  if (verdict.frame_bytes() <= room_bytes) {
+    large_ = in_range();
+  } else if (!TryMoveToRange(verdict.frame_bytes(), memory)) {
+    return false;
+  }
+  total_bytes_ = static_cast<int32_t>(verdict.frame_bytes());
   skip_bytes_ = verdict.skip_bytes;
   trailer_bytes_ = static_cast<uint16_t>(verdict.trailer_bytes);
   remaining_body_bytes_ = verdict.body_bytes;

@@ -2,8 +2,8 @@
 // received buffer becomes a slice of it, without a copy; one that straddles is
 // copied into slab memory that grows with the bytes that came; one above
 // kSlabMaxBytes goes into a large range, and once the bytes at hand are used up
-// the rest is received straight into it (wants_direct). The frames behind such a frame count as
-// large too, as long as each exceeds 64 KiB. A streamed body is never gathered:
+// the rest is received straight into it (wants_direct). Behind any frame in a range, a frame
+// above 64 KiB counts as large too. A streamed body is never gathered:
 // each received buffer of the body comes out as a frame of its own.
 //
 // The size a peer announces reserves nothing but address space. A frame that is not
@@ -189,9 +189,9 @@ class NetworkReceive {
   Status Decide(const FrameDecoder::Verdict& verdict, ReceiveMemory& memory);
 
   // --- a decided frame ---------------------------------------------------------------
-  // Whether the next frame takes a free range even if slab memory could hold it.
-  bool PrefersRange(const FrameDecoder& decoder, const FrameDecoder::Verdict& verdict) const;
-  bool TryStartAssembly(const FrameDecoder::Verdict& verdict, bool prefers_range,
+  // The size above which the next frame gets a range.
+  int64_t MostCopiedBytes(const FrameDecoder& decoder) const;
+  bool TryStartAssembly(const FrameDecoder::Verdict& verdict, int64_t most_copied_bytes,
                         ReceiveMemory& memory);
   Status FillAssembly(ReceiveMemory& memory);
   void TakeAssembly(Frame* frame);

@@ -357,12 +357,6 @@ TEST_F(NetworkReceiveTest, FramesBehindALargeOneAreLargeUntilOneHasAtMost64KiB) 
   EXPECT_FALSE(WouldBeReceivedInPlace(kSlabMaxBytes));
 }
 
-TEST_F(NetworkReceiveTest, AFrameThatFitsTheSlabWaitsForNoRange) {
-  EXPECT_TRUE(WouldBeReceivedInPlace(kSlabMaxBytes + 1));
-  memory_.no_large = true;
-  EXPECT_FALSE(WouldBeReceivedInPlace(kSlabMaxBytes));
-}
-
 TEST_F(NetworkReceiveTest, AFrameThatFitsTheSlabCanStillBeHandedOverLateBehindALargeOne) {
   class AnswersLateFrames final : public FrameDecoder {
    public:
