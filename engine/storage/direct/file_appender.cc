@@ -81,7 +81,7 @@ absl::Status FileAppender::Append(int64_t position, absl::Span<const iovec> part
   end_ += size_bytes;
   if (DirectIo* const io = route.direct_io) {
     RecentRuns& runs = io->window.small_runs();
-    if (route.has_reader && runs.Takes(size_bytes, route.is_inline)) {
+    if (route.has_reader && runs.Takes(size_bytes, route.is_in_small_request)) {
       runs.Add(IdIn(io->window), position, parts, size_bytes);
     }
     auto& count = was_last_run_buffered_ ? io->buffered_bytes : io->direct_bytes;

@@ -37,8 +37,8 @@ struct AppendRoute {
   bool has_reader = false;
   // The run's producers get no answer before the run is on the disk.
   bool is_awaited = false;
-  // A network thread began the run's first request.
-  bool is_inline = false;
+  // AppendRequest::is_in_small_request of the run's first request.
+  bool is_in_small_request = false;
   // The page cache takes large folios, and the file needs no sync for this run.
   bool may_pad = false;
   int64_t now_ms = 0;

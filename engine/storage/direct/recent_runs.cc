@@ -27,7 +27,7 @@ size_t RecentRuns::SlotOf(uint64_t file_id, int64_t position) const {
 
 void RecentRuns::Add(uint64_t file_id, int64_t position, absl::Span<const iovec> parts,
                      int64_t size_bytes) {
-  DCHECK(Takes(size_bytes, /*is_inline=*/true));
+  DCHECK(Takes(size_bytes, /*is_in_small_request=*/true));
   const auto run_bytes = static_cast<uint32_t>(size_bytes);
   MutexLock lock(mutex_);
   is_quiet_ = false;

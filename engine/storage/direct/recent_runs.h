@@ -25,10 +25,10 @@ class RecentRuns {
   // Takes at most `capacity_bytes`, in blocks of about `block_bytes`, from the first run on.
   RecentRuns(int64_t capacity_bytes, int32_t block_bytes);
 
-  // With blocks of 64 KiB a run may have 8 KiB, and an inline request's run a client's full batch.
-  // Other requests tend to be large, and so are their fetches, which would not use those copies.
-  bool Takes(int64_t size_bytes, bool is_inline) const {
-    return block_count_ > 0 && size_bytes <= block_bytes_ / (is_inline ? 3 : 7);
+  // With blocks of 64 KiB a run may have 8 KiB, and a small request's run a client's full batch.
+  // Larger requests lead to large fetches, which would not use those copies.
+  bool Takes(int64_t size_bytes, bool is_in_small_request) const {
+    return block_count_ > 0 && size_bytes <= block_bytes_ / (is_in_small_request ? 3 : 7);
   }
   // Copies `parts`, the `size_bytes` that a file has from `position` on. Precondition: Takes.
   void Add(uint64_t file_id, int64_t position, absl::Span<const iovec> parts, int64_t size_bytes)

@@ -456,7 +456,7 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
       .direct_io = write_path_ != nullptr ? &write_path_->direct_io() : nullptr,
       .has_reader = appended_bytes < reader_expires_at_bytes_.load(std::memory_order_relaxed),
       .is_awaited = run.is_awaited && flusher_->mode() == FlushMode::kGroup,
-      .is_inline = run.requests[0]->must_not_block,
+      .is_in_small_request = run.requests[0]->is_in_small_request,
       .may_pad = previous_crc.has_value() && wal()->allows_padding(),
       .now_ms = run.requests[0]->received_at_ms};
   const absl::Status status = segment.Write(extent.size_bytes, run.parts, run.part_count, route);

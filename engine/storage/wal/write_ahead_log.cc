@@ -106,7 +106,7 @@ void WriteAheadLog::AddEntry(const std::shared_ptr<wal::Client>& log, const Run&
   DCHECK_LE(frame.size_bytes, frame.room_bytes);
   wal::EncodeEntryHeader(log->wal_id(), run.previous_crc, run.size_bytes, entry);
   char* to = entry + wal::kEntryHeaderBytes;
-  // A request and a frame both begin on a page, with headers of similar sizes.
+  // A client's request and this frame both begin on a page, so a batch lies alike in both.
   for (const iovec& part : run.parts) {
     to = CopyBytes(static_cast<const char*>(part.iov_base), part.iov_len, to);
   }

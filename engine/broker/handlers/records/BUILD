@@ -128,6 +128,7 @@ gyre_cc_library(
     deps = [
         ":expanded_batches",
         ":leader_hints",
+        ":outgoing_records",
         ":transactional_appends",
         "//engine/base:ref_ptr",
         "//engine/base:uuid",

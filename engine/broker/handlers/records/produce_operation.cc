@@ -7,6 +7,7 @@
 #include "engine/base/ref_ptr.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/controller/internal_topics.h"
+#include "engine/broker/handlers/records/outgoing_records.h"
 #include "engine/broker/metadata/metadata_cache.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/broker/metrics/broker_metrics.h"
@@ -131,6 +132,9 @@ void ProduceOperation::PrepareAppend(absl::string_view records, PartitionState& 
   append.may_sync_later = acks_ != kAcksAll;
   append.is_one_of_many = true;
   append.must_not_block = context_.starts_on_processor();
+  const bool fits_answer = std::ssize(context_.body()) <= OutgoingRecords::kRecentBytesPerAnswer;
+  // A small request reaches a handler when the broker is busy, and fetches are then large.
+  append.is_in_small_request = fits_answer && context_.starts_on_processor();
   append.on_done = &OnAppended;
   append.context = this;
 }

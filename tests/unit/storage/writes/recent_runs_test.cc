@@ -38,11 +38,11 @@ TEST(RecentRunsTest, FindsWholeRangesFromTheStartOfARun) {
 
 TEST(RecentRunsTest, TakesOnlySmallRunsAndNoneWithoutCapacity) {
   const RecentRuns runs(1 << 20, 64 << 10);
-  EXPECT_TRUE(runs.Takes(8 << 10, /*is_inline=*/false));
-  EXPECT_FALSE(runs.Takes((8 << 10) + 1, /*is_inline=*/false));
-  EXPECT_TRUE(runs.Takes(AppendRequest::kMaxUnblockedBytes, /*is_inline=*/true));
-  EXPECT_FALSE(runs.Takes(19 << 10, /*is_inline=*/true));
-  EXPECT_FALSE(RecentRuns(0, 64 << 10).Takes(1, /*is_inline=*/true));
+  EXPECT_TRUE(runs.Takes(8 << 10, /*is_in_small_request=*/false));
+  EXPECT_FALSE(runs.Takes((8 << 10) + 1, /*is_in_small_request=*/false));
+  EXPECT_TRUE(runs.Takes(AppendRequest::kMaxUnblockedBytes, /*is_in_small_request=*/true));
+  EXPECT_FALSE(runs.Takes(19 << 10, /*is_in_small_request=*/true));
+  EXPECT_FALSE(RecentRuns(0, 64 << 10).Takes(1, /*is_in_small_request=*/true));
 }
 
 TEST(RecentRunsTest, GivesItsMemoryBackAfterAQuietPeriod) {
