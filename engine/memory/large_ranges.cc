@@ -16,6 +16,8 @@ namespace {
 // What is opened first; then it doubles, so that a large frame takes few calls and holds at
 // most about twice what came of it.
 constexpr int64_t kFirstOpenBytes = kSlabMaxBytes;
+// A frame of 64 KiB may inherit eight times as many pages, and half of the cache stays free.
+constexpr int64_t kCachePerSpareByte = 16;
 
 // Who lends it charges the pages that came, not what the kernel would put around them.
 void ForbidHugePages(char* data, size_t size_bytes) { madvise(data, size_bytes, MADV_NOHUGEPAGE); }
@@ -162,6 +164,10 @@ void LargeRanges::Unmap(Range* range) {
 int64_t LargeRanges::lent_bytes() const {
   MutexLock lock(mutex_);
   return lent_bytes_;
+}
+
+bool LargeRanges::has_spare_cache() const {
+  return lent_bytes() <= config_.cache_bytes / kCachePerSpareByte;
 }
 
 int64_t LargeRanges::cached_bytes() const {

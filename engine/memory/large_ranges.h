@@ -65,6 +65,9 @@ class LargeRanges final : public BufferOwner {
   int64_t lent_bytes() const;
   // Pages that were kept, also while they are used again.
   int64_t cached_bytes() const;
+  // So little is lent that further frames will hardly take the kept pages from those that need
+  // them.
+  bool has_spare_cache() const;
 
   // BufferOwner; called by the last reference.
   void Release(BufferBlock* block) override;

@@ -39,6 +39,27 @@ TEST(LargeFrameTest, OnlyTheFirstReceiveBufferOfEachFrameIsCopied) {
   }
 }
 
+TEST(LargeFrameTest, ASmallerFrameTakesNoRangeWhileManyBytesOfRangesAreLent) {
+  constexpr char kLent[] = "gyre_large_ranges_lent_bytes";
+  Held held;
+  TestServer server("", [&](RequestPtr request) { held.Add(std::move(request)); });
+  Client client(server.port());
+  client.SendFrame(Pattern(1'000'000, 1));
+  ASSERT_TRUE(held.Await(1));
+  for (RequestPtr& request : held.TakeAll()) ReplyFramed(std::move(request), "done");
+  ASSERT_EQ(client.ReadFrame(), "done");
+
+  // Above a sixteenth of the cache.
+  Client other(server.port());
+  other.SendFrame(Pattern(20'000'000, 2));
+  EXPECT_TRUE(held.Await(1));
+  const int64_t lent_before = server.Metric(kLent);
+  client.SendFrame(Pattern(100'000, 3));
+  EXPECT_TRUE(held.Await(2));
+  EXPECT_LE(server.Metric(kLent), lent_before);
+  for (RequestPtr& request : held.TakeAll()) ReplyFramed(std::move(request), "done");
+}
+
 TEST(LargeFrameTest, ThePagesOfManyFramesAreKeptUntilTheServerIsIdle) {
   constexpr int64_t kFrames = 12;
   constexpr char kCached[] = "gyre_large_ranges_cached_bytes";

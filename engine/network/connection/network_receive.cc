@@ -160,7 +160,7 @@ NetworkReceive::Status NetworkReceive::Next(const FrameDecoder& decoder, Receive
       break;
     case FrameDecoder::Kind::kFrame:
       if (verdict.frame_bytes() <= bytes.size_bytes()) return TakeFront(verdict, memory, frame);
-      if (!TryStartAssembly(verdict, MostCopiedBytes(decoder), memory)) return Refused();
+      if (!TryStartAssembly(verdict, MostCopiedBytes(decoder, memory), memory)) return Refused();
       break;
   }
   return Assemble(decoder, memory, frame, reason);
@@ -281,9 +281,11 @@ NetworkReceive::Status NetworkReceive::Decide(const FrameDecoder::Verdict& verdi
   return Status::kNoMemory;
 }
 
-int64_t NetworkReceive::MostCopiedBytes(const FrameDecoder& decoder) const {
+int64_t NetworkReceive::MostCopiedBytes(const FrameDecoder& decoder,
+                                        const ReceiveMemory& memory) const {
   // A late frame cannot be handed over while a receive writes into it.
-  return large_ && !decoder.hands_over_late_frames() ? kMostCopiedBehindLargeBytes : kSlabMaxBytes;
+  const bool stays_large = large_ && !decoder.hands_over_late_frames() && memory.has_spare_ranges();
+  return stays_large ? kMostCopiedBehindLargeBytes : kSlabMaxBytes;
 }
 
 bool NetworkReceive::TryStartAssembly(const FrameDecoder::Verdict& verdict,

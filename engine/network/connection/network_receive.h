@@ -3,7 +3,7 @@
 // copied into slab memory that grows with the bytes that came; one above
 // kSlabMaxBytes goes into a large range, and once the bytes at hand are used up
 // the rest is received straight into it (wants_direct). Behind any frame in a range, a frame
-// above 64 KiB counts as large too. A streamed body is never gathered:
+// above 64 KiB counts as large too, if ranges are to spare. A streamed body is never gathered:
 // each received buffer of the body comes out as a frame of its own.
 //
 // The size a peer announces reserves nothing but address space. A frame that is not
@@ -53,6 +53,8 @@ class ReceiveMemory {
   // Lets the first `size_bytes` of such a range be used. False: no memory for them now.
   // The default fits ranges that are usable from the start.
   virtual bool TryOpenLarge(const Buffer& range, int64_t size_bytes) { return true; }
+  // True: frames that slab memory could hold may take ranges too.
+  virtual bool has_spare_ranges() const { return false; }
   // True: too many received buffers are held already; copy out.
   virtual bool lent_too_many() const = 0;
   // A frame with its framing takes no more, whatever its decoder says.
@@ -190,7 +192,7 @@ class NetworkReceive {
 
   // --- a decided frame ---------------------------------------------------------------
   // The size above which the next frame gets a range.
-  int64_t MostCopiedBytes(const FrameDecoder& decoder) const;
+  int64_t MostCopiedBytes(const FrameDecoder& decoder, const ReceiveMemory& memory) const;
   bool TryStartAssembly(const FrameDecoder::Verdict& verdict, int64_t most_copied_bytes,
                         ReceiveMemory& memory);
   Status FillAssembly(ReceiveMemory& memory);

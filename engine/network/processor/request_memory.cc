@@ -80,6 +80,10 @@ bool RequestMemory::Account::TryOpenLarge(const Buffer& range, int64_t size_byte
   return LargeRanges::TryOpen(range, size_bytes);
 }
 
+bool RequestMemory::Account::has_spare_ranges() const {
+  return memory_.large_ranges_.has_spare_cache();
+}
+
 bool RequestMemory::Account::lent_too_many() const {
   return memory_.seat_.receive_buffers().lent_too_many();
 }

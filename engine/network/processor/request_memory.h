@@ -47,6 +47,7 @@ class RequestMemory {
     Buffer Allocate(uint32_t size_bytes) override;
     Buffer TryAllocateLarge(uint32_t size_bytes) override;
     bool TryOpenLarge(const Buffer& range, int64_t size_bytes) override;
+    bool has_spare_ranges() const override;
     bool lent_too_many() const override;
 
     // The last charge that was refused; 0: a large range was refused instead.

@@ -43,6 +43,7 @@ class TestMemory final : public ReceiveMemory {
     opened = std::max(opened, size_bytes);
     return true;
   }
+  bool has_spare_ranges() const override { return true; }
   bool lent_too_many() const override { return lent; }
 
   int64_t capacity = INT64_MAX;
