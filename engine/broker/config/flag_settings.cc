@@ -225,7 +225,7 @@ std::vector<Setting> MemoryFlags() {
           .Between(1, ConnectionOptions::kMaxRequestBytes)
           .Live()
           .Text("The largest request. A connection that sends a larger request is closed. If "
-                "memory is short, the default is lowered to fit."),
+                "the automatic memory limit is too small, the default is lowered to fit."),
       LongSetting("receive_ahead_bytes", connection.receive_ahead_bytes)
           .Between(0, kGiB)
           .Live()
