@@ -16,7 +16,7 @@ namespace {
 // What is opened first; then it doubles, so that a large frame takes few calls and holds at
 // most about twice what came of it.
 constexpr int64_t kFirstOpenBytes = kSlabMaxBytes;
-// A frame of 64 KiB may inherit eight times as many pages, and half of the cache stays free.
+// A frame of 64 KiB may take a cached range of 512 KiB, and half of the cache is to stay free.
 constexpr int64_t kCachePerSpareByte = 16;
 
 // Who lends it charges the pages that came, not what the kernel would put around them.

@@ -148,7 +148,7 @@ class Receiver final : private ReceiveMemory {
     return OneIn(4) ? Buffer() : Buffer::Allocate(size_bytes);
   }
   bool TryOpenLarge(const Buffer&, int64_t) override { return true; }
-  bool has_spare_ranges() const override { return true; }
+  bool has_spare_ranges() const override { return !OneIn(4); }
   bool lent_too_many() const override { return OneIn(4); }
 
   const FrameDecoder& decoder_;

@@ -60,6 +60,33 @@ TEST(LargeFrameTest, ASmallerFrameTakesNoRangeWhileManyBytesOfRangesAreLent) {
   for (RequestPtr& request : held.TakeAll()) ReplyFramed(std::move(request), "done");
 }
 
+TEST(LargeFrameTest, ASmallerFrameBehindALargeOneDoesNotWaitForStalledPeers) {
+  TestServer server("", Echo, [](SocketServerOptions& options) {
+    options.processor.connection.socket_request_max_bytes = 2'000'000;
+    options.processor.connection.receive_ahead_bytes = 256 << 10;
+    options.queued_max_request_bytes = 2'500'000;
+  });
+  const std::string large = Pattern(300'000, 1);
+  Client client(server.port());
+  client.SendFrame(large);
+  ASSERT_TRUE(client.ReadFrame() == large);
+
+  // These frames fill the share of partial requests.
+  const std::string unfinished = Framed(Pattern(1'090'000, 2)).substr(0, 1'085'000);
+  std::deque<Client> stalled;
+  for (int i = 0; i < 2; ++i) stalled.emplace_back(server.port()).Send(unfinished);
+  ASSERT_TRUE(server.AwaitMetric("network_received_bytes_total",
+                                 std::ssize(Framed(large)) + 2 * std::ssize(unfinished)));
+  const std::string smaller = Pattern(100'000, 3);
+  client.SendFrame(smaller);
+  EXPECT_TRUE(client.ReadFrame() == smaller);
+  // A wait would have ended with the close of a stalled peer.
+  for (Client& peer : stalled) {
+    peer.Send(std::string(5'004, 'x'));
+    EXPECT_EQ(peer.ReadFrame().size(), 1'090'000U);
+  }
+}
+
 TEST(LargeFrameTest, ThePagesOfManyFramesAreKeptUntilTheServerIsIdle) {
   constexpr int64_t kFrames = 12;
   constexpr char kCached[] = "gyre_large_ranges_cached_bytes";

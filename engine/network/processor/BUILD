@@ -466,6 +466,7 @@ gyre_cc_library(
         ":slot_steps",
         ":turn",
         "//engine/base:intrusive_list",
+        "//engine/base:limits",
         "//engine/base:object_pool",
         "//engine/concurrent:thread_runner",
         "//engine/memory:buffer",

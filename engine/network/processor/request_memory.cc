@@ -3,6 +3,7 @@
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/limits.h"
 #include "engine/network/processor/slot_steps.h"
 #include "glog/logging.h"
 
@@ -81,7 +82,11 @@ bool RequestMemory::Account::TryOpenLarge(const Buffer& range, int64_t size_byte
 }
 
 bool RequestMemory::Account::has_spare_ranges() const {
-  return memory_.large_ranges_.has_spare_cache();
+  // A frame in a range cannot arrive whole while it waits, so it would queue behind slow peers.
+  const MemoryPool& pool = memory_.pool_;
+  return pool.waiter_count() == 0 &&
+         pool.used_bytes() + kSlabMaxBytes <= pool.partial_capacity_bytes() / 2 &&
+         memory_.large_ranges_.has_spare_cache();
 }
 
 bool RequestMemory::Account::lent_too_many() const {

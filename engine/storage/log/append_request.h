@@ -47,7 +47,8 @@ struct AppendRequest {
   // The caller must not wait for a lock or the disk. The caller then writes at most this request,
   // and leaves all other writing to the log's lane. Without a lane the field has no effect.
   bool must_not_block = false;
-  // One answer to a fetch can hold copies of all batches of the client's request; see RecentRuns.
+  // A network thread took the client's request, and one answer to a fetch can hold copies of all
+  // its batches; see RecentRuns.
   bool is_in_small_request = false;
   // The records are written even when the disk's reserve refuses producers. kCoordinator implies
   // this.
