@@ -1,8 +1,10 @@
 """Three gyred beside three Kafka brokers, each trio with a controller of its own."""
 import contextlib
 import itertools
+import json
 import os
 import random
+import subprocess
 import sys
 import time
 import timeit
@@ -24,14 +26,14 @@ from everyday_suite import (
     add_bare_loop_rows,
     add_behind_row,
     add_latency_row,
-    run_bare_loop,
     serving_cpu_seconds,
     take_turns,
+    turn_seconds,
     without,
 )
 from figures import MB_PER_CPU_SECOND, Figure, Result, Rounds, add_rows, size
 from file_suite import scratch
-from harness import SERVER_CORE, Suite, Unavailable, pinned
+from harness import CLIENT_CORE, SERVER_CORE, Suite, Unavailable, pinned
 from java_clients import RECORDS_PER_SECOND, find_kafka, java_clients
 
 # The modules above have put tests/interop on the path.
@@ -114,6 +116,14 @@ def partition_seen_by(client: Any, topic: str) -> Any:
     return client.call("Metadata", 12, topics=[{"name": topic}])["topics"][0]["partitions"][0]
 
 
+def run_bare_loop(suite: Suite, partitions: int) -> Result:
+    command = [suite.binary("peers/cluster_loop"), f"--directory={suite.options.scratch}",
+               f"--partitions={partitions}", f"--brokers={len(IDS)}", f"--client_core={CLIENT_CORE}",
+               f"--seconds={turn_seconds(suite)}"]
+    output = subprocess.run(pinned(SERVER_CORE, command), check=True, stdout=subprocess.PIPE, text=True).stdout
+    return json.loads(output.splitlines()[-1])
+
+
 def add_everyday_rows(suite: Suite, title: str, got: Rounds) -> None:
     add_rows(suite, f"{title}, CPU", CPU_PER_RECORD, got, kafka=1 / 2)
     add_bare_loop_rows(suite, title, got)
@@ -126,7 +136,7 @@ def add_everyday_rows(suite: Suite, title: str, got: Rounds) -> None:
 def shape(partitions: int, rate: int = RECORDS_PER_SECOND) -> Callable[[Suite], None]:
     def benchmark(suite: Suite) -> None:
         count = size(suite, min(partitions, 6), partitions, partitions)
-        bare = {BARE_LOOP: partial(run_bare_loop, suite, count, len(IDS))} if rate == RECORDS_PER_SECOND else {}
+        bare = {BARE_LOOP: partial(run_bare_loop, suite, count)} if rate == RECORDS_PER_SECOND else {}
         with java_clients(suite).at_rate(rate):
             got = take_turns(suite, dict(trios(suite)), count, bare)
         add_everyday_rows(suite, f"three brokers, {partitions} partitions, {rate:,}/s", got)

@@ -73,6 +73,20 @@ class Broker:
         self.await_quiet()
 
 
+class BareLoop(Broker):
+    """peers/broker_loop, which has one set of partitions under every name, and no groups."""
+
+    @contextlib.contextmanager
+    def topic(self, partitions: int = 1, *, configs: dict[str, str] | None = None) -> Iterator[str]:
+        yield "any"
+
+
+@contextlib.contextmanager
+def bare_loop(suite: Suite, partitions: int, syncs: bool = True) -> Iterator[Broker]:
+    with suite.peer("broker_loop", directory=suite.options.scratch, partitions=partitions, syncs=syncs) as loop:
+        yield BareLoop(loop.port, loop.pid, None)
+
+
 def holds_removed_segment(pid: int, topic: str) -> bool:
     """gyred frees large files after their removal, which keeps the disk busy but not the core."""
     for descriptor in Path(f"/proc/{pid}/fd").glob("*"):

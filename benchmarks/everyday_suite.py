@@ -1,19 +1,17 @@
 """The load that users have: Java's clients at their defaults, and keyed records over many partitions."""
 import contextlib
-import json
 import os
-import subprocess
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from pathlib import Path
 
 import disks
 from backed_memory import memory_report_count
-from contenders import PROMPT_GROUPS, Broker, brokers, gyred, ours
+from contenders import PROMPT_GROUPS, BareLoop, Broker, bare_loop, brokers, gyred, ours
 from figures import TITLES, Figure, Result, Rounds, add_rows, cpu_per, median, size
 from file_suite import scratch
 from group_load import cpu_seconds
-from harness import CLIENT_CORE, SERVER_CORE, Suite, accounted, pinned, significant
+from harness import Suite, accounted, significant
 from java_clients import java_clients
 
 CPU_TARGETS = {4: 1 / 3, 32: 1 / 3, 200: 1 / 2, 2000: 1 / 2}  # By partitions, as a share of Kafka's CPU.
@@ -57,7 +55,8 @@ def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float,
     """One run of new clients. The turn begins and ends without dirty pages, so the device's counts hold
     all writes that the broker caused or put off, and no write that another broker put off."""
     clients, directory = java_clients(suite), broker.directory or Path(suite.options.scratch)
-    clients.open(broker.port, topic, lead_in_seconds(suite))
+    with clients.in_groups_of("none") if isinstance(broker, BareLoop) else contextlib.nullcontext():
+        clients.open(broker.port, topic, lead_in_seconds(suite))
     after_lead_in()
     disks.sync_file_system(directory)
     (writes, written_bytes), cpu = disks.written(directory), serving_cpu_seconds(broker)
@@ -75,15 +74,6 @@ def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float,
             "bytes_per_byte": (written_bytes_after - written_bytes) / result["bytes"]}
 
 
-def run_bare_loop(suite: Suite, partitions: int, broker_count: int = 1, syncs: bool = True) -> Result:
-    command = [suite.binary("peers/everyday_loop"), f"--directory={suite.options.scratch}",
-               f"--partitions={partitions}", f"--brokers={broker_count}", f"--client_core={CLIENT_CORE}",
-               f"--seconds={turn_seconds(suite)}", f"--syncs={syncs}"]
-    output = subprocess.run(pinned(SERVER_CORE, command), check=True, stdout=subprocess.PIPE, text=True).stdout
-    cpu, disk = map(json.loads, output.splitlines()[-2:])
-    return {**cpu, **disk}
-
-
 def warm(suite: Suite, broker: Broker, seconds: float) -> None:
     """Gives the broker that much of the load once in its life, and more while the clients' JVM is cold."""
     def is_cold() -> bool:
@@ -97,7 +87,12 @@ def warm(suite: Suite, broker: Broker, seconds: float) -> None:
 
 def warm_all(suite: Suite, contenders: dict[str, Broker]) -> None:
     for name in sorted(contenders, key=lambda name: name != "kafka"):  # Kafka's long warming serves the clients too.
-        warm(suite, contenders[name], size(suite, 0, 50, 150) if name == "kafka" else 10)
+        if not isinstance(contenders[name], BareLoop):
+            warm(suite, contenders[name], size(suite, 0, 50, 150) if name == "kafka" else 10)
+
+
+def partition_count(suite: Suite, partitions: int) -> int:
+    return size(suite, min(partitions, 40), partitions, partitions)
 
 
 def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int,
@@ -109,7 +104,7 @@ def take_turns(suite: Suite, contenders: dict[str, Broker], partitions: int,
     with contextlib.ExitStack() as topics:
         turns: dict[str, Callable[[], Result]] = {}
         for name, broker in contenders.items():
-            topic = topics.enter_context(broker.topic(size(suite, min(partitions, 40), partitions, partitions)))
+            topic = topics.enter_context(broker.topic(partition_count(suite, partitions)))
             if prepare:
                 prepare(broker, topic)
             if not suite.options.smoke:
@@ -180,7 +175,6 @@ def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
     add_bare_loop_rows(suite, title, got)
     got = without(got, UNSYNCED_LOOP)
     add_disk_rows(suite, title, got)
-    got = without(got, BARE_LOOP)
     busy = f"the clients use {median(next(iter(got.values())), 'client_busy'):.0%} of their core"
     add_latency_rows(suite, title, got, busy)
 
@@ -188,11 +182,13 @@ def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
 def shape(partitions: int) -> Callable[[Suite], None]:
     def benchmark(suite: Suite) -> None:
         java_clients(suite)  # Without the clients no broker needs to start.
-        bare = {BARE_LOOP: partial(run_bare_loop, suite, size(suite, min(partitions, 40), partitions, partitions))}
         contenders = brokers(suite, suite.options.everyday_brokers)
-        if "unsynced" in contenders:
-            bare[UNSYNCED_LOOP] = partial(bare[BARE_LOOP], syncs=False)
-        add_shape_rows(suite, partitions, take_turns(suite, contenders, partitions, bare))
+        loop = partial(bare_loop, suite, partition_count(suite, partitions))
+        with contextlib.ExitStack() as loops:
+            contenders[BARE_LOOP] = loops.enter_context(loop())
+            if "unsynced" in contenders:
+                contenders[UNSYNCED_LOOP] = loops.enter_context(loop(syncs=False))
+            add_shape_rows(suite, partitions, take_turns(suite, contenders, partitions))
 
     benchmark.__doc__ = f"""What do 10,000 keyed records a second over {partitions:,} partitions cost, and how long do
     they take, with Java's producer and consumer at their defaults?"""

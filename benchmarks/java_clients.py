@@ -61,8 +61,8 @@ class JavaClients(contextlib.ExitStack):
             self._ask("rate", RECORDS_PER_SECOND)
 
     @contextlib.contextmanager
-    def in_share_groups(self) -> Iterator[None]:
-        self._ask("group", "share")
+    def in_groups_of(self, kind: str) -> Iterator[None]:
+        self._ask("group", kind)
         try:
             yield
         finally:

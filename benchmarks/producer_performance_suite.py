@@ -1,13 +1,12 @@
 """Kafka's ProducerPerformance, unthrottled, over 32 partitions."""
 import json
 import random
-import select
 import time
 from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
 
-from contenders import Broker, brokers
+from contenders import Broker, bare_loop, brokers
 from everyday_suite import BARE_LOOP, CPU_PER_RECORD, add_bare_loop_rows, serving_cpu_seconds
 from figures import Result, Rounds, add_rows, size
 from file_suite import scratch
@@ -17,6 +16,8 @@ from java_clients import java_clients
 # The modules above have put tests/interop on the path.
 import calls
 from messages import Client
+
+PARTITIONS = 32
 
 
 def write_events(path: Path) -> None:
@@ -31,39 +32,30 @@ def write_events(path: Path) -> None:
                               "time_ms": 1_700_000_000_000 + chance.randrange(10**9), "items": items}), file=file)
 
 
-def run_producer_performance(suite: Suite, records: int, arguments: list[str], broker: Broker, topic: str,
-                             count_stored: Callable[[], int]) -> Result:
-    began, cpu = time.monotonic(), serving_cpu_seconds(broker)
-    java_clients(suite).producer_performance(broker.port, topic, records, arguments)
-    seconds = time.monotonic() - began
-    broker.await_quiet()
-    cpu = serving_cpu_seconds(broker) - cpu
-    # The tool only prints the sends that failed.
-    if (stored := count_stored()) != records:
-        raise RuntimeError(f"the broker has {stored} of ProducerPerformance's {records} records")
+def produce(suite: Suite, records: int, arguments: list[str], broker: Broker, codec: str = "producer") -> Result:
+    with broker.topic(PARTITIONS, configs={"compression.type": codec}) as topic, Client(broker.port) as client:
+        began, cpu = time.monotonic(), serving_cpu_seconds(broker)
+        java_clients(suite).producer_performance(broker.port, topic, records, arguments)
+        seconds = time.monotonic() - began
+        broker.await_quiet()
+        cpu = serving_cpu_seconds(broker) - cpu
+        # The tool only prints the sends that failed.
+        if (stored := sum(calls.end_offsets(client, topic, PARTITIONS).values())) != records:
+            raise RuntimeError(f"the broker has {stored} of ProducerPerformance's {records} records")
     return {"operations": records, "bytes": 0, "seconds": seconds, "server_cpu_us": cpu * 1e6}
 
 
-def produce_to_broker(run: Callable[..., Result], broker: Broker, codec: str = "producer") -> Result:
-    with broker.topic(32, configs={"compression.type": codec}) as topic, Client(broker.port) as client:
-        return run(broker, topic, lambda: sum(calls.end_offsets(client, topic, 32).values()))
+def run_on_new_loop(suite: Suite, run: Callable[[Broker], Result]) -> Result:
+    with bare_loop(suite, PARTITIONS) as loop:
+        return run(loop)
 
 
-def produce_to_bare_loop(run: Callable[..., Result], suite: Suite) -> Result:
-    with suite.peer("produce_loop", directory=suite.options.scratch, partitions=32) as loop:
-        def count_stored() -> int:
-            has_printed = select.select([loop.process.stdout], [], [], 30)[0]
-            return int(has_printed and loop.process.stdout.readline() or 0)
-
-        return run(Broker(loop.port, loop.pid, None), "any", count_stored)
-
-
-def run_rounds(suite: Suite, produce: Callable[[Broker], Result], others: Mapping[str, Callable[[], Result]]) -> Rounds:
+def run_rounds(suite: Suite, run: Callable[[Broker], Result], others: Mapping[str, Callable[[], Result]]) -> Rounds:
     contenders = brokers(suite, suite.options.everyday_brokers)
     warm_at = time.monotonic() + size(suite, 0, 25, 60)
     while "kafka" in contenders and time.monotonic() < warm_at:
-        produce(contenders["kafka"])
-    turns: dict[str, Callable[[], Result]] = {name: partial(produce, broker) for name, broker in contenders.items()}
+        run(contenders["kafka"])
+    turns: dict[str, Callable[[], Result]] = {name: partial(run, broker) for name, broker in contenders.items()}
     turns.update(others)
     return suite.rounds({name: partial(accounted, turn) for name, turn in turns.items()})
 
@@ -77,9 +69,8 @@ def producer_performance(suite: Suite) -> None:
         for codec in "zstd", "gzip":
             loads[codec] = ["--payload-file", str(events), "--command-property", f"compression.type={codec}"]
         for title, arguments in loads.items():
-            run = partial(run_producer_performance, suite, size(suite, 1000, 150_000, 500_000), arguments)
-            got = run_rounds(suite, partial(produce_to_broker, run),
-                             {BARE_LOOP: partial(produce_to_bare_loop, run, suite)})
+            run = partial(produce, suite, size(suite, 1000, 150_000, 500_000), arguments)
+            got = run_rounds(suite, run, {BARE_LOOP: partial(run_on_new_loop, suite, run)})
             add_rows(suite, f"ProducerPerformance, {title}", CPU_PER_RECORD, got, kafka=1 / 2)
             add_bare_loop_rows(suite, f"ProducerPerformance, {title}", got)
 
@@ -92,9 +83,9 @@ def topic_compression(suite: Suite) -> None:
         for codec in "zstd", "gzip":
             # Keyed records over many partitions mostly come one to a batch.
             for title, batch_bytes in ("full batches", 16384), ("batches of one record", 1500):
-                run = partial(run_producer_performance, suite, size(suite, 100, 50_000, 200_000),
+                run = partial(produce, suite, size(suite, 100, 50_000, 200_000),
                               ["--payload-file", str(events), "--command-property", f"batch.size={batch_bytes}"])
-                got = run_rounds(suite, partial(produce_to_broker, run, codec=codec), {})
+                got = run_rounds(suite, partial(run, codec=codec), {})
                 add_rows(suite, f"compression.type={codec}, {title}", CPU_PER_RECORD, got, kafka=1)
 
 

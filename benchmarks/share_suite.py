@@ -102,7 +102,7 @@ def share_everyday(suite: Suite) -> None:
     contenders = share_brokers(suite)
     warm_all(suite, contenders)
     for count, rate in [(8, 1000)] if suite.options.smoke else [(32, 10_000), (200, 10_000), (2000, 1000)]:
-        with clients.in_share_groups(), clients.at_rate(rate):
+        with clients.in_groups_of("share"), clients.at_rate(rate):
             got = take_turns(suite, contenders, count,
                              prepare=partial(prepare_everyday, suite, count, contenders.get("kafka")))
         title = f"share consumer, {count:,} partitions, {rate:,}/s"

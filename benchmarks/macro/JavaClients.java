@@ -6,7 +6,7 @@
 // program answers each line of its input with a line of JSON, so that one warm JVM serves all brokers:
 //
 //   rate RECORDS                   sets the records a second of later loads; 10,000 at first
-//   group consumer|share           sets the kind of later clients' group; its id is the topic's name
+//   group consumer|share|none      sets the kind of later clients' group; its id is the topic's name
 //   open HOST:PORT TOPIC SECONDS   connects new clients, and loads them for SECONDS without a result
 //   run SECONDS                    loads the open clients, closes them, and gives the latencies
 //   idle HOST:PORT TOPIC           times endOffsets and close of a consumer whose fetch waits
@@ -50,7 +50,7 @@ public class JavaClients {
   static final int RECORD_BYTES = 1024;
   static final int PATIENCE_SECONDS = 90;
   static volatile int recordsPerSecond = 10_000;
-  static boolean usesShareGroup = false;
+  static String groupKind = "consumer";
 
   /** The latencies of one stretch of load, by the records' numbers. Both count from the due time. */
   static final class Load {
@@ -128,6 +128,15 @@ public class JavaClients {
     return new Member(consumer::poll, consumer::wakeup, consumer::close);
   }
 
+  static Member assignAllPartitions(String broker, String topic) {
+    var consumer = new KafkaConsumer<>(Map.of("bootstrap.servers", broker),
+        new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    consumer.assign(consumer.partitionsFor(topic).stream()
+        .map(each -> new TopicPartition(topic, each.partition())).toList());
+    consumer.assignment().forEach(consumer::position);
+    return new Member(consumer::poll, consumer::wakeup, consumer::close);
+  }
+
   /** The group must have its start offsets already. */
   static Member joinShareGroup(Map<String, Object> configs, String topic) {
     var consumer =
@@ -155,7 +164,11 @@ public class JavaClients {
           Map.of("bootstrap.servers", broker), new ByteArraySerializer(), new ByteArraySerializer());
       producer.partitionsFor(topic);
       Map<String, Object> configs = Map.of("bootstrap.servers", broker, "group.id", topic);
-      member = usesShareGroup ? joinShareGroup(configs, topic) : joinConsumerGroup(configs, topic);
+      member = switch (groupKind) {
+        case "share" -> joinShareGroup(configs, topic);
+        case "none" -> assignAllPartitions(broker, topic);
+        default -> joinConsumerGroup(configs, topic);
+      };
       reader.setDaemon(true);
       reader.start();
     }
@@ -236,7 +249,7 @@ public class JavaClients {
       String answer = "{}";
       switch (words[0]) {
         case "rate" -> recordsPerSecond = Integer.parseInt(words[1]);
-        case "group" -> usesShareGroup = words[1].equals("share");
+        case "group" -> groupKind = words[1];
         case "open" -> {
           clients = new Clients(words[1], words[2]);
           clients.run(Double.parseDouble(words[3]));

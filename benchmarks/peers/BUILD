@@ -1,12 +1,36 @@
 load("//tools/bazel:defs.bzl", "gyre_cc_binary", "gyre_cc_library")
 
 gyre_cc_library(
+    name = "bare_fetch_session",
+    hdrs = ["bare_fetch_session.h"],
+    deps = [
+        "//proto:fetch",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
+    name = "bare_store",
+    hdrs = ["bare_store.h"],
+    deps = [
+        ":files",
+        "//benchmarks:sockets",
+        "//engine/base:endian",
+        "//engine/record:record_batch",
+        "//tools/third_party:absl",
+        "//tools/third_party:deflate",
+        "//tools/third_party:zstd",
+    ],
+)
+
+gyre_cc_library(
     name = "files",
     hdrs = ["files.h"],
     deps = [
         "//benchmarks:sockets",
         "//engine/base:round_up",
         "//engine/fs:page_cache",
+        "//engine/storage/direct:growth_meter",
         "//engine/storage/direct:padding",
     ],
 )
@@ -41,36 +65,36 @@ gyre_cc_library(
         "//tools/third_party:gflags",
     ] + more,
 ) for name, more in {
+    "broker_loop": [
+        ":bare_fetch_session",
+        ":bare_store",
+        ":files",
+        "//proto:api_versions",
+        "//proto:fetch",
+        "//proto:frame",
+        "//proto:init_producer_id",
+        "//proto:list_offsets",
+        "//proto:metadata",
+        "//proto:produce",
+        "//tools/third_party:absl",
+    ],
+    "cluster_loop": [
+        ":files",
+        "//benchmarks/macro:measurement",
+        "//engine/base:crc32c",
+        "//engine/record:record_batch",
+    ],
     "commit_loop": [
         ":files",
         ":ring_parts",
         "//tools/third_party:uring",
     ],
     "epoll_echo": [],
-    "everyday_loop": [
-        ":files",
-        "//benchmarks/macro:measurement",
-        "//engine/base:crc32c",
-        "//engine/record:record_batch",
-        "//engine/storage/direct:growth_meter",
-    ],
     "log_writer": [
         ":files",
         ":tls_server",
         "//engine/base:crc32c",
         "//tools/third_party:openssl",
-    ],
-    "produce_loop": [
-        ":files",
-        "//engine/record:record_batch",
-        "//proto:api_versions",
-        "//proto:frame",
-        "//proto:init_producer_id",
-        "//proto:metadata",
-        "//proto:produce",
-        "//tools/third_party:absl",
-        "//tools/third_party:deflate",
-        "//tools/third_party:zstd",
     ],
     "sendfile_server": [],
     "tls_holder": [

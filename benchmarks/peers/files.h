@@ -4,25 +4,27 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdlib>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "benchmarks/sockets.h"
 #include "engine/base/round_up.h"
 #include "engine/fs/page_cache.h"
+#include "engine/storage/direct/growth_meter.h"
 #include "engine/storage/direct/padding.h"
 
 namespace gyre::bench {
 
 inline constexpr size_t kBlockBytes = 4096;
 inline constexpr size_t kHugePageBytes = 2 << 20;
-// gyred writes a segment back after this many bytes of its own.
-inline constexpr size_t kWritebackBytes = 1 << 20;
 
 inline size_t RoundUpToBlock(size_t size) { return RoundUp(size, kBlockBytes); }
 
@@ -32,6 +34,13 @@ inline char* HugePage() {
   if (page == nullptr) Die("aligned_alloc");
   madvise(page, kHugePageBytes, MADV_HUGEPAGE);
   return static_cast<char*>(page);
+}
+
+inline void RaiseFileLimit() {
+  rlimit files = {};
+  getrlimit(RLIMIT_NOFILE, &files);
+  files.rlim_cur = files.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &files);
 }
 
 inline int OpenUnnamed(const std::string& directory, int flags = 0) {
@@ -74,6 +83,47 @@ class SegmentFile {
   int file_;
   bool is_padded_;
   off_t end_ = 0;
+};
+
+// The files of some or all of a broker's partitions, which are synced or written back in turn.
+class SegmentFiles {
+ public:
+  SegmentFiles(const std::string& directory, size_t count, size_t count_of_broker, bool may_pad)
+      : sync_bytes_(kSyncAllBytes / count_of_broker) {
+    const bool is_busy = may_pad && count_of_broker <= GrowthMeter::kMaxBusyFiles;
+    while (files_.size() < count) files_.emplace_back(directory, is_busy);
+  }
+
+  void Append(size_t index, const char* from, size_t size) {
+    files_[index].Append(from, size);
+    due_bytes_ += size;
+  }
+
+  // Makes only the more frequent of the two calls, and so no more calls than gyred.
+  void SyncDueFiles() {
+    const size_t step_bytes = std::min(kWritebackBytes, sync_bytes_);
+    for (; due_bytes_ >= step_bytes; due_bytes_ -= step_bytes) {
+      const SegmentFile& file = files_[sync_count_++ % files_.size()];
+      if (step_bytes == kWritebackBytes) {
+        file.StartWriteback();
+      } else {
+        Checked(fdatasync(file.fd()), "fdatasync");
+      }
+    }
+  }
+
+  const SegmentFile& operator[](size_t index) const { return files_[index]; }
+
+ private:
+  // gyred writes a segment back after this many bytes of its own.
+  static constexpr size_t kWritebackBytes = 1 << 20;
+  // gyred syncs a segment after this many bytes of all partitions.
+  static constexpr size_t kSyncAllBytes = 192 << 20;
+
+  const size_t sync_bytes_;
+  std::vector<SegmentFile> files_;
+  size_t due_bytes_ = 0;
+  size_t sync_count_ = 0;
 };
 
 }  // namespace gyre::bench

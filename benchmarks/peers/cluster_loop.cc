@@ -1,31 +1,23 @@
-// What does the everyday load cost when a broker makes only the system calls that any broker needs?
-// Every 5 ms a child process sends 50 records of 1 KiB. One thread receives and checksums them,
-// appends a batch to each of up to 50 files, and makes them durable with one direct write. The
-// thread then answers the producer, reads the batches back for a consumer, and now and then syncs
-// or writes back one file. The loop parses nothing and keeps no index. The result is two lines of
-// JSON: the CPU time, and the writes of the disk.
-//
-// With --brokers=3, three such leaders share the records and the partitions. Each leader also sends
-// its requests to two threads that store them likewise, and awaits both before it answers.
+// What does the everyday load cost a cluster that makes only the system calls that any brokers
+// need? Three leaders share the partitions, and the 50 records of 1 KiB that child processes send
+// every 5 ms. A leader's thread receives and checksums its records, appends a batch to each
+// partition that they reach, and makes them durable with one direct write. The leader also sends
+// the request to two threads that store it likewise, and awaits both. The leader then answers the
+// producer, reads the batches back for a consumer, and now and then syncs or writes back one file.
+// The loop parses nothing and keeps no index. The result is a line of JSON with the CPU time.
 #include <fcntl.h>
 #include <gflags/gflags.h>
 #include <sched.h>
-#include <sys/resource.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <sys/wait.h>
 
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
 #include <cstdlib>
 #include <ctime>
 #include <deque>
-#include <fstream>
 #include <functional>
-#include <string>
 #include <thread>
 #include <vector>
 
@@ -34,12 +26,10 @@
 #include "benchmarks/sockets.h"
 #include "engine/base/crc32c.h"
 #include "engine/record/record_batch.h"
-#include "engine/storage/direct/growth_meter.h"
 
 DEFINE_string(directory, "/var/tmp", "a directory on the disk to write to");
 DEFINE_int32(partitions, 32, "the number of partitions");
-DEFINE_int32(brokers, 1, "the number of leaders, and of the copies of each record; 1 to 5");
-DEFINE_bool(syncs, true, "false leaves out the durable writes, the syncs and the write-backs");
+DEFINE_int32(brokers, 3, "the number of leaders, and of the copies of each record; 1 to 5");
 DEFINE_int32(client_core, 1, "the core of the child processes");
 DEFINE_double(seconds, 4, "the length of the run");
 
@@ -51,8 +41,6 @@ constexpr size_t kRecordsOfPeriod = 50;
 constexpr size_t kRecordBytes = 1043;  // with its key and fields
 constexpr size_t kWalWrites = 256;
 constexpr size_t kSmallBytes = 128;  // of an acknowledgement and of a fetch
-// gyred syncs a segment after this many bytes of all partitions.
-constexpr size_t kSyncAllBytes = 192 << 20;
 
 // The expected number of partitions that the random keys of a request reach.
 size_t ExpectedBatchCount(size_t record_count, size_t partition_count) {
@@ -81,10 +69,10 @@ struct alignas(kBlockBytes) RequestBytes {
 // One copy of a leader's partitions, with a write-ahead log of its own.
 class Replica {
  public:
-  explicit Replica(const Shape& shape) : shape_(shape) {
-    const bool is_busy = FLAGS_syncs && FLAGS_partitions <= GrowthMeter::kMaxBusyFiles;
-    while (partitions_.size() < shape.partition_count)
-      partitions_.emplace_back(FLAGS_directory, is_busy);
+  explicit Replica(const Shape& shape)
+      : shape_(shape),
+        segments_(FLAGS_directory, shape.partition_count, static_cast<size_t>(FLAGS_partitions),
+                  /*may_pad=*/true) {
     for (size_t i = 0; i < kWalWrites; ++i) WriteWal(i);
   }
 
@@ -94,51 +82,35 @@ class Replica {
     if (!ReadAll(from, bytes(), shape_.request_bytes())) Die("a sender has gone");
     PutInt32(bytes(), Crc32c(bytes(), shape_.request_bytes()));
     for (size_t p = 0; p < shape_.batch_count; ++p) {
-      PartitionOf(number, p).Append(bytes() + p * batch_bytes_, batch_bytes_);
+      segments_.Append(PartitionOf(number, p), bytes() + p * batch_bytes_, batch_bytes_);
     }
   }
 
   void WriteWal(size_t number) {
-    if (!FLAGS_syncs) return;
     const size_t size = RoundUpToBlock(shape_.request_bytes());
     WriteAt(wal_, bytes(), size, number % kWalWrites * size);
   }
 
   void ReadBack(size_t number) {
     for (size_t p = 0; p < shape_.batch_count; ++p) {
-      const SegmentFile& file = PartitionOf(number, p);
+      const SegmentFile& file = segments_[PartitionOf(number, p)];
       const auto position = static_cast<off_t>(file.size() - batch_bytes_);
       if (pread(file.fd(), bytes() + p * batch_bytes_, batch_bytes_, position) < 0) Die("pread");
     }
   }
 
-  // Makes only the more frequent of the two calls, and so no more calls than gyred.
-  void SyncDueFiles(size_t number) {
-    if (!FLAGS_syncs) return;
-    const size_t sync_bytes = kSyncAllBytes / static_cast<size_t>(FLAGS_partitions);
-    const bool writes_back = kWritebackBytes <= sync_bytes;
-    const size_t step_bytes = std::min(kWritebackBytes, sync_bytes);
-    while ((sync_count_ + 1) * step_bytes <= (number + 1) * shape_.request_bytes()) {
-      const SegmentFile& file = partitions_[sync_count_++ % partitions_.size()];
-      if (writes_back) {
-        file.StartWriteback();
-      } else {
-        Checked(fdatasync(file.fd()), "fdatasync");
-      }
-    }
-  }
+  void SyncDueFiles() { segments_.SyncDueFiles(); }
 
  private:
-  SegmentFile& PartitionOf(size_t number, size_t place) {
-    return partitions_[(number * shape_.batch_count + place) % partitions_.size()];
+  size_t PartitionOf(size_t number, size_t place) const {
+    return (number * shape_.batch_count + place) % shape_.partition_count;
   }
 
   RequestBytes request_;
   const Shape shape_;
   const size_t batch_bytes_ = shape_.batch_bytes();
   const int wal_ = OpenUnnamed(FLAGS_directory, O_DIRECT | O_DSYNC);
-  std::vector<SegmentFile> partitions_;
-  size_t sync_count_ = 0;
+  SegmentFiles segments_;
 };
 
 // The two ends of a connection over loopback.
@@ -190,7 +162,7 @@ void Lead(const Shape& shape, const Leader& leader, Replica& replica) {
     replica.ReadBack(i);
     WriteAll(leader.consumer.near, replica.bytes(), shape.request_bytes());
     if (!ReadAll(leader.consumer.near, replica.bytes(), kSmallBytes)) Die("the consumer has gone");
-    replica.SyncDueFiles(i);
+    replica.SyncDueFiles();
   }
 }
 
@@ -199,44 +171,15 @@ void Follow(const Shape& shape, int leader, Replica& replica) {
     replica.Append(leader, i);
     replica.WriteWal(i);
     WriteAll(leader, replica.bytes(), kSmallBytes);
-    replica.SyncDueFiles(i);
+    replica.SyncDueFiles();
   }
-}
-
-struct DiskCounts {
-  double writes = 0;
-  double sectors = 0;
-};
-
-// Zeros without a block device.
-DiskCounts SyncAndCountWrites() {
-  const int directory = Checked(open(FLAGS_directory.c_str(), O_RDONLY), "open");
-  struct stat status = {};
-  Checked(fstat(directory, &status), "fstat");
-  Checked(syncfs(directory), "syncfs");
-  close(directory);
-  std::ifstream counts("/sys/dev/block/" + std::to_string(major(status.st_dev)) + ":" +
-                       std::to_string(minor(status.st_dev)) + "/stat");
-  double fields[7] = {};
-  for (double& field : fields) counts >> field;
-  return {.writes = fields[4], .sectors = fields[6]};
-}
-
-void PrintWritesSince(const DiskCounts& before, int64_t value_bytes) {
-  const DiskCounts after = SyncAndCountWrites();
-  printf("{\"writes_per_second\": %.1f, \"bytes_per_byte\": %.3f}\n",
-         (after.writes - before.writes) / FLAGS_seconds,
-         (after.sectors - before.sectors) * 512 / static_cast<double>(value_bytes));
 }
 
 void Run() {
   if (FLAGS_brokers < 1 || FLAGS_brokers > 5 || FLAGS_partitions < FLAGS_brokers) {
     Die("--brokers is 1 to 5, and --partitions at least that");
   }
-  rlimit files = {};
-  getrlimit(RLIMIT_NOFILE, &files);
-  files.rlim_cur = files.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &files);
+  RaiseFileLimit();
   const auto count = static_cast<size_t>(FLAGS_brokers);
   const size_t records_of_request = (kRecordsOfPeriod + count / 2) / count;
   const size_t partition_count = static_cast<size_t>(FLAGS_partitions) / count;
@@ -247,14 +190,13 @@ void Run() {
       .batch_count = ExpectedBatchCount(records_of_request, partition_count)};
   std::deque<Replica> replicas;
   for (size_t i = 0; i < count * count; ++i) replicas.emplace_back(shape);
-  const int listener = Listen("everyday_loop", 0, "reno");
+  const int listener = Listen("cluster_loop", 0, "reno");
   std::vector<Leader> leaders;
   for (size_t i = 0; i < count; ++i) {
     Leader& leader = leaders.emplace_back(Leader{MakeLink(listener), MakeLink(listener), {}});
     while (leader.followers.size() + 1 < count) leader.followers.push_back(MakeLink(listener));
   }
 
-  const DiskCounts disk_before = SyncAndCountWrites();
   Measurement measurement(getpid());
   measurement.Start();
   // A producer's batches for different brokers begin to linger at different times.
@@ -286,7 +228,6 @@ void Run() {
   std::vector<int64_t> no_latencies;
   const auto record_count = static_cast<int64_t>(count * shape.request_count * shape.record_count);
   measurement.Print(record_count, record_count * 1024, no_latencies);
-  PrintWritesSince(disk_before, record_count * 1024);
   while (wait(nullptr) > 0) {
   }
 }
