@@ -87,8 +87,7 @@ def warm(suite: Suite, broker: Broker, seconds: float) -> None:
 
 def warm_all(suite: Suite, contenders: dict[str, Broker]) -> None:
     for name in sorted(contenders, key=lambda name: name != "kafka"):  # Kafka's long warming serves the clients too.
-        if not isinstance(contenders[name], BareLoop):
-            warm(suite, contenders[name], size(suite, 0, 50, 150) if name == "kafka" else 10)
+        warm(suite, contenders[name], size(suite, 0, 50, 150) if name == "kafka" else 10)
 
 
 def partition_count(suite: Suite, partitions: int) -> int:
@@ -177,6 +176,9 @@ def add_shape_rows(suite: Suite, partitions: int, got: Rounds) -> None:
     add_disk_rows(suite, title, got)
     busy = f"the clients use {median(next(iter(got.values())), 'client_busy'):.0%} of their core"
     add_latency_rows(suite, title, got, busy)
+    if "kafka" in got:
+        for name in "ack p50", "ack p99":
+            add_latency_row(suite, f"{title}, the bare loop", name, {each: got[each] for each in (BARE_LOOP, "kafka")})
 
 
 def shape(partitions: int) -> Callable[[Suite], None]:

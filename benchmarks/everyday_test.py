@@ -49,8 +49,9 @@ class Rows(unittest.TestCase):
                                   "CPU of the bare loop, vs the loop without syncs": 1.25})
 
     def test_the_latencies_beside_the_bare_loop_have_no_target(self) -> None:
-        row = rows(4, turn(ack_p99_us=18_000))["ack p99, vs the bare loop"]
-        self.assertEqual((row["ratio"], row["met"]), (2, None))
+        got = rows(4, turn(ack_p99_us=18_000))
+        for name, ratio in ("ack p99, vs the bare loop", 2), ("the bare loop, ack p99, vs Apache Kafka", 1):
+            self.assertEqual((got[name]["ratio"], got[name]["met"]), (ratio, None))
 
     def test_a_latency_names_the_memory_reports_of_its_worst_round(self) -> None:
         got = rows(4, turn(ack_p50_us=4500), turn(ack_p99_us=300_000, memory_reports=9), turn(memory_reports=1))

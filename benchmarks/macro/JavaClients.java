@@ -167,7 +167,8 @@ public class JavaClients {
       member = switch (groupKind) {
         case "share" -> joinShareGroup(configs, topic);
         case "none" -> assignAllPartitions(broker, topic);
-        default -> joinConsumerGroup(configs, topic);
+        case "consumer" -> joinConsumerGroup(configs, topic);
+        default -> throw new IllegalArgumentException("no kind of group " + groupKind);
       };
       reader.setDaemon(true);
       reader.start();

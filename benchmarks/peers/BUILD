@@ -19,6 +19,7 @@ gyre_cc_library(
         "//engine/record:record_batch",
         "//tools/third_party:absl",
         "//tools/third_party:deflate",
+        "//tools/third_party:uring",
         "//tools/third_party:zstd",
     ],
 )

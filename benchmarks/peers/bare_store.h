@@ -6,8 +6,10 @@
 #define GYRE_BENCHMARKS_PEERS_BARE_STORE_H_
 
 #include <libdeflate.h>
+#include <liburing.h>
 #include <zstd.h>
 
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -32,6 +34,8 @@ class BareStore {
         segments_(directory, partition_count, partition_count, syncs),
         end_offsets_(partition_count),
         wal_(OpenUnnamed(directory, O_DIRECT | O_DSYNC)) {
+    errno = -io_uring_queue_init(1, &ring_, IORING_SETUP_COOP_TASKRUN);
+    if (errno != 0) Die("io_uring_queue_init");
     // A write over written blocks changes no metadata.
     char* const zeros = static_cast<char*>(memset(HugePage(), 0, kHugePageBytes));
     for (size_t done = 0; done < kWalBytes; done += kHugePageBytes) {
@@ -52,18 +56,28 @@ class BareStore {
     return std::exchange(end_offset, batch.next_offset());
   }
 
+  // The kernel's threads finish a write on a ring, as they do for gyred. After a pwrite the loop
+  // would have to store the inode and flush the disk itself.
   void MakeDurable(const char* blocks, size_t size) {
     if (!syncs_) return;
     size = RoundUpToBlock(size);
     if (wal_end_ + size > kWalBytes) wal_end_ = 0;
-    WriteAt(wal_, blocks, size, std::exchange(wal_end_, wal_end_ + size));
+    io_uring_prep_write(io_uring_get_sqe(&ring_), wal_, blocks, static_cast<unsigned>(size),
+                        std::exchange(wal_end_, wal_end_ + size));
+    io_uring_submit_and_wait(&ring_, 1);
+    io_uring_cqe* written = nullptr;
+    while (io_uring_wait_cqe(&ring_, &written) == -EINTR) {
+    }
+    errno = -written->res;
+    if (std::cmp_not_equal(written->res, size)) Die("a durable write");
+    io_uring_cqe_seen(&ring_, written);
   }
 
   void SyncDueFiles() {
     if (syncs_) segments_.SyncDueFiles();
   }
 
-  int64_t end_offset(size_t partition) const { return end_offsets_.at(partition); }
+  const std::vector<int64_t>& end_offsets() const { return end_offsets_; }
 
  private:
   static constexpr size_t kWalBytes = 8 * kHugePageBytes;
@@ -85,6 +99,7 @@ class BareStore {
   std::vector<int64_t> end_offsets_;
   const int wal_;
   size_t wal_end_ = 0;
+  io_uring ring_ = {};
   libdeflate_decompressor* const gzip_ = libdeflate_alloc_decompressor();
   ZSTD_DCtx* const zstd_ = ZSTD_createDCtx();
   std::vector<char> expanded_ = std::vector<char>(kMaxExpandedBytes);

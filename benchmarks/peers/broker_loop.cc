@@ -32,7 +32,8 @@
 
 DEFINE_string(directory, "/var/tmp", "a directory on the disk to write to");
 DEFINE_int32(partitions, 32, "the number of partitions");
-DEFINE_bool(syncs, true, "false leaves out the durable writes, the syncs and the write-backs");
+DEFINE_bool(syncs, true,
+            "false leaves out the durable writes, the syncs, the write-backs and the padding");
 
 namespace gyre::bench {
 namespace {
@@ -82,6 +83,7 @@ class Broker {
       AnswerFetch();
       Send(consumer);
     }
+    session_.CopyBorrowed();
     store_.SyncDueFiles();
   }
 
@@ -145,13 +147,14 @@ class Broker {
         // The batch lies in its connection's buffer, which may be changed.
         const absl::string_view batch = each.records.bytes();
         const int64_t offset = store_.Append(index, const_cast<char*>(batch.data()), batch.size());
-        session_.Add(index, batch, store_.end_offset(index));
+        session_.Add(index, batch);
         topic.partition_responses.push_back({.index = each.index, .base_offset = offset});
       }
     }
     return response;
   }
 
+  // The asker counts as a new consumer.
   proto::ListOffsetsResponse ListEnds(const proto::ListOffsetsRequest& request) {
     proto::ListOffsetsResponse response;
     for (const auto& asked : request.topics) {
@@ -161,7 +164,7 @@ class Broker {
         const auto index = static_cast<size_t>(each.partition_index);
         session_.BeginAtEnd(index);
         topic.partitions.push_back(
-            {.partition_index = each.partition_index, .offset = store_.end_offset(index)});
+            {.partition_index = each.partition_index, .offset = store_.end_offsets()[index]});
       }
     }
     return response;
@@ -171,7 +174,8 @@ class Broker {
 
   void AnswerFetch() {
     const Call call = *std::exchange(fetch_, std::nullopt);
-    session_.Answer([&](const proto::FetchResponse& response) { Reply(call, response); });
+    session_.Answer(store_.end_offsets(),
+                    [&](const proto::FetchResponse& response) { Reply(call, response); });
   }
 
   template <typename Response>

@@ -85,12 +85,12 @@ class SegmentFile {
   off_t end_ = 0;
 };
 
-// The files of some or all of a broker's partitions, which are synced or written back in turn.
+// The files of `count` among `all_count` partitions, which are synced or written back in turn.
 class SegmentFiles {
  public:
-  SegmentFiles(const std::string& directory, size_t count, size_t count_of_broker, bool may_pad)
-      : sync_bytes_(kSyncAllBytes / count_of_broker) {
-    const bool is_busy = may_pad && count_of_broker <= GrowthMeter::kMaxBusyFiles;
+  SegmentFiles(const std::string& directory, size_t count, size_t all_count, bool may_pad)
+      : sync_bytes_(kSyncAllBytes / all_count) {
+    const bool is_busy = may_pad && all_count <= GrowthMeter::kMaxBusyFiles;
     while (files_.size() < count) files_.emplace_back(directory, is_busy);
   }
 
@@ -99,7 +99,7 @@ class SegmentFiles {
     due_bytes_ += size;
   }
 
-  // Makes only the more frequent of the two calls, and so no more calls than gyred.
+  // gyred both syncs and writes back. This class makes only the more frequent of the two calls.
   void SyncDueFiles() {
     const size_t step_bytes = std::min(kWritebackBytes, sync_bytes_);
     for (; due_bytes_ >= step_bytes; due_bytes_ -= step_bytes) {
