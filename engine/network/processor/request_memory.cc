@@ -83,6 +83,7 @@ bool RequestMemory::Account::TryOpenLarge(const Buffer& range, int64_t size_byte
 
 bool RequestMemory::Account::has_spare_ranges() const {
   // A frame in a range cannot arrive whole while it waits, so it would queue behind slow peers.
+  // The free half is a margin for the frames that begin while this one arrives.
   const MemoryPool& pool = memory_.pool_;
   return pool.waiter_count() == 0 &&
          pool.used_bytes() + kSlabMaxBytes <= pool.partial_capacity_bytes() / 2 &&

@@ -133,7 +133,7 @@ void ProduceOperation::PrepareAppend(absl::string_view records, PartitionState& 
   append.is_one_of_many = true;
   append.must_not_block = context_.starts_on_processor();
   const bool fits_answer = std::ssize(context_.body()) <= OutgoingRecords::kRecentBytesPerAnswer;
-  // A handler gets a small request only when the broker is busy; fetches are then large too.
+  // By default handlers get small requests mostly under load, when fetches are large too.
   append.is_in_small_request = fits_answer && context_.starts_on_processor();
   append.on_done = &OnAppended;
   append.context = this;
