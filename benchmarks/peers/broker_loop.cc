@@ -12,7 +12,6 @@
 #include <cstring>
 #include <functional>
 #include <mutex>
-#include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -73,13 +72,12 @@ class Broker {
     bool has_produced = false;
     for (wire::Reader reader(frames); reader.remaining() > 0;) {
       // A waiting fetch has no timer, and yields to its connection's next request.
-      if (IsWaiting(socket)) AnswerFetch();
+      if (fetch_.socket == socket) AnswerFetch();
       has_produced |= Handle(socket, reader.ReadBytes(/*flexible=*/false)) == ApiKey::kProduce;
     }
     if (has_produced) store_.MakeDurable(frames.data(), frames.size());
     Send(socket);
-    if (fetch_.has_value() && session_.is_answer_due()) {
-      const int consumer = fetch_->socket;
+    if (const int consumer = fetch_.socket; consumer >= 0 && session_.is_answer_due()) {
       AnswerFetch();
       Send(consumer);
     }
@@ -89,14 +87,14 @@ class Broker {
 
   void OnClosing(int socket) {
     const std::scoped_lock lock(mutex_);
-    if (IsWaiting(socket)) fetch_.reset();
+    if (fetch_.socket == socket) fetch_ = {};
   }
 
  private:
   struct Call {
-    int socket;
-    int32_t correlation_id;
-    int16_t version;
+    int socket = -1;
+    int32_t correlation_id = 0;
+    int16_t version = 0;
   };
 
   // Returns the request's API.
@@ -170,10 +168,8 @@ class Broker {
     return response;
   }
 
-  bool IsWaiting(int socket) const { return fetch_.has_value() && fetch_->socket == socket; }
-
   void AnswerFetch() {
-    const Call call = *std::exchange(fetch_, std::nullopt);
+    const Call call = std::exchange(fetch_, {});
     session_.Answer(store_.end_offsets(),
                     [&](const proto::FetchResponse& response) { Reply(call, response); });
   }
@@ -192,7 +188,7 @@ class Broker {
   std::mutex mutex_;
   BareStore store_{FLAGS_directory, static_cast<size_t>(FLAGS_partitions), FLAGS_syncs};
   BareFetchSession session_{static_cast<size_t>(FLAGS_partitions)};
-  std::optional<Call> fetch_;  // not answered yet
+  Call fetch_;  // has a socket while a fetch waits
   std::vector<char> answers_;
   size_t answered_bytes_ = 0;
 };
