@@ -34,8 +34,6 @@ class BareStore {
         segments_(directory, partition_count, partition_count, syncs),
         end_offsets_(partition_count),
         wal_(OpenUnnamed(directory, O_DIRECT | O_DSYNC)) {
-    errno = -io_uring_queue_init(1, &ring_, IORING_SETUP_COOP_TASKRUN);
-    if (errno != 0) Die("io_uring_queue_init");
     // A write over written blocks changes no metadata.
     char* const zeros = static_cast<char*>(memset(HugePage(), 0, kHugePageBytes));
     for (size_t done = 0; done < kWalBytes; done += kHugePageBytes) {
@@ -56,21 +54,13 @@ class BareStore {
     return std::exchange(end_offset, batch.next_offset());
   }
 
-  // The kernel's threads finish a write on a ring, as they do for gyred. After a pwrite the loop
-  // would have to store the inode and flush the disk itself.
   void MakeDurable(const char* blocks, size_t size) {
     if (!syncs_) return;
     size = RoundUpToBlock(size);
     if (wal_end_ + size > kWalBytes) wal_end_ = 0;
-    io_uring_prep_write(io_uring_get_sqe(&ring_), wal_, blocks, static_cast<unsigned>(size),
-                        std::exchange(wal_end_, wal_end_ + size));
-    io_uring_submit_and_wait(&ring_, 1);
-    io_uring_cqe* written = nullptr;
-    while (io_uring_wait_cqe(&ring_, &written) == -EINTR) {
-    }
-    errno = -written->res;
-    if (std::cmp_not_equal(written->res, size)) Die("a durable write");
-    io_uring_cqe_seen(&ring_, written);
+    const size_t position = std::exchange(wal_end_, wal_end_ + size);
+    if (has_ring_) return WriteOnRing(blocks, size, position);
+    WriteAt(wal_, blocks, size, position);
   }
 
   void SyncDueFiles() {
@@ -82,6 +72,21 @@ class BareStore {
  private:
   static constexpr size_t kWalBytes = 8 * kHugePageBytes;
   static constexpr size_t kMaxExpandedBytes = 4 << 20;
+
+  // The kernel's threads finish a write on a ring, as they do for gyred. In a pwrite the loop's
+  // thread stores the inode and flushes the disk itself.
+  void WriteOnRing(const char* blocks, size_t size, size_t position) {
+    io_uring_prep_write(io_uring_get_sqe(&ring_), wal_, blocks, static_cast<unsigned>(size),
+                        position);
+    io_uring_cqe* written = nullptr;
+    while (io_uring_peek_cqe(&ring_, &written) != 0) {
+      errno = -io_uring_submit_and_wait(&ring_, 1);
+      if (errno > 0 && errno != EINTR) Die("io_uring_enter");
+    }
+    errno = -written->res;
+    if (std::cmp_not_equal(written->res, size)) Die("a durable write");
+    io_uring_cqe_seen(&ring_, written);
+  }
 
   bool TryExpand(Codec codec, absl::string_view payload) {
     if (codec == Codec::kGzip) {
@@ -100,6 +105,7 @@ class BareStore {
   const int wal_;
   size_t wal_end_ = 0;
   io_uring ring_ = {};
+  const bool has_ring_ = io_uring_queue_init(1, &ring_, IORING_SETUP_COOP_TASKRUN) == 0;
   libdeflate_decompressor* const gzip_ = libdeflate_alloc_decompressor();
   ZSTD_DCtx* const zstd_ = ZSTD_createDCtx();
   std::vector<char> expanded_ = std::vector<char>(kMaxExpandedBytes);
