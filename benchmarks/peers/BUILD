@@ -70,6 +70,7 @@ gyre_cc_library(
         ":bare_fetch_session",
         ":bare_store",
         ":files",
+        "//engine/network/accept:listen_socket",
         "//proto:api_versions",
         "//proto:fetch",
         "//proto:frame",
@@ -83,6 +84,7 @@ gyre_cc_library(
         ":files",
         "//benchmarks/macro:measurement",
         "//engine/base:crc32c",
+        "//engine/network/accept:listen_socket",
         "//engine/record:record_batch",
     ],
     "commit_loop": [

@@ -21,6 +21,7 @@
 #include "benchmarks/peers/bare_store.h"
 #include "benchmarks/peers/files.h"
 #include "benchmarks/sockets.h"
+#include "engine/network/accept/listen_socket.h"
 #include "proto/api_versions.h"
 #include "proto/fetch.h"
 #include "proto/frame.h"
@@ -213,7 +214,7 @@ void ServeConnection(int socket, Broker& broker) {
 
 [[noreturn]] void Run() {
   if (FLAGS_partitions < 1) Die("--partitions is at least 1");
-  RaiseFileLimit();
+  RaiseDescriptorLimit();
   Broker broker;
   const int listener = Listen("broker_loop", 0, "");
   // A client keeps its bootstrap connection open beside the one with the batches.

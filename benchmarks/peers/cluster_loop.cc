@@ -1,5 +1,5 @@
-// What does the everyday load cost a cluster that makes only the system calls that any brokers
-// need? Three leaders share the partitions, and the 50 records of 1 KiB that child processes send
+// This loop shows the cost of the everyday load to a cluster that makes only the necessary system
+// calls. Three leaders share the partitions, and the 50 records of 1 KiB that child processes send
 // every 5 ms. A leader's thread receives and checksums its records, appends a batch to each
 // partition that they reach, and makes them durable with one direct write. The leader also sends
 // the request to two threads that store it likewise, and awaits both. The leader then answers the
@@ -25,6 +25,7 @@
 #include "benchmarks/peers/files.h"
 #include "benchmarks/sockets.h"
 #include "engine/base/crc32c.h"
+#include "engine/network/accept/listen_socket.h"
 #include "engine/record/record_batch.h"
 
 DEFINE_string(directory, "/var/tmp", "a directory on the disk to write to");
@@ -179,7 +180,7 @@ void Run() {
   if (FLAGS_brokers < 1 || FLAGS_brokers > 5 || FLAGS_partitions < FLAGS_brokers) {
     Die("--brokers is 1 to 5, and --partitions at least that");
   }
-  RaiseFileLimit();
+  RaiseDescriptorLimit();
   const auto count = static_cast<size_t>(FLAGS_brokers);
   const size_t records_of_request = (kRecordsOfPeriod + count / 2) / count;
   const size_t partition_count = static_cast<size_t>(FLAGS_partitions) / count;

@@ -4,7 +4,6 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
-#include <sys/resource.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -34,13 +33,6 @@ inline char* HugePage() {
   if (page == nullptr) Die("aligned_alloc");
   madvise(page, kHugePageBytes, MADV_HUGEPAGE);
   return static_cast<char*>(page);
-}
-
-inline void RaiseFileLimit() {
-  rlimit files = {};
-  getrlimit(RLIMIT_NOFILE, &files);
-  files.rlim_cur = files.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &files);
 }
 
 inline int OpenUnnamed(const std::string& directory, int flags = 0) {
