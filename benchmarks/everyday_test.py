@@ -44,9 +44,13 @@ class Rows(unittest.TestCase):
         self.assertEqual(missed(200, turn(), turn(final_lag_us=300_000), turn()), ["consumers that stayed behind"])
 
     def test_the_bare_loop_stands_beside_kafka_and_beside_itself_without_syncs(self) -> None:
-        ratios = {name: row["ratio"] for name, row in rows(4, turn()).items() if "loop" in name and "CPU" in name}
+        ratios = {name: row["ratio"] for name, row in rows(4, turn()).items() if "loop" in name}
         self.assertEqual(ratios, {"CPU, vs the bare loop": 2, "CPU of the bare loop, vs Apache Kafka": 0.2,
-                                  "CPU of the bare loop, vs the loop without syncs": 1.25})
+                                  "CPU of the bare loop, vs the loop without syncs": 1.25,
+                                  "ack p50, vs the bare loop": 1, "ack p99, vs the bare loop": 1,
+                                  "end-to-end p50, vs the bare loop": 1, "end-to-end p99, vs the bare loop": 1,
+                                  "the bare loop, ack p50, vs Apache Kafka": 1,
+                                  "the bare loop, ack p99, vs Apache Kafka": 1})
 
     def test_the_latencies_beside_the_bare_loop_have_no_target(self) -> None:
         got = rows(4, turn(ack_p99_us=18_000))
