@@ -244,6 +244,21 @@ TEST_P(FairnessTest, ThousandsOfSmallRequestsAtHandLetTheOthersGoFirst) {
     EXPECT_GE(server->Metric("network_requests_yielded_total"), flood_count / 16 / 4);
 }
 
+// A needless yield costs the processor a system call.
+TEST_P(FairnessTest, ALoneRequestBeyondTheShareDoesNotYield) {
+  auto server = Serve(Echo, [](SocketServerOptions& options) {
+    options.processor.connection.dispatch_quantum_bytes = ConnectionOptions::kSmallRequestBytes;
+    options.processor.connection.max_in_flight_requests_per_connection = 5;
+  });
+  Client client(server->port());
+  const std::string frame(2 * ConnectionOptions::kSmallRequestBytes, 'x');
+  for (int i = 0; i < 10; ++i) {
+    client.SendFrame(frame);
+    ASSERT_EQ(client.ReadFrame(), frame);
+  }
+  EXPECT_EQ(server->Metric("network_requests_yielded_total"), 0);
+}
+
 // The processor is kept busy until everything lies in its sockets, so that what counts is
 // the order alone.
 TEST_P(FairnessTest, ManyPipelinesOnAProcessorLetANewcomerGoFirst) {

@@ -98,7 +98,8 @@ ConnectionRequest* Dispatcher::TakeRun(ConnectionSlot& slot, RequestRun* run, in
   ConnectionRequest* last = nullptr;
   while (run->count < room && (first == nullptr || slot.connection.has_byte_room(*bytes))) {
     ConnectionRequest* request = std::exchange(slot.next_request, nullptr);
-    if (request == nullptr && MayTakeMore(slot)) {
+    const bool may_have_frame = first == nullptr || slot.receive.has_unseen();
+    if (request == nullptr && may_have_frame && MayTakeMore(slot)) {
       request =
           TakeFrame(slot, std::max(ConnectionOptions::kSmallRequestBytes, inline_request_ns_));
     }
