@@ -103,6 +103,15 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "step_choice",
+    srcs = ["step_choice.cc"],
+    hdrs = ["step_choice.h"],
+    deps = [
+        "//tools/third_party:glog",
+    ],
+)
+
+gyre_cc_library(
     name = "sync_choice",
     srcs = ["sync_choice.cc"],
     hdrs = ["sync_choice.h"],
@@ -158,6 +167,7 @@ gyre_cc_library(
         ":backlog",
         ":lazy_syncs",
         ":retired_entries",
+        ":step_choice",
         ":sync_choice",
         ":wal_buffers",
         ":wal_client",

@@ -15,7 +15,7 @@ namespace gyre {
 struct WritebackLimits {
   // The new bytes between two steps, and the dirty bytes that always make a segment due. A step
   // takes the goals of lazy syncs and then due segments, dirtiest first, until it has twice this
-  // size. Between small frames this size shrinks to as little as a quarter.
+  // size. Between small frames this size shrinks to as little as a quarter (step_choice.h).
   int64_t step_bytes = 1 << 20;
   // While all segments have more dirty bytes than this, each with the minimum is due too, unless
   // the write-back of its goal is near.

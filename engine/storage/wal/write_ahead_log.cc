@@ -25,10 +25,6 @@ constexpr int64_t kReviewsPerLap = 512;
 // With less than this part of a lap free, the syncs are behind.
 constexpr int64_t kLeastFreeDivisor = 8;
 
-// A step of write-back delays the next frame, so small frames get smaller steps.
-constexpr int64_t kFramesPerWriteback = 4;
-constexpr int64_t kLightLoadStepDivisor = 4;
-
 constexpr int64_t kHeadersBytes = wal::kFrameHeaderBytes + wal::kEntryHeaderBytes;
 
 // Never written, so the pages take no memory.
@@ -59,6 +55,7 @@ WriteAheadLog::WriteAheadLog(DataDirectory& directory, WalOptions options)
       file_(directory, options_.config.max_bytes),
       backlog_(std::min<int64_t>(options_.config.bypass_bytes - 1,
                                  options_.config.buffer_bytes - kHeadersBytes)),
+      step_choice_(options_.config.writeback.step_bytes),
       header_memory_(2 * wal::kBlockBytes) {
   DCHECK_LE(options_.config.buffer_bytes, wal::kMaxFrameBytes);
   operation_.kind = FileOperation::Kind::kWriteDurably;
@@ -122,11 +119,10 @@ void WriteAheadLog::AddEntry(const std::shared_ptr<wal::Client>& log, const Run&
 
 void WriteAheadLog::MaybeStartWritebacks(int64_t frame_bytes) {
   WritebackLimits limits = options_.config.writeback;
-  limits.step_bytes = std::clamp(kFramesPerWriteback * frame_bytes,
-                                 limits.step_bytes / kLightLoadStepDivisor, limits.step_bytes);
   std::vector<wal::DueWriteback> logs;
   {
     MutexLock lock(mutex_);
+    limits.step_bytes = step_choice_.StepBytes(frame_bytes);
     const bool is_due =
         writeback_debt_bytes_ >= limits.step_bytes || lazy_syncs_.has_due_writeback();
     if (!is_due || !is_running_.load(std::memory_order_relaxed)) return;
@@ -136,6 +132,7 @@ void WriteAheadLog::MaybeStartWritebacks(int64_t frame_bytes) {
         std::clamp<int64_t>(writeback_debt_bytes_ - limits.step_bytes, 0, limits.max_total_bytes);
     logs = lazy_syncs_.TakeWritebacks(limits);
     stats_.writeback_count += std::ssize(logs);
+    if (!logs.empty()) step_choice_.OnStepStarted();
   }
   writeback_->Start(std::move(logs));
 }
@@ -283,6 +280,7 @@ WriteAheadLog::Write WriteAheadLog::PrepareWrite() {
   }
   if (!is_frame_due) return Write::kNone;
   if (sealed_count_ == 0) SealOpenFrame();
+  if (writeback_ && !writeback_->is_claimed()) step_choice_.OnPause();
   written_frame_ = &FrameAt(0);
   SetBytes(written_frame_->mark.position, written_frame_->bytes,
            wal::RoundUpToBlock(written_frame_->size_bytes));
@@ -347,6 +345,7 @@ void WriteAheadLog::FinishWrite(const absl::Status& status) {
     case Write::kFrame:
       first_frame_ = (first_frame_ + 1) % frames_.size();
       --sealed_count_;
+      step_choice_.OnWritten(last_frame_write_ns_.load(std::memory_order_relaxed));
       // Under a light load the time ends the periods, and Maintain comes too seldom for their
       // steps.
       if (frame_submitted_at_ns_ - lazy_syncs_.reviewed_at_ns() >=
@@ -431,6 +430,7 @@ void WriteAheadLog::CheckInvariants() {
   lazy_syncs_.CheckInvariants(next_tail_, space_.head());
   backlog_.CheckInvariants();
   sync_choice_.CheckInvariants();
+  step_choice_.CheckInvariants();
   CHECK(backlog_.empty() || is_busy()) << "the backlog waits for nothing";
 
   const size_t frame_count = sealed_count_ + (has_open_frame_ ? 1 : 0);

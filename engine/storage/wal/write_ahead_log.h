@@ -39,6 +39,7 @@
 #include "engine/storage/wal/backlog.h"
 #include "engine/storage/wal/lazy_syncs.h"
 #include "engine/storage/wal/retired_entries.h"
+#include "engine/storage/wal/step_choice.h"
 #include "engine/storage/wal/sync_choice.h"
 #include "engine/storage/wal/wal_buffers.h"
 #include "engine/storage/wal/wal_client.h"
@@ -237,6 +238,7 @@ class WriteAheadLog : public std::enable_shared_from_this<WriteAheadLog>, public
   bool has_open_frame_ ABSL_GUARDED_BY(mutex_) = false;
   int64_t reviewed_at_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   int64_t writeback_debt_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  wal::StepChoice step_choice_ ABSL_GUARDED_BY(mutex_);
   wal::Mark next_tail_ ABSL_GUARDED_BY(mutex_);
   bool is_tail_urgent_ ABSL_GUARDED_BY(mutex_) = false;  // even a small move is worth a write
   bool is_full_ ABSL_GUARDED_BY(mutex_) = false;         // the last run found no room in the file

@@ -20,6 +20,7 @@ class Writeback final : public CountedContinuation {
 
   // False from a successful call until the handler has ended.
   bool TryClaim() { return !is_claimed_.exchange(true, std::memory_order_acquire); }
+  bool is_claimed() const { return is_claimed_.load(std::memory_order_relaxed); }
   // Follows each successful TryClaim. Does not block.
   void Start(std::vector<DueWriteback> logs);
 

@@ -216,6 +216,29 @@ TEST_F(WritebackTest, LaterFramesMakeUpForTheStepsOfABurst) {
   EXPECT_EQ(Stats().writeback_count, 4);
 }
 
+// The writes take no time here, so only a late handler keeps a step from fitting.
+TEST_F(WritebackTest, StepsGrowOnlyWhileTheHandlerEndsBeforeTheNextFrame) {
+  Kill();
+  options_.wal.writeback.step_bytes = 16 * wal::kBlockBytes;
+  options_.wal.max_bytes = 8192 * wal::kBlockBytes;
+  Start();
+  const auto frames_until_step = [&](bool is_handler_late) {
+    int count = 0;
+    if (!is_handler_late) lane_.RunAll();
+    for (const int64_t before = Stats().writeback_count; Stats().writeback_count == before;) {
+      AddDurably(0, 3500);
+      if (++count == 1) lane_.RunAll();
+      if (count == 100) break;
+    }
+    return count;
+  };
+  const int first_count = frames_until_step(/*is_handler_late=*/false);
+  for (int i = 0; i < 50; ++i) frames_until_step(/*is_handler_late=*/false);
+  EXPECT_GT(frames_until_step(/*is_handler_late=*/false), 3 * first_count);
+  frames_until_step(/*is_handler_late=*/true);
+  EXPECT_EQ(frames_until_step(/*is_handler_late=*/true), first_count);
+}
+
 TEST_F(WritebackTest, TheSyncOfAGoalCoversNoLaterByte) {
   AddDurably(0);
   const std::string goal = SegmentBytes(0);
