@@ -175,6 +175,18 @@ def a_network_thread_appends_a_request_of_32_full_batches_but_no_larger_one(bina
         calls.wait_until(lambda: is_inline(32), "an append on a network thread")
 
 
+def a_request_of_one_full_batch_is_not_copied(binary, scratch):
+    def is_copied():
+        before = metric(server, "network_receive_assembled_bytes_total")
+        check_equal(client.produce("t", 0, wire.batch([(None, bytes(16 << 10))]))[0], 0, "produce")
+        return metric(server, "network_receive_assembled_bytes_total") > before
+
+    with broker(binary, [os.path.join(scratch, "uncopied")]) as server, Client(server.port) as client:
+        calls.create_topic(client, "t")
+        # TCP may deliver a request in pieces.
+        check(not all(is_copied() for _ in range(20)), "every request was copied")
+
+
 def a_network_thread_checks_each_gzip_batch_by_its_own_records(binary, scratch):
     def is_checked_inline():
         before = len(writes.callers)
@@ -269,4 +281,5 @@ ALL = [a_network_thread_makes_its_own_append_durable, network_threads_come_and_g
        requests_that_arrive_together_share_a_write, a_consumer_without_a_fetch_session_wakes_no_handler,
        a_handler_compresses_a_plain_batch_for_its_topic, a_network_thread_checks_each_gzip_batch_by_its_own_records,
        a_handler_gets_a_gzip_batch_that_fails_its_trial_and_keeps_the_order,
-       a_network_thread_appends_a_request_of_32_full_batches_but_no_larger_one]
+       a_network_thread_appends_a_request_of_32_full_batches_but_no_larger_one,
+       a_request_of_one_full_batch_is_not_copied]
