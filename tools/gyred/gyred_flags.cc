@@ -40,13 +40,6 @@ absl::Status FitLargestRequest(BrokerServerOptions& options) {
   return absl::OkStatus();
 }
 
-// A request with one full batch of Java's producer then fits into a buffer and needs no copy, and
-// larger requests take half as many receives. The buffers' memory stays the same.
-void WidenReceiveBuffers(ProcessorOptions& processor) {
-  processor.receive_buffer_bytes *= 2;
-  processor.receive_buffer_count /= 2;
-}
-
 // A listener that names ::1 gets that address. Another listener on localhost with the same port
 // then binds only 127.0.0.1.
 void ShareLocalhost(BrokerServerOptions& options) {
@@ -77,7 +70,6 @@ void FitNetworkThreadsToCpus(const doctor::ProcessFacts& process) {
 
 absl::StatusOr<BrokerServerOptions> OptionsFromFlags(const FlagRegistry& flags) {
   BrokerServerOptions options;
-  WidenReceiveBuffers(options.network.processor);
   GYRE_RETURN_IF_ERROR(flags.Apply(options));
   GYRE_RETURN_IF_ERROR(ApplyClusterFlags(flags.Given(), options));
   GYRE_ASSIGN_OR_RETURN(options.broker.config.security,

@@ -19,7 +19,9 @@ class LayerFactory;
 
 struct BrokerAssemblyOptions {
   // The assembly fills in the clock, the metrics and the APIs. A memory limit of 0 means none.
-  SocketServerOptions network;
+  // A receive buffer holds a request with one full batch of Java's producer, which spares a copy.
+  SocketServerOptions network = {
+      .processor = {.receive_buffer_bytes = 32 << 10, .receive_buffer_count = 256}};
   // The caller supplies the file system. The assembly fills in the other borrowed objects, `sasl`
   // and `memory`.
   BrokerOptions broker = {.wal = {.is_enabled = true},
