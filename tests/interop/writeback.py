@@ -69,6 +69,7 @@ def a_light_load_is_written_back_in_smaller_steps(binary, scratch):
 def steps_grow_while_they_fit_into_the_pauses_and_shrink_when_one_does_not(binary, scratch):
     batch = wire.batch([(None, bytes(16_312))])
     smallest_step, rest = divmod(256 << 10, len(batch))  # in produces
+    most_produces = 200
     check_equal(rest, 0, "bytes that would make the steps uneven")
     server = broker(binary, [Path(scratch, "writeback-steps")])
     with watching(server, "sync_file_range") as write_backs, Client(server.port) as client:
@@ -77,23 +78,23 @@ def steps_grow_while_they_fit_into_the_pauses_and_shrink_when_one_does_not(binar
 
         def produces_until_a_step():
             before, count = metric(server, "gyre_log_writebacks_total"), 0
-            while count < 200 and metric(server, "gyre_log_writebacks_total") == before:  # Asking makes the pause.
+            while count < most_produces and metric(server, "gyre_log_writebacks_total") == before:  # Asking makes the pause.
                 calls.produce_to_all(client, "orders", 1, batch, -1)
                 count += 1
             return count
 
-        def produces_after_a_held_step():
+        def is_small_after_a_held_step():
             write_backs.hold()
-            produces_until_a_step()
+            is_new_step = produces_until_a_step() < most_produces  # A late handler may be held in the previous step.
             write_backs.await_held()
             calls.produce_to_all(client, "orders", 1, batch, -1)
             write_backs.release()
-            return 1 + produces_until_a_step()
+            return 1 + produces_until_a_step() <= smallest_step and is_new_step
 
         # On a busy machine many steps do not fit, and the counter may rise one produce late.
         steps = (produces_until_a_step() for _ in range(300))
         check(any(min(pair) >= smallest_step + 2 for pair in itertools.pairwise(steps)), "the steps did not grow")
-        check(any(produces_after_a_held_step() <= smallest_step for _ in range(30)), "the steps did not shrink")
+        check(any(is_small_after_a_held_step() for _ in range(30)), "the steps did not shrink")
 
 
 def a_write_back_that_hangs_holds_one_handler_and_no_produce(binary, scratch):

@@ -123,8 +123,8 @@ void WriteAheadLog::MaybeStartWritebacks(int64_t frame_bytes) {
   {
     MutexLock lock(mutex_);
     limits.step_bytes = step_choice_.StepBytes(frame_bytes);
-    const bool is_due =
-        writeback_debt_bytes_ >= limits.step_bytes || lazy_syncs_.has_due_writeback();
+    const bool is_whole_step = writeback_debt_bytes_ >= limits.step_bytes;
+    const bool is_due = is_whole_step || lazy_syncs_.has_due_writeback();
     if (!is_due || !is_running_.load(std::memory_order_relaxed)) return;
     if (!writeback_ || !writeback_->TryClaim()) return;
     // The following frames make up for the steps that a burst or a late handler has missed.
@@ -132,7 +132,8 @@ void WriteAheadLog::MaybeStartWritebacks(int64_t frame_bytes) {
         std::clamp<int64_t>(writeback_debt_bytes_ - limits.step_bytes, 0, limits.max_total_bytes);
     logs = lazy_syncs_.TakeWritebacks(limits);
     stats_.writeback_count += std::ssize(logs);
-    if (!logs.empty()) step_choice_.OnStepStarted();
+    // The few bytes of a goal would not show whether a step fits.
+    if (is_whole_step && !logs.empty()) step_choice_.OnStepStarted();
   }
   writeback_->Start(std::move(logs));
 }

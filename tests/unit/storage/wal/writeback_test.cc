@@ -184,6 +184,25 @@ class WritebackTest : public WalFixture {
     lane_.RunAll();
   }
 
+  // A step then takes from 5 to 19 frames of FramesUntilStep.
+  void RestartWithLargeSteps() {
+    Kill();
+    options_.wal.writeback.step_bytes = 16 * wal::kBlockBytes;
+    options_.wal.max_bytes = 8192 * wal::kBlockBytes;
+    Start();
+  }
+  // A late handler submits the previous step only after the first frame.
+  int FramesUntilStep(bool is_handler_late = false) {
+    if (!is_handler_late) lane_.RunAll();
+    const int64_t steps_before = Stats().writeback_count;
+    int count = 0;
+    for (; count < 100 && Stats().writeback_count == steps_before; ++count) {
+      AddDurably(0, 3500);
+      if (count == 0) lane_.RunAll();
+    }
+    return count;
+  }
+
   QueuedLane lane_;
 };
 
@@ -218,25 +237,25 @@ TEST_F(WritebackTest, LaterFramesMakeUpForTheStepsOfABurst) {
 
 // The writes take no time here, so only a late handler keeps a step from fitting.
 TEST_F(WritebackTest, StepsGrowOnlyWhileTheHandlerEndsBeforeTheNextFrame) {
-  Kill();
-  options_.wal.writeback.step_bytes = 16 * wal::kBlockBytes;
-  options_.wal.max_bytes = 8192 * wal::kBlockBytes;
-  Start();
-  const auto frames_until_step = [&](bool is_handler_late) {
-    int count = 0;
-    if (!is_handler_late) lane_.RunAll();
-    for (const int64_t before = Stats().writeback_count; Stats().writeback_count == before;) {
-      AddDurably(0, 3500);
-      if (++count == 1) lane_.RunAll();
-      if (count == 100) break;
-    }
-    return count;
-  };
-  const int first_count = frames_until_step(/*is_handler_late=*/false);
-  for (int i = 0; i < 50; ++i) frames_until_step(/*is_handler_late=*/false);
-  EXPECT_GT(frames_until_step(/*is_handler_late=*/false), 3 * first_count);
-  frames_until_step(/*is_handler_late=*/true);
-  EXPECT_EQ(frames_until_step(/*is_handler_late=*/true), first_count);
+  RestartWithLargeSteps();
+  const int first_count = FramesUntilStep();
+  for (int i = 0; i < 50; ++i) FramesUntilStep();
+  EXPECT_GT(FramesUntilStep(), 3 * first_count);
+  FramesUntilStep(/*is_handler_late=*/true);
+  EXPECT_EQ(FramesUntilStep(/*is_handler_late=*/true), first_count);
+}
+
+TEST_F(WritebackTest, TheGoalsOfATrickleLetNoStepGrow) {
+  RestartWithLargeSteps();
+  const int first_count = FramesUntilStep();
+  for (int i = 0; i < 1000; ++i) {
+    AddDurably(0);
+    lane_.RunAll();
+    clock_.AdvanceMs(options_.wal.sync_ms / 16);
+  }
+  ASSERT_GT(Stats().writeback_count, 50);
+  FramesUntilStep();
+  EXPECT_LE(FramesUntilStep(), 2 * first_count);
 }
 
 TEST_F(WritebackTest, TheSyncOfAGoalCoversNoLaterByte) {
