@@ -94,7 +94,9 @@ def steps_grow_while_they_fit_into_the_pauses_and_shrink_when_one_does_not(binar
         # On a busy machine many steps do not fit, and the counter may rise one produce late.
         steps = (produces_until_a_step() for _ in range(300))
         check(any(min(pair) >= smallest_step + 2 for pair in itertools.pairwise(steps)), "the steps did not grow")
-        check(any(is_small_after_a_held_step() for _ in range(30)), "the steps did not shrink")
+        # The write-back for a lazy sync counts too, and may make one step look small.
+        small_steps = (is_small_after_a_held_step() for _ in range(60))
+        check(any(map(all, itertools.pairwise(small_steps))), "the steps did not shrink")
 
 
 def a_write_back_that_hangs_holds_one_handler_and_no_produce(binary, scratch):

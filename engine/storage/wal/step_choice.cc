@@ -25,6 +25,11 @@ int64_t StepChoice::StepBytes(int64_t frame_bytes) const {
   return std::clamp(kFramesPerStep * frame_bytes, fitting_bytes_, max_bytes_);
 }
 
+void StepChoice::OnStepStarted(bool is_whole) {
+  last_step_ = Step::kStarted;
+  is_last_step_whole_ = is_whole;
+}
+
 void StepChoice::OnPause() {
   if (last_step_ == Step::kStarted) last_step_ = Step::kSubmittedInPause;
 }
@@ -33,10 +38,10 @@ void StepChoice::OnWritten(int64_t write_ns) {
   const Step step = std::exchange(last_step_, Step::kNone);
   if (step == Step::kNone) {
     usual_write_ns_ += (write_ns - usual_write_ns_) / kAveragedFrames;
-  } else if (step == Step::kSubmittedInPause && write_ns <= usual_write_ns_ * 3 / 2) {
-    fitting_bytes_ = std::min(fitting_bytes_ + max_bytes_ / kGrowthDivisor, max_bytes_);
-  } else {
+  } else if (step != Step::kSubmittedInPause || write_ns > usual_write_ns_ * 3 / 2) {
     fitting_bytes_ = std::max(fitting_bytes_ / 2, min_bytes());
+  } else if (is_last_step_whole_) {
+    fitting_bytes_ = std::min(fitting_bytes_ + max_bytes_ / kGrowthDivisor, max_bytes_);
   }
 }
 

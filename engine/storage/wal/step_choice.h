@@ -17,7 +17,9 @@ class StepChoice {
   // The size of a step that follows a frame of `frame_bytes`.
   int64_t StepBytes(int64_t frame_bytes) const;
 
-  void OnStepStarted() { last_step_ = Step::kStarted; }
+  // A step that begins early for a lazy sync is not whole. Such a step may be tiny, so its fitting
+  // lets no step grow.
+  void OnStepStarted(bool is_whole);
   // Precedes a frame's write, if no handler has a step to submit.
   void OnPause();
   void OnWritten(int64_t write_ns);
@@ -33,6 +35,7 @@ class StepChoice {
   const int64_t max_bytes_;
   int64_t fitting_bytes_;
   Step last_step_ = Step::kNone;
+  bool is_last_step_whole_ = false;
   int64_t usual_write_ns_ = 0;  // a moving average of the frames that follow no step
 };
 

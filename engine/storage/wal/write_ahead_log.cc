@@ -132,8 +132,7 @@ void WriteAheadLog::MaybeStartWritebacks(int64_t frame_bytes) {
         std::clamp<int64_t>(writeback_debt_bytes_ - limits.step_bytes, 0, limits.max_total_bytes);
     logs = lazy_syncs_.TakeWritebacks(limits);
     stats_.writeback_count += std::ssize(logs);
-    // The few bytes of a goal would not show whether a step fits.
-    if (is_whole_step && !logs.empty()) step_choice_.OnStepStarted();
+    if (!logs.empty()) step_choice_.OnStepStarted(is_whole_step);
   }
   writeback_->Start(std::move(logs));
 }

@@ -27,7 +27,7 @@ class StepChoiceTest : public ::testing::Test {
   }
   void StepAndWrite(int64_t write_ns, int count = 1) {
     for (int i = 0; i < count; ++i) {
-      choice_.OnStepStarted();
+      choice_.OnStepStarted(/*is_whole=*/true);
       Write(write_ns);
     }
   }
@@ -59,10 +59,21 @@ TEST_F(StepChoiceTest, OnlyTheFrameAfterAStepCanHalveTheSteps) {
   EXPECT_EQ(step_bytes(), kMinBytes) << "delayed frames became the usual ones";
 }
 
+TEST_F(StepChoiceTest, AnEarlyStepCanOnlyHalveTheSteps) {
+  StepAndWrite(kUsualNs, 32);
+  const int64_t grown_bytes = step_bytes();
+  choice_.OnStepStarted(/*is_whole=*/false);
+  Write(kUsualNs);
+  EXPECT_EQ(step_bytes(), grown_bytes);
+  choice_.OnStepStarted(/*is_whole=*/false);
+  Write(2 * kUsualNs);
+  EXPECT_EQ(step_bytes(), grown_bytes / 2);
+}
+
 // The step may delay a later frame instead.
 TEST_F(StepChoiceTest, AQuickFrameThatBeginsBeforeTheStepIsSubmittedHalvesTheSteps) {
   StepAndWrite(kUsualNs, 100);
-  choice_.OnStepStarted();
+  choice_.OnStepStarted(/*is_whole=*/true);
   choice_.OnWritten(kUsualNs);
   EXPECT_EQ(step_bytes(), kMaxBytes / 2);
 }
@@ -92,7 +103,7 @@ class StepChoiceOnADiskTest : public StepChoiceTest,
       dirty_bytes += kFrameBytes;
       busy_ns = 0;
       if (dirty_bytes < step_bytes()) continue;
-      choice_.OnStepStarted();
+      choice_.OnStepStarted(/*is_whole=*/true);
       ++step_count;
       busy_ns = dirty_bytes * ns_per_byte;
       dirty_bytes = 0;
