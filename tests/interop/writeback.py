@@ -78,7 +78,8 @@ def steps_grow_while_they_fit_into_the_pauses_and_shrink_when_one_does_not(binar
 
         def produces_until_a_step():
             before, count = metric(server, "gyre_log_writebacks_total"), 0
-            while count < most_produces and metric(server, "gyre_log_writebacks_total") == before:  # Asking makes the pause.
+            # Asking for the metric makes the pause.
+            while count < most_produces and metric(server, "gyre_log_writebacks_total") == before:
                 calls.produce_to_all(client, "orders", 1, batch, -1)
                 count += 1
             return count
