@@ -242,11 +242,19 @@ TEST_P(TlsTrafficTest, SlowReaderOfAHundredMegabytesHoldsOnePiece) {
   ServeFile(file, 100);
   TlsClient client = Connect();
   client.SendFrame("");
-  ASSERT_TRUE(AwaitTrue([&] { return HeldBytes() > 100'000; }));
+  // An uncached page ends a piece early, so the socket may first fill at a short piece.
+  bool has_held_large_piece = false;
+  const auto holds_piece = [&] {
+    const int64_t held_bytes = HeldBytes();
+    has_held_large_piece |= held_bytes > 100'000;
+    return held_bytes > 0;
+  };
   for (int i = 0; i < 100; ++i) {
+    if (!has_held_large_piece) ASSERT_TRUE(AwaitTrue(holds_piece)) << i;
     ASSERT_LE(HeldBytes(), 256 * 1024);
     ASSERT_TRUE(client.Read(kMegabyte) == Content()) << i;
   }
+  EXPECT_TRUE(has_held_large_piece);
 }
 
 TEST_P(TlsTrafficTest, ManySlowReadersFitASmallBudget) {
