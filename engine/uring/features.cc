@@ -44,6 +44,7 @@ constexpr FeatureRow kFeatures[kFeatureCount] = {
     {Feature::kMsgRingWake, "msg_ring_wake"},
     {Feature::kMinWait, "min_wait"},
     {Feature::kCachestat, "cachestat"},
+    {Feature::kNoIowait, "no_iowait"},
 };
 
 // Two ends of one TCP connection over loopback. TCP, because zero copy and
@@ -240,9 +241,9 @@ bool WakesByMessage(unsigned setup_flags) {
   return cqe.has_value() && cqe->res == 5;
 }
 
-bool HasMinWait(unsigned setup_flags) {
+bool HasFeatureBit(unsigned setup_flags, unsigned bit) {
   ProbeRing ring(setup_flags);
-  return ring.error() == 0 && (ring.features() & abi::kFeatMinTimeout) != 0;
+  return ring.error() == 0 && (ring.features() & bit) != 0;
 }
 
 bool HasCachestat() {
@@ -395,7 +396,8 @@ absl::StatusOr<Features> ProbeIoUring(FeatureSet hidden, const SetupEnvironment&
   });
   try_feature(Feature::kRegisteredBuffers, [&] { return RegistersBuffers(flags); });
   try_feature(Feature::kMsgRingWake, [&] { return WakesByMessage(flags); });
-  try_feature(Feature::kMinWait, [&] { return HasMinWait(flags); });
+  try_feature(Feature::kMinWait, [&] { return HasFeatureBit(flags, abi::kFeatMinTimeout); });
+  try_feature(Feature::kNoIowait, [&] { return HasFeatureBit(flags, abi::kFeatNoIowait); });
   try_feature(Feature::kCachestat, [] { return HasCachestat(); });
   return features;
 }

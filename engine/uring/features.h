@@ -33,8 +33,9 @@ enum class Feature : uint8_t {
   kMsgRingWake,  // 6.13; else an eventfd
   kMinWait,      // 6.12
   kCachestat,    // 6.5; else mincore
+  kNoIowait,     // 6.15; else the kernel may count every wait of a ring as I/O wait
 };
-inline constexpr int kFeatureCount = 9;
+inline constexpr int kFeatureCount = 10;
 
 // The word for it in --uring_disable and in logs.
 absl::string_view FeatureName(Feature feature);

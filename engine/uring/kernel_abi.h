@@ -19,6 +19,9 @@ namespace gyre::uring::abi {
 inline constexpr unsigned kRegisterSendMsgRing = 31;
 // io_uring_getevents_arg carries a minimum wait (6.12).
 inline constexpr unsigned kFeatMinTimeout = 1u << 15;
+// A flag of io_uring_enter keeps the wait out of the kernel's account of I/O wait (6.15).
+inline constexpr unsigned kFeatNoIowait = 1u << 17;
+inline constexpr unsigned kEnterNoIowait = 1u << 7;
 // sqe->ioprio of SEND_ZC: say in the notification whether bytes were copied (6.2).
 inline constexpr uint16_t kSendZeroCopyReportUsage = 1u << 3;
 // The answer, in cqe->res of the notification.

@@ -260,6 +260,8 @@ int UringRing::Enter(unsigned to_submit, unsigned wait_for, int64_t wait_ns, uin
       ++stats_.batched_waits;
     }
     flags |= IORING_ENTER_EXT_ARG;
+    // The kernel would take an armed accept or receive for a wait for the disk.
+    if (file_workers_are_idle() && features_.Has(Feature::kNoIowait)) flags |= abi::kEnterNoIowait;
     ret = io_uring_enter2(static_cast<unsigned>(ring_.ring_fd), to_submit, wait_for, flags,
                           reinterpret_cast<sigset_t*>(&arg), sizeof(arg));
   }

@@ -23,17 +23,20 @@ import tempfile
 import urllib.request
 from pathlib import Path
 
+import calls
 import kafka_wire
 import takeover
 from admin_pages import AdminGyred
 from harness import Runner, check, check_equal, run_command
+from live_flags import thread_directories
 from startup import listen_flag, refused
 
 TIMEOUT_S = 60
 PR_SET_SECCOMP, PR_CAPBSET_DROP, PR_SET_NO_NEW_PRIVS = 22, 24, 38
 CAP_IPC_LOCK, SECCOMP_MODE_FILTER = 14, 2
 FAIL_WITH, KILL_PROCESS = 0x50000, 0x80000000  # Actions of a filter.
-SYS_IO_URING_SETUP, SYS_IO_URING_REGISTER = 425, 427  # io_uring_enter lies between them.
+SYS_IO_URING_SETUP, SYS_IO_URING_ENTER, SYS_IO_URING_REGISTER = 425, 426, 427
+ENTER_NO_IOWAIT = 1 << 7
 FALLBACK = "falling back to epoll: "
 
 
@@ -271,11 +274,32 @@ def the_flag_of_a_service_reaches_every_ring(programs, _):
     check(FALLBACK not in echo.log + proxy.log, echo.log + proxy.log)
 
 
+def no_idle_ring_counts_as_waiting_for_the_disk(programs, scratch):
+    def waits(server):
+        """The flags of each io_uring_enter in which a thread sleeps."""
+        entered = [Path(thread, "syscall").read_text().split()
+                   for name in ("processor", "acceptor", "log-io") for thread in thread_directories(server, name)]
+        return [int(call[4], 16) for call in entered if call[0] == str(SYS_IO_URING_ENTER)]
+
+    def await_waits(flag, *flags):
+        def has_flag():
+            return len(found := waits(server)) >= 3 and {each & ENTER_NO_IOWAIT for each in found} == {flag}
+
+        with gyred(programs, scratch, "--num_network_threads=1", *flags) as server:
+            calls.wait_until(has_flag, f"all rings to wait with the flag {flag}", seconds=TIMEOUT_S)
+
+    has_feature = tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) >= (6, 15)
+    if has_feature:
+        await_waits(ENTER_NO_IOWAIT)
+    await_waits(0, "--uring_disable=no_iowait")
+
+
 ALL = [the_examples_start_under_a_seccomp_filter, a_takeover_changes_the_back_end,
        gyred_takes_io_uring_unless_the_flag_says_epoll, gyred_starts_under_a_seccomp_filter,
        flags_that_need_io_uring_are_refused_without_it, a_locked_memory_limit_of_64_kib_stops_no_start,
        rings_that_the_locked_memory_limit_refuses_are_replaced, the_usual_locked_memory_limit_keeps_io_uring,
-       epoll_makes_no_io_uring_call, the_clients_run_under_a_seccomp_filter, the_flag_of_a_service_reaches_every_ring]
+       epoll_makes_no_io_uring_call, the_clients_run_under_a_seccomp_filter, the_flag_of_a_service_reaches_every_ring,
+       no_idle_ring_counts_as_waiting_for_the_disk]
 
 
 def main():

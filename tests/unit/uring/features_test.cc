@@ -98,7 +98,7 @@ TEST(FeaturesTest, DescribesWhatItHasLacksAndHides) {
   EXPECT_EQ(features.Describe(),
             "io_uring on kernel 6.1.0: SINGLE_ISSUER|DEFER_TASKRUN|TASKRUN_FLAG; has "
             "single_issuer,defer_taskrun; lacks multishot_recv,send_zc_report,register_buffers,"
-            "msg_ring_wake,min_wait,cachestat; hidden send_zc");
+            "msg_ring_wake,min_wait,cachestat,no_iowait; hidden send_zc");
 }
 
 // Runs ProbeFeatures in a child after `prepare`; the error, or the back end and the refusal, come
