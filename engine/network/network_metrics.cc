@@ -40,6 +40,11 @@ NetworkMetrics::NetworkMetrics(MetricRegistry* registry, MetricNames names)
                    "Receives copied out because half of the provided buffers were lent.");
   receive_cancelled = r.AddCounter("network_receive_cancelled_total",
                                    "Receives stopped at the receive-ahead bound.");
+  receive_delays = r.AddCounter(
+      "network_receive_delays_total",
+      "Answers after which the next request could lie in the socket until its news came.");
+  receive_delays_expired = r.AddCounter("network_receive_delays_expired_total",
+                                        "Delays of a next request that ended by their timeout.");
   requests_parked = r.AddCounter("network_requests_parked_total",
                                  "Runs that found the request channel full and waited.");
   requests_yielded =

@@ -104,6 +104,19 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "receive_delay_test",
+    size = "medium",
+    deps = [
+        ":network_harness",
+        ":network_modes",
+        "//engine/base:manual_clock",
+        "//engine/base:ref_ptr",
+        "//engine/network:socket_server",
+        "//engine/network/request:receive_delay",
+    ],
+)
+
+gyre_cc_test(
     name = "throttle_test",
     size = "medium",
     deps = [

@@ -25,6 +25,7 @@ import compacted_topics
 import coordinator_state
 import crowds
 import data_health
+import delayed_fetches
 import few_cpus
 import full_disks
 import hanging_disk
@@ -64,7 +65,7 @@ WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_d
                           small_commits, small_produces, writeback, topic_settings, alert_rules, takeover, standby,
                           released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues,
                           few_cpus, reclaiming, bursts, share_tail_consumers, preloads, rolls, yielding_fetches,
-                          slow_syncs, padded_segments)
+                          slow_syncs, padded_segments, delayed_fetches)
 
 
 def run_clients(runner, port, scale, scratch):

@@ -8,6 +8,13 @@ package(default_visibility = [
 ])
 
 gyre_cc_library(
+    name = "delay_choice",
+    srcs = ["delay_choice.cc"],
+    hdrs = ["delay_choice.h"],
+    deps = ["//engine/network/request:receive_delay"],
+)
+
+gyre_cc_library(
     name = "fetch_session",
     srcs = [
         "fetch_session.cc",
@@ -15,6 +22,7 @@ gyre_cc_library(
     ],
     hdrs = ["fetch_session.h"],
     deps = [
+        ":delay_choice",
         ":full_fetch_response",
         "//engine/base:uuid",
         "//engine/broker/partitions:partition_watch",

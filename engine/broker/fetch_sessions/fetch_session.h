@@ -25,6 +25,7 @@
 #include "absl/hash/hash.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/uuid.h"
+#include "engine/broker/fetch_sessions/delay_choice.h"
 #include "engine/broker/fetch_sessions/full_fetch_response.h"
 #include "engine/broker/partitions/partition_watch.h"
 #include "engine/network/endpoint.h"
@@ -88,7 +89,8 @@ class FetchSession {
   Sent sent(size_t index) const { return awake_[index]->sent; }
   // Keeps that partition from resting after this request, whatever the answer says.
   void KeepAwake(size_t index) { awake_[index]->stays_awake = true; }
-  WatchKey watch_key() const { return watcher_.watch_key(); }
+  PartitionWatcher& watcher() { return watcher_; }
+  DelayChoice& delay_choice() { return delay_choice_; }
   bool has_resting() const { return awake_.size() < entries_.size(); }
 
   // Notes the offsets of `response`. Except in the session's first response, removes partitions
@@ -193,6 +195,7 @@ class FetchSession {
   size_t name_bytes_ = 0;
   uint64_t last_turn_ = 0;
   uint64_t acls_version_ = 0;
+  DelayChoice delay_choice_;
 };
 
 }  // namespace gyre

@@ -201,6 +201,9 @@ void ApiRequestHandler::Serve(RequestPtr request, bool on_processor) {
       api != nullptr && version >= api->min_version && version <= api->max_version;
   request->api_version = version;
   if (api != nullptr) request->api = key;
+  if (key != static_cast<int16_t>(ApiKey::kFetch)) {
+    request->session().marks.Set(SessionMarks::kHadOnlyPolls, false);
+  }
   if (api == nullptr || (!is_served && api->key != ApiKey::kApiVersions)) {
     request->client_id.Set(ClientIdOf(frame));
     return request.CloseConnection(ReasonToRefuse(key, api != nullptr));

@@ -98,6 +98,7 @@ gyre_cc_library(
         "//engine/base:intrusive_list",
         "//engine/base:ref_ptr",
         "//engine/concurrent:mutex",
+        "//engine/network/request:receive_delay",
         "//engine/purgatory:delayed_operation_purgatory",
         "//tools/third_party:absl",
     ],

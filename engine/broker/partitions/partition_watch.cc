@@ -1,5 +1,7 @@
 #include "engine/broker/partitions/partition_watch.h"
 
+#include <utility>
+
 #include "engine/purgatory/delayed_operation_purgatory.h"
 
 namespace gyre {
@@ -29,10 +31,24 @@ void PartitionWatch::Disarm() {
 }
 
 bool PartitionWatcher::AddFired(PartitionWatch& watch) {
-  MutexLock lock(mutex_);
-  const bool is_first = fired_.empty();
-  if (!watch.IntrusiveListNode<PartitionWatcher>::linked()) fired_.PushBack(&watch);
+  bool is_first = false;
+  RefPtr<ReceiveDelay> delay;
+  {
+    MutexLock lock(mutex_);
+    is_first = fired_.empty();
+    if (!watch.IntrusiveListNode<PartitionWatcher>::linked()) fired_.PushBack(&watch);
+    delay = std::move(delay_);
+  }
+  if (delay) delay->End();
   return is_first;
+}
+
+void PartitionWatcher::EndWhenFired(RefPtr<ReceiveDelay> delay) {
+  {
+    MutexLock lock(mutex_);
+    if (fired_.empty()) std::swap(delay_, delay);
+  }
+  if (delay) delay->End();
 }
 
 bool PartitionWatcher::TakeFired(absl::FunctionRef<void(PartitionWatch&)> visit) {

@@ -2,7 +2,7 @@
 // the others. A watch fires once and must then be armed again. A reader that has gone away
 // therefore costs each partition one notice.
 //
-// Lock order: a PartitionWatchList, then a PartitionWatcher or the purgatory.
+// Lock order: a PartitionWatchList, then a PartitionWatcher, the purgatory or an InlineLane.
 #ifndef GYRE_ENGINE_BROKER_PARTITIONS_PARTITION_WATCH_H_
 #define GYRE_ENGINE_BROKER_PARTITIONS_PARTITION_WATCH_H_
 
@@ -13,6 +13,7 @@
 #include "engine/base/intrusive_list.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/concurrent/mutex.h"
+#include "engine/network/request/receive_delay.h"
 #include "engine/purgatory/delayed_operation.h"
 
 namespace gyre {
@@ -56,6 +57,8 @@ class PartitionWatcher {
   WatchKey watch_key() const { return {kWatchKind, reinterpret_cast<uintptr_t>(this)}; }
   // Returns whether any watch had fired. `visit` runs under the watcher's lock.
   bool TakeFired(absl::FunctionRef<void(PartitionWatch&)> visit);
+  // Ends `delay` as soon as a fired watch waits to be taken.
+  void EndWhenFired(RefPtr<ReceiveDelay> delay);
 
  private:
   friend class PartitionWatch;
@@ -68,6 +71,7 @@ class PartitionWatcher {
 
   Mutex mutex_;
   IntrusiveList<PartitionWatch, PartitionWatcher> fired_ ABSL_GUARDED_BY(mutex_);
+  RefPtr<ReceiveDelay> delay_ ABSL_GUARDED_BY(mutex_);
 };
 
 // The armed watches of one partition. Watches hold this list instead of the partition, so that an

@@ -394,6 +394,22 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "receive_delays",
+    srcs = ["receive_delays.cc"],
+    hdrs = ["receive_delays.h"],
+    deps = [
+        ":receive_marks",
+        "//engine/base:ref_ptr",
+        "//engine/concurrent:inline_lane",
+        "//engine/network:network_metrics",
+        "//engine/network/connection:connection_table",
+        "//engine/network/connection:slot_stream",
+        "//engine/network/request:receive_delay",
+        "//tools/third_party:absl",
+    ],
+)
+
+gyre_cc_library(
     name = "receive_gate",
     srcs = ["receive_gate.cc"],
     hdrs = ["receive_gate.h"],
@@ -433,6 +449,7 @@ gyre_cc_library(
         ":connection_driver",
         ":login_limits",
         ":receive_buffers",
+        ":receive_delays",
         ":receive_gate",
         ":receive_marks",
         ":request_memory",
@@ -488,6 +505,7 @@ gyre_cc_library(
     deps = [
         ":close_log",
         ":connection_driver",
+        ":receive_delays",
         ":response_memory",
         ":slot_steps",
         ":turn",

@@ -84,6 +84,7 @@ Processor::Processor(ProcessorSeat& seat, const ProcessorOptions& options, const
     // A cancelled send keeps its count since Linux 6.1. The nearest feature to probe is of 6.2.
     limits_.may_cancel_sends = ring_->zero_copy_is_reported();
   }
+  responder_.set_receive_delays(receiver_.delays());
   seat_.Take(*ring_, metrics_);
   thread_.responses_queued = seat_.responses_queued();
   thread_.kind = NetworkThread::Kind::kProcessor;

@@ -4,7 +4,8 @@
 //
 // The mark is the socket's SO_RCVLOWAT. A mark never exceeds the bytes that the frame still lacks,
 // so the frame's last byte is not delayed. A mark that is not reached in time is taken away for the
-// rest of the frame, so that deadlines see a slow peer's progress.
+// rest of the frame, so that deadlines see a slow peer's progress. ReceiveDelays puts its marks
+// into the same line.
 //
 // Threads: owner (the processor).
 // Owns: the line of marks, the oldest receive first.
@@ -35,6 +36,8 @@ class ReceiveMarks {
   // Follows each direct receive of a stream. `missing_bytes` must still come before the frame is
   // whole. True: the socket has a mark, and the next receive should wait until it is readable.
   bool OnReceived(ReceiveMark& mark, int fd, int64_t received_bytes, int64_t missing_bytes);
+  // Marks the socket `mark.fd` for kTimeoutNs at most. 0: no mark.
+  void Set(ReceiveMark& mark, int32_t bytes);
   // Precedes the connection's end or move.
   void Remove(ReceiveMark& mark) { Set(mark, 0); }
 
@@ -44,8 +47,6 @@ class ReceiveMarks {
   int64_t NextDeadlineNs() const;
 
  private:
-  // 0: no mark.
-  void Set(ReceiveMark& mark, int32_t bytes);
   void RemoveExpired();
 
   const Turn& turn_;

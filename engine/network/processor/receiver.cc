@@ -101,7 +101,7 @@ void Receiver::OnReceive(ConnectionSlot& slot, const Completion& completion) {
   }
   if (connection.shutdown_done()) return;
   if (result.bytes() > 0) {
-    CountReceived(slot, result.bytes());
+    NoteReceived(slot, result.bytes());
     if (!connection.lingering()) OnBytes(slot, std::move(bytes));
     return;
   }
@@ -143,7 +143,8 @@ void Receiver::OnBytes(ConnectionSlot& slot, Buffer bytes) {
   request_memory_.OnInput(slot);
 }
 
-void Receiver::CountReceived(ConnectionSlot& slot, int64_t bytes) {
+void Receiver::NoteReceived(ConnectionSlot& slot, int64_t bytes) {
+  delays_.Remove(slot);
   slot.last_progress_ns = turn_.now_ns;
   slot.receive_pace.Move(turn_.now_ns, bytes);
   metrics_.bytes_received.Add(bytes);
@@ -224,7 +225,7 @@ void Receiver::OnReceiveDirect(ConnectionSlot& slot, const Completion& completio
   }
   if (connection.shutdown_done()) return;
   if (result.bytes() > 0) {
-    CountReceived(slot, result.bytes());
+    NoteReceived(slot, result.bytes());
     const bool is_marked = slot.stream != nullptr && MarkSocket(slot, result.bytes());
     slot.socket_readable = completion.socket_nonempty && !is_marked;
     ReportInput(slot, true);
@@ -314,6 +315,7 @@ void Receiver::RearmStarved() {
 void Receiver::StopWaiting(ConnectionSlot& slot) {
   LeaveLine<StarvedTag>(slot);
   if (slot.stream != nullptr) marks_.Remove(slot.stream->mark);
+  delays_.Remove(slot);
   slot.connection.SetStarved(false);
   NoteStarved();
 }

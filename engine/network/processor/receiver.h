@@ -2,7 +2,8 @@
 // buffers, or straight into the range of a large frame. Also notices the peer's end.
 //
 // Threads: owner (the processor).
-// Owns: the line of connections that found no provided buffer, the gate and the marks.
+// Owns: the line of connections that found no provided buffer, the gate, the marks and the
+// delays.
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_RECEIVER_H_
 #define GYRE_ENGINE_NETWORK_PROCESSOR_RECEIVER_H_
 
@@ -15,6 +16,7 @@
 #include "engine/network/network_metrics.h"
 #include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/receive_buffers.h"
+#include "engine/network/processor/receive_delays.h"
 #include "engine/network/processor/receive_gate.h"
 #include "engine/network/processor/receive_marks.h"
 #include "engine/network/processor/request_memory.h"
@@ -61,6 +63,7 @@ class Receiver {
     return std::min(gate_.NextDeadlineNs(), marks_.NextDeadlineNs());
   }
   ReceiveGate& gate() { return gate_; }
+  ReceiveDelays& delays() { return delays_; }
   bool HasWork() const { return wants_buffers() && receive_buffers_.has_released(); }
   // From now on each released buffer wakes the processor, which cannot retire while any is lent.
   void AwaitAllBuffers();
@@ -68,7 +71,7 @@ class Receiver {
  private:
   bool wants_buffers() const { return awaits_all_buffers_ || !starved_.empty(); }
   void OnBytes(ConnectionSlot& slot, Buffer bytes);
-  void CountReceived(ConnectionSlot& slot, int64_t bytes);
+  void NoteReceived(ConnectionSlot& slot, int64_t bytes);
   void StartDirect(ConnectionSlot& slot);
   // As ReceiveMarks::OnReceived.
   bool MarkSocket(ConnectionSlot& slot, int64_t received_bytes);
@@ -89,6 +92,7 @@ class Receiver {
 
   ReceiveGate gate_;
   ReceiveMarks marks_;
+  ReceiveDelays delays_{marks_, metrics_};
   IntrusiveList<ConnectionSlot, StarvedTag> starved_;
   bool awaits_all_buffers_ = false;
 };

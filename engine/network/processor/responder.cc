@@ -98,6 +98,11 @@ void Responder::Finish(ConnectionSlot& slot, ConnectionRequest* request, bool se
   slot.connection.OnResponseSent(request->in_flight_bytes);
   // A frame that came meanwhile had to wait: its time begins now.
   RestartFrameClock(slot, turn_.now_ns);
+  RefPtr<ReceiveDelay> delay = request->TakeNextDelay();
+  // The end of a delay comes through the inline lane.
+  if (delay && sent && delays_ != nullptr && options_.connection.dispatch == Dispatch::kInline) {
+    delays_->MaybeBegin(slot, std::move(delay), *request->inline_lane());
+  }
   ReleaseRequest(request);
 }
 

@@ -21,6 +21,7 @@
 #include "engine/network/network_metrics.h"
 #include "engine/network/processor/close_log.h"
 #include "engine/network/processor/connection_driver.h"
+#include "engine/network/processor/receive_delays.h"
 #include "engine/network/processor/response_memory.h"
 #include "engine/network/processor/turn.h"
 #include "engine/network/request/request_metrics.h"
@@ -40,6 +41,9 @@ class Responder final : private ResponseSender::Host, private PushSender::Host {
             ResponseMemory& response_memory, CloseLog& close_log, RequestMetrics& request_metrics,
             NetworkMetrics& metrics, SlabPool& slab, ResponseSink& sink,
             ConnectionNotices* notices);
+
+  // Without this call, no answer delays its connection's next request.
+  void set_receive_delays(ReceiveDelays& delays) { delays_ = &delays; }
 
   // Null: the handler only answers.
   PushSender* push_sender() const { return push_sender_.get(); }
@@ -140,6 +144,7 @@ class Responder final : private ResponseSender::Host, private PushSender::Host {
   CloseLog& close_log_;
   RequestMetrics& request_metrics_;
   NetworkMetrics& metrics_;
+  ReceiveDelays* delays_ = nullptr;
 
   SlabAllocator answer_buffers_;
   SendBuffer send_buffer_;

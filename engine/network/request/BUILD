@@ -72,6 +72,18 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "receive_delay",
+    srcs = ["receive_delay.cc"],
+    hdrs = ["receive_delay.h"],
+    visibility = USERS,
+    deps = [
+        "//engine/base:ref_ptr",
+        "//engine/concurrent:continuation",
+        "//engine/concurrent:inline_lane",
+    ],
+)
+
+gyre_cc_library(
     name = "request",
     srcs = [
         "request.cc",
@@ -88,6 +100,7 @@ gyre_cc_library(
     deps = [
         ":heap_trim",
         ":network_send",
+        ":receive_delay",
         ":send_buffer",
         ":session",
         "//engine/base:clock",

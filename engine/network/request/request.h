@@ -26,6 +26,7 @@
 #include "engine/memory/buffer.h"
 #include "engine/network/frame_parse.h"
 #include "engine/network/request/network_send.h"
+#include "engine/network/request/receive_delay.h"
 #include "engine/network/request/response.h"
 #include "engine/network/request/send_buffer.h"
 #include "engine/network/request/session.h"
@@ -125,6 +126,10 @@ class Request : public ResponseNode {
   // Has WatchPeer's call also come when this request holds up the next one; see
   // RequestHandler::EndsEarlierWait. Before WatchPeer.
   void YieldToNextRequest() { MarkForYield(kYields); }
+  // For a long poll whose next request would only wait: the processor need not wake for that
+  // request before the result's End(), or ReceiveDelay::kMaxNs after the answer. Only inline
+  // dispatch follows this hint. At most once, before the answer.
+  RefPtr<ReceiveDelay> DelayNextRequest() { return next_delay_ = MakeRef<ReceiveDelay>(); }
 
  protected:
   friend class RequestPtr;
@@ -140,7 +145,7 @@ class Request : public ResponseNode {
   // True: the request is answered with the `size_bytes` that the caller now writes at `*to`.
   bool TryAnswerInSendBuffer(size_t size_bytes, char** to) {
     // The processor must see a request that has more to tell than its answer.
-    if (throttled_ || client_software_ != nullptr ||
+    if (throttled_ || client_software_ != nullptr || next_delay_ ||
         peer_state_.load(std::memory_order_relaxed) != PeerState::kUnwatched ||
         !SendBuffer::TryAnswer(this, size_bytes, to)) {
       return false;
@@ -185,6 +190,7 @@ class Request : public ResponseNode {
   const char* close_reason_ = nullptr;
   bool closes_after_ = false;
   std::unique_ptr<const ClientSoftware> client_software_;
+  RefPtr<ReceiveDelay> next_delay_;
 };
 
 // Threads: handoff, like the request; the answer may be given on any.

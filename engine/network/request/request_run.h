@@ -218,6 +218,8 @@ class ConnectionRequest final : public Request {
   }
   // Null: it was not told.
   std::unique_ptr<const ClientSoftware> TakeClientSoftware() { return std::move(client_software_); }
+  // Null unless the handler has called DelayNextRequest.
+  RefPtr<ReceiveDelay> TakeNextDelay() { return std::move(next_delay_); }
   void ReleaseResponse() { response_ = NetworkSend(); }
 
   // Released names.

@@ -48,6 +48,8 @@ class SessionMarks {
     // Hints for RequestHandler::RunsInline, which the engine does not read.
     kExpectsBriefRequest = 2,
     kHadLongRequest = 4,
+    // A hint for Request::DelayNextRequest, likewise: no other request has come since a long poll.
+    kHadOnlyPolls = 8,
   };
 
   SessionMarks& operator=(SessionMarks&& other) noexcept {

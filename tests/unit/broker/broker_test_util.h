@@ -38,6 +38,7 @@ class Exchange {
   bool holds_frame() const { return !request_.frame().empty(); }
   // For a test that calls an API's function itself.
   RequestPtr TakeRequest() { return RequestPtr(&request_); }
+  RefPtr<ReceiveDelay> TakeNextDelay() { return request_.TakeNextDelay(); }
   ResponseKind kind() { return request_.response_kind(); }
   const char* close_reason() const { return request_.close_reason(); }
   // The response's bytes, files read in.
@@ -144,7 +145,7 @@ class TestBroker : public ResponseSink {
   std::shared_ptr<Exchange> MakeExchange(absl::string_view frame) {
     auto exchange = std::make_shared<Exchange>();
     ConnectionRequest& request = exchange->request_;
-    request.Fill(&channel_, this, &session, 0, 0, Buffer::CopyOf(frame), 0, clock.NowNs());
+    request.Fill(&channel_, this, sender, 0, 0, Buffer::CopyOf(frame), 0, clock.NowNs());
     request.run.first = &request;
     request.run.sink = this;
     request.run.count = 1;
@@ -243,6 +244,7 @@ class TestBroker : public ResponseSink {
   ManualClock clock{0, kTestNow};
   Listener listener;
   Session session;
+  Session* sender = &session;  // of the next request
   absl::string_view client_id = "test";
   BrokerOptions options;
   std::unique_ptr<Broker> broker;

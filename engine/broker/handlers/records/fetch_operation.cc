@@ -29,6 +29,8 @@ constexpr int16_t kFirstVersionWithLeaderHints = 16;
 constexpr size_t kMaxInlinePartitionCount = 512;
 // The half of a waiting item's bytes that its PartitionState leaves.
 constexpr int64_t kSessionBytesPerItem = 256;
+// A delay may lengthen an empty fetch's wait, by a tenth at most.
+constexpr int64_t kMinWaitForDelayMs = 10 * ReceiveDelay::kMaxNs / 1'000'000;
 
 void TellAborted(const std::vector<AbortedTransaction>& transactions,
                  proto::FetchResponse::Partition& partition) {
@@ -155,7 +157,7 @@ bool FetchOperation::TryWait() {
 }
 
 std::vector<WatchKey> FetchOperation::WatchKeys() const {
-  if (session_ != nullptr) return {session_->watch_key()};
+  if (session_ != nullptr) return {session_->watcher().watch_key()};
   std::vector<WatchKey> keys;
   keys.reserve(found_count_);
   for (const TopicState& topic : topics_) {
@@ -511,6 +513,22 @@ std::vector<NetworkSend::Part> FetchOperation::TakeRecords() {
   return records;
 }
 
+void FetchOperation::MaybeDelayNextFetch() {
+  SessionMarks& marks = context_.session().marks;
+  // A request of another API would have no news that ends its delay.
+  const bool follows_fetch = marks.Has(SessionMarks::kHadOnlyPolls);
+  marks.Set(SessionMarks::kHadOnlyPolls, true);
+  // A follower's fetch acknowledges records, and no watch reports a change of the nearest replica.
+  const bool may_delay = follows_fetch && is_at_tail_ && read_bytes_ > 0 && replica_id_ < 0 &&
+                         !nearest_.has_candidates() && is_content_with_one_batch() &&
+                         max_wait_ms_ >= kMinWaitForDelayMs;
+  DelayChoice& choice = session_->delay_choice();
+  if (!may_delay) return choice.Reset();
+  if (choice.OnAnswerAtTail(services_.clock.NowNs(), waiting_item_count_.has_value())) {
+    session_->watcher().EndWhenFired(context_.request()->DelayNextRequest());
+  }
+}
+
 void FetchOperation::Answer() {
   LeaderHints hints(services_, context_);
   proto::FetchResponse response;
@@ -539,6 +557,7 @@ void FetchOperation::Answer() {
   std::vector<NetworkSend::Part> records = TakeRecords();
   // For IsTailFetch, and for the start of an implicit session.
   context_.session().marks.Set(SessionMarks::kExpectsBriefRequest, is_at_tail_);
+  if (session_ != nullptr) MaybeDelayNextFetch();
   // The session must be back in the cache before the client can send its next request.
   if (has_implicit_session()) {
     const auto full = session_->Complete(std::move(response), /*lists_aborted=*/read_committed_);

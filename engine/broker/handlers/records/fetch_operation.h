@@ -159,6 +159,7 @@ class FetchOperation final : public DelayedOperation {
   bool MustAnswer() const;
   bool is_content_with_one_batch() const { return min_bytes_ <= 1; }
   bool has_implicit_session() const { return session_ != nullptr && session_->is_implicit(); }
+  void MaybeDelayNextFetch();
   void Answer();
   // The records that the response has not copied, in the order of its partitions.
   std::vector<NetworkSend::Part> TakeRecords();

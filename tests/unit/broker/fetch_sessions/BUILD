@@ -1,6 +1,16 @@
 load("//tools/bazel:defs.bzl", "gyre_cc_test")
 
 gyre_cc_test(
+    name = "delay_choice_test",
+    tags = ["notsan"],
+    deps = [
+        "//engine/base:random",
+        "//engine/broker/fetch_sessions:delay_choice",
+        "//engine/network/request:receive_delay",
+    ],
+)
+
+gyre_cc_test(
     name = "fetch_session_cache_test",
     tags = ["notsan"],
     deps = [
@@ -43,7 +53,10 @@ gyre_cc_test(
     tags = ["notsan"],
     deps = [
         "//engine/base:random",
+        "//engine/broker/fetch_sessions:delay_choice",
         "//engine/broker/handlers/records:inline_fetches",
+        "//engine/concurrent:inline_lane",
+        "//engine/network/request:receive_delay",
         "//proto:admin_api",
         "//proto:delete_topics",
         "//proto:fetch",

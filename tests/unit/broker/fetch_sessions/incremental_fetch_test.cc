@@ -1,6 +1,7 @@
 // Fetch sessions and topic ids, as a client of the whole broker sees them.
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -8,7 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/random.h"
+#include "engine/broker/fetch_sessions/delay_choice.h"
 #include "engine/broker/handlers/records/inline_fetches.h"
+#include "engine/concurrent/inline_lane.h"
+#include "engine/network/request/receive_delay.h"
 #include "gtest/gtest.h"
 #include "proto/delete_records.h"
 #include "proto/delete_topics.h"
@@ -308,6 +312,122 @@ TEST_F(IncrementalFetchTest, AFencedClientIsToldTheLeader) {
   EXPECT_EQ(Text(response), "0 FENCED_LEADER_EPOCH");
   EXPECT_EQ(response.responses.at(0).partitions.at(0).current_leader.leader_epoch, 1);
   EXPECT_EQ(response.node_endpoints.at(0).port, 9092);
+}
+
+class DelayedFetchTest : public IncrementalFetchTest, private ReceiveDelay::Owner {
+ protected:
+  using Change = std::function<void(proto::FetchRequest&)>;
+
+  void SetUp() override {
+    IncrementalFetchTest::SetUp();
+    lane_.Open();
+    Fetch(Next({0, 1, 2}));
+  }
+  void AppendAsProducer(int32_t partition) {
+    sender = &producer_;
+    Append(partition);
+    sender = &session;
+  }
+  // Returns the delay behind a fetch that has waited 1 ms for a batch of partition 0.
+  RefPtr<ReceiveDelay> Relay(const Change& change = [](proto::FetchRequest&) {}) {
+    proto::FetchRequest request = Waiting(Next({0}, end_offset_++));
+    change(request);
+    const auto exchange = Send(request, kById);
+    AdvanceMs(1);
+    AppendAsProducer(0);
+    EXPECT_EQ(Text(exchange->As<proto::FetchResponse>(kById)), "0+");
+    return exchange->TakeNextDelay();
+  }
+  RefPtr<ReceiveDelay> RelayUntilDelayed() {
+    for (int i = 0; i <= DelayChoice::kWaitCount; ++i) {
+      if (RefPtr<ReceiveDelay> delay = Relay()) return delay;
+    }
+    ADD_FAILURE() << "no delay";
+    return MakeRef<ReceiveDelay>();
+  }
+  bool TryBegin(ReceiveDelay& delay) { return delay.TryBegin(lane_, *this, 0); }
+  int EndedCount() {
+    lane_.RunPosted();
+    return ended_count_;
+  }
+
+  int64_t end_offset_ = 0;
+
+ private:
+  void OnDelayEnded(uint32_t) override { ++ended_count_; }
+
+  Session producer_;
+  const std::function<void()> wake_ = [] {};
+  InlineLane lane_{wake_};
+  int ended_count_ = 0;
+};
+
+TEST_F(DelayedFetchTest, RecordsOfTheLastAnswersPartitionEndTheDelay) {
+  ASSERT_TRUE(TryBegin(*RelayUntilDelayed()));
+  EXPECT_EQ(EndedCount(), 0);
+  AppendAsProducer(0);
+  EXPECT_EQ(EndedCount(), 1);
+}
+
+TEST_F(DelayedFetchTest, RecordsOfARestingPartitionEndTheDelay) {
+  ASSERT_TRUE(TryBegin(*RelayUntilDelayed()));
+  AppendAsProducer(2);
+  EXPECT_EQ(EndedCount(), 1);
+}
+
+TEST_F(DelayedFetchTest, RecordsBeforeTheAnswerHasLeftLetNoDelayBegin) {
+  const RefPtr<ReceiveDelay> delay = RelayUntilDelayed();
+  AppendAsProducer(1);
+  EXPECT_FALSE(TryBegin(*delay));
+}
+
+TEST_F(DelayedFetchTest, AWatchThatHasFiredSinceTheReadLetsNoDelayBegin) {
+  const auto list = MakeRef<PartitionWatchList>();
+  PartitionWatcher watcher;
+  PartitionWatch watch(watcher);
+  watch.Arm(*list);
+  list->Fire(broker->replicas().fetch_purgatory());
+  const auto delay = MakeRef<ReceiveDelay>();
+  watcher.EndWhenFired(delay);
+  EXPECT_FALSE(TryBegin(*delay));
+}
+
+TEST_F(DelayedFetchTest, ADelayedFetchThatFindsItsRecordsIsFollowedByADelay) {
+  RelayUntilDelayed();
+  AppendAsProducer(0);
+  EXPECT_TRUE(Send(Waiting(Next({0}, end_offset_)), kById)->TakeNextDelay());
+}
+
+TEST_F(DelayedFetchTest, AReaderThatNeverWaitsGetsNoDelay) {
+  AppendAsProducer(0);
+  for (int i = 0; i < 3 * DelayChoice::kWaitCount; ++i) {
+    const auto exchange = Send(Waiting(Next({0}, 0)), kById);
+    ASSERT_EQ(Text(exchange->As<proto::FetchResponse>(kById)), "0+");
+    ASSERT_FALSE(exchange->TakeNextDelay()) << i;
+  }
+}
+
+TEST_F(DelayedFetchTest, AnAnswerThatLeavesRecordsBehindIsFollowedByNoDelay) {
+  RelayUntilDelayed();
+  AppendAsProducer(0);
+  AppendAsProducer(0);
+  proto::FetchRequest request = Waiting(Next({0}, end_offset_));
+  request.max_bytes = 1;
+  EXPECT_FALSE(Send(request, kById)->TakeNextDelay());
+}
+
+TEST_F(DelayedFetchTest, APauseAnotherRequestOrAnUnsuitedFetchEndsTheDelays) {
+  const Change changes[] = {
+      [&](proto::FetchRequest&) { AdvanceMs(ReceiveDelay::kMaxNs / 1'000'000); },
+      [&](proto::FetchRequest&) { Call(proto::DeleteTopicsRequest(), 5); },
+      [](proto::FetchRequest& request) { request.max_wait_ms = 99; },
+      [](proto::FetchRequest& request) { request.min_bytes = 2; },
+  };
+  for (const Change& change : changes) {
+    RelayUntilDelayed();
+    EXPECT_FALSE(Relay(change)) << &change - changes;
+    EXPECT_FALSE(Relay()) << &change - changes;
+  }
 }
 
 }  // namespace

@@ -1,0 +1,191 @@
+// Request::DelayNextRequest over real rings. The server's clock stands still, so a delay ends only
+// by what a test does.
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "engine/base/manual_clock.h"
+#include "engine/base/ref_ptr.h"
+#include "engine/network/request/receive_delay.h"
+#include "engine/network/socket_server.h"
+#include "gtest/gtest.h"
+#include "tests/integration/network_harness.h"
+#include "tests/integration/network_modes.h"
+
+namespace gyre::testing {
+namespace {
+
+constexpr char kDelays[] = "network_receive_delays_total";
+constexpr char kExpired[] = "network_receive_delays_expired_total";
+
+class ReceiveDelayTest : public NetworkModeTest {
+ protected:
+  // Holds the frame "poll", and echoes the others.
+  void Start(RequestPtr request) {
+    if (request->frame() == "poll") return held_.Add(std::move(request));
+    Echo(std::move(request));
+  }
+  RequestPtr Poll(Client& client) {
+    client.SendFrame("poll");
+    CHECK(held_.Await(1));
+    return std::move(held_.TakeAll().front());
+  }
+  RefPtr<ReceiveDelay> BeginDelay(Client& client) {
+    const int64_t delay_count = server_->Metric(kDelays);
+    RequestPtr request = Poll(client);
+    RefPtr<ReceiveDelay> delay = request->DelayNextRequest();
+    Echo(std::move(request));
+    EXPECT_EQ(client.ReadFrame(), "poll");
+    EXPECT_TRUE(server_->AwaitMetric(kDelays, delay_count + 1));
+    return delay;
+  }
+  static std::string Call(Client& client, const std::string& frame) {
+    client.SendFrame(frame);
+    return client.ReadFrame();
+  }
+
+  ManualClock clock_{1'000'000'000};
+  Held held_;
+  std::unique_ptr<TestServer> server_ =
+      Serve([this](RequestPtr request) { Start(std::move(request)); },
+            [this](SocketServerOptions& options) {
+              options.clock = &clock_;
+              options.processor.connection.max_in_flight_requests_per_connection = 2;
+            });
+  Client client_{server_->port()};
+};
+
+INSTANTIATE_TEST_SUITE_P(Modes, ReceiveDelayTest,
+                         ::testing::Values(NetworkMode{"", Dispatch::kInline},
+                                           NetworkMode{"all", Dispatch::kInline},
+                                           NetworkMode{"epoll", Dispatch::kInline}),
+                         NameOfMode);
+
+TEST_P(ReceiveDelayTest, TheNextRequestLiesInTheSocketUntilTheEnd) {
+  const RefPtr<ReceiveDelay> delay = BeginDelay(client_);
+  client_.SendFrame("next");
+  Client other(server_->port());
+  Client another(server_->port());  // One of the two shares the first client's processor.
+  EXPECT_EQ(Call(other, "a") + Call(another, "b"), "ab");
+  EXPECT_FALSE(client_.Readable(30));
+  delay->End();
+  EXPECT_EQ(client_.ReadFrame(), "next");
+  EXPECT_EQ(Call(client_, "later"), "later");
+  EXPECT_EQ(server_->Metric(kExpired), 0);
+}
+
+TEST_P(ReceiveDelayTest, TheTimeoutEndsADelayThatNobodyEnds) {
+  BeginDelay(client_);
+  client_.SendFrame("next");
+  clock_.AdvanceNs(ReceiveDelay::kMaxNs - 1);
+  EXPECT_FALSE(client_.Readable(30));
+  clock_.AdvanceNs(1);
+  EXPECT_EQ(client_.ReadFrame(), "next");
+  EXPECT_EQ(server_->Metric(kExpired), 1);
+}
+
+TEST_P(ReceiveDelayTest, AnEndBeforeTheAnswerLetsNoDelayBegin) {
+  RequestPtr request = Poll(client_);
+  request->DelayNextRequest()->End();
+  Echo(std::move(request));
+  EXPECT_EQ(client_.ReadFrame(), "poll");
+  EXPECT_EQ(Call(client_, "next"), "next");
+  EXPECT_EQ(server_->Metric(kDelays), 0);
+}
+
+TEST_P(ReceiveDelayTest, NoDelayBeginsWithinTheNextRequest) {
+  RequestPtr request = Poll(client_);
+  const std::string next = Framed("next");
+  client_.Send(next.substr(0, 5));
+  ASSERT_TRUE(server_->AwaitMetric("network_received_bytes_total", 8 + 5));
+  request->DelayNextRequest();
+  Echo(std::move(request));
+  EXPECT_EQ(client_.ReadFrame(), "poll");
+  client_.Send(next.substr(5));
+  EXPECT_EQ(client_.ReadFrame(), "next");
+  EXPECT_EQ(server_->Metric(kDelays), 0);
+}
+
+TEST_P(ReceiveDelayTest, NoDelayBeginsWhileAnotherRequestIsInFlight) {
+  RequestPtr first = Poll(client_);
+  const RequestPtr second = Poll(client_);
+  first->DelayNextRequest();
+  Echo(std::move(first));
+  EXPECT_EQ(client_.ReadFrame(), "poll");
+  client_.SendFrame("next");
+  EXPECT_TRUE(server_->AwaitMetric("network_frames_received_total", 3));
+  EXPECT_EQ(server_->Metric(kDelays), 0);
+}
+
+TEST_P(ReceiveDelayTest, ALargeRequestEndsTheDelay) {
+  for (const size_t size_bytes : {40'000, 1'000'001}) {
+    BeginDelay(client_);
+    const std::string large = Pattern(size_bytes, 1);
+    EXPECT_TRUE(Call(client_, large) == large);
+    EXPECT_EQ(Call(client_, "later"), "later");
+  }
+}
+
+TEST_P(ReceiveDelayTest, ThePeersEndEndsTheDelayAndItsLastRequestIsAnswered) {
+  BeginDelay(client_);
+  client_.SendFrame("last");
+  client_.FinishSending();
+  EXPECT_EQ(client_.ReadFrame(), "last");
+  EXPECT_TRUE(client_.AtEnd());
+}
+
+TEST_P(ReceiveDelayTest, TheEndOfAClosedConnectionsDelayEndsNoOtherDelay) {
+  std::vector<RefPtr<ReceiveDelay>> stale;
+  stale.push_back(BeginDelay(client_));
+  Client second(server_->port());
+  stale.push_back(BeginDelay(second));
+  client_.Reset();
+  second.Close();
+  ASSERT_TRUE(server_->AwaitConnections(0));
+
+  Client heir(server_->port());  // takes the slot of one of them
+  const RefPtr<ReceiveDelay> delay = BeginDelay(heir);
+  heir.SendFrame("next");
+  for (const RefPtr<ReceiveDelay>& each : stale) each->End();
+  EXPECT_FALSE(heir.Readable(30));
+  delay->End();
+  EXPECT_EQ(heir.ReadFrame(), "next");
+}
+
+TEST_P(ReceiveDelayTest, AMoveToAnotherProcessorEndsTheDelay) {
+  Client second(server_->port());
+  const RefPtr<ReceiveDelay> delays[] = {BeginDelay(client_), BeginDelay(second)};
+  client_.SendFrame("a");
+  second.SendFrame("b");
+  ASSERT_TRUE(server_->server().ResizeNetworkThreads(1).ok());
+  ASSERT_TRUE(server_->AwaitMetric("network_connections_migrated_total", 1));
+  EXPECT_TRUE(AwaitTrue([&] { return client_.Readable(0) || second.Readable(0); }));
+  for (const RefPtr<ReceiveDelay>& delay : delays) delay->End();
+  EXPECT_EQ(client_.ReadFrame() + second.ReadFrame(), "ab");
+}
+
+TEST_P(ReceiveDelayTest, NoEndIsLostThatRacesWithTheAnswer) {
+  for (int round = 0; round < 300; ++round) {
+    RequestPtr request = Poll(client_);
+    const std::jthread ender([delay = request->DelayNextRequest(), round] {
+      for (int i = 0; i < round % 20; ++i) std::this_thread::yield();
+      delay->End();
+    });
+    Echo(std::move(request));
+    ASSERT_EQ(client_.ReadFrame(), "poll");
+  }
+  EXPECT_EQ(Call(client_, "next"), "next");
+}
+
+TEST_P(ReceiveDelayTest, AStopAbandonsTheDelay) {
+  BeginDelay(client_);
+  server_.reset();
+  EXPECT_TRUE(client_.AtEnd());
+}
+
+}  // namespace
+}  // namespace gyre::testing

@@ -1,0 +1,100 @@
+"""The next fetch of a steady consumer lies in its socket until records come."""
+import contextlib
+import tempfile
+import time
+
+import calls
+from harness import check, check_equal
+from live_flags import metric, metrics
+from messages import Client
+from power_cut import broker
+from tail_consumers import BATCH, WAITING_BYTES
+from yielding_fetches import record_bytes
+
+DELAYS = "network_receive_delays_total"
+EXPIRED = "network_receive_delays_expired_total"
+
+
+class Relay:
+    """A consumer with a fetch session, and a producer that follows each fetch with one batch."""
+
+    def __init__(self, server, consumer, producer):
+        self.server, self.consumer, self.producer, self.offset = server, consumer, producer, 0
+        calls.create_topic(producer, "t")
+        calls.await_end_offsets(producer, "t", 1, 0)
+        self.session = self.epoch = 0
+        self.session = self.begin_fetch(max_wait_ms=0)()["session_id"]
+
+    def begin_fetch(self, max_wait_ms=60_000):
+        wanted = [dict(partition=0, fetch_offset=self.offset, partition_max_bytes=1 << 20)]
+        self.epoch += 1
+        return self.consumer.begin("Fetch", 12, max_wait_ms=max_wait_ms, min_bytes=1, session_id=self.session,
+                                   session_epoch=self.epoch - 1, topics=[dict(topic="t", partitions=wanted)])
+
+    def relay(self, count, between=lambda: None):
+        for _ in range(count):
+            fetched = self.begin_fetch()
+            time.sleep(0.0005)  # The fetch usually arrives first.
+            calls.produce_to_all(self.producer, "t", 1, BATCH, 1)
+            check_equal(record_bytes(fetched()), len(BATCH), f"the bytes at offset {self.offset}")
+            self.offset += 1
+            between()
+
+    def relay_until(self, condition, what):
+        calls.wait_until(lambda: self.relay(30) or condition(), what, pause=0)
+
+
+@contextlib.contextmanager
+def relaying(binary, scratch, *flags):
+    with (broker(binary, [tempfile.mkdtemp(dir=scratch)], "--log_flush=none", *flags) as server,
+          Client(server.port, timeout=30) as consumer, Client(server.port) as producer):
+        yield Relay(server, consumer, producer)
+
+
+def new_records_end_the_delays_of_a_steady_consumer(binary, scratch):
+    def ended_count():
+        begun, expired = metrics(relay.server, DELAYS, EXPIRED)
+        return begun - expired
+
+    for flag in "--num_network_threads=1", "--num_network_threads=3", "--io_backend=epoll":
+        with relaying(binary, scratch, flag) as relay:
+            relay.relay_until(lambda: ended_count() >= 100, f"records to end 100 delays with {flag}")
+
+
+def a_delayed_fetch_without_records_begins_to_wait_after_the_timeout(binary, scratch):
+    def has_expired_before_the_wait():
+        before = metric(relay.server, EXPIRED)
+        fetched = relay.begin_fetch()
+        calls.wait_until(lambda: metric(relay.server, WAITING_BYTES) > 0, "the fetch to wait")
+        versions = relay.consumer.begin("ApiVersions", 0)
+        check_equal(record_bytes(fetched()), 0, "the early answer")
+        calls.succeeded(versions())
+        return metric(relay.server, EXPIRED) > before
+
+    with relaying(binary, scratch) as relay:
+        relay.relay_until(has_expired_before_the_wait, "a delay to expire")
+
+
+def a_connection_with_other_requests_gets_no_delay(binary, scratch):
+    with relaying(binary, scratch) as relay:
+        relay.relay(200, between=lambda: calls.succeeded(relay.consumer.call("ApiVersions", 0)))
+        check_equal(metric(relay.server, DELAYS), 0, "delays")
+
+
+def pool_dispatch_has_no_delays(binary, scratch):
+    with relaying(binary, scratch, "--dispatch=pool") as relay:
+        relay.relay(200)
+        check_equal(metric(relay.server, DELAYS), 0, "delays")
+
+
+def a_stop_during_delays_is_clean(binary, scratch):
+    with relaying(binary, scratch) as relay:
+        relay.relay_until(lambda: metric(relay.server, DELAYS) > 0, "a delay")
+        relay.relay(30)
+        relay.begin_fetch()
+        check(relay.server.stop() == 0, relay.server.stderr())
+
+
+ALL = [new_records_end_the_delays_of_a_steady_consumer, a_connection_with_other_requests_gets_no_delay,
+       a_delayed_fetch_without_records_begins_to_wait_after_the_timeout, pool_dispatch_has_no_delays,
+       a_stop_during_delays_is_clean]
