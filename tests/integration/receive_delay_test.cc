@@ -24,8 +24,9 @@ constexpr char kExpired[] = "network_receive_delays_expired_total";
 
 class ReceiveDelayTest : public NetworkModeTest {
  protected:
-  // Holds the frame "poll", and echoes the others.
+  // Holds the frame "poll", and echoes the others; "delay" also delays the next request.
   void Start(RequestPtr request) {
+    if (request->frame() == "delay") request->DelayNextRequest();
     if (request->frame() == "poll") return held_.Add(std::move(request));
     Echo(std::move(request));
   }
@@ -54,6 +55,7 @@ class ReceiveDelayTest : public NetworkModeTest {
       Serve([this](RequestPtr request) { Start(std::move(request)); },
             [this](SocketServerOptions& options) {
               options.clock = &clock_;
+              options.processor.connection.pipeline_inline_requests = true;
               options.processor.connection.max_in_flight_requests_per_connection = 2;
             });
   Client client_{server_->port()};
@@ -181,9 +183,31 @@ TEST_P(ReceiveDelayTest, NoEndIsLostThatRacesWithTheAnswer) {
   EXPECT_EQ(Call(client_, "next"), "next");
 }
 
-TEST_P(ReceiveDelayTest, AStopAbandonsTheDelay) {
-  BeginDelay(client_);
+TEST_P(ReceiveDelayTest, ASmallAnswerWithinStartHasItsDelayToo) {
+  EXPECT_EQ(Call(client_, "delay"), "delay");
+  EXPECT_TRUE(server_->AwaitMetric(kDelays, 1));
+}
+
+TEST_P(ReceiveDelayTest, ADrainAnswersTheRequestThatLiesInTheSocket) {
+  Client witness(server_->port());
+  Client another(server_->port());  // One of the two shares the first client's processor.
+  EXPECT_EQ(Call(witness, "a") + Call(another, "b"), "ab");
+  const RefPtr<ReceiveDelay> delay = BeginDelay(client_);
+  client_.SendFrame("next");
+  const std::jthread peers([&] {
+    EXPECT_TRUE(witness.AtEnd() && another.AtEnd());
+    delay->End();
+    EXPECT_EQ(client_.ReadFrame(), "next");
+    EXPECT_TRUE(client_.AtEnd());
+    for (Client* each : {&witness, &another, &client_}) each->Close();
+  });
+  server_->server().Drain(20'000);
+}
+
+TEST_P(ReceiveDelayTest, AnEndAfterTheServersEndDoesNothing) {
+  const RefPtr<ReceiveDelay> delay = BeginDelay(client_);
   server_.reset();
+  delay->End();
   EXPECT_TRUE(client_.AtEnd());
 }
 

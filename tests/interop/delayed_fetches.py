@@ -1,10 +1,11 @@
 """The next fetch of a steady consumer lies in its socket until records come."""
 import contextlib
+import itertools
 import tempfile
 import time
 
 import calls
-from harness import check, check_equal
+from harness import check_equal
 from live_flags import metric, metrics
 from messages import Client
 from power_cut import broker
@@ -16,20 +17,22 @@ EXPIRED = "network_receive_delays_expired_total"
 
 
 class Relay:
-    """A consumer with a fetch session, and a producer that follows each fetch with one batch."""
+    """A consumer, and a producer that follows each fetch with one batch. Only a consumer of one partition opens
+    a session."""
 
-    def __init__(self, server, consumer, producer):
+    def __init__(self, server, consumer, producer, partitions):
         self.server, self.consumer, self.producer, self.offset = server, consumer, producer, 0
-        calls.create_topic(producer, "t")
-        calls.await_end_offsets(producer, "t", 1, 0)
-        self.session = self.epoch = 0
+        calls.create_topic(producer, "t", partitions)
+        calls.await_end_offsets(producer, "t", partitions, 0)
+        self.partitions, self.session, self.epochs = partitions, 0, itertools.count()
         self.session = self.begin_fetch(max_wait_ms=0)()["session_id"]
 
     def begin_fetch(self, max_wait_ms=60_000):
-        wanted = [dict(partition=0, fetch_offset=self.offset, partition_max_bytes=1 << 20)]
-        self.epoch += 1
+        wanted = [dict(partition=index, fetch_offset=0 if index else self.offset, partition_max_bytes=1 << 20)
+                  for index in range(self.partitions)]
+        epoch = next(self.epochs) if self.partitions == 1 else -1
         return self.consumer.begin("Fetch", 12, max_wait_ms=max_wait_ms, min_bytes=1, session_id=self.session,
-                                   session_epoch=self.epoch - 1, topics=[dict(topic="t", partitions=wanted)])
+                                   session_epoch=epoch, topics=[dict(topic="t", partitions=wanted)])
 
     def relay(self, count, between=lambda: None):
         for _ in range(count):
@@ -45,10 +48,10 @@ class Relay:
 
 
 @contextlib.contextmanager
-def relaying(binary, scratch, *flags):
+def relaying(binary, scratch, *flags, partitions=1):
     with (broker(binary, [tempfile.mkdtemp(dir=scratch)], "--log_flush=none", *flags) as server,
           Client(server.port, timeout=30) as consumer, Client(server.port) as producer):
-        yield Relay(server, consumer, producer)
+        yield Relay(server, consumer, producer, partitions)
 
 
 def new_records_end_the_delays_of_a_steady_consumer(binary, scratch):
@@ -59,6 +62,11 @@ def new_records_end_the_delays_of_a_steady_consumer(binary, scratch):
     for flag in "--num_network_threads=1", "--num_network_threads=3", "--io_backend=epoll":
         with relaying(binary, scratch, flag) as relay:
             relay.relay_until(lambda: ended_count() >= 100, f"records to end 100 delays with {flag}")
+
+
+def an_implicit_session_has_delays_too(binary, scratch):
+    with relaying(binary, scratch, partitions=16) as relay:
+        relay.relay_until(lambda: metric(relay.server, DELAYS) > 0, "a delay")
 
 
 def a_delayed_fetch_without_records_begins_to_wait_after_the_timeout(binary, scratch):
@@ -87,14 +95,16 @@ def pool_dispatch_has_no_delays(binary, scratch):
         check_equal(metric(relay.server, DELAYS), 0, "delays")
 
 
-def a_stop_during_delays_is_clean(binary, scratch):
+def a_stop_answers_the_fetch_that_lies_in_its_socket(binary, scratch):
     with relaying(binary, scratch) as relay:
         relay.relay_until(lambda: metric(relay.server, DELAYS) > 0, "a delay")
         relay.relay(30)
-        relay.begin_fetch()
-        check(relay.server.stop() == 0, relay.server.stderr())
+        fetched = relay.begin_fetch(max_wait_ms=3_600_000)
+        time.sleep(0.003)  # A broker without a delay receives the fetch meanwhile.
+        check_equal(relay.server.stop(), 0, "exit code")
+        check_equal(record_bytes(fetched()), 0, "the last answer")
 
 
 ALL = [new_records_end_the_delays_of_a_steady_consumer, a_connection_with_other_requests_gets_no_delay,
        a_delayed_fetch_without_records_begins_to_wait_after_the_timeout, pool_dispatch_has_no_delays,
-       a_stop_during_delays_is_clean]
+       an_implicit_session_has_delays_too, a_stop_answers_the_fetch_that_lies_in_its_socket]

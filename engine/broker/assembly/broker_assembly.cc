@@ -27,7 +27,9 @@
 namespace gyre {
 namespace {
 
-constexpr int64_t kDrainRoundMs = 100;
+// The first rounds are short, because a delayed fetch is received only after the drain's beginning.
+constexpr int64_t kFirstDrainRoundMs = 4;
+constexpr int64_t kMaxDrainRoundMs = 100;
 constexpr int64_t kHangWatchIntervalMs = 1000;
 // The cleaner's map may take half of the eighth that the memory plan leaves to the program.
 constexpr int64_t kCleanerMemoryShare = 16;
@@ -338,6 +340,7 @@ int64_t BrokerAssembly::drain_timeout_ms() const {
 void BrokerAssembly::BeginDrain() {
   network_->BeginDrain();
   next_drain_round_ms_ = clock_.NowMs();
+  drain_round_ms_ = kFirstDrainRoundMs;
   drain_deadline_ms_ = next_drain_round_ms_ + std::min(drain_timeout_ms(), kMaxTimeMs);
 }
 
@@ -352,7 +355,8 @@ bool BrokerAssembly::TryFinishDrain() {
     broker_->CompleteDelayedFetches();
     broker_->DismissWaitingMembers();
     broker_->WriteCompletedTransactions();
-    next_drain_round_ms_ = now_ms + kDrainRoundMs;
+    next_drain_round_ms_ = now_ms + drain_round_ms_;
+    drain_round_ms_ = std::min(2 * drain_round_ms_, kMaxDrainRoundMs);
   }
   return network_->AwaitDrained(std::min(next_drain_round_ms_, drain_deadline_ms_) - now_ms);
 }

@@ -93,6 +93,7 @@ class BrokerAssembly {
   BrokerLifecycle lifecycle_;
   std::atomic<int64_t> drain_timeout_ms_;  // only a value; it orders nothing
   int64_t drain_deadline_ms_ = 0;
+  int64_t drain_round_ms_ = 0;
   int64_t next_drain_round_ms_ = 0;
 
   // A part may borrow the parts above it.

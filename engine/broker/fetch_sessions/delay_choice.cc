@@ -10,8 +10,8 @@ namespace gyre {
 bool DelayChoice::OnAnswerAtTail(int64_t now_ns, bool has_waited) {
   const bool is_soon = now_ns - std::exchange(last_answer_ns_, now_ns) < ReceiveDelay::kMaxNs;
   const bool is_steady = is_soon && (has_waited || delay_count_ > 0);
-  wait_count_ = is_steady ? std::min(wait_count_ + 1, kWaitCount) : 0;
-  const bool delays = wait_count_ == kWaitCount && delay_count_ < kMaxDelayCount;
+  steady_count_ = is_steady ? std::min(steady_count_ + 1, kWaitCount) : 0;
+  const bool delays = steady_count_ == kWaitCount && delay_count_ < kMaxDelayCount;
   delay_count_ = delays ? delay_count_ + 1 : 0;
   return delays;
 }

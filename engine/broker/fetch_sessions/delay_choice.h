@@ -25,8 +25,8 @@ class DelayChoice {
 
  private:
   int64_t last_answer_ns_ = 0;
-  int32_t wait_count_ = 0;   // at most kWaitCount
-  int32_t delay_count_ = 0;  // in a row, up to the next fetch
+  int32_t steady_count_ = 0;  // at most kWaitCount
+  int32_t delay_count_ = 0;   // in a row, up to the next fetch
 };
 
 }  // namespace gyre

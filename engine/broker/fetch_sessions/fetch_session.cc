@@ -55,6 +55,7 @@ FetchSession::Entry& FetchSession::FindOrAdd(const Key& key) {
   entry->topic_id = topic_id;
   entry->wanted.partition = partition;
   name_bytes_ += topic.size();
+  delay_choice_.Reset();  // No watch would report the records of the next added partition.
   return **entries_.insert(std::move(entry)).first;
 }
 

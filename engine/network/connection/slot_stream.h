@@ -22,7 +22,7 @@ struct ReceiveMark : IntrusiveListNode<> {
   int64_t deadline_ns = 0;
   int fd = -1;
   int32_t bytes = 0;         // 0: the socket has no mark
-  bool has_expired = false;  // during the frame under way
+  bool has_expired = false;  // during the frame or the delay under way
 };
 
 struct SlotStream final : MpscNode, Stream::StepListener {

@@ -327,6 +327,7 @@ gyre_cc_library(
         ":connection_driver",
         ":deadlines",
         ":dispatcher",
+        ":receive_delays",
         ":slot_steps",
         ":turn",
         "//engine/concurrent:thread_runner",

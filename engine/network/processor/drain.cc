@@ -22,12 +22,13 @@ Drain::Drain(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table,
       deadlines_(deadlines),
       metrics_(metrics) {}
 
-void Drain::Begin() {
+void Drain::Begin(const ReceiveDelays* delays) {
   begun_ = true;
   dispatcher_.OnDrain();
   grace_ends_ns_ = turn_.now_ns + kGraceNs;
-  table_.ForEach([this](ConnectionSlot& slot) {
-    if (slot.traffic.requests > 0) DrainConnection(slot);
+  table_.ForEach([&](ConnectionSlot& slot) {
+    const bool is_delayed = delays != nullptr && delays->Contains(slot);
+    if (slot.traffic.requests > 0 && !is_delayed) DrainConnection(slot);
   });
 }
 

@@ -1,6 +1,7 @@
 // Ends each of a processor's connections once the requests that have arrived are answered. A
 // connection without a request yet gets a grace period for its first: its peer was let in, and no
-// other server will answer that peer.
+// other server will answer that peer. So does a connection whose next request may lie in the
+// socket.
 //
 // Threads: owner (the processor).
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_DRAIN_H_
@@ -15,6 +16,7 @@
 #include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/deadlines.h"
 #include "engine/network/processor/dispatcher.h"
+#include "engine/network/processor/receive_delays.h"
 #include "engine/network/processor/turn.h"
 
 namespace gyre {
@@ -24,7 +26,7 @@ class Drain {
   Drain(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table, Dispatcher& dispatcher,
         Deadlines& deadlines, NetworkMetrics& metrics);
 
-  void Begin();
+  void Begin(const ReceiveDelays* delays = nullptr);
   bool begun() const { return begun_; }
   // The grace period is over, so a new connection comes too late.
   bool past_grace() const { return begun_ && grace_ends_ns_ == ThreadBody::kNever; }

@@ -397,7 +397,7 @@ bool Processor::DrainMailboxes() {
 bool Processor::TakeOrders() {
   if (control_.empty()) return false;
   ControlMailbox::Posted orders = control_.Take();
-  if (orders.drain && !drain_.begun()) drain_.Begin();
+  if (orders.drain && !drain_.begun()) drain_.Begin(&receiver_.delays());
   if (orders.close_all && !closer_.closing_all()) closer_.CloseAll();
   if (orders.rebalance_to != nullptr && !migrator_.retiring() && !stopping()) {
     intakes_.MoveSurplusTo(orders.rebalance_to);

@@ -5,7 +5,7 @@
 namespace gyre {
 namespace {
 
-// A fetch names about a thousand partitions in these bytes.
+// A poll is much smaller, and this mark does not enlarge the socket's buffer.
 constexpr int32_t kMarkBytes = 32 * 1024;
 
 static_assert(ReceiveMarks::kTimeoutNs == ReceiveDelay::kMaxNs);
@@ -27,7 +27,7 @@ ReceiveDelays::~ReceiveDelays() {
 
 void ReceiveDelays::MaybeBegin(const ConnectionSlot& slot, RefPtr<ReceiveDelay> delay,
                                InlineLane& lane) {
-  if (!AwaitsNextRequest(slot) || by_slot_.contains(slot.index)) return;
+  if (!AwaitsNextRequest(slot) || Contains(slot)) return;
   if (!delay->TryBegin(lane, *this, slot.index)) return;
   Entry& entry = by_slot_[slot.index];
   entry.delay = std::move(delay);

@@ -2,10 +2,10 @@
 // clients write each record by itself, and some make two records of every KiB. A processor that
 // keeps up with such a client would else spend more on waking than on decrypting (decision 0065).
 //
-// The mark is the socket's SO_RCVLOWAT. A mark never exceeds the bytes that the frame still lacks,
-// so the frame's last byte is not delayed. A mark that is not reached in time is taken away for the
-// rest of the frame, so that deadlines see a slow peer's progress. ReceiveDelays puts its marks
-// into the same line.
+// The mark is the socket's SO_RCVLOWAT. A frame's mark never exceeds the bytes that the frame still
+// lacks, so the frame's last byte is not delayed. A mark that is not reached in time is taken away
+// for the rest of the frame, so that deadlines see a slow peer's progress. ReceiveDelays has marks
+// of another size in the same line.
 //
 // Threads: owner (the processor).
 // Owns: the line of marks, the oldest receive first.

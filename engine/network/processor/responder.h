@@ -42,7 +42,7 @@ class Responder final : private ResponseSender::Host, private PushSender::Host {
             NetworkMetrics& metrics, SlabPool& slab, ResponseSink& sink,
             ConnectionNotices* notices);
 
-  // Without this call, no answer delays its connection's next request.
+  // The constructor keeps its released form. Without this call, no answer delays a next request.
   void set_receive_delays(ReceiveDelays& delays) { delays_ = &delays; }
 
   // Null: the handler only answers.

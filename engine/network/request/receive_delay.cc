@@ -10,7 +10,7 @@ void ReceiveDelay::End() {
     if (delay->owner_ != nullptr) delay->owner_->OnDelayEnded(delay->slot_);
   };
   AddReference();
-  // A lane that has closed meanwhile leaves the delay to its timeout.
+  // The lane has closed if the processor has stopped meanwhile.
   if (!lane_->TryPost(this)) ReleaseReference();
 }
 

@@ -1,6 +1,6 @@
 // Lets a connection's next request lie in the socket until the handler has news for that request.
 // A client that polls at a steady pace then wakes no thread with a request that would only wait
-// (decision 0092). The delay begins when the answer has been sent, and lasts kMaxNs at most.
+// (decision 0092). The delay begins when the answer leaves, and lasts kMaxNs at most.
 //
 // Threads: End any; the rest the connection's processor.
 // Borrows: the lane, from TryBegin until End.
@@ -29,7 +29,8 @@ class ReceiveDelay final : public RefCounted, private Continuation {
   };
 
   // Has the processor receive the next request now. The call may come at any time and more than
-  // once, also before the answer and after the connection's end, but not after the server's end.
+  // once, also before the answer and after the connection's end, but not during the server's
+  // destruction.
   void End();
 
   // --- the processor ---------------------------------------------------------------

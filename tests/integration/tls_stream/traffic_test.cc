@@ -132,6 +132,22 @@ TEST_P(TlsTrafficTest, SmallRecordsOfALargeFrameGatherInTheSocket) {
   EXPECT_EQ(LowWaterMark(server_fd), 1);
 }
 
+TEST_P(TlsTrafficTest, ADelayOfTheNextRequestLeavesNoMarkBehind) {
+  Start([](RequestPtr request) {
+    request->DelayNextRequest();
+    Echo(std::move(request));
+  });
+  TlsClient client = Connect();
+  const int server_fd = ServerSocketOf(client);
+  for (const size_t size_bytes : {10, 10, 40'000, 10, 900'000, 900'000, 10}) {
+    const std::string frame = Content().substr(0, size_bytes);
+    EXPECT_TRUE(client.Ask(frame) == frame) << size_bytes;
+  }
+  // A next request that overtakes the delay's beginning prevents the delay.
+  EXPECT_TRUE(!is_inline() || server_->AwaitMetric("network_receive_delays_total", 1));
+  EXPECT_TRUE(AwaitTrue([&] { return LowWaterMark(server_fd) == 1; }));
+}
+
 TEST_P(TlsTrafficTest, SlowPeersBytesAreReceivedBelowTheMarkAndAfterAMove) {
   Start();
   TlsClient client = Connect();

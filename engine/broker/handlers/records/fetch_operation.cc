@@ -518,10 +518,12 @@ void FetchOperation::MaybeDelayNextFetch() {
   // A request of another API would have no news that ends its delay.
   const bool follows_fetch = marks.Has(SessionMarks::kHadOnlyPolls);
   marks.Set(SessionMarks::kHadOnlyPolls, true);
+  // A fetch that needs a handler would put that hand-over and its decoding behind the records.
+  const bool is_brief = context_.starts_on_processor();
   // A follower's fetch acknowledges records, and no watch reports a change of the nearest replica.
-  const bool may_delay = follows_fetch && is_at_tail_ && read_bytes_ > 0 && replica_id_ < 0 &&
-                         !nearest_.has_candidates() && is_content_with_one_batch() &&
-                         max_wait_ms_ >= kMinWaitForDelayMs;
+  const bool needs_only_watches = replica_id_ < 0 && !nearest_.has_candidates();
+  const bool may_delay = follows_fetch && is_brief && needs_only_watches && is_at_tail_ &&
+                         read_bytes_ > 0 && max_wait_ms_ >= kMinWaitForDelayMs;
   DelayChoice& choice = session_->delay_choice();
   if (!may_delay) return choice.Reset();
   if (choice.OnAnswerAtTail(services_.clock.NowNs(), waiting_item_count_.has_value())) {

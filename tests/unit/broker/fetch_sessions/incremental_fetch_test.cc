@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/random.h"
@@ -321,21 +322,25 @@ class DelayedFetchTest : public IncrementalFetchTest, private ReceiveDelay::Owne
   void SetUp() override {
     IncrementalFetchTest::SetUp();
     lane_.Open();
-    Fetch(Next({0, 1, 2}));
+    Fetch(Next({0, 1}));
   }
   void AppendAsProducer(int32_t partition) {
     sender = &producer_;
     Append(partition);
     sender = &session;
   }
+  std::shared_ptr<Exchange> Start(const proto::FetchRequest& request) {
+    const std::string frame = FrameOf(request, kById);
+    return IsTailFetch(frame, session) ? StartOnProcessor(frame) : SendFrame(frame);
+  }
   // Returns the delay behind a fetch that has waited 1 ms for a batch of partition 0.
   RefPtr<ReceiveDelay> Relay(const Change& change = [](proto::FetchRequest&) {}) {
     proto::FetchRequest request = Waiting(Next({0}, end_offset_++));
     change(request);
-    const auto exchange = Send(request, kById);
+    const auto exchange = Start(request);
     AdvanceMs(1);
     AppendAsProducer(0);
-    EXPECT_EQ(Text(exchange->As<proto::FetchResponse>(kById)), "0+");
+    EXPECT_TRUE(absl::StrContains(Text(exchange->As<proto::FetchResponse>(kById)), "0+"));
     return exchange->TakeNextDelay();
   }
   RefPtr<ReceiveDelay> RelayUntilDelayed() {
@@ -371,7 +376,7 @@ TEST_F(DelayedFetchTest, RecordsOfTheLastAnswersPartitionEndTheDelay) {
 
 TEST_F(DelayedFetchTest, RecordsOfARestingPartitionEndTheDelay) {
   ASSERT_TRUE(TryBegin(*RelayUntilDelayed()));
-  AppendAsProducer(2);
+  AppendAsProducer(1);
   EXPECT_EQ(EndedCount(), 1);
 }
 
@@ -395,13 +400,14 @@ TEST_F(DelayedFetchTest, AWatchThatHasFiredSinceTheReadLetsNoDelayBegin) {
 TEST_F(DelayedFetchTest, ADelayedFetchThatFindsItsRecordsIsFollowedByADelay) {
   RelayUntilDelayed();
   AppendAsProducer(0);
-  EXPECT_TRUE(Send(Waiting(Next({0}, end_offset_)), kById)->TakeNextDelay());
+  EXPECT_TRUE(Start(Waiting(Next({0}, end_offset_)))->TakeNextDelay());
 }
 
 TEST_F(DelayedFetchTest, AReaderThatNeverWaitsGetsNoDelay) {
   AppendAsProducer(0);
   for (int i = 0; i < 3 * DelayChoice::kWaitCount; ++i) {
-    const auto exchange = Send(Waiting(Next({0}, 0)), kById);
+    const auto exchange = Start(Waiting(Next({0}, 0)));
+    Pump();
     ASSERT_EQ(Text(exchange->As<proto::FetchResponse>(kById)), "0+");
     ASSERT_FALSE(exchange->TakeNextDelay()) << i;
   }
@@ -413,15 +419,18 @@ TEST_F(DelayedFetchTest, AnAnswerThatLeavesRecordsBehindIsFollowedByNoDelay) {
   AppendAsProducer(0);
   proto::FetchRequest request = Waiting(Next({0}, end_offset_));
   request.max_bytes = 1;
-  EXPECT_FALSE(Send(request, kById)->TakeNextDelay());
+  EXPECT_FALSE(Start(request)->TakeNextDelay());
 }
 
 TEST_F(DelayedFetchTest, APauseAnotherRequestOrAnUnsuitedFetchEndsTheDelays) {
+  static const std::string kLongRack(9000, 'r');  // Such a fetch starts on a handler.
   const Change changes[] = {
       [&](proto::FetchRequest&) { AdvanceMs(ReceiveDelay::kMaxNs / 1'000'000); },
       [&](proto::FetchRequest&) { Call(proto::DeleteTopicsRequest(), 5); },
       [](proto::FetchRequest& request) { request.max_wait_ms = 99; },
       [](proto::FetchRequest& request) { request.min_bytes = 2; },
+      [](proto::FetchRequest& request) { request.rack_id = kLongRack; },
+      [&](proto::FetchRequest& request) { request.topics.push_back(Wanting(2, 0)); },
   };
   for (const Change& change : changes) {
     RelayUntilDelayed();
