@@ -37,7 +37,7 @@ class Relay:
     def relay(self, count, between=lambda: None):
         for _ in range(count):
             fetched = self.begin_fetch()
-            time.sleep(0.0005)  # The fetch usually arrives first.
+            time.sleep(0.0015)  # The fetch usually arrives first, and a faster exchange would get no delay.
             calls.produce_to_all(self.producer, "t", 1, BATCH, 1)
             check_equal(record_bytes(fetched()), len(BATCH), f"the bytes at offset {self.offset}")
             self.offset += 1

@@ -16,6 +16,8 @@ class DelayChoice {
   static constexpr int32_t kWaitCount = 8;
   // A delayed fetch cannot show that it would have waited. After so many delays, one fetch must.
   static constexpr int32_t kMaxDelayCount = 64;
+  // A delay puts a receive behind the records, which a faster exchange would feel.
+  static constexpr int64_t kMinMeanGapNs = 1'000'000;
 
   // Follows an answer that has brought a consumer to the end of its partitions. Returns whether
   // to delay the next fetch.
@@ -25,6 +27,7 @@ class DelayChoice {
 
  private:
   int64_t last_answer_ns_ = 0;
+  int64_t mean_gap_ns_ = 0;   // a moving average of the times between answers
   int32_t steady_count_ = 0;  // at most kWaitCount
   int32_t delay_count_ = 0;   // in a row, up to the next fetch
 };

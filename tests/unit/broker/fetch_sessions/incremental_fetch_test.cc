@@ -333,12 +333,12 @@ class DelayedFetchTest : public IncrementalFetchTest, private ReceiveDelay::Owne
     const std::string frame = FrameOf(request, kById);
     return IsTailFetch(frame, session) ? StartOnProcessor(frame) : SendFrame(frame);
   }
-  // Returns the delay behind a fetch that has waited 1 ms for a batch of partition 0.
+  // Returns the delay behind a fetch that has waited 3 ms for a batch of partition 0.
   RefPtr<ReceiveDelay> Relay(const Change& change = [](proto::FetchRequest&) {}) {
     proto::FetchRequest request = Waiting(Next({0}, end_offset_++));
     change(request);
     const auto exchange = Start(request);
-    AdvanceMs(1);
+    AdvanceMs(3);
     AppendAsProducer(0);
     EXPECT_TRUE(absl::StrContains(Text(exchange->As<proto::FetchResponse>(kById)), "0+"));
     return exchange->TakeNextDelay();
@@ -406,6 +406,7 @@ TEST_F(DelayedFetchTest, ADelayedFetchThatFindsItsRecordsIsFollowedByADelay) {
 TEST_F(DelayedFetchTest, AReaderThatNeverWaitsGetsNoDelay) {
   AppendAsProducer(0);
   for (int i = 0; i < 3 * DelayChoice::kWaitCount; ++i) {
+    AdvanceMs(3);
     const auto exchange = Start(Waiting(Next({0}, 0)));
     Pump();
     ASSERT_EQ(Text(exchange->As<proto::FetchResponse>(kById)), "0+");
