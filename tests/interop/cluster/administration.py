@@ -286,7 +286,8 @@ def a_failed_directory_costs_only_its_leaderships_and_an_empty_disk_refills(clus
     second = gyred.directories()[1]
     lost = [each for each in partitions if Path(second, f"disks-{each}").exists()]
     check(0 < len(lost) < len(partitions), f"the second directory has the partitions {lost}")
-    shutil.rmtree(second)
+    # The broker may write a checkpoint into the directory during the removal.
+    wait_until(lambda: shutil.rmtree(second, ignore_errors=True) or not Path(second).exists(), "the directory to go")
     for partition in lost:
         check_equal(cluster.await_leader("disks", 1, partition)["isr_nodes"], [1], "the ISR")
     for partition in partitions:
