@@ -10,6 +10,7 @@ gyre_cc_test(
     ],
     deps = [
         "//engine/base:random",
+        "//engine/broker/fetch_sessions:delay_choice",
         "//engine/broker/handlers/records:inline_fetches",
         "//engine/broker/leader:follower_lags",
         "//engine/broker/leader:isr_reporter",

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "engine/broker/fetch_sessions/delay_choice.h"
 #include "engine/broker/handlers/records/inline_fetches.h"
 #include "engine/broker/leader/follower_lags.h"
 #include "engine/broker/leader/isr_reporter.h"
@@ -88,6 +89,25 @@ class FollowersTest : public RolesTest {
   void Write(int count = 1) {
     for (int i = 0; i < count; ++i) ASSERT_EQ(Produce("t", batch_, 1).error_code, ErrorCode::kNone);
     partition()->log().SyncGathered();
+  }
+  // Opens a session at the log's end, in which each fetch waits 3 ms for a batch.
+  bool SteadyReaderGetsDelay(FetchRequest request) {
+    Session producer;
+    Asked(request).fetch_offset = partition()->log().log_end_offset();
+    request.session_epoch = 0;
+    request.session_id = Call(request, kFollowerVersion).session_id;
+    request.max_wait_ms = kLongWaitMs;
+    while (++request.session_epoch <= 2 * DelayChoice::kWaitCount) {
+      const auto fetch = StartOnProcessor(FrameOf(request, kFollowerVersion));
+      AdvanceMs(3);
+      sender = &producer;
+      Write();
+      sender = &session;
+      EXPECT_EQ(AnswerOf(*fetch).records.bytes().size(), batch_.size());
+      if (fetch->TakeNextDelay()) return true;
+      ++Asked(request).fetch_offset;
+    }
+    return false;
   }
   proto::ListOffsetsResponse::Partition ListOffset(int64_t timestamp, int32_t replica_id = -1,
                                                    int16_t version = 7) {
@@ -189,6 +209,8 @@ TEST_F(FollowersTest, ARoundOfReplicationNeedsNoHandler) {
   EXPECT_FALSE(next->answered()) << "a high watermark alone is not worth an answer";
   processor_lane.Close();
 }
+
+TEST_F(FollowersTest, AFollowerGetsNoDelay) { EXPECT_FALSE(SteadyReaderGetsDelay(AsFollower(0))); }
 
 TEST_F(FollowersTest, APartitionRestsOnceTheFollowerKnowsThatAllIsCommitted) {
   Reassign(1, {1, 2, 3}, {1, 2, 3});
@@ -516,6 +538,15 @@ TEST_F(RacksTest, AFollowerServesUpToItsHighWatermark) {
   ASSERT_FALSE(fetch->answered());
   partition()->OnLeaderHighWatermark(1, Offset(1));
   EXPECT_EQ(AnswerOf(*fetch).records.bytes().size(), batch_.size());
+}
+
+TEST_F(RacksTest, AConsumerThatMayGetANearerReplicaGetsNoDelay) {
+  Reassign(1, {1, 2}, {1});  // The follower is out of sync, so the leader serves every rack.
+  FetchRequest request = MakeFetch(0);
+  request.rack_id = "north";
+  EXPECT_TRUE(SteadyReaderGetsDelay(request));
+  request.rack_id = "east";
+  EXPECT_FALSE(SteadyReaderGetsDelay(request));
 }
 
 TEST_F(RacksTest, AHighWatermarkReachesTheWaitingFollowerAtOnce) {
