@@ -241,6 +241,13 @@ def an_expired_session_stores_nothing(site):
         check_in(f'gyre_sasl_expired_sessions_total{{listener="{LISTENER}"}} 1\n', admin_page(gyred, "/metrics"))
 
 
+def only_sessions_too_short_for_a_renewal_get_a_warning(site):
+    for lifetime_ms, warning_count in (0, 0), (2000, 0), (1999, 1):  # The starts share one log.
+        with sasl_gyred(site, {"connections.max.reauth.ms": lifetime_ms}) as gyred:
+            check_equal(gyred.stderr().count("raise connections.max.reauth.ms to 2000"), warning_count,
+                        f"warnings with {lifetime_ms} ms")
+
+
 def quotas_follow_the_user(site):
     with sasl_gyred(site) as gyred, plain_client(gyred) as alice, plain_client(gyred, "bob") as bob:
         create_topic(alice, "t")
@@ -293,4 +300,5 @@ ALL = [clients_log_in_with_each_mechanism, clients_log_in_over_tls, failures_are
        a_salted_password_of_any_length_is_stored, changes_of_users_are_audited,
        pipelined_records_stop_at_a_failed_login, an_expired_session_stores_nothing, quotas_follow_the_user,
        strangers_get_little_memory_and_time, a_jaas_file_must_be_private, config_calls_cannot_change_logins,
-       a_password_in_place_of_the_name_is_not_logged, only_secrets_close_files_to_other_users]
+       a_password_in_place_of_the_name_is_not_logged, only_secrets_close_files_to_other_users,
+       only_sessions_too_short_for_a_renewal_get_a_warning]

@@ -134,6 +134,7 @@ gyre_cc_library(
         ":delegation_tokens",
         ":initial_users",
         ":plain_exchange",
+        ":sasl_session",
         "//engine/base:status_macros",
         "//engine/broker/config:security_protocol",
         "//engine/broker/config:security_settings",

@@ -9,9 +9,6 @@
 namespace gyre {
 namespace {
 
-// No quota covers a re-authentication, so its rate has this bound.
-constexpr int64_t kMinRenewalIntervalMs = 1000;
-
 // 0 stands for an unlimited lifetime.
 constexpr int64_t ShorterLifetime(int64_t a, int64_t b) {
   return a == 0 || b == 0 ? a + b : std::min(a, b);

@@ -55,6 +55,9 @@ struct SaslAnswer {
 
 class SaslSession {
  public:
+  // No quota covers a re-authentication, so its rate has this bound.
+  static constexpr int64_t kMinRenewalIntervalMs = 1000;
+
   enum class Admission : uint8_t {
     kServe,
     kGreeting,      // Serve this ApiVersions, and call OnGreeted if the request is valid.

@@ -14,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 #include "engine/broker/config/security_protocol.h"
+#include "engine/broker/security/sasl/sasl_session.h"
 #include "engine/fs/file_system.h"
 #include "engine/sasl/jaas.h"
 
@@ -21,6 +22,7 @@ namespace gyre {
 namespace {
 
 constexpr char kJaasKey[] = "sasl.jaas.config";
+constexpr char kLifetimeKey[] = "connections.max.reauth.ms";
 constexpr char kKeysUrlKey[] = "sasl.oauthbearer.jwks.endpoint.url";
 constexpr char kUnsignedKey[] = "sasl.oauthbearer.insecure.accept.unsigned.tokens";
 constexpr char kInitialUsersKey[] = "sasl.scram.initial.users";
@@ -191,8 +193,7 @@ absl::Status ReadMechanism(const Scope& scope, SaslListenerSettings& listener) {
   if (!mechanism)
     return Invalid(scope.mechanism, " is not supported; set sasl.enabled.mechanisms to ", kChoices);
   listener.mechanisms.push_back({*mechanism});
-  GYRE_RETURN_IF_ERROR(
-      scope.ReadTime("connections.max.reauth.ms", 0, listener.mechanisms.back().max_lifetime_ms));
+  GYRE_RETURN_IF_ERROR(scope.ReadTime(kLifetimeKey, 0, listener.mechanisms.back().max_lifetime_ms));
   GYRE_RETURN_IF_ERROR(CheckCallbackHandler(scope));
   GYRE_ASSIGN_OR_RETURN(const JaasModule module, ReadModule(scope, *mechanism));
   if (IsScram(*mechanism)) return absl::OkStatus();
@@ -238,6 +239,15 @@ void AddWarnings(const SaslListenerSettings& listener, bool has_tls,
   if (absl::StartsWith(listener.keys.url, "http:")) {
     warn("downloads its keys without TLS, so the network can replace them; use https in ",
          kKeysUrlKey);
+  }
+  // A client logs in again in the second half of its session.
+  constexpr int64_t kMinLifetimeMs = 2 * SaslSession::kMinRenewalIntervalMs;
+  const auto is_brief = [](const SaslListenerSettings::Mechanism& each) {
+    return each.max_lifetime_ms > 0 && each.max_lifetime_ms < kMinLifetimeMs;
+  };
+  if (absl::c_any_of(listener.mechanisms, is_brief)) {
+    warn("has sessions so short that clients may fail, since they can log in only once a second; ",
+         "raise ", kLifetimeKey, " to ", kMinLifetimeMs, " or more");
   }
 }
 

@@ -72,17 +72,18 @@ TEST(SaslSettingsTest, AJavaPropertyInAJaasFileDoesNotBecomeThePassword) {
 }
 
 TEST(SaslSettingsTest, MechanismPrefixBeatsListenerPrefixBeatsTheBareKey) {
-  const SaslSettings sasl = Read({{kMechanisms, "SCRAM-SHA-256, SCRAM-SHA-512"},
-                                  {"listener.name.b.sasl.enabled.mechanisms", "OAUTHBEARER"},
-                                  {kUnsigned, "true"},
-                                  {"connections.max.reauth.ms", "1"},
-                                  {"listener.name.a.connections.max.reauth.ms", "2"},
-                                  {"listener.name.a.scram-sha-512.connections.max.reauth.ms", "3"}})
-                                .value();
+  const SaslSettings sasl =
+      Read({{kMechanisms, "SCRAM-SHA-256, SCRAM-SHA-512"},
+            {"listener.name.b.sasl.enabled.mechanisms", "OAUTHBEARER"},
+            {kUnsigned, "true"},
+            {"connections.max.reauth.ms", "10000"},
+            {"listener.name.a.connections.max.reauth.ms", "20000"},
+            {"listener.name.a.scram-sha-512.connections.max.reauth.ms", "30000"}})
+          .value();
   ASSERT_EQ(sasl.listeners.size(), 2);
-  EXPECT_EQ(sasl.listeners[0].mechanisms.at(0).max_lifetime_ms, 2);
-  EXPECT_EQ(sasl.listeners[0].mechanisms.at(1).max_lifetime_ms, 3);
-  EXPECT_EQ(sasl.listeners[1].mechanisms.at(0).max_lifetime_ms, 1);
+  EXPECT_EQ(sasl.listeners[0].mechanisms.at(0).max_lifetime_ms, 20000);
+  EXPECT_EQ(sasl.listeners[0].mechanisms.at(1).max_lifetime_ms, 30000);
+  EXPECT_EQ(sasl.listeners[1].mechanisms.at(0).max_lifetime_ms, 10000);
   EXPECT_THAT(sasl.warnings, testing::ElementsAre(HasSubstr("B accepts unsigned tokens")));
 }
 
