@@ -170,6 +170,7 @@ gyre_cc_library(
     hdrs = ["socket_calls.h"],
     deps = [
         ":completion",
+        ":inline_calls",
         ":provided_buffers",
         ":ring",
         "//engine/base:fifo",

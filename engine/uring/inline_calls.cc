@@ -23,6 +23,11 @@ void IgnoreSigpipe() {
   }
 }
 
+int CountUnreadBytes(int socket_fd) {
+  int bytes = 0;
+  return ioctl(socket_fd, FIONREAD, &bytes) == 0 ? bytes : 0;
+}
+
 void NoteUnstartedOperation(RingStats& stats) {
   ++stats.unstarted_operations;
   GYRE_LOG_EVERY(WARNING, 60)

@@ -16,6 +16,8 @@ inline constexpr size_t kMaxTransferBytes = 0x7ffff000;
 
 // Unless the process has set an action of its own. sendfile and splice raise the signal.
 void IgnoreSigpipe();
+// Ring::UnreadBytes for a caller without a ring.
+int CountUnreadBytes(int socket_fd);
 // Counts a file operation that found no worker thread, and warns now and then.
 void NoteUnstartedOperation(RingStats& stats);
 
@@ -31,6 +33,7 @@ class InlineCalls : public Ring {
   void Shutdown(int socket_fd, bool write_side_only) override;
   void Close(int fd) override;
   int64_t UnacknowledgedBytes(int socket_fd) override;
+  int64_t UnreadBytes(int socket_fd) override { return CountUnreadBytes(socket_fd); }
   void SetResetOnClose(int socket_fd) override;
   IoResult SetSocketOption(int socket_fd, int level, int option, const void* value,
                            socklen_t value_size) override;

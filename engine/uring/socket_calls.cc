@@ -1,12 +1,12 @@
 #include "engine/uring/socket_calls.h"
 
 #include <poll.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <cerrno>
 #include <utility>
 
+#include "engine/uring/inline_calls.h"
 #include "glog/logging.h"
 
 namespace gyre::uring {
@@ -15,11 +15,6 @@ namespace {
 // A multishot operation yields after this many completions, so that other sockets get their turns.
 constexpr int kAcceptsPerTurn = 64;
 constexpr int kReceivesPerTurn = 8;
-
-int UnreadBytes(int socket_fd) {
-  int bytes = 0;
-  return ioctl(socket_fd, FIONREAD, &bytes) == 0 ? bytes : 0;
-}
 
 // The events that hold now; EAGAIN when none does.
 IoResult PollNow(int fd, uint32_t events) {
@@ -88,7 +83,7 @@ SocketCalls::Outcome SocketCalls::Receive(const SocketOperation& operation, Inpu
 
     unread_bytes -= result.bytes();
     if (unread_bytes <= 0 && std::cmp_equal(ret, operation.size_bytes)) {
-      unread_bytes = UnreadBytes(operation.fd);
+      unread_bytes = CountUnreadBytes(operation.fd);
     }
     if (unread_bytes <= 0 && input == Input::kBytes) input = Input::kNone;
     completions_.PushBack({.token = operation.token,

@@ -204,6 +204,15 @@ TEST_P(ReceiveDelayTest, ADrainAnswersTheRequestThatLiesInTheSocket) {
   server_->server().Drain(20'000);
 }
 
+TEST_P(ReceiveDelayTest, ADrainDoesNotWaitForAPeerThatHasSentNoNextRequest) {
+  Client second(server_->port());
+  BeginDelay(client_);
+  BeginDelay(second)->End();
+  server_->server().BeginDrain();
+  EXPECT_TRUE(client_.AtEnd());
+  EXPECT_TRUE(second.AtEnd());
+}
+
 TEST_P(ReceiveDelayTest, AnEndAfterTheServersEndDoesNothing) {
   const RefPtr<ReceiveDelay> delay = BeginDelay(client_);
   server_.reset();

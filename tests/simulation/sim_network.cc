@@ -235,6 +235,11 @@ uint32_t SimNetwork::PollEvents(int fd) const {
   return events;
 }
 
+int64_t SimNetwork::UnreadBytes(int fd) const {
+  const auto found = sockets_.find(fd);
+  return found == sockets_.end() ? 0 : std::ssize(found->second->incoming);
+}
+
 int64_t SimNetwork::UnacknowledgedBytes(int fd) const {
   const auto found = sockets_.find(fd);
   return found == sockets_.end() ? 0 : static_cast<int64_t>(found->second->outgoing.size());

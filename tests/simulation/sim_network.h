@@ -85,6 +85,7 @@ class SimNetwork {
   uint32_t PollEvents(int fd) const;
   // What was sent and is not at the peer.
   int64_t UnacknowledgedBytes(int fd) const;
+  int64_t UnreadBytes(int fd) const;
   void Shutdown(int fd, bool write_side_only);
   void SetResetOnClose(int fd);
   void Close(int fd);

@@ -112,6 +112,7 @@ class SimRing final : public uring::Ring {
   int64_t UnacknowledgedBytes(int socket_fd) override {
     return network_.UnacknowledgedBytes(socket_fd);
   }
+  int64_t UnreadBytes(int socket_fd) override { return network_.UnreadBytes(socket_fd); }
   void SetResetOnClose(int socket_fd) override;
   IoResult SetSocketOption(int socket_fd, int level, int option, const void* value,
                            socklen_t value_size) override;

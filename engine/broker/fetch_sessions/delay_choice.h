@@ -22,7 +22,7 @@ class DelayChoice {
   // Follows an answer that has brought a consumer to the end of its partitions. Returns whether
   // to delay the next fetch.
   bool OnAnswerAtTail(int64_t now_ns, bool has_waited);
-  // Follows any other answer.
+  // Follows any other answer, and a fetch that adds a partition.
   void Reset() { *this = {}; }
 
  private:

@@ -55,7 +55,8 @@ FetchSession::Entry& FetchSession::FindOrAdd(const Key& key) {
   entry->topic_id = topic_id;
   entry->wanted.partition = partition;
   name_bytes_ += topic.size();
-  delay_choice_.Reset();  // No watch would report the records of the next added partition.
+  // The next fetch may add another partition, whose records no watch would report.
+  delay_choice_.Reset();
   return **entries_.insert(std::move(entry)).first;
 }
 

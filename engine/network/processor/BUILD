@@ -327,12 +327,12 @@ gyre_cc_library(
         ":connection_driver",
         ":deadlines",
         ":dispatcher",
-        ":receive_delays",
         ":slot_steps",
         ":turn",
         "//engine/concurrent:thread_runner",
         "//engine/network:network_metrics",
         "//engine/network/connection:connection_table",
+        "//engine/uring:ring",
     ],
 )
 

@@ -79,7 +79,7 @@ void Dispatcher::DispatchFrames(ConnectionSlot& slot) {
   slot.connection.OnRunDispatched(static_cast<int32_t>(run.count), bytes,
                                   first->run.wants_started_notice, first->alone,
                                   slot.receive.in_body());
-  // A connection's first request ends its grace period.
+  // A connection's next request ends its grace period.
   if (draining_) slot.connection.BeginDrain();
   SendRun(slot, first);
 }

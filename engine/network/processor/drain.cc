@@ -14,29 +14,37 @@ constexpr int64_t kDrainCheckNs = 100'000'000;
 }  // namespace
 
 Drain::Drain(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table,
-             Dispatcher& dispatcher, Deadlines& deadlines, NetworkMetrics& metrics)
+             Dispatcher& dispatcher, Deadlines& deadlines, NetworkMetrics& metrics,
+             uring::Ring* ring)
     : driver_(driver),
       turn_(turn),
       table_(table),
       dispatcher_(dispatcher),
       deadlines_(deadlines),
-      metrics_(metrics) {}
+      metrics_(metrics),
+      ring_(ring) {}
 
-void Drain::Begin(const ReceiveDelays* delays) {
+void Drain::Begin() {
   begun_ = true;
   dispatcher_.OnDrain();
   grace_ends_ns_ = turn_.now_ns + kGraceNs;
-  table_.ForEach([&](ConnectionSlot& slot) {
-    const bool is_delayed = delays != nullptr && delays->Contains(slot);
-    if (slot.traffic.requests > 0 && !is_delayed) DrainConnection(slot);
+  table_.ForEach([this](ConnectionSlot& slot) {
+    if (!GetsGrace(slot)) DrainConnection(slot);
   });
 }
 
 void Drain::OnArrived(ConnectionSlot& slot) {
-  if (!begun_ || (!past_grace() && slot.traffic.requests == 0)) return;
+  if (!begun_ || (!past_grace() && GetsGrace(slot))) return;
   slot.connection.BeginDrain();
   deadlines_.ReportThrottled(slot);
   stalled_check_ns_ = std::min(stalled_check_ns_, turn_.now_ns + kDrainCheckNs);
+}
+
+bool Drain::GetsGrace(const ConnectionSlot& slot) const {
+  if (slot.traffic.requests == 0) return true;
+  const Connection& connection = slot.connection;
+  return ring_ != nullptr && connection.idle() && !connection.closing() &&
+         ring_->UnreadBytes(slot.fd) > 0;
 }
 
 void Drain::DrainConnection(ConnectionSlot& slot) {

@@ -1,7 +1,7 @@
 // Ends each of a processor's connections once the requests that have arrived are answered. A
 // connection without a request yet gets a grace period for its first: its peer was let in, and no
-// other server will answer that peer. So does a connection whose next request may lie in the
-// socket.
+// other server will answer that peer. So does an idle connection whose next request lies in the
+// socket, as during a ReceiveDelay.
 //
 // Threads: owner (the processor).
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_DRAIN_H_
@@ -16,17 +16,18 @@
 #include "engine/network/processor/connection_driver.h"
 #include "engine/network/processor/deadlines.h"
 #include "engine/network/processor/dispatcher.h"
-#include "engine/network/processor/receive_delays.h"
 #include "engine/network/processor/turn.h"
+#include "engine/uring/ring.h"
 
 namespace gyre {
 
 class Drain {
  public:
+  // `ring` is null only in the released form, which does not look into the sockets.
   Drain(ConnectionDriver& driver, const Turn& turn, ConnectionTable& table, Dispatcher& dispatcher,
-        Deadlines& deadlines, NetworkMetrics& metrics);
+        Deadlines& deadlines, NetworkMetrics& metrics, uring::Ring* ring = nullptr);
 
-  void Begin(const ReceiveDelays* delays = nullptr);
+  void Begin();
   bool begun() const { return begun_; }
   // The grace period is over, so a new connection comes too late.
   bool past_grace() const { return begun_ && grace_ends_ns_ == ThreadBody::kNever; }
@@ -40,6 +41,7 @@ class Drain {
   int64_t NextDeadlineNs() const { return std::min(grace_ends_ns_, stalled_check_ns_); }
 
  private:
+  bool GetsGrace(const ConnectionSlot& slot) const;
   void DrainConnection(ConnectionSlot& slot);
   void EndGrace();
   void EndStalledFrames();
@@ -50,6 +52,7 @@ class Drain {
   Dispatcher& dispatcher_;
   Deadlines& deadlines_;
   NetworkMetrics& metrics_;
+  uring::Ring* const ring_;
 
   bool begun_ = false;
   int64_t grace_ends_ns_ = ThreadBody::kNever;

@@ -73,7 +73,7 @@ Processor::Processor(ProcessorSeat& seat, const ProcessorOptions& options, const
                  channel_.clock().NowNs()),
       closer_(*this, turn_, *ring_, table_, seat_, options_, request_memory_, response_memory_,
               receiver_, responder_, dispatcher_, deadlines_, close_log_, thread_, metrics_),
-      drain_(*this, turn_, table_, dispatcher_, deadlines_, metrics_),
+      drain_(*this, turn_, table_, dispatcher_, deadlines_, metrics_, ring_.get()),
       migrator_(*this, turn_, table_, seat_, limits_, request_memory_, response_memory_, responder_,
                 dispatcher_, deadlines_, closer_, metrics_),
       lister_(turn_, table_, seat_.index()),
@@ -397,7 +397,7 @@ bool Processor::DrainMailboxes() {
 bool Processor::TakeOrders() {
   if (control_.empty()) return false;
   ControlMailbox::Posted orders = control_.Take();
-  if (orders.drain && !drain_.begun()) drain_.Begin(&receiver_.delays());
+  if (orders.drain && !drain_.begun()) drain_.Begin();
   if (orders.close_all && !closer_.closing_all()) closer_.CloseAll();
   if (orders.rebalance_to != nullptr && !migrator_.retiring() && !stopping()) {
     intakes_.MoveSurplusTo(orders.rebalance_to);

@@ -27,7 +27,7 @@ ReceiveDelays::~ReceiveDelays() {
 
 void ReceiveDelays::MaybeBegin(const ConnectionSlot& slot, RefPtr<ReceiveDelay> delay,
                                InlineLane& lane) {
-  if (!AwaitsNextRequest(slot) || Contains(slot)) return;
+  if (!AwaitsNextRequest(slot) || by_slot_.contains(slot.index)) return;
   if (!delay->TryBegin(lane, *this, slot.index)) return;
   Entry& entry = by_slot_[slot.index];
   entry.delay = std::move(delay);

@@ -27,8 +27,6 @@ class ReceiveDelays final : private ReceiveDelay::Owner {
   // Follows an answer that has left the output queue. Does nothing if the peer has sent more
   // already.
   void MaybeBegin(const ConnectionSlot& slot, RefPtr<ReceiveDelay> delay, InlineLane& lane);
-  // True from a delay's beginning until Remove, also if the delay has ended.
-  bool Contains(const ConnectionSlot& slot) const { return by_slot_.contains(slot.index); }
   // Follows each receive, and precedes the connection's end or move.
   void Remove(const ConnectionSlot& slot) {
     if (!by_slot_.empty()) RemoveAny(slot.index);
