@@ -113,6 +113,7 @@ gyre_cc_test(
         "//engine/base:ref_ptr",
         "//engine/network:socket_server",
         "//engine/network/request:receive_delay",
+        "//tests/integration/push:push_harness",
     ],
 )
 

@@ -15,6 +15,7 @@
 #include "gtest/gtest.h"
 #include "tests/integration/network_harness.h"
 #include "tests/integration/network_modes.h"
+#include "tests/integration/push/push_harness.h"
 
 namespace gyre::testing {
 namespace {
@@ -61,11 +62,21 @@ class ReceiveDelayTest : public NetworkModeTest {
   Client client_{server_->port()};
 };
 
-INSTANTIATE_TEST_SUITE_P(Modes, ReceiveDelayTest,
-                         ::testing::Values(NetworkMode{"", Dispatch::kInline},
-                                           NetworkMode{"all", Dispatch::kInline},
-                                           NetworkMode{"epoll", Dispatch::kInline}),
-                         NameOfMode);
+class ReceiveDelayAndPushTest : public PushTest {
+ protected:
+  ~ReceiveDelayAndPushTest() override { server_.reset(); }  // The server reads the clock.
+
+  ManualClock clock_{1'000'000'000};
+};
+
+auto InlineModes() {
+  return ::testing::Values(NetworkMode{"", Dispatch::kInline},
+                           NetworkMode{"all", Dispatch::kInline},
+                           NetworkMode{"epoll", Dispatch::kInline});
+}
+
+INSTANTIATE_TEST_SUITE_P(Modes, ReceiveDelayTest, InlineModes(), NameOfMode);
+INSTANTIATE_TEST_SUITE_P(Modes, ReceiveDelayAndPushTest, InlineModes(), NameOfMode);
 
 TEST_P(ReceiveDelayTest, TheNextRequestLiesInTheSocketUntilTheEnd) {
   const RefPtr<ReceiveDelay> delay = BeginDelay(client_);
@@ -120,6 +131,18 @@ TEST_P(ReceiveDelayTest, NoDelayBeginsWhileAnotherRequestIsInFlight) {
   EXPECT_EQ(client_.ReadFrame(), "poll");
   client_.SendFrame("next");
   EXPECT_TRUE(server_->AwaitMetric("network_frames_received_total", 3));
+  EXPECT_EQ(server_->Metric(kDelays), 0);
+}
+
+TEST_P(ReceiveDelayTest, NoDelayBeginsOnAThrottledConnection) {
+  RequestPtr request = Poll(client_);
+  request->Throttle(1);
+  request->DelayNextRequest();
+  Echo(std::move(request));
+  EXPECT_EQ(client_.ReadFrame(), "poll");
+  client_.SendFrame("next");
+  clock_.AdvanceNs(1'000'000'000);
+  EXPECT_EQ(client_.ReadFrame(), "next");
   EXPECT_EQ(server_->Metric(kDelays), 0);
 }
 
@@ -218,6 +241,41 @@ TEST_P(ReceiveDelayTest, AnEndAfterTheServersEndDoesNothing) {
   server_.reset();
   delay->End();
   EXPECT_TRUE(client_.AtEnd());
+}
+
+TEST_P(ReceiveDelayAndPushTest, ADrainAnswersTheRequestThatLiesBehindAStalledPush) {
+  HoldRequests();
+  Start([this](SocketServerOptions& options) {
+    options.clock = &clock_;
+    options.num_network_threads = 1;
+  });
+  const auto take_request = [this] {
+    return held_.Await(1) ? std::move(held_.TakeAll().front()) : RequestPtr();
+  };
+  Peer witness = Connect();
+  witness.client.SendFrame("a");
+  Echo(take_request());
+  EXPECT_EQ(witness.client.ReadFrame(), "a");
+
+  Peer peer = Connect();
+  peer.client.SendFrame("poll");
+  RequestPtr poll = take_request();
+  const RefPtr<ReceiveDelay> delay = poll->DelayNextRequest();
+  Echo(std::move(poll));
+  EXPECT_EQ(peer.client.ReadFrame(), "poll");
+  ASSERT_TRUE(server_->AwaitMetric(kDelays, 1));
+  peer.handle.Send(Framed(Pattern(kStallBytes, 1)));
+  ASSERT_TRUE(peer.client.Readable(20'000));
+  peer.client.SendFrame("next");
+
+  server_->server().BeginDrain();
+  EXPECT_EQ(witness.client.ReadFrame(), "goodbye");
+  delay->End();
+  RequestPtr next = take_request();
+  ASSERT_TRUE(next);
+  Echo(std::move(next));
+  EXPECT_TRUE(peer.client.ReadFrame() == Pattern(kStallBytes, 1));
+  EXPECT_EQ(peer.client.Read(100), Framed("next") + Framed("goodbye"));
 }
 
 }  // namespace

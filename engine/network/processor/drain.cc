@@ -42,9 +42,7 @@ void Drain::OnArrived(ConnectionSlot& slot) {
 
 bool Drain::GetsGrace(const ConnectionSlot& slot) const {
   if (slot.traffic.requests == 0) return true;
-  const Connection& connection = slot.connection;
-  return ring_ != nullptr && connection.idle() && !connection.closing() &&
-         ring_->UnreadBytes(slot.fd) > 0;
+  return ring_ != nullptr && slot.connection.awaits_request() && ring_->UnreadBytes(slot.fd) > 0;
 }
 
 void Drain::DrainConnection(ConnectionSlot& slot) {

@@ -11,8 +11,8 @@ constexpr int32_t kMarkBytes = 32 * 1024;
 static_assert(ReceiveMarks::kTimeoutNs == ReceiveDelay::kMaxNs);
 
 bool AwaitsNextRequest(const ConnectionSlot& slot) {
-  return slot.connection.in_flight() == 0 && !slot.connection.closing() && !slot.mid_frame() &&
-         !slot.receive.has_unseen() && slot.next_request == nullptr;
+  return slot.connection.awaits_request() && !slot.mid_frame() && !slot.receive.has_unseen() &&
+         slot.next_request == nullptr;
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ class ReceiveDelays final : private ReceiveDelay::Owner {
   ~ReceiveDelays();
 
   // Follows an answer that has left the output queue. Does nothing if the peer has sent more
-  // already.
+  // already, or is throttled.
   void MaybeBegin(const ConnectionSlot& slot, RefPtr<ReceiveDelay> delay, InlineLane& lane);
   // Follows each receive, and precedes the connection's end or move.
   void Remove(const ConnectionSlot& slot) {
