@@ -235,6 +235,13 @@ std::vector<RequestPtr> Held::TakeAll() {
   return std::exchange(requests_, {});
 }
 
+RequestPtr Held::TakeOne() {
+  CHECK(Await(1)) << "no request came";
+  std::vector<RequestPtr> requests = TakeAll();
+  CHECK_EQ(requests.size(), 1);
+  return std::move(requests.front());
+}
+
 // --- TestServer ---------------------------------------------------------------------
 
 uring::Features FeaturesWithout(absl::string_view disabled) {

@@ -116,6 +116,8 @@ class Held {
   // Waits until `count` are held (20 s).
   bool Await(size_t count);
   std::vector<RequestPtr> TakeAll();
+  // Waits for a request, which must be the only one.
+  RequestPtr TakeOne();
 
  private:
   Mutex mutex_;

@@ -33,8 +33,7 @@ class ReceiveDelayTest : public NetworkModeTest {
   }
   RequestPtr Poll(Client& client) {
     client.SendFrame("poll");
-    CHECK(held_.Await(1));
-    return std::move(held_.TakeAll().front());
+    return held_.TakeOne();
   }
   RefPtr<ReceiveDelay> BeginDelay(Client& client) {
     const int64_t delay_count = server_->Metric(kDelays);
@@ -249,17 +248,14 @@ TEST_P(ReceiveDelayAndPushTest, ADrainAnswersTheRequestThatLiesBehindAStalledPus
     options.clock = &clock_;
     options.num_network_threads = 1;
   });
-  const auto take_request = [this] {
-    return held_.Await(1) ? std::move(held_.TakeAll().front()) : RequestPtr();
-  };
   Peer witness = Connect();
   witness.client.SendFrame("a");
-  Echo(take_request());
+  Echo(held_.TakeOne());
   EXPECT_EQ(witness.client.ReadFrame(), "a");
 
   Peer peer = Connect();
   peer.client.SendFrame("poll");
-  RequestPtr poll = take_request();
+  RequestPtr poll = held_.TakeOne();
   const RefPtr<ReceiveDelay> delay = poll->DelayNextRequest();
   Echo(std::move(poll));
   EXPECT_EQ(peer.client.ReadFrame(), "poll");
@@ -271,9 +267,7 @@ TEST_P(ReceiveDelayAndPushTest, ADrainAnswersTheRequestThatLiesBehindAStalledPus
   server_->server().BeginDrain();
   EXPECT_EQ(witness.client.ReadFrame(), "goodbye");
   delay->End();
-  RequestPtr next = take_request();
-  ASSERT_TRUE(next);
-  Echo(std::move(next));
+  Echo(held_.TakeOne());
   EXPECT_TRUE(peer.client.ReadFrame() == Pattern(kStallBytes, 1));
   EXPECT_EQ(peer.client.Read(100), Framed("next") + Framed("goodbye"));
 }

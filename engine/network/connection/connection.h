@@ -291,8 +291,8 @@ class Connection {
   bool detached() const { return migration_ == Migration::kDetached; }
   // Nothing is under way in either direction, so the idle limit applies.
   bool idle() const { return in_flight_ == 0 && !send_busy_ && !parked_ && !throttled(); }
-  // Every request is answered, and the next would be taken. Pushes may be under way.
-  bool awaits_request() const { return in_flight_ == 0 && !parked_ && !throttled() && !closing(); }
+  // Unlike idle(), this holds while pushes are under way.
+  bool awaits_request() const { return in_flight_ == 0 && !throttled() && !closing(); }
 
   // --- released forms --------------------------------------------------------------
   void OnInput(int64_t unparsed_bytes, bool wants_direct, bool in_large_frame, bool mid_frame,

@@ -1,7 +1,7 @@
 // Ends each of a processor's connections once the requests that have arrived are answered. A
 // connection without a request yet gets a grace period for its first: its peer was let in, and no
-// other server will answer that peer. A connection whose next request lies in the socket, as during
-// a ReceiveDelay, gets that period too.
+// other server will answer that peer. A connection that awaits a request gets that period too if
+// bytes lie in its socket, as during a ReceiveDelay.
 //
 // Threads: owner (the processor).
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_DRAIN_H_
