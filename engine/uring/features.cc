@@ -48,7 +48,8 @@ constexpr FeatureRow kFeatures[kFeatureCount] = {
 };
 
 // Two ends of one TCP connection over loopback. TCP, because zero copy and
-// multishot behave differently, or are refused, on Unix sockets.
+// multishot behave differently, or are refused, on Unix sockets. All trials share one connection,
+// so that none takes a lack of ports or descriptors for a missing feature.
 struct LoopbackPair {
   UniqueFd listener;
   UniqueFd client;
@@ -73,11 +74,6 @@ struct LoopbackPair {
     return client.get() >= 0 &&
            connect(client.get(), reinterpret_cast<sockaddr*>(&address), size) == 0;
   }
-  bool Accept() {
-    server.Reset(accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
-    return server.get() >= 0;
-  }
-  bool Open() { return Listen() && Connect() && Accept(); }
 };
 
 struct Cqe {
@@ -168,22 +164,22 @@ class ProbeBuffers {
   void* page_;
 };
 
-bool AcceptsMultishot(unsigned setup_flags) {
-  LoopbackPair pair;
+// Gives the pair its server. A positive errno, or 0.
+int AcceptMultishot(unsigned setup_flags, LoopbackPair& pair) {
   ProbeRing ring(setup_flags);
-  if (ring.error() != 0 || !pair.Listen() || !pair.Connect()) return false;
+  if (ring.error() != 0) return ring.error();
   io_uring_prep_multishot_accept(ring.Sqe(), pair.listener.get(), nullptr, nullptr, SOCK_CLOEXEC);
   const std::optional<Cqe> cqe = ring.SubmitAndTake();
-  if (!cqe.has_value() || cqe->res < 0) return false;
+  if (cqe.has_value() && (cqe->res == -EMFILE || cqe->res == -ENFILE)) return -cqe->res;
+  if (!cqe.has_value() || cqe->res < 0) return EINVAL;
   pair.server.Reset(cqe->res);
-  return (cqe->flags & IORING_CQE_F_MORE) != 0;
+  return (cqe->flags & IORING_CQE_F_MORE) != 0 ? 0 : EINVAL;
 }
 
-bool ReceivesProvided(unsigned setup_flags, bool multishot) {
-  LoopbackPair pair;
+bool ReceivesProvided(unsigned setup_flags, const LoopbackPair& pair, bool multishot) {
   ProbeRing ring(setup_flags);
   ProbeBuffers buffers;
-  if (ring.error() != 0 || !pair.Open() || buffers.Register(ring.get()) != 0) return false;
+  if (ring.error() != 0 || buffers.Register(ring.get()) != 0) return false;
   io_uring_sqe* sqe = ring.Sqe();
   io_uring_prep_recv(sqe, pair.server.get(), nullptr, multishot ? 0 : 64, 0);
   if (multishot) sqe->ioprio |= IORING_RECV_MULTISHOT;
@@ -195,12 +191,12 @@ bool ReceivesProvided(unsigned setup_flags, bool multishot) {
          (!multishot || (cqe->flags & IORING_CQE_F_MORE) != 0);
 }
 
-bool SendsZeroCopy(unsigned setup_flags, uint16_t zero_copy_flags) {
-  LoopbackPair pair;
+// Sends to the client, because the server's multishot receive may outlive its buffers.
+bool SendsZeroCopy(unsigned setup_flags, const LoopbackPair& pair, uint16_t zero_copy_flags) {
   ProbeRing ring(setup_flags);
-  if (ring.error() != 0 || !pair.Open()) return false;
+  if (ring.error() != 0) return false;
   static const char byte = 'x';
-  io_uring_prep_send_zc(ring.Sqe(), pair.client.get(), &byte, 1, MSG_NOSIGNAL, zero_copy_flags);
+  io_uring_prep_send_zc(ring.Sqe(), pair.server.get(), &byte, 1, MSG_NOSIGNAL, zero_copy_flags);
   const std::optional<Cqe> sent = ring.SubmitAndTake();
   if (!sent.has_value() || sent->res != 1 || (sent->flags & IORING_CQE_F_MORE) == 0) return false;
   const std::optional<Cqe> freed = ring.SubmitAndTake();
@@ -373,26 +369,27 @@ absl::StatusOr<Features> ProbeIoUring(FeatureSet hidden, const SetupEnvironment&
     if (const int error = buffers.Register(ring.get()); error != 0) {
       return SetupError(error, environment);
     }
-    // The ring is still open, so no later trial mistakes a lack of descriptors for an old kernel.
-    LoopbackPair pair;
-    if (!pair.Open()) {
-      if (errno == EMFILE || errno == ENFILE) return SetupError(errno, environment);
-      return absl::InternalError(
-          absl::StrCat("io_uring preflight: no TCP connection over 127.0.0.1 (",
-                       std::strerror(errno), "): the loopback interface must be up"));
-    }
   }
-  if (!AcceptsMultishot(flags) || !ReceivesProvided(flags, /*multishot=*/false)) {
-    return SetupError(EINVAL, environment);
+  LoopbackPair pair;
+  if (!pair.Listen() || !pair.Connect()) {
+    if (errno == EMFILE || errno == ENFILE) return SetupError(errno, environment);
+    return absl::InternalError(
+        absl::StrCat("io_uring preflight: no TCP connection over 127.0.0.1 (", std::strerror(errno),
+                     "): the loopback interface must be up, with two free ports in the sysctl "
+                     "net.ipv4.ip_local_port_range"));
   }
+  if (const int error = AcceptMultishot(flags, pair); error != 0) {
+    return SetupError(error, environment);
+  }
+  if (!ReceivesProvided(flags, pair, /*multishot=*/false)) return SetupError(EINVAL, environment);
   const auto try_feature = [&](Feature feature, auto works) {
     if (!hidden.Has(feature) && works()) available.Add(feature);
   };
-  try_feature(Feature::kMultishotRecv, [&] { return ReceivesProvided(flags, true); });
-  try_feature(Feature::kSendZeroCopy, [&] { return SendsZeroCopy(flags, 0); });
+  try_feature(Feature::kMultishotRecv, [&] { return ReceivesProvided(flags, pair, true); });
+  try_feature(Feature::kSendZeroCopy, [&] { return SendsZeroCopy(flags, pair, 0); });
   try_feature(Feature::kSendZeroCopyReport, [&] {
     return available.Has(Feature::kSendZeroCopy) && HasOpcode(flags, IORING_OP_SENDMSG_ZC) &&
-           SendsZeroCopy(flags, abi::kSendZeroCopyReportUsage);
+           SendsZeroCopy(flags, pair, abi::kSendZeroCopyReportUsage);
   });
   try_feature(Feature::kRegisteredBuffers, [&] { return RegistersBuffers(flags); });
   try_feature(Feature::kMsgRingWake, [&] { return WakesByMessage(flags); });

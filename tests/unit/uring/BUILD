@@ -25,6 +25,7 @@ gyre_cc_test(
     name = "features_test",
     deps = [
         ":uring_test_util",
+        "//engine/base:unique_fd",
         "//engine/uring:features",
         "//engine/uring:io_backend",
         "//tools/third_party:absl",

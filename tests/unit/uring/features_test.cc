@@ -1,5 +1,8 @@
 #include "engine/uring/features.h"
 
+#include <net/if.h>
+#include <sched.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -8,10 +11,13 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstring>
+#include <fstream>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/unique_fd.h"
 #include "engine/uring/io_backend.h"
 #include "gtest/gtest.h"
 #include "tests/unit/uring/uring_test_util.h"
@@ -101,19 +107,14 @@ TEST(FeaturesTest, DescribesWhatItHasLacksAndHides) {
             "msg_ring_wake,min_wait,cachestat,no_iowait; hidden send_zc");
 }
 
-// Runs ProbeFeatures in a child after `prepare`; the error, or the back end and the refusal, come
-// back through a pipe, because what is prepared cannot be undone.
-template <typename Prepare>
-std::string ProbeInChild(IoBackend backend, Prepare prepare) {
+// Returns the text of `work`, which runs in a child because its changes cannot be undone.
+template <typename Work>
+std::string RunInChild(Work work) {
   int fds[2];
   EXPECT_EQ(pipe(fds), 0);
   const pid_t child = fork();
   if (child == 0) {
-    prepare();
-    const absl::StatusOr<Features> features = ProbeFeatures({}, {.backend = backend});
-    const std::string text = features.ok() ? absl::StrCat("took ", IoBackendName(features->backend),
-                                                          ": ", features->refusal.ToString())
-                                           : features.status().ToString();
+    const std::string text = work();
     const ssize_t written = write(fds[1], text.data(), text.size());
     _exit(written == static_cast<ssize_t>(text.size()) ? 0 : 1);
   }
@@ -128,6 +129,18 @@ std::string ProbeInChild(IoBackend backend, Prepare prepare) {
   waitpid(child, &status, 0);
   EXPECT_EQ(status, 0);
   return text;
+}
+
+// Returns the error, or the back end and the refusal.
+template <typename Prepare>
+std::string ProbeInChild(IoBackend backend, Prepare prepare) {
+  return RunInChild([&] {
+    prepare();
+    const absl::StatusOr<Features> features = ProbeFeatures({}, {.backend = backend});
+    return features.ok() ? absl::StrCat("took ", IoBackendName(features->backend), ": ",
+                                        features->refusal.ToString())
+                         : features.status().ToString();
+  });
 }
 
 // As a container runtime's filter makes it.
@@ -175,6 +188,35 @@ TEST(FeaturesTest, NoShortageOfDescriptorsIsTakenForARefusal) {
     });
     EXPECT_TRUE(absl::StartsWith(text, "RESOURCE_EXHAUSTED") || text == "took io_uring: OK")
         << text;
+  }
+}
+
+// Enters a network namespace whose loopback interface has `count` ephemeral ports.
+bool LimitPorts(int count) {
+  if (unshare(CLONE_NEWNET) != 0 && unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0) return false;
+  const UniqueFd control(socket(AF_INET, SOCK_DGRAM, 0));
+  ifreq loopback = {};
+  std::strcpy(loopback.ifr_name, "lo");
+  loopback.ifr_flags = IFF_UP;
+  std::ofstream range("/proc/sys/net/ipv4/ip_local_port_range");
+  range << 40'000 << ' ' << 40'000 + count - 1 << std::endl;
+  return range.good() && ioctl(control.get(), SIOCSIFFLAGS, &loopback) == 0;
+}
+
+TEST(FeaturesTest, NoShortageOfPortsIsTakenForAMissingFeature) {
+  const auto describe = [] {
+    const absl::StatusOr<Features> features = ProbeFeatures({}, {.backend = IoBackend::kAuto});
+    return features.ok() ? features->Describe() : features.status().ToString();
+  };
+  const std::string usual = describe();
+  for (int count = 1; count < 10; ++count) {
+    const std::string text = RunInChild([&] { return LimitPorts(count) ? describe() : ""; });
+    if (text.empty()) GTEST_SKIP() << "this machine refuses a network namespace";
+    if (count == 1) {
+      EXPECT_TRUE(absl::StrContains(text, "net.ipv4.ip_local_port_range")) << text;
+    } else {
+      EXPECT_EQ(text, usual) << count << " ports";
+    }
   }
 }
 
