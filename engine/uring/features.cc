@@ -49,7 +49,7 @@ constexpr FeatureRow kFeatures[kFeatureCount] = {
 
 // Two ends of one TCP connection over loopback. TCP, because zero copy and
 // multishot behave differently, or are refused, on Unix sockets. All trials share one connection,
-// so that none takes a lack of ports or descriptors for a missing feature.
+// so that none takes a lack of ports for a missing feature.
 struct LoopbackPair {
   UniqueFd listener;
   UniqueFd client;
@@ -164,7 +164,8 @@ class ProbeBuffers {
   void* page_;
 };
 
-// Gives the pair its server. A positive errno, or 0.
+// Gives the pair its server. A positive errno, or 0. No later trial holds more descriptors, so none
+// takes a lack of them for a missing feature.
 int AcceptMultishot(unsigned setup_flags, LoopbackPair& pair) {
   ProbeRing ring(setup_flags);
   if (ring.error() != 0) return ring.error();
@@ -191,7 +192,6 @@ bool ReceivesProvided(unsigned setup_flags, const LoopbackPair& pair, bool multi
          (!multishot || (cqe->flags & IORING_CQE_F_MORE) != 0);
 }
 
-// Sends to the client, because the server's multishot receive may outlive its buffers.
 bool SendsZeroCopy(unsigned setup_flags, const LoopbackPair& pair, uint16_t zero_copy_flags) {
   ProbeRing ring(setup_flags);
   if (ring.error() != 0) return false;
@@ -375,7 +375,7 @@ absl::StatusOr<Features> ProbeIoUring(FeatureSet hidden, const SetupEnvironment&
     if (errno == EMFILE || errno == ENFILE) return SetupError(errno, environment);
     return absl::InternalError(
         absl::StrCat("io_uring preflight: no TCP connection over 127.0.0.1 (", std::strerror(errno),
-                     "): the loopback interface must be up, with two free ports in the sysctl "
+                     "): the loopback interface must be up, with free ports in the sysctl "
                      "net.ipv4.ip_local_port_range"));
   }
   if (const int error = AcceptMultishot(flags, pair); error != 0) {
@@ -386,6 +386,7 @@ absl::StatusOr<Features> ProbeIoUring(FeatureSet hidden, const SetupEnvironment&
     if (!hidden.Has(feature) && works()) available.Add(feature);
   };
   try_feature(Feature::kMultishotRecv, [&] { return ReceivesProvided(flags, pair, true); });
+  // From here on nothing may be sent to the server: its multishot receive outlives its buffers.
   try_feature(Feature::kSendZeroCopy, [&] { return SendsZeroCopy(flags, pair, 0); });
   try_feature(Feature::kSendZeroCopyReport, [&] {
     return available.Has(Feature::kSendZeroCopy) && HasOpcode(flags, IORING_OP_SENDMSG_ZC) &&

@@ -205,13 +205,13 @@ bool LimitPorts(int count) {
 
 TEST(FeaturesTest, NoShortageOfPortsIsTakenForAMissingFeature) {
   const auto describe = [] {
-    const absl::StatusOr<Features> features = ProbeFeatures({}, {.backend = IoBackend::kAuto});
+    const absl::StatusOr<Features> features = ProbeFeatures({}, {.backend = IoBackend::kIoUring});
     return features.ok() ? features->Describe() : features.status().ToString();
   };
   const std::string usual = describe();
   for (int count = 1; count < 10; ++count) {
     const std::string text = RunInChild([&] { return LimitPorts(count) ? describe() : ""; });
-    if (text.empty()) GTEST_SKIP() << "this machine refuses a network namespace";
+    if (text.empty()) GTEST_SKIP() << "this process may not enter a network namespace";
     if (count == 1) {
       EXPECT_TRUE(absl::StrContains(text, "net.ipv4.ip_local_port_range")) << text;
     } else {
