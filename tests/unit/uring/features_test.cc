@@ -199,7 +199,7 @@ bool LimitPorts(int count) {
   std::strcpy(loopback.ifr_name, "lo");
   loopback.ifr_flags = IFF_UP;
   std::ofstream range("/proc/sys/net/ipv4/ip_local_port_range");
-  range << 40'000 << ' ' << 40'000 + count - 1 << std::endl;
+  range << 40'000 << ' ' << 40'000 + count - 1 << std::flush;
   return range.good() && ioctl(control.get(), SIOCSIFFLAGS, &loopback) == 0;
 }
 
