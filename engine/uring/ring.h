@@ -161,7 +161,7 @@ class Ring {
   virtual void Close(int fd) = 0;
   // What was sent and the peer has not acknowledged; 0 where the kernel cannot say.
   virtual int64_t UnacknowledgedBytes(int socket_fd) = 0;
-  // What has arrived and no receive has taken; 0 where the kernel cannot say.
+  // Returns the count of bytes that no receive has taken yet, or 0 where the kernel cannot say.
   virtual int64_t UnreadBytes(int socket_fd) { return 0; }
   // A reset instead of a FIN at Close: SO_LINGER {1, 0}.
   virtual void SetResetOnClose(int socket_fd) = 0;

@@ -263,15 +263,14 @@ TEST_F(MemoryContractTest, WhatAThrottledConnectionWaitedForIsAnothers) {
         options.processor.connection.socket_request_max_bytes = 256'000;
         options.queued_max_request_bytes = 340'000;
       });
-  const auto next = [&held] { return held.Await(1) ? std::move(held.TakeAll()[0]) : RequestPtr(); };
   const std::string payload = Pattern(200'000, 1);
   Client holds(server.port());
   holds.SendInBackground(Framed(payload));
-  RequestPtr first = next();
+  RequestPtr first = held.TakeOne();
   ASSERT_TRUE(first);
   Client throttled(server.port());
   throttled.SendFrame("small");
-  RequestPtr small = next();
+  RequestPtr small = held.TakeOne();
   ASSERT_TRUE(small);
   throttled.SendInBackground(Framed(payload));
   ASSERT_TRUE(server.AwaitMetric(kWaits, 1));
@@ -283,13 +282,13 @@ TEST_F(MemoryContractTest, WhatAThrottledConnectionWaitedForIsAnothers) {
   // It takes no request now, so it must not keep what it was waiting for.
   Client other(server.port());
   other.SendInBackground(Framed(payload));
-  RequestPtr others = next();
+  RequestPtr others = held.TakeOne();
   ASSERT_TRUE(others);
   EXPECT_TRUE(others->frame() == payload);
   Echo(std::move(others));
   EXPECT_TRUE(other.ReadFrame() == payload);
   token.End();
-  RequestPtr last = next();
+  RequestPtr last = held.TakeOne();
   ASSERT_TRUE(last);
   Echo(std::move(last));
   EXPECT_TRUE(throttled.ReadFrame() == payload);
