@@ -13,14 +13,24 @@ gyre_cc_library(
     name = "bare_store",
     hdrs = ["bare_store.h"],
     deps = [
+        ":bare_wal",
         ":files",
         "//benchmarks:sockets",
         "//engine/base:endian",
         "//engine/record:record_batch",
         "//tools/third_party:absl",
         "//tools/third_party:deflate",
-        "//tools/third_party:uring",
         "//tools/third_party:zstd",
+    ],
+)
+
+gyre_cc_library(
+    name = "bare_wal",
+    hdrs = ["bare_wal.h"],
+    deps = [
+        ":files",
+        "//benchmarks:sockets",
+        "//tools/third_party:uring",
     ],
 )
 
@@ -81,6 +91,7 @@ gyre_cc_library(
         "//tools/third_party:absl",
     ],
     "cluster_loop": [
+        ":bare_wal",
         ":files",
         "//benchmarks/macro:measurement",
         "//engine/base:crc32c",
@@ -88,6 +99,7 @@ gyre_cc_library(
         "//engine/record:record_batch",
     ],
     "commit_loop": [
+        ":bare_wal",
         ":files",
         ":ring_parts",
         "//tools/third_party:uring",

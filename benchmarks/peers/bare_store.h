@@ -6,19 +6,16 @@
 #define GYRE_BENCHMARKS_PEERS_BARE_STORE_H_
 
 #include <libdeflate.h>
-#include <liburing.h>
 #include <zstd.h>
 
-#include <cerrno>
 #include <cstddef>
 #include <cstdint>
-#include <cstdlib>
-#include <cstring>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "benchmarks/peers/bare_wal.h"
 #include "benchmarks/peers/files.h"
 #include "benchmarks/sockets.h"
 #include "engine/base/endian.h"
@@ -33,14 +30,7 @@ class BareStore {
       : syncs_(syncs),
         segments_(directory, partition_count, partition_count, syncs),
         end_offsets_(partition_count),
-        wal_(OpenUnnamed(directory, O_DIRECT | O_DSYNC)) {
-    // A write over written blocks changes no metadata.
-    char* const zeros = static_cast<char*>(memset(HugePage(), 0, kHugePageBytes));
-    for (size_t done = 0; done < kWalBytes; done += kHugePageBytes) {
-      MakeDurable(zeros, kHugePageBytes);
-    }
-    std::free(zeros);
-  }
+        wal_(directory) {}
 
   // Checks the batch, gives the batch its offset, and returns that offset.
   int64_t Append(size_t partition, char* bytes, size_t size) {
@@ -55,12 +45,7 @@ class BareStore {
   }
 
   void MakeDurable(const char* blocks, size_t size) {
-    if (!syncs_) return;
-    size = RoundUpToBlock(size);
-    if (wal_end_ + size > kWalBytes) wal_end_ = 0;
-    const size_t position = std::exchange(wal_end_, wal_end_ + size);
-    if (has_ring_) return WriteOnRing(blocks, size, position);
-    WriteAt(wal_, blocks, size, position);
+    if (syncs_) wal_.Write(blocks, size);
   }
 
   void SyncDueFiles() {
@@ -70,23 +55,7 @@ class BareStore {
   const std::vector<int64_t>& end_offsets() const { return end_offsets_; }
 
  private:
-  static constexpr size_t kWalBytes = 8 * kHugePageBytes;
   static constexpr size_t kMaxExpandedBytes = 4 << 20;
-
-  // The kernel's threads finish a write on a ring, as they do for gyred. In a pwrite the loop's
-  // thread stores the inode and flushes the disk itself.
-  void WriteOnRing(const char* blocks, size_t size, size_t position) {
-    io_uring_prep_write(io_uring_get_sqe(&ring_), wal_, blocks, static_cast<unsigned>(size),
-                        position);
-    io_uring_cqe* written = nullptr;
-    while (io_uring_peek_cqe(&ring_, &written) != 0) {
-      errno = -io_uring_submit_and_wait(&ring_, 1);
-      if (errno > 0 && errno != EINTR) Die("io_uring_enter");
-    }
-    errno = -written->res;
-    if (std::cmp_not_equal(written->res, size)) Die("a durable write");
-    io_uring_cqe_seen(&ring_, written);
-  }
 
   bool TryExpand(Codec codec, absl::string_view payload) {
     if (codec == Codec::kGzip) {
@@ -102,10 +71,7 @@ class BareStore {
   const bool syncs_;
   SegmentFiles segments_;
   std::vector<int64_t> end_offsets_;
-  const int wal_;
-  size_t wal_end_ = 0;
-  io_uring ring_ = {};
-  const bool has_ring_ = io_uring_queue_init(1, &ring_, IORING_SETUP_COOP_TASKRUN) == 0;
+  BareWal wal_;
   libdeflate_decompressor* const gzip_ = libdeflate_alloc_decompressor();
   ZSTD_DCtx* const zstd_ = ZSTD_createDCtx();
   std::vector<char> expanded_ = std::vector<char>(kMaxExpandedBytes);

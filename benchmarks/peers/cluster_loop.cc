@@ -5,7 +5,6 @@
 // the request to two threads that store it likewise, and awaits both. The leader then answers the
 // producer, reads the batches back for a consumer, and now and then syncs or writes back one file.
 // The loop parses nothing and keeps no index. The result is a line of JSON with the CPU time.
-#include <fcntl.h>
 #include <gflags/gflags.h>
 #include <sched.h>
 #include <sys/wait.h>
@@ -22,6 +21,7 @@
 #include <vector>
 
 #include "benchmarks/macro/measurement.h"
+#include "benchmarks/peers/bare_wal.h"
 #include "benchmarks/peers/files.h"
 #include "benchmarks/sockets.h"
 #include "engine/base/crc32c.h"
@@ -40,8 +40,7 @@ namespace {
 constexpr int64_t kPeriodNs = 5'000'000;
 constexpr size_t kRecordsOfPeriod = 50;
 constexpr size_t kRecordBytes = 1043;  // with its key and fields
-constexpr size_t kWalWrites = 256;
-constexpr size_t kSmallBytes = 128;  // of an acknowledgement and of a fetch
+constexpr size_t kSmallBytes = 128;    // of an acknowledgement and of a fetch
 
 // The expected number of partitions that the random keys of a request reach.
 size_t ExpectedBatchCount(size_t record_count, size_t partition_count) {
@@ -73,9 +72,7 @@ class Replica {
   explicit Replica(const Shape& shape)
       : shape_(shape),
         segments_(FLAGS_directory, shape.partition_count, static_cast<size_t>(FLAGS_partitions),
-                  /*may_pad=*/true) {
-    for (size_t i = 0; i < kWalWrites; ++i) WriteWal(i);
-  }
+                  /*may_pad=*/true) {}
 
   char* bytes() { return request_.data; }
 
@@ -87,10 +84,7 @@ class Replica {
     }
   }
 
-  void WriteWal(size_t number) {
-    const size_t size = RoundUpToBlock(shape_.request_bytes());
-    WriteAt(wal_, bytes(), size, number % kWalWrites * size);
-  }
+  void MakeDurable() { wal_.Write(bytes(), shape_.request_bytes()); }
 
   void ReadBack(size_t number) {
     for (size_t p = 0; p < shape_.batch_count; ++p) {
@@ -110,7 +104,7 @@ class Replica {
   RequestBytes request_;
   const Shape shape_;
   const size_t batch_bytes_ = shape_.batch_bytes();
-  const int wal_ = OpenUnnamed(FLAGS_directory, O_DIRECT | O_DSYNC);
+  BareWal wal_{FLAGS_directory};
   SegmentFiles segments_;
 };
 
@@ -155,7 +149,7 @@ void Lead(const Shape& shape, const Leader& leader, Replica& replica) {
     replica.Append(leader.producer.near, i);
     for (const Link& each : leader.followers)
       WriteAll(each.near, replica.bytes(), shape.request_bytes());
-    replica.WriteWal(i);
+    replica.MakeDurable();
     for (const Link& each : leader.followers) {
       if (!ReadAll(each.near, replica.bytes(), kSmallBytes)) Die("a follower has gone");
     }
@@ -170,7 +164,7 @@ void Lead(const Shape& shape, const Leader& leader, Replica& replica) {
 void Follow(const Shape& shape, int leader, Replica& replica) {
   for (size_t i = 0; i < shape.request_count; ++i) {
     replica.Append(leader, i);
-    replica.WriteWal(i);
+    replica.MakeDurable();
     WriteAll(leader, replica.bytes(), kSmallBytes);
     replica.SyncDueFiles();
   }

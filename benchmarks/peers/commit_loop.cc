@@ -11,10 +11,10 @@
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <string>
 #include <vector>
 
+#include "benchmarks/peers/bare_wal.h"
 #include "benchmarks/peers/buffer_ring.h"
 #include "benchmarks/peers/files.h"
 #include "benchmarks/sockets.h"
@@ -28,15 +28,12 @@ namespace {
 constexpr unsigned kMaxSockets = 1024;
 constexpr size_t kMaxRequestBytes = 256;
 constexpr size_t kAnswerBytes = 35;  // as OffsetCommit 7 has for one partition
-constexpr size_t kWalBytes = kHugePageBytes;
 
 // Lives as long as the process.
 class CommitLoop {
  public:
   explicit CommitLoop(io_uring& ring) : ring_(ring), buffer_ring_(ring, 0, kMaxSockets, 0) {
     for (unsigned id = 0; id < kMaxSockets; ++id) Provide(id);
-    // A write over written blocks changes no metadata.
-    WriteAt(wal_, static_cast<char*>(memset(frame_, 0, kWalBytes)), kWalBytes, 0);
     io_uring_prep_multishot_accept(SqeOf(listener_), listener_, nullptr, nullptr, 0);
   }
 
@@ -102,13 +99,10 @@ class CommitLoop {
       if (unwritten.empty()) continue;
       WriteAt(file, unwritten.data(), unwritten.size(), end);
       end += unwritten.size();
-      size += unwritten.copy(frame_ + size, kWalBytes - size);
+      size += unwritten.copy(frame_ + size, kHugePageBytes - size);
       unwritten.clear();
     }
-    size = RoundUpToBlock(size);
-    if (wal_end_ + size > kWalBytes) wal_end_ = 0;
-    WriteAt(wal_, frame_, size, wal_end_);
-    wal_end_ += size;
+    wal_.Write(frame_, size);
   }
 
   io_uring& ring_;
@@ -117,9 +111,8 @@ class CommitLoop {
   std::array<std::array<char, kAnswerBytes>, kMaxSockets> answers_ = {};       // by socket
   std::vector<int> waiting_;
   std::vector<Partition> partitions_ = std::vector<Partition>(FLAGS_partitions);
-  const int wal_ = OpenUnnamed(FLAGS_directory, O_DIRECT | O_DSYNC);
+  BareWal wal_{FLAGS_directory};
   char* const frame_ = HugePage();
-  size_t wal_end_ = 0;
   const int listener_ = Listen("commit_loop", 0, "");
 };
 
