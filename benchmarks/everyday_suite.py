@@ -55,13 +55,13 @@ def take_turn(suite: Suite, broker: Broker, topic: str, seconds: float,
     """One run of new clients. The turn begins and ends without dirty pages, so the device's counts hold
     all writes that the broker caused or put off, and no write that another broker put off."""
     clients, directory = java_clients(suite), broker.directory or Path(suite.options.scratch)
-    with clients.in_groups_of("none") if isinstance(broker, BareLoop) else contextlib.nullcontext():
-        clients.open(broker.port, topic, lead_in_seconds(suite))
-    after_lead_in()
-    disks.sync_file_system(directory)
-    (writes, written_bytes), cpu = disks.written(directory), serving_cpu_seconds(broker)
-    reports_before = memory_report_count()
-    result = clients.run(seconds)
+    with (clients.in_groups_of("none") if isinstance(broker, BareLoop) else contextlib.nullcontext(),
+          clients.opened(broker.port, topic, lead_in_seconds(suite))):
+        after_lead_in()
+        disks.sync_file_system(directory)
+        (writes, written_bytes), cpu = disks.written(directory), serving_cpu_seconds(broker)
+        reports_before = memory_report_count()
+        result = clients.run(topic, seconds)
     memory_reports = memory_report_count() - reports_before
     broker.await_quiet()
     cpu = serving_cpu_seconds(broker) - cpu

@@ -68,15 +68,22 @@ class JavaClients(contextlib.ExitStack):
         finally:
             self._ask("group", "consumer")
 
-    def open(self, port: int, topic: str, lead_in_seconds: float) -> None:
+    @contextlib.contextmanager
+    def opened(self, port: int, topic: str, lead_in_seconds: float) -> Iterator[None]:
+        """A producer and a consumer of that topic. Several topics may have open clients."""
         self._ask("open", f"127.0.0.1:{port}", topic, lead_in_seconds)
+        try:
+            yield
+        finally:
+            if self.process:  # A failed command has ended the JVM.
+                self._ask("close", topic)
 
-    def run(self, seconds: float) -> Result:
-        """Loads the clients that `open` made, and closes them."""
+    def run(self, topic: str, seconds: float) -> Result:
+        """Loads the topic's open clients."""
         self.loaded_seconds += seconds
         assert self.process
         began, cpu = time.monotonic(), cpu_seconds(self.process.pid)
-        result = self._ask("run", seconds)
+        result = self._ask("run", topic, seconds)
         return {**result, "client_busy": (cpu_seconds(self.process.pid) - cpu) / (time.monotonic() - began)}
 
     def time_idle_consumer(self, port: int, topic: str) -> Result:
@@ -101,13 +108,9 @@ def find_kafka() -> subprocess.CompletedProcess[str]:
     return subprocess.run([BENCHMARKS_DIRECTORY.parent / "tools/dev/kafka_tools"], capture_output=True, text=True)
 
 
-def new_java_clients(suite: Suite) -> JavaClients:
+@cache
+def java_clients(suite: Suite) -> JavaClients:
     if (found := find_kafka()).returncode != 0:
         raise Unavailable(f"Java's clients are missing: {found.stderr.strip()}")
     libraries, options = Path(found.stdout.strip()).parent / "libs", QUICK_START if suite.options.smoke else HEAP
-    return JavaClients(libraries, options)
-
-
-@cache
-def java_clients(suite: Suite) -> JavaClients:
-    return suite.until_the_end.enter_context(new_java_clients(suite))
+    return suite.until_the_end.enter_context(JavaClients(libraries, options))

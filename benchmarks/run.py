@@ -12,6 +12,7 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import alternating_suite  # noqa: E402
 import before_suite  # noqa: E402
 import broker_suite  # noqa: E402
 import burst_suite  # noqa: E402
@@ -34,7 +35,6 @@ import producer_performance_suite  # noqa: E402
 import redis_suite  # noqa: E402
 import restart_suite  # noqa: E402
 import share_suite  # noqa: E402
-import simultaneous_suite  # noqa: E402
 import tls_suite  # noqa: E402
 import transaction_suite  # noqa: E402
 from backed_memory import keep_backed  # noqa: E402
@@ -51,7 +51,7 @@ GROUPS = {"everyday": everyday_suite.EVERYDAY, "cluster": cluster_suite.BENCHMAR
 BENCHMARKS = {**network_suite.BENCHMARKS, **file_suite.BENCHMARKS, **micro_suite.BENCHMARKS,
               **debian_suite.BENCHMARKS, **broker_suite.BENCHMARKS, **group_suite.BENCHMARKS,
               **before_suite.BENCHMARKS, **messaging_suite.BENCHMARKS, **kernel_suite.BENCHMARKS,
-              **redis_suite.BENCHMARKS, **tls_suite.BENCHMARKS, **simultaneous_suite.BENCHMARKS, **BESIDE_KAFKA}
+              **redis_suite.BENCHMARKS, **tls_suite.BENCHMARKS, **alternating_suite.BENCHMARKS, **BESIDE_KAFKA}
 
 
 def question(function):

@@ -8,7 +8,8 @@
 //   rate RECORDS                   sets the records a second of later loads; 10,000 at first
 //   group consumer|share|none      sets the kind of later clients' group; its id is the topic's name
 //   open HOST:PORT TOPIC SECONDS   connects new clients, and loads them for SECONDS without a result
-//   run SECONDS                    loads the open clients, closes them, and gives the latencies
+//   run TOPIC SECONDS              loads the topic's open clients, and gives the latencies
+//   close TOPIC                    closes the topic's clients
 //   idle HOST:PORT TOPIC           times endOffsets and close of a consumer whose fetch waits
 //   performance ARGUMENT...        runs Kafka's ProducerPerformance; tabs separate a line's words
 //   consume ARGUMENT...            runs Kafka's ConsumerPerformance
@@ -22,6 +23,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -244,7 +246,7 @@ public class JavaClients {
     PrintStream answers = System.out;
     System.setOut(new PrintStream(OutputStream.nullOutputStream())); // The tools' progress
     BufferedReader commands = new BufferedReader(new InputStreamReader(System.in));
-    Clients clients = null;
+    Map<String, Clients> clientsByTopic = new HashMap<>();
     for (String line; (line = commands.readLine()) != null; ) {
       String[] words = line.split("\t");
       String answer = "{}";
@@ -252,13 +254,12 @@ public class JavaClients {
         case "rate" -> recordsPerSecond = Integer.parseInt(words[1]);
         case "group" -> groupKind = words[1];
         case "open" -> {
-          clients = new Clients(words[1], words[2]);
+          Clients clients = new Clients(words[1], words[2]);
+          clientsByTopic.put(words[2], clients);
           clients.run(Double.parseDouble(words[3]));
         }
-        case "run" -> {
-          answer = clients.run(Double.parseDouble(words[1])).json();
-          clients.close();
-        }
+        case "run" -> answer = clientsByTopic.get(words[1]).run(Double.parseDouble(words[2])).json();
+        case "close" -> clientsByTopic.remove(words[1]).close();
         case "idle" -> answer = timeIdleConsumer(words[1], words[2]);
         case "performance" -> runProducerPerformance(Arrays.copyOfRange(words, 1, words.length));
         case "consume" -> ConsumerPerformance.main(Arrays.copyOfRange(words, 1, words.length));
