@@ -20,13 +20,16 @@ import struct
 import subprocess
 import sys
 import tempfile
+import threading
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import calls
 import kafka_wire
 import takeover
 from admin_pages import AdminGyred
+from cluster.network import enter_own_namespace
 from harness import Runner, check, check_equal, run_command
 from live_flags import thread_directories
 from startup import listen_flag, refused
@@ -274,13 +277,14 @@ def the_flag_of_a_service_reaches_every_ring(programs, _):
     check(FALLBACK not in echo.log + proxy.log, echo.log + proxy.log)
 
 
-def no_idle_ring_counts_as_waiting_for_the_disk(programs, scratch):
-    def waits(server):
-        """The flags of each io_uring_enter in which a thread sleeps."""
-        entered = [Path(thread, "syscall").read_text().split()
-                   for name in ("processor", "acceptor", "log-io") for thread in thread_directories(server, name)]
-        return [int(call[4], 16) for call in entered if call[0] == str(SYS_IO_URING_ENTER)]
+def waits(server):
+    """The flags of each io_uring_enter in which a thread sleeps until a completion."""
+    entered = [Path(thread, "syscall").read_text().split()
+               for name in ("processor", "acceptor", "log-io") for thread in thread_directories(server, name)]
+    return [int(call[4], 16) for call in entered if call[0] == str(SYS_IO_URING_ENTER) and int(call[3], 16) > 0]
 
+
+def no_idle_ring_counts_as_waiting_for_the_disk(programs, scratch):
     def await_waits(flag, *flags):
         def has_flag():
             return len(found := waits(server)) >= 3 and {each & ENTER_NO_IOWAIT for each in found} == {flag}
@@ -294,12 +298,58 @@ def no_idle_ring_counts_as_waiting_for_the_disk(programs, scratch):
     await_waits(0, "--uring_disable=no_iowait")
 
 
+def a_ring_with_a_file_operation_counts_as_waiting_for_the_disk(programs, scratch):
+    batch, is_done = kafka_wire.batch([(None, b"record")]), threading.Event()
+
+    def produce(connection):
+        while not is_done.is_set():
+            check_equal(connection.produce("t", 0, batch)[0], 0, "Produce")
+
+    def waits_for_the_disk():
+        return producer.done() or any(not flags & ENTER_NO_IOWAIT for flags in waits(server))
+
+    with (gyred(programs, scratch) as server, kafka_wire.Connection(server.port) as connection,
+          ThreadPoolExecutor() as threads):
+        check_equal(connection.create_topic("t"), 0, "CreateTopics")
+        producer = threads.submit(produce, connection)
+        try:
+            calls.wait_until(waits_for_the_disk, "a ring to wait for the disk", seconds=TIMEOUT_S, pause=0)
+        finally:
+            is_done.set()
+        producer.result()
+
+
+def limit_ports(first, count):
+    Path("/proc/sys/net/ipv4/ip_local_port_range").write_text(f"{first} {first + count - 1}")
+
+
+def few_free_ports_hide_no_feature_of_the_kernel(programs, scratch):
+    def features():
+        with gyred(programs, scratch) as server:
+            return re.findall(r"io_uring on kernel .*", server.stderr())[-1]  # The log has the earlier starts too.
+
+    enter_own_namespace()
+    usual = features()
+    for count in range(4, 8):  # Two of the ports are for the listeners.
+        limit_ports(10_000 + 10 * count, count)
+        check_equal(features(), usual, f"the features with {count} ports")
+
+
+def a_start_without_a_free_port_names_the_range(programs, scratch):
+    enter_own_namespace()
+    limit_ports(10_000, 1)
+    with socket.create_server(("127.0.0.1", 10_000)):
+        for backend, step in ("auto", "preflight"), ("epoll", "listener"):
+            refused(programs.gyred, gyred_flags(scratch, f"--io_backend={backend}"), f"{step}.*ip_local_port_range")
+
+
 ALL = [the_examples_start_under_a_seccomp_filter, a_takeover_changes_the_back_end,
        gyred_takes_io_uring_unless_the_flag_says_epoll, gyred_starts_under_a_seccomp_filter,
        flags_that_need_io_uring_are_refused_without_it, a_locked_memory_limit_of_64_kib_stops_no_start,
        rings_that_the_locked_memory_limit_refuses_are_replaced, the_usual_locked_memory_limit_keeps_io_uring,
        epoll_makes_no_io_uring_call, the_clients_run_under_a_seccomp_filter, the_flag_of_a_service_reaches_every_ring,
-       no_idle_ring_counts_as_waiting_for_the_disk]
+       no_idle_ring_counts_as_waiting_for_the_disk, a_ring_with_a_file_operation_counts_as_waiting_for_the_disk,
+       few_free_ports_hide_no_feature_of_the_kernel, a_start_without_a_free_port_names_the_range]
 
 
 def main():

@@ -27,6 +27,12 @@ namespace {
 constexpr int64_t kLookAgainMs = 20;
 
 absl::Status InUse(const Endpoint& endpoint, const AddressHolder& holder) {
+  if (endpoint.port == 0) {
+    return absl::AlreadyExistsError(
+        absl::StrCat("listener ", endpoint.ToString(),
+                     ": every port in the sysctl net.ipv4.ip_local_port_range is in use; widen "
+                     "that range or name a port"));
+  }
   return absl::AlreadyExistsError(absl::StrCat(
       "listener ", endpoint.ToString(), ": the address is in use: ", holder.ToString(),
       "; stop the process that has it (ss -ltnp names it to root) or choose another port"));

@@ -20,6 +20,15 @@ def _ip(launcher, *commands):
     run_command([*launcher, "ip", "-batch", "-"], stdin="\n".join(commands).encode())
 
 
+def enter_own_namespace():
+    """Moves the process for good into a namespace that has only its loopback interface. Raises Skip if it cannot."""
+    if not shutil.which("ip"):
+        raise Skip("a network namespace needs iproute2 (tools/dev/setup --optional)")
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET):
+        raise Skip(f"a network namespace needs a privileged user: {os.strerror(ctypes.get_errno())}")
+    _ip([], "link set lo up")
+
+
 class Network:
     """Use with `with`. The constructor raises Skip where the machine does not allow namespaces."""
 
@@ -32,9 +41,8 @@ class Network:
             _ip(["unshare", "--net"], *probe)
         except AssertionError as error:
             raise Skip(f"cuts need a privileged user, and a kernel with bridges, veth and rules: {error}") from None
-        if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET):
-            raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
-        _ip([], "link set lo up", "link add name hub type bridge", f"address add {SUBNET}.254/24 dev hub",
+        enter_own_namespace()
+        _ip([], "link add name hub type bridge", f"address add {SUBNET}.254/24 dev hub",
             "link set hub address 02:00:00:00:00:fe up")  # Else the bridge's address changes with its ports.
         self._holders, self._cuts = {}, []
 
