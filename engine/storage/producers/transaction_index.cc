@@ -55,7 +55,7 @@ int64_t TransactionIndex::Load(const std::vector<std::string>& names) {
     if (!base.has_value() || !HasSegment(*base)) continue;
     const absl::Status loaded =
         entries_.Load(*location_.file_system, PathOf(*base), *base, NextBase(*base));
-    LOG_IF(WARNING, !loaded.ok()) << loaded << "; rebuilding it from the log";
+    LOG_IF(WARNING, !loaded.ok()) << loaded.message() << "; rebuilding it from the log";
     if (!loaded.ok() || entries_.CountEndingIn(*base, NextBase(*base)) == 0)
       outdated_.insert(*base);
   }

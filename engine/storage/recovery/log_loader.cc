@@ -104,7 +104,8 @@ absl::Status LogLoader::Load(bool clean, int64_t recovery_point, int64_t log_sta
   GYRE_RETURN_IF_ERROR(listed.status());
   std::vector<int64_t> bases = *std::move(listed);
   const absl::Status epochs = epochs_.Load(file_system_, LeaderEpochCache::PathIn(path_));
-  if (!epochs.ok() && !absl::IsNotFound(epochs)) LOG(WARNING) << epochs << "; rebuilding it";
+  LOG_IF(WARNING, !epochs.ok() && !absl::IsNotFound(epochs))
+      << epochs.message() << "; rebuilding it";
   if (bases.empty()) {
     const int64_t base_offset = std::max<int64_t>(log_start_offset, 0);
     GYRE_RETURN_IF_ERROR(LogSegment::Create(file_system_, path_, base_offset).status());

@@ -52,6 +52,17 @@ TEST_F(StartMessagesTest, AnUnfitIndexAfterACleanStopIsNeitherALossNorACrash) {
   EXPECT_TRUE(absl::StrContains(notes, "rebuilt indexes of 1 logs after a clean stop")) << notes;
 }
 
+TEST_F(StartMessagesTest, AFileThatTheLogRebuildsIsNoLoss) {
+  Crash();
+  for (const std::string name : {"00000000000000000000.txnindex", "leader-epoch-checkpoint"}) {
+    ASSERT_TRUE(disk.WriteFileAtomically("/data/t-0/" + name, "garbage!").ok());
+  }
+  Start();
+  EXPECT_TRUE(absl::StrContains(warnings, "txnindex")) << warnings;
+  EXPECT_TRUE(absl::StrContains(warnings, "leader-epoch-checkpoint")) << warnings;
+  EXPECT_FALSE(absl::StrContains(warnings, "DATA_LOSS")) << warnings;
+}
+
 TEST_F(StartMessagesTest, DamagedRecordsAfterACleanStopAreReported) {
   ASSERT_TRUE(Close().ok());
   ASSERT_TRUE(disk.WriteFileAtomically("/data/t-0/00000000000000000000.log", "garbage!").ok());
