@@ -1,6 +1,7 @@
 """Two builds under the everyday load in short turns. A host's speed changes within seconds, which hides a difference
 of a few percent between builds that take long turns."""
 import contextlib
+import itertools
 
 from before_suite import AT_MOST
 from contenders import PROMPT_GROUPS, Broker, ours, own_gyred
@@ -35,7 +36,8 @@ def take_rounds(suite: Suite, builds: dict[str, Broker], partitions: int) -> Rou
         topics = {name: made.enter_context(broker.topic(partitions)) for name, broker in builds.items()}
         for name, broker in builds.items():
             made.enter_context(java_clients(suite).opened(broker.port, topics[name], size(suite, 0.01, 10, 15)))
-        rounds = [take_round(suite, builds, topics) for _ in range(round_count(suite))]
+        orders = itertools.cycle([builds, dict(reversed(builds.items()))])
+        rounds = [take_round(suite, next(orders), topics) for _ in range(round_count(suite))]
     return {name: [results[name] for results in rounds] for name in builds}
 
 
