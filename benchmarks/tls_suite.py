@@ -14,9 +14,9 @@ from pathlib import Path
 from typing import Any
 
 import group_suite
-from contenders import KAFKA_SETTINGS, Broker, await_quiet, fill, own_gyred, produce
+from contenders import KAFKA_SETTINGS, Broker, await_quiet, fill, ours_and_peers, own_gyred, produce
 from debian_suite import cpu_us, installed, nginx, wrk
-from figures import P99, Figure, Result, Rounds, add_rows, median, size
+from figures import P50, P99, Figure, Result, Rounds, add_rows, cpu_per, median, size
 from file_suite import scratch
 from harness import CLIENT_CORE, Server, Suite, accounted, pinned
 from network_suite import many_connections
@@ -52,11 +52,32 @@ def tls_settings(suite: Suite) -> dict[str, Any]:
 
 
 @contextlib.contextmanager
-def secured_gyred(suite: Suite) -> Iterator[SecuredBroker]:
+def secured_gyred(suite: Suite, name: str = "default") -> Iterator[SecuredBroker]:
     port = fixed_port()
     flags = [f"--listeners=PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:{port}", *as_flags(tls_settings(suite))]
-    with own_gyred(suite, "default", flags) as broker:
+    with own_gyred(suite, name, flags) as broker:
         yield SecuredBroker(broker, port)
+
+
+@contextlib.contextmanager
+def secured_brokers(suite: Suite) -> Iterator[dict[str, SecuredBroker]]:
+    """Our gyred, and those of the earlier build and Kafka that --brokers names."""
+    with scratch(suite) as directory, contextlib.ExitStack() as running:
+        brokers = {"default": running.enter_context(secured_gyred(suite))}
+        if "before" in ours_and_peers(suite):
+            brokers["before"] = running.enter_context(secured_gyred(suite, "before"))
+        if kafka := group_suite.kafka(suite, directory, KAFKA_SETTINGS | tls_settings(suite)):
+            running.enter_context(kafka)
+            brokers["kafka"] = SecuredBroker(Broker(kafka.port, kafka.pid, Path(kafka.directory)), kafka.tls_port)
+        yield brokers
+
+
+def take_turns(suite: Suite, brokers: dict[str, SecuredBroker], run: Callable[[SecuredBroker], Result],
+               **peers: Callable[[], Result]) -> Rounds:
+    warm_at = time.monotonic() + size(suite, 0, 25, 60)
+    while "kafka" in brokers and time.monotonic() < warm_at:
+        run(brokers["kafka"])
+    return suite.rounds({name: partial(run, broker) for name, broker in brokers.items()} | peers)
 
 
 def write_like_librdkafka(suite: Suite, server: Server, frames: int) -> Result:
@@ -99,28 +120,33 @@ def tls_records(suite: Suite) -> None:
             return suite.client("rdkafka_client", broker.plain, tls_port=broker.tls_port, mode="consume",
                                 topic=topic, records=records)
 
-    def take_turns(run: Callable[[SecuredBroker], Result], **peers: Callable[[], Result]) -> Rounds:
-        warm_at = time.monotonic() + size(suite, 0, 25, 60)
-        while "kafka" in brokers and time.monotonic() < warm_at:
-            run(brokers["kafka"])
-        return suite.rounds({name: partial(run, broker) for name, broker in brokers.items()} | peers)
-
-    with scratch(suite) as directory, contextlib.ExitStack() as running:
-        brokers = {"default": running.enter_context(secured_gyred(suite))}
-        if kafka := group_suite.kafka(suite, directory, KAFKA_SETTINGS | tls_settings(suite)):
-            running.enter_context(kafka)
-            brokers["kafka"] = SecuredBroker(Broker(kafka.port, kafka.pid, Path(kafka.directory)), kafka.tls_port)
-        add_rows(suite, "TLS produce, 1 MB records", CPU_PER_MB, take_turns(partial(write, 990_000)), kafka=0.5)
+    with secured_brokers(suite) as brokers:
+        turns = partial(take_turns, suite, brokers)
+        add_rows(suite, "TLS produce, 1 MB records", CPU_PER_MB, turns(partial(write, 990_000)), kafka=0.5)
         with suite.peer("log_writer", key_store=key_store(suite), directory=suite.options.scratch) as loop:
             bare = partial(accounted, partial(write_like_librdkafka, suite, loop, records // 1000))
-            got = take_turns(partial(write, 1024), **{BARE_LOOP: bare})
+            got = turns(partial(write, 1024), **{BARE_LOOP: bare})
         add_rows(suite, "TLS produce, 1 MB batches of 1 KiB", CPU_PER_MB, got, kafka=0.6)
         if "kafka" in got:
             add_rows(suite, "TLS produce of 1 KiB, the bare loop", CPU_PER_MB,
                      {name: got[name] for name in (BARE_LOOP, "kafka")})
         add_rows(suite, "TLS produce, 1 MB batches of 1 KiB, acks=all", CPU_PER_MB,
-                 take_turns(partial(write, 1024, acks="all")), kafka=0.6)
-        add_rows(suite, "TLS consume, 1 MiB fetches", CPU_PER_MB, take_turns(read), kafka=0.5)
+                 turns(partial(write, 1024, acks="all")), kafka=0.6)
+        add_rows(suite, "TLS consume, 1 MiB fetches", CPU_PER_MB, turns(read), kafka=0.5)
+
+
+def tls_relay(suite: Suite) -> None:
+    """How long do 1,000 records a second take from librdkafka's producer to its consumer over TLS, where
+    librdkafka writes a request in several pieces?"""
+    def relay(broker: SecuredBroker) -> Result:
+        return produce(suite, broker.plain, tls_port=broker.tls_port, mode="relay", acks="all", rate=1000,
+                       linger_ms=5, seconds=size(suite, 0.02, 2, 5))
+
+    with secured_brokers(suite) as brokers:
+        got = take_turns(suite, brokers, relay)
+    add_rows(suite, "TLS producer to consumer, p50", P50, got, kafka=1.1)
+    add_rows(suite, "TLS producer to consumer, p99", P99, got, kafka=1)
+    add_rows(suite, "TLS producer and consumer, CPU", cpu_per("record"), got)
 
 
 def tls_files(suite: Suite) -> None:
@@ -210,4 +236,4 @@ def tls_memory(suite: Suite) -> None:
 
 
 BENCHMARKS = {"tls_files": tls_files, "tls_handshakes": tls_handshakes, "tls_memory": tls_memory,
-              "tls_records": tls_records}
+              "tls_records": tls_records, "tls_relay": tls_relay}

@@ -45,6 +45,9 @@ NetworkMetrics::NetworkMetrics(MetricRegistry* registry, MetricNames names)
       "Answers after which the next request could lie in the socket until its news came.");
   receive_delays_expired = r.AddCounter("network_receive_delays_expired_total",
                                         "Delays of a next request that ended by their timeout.");
+  quick_acks = r.AddCounter(
+      "network_quick_acks_total",
+      "Incomplete requests that were acknowledged at once, for a peer that may wait for that.");
   requests_parked = r.AddCounter("network_requests_parked_total",
                                  "Runs that found the request channel full and waited.");
   requests_yielded =

@@ -40,6 +40,7 @@ struct NetworkMetrics {
   Counter receive_cancelled;   // receive-ahead reached its bound
   Counter receive_delays;
   Counter receive_delays_expired;
+  Counter quick_acks;
   Counter requests_parked;    // runs that found the request channel full
   Counter requests_yielded;   // connections that had their share of a turn
   Counter throttles;          // requests that throttled their connection

@@ -104,6 +104,18 @@ gyre_cc_test(
 )
 
 gyre_cc_test(
+    name = "quick_ack_test",
+    size = "medium",
+    deps = [
+        ":network_harness",
+        ":network_modes",
+        "//engine/base:manual_clock",
+        "//engine/network:socket_server",
+        "//engine/network/processor:quick_acks",
+    ],
+)
+
+gyre_cc_test(
     name = "receive_delay_test",
     size = "medium",
     deps = [
@@ -112,6 +124,7 @@ gyre_cc_test(
         "//engine/base:manual_clock",
         "//engine/base:ref_ptr",
         "//engine/network:socket_server",
+        "//engine/network/processor:quick_acks",
         "//engine/network/request:receive_delay",
         "//tests/integration/push:push_harness",
     ],

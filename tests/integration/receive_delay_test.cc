@@ -10,6 +10,7 @@
 
 #include "engine/base/manual_clock.h"
 #include "engine/base/ref_ptr.h"
+#include "engine/network/processor/quick_acks.h"
 #include "engine/network/request/receive_delay.h"
 #include "engine/network/socket_server.h"
 #include "gtest/gtest.h"
@@ -143,6 +144,29 @@ TEST_P(ReceiveDelayTest, NoDelayBeginsOnAThrottledConnection) {
   clock_.AdvanceNs(1'000'000'000);
   EXPECT_EQ(client_.ReadFrame(), "next");
   EXPECT_EQ(server_->Metric(kDelays), 0);
+}
+
+TEST_P(ReceiveDelayTest, NoDelayBeginsForAPeerThatHasPausedWithinAFrame) {
+  const std::string frame = Framed("delay");
+  client_.Send(frame.substr(0, 6));
+  ASSERT_TRUE(server_->AwaitMetric("network_received_bytes_total", 6));
+  clock_.AdvanceNs(QuickAcks::kPauseNs);
+  client_.Send(frame.substr(6));
+  EXPECT_EQ(client_.ReadFrame(), "delay");
+  EXPECT_EQ(Call(client_, "next"), "next");
+  EXPECT_EQ(server_->Metric(kDelays), 0);
+}
+
+TEST_P(ReceiveDelayTest, ADelayedConnectionIsNotShedAsAnIdleOne) {
+  ASSERT_TRUE(server_->server().ResizeNetworkThreads(1).ok());
+  Client waiting(server_->port());
+  const RequestPtr poll = Poll(waiting);
+  clock_.AdvanceNs(1);
+  const RefPtr<ReceiveDelay> delay = BeginDelay(client_);
+  ASSERT_TRUE(server_->server().connection_quotas().SetMaxConnections(1).ok());
+  ASSERT_TRUE(server_->AwaitMetric("network_connections_shed_total", 1));
+  delay->End();
+  EXPECT_EQ(Call(client_, "next"), "next");
 }
 
 TEST_P(ReceiveDelayTest, ALargeRequestEndsTheDelay) {

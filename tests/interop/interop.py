@@ -47,6 +47,7 @@ import slow_peers
 import slow_syncs
 import small_commits
 import small_produces
+import split_requests
 import standby
 import starting
 import startup
@@ -65,7 +66,7 @@ WITH_THEIR_OWN_SERVERS = (memory_limit, slow_peers, hanging_disk, crowds, full_d
                           small_commits, small_produces, writeback, topic_settings, alert_rules, takeover, standby,
                           released_state, compacted_topics, coordinator_state, newest_versions, setting_checks, queues,
                           few_cpus, reclaiming, bursts, share_tail_consumers, preloads, rolls, yielding_fetches,
-                          slow_syncs, padded_segments, delayed_fetches)
+                          slow_syncs, padded_segments, delayed_fetches, split_requests)
 
 
 def run_clients(runner, port, scale, scratch):

@@ -114,6 +114,8 @@ void ConnectionTable::Release(ConnectionSlot* slot) {
   slot->fd = -1;
   slot->socket_readable = false;
   slot->has_unread_bytes = false;
+  slot->gets_quick_acks = false;
+  slot->owes_quick_ack = false;
   DCHECK(!slot->reserves_buffer);
   slot->sending = ConnectionSlot::SendOperation::kNone;
   slot->large_responses = false;

@@ -112,8 +112,10 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   int fd = -1;
   bool open = false;
   SendOperation sending = SendOperation::kNone;
-  uint8_t zero_copy_copied = 0;  // notifications in a row that said so
-  bool socket_readable = false;  // a direct receive need not wait for readiness
+  uint8_t zero_copy_copied : 6 = 0;  // notifications in a row that said so
+  bool gets_quick_acks : 1 = false;  // the peer has paused within a frame
+  bool owes_quick_ack : 1 = false;   // bytes have come since the last acknowledgement
+  bool socket_readable = false;      // a direct receive need not wait for readiness
   MemoryUse granted_use = MemoryUse::kWhole;
   bool zero_copy_off : 1 = false;         // it does not pay on this connection
   bool receiving_direct : 1 = false;      // one is in flight; else it waits for readiness

@@ -395,6 +395,19 @@ gyre_cc_library(
 )
 
 gyre_cc_library(
+    name = "quick_acks",
+    srcs = ["quick_acks.cc"],
+    hdrs = ["quick_acks.h"],
+    deps = [
+        ":receive_marks",
+        ":turn",
+        "//engine/network:network_metrics",
+        "//engine/network/connection:connection_table",
+        "//engine/uring:ring",
+    ],
+)
+
+gyre_cc_library(
     name = "receive_delays",
     srcs = ["receive_delays.cc"],
     hdrs = ["receive_delays.h"],
@@ -449,6 +462,7 @@ gyre_cc_library(
     deps = [
         ":connection_driver",
         ":login_limits",
+        ":quick_acks",
         ":receive_buffers",
         ":receive_delays",
         ":receive_gate",

@@ -23,8 +23,9 @@ bool CutsPushesOff(const ConnectionSlot& slot) {
 
 // As in Kafka, a closing connection goes first, then the least recently used. Unlike in Kafka, idle
 // connections go before busy connections.
-std::pair<int, int64_t> ShedRank(const ConnectionSlot& slot) {
-  const int rank = slot.connection.closing() ? 0 : slot.connection.idle() ? 1 : 2;
+std::pair<int, int64_t> ShedRank(const ConnectionSlot& slot, const ReceiveDelays& delays) {
+  const bool is_idle = slot.connection.idle() && !delays.IsDelayed(slot);
+  const int rank = slot.connection.closing() ? 0 : is_idle ? 1 : 2;
   return {rank, slot.last_progress_ns};
 }
 
@@ -171,9 +172,10 @@ void Closer::Free(ConnectionSlot& slot) {
 
 void Closer::Shed() {
   ConnectionSlot* victim = nullptr;
-  table_.ForEach([&victim](ConnectionSlot& slot) {
+  const ReceiveDelays& delays = receiver_.delays();
+  table_.ForEach([&victim, &delays](ConnectionSlot& slot) {
     if (!slot.quota || slot.quota.shed()) return;
-    if (victim == nullptr || ShedRank(slot) < ShedRank(*victim)) victim = &slot;
+    if (victim == nullptr || ShedRank(slot, delays) < ShedRank(*victim, delays)) victim = &slot;
   });
   // Other processors shed too, so the claim checks that a connection is still in excess.
   if (victim == nullptr || !victim->quota.TryShed()) return;

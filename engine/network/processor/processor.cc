@@ -479,7 +479,9 @@ void Processor::Advance(ConnectionSlot& slot) {
     switch (slot.connection.Decide()) {
       case ConnectionStep::kNone:
         if (slot.connection.peer_sends_no_more()) slot.output.TellPeerFinished();
-        if (slot.connection.mid_frame()) dispatcher_.MaybeEndWait(slot);
+        if (!slot.connection.mid_frame()) return;
+        if (!slot.connection.closing()) receiver_.quick_acks().OnIncompleteFrame(slot);
+        dispatcher_.MaybeEndWait(slot);
         return;
       case ConnectionStep::kReceive:
         receiver_.Receive(slot);

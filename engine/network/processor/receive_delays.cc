@@ -27,6 +27,8 @@ ReceiveDelays::~ReceiveDelays() {
 
 void ReceiveDelays::MaybeBegin(const ConnectionSlot& slot, RefPtr<ReceiveDelay> delay,
                                InlineLane& lane) {
+  // Such a peer may hold the rest of its request back until the first part has been received.
+  if (slot.gets_quick_acks) return;
   if (!AwaitsNextRequest(slot) || by_slot_.contains(slot.index)) return;
   if (!delay->TryBegin(lane, *this, slot.index)) return;
   Entry& entry = by_slot_[slot.index];
@@ -34,6 +36,11 @@ void ReceiveDelays::MaybeBegin(const ConnectionSlot& slot, RefPtr<ReceiveDelay> 
   entry.mark.fd = slot.fd;
   marks_.Set(entry.mark, kMarkBytes);
   metrics_.receive_delays.Increment();
+}
+
+bool ReceiveDelays::IsDelayed(const ConnectionSlot& slot) const {
+  const auto found = by_slot_.find(slot.index);
+  return found != by_slot_.end() && found->second.mark.bytes > 0;
 }
 
 void ReceiveDelays::RemoveAny(uint32_t slot) {

@@ -33,8 +33,9 @@ class ReceiveMarks {
   ReceiveMarks(const Turn& turn, uring::Ring& ring) : turn_(turn), ring_(ring) {}
   ~ReceiveMarks();
 
-  // Follows each direct receive of a stream. `missing_bytes` must still come before the frame is
-  // whole. True: the socket has a mark, and the next receive should wait until it is readable.
+  // Follows each direct receive of a stream. `missing_bytes` of the frame will come without a
+  // further receive. True: the socket has a mark, and the next receive should wait until it is
+  // readable.
   bool OnReceived(ReceiveMark& mark, int fd, int64_t received_bytes, int64_t missing_bytes);
   // Marks the socket `mark.fd` for kTimeoutNs at most. 0: no mark.
   void Set(ReceiveMark& mark, int32_t bytes);

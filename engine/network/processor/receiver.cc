@@ -145,6 +145,7 @@ void Receiver::OnBytes(ConnectionSlot& slot, Buffer bytes) {
 
 void Receiver::NoteReceived(ConnectionSlot& slot, int64_t bytes) {
   delays_.Remove(slot);
+  quick_acks_.OnReceived(slot);
   slot.last_progress_ns = turn_.now_ns;
   slot.receive_pace.Move(turn_.now_ns, bytes);
   metrics_.bytes_received.Add(bytes);
@@ -243,7 +244,8 @@ bool Receiver::MarkSocket(ConnectionSlot& slot, int64_t received_bytes) {
   const auto begun_bytes = static_cast<int64_t>(slot.stream->protocol->undecoded_bytes());
   const int64_t missing_bytes =
       slot.receive.wants_direct() ? slot.receive.missing_bytes() - begun_bytes : 0;
-  return marks_.OnReceived(slot.stream->mark, slot.fd, received_bytes, missing_bytes);
+  return marks_.OnReceived(slot.stream->mark, slot.fd, received_bytes,
+                           missing_bytes - QuickAcks::HeldBackBytes(slot));
 }
 
 void Receiver::WatchHangup(ConnectionSlot& slot) {

@@ -2,8 +2,8 @@
 // buffers, or straight into the range of a large frame. Also notices the peer's end.
 //
 // Threads: owner (the processor).
-// Owns: the line of connections that found no provided buffer, the gate, the marks and the
-// delays.
+// Owns: the line of connections that found no provided buffer, the gate, the marks, the delays
+// and the quick acknowledgements.
 #ifndef GYRE_ENGINE_NETWORK_PROCESSOR_RECEIVER_H_
 #define GYRE_ENGINE_NETWORK_PROCESSOR_RECEIVER_H_
 
@@ -15,6 +15,7 @@
 #include "engine/network/connection/connection_table.h"
 #include "engine/network/network_metrics.h"
 #include "engine/network/processor/connection_driver.h"
+#include "engine/network/processor/quick_acks.h"
 #include "engine/network/processor/receive_buffers.h"
 #include "engine/network/processor/receive_delays.h"
 #include "engine/network/processor/receive_gate.h"
@@ -64,6 +65,7 @@ class Receiver {
   }
   ReceiveGate& gate() { return gate_; }
   ReceiveDelays& delays() { return delays_; }
+  QuickAcks& quick_acks() { return quick_acks_; }
   bool HasWork() const { return wants_buffers() && receive_buffers_.has_released(); }
   // From now on each released buffer wakes the processor, which cannot retire while any is lent.
   void AwaitAllBuffers();
@@ -93,6 +95,7 @@ class Receiver {
   ReceiveGate gate_;
   ReceiveMarks marks_;
   ReceiveDelays delays_{marks_, metrics_};
+  QuickAcks quick_acks_{turn_, ring_, metrics_};
   IntrusiveList<ConnectionSlot, StarvedTag> starved_;
   bool awaits_all_buffers_ = false;
 };

@@ -1,0 +1,79 @@
+// Which parts of frames a server acknowledges at once. The server's clock moves only by a test.
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "engine/base/manual_clock.h"
+#include "engine/network/processor/quick_acks.h"
+#include "engine/network/socket_server.h"
+#include "gtest/gtest.h"
+#include "tests/integration/network_harness.h"
+#include "tests/integration/network_modes.h"
+
+namespace gyre::testing {
+namespace {
+
+constexpr char kAcks[] = "network_quick_acks_total";
+constexpr char kReceived[] = "network_received_bytes_total";
+
+class QuickAckTest : public NetworkModeTest {
+ protected:
+  // Sends a frame in two parts, between which the server's clock advances.
+  void CallWithPause(Client& client, int64_t pause_ns) {
+    const std::string frame = Framed("two parts");
+    const int64_t received_bytes = server_->Metric(kReceived);
+    client.Send(frame.substr(0, 6));
+    ASSERT_TRUE(server_->AwaitMetric(kReceived, received_bytes + 6));
+    clock_.AdvanceNs(pause_ns);
+    client.Send(frame.substr(6));
+    ASSERT_EQ(client.ReadFrame(), "two parts");
+  }
+
+  ManualClock clock_{1'000'000'000};
+  std::unique_ptr<TestServer> server_ = Serve(Echo, [this](SocketServerOptions& options) {
+    options.clock = &clock_;
+    options.num_network_threads = 1;
+  });
+  Client client_{server_->port()};
+};
+
+INSTANTIATE_TEST_SUITE_P(Modes, QuickAckTest, AllNetworkModes(), NameOfMode);
+
+TEST_P(QuickAckTest, ShortPausesAndPausesBetweenFramesBringNone) {
+  for (int i = 0; i < 3; ++i) {
+    CallWithPause(client_, QuickAcks::kPauseNs - 1);
+    clock_.AdvanceNs(10 * QuickAcks::kPauseNs);
+  }
+  EXPECT_EQ(server_->Metric(kAcks), 0);
+}
+
+TEST_P(QuickAckTest, AfterALongPauseEachIncompleteFrameGetsOne) {
+  CallWithPause(client_, QuickAcks::kPauseNs);
+  for (int i = 0; i < 3; ++i) {
+    CallWithPause(client_, 0);
+    client_.SendFrame("whole");
+    EXPECT_EQ(client_.ReadFrame(), "whole");
+  }
+  EXPECT_EQ(server_->Metric(kAcks), 3);
+}
+
+TEST_P(QuickAckTest, ALargeFrameGetsThemToo) {
+  CallWithPause(client_, QuickAcks::kPauseNs);
+  const std::string frame = Framed(Pattern(1'000'000, 1));
+  for (int part = 0; part < 4; ++part) {
+    client_.Send(frame.substr(1000 * part, 1000));
+    EXPECT_TRUE(server_->AwaitMetric(kAcks, part + 1));
+  }
+}
+
+TEST_P(QuickAckTest, TheNextConnectionInTheSlotGetsNone) {
+  CallWithPause(client_, QuickAcks::kPauseNs);
+  client_.Close();
+  ASSERT_TRUE(server_->AwaitConnections(0));
+  Client heir(server_->port());
+  CallWithPause(heir, 0);
+  EXPECT_EQ(server_->Metric(kAcks), 0);
+}
+
+}  // namespace
+}  // namespace gyre::testing
