@@ -32,9 +32,9 @@ inline int Checked(int result, const char* what) {
 
 // `congestion` names a TCP congestion control ("" keeps the system's); an accepted socket has its
 // listener's.
-inline void SetTcpOptions(int fd, const std::string& congestion) {
-  const int one = 1;
-  Checked(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one)), "TCP_NODELAY");
+inline void SetTcpOptions(int fd, const std::string& congestion, bool keeps_nagle = false) {
+  const int no_delay = keeps_nagle ? 0 : 1;
+  Checked(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &no_delay, sizeof(no_delay)), "TCP_NODELAY");
   if (congestion.empty()) return;
   Checked(setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, congestion.data(), congestion.size()),
           "TCP_CONGESTION");

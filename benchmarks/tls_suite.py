@@ -137,10 +137,10 @@ def tls_records(suite: Suite) -> None:
 
 def tls_relay(suite: Suite) -> None:
     """How long do 1,000 records a second take from librdkafka's producer to its consumer over TLS, where
-    librdkafka writes a request in several pieces?"""
+    librdkafka writes a request in several pieces under Nagle's algorithm?"""
     def relay(broker: SecuredBroker) -> Result:
         return produce(suite, broker.plain, tls_port=broker.tls_port, mode="relay", acks="all", rate=1000,
-                       linger_ms=5, seconds=size(suite, 0.02, 2, 5))
+                       linger_ms=5, nagle=True, seconds=size(suite, 0.02, 2, 5))
 
     with secured_brokers(suite) as brokers:
         got = take_turns(suite, brokers, relay)

@@ -31,6 +31,7 @@ DEFINE_int32(port, 0, "the broker's port on 127.0.0.1");
 DEFINE_int32(tls_port, 0, "a TLS port to use instead; the certificate is not checked");
 DEFINE_int32(server_pid, 0, "the broker's process");
 DEFINE_string(congestion, "reno", "TCP congestion control; empty keeps the system's");
+DEFINE_bool(nagle, false, "keeps Nagle's algorithm, as librdkafka 2.0.2 does by default");
 DEFINE_string(topic, "bench", "topic");
 DEFINE_int32(partitions, 1,
              "each record goes to a random one of these, and one consumer reads all");
@@ -119,7 +120,7 @@ struct Client {
 
   static int OpenSocket(int domain, int type, int protocol, void*) {
     const int fd = Checked(socket(domain, type | SOCK_CLOEXEC, protocol), "socket");
-    SetTcpOptions(fd, FLAGS_congestion);
+    SetTcpOptions(fd, FLAGS_congestion, FLAGS_nagle);
     return fd;
   }
 

@@ -1,7 +1,9 @@
 // Which parts of frames a server acknowledges at once. The server's clock moves only by a test.
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "engine/base/manual_clock.h"
 #include "engine/network/processor/quick_acks.h"
@@ -18,22 +20,31 @@ constexpr char kReceived[] = "network_received_bytes_total";
 
 class QuickAckTest : public NetworkModeTest {
  protected:
+  void SendApart(Client& client, const std::string& bytes) {
+    const int64_t received_bytes = server_->Metric(kReceived);
+    client.Send(bytes);
+    ASSERT_TRUE(server_->AwaitMetric(kReceived, received_bytes + std::ssize(bytes)));
+  }
   // Sends a frame in two parts, between which the server's clock advances.
   void CallWithPause(Client& client, int64_t pause_ns) {
     const std::string frame = Framed("two parts");
-    const int64_t received_bytes = server_->Metric(kReceived);
-    client.Send(frame.substr(0, 6));
-    ASSERT_TRUE(server_->AwaitMetric(kReceived, received_bytes + 6));
+    SendApart(client, frame.substr(0, 6));
     clock_.AdvanceNs(pause_ns);
     client.Send(frame.substr(6));
     ASSERT_EQ(client.ReadFrame(), "two parts");
   }
 
   ManualClock clock_{1'000'000'000};
-  std::unique_ptr<TestServer> server_ = Serve(Echo, [this](SocketServerOptions& options) {
-    options.clock = &clock_;
-    options.num_network_threads = 1;
-  });
+  Held held_;
+  std::unique_ptr<TestServer> server_ = Serve(
+      [this](RequestPtr request) {
+        if (request->frame() == "poll") return held_.Add(std::move(request));
+        Echo(std::move(request));
+      },
+      [this](SocketServerOptions& options) {
+        options.clock = &clock_;
+        options.num_network_threads = 1;
+      });
   Client client_{server_->port()};
 };
 
@@ -45,6 +56,30 @@ TEST_P(QuickAckTest, ShortPausesAndPausesBetweenFramesBringNone) {
     clock_.AdvanceNs(10 * QuickAcks::kPauseNs);
   }
   EXPECT_EQ(server_->Metric(kAcks), 0);
+}
+
+TEST_P(QuickAckTest, APauseBetweenFramesThatWaitForTheirTurnBringsNone) {
+  client_.SendFrame("poll");
+  RequestPtr poll = held_.TakeOne();
+  for (const char* const body : {"a", "b"}) {
+    SendApart(client_, Framed(body));
+    clock_.AdvanceNs(QuickAcks::kPauseNs);
+  }
+  Echo(std::move(poll));
+  for (const char* const body : {"poll", "a", "b"}) EXPECT_EQ(client_.ReadFrame(), body);
+  CallWithPause(client_, 0);
+  EXPECT_EQ(server_->Metric(kAcks), 0);
+}
+
+TEST_P(QuickAckTest, APauseBeforeTheEndOfALargeFrameCounts) {
+  const std::string body = Pattern(1'000'000, 1);
+  const std::string frame = Framed(body);
+  SendApart(client_, frame.substr(0, frame.size() - 1));
+  clock_.AdvanceNs(QuickAcks::kPauseNs);
+  client_.Send(frame.substr(frame.size() - 1));
+  EXPECT_TRUE(client_.ReadFrame() == body);
+  CallWithPause(client_, 0);
+  EXPECT_EQ(server_->Metric(kAcks), 1);
 }
 
 TEST_P(QuickAckTest, AfterALongPauseEachIncompleteFrameGetsOne) {

@@ -30,9 +30,12 @@ class QuickAcks {
     return slot.gets_quick_acks ? 64 * 1024 : 0;
   }
 
-  // Precedes the slot's other changes for received bytes.
-  void OnReceived(ConnectionSlot& slot) const {
-    if (slot.connection.mid_frame() && turn_.now_ns - slot.last_progress_ns >= kPauseNs) {
+  // Precedes the report of the received bytes to the Connection.
+  void OnReceived(ConnectionSlot& slot, bool is_direct) const {
+    // Bytes that wait for their turn may be whole frames. A direct receive is within one.
+    const bool is_within_frame =
+        slot.connection.mid_frame() && (is_direct || !slot.receive.has_unseen());
+    if (is_within_frame && turn_.now_ns - slot.last_progress_ns >= kPauseNs) {
       slot.gets_quick_acks = true;
     }
     slot.owes_quick_ack = slot.gets_quick_acks;

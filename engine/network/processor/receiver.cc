@@ -101,6 +101,7 @@ void Receiver::OnReceive(ConnectionSlot& slot, const Completion& completion) {
   }
   if (connection.shutdown_done()) return;
   if (result.bytes() > 0) {
+    quick_acks_.OnReceived(slot, /*is_direct=*/false);
     NoteReceived(slot, result.bytes());
     if (!connection.lingering()) OnBytes(slot, std::move(bytes));
     return;
@@ -145,7 +146,6 @@ void Receiver::OnBytes(ConnectionSlot& slot, Buffer bytes) {
 
 void Receiver::NoteReceived(ConnectionSlot& slot, int64_t bytes) {
   delays_.Remove(slot);
-  quick_acks_.OnReceived(slot);
   slot.last_progress_ns = turn_.now_ns;
   slot.receive_pace.Move(turn_.now_ns, bytes);
   metrics_.bytes_received.Add(bytes);
@@ -226,6 +226,7 @@ void Receiver::OnReceiveDirect(ConnectionSlot& slot, const Completion& completio
   }
   if (connection.shutdown_done()) return;
   if (result.bytes() > 0) {
+    quick_acks_.OnReceived(slot, /*is_direct=*/true);
     NoteReceived(slot, result.bytes());
     const bool is_marked = slot.stream != nullptr && MarkSocket(slot, result.bytes());
     slot.socket_readable = completion.socket_nonempty && !is_marked;

@@ -15,6 +15,7 @@ gyre_cc_test(
         ":tls_harness",
         ":tls_peer",
         "//engine/base:random",
+        "//engine/network/processor:quick_acks",
         "//engine/network/stream",
         "//engine/tls/stream:handshake_pool",
         "//engine/tls/stream:kernel_tls",

@@ -19,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
 #include "engine/base/random.h"
+#include "engine/network/processor/quick_acks.h"
 #include "engine/tls/stream/kernel_tls.h"
 #include "gtest/gtest.h"
 #include "tests/integration/push/push_harness.h"
@@ -130,6 +131,27 @@ TEST_P(TlsTrafficTest, SmallRecordsOfALargeFrameGatherInTheSocket) {
     return was_marked;
   }));
   EXPECT_EQ(LowWaterMark(server_fd), 1);
+}
+
+TEST_P(TlsTrafficTest, APeerThatHasPausedGetsAcknowledgementsAndNoMarkForAFramesEnd) {
+  Start();
+  TlsClient client = Connect();
+  ASSERT_EQ(client.Ask("first"), "first");
+  const std::string record = client.Seal(Framed("paused"));
+  SendApart(client, record.substr(0, 10));
+  std::this_thread::sleep_for(std::chrono::nanoseconds(2 * QuickAcks::kPauseNs));
+  client.socket.Send(record.substr(10));
+  ASSERT_EQ(client.ReadFrame(), "paused");
+
+  const std::string frame = Framed(Content());
+  size_t at = frame.size() - 60'000;
+  SendApart(client, client.Seal(frame.substr(0, at)));
+  for (int i = 0; i < 4; ++i, at += 1000) {
+    const int64_t ack_count = server_->Metric("network_quick_acks_total");
+    SendApart(client, client.Seal(frame.substr(at, 1000)));
+    EXPECT_TRUE(AwaitTrue([&] { return server_->Metric("network_quick_acks_total") > ack_count; }));
+    EXPECT_EQ(LowWaterMark(ServerSocketOf(client)), 1);
+  }
 }
 
 TEST_P(TlsTrafficTest, ADelayOfTheNextRequestLeavesNoMarkBehind) {
