@@ -114,7 +114,7 @@ struct alignas(kCacheLineBytes) ConnectionSlot : TimerEntry,
   SendOperation sending = SendOperation::kNone;
   uint8_t zero_copy_copied : 6 = 0;  // notifications in a row that said so
   bool gets_quick_acks : 1 = false;  // the peer has paused within a frame
-  bool owes_quick_ack : 1 = false;   // such a peer has sent bytes since its last one
+  bool owes_quick_ack : 1 = false;   // bytes have come since the last quick acknowledgement
   bool socket_readable = false;      // a direct receive need not wait for readiness
   MemoryUse granted_use = MemoryUse::kWhole;
   bool zero_copy_off : 1 = false;         // it does not pay on this connection

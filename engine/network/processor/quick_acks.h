@@ -40,7 +40,7 @@ class QuickAcks {
     }
     slot.owes_quick_ack = slot.gets_quick_acks;
   }
-  // The connection has looked at its bytes, and lacks the rest of a frame.
+  // The connection has started what it could, and bytes are left that may be a part of a frame.
   void OnIncompleteFrame(ConnectionSlot& slot) {
     if (slot.owes_quick_ack && !slot.has_unread_bytes) Acknowledge(slot);
   }

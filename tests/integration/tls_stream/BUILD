@@ -14,6 +14,7 @@ gyre_cc_test(
     deps = [
         ":tls_harness",
         ":tls_peer",
+        "//engine/base:manual_clock",
         "//engine/base:random",
         "//engine/network/processor:quick_acks",
         "//engine/network/stream",

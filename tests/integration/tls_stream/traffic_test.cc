@@ -18,6 +18,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
+#include "engine/base/manual_clock.h"
 #include "engine/base/random.h"
 #include "engine/network/processor/quick_acks.h"
 #include "engine/tls/stream/kernel_tls.h"
@@ -86,6 +87,7 @@ class TlsTrafficTest : public TlsServerTest {
   }
 
   DiaryHandler pusher_;
+  ManualClock clock_{1'000'000'000};
 };
 INSTANTIATE_TEST_SUITE_P(Modes, TlsTrafficTest, AllNetworkModes(), NameOfMode);
 
@@ -134,12 +136,12 @@ TEST_P(TlsTrafficTest, SmallRecordsOfALargeFrameGatherInTheSocket) {
 }
 
 TEST_P(TlsTrafficTest, APeerThatHasPausedGetsAcknowledgementsAndNoMarkForAFramesEnd) {
-  Start();
+  Start(Echo, [this](SocketServerOptions& options) { options.clock = &clock_; });
   TlsClient client = Connect();
   ASSERT_EQ(client.Ask("first"), "first");
   const std::string record = client.Seal(Framed("paused"));
   SendApart(client, record.substr(0, 10));
-  std::this_thread::sleep_for(std::chrono::nanoseconds(2 * QuickAcks::kPauseNs));
+  clock_.AdvanceNs(QuickAcks::kPauseNs);
   client.socket.Send(record.substr(10));
   ASSERT_EQ(client.ReadFrame(), "paused");
 
