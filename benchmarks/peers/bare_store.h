@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,10 +28,10 @@ namespace gyre::bench {
 class BareStore {
  public:
   BareStore(const std::string& directory, size_t partition_count, bool syncs)
-      : syncs_(syncs),
-        segments_(directory, partition_count, partition_count, syncs),
-        end_offsets_(partition_count),
-        wal_(directory) {}
+      : segments_(directory, partition_count, partition_count, syncs),
+        end_offsets_(partition_count) {
+    if (syncs) wal_.emplace(directory);
+  }
 
   // Checks the batch, gives the batch its offset, and returns that offset.
   int64_t Append(size_t partition, char* bytes, size_t size) {
@@ -45,11 +46,11 @@ class BareStore {
   }
 
   void MakeDurable(const char* blocks, size_t size) {
-    if (syncs_) wal_.Write(blocks, size);
+    if (wal_.has_value()) wal_->Write(blocks, size);
   }
 
   void SyncDueFiles() {
-    if (syncs_) segments_.SyncDueFiles();
+    if (wal_.has_value()) segments_.SyncDueFiles();
   }
 
   const std::vector<int64_t>& end_offsets() const { return end_offsets_; }
@@ -68,10 +69,9 @@ class BareStore {
                                             payload.data(), payload.size())) == 0;
   }
 
-  const bool syncs_;
   SegmentFiles segments_;
   std::vector<int64_t> end_offsets_;
-  BareWal wal_;
+  std::optional<BareWal> wal_;  // of a store that syncs
   libdeflate_decompressor* const gzip_ = libdeflate_alloc_decompressor();
   ZSTD_DCtx* const zstd_ = ZSTD_createDCtx();
   std::vector<char> expanded_ = std::vector<char>(kMaxExpandedBytes);
