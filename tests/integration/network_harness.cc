@@ -291,6 +291,13 @@ bool TestServer::AwaitConnections(int64_t count) const {
   return AwaitTrue([&] { return server_->connection_count() == count; });
 }
 
+void TestServer::SendApart(Client& client, absl::string_view bytes) const {
+  constexpr char kReceived[] = "network_received_bytes_total";
+  const int64_t received_bytes = Metric(kReceived);
+  client.Send(bytes);
+  CHECK(AwaitMetric(kReceived, received_bytes + std::ssize(bytes)));
+}
+
 // --- TempFile -------------------------------------------------------------------------
 
 TempFile::TempFile(absl::string_view content) : size_bytes_(static_cast<int64_t>(content.size())) {

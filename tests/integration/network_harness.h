@@ -146,6 +146,8 @@ class TestServer {
   // Waits until `metric` is at least `least` (20 s).
   bool AwaitMetric(absl::string_view name, int64_t least) const;
   bool AwaitConnections(int64_t count) const;
+  // Returns when the server has taken the bytes, so that later bytes come in another receive.
+  void SendApart(Client& client, absl::string_view bytes) const;
 
  private:
   MetricRegistry metrics_;

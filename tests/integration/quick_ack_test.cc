@@ -1,6 +1,5 @@
 // Which parts of frames a server acknowledges at once. The server's clock moves only by a test.
 #include <cstdint>
-#include <iterator>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,19 +15,13 @@ namespace gyre::testing {
 namespace {
 
 constexpr char kAcks[] = "network_quick_acks_total";
-constexpr char kReceived[] = "network_received_bytes_total";
 
 class QuickAckTest : public NetworkModeTest {
  protected:
-  void SendApart(Client& client, const std::string& bytes) {
-    const int64_t received_bytes = server_->Metric(kReceived);
-    client.Send(bytes);
-    ASSERT_TRUE(server_->AwaitMetric(kReceived, received_bytes + std::ssize(bytes)));
-  }
   // Sends a frame in two parts, between which the server's clock advances.
   void CallWithPause(Client& client, int64_t pause_ns) {
     const std::string frame = Framed("two parts");
-    SendApart(client, frame.substr(0, 6));
+    server_->SendApart(client, frame.substr(0, 6));
     clock_.AdvanceNs(pause_ns);
     client.Send(frame.substr(6));
     ASSERT_EQ(client.ReadFrame(), "two parts");
@@ -62,7 +55,7 @@ TEST_P(QuickAckTest, APauseBetweenFramesThatWaitForTheirTurnBringsNone) {
   client_.SendFrame("poll");
   RequestPtr poll = held_.TakeOne();
   for (const char* const body : {"a", "b"}) {
-    SendApart(client_, Framed(body));
+    server_->SendApart(client_, Framed(body));
     clock_.AdvanceNs(QuickAcks::kPauseNs);
   }
   Echo(std::move(poll));
@@ -74,7 +67,7 @@ TEST_P(QuickAckTest, APauseBetweenFramesThatWaitForTheirTurnBringsNone) {
 TEST_P(QuickAckTest, APauseBeforeTheEndOfALargeFrameCounts) {
   const std::string body = Pattern(1'000'000, 1);
   const std::string frame = Framed(body);
-  SendApart(client_, frame.substr(0, frame.size() - 1));
+  server_->SendApart(client_, frame.substr(0, frame.size() - 1));
   clock_.AdvanceNs(QuickAcks::kPauseNs);
   client_.Send(frame.substr(frame.size() - 1));
   EXPECT_TRUE(client_.ReadFrame() == body);
@@ -99,6 +92,15 @@ TEST_P(QuickAckTest, ALargeFrameGetsThemToo) {
     client_.Send(frame.substr(1000 * part, 1000));
     EXPECT_TRUE(server_->AwaitMetric(kAcks, part + 1));
   }
+}
+
+TEST_P(QuickAckTest, AConnectionKeepsThemOnAnotherProcessor) {
+  Client second(server_->port());
+  for (Client* client : {&client_, &second}) CallWithPause(*client, QuickAcks::kPauseNs);
+  ASSERT_TRUE(server_->server().ResizeNetworkThreads(2).ok());
+  ASSERT_TRUE(server_->AwaitMetric("network_connections_migrated_total", 1));
+  for (Client* client : {&client_, &second}) CallWithPause(*client, 0);
+  EXPECT_EQ(server_->Metric(kAcks), 2);
 }
 
 TEST_P(QuickAckTest, TheNextConnectionInTheSlotGetsNone) {

@@ -44,6 +44,7 @@ struct ConnectionMigration {
   int64_t last_progress_ns = 0;
   ConnectionTraffic traffic;
   LeadSegment lead;
+  bool gets_quick_acks = false;
   bool frame_late = false;
   int64_t frame_started_ns = 0;
   int64_t throttle_end_ns = 0;  // of a throttling with an end of its own; 0: none

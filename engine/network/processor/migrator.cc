@@ -82,6 +82,7 @@ void Migrator::Migrate(ConnectionSlot& slot) {
   migration.last_progress_ns = slot.last_progress_ns;
   migration.traffic = slot.traffic;
   migration.lead = slot.lead;
+  migration.gets_quick_acks = slot.gets_quick_acks;
   migration.frame_late = slot.frame_late;
   migration.frame_started_ns = slot.frame_started_ns;
   migration.throttle_end_ns = slot.throttle_end_ns;
@@ -124,6 +125,7 @@ void Migrator::Arrive(ConnectionSlot& slot, ConnectionMigration& migration) {
   }
   slot.traffic = migration.traffic;
   slot.lead = migration.lead;
+  slot.gets_quick_acks = migration.gets_quick_acks;
   slot.frame_late = migration.frame_late;
   slot.frame_started_ns = migration.frame_started_ns;
   slot.receive_pace.Begin(turn_.now_ns);

@@ -76,12 +76,6 @@ class StatefulDecoderTest : public NetworkModeTest {
   int64_t ChargedBytes() const {
     return server_->Metric("kafka_network_socketserver_memorypoolused");
   }
-  // Returns when the server has taken the bytes, so that later bytes come in another receive.
-  void SendApart(Client& client, absl::string_view bytes) const {
-    const int64_t before = server_->Metric("network_received_bytes_total");
-    client.Send(bytes);
-    ASSERT_TRUE(server_->AwaitMetric("network_received_bytes_total", before + std::ssize(bytes)));
-  }
 
   const CommandDecoder decoder_;
   Held held_;
@@ -182,7 +176,7 @@ TEST_P(StatefulDecoderTest, AConnectionMovesWithItsStateAndHalfARequest) {
   const std::string bytes = Command(LargeSet());
   std::vector<Client> clients;
   for (int i = 0; i < 4; ++i) {
-    SendApart(clients.emplace_back(server_->port()), "a\n" + bytes.substr(0, 200'000));
+    server_->SendApart(clients.emplace_back(server_->port()), "a\n" + bytes.substr(0, 200'000));
     ASSERT_EQ(clients.back().ReadFrame(), "1|a");
   }
   ASSERT_TRUE(server_->server().ResizeNetworkThreads(1).ok());

@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <iterator>
 #include <string>
 #include <thread>
 #include <utility>
@@ -79,12 +78,6 @@ class TlsTrafficTest : public TlsServerTest {
     EXPECT_TRUE(client.Read(head.size() + kMegabyte) == head + Content()) << client.ending;
   }
   void Resize(int threads) { ASSERT_TRUE(server_->server().ResizeNetworkThreads(threads).ok()); }
-  // Returns when the server has taken the bytes, so that later bytes come in another receive.
-  void SendApart(TlsClient& client, const std::string& wire) {
-    const int64_t before = server_->Metric("network_received_bytes_total");
-    client.socket.Send(wire);
-    ASSERT_TRUE(server_->AwaitMetric("network_received_bytes_total", before + std::ssize(wire)));
-  }
 
   DiaryHandler pusher_;
   ManualClock clock_{1'000'000'000};
@@ -100,7 +93,8 @@ TEST_P(TlsTrafficTest, FramesNeedNotMatchRecordsOrReceives) {
     EXPECT_EQ(client.ReadFrame(), "a record");
     for (const char byte : Framed("a record a byte")) client.socket.Send(client.Seal({&byte, 1}));
     EXPECT_EQ(client.ReadFrame(), "a record a byte");
-    for (const char byte : client.Seal(Framed("split"))) SendApart(client, {byte});
+    for (const char byte : client.Seal(Framed("split")))
+      server_->SendApart(client.socket, {&byte, 1});
     EXPECT_EQ(client.ReadFrame(), "split");
     const std::string three_records = Content().substr(0, 40'000);
     EXPECT_TRUE(client.Ask(three_records) == three_records);
@@ -140,17 +134,17 @@ TEST_P(TlsTrafficTest, APeerThatHasPausedGetsAcknowledgementsAndNoMarkForAFrames
   TlsClient client = Connect();
   ASSERT_EQ(client.Ask("first"), "first");
   const std::string record = client.Seal(Framed("paused"));
-  SendApart(client, record.substr(0, 10));
+  server_->SendApart(client.socket, record.substr(0, 10));
   clock_.AdvanceNs(QuickAcks::kPauseNs);
   client.socket.Send(record.substr(10));
   ASSERT_EQ(client.ReadFrame(), "paused");
 
   const std::string frame = Framed(Content());
   size_t at = frame.size() - 60'000;
-  SendApart(client, client.Seal(frame.substr(0, at)));
+  server_->SendApart(client.socket, client.Seal(frame.substr(0, at)));
   for (int i = 0; i < 4; ++i, at += 1000) {
     const int64_t ack_count = server_->Metric("network_quick_acks_total");
-    SendApart(client, client.Seal(frame.substr(at, 1000)));
+    server_->SendApart(client.socket, client.Seal(frame.substr(at, 1000)));
     EXPECT_TRUE(AwaitTrue([&] { return server_->Metric("network_quick_acks_total") > ack_count; }));
     EXPECT_EQ(LowWaterMark(ServerSocketOf(client)), 1);
   }
@@ -179,7 +173,8 @@ TEST_P(TlsTrafficTest, SlowPeersBytesAreReceivedBelowTheMarkAndAfterAMove) {
   const std::string frame = Framed(Content());
   size_t at = 0;
   for (const int threads : {3, 1}) {
-    for (int i = 0; i < 4; ++i, at += 1000) SendApart(client, client.Seal(frame.substr(at, 1000)));
+    for (int i = 0; i < 4; ++i, at += 1000)
+      server_->SendApart(client.socket, client.Seal(frame.substr(at, 1000)));
     Resize(threads);
   }
   client.socket.Send(client.Seal(frame.substr(at)));
@@ -194,7 +189,8 @@ TEST_P(TlsTrafficTest, PeersEndAndServersStopMayComeUnderAMark) {
     TlsClient client = Connect();
     EXPECT_EQ(client.Ask("first"), "first");
     // The second part is a direct receive, which leaves a mark.
-    for (const size_t at : {0, 1000}) SendApart(client, client.Seal(frame.substr(at, 1000)));
+    for (const size_t at : {0, 1000})
+      server_->SendApart(client.socket, client.Seal(frame.substr(at, 1000)));
     return client;
   };
   connect_marked().socket.Reset();
@@ -351,7 +347,7 @@ TEST_P(TlsTrafficTest, DrainWaitsForTheRestOfARecord) {
   TlsClient busy = Connect();
   ASSERT_EQ(idle.Ask("first"), busy.Ask("first"));
   const std::string wire = busy.Seal(Framed("last"));
-  SendApart(busy, wire.substr(0, 10));
+  server_->SendApart(busy.socket, wire.substr(0, 10));
   server_->server().BeginDrain();
   EXPECT_EQ(idle.ReadFrame(), "close_notify");
   busy.socket.Send(wire.substr(10));
