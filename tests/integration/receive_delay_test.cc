@@ -113,8 +113,7 @@ TEST_P(ReceiveDelayTest, AnEndBeforeTheAnswerLetsNoDelayBegin) {
 TEST_P(ReceiveDelayTest, NoDelayBeginsWithinTheNextRequest) {
   RequestPtr request = Poll(client_);
   const std::string next = Framed("next");
-  client_.Send(next.substr(0, 5));
-  ASSERT_TRUE(server_->AwaitMetric("network_received_bytes_total", 8 + 5));
+  server_->SendApart(client_, next.substr(0, 5));
   request->DelayNextRequest();
   Echo(std::move(request));
   EXPECT_EQ(client_.ReadFrame(), "poll");
@@ -148,8 +147,7 @@ TEST_P(ReceiveDelayTest, NoDelayBeginsOnAThrottledConnection) {
 
 TEST_P(ReceiveDelayTest, NoDelayBeginsForAPeerThatHasPausedWithinAFrame) {
   const std::string frame = Framed("delay");
-  client_.Send(frame.substr(0, 6));
-  ASSERT_TRUE(server_->AwaitMetric("network_received_bytes_total", 6));
+  server_->SendApart(client_, frame.substr(0, 6));
   clock_.AdvanceNs(QuickAcks::kPauseNs);
   client_.Send(frame.substr(6));
   EXPECT_EQ(client_.ReadFrame(), "delay");
@@ -248,6 +246,24 @@ TEST_P(ReceiveDelayTest, ADrainAnswersTheRequestThatLiesInTheSocket) {
     for (Client* each : {&witness, &another, &client_}) each->Close();
   });
   server_->server().Drain(20'000);
+}
+
+TEST_P(ReceiveDelayTest, ADrainThatRacesWithAMoveAnswersTheRequestsInTheSockets) {
+  Client second(server_->port());
+  const RefPtr<ReceiveDelay> delays[] = {BeginDelay(client_), BeginDelay(second)};
+  client_.SendFrame("a");
+  second.SendFrame("b");
+  SocketServer& server = server_->server();
+  const std::jthread resizer([&] { EXPECT_TRUE(server.ResizeNetworkThreads(1).ok()); });
+  // A pause of a millisecond would let the move end first.
+  for (int i = 0; i < 20'000'000 && server.network_threads() > 1; ++i) std::this_thread::yield();
+  server.BeginDrain();
+  for (const RefPtr<ReceiveDelay>& delay : delays) delay->End();
+  EXPECT_EQ(client_.ReadFrame() + second.ReadFrame(), "ab");
+  for (Client* client : {&client_, &second}) {
+    EXPECT_TRUE(client->AtEnd());
+    client->Close();  // The resize waits for a connection that lingers.
+  }
 }
 
 TEST_P(ReceiveDelayTest, ADrainDoesNotWaitForAPeerThatHasSentNoNextRequest) {

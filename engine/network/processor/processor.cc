@@ -394,10 +394,19 @@ bool Processor::DrainMailboxes() {
   return any;
 }
 
+void Processor::TakeDrainOrder() {
+  // The drain looks for requests in the sockets. Without deferred task work, the kernel moves a
+  // request from there into a completion at any time, and also when a delay ends.
+  receiver_.delays().EndAll();
+  reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
+  TakeCompletions();
+  drain_.Begin();
+}
+
 bool Processor::TakeOrders() {
   if (control_.empty()) return false;
   ControlMailbox::Posted orders = control_.Take();
-  if (orders.drain && !drain_.begun()) drain_.Begin();
+  if (orders.drain && !drain_.begun()) TakeDrainOrder();
   if (orders.close_all && !closer_.closing_all()) closer_.CloseAll();
   if (orders.rebalance_to != nullptr && !migrator_.retiring() && !stopping()) {
     intakes_.MoveSurplusTo(orders.rebalance_to);

@@ -149,6 +149,7 @@ class Processor final : public ThreadBody, public ThreadWaiter, private Connecti
   bool TakeResponses() GYRE_REQUIRES_OWNER(owner_);
   bool TakeHandshakeSteps() GYRE_REQUIRES_OWNER(owner_);
   bool TakeOrders() GYRE_REQUIRES_OWNER(owner_);
+  void TakeDrainOrder() GYRE_REQUIRES_OWNER(owner_);
   bool ServeLines(bool has_worked) GYRE_REQUIRES_OWNER(owner_);
   void ExpireDeadlines() GYRE_REQUIRES_OWNER(owner_);
   void UpdateReceiveAhead() GYRE_REQUIRES_OWNER(owner_);
