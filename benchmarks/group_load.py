@@ -72,6 +72,9 @@ class Crowd(contextlib.ExitStack):
         first = self.join_and_sync(self.newcomers([group]))
         return self.join_and_sync(first + self.newcomers([group] * (MEMBERS - 1)))
 
+    def form_a_group_of_one(self) -> list[Fields]:
+        return self.join_and_sync(self.newcomers([new_group()]))
+
     def form_a_group_each(self) -> list[Fields]:
         return self.join_and_sync(self.newcomers([new_group() for _ in range(MEMBERS)]))
 
@@ -85,8 +88,9 @@ class Crowd(contextlib.ExitStack):
 
     def commit(self, members: list[Fields], times: int) -> int:
         """Each member commits a partition's offset again as soon as it has its answer. Returns the count."""
+        clients = self.clients[:len(members)]
         streams = [(client, client.frame("OffsetCommit", 7, **calls.commit_fields(TOPIC, {partition: 0}, **member)))
-                   for partition, (client, member) in enumerate(zip(self.clients, members, strict=True))]
+                   for partition, (client, member) in enumerate(zip(clients, members, strict=True))]
         for offset in range(times + 1):
             for client, frame in streams:
                 # The answer ends with the error code. The request ends with the offset, the leader

@@ -95,8 +95,9 @@ def add_commit_rows(suite: Suite, title: str, got: dict[str, list[Result]], fact
         suite.add(f"{name}, of the bare loop", unit, loop, theirs, None, False, "Apache Kafka")
 
 
-def groups(suite: Suite) -> None:
-    """What does it cost that a group of 100 members forms and rebalances, and what does an offset commit cost?"""
+@contextlib.contextmanager
+def default_brokers(suite: Suite) -> Iterator[tuple[Brokers, str]]:
+    """Yields gyred and Kafka with their crowds, and a directory for a bare loop."""
     with scratch(suite) as directory, on_the_client_core(), contextlib.ExitStack() as running:
         # Kafka has its default threads, so gyred has them too.
         own = start_gyred("ours", [suite.options.gyred], f"{directory}/data",
@@ -104,25 +105,38 @@ def groups(suite: Suite) -> None:
         servers = {"ours": running.enter_context(own)}
         if peer := kafka(suite, directory):
             servers["kafka"] = running.enter_context(peer)
-        brokers = {name: (server, running.enter_context(crowd_at(server))) for name, server in servers.items()}
-        against = "Apache Kafka" if peer else "nothing"
+        yield {name: (server, running.enter_context(crowd_at(server))) for name, server in servers.items()}, directory
 
-        times = 2 if suite.options.smoke else 50
+
+def compare_commits(suite: Suite, brokers: Brokers, directory: str, form: Callable[[Crowd], Any], partitions: int,
+                    warming_seconds: float) -> dict[str, list[Result]]:
+    """The rounds of the brokers, and of a bare loop with that many files."""
+    times = 2 if suite.options.smoke else 50
+    runs = runs_of(brokers, partial(committing, form, times))
+    if not suite.options.smoke:
+        runs["ours"](10)  # A new write-ahead log writes zeros while it grows.
+    with contextlib.ExitStack() as running:
+        try:
+            loop = running.enter_context(suite.peer("commit_loop", directory=directory, partitions=partitions))
+        except RuntimeError as error:
+            suite.skip("offset commits beside the bare loop", str(error))
+        else:
+            crowd = running.enter_context(Crowd(loop.port))
+            # The loop knows no groups, so its requests name members of gyred's.
+            runs["loop"] = partial(measure, loop, crowd, partial(crowd.commit, form(brokers["ours"][1]), times))
+        return compare(suite, runs, warming_seconds)
+
+
+def groups(suite: Suite) -> None:
+    """What does it cost that a group of 100 members forms and rebalances, and what does an offset commit cost?"""
+    with default_brokers(suite) as (brokers, directory):
+        peer = "kafka" in brokers
+        against = "Apache Kafka" if peer else "nothing"
         for title, form, partitions, warming_seconds, factor in (
                 ("100 members of a group", Crowd.form_one_group, 1, 40, 5),
                 ("100 groups", Crowd.form_a_group_each, 50, 10, 3)):
-            runs = runs_of(brokers, partial(committing, form, times))
-            if not suite.options.smoke:
-                runs["ours"](10)  # A new write-ahead log writes zeros while it grows.
-            try:
-                loop = running.enter_context(suite.peer("commit_loop", directory=directory, partitions=partitions))
-            except RuntimeError as error:
-                suite.skip(f"offset commits of {title}, beside the bare loop", str(error))
-            else:
-                crowd = running.enter_context(Crowd(loop.port))
-                # The loop knows no groups, so its requests name members of gyred's.
-                runs["loop"] = partial(measure, loop, crowd, partial(crowd.commit, form(brokers["ours"][1]), times))
-            add_commit_rows(suite, title, compare(suite, runs, warming_seconds), factor)
+            got = compare_commits(suite, brokers, directory, form, partitions, warming_seconds)
+            add_commit_rows(suite, title, got, factor)
 
         got = compare(suite, runs_of(brokers, lambda crowd: crowd.form_and_rebalance), 35)
         ours, theirs = got["ours"], got.get("kafka", [])
@@ -131,6 +145,18 @@ def groups(suite: Suite) -> None:
         suite.add("100 members form a group and rebalance, time", "ms", per_operation(ours, "waited_ms"),
                   per_operation(theirs, "waited_ms"), None, True, against,
                   "600 requests; an upper bound, since the client's sends and receives count", bound=20)
+
+
+def lone_commits(suite: Suite) -> None:
+    """How long does a consumer wait for each commit, if it commits after every record?"""
+    with default_brokers(suite) as (brokers, directory):
+        got = compare_commits(suite, brokers, directory, Crowd.form_a_group_of_one, 1, 40)
+    micros = {name: [1e6 * seconds for seconds in per_operation(results, "seconds")] for name, results in got.items()}
+    suite.add("one offset commit at a time", "us", micros["ours"], micros.get("kafka"), None, True,
+              "Apache Kafka" if "kafka" in micros else "nothing", "each on disk; Kafka does not sync")
+    if "loop" in micros:
+        suite.add("one offset commit at a time, beside the bare loop", "us", micros["ours"], micros["loop"], None, True,
+                  "the bare loop")
 
 
 def add_groups(crowd: Crowd, count: int) -> None:
@@ -187,4 +213,4 @@ def idempotence(suite: Suite) -> None:
                       per_megabyte(got["idempotent"]), per_megabyte(got["plain"]), 1.03, True, "plain produce")
 
 
-BENCHMARKS = {"groups": groups, "many_groups": many_groups, "idempotence": idempotence}
+BENCHMARKS = {"groups": groups, "lone_commits": lone_commits, "many_groups": many_groups, "idempotence": idempotence}
