@@ -266,6 +266,19 @@ TEST_P(ReceiveDelayTest, ADrainThatRacesWithAMoveAnswersTheRequestsInTheSockets)
   }
 }
 
+TEST_P(ReceiveDelayTest, ADrainAnswersMoreDelayedRequestsThanATurnTakesCompletions) {
+  ASSERT_TRUE(server_->server().ResizeNetworkThreads(1).ok());
+  std::vector<Client> clients;
+  std::vector<RefPtr<ReceiveDelay>> delays;
+  for (int i = 0; i < 300; ++i) {
+    delays.push_back(BeginDelay(clients.emplace_back(server_->port())));
+  }
+  for (Client& client : clients) client.SendFrame("next");
+  server_->server().BeginDrain();
+  for (const RefPtr<ReceiveDelay>& delay : delays) delay->End();
+  for (Client& client : clients) ASSERT_EQ(client.ReadFrame(), "next");
+}
+
 TEST_P(ReceiveDelayTest, ADrainDoesNotWaitForAPeerThatHasSentNoNextRequest) {
   Client second(server_->port());
   BeginDelay(client_);

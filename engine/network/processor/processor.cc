@@ -19,6 +19,8 @@ namespace {
 constexpr size_t kMaxCompletions = 256;
 // A storm of new connections must not starve the open connections.
 constexpr int kMaxNewPerTurn = 20;
+// Busy peers may never leave the ring empty.
+constexpr int kMaxReapsBeforeDrain = 16;
 
 // Null for null and for a throttle signal.
 ConnectionRequest* AsAnswer(ResponseNode* response) {
@@ -395,11 +397,14 @@ bool Processor::DrainMailboxes() {
 }
 
 void Processor::TakeDrainOrder() {
-  // The drain looks for requests in the sockets. Without deferred task work, the kernel moves a
-  // request from there into a completion at any time, and also when a delay ends.
-  receiver_.delays().EndAll();
-  reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
-  TakeCompletions();
+  DCHECK_EQ(reaped_, 0U);
+  // The drain looks for requests in the sockets. The kernel may have moved one from there into a
+  // completion, for example at the end of a delay.
+  for (int i = 0; i < kMaxReapsBeforeDrain; ++i) {
+    reaped_ = ring_->SubmitAndReap(absl::MakeSpan(completions_), 0);
+    if (reaped_ == 0) break;
+    TakeCompletions();
+  }
   drain_.Begin();
 }
 

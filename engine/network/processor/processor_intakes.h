@@ -41,7 +41,7 @@ class ProcessorIntakes final : private Intake::Host {
   bool RunOnce(int64_t now_ns);
   int64_t NextDeadlineNs() const;
   // Nothing but the seat's mail waits for RunOnce.
-  bool AtRest() const { return !news_.load(std::memory_order_seq_cst); }
+  bool AtRest() const { return !completed_ && !news_.load(std::memory_order_seq_cst); }
   // Every listening socket, those that still come included, goes to another of the set,
   // of which this processor is no member any more.
   void MoveTo(ProcessorSet* others);

@@ -38,10 +38,6 @@ void ReceiveDelays::MaybeBegin(const ConnectionSlot& slot, RefPtr<ReceiveDelay> 
   metrics_.receive_delays.Increment();
 }
 
-void ReceiveDelays::EndAll() {
-  for (auto& [slot, entry] : by_slot_) marks_.Remove(entry.mark);
-}
-
 bool ReceiveDelays::IsDelayed(const ConnectionSlot& slot) const {
   const auto found = by_slot_.find(slot.index);
   return found != by_slot_.end() && found->second.mark.bytes > 0;

@@ -31,7 +31,6 @@ class ReceiveDelays final : private ReceiveDelay::Owner {
   void Remove(const ConnectionSlot& slot) {
     if (!by_slot_.empty()) RemoveAny(slot.index);
   }
-  void EndAll();
   // Whether a request may lie unnoticed in the connection's socket.
   bool IsDelayed(const ConnectionSlot& slot) const;
 
