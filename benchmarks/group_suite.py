@@ -119,7 +119,7 @@ def compare_commits(suite: Suite, brokers: Brokers, directory: str, form: Callab
         try:
             loop = running.enter_context(suite.peer("commit_loop", directory=directory, partitions=partitions))
         except RuntimeError as error:
-            suite.skip("offset commits beside the bare loop", str(error))
+            suite.skip(f"offset commits beside the bare loop with --partitions={partitions}", str(error))
         else:
             crowd = running.enter_context(Crowd(loop.port))
             # The loop knows no groups, so its requests name members of gyred's.
