@@ -124,7 +124,8 @@ def compare_commits(suite: Suite, brokers: Brokers, directory: str, form: Callab
             crowd = running.enter_context(Crowd(loop.port))
             # The loop knows no groups, so its requests name members of gyred's.
             runs["loop"] = partial(measure, loop, crowd, partial(crowd.commit, form(brokers["ours"][1]), times))
-        return compare(suite, runs, warming_seconds)
+        got = compare(suite, runs, warming_seconds)
+    return got
 
 
 def groups(suite: Suite) -> None:

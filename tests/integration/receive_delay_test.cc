@@ -269,9 +269,9 @@ TEST_P(ReceiveDelayTest, ADrainThatRacesWithAMoveAnswersTheRequestsInTheSockets)
 TEST_P(ReceiveDelayTest, ADrainAnswersMoreDelayedRequestsThanATurnTakesCompletions) {
   ASSERT_TRUE(server_->server().ResizeNetworkThreads(1).ok());
   std::vector<Client> clients;
-  std::vector<RefPtr<ReceiveDelay>> delays;
-  for (int i = 0; i < 300; ++i) {
-    delays.push_back(BeginDelay(clients.emplace_back(server_->port())));
+  std::vector<RefPtr<ReceiveDelay>> delays(300);
+  for (RefPtr<ReceiveDelay>& delay : delays) {
+    delay = BeginDelay(clients.emplace_back(server_->port()));
   }
   for (Client& client : clients) client.SendFrame("next");
   server_->server().BeginDrain();
