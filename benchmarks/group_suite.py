@@ -10,6 +10,7 @@ from functools import partial
 from typing import Any
 
 from broker_suite import broker, per_megabyte, produce_once, start_gyred
+from figures import Figure, add_rows
 from file_suite import scratch
 from group_load import MEMBERS, TOPIC, Crowd, cpu_seconds
 from harness import CLIENT_CORE, CORES, SERVER_CORE, Suite, accounted, per_operation, pinned
@@ -25,6 +26,8 @@ Brokers = dict[str, tuple[Any, Crowd]]
 Runs = dict[str, Callable[[float], Result]]  # A run takes its length in seconds.
 SETTINGS = {"group.initial.rebalance.delay.ms": 0}  # The delay is a wait that the operator chose.
 SERVER_JVM = "KAFKA_JVM_PERFORMANCE_OPTS=-Xms1g -Xmx1g -XX:+UseG1GC -XX:MaxGCPauseMillis=20"
+BARE_LOOP = "the bare loop"
+TIME_PER_COMMIT = Figure("us", lambda result: 1e6 * result["seconds"] / result["operations"])
 
 
 def gyred(suite: Suite, directory: str) -> Any:
@@ -63,7 +66,7 @@ def measure(server: Any, crowd: Crowd, work: Work, seconds: float) -> Result:
     operations = work()
     while time.monotonic() < start + seconds:
         operations += work()
-    return {"operations": operations, "server_cpu_us": (cpu_seconds(server.pid) - cpu) * 1e6,
+    return {"operations": operations, "bytes": 0, "server_cpu_us": (cpu_seconds(server.pid) - cpu) * 1e6,
             "seconds": time.monotonic() - start, "waited_ms": (crowd.waited_seconds - waited) * 1e3}
 
 
@@ -85,12 +88,12 @@ def committing(form: Callable[[Crowd], Any], times: int, crowd: Crowd) -> Work:
 def add_commit_rows(suite: Suite, title: str, got: dict[str, list[Result]], factor: int) -> None:
     name, unit = f"offset commits of {title}", "commits per server CPU second"
     ours, theirs, loop = ([1e6 / us for us in per_operation(got.get(each, []))]
-                          for each in ("ours", "kafka", "loop"))
+                          for each in ("ours", "kafka", BARE_LOOP))
     rate = statistics.median(result["operations"] / result["seconds"] for result in got["ours"])
     suite.add(name, unit, ours, theirs, factor if theirs else None, False, "Apache Kafka" if theirs else "nothing",
               f"{rate:.0f} a second, each on disk; Kafka does not sync")
     if loop:
-        suite.add(f"{name}, beside the bare loop", unit, ours, loop, None, False, "the bare loop")
+        suite.add(f"{name}, beside the bare loop", unit, ours, loop, None, False, BARE_LOOP)
     if loop and theirs:
         suite.add(f"{name}, of the bare loop", unit, loop, theirs, None, False, "Apache Kafka")
 
@@ -123,7 +126,7 @@ def compare_commits(suite: Suite, brokers: Brokers, directory: str, form: Callab
         else:
             crowd = running.enter_context(Crowd(loop.port))
             # The loop knows no groups, so its requests name members of gyred's.
-            runs["loop"] = partial(measure, loop, crowd, partial(crowd.commit, form(brokers["ours"][1]), times))
+            runs[BARE_LOOP] = partial(measure, loop, crowd, partial(crowd.commit, form(brokers["ours"][1]), times))
         got = compare(suite, runs, warming_seconds)
     return got
 
@@ -152,12 +155,7 @@ def lone_commits(suite: Suite) -> None:
     """How long does a consumer wait for each commit, if it commits after every record?"""
     with default_brokers(suite) as (brokers, directory):
         got = compare_commits(suite, brokers, directory, Crowd.form_a_group_of_one, 1, 40)
-    micros = {name: [1e6 * seconds for seconds in per_operation(results, "seconds")] for name, results in got.items()}
-    suite.add("one offset commit at a time", "us", micros["ours"], micros.get("kafka"), None, True,
-              "Apache Kafka" if "kafka" in micros else "nothing", "each on disk; Kafka does not sync")
-    if "loop" in micros:
-        suite.add("one offset commit at a time, beside the bare loop", "us", micros["ours"], micros["loop"], None, True,
-                  "the bare loop")
+    add_rows(suite, "one offset commit at a time", TIME_PER_COMMIT, got, "each on disk; Kafka does not sync")
 
 
 def add_groups(crowd: Crowd, count: int) -> None:
