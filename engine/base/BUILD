@@ -140,3 +140,13 @@ gyre_cc_library(
     name = "version",
     hdrs = ["version.h"],
 )
+
+gyre_cc_library(
+    name = "working_set",
+    hdrs = ["working_set.h"],
+    deps = [
+        ":limits",
+        ":round_up",
+        "//tools/third_party:absl",
+    ],
+)

@@ -21,6 +21,7 @@ gyre_cc_library(
     deps = [
         ":file_error",
         "//engine/base:io_result",
+        "//engine/base:working_set",
         "//tools/third_party:absl",
         "//tools/third_party:glog",
     ],

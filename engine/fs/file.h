@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/base/io_result.h"
+#include "engine/base/working_set.h"
 
 namespace gyre {
 
@@ -91,6 +92,9 @@ class File {
   virtual size_t ResidentBytes(int64_t position, size_t min_bytes, size_t max_bytes) const {
     return IsResident(position, min_bytes) ? min_bytes : 0;
   }
+
+  // Adds the memory that a write touches. Never blocks.
+  virtual void AddTo(WorkingSet::Recorder& set) const { set.Add(this); }
 
   // Loops over short calls until everything is read or written; a file that
   // ends early is OUT_OF_RANGE.

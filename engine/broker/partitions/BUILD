@@ -18,6 +18,7 @@ gyre_cc_library(
         "//engine/base:ref_ptr",
         "//engine/base:status_macros",
         "//engine/base:uuid",
+        "//engine/base:working_set",
         "//engine/concurrent:mutex",
         "//engine/purgatory:delayed_operation_purgatory",
         "//engine/record:record_batch",
@@ -63,6 +64,7 @@ gyre_cc_library(
         ":partition",
         ":replica_state",
         "//engine/base:status_macros",
+        "//engine/base:working_set",
         "//engine/broker/config:broker_config",
         "//engine/broker/config:topic_config",
         "//engine/broker/metadata:metadata_image",
@@ -97,6 +99,7 @@ gyre_cc_library(
     deps = [
         "//engine/base:intrusive_list",
         "//engine/base:ref_ptr",
+        "//engine/base:working_set",
         "//engine/concurrent:mutex",
         "//engine/network/request:receive_delay",
         "//engine/purgatory:delayed_operation_purgatory",

@@ -63,7 +63,7 @@ void Partition::AddListener(PartitionListener* listener) {
 
 void Partition::RemoveListener(PartitionListener* listener) {
   MutexLock lock(mutex_);
-  std::erase(listeners_, listener);
+  listeners_.erase(std::remove(listeners_.begin(), listeners_.end(), listener), listeners_.end());
 }
 
 // --- The role.
@@ -196,6 +196,11 @@ void Partition::OnStartMoved(PartitionLog& /*log*/) {
   MutexLock lock(mutex_);
   TellListeners();
   TellFollowers();
+}
+
+void Partition::AddTo(WorkingSet::Recorder& set) const {
+  set.Add(this);
+  watches_->AddTo(set);
 }
 
 // --- Requests.

@@ -13,13 +13,14 @@
 #include <atomic>
 #include <cstdint>
 #include <optional>
-#include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/base/uuid.h"
+#include "engine/base/working_set.h"
 #include "engine/broker/partitions/partition_counts.h"
 #include "engine/broker/partitions/partition_watch.h"
 #include "engine/broker/partitions/replica_state.h"
@@ -180,6 +181,7 @@ class Partition final : public RefCounted, private LogListener {
   void OnCommittable(PartitionLog& log) override;
   void OnOffline(PartitionLog& log) override;
   void OnStartMoved(PartitionLog& log) override;
+  void AddTo(WorkingSet::Recorder& set) const override;
 
   bool IsFollowing(Leader leader, int32_t epoch) const {
     return leader.epoch == epoch && leader.id >= 0 && leader.id != node_id_;
@@ -202,7 +204,7 @@ class Partition final : public RefCounted, private LogListener {
   Mutex role_mutex_;
   mutable Mutex mutex_;
   ReplicaState state_ ABSL_GUARDED_BY(mutex_);
-  std::vector<PartitionListener*> listeners_ ABSL_GUARDED_BY(mutex_);
+  absl::InlinedVector<PartitionListener*, 2> listeners_ ABSL_GUARDED_BY(mutex_);
 
   // Copies of state_, stored with release under mutex_. leader_ is stored before high_watermark_,
   // so a thread that loads them the other way round never takes a later leader's commit for ours.

@@ -70,4 +70,10 @@ void PartitionWatchList::Fire(DelayedOperationPurgatory& purgatory) {
   }
 }
 
+void PartitionWatchList::AddTo(WorkingSet::Recorder& set) {
+  set.Add(this);
+  MutexLock lock(mutex_);
+  set.Add(armed_.front());
+}
+
 }  // namespace gyre

@@ -12,6 +12,7 @@
 #include "absl/functional/function_ref.h"
 #include "engine/base/intrusive_list.h"
 #include "engine/base/ref_ptr.h"
+#include "engine/base/working_set.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/network/request/receive_delay.h"
 #include "engine/purgatory/delayed_operation.h"
@@ -82,6 +83,8 @@ class PartitionWatchList final : public RefCounted {
  public:
   // Call after the change is visible. The readers' operations wait in `purgatory`.
   void Fire(DelayedOperationPurgatory& purgatory);
+  // Adds the list and its first watch.
+  void AddTo(WorkingSet::Recorder& set);
 
  private:
   friend class PartitionWatch;

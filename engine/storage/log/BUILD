@@ -41,6 +41,7 @@ gyre_cc_library(
         "//engine/base:limited_log",
         "//engine/base:status_macros",
         "//engine/base:uuid",
+        "//engine/base:working_set",
         "//engine/concurrent:blocking",
         "//engine/concurrent:continuation",
         "//engine/concurrent:mutex",
@@ -132,6 +133,7 @@ gyre_cc_library(
     name = "log_listener",
     hdrs = ["log_listener.h"],
     deps = [
+        "//engine/base:working_set",
         "//engine/concurrent:mutex",
         "//tools/third_party:absl",
     ],

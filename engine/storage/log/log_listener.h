@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "engine/base/working_set.h"
 #include "engine/concurrent/mutex.h"
 
 namespace gyre {
@@ -26,6 +27,8 @@ class LogListener {
   virtual void OnAppended(PartitionLog& /*log*/) {}
   // log_start_offset() has risen.
   virtual void OnStartMoved(PartitionLog& /*log*/) {}
+  // Adds the memory that the listener touches for each append.
+  virtual void AddTo(WorkingSet::Recorder& /*set*/) const {}
 };
 
 // Threads: any. The lock is held over the calls, so no call reaches a listener after Remove.
@@ -48,6 +51,11 @@ class LogListeners {
   void Tell(void (LogListener::*event)(PartitionLog&), PartitionLog& log) {
     MutexLock lock(mutex_);
     for (LogListener* listener : listeners_) (listener->*event)(log);
+  }
+  void AddTo(WorkingSet::Recorder& set) const {
+    MutexLock lock(mutex_);
+    set.Add(listeners_.data());
+    for (const LogListener* listener : listeners_) listener->AddTo(set);
   }
 
  private:

@@ -26,6 +26,7 @@
 #include "absl/types/span.h"
 #include "engine/base/clock.h"
 #include "engine/base/uuid.h"
+#include "engine/base/working_set.h"
 #include "engine/concurrent/continuation.h"
 #include "engine/concurrent/mutex.h"
 #include "engine/fs/ballast.h"
@@ -164,6 +165,8 @@ class PartitionLog : public Flushable,
   // See AppendRequest::is_one_of_many. Does not block.
   void StartWalWrite();
   const AppendAges& ages() const { return ages_; }
+  // The memory that a recent append touched, also in the listeners; empty before the first append.
+  const WorkingSet& working_set() const { return working_set_; }
   // Makes the reads that the next append would make, unless a writer is at work. May block.
   void PreloadTail() ABSL_LOCKS_EXCLUDED(write_mutex_);
   // Whether an append of `records` would roll. False while a writer is at work. May block.
@@ -395,6 +398,7 @@ class PartitionLog : public Flushable,
   // --- wal::Client.
   wal::PartitionId wal_id() const override { return {topic_id_, topic_partition_.partition}; }
   void RequestSync(int64_t offset) override { flusher_->RequestFlush(*this, offset); }
+  void Prefetch() const override { working_set_.Prefetch(); }
   void OnEntryWritten(const wal::Coverage& coverage) override;
   void StartWriteback(int64_t sync_offset) override;
 
@@ -458,6 +462,9 @@ class PartitionLog : public Flushable,
   // segment. `previous_crc` is absent for a run that bypasses the WAL.
   void AddToWal(const Run& run, const FileRef& file, int64_t position,
                 std::optional<uint32_t> previous_crc) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  // Notes the memory that the append of `request` has touched, once in several runs.
+  void MaybeRecordWorkingSet(const AppendRequest& request, const LogSegment& segment)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   // Measures the disk if `request` awaits room; false when the request is refused.
   bool Admit(AppendRequest* request);
   // Gives `request` its offsets from `next_offset` on; false when it is refused.
@@ -581,6 +588,7 @@ class PartitionLog : public Flushable,
   std::atomic<int64_t> gathered_bytes_{0};
   std::atomic<bool> reader_waits_{false};
 
+  WorkingSet working_set_;  // recorded under write_mutex_
   AppendAges ages_;
   AppendQueue queue_;
   WriterContinuation continuation_;
@@ -591,6 +599,7 @@ class PartitionLog : public Flushable,
   // by the cold calls that must keep writers out; never by readers.
   Mutex write_mutex_;
   bool closed_ ABSL_GUARDED_BY(write_mutex_) = false;
+  uint8_t runs_since_recording_ ABSL_GUARDED_BY(write_mutex_) = 0;
   int32_t first_open_epoch_ ABSL_GUARDED_BY(write_mutex_) = INT32_MIN;
   int64_t resume_point_bytes_ ABSL_GUARDED_BY(write_mutex_) = 0;  // a value of appended_bytes_
   int64_t active_since_ms_ ABSL_GUARDED_BY(write_mutex_) = clock_.WallTimeMs();

@@ -30,6 +30,8 @@ constexpr int64_t kMaxRunBytes = 4 << 20;
 constexpr int kMaxWriterPasses = 8;
 // After a longer pause the file's last page may be evicted.
 constexpr int64_t kTailStaysCachedMs = 1000;
+// A working set follows a roll, a reopened file or a new consumer within this many runs.
+constexpr int kRunsPerRecording = 32;
 
 void Refuse(AppendRequest* request, ErrorCode error, std::string message) {
   request->error = error;
@@ -478,9 +480,23 @@ void PartitionLog::Store(Run& run, LogSegment& segment, const LogConfig& config)
   AddToWal(run, segment.file(), extent.size_bytes - run.size_bytes, previous_crc);
   appended_bytes_.store(appended_bytes + run.size_bytes, std::memory_order_relaxed);
   MaybePrepareRoll(extent.size_bytes, config);
+  MaybeRecordWorkingSet(*run.requests[0], segment);
   if (refused_at_ns_.load(std::memory_order_relaxed) >= 0) {
     refused_at_ns_.store(-1, std::memory_order_relaxed);
   }
+}
+
+void PartitionLog::MaybeRecordWorkingSet(const AppendRequest& request, const LogSegment& segment) {
+  const bool is_due = runs_since_recording_ == 0;
+  runs_since_recording_ = (runs_since_recording_ + 1) % kRunsPerRecording;
+  if (!is_due) return;
+  WorkingSet::Recorder set(working_set_);
+  set.Add(this);
+  set.Add(&segment);
+  segment.file()->AddTo(set);
+  if (IsJudged(request))
+    producers_.state().AddTo(set, RecordBatchView(request.header).producer_id());
+  listeners_.AddTo(set);
 }
 
 void PartitionLog::AddToWal(const Run& run, const FileRef& file, int64_t position,

@@ -52,6 +52,12 @@ class OpenFileCache::CachedFile final : public File {
     return Acquire();
   }
 
+  void AddTo(WorkingSet::Recorder& set) const override {
+    set.Add(this);
+    set.Add(entry_.get());
+    if (const FileRef file = entry_->Use()) file->AddTo(set);
+  }
+
   IoResult ReadAt(int64_t position, void* to, size_t size_bytes) const override {
     const DiskWatch::Call call = shared_->watch.Begin();
     const absl::StatusOr<FileRef> file = Acquire();

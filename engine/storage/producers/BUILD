@@ -35,6 +35,7 @@ gyre_cc_library(
         ":producer_budget",
         ":verification_guards",
         "//engine/base:limited_log",
+        "//engine/base:working_set",
         "//engine/record:record_batch",
         "//engine/record:transaction_marker",
         "//tools/third_party:absl",

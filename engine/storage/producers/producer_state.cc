@@ -178,6 +178,13 @@ std::set<OpenTransaction> ProducerState::OpenTransactionSet() const {
   return open;
 }
 
+void ProducerState::AddTo(WorkingSet::Recorder& set, int64_t producer_id) const {
+  const auto found = producers_.find(producer_id);
+  if (found == producers_.end()) return;
+  set.Add(&*found);
+  set.Add(undo_.data());
+}
+
 void ProducerState::CheckInvariants(int64_t log_end_offset) const {
   CHECK(undo_.empty()) << "a run was neither committed nor rolled back";
   if (budget_ != nullptr) CHECK_EQ(reported_count_, std::ssize(producers_));

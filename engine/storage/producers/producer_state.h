@@ -16,6 +16,7 @@
 
 #include "absl/container/node_hash_map.h"
 #include "absl/types/span.h"
+#include "engine/base/working_set.h"
 #include "engine/record/record_batch.h"
 #include "engine/record/transaction_marker.h"
 #include "engine/storage/producers/open_transactions.h"
@@ -79,6 +80,8 @@ class ProducerState {
   void Reset(ProducerMap producers, int64_t now_ms);
   const ProducerMap& producers() const { return producers_; }
   std::set<OpenTransaction> OpenTransactionSet() const;
+  // Adds the memory that the next batch of that producer touches.
+  void AddTo(WorkingSet::Recorder& set, int64_t producer_id) const;
   // Ends the process, in every build, if the state cannot be that of a log with this end.
   void CheckInvariants(int64_t log_end_offset) const;
 

@@ -182,6 +182,7 @@ gyre_cc_library(
         "//engine/base:random",
         "//engine/base:ref_ptr",
         "//engine/base:status_macros",
+        "//engine/base:working_set",
         "//engine/concurrent:atomic_max",
         "//engine/concurrent:continuation",
         "//engine/concurrent:counted_continuation",

@@ -35,6 +35,8 @@ class Client {
   virtual void GoOffline(const absl::Status& reason) = 0;
   // Starts syncing the segments up to `offset`. WriteAheadLog::OnSynced or OnOffline follows.
   virtual void RequestSync(int64_t offset) = 0;
+  // Starts loading the memory that OnEntryWritten will touch.
+  virtual void Prefetch() const {}
   virtual void OnEntryWritten(const Coverage& coverage) = 0;
   // Starts writing the active segment's dirty pages: the whole ones, and those that
   // RequestSync(sync_offset) will need. Calls WriteAheadLog::SyncSoon if the file system refuses or

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "engine/base/copy_bytes.h"
+#include "engine/base/working_set.h"
 #include "engine/concurrent/atomic_max.h"
 #include "engine/concurrent/notify_batch.h"
 #include "engine/fs/file_error.h"
@@ -315,6 +316,7 @@ void WriteAheadLog::OnWritten() {
     if (status.ok()) {
       // A thread that woke at the first log would find the request's other partitions uncommitted.
       const NotifyBatch batch;
+      for (const auto& member : WorthPrefetching(frame->members)) member.log->Prefetch();
       for (const auto& [log, coverage] : frame->members) log->OnEntryWritten(coverage);
     }
     frame->members.clear();

@@ -105,3 +105,11 @@ gyre_cc_test(
         "//tools/third_party:absl",
     ],
 )
+
+gyre_cc_test(
+    name = "working_set_test",
+    deps = [
+        "//engine/base:limits",
+        "//engine/base:working_set",
+    ],
+)

@@ -132,6 +132,7 @@ gyre_cc_library(
         ":transactional_appends",
         "//engine/base:ref_ptr",
         "//engine/base:uuid",
+        "//engine/base:working_set",
         "//engine/broker/api:broker_services",
         "//engine/broker/api:request_context",
         "//engine/broker/api:rights",

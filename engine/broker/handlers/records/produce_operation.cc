@@ -4,7 +4,9 @@
 #include <optional>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "engine/base/ref_ptr.h"
+#include "engine/base/working_set.h"
 #include "engine/broker/api/rights.h"
 #include "engine/broker/controller/internal_topics.h"
 #include "engine/broker/handlers/records/outgoing_records.h"
@@ -89,6 +91,7 @@ void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,
     topic.partitions[p].index = from.partition_data[p].index;
   }
   const bool by_id = context_.version() >= kFirstVersionWithTopicIds;
+  PrefetchPartitions(topic, by_id);
   MetadataImage::TopicPtr owner_of_name;
   const absl::string_view name = by_id ? FindById(topic, owner_of_name) : from.name;
   const ErrorCode topic_error =
@@ -108,6 +111,16 @@ void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,
     if (state.error != ErrorCode::kNone) continue;
     PrepareAppend(from.partition_data[p].records.bytes(), state);
   }
+}
+
+void ProduceOperation::PrefetchPartitions(const TopicState& topic, bool by_id) const {
+  absl::InlinedVector<int32_t, WorkingSet::kMaxPrefetchedSets> indexes;
+  for (const PartitionState& state : WorthPrefetching(topic.partitions)) {
+    indexes.push_back(state.index);
+  }
+  if (indexes.empty()) return;
+  if (by_id) return services_.replicas.Prefetch(topic.id, indexes);
+  services_.replicas.Prefetch(topic.name, indexes);
 }
 
 absl::string_view ProduceOperation::FindById(TopicState& topic,

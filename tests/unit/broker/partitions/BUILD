@@ -4,11 +4,13 @@ gyre_cc_test(
     name = "partitions_test",
     srcs = [
         "followers_test.cc",
+        "prefetch_test.cc",
         "replica_state_test.cc",
         "roles_test.cc",
         "roles_test_util.h",
     ],
     deps = [
+        "//engine/base:limits",
         "//engine/base:random",
         "//engine/broker/fetch_sessions:delay_choice",
         "//engine/broker/handlers/records:inline_fetches",
@@ -27,6 +29,7 @@ gyre_cc_test(
         "//proto:metadata_records",
         "//tests/unit/broker:broker_test_util",
         "//tests/unit/broker/nodes:fake_nodes",
+        "//tests/unit/storage/producers:producer_batches",
         "//tools/third_party:absl",
     ],
 )

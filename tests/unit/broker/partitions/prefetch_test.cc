@@ -1,0 +1,76 @@
+// The working sets of partitions. A prefetch itself has no effect that a test could see.
+#include <bit>
+#include <cstdint>
+#include <vector>
+
+#include "engine/base/limits.h"
+#include "engine/broker/partitions/partition.h"
+#include "gtest/gtest.h"
+#include "tests/unit/broker/partitions/roles_test_util.h"
+#include "tests/unit/storage/producers/producer_batches.h"
+
+namespace gyre {
+namespace {
+
+class PrefetchTest : public RolesTest {
+ protected:
+  PartitionLog& log() { return partition()->log(); }
+  bool IsRecorded(const void* object) {
+    const auto address = std::bit_cast<uintptr_t>(object);
+    bool is_found = false;
+    log().working_set().ForEachLine([&](const void* line) {
+      is_found |= address - std::bit_cast<uintptr_t>(line) < kCacheLineBytes;
+    });
+    return is_found;
+  }
+};
+
+TEST_F(PrefetchTest, TheFirstAppendRecordsTheObjectsOfEveryLayer) {
+  EXPECT_FALSE(IsRecorded(&log()));
+  ASSERT_EQ(Produce("t", IdempotentBatch(7, 0, 0)).error_code, ErrorCode::kNone);
+  const LogSegmentRef segment = log().Segments().back();
+  EXPECT_TRUE(IsRecorded(&log()));
+  EXPECT_TRUE(IsRecorded(segment.get()));
+  EXPECT_TRUE(IsRecorded(&*segment->file()));
+  EXPECT_TRUE(IsRecorded(&*segment->file()->KeepOpen()));
+  EXPECT_TRUE(IsRecorded(partition().get()));
+  EXPECT_TRUE(IsRecorded(&partition()->watches()));
+  const Producer* producer = nullptr;
+  log().VisitProducers([&](const ProducerMap& producers) { producer = &producers.at(7); });
+  EXPECT_TRUE(IsRecorded(producer));
+}
+
+TEST_F(PrefetchTest, TheSetFollowsARoll) {
+  ASSERT_EQ(Produce("t", batch_).error_code, ErrorCode::kNone);
+  ASSERT_TRUE(log().MaybeRollAt(1).ok());
+  const std::vector<LogSegmentRef> segments = log().Segments();
+  ASSERT_EQ(segments.size(), 2u);
+  // The ends of a segment may share their lines with other objects.
+  const auto middle_of = [](const LogSegmentRef& segment) {
+    return std::bit_cast<const char*>(segment.get()) + sizeof(LogSegment) / 2;
+  };
+  EXPECT_TRUE(IsRecorded(middle_of(segments[0])));
+  for (int i = 0; i < 32; ++i) ASSERT_EQ(Produce("t", batch_).error_code, ErrorCode::kNone);
+  EXPECT_FALSE(IsRecorded(middle_of(segments[0])));
+  EXPECT_TRUE(IsRecorded(middle_of(segments[1])));
+}
+
+TEST_F(PrefetchTest, ARequestMayNamePartitionsThatAreNotHere) {
+  Reassign(2, {2}, {2});
+  ASSERT_FALSE(partition());
+  for (const int16_t version : {int16_t{9}, int16_t{13}}) {
+    proto::ProduceRequest request = MakeProduce("t", batch_);
+    request.topic_data[0].topic_id = topic_.id;
+    for (const int32_t index : {1, -1, 2, INT32_MIN, INT32_MAX}) {
+      request.topic_data[0].partition_data.push_back({.index = index, .records = {batch_}});
+    }
+    const auto answers = Call(request, version).responses.at(0).partition_responses;
+    ASSERT_EQ(answers.size(), 6u);
+    for (const auto& answer : answers) {
+      EXPECT_EQ(answer.error_code == ErrorCode::kNone, answer.index == 1) << answer.index;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace gyre
