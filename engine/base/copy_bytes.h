@@ -1,4 +1,4 @@
-// memcpy for buffers whose positions within their pages tend to be alike.
+// Copies between buffers whose positions within their pages tend to be alike, or that are cold.
 #ifndef GYRE_ENGINE_BASE_COPY_BYTES_H_
 #define GYRE_ENGINE_BASE_COPY_BYTES_H_
 
@@ -26,6 +26,18 @@ inline char* CopyBytes(const char* from, size_t size_bytes, char* to) {
     to = std::copy_n(from + done_bytes, std::min(step_bytes, size_bytes - done_bytes), to);
   }
   return to;
+}
+
+// Starts loading the target of the next copy into a buffer that is filled piece by piece, between
+// other work. That copy is taken to be a little longer than the last one, and has `room_bytes`.
+inline void PrefetchNextTarget(const char* to, int64_t last_size_bytes, int64_t room_bytes) {
+  constexpr int64_t kSurplusBytes = 512;
+  // More prefetches than these wait for each other as long as the copy would.
+  constexpr int64_t kMostBytes = 4096;
+  const int64_t size_bytes = std::min({last_size_bytes + kSurplusBytes, kMostBytes, room_bytes});
+  for (int64_t at = 0; at < size_bytes; at += kCacheLineBytes) {
+    __builtin_prefetch(to + at, /*rw=*/0, /*locality=*/2);
+  }
 }
 
 }  // namespace gyre

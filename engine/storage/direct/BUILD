@@ -84,6 +84,7 @@ gyre_cc_library(
     srcs = ["recent_runs.cc"],
     hdrs = ["recent_runs.h"],
     deps = [
+        "//engine/base:copy_bytes",
         "//engine/concurrent:mutex",
         "//engine/memory:buffer",
         "//tools/third_party:absl",

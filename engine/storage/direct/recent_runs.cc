@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "engine/base/copy_bytes.h"
 #include "glog/logging.h"
 
 namespace gyre {
@@ -38,6 +39,7 @@ void RecentRuns::Add(uint64_t file_id, int64_t position, absl::Span<const iovec>
     to = std::copy_n(static_cast<const char*>(part.iov_base), part.iov_len, to);
   }
   used_bytes_ += run_bytes;
+  PrefetchNextTarget(to, size_bytes, block_bytes_ - used_bytes_);
 }
 
 void RecentRuns::BeginBlock() {

@@ -116,6 +116,7 @@ void WriteAheadLog::AddEntry(const std::shared_ptr<wal::Client>& log, const Run&
   frame.members.back().coverage = wal::Backlog::WithoutDropped(*log, run.coverage);
   lazy_syncs_.Add(log, frame.mark, run.coverage.end_offset, run.size_bytes);
   writeback_debt_bytes_ += run.size_bytes;
+  PrefetchNextTarget(to, run.size_bytes, frame.room_bytes - frame.size_bytes);
 }
 
 void WriteAheadLog::MaybeStartWritebacks(int64_t frame_bytes) {
