@@ -35,6 +35,7 @@ inline void PrefetchNextTarget(const char* to, int64_t last_size_bytes, int64_t 
   // More prefetches than these wait for each other as long as the copy would.
   constexpr int64_t kMostBytes = 4096;
   const int64_t size_bytes = std::min({last_size_bytes + kSurplusBytes, kMostBytes, room_bytes});
+  // A prefetch for writing gains no more, and is not among the instructions of every x86-64.
   for (int64_t at = 0; at < size_bytes; at += kCacheLineBytes) {
     __builtin_prefetch(to + at, /*rw=*/0, /*locality=*/2);
   }

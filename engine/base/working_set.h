@@ -1,6 +1,5 @@
-// The memory that some recurring work touches, as a flat list. The work itself follows pointers,
-// and so meets one cache miss after the other. With the list all lines load at once (decision
-// 0094).
+// The memory that some recurring work touches, as a flat list (decision 0094). The work itself
+// follows pointers, and so meets one cache miss after the other. With the list, the misses overlap.
 //
 // Threads: one Recorder at a time; the other calls any.
 // Borrows: nothing. The addresses are hints that nobody dereferences, so they may be stale.
@@ -13,8 +12,8 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
-#include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"
 #include "engine/base/limits.h"
 #include "engine/base/round_up.h"
@@ -24,9 +23,7 @@ namespace gyre {
 class WorkingSet {
  public:
   static constexpr size_t kMaxRanges = 16;
-  static constexpr size_t kMaxRangeLines = kCacheLineBytes - 1;
-  // More sets at once would displace the first ones.
-  static constexpr size_t kMaxPrefetchedSets = 64;
+  static constexpr size_t kMaxRangeLines = kCacheLineBytes - 1;  // fits an address's low bits
 
   // Replaces the ranges of a set. Whatever exceeds the limits above is left out.
   class Recorder {
@@ -71,23 +68,34 @@ class WorkingSet {
     }
   }
 
-  void Prefetch() const {
-    ForEachLine([](const void* line) { __builtin_prefetch(line); });
-  }
-
  private:
   // A range is the address of its first line plus its count of lines, and 0 ends the list.
   // Relaxed: a reader may see ranges of two recordings.
   std::array<std::atomic<uintptr_t>, kMaxRanges> ranges_ = {};
 };
 
-// Those of `items` whose sets are worth prefetching before a loop over all items. A lone item is
-// likely to be the same as last time, and so to be cached.
-template <typename Item>
-absl::Span<const Item> WorthPrefetching(const std::vector<Item>& items) {
-  if (items.size() == 1) return {};
-  return absl::MakeSpan(items).subspan(0, WorkingSet::kMaxPrefetchedSets);
-}
+// The sets of the objects that a loop is about to visit. Borrows the sets.
+class PrefetchList {
+ public:
+  // More sets at once would displace the first ones.
+  static constexpr size_t kMaxSets = 64;
+
+  void Add(const WorkingSet& set) {
+    if (sets_.size() < kMaxSets) __builtin_prefetch(sets_.emplace_back(&set));
+  }
+  // A lone object is likely to be that of the last loop, and so to be cached.
+  absl::Span<const WorkingSet* const> chosen() const {
+    return {sets_.data(), sets_.size() == 1 ? 0 : sets_.size()};
+  }
+  void Prefetch() const {
+    for (const WorkingSet* set : chosen()) {
+      set->ForEachLine([](const void* line) { __builtin_prefetch(line); });
+    }
+  }
+
+ private:
+  absl::InlinedVector<const WorkingSet*, kMaxSets> sets_;
+};
 
 }  // namespace gyre
 

@@ -93,8 +93,8 @@ class File {
     return IsResident(position, min_bytes) ? min_bytes : 0;
   }
 
-  // Adds the memory that a write touches. Never blocks.
-  virtual void AddTo(WorkingSet::Recorder& set) const { set.Add(this); }
+  // Adds the memory that a write touches, by default only the start of this object. Never blocks.
+  virtual void AddToWorkingSet(WorkingSet::Recorder& set) const { set.Add(this); }
 
   // Loops over short calls until everything is read or written; a file that
   // ends early is OUT_OF_RANGE.

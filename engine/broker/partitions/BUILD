@@ -64,7 +64,6 @@ gyre_cc_library(
         ":partition",
         ":replica_state",
         "//engine/base:status_macros",
-        "//engine/base:working_set",
         "//engine/broker/config:broker_config",
         "//engine/broker/config:topic_config",
         "//engine/broker/metadata:metadata_image",

@@ -198,9 +198,9 @@ void Partition::OnStartMoved(PartitionLog& /*log*/) {
   TellFollowers();
 }
 
-void Partition::AddTo(WorkingSet::Recorder& set) const {
+void Partition::AddToWorkingSet(WorkingSet::Recorder& set) const {
   set.Add(this);
-  watches_->AddTo(set);
+  watches_->AddToWorkingSet(set);
 }
 
 // --- Requests.

@@ -181,7 +181,7 @@ class Partition final : public RefCounted, private LogListener {
   void OnCommittable(PartitionLog& log) override;
   void OnOffline(PartitionLog& log) override;
   void OnStartMoved(PartitionLog& log) override;
-  void AddTo(WorkingSet::Recorder& set) const override;
+  void AddToWorkingSet(WorkingSet::Recorder& set) const override;
 
   bool IsFollowing(Leader leader, int32_t epoch) const {
     return leader.epoch == epoch && leader.id >= 0 && leader.id != node_id_;

@@ -70,7 +70,7 @@ void PartitionWatchList::Fire(DelayedOperationPurgatory& purgatory) {
   }
 }
 
-void PartitionWatchList::AddTo(WorkingSet::Recorder& set) {
+void PartitionWatchList::AddToWorkingSet(WorkingSet::Recorder& set) {
   set.Add(this);
   MutexLock lock(mutex_);
   set.Add(armed_.front());

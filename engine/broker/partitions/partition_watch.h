@@ -83,8 +83,8 @@ class PartitionWatchList final : public RefCounted {
  public:
   // Call after the change is visible. The readers' operations wait in `purgatory`.
   void Fire(DelayedOperationPurgatory& purgatory);
-  // Adds the list and its first watch.
-  void AddTo(WorkingSet::Recorder& set);
+  // Adds the list and its first armed watch.
+  void AddToWorkingSet(WorkingSet::Recorder& set);
 
  private:
   friend class PartitionWatch;

@@ -6,12 +6,10 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_set.h"
-#include "absl/container/inlined_vector.h"
 #include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/working_set.h"
 #include "engine/broker/metadata/topic_name.h"
 #include "engine/storage/parallel_for.h"
 #include "glog/logging.h"
@@ -26,17 +24,6 @@ constexpr size_t kMinParallelCount = 8;
 size_t ReplicaIndex(const PartitionImage& partition, int32_t node_id) {
   return static_cast<size_t>(absl::c_find(partition.replicas, node_id) -
                              partition.replicas.begin());
-}
-
-void PrefetchLogs(const std::vector<PartitionRef>& all, absl::Span<const int32_t> wanted) {
-  // The misses of the first loop overlap only because that loop is short.
-  absl::InlinedVector<const WorkingSet*, WorkingSet::kMaxPrefetchedSets> sets;
-  for (const int32_t partition : wanted) {
-    const auto index = static_cast<size_t>(partition);
-    if (index >= all.size() || !all[index]) continue;
-    __builtin_prefetch(sets.emplace_back(&all[index]->log().working_set()));
-  }
-  for (const WorkingSet* set : sets) set->Prefetch();
 }
 
 // Zero in the metadata of Kafka before 3.7.
@@ -104,21 +91,6 @@ PartitionRef ReplicaManager::Find(const Uuid& topic_id, int32_t partition) const
   const auto it = shard.topics_by_id.find(topic_id);
   const auto index = static_cast<size_t>(partition);
   return it == shard.topics_by_id.end() || index >= it->second.size() ? nullptr : it->second[index];
-}
-
-void ReplicaManager::Prefetch(absl::string_view topic, absl::Span<const int32_t> partitions) const {
-  if (topic.size() > kMaxTopicNameLength) return;
-  const Shard& shard = ShardOf(topic);
-  MutexLock lock(shard.mutex);
-  const auto it = shard.topics.find(topic);
-  if (it != shard.topics.end()) PrefetchLogs(it->second, partitions);
-}
-
-void ReplicaManager::Prefetch(const Uuid& topic_id, absl::Span<const int32_t> partitions) const {
-  const Shard& shard = ShardOf(topic_id);
-  MutexLock lock(shard.mutex);
-  const auto it = shard.topics_by_id.find(topic_id);
-  if (it != shard.topics_by_id.end()) PrefetchLogs(it->second, partitions);
 }
 
 bool ReplicaManager::IsOffline(absl::string_view topic, int32_t partition) const {

@@ -67,9 +67,6 @@ class ReplicaManager {
   // Null when this broker has no such partition.
   PartitionRef Find(absl::string_view topic, int32_t partition) const;
   PartitionRef Find(const Uuid& topic_id, int32_t partition) const;
-  // Starts loading the memory that appends to these partitions touch. Skips unknown partitions.
-  void Prefetch(absl::string_view topic, absl::Span<const int32_t> partitions) const;
-  void Prefetch(const Uuid& topic_id, absl::Span<const int32_t> partitions) const;
   // In no particular order.
   std::vector<PartitionRef> All() const;
   // By topic and index, for work whose order has effects. The order of All differs from process to

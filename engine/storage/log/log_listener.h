@@ -28,7 +28,7 @@ class LogListener {
   // log_start_offset() has risen.
   virtual void OnStartMoved(PartitionLog& /*log*/) {}
   // Adds the memory that the listener touches for each append.
-  virtual void AddTo(WorkingSet::Recorder& /*set*/) const {}
+  virtual void AddToWorkingSet(WorkingSet::Recorder& /*set*/) const {}
 };
 
 // Threads: any. The lock is held over the calls, so no call reaches a listener after Remove.
@@ -52,10 +52,12 @@ class LogListeners {
     MutexLock lock(mutex_);
     for (LogListener* listener : listeners_) (listener->*event)(log);
   }
-  void AddTo(WorkingSet::Recorder& set) const {
-    MutexLock lock(mutex_);
+  // Adds nothing while the listeners are being told, because a hint is not worth a wait.
+  void AddToWorkingSet(WorkingSet::Recorder& set) const {
+    if (!mutex_.TryLock()) return;
     set.Add(listeners_.data());
-    for (const LogListener* listener : listeners_) listener->AddTo(set);
+    for (const LogListener* listener : listeners_) listener->AddToWorkingSet(set);
+    mutex_.Unlock();
   }
 
  private:

@@ -165,8 +165,6 @@ class PartitionLog : public Flushable,
   // See AppendRequest::is_one_of_many. Does not block.
   void StartWalWrite();
   const AppendAges& ages() const { return ages_; }
-  // The memory that a recent append touched, also in the listeners; empty before the first append.
-  const WorkingSet& working_set() const { return working_set_; }
   // Makes the reads that the next append would make, unless a writer is at work. May block.
   void PreloadTail() ABSL_LOCKS_EXCLUDED(write_mutex_);
   // Whether an append of `records` would roll. False while a writer is at work. May block.
@@ -397,8 +395,8 @@ class PartitionLog : public Flushable,
 
   // --- wal::Client.
   wal::PartitionId wal_id() const override { return {topic_id_, topic_partition_.partition}; }
+  const WorkingSet& working_set() const final { return working_set_; }
   void RequestSync(int64_t offset) override { flusher_->RequestFlush(*this, offset); }
-  void Prefetch() const override { working_set_.Prefetch(); }
   void OnEntryWritten(const wal::Coverage& coverage) override;
   void StartWriteback(int64_t sync_offset) override;
 

@@ -30,7 +30,7 @@ constexpr int64_t kMaxRunBytes = 4 << 20;
 constexpr int kMaxWriterPasses = 8;
 // After a longer pause the file's last page may be evicted.
 constexpr int64_t kTailStaysCachedMs = 1000;
-// A working set follows a roll, a reopened file or a new consumer within this many runs.
+// A working set follows a roll or a reopened file within this many runs.
 constexpr int kRunsPerRecording = 32;
 
 void Refuse(AppendRequest* request, ErrorCode error, std::string message) {
@@ -493,10 +493,11 @@ void PartitionLog::MaybeRecordWorkingSet(const AppendRequest& request, const Log
   WorkingSet::Recorder set(working_set_);
   set.Add(this);
   set.Add(&segment);
-  segment.file()->AddTo(set);
-  if (IsJudged(request))
-    producers_.state().AddTo(set, RecordBatchView(request.header).producer_id());
-  listeners_.AddTo(set);
+  segment.file()->AddToWorkingSet(set);
+  if (IsJudged(request)) {
+    producers_.state().AddToWorkingSet(set, RecordBatchView(request.header).producer_id());
+  }
+  listeners_.AddToWorkingSet(set);
 }
 
 void PartitionLog::AddToWal(const Run& run, const FileRef& file, int64_t position,

@@ -52,10 +52,10 @@ class OpenFileCache::CachedFile final : public File {
     return Acquire();
   }
 
-  void AddTo(WorkingSet::Recorder& set) const override {
+  void AddToWorkingSet(WorkingSet::Recorder& set) const override {
     set.Add(this);
     set.Add(entry_.get());
-    if (const FileRef file = entry_->Use()) file->AddTo(set);
+    if (const FileRef file = entry_->Use()) file->AddToWorkingSet(set);
   }
 
   IoResult ReadAt(int64_t position, void* to, size_t size_bytes) const override {

@@ -178,7 +178,7 @@ std::set<OpenTransaction> ProducerState::OpenTransactionSet() const {
   return open;
 }
 
-void ProducerState::AddTo(WorkingSet::Recorder& set, int64_t producer_id) const {
+void ProducerState::AddToWorkingSet(WorkingSet::Recorder& set, int64_t producer_id) const {
   const auto found = producers_.find(producer_id);
   if (found == producers_.end()) return;
   set.Add(&*found);

@@ -81,7 +81,7 @@ class ProducerState {
   const ProducerMap& producers() const { return producers_; }
   std::set<OpenTransaction> OpenTransactionSet() const;
   // Adds the memory that the next batch of that producer touches.
-  void AddTo(WorkingSet::Recorder& set, int64_t producer_id) const;
+  void AddToWorkingSet(WorkingSet::Recorder& set, int64_t producer_id) const;
   // Ends the process, in every build, if the state cannot be that of a log with this end.
   void CheckInvariants(int64_t log_end_offset) const;
 

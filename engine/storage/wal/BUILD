@@ -37,6 +37,7 @@ gyre_cc_library(
     hdrs = ["wal_client.h"],
     deps = [
         ":wal_format",
+        "//engine/base:working_set",
         "//tools/third_party:absl",
     ],
 )

@@ -1,6 +1,6 @@
 // A partition's log as the write-ahead log sees it.
 //
-// Threads: any. Only StartWriteback may block. The WAL holds its lock only over the three getters.
+// Threads: any. Only StartWriteback may block. The WAL holds its lock only over the getters.
 #ifndef GYRE_ENGINE_STORAGE_WAL_WAL_CLIENT_H_
 #define GYRE_ENGINE_STORAGE_WAL_WAL_CLIENT_H_
 
@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "absl/status/status.h"
+#include "engine/base/working_set.h"
 #include "engine/storage/wal/wal_format.h"
 
 namespace gyre::wal {
@@ -30,13 +31,13 @@ class Client {
   // Every record below this offset is on the disk in its segment.
   virtual int64_t synced_offset() const = 0;
   virtual bool is_offline() const = 0;
+  // The memory that a recent append touched, also in the log's listeners.
+  virtual const WorkingSet& working_set() const = 0;
 
   // WriteAheadLog::OnOffline follows.
   virtual void GoOffline(const absl::Status& reason) = 0;
   // Starts syncing the segments up to `offset`. WriteAheadLog::OnSynced or OnOffline follows.
   virtual void RequestSync(int64_t offset) = 0;
-  // Starts loading the memory that OnEntryWritten will touch.
-  virtual void Prefetch() const {}
   virtual void OnEntryWritten(const Coverage& coverage) = 0;
   // Starts writing the active segment's dirty pages: the whole ones, and those that
   // RequestSync(sync_offset) will need. Calls WriteAheadLog::SyncSoon if the file system refuses or

@@ -317,7 +317,9 @@ void WriteAheadLog::OnWritten() {
     if (status.ok()) {
       // A thread that woke at the first log would find the request's other partitions uncommitted.
       const NotifyBatch batch;
-      for (const auto& member : WorthPrefetching(frame->members)) member.log->Prefetch();
+      PrefetchList logs;
+      for (const Frame::Member& member : frame->members) logs.Add(member.log->working_set());
+      logs.Prefetch();
       for (const auto& [log, coverage] : frame->members) log->OnEntryWritten(coverage);
     }
     frame->members.clear();

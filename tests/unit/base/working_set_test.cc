@@ -73,16 +73,17 @@ TEST_F(WorkingSetTest, SurplusRangesAreLeftOutAndTheNextRecordingReplacesAll) {
   EXPECT_EQ(Recorded(), Lines{50});
 }
 
-TEST(WorthPrefetchingTest, LeavesOutALoneItemAndThoseBeyondTheLimit) {
-  constexpr size_t kMost = WorkingSet::kMaxPrefetchedSets;
-  const auto count_of = [](size_t count) {
-    const std::vector<int> items(count);
-    return WorthPrefetching(items).size();
-  };
-  EXPECT_EQ(count_of(0), 0u);
-  EXPECT_EQ(count_of(1), 0u);
-  EXPECT_EQ(count_of(2), 2u);
-  EXPECT_EQ(count_of(kMost + 1), kMost);
+TEST(PrefetchListTest, LeavesOutALoneSetAndThoseBeyondTheLimit) {
+  const std::vector<WorkingSet> sets(PrefetchList::kMaxSets + 1);
+  PrefetchList list;
+  EXPECT_TRUE(list.chosen().empty());
+  list.Add(sets[0]);
+  EXPECT_TRUE(list.chosen().empty());
+  list.Add(sets[1]);
+  EXPECT_EQ(list.chosen().size(), 2u);
+  for (size_t i = 2; i < sets.size(); ++i) list.Add(sets[i]);
+  ASSERT_EQ(list.chosen().size(), PrefetchList::kMaxSets);
+  EXPECT_EQ(list.chosen().back(), &sets[PrefetchList::kMaxSets - 1]);
 }
 
 }  // namespace

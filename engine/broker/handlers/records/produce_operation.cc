@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "absl/container/inlined_vector.h"
 #include "engine/base/ref_ptr.h"
 #include "engine/base/working_set.h"
 #include "engine/broker/api/rights.h"
@@ -68,6 +67,17 @@ void ProduceOperation::Prepare(const proto::ProduceRequest& request, ErrorCode r
   }
   // A processor leaves each append that might wait to a handler, so those waits overlap anyway.
   if (!context_.starts_on_processor()) PrepareLogs();
+  PrefetchLogs();
+}
+
+void ProduceOperation::PrefetchLogs() const {
+  PrefetchList logs;
+  for (const TopicState& topic : topics_) {
+    for (const PartitionState& state : topic.partitions) {
+      if (state.error == ErrorCode::kNone) logs.Add(state.partition->log().working_set());
+    }
+  }
+  logs.Prefetch();
 }
 
 void ProduceOperation::PrepareLogs() const {
@@ -91,7 +101,6 @@ void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,
     topic.partitions[p].index = from.partition_data[p].index;
   }
   const bool by_id = context_.version() >= kFirstVersionWithTopicIds;
-  PrefetchPartitions(topic, by_id);
   MetadataImage::TopicPtr owner_of_name;
   const absl::string_view name = by_id ? FindById(topic, owner_of_name) : from.name;
   const ErrorCode topic_error =
@@ -113,22 +122,12 @@ void ProduceOperation::PrepareTopic(const proto::ProduceRequest::Topic& from,
   }
 }
 
-void ProduceOperation::PrefetchPartitions(const TopicState& topic, bool by_id) const {
-  absl::InlinedVector<int32_t, WorkingSet::kMaxPrefetchedSets> indexes;
-  for (const PartitionState& state : WorthPrefetching(topic.partitions)) {
-    indexes.push_back(state.index);
-  }
-  if (indexes.empty()) return;
-  if (by_id) return services_.replicas.Prefetch(topic.id, indexes);
-  services_.replicas.Prefetch(topic.name, indexes);
-}
-
 absl::string_view ProduceOperation::FindById(TopicState& topic,
                                              MetadataImage::TopicPtr& image) const {
   absl::string_view name;
   for (PartitionState& state : topic.partitions) {
     state.partition = services_.replicas.Find(topic.id, state.index);
-    if (state.partition) name = state.partition->topic_partition().topic;
+    if (state.partition && name.empty()) name = state.partition->topic_partition().topic;
   }
   if (!name.empty()) return name;
   // All threads share the image's lock and count, so only a request that fails comes here.

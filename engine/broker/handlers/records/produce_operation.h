@@ -73,11 +73,11 @@ class ProduceOperation final : public DelayedOperation {
 
   void PrepareTopic(const proto::ProduceRequest::Topic& from, ErrorCode request_error,
                     TopicState& topic);
-  void PrefetchPartitions(const TopicState& topic, bool by_id) const;
   // Finds the partitions of `topic.id`, and returns the topic's name; "" when the id is unknown.
   // The name points into a partition or into `image`.
   absl::string_view FindById(TopicState& topic, MetadataImage::TopicPtr& image) const;
   void PrepareLogs() const;
+  void PrefetchLogs() const;
   void PrepareAppend(absl::string_view records, PartitionState& state);
   static void OnAppended(AppendRequest* append);
   void FinishAppend();

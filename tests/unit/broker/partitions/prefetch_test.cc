@@ -15,8 +15,10 @@ namespace {
 class PrefetchTest : public RolesTest {
  protected:
   PartitionLog& log() { return partition()->log(); }
-  bool IsRecorded(const void* object) {
-    const auto address = std::bit_cast<uintptr_t>(object);
+  // Looks at the middle, because the ends of an object may share their lines with other objects.
+  template <typename T>
+  bool IsRecorded(const T* object) {
+    const uintptr_t address = std::bit_cast<uintptr_t>(object) + sizeof(T) / 2;
     bool is_found = false;
     log().working_set().ForEachLine([&](const void* line) {
       is_found |= address - std::bit_cast<uintptr_t>(line) < kCacheLineBytes;
@@ -45,14 +47,10 @@ TEST_F(PrefetchTest, TheSetFollowsARoll) {
   ASSERT_TRUE(log().MaybeRollAt(1).ok());
   const std::vector<LogSegmentRef> segments = log().Segments();
   ASSERT_EQ(segments.size(), 2u);
-  // The ends of a segment may share their lines with other objects.
-  const auto middle_of = [](const LogSegmentRef& segment) {
-    return std::bit_cast<const char*>(segment.get()) + sizeof(LogSegment) / 2;
-  };
-  EXPECT_TRUE(IsRecorded(middle_of(segments[0])));
+  EXPECT_TRUE(IsRecorded(segments[0].get()));
   for (int i = 0; i < 32; ++i) ASSERT_EQ(Produce("t", batch_).error_code, ErrorCode::kNone);
-  EXPECT_FALSE(IsRecorded(middle_of(segments[0])));
-  EXPECT_TRUE(IsRecorded(middle_of(segments[1])));
+  EXPECT_FALSE(IsRecorded(segments[0].get()));
+  EXPECT_TRUE(IsRecorded(segments[1].get()));
 }
 
 TEST_F(PrefetchTest, ARequestMayNamePartitionsThatAreNotHere) {
