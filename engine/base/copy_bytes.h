@@ -29,7 +29,8 @@ inline char* CopyBytes(const char* from, size_t size_bytes, char* to) {
 }
 
 // Starts loading the target of the next copy into a buffer that is filled piece by piece, between
-// other work. That copy is taken to be a little longer than the last one, and has `room_bytes`.
+// other work. That copy is taken to be a little longer than the last one. `room_bytes` are left in
+// the buffer.
 inline void PrefetchNextTarget(const char* to, int64_t last_size_bytes, int64_t room_bytes) {
   constexpr int64_t kSurplusBytes = 512;
   // More prefetches than these wait for each other as long as the copy would.

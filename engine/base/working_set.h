@@ -1,7 +1,7 @@
 // The memory that some recurring work touches, as a flat list (decision 0094). The work itself
 // follows pointers, and so meets one cache miss after the other. With the list, the misses overlap.
 //
-// Threads: one Recorder at a time; the other calls any.
+// Threads: one Recorder at a time. Any thread may read meanwhile.
 // Borrows: nothing. The addresses are hints that nobody dereferences, so they may be stale.
 #ifndef GYRE_ENGINE_BASE_WORKING_SET_H_
 #define GYRE_ENGINE_BASE_WORKING_SET_H_
@@ -81,7 +81,9 @@ class PrefetchList {
   static constexpr size_t kMaxSets = 64;
 
   void Add(const WorkingSet& set) {
-    if (sets_.size() < kMaxSets) __builtin_prefetch(sets_.emplace_back(&set));
+    if (sets_.size() >= kMaxSets) return;
+    sets_.push_back(&set);
+    __builtin_prefetch(&set);  // the set is as cold as the memory that it lists
   }
   // A lone object is likely to be that of the last loop, and so to be cached.
   absl::Span<const WorkingSet* const> chosen() const {

@@ -72,8 +72,9 @@ void PartitionWatchList::Fire(DelayedOperationPurgatory& purgatory) {
 
 void PartitionWatchList::AddToWorkingSet(WorkingSet::Recorder& set) {
   set.Add(this);
-  MutexLock lock(mutex_);
+  if (!mutex_.TryLock()) return;
   set.Add(armed_.front());
+  mutex_.Unlock();
 }
 
 }  // namespace gyre

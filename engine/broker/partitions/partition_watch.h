@@ -83,7 +83,7 @@ class PartitionWatchList final : public RefCounted {
  public:
   // Call after the change is visible. The readers' operations wait in `purgatory`.
   void Fire(DelayedOperationPurgatory& purgatory);
-  // Adds the list and its first armed watch.
+  // Adds the list and, unless another thread holds the lock, its first armed watch.
   void AddToWorkingSet(WorkingSet::Recorder& set);
 
  private:

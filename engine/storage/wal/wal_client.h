@@ -1,6 +1,7 @@
 // A partition's log as the write-ahead log sees it.
 //
-// Threads: any. Only StartWriteback may block. The WAL holds its lock only over the getters.
+// Threads: any. Only StartWriteback may block. The WAL holds its lock only over the first three
+// getters.
 #ifndef GYRE_ENGINE_STORAGE_WAL_WAL_CLIENT_H_
 #define GYRE_ENGINE_STORAGE_WAL_WAL_CLIENT_H_
 

@@ -12,6 +12,7 @@ gyre_cc_test(
     deps = [
         "//engine/base:limits",
         "//engine/base:random",
+        "//engine/base:working_set",
         "//engine/broker/fetch_sessions:delay_choice",
         "//engine/broker/handlers/records:inline_fetches",
         "//engine/broker/leader:follower_lags",
@@ -21,6 +22,7 @@ gyre_cc_test(
         "//engine/broker/metadata:metadata_record",
         "//engine/broker/nodes:cluster_contacts",
         "//engine/broker/partitions:partition",
+        "//engine/broker/partitions:partition_watch",
         "//engine/broker/partitions:replica_state",
         "//proto:admin_api",
         "//proto:controller_api",

@@ -1,10 +1,13 @@
 // The working sets of partitions. A prefetch itself has no effect that a test could see.
 #include <bit>
 #include <cstdint>
+#include <thread>
 #include <vector>
 
 #include "engine/base/limits.h"
+#include "engine/base/working_set.h"
 #include "engine/broker/partitions/partition.h"
+#include "engine/broker/partitions/partition_watch.h"
 #include "gtest/gtest.h"
 #include "tests/unit/broker/partitions/roles_test_util.h"
 #include "tests/unit/storage/producers/producer_batches.h"
@@ -12,19 +15,21 @@
 namespace gyre {
 namespace {
 
+// Looks at the middle, because the ends of an object may share their lines with other objects.
+template <typename T>
+bool Contains(const WorkingSet& set, const T* object) {
+  const uintptr_t address = std::bit_cast<uintptr_t>(object) + sizeof(T) / 2;
+  bool is_found = false;
+  set.ForEachLine([&](const void* line) {
+    is_found |= address - std::bit_cast<uintptr_t>(line) < kCacheLineBytes;
+  });
+  return is_found;
+}
+
 class PrefetchTest : public RolesTest {
  protected:
   PartitionLog& log() { return partition()->log(); }
-  // Looks at the middle, because the ends of an object may share their lines with other objects.
-  template <typename T>
-  bool IsRecorded(const T* object) {
-    const uintptr_t address = std::bit_cast<uintptr_t>(object) + sizeof(T) / 2;
-    bool is_found = false;
-    log().working_set().ForEachLine([&](const void* line) {
-      is_found |= address - std::bit_cast<uintptr_t>(line) < kCacheLineBytes;
-    });
-    return is_found;
-  }
+  bool IsRecorded(const auto* object) { return Contains(log().working_set(), object); }
 };
 
 TEST_F(PrefetchTest, TheFirstAppendRecordsTheObjectsOfEveryLayer) {
@@ -51,6 +56,31 @@ TEST_F(PrefetchTest, TheSetFollowsARoll) {
   for (int i = 0; i < 32; ++i) ASSERT_EQ(Produce("t", batch_).error_code, ErrorCode::kNone);
   EXPECT_FALSE(IsRecorded(segments[0].get()));
   EXPECT_TRUE(IsRecorded(segments[1].get()));
+}
+
+TEST_F(PrefetchTest, ARecordingDoesNotWaitForWatchesThatFire) {
+  PartitionWatchList& list = partition()->watches();
+  const auto fire = [&] { list.Fire(broker->replicas().fetch_purgatory()); };
+  PartitionWatcher watcher;
+  PartitionWatch fired(watcher);
+  fired.Arm(list);
+  fire();
+  PartitionWatch armed(watcher);
+  armed.Arm(list);
+  const auto records_the_watch = [&] {
+    WorkingSet set;
+    WorkingSet::Recorder recorder(set);
+    list.AddToWorkingSet(recorder);
+    return Contains(set, &armed);
+  };
+  ASSERT_TRUE(records_the_watch());
+  std::thread firing;
+  // The thread takes the list's lock, and then waits for the watcher's until the visit ends.
+  EXPECT_TRUE(watcher.TakeFired([&](PartitionWatch& /*watch*/) {
+    firing = std::thread(fire);
+    while (records_the_watch()) std::this_thread::yield();  // would hang
+  }));
+  firing.join();
 }
 
 TEST_F(PrefetchTest, ARequestMayNamePartitionsThatAreNotHere) {
