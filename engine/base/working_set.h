@@ -43,7 +43,7 @@ class WorkingSet {
     }
     template <typename T>
     void Add(const T* object) {
-      Add(object, sizeof(T));
+      Add(static_cast<const void*>(object), sizeof(T));
     }
 
    private:

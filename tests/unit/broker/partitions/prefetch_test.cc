@@ -78,7 +78,7 @@ TEST_F(PrefetchTest, ARecordingDoesNotWaitForWatchesThatFire) {
   // The thread takes the list's lock, and then waits for the watcher's until the visit ends.
   EXPECT_TRUE(watcher.TakeFired([&](PartitionWatch& /*watch*/) {
     firing = std::thread(fire);
-    while (records_the_watch()) std::this_thread::yield();  // would hang
+    while (records_the_watch()) std::this_thread::yield();  // hangs if the recording waits
   }));
   firing.join();
 }
