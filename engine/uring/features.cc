@@ -55,6 +55,14 @@ struct LoopbackPair {
   UniqueFd client;
   UniqueFd server;
 
+  // Frees both ports at once, for the next preflight or listener. A plain close may leave one in
+  // TIME_WAIT, and the other with the closed rings, which the kernel takes apart later.
+  ~LoopbackPair() {
+    const linger reset = {1, 0};
+    if (client.get() >= 0) setsockopt(client.get(), SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+    if (listener.get() >= 0) shutdown(listener.get(), SHUT_RDWR);
+  }
+
   bool Listen() {
     listener.Reset(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     sockaddr_in address = {};

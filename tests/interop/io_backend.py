@@ -335,6 +335,16 @@ def few_free_ports_hide_no_feature_of_the_kernel(programs, scratch):
         check_equal(features(), usual, f"the features with {count} ports")
 
 
+def the_preflight_gives_its_ports_back(programs, scratch):
+    enter_own_namespace()
+    limit_ports(10_000, 4)  # The two listeners, and the connection of one preflight.
+    # Without a zero-copy trial the client has no unread bytes, so a plain close would send no reset.
+    for start, flags in enumerate([[], ["--uring_disable=send_zc"]] * 4):
+        with gyred(programs, scratch, *flags):
+            sockets = Path("/proc/net/tcp").read_text().splitlines()[1:]
+            check_equal(len(sockets), 2, f"the count of sockets after start {start}: {sockets}")
+
+
 def a_start_without_a_free_port_names_the_range(programs, scratch):
     enter_own_namespace()
     limit_ports(10_000, 1)
@@ -349,7 +359,8 @@ ALL = [the_examples_start_under_a_seccomp_filter, a_takeover_changes_the_back_en
        rings_that_the_locked_memory_limit_refuses_are_replaced, the_usual_locked_memory_limit_keeps_io_uring,
        epoll_makes_no_io_uring_call, the_clients_run_under_a_seccomp_filter, the_flag_of_a_service_reaches_every_ring,
        no_idle_ring_counts_as_waiting_for_the_disk, a_ring_with_a_file_operation_counts_as_waiting_for_the_disk,
-       few_free_ports_hide_no_feature_of_the_kernel, a_start_without_a_free_port_names_the_range]
+       few_free_ports_hide_no_feature_of_the_kernel, the_preflight_gives_its_ports_back,
+       a_start_without_a_free_port_names_the_range]
 
 
 def main():
