@@ -340,9 +340,10 @@ def the_preflight_gives_its_ports_back(programs, scratch):
     limit_ports(10_000, 4)  # The two listeners, and the connection of one preflight.
     # Without a zero-copy trial the client has no unread bytes, so a plain close would send no reset.
     for start, flags in enumerate([[], ["--uring_disable=send_zc"]] * 4):
-        with gyred(programs, scratch, *flags):
+        with gyred(programs, scratch, *flags) as server:
             sockets = Path("/proc/net/tcp").read_text().splitlines()[1:]
             check_equal(len(sockets), 2, f"the count of sockets after start {start}: {sockets}")
+            check_equal(server.stop(), 0, "exit code")  # After a kill, the rings hold the listeners for a while.
 
 
 def a_start_without_a_free_port_names_the_range(programs, scratch):
