@@ -30,7 +30,8 @@ void BM_WithoutVectors(benchmark::State& state) {
 
 void BM_Accelerated(benchmark::State& state) {
   MeasureChecksum<ExtendCrc32c>(state);
-  state.SetLabel(Crc32cIsAccelerated() ? "crc32 + pclmul" : "no instruction: the table");
+  state.SetLabel(Crc32cIsAccelerated() ? "the processor's instructions"
+                                       : "no instruction: the table");
 }
 
 BENCHMARK(BM_Table)->Arg(64)->Arg(1024)->Arg(16 << 10)->Arg(1 << 20);

@@ -7,6 +7,12 @@
 
 #if defined(__x86_64__)
 #include <immintrin.h>
+#define GYRE_CRC_TARGET __attribute__((target("sse4.2,pclmul")))
+#elif defined(__aarch64__)
+#include <arm_acle.h>
+#include <arm_neon.h>
+#include <sys/auxv.h>
+#define GYRE_CRC_TARGET __attribute__((target("+crc+crypto")))
 #endif
 
 namespace gyre {
@@ -85,17 +91,53 @@ template <auto kMultiply>
   return crc;
 }
 
+// Each architecture's instructions. A crc is held in 64 bits, or x86-64 would extend it each step.
 #if defined(__x86_64__)
 
-// The product of two reversed values is short by one bit. A crc32 step reduces its higher powers.
-__attribute__((target("sse4.2,pclmul"))) inline uint32_t Multiply(uint32_t left, uint32_t right) {
-  const __m128i wide = _mm_clmulepi64_si128(_mm_cvtsi64_si128(left), _mm_cvtsi64_si128(right), 0);
-  const uint64_t product = static_cast<uint64_t>(_mm_cvtsi128_si64(wide)) << 1;
-  return _mm_crc32_u32(0, static_cast<uint32_t>(product)) ^ static_cast<uint32_t>(product >> 32);
+GYRE_CRC_TARGET inline uint64_t Step8(uint64_t crc, uint8_t byte) {
+  return _mm_crc32_u8(static_cast<uint32_t>(crc), byte);
+}
+GYRE_CRC_TARGET inline uint64_t Step64(uint64_t crc, uint64_t word) {
+  return _mm_crc32_u64(crc, word);
+}
+GYRE_CRC_TARGET inline uint64_t CarrylessProduct(uint64_t left, uint64_t right) {
+  return _mm_cvtsi128_si64(_mm_clmulepi64_si128(_mm_cvtsi64_si128(static_cast<int64_t>(left)),
+                                                _mm_cvtsi64_si128(static_cast<int64_t>(right)), 0));
 }
 
-__attribute__((target("sse4.2,pclmul"))) uint32_t ShiftAccelerated(uint32_t crc,
-                                                                   size_t size_bytes) {
+bool DetectAcceleration() {
+  __builtin_cpu_init();
+  return __builtin_cpu_supports("sse4.2") && __builtin_cpu_supports("pclmul");
+}
+
+#elif defined(__aarch64__)
+
+GYRE_CRC_TARGET inline uint64_t Step8(uint64_t crc, uint8_t byte) {
+  return __crc32cb(static_cast<uint32_t>(crc), byte);
+}
+GYRE_CRC_TARGET inline uint64_t Step64(uint64_t crc, uint64_t word) {
+  return __crc32cd(static_cast<uint32_t>(crc), word);
+}
+GYRE_CRC_TARGET inline uint64_t CarrylessProduct(uint64_t left, uint64_t right) {
+  return static_cast<uint64_t>(vmull_p64(left, right));
+}
+
+bool DetectAcceleration() {
+  const auto features = getauxval(AT_HWCAP);
+  return (features & HWCAP_CRC32) != 0 && (features & HWCAP_PMULL) != 0;
+}
+
+#endif
+
+#ifdef GYRE_CRC_TARGET
+
+// The product of two reversed values is short by one bit. A crc32 step reduces its higher powers.
+GYRE_CRC_TARGET inline uint32_t Multiply(uint32_t left, uint32_t right) {
+  const uint64_t product = CarrylessProduct(left, right) << 1;
+  return static_cast<uint32_t>(Step64(0, product << 32) ^ (product >> 32));
+}
+
+GYRE_CRC_TARGET uint32_t ShiftAccelerated(uint32_t crc, size_t size_bytes) {
   return Shift<Multiply>(crc, size_bytes);
 }
 
@@ -109,9 +151,20 @@ constexpr uint32_t ShiftConstant(uint64_t zero_bytes) { return PowerOfX(8 * zero
 constexpr size_t kLongBytes = 1024;
 constexpr size_t kShortBytes = 128;
 
+template <size_t kBytes>
+GYRE_CRC_TARGET inline uint64_t ExtendByWords(uint64_t crc, const void* from) {
+#pragma GCC unroll 8
+  for (size_t i = 0; i < kBytes; i += 8) {
+    uint64_t word;
+    std::memcpy(&word, static_cast<const char*>(from) + i, sizeof(word));
+    crc = Step64(crc, word);
+  }
+  return crc;
+}
+
 template <size_t kStreamBytes>
-__attribute__((target("sse4.2,pclmul"))) inline const unsigned char* FoldBlocks(
-    uint64_t* crc, const unsigned char* from, size_t* size_bytes) {
+GYRE_CRC_TARGET inline const unsigned char* FoldBlocks(uint64_t* crc, const unsigned char* from,
+                                                       size_t* size_bytes) {
   constexpr uint32_t kShiftOne = ShiftConstant(kStreamBytes);
   constexpr uint32_t kShiftTwo = ShiftConstant(2 * kStreamBytes);
   uint64_t first = *crc;
@@ -119,20 +172,13 @@ __attribute__((target("sse4.2,pclmul"))) inline const unsigned char* FoldBlocks(
     uint64_t second = 0;
     uint64_t third = 0;
     for (size_t i = 0; i < kStreamBytes; i += 8) {
-      uint64_t words[3];
-      std::memcpy(&words[0], from + i, 8);
-      std::memcpy(&words[1], from + kStreamBytes + i, 8);
-      std::memcpy(&words[2], from + 2 * kStreamBytes + i, 8);
-      first = _mm_crc32_u64(first, words[0]);
-      second = _mm_crc32_u64(second, words[1]);
-      third = _mm_crc32_u64(third, words[2]);
+      first = ExtendByWords<8>(first, from + i);
+      second = ExtendByWords<8>(second, from + kStreamBytes + i);
+      third = ExtendByWords<8>(third, from + 2 * kStreamBytes + i);
     }
-    const __m128i shifted_first = _mm_clmulepi64_si128(
-        _mm_cvtsi64_si128(static_cast<int64_t>(first)), _mm_cvtsi64_si128(int64_t{kShiftTwo}), 0);
-    const __m128i shifted_second = _mm_clmulepi64_si128(
-        _mm_cvtsi64_si128(static_cast<int64_t>(second)), _mm_cvtsi64_si128(int64_t{kShiftOne}), 0);
-    const int64_t joined = _mm_cvtsi128_si64(_mm_xor_si128(shifted_first, shifted_second));
-    first = _mm_crc32_u64(0, static_cast<uint64_t>(joined)) ^ third;
+    const uint64_t joined =
+        CarrylessProduct(first, kShiftTwo) ^ CarrylessProduct(second, kShiftOne);
+    first = Step64(0, joined) ^ third;
     from += 3 * kStreamBytes;
     *size_bytes -= 3 * kStreamBytes;
   }
@@ -140,16 +186,26 @@ __attribute__((target("sse4.2,pclmul"))) inline const unsigned char* FoldBlocks(
   return from;
 }
 
-template <size_t kBytes>
-__attribute__((target("sse4.2"))) inline uint64_t ExtendByWords(uint64_t crc, const void* from) {
-#pragma GCC unroll 8
-  for (size_t i = 0; i < kBytes; i += 8) {
-    uint64_t word;
-    std::memcpy(&word, static_cast<const char*>(from) + i, sizeof(word));
-    crc = _mm_crc32_u64(crc, word);
-  }
-  return crc;
+GYRE_CRC_TARGET uint32_t RawWithoutVectors(uint32_t start, const unsigned char* from,
+                                           size_t size_bytes) {
+  uint64_t crc = start;
+  from = FoldBlocks<kLongBytes>(&crc, from, &size_bytes);
+  from = FoldBlocks<kShortBytes>(&crc, from, &size_bytes);
+  for (; size_bytes >= 8; from += 8, size_bytes -= 8) crc = ExtendByWords<8>(crc, from);
+  for (; size_bytes > 0; ++from, --size_bytes) crc = Step8(crc, *from);
+  return static_cast<uint32_t>(crc);
 }
+
+#undef GYRE_CRC_TARGET
+#else
+
+constexpr auto& RawWithoutVectors = RawPortable;
+constexpr auto& ShiftAccelerated = Shift<MultiplyPortable>;
+bool DetectAcceleration() { return false; }
+
+#endif
+
+#if defined(__x86_64__)
 
 constexpr size_t kAvx512Bytes = sizeof(__m512i);
 // Below these sizes the final reduction of the vectors takes most of the gain.
@@ -220,18 +276,6 @@ __attribute__((target("avx2,vpclmulqdq"))) const unsigned char* FoldWordsAndAvx2
   return end;
 }
 
-__attribute__((target("sse4.2,pclmul"))) uint32_t RawWithoutVectors(uint32_t start,
-                                                                    const unsigned char* from,
-                                                                    size_t size_bytes) {
-  uint64_t crc = start;
-  from = FoldBlocks<kLongBytes>(&crc, from, &size_bytes);
-  from = FoldBlocks<kShortBytes>(&crc, from, &size_bytes);
-  for (; size_bytes >= 8; from += 8, size_bytes -= 8) crc = ExtendByWords<8>(crc, from);
-  uint32_t tail = static_cast<uint32_t>(crc);
-  for (; size_bytes > 0; ++from, --size_bytes) tail = _mm_crc32_u8(tail, *from);
-  return tail;
-}
-
 uint32_t RawAccelerated(uint32_t start, const unsigned char* from, size_t size_bytes) {
   uint64_t crc = start;
   if (size_bytes >= kMinAvx2InputBytes && __builtin_cpu_supports("vpclmulqdq")) {
@@ -244,17 +288,9 @@ uint32_t RawAccelerated(uint32_t start, const unsigned char* from, size_t size_b
   return RawWithoutVectors(static_cast<uint32_t>(crc), from, size_bytes);
 }
 
-bool DetectAcceleration() {
-  __builtin_cpu_init();
-  return __builtin_cpu_supports("sse4.2") && __builtin_cpu_supports("pclmul");
-}
-
 #else
 
-constexpr auto& RawWithoutVectors = RawPortable;
-constexpr auto& RawAccelerated = RawPortable;
-constexpr auto& ShiftAccelerated = Shift<MultiplyPortable>;
-bool DetectAcceleration() { return false; }
+constexpr auto& RawAccelerated = RawWithoutVectors;
 
 #endif
 

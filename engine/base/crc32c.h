@@ -1,7 +1,7 @@
 // CRC-32C (Castagnoli; RFC 3720 appendix B.4), as record batches carry it.
-// Uses the processor's crc32 instruction on three interleaved streams, joined
-// by a carry-less multiplication; a table where the processor has neither. Long
-// inputs are folded in vectors where the processor has VPCLMULQDQ.
+// Uses the crc32 instruction of x86-64 or arm64 on three interleaved streams,
+// joined by a carry-less multiplication; a table where the processor lacks either.
+// Long inputs are folded in vectors where the processor has VPCLMULQDQ.
 //
 // Threads: any.
 #ifndef GYRE_ENGINE_BASE_CRC32C_H_

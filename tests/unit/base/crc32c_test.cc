@@ -1,5 +1,7 @@
 #include "engine/base/crc32c.h"
 
+#include <sys/auxv.h>
+
 #include <string>
 #include <vector>
 
@@ -34,6 +36,18 @@ TEST(Crc32cTest, GivesTheStandardTestVectors) {
   EXPECT_EQ(Crc32c(ascending), 0x46dd794eu);
   EXPECT_EQ(Crc32c(std::string(ascending.rbegin(), ascending.rend())), 0x113fdb5cu);
   EXPECT_EQ(Crc32c("123456789"), 0xe3069283u);
+}
+
+// Otherwise the other tests would compare the table with itself.
+TEST(Crc32cTest, UsesTheInstructionsThatTheProcessorHas) {
+#if defined(__x86_64__)
+  const bool has_them = __builtin_cpu_supports("sse4.2") && __builtin_cpu_supports("pclmul");
+#elif defined(__aarch64__)
+  const bool has_them = (~getauxval(AT_HWCAP) & (HWCAP_CRC32 | HWCAP_PMULL)) == 0;
+#else
+  const bool has_them = false;
+#endif
+  EXPECT_EQ(Crc32cIsAccelerated(), has_them);
 }
 
 TEST(Crc32cTest, OfNothingIsZero) { EXPECT_EQ(Crc32c("", 0), 0u); }
