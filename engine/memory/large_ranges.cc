@@ -1,6 +1,7 @@
 #include "engine/memory/large_ranges.h"
 
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <bit>
@@ -19,6 +20,9 @@ constexpr int64_t kFirstOpenBytes = kSlabMaxBytes;
 // A frame of 64 KiB may take a cached range of 512 KiB, and half of the cache is to stay free.
 constexpr int64_t kCachePerSpareByte = 16;
 
+// mprotect begins only on one of the machine's pages, which on arm64 may have 16 or 64 KiB.
+int64_t InWholePages(int64_t size_bytes) { return RoundUp<int64_t>(size_bytes, getpagesize()); }
+
 // Who lends it charges the pages that came, not what the kernel would put around them.
 void ForbidHugePages(char* data, size_t size_bytes) { madvise(data, size_bytes, MADV_NOHUGEPAGE); }
 
@@ -35,7 +39,7 @@ LargeRanges::~LargeRanges() {
 Buffer LargeRanges::Acquire(uint32_t size_bytes) {
   if (size_bytes == 0 || size_bytes > kMaxRangeBytes) return Buffer();
   const int class_index = std::max(0, static_cast<int>(std::bit_width(size_bytes - 1)) - kMinLog2);
-  const int64_t charged_bytes = RoundUp<int64_t>(size_bytes, kPageBytes);
+  const int64_t charged_bytes = InWholePages(size_bytes);
   Range* range;
   {
     MutexLock lock(mutex_);
@@ -119,7 +123,7 @@ bool LargeRanges::TryOpen(const Buffer& buffer, int64_t size_bytes) {
   auto* const range = std::bit_cast<Range*>(buffer.block()->cookie);
   DCHECK_LE(size_bytes, range->block.capacity_bytes);
   if (size_bytes <= range->open_bytes) return true;
-  const int64_t needed_bytes = RoundUp<int64_t>(size_bytes, kPageBytes);
+  const int64_t needed_bytes = InWholePages(size_bytes);
   const int64_t ahead_bytes =
       std::min<int64_t>(std::max({needed_bytes, 2 * range->open_bytes, kFirstOpenBytes}),
                         range->block.capacity_bytes);

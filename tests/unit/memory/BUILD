@@ -13,7 +13,7 @@ gyre_cc_test(
 gyre_cc_test(
     name = "large_ranges_test",
     deps = [
-        "//engine/base:limits",
+        "//engine/base:round_up",
         "//engine/memory:large_ranges",
     ],
 )

@@ -1,6 +1,7 @@
 #include "engine/memory/large_ranges.h"
 
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -10,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/base/limits.h"
+#include "engine/base/round_up.h"
 #include "gtest/gtest.h"
 
 namespace gyre {
@@ -18,7 +19,7 @@ namespace {
 
 // Backed pages of [from, from + size).
 size_t ResidentPages(char* from, size_t size_bytes) {
-  std::vector<unsigned char> pages((size_bytes + kPageBytes - 1) / kPageBytes);
+  std::vector<unsigned char> pages((size_bytes + getpagesize() - 1) / getpagesize());
   EXPECT_EQ(mincore(from, size_bytes, pages.data()), 0);
   size_t resident = 0;
   for (const unsigned char page : pages) resident += page & 1;
@@ -59,7 +60,8 @@ TEST(LargeRangesTest, BytesThatHaveNotComeAreNotPromised) {
   for (int64_t came = 10; came < kAnnounced; came *= 8) {
     ASSERT_TRUE(LargeRanges::TryOpen(buffer, came));
     std::memset(data, 'x', static_cast<size_t>(came));
-    EXPECT_LE(PromisedBytes(data, kAnnounced), std::max<size_t>(2 * came + kPageBytes, 256 * 1024));
+    EXPECT_LE(PromisedBytes(data, kAnnounced),
+              std::max<size_t>(2 * came + getpagesize(), 256 * 1024));
   }
   ASSERT_TRUE(LargeRanges::TryOpen(buffer, kAnnounced));
   EXPECT_EQ(PromisedBytes(data, kAnnounced), kAnnounced);
@@ -74,7 +76,7 @@ TEST(LargeRangesTest, GivesExactlyTheAskedBytes) {
   EXPECT_EQ(buffer.size_bytes(), 300'001u);
   std::memset(buffer.data(), 'x', buffer.size_bytes());
   EXPECT_EQ(buffer.block()->registered_index, -1);
-  EXPECT_EQ(ranges.lent_bytes(), 74 * 4096);
+  EXPECT_EQ(ranges.lent_bytes(), RoundUp(300'001, getpagesize()));
   buffer.Reset();
   EXPECT_EQ(ranges.lent_bytes(), 0);
 }
@@ -167,7 +169,7 @@ TEST(LargeRangesTest, WhoSendsLittleHoldsFewOfThePagesThatWereKept) {
     slow.push_back(ranges.Acquire(4 << 20));
     resident += ResidentPages(slow.back().data(), slow.back().size_bytes());
   }
-  EXPECT_LE(resident * kPageBytes, size_t{4} << 20);
+  EXPECT_LE(resident * getpagesize(), size_t{4} << 20);
   EXPECT_EQ(ranges.cached_bytes(), 4 << 20);
   slow.clear();
   EXPECT_EQ(ranges.cached_bytes(), 4 << 20);
@@ -182,6 +184,16 @@ TEST(LargeRangesTest, APageBackedByAnEarlierUseStillCountsAfterASmallerOne) {
   Buffer small = ranges.Acquire(600'000);
   small.Reset();
   EXPECT_EQ(ranges.cached_bytes(), 1 << 20);
+}
+
+// Fails only where a page has more than 4 KiB (tools/dev/guest --arm64).
+TEST(LargeRangesTest, ACachedRangeOpensFurtherFromAnySize) {
+  LargeRanges ranges({});
+  for (uint32_t size_bytes = 300'001; size_bytes < 500'000; size_bytes += 4096) {
+    Buffer buffer = ranges.Acquire(size_bytes);
+    ASSERT_TRUE(LargeRanges::TryOpen(buffer, size_bytes)) << size_bytes;
+    std::memset(buffer.data(), 'x', size_bytes);
+  }
 }
 
 // Fills the cache with `count` ranges of 1 MiB.
