@@ -40,6 +40,8 @@ bool ZeroCopySends::ShouldUse(const ConnectionSlot& slot, const iovec* parts, in
   if (slot.connection.linked() && slot.connection.migrating()) return false;
   const int64_t min_bytes = options_.zero_copy_min_bytes;
   const int64_t max_bytes = options_.zero_copy_max_pinned_bytes;
+  // The budget lets go of a large answer only when no send is pending, which copies bring about.
+  if (slot.pinned_answer_bytes > max_bytes / kConnectionShare) return false;
   return available_ && min_bytes >= 0 && bytes >= min_bytes && bytes > 0 && !slot.zero_copy_off &&
          bytes <= max_bytes / kConnectionShare - slot.zero_copy_pinned_bytes &&
          bytes <= max_bytes - pinned_bytes_ && !IsScattered(parts, count, min_bytes);

@@ -412,6 +412,28 @@ TEST_F(ResponseSenderTest, AConnectionOverItsShareOfPinnedBytesCopies) {
   Notify(again);
 }
 
+TEST_F(ResponseSenderTest, AConnectionCopiesWhileALargeAnswerIsPinned) {
+  slot_->pinned_answer_bytes = 8001;
+  Respond({4000});
+  const Submission plain = ring_.Take();
+  EXPECT_EQ(plain.kind, Kind::kSend);
+  PlainSent(plain);
+  slot_->pinned_answer_bytes = 0;
+}
+
+TEST_F(ResponseSenderTest, TheBytesThatAPeerTakesOfAPinnedAnswerAreMeasured) {
+  Respond({4000});
+  const Submission send = ring_.Take();
+  slot_->pinned_answer_bytes = 4000;
+  Sent(send, 4000);
+  ring_.unacknowledged_bytes = 3000;
+  EXPECT_EQ(Sender().MeasureTakenBytes(*slot_), 1000);
+  ring_.unacknowledged_bytes = 2500;
+  EXPECT_EQ(Sender().MeasureTakenBytes(*slot_), 500);
+  Notify(send);
+  slot_->pinned_answer_bytes = 0;
+}
+
 TEST_F(ResponseSenderTest, WhatIsPinnedBeyondALoweredBoundIsTold) {
   Respond({4000});
   const Submission send = ring_.Take();
