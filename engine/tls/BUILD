@@ -26,6 +26,7 @@ gyre_cc_library(
     deps = [
         "//engine/base:status_macros",
         "//tools/third_party:absl",
+        "//tools/third_party:glog",
         "//tools/third_party:openssl",
         "//tools/third_party:re2",
     ],

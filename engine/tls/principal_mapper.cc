@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
+#include "glog/logging.h"
 
 namespace gyre {
 namespace {
@@ -61,9 +62,14 @@ absl::StatusOr<std::vector<Piece>> ParseReplacement(absl::string_view text, int 
   return pieces;
 }
 
-// Java changes the case of letters beyond ASCII too.
-wint_t ChangeCase(wint_t letter, Case to) {
+// Java changes the case of letters beyond ASCII too. Null if the system lacks the tables for that.
+locale_t UnicodeLocale() {
   static locale_t unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  return unicode;
+}
+
+wint_t ChangeCase(wint_t letter, Case to) {
+  locale_t unicode = UnicodeLocale();
   if (unicode == nullptr) return to == Case::kLower ? towlower(letter) : towupper(letter);
   return to == Case::kLower ? towlower_l(letter, unicode) : towupper_l(letter, unicode);
 }
@@ -163,6 +169,11 @@ absl::StatusOr<std::unique_ptr<const PrincipalMapper>> PrincipalMapper::Parse(
     if (absl::ConsumePrefix(&rules, ",")) continue;
     const std::string noun = absl::StrCat("rule ", mapper->rules_.size() + 1);
     GYRE_ASSIGN_OR_RETURN(Rule rule, Rule::Consume(&rules), noun);
+    if (rule.letter_case != Case::kKeep && UnicodeLocale() == nullptr) {
+      LOG(WARNING) << noun
+                   << " of ssl.principal.mapping.rules changes the case of ASCII letters only, so "
+                      "ACLs may miss other names; install the locale C.UTF-8 and restart";
+    }
     mapper->rules_.push_back(std::move(rule));
     rules = absl::StripLeadingAsciiWhitespace(rules);
     if (!rules.empty() && rules[0] != ',') {

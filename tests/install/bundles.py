@@ -3,14 +3,19 @@ import json
 import re
 import shlex
 import tarfile
+from pathlib import Path
+
+from secured.harness import Site
 
 from tests.install.installing import alert_rules_and_dashboard_are_installed
 from tests.install.instances import await_only
 from tests.install.machine import HOME
 from tests.install.securing import check_logins, secured_service
-from tests.install.steps import connecting_client, follow, taken_over, unit
+from tests.install.steps import check_says, connecting_client, follow, taken_over, unit
 from tests.install.upgrading import old_broker_serves_again_when_its_successor_dies
-from tests.interop.harness import check_equal
+from tests.interop.harness import TemporaryDirectory, check, check_equal
+
+LOCALE = "usr/lib/locale/C.utf8/LC_CTYPE"
 
 
 def recipe_of(machine):
@@ -40,11 +45,21 @@ def image_holds_only_programs_libraries_and_licences(machine):
         members = archive.getmembers()
     library = re.compile(r"opt/gyre/(lib/[^/]+\.so[.\d]*|share/doc/libraries/.+)")
     check_equal([each.name for each in members if not each.isdir() and not library.fullmatch(each.name)],
-                ["opt/gyre/bin/" + name for name in ("gyre_load", "gyre_log", "gyred")], "the other files")
+                ["opt/gyre/bin/" + name for name in ("gyre_load", "gyre_log", "gyred")] + [LOCALE], "the other files")
     check_equal({"/" + each.name: f"{each.uid}:{each.gid}" for each in members if each.uid or each.gid},
                 {recipe["VOLUME"]: recipe["USER"]}, "the files that root does not own")
     check_equal([each.name for each in members if not each.issym() and each.mode & 0o6022], ["tmp"],
                 "the files that others may write, or that set an id")
+
+
+def check_case_rules_have_their_locale(machine, gyred):
+    with TemporaryDirectory() as home:
+        server = Site(None, Path(home)).server
+        machine.path("/srv/image/tmp/store.pem").write_text(server.key_text + server.text)
+    command = (f"{gyred} --check_config --listener_security_protocol_map=PLAINTEXT:SSL "
+               "--ssl_keystore_location=/tmp/store.pem --ssl_principal_mapping_rules=RULE:CN=JÜRGEN/JÜRGEN/L")
+    check("ASCII" not in machine.sudo(command), "the image lacks the locale")
+    check_says(machine.sudo(f"rm /srv/image/{LOCALE}; {command}"), "changes the case of ASCII letters only")
 
 
 def image_serves_without_a_distribution(machine):
@@ -61,6 +76,7 @@ def image_serves_without_a_distribution(machine):
     machine.sudo(f"{start} --pipe {command} --check_config --listener_security_protocol_map=PLAINTEXT:SASL_PLAINTEXT "
                  "--sasl_enabled_mechanisms=OAUTHBEARER --sasl_oauthbearer_jwks_endpoint_url=https://localhost/keys "
                  "--sasl_oauthbearer_expected_issuer=idp --sasl_oauthbearer_expected_audience=kafka")
+    check_case_rules_have_their_locale(machine, f"{start} --pipe {command}")
     machine.sudo(f"systemctl stop gyre-image; {start} --pipe /opt/gyre/bin/gyre_log verify {recipe['VOLUME']}")
 
 
