@@ -23,8 +23,8 @@ def produce(machine, *settings):
     return records
 
 
-def check_records(machine, records, *settings):
-    got = consume_lines(machine.port, "events", "-m", "60", "-X", "check.crcs=true", *settings)
+def check_records(machine, topic, records, *settings):
+    got = consume_lines(machine.port, topic, "-m", "60", "-X", "check.crcs=true", *settings)
     check_equal((len(got), digest(got)), (len(records), digest(records)), "the records' count and digest")
 
 
@@ -33,11 +33,20 @@ def round_trip(machine, backend):
     with gyred(machine, backend):
         records = produce(machine)
         with machine.lossy_card():
-            check_records(machine, records)
+            check_records(machine, "events", records)
     machine.shell("sync; echo 1 >/proc/sys/vm/drop_caches")
     with gyred(machine, backend):
-        check_records(machine, records)
+        check_records(machine, "events", records)
     return f"{len(records)} records, before and after a restart"
+
+
+def growing_requests(machine, backend):
+    """Each request takes the memory of the request before, and needs some pages more."""
+    records = [bytes([ord("a") + index]) * (300_000 + 20_000 * index) for index in range(10)]
+    with gyred(machine, backend):
+        for record in records:
+            kcat(machine.port, "-P", "-t", "large", "-m", "60", "-X", "message.timeout.ms=60000", stdin=record)
+        check_records(machine, "large", records)
 
 
 def the_kernel_encrypts_fetches(machine, backend, authority):
@@ -52,7 +61,7 @@ def the_kernel_encrypts_fetches(machine, backend, authority):
         records = produce(machine, *settings)
         before = kernel_sessions()
         with machine.lossy_card():
-            check_records(machine, records, *settings)
+            check_records(machine, "events", records, *settings)
         check(machine.metric("tls_kernel_offloads_total") and kernel_sessions() > before, "the kernel took no session")
         sent_bytes = machine.metric("network_file_sendfile_bytes_total")
     check(sent_bytes, "no fetch has used sendfile")

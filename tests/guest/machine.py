@@ -5,7 +5,6 @@ offload: the card then cannot gather, and the kernel copies every packet after T
 send as not copied.
 """
 import contextlib
-import os
 import re
 import select
 import shlex
@@ -21,13 +20,6 @@ HOST, GUEST = "192.0.2.1", "192.0.2.2"
 TAP = "guest0"
 SERVICE_PORT, ADMIN_PORT = 9000, 9001
 LIMIT_SECONDS = 900  # Only ends a command that hangs.
-WITH_KVM = "-accel", "kvm", "-cpu", "host"
-# The busy guest's clock counts instructions, so that a crowded host does not use up the tests' time limits.
-EMULATED = "-accel", "tcg", "-cpu", "Westmere", "-icount", "shift=1"
-
-
-def has_kvm():
-    return os.access("/dev/kvm", os.R_OK | os.W_OK)
 
 
 def make_tap():
@@ -78,17 +70,17 @@ class Forwarder:
 class Machine:
     """Use with `with`. `port` and `admin_port` lead to the guest's SERVICE_PORT and ADMIN_PORT."""
 
-    def __init__(self, home, kernel, initramfs):
-        self.home, self.console = home, home / "console.log"
+    def __init__(self, home, platform, kernel, initramfs):
+        self.home, self.platform, self.console = home, platform, home / "console.log"
         make_tap()
         self.port, self.admin_port = Forwarder(SERVICE_PORT).port, Forwarder(ADMIN_PORT).port
         run_command(["mke2fs", "-q", "-t", "ext4", "-E", "assume_storage_prezeroed=1", home / "disk", "4G"])
         self._qemu = subprocess.Popen([
-            "qemu-system-x86_64", "-nodefaults", "-display", "none", "-no-reboot", "-smp", "1", "-m", "2G",
-            *(WITH_KVM if has_kvm() else EMULATED),
+            *platform.qemu(), "-nodefaults", "-display", "none", "-no-reboot", "-smp", "1", "-m", "2G",
             "-kernel", next(kernel.glob("boot/vmlinuz-*")), "-initrd", initramfs,
             # On a crowded host the guest stands still for seconds, which is no lockup.
-            "-append", f"console=ttyS0 loglevel=5 panic=-1 mitigations=off nosoftlockup GUEST_ADDRESS={GUEST}/30",
+            "-append", f"console={platform.console} loglevel=5 panic=-1 mitigations=off nosoftlockup "
+                       f"GUEST_ADDRESS={GUEST}/30",
             "-serial", f"file:{self.console}",
             "-drive", f"file={home}/disk,format=raw,if=virtio,cache=unsafe",
             "-netdev", f"tap,id=card,ifname={TAP},script=no,downscript=no",

@@ -10,19 +10,22 @@ from secured.harness import Site
 
 from tests.guest import broker, zero_copy
 from tests.guest.image import make_initramfs
-from tests.guest.machine import LIMIT_SECONDS, Machine, has_kvm
+from tests.guest.machine import LIMIT_SECONDS, Machine
+from tests.guest.platforms import PLATFORMS
 
 BACKENDS = ["io_uring", "epoll"]
 # These modes imitate an older kernel, or force one way to send files. An emulator takes long for them.
 OMITTED_TESTS = "*Rung519*:*/FullSendfile:*/FullSplice:*/FullCopy"
 
 
-def is_linux_6_1_with_a_card_that_gathers(machine):
-    release = machine.shell("uname -r")
-    check(release.startswith("6.1."), "the kernel is " + release)
+def is_the_platforms_with_a_card_that_gathers(machine):
+    release, platform = machine.shell("uname -r"), machine.platform
+    check(release.startswith(platform.release + "."), "the kernel is " + release)
+    check_equal(machine.shell("grep -m1 KernelPageSize /proc/self/smaps").split()[1], str(platform.page_kib),
+                "the KiB of a page")
     # The driver gathers if and only if the card has bit 0, VIRTIO_NET_F_CSUM.
     check_equal(machine.shell("cat /sys/class/net/eth0/device/features")[0], "1", "the card's checksum offload")
-    return f"{release}, {'KVM' if has_kvm() else 'emulated'}"
+    return f"{release}, {'KVM' if platform.has_kvm else 'emulated'}"
 
 
 def passes(machine, program):
@@ -41,11 +44,12 @@ def has_logged_no_fault(machine):
 
 
 def run_cases(runner, machine, programs, authority):
-    runner.run("kernel/is_linux_6_1_with_a_card_that_gathers", is_linux_6_1_with_a_card_that_gathers, machine)
+    runner.run("kernel/is_the_platforms_with_a_card_that_gathers", is_the_platforms_with_a_card_that_gathers, machine)
     for case in zero_copy.ALL:
         runner.run("zero_copy/" + case.__name__, case, machine)
     for backend in BACKENDS:
         runner.run(f"{backend}/broker_round_trip", broker.round_trip, machine, backend)
+        runner.run(f"{backend}/growing_requests", broker.growing_requests, machine, backend)
         runner.run(f"{backend}/the_kernel_encrypts_fetches", broker.the_kernel_encrypts_fetches, machine, backend,
                    authority)
     for program in programs:
@@ -57,6 +61,8 @@ def run_cases(runner, machine, programs, authority):
 
 def main():
     parser = argparse.ArgumentParser(prog="tools/dev/guest", description=__doc__)
+    parser.add_argument("--platform", choices=PLATFORMS, required=True)
+    parser.add_argument("--system", type=Path, required=True, help="the root with the programs' libraries")
     parser.add_argument("--kernel", type=Path, required=True, help="the files of Debian's package")
     parser.add_argument("--busybox", type=Path, required=True)
     parser.add_argument("--only")
@@ -66,12 +72,12 @@ def main():
     runner = Runner("guest")
     runner.only = arguments.only
     with TemporaryDirectory() as scratch:
-        home = Path(scratch)
+        home, platform = Path(scratch), PLATFORMS[arguments.platform]
         try:
             site = Site(None, home)
-            initramfs = make_initramfs(home, arguments.kernel, arguments.busybox, arguments.programs,
-                                       [Path(site.server.store)])
-            with Machine(home, arguments.kernel, initramfs) as machine:
+            initramfs = make_initramfs(home, platform, arguments.kernel, arguments.system, arguments.busybox,
+                                       arguments.programs, [Path(site.server.store)])
+            with Machine(home, platform, arguments.kernel, initramfs) as machine:
                 run_cases(runner, machine, arguments.programs, site.ca)
         except AssertionError as error:
             runner.broke(error)

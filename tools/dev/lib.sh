@@ -10,6 +10,13 @@ PYTHON=/usr/bin/python3  # Debian's own: another python3 on PATH lacks Debian's 
 RUFF_VERSION=0.14.0
 export RUFF_HOME=$GYRE_ROOT/.tools/ruff-$RUFF_VERSION
 EXIT_BUILD_FAILED=70  # Tells CI that a script failed in its build, which gets no second run.
+# Debian's packages of the libraries in tools/third_party.
+# shellcheck disable=SC2034  # Other scripts read the list.
+LIBRARY_PACKAGES=(
+  liburing-dev libabsl-dev libgflags-dev libgoogle-glog-dev libgtest-dev libgmock-dev
+  libbenchmark-dev libhttp-parser-dev nlohmann-json3-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev
+  libssl-dev libcjose-dev libjansson-dev libre2-dev libxxhash-dev libdeflate-dev libfuse3-dev
+)
 
 say() { printf '\n==> %s\n' "$*"; }
 die() { printf '%s: %s\n' "$(basename "$0")" "$*" >&2; exit 1; }
