@@ -35,7 +35,8 @@ def libraries_of(program, system, platform):
     """The paths of the program's libraries, the loader too, within the root `system`."""
     loader = re.search(r"program interpreter: (.*)]", run_command(["llvm-readelf-19", "-l", program])[1])[1]
     emulator = [] if system == Path("/") else [f"qemu-{platform.machine}", "-L", system]
-    return re.findall(r"(/\S+) \(0x", run_command([*emulator, system / loader[1:], "--list", program])[1]) + [loader]
+    listing = run_command([*emulator, system / loader[1:], "--list", program])[1]
+    return [loader, *re.findall(r"(?m)^\s*lib\S+ => (/\S+) \(0x", listing)]
 
 
 def make_initramfs(home, platform, kernel, system, busybox, programs, files):

@@ -18,9 +18,9 @@ BACKENDS = ["io_uring", "epoll"]
 OMITTED_TESTS = "*Rung519*:*/FullSendfile:*/FullSplice:*/FullCopy"
 
 
-def is_the_platforms_with_a_card_that_gathers(machine):
+def has_the_expected_release_pages_and_card(machine):
     release, platform = machine.shell("uname -r"), machine.platform
-    check(release.startswith(platform.release + "."), "the kernel is " + release)
+    check(release.startswith("{}.{}.".format(*platform.release)), "the kernel is " + release)
     check_equal(machine.shell("grep -m1 KernelPageSize /proc/self/smaps").split()[1], str(platform.page_kib),
                 "the KiB of a page")
     # The driver gathers if and only if the card has bit 0, VIRTIO_NET_F_CSUM.
@@ -44,7 +44,7 @@ def has_logged_no_fault(machine):
 
 
 def run_cases(runner, machine, programs, authority):
-    runner.run("kernel/is_the_platforms_with_a_card_that_gathers", is_the_platforms_with_a_card_that_gathers, machine)
+    runner.run("kernel/has_the_expected_release_pages_and_card", has_the_expected_release_pages_and_card, machine)
     for case in zero_copy.ALL:
         runner.run("zero_copy/" + case.__name__, case, machine)
     for backend in BACKENDS:

@@ -1,4 +1,5 @@
 """Zero-copy sends through the card, as the notifications, the kernel's own calls and a client see them."""
+import contextlib
 import random
 import socket
 import struct
@@ -33,27 +34,44 @@ def wrong_answers(port, requests, answers):
         return wrong_count
 
 
-def wrong_patterns(machine):
+def wrong_patterns(machine, answer_bytes=ANSWER_BYTES):
     numbers = range(1, ANSWER_COUNT + 1)
-    return wrong_answers(machine.port, [b"%d %d\n" % (ANSWER_BYTES, number) for number in numbers],
-                         [struct.pack(">q", number) * (ANSWER_BYTES // 8) for number in numbers])
+    return wrong_answers(machine.port, [b"%d %d\n" % (answer_bytes, number) for number in numbers],
+                         [struct.pack(">q", number) * (answer_bytes // 8) for number in numbers])
 
 
-def uncopied_sends(machine):
-    """Awaits all notifications, none of which may report a copy; returns their count."""
-    wait_until(lambda: machine.metric("network_zero_copy_pinned_bytes") == 0, "the last notification")
-    check_equal(machine.metric("network_zero_copy_copied_total"), 0, "notifications that report a copy")
+@contextlib.contextmanager
+def without_copies(machine, *functions):
+    """Checks that the kernel copies no send. Yields what machine.counting_calls does for `functions`."""
+    with machine.counting_calls(*functions, *COPIES) as calls:
+        yield calls
+        wait_until(lambda: machine.metric("network_zero_copy_pinned_bytes") == 0, "the last notification")
+    check_equal([name for name in COPIES if calls[name]], [], "the kernel's functions that have copied")
+    if machine.platform.reports_only_true_copies:
+        check_equal(machine.metric("network_zero_copy_copied_total"), 0, "notifications that report a copy")
+
+
+def send_count(machine):
     return machine.metric("network_zero_copy_sends_total")
 
 
 def registered_buffers_are_not_copied(machine):
     with machine.service("pattern_server"):
-        with machine.counting_calls(TAKES_REGISTERED_BUFFER, *COPIES) as calls:
+        with without_copies(machine, TAKES_REGISTERED_BUFFER) as calls:
             check_equal(wrong_patterns(machine), 0, "wrong answers")
-        sends = uncopied_sends(machine)
+        sends = send_count(machine)
     check(sends >= ANSWER_COUNT, f"{ANSWER_COUNT} answers took only {sends} zero-copy sends")
-    check_equal(calls, {TAKES_REGISTERED_BUFFER: sends} | dict.fromkeys(COPIES, 0), "the kernel's calls")
+    check_equal(calls[TAKES_REGISTERED_BUFFER], sends, "the uses of a registered buffer")
     return f"{sends} sends, all from registered buffers, 0 copied"
+
+
+def sends_that_share_a_packet_keep_zero_copy_on(machine):
+    with machine.service("pattern_server"):
+        with without_copies(machine):
+            check_equal(wrong_patterns(machine, 16 * 1024), 0, "wrong answers")
+        sends, reported = send_count(machine), machine.metric("network_zero_copy_copied_total")
+    check(sends >= ANSWER_COUNT, f"{ANSWER_COUNT} answers took only {sends} zero-copy sends")
+    return f"{sends} sends, 0 copied, {reported} reported as copied"
 
 
 def notifications_report_the_copies_of_loopback(machine):
@@ -68,8 +86,9 @@ def notifications_report_the_copies_of_loopback(machine):
 def no_buffer_is_reused_early_under_retransmissions(machine):
     with machine.service("pattern_server"), machine.lossy_card():
         before = machine.retransmissions()
-        check_equal(wrong_patterns(machine), 0, "wrong answers")
-        sends, retransmissions = uncopied_sends(machine), machine.retransmissions() - before
+        with without_copies(machine):
+            check_equal(wrong_patterns(machine), 0, "wrong answers")
+        sends, retransmissions = send_count(machine), machine.retransmissions() - before
     check(sends >= ANSWER_COUNT and retransmissions, f"{sends} zero-copy sends, {retransmissions} retransmissions")
     return f"{sends} sends, {retransmissions} segments sent again, every byte right"
 
@@ -89,12 +108,13 @@ def echoes_leave_from_the_receive_buffers(machine):
     draw = random.Random(1)
     frames = [struct.pack(">i", size) + draw.randbytes(size) for size in draw.sample(range(20_000, 300_000), 40)]
     with machine.service("echo_server"), machine.lossy_card():
-        check_equal(wrong_answers(machine.port, frames, frames), 0, "wrong echoes")
-        sends = uncopied_sends(machine)
+        with without_copies(machine):
+            check_equal(wrong_answers(machine.port, frames, frames), 0, "wrong echoes")
+        sends = send_count(machine)
     check(sends, "no echo has left by zero copy")
     return f"{sends} sends, 0 copied"
 
 
-ALL = [registered_buffers_are_not_copied, notifications_report_the_copies_of_loopback,
-       no_buffer_is_reused_early_under_retransmissions, a_planted_early_reuse_is_noticed,
-       echoes_leave_from_the_receive_buffers]
+ALL = [registered_buffers_are_not_copied, sends_that_share_a_packet_keep_zero_copy_on,
+       notifications_report_the_copies_of_loopback, no_buffer_is_reused_early_under_retransmissions,
+       a_planted_early_reuse_is_noticed, echoes_leave_from_the_receive_buffers]
