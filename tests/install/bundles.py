@@ -13,7 +13,7 @@ from tests.install.machine import HOME
 from tests.install.securing import check_logins, secured_service
 from tests.install.steps import check_says, connecting_client, follow, taken_over, unit
 from tests.install.upgrading import old_broker_serves_again_when_its_successor_dies
-from tests.interop.harness import TemporaryDirectory, check, check_equal
+from tests.interop.harness import TemporaryDirectory, check, check_equal, run_command
 
 LOCALE = "usr/lib/locale/C.utf8/LC_CTYPE"
 
@@ -43,7 +43,7 @@ def image_holds_only_programs_libraries_and_licences(machine):
     check_equal((recipe["FROM"], recipe["ADD"]), ("scratch", "root.tar /"), "the image's sources")
     with tarfile.open(machine.path(f"{HOME}/gyre-image/root.tar")) as archive:
         members = archive.getmembers()
-    library = re.compile(r"opt/gyre/(lib/[^/]+\.so[.\d]*|share/doc/libraries/.+)")
+    library = re.compile(r"opt/gyre/(lib/[^/]+\.so[.\d]*|share/doc/libraries/.+)|usr/lib/.+/ossl-modules/legacy\.so")
     check_equal([each.name for each in members if not each.isdir() and not library.fullmatch(each.name)],
                 ["opt/gyre/bin/" + name for name in ("gyre_load", "gyre_log", "gyred")] + [LOCALE], "the other files")
     check_equal({"/" + each.name: f"{each.uid}:{each.gid}" for each in members if each.uid or each.gid},
@@ -52,12 +52,16 @@ def image_holds_only_programs_libraries_and_licences(machine):
                 "the files that others may write, or that set an id")
 
 
-def check_case_rules_have_their_locale(machine, gyred):
+def check_files_that_libraries_open(machine, gyred):
+    """The key needs OpenSSL's legacy provider, and the rule needs a locale."""
     with TemporaryDirectory() as home:
         server = Site(None, Path(home)).server
-        machine.path("/srv/image/tmp/store.pem").write_text(server.key_text + server.text)
-    command = (f"{gyred} --check_config --listener_security_protocol_map=PLAINTEXT:SSL "
-               "--ssl_keystore_location=/tmp/store.pem --ssl_principal_mapping_rules=RULE:CN=JÜRGEN/JÜRGEN/L")
+        key = run_command(["openssl", "pkcs8", "-topk8", "-v1", "PBE-MD5-DES", "-provider", "legacy", "-provider",
+                           "default", "-passout", "pass:secret"], stdin=server.key_text.encode())[1]
+        machine.path("/srv/image/tmp/store.pem").write_text(key + server.text)
+    machine.path("/srv/image/tmp/tls.properties").write_text(
+        "ssl.keystore.location=/tmp/store.pem\nssl.key.password=secret\nssl.principal.mapping.rules=RULE:(.*)/$1/L\n")
+    command = f"{gyred} --check_config --listener_security_protocol_map=PLAINTEXT:SSL --config=/tmp/tls.properties"
     check("ASCII" not in machine.sudo(command), "the image lacks the locale")
     check_says(machine.sudo(f"rm /srv/image/{LOCALE}; {command}"), "changes the case of ASCII letters only")
 
@@ -76,7 +80,7 @@ def image_serves_without_a_distribution(machine):
     machine.sudo(f"{start} --pipe {command} --check_config --listener_security_protocol_map=PLAINTEXT:SASL_PLAINTEXT "
                  "--sasl_enabled_mechanisms=OAUTHBEARER --sasl_oauthbearer_jwks_endpoint_url=https://localhost/keys "
                  "--sasl_oauthbearer_expected_issuer=idp --sasl_oauthbearer_expected_audience=kafka")
-    check_case_rules_have_their_locale(machine, f"{start} --pipe {command}")
+    check_files_that_libraries_open(machine, f"{start} --pipe {command}")
     machine.sudo(f"systemctl stop gyre-image; {start} --pipe /opt/gyre/bin/gyre_log verify {recipe['VOLUME']}")
 
 

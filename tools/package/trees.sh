@@ -84,8 +84,8 @@ lay_out_tarball() {
 lay_out_image() {
   lay_out_tarball "$1/opt" "$2"
   rm -r "$1"/opt/gyre/{etc,libexec,lib/{systemd,sysusers.d},share/{bash-completion,doc/gyred,gyre,man}}
-  # The rules that map a certificate to a principal change the case of letters by this file of the C library.
-  install -D -m 644 -t "$1/usr/lib/locale/C.utf8" /usr/lib/locale/C.utf8/LC_CTYPE
+  # Libraries open these files by their paths: for the case of a principal's letters, and for keys under DES.
+  cp --parents -t "$1" /usr/lib/locale/C.utf8/LC_CTYPE "$(pkg-config --variable=modulesdir libcrypto)/legacy.so"
   install -d -m 1777 "$1/tmp"
   install -d -m 750 "$1/var/lib/gyre"
 }
