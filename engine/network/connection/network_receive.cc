@@ -1,5 +1,7 @@
 #include "engine/network/connection/network_receive.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstring>
 #include <utility>
@@ -396,7 +398,7 @@ int64_t NetworkReceive::HeldBytes() const {
 }
 
 int64_t NetworkReceive::InRange(int64_t bytes) const {
-  return std::min(RoundUp(bytes, kPageBytes), NeededBytes() - parse_bytes());
+  return std::min(RoundUp(bytes, getpagesize()), NeededBytes() - parse_bytes());
 }
 
 bool NetworkReceive::TryChargeUpTo(int64_t bytes, ReceiveMemory& memory) {
